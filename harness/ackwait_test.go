@@ -81,7 +81,7 @@ func applyFromInbox(ctx context.Context) error {
 // consumeOneByOne applies events one at a time, and acknowledges each event after it is applied.
 func consumeOneByOne(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn, name, event, order string) error) error {
 	return eachConsumer(func(name string) error {
-		var pool parts.Pool
+		var pool parts.ConnPool
 		defer pool.Close()
 		return consumeDurably(ctx, name, jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy}, func(ctx context.Context, from jetstream.Consumer) {
 			batch, err := from.Fetch(1, jetstream.FetchMaxWait(300*time.Millisecond))
@@ -91,7 +91,7 @@ func consumeOneByOne(ctx context.Context, apply func(ctx context.Context, conn *
 			for msg := range batch.Messages() {
 				order, err := parts.OrderOf(msg.Data())
 				if err == nil {
-					err = pool.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+					err = pool.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 						return apply(ctx, conn, name, msg.Headers().Get(parts.EventIDHeader), order)
 					})
 				}
@@ -120,7 +120,7 @@ func TestForcedRedeliveryRespectsTheAckWait(t *testing.T) {
 			target := variation(t, c.target)
 			addSchema(claimSchema)(&target)
 			for _, v := range runTrials(t, borrowSession(t), target, parseScenario(t, withFaults(oneOrder, faultAt(c.point, "kill"))), replayCount(t, 1)) {
-				if v.Judgement.Verdict != c.want || !v.AllFired() {
+				if v.Judgement.Verdict != c.want || !v.AllFaultsFired() {
 					t.Errorf("%s, want %s:\n%s", v.Judgement.Verdict, c.want, judgementText(v))
 				}
 			}
@@ -139,6 +139,6 @@ func runWithBaseline(t *testing.T, name, tables string) *run {
 	if err != nil || faultFree.Judgement.Verdict != properties.Pass {
 		t.Fatalf("without a fault it is %s: %v\n%s", faultFree.Judgement.Verdict, err, judgementText(faultFree))
 	}
-	r.Baselines.Learn(faultFree)
+	r.Baselines.AddFaultFreeTrial(faultFree)
 	return r
 }

@@ -13,7 +13,7 @@ import (
 func TestADuplicateAppliedAfterItsAckIsFound(t *testing.T) {
 	r := runWithBaseline(t, "consumer-empties-its-inbox", inboxSchema)
 	v, err := r.try(t.Context(), 0, parseScenario(t, withFaults(oneOrder, faultAt(`consumer.0/broker "ack" #1 before`, "kill"))))
-	if err != nil || v.Judgement.Verdict != properties.Fail || !v.AllFired() {
+	if err != nil || v.Judgement.Verdict != properties.Fail || !v.AllFaultsFired() {
 		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, judgementText(v))
 	}
 }
@@ -23,7 +23,7 @@ func TestADuplicateAppliedAfterItsAckIsFound(t *testing.T) {
 func TestEndlessRedeliveryFails(t *testing.T) {
 	r := runWithBaseline(t, "consumer-claims-for-ever", claimSchema)
 	v, err := r.recheck(t.Context(), 0, parseScenario(t, withFaults(oneOrder, faultAt(`consumer.0/postgres "insert claims" #1 unanswered`, "kill"))))
-	if err != nil || v.Judgement.Verdict != properties.Fail || !v.AllFired() {
+	if err != nil || v.Judgement.Verdict != properties.Fail || !v.AllFaultsFired() {
 		t.Errorf("%s, want fail: %v\n%s", v.Judgement.Verdict, err, judgementText(v))
 	}
 }

@@ -196,7 +196,7 @@ func (p *floorPlay) start(ctx context.Context, list []faults.Instance, match fun
 		ours := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
 		process, err := proc.Start(ctx, proc.Spec{
 			Name: in.String(), Argv: argv, Env: slices.Concat(ours, manifest.Environment(a), env), Guard: p.run.session.servers.Guard,
-			Log: filepath.Join(p.logs, in.String()+".log"), Stdin: in.Role == targets.RoleApp, Stdout: in.Role == targets.RoleApp,
+			LogPath: filepath.Join(p.logs, in.String()+".log"), PipeStdin: in.Role == targets.RoleApp, PipeStdout: in.Role == targets.RoleApp,
 		})
 		if err != nil {
 			return err

@@ -139,7 +139,7 @@ func (r *run) phases(b *testing.B, scenarios []scenario.Scenario) (sum phaseTime
 	var mu sync.Mutex
 	timeInParallel(b, r, scenarios, func(ctx context.Context, worker int, s scenario.Scenario) error {
 		begin := time.Now()
-		out, err := r.Pool.Jobs[worker].Execute(ctx, s, r.Baselines.For(s), trial.Options{})
+		out, err := r.Pool.Jobs[worker].Execute(ctx, s, r.Baselines.ForScenario(s), trial.Options{})
 		took := time.Since(begin)
 		if err != nil {
 			return err

@@ -140,7 +140,7 @@ func benchVisit(ctx context.Context, b *testing.B, r *run, worker int, c plan.Ce
 		return v, fmt.Errorf("%s: %w", c, err)
 	case v.Judgement.Verdict == properties.Fail:
 		return v, fmt.Errorf("%s: a reference fails: %s", c, judgementText(v))
-	case v.Judgement.Verdict != properties.Pass || !v.AllFired():
+	case v.Judgement.Verdict != properties.Pass || !v.AllFaultsFired():
 		b.Logf("%s has no verdict: %v %s", c, v.UnknownReasons(), v.WhyNotFired())
 	}
 	return v, nil

@@ -37,7 +37,7 @@ func BenchmarkSearch(b *testing.B) {
 	s := benchSession(b)
 	var table searchTable
 	for _, m := range builtin.All() {
-		if m.Expected == "" || m.Brokers != nil {
+		if m.ExpectedViolation == "" || m.Brokers != nil {
 			continue
 		}
 		b.Run(m.Name, func(b *testing.B) {
@@ -63,7 +63,7 @@ type mutantSearch struct {
 	// failingRun names the fault-free run that the mutant fails. It is empty if there is none.
 	failingRun string
 	cells      []plan.Cell
-	space      plan.Space
+	space      plan.ScenarioSpace
 
 	mu     sync.Mutex
 	budget int // trials; grows when a sweep goes on to second faults
@@ -82,7 +82,7 @@ func newMutantSearch(b *testing.B, s *Session, m builtin.Builtin) *mutantSearch 
 	const orders = 1
 	h := &mutantSearch{run: benchRun(b, s, m.Target, orders), mutant: m, known: map[string]outcome{}}
 	r := h.run
-	runs := plan.Runs(sweep.Shape(r.Target, r.Options.Orders))
+	runs := plan.Runs(sweep.TargetShape(r.Target, r.Options.Orders))
 	r.Recorder.Recordings = make([]plan.Recording, len(runs))
 	failed := make([]bool, len(runs))
 	places := make([]int, len(runs))
@@ -94,9 +94,9 @@ func newMutantSearch(b *testing.B, s *Session, m builtin.Builtin) *mutantSearch 
 		if err != nil {
 			return fmt.Errorf("the fault-free %s run: %w", runs[i].Name, err)
 		}
-		r.Baselines.Learn(v)
+		r.Baselines.AddFaultFreeTrial(v)
 		r.Recorder.Recordings[i] = plan.Recording{Run: runs[i], History: v.History}
-		failed[i] = triage.Violates(v.Judgement, m.Expected)
+		failed[i] = triage.Violates(v.Judgement, m.ExpectedViolation)
 		return nil
 	})
 	if i := slices.Index(failed, true); i >= 0 {
@@ -108,7 +108,7 @@ func newMutantSearch(b *testing.B, s *Session, m builtin.Builtin) *mutantSearch 
 		b.Fatal(err)
 	}
 	h.budget = len(h.cells)
-	h.space = plan.NewSpace(sweep.Shape(r.Target, r.Options.Orders), r.Recorder.Recordings, max(1, r.Target.Relays(sweep.MaxExploredRelays)), r.Options.Faults)
+	h.space = plan.NewSpace(sweep.TargetShape(r.Target, r.Options.Orders), r.Recorder.Recordings, max(1, r.Target.Relays(sweep.MaxExploredRelays)), r.Options.Faults)
 	return h
 }
 
@@ -169,7 +169,7 @@ func (h *mutantSearch) search(ctx context.Context, worker int, s *searchResult) 
 	case byShuffle:
 		return h.sweep(ctx, worker, s, func(list []plan.Cell) []plan.Cell { return plan.Shuffle(list, s.seed) })
 	case byMoment:
-		return h.draw(ctx, worker, s, h.space.RandomMoment)
+		return h.draw(ctx, worker, s, h.space.DrawAtRandomPoint)
 	default:
 		return h.draw(ctx, worker, s, h.randomClock())
 	}
@@ -184,7 +184,7 @@ func (h *mutantSearch) randomClock() func(seed uint64, i int) scenario.Scenario 
 	h.mu.Unlock()
 	return func(seed uint64, i int) scenario.Scenario {
 		order := rand.New(rand.NewPCG(seed, 0)).Perm(times)
-		return h.space.RandomClock(1, order[i])
+		return h.space.DrawAtRandomTime(1, order[i])
 	}
 }
 
@@ -198,7 +198,7 @@ func (h *mutantSearch) sweep(ctx context.Context, worker int, s *searchResult, o
 			if err != nil || s.found {
 				return err
 			}
-			seconds = append(seconds, after.After(c, v)...)
+			seconds = append(seconds, after.CellsAfter(c, v)...)
 		}
 		return nil
 	}
@@ -231,8 +231,8 @@ func (h *mutantSearch) try(ctx context.Context, worker int, s *searchResult, sc 
 	}
 	s.trials++
 	s.took += out.took
-	s.found = triage.Violates(out.visit.Judgement, h.mutant.Expected)
-	if !out.visit.AllFired() {
+	s.found = triage.Violates(out.visit.Judgement, h.mutant.ExpectedViolation)
+	if !out.visit.AllFaultsFired() {
 		s.unfired++
 	}
 	return out.visit, nil

@@ -115,13 +115,13 @@ func (f floor) compareSweep(b *testing.B, list []trialCells, after *sweep.Second
 	}
 	// The second faults are known only after the first faults have been tried.
 	first := f.run.withoutFindings()
-	firsts := slices.DeleteFunc(slices.Clone(list), func(e trialCells) bool { return len(e) > 1 || !after.IsFirst(e[0]) })
+	firsts := slices.DeleteFunc(slices.Clone(list), func(e trialCells) bool { return len(e) > 1 || !after.GetsSecondFaults(e[0]) })
 	var mu sync.Mutex
 	timeInParallel(b, first, firsts, func(ctx context.Context, worker int, e trialCells) error {
 		v, err := benchVisit(ctx, b, first, worker, e[0])
 		mu.Lock()
 		defer mu.Unlock()
-		for _, second := range after.After(e[0], v) {
+		for _, second := range after.CellsAfter(e[0], v) {
 			add(trialCells{second})
 		}
 		return err

@@ -65,7 +65,7 @@ func TestKafka(t *testing.T) {
 		if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
-		if !anyCellFails(t, r, plan.New(r.Recorder.Recordings[:1], plan.Options{}).OfRow("slow-publish", "slow-effect")) {
+		if !anyCellFails(t, r, plan.New(r.Recorder.Recordings[:1], plan.Options{}).CellsOfRows("slow-publish", "slow-effect")) {
 			t.Error("no kill after a slow publish makes the mutant fail")
 		}
 	})

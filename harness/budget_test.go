@@ -35,7 +35,7 @@ func TestTheEndOfTheBudget(t *testing.T) {
 			if got := r.ShouldGiveUp(true); got != (c.want == report.Violated) {
 				t.Errorf("the next overdue trial is abandoned: %t", got)
 			}
-			if r.Options.ProveOverdue = true; r.ShouldGiveUp(true) || !r.ShouldGiveUp(false) {
+			if r.Options.FinishOverdueTrials = true; r.ShouldGiveUp(true) || !r.ShouldGiveUp(false) {
 				t.Error("with ProveOverdue, overdue trials must continue and all others must be abandoned")
 			}
 			if v := violations(r); len(v) > 0 && v[0].Reproduced.Runs > 0 {

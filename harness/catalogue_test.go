@@ -37,19 +37,19 @@ func pairSetups() map[string]pairSetup {
 		target.Drain.Seconds = 0.5
 	}}
 	return map[string]pairSetup{
-		plan.RunTogether:        {violates: properties.NoGhostEvent},
-		"broker-outage":         {vary: addSchema(pausesSchema)},
-		"relay-postgres-outage": reaper,
-		"claim-outage":          reaper,
-		"consumer-outage":       {violates: properties.AppliedOnce},
-		"slow-publish":          {broker: brokers.Kafka},
-		"slow-effect":           {violates: properties.AppliedOnce, orders: 3, rounds: 10},
-		"long-transaction":      {vary: addSchema(lookBackSchema)},
-		"lingering-session":     {points: "relay.0/"},
-		"pause":                 {violates: properties.AppliedOnce, vary: withTwoLeasingConsumers, points: `insert effects" #1 before`},
-		"pause-one-relay":       {violates: properties.PerCustomerOrder, vary: withTwoOrderedRelays, points: `relay.*/broker "publish" #1 before`},
-		"stop":                  {points: `"publish" #1 before`},
-		"silence":               {points: `relay.0/postgres "update outbox"`},
+		plan.RunConcurrentOrders: {violates: properties.NoGhostEvent},
+		"broker-outage":          {vary: addSchema(pausesSchema)},
+		"relay-postgres-outage":  reaper,
+		"claim-outage":           reaper,
+		"consumer-outage":        {violates: properties.AppliedOnce},
+		"slow-publish":           {broker: brokers.Kafka},
+		"slow-effect":            {violates: properties.AppliedOnce, orders: 3, rounds: 10},
+		"long-transaction":       {vary: addSchema(lookBackSchema)},
+		"lingering-session":      {points: "relay.0/"},
+		"pause":                  {violates: properties.AppliedOnce, vary: withTwoLeasingConsumers, points: `insert effects" #1 before`},
+		"pause-one-relay":        {violates: properties.PerCustomerOrder, vary: withTwoOrderedRelays, points: `relay.*/broker "publish" #1 before`},
+		"stop":                   {points: `"publish" #1 before`},
+		"silence":                {points: `relay.0/postgres "update outbox"`},
 	}
 }
 
@@ -94,7 +94,7 @@ func TestCatalogue(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if result.AllFired() && triage.Violates(result.Judgement, want) {
+				if result.AllFaultsFired() && triage.Violates(result.Judgement, want) {
 					return
 				}
 				t.Logf("%v: %s\n%s", sc.Faults, result.Judgement.Verdict, judgementText(result))
@@ -121,8 +121,8 @@ func scenariosOfRow(t *testing.T, s *Session, row plan.Row, name string, setup p
 		setup.vary(&target)
 	}
 	r = prepareRun(t, s, target)
-	r.Options.Orders, r.Options.Points = max(1, setup.orders), setup.points
-	for _, faultFree := range plan.Runs(sweep.Shape(r.Target, r.Options.Orders)) {
+	r.Options.Orders, r.Options.PointFilter = max(1, setup.orders), setup.points
+	for _, faultFree := range plan.Runs(sweep.TargetShape(r.Target, r.Options.Orders)) {
 		if faultFree.Name == row.Name {
 			return r, []scenario.Scenario{faultFree.Scenario}
 		}
@@ -134,7 +134,7 @@ func scenariosOfRow(t *testing.T, s *Session, row plan.Row, name string, setup p
 	recordUntil(t, r, runs...)
 	cells, err := r.Plan()
 	for _, c := range cells {
-		if c.Row == row.Name && (setup.role == "" || c.Fault.At.Link.Is(setup.role)) {
+		if c.CatalogueRowName == row.Name && (setup.role == "" || c.Fault.At.Link.Is(setup.role)) {
 			scenarios = append(scenarios, c.Scenario)
 		}
 	}

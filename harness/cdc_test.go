@@ -61,7 +61,7 @@ func TestOrdersDoNotWaitForAHeldRelay(t *testing.T) {
 func TestChangeDataCaptureMutants(t *testing.T) {
 	t.Parallel()
 	for _, b := range builtin.All() {
-		if b.Family != "cdc" || b.Expected != properties.NoLostEvent {
+		if b.ReferenceName != "cdc" || b.ExpectedViolation != properties.NoLostEvent {
 			continue
 		}
 		if leftToWhole(b.Name, "confirm-inside-transaction") {
@@ -85,15 +85,15 @@ func TestChangeDataCaptureMutants(t *testing.T) {
 			if faultFree.Judgement.Verdict != properties.Pass || slices.ContainsFunc(got, func(p string) bool { return !slices.Contains(early, p) }) {
 				t.Fatalf("without a fault: %s, violated: %v, want at most %v: %s", faultFree.Judgement.Verdict, got, early, judgementText(faultFree))
 			}
-			r.Baselines.Learn(faultFree)
+			r.Baselines.AddFaultFreeTrial(faultFree)
 			for range 2 {
 				v, err := r.try(t.Context(), 0, sc)
 				if err != nil {
 					t.Fatal(err)
 				}
 				got := triage.ViolatedProperties(v.Judgement)
-				if !slices.Contains(got, b.Expected) || slices.ContainsFunc(got, func(p string) bool { return p != b.Expected && !slices.Contains(early, p) }) {
-					t.Errorf("%s, violated: %v, want %s and at most %v: %s", v.Judgement.Verdict, got, b.Expected, early, judgementText(v))
+				if !slices.Contains(got, b.ExpectedViolation) || slices.ContainsFunc(got, func(p string) bool { return p != b.ExpectedViolation && !slices.Contains(early, p) }) {
+					t.Errorf("%s, violated: %v, want %s and at most %v: %s", v.Judgement.Verdict, got, b.ExpectedViolation, early, judgementText(v))
 				}
 			}
 		})
@@ -126,7 +126,7 @@ func TestSlotMisuseIsFoundWithoutACrash(t *testing.T) {
 			r := prepareRun(t, borrowSession(t), c.target)
 			v, err := r.try(t.Context(), 0, parseScenario(t, oneOrder))
 			if err == nil && c.scenario != oneOrder {
-				r.Baselines.Learn(v)
+				r.Baselines.AddFaultFreeTrial(v)
 				v, err = r.try(t.Context(), 0, parseScenario(t, c.scenario))
 			}
 			if err != nil {
@@ -161,7 +161,7 @@ func TestTheOrdersOwnRowMayBeConfirmed(t *testing.T) {
 			between++
 		}
 		if fault == "" {
-			r.Baselines.Learn(v)
+			r.Baselines.AddFaultFreeTrial(v)
 		}
 	}
 	if between == 0 {

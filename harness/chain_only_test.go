@@ -61,11 +61,11 @@ func beginAtTheEnd(ctx context.Context) error {
 // cacheCustomer has a bug: it caches that a customer's row exists before the row is committed. After a rollback
 // the row is missing, and the customer's orders get no events.
 func cacheCustomer(ctx context.Context) error {
-	var db parts.Pool
+	var db parts.ConnPool
 	defer db.Close()
 	written := map[string]bool{}
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
-		return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+		return db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 			return pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 				if !written[req.Customer] {
 					if _, err := tx.Exec(ctx, `INSERT INTO customers VALUES ($1) ON CONFLICT DO NOTHING`, req.Customer); err != nil {

@@ -59,7 +59,7 @@ func TestALossThatNeedsEmptyTablesIsFound(t *testing.T) {
 			if err := r.Recorder.RecordFirst(t.Context(), c.run+1); err != nil {
 				t.Fatal(err)
 			}
-			cells, _ := plan.ExchangeCells(r.Recorder.Recordings[c.run], plan.Options{Faults: []faults.Kind{c.kind}, Points: c.points, Chained: true})
+			cells, _ := plan.ExchangeCells(r.Recorder.Recordings[c.run], plan.Options{Faults: []faults.Kind{c.kind}, PointFilter: c.points, UsesChains: true})
 			alone := slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return c.Segment != nil })
 			chained := slices.DeleteFunc(cells, func(c plan.Cell) bool { return c.Segment == nil })
 			if len(chained) == 0 || anyCellFails(t, r, []plan.Cell{{Fault: chained[0].Fault, Scenario: plan.NewChain(chained).Scenario}}) {

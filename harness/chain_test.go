@@ -21,7 +21,7 @@ func chainableCells(t *testing.T, r *run, points string) []plan.Cell {
 	if !r.Recorder.AllPassed {
 		t.Fatalf("the fault-free runs do not pass: %v", r.Findings.Result("").Why)
 	}
-	cells, _ := plan.ExchangeCells(r.Recorder.Recordings[0], plan.Options{Points: points})
+	cells, _ := plan.ExchangeCells(r.Recorder.Recordings[0], plan.Options{PointFilter: points})
 	var chain []plan.Cell
 	for _, c := range cells {
 		if c.Segment != nil {
@@ -51,7 +51,7 @@ func visitCells(t *testing.T, r *run, cells []plan.Cell) visitCounts {
 		}
 		return false
 	})
-	if err := r.Visit(t.Context(), "sweep", cells); err != nil {
+	if err := r.RunCells(t.Context(), "sweep", cells); err != nil {
 		t.Fatal(err)
 	}
 	for _, row := range r.Result().Matrix {
@@ -86,7 +86,7 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 	if v.Judgement.Verdict == properties.Pass {
 		t.Fatal("the chain passes, although a relay that marks before it publishes was killed between the two")
 	}
-	i, known := sweep.BlamedCell(v, links.Cells)
+	i, known := sweep.BlamedCell(v, links.CellIndexBySegment)
 	if !known || cells[i].Fault.Do != "kill" {
 		t.Errorf("blamed: %v, %v", i, known)
 	}

@@ -26,7 +26,7 @@ func TestAViolationInAChainIsAlwaysReported(t *testing.T) {
 				}
 			}
 			got := visitCells(t, r, cells)
-			if len(violations(r)) != 1 || !r.Findings.Failed(properties.NoGhostEvent) || (got.by[report.Violated] == 0) != hidden {
+			if len(violations(r)) != 1 || !r.Findings.HasPropertyFailed(properties.NoGhostEvent) || (got.by[report.Violated] == 0) != hidden {
 				t.Fatalf("%d findings, %v, %+v", len(violations(r)), violations(r), got)
 			}
 			if kept, err := os.ReadDir(violations(r)[0].Logs); err != nil || len(kept) == 0 {
@@ -52,7 +52,7 @@ func TestAViolationInAChainIsNotBlamedOnAnotherFault(t *testing.T) {
 	}
 	for do, want := range map[string]bool{"cut": true, "kill": false} {
 		chain := ghost(oneOrder + `segments: [{workload: [{place: {order: o2}}], faults: [{at: 'app.0/postgres "commit" #1 before', do: ` + do + `}]}]`)
-		if got := r.Findings.ExplainsChain(chain); got != want {
+		if got := r.Findings.HasSeenChainViolations(chain); got != want {
 			t.Errorf("the cut explains a chain with a %s: %t", do, got)
 		}
 	}

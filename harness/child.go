@@ -17,11 +17,11 @@ import (
 // A program that opens a [Session] must call Child first in main, because the harness starts the same program
 // again for each role. Pass the targets whose roles are Go functions.
 func Child(list ...targets.Target) {
-	role := os.Getenv(roles.Variable)
+	role := os.Getenv(roles.RoleEnvVar)
 	if role == "" {
 		return
 	}
-	if err := session.PlayRole(context.Background(), role, list); err != nil {
+	if err := session.RunRole(context.Background(), role, list); err != nil {
 		fmt.Fprintf(os.Stderr, "%s: %v\n", role, err)
 		os.Exit(1)
 	}

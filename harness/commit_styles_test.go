@@ -130,7 +130,7 @@ func TestAnOverlapHoldsTheEventWhicheverConnectionCommitsFirst(t *testing.T) {
 	target.App.Env = map[string]string{swapVariable: "1"}
 	v := runTrials(t, borrowSession(t), target, parseScenario(t, "workload: [{overlap: [{order: o1}, {order: o2}]}, {overlap: [{order: o3}, {order: o4}]}]\n"), 1)[0]
 	var events []string
-	for _, commit := range history.NewView(v.History).Latest(history.LedgerCommits).Commits {
+	for _, commit := range history.NewView(v.History).LatestReading(history.LedgerCommits).Commits {
 		if at := slices.IndexFunc(commit.Rows, func(r properties.Changed) bool { return r.Table == "outbox" && r.Adds() }); at >= 0 {
 			events = append(events, commit.Rows[at].Orders...)
 		}

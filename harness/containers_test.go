@@ -50,7 +50,7 @@ func wantNoLeftovers(t *testing.T, s *Session) {
 			t.Error(err)
 		}
 		for _, l := range left {
-			if l.Run == s.servers.Engine.Options.Run {
+			if l.RunID == s.servers.Engine.Options.RunID {
 				t.Errorf("the %s %s is left", l.Kind, l.Name)
 			}
 		}
@@ -128,10 +128,10 @@ func TestAKilledContainerIsStartedAgain(t *testing.T) {
 	}
 	networks := 0
 	for _, l := range left {
-		if l.Run == s.servers.Engine.Options.Run && l.Kind == "network" {
+		if l.RunID == s.servers.Engine.Options.RunID && l.Kind == "network" {
 			networks++
 		}
-		if l.Run == s.servers.Engine.Options.Run && l.Kind == "container" {
+		if l.RunID == s.servers.Engine.Options.RunID && l.Kind == "container" {
 			t.Errorf("the container %s is left when its trial is over", l.Name)
 		}
 	}

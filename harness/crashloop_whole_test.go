@@ -40,7 +40,7 @@ func TestACrashLoop(t *testing.T) {
 				t.Errorf("the evidence lacks the process's own error:\n%s", judgementText(v))
 			}
 			violation, _ := triage.ViolationOf(v.Judgement, c.violates, "")
-			if reported := story.Tell(v.History, c.violates, violation); reported.Cause == nil || reported.Cause.Name != "crash-loop" {
+			if reported := story.ExplainViolation(v.History, c.violates, violation); reported.Cause == nil || reported.Cause.Name != "crash-loop" {
 				t.Errorf("the story is %+v", reported)
 			}
 		})

@@ -48,7 +48,7 @@ func consumeDurably(ctx context.Context, name string, config jetstream.ConsumerC
 type concurrentConsumer struct {
 	name       string
 	naksAtOnce bool
-	pool       parts.Pool
+	pool       parts.ConnPool
 }
 
 // consume returns when a fetch fails.
@@ -77,7 +77,7 @@ func (c *concurrentConsumer) apply(ctx context.Context, msg jetstream.Msg) error
 	if err != nil {
 		return err
 	}
-	return c.pool.With(ctx, func(ctx context.Context, db *pgx.Conn) error {
+	return c.pool.WithConn(ctx, func(ctx context.Context, db *pgx.Conn) error {
 		_, err := db.Exec(ctx, `WITH fresh AS (INSERT INTO deduplication VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING event_id)
 			INSERT INTO effects (event_id, consumer, order_ref) SELECT event_id, $2, $3 FROM fresh`, msg.Headers().Get(parts.EventIDHeader), c.name, order)
 		return err

@@ -25,7 +25,7 @@ func TestCumulativeAcksLoseConcurrentMessages(t *testing.T) {
 			}
 			var cells []plan.Cell
 			for _, rec := range r.Recorder.Recordings[1:] {
-				cells = append(cells, plan.New([]plan.Recording{rec}, plan.Options{}).OfRow("slow-publish", "slow-effect")...)
+				cells = append(cells, plan.New([]plan.Recording{rec}, plan.Options{}).CellsOfRows("slow-publish", "slow-effect")...)
 			}
 			// Timing decides which message a cell holds, and nothing is lost if it is the last message.
 			const rounds = 10
@@ -36,7 +36,7 @@ func TestCumulativeAcksLoseConcurrentMessages(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					t.Logf("%s: %s, %d faults fired, violated: %v %v", cell, v.Judgement.Verdict, v.FiredCount(), triage.ViolatedProperties(v.Judgement), v.UnknownReasons())
+					t.Logf("%s: %s, %d faults fired, violated: %v %v", cell, v.Judgement.Verdict, v.FiredFaultCount(), triage.ViolatedProperties(v.Judgement), v.UnknownReasons())
 					worst = worst.Worse(v.Judgement.Verdict)
 				}
 				if worst == want {

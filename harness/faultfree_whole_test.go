@@ -41,7 +41,7 @@ func TestARunWithAFailedPublishIsRecordedAgain(t *testing.T) {
 		if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
-		cells, _ := plan.ExchangeCells(r.Recorder.Recordings[0], plan.Options{Points: `"publish" #1`})
+		cells, _ := plan.ExchangeCells(r.Recorder.Recordings[0], plan.Options{PointFilter: `"publish" #1`})
 		if j.n != want || !r.Recorder.AllPassed || (len(cells) > 0) != (times < sweep.MaxTries) {
 			t.Errorf("%d trials with a cut publish: %d trials, want %d; all passed: %t, %d cells at the first publish", times, j.n, want, r.Recorder.AllPassed, len(cells))
 		}

@@ -33,7 +33,7 @@ func TestEveryViolationOfATrialKeepsItsLogs(t *testing.T) {
 	if err := r.Worker(0).Triage(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
-	logs, err := filepath.Glob(filepath.Join(r.Options.Out, "failures", "*.logs"))
+	logs, err := filepath.Glob(filepath.Join(r.Options.OutputDir, "failures", "*.logs"))
 	if err != nil || len(logs) != 2 {
 		t.Fatalf("logs of %v were kept (%v), want two", logs, err)
 	}

@@ -19,7 +19,7 @@ func lossyTrial(t *testing.T) (*run, triage.Trial) {
 	t.Helper()
 	r := prepareRun(t, borrowSession(t), findBuiltin(t, "save-then-send").Target)
 	r.Options.Replays = 1
-	sc := plan.Runs(sweep.Shape(r.Target, 1))[0].Scenario
+	sc := plan.Runs(sweep.TargetShape(r.Target, 1))[0].Scenario
 	fault, err := faults.ParseFaults(`kill at app.0/postgres "commit" #1 unanswered`)
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func TestAViolationIsReportedOnAFullDisk(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r, v := lossyTrial(t)
 			r.Options.StopAtFirst = true
-			failures := filepath.Join(r.Options.Out, "failures")
+			failures := filepath.Join(r.Options.OutputDir, "failures")
 			base := filepath.Join(failures, "save-then-send-no-lost-event-1")
 			if c.full == "" {
 				if err := os.WriteFile(failures, nil, 0o600); err != nil {

@@ -16,7 +16,7 @@ import (
 func confirmByTimer(ctx context.Context) error {
 	var broker parts.Broker
 	defer broker.Close()
-	source := capture.Outbox()
+	source := capture.OutboxSource()
 	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
 		slot, err := capture.FindSlot(ctx, conn)
 		if err != nil {
@@ -25,7 +25,7 @@ func confirmByTimer(ctx context.Context) error {
 		if !slot.Exists {
 			return true, slot.Recreate(ctx, conn)
 		}
-		s, err := capture.Open(ctx, slot.Name)
+		s, err := capture.OpenStream(ctx, slot.Name)
 		if err != nil {
 			return false, err
 		}
@@ -37,7 +37,7 @@ func confirmByTimer(ctx context.Context) error {
 				return false, err
 			}
 			for _, row := range rows {
-				for e, begin := source.Event(row), time.Now(); broker.Publish(ctx, e.ID, e.Payload) != nil; time.Sleep(20 * time.Millisecond) {
+				for e, begin := source.EventFromRow(row), time.Now(); broker.Publish(ctx, e.ID, e.Payload) != nil; time.Sleep(20 * time.Millisecond) {
 					if time.Since(begin) > time.Second {
 						_ = s.Confirm(ctx)
 					}

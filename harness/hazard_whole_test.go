@@ -30,7 +30,7 @@ func TestAnEarlyConfirmationLeadsToACrashCell(t *testing.T) {
 		t.Fatalf("the cells are %v\n%s", cells, judgementText(v))
 	}
 	crash := cells[0].Scenario
-	if v, err = r.recheck(t.Context(), 0, crash); err != nil || !v.AllFired() || !triage.Violates(v.Judgement, properties.NoLostEvent) {
+	if v, err = r.recheck(t.Context(), 0, crash); err != nil || !v.AllFaultsFired() || !triage.Violates(v.Judgement, properties.NoLostEvent) {
 		t.Errorf("%s loses nothing: %v\n%s", cells[0], err, judgementText(v))
 	}
 	if v := runTrials(t, s, findBuiltin(t, "cdc").Target, crash, 1)[0]; v.Judgement.Verdict != properties.Pass {

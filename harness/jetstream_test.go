@@ -129,7 +129,7 @@ func backOff(apply string, delay time.Duration) targets.RoleFunc {
 	}
 	return func(ctx context.Context) error {
 		return eachConsumer(func(name string) error {
-			var pool parts.Pool
+			var pool parts.ConnPool
 			defer pool.Close()
 			return consumeDurably(ctx, name, config, func(ctx context.Context, from jetstream.Consumer) {
 				msg, err := from.Next(jetstream.FetchMaxWait(300 * time.Millisecond))
@@ -143,7 +143,7 @@ func backOff(apply string, delay time.Duration) targets.RoleFunc {
 					return
 				}
 				order, _ := parts.OrderOf(msg.Data())
-				if pool.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+				if pool.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 					_, err := conn.Exec(ctx, apply, msg.Headers().Get(parts.EventIDHeader), name, order)
 					return err
 				}) == nil {

@@ -85,7 +85,7 @@ func TestALateCommitLandsBetweenTwoStatementsOfARelay(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					if !v.AllFired() {
+					if !v.AllFaultsFired() {
 						t.Errorf("%s did not fire: %s", cell, v.WhyNotFired())
 					}
 					t.Logf("%s: %s %v", cell, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement))

@@ -22,7 +22,7 @@ func TestARelayMeetsTheSessionOfItsPredecessor(t *testing.T) {
 			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
-			cells := plan.New(r.Recorder.Recordings[:1], plan.Options{Faults: []faults.Kind{faults.Kill}, Points: "relay.0/"}).OfRow("lingering-session")
+			cells := plan.New(r.Recorder.Recordings[:1], plan.Options{Faults: []faults.Kind{faults.Kill}, PointFilter: "relay.0/"}).CellsOfRows("lingering-session")
 			if len(cells) != 1 {
 				t.Fatalf("the cells are %v", cells)
 			}

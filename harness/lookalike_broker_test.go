@@ -49,8 +49,8 @@ func TestABrokerThatLosesWhatItAcknowledgedIsToBlame(t *testing.T) {
 			if want := "the broker: it "; !strings.HasPrefix(result.Blame, want) || !strings.Contains(result.Blame, "the event of "+c.lost) {
 				t.Errorf("the result blames %q, want %q and the event of %s:\n%s", result.Blame, want, c.lost, judgementText(v))
 			}
-			if !v.AllFired() {
-				t.Errorf("%d of %d faults fired: %s", v.FiredCount(), len(v.Scenario.Faults), v.WhyNotFired())
+			if !v.AllFaultsFired() {
+				t.Errorf("%d of %d faults fired: %s", v.FiredFaultCount(), len(v.Scenario.Faults), v.WhyNotFired())
 			}
 		})
 	}

@@ -137,8 +137,8 @@ func TestViolationLookalikesDoNotFail(t *testing.T) {
 				if v.Judgement.Verdict != properties.Pass && !mayBe {
 					t.Errorf("the verdict is %s, want pass:\n%s", v.Judgement.Verdict, judgementText(v))
 				}
-				if !v.AllFired() {
-					t.Errorf("%d of %d faults fired: %s", v.FiredCount(), len(v.Scenario.Faults), v.WhyNotFired())
+				if !v.AllFaultsFired() {
+					t.Errorf("%d of %d faults fired: %s", v.FiredFaultCount(), len(v.Scenario.Faults), v.WhyNotFired())
 				}
 			}
 		})

@@ -120,7 +120,7 @@ func TestViolationLookalikesAreReachedAndPass(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r.Baselines.Learn(faultFree); faultFree.Judgement.Verdict != properties.Pass {
+			if r.Baselines.AddFaultFreeTrial(faultFree); faultFree.Judgement.Verdict != properties.Pass {
 				t.Fatalf("without faults the verdict is %s, want pass:\n%s", faultFree.Judgement.Verdict, judgementText(faultFree))
 			}
 			for range replayCount(t, 1) {
@@ -131,8 +131,8 @@ func TestViolationLookalikesAreReachedAndPass(t *testing.T) {
 				if v.Judgement.Verdict != properties.Pass {
 					t.Errorf("the verdict is %s, want pass:\n%s", v.Judgement.Verdict, judgementText(v))
 				}
-				if !v.AllFired() {
-					t.Errorf("%d of %d faults fired: %s", v.FiredCount(), len(v.Scenario.Faults), v.WhyNotFired())
+				if !v.AllFaultsFired() {
+					t.Errorf("%d of %d faults fired: %s", v.FiredFaultCount(), len(v.Scenario.Faults), v.WhyNotFired())
 				}
 				if lacks := c.shows(v); lacks != "" {
 					t.Error(lacks)

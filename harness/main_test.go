@@ -29,7 +29,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if os.Getenv(roles.Variable) != "" {
+	if os.Getenv(roles.RoleEnvVar) != "" {
 		Child(childTargets()...)
 	}
 	os.Setenv(mainCalledEnvVar, "1")
@@ -53,7 +53,7 @@ func TestMain(m *testing.M) {
 // childTargets returns the targets whose roles this test binary runs as a child process. It loads the remaining
 // variations only if needed, because reading their manifests takes a quarter of a role's start time.
 func childTargets() []targets.Target {
-	role := os.Getenv(roles.Variable)
+	role := os.Getenv(roles.RoleEnvVar)
 	if !strings.HasPrefix(role, "target/") {
 		return nil
 	}
@@ -277,7 +277,7 @@ func violations(r *run) (all []report.Violation) {
 // wantViolated checks that a trial has a verdict, and violates these properties and no others.
 func wantViolated(t *testing.T, v triage.Trial, err error, want ...string) {
 	t.Helper()
-	if err != nil || !v.AllFired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.ViolatedProperties(v.Judgement), want) {
+	if err != nil || !v.AllFaultsFired() || v.Judgement.Verdict == properties.UnknownResult || !slices.Equal(triage.ViolatedProperties(v.Judgement), want) {
 		t.Errorf("%v: %s, violated %v, want %v: %v\n%s", v.Scenario.Faults, v.Judgement.Verdict, triage.ViolatedProperties(v.Judgement), want, err, judgementText(v))
 	}
 }

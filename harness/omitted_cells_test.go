@@ -30,7 +30,7 @@ var omittedBugs = []omittedBug{
 		return c.Fault.Do == faults.Cut && c.Fault.At.N > 1 && c.Fault.At.Label == "select outbox idle"
 	}},
 	{plan.ReasonSetup, func(t *testing.T) targets.Target { return variation(t, "consumer-skips-after-a-broken-pull") }, 2, "consumer.0/broker", func(c plan.Cell) bool {
-		return c.Fault.Do == faults.Cut && c.Fault.At.N > 2 && c.Fault.At.Label == "pull" && c.Run == "stepwise"
+		return c.Fault.Do == faults.Cut && c.Fault.At.N > 2 && c.Fault.At.Label == "pull" && c.RunName == "stepwise"
 	}},
 	{plan.ReasonEquivalent, func(t *testing.T) targets.Target { return findBuiltin(t, "save-then-send").Target }, 1, "app.0/postgres", func(c plan.Cell) bool {
 		return c.Fault.Do == faults.Kill && c.Fault.At.Label == "commit" && c.Fault.At.Moment == faults.After
@@ -43,7 +43,7 @@ var omittedBugs = []omittedBug{
 		target.App.Abort = false // an abort would show the bug without a fault
 		return target
 	}, 1, "app.0/postgres", func(c plan.Cell) bool {
-		return c.Run == plan.RunStepwise && c.Fault.At.Label == "begin" && c.Fault.At.Moment != faults.After
+		return c.RunName == plan.RunStepwise && c.Fault.At.Label == "begin" && c.Fault.At.Moment != faults.After
 	}},
 	{plan.ReasonSecondConnection, func(t *testing.T) targets.Target {
 		target := variation(t, "app-commits-on-two-connections")
@@ -53,17 +53,17 @@ var omittedBugs = []omittedBug{
 	}, 1, `app.0/postgres "commit"`, func(c plan.Cell) bool {
 		return slices.ContainsFunc(c.Fault.Drop, func(p faults.Point) bool { return p.Link == c.Fault.At.Link })
 	}},
-	{plan.ReasonStart, func(t *testing.T) targets.Target { return variation(t, "app-degrades-after-a-broken-start") }, 2, `app.0/postgres "connect" #1`, func(c plan.Cell) bool {
-		return c.Run == plan.RunBatch && c.Fault.Do == faults.Cut
+	{plan.ReasonSameSetup, func(t *testing.T) targets.Target { return variation(t, "app-degrades-after-a-broken-start") }, 2, `app.0/postgres "connect" #1`, func(c plan.Cell) bool {
+		return c.RunName == plan.RunBatch && c.Fault.Do == faults.Cut
 	}},
-	{plan.ReasonRelays, func(t *testing.T) targets.Target { return withRelays(findBuiltin(t, "save-then-send").Target, 2) }, 1, `app.0/postgres "commit"`, func(c plan.Cell) bool {
-		return c.Run == plan.RunReplicas
+	{plan.ReasonNotARelay, func(t *testing.T) targets.Target { return withRelays(findBuiltin(t, "save-then-send").Target, 2) }, 1, `app.0/postgres "commit"`, func(c plan.Cell) bool {
+		return c.RunName == plan.RunReplicas
 	}},
 	{plan.ReasonBeforeOverlap, func(t *testing.T) targets.Target { return findBuiltin(t, "save-then-send").Target }, 1, `app.0/postgres "commit" #1`, func(c plan.Cell) bool {
-		return c.Run == plan.RunOverlap
+		return c.RunName == plan.RunOverlap
 	}},
 	{plan.ReasonSameState, func(t *testing.T) targets.Target { return findBuiltin(t, "save-then-send").Target }, 3, `app.0/postgres "commit"`, func(c plan.Cell) bool {
-		return c.Run == plan.RunStepwise && c.Fault.At.N == 3 && c.Fault.Do == faults.Cut
+		return c.RunName == plan.RunStepwise && c.Fault.At.N == 3 && c.Fault.Do == faults.Cut
 	}},
 }
 
@@ -76,12 +76,12 @@ func withRelays(target targets.Target, n int) targets.Target {
 func (r *run) cells(points string) (visited, left []plan.Cell) {
 	seen := map[string]bool{}
 	for _, rec := range r.Recorder.Recordings {
-		some, _ := plan.ExchangeCells(rec, plan.Options{Points: points, Chained: true})
+		some, _ := plan.ExchangeCells(rec, plan.Options{PointFilter: points, UsesChains: true})
 		for _, c := range some {
 			seen[c.String()] = true
 		}
 		visited = append(visited, some...)
-		all, _ := plan.ExchangeCells(rec, plan.Options{Points: points, IncludeOmitted: true})
+		all, _ := plan.ExchangeCells(rec, plan.Options{PointFilter: points, IncludeOmitted: true})
 		left = append(left, slices.DeleteFunc(all, func(c plan.Cell) bool { return seen[c.String()] })...)
 	}
 	plan.SortByRank(visited)

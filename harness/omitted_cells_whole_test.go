@@ -11,11 +11,11 @@ import (
 
 func TestOmittedCellsHideNoBug(t *testing.T) {
 	t.Parallel()
-	for _, reason := range plan.Reasons() {
+	for _, reason := range plan.OmissionReasons() {
 		switch reason {
 		case plan.ReasonAlreadyFailed:
 			continue // the verdict is fail already
-		case plan.ReasonRecovery, plan.ReasonSchedule:
+		case plan.ReasonDifferentRecovery, plan.ReasonDependsOnTiming:
 			continue // not a rule: these cells were tried, and their faults did not fire
 		}
 		if !slices.ContainsFunc(omittedBugs, func(h omittedBug) bool { return h.reason == reason }) {
@@ -57,7 +57,7 @@ func TestConcurrentBeginsHaveDistinctPoints(t *testing.T) {
 	addSchema(`CREATE TABLE visits (n int)`)(&target)
 	for _, point := range []string{`app.0/postgres "begin" #1 before`, `app.0/postgres "begin" #2 before`} {
 		v := runTrials(t, s, target, parseScenario(t, withFaults(twoOrders, faultAt(point, "cut"))), 1)[0]
-		if !v.AllFired() {
+		if !v.AllFaultsFired() {
 			t.Errorf("%s: %s", point, v.WhyNotFired())
 		}
 	}

@@ -21,15 +21,15 @@ func OneLine(target targets.Target, line, run string, o Options) (scenario.Scena
 	}
 	list, err := faults.ParseFaults(line)
 	if err != nil {
-		return scenario.Scenario{}, sweep.Invalid("%v", err)
+		return scenario.Scenario{}, sweep.InputErrorf("%v", err)
 	}
 	var names []string
-	for _, known := range plan.Runs(sweep.Shape(target.WithDefaults(), o.Orders)) {
+	for _, known := range plan.Runs(sweep.TargetShape(target.WithDefaults(), o.Orders)) {
 		if known.Name == cmp.Or(run, plan.RunStepwise) {
 			known.Scenario.Faults = list
 			return known.Scenario, nil
 		}
 		names = append(names, known.Name)
 	}
-	return scenario.Scenario{}, sweep.Invalid("%q is not a recorded run: use %s", run, strings.Join(names, ", "))
+	return scenario.Scenario{}, sweep.InputErrorf("%q is not a recorded run: use %s", run, strings.Join(names, ", "))
 }

@@ -114,19 +114,19 @@ func (o Options) withDefaults() (Options, error) {
 	byURL := session.IsURL(o.Postgres) || session.IsURL(o.Broker)
 	switch {
 	case o.Jobs < 0 || o.Orders < 0 || o.Replays < 0 || o.Explore < 0 || o.ExploreTrials < 0:
-		return o, sweep.Invalid("jobs, orders, replays and explore must not be negative")
+		return o, sweep.InputErrorf("jobs, orders, replays and explore must not be negative")
 	case o.Depth < DepthLikely || o.Depth > DepthPairs:
-		return o, sweep.Invalid("--depth %d: 1 injects one fault in a trial, 2 adds second faults during the recovery from every kind of fault, 0 adds them only where a bug is likeliest", o.Depth)
+		return o, sweep.InputErrorf("--depth %d: 1 injects one fault in a trial, 2 adds second faults during the recovery from every kind of fault, 0 adds them only where a bug is likeliest", o.Depth)
 	case o.Chain < 0:
-		return o, sweep.Invalid("--chain %d: give the largest number of cells that may share a trial, from 1", o.Chain)
+		return o, sweep.InputErrorf("--chain %d: give the largest number of cells that may share a trial, from 1", o.Chain)
 	case o.Budget < 0:
-		return o, sweep.Invalid("--budget %v: give a time that is not negative, such as 10m", o.Budget)
+		return o, sweep.InputErrorf("--budget %v: give a time that is not negative, such as 10m", o.Budget)
 	case o.Shard != Shard{} && checkShard(o.Shard) != nil:
-		return o, sweep.Invalid("--shard %v", checkShard(o.Shard))
+		return o, sweep.InputErrorf("--shard %v", checkShard(o.Shard))
 	case o.Jobs > sweep.MaxJobs:
-		return o, sweep.Invalid("--jobs %d: each job has a Postgres and a broker of its own; at most %d are started", o.Jobs, sweep.MaxJobs)
+		return o, sweep.InputErrorf("--jobs %d: each job has a Postgres and a broker of its own; at most %d are started", o.Jobs, sweep.MaxJobs)
 	case o.Jobs > 1 && byURL:
-		return o, sweep.Invalid("--jobs %d needs as many servers: with --postgres or --broker by URL there is one job", o.Jobs)
+		return o, sweep.InputErrorf("--jobs %d needs as many servers: with --postgres or --broker by URL there is one job", o.Jobs)
 	case byURL:
 		o.Jobs = 1
 	case o.Jobs == 0:
@@ -136,7 +136,7 @@ func (o Options) withDefaults() (Options, error) {
 	o.Out, o.Log = cmp.Or(o.Out, DefaultOut), cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	for _, k := range o.Faults {
 		if err := k.Validate(); err != nil {
-			return o, sweep.Invalid("%v", err)
+			return o, sweep.InputErrorf("%v", err)
 		}
 	}
 	return o, nil
@@ -145,7 +145,7 @@ func (o Options) withDefaults() (Options, error) {
 // sessionOptions returns the options that choose the servers.
 func (o Options) sessionOptions() session.Options {
 	return session.Options{
-		Jobs: o.Jobs, Adaptive: o.mayAddJobs, Broker: o.Broker, Registry: o.Registry, Pull: o.Pull,
+		Jobs: o.Jobs, CanAddJobs: o.mayAddJobs, Broker: o.Broker, Registry: o.Registry, PullPolicy: o.Pull,
 		Stack: stack.Options{Postgres: o.Postgres, PostgresBin: o.PostgresBin, PostgresImage: o.PostgresImage, BrokerImage: o.BrokerImage, Log: o.Log},
 	}
 }
@@ -153,8 +153,8 @@ func (o Options) sessionOptions() session.Options {
 // sweepOptions returns the options that concern one run.
 func (o Options) sweepOptions() sweep.Options {
 	return sweep.Options{
-		Orders: o.Orders, Faults: o.Faults, Points: o.Points, Depth: o.Depth, Budget: o.Budget, ProveOverdue: o.ProveOverdue,
-		Chain: o.Chain, Shard: o.Shard, Explore: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep,
-		StopAtFirst: o.StopAtFirst, Replays: o.Replays, Out: o.Out, KeepLogs: o.KeepLogs, Progress: o.Progress, Log: o.Log,
+		Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,
+		MaxChainLength: o.Chain, Shard: o.Shard, ExploreTime: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep,
+		StopAtFirst: o.StopAtFirst, Replays: o.Replays, OutputDir: o.Out, KeepLogsDir: o.KeepLogs, Progress: o.Progress, Log: o.Log,
 	}
 }

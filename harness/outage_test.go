@@ -109,5 +109,5 @@ func claimAndReap(givesUp bool) targets.RoleFunc {
 
 // outageCells are the outages that a sweep plans for the first recorded run.
 func outageCells(r *run) []plan.Cell {
-	return plan.New(r.Recorder.Recordings[:1], plan.Options{}).OfRow("broker-outage", "relay-postgres-outage", "consumer-outage", "claim-outage")
+	return plan.New(r.Recorder.Recordings[:1], plan.Options{}).CellsOfRows("broker-outage", "relay-postgres-outage", "consumer-outage", "claim-outage")
 }

@@ -27,7 +27,7 @@ func TestAnOutageExhaustsLimitedRetries(t *testing.T) {
 				sc := parseScenario(t, "workload: [{place: {order: o1}}, {place: {order: o2}}]\n"+
 					"faults: [{at: relay.0/broker \"publish\" #1 before, do: cut"+away+"}]\n")
 				v := runTrials(t, s, target, sc, 1)[0]
-				if !v.AllFired() || v.Judgement.Verdict != want {
+				if !v.AllFaultsFired() || v.Judgement.Verdict != want {
 					t.Errorf("%s: %s, want %s\n%s", v.Scenario.Faults[0], v.Judgement.Verdict, want, judgementText(v))
 				}
 			}
@@ -58,7 +58,7 @@ func TestAnOutageExhaustsLimitedDeliveries(t *testing.T) {
 					want = properties.Pass
 				}
 				v, err := r.try(t.Context(), 0, cell.Scenario)
-				if err != nil || !v.AllFired() || v.Judgement.Verdict != want {
+				if err != nil || !v.AllFaultsFired() || v.Judgement.Verdict != want {
 					t.Errorf("%s: %s, want %s: %v\n%s", cell, v.Judgement.Verdict, want, err, judgementText(v))
 				}
 			}

@@ -14,11 +14,11 @@ import (
 // giveUpOnEvent writes an event under a per-customer lock with a short timeout. Its bug: after a timeout it
 // commits the order without the event.
 func giveUpOnEvent(ctx context.Context) error {
-	var db parts.Pool
+	var db parts.ConnPool
 	defer db.Close()
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
 		event := parts.NewEvent(req.Order, req.Customer)
-		return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+		return db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 			return inTransaction(ctx, conn, req, func() error {
 				if _, err := conn.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer); err != nil {
 					return err
@@ -54,7 +54,7 @@ func TestAHoldLastsThroughAPause(t *testing.T) {
 faults: [{at: 'app.0/postgres "commit" #1 before', do: hold, until: 'app.1/postgres "commit" #1 after'}]
 `)
 	v := runTrials(t, borrowSession(t), findBuiltin(t, "polling").Target, sc, 1)[0]
-	if v.Judgement.Verdict != properties.Pass || !v.AllFired() {
+	if v.Judgement.Verdict != properties.Pass || !v.AllFaultsFired() {
 		t.Errorf("%s, want pass: %s", v.Judgement.Verdict, judgementText(v))
 	}
 }

@@ -18,8 +18,8 @@ import (
 var turns = struct {
 	sync.Mutex
 	running int
-	gauge   *machine.Gauge
-}{gauge: machine.NewGauge(os.TempDir())}
+	gauge   *machine.LoadGauge
+}{gauge: machine.NewLoadGauge(os.TempDir())}
 
 // doubleParallelLimit doubles -parallel, which is then only the upper limit for [turns].
 func doubleParallelLimit() error {

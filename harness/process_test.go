@@ -130,7 +130,7 @@ func TestMigrationCommand(t *testing.T) {
 	target.Committed = startedTwice + ` AND (SELECT count(*) FROM before) = 0`
 	target.Schema.Run = []string{s.servers.Options.Exe}
 	target.Schema.Env = map[string]string{
-		roles.Variable: roles.TargetRole(target.Name, targets.RoleApp), schemaVariable: "{{.Postgres.Database}}",
+		roles.RoleEnvVar: roles.TargetRole(target.Name, targets.RoleApp), schemaVariable: "{{.Postgres.Database}}",
 	}
 	wantPass(t, s, target, oneOrder)
 

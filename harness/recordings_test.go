@@ -19,11 +19,11 @@ var sharedRecordings sync.Map
 // recordUntil gives r the fault-free runs up to the last of the named ones. It reuses the recordings of another test.
 func recordUntil(t *testing.T, r *run, names ...string) {
 	t.Helper()
-	runs := plan.Runs(sweep.Shape(r.Target, r.Options.Orders))
+	runs := plan.Runs(sweep.TargetShape(r.Target, r.Options.Orders))
 	for !slices.Contains(names, runs[len(runs)-1].Name) {
 		runs = runs[:len(runs)-1]
 	}
-	key, err := json.Marshal([]any{r.Target.Manifest, r.Servers.Broker, runs})
+	key, err := json.Marshal([]any{r.Target.Manifest, r.Servers.BrokerVersion, runs})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,6 +39,6 @@ func recordUntil(t *testing.T, r *run, names ...string) {
 		if recorded.Judgement.Verdict != properties.Pass {
 			t.Fatalf("the fault-free %s run does not pass:\n%s", rec.Run.Name, judgementText(recorded))
 		}
-		r.Baselines.Learn(recorded)
+		r.Baselines.AddFaultFreeTrial(recorded)
 	}
 }

@@ -47,7 +47,7 @@ func (s *Session) replayFile(ctx context.Context, target targets.Target, path st
 		return nil, err
 	}
 	if !isForTarget(sc, target) {
-		return nil, sweep.Invalid("%s is for the target %s, and this test is of %s: leave its line target out, or move the file to the package that tests %[2]s",
+		return nil, sweep.InputErrorf("%s is for the target %s, and this test is of %s: leave its line target out, or move the file to the package that tests %[2]s",
 			path, sc.Target, sweep.TargetName(target))
 	}
 	replayed, err := s.Replay(ctx, target, sc, max(1, o.Replays), o)

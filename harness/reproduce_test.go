@@ -21,7 +21,7 @@ func TestViolationsOfMutantsAreReproducible(t *testing.T) {
 	// decides whether the other is at the same place.
 	points := map[string]string{"effect-outside-dedupe-transaction": `consumer.0/postgres "commit" #1 unanswered`}
 	for _, b := range builtin.All() {
-		if b.Expected == "" || b.Family != "polling" || b.Brokers != nil {
+		if b.ExpectedViolation == "" || b.ReferenceName != "polling" || b.Brokers != nil {
 			continue
 		}
 		if leftToWhole(b.Name, "mark-before-publish", "send-then-save", "effect-outside-dedupe-transaction") {
@@ -33,11 +33,11 @@ func TestViolationsOfMutantsAreReproducible(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			v := reproducedViolation(t, result, b.Expected)
+			v := reproducedViolation(t, result, b.ExpectedViolation)
 			if v.Order == "" || v.Point == "" || len(v.Evidence) == 0 {
 				t.Errorf("the violation lacks an order, a point or evidence: %+v", v)
 			}
-			wantHistoryFails(t, v, b.Expected)
+			wantHistoryFails(t, v, b.ExpectedViolation)
 			wantCause(t, v, b.Name)
 
 			sc, err := scenario.Load(v.Scenario)
@@ -52,15 +52,15 @@ func TestViolationsOfMutantsAreReproducible(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r.Baselines.Learn(faultFree)
+			r.Baselines.AddFaultFreeTrial(faultFree)
 			for i := range replayCount(t, 2) {
 				again, err := r.try(t.Context(), 0, sc)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if !slices.Contains(triage.ViolatedProperties(again.Judgement), b.Expected) {
+				if !slices.Contains(triage.ViolatedProperties(again.Judgement), b.ExpectedViolation) {
 					t.Errorf("replay %d of %s: %s, which violates %v, want %s:\n%s", i+1, v.Fault,
-						again.Judgement.Verdict, triage.ViolatedProperties(again.Judgement), b.Expected, judgementText(again))
+						again.Judgement.Verdict, triage.ViolatedProperties(again.Judgement), b.ExpectedViolation, judgementText(again))
 				}
 			}
 		})

@@ -28,9 +28,9 @@ func writeOrderAndEvent(ctx context.Context, conn *pgx.Conn, req parts.Request) 
 
 // makeTables creates its tables at its start if they do not exist.
 func makeTables(ctx context.Context) error {
-	var db parts.Pool
+	var db parts.ConnPool
 	defer db.Close()
-	if err := db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+	if err := db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 		_, err := conn.Exec(ctx, `CREATE TABLE IF NOT EXISTS orders (LIKE public.orders INCLUDING ALL);
 			CREATE TABLE IF NOT EXISTS outbox (LIKE public.outbox INCLUDING ALL)`)
 		return err
@@ -43,10 +43,10 @@ func makeTables(ctx context.Context) error {
 // connectForAMoment sends a health check through the proxy, but writes each order over a short-lived connection
 // that bypasses the proxy.
 func connectForAMoment(ctx context.Context) error {
-	var db parts.Pool
+	var db parts.ConnPool
 	defer db.Close()
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
-		if err := db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+		if err := db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 			_, err := conn.Exec(ctx, `SELECT count(*) FROM orders`)
 			return err
 		}); err != nil {
@@ -93,16 +93,16 @@ const slowCommits = `SELECT count(*) FROM pg_stat_activity WHERE datname = curre
 // watchCommit reads the table marker on a second connection while its commit is running. That gives a fault a
 // point in the middle of a commit.
 func watchCommit(ctx context.Context) error {
-	var db parts.Pool
+	var db parts.ConnPool
 	defer db.Close()
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
 		committed := make(chan error, 1)
 		go func() {
-			committed <- db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+			committed <- db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 				return inTransaction(ctx, conn, req, func() error { return writeOrderAndEvent(ctx, conn, req) })
 			})
 		}()
-		err := db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+		err := db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 			for committing := 0; committing == 0; {
 				if err := conn.QueryRow(ctx, slowCommits).Scan(&committing); err != nil {
 					return err
@@ -117,12 +117,12 @@ func watchCommit(ctx context.Context) error {
 
 // beginTwice has two transactions open at once: one records a visit, and the other writes the order.
 func beginTwice(ctx context.Context) error {
-	var db parts.Pool
+	var db parts.ConnPool
 	defer db.Close()
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
-		return db.With(ctx, func(ctx context.Context, first *pgx.Conn) error {
+		return db.WithConn(ctx, func(ctx context.Context, first *pgx.Conn) error {
 			return inTransaction(ctx, first, req, func() error {
-				return db.With(ctx, func(ctx context.Context, second *pgx.Conn) error {
+				return db.WithConn(ctx, func(ctx context.Context, second *pgx.Conn) error {
 					return inTransaction(ctx, second, req, func() error {
 						if _, err := first.Exec(ctx, `INSERT INTO visits VALUES (1)`); err != nil {
 							return err
@@ -137,11 +137,11 @@ func beginTwice(ctx context.Context) error {
 
 // degradeAfterBrokenStart has a bug: if its first connection fails, it writes all later orders without events.
 func degradeAfterBrokenStart(ctx context.Context) error {
-	var db parts.Pool
+	var db parts.ConnPool
 	defer db.Close()
 	var started, degraded atomic.Bool
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
-		err := db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+		err := db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 			started.Store(true)
 			return inTransaction(ctx, conn, req, func() error {
 				if degraded.Load() {
@@ -161,13 +161,13 @@ func degradeAfterBrokenStart(ctx context.Context) error {
 // commitTwice writes the order and its event in two transactions on two
 // connections: a crash between the two commits loses the event.
 func commitTwice(ctx context.Context) error {
-	var db parts.Pool
+	var db parts.ConnPool
 	swapped := false
 	defer db.Close()
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
 		event := parts.NewEvent(req.Order, req.Customer)
-		return db.With(ctx, func(ctx context.Context, orders *pgx.Conn) error {
-			return db.With(ctx, func(ctx context.Context, events *pgx.Conn) error {
+		return db.WithConn(ctx, func(ctx context.Context, orders *pgx.Conn) error {
+			return db.WithConn(ctx, func(ctx context.Context, events *pgx.Conn) error {
 				if os.Getenv(swapVariable) != "" { // on a busy machine a hold can outlast the deadline, which would lose the event
 					ctx = context.WithoutCancel(ctx)
 				}

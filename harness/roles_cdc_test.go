@@ -45,10 +45,10 @@ func relayLate(ctx context.Context) error {
 // writeEventApart commits the order, and then its event in a second transaction. The event names the order by its
 // row id.
 func writeEventApart(ctx context.Context) error {
-	var db parts.Pool
+	var db parts.ConnPool
 	defer db.Close()
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
-		return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+		return db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 			var id int64
 			if err := inTransaction(ctx, conn, req, func() error {
 				return conn.QueryRow(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2) RETURNING id`, req.Order, req.Customer).Scan(&id)

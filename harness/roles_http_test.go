@@ -43,9 +43,9 @@ func byHTTP(name string, app targets.RoleFunc) targets.Target {
 }
 
 // takeOrders serves orders by HTTP until the process is killed. place writes one order and sends the response.
-func takeOrders(place func(ctx context.Context, db *parts.Pool, w http.ResponseWriter, req parts.Request)) targets.RoleFunc {
+func takeOrders(place func(ctx context.Context, db *parts.ConnPool, w http.ResponseWriter, req parts.Request)) targets.RoleFunc {
 	return func(ctx context.Context) error {
-		var db parts.Pool
+		var db parts.ConnPool
 		defer db.Close()
 		mux := http.NewServeMux()
 		mux.HandleFunc("POST /login", func(w http.ResponseWriter, r *http.Request) {
@@ -84,8 +84,8 @@ func takeOrders(place func(ctx context.Context, db *parts.Pool, w http.ResponseW
 }
 
 // logIn records a login in its own transaction.
-func logIn(ctx context.Context, db *parts.Pool, name string) error {
-	return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+func logIn(ctx context.Context, db *parts.ConnPool, name string) error {
+	return db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 		return inTransaction(ctx, conn, parts.Request{}, func() error {
 			_, err := conn.Exec(ctx, `INSERT INTO logins VALUES ($1)`, name)
 			return err
@@ -105,24 +105,24 @@ func respond(w http.ResponseWriter, req parts.Request, err error) {
 	}
 }
 
-func placeInTransaction(ctx context.Context, db *parts.Pool, req parts.Request) error {
-	return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+func placeInTransaction(ctx context.Context, db *parts.ConnPool, req parts.Request) error {
+	return db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 		return inTransaction(ctx, conn, req, func() error { return writeOrderAndEvent(ctx, conn, req) })
 	})
 }
 
 // httpVariations are targets whose app takes orders by HTTP.
 func httpVariations() []targets.Target {
-	right := takeOrders(func(ctx context.Context, db *parts.Pool, w http.ResponseWriter, req parts.Request) {
+	right := takeOrders(func(ctx context.Context, db *parts.ConnPool, w http.ResponseWriter, req parts.Request) {
 		respond(w, req, placeInTransaction(ctx, db, req))
 	})
 	var broker parts.Broker // connects when it is first used
 	return []targets.Target{
 		byHTTP("app-by-http", right),
 		byHTTP("app-by-http-starts-slowly", startSlowly(right)),
-		byHTTP("app-by-http-publishes-in-the-handler", takeOrders(func(ctx context.Context, db *parts.Pool, w http.ResponseWriter, req parts.Request) {
+		byHTTP("app-by-http-publishes-in-the-handler", takeOrders(func(ctx context.Context, db *parts.ConnPool, w http.ResponseWriter, req parts.Request) {
 			event := parts.NewEvent(req.Order, req.Customer)
-			err := db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+			err := db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 				return inTransaction(ctx, conn, req, func() error {
 					_, err := conn.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer)
 					return err
@@ -133,7 +133,7 @@ func httpVariations() []targets.Target {
 			}
 			respond(w, req, err)
 		})),
-		byHTTP("app-by-http-commits-later", takeOrders(func(ctx context.Context, db *parts.Pool, w http.ResponseWriter, req parts.Request) {
+		byHTTP("app-by-http-commits-later", takeOrders(func(ctx context.Context, db *parts.ConnPool, w http.ResponseWriter, req parts.Request) {
 			if req.Op == parts.OpAbort {
 				respond(w, req, placeInTransaction(ctx, db, req))
 				return
@@ -146,10 +146,10 @@ func httpVariations() []targets.Target {
 			}()
 			w.WriteHeader(http.StatusAccepted)
 		})),
-		byHTTP("app-by-http-refuses", takeOrders(func(_ context.Context, _ *parts.Pool, w http.ResponseWriter, _ parts.Request) {
+		byHTTP("app-by-http-refuses", takeOrders(func(_ context.Context, _ *parts.ConnPool, w http.ResponseWriter, _ parts.Request) {
 			http.Error(w, "the warehouse is closed, "+os.Getenv(targets.EnvPostgresURL), http.StatusServiceUnavailable)
 		})),
-		byHTTP("app-by-http-closes", takeOrders(func(_ context.Context, _ *parts.Pool, w http.ResponseWriter, _ parts.Request) {
+		byHTTP("app-by-http-closes", takeOrders(func(_ context.Context, _ *parts.ConnPool, w http.ResponseWriter, _ parts.Request) {
 			if conn, _, err := w.(http.Hijacker).Hijack(); err == nil {
 				_ = conn.Close()
 			}

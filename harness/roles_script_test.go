@@ -91,7 +91,7 @@ func sendMessage(ctx context.Context, conn *pgx.Conn, sql string) error {
 }
 
 // recoverPrepared ends the prepared transactions that nobody has ended for a while.
-func recoverPrepared(end string) parts.Step {
+func recoverPrepared(end string) parts.LoopStep {
 	return func(ctx context.Context, conn *pgx.Conn) (bool, error) {
 		var gid string
 		err := conn.QueryRow(ctx, `SELECT coalesce(min(gid), '') FROM pg_prepared_xacts

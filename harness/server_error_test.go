@@ -46,7 +46,7 @@ func injectServerErrors(r *run, hit func(s scenario.Scenario, n int) bool) *serv
 func killsOfPublish(t *testing.T, target targets.Target) *run {
 	t.Helper()
 	r := prepareRun(t, borrowSession(t), target)
-	r.Options.Orders, r.Options.Faults, r.Options.Points, r.Options.Depth = 1, []faults.Kind{faults.Kill}, `relay.0/broker "publish" #1`, DepthSingle
+	r.Options.Orders, r.Options.Faults, r.Options.PointFilter, r.Options.Depth = 1, []faults.Kind{faults.Kill}, `relay.0/broker "publish" #1`, DepthSingle
 	return r
 }
 

@@ -96,7 +96,7 @@ func TestPersistentServerErrorsEndTheRun(t *testing.T) {
 // A violation is reported even if the servers fail afterwards.
 func TestAServerErrorHidesNoViolation(t *testing.T) {
 	r := killsOfPublish(t, findBuiltin(t, "mark-before-publish").Target)
-	r.Options.Points, r.Options.Replays = `relay.0/postgres "commit" #1`, 3
+	r.Options.PointFilter, r.Options.Replays = `relay.0/postgres "commit" #1`, 3
 	violated := false
 	injectServerErrors(r, func(s scenario.Scenario, _ int) bool {
 		violated = violated || len(violations(r)) > 0
@@ -121,7 +121,7 @@ func TestAServerErrorHidesNoViolation(t *testing.T) {
 // A replay with a server error does not count as a replay.
 func TestAReplayWithAServerErrorIsNotCounted(t *testing.T) {
 	r := killsOfPublish(t, findBuiltin(t, "mark-before-publish").Target)
-	r.Options.Points, r.Options.Replays, r.Options.StopAtFirst = `relay.0/postgres "commit" #1`, 3, true
+	r.Options.PointFilter, r.Options.Replays, r.Options.StopAtFirst = `relay.0/postgres "commit" #1`, 3, true
 	replayed := 0
 	injectServerErrors(r, func(s scenario.Scenario, _ int) bool {
 		found := len(violations(r)) > 0

@@ -65,10 +65,10 @@ func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Re
 // the scenario once without its faults, for comparison. Progress is reported under the phase replay.
 func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario.Scenario, times int, o Options) (Replayed, error) {
 	if times < 1 {
-		return Replayed{}, sweep.Invalid("a scenario is replayed at least once, not %d times", times)
+		return Replayed{}, sweep.InputErrorf("a scenario is replayed at least once, not %d times", times)
 	}
 	if err := sc.Validate(); err != nil {
-		return Replayed{}, sweep.Invalid("%v", err)
+		return Replayed{}, sweep.InputErrorf("%v", err)
 	}
 	r, err := s.newRun(ctx, target, o, sc)
 	if err != nil {
@@ -85,7 +85,7 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	}
 	target = target.WithDefaults()
 	if err := target.Validate(); err != nil {
-		return nil, sweep.Invalid("%v", err)
+		return nil, sweep.InputErrorf("%v", err)
 	}
 	if err := sweep.CheckScenario(sc, target); err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ func TestRandomScenariosAreShrunk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := reproducedViolation(t, result, mutant.Expected)
+	v := reproducedViolation(t, result, mutant.ExpectedViolation)
 	t.Logf("%s: %+v", v.Fault, v.Shrunk)
 	if v.Shrunk == nil || v.Shrunk.Calls == 0 {
 		t.Fatalf("the violation was not shrunk: %+v", v.Shrunk)
@@ -36,9 +36,9 @@ func TestRandomScenariosAreShrunk(t *testing.T) {
 	if v.Fault != faults.FormatFaults(small.Faults) {
 		t.Errorf("the report has the fault %s, the file has %v", v.Fault, small.Faults)
 	}
-	wantHistoryFails(t, v, mutant.Expected)
+	wantHistoryFails(t, v, mutant.ExpectedViolation)
 	for i, again := range runTrials(t, s, mutant.Target, small, replayCount(t, 3)) {
-		if !slices.Contains(triage.ViolatedProperties(again.Judgement), mutant.Expected) {
+		if !slices.Contains(triage.ViolatedProperties(again.Judgement), mutant.ExpectedViolation) {
 			t.Errorf("replay %d: %s", i+1, judgementText(again))
 		}
 	}
@@ -92,7 +92,7 @@ func TestARaceIsFoundAgainByHolds(t *testing.T) {
 			t.Errorf("replay %d is %s: %s", i+1, again.Judgement.Verdict, judgementText(again))
 		}
 	}
-	if left, err := filepath.Glob(filepath.Join(r.Options.Out, "failures", "*.yaml")); err != nil || len(left) != 1 {
+	if left, err := filepath.Glob(filepath.Join(r.Options.OutputDir, "failures", "*.yaml")); err != nil || len(left) != 1 {
 		t.Errorf("%v was left, %v", left, err)
 	}
 }

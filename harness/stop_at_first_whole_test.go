@@ -30,7 +30,7 @@ func TestStopAtFirstShrinksOnlyOneViolation(t *testing.T) {
 	if err := r.Worker(0).Triage(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
-	if !r.Stopped() {
+	if !r.HasStoppedAtViolation() {
 		t.Error("the run has not stopped")
 	}
 	for _, p := range r.Result().Properties {

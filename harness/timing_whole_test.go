@@ -21,7 +21,7 @@ func TestATimingDependentExchangeIsNotApplicable(t *testing.T) {
 	}
 	var cells []plan.Cell
 	for _, point := range []string{`relay.0/broker "publish" #9 before`, `relay.0/broker "publish" #1 before`} {
-		c := plan.Cell{Run: plan.RunStepwise, Fault: parseScenario(t, withFaults(oneOrder, faultAt(point, "cut"))).Faults[0]}
+		c := plan.Cell{RunName: plan.RunStepwise, Fault: parseScenario(t, withFaults(oneOrder, faultAt(point, "cut"))).Faults[0]}
 		c.Scenario = r.Recorder.Recordings[0].Run.Scenario
 		c.Scenario.Faults = []faults.Fault{c.Fault}
 		cells = append(cells, c)
@@ -31,14 +31,14 @@ func TestATimingDependentExchangeIsNotApplicable(t *testing.T) {
 			t.Errorf("%s: %v, %v", cells[i], got, err)
 		}
 	}
-	if err := r.Visit(t.Context(), "sweep", cells[:1]); err != nil {
+	if err := r.RunCells(t.Context(), "sweep", cells[:1]); err != nil {
 		t.Fatal(err)
 	}
 	row := r.Result().Matrix[0]
-	if got := row.Cells[0]; got.Status != report.NotApplicable || got.Reason != plan.ReasonSchedule {
+	if got := row.Cells[0]; got.Status != report.NotApplicable || got.Reason != plan.ReasonDependsOnTiming {
 		t.Errorf("the cell is %s: %s", got.Status, got.Reason)
 	}
-	if report.ReasonSchedule != plan.ReasonSchedule {
+	if report.ReasonSchedule != plan.ReasonDependsOnTiming {
 		t.Error("report.ReasonSchedule differs from plan.ReasonSchedule")
 	}
 	if reported := r.Findings.Result("").Why; len(reported) > 0 {

@@ -21,7 +21,7 @@ func TestViolationFilesAreNamedAfterTheirMutants(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		if findBuiltin(t, sc.Target).Expected == "" || !strings.HasPrefix(filepath.Base(file), sc.Target+"-") {
+		if findBuiltin(t, sc.Target).ExpectedViolation == "" || !strings.HasPrefix(filepath.Base(file), sc.Target+"-") {
 			t.Errorf("%s is for %s", file, sc.Target)
 		}
 	}

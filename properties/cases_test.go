@@ -694,9 +694,9 @@ func cases() []judgedCase {
 		{name: "never applied after a repeat that was not due", history: func() []Event { return zero(forceRedelivery).end() },
 			verdict: UnknownResult, applied: UnknownResult, why: "before the consumer's acknowledgement timeout of 30s"},
 		{name: "applied after a repeat that was not due", history: func() []Event { return zero(forceRedelivery).effect("billing", "o2", 1).end() }, verdict: Pass},
-		{name: "never applied though given again and again", history: func() []Event { return redeliveredInVain(history.MinUselessTries) },
+		{name: "never applied though given again and again", history: func() []Event { return redeliveredInVain(history.MinFailedAttempts) },
 			verdict: Fail, applied: Fail, summary: "kitchen never applied the event of o2"},
-		{name: "not applied yet and given a few times", history: func() []Event { return redeliveredInVain(history.MinUselessTries - 1) },
+		{name: "not applied yet and given a few times", history: func() []Event { return redeliveredInVain(history.MinFailedAttempts - 1) },
 			verdict: UnknownResult, applied: UnknownResult, why: "the consumer has not had enough time"},
 		{name: "never applied by other backlog names", history: func() []Event {
 			return bend(zero(), func(b *builder) { b.backlog = []Backlog{{Consumer: "durable-1"}} }).end()

@@ -10,7 +10,7 @@ import (
 
 func onLink(role faults.Role, server faults.Server) func(Event) bool {
 	return func(e Event) bool {
-		return e.Wire != nil && history.Joins(e.Wire.Link, role, server)
+		return e.Wire != nil && history.IsLinkBetween(e.Wire.Link, role, server)
 	}
 }
 

@@ -86,7 +86,7 @@ func TestRoundsAreOfOneLink(t *testing.T) {
 // An older history may lack the broker's ledger. The wire alone then shows that an event was redelivered without
 // effect.
 func TestAnEventGivenInVainNeedsNoReadingOfTheBroker(t *testing.T) {
-	for times, want := range map[int]Verdict{history.MinUselessTries: Fail, history.MinUselessTries - 1: UnknownResult} {
+	for times, want := range map[int]Verdict{history.MinFailedAttempts: Fail, history.MinFailedAttempts - 1: UnknownResult} {
 		h := slices.DeleteFunc(redeliveredInVain(times), func(e Event) bool { return e.Ledger != nil && e.Ledger.Name == LedgerBroker })
 		for i := range h {
 			h[i].Seq = i + 1

@@ -22,7 +22,7 @@ func slotsReadTwice(apart time.Duration, between func(*builder), list ...Slot) [
 func heldBy(apart time.Duration, restart uint64, checkpointed bool, holders ...Holder) func() []Event {
 	return func() []Event {
 		h := slotsReadTwice(apart, nothing, Slot{Name: "s", Active: true, Confirmed: 1200, Restart: restart, Retained: int64(1200 - restart)})
-		last := history.NewView(h).Latest(LedgerSlots)
+		last := history.NewView(h).LatestReading(LedgerSlots)
 		last.Holders, last.Checkpointed = holders, checkpointed
 		return h
 	}

@@ -97,7 +97,7 @@ type demoRun struct {
 func (d *demoRun) testAllTargets(ctx context.Context, s *harness.Session) error {
 	var mutants, references []int
 	for i, b := range d.targets {
-		if b.Expected != "" {
+		if b.ExpectedViolation != "" {
 			mutants = append(mutants, i)
 		} else {
 			references = append(references, i)
@@ -123,7 +123,7 @@ const ordersPerDemoTrial = 1
 // testTarget tests the i-th target and prints its row.
 func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, showProgress func(harness.Progress)) error {
 	b, o := d.targets[i], d.options
-	o.Progress, o.Orders, o.StopAtFirst = showProgress, ordersPerDemoTrial, b.Expected != ""
+	o.Progress, o.Orders, o.StopAtFirst = showProgress, ordersPerDemoTrial, b.ExpectedViolation != ""
 	if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
 		o.Orders = 2 // a test of event ordering needs two events of one customer
 	}
@@ -131,7 +131,7 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 	if err != nil {
 		return err
 	}
-	result.Expected, result.ExpectedProperty = expectedVerdict(b), b.Expected
+	result.Expected, result.ExpectedProperty = expectedVerdict(b), b.ExpectedViolation
 	result.CaughtBy = report.CaughtBy(result)
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -150,7 +150,7 @@ func selectDemoTargets(names []string, broker string) ([]builtin.Builtin, error)
 	all := builtin.All()
 	if names == nil {
 		return slices.DeleteFunc(all, func(b builtin.Builtin) bool {
-			return !b.On(broker) || b.Brokers == nil && b.Family != defaultDemoTargetFamily
+			return !b.SupportsBroker(broker) || b.Brokers == nil && b.ReferenceName != defaultDemoTargetFamily
 		}), nil
 	}
 	wanted := map[string]bool{}

@@ -23,9 +23,9 @@ func cleanLeftovers(ctx context.Context, notes notePrinter) error {
 func cleanFoldersAndProcesses(notes notePrinter) (removedRuns int, err error) {
 	leftovers, err := stack.Clean()
 	for _, l := range leftovers {
-		if l.Kept != "" {
+		if l.KeepReason != "" {
 			for _, path := range l.Paths {
-				notes.printLabeledLine("kept", "folder %s: %s", path, l.Kept)
+				notes.printLabeledLine("kept", "folder %s: %s", path, l.KeepReason)
 			}
 			continue
 		}
@@ -33,7 +33,7 @@ func cleanFoldersAndProcesses(notes notePrinter) (removedRuns int, err error) {
 		for _, path := range l.Paths {
 			notes.printLabeledLine("removed", "folder %s of a dead run", path)
 		}
-		if l.Running {
+		if l.HadProcesses {
 			notes.printLabeledLine("killed", "the processes that a dead run had left")
 		}
 	}
@@ -44,16 +44,16 @@ func cleanFoldersAndProcesses(notes notePrinter) (removedRuns int, err error) {
 func cleanContainers(ctx context.Context, notes notePrinter) (removedItems int, err error) {
 	leftovers, err := engine.Clean(ctx)
 	if missing, ok := errors.AsType[*engine.MissingError](err); ok {
-		notes.printLabeledLine("engine", "no container engine answers, so doctor did not look for containers: %v", missing.Tried)
+		notes.printLabeledLine("engine", "no container engine answers, so doctor did not look for containers: %v", missing.Cause)
 		return 0, nil
 	}
 	for _, l := range leftovers {
-		if l.Kept != "" {
-			notes.printLabeledLine("kept", "%s %s of the run %s: %s", l.Kind, l.Name, l.Run, l.Kept)
+		if l.KeepReason != "" {
+			notes.printLabeledLine("kept", "%s %s of the run %s: %s", l.Kind, l.Name, l.RunID, l.KeepReason)
 			continue
 		}
 		removedItems++
-		notes.printLabeledLine("removed", "%s %s of the run %s", l.Kind, l.Name, l.Run)
+		notes.printLabeledLine("removed", "%s %s of the run %s", l.Kind, l.Name, l.RunID)
 	}
 	return removedItems, err
 }

@@ -55,10 +55,10 @@ relay: {start: [polling-relay], env: {%s: '%s'}}
 				}
 				logs++
 				// Two lives, and a line each that says what was left out.
-				if most := int64(2*proc.DefaultMaxLog + 1000); info.Size() > most {
+				if most := int64(2*proc.DefaultMaxLogBytes + 1000); info.Size() > most {
 					t.Errorf("%s has %d bytes", path, info.Size())
 				}
-				if info.Size() < proc.DefaultMaxLog && filepath.Base(path) == "relay.0.log" {
+				if info.Size() < proc.DefaultMaxLogBytes && filepath.Base(path) == "relay.0.log" {
 					t.Errorf("%s has %d bytes: that is no flood", path, info.Size())
 				}
 				return nil

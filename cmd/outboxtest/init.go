@@ -260,11 +260,11 @@ func (c *initCommand) saveManifest(path string, text []byte) error {
 	case err == nil && !c.overwriteManifest:
 		schemaNote = "; " + propose.SchemaFile + " exists in another version: --force overwrites it"
 	default:
-		if err := whole.Bytes(schemaPath, docs.ManifestSchema()); err != nil {
+		if err := whole.WriteBytes(schemaPath, docs.ManifestSchema()); err != nil {
 			return exit.BadInput("write the schema for editors: %v", err)
 		}
 	}
-	if err := whole.Bytes(path, text); err != nil {
+	if err := whole.WriteBytes(path, text); err != nil {
 		return exit.BadInput("write the manifest: %v", err)
 	}
 	c.notePrinter.printLabeledLine("wrote", "%s", path+schemaNote)

@@ -71,7 +71,7 @@ func newListCommand(a *cliApp) *cobra.Command {
 func newListOutput() listOutput {
 	l := listOutput{Version: report.Version}
 	for _, b := range builtin.All() {
-		l.Targets = append(l.Targets, listedTarget{b.Name, b.About, expectedVerdict(b), b.Expected, b.Brokers})
+		l.Targets = append(l.Targets, listedTarget{b.Name, b.Description, expectedVerdict(b), b.ExpectedViolation, b.Brokers})
 	}
 	for _, k := range faults.Kinds() {
 		l.Faults = append(l.Faults, listedFault{string(k.Kind), k.About})

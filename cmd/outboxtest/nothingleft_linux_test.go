@@ -158,7 +158,7 @@ func startServers(t *testing.T) *servers {
 	if err != nil {
 		t.Fatal(err)
 	}
-	role := func(name string) (argv, env []string) { return []string{self}, []string{roles.Variable + "=" + name} }
+	role := func(name string) (argv, env []string) { return []string{self}, []string{roles.RoleEnvVar + "=" + name} }
 	_, env := role(roles.Guard)
 	guard, err := proc.StartGuard(t.Context(), self, env)
 	if err != nil {

@@ -43,7 +43,7 @@ func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 	evidence.PrintJudgement(w, r.Judgement, r.History)
 	passed := r.Judgement.Verdict == properties.Pass
 	if passed {
-		for _, event := range history.NewView(r.History).Fired {
+		for _, event := range history.NewView(r.History).FiredFaults {
 			fmt.Fprintf(w, "survived: %s\n", event.Fault.Text)
 		}
 	}
@@ -83,7 +83,7 @@ func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elap
 		for _, v := range p.Violations {
 			property.Violations = append(property.Violations, report.Violation{
 				Summary: v.Summary, Order: v.Order, Evidence: v.Evidence, Fault: faultLine, Command: command,
-				Story: story.Tell(r.History, p.Property, v), ScenarioText: string(text),
+				Story: story.ExplainViolation(r.History, p.Property, v), ScenarioText: string(text),
 				History: r.HistoryFile, Logs: r.Logs, Reproduced: report.Reproduced{Failed: r.Failed, Runs: r.Runs}, Cells: 1,
 			})
 		}

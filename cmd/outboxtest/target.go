@@ -58,7 +58,7 @@ func joinBuiltinNames() string {
 
 // expectedVerdict returns fail for a mutant and pass for a reference.
 func expectedVerdict(b builtin.Builtin) properties.Verdict {
-	if b.Expected != "" {
+	if b.ExpectedViolation != "" {
 		return properties.Fail
 	}
 	return properties.Pass

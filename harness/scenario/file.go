@@ -151,7 +151,7 @@ func Save(path string, s Scenario, comment ...string) error {
 	if err != nil {
 		return fmt.Errorf("write the scenario %s: %w", path, err)
 	}
-	if err := whole.Bytes(path, data); err != nil {
+	if err := whole.WriteBytes(path, data); err != nil {
 		return fmt.Errorf("write the scenario: %w", err)
 	}
 	return nil

@@ -35,10 +35,10 @@ type Descriptor struct {
 	Scheme string
 	// ClientScheme is the scheme of the broker URL that the target's processes get.
 	ClientScheme string
-	// Port is the broker's default port.
-	Port string
-	// Image is the container image that the harness runs by default.
-	Image string
+	// DefaultPort is the broker's default port.
+	DefaultPort string
+	// DefaultImage is the container image that the harness runs by default.
+	DefaultImage string
 	// Compose describes how to recognize this broker in a Docker Compose file.
 	Compose Compose
 
@@ -71,14 +71,14 @@ type Descriptor struct {
 type Compose struct {
 	// Images are the names of the broker's images, without registry and tag.
 	Images []string
-	// Schemes lists the schemes of this broker's URLs. The harness can replace such a URL with the URL of its own
+	// URLSchemes lists the schemes of this broker's URLs. The harness can replace such a URL with the URL of its own
 	// broker.
-	Schemes []string
+	URLSchemes []string
 	// Port is the port that all those images listen on. It is empty if they differ.
 	Port string
-	// NameHints are word prefixes, such as "RABBIT". An environment variable whose name contains such a word is a
+	// EnvNameHints are word prefixes, such as "RABBIT". An environment variable whose name contains such a word is a
 	// setting for this broker.
-	NameHints []string
+	EnvNameHints []string
 	// User, Password and VirtualHost describe where the Compose service sets each of these three values.
 	User, Password, VirtualHost Setting
 }
@@ -87,9 +87,9 @@ type Compose struct {
 // command-line flag if the service has that flag. Otherwise it comes from the first non-empty environment variable
 // in the list, or else from the default.
 type Setting struct {
-	Flag      string
-	Variables []string
-	Default   string
+	Flag         string
+	EnvVariables []string
+	Default      string
 }
 
 // All returns the descriptors of all brokers, in the order in which error messages list them.

@@ -17,17 +17,17 @@ type Builtin struct {
 	NeutralName string
 	Target      targets.Target
 	// ExpectedViolation is the property that a mutant must violate. The field is empty for a reference.
-	Expected string
+	ExpectedViolation string
 	// ReferenceName is the name of the reference that this target is based on.
-	Family string
+	ReferenceName string
 	// Brokers is the list of broker kinds that the target can run on. Nil means all kinds.
 	Brokers []string
 	// Description is a one-line summary of the target. For a mutant, the summary describes the bug.
-	About string
+	Description string
 }
 
 // SupportsBroker reports whether the target can run on a kind of broker.
-func (b Builtin) On(broker string) bool {
+func (b Builtin) SupportsBroker(broker string) bool {
 	return b.Brokers == nil || slices.Contains(b.Brokers, broker)
 }
 
@@ -47,7 +47,7 @@ func All() []Builtin {
 		if e.brokerKinds != nil {
 			t.Broker.Kind = e.brokerKinds[0]
 		}
-		all = append(all, Builtin{Name: e.name, Brokers: e.brokerKinds, NeutralName: e.neutralName, Target: t, Family: family, Expected: e.expectedViolation, About: e.description})
+		all = append(all, Builtin{Name: e.name, Brokers: e.brokerKinds, NeutralName: e.neutralName, Target: t, ReferenceName: family, ExpectedViolation: e.expectedViolation, Description: e.description})
 	}
 	return all
 }

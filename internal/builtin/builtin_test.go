@@ -52,8 +52,8 @@ func TestAll(t *testing.T) {
 	neutral := regexp.MustCompile(`^outbox-\d\d$`)
 	codes := map[string]string{}
 	for i, b := range all {
-		if b.Name != want[i].name || b.Expected != want[i].expected || b.Family != want[i].family {
-			t.Errorf("%d is %s of %s, caught by %q; want %s of %s by %q", i, b.Name, b.Family, b.Expected, want[i].name, want[i].family, want[i].expected)
+		if b.Name != want[i].name || b.ExpectedViolation != want[i].expected || b.ReferenceName != want[i].family {
+			t.Errorf("%d is %s of %s, caught by %q; want %s of %s by %q", i, b.Name, b.ReferenceName, b.ExpectedViolation, want[i].name, want[i].family, want[i].expected)
 		}
 		if err := b.Target.Validate(); err != nil {
 			t.Error(err)
@@ -65,10 +65,10 @@ func TestAll(t *testing.T) {
 			t.Errorf("%s and %s both run as %s", other, b.Name, b.NeutralName)
 		}
 		codes[b.NeutralName] = b.Name
-		if b.Target.Name != b.NeutralName || b.Target.Ref != b.Name || b.About == "" {
+		if b.Target.Name != b.NeutralName || b.Target.Ref != b.Name || b.Description == "" {
 			t.Errorf("%s: %+v", b.Name, b)
 		}
-		if strings.Contains(b.About, "\n") {
+		if strings.Contains(b.Description, "\n") {
 			t.Errorf("%s is described in more than one line", b.Name)
 		}
 		found, ok := Find(b.Name)
@@ -109,10 +109,10 @@ func TestOnlyWhatIsStartedDiffers(t *testing.T) {
 	function := func(t targets.Target, role string) uintptr { return reflect.ValueOf(t.Go[role]).Pointer() }
 	seen := map[uintptr]string{}
 	for _, b := range All() {
-		reference := references[b.Family]
+		reference := references[b.ReferenceName]
 		manifest := b.Target.Manifest
 		manifest.Name = reference.Name
-		if b.Expected != "" && manifest.Relay.Replicas != 1 {
+		if b.ExpectedViolation != "" && manifest.Relay.Replicas != 1 {
 			t.Errorf("%s has %d relays, of which none may hide its bug", b.Name, manifest.Relay.Replicas)
 		}
 		manifest.Relay.Replicas = reference.Relay.Replicas
@@ -142,7 +142,7 @@ func TestOnlyWhatIsStartedDiffers(t *testing.T) {
 				seen[f] = b.Name
 			}
 		}
-		if mutant := b.Expected != ""; len(b.Target.Go) != 3 || (differ != 0) != mutant || differ > 1 {
+		if mutant := b.ExpectedViolation != ""; len(b.Target.Go) != 3 || (differ != 0) != mutant || differ > 1 {
 			t.Errorf("%s: %d of %d functions differ", b.Name, differ, len(b.Target.Go))
 		}
 	}

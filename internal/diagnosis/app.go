@@ -25,8 +25,8 @@ func (o *observation) checkApp() Step {
 
 // checkRunning checks that all instances of a role run and are ready.
 func (o *observation) checkRunning(role faults.Role, notes ...string) Step {
-	lives := map[string]history.Life{}
-	for _, life := range o.view.Lives {
+	lives := map[string]history.ProcessRun{}
+	for _, life := range o.view.ProcessRuns {
 		if history.RoleOf(life.Instance) == role && lives[life.Instance].Ready == nil {
 			lives[life.Instance] = life
 		}
@@ -41,7 +41,7 @@ func (o *observation) checkRunning(role faults.Role, notes ...string) Step {
 		switch life := lives[name]; {
 		case life.Ready != nil:
 			texts = append(texts, fmt.Sprintf("%s is ready after %s", name, shortDuration(life.Ready.At-life.Started.At)))
-		case o.hasReadyRule(role), !o.facts.Ended && !accepted: // a process without a ready rule may still exit at once
+		case o.hasReadyRule(role), !o.facts.HasTrialEnded && !accepted: // a process without a ready rule may still exit at once
 			return Step{State: NotTried}
 		default:
 			texts = append(texts, name+" runs")
@@ -142,16 +142,16 @@ func (o *observation) whyNotCommitted() (why, fix string) {
 func (o *observation) committedBeforeAnswer() bool {
 	return o.call != nil && o.answer != nil && o.answer.Answer.Outcome == history.OK && slices.ContainsFunc(o.view.Events, func(e history.Event) bool {
 		return e.Seq > o.call.Seq && e.Seq < o.answer.Seq && e.Wire != nil && e.Wire.Ended == history.EndedCommit &&
-			history.Joins(e.Wire.Link, faults.App, faults.Postgres)
+			history.IsLinkBetween(e.Wire.Link, faults.App, faults.Postgres)
 	})
 }
 
 // checkPending checks that the pending query runs.
 func (o *observation) checkPending() Step {
-	switch pending := o.view.Latest(history.LedgerPending).Pending; {
+	switch pending := o.view.LatestReading(history.LedgerPending).Pending; {
 	case pending != nil:
 		return okStep(fmt.Sprintf("the query runs, and returns %d", *pending))
-	case !o.facts.Ended || !o.ledgers.hasCommittedQueryRun:
+	case !o.facts.HasTrialEnded || !o.ledgers.hasCommittedQueryRun:
 		return Step{State: NotTried}
 	}
 	return okStep("the query runs")

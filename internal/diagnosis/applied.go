@@ -32,7 +32,7 @@ type missingEffect struct {
 
 func (e missingEffect) wrongStep(why, fix string) Step {
 	o := e.observation
-	backlog := formatFirstItems(o.view.Latest(history.LedgerBroker).Broker, "the broker knows no consumer", func(b history.Backlog) string {
+	backlog := formatFirstItems(o.view.LatestReading(history.LedgerBroker).Broker, "the broker knows no consumer", func(b history.Backlog) string {
 		return fmt.Sprintf("the broker's consumer %s: %d not delivered yet, %d delivered and not acknowledged", truncate(b.Consumer), b.Pending, b.Unacked)
 	})
 	evidence := slices.Concat(o.ledgers.effectEvidence(), backlog,

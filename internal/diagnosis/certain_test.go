@@ -23,7 +23,7 @@ func neverAtBroker(times int) func([]properties.Event, *Facts) []properties.Even
 func noExchange(times int) func([]properties.Event, *Facts) []properties.Event {
 	return func(h []properties.Event, f *Facts) []properties.Event {
 		h = without(noLog(h, f), func(e properties.Event) bool { return e.Wire != nil && e.Wire.Label == "publish" })
-		f.Manifest.Broker.Kind, f.Subjects, f.Published = "rabbitmq", nil, []Message{{Link: "relay.0/broker", Subject: "orders"}}
+		f.Manifest.Broker.Kind, f.Subjects, f.PublishedMessages = "rabbitmq", nil, []Message{{Link: "relay.0/broker", Subject: "orders"}}
 		b := &builder{events: h, conn: 100}
 		b.open("consumer.0/broker").exchange("basic.consume", nil).open("relay.0/broker")
 		for range times {
@@ -50,7 +50,7 @@ func TestCertain(t *testing.T) {
 	unfound := withLedger(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = nil })
 	outside := func(body string, idle bool) func([]properties.Event, *Facts) []properties.Event {
 		return func(h []properties.Event, f *Facts) []properties.Event {
-			f.Idle, f.Published = idle, []Message{{Link: "relay.0/broker", Subject: "invoice.placed", Body: []byte(body)}}
+			f.AreRelaysIdle, f.PublishedMessages = idle, []Message{{Link: "relay.0/broker", Subject: "invoice.placed", Body: []byte(body)}}
 			return noLog(h, f)
 		}
 	}
@@ -59,7 +59,7 @@ func TestCertain(t *testing.T) {
 	}
 	idle := func(vary func([]properties.Event, *Facts) []properties.Event) func([]properties.Event, *Facts) []properties.Event {
 		return func(h []properties.Event, f *Facts) []properties.Event {
-			f.Idle = true
+			f.AreRelaysIdle = true
 			return vary(h, f)
 		}
 	}
@@ -84,7 +84,7 @@ func TestCertain(t *testing.T) {
 		{"an event found again and again, and nobody at the broker", neverAtBroker(3), Event},
 		{"an event found for the first time", neverAtBroker(1), ""},
 		{"a relay that rests", func(h []properties.Event, f *Facts) []properties.Event {
-			f.Resting = true
+			f.AreRelaysInactive = true
 			return absent(h, f)
 		}, Event},
 		{"a relay that starts", absent, ""},

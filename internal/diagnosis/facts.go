@@ -27,18 +27,18 @@ type Message = history.RawMessage
 type Facts struct {
 	Manifest targets.Manifest
 	Failures []Failure
-	// Published holds the first messages that passed the proxies. StoredMessages holds the first messages in the broker's
+	// PublishedMessages holds the first messages that passed the proxies. StoredMessages holds the first messages in the broker's
 	// log.
-	Published, Stored []Message
+	PublishedMessages, StoredMessages []Message
 	// Subjects are the subjects that the trial's stream accepts.
 	Subjects []string
-	// Logs holds the end of each instance's log, by the instance's name.
-	Logs map[string]string
-	// Ended means that the trial has ended, so whatever the history lacks did not happen.
-	Ended bool
-	// Idle means that the relays have finished all the work that they found. AreRelaysInactive means that the relays never
+	// LogTailByInstance holds the end of each instance's log, by the instance's name.
+	LogTailByInstance map[string]string
+	// HasTrialEnded means that the trial has ended, so whatever the history lacks did not happen.
+	HasTrialEnded bool
+	// AreRelaysIdle means that the relays have finished all the work that they found. AreRelaysInactive means that the relays never
 	// connected to Postgres, and have done almost nothing for one delivery deadline.
-	Idle, Resting bool
+	AreRelaysIdle, AreRelaysInactive bool
 
 	// isTrialRunning means that the trial is still running, although [CertainlyWrongStep] has set HasTrialEnded.
 	isTrialRunning bool
@@ -47,7 +47,7 @@ type Facts struct {
 // failedStepIfEnded returns a failed step for something that is missing from the history. If the trial has not ended, the
 // step has the state [NotTried] instead.
 func (f Facts) failedStepIfEnded(what, fix string, evidence ...string) Step {
-	if !f.Ended {
+	if !f.HasTrialEnded {
 		return Step{State: NotTried}
 	}
 	return Step{State: Wrong, What: what, Mend: fix, Evidence: evidence, Seen: true}
@@ -90,7 +90,7 @@ var numberPattern = regexp.MustCompile(`[0-9a-f]*[0-9][0-9a-f]*`)
 func (f Facts) logEvidence(role faults.Role) (lines []string) {
 	const maxLines = 6
 	instance, seen := role.Instance(0).String(), map[string]bool{}
-	text := strings.TrimSpace(f.Logs[instance])
+	text := strings.TrimSpace(f.LogTailByInstance[instance])
 	for _, line := range slices.Backward(strings.Split(text, "\n")) {
 		if key := numberPattern.ReplaceAllString(line, "0"); text != "" && !seen[key] && len(lines) < maxLines {
 			seen[key] = true

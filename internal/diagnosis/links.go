@@ -12,7 +12,7 @@ import (
 
 // checkLinks checks that all traffic of every instance passed its proxies, and that they could read it.
 func (o *observation) checkLinks() Step {
-	if !o.facts.Ended {
+	if !o.facts.HasTrialEnded {
 		return Step{State: NotTried}
 	}
 	if unreadable := slices.DeleteFunc(o.traffic.links(), func(link string) bool { return !o.traffic.summarizeLinks(link).isUnreadable }); len(unreadable) > 0 {
@@ -49,7 +49,7 @@ func (o *observation) checkLinks() Step {
 // the trial is over. It is also certain if a relay does almost nothing and has not connected to Postgres.
 func (o *observation) unusedProxyStep(what string, role faults.Role, server faults.Server) Step {
 	return o.facts.failedStepIfEnded(what+" uses another address"+o.ledgers.bypassNote(), proxyAddressAdvice(role, server)).
-		markCertainIf(!o.facts.isTrialRunning || o.facts.Resting && role == o.view.Publisher() && server == faults.Postgres)
+		markCertainIf(!o.facts.isTrialRunning || o.facts.AreRelaysInactive && role == o.view.Publisher() && server == faults.Postgres)
 }
 
 // mustConnect reports whether the target has the role, and the role cannot do its job without the server.

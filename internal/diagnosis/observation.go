@@ -31,7 +31,7 @@ func observe(h []history.Event, f Facts) *observation {
 
 // allEventsPublished reports whether the relays are idle, and the broker's log has as many messages as there are committed orders.
 func (o *observation) allEventsPublished() bool {
-	return o.facts.Idle && o.ledgers.messageCount() >= len(o.ledgers.committedRows)
+	return o.facts.AreRelaysIdle && o.ledgers.messageCount() >= len(o.ledgers.committedRows)
 }
 
 // ledgers holds the most informative reading of each ledger.
@@ -49,7 +49,7 @@ type ledgers struct {
 }
 
 func readLedgers(v *history.View) ledgers {
-	l := ledgers{effects: v.Latest(history.LedgerApplied).Applied}
+	l := ledgers{effects: v.LatestReading(history.LedgerApplied).Applied}
 	for _, e := range v.Readings(history.LedgerCommitted) {
 		if l.hasCommittedQueryRun = true; len(e.Ledger.Committed) > 0 { // a row counts even if the target deletes it later
 			l.committedRows = e.Ledger.Committed

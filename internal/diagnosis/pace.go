@@ -45,9 +45,9 @@ func MeasurePace(histories [][]history.Event) (p Pace) {
 	var polls, events, orders []time.Duration
 	for _, h := range histories {
 		v := history.NewView(h)
-		for _, life := range v.Lives {
+		for _, life := range v.ProcessRuns {
 			role, up := history.RoleOf(life.Instance), cmp.Or(life.Ready, life.Connected)
-			first := v.Lives[slices.IndexFunc(v.Lives, func(l history.Life) bool { return l.Instance == life.Instance })]
+			first := v.ProcessRuns[slices.IndexFunc(v.ProcessRuns, func(l history.ProcessRun) bool { return l.Instance == life.Instance })]
 			if life == first && up != nil && up.At > life.Started.At && v.HasRole(role) {
 				starts[role] = append(starts[role], up.At-life.Started.At)
 			}
@@ -83,7 +83,7 @@ func pollLabel(v *history.View) (poll label.Label) {
 	idle := map[label.Label]int{}
 	for _, x := range v.Exchanges() {
 		l := label.Of(x.Label)
-		if x.ReplyDelivered() && l.Idle() && history.Joins(x.Link, v.Publisher(), faults.Postgres) &&
+		if x.ReplyDelivered() && l.IsIdle() && history.IsLinkBetween(x.Link, v.Publisher(), faults.Postgres) &&
 			!slices.Contains([]label.Label{label.Commit, label.Rollback, label.Begin, label.Sync}, l.Verb()) {
 			idle[l.WithoutIdle()]++
 		}
@@ -103,7 +103,7 @@ func pollIntervals(v *history.View) (intervals []time.Duration) {
 	notified := map[string]bool{}           // by link: a notification came after the last poll was sent
 	for _, e := range v.Events {
 		switch w := e.Wire; {
-		case poll == "" || w == nil || !history.Joins(w.Link, publisher, faults.Postgres):
+		case poll == "" || w == nil || !history.IsLinkBetween(w.Link, publisher, faults.Postgres):
 		case w.What == history.WireRequest && label.Of(w.Label).WithoutIdle() == poll:
 			if since, waiting := idleSince[w.Link]; waiting {
 				intervals = append(intervals, e.At-since)
@@ -154,11 +154,11 @@ func publishDelays(h []history.Event) (delays []time.Duration) {
 			relayConnectedAt = e.At
 		case label.Of(w.Label) != label.Publish:
 		case w.What == history.WireRequest:
-			orderOf[history.KeyOf(w)] = w.Order
+			orderOf[history.ExchangeKeyOf(w)] = w.Order
 		case w.What == history.WireOneWay:
 			confirm(w.Order, e.At)
 		case w.What == history.WireReply && w.Error == "":
-			confirm(orderOf[history.KeyOf(w)], e.At)
+			confirm(orderOf[history.ExchangeKeyOf(w)], e.At)
 		}
 	}
 	return delays
@@ -168,7 +168,7 @@ func publishDelays(h []history.Event) (delays []time.Duration) {
 // confirms an event. The second ends when the affected instance connects again. Both are 0 if no fault fired, or
 // no event was confirmed.
 func RecoveryTimes(h []history.Event) (confirmed, connected time.Duration) {
-	fired := history.NewView(h).Fired
+	fired := history.NewView(h).FiredFaults
 	for _, e := range h {
 		switch w := e.Wire; {
 		case len(fired) == 0 || e.Seq < fired[0].Seq || w == nil:

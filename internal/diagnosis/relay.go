@@ -27,8 +27,8 @@ func (o *observation) checkEvent() Step {
 		return missingEvent{o, role, o.traffic.summarizeBetween(role, faults.Postgres), o.traffic.summarizeBetween(role, faults.Broker)}.explain()
 	}
 	text := "the log holds " + plural(n, "message")
-	if len(o.facts.Stored) > 0 {
-		text += " on " + strings.Join(subjectsOf(o.facts.Stored), ", ")
+	if len(o.facts.StoredMessages) > 0 {
+		text += " on " + strings.Join(subjectsOf(o.facts.StoredMessages), ", ")
 	}
 	return okStep(text)
 }
@@ -55,10 +55,10 @@ func (e missingEvent) wrongStep(why, fix string) Step {
 }
 
 func (e missingEvent) explain() Step {
-	if len(e.observation.facts.Published) > 0 {
+	if len(e.observation.facts.PublishedMessages) > 0 {
 		return e.explainPublishedButNotStored()
 	}
-	m, bypassed, resting := e.observation.manifest, e.observation.ledgers.bypassNote(), e.observation.facts.Resting
+	m, bypassed, resting := e.observation.manifest, e.observation.ledgers.bypassNote(), e.observation.facts.AreRelaysInactive
 	relay, fixReady, fixLogin := "the relay", "", "read its log; the broker needs the user and the password from "+whereToFindAddress(faults.Broker)+
 		"; some clients do not read them from the URL, so pass {{.Broker.User}} and {{.Broker.Password}}"
 	if m.Relay.InApp {
@@ -104,15 +104,15 @@ func (e missingEvent) explainPublishedButNotStored() Step {
 	fixTopics := func(noun, names string) string {
 		return fmt.Sprintf("publish to {{.Topic}} (the variable %s), or name the %s in the manifest: broker: {topics: [%s]}", targets.EnvTopic, noun, names)
 	}
-	misrouted := slices.DeleteFunc(slices.Clone(f.Published), func(m Message) bool { return len(f.Subjects) == 0 || matchesSubject(f.Subjects, m.Subject) })
+	misrouted := slices.DeleteFunc(slices.Clone(f.PublishedMessages), func(m Message) bool { return len(f.Subjects) == 0 || matchesSubject(f.Subjects, m.Subject) })
 	if len(misrouted) > 0 {
 		subjects, from := quoteAll(subjectsOf(misrouted)), history.InstanceOf(misrouted[0].Link)
 		// The mistake is certain if these messages name the order, and the relays are idle or send them again and again.
 		ofOrder := len(slices.DeleteFunc(misrouted, func(m Message) bool { return len(e.observation.ruleAdvisor().rulesThatFindOrder(m)) == 0 }))
 		return e.wrongStep(fmt.Sprintf("a message of %s was published to the subject %s, and the trial's stream takes %s", from, subjects, quoteAll(f.Subjects)),
-			fixTopics("subjects", subjects)).markCertainIf(ofOrder >= minFailuresToGiveUp || ofOrder > 0 && f.Idle)
+			fixTopics("subjects", subjects)).markCertainIf(ofOrder >= minFailuresToGiveUp || ofOrder > 0 && f.AreRelaysIdle)
 	}
-	subjects, fix := quoteAll(subjectsOf(f.Published)), "check what the broker answered"
+	subjects, fix := quoteAll(subjectsOf(f.PublishedMessages)), "check what the broker answered"
 	if n := e.countMissingExchangeErrors(); n > 0 {
 		return e.wrongStep("a message was published to "+subjects+", and there is no such exchange", fixTopics("exchanges", subjects)).markCertainIf(n >= minFailuresToGiveUp)
 	}
@@ -130,9 +130,9 @@ func (e missingEvent) countMissingExchangeErrors() (n int) {
 	for _, event := range e.observation.view.Events {
 		switch w := event.Wire; {
 		case w == nil || w.What != history.WireReply && w.What != history.WireAnswered:
-		case label.Of(w.Label) == label.BasicConsume && history.Joins(w.Link, faults.Consumer, faults.Broker):
+		case label.Of(w.Label) == label.BasicConsume && history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker):
 			subscribed++
-		case label.Of(w.Label) != label.Publish || !history.Joins(w.Link, e.publisher, faults.Broker):
+		case label.Of(w.Label) != label.Publish || !history.IsLinkBetween(w.Link, e.publisher, faults.Broker):
 		case !strings.HasPrefix(w.Error, "404: NOT_FOUND - no exchange"):
 			return 0
 		case subscribed >= len(e.observation.view.Trial.Consumers):
@@ -146,7 +146,7 @@ func (e missingEvent) countMissingExchangeErrors() (n int) {
 func (e missingEvent) countPollsThatFoundRows() (n int) {
 	tables := e.observation.traffic.summarizeBetween(faults.App, faults.Postgres).writtenTables
 	for _, x := range e.observation.view.Exchanges() {
-		if x.ReplyDelivered() && x.Reply.Wire.Rows != 0 && history.Joins(x.Link, e.publisher, faults.Postgres) && slices.Contains(tables, label.Of(x.Label).Object()) {
+		if x.ReplyDelivered() && x.Reply.Wire.Rows != 0 && history.IsLinkBetween(x.Link, e.publisher, faults.Postgres) && slices.Contains(tables, label.Of(x.Label).Object()) {
 			n++
 		}
 	}
@@ -171,9 +171,9 @@ func matchesSubject(patterns []string, subject string) bool {
 
 const ownStreamAdvice = "your service creates its own stream, but the harness had already created one for these subjects: name your stream in the manifest, and the harness creates none: broker: {stream: ORDERS, topics: ['orders.>']}"
 
-// StreamOverlapFix returns the fix for a target that could not create its NATS stream, because the
+// AdviceForStreamConflict returns the fix for a target that could not create its NATS stream, because the
 // harness's stream already has the same subjects. It returns "" if that did not happen.
-func StreamOverlapFix(h []history.Event) string {
+func AdviceForStreamConflict(h []history.Event) string {
 	if slices.ContainsFunc(h, func(e history.Event) bool {
 		return e.Wire != nil && isSubjectsOverlapError(e.Wire.Label+": "+e.Wire.Error)
 	}) {

@@ -98,7 +98,7 @@ func Steps(h []history.Event, f Facts) (steps []Step) {
 		step.Name, stopped = name, stopped || step.State != OK
 		steps = append(steps, step)
 	}
-	if _, found := FirstWrongStep(steps); !found && f.Ended {
+	if _, found := FirstWrongStep(steps); !found && f.HasTrialEnded {
 		f.explainUntriedSteps(steps)
 	}
 	return steps
@@ -108,7 +108,7 @@ func Steps(h []history.Event, f Facts) (steps []Step) {
 // For example, the outbox has drained, and no event at the broker has the field that the manifest names.
 // While an event may still arrive, or may be lost, nothing is certain.
 func CertainlyWrongStep(h []history.Event, f Facts) (Step, bool) {
-	f.Ended, f.isTrialRunning = true, true
+	f.HasTrialEnded, f.isTrialRunning = true, true
 	step, found := FirstWrongStep(Steps(h, f))
 	return step, found && step.Certain
 }

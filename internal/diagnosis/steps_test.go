@@ -43,8 +43,8 @@ func faultFree() ([]properties.Event, Facts) {
 			Consumer:  &targets.Consumer{Names: []string{"kitchen"}, Applied: "SELECT 1"},
 			Committed: "SELECT ref, id FROM orders", Event: targets.EventRules{Order: "body:$.order", ID: "header:Event-Id"}, Drain: targets.Drain{Polls: 3, Seconds: 2},
 		},
-		Subjects: []string{"orders.*"}, Ended: true,
-		Stored: []Message{{Position: 1, Subject: "orders.placed", Header: map[string][]string{"Event-Id": {"e1"}}, Body: []byte(`{"order":"o1"}`)}},
+		Subjects: []string{"orders.*"}, HasTrialEnded: true,
+		StoredMessages: []Message{{Position: 1, Subject: "orders.placed", Header: map[string][]string{"Event-Id": {"e1"}}, Body: []byte(`{"order":"o1"}`)}},
 	}
 }
 
@@ -214,12 +214,12 @@ var cases = []struct {
 		return h
 	}, Event, []string{"could not create its stream", "broker: {stream: ORDERS"}},
 	{"another subject", func(h []properties.Event, f *Facts) []properties.Event {
-		f.Published = []Message{{Link: "relay.0/broker", Subject: "order.placed"}}
+		f.PublishedMessages = []Message{{Link: "relay.0/broker", Subject: "order.placed"}}
 		return noLog(h, f)
 	}, Event, []string{"a message of relay.0", `the subject "order.placed"`, `takes "orders.*"`}},
 	{"an order under another name", func(h []properties.Event, f *Facts) []properties.Event {
 		f.Manifest.Event.Order = "body:$.ref"
-		f.Stored[0].Body = []byte(`{"data":{"my order":"web-o1","n":17}}`)
+		f.StoredMessages[0].Body = []byte(`{"data":{"my order":"web-o1","n":17}}`)
 		return withLedger(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order, l.Log[0].Unread = "", "no order: looked for body:$.ref" })(h, f)
 	}, Understood, []string{"looked for body:$.ref", `the order is at body:$.data["my order"] and at body:$.data.n`, "its body: {"}},
 	{"an event of another order", withLedger(properties.LedgerLog, func(l *properties.Ledger) { l.Log[0].Order = "c9" }),
@@ -286,7 +286,7 @@ func TestSteps(t *testing.T) {
 // Of a trial that goes on nothing is wrong yet, however little of it is there.
 func TestStepsOfTheBeginning(t *testing.T) {
 	whole, f := faultFree()
-	f.Ended = false
+	f.HasTrialEnded = false
 	before := 0
 	for n := range len(whole) + 1 {
 		ok := 0

@@ -39,7 +39,7 @@ func (t traffic) summarizeLinks(links ...string) *linkSummary {
 
 // summarizeBetween sums up what the links from all instances of a role to a server carried.
 func (t traffic) summarizeBetween(role faults.Role, server faults.Server) *linkSummary {
-	return t.summarizeLinks(slices.DeleteFunc(t.links(), func(link string) bool { return !history.Joins(link, role, server) })...)
+	return t.summarizeLinks(slices.DeleteFunc(t.links(), func(link string) bool { return !history.IsLinkBetween(link, role, server) })...)
 }
 
 // evidence lists the exchanges and the errors between a role and a server.

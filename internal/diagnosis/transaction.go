@@ -58,7 +58,7 @@ func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 	}
 	first, second := commits[min(orderAt, rowAt)], commits[max(orderAt, rowAt)]
 	evidence := []string{describeCommit(first), describeCommit(second)}
-	if second.By.CommitsPrepared() {
+	if second.By.IsCommitPrepared() {
 		return Transaction{AtomicityUnknown, both + " are in two transactions, and the later one was prepared: a run shows whether the recovery keeps them together", evidence}
 	}
 	return Transaction{TwoTransactions, both + " are in TWO transactions: a crash between them leaves one without the other. Write both in one transaction", evidence}
@@ -68,7 +68,7 @@ func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 func (o *observation) commitsUntilPublish() []history.Transaction {
 	h := o.view.Events
 	publish := slices.IndexFunc(h, func(e history.Event) bool { return e.Wire != nil && len(e.Wire.Carried()) > 0 })
-	return o.view.Attribute(slices.DeleteFunc(slices.Clone(o.view.Latest(history.LedgerCommits).Commits), func(c history.Commit) bool {
+	return o.view.MatchCommitsToExchanges(slices.DeleteFunc(slices.Clone(o.view.LatestReading(history.LedgerCommits).Commits), func(c history.Commit) bool {
 		return o.call == nil || c.At < o.call.At || publish >= 0 && c.At > h[publish].At
 	}))
 }

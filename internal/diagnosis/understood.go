@@ -11,7 +11,7 @@ import (
 func (o *observation) checkEventIsReadable() Step {
 	rules, log := o.manifest.Event, o.ledgers.brokerLog
 	wrongStep := func(what, fix string) Step {
-		return o.facts.failedStepIfEnded(what, fix, messageEvidence(o.facts.Stored)...).markCertainIf(o.allEventsPublished())
+		return o.facts.failedStepIfEnded(what, fix, messageEvidence(o.facts.StoredMessages)...).markCertainIf(o.allEventsPublished())
 	}
 	if len(log) == 0 {
 		return wrongStep(fmt.Sprintf("the when rule, %s, excludes all %s of the log", rules.When, plural(o.ledgers.ignoredMessageCount, "message")),
@@ -42,7 +42,7 @@ func (o *observation) checkEventIsReadable() Step {
 }
 
 func (o *observation) ruleAdvisor() ruleAdvisor {
-	return ruleAdvisor{o.manifest.Event, o.facts.Stored, o.order, o.ledgers}
+	return ruleAdvisor{o.manifest.Event, o.facts.StoredMessages, o.order, o.ledgers}
 }
 
 // messageEvidence shows the subject, the headers and the start of the body of the first message.

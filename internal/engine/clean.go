@@ -20,9 +20,9 @@ type Leftover struct {
 	Kind string
 	Name string
 	// RunID identifies the run that created the resource. See [Options].
-	Run string
+	RunID string
 	// KeepReason says why Clean did not remove the resource. KeepReason is empty if the resource was removed.
-	Kept string
+	KeepReason string
 }
 
 // removeRetryInterval is the pause between two attempts to remove a run's remaining containers, networks and
@@ -30,11 +30,11 @@ type Leftover struct {
 const removeRetryInterval = 50 * time.Millisecond
 
 // CleanupKind is the name under which [CleanUpRun] is registered with the guard process.
-const UndoRemove = "remove-containers"
+const CleanupKind = "remove-containers"
 
 // CleanUpRun removes all containers, networks and images of a run. The guard process calls CleanUpRun if the
 // harness is killed.
-func Undo(ctx context.Context, run string) error {
+func CleanUpRun(ctx context.Context, run string) error {
 	e, err := findEngine(ctx)
 	if err != nil {
 		return fmt.Errorf("remove the containers of the run %s: %w", run, err)
@@ -58,10 +58,10 @@ func Clean(ctx context.Context) ([]Leftover, error) {
 	var list []Leftover
 	var errs []error
 	for _, t := range all {
-		found := Leftover{Kind: t.kind, Name: t.name, Run: t.labels[runLabel], Kept: reasonToKeep(t.labels)}
-		if found.Kept == "" {
+		found := Leftover{Kind: t.kind, Name: t.name, RunID: t.labels[runLabel], KeepReason: reasonToKeep(t.labels)}
+		if found.KeepReason == "" {
 			if err := e.remove(ctx, t); err != nil {
-				found.Kept = err.Error()
+				found.KeepReason = err.Error()
 				errs = append(errs, err)
 			}
 		}

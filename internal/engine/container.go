@@ -205,7 +205,7 @@ func (c *Container) Tail() string { return c.currentExecution().output.tail() }
 // Stdin returns a writer for the container's standard input, or nil if Spec.PipeStdin is false.
 func (c *Container) Stdin() io.WriteCloser {
 	l := c.currentExecution()
-	if !c.spec.Stdin {
+	if !c.spec.PipeStdin {
 		return nil
 	}
 	return stdinWriter{l}

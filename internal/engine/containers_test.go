@@ -26,7 +26,7 @@ func image() string {
 // connect fails where there is no engine: these tests are asked for by name.
 func connect(t *testing.T, run string) *Engine {
 	t.Helper()
-	e, err := Connect(t.Context(), Options{Run: run})
+	e, err := Connect(t.Context(), Options{RunID: run})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,8 +71,8 @@ func TestContainerLife(t *testing.T) {
 	}
 	c := start(t, e, Spec{
 		Name: "echo", Entrypoint: shell(`echo "$GREETING secret" >&2; cat /etc/made/given; exec cat`), Env: []string{"GREETING=hello=there"},
-		Files: map[string]File{"/etc/made/given": {Text: []byte("given\n"), Mode: 0o644}},
-		Stdin: true, Stdout: true, Secrets: []string{"secret"}, Log: t.TempDir() + "/log",
+		Files:     map[string]File{"/etc/made/given": {Text: []byte("given\n"), Mode: 0o644}},
+		PipeStdin: true, PipeStdout: true, Secrets: []string{"secret"}, LogPath: t.TempDir() + "/log",
 	})
 	if got := read(t, c); got != "given" {
 		t.Errorf("the file holds %q", got)
@@ -119,7 +119,7 @@ func TestContainerLife(t *testing.T) {
 	if got := c.Tail(); got != "hello=there ***\n" {
 		t.Errorf("its output is %q", got)
 	}
-	if log, err := os.ReadFile(c.spec.Log); err != nil || string(log) != strings.Repeat("hello=there ***\n", 2) {
+	if log, err := os.ReadFile(c.spec.LogPath); err != nil || string(log) != strings.Repeat("hello=there ***\n", 2) {
 		t.Errorf("its log is %q, %v", log, err)
 	}
 	for range 2 {
@@ -131,7 +131,7 @@ func TestContainerLife(t *testing.T) {
 
 func TestContainerSignals(t *testing.T) {
 	e := connect(t, "signals")
-	c := start(t, e, Spec{Name: "trap", Stdout: true, Entrypoint: shell(`trap 'exit 7' TERM; echo up; while :; do sleep 0.01; date +%N; done`)})
+	c := start(t, e, Spec{Name: "trap", PipeStdout: true, Entrypoint: shell(`trap 'exit 7' TERM; echo up; while :; do sleep 0.01; date +%N; done`)})
 	read(t, c)
 	if err := c.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
@@ -197,11 +197,11 @@ func TestContainerPortsStay(t *testing.T) {
 
 func TestContainerNetwork(t *testing.T) {
 	e := connect(t, "network")
-	n, err := e.Network(t.Context())
+	n, err := e.CreateNetwork(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := net.Listen("tcp", net.JoinHostPort(n.Gateway, "0"))
+	l, err := net.Listen("tcp", net.JoinHostPort(n.GatewayIP, "0"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,7 +217,7 @@ func TestContainerNetwork(t *testing.T) {
 	}()
 	start(t, e, Spec{Name: "first", Network: n, Entrypoint: shell("sleep 1000")})
 	c := start(t, e, Spec{
-		Name: "second", Network: n, Hosts: map[string]string{"harness": n.Gateway}, Stdout: true,
+		Name: "second", Network: n, ExtraHosts: map[string]string{"harness": n.GatewayIP}, PipeStdout: true,
 		Entrypoint: []string{"bash", "-c", "getent hosts first >/dev/null && echo found; exec 3<>/dev/tcp/harness/" + port + " && echo through"},
 	})
 	if a, b := read(t, c), read(t, c); a != "found" || b != "through" {
@@ -241,7 +241,7 @@ func TestContainerBuild(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := read(t, start(t, e, Spec{Name: "built", Image: built, Stdout: true})); got != "built with care" {
+	if got := read(t, start(t, e, Spec{Name: "built", Image: built, PipeStdout: true})); got != "built with care" {
 		t.Errorf("it says %q", got)
 	}
 	write("FROM " + image() + "\nRUN echo no such thing; false\n")
@@ -252,7 +252,7 @@ func TestContainerBuild(t *testing.T) {
 
 func TestContainerNoImage(t *testing.T) {
 	e := connect(t, "image")
-	e.options.Pull = PullNever
+	e.options.PullPolicy = PullNever
 	if _, err := e.Start(t.Context(), Spec{Name: "x", Image: "outboxtest/nothing:1"}); err == nil || !strings.Contains(err.Error(), "does not have the image outboxtest/nothing:1") {
 		t.Errorf("got %v", err)
 	}
@@ -264,7 +264,7 @@ func TestContainerClean(t *testing.T) {
 	alive, dead := connect(t, "cleanalive"), connect(t, "cleandead")
 	start(t, alive, Spec{Name: "living", Entrypoint: shell("sleep 1000")})
 	dead.harnessProcessIdentity = "1 0@long-ago"
-	n, err := dead.Network(t.Context())
+	n, err := dead.CreateNetwork(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -275,7 +275,7 @@ func TestContainerClean(t *testing.T) {
 	}
 	kept := 0
 	for _, l := range list {
-		if l.Run == "cleanalive" && l.Kind == kindContainer && l.Kept != "" {
+		if l.RunID == "cleanalive" && l.Kind == kindContainer && l.KeepReason != "" {
 			kept++
 		}
 	}
@@ -292,7 +292,7 @@ func TestContainerClean(t *testing.T) {
 func TestContainerUndo(t *testing.T) {
 	e := connect(t, "undo")
 	c := start(t, e, Spec{Name: "left", Entrypoint: shell("sleep 1000")})
-	if err := Undo(t.Context(), "undo"); err != nil {
+	if err := CleanUpRun(t.Context(), "undo"); err != nil {
 		t.Fatal(err)
 	}
 	<-c.Done()

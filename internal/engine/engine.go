@@ -40,12 +40,12 @@ const (
 type Options struct {
 	// RunID appears in the labels and names of all containers, networks and images of the run. RunID consists of
 	// lower-case letters and digits.
-	Run string
+	RunID string
 	// Registry is a prefix, such as registry.example.com/mirror, for each image name that has no registry. If
 	// Registry is empty, image names stay unchanged.
 	Registry string
 	// PullPolicy is PullMissing, PullAlways or PullNever. An empty value means PullMissing.
-	Pull string
+	PullPolicy string
 	// Guard is the process that removes the run's containers, networks and images if the harness is killed. If
 	// Guard is nil, these resources stay until [Clean] removes them.
 	Guard *proc.Guard
@@ -79,16 +79,16 @@ func init() { log.SetDefault(log.NewNoopLogger()) }
 // MissingError means that no container engine answers.
 type MissingError struct {
 	// Cause says where Connect looked for an engine, and why connecting failed.
-	Tried error
+	Cause error
 }
 
 // Error returns a message that ends with advice on how to fix the problem.
 func (e *MissingError) Error() string {
-	return "no container engine answers at " + e.Tried.Error() +
+	return "no container engine answers at " + e.Cause.Error() +
 		"; start Docker, or another engine with its API, and have DOCKER_HOST name its socket where it is not a usual one (unix:///run/user/1000/docker.sock)"
 }
 
-func (e *MissingError) Unwrap() error { return e.Tried }
+func (e *MissingError) Unwrap() error { return e.Cause }
 
 // Log returns the logger for reporting slow operations.
 func (e *Engine) Log() *slog.Logger { return e.options.Log }
@@ -106,11 +106,11 @@ func Connect(ctx context.Context, o Options) (*Engine, error) {
 		if set := os.Getenv("DOCKER_HOST"); set != "" {
 			host = "DOCKER_HOST, " + set + ","
 		}
-		return nil, &MissingError{Tried: fmt.Errorf("%s and the usual sockets: %w", host, err)}
+		return nil, &MissingError{Cause: fmt.Errorf("%s and the usual sockets: %w", host, err)}
 	}
 	e.options, e.hasImageByName, e.cancelGuardCleanup = o, map[string]bool{}, func() {}
 	if o.Guard != nil {
-		if e.cancelGuardCleanup, err = o.Guard.Undo(UndoRemove, o.Run); err != nil {
+		if e.cancelGuardCleanup, err = o.Guard.RegisterCleanup(CleanupKind, o.RunID); err != nil {
 			return nil, errors.Join(err, e.client.Close())
 		}
 	}
@@ -174,7 +174,7 @@ func (e *Engine) Host() string { return e.host }
 // is safe to call Close again.
 func (e *Engine) Close() error {
 	e.closeOnce.Do(func() {
-		if e.closeErr = e.removeRun(context.Background(), e.options.Run); e.closeErr == nil {
+		if e.closeErr = e.removeRun(context.Background(), e.options.RunID); e.closeErr == nil {
 			e.cancelGuardCleanup()
 		}
 		e.closeErr = errors.Join(e.closeErr, e.client.Close())

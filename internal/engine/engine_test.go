@@ -94,7 +94,7 @@ func TestKeptFor(t *testing.T) {
 func TestOutput(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "log")
 	var watched []string
-	o, err := newOutputCollector(Spec{Log: log, MaxLog: 40, Stdout: true, Secrets: []string{"", "hunter2"}, Watch: func(l string) { watched = append(watched, l) }})
+	o, err := newOutputCollector(Spec{LogPath: log, MaxLogBytes: 40, PipeStdout: true, Secrets: []string{"", "hunter2"}, OnLine: func(l string) { watched = append(watched, l) }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestOutput(t *testing.T) {
 	for i := range 10 {
 		fmt.Fprintf(stderr, "error %d hunter2\r\n", i) // 12 bytes with its secret hidden
 	}
-	for _, part := range []string{"spl", "it hunter2\n\n" + strings.Repeat("x", proc.MaxLine+1), "\nend"} {
+	for _, part := range []string{"spl", "it hunter2\n\n" + strings.Repeat("x", proc.MaxLineBytes+1), "\nend"} {
 		if _, err := io.WriteString(stdout, part); err != nil {
 			t.Fatal(err)
 		}
@@ -120,9 +120,9 @@ func TestOutput(t *testing.T) {
 	if got := o.tail(); got != "error 9 ***\n" {
 		t.Errorf("the tail is %q", got)
 	}
-	for _, want := range []proc.Line{{Text: "split hunter2"}, {}, {Text: strings.Repeat("x", proc.MaxLine), Cut: true}, {Text: "end"}} {
+	for _, want := range []proc.Line{{Text: "split hunter2"}, {}, {Text: strings.Repeat("x", proc.MaxLineBytes), IsTruncated: true}, {Text: "end"}} {
 		if got, err := o.nextLine(t.Context()); err != nil || got != want {
-			t.Errorf("got %.40q, cut %v, %v, want %.40q", got.Text, got.Cut, err, want.Text)
+			t.Errorf("got %.40q, cut %v, %v, want %.40q", got.Text, got.IsTruncated, err, want.Text)
 		}
 	}
 	if _, err := o.nextLine(t.Context()); !errors.Is(err, io.EOF) {
@@ -135,7 +135,7 @@ func TestOutput(t *testing.T) {
 
 // A container that ends is not held up by lines that nobody reads.
 func TestUnreadOutput(t *testing.T) {
-	o, err := newOutputCollector(Spec{Stdout: true})
+	o, err := newOutputCollector(Spec{PipeStdout: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +154,7 @@ func TestUnreadOutput(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	quiet, err := newOutputCollector(Spec{Stdout: true})
+	quiet, err := newOutputCollector(Spec{PipeStdout: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func (e *Engine) attach(ctx context.Context, id string, s Spec) (*execution, err
 	if err != nil {
 		return nil, err
 	}
-	attached, err := e.client.ContainerAttach(ctx, id, client.ContainerAttachOptions{Stream: true, Stdin: s.Stdin, Stdout: true, Stderr: true})
+	attached, err := e.client.ContainerAttach(ctx, id, client.ContainerAttachOptions{Stream: true, Stdin: s.PipeStdin, Stdout: true, Stderr: true})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("read its output: %w", err), out.close())
 	}

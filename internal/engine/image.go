@@ -70,12 +70,12 @@ func (e *Engine) ensureImage(ctx context.Context, name string) (string, error) {
 	if e.hasImageByName[name] {
 		return name, nil
 	}
-	if e.options.Pull != PullAlways {
+	if e.options.PullPolicy != PullAlways {
 		_, err := e.client.ImageInspect(ctx, name)
 		if err != nil && !errdefs.IsNotFound(err) {
 			return "", fmt.Errorf("look for the image %s: %w", name, err)
 		}
-		if err != nil && e.options.Pull == PullNever {
+		if err != nil && e.options.PullPolicy == PullNever {
 			return "", fmt.Errorf("the engine does not have the image %s, and pulling is turned off: pull the image, or name another one", name)
 		}
 		e.hasImageByName[name] = err == nil

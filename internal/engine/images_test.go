@@ -73,12 +73,12 @@ func nameless(t *testing.T, e *Engine) (id string) {
 func TestContainerBuildLeavesNothing(t *testing.T) {
 	for name, remove := range map[string]func(t *testing.T, e *Engine, die func()) error{
 		"buildclose": func(_ *testing.T, e *Engine, _ func()) error { return e.Close() },
-		"buildundo":  func(t *testing.T, _ *Engine, _ func()) error { return Undo(t.Context(), "buildundo") },
+		"buildundo":  func(t *testing.T, _ *Engine, _ func()) error { return CleanUpRun(t.Context(), "buildundo") },
 		"buildclean": func(t *testing.T, _ *Engine, die func()) error {
 			list, err := Clean(t.Context())
 			var names []string
 			for _, l := range list {
-				if l.Run == "buildclean" && l.Kept != "" {
+				if l.RunID == "buildclean" && l.KeepReason != "" {
 					names = append(names, l.Name)
 				}
 			}

@@ -16,7 +16,7 @@ const (
 
 // resourceLabels returns the labels that are put on each container, network and image of this run.
 func (e *Engine) resourceLabels() map[string]string {
-	return map[string]string{runLabel: e.options.Run, machineLabel: hostname(), processLabel: e.harnessProcessIdentity}
+	return map[string]string{runLabel: e.options.RunID, machineLabel: hostname(), processLabel: e.harnessProcessIdentity}
 }
 
 // processIdentity returns a text that distinguishes this process from all others on this machine.

@@ -15,14 +15,14 @@ type Network struct {
 	// GatewayIP is this machine's IP address in the network. Containers can reach a program that listens on this
 	// address. If the engine runs in a virtual machine, as with Docker Desktop, the address belongs to that
 	// virtual machine. The harness then cannot listen on the address.
-	Gateway string
+	GatewayIP string
 
 	engine *Engine
 	id     string
 }
 
 // CreateNetwork creates a bridge network for the run's containers.
-func (e *Engine) Network(ctx context.Context) (*Network, error) {
+func (e *Engine) CreateNetwork(ctx context.Context) (*Network, error) {
 	n := &Network{engine: e, Name: e.uniqueName("network")}
 	created, err := e.client.NetworkCreate(ctx, n.Name, client.NetworkCreateOptions{Driver: "bridge", Labels: e.resourceLabels()})
 	if err != nil {
@@ -35,10 +35,10 @@ func (e *Engine) Network(ctx context.Context) (*Network, error) {
 	}
 	for _, part := range response.Network.IPAM.Config {
 		if part.Gateway.Is4() {
-			n.Gateway = part.Gateway.String()
+			n.GatewayIP = part.Gateway.String()
 		}
 	}
-	if n.Gateway == "" {
+	if n.GatewayIP == "" {
 		return nil, fmt.Errorf("the network %s has no gateway", n.Name)
 	}
 	return n, nil
@@ -54,7 +54,7 @@ func (n *Network) Remove() error {
 
 // uniqueName returns a name that no other container, network or image in this engine has.
 func (e *Engine) uniqueName(what string) string {
-	return fmt.Sprintf("outboxtest-%s-%d-%s", e.options.Run, e.uniqueNameCounter.Add(1), what)
+	return fmt.Sprintf("outboxtest-%s-%d-%s", e.options.RunID, e.uniqueNameCounter.Add(1), what)
 }
 
 // IP returns the container's IP address in Spec.Network, or in the engine's default network if Spec.Network is

@@ -39,11 +39,11 @@ type recentLine struct {
 }
 
 func newOutputCollector(s Spec) (*outputCollector, error) {
-	maxSize := s.MaxLog
+	maxSize := s.MaxLogBytes
 	if maxSize <= 0 {
-		maxSize = proc.DefaultMaxLog
+		maxSize = proc.DefaultMaxLogBytes
 	}
-	o := &outputCollector{onLine: s.Watch, exited: make(chan struct{}), halfLogBytes: maxSize / 2}
+	o := &outputCollector{onLine: s.OnLine, exited: make(chan struct{}), halfLogBytes: maxSize / 2}
 	var pairs []string
 	for _, secret := range s.Secrets {
 		if secret != "" {
@@ -51,12 +51,12 @@ func newOutputCollector(s Spec) (*outputCollector, error) {
 		}
 	}
 	o.redactor = strings.NewReplacer(pairs...)
-	if s.Stdout {
+	if s.PipeStdout {
 		o.stdoutLines = make(chan proc.Line, maxUnreadLines)
 	}
-	if s.Log != "" {
+	if s.LogPath != "" {
 		var err error
-		if o.logFile, err = os.OpenFile(s.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
+		if o.logFile, err = os.OpenFile(s.LogPath, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
 			return nil, fmt.Errorf("open its log: %w", err)
 		}
 		o.headBytesLeft = o.halfLogBytes
@@ -65,9 +65,9 @@ func newOutputCollector(s Spec) (*outputCollector, error) {
 }
 
 // writers returns the writers for the two output streams. Only one goroutine may use them.
-func (o *outputCollector) writers() (stdout, stderr *proc.Splitter) {
+func (o *outputCollector) writers() (stdout, stderr *proc.LineSplitter) {
 	keep := func(l proc.Line) { o.logLine(l.Text) }
-	stdout, stderr = &proc.Splitter{OnLine: keep}, &proc.Splitter{OnLine: keep}
+	stdout, stderr = &proc.LineSplitter{OnLine: keep}, &proc.LineSplitter{OnLine: keep}
 	if o.stdoutLines != nil {
 		stdout.OnLine = o.enqueue
 	}

@@ -36,7 +36,7 @@ type Spec struct {
 	// Network is the network that the container joins. Nil means the engine's default network.
 	Network *Network
 	// ExtraHosts is a map from additional host names to their IP addresses.
-	Hosts map[string]string
+	ExtraHosts map[string]string
 	// Mounts is a map from a path in the container to a folder or file on this machine. Mounts do not work if the
 	// engine runs on another machine.
 	Mounts map[string]string
@@ -48,15 +48,15 @@ type Spec struct {
 	//
 	// MaxLogBytes is the most output that is logged for each start of the container. Longer output loses its
 	// middle part. Zero means [proc.DefaultMaxLogBytes].
-	Log    string
-	MaxLog int64
+	LogPath     string
+	MaxLogBytes int64
 	// Secrets are replaced by *** in the log, in Tail, and in the lines that OnLine receives.
 	Secrets []string
 	// PipeStdin lets the caller write to the container's standard input. PipeStdout lets the caller read the
 	// container's standard output.
-	Stdin, Stdout bool
+	PipeStdin, PipeStdout bool
 	// OnLine, if set, is called with each line of output as it arrives. The calls never run concurrently.
-	Watch func(line string)
+	OnLine func(line string)
 }
 
 // File is a file to write into a container.
@@ -81,7 +81,7 @@ func (e *Engine) containerRequest(s Spec, image string, ports map[int]int) testc
 		Name: e.uniqueName(s.Name), Image: image, Entrypoint: s.Entrypoint, Cmd: s.Command, Env: env, Labels: e.resourceLabels(),
 		ConfigModifier: func(c *container.Config) {
 			c.WorkingDir, c.User = s.Dir, s.User
-			c.OpenStdin, c.StdinOnce, c.AttachStdin = s.Stdin, s.Stdin, s.Stdin
+			c.OpenStdin, c.StdinOnce, c.AttachStdin = s.PipeStdin, s.PipeStdin, s.PipeStdin
 			c.AttachStdout, c.AttachStderr = true, true
 		},
 	}
@@ -95,8 +95,8 @@ func (e *Engine) containerRequest(s Spec, image string, ports map[int]int) testc
 	var created *container.HostConfig
 	r.HostConfigModifier = func(h *container.HostConfig) {
 		created = h
-		for _, name := range slices.Sorted(maps.Keys(s.Hosts)) {
-			h.ExtraHosts = append(h.ExtraHosts, name+":"+s.Hosts[name])
+		for _, name := range slices.Sorted(maps.Keys(s.ExtraHosts)) {
+			h.ExtraHosts = append(h.ExtraHosts, name+":"+s.ExtraHosts[name])
 		}
 		for _, inside := range slices.Sorted(maps.Keys(s.Mounts)) {
 			h.Mounts = append(h.Mounts, mount.Mount{Type: mount.TypeBind, Source: s.Mounts[inside], Target: inside})

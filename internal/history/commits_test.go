@@ -25,7 +25,7 @@ func TestAttribute(t *testing.T) {
 	wire(60, app, WireRequest, "commit prepared", 1, 2) // never answered
 	commits := []Commit{{At: 5}, {At: 35, Rows: []Changed{{Orders: []string{"o1"}}}}, {At: 45}, {At: 55}, {At: 70}, {At: 80}}
 	want := []string{"", "select v", "update outbox", "delete outbox", "commit prepared", ""}
-	for i, commit := range NewView(h).Attribute(commits) {
+	for i, commit := range NewView(h).MatchCommitsToExchanges(commits) {
 		got := ""
 		if commit.By.Request != nil {
 			got = commit.By.Request.Wire.Label

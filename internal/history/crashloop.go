@@ -4,10 +4,10 @@ import "time"
 
 // CrashLoop is a series of runs of one instance in which the process exited by itself each time.
 type CrashLoop struct {
-	Exits int
-	// Time is the duration from the first exit to the last exit. LastExitStatus says how the last run ended.
-	Time   time.Duration
-	Status string
+	ExitCount int
+	// Duration is the duration from the first exit to the last exit. LastExitStatus says how the last run ended.
+	Duration       time.Duration
+	LastExitStatus string
 }
 
 // CrashLoopOf returns the instance's current series of exits. The count restarts at every event that may end the
@@ -20,10 +20,10 @@ func CrashLoopOf(h []Event, instance string) (loop CrashLoop) {
 		case e.Fault != nil, e.Answer != nil, e.Stall != nil, e.Ledger != nil && e.Ledger.Name == LedgerApplied:
 			loop = CrashLoop{}
 		case e.Process != nil && e.Process.Instance == instance && e.Process.What == ProcessExited:
-			if loop.Exits == 0 {
+			if loop.ExitCount == 0 {
 				first = e.At
 			}
-			loop = CrashLoop{Exits: loop.Exits + 1, Time: e.At - first, Status: e.Process.Status}
+			loop = CrashLoop{ExitCount: loop.ExitCount + 1, Duration: e.At - first, LastExitStatus: e.Process.Status}
 		}
 	}
 	return loop

@@ -26,7 +26,7 @@ func TestWhatEndsACrashLoop(t *testing.T) {
 		"a stall":            {[]Event{{Stall: &Stall{}}}, 15},
 	} {
 		loop := CrashLoopOf(slices.Concat(exits("relay.0", 0, 15), c.between, exits("relay.0", 15, 30)), "relay.0")
-		if loop.Exits != c.want || loop.Time != time.Duration(c.want-1)*time.Second {
+		if loop.ExitCount != c.want || loop.Duration != time.Duration(c.want-1)*time.Second {
 			t.Errorf("%s: %+v, want %d exits", name, loop, c.want)
 		}
 

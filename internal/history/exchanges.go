@@ -12,8 +12,8 @@ type ExchangeKey struct {
 	exchangeNumber uint64
 }
 
-// KeyOf returns the key of the exchange that a wire event belongs to.
-func KeyOf(w *Wire) ExchangeKey { return ExchangeKey{w.Conn, w.Exchange} }
+// ExchangeKeyOf returns the key of the exchange that a wire event belongs to.
+func ExchangeKeyOf(w *Wire) ExchangeKey { return ExchangeKey{w.Conn, w.Exchange} }
 
 // Exchange is a message and the server's answer to it, as far as the proxy saw them.
 type Exchange struct {
@@ -73,10 +73,10 @@ func groupExchanges(h []Event) []Exchange {
 		if w == nil || w.What == WireOpen || w.What == WireClose || w.What == WireOpaque {
 			continue
 		}
-		index, known := indexes[KeyOf(w)]
+		index, known := indexes[ExchangeKeyOf(w)]
 		if !known {
 			index = len(list)
-			indexes[KeyOf(w)], list = index, append(list, Exchange{Link: w.Link, Conn: w.Conn, First: e})
+			indexes[ExchangeKeyOf(w)], list = index, append(list, Exchange{Link: w.Link, Conn: w.Conn, First: e})
 		}
 		list[index].add(e)
 	}

@@ -26,7 +26,7 @@ func ServerOf(link string) faults.Server {
 	return faults.Server(server)
 }
 
-// Joins reports whether the link connects an instance of the role to the server.
-func Joins(link string, role faults.Role, server faults.Server) bool {
+// IsLinkBetween reports whether the link connects an instance of the role to the server.
+func IsLinkBetween(link string, role faults.Role, server faults.Server) bool {
 	return RoleOf(link) == role && ServerOf(link) == server
 }

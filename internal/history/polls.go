@@ -25,7 +25,7 @@ func CountPolls(h []Event, publisher faults.Role, from, until time.Duration) int
 		if w == nil || e.At < from || e.At > until || w.What != WireReply || label.Of(w.Label) == label.Connect {
 			continue
 		}
-		if Joins(w.Link, publisher, faults.Postgres) {
+		if IsLinkBetween(w.Link, publisher, faults.Postgres) {
 			r := request{w.Link, label.Of(w.Label).WithoutIdle()}
 			replies[r]++
 			most = max(most, replies[r])
@@ -39,11 +39,11 @@ func CountPolls(h []Event, publisher faults.Role, from, until time.Duration) int
 // [MaxTimeToConnect] plus ten times the deadline. An example is a client that only opens and closes connections.
 func hasPolledEnough(h []Event, publisher faults.Role, p Promise, from, until time.Duration) bool {
 	polls := CountPolls(h, publisher, from, until)
-	return polls/10 >= p.Polls || polls == 0 && until-from >= MaxAbsence+10*p.Time
+	return polls/10 >= p.Polls || polls == 0 && until-from >= MaxTimeToConnect+10*p.Time
 }
 
-// MinSilence is the minimum time without traffic after which the harness may conclude that a relay does not poll.
-const MinSilence = 5 * time.Second
+// MinTimeWithoutTraffic is the minimum time without traffic after which the harness may conclude that a relay does not poll.
+const MinTimeWithoutTraffic = 5 * time.Second
 
 // hasStoppedPolling reports whether the publisher has sent nothing for so long that it cannot be polling. The silence
 // must be long enough for ten times the number of polls in the delivery deadline. Such a relay either waits for
@@ -62,7 +62,7 @@ func hasStoppedPolling(h []Event, stalls []Stall, publisher faults.Role, p Promi
 			continue
 		}
 		lastMessage = e.At
-		if w.What == WireReply && label.Of(w.Label).Idle() && ServerOf(w.Link) == faults.Postgres {
+		if w.What == WireReply && label.Of(w.Label).IsIdle() && ServerOf(w.Link) == faults.Postgres {
 			if lastPoll > 0 {
 				pause = max(pause, e.At-lastPoll)
 			}
@@ -72,6 +72,6 @@ func hasStoppedPolling(h []Event, stalls []Stall, publisher faults.Role, p Promi
 	if lastMessage == 0 {
 		return false
 	}
-	silence := CountedTime(stalls, lastMessage, at)
-	return silence >= MinSilence && silence/10 >= p.Time && silence/10 >= time.Duration(p.Polls)*pause
+	silence := ElapsedSinceLastStall(stalls, lastMessage, at)
+	return silence >= MinTimeWithoutTraffic && silence/10 >= p.Time && silence/10 >= time.Duration(p.Polls)*pause
 }

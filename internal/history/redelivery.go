@@ -8,10 +8,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// MinUselessTries is the number of failed attempts after which the harness assumes that more attempts will not
+// MinFailedAttempts is the number of failed attempts after which the harness assumes that more attempts will not
 // help. The system must also have been healthy for ten times the delivery deadline. An attempt is a redelivery
 // that a consumer does not apply, a publish of an event that the broker already has, or a restart in a crash loop.
-const MinUselessTries = 5
+const MinFailedAttempts = 5
 
 // MaxRedeliveryWait is the longest time that a trial waits for a redelivery. JetStream and SQS redeliver after 30
 // seconds by default.

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// MinStall is the longest pause of the harness that is normal on a busy machine. A longer pause may have blocked
+// StallThreshold is the longest pause of the harness that is normal on a busy machine. A longer pause may have blocked
 // the target too, because either the whole machine or the proxies were not running.
-const MinStall = 2 * time.Second
+const StallThreshold = 2 * time.Second
 
 // Stall is a period in which the harness did not run while it waited for the outbox.
 type Stall struct {
@@ -34,14 +34,14 @@ type StallDetector struct {
 // Tick records a tick at a time since the trial began. It reports whether the harness stalled before this tick.
 func (t *StallDetector) Tick(now time.Duration) (Stall, bool) {
 	s := Stall{From: t.lastTickAt, For: now - t.lastTickAt}
-	stalled := t.hasTicked && s.For > MinStall
+	stalled := t.hasTicked && s.For > StallThreshold
 	t.lastTickAt, t.hasTicked = now, true
 	return s, stalled
 }
 
-// CountedTime returns how much time the target had to work between from and until. The count restarts at the end
+// ElapsedSinceLastStall returns how much time the target had to work between from and until. The count restarts at the end
 // of each stall of the harness.
-func CountedTime(stalls []Stall, from, until time.Duration) time.Duration {
+func ElapsedSinceLastStall(stalls []Stall, from, until time.Duration) time.Duration {
 	for _, s := range stalls {
 		if s.From < until {
 			from = max(from, s.End())

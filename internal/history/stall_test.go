@@ -11,11 +11,11 @@ func TestTurnsFindStalls(t *testing.T) {
 	var turns StallDetector
 	var found []Stall
 	for _, now := range []time.Duration{
-		time.Hour,                      // the first turn has nothing before it
-		time.Hour + MinStall,           // just in time
-		time.Hour + 2*MinStall + 1,     // too late
-		time.Hour + 2*MinStall + 2,     // again in time
-		2 * time.Hour, 2*time.Hour + 1, // too late, and on from there
+		time.Hour,                        // the first turn has nothing before it
+		time.Hour + StallThreshold,       // just in time
+		time.Hour + 2*StallThreshold + 1, // too late
+		time.Hour + 2*StallThreshold + 2, // again in time
+		2 * time.Hour, 2*time.Hour + 1,   // too late, and on from there
 		2*time.Hour + 1, 2*time.Hour + 1 - 20, // time never runs backwards; if it does, nothing stood still
 	} {
 		if s, stood := turns.Tick(now); stood {
@@ -23,8 +23,8 @@ func TestTurnsFindStalls(t *testing.T) {
 		}
 	}
 	want := []Stall{
-		{From: time.Hour + MinStall, For: MinStall + 1},
-		{From: time.Hour + 2*MinStall + 2, For: time.Hour - 2*MinStall - 2},
+		{From: time.Hour + StallThreshold, For: StallThreshold + 1},
+		{From: time.Hour + 2*StallThreshold + 2, For: time.Hour - 2*StallThreshold - 2},
 	}
 	if !reflect.DeepEqual(found, want) {
 		t.Errorf("found %v, want %v", found, want)
@@ -53,7 +53,7 @@ func TestWaited(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			if got := CountedTime(test.stalls, test.from, test.until); got != test.want {
+			if got := ElapsedSinceLastStall(test.stalls, test.from, test.until); got != test.want {
 				t.Errorf("%d, want %d", got, test.want)
 			}
 		})

@@ -7,9 +7,9 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// MaxAbsence is how long a started process may take to connect to a server before the harness assumes that it
+// MaxTimeToConnect is how long a started process may take to connect to a server before the harness assumes that it
 // never will. On a loaded machine, a start takes many times longer than usual.
-const MaxAbsence = 30 * time.Second
+const MaxTimeToConnect = 30 * time.Second
 
 // TimeAtWork returns the shortest time for which any running process of the role had been working at the time at.
 // A process starts working with its first connection to a server.
@@ -23,7 +23,7 @@ func TimeAtWork(h []Event, stalls []Stall, role faults.Role, at time.Duration) t
 		atWork             bool
 	}
 	lives := map[string]*life{}
-	startTimeout := MaxAbsence
+	startTimeout := MaxTimeToConnect
 	for _, e := range h {
 		if e.At > at {
 			break
@@ -43,9 +43,9 @@ func TimeAtWork(h []Event, stalls []Stall, role faults.Role, at time.Duration) t
 	shortest := at
 	for _, l := range lives {
 		if l.atWork {
-			shortest = min(shortest, CountedTime(stalls, l.connected, at))
+			shortest = min(shortest, ElapsedSinceLastStall(stalls, l.connected, at))
 		} else {
-			shortest = min(shortest, max(0, CountedTime(stalls, l.started, at)-startTimeout))
+			shortest = min(shortest, max(0, ElapsedSinceLastStall(stalls, l.started, at)-startTimeout))
 		}
 	}
 	return shortest
@@ -78,9 +78,9 @@ func timeSinceReconnect(h []Event, stalls []Stall, role faults.Role, at time.Dur
 			}
 		}
 	}
-	shortest := CountedTime(stalls, lastReconnect, at)
+	shortest := ElapsedSinceLastStall(stalls, lastReconnect, at)
 	for _, since := range broken {
-		shortest = min(shortest, max(0, CountedTime(stalls, since, at)-MaxAbsence))
+		shortest = min(shortest, max(0, ElapsedSinceLastStall(stalls, since, at)-MaxTimeToConnect))
 	}
 	return shortest
 }

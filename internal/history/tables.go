@@ -21,7 +21,7 @@ func (v *View) Tables(committed, pending string) Tables {
 	asked, publisher := []string{pending}, v.Publisher()
 	for _, e := range v.Events {
 		w := e.Wire
-		if w != nil && w.What == WireRequest && Joins(w.Link, publisher, faults.Postgres) &&
+		if w != nil && w.What == WireRequest && IsLinkBetween(w.Link, publisher, faults.Postgres) &&
 			!strings.HasPrefix(w.Label, string(label.Insert)) && !slices.Contains(asked, w.Label) {
 			asked = append(asked, w.Label)
 		}

@@ -15,7 +15,7 @@ type Transaction struct {
 	By Exchange
 }
 
-// Attribute finds, for each commit, the exchange during which it happened.
+// MatchCommitsToExchanges finds, for each commit, the exchange during which it happened.
 //
 // Several exchanges may have been in flight. These preferences choose among them, in order:
 //   - The first commit that names an order comes from the app.
@@ -23,7 +23,7 @@ type Transaction struct {
 //   - Such an exchange is also preferred if its connection sent statements for the commit's changes.
 //   - A request that is usually in flight during a commit is preferred to a poll, which is in flight only by chance.
 //   - Among pipelined requests, the last request is preferred.
-func (v *View) Attribute(commits []Commit) (list []Transaction) {
+func (v *View) MatchCommitsToExchanges(commits []Commit) (list []Transaction) {
 	if len(commits) == 0 {
 		return nil
 	}
@@ -93,16 +93,16 @@ func (x Exchange) roleAndLabel() string { return string(x.Role()) + " " + x.Labe
 
 // reportsCommit reports whether the answer itself says that work was committed.
 func (x Exchange) reportsCommit() bool {
-	return x.Answer != nil && x.Answer.Wire.Ended == EndedCommit && !label.Of(x.Label).Idle()
+	return x.Answer != nil && x.Answer.Wire.Ended == EndedCommit && !label.Of(x.Label).IsIdle()
 }
 
-// CommitsPrepared reports whether the request is the second phase of a commit.
-func (x Exchange) CommitsPrepared() bool {
+// IsCommitPrepared reports whether the request is the second phase of a commit.
+func (x Exchange) IsCommitPrepared() bool {
 	return x.Request != nil && strings.HasPrefix(x.Request.Wire.Label, string(label.CommitPrepared))
 }
 
-// OnlyCommits reports whether a label names a request that commits and does nothing else. Holding
+// IsCommitOnlyLabel reports whether a label names a request that commits and does nothing else. Holding
 // such a request keeps its transaction open, with all its rows written.
-func OnlyCommits(text string) bool {
+func IsCommitOnlyLabel(text string) bool {
 	return label.Of(text) == label.Commit || label.Of(text) == label.CommitPrepared
 }

@@ -21,13 +21,13 @@ type View struct {
 	Calls []*Event
 	// Processes lists the events in which a process started, became ready or ended.
 	Processes []*Event
-	// Lives has one entry for each start of a process.
-	Lives []Life
+	// ProcessRuns has one entry for each start of a process.
+	ProcessRuns []ProcessRun
 	// Faults has one entry for each planned fault that the history mentions.
 	Faults []FaultRecord
-	// Fired lists the events in which a fault fired.
-	Fired  []*Event
-	Stalls []Stall
+	// FiredFaults lists the events in which a fault fired.
+	FiredFaults []*Event
+	Stalls      []Stall
 	// Drain tells how the last wait for the outbox ended. It is nil if no wait has ended.
 	Drain *Event
 
@@ -38,8 +38,8 @@ type View struct {
 	cachedCommits   func() []Transaction
 }
 
-// Life is one run of an instance's process. An event that did not happen is nil.
-type Life struct {
+// ProcessRun is one run of an instance's process. An event that did not happen is nil.
+type ProcessRun struct {
 	Instance string // relay.0
 	Started  *Event
 	// Connected is the first connection that the process opened to a server.
@@ -67,7 +67,7 @@ func NewView(events []Event) *View {
 	}
 	v.Trial = cmp.Or(v.Trial, &Trial{})
 	v.cachedExchanges = sync.OnceValue(func() []Exchange { return groupExchanges(events) })
-	v.cachedCommits = sync.OnceValue(func() []Transaction { return v.Attribute(v.Latest(LedgerCommits).Commits) })
+	v.cachedCommits = sync.OnceValue(func() []Transaction { return v.MatchCommitsToExchanges(v.LatestReading(LedgerCommits).Commits) })
 	return v
 }
 
@@ -100,7 +100,7 @@ func (v *View) addProcess(e *Event) {
 	v.Processes = append(v.Processes, e)
 	switch life := v.lastProcessRun(e.Process.Instance); {
 	case e.Process.What == ProcessStarted:
-		v.Lives = append(v.Lives, Life{Instance: e.Process.Instance, Started: e})
+		v.ProcessRuns = append(v.ProcessRuns, ProcessRun{Instance: e.Process.Instance, Started: e})
 	case life == nil:
 	case e.Process.What == ProcessReady:
 		life.Ready = cmp.Or(life.Ready, e)
@@ -109,10 +109,10 @@ func (v *View) addProcess(e *Event) {
 	}
 }
 
-func (v *View) lastProcessRun(instance string) *Life {
-	for i, life := range slices.Backward(v.Lives) {
+func (v *View) lastProcessRun(instance string) *ProcessRun {
+	for i, life := range slices.Backward(v.ProcessRuns) {
 		if life.Instance == instance {
-			return &v.Lives[i]
+			return &v.ProcessRuns[i]
 		}
 	}
 	return nil
@@ -127,7 +127,7 @@ func (v *View) addFault(e *Event) {
 	f.Kind, f.Text = cmp.Or(faults.Kind(e.Fault.Do), f.Kind), cmp.Or(e.Fault.Text, f.Text)
 	switch e.Fault.What {
 	case FaultFired:
-		f.Fired, f.On, v.Fired = e, e.Fault.On, append(v.Fired, e)
+		f.Fired, f.On, v.FiredFaults = e, e.Fault.On, append(v.FiredFaults, e)
 	case FaultReleased:
 		f.Released, f.Why = e, e.Fault.Why
 	case FaultHealed:
@@ -173,17 +173,17 @@ func (v *View) Commits() []Transaction { return v.cachedCommits() }
 // Readings returns all readings of a ledger, such as [LedgerLog].
 func (v *View) Readings(ledger string) []*Event { return v.readingsByLedger[ledger] }
 
-// Latest returns the last reading of a ledger. If the ledger was never read, the result is empty
+// LatestReading returns the last reading of a ledger. If the ledger was never read, the result is empty
 // and has no name.
-func (v *View) Latest(ledger string) *Ledger {
+func (v *View) LatestReading(ledger string) *Ledger {
 	if list := v.readingsByLedger[ledger]; len(list) > 0 {
 		return list[len(list)-1].Ledger
 	}
 	return &Ledger{}
 }
 
-// Final returns the reading of a ledger that is marked [Ledger.Final], or nil.
-func (v *View) Final(ledger string) *Ledger {
+// FinalReading returns the reading of a ledger that is marked [Ledger.Final], or nil.
+func (v *View) FinalReading(ledger string) *Ledger {
 	for _, e := range slices.Backward(v.readingsByLedger[ledger]) {
 		if e.Ledger.Final {
 			return e.Ledger

@@ -8,7 +8,7 @@ import (
 
 func TestViewOfAnEmptyHistory(t *testing.T) {
 	v := NewView(nil)
-	if v.Publisher() != faults.App || v.Drain != nil || v.Call("o1") != nil || v.Final(LedgerLog) != nil || v.Latest(LedgerLog).Name != "" ||
+	if v.Publisher() != faults.App || v.Drain != nil || v.Call("o1") != nil || v.FinalReading(LedgerLog) != nil || v.LatestReading(LedgerLog).Name != "" ||
 		len(v.Exchanges())+len(v.ExchangesAsSent())+len(v.Commits())+len(v.Trial.Orders) > 0 {
 		t.Errorf("the view is not empty: %+v", v)
 	}
@@ -43,8 +43,8 @@ func TestViewSortsEventsBySubject(t *testing.T) {
 	if v.Publisher() != faults.Relay || v.Call("o1") != &h[4] || v.Answer("o1") != nil {
 		t.Errorf("publisher %s, call %v, answer %v", v.Publisher(), v.Call("o1"), v.Answer("o1"))
 	}
-	if len(v.Lives) != 2 || v.Lives[0] != (Life{"relay.0", &h[1], &h[2], &h[3], &h[9]}) || v.Lives[1] != (Life{Instance: "relay.0", Started: &h[10]}) {
-		t.Errorf("lives: %+v", v.Lives)
+	if len(v.ProcessRuns) != 2 || v.ProcessRuns[0] != (ProcessRun{"relay.0", &h[1], &h[2], &h[3], &h[9]}) || v.ProcessRuns[1] != (ProcessRun{Instance: "relay.0", Started: &h[10]}) {
+		t.Errorf("lives: %+v", v.ProcessRuns)
 	}
 	if len(v.Faults) != 1 || v.Faults[0] != (FaultRecord{Index: 3, Kind: faults.Kill, On: "relay.0", Fired: &h[8], Healed: &h[11]}) {
 		t.Errorf("faults: %+v", v.Faults)
@@ -52,7 +52,7 @@ func TestViewSortsEventsBySubject(t *testing.T) {
 	if v.ExchangesAsSent()[0].First != &h[6] || v.Exchanges()[0].First != &h[5] {
 		t.Error("a held request comes to the proxy first, and is sent last")
 	}
-	if v.Final(LedgerLog) != h[12].Ledger || v.Latest(LedgerLog) != h[13].Ledger || len(v.Readings(LedgerLog)) != 2 {
+	if v.FinalReading(LedgerLog) != h[12].Ledger || v.LatestReading(LedgerLog) != h[13].Ledger || len(v.Readings(LedgerLog)) != 2 {
 		t.Errorf("readings: %v", v.Readings(LedgerLog))
 	}
 }

@@ -105,5 +105,5 @@ func (l *List) Save(path string) error {
 	if again, err := parse(text); err != nil || len(l.Known) > 0 && !reflect.DeepEqual(again.Known, l.Known) {
 		return errors.Join(errors.New("the list would change when it is written and read again; give a reason in plain words"), err)
 	}
-	return whole.Bytes(path, text)
+	return whole.WriteBytes(path, text)
 }

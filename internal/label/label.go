@@ -56,8 +56,8 @@ const idleSuffix = " idle"
 // Of converts a string to a Label. Histories and fault points store their labels as strings.
 func Of(text string) Label { return Label(text) }
 
-// Idle reports whether the request read and changed nothing, like a poll that found no row.
-func (l Label) Idle() bool { return strings.HasSuffix(string(l), idleSuffix) }
+// IsIdle reports whether the request read and changed nothing, like a poll that found no row.
+func (l Label) IsIdle() bool { return strings.HasSuffix(string(l), idleSuffix) }
 
 // WithoutIdle returns the label without the suffix " idle".
 func (l Label) WithoutIdle() Label { return Label(strings.TrimSuffix(string(l), idleSuffix)) }

@@ -26,7 +26,7 @@ func TestPartsOfALabel(t *testing.T) {
 		"drop_replication_slot":   {verb: "drop_replication_slot", withoutIdle: "drop_replication_slot"},
 	} {
 		l := Of(text)
-		if got := (parts{l.Verb(), l.WithoutIdle(), l.Object(), l.Idle(), l.EndsTransaction(), l.IsSetup(), l.CreatesSlot()}); got != want {
+		if got := (parts{l.Verb(), l.WithoutIdle(), l.Object(), l.IsIdle(), l.EndsTransaction(), l.IsSetup(), l.CreatesSlot()}); got != want {
 			t.Errorf("%q: got %+v, want %+v", text, got, want)
 		}
 	}
@@ -34,7 +34,7 @@ func TestPartsOfALabel(t *testing.T) {
 
 func TestStatementsOfOneRequest(t *testing.T) {
 	l := Of("begin; update outbox; commit").WithIdle()
-	if got, want := l.Statements(), []Label{Begin, "update outbox", Commit}; !l.Idle() || !slices.Equal(got, want) {
+	if got, want := l.Statements(), []Label{Begin, "update outbox", Commit}; !l.IsIdle() || !slices.Equal(got, want) {
 		t.Errorf("%q has the statements %q, want %q", l, got, want)
 	}
 }

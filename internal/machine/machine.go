@@ -38,7 +38,7 @@ type loadSample struct {
 }
 
 // LoadGauge measures the machine's spare capacity. It is safe for concurrent use.
-type Gauge struct {
+type LoadGauge struct {
 	takeSample func() loadSample
 
 	mu               sync.Mutex
@@ -47,13 +47,13 @@ type Gauge struct {
 }
 
 // NewLoadGauge returns a gauge that measures the CPUs, the memory, and the disk that contains dir.
-func NewGauge(dir string) *Gauge {
-	return &Gauge{takeSample: func() loadSample { return takeSample(dir) }}
+func NewLoadGauge(dir string) *LoadGauge {
+	return &LoadGauge{takeSample: func() loadSample { return takeSample(dir) }}
 }
 
 // TryReserve reports whether the machine has capacity for one more system under test. If so, that capacity counts
 // as used until the gauge takes its next sample.
-func (g *Gauge) TryReserve() bool {
+func (g *LoadGauge) TryReserve() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.lastSample.takenAt) >= minSampleInterval {

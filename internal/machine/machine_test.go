@@ -22,7 +22,7 @@ func TestRoomTakesIdleProcessorsAndMemory(t *testing.T) {
 		"idle, but nobody knows when": {time.Minute, loadSample{idleCPUSeconds: 100, cpuCount: 2, freeBytes: plenty}, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			g := &Gauge{lastSample: loadSample{takenAt: time.Now()}, takeSample: func() loadSample { return c.then }}
+			g := &LoadGauge{lastSample: loadSample{takenAt: time.Now()}, takeSample: func() loadSample { return c.then }}
 			time.Sleep(c.after)
 			c.then.takenAt = time.Now()
 			got := 0

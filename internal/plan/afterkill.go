@@ -29,8 +29,8 @@ func ListenRaceCells(rec Recording) []Cell {
 	if read == nil || commit == nil || commit.Before.N != commit.After.N || publishesEarlierOrder(rec.History, firedAt) {
 		return nil
 	}
-	s.Faults = slices.Insert(commit.Between(read, listen), 1, s.Faults[0])
-	return []Cell{{Run: run.nameAfterFirstFault(), Fault: s.Faults[2], Scenario: s, Rank: rankLateCommit}}
+	s.Faults = slices.Insert(commit.HoldsToCommitBetween(read, listen), 1, s.Faults[0])
+	return []Cell{{RunName: run.nameAfterFirstFault(), Fault: s.Faults[2], Scenario: s, Rank: rankLateCommit}}
 }
 
 // readBeforeListen returns the points of a restarted relay's first read and of the LISTEN after that read. The
@@ -44,7 +44,7 @@ func readBeforeListen(h []history.Event, link faults.Link, killedAt int) (read, 
 			continue
 		}
 		switch l := label.Of(w.Label); {
-		case i < killedAt && l.Idle() && w.What == history.WireReply:
+		case i < killedAt && l.IsIdle() && w.What == history.WireReply:
 			idleReplies[l]++
 		case i < killedAt || w.What != history.WireRequest:
 		case l == label.Listen && idleRead == "":
@@ -72,7 +72,7 @@ func publishesEarlierOrder(h []history.Event, index int) bool {
 // consumer works on several messages at once.
 func ConsumerIsConcurrent(rec Recording) bool {
 	return slices.ContainsFunc(traffic.Read(rec.History).Completed, func(e traffic.Exchange) bool {
-		return e.WithPostgres(faults.Consumer) && e.EndsTx && e.InstanceInTx
+		return e.IsPostgresExchangeOf(faults.Consumer) && e.EndsTx && e.InstanceInTx
 	})
 }
 
@@ -101,7 +101,7 @@ func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 	until := check.Point(faults.After, true)
 	until.N = 1 // the first check after the duplicate was delivered
 	for _, e := range all {
-		if e.Series() == check.Series() && e.Sent < duplicate {
+		if e.Series() == check.Series() && e.SentIndex < duplicate {
 			until.N++
 		}
 	}
@@ -131,14 +131,14 @@ func firstDuplicate(h []history.Event) (first, duplicate int) {
 func checkBeforeEffect(all traffic.List, instance string, delivery int) (check, effect *traffic.Exchange) {
 	for _, e := range all {
 		switch {
-		case e.Sent < delivery || e.Link.Instance.String() != instance || e.Link.Server != faults.Postgres:
-		case e.HasEffect() && (check == nil || e.NamedByReply):
+		case e.SentIndex < delivery || e.Link.Instance.String() != instance || e.Link.Server != faults.Postgres:
+		case e.HasEffect() && (check == nil || e.IsLabeledByReply):
 			return nil, nil
 		case e.HasEffect():
 			return check, &e
 		case e.Label.Verb() == label.Select && e.Label != label.Select:
 			check = &e
-		case e.Label.Idle(): // a write that met an existing row
+		case e.Label.IsIdle(): // a write that met an existing row
 			return nil, nil
 		}
 	}

@@ -30,9 +30,9 @@ const (
 	// LateCommit is the later commit of two overlapping transactions. A hold at this anchor waits for the other
 	// transaction's commit.
 	LateCommit Anchor = "late-commit"
-	// EventInHand is each point at which a role has started to process an event and has not finished. These points
+	// EventInProgress is each point at which a role has started to process an event and has not finished. These points
 	// are just before and just after the first publish, and before each kind of write by a consumer.
-	EventInHand Anchor = "event-in-hand"
+	EventInProgress Anchor = "event-in-hand"
 	// EachCall is each kind of request that a role sends for an order. The fault fires after the server has
 	// processed the request.
 	EachCall Anchor = "each-call"
@@ -64,14 +64,14 @@ type anchorLocator struct {
 }
 
 func newAnchorLocator(run *parsedRun, o Options) *anchorLocator {
-	return &anchorLocator{run, o, slices.SortedFunc(slices.Values(run.exchanges), traffic.BySent)}
+	return &anchorLocator{run, o, slices.SortedFunc(slices.Values(run.exchanges), traffic.CompareBySendTime)}
 }
 
 // findSites returns the places that match an anchor, in the order in which they occur in the run.
 func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 	switch a {
 	case FirstPublish:
-		return l.firstPublishSites(func(e traffic.Exchange) bool { return !e.NamedByReply })
+		return l.firstPublishSites(func(e traffic.Exchange) bool { return !e.IsLabeledByReply })
 	case FirstAckedPublish:
 		return l.firstPublishSites(func(e traffic.Exchange) bool { return e.Shape == traffic.TwoWay })
 	case FirstEffect:
@@ -83,7 +83,7 @@ func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 		return l.claimCommitSites()
 	case LateCommit:
 		return l.lateCommitSites()
-	case EventInHand:
+	case EventInProgress:
 		return l.eventInProgressSites()
 	case EachCall:
 		return l.eachCallSites()
@@ -108,7 +108,7 @@ func (l *anchorLocator) isPublish(e traffic.Exchange) bool {
 
 // carriesEvent reports whether the request or the reply contains an event.
 func (l *anchorLocator) carriesEvent(e traffic.Exchange) bool {
-	return len(l.run.traffic.Wire(e.Sent).Carried())+len(l.run.traffic.Wire(e.Done).Carried()) > 0
+	return len(l.run.traffic.Wire(e.SentIndex).Carried())+len(l.run.traffic.Wire(e.DoneIndex).Carried()) > 0
 }
 
 func (l *anchorLocator) firstPublishSites(match func(traffic.Exchange) bool) []anchorSite {
@@ -148,9 +148,9 @@ func (l *anchorLocator) claimCommitSites() []anchorSite {
 		commits := e.Committed || e.EndsTx && (e.Writes || e.Label == label.Commit)
 		switch {
 		case !commits || seen[kind] || e.Link.Server != faults.Postgres:
-		case e.Link.Is(l.run.publisherRole) && i < firstPublish && e.Done >= starts[l.run.publisherRole]:
+		case e.Link.Is(l.run.publisherRole) && i < firstPublish && e.DoneIndex >= starts[l.run.publisherRole]:
 			seen[kind], ofPublisher = true, append(ofPublisher, l.siteOnAnyReplica(e, faults.Unanswered))
-		case e.Link.Is(faults.Consumer) && consumes && e.Sent > delivery:
+		case e.Link.Is(faults.Consumer) && consumes && e.SentIndex > delivery:
 			seen[kind], ofConsumer = true, append(ofConsumer, l.siteOnAnyReplica(e, faults.Unanswered))
 		}
 	}
@@ -162,7 +162,7 @@ func (l *anchorLocator) lateCommitSites() []anchorSite {
 	switch {
 	case late == nil || early == nil:
 		return nil
-	case history.OnlyCommits(late.Before.Label):
+	case history.IsCommitOnlyLabel(late.Before.Label):
 		return []anchorSite{{late.Before, early.After, late.Before.Link}}
 	}
 	// The late transaction commits with a request that also writes. That request must reach the server, where the
@@ -197,8 +197,8 @@ func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
 	for _, e := range l.exchangesBySendTime {
 		worksOnOrder, maxOfSeries := l.carriesEvent(e) || e.Label == label.Ack && e.Shape == traffic.TwoWay, 1
 		if e.Link.Server == faults.Postgres {
-			worksOnOrder = e.Done >= starts[e.Role()] && e.IsWork()
-			if len(steps) > 0 && e.Sent < steps[0].endIndex {
+			worksOnOrder = e.DoneIndex >= starts[e.Role()] && e.IsWork()
+			if len(steps) > 0 && e.SentIndex < steps[0].endIndex {
 				maxOfSeries = 2
 			}
 		}
@@ -217,7 +217,7 @@ func (l *anchorLocator) maxCallsOf(role faults.Role) int {
 	switch {
 	case role == faults.App && l.options.HarnessPlaysApp:
 		return 0
-	case l.options.Points != "": // the user may name any call
+	case l.options.PointFilter != "": // the user may name any call
 		return len(l.exchangesBySendTime)
 	case role == faults.App && l.run.publisherRole != faults.App: // the app only places orders
 		return 1
@@ -239,11 +239,11 @@ func (l *anchorLocator) workStartsByRole(exchanges traffic.List) map[faults.Role
 		switch _, started := starts[e.Role()]; {
 		case started:
 		case l.carriesEvent(e) && e.Link.Is(faults.Consumer):
-			starts[faults.Consumer] = e.Done
+			starts[faults.Consumer] = e.DoneIndex
 		case l.carriesEvent(e):
 			starts[faults.Relay] = relayCalls[len(relayCalls)-2]
-		case e.WithPostgres(faults.Relay) && e.Done > firstCall && e.IsWork():
-			relayCalls = append(relayCalls, e.Done)
+		case e.IsPostgresExchangeOf(faults.Relay) && e.DoneIndex > firstCall && e.IsWork():
+			relayCalls = append(relayCalls, e.DoneIndex)
 		}
 	}
 	return starts

@@ -31,11 +31,11 @@ const ordersToShowStall = 3
 
 // These are the names of the special fault-free runs in the [Catalogue].
 const (
-	RunOverlap  = "overlap"
-	RunCrossed  = "crossed"
-	RunRivals   = "rivals"
-	RunFirsts   = "firsts"
-	RunTogether = "together"
+	RunOverlap          = "overlap"
+	RunCrossed          = "crossed"
+	RunSameCustomer     = "rivals"
+	RunFirstOrders      = "firsts"
+	RunConcurrentOrders = "together"
 )
 
 // Catalogue returns the special runs and the timed cells of a sweep. To add one, add a row here,
@@ -54,18 +54,18 @@ func Catalogue() []Row {
 		Workload: withTwoApps(placeOrderStep(1), scenario.Step{Overlap: []scenario.Order{numberedOrder(2), numberedOrder(3)}, Crossed: true}),
 		Mutant:   "relay-remembers-an-id-below-the-horizon", Twin: "polling",
 	}, {
-		Name: RunRivals,
+		Name: RunSameCustomer,
 		Reason: "Two orders of one customer overlap. An app that numbers a customer's events, or reads a row and writes it back, may use one value twice. " +
 			"An order that waits for the other's lock is kept waiting: an app that then gives up on the event must not commit the order.",
 		Workload: withTwoApps(placeOrderStep(1), scenario.Step{Overlap: []scenario.Order{numberedOrder(2), {Order: numberedOrder(3).Order, Customer: numberedOrder(1).Customer}}, Blocked: longerThanCommonTimeout}),
 		Mutant:   "app-gives-up-on-its-event", Twin: "polling",
 	}, {
-		Name:     RunFirsts,
+		Name:     RunFirstOrders,
 		Reason:   "The first two orders of one customer overlap on empty tables. Both may have to create the same row, such as a counter.",
 		Workload: withTwoApps(scenario.Step{Overlap: []scenario.Order{numberedOrder(1), numberedOrder(2)}}),
 		Mutant:   "app-skips-a-locked-counter", Twin: "app-creates-its-counter",
 	}, {
-		Name: RunTogether,
+		Name: RunConcurrentOrders,
 		Reason: "One app gets two orders at once. Requests that share a connection share a transaction, " +
 			"and an app that takes a pooled connection for each statement may get the connection of another transaction.",
 		Workload: concurrentRequests,
@@ -76,8 +76,8 @@ func Catalogue() []Row {
 		Reason: "A relay that counts its attempts runs out of retries. It then deletes the event, sets it aside, or skips it for ever.",
 		Anchor: FirstPublish,
 		Faults: []Injection{
-			{Run: RunStepwise, Do: faults.Cut, For: outageDuration, If: NotStreaming},
-			{Run: RunStepwise, Do: faults.Cut, For: streamingOutageDuration, If: Streaming},
+			{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration, OnlyIf: NotStreaming},
+			{Run: RunStepwise, FaultKind: faults.Cut, Duration: streamingOutageDuration, OnlyIf: Streaming},
 		},
 		Mutant: "relay-counts-its-tries", Twin: "relay-doubles-its-pauses",
 	}, {
@@ -88,8 +88,8 @@ func Catalogue() []Row {
 			"If the publish fails too, the event needs the loop that schedules retries, and that loop may have ended.",
 		Anchor: FirstPublish,
 		Faults: []Injection{
-			{Run: RunStepwise, Do: faults.Cut, Server: faults.Postgres, For: outageDuration, If: IsRelay},
-			{Run: RunStepwise, Do: faults.Cut, Server: faults.Postgres, For: outageDuration, If: IsRelay, AlsoAtAnchor: faults.Cut},
+			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Postgres, Duration: outageDuration, OnlyIf: IsRelay},
+			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Postgres, Duration: outageDuration, OnlyIf: IsRelay, AlsoAtAnchor: faults.Cut},
 		},
 		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
 	}, {
@@ -98,78 +98,78 @@ func Catalogue() []Row {
 			"Without the broker, a client that counts its attempts to connect stops, and reports nothing.",
 		Anchor: FirstEffect,
 		Faults: []Injection{
-			{Run: RunStepwise, Do: faults.Cut, For: outageDuration},
-			{Run: RunStepwise, Do: faults.Cut, Server: faults.Broker, For: outageDuration},
+			{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration},
+			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Broker, Duration: outageDuration},
 		},
 		Mutant: "consumer-has-five-deliveries", Twin: "consumer-acknowledges-each",
 	}, {
 		Name:   "claim-outage",
 		Reason: "The event is claimed and not finished. It needs the loop that frees old claims, and that loop may have ended during the outage.",
 		Anchor: ClaimCommit,
-		Faults: []Injection{{Run: RunStepwise, Do: faults.Cut, For: outageDuration}},
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration}},
 		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
 	}, {
 		Name:   "slow-publish",
 		Reason: "A relay that gives the broker one second, as with flush(1.0), and ignores the result marks an event that is only in its memory.",
 		Anchor: FirstAckedPublish,
-		Faults: []Injection{{Run: RunStepwise, Do: faults.Kill, Later: longerThanCommonTimeout}},
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, Delay: longerThanCommonTimeout}},
 		Mutant: "flush-cut-short", Twin: "polling",
 	}, {
 		Name:   "slow-effect",
 		Reason: "A consumer that works on several messages at once, and acknowledges all up to a later one or commits its offset, loses the delayed message.",
 		Anchor: FirstEffects,
-		Faults: []Injection{{Run: RunBatch, Do: faults.Kill, Later: slowEffectDelay, PlusAutoCommit: true}},
+		Faults: []Injection{{Run: RunBatch, FaultKind: faults.Kill, Delay: slowEffectDelay, AddsAutoCommitInterval: true}},
 		Mutant: "consumer-acknowledges-all-before", Twin: "consumer-acknowledges-each",
 	}, {
 		Name: "long-transaction",
 		Reason: "The first order's transaction has been open for long when the second order comes, and it commits last. " +
 			"A relay that looks back a few seconds for late commits, or stays that far behind the clock, skips the first order.",
 		Anchor: LateCommit,
-		Faults: []Injection{{Run: RunOverlap, Do: faults.Hold, Open: longerThanCommonTimeout}},
+		Faults: []Injection{{Run: RunOverlap, FaultKind: faults.Hold, TxOpenTime: longerThanCommonTimeout}},
 		Mutant: "relay-looks-back", Twin: "polling",
 	}, {
 		Name:   "lingering-session",
 		Reason: "A dead process's session may hold an advisory lock or a slot outside any transaction, which the wire does not always show. The restarted process must ask again.",
-		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
-		Faults: []Injection{{Run: RunStepwise, Do: faults.Kill, Restart: faults.BackendsLinger, If: FirstOfRole}},
+		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, Restart: faults.BackendsLinger, OnlyIf: FirstOfRole}},
 		Mutant: "relay-asks-once-to-lead", Twin: "relay-asks-again-to-lead",
 	}, {
 		Name:   "pause",
 		Reason: "The instance's lease expires, and another instance takes the work. An instance without a fence then does the work a second time.",
-		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
-		Faults: []Injection{{Run: RunStepwise, Do: faults.Pause, For: takeoverTime, PlusLease: true}},
+		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Pause, Duration: takeoverTime, AddsLeaseTime: true}},
 		Mutant: "consumer-has-no-fence", Twin: "consumer-has-a-fence",
 	}, {
 		Name:   "pause-one-relay",
 		Reason: "Another relay takes the row meanwhile, or publishes the customer's next event first.",
-		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
-		Faults: []Injection{{Run: RunReplicas, Do: faults.Pause, For: takeoverTime, PlusLease: true, If: IsRelay}},
+		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
+		Faults: []Injection{{Run: RunReplicas, FaultKind: faults.Pause, Duration: takeoverTime, AddsLeaseTime: true, OnlyIf: IsRelay}},
 		Mutant: "relay-leases", Twin: "relay-takes-turns",
 	}, {
 		Name: "stop",
 		Reason: "In the batch run the role holds more events than the one it works on, and its shutdown code may mark them as done. " +
 			"A relay that reads a slot handles a batch from before its start with other code, so it is also stopped in the stepwise run.",
-		Anchor: EventInHand, Broad: true, MinOrders: ordersToShowStall,
+		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
 		Faults: []Injection{
-			{Run: RunBatch, Do: faults.Stop},
-			{Run: RunStepwise, Do: faults.Stop, If: Streaming},
+			{Run: RunBatch, FaultKind: faults.Stop},
+			{Run: RunStepwise, FaultKind: faults.Stop, OnlyIf: Streaming},
 		},
 		Mutant: "relay-marks-when-it-is-stopped", Twin: "relay-rolls-back-when-it-is-stopped",
 	}, {
 		Name:   "silence",
 		Reason: "Any call may lack a timeout. A client without one waits for ever on a connection that carries nothing.",
-		Anchor: EachCall, Broad: true, MinOrders: ordersToShowStall,
+		Anchor: EachCall, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
 		Faults: []Injection{
-			{Run: RunStepwise, Do: faults.Silence},
-			{Run: RunStepwise, Do: faults.Silence, AtRest: true},
+			{Run: RunStepwise, FaultKind: faults.Silence},
+			{Run: RunStepwise, FaultKind: faults.Silence, WhileIdle: true},
 		},
 		Mutant: "relay-has-no-timeout", Twin: "relay-counts-on-tcp",
 	}}
 }
 
 // withTwoApps returns a workload that needs two instances of the app.
-func withTwoApps(steps ...scenario.Step) func(Shape) []scenario.Step {
-	return func(s Shape) []scenario.Step {
+func withTwoApps(steps ...scenario.Step) func(TargetShape) []scenario.Step {
+	return func(s TargetShape) []scenario.Step {
 		if !s.CanRunTwoApps {
 			return nil
 		}
@@ -181,7 +181,7 @@ func withTwoApps(steps ...scenario.Step) func(Shape) []scenario.Step {
 // the second order arrives at the first order's first write. In the other pairs, it arrives after the first
 // order's first, second or third request. These requests are usually BEGIN, the insert of the order, and the
 // insert of the event.
-func concurrentRequests(s Shape) []scenario.Step {
+func concurrentRequests(s TargetShape) []scenario.Step {
 	if !s.TakesConcurrentOrders {
 		return nil
 	}

@@ -7,11 +7,11 @@ import (
 
 // cellsOfRows returns the cells that the named rows have in one recording.
 func cellsOfRows(rec Recording, o Options, names ...string) []Cell {
-	return Plan{Cells: New([]Recording{rec}, o).Runs[0].Cells}.OfRow(names...)
+	return Plan{Cells: New([]Recording{rec}, o).Runs[0].Cells}.CellsOfRows(names...)
 }
 
 func TestEachRowIsComplete(t *testing.T) {
-	runs := Runs(Shape{Orders: 1, Relays: 2, CanAbort: true, CanRunTwoApps: true, TakesConcurrentOrders: true})
+	runs := Runs(TargetShape{Orders: 1, Relays: 2, CanAbort: true, CanRunTwoApps: true, TakesConcurrentOrders: true})
 	names := map[string]bool{}
 	for _, row := range Catalogue() {
 		if names[row.Name] || row.Name == "" || row.Reason == "" || row.Mutant == "" || row.Twin == "" || row.Mutant == row.Twin {
@@ -22,8 +22,8 @@ func TestEachRowIsComplete(t *testing.T) {
 			t.Errorf("%s needs either a workload, or an anchor and faults", row.Name)
 		}
 		for _, in := range row.Faults {
-			if err := in.Do.Validate(); err != nil || !slices.ContainsFunc(runs, func(r Run) bool { return r.Name == in.Run }) {
-				t.Errorf("%s injects %q into the run %q, and one of the two does not exist", row.Name, in.Do, in.Run)
+			if err := in.FaultKind.Validate(); err != nil || !slices.ContainsFunc(runs, func(r Run) bool { return r.Name == in.Run }) {
+				t.Errorf("%s injects %q into the run %q, and one of the two does not exist", row.Name, in.FaultKind, in.Run)
 			}
 		}
 	}

@@ -9,16 +9,16 @@ import (
 
 // Cell is one fault at one point of a recorded run. It is the unit of coverage.
 type Cell struct {
-	Run      string
+	RunName  string
 	Fault    faults.Fault
 	Scenario scenario.Scenario
-	// Row is the name of the [Catalogue] row that created the cell. It is empty for all other cells.
-	Row string
+	// CatalogueRowName is the name of the [Catalogue] row that created the cell. It is empty for all other cells.
+	CatalogueRowName string
 	// Rank orders the cells: the lower the rank, the likelier the cell is to show a bug.
 	Rank int
-	// Postponed is true for a cell that spends most of its time waiting, if a similar cell is tested early.
+	// IsPostponed is true for a cell that spends most of its time waiting, if a similar cell is tested early.
 	// Postponed cells run in the middle of the sweep, in parallel with the chains, which need mostly CPU time.
-	Postponed bool
+	IsPostponed bool
 	// IsSecondFault is true if the cell was planned from a trial with a fault, and not from a recorded run. Such a
 	// cell's fault may not fire, because the target may recover differently next time.
 	IsSecondFault bool
@@ -26,7 +26,7 @@ type Cell struct {
 	Segment *scenario.Segment
 }
 
-func (c Cell) String() string { return c.Run + ": " + c.Fault.String() }
+func (c Cell) String() string { return c.RunName + ": " + c.Fault.String() }
 
 // WithoutChains returns copies of the cells that each get a trial of their own.
 func WithoutChains(cells ...Cell) []Cell {
@@ -37,8 +37,8 @@ func WithoutChains(cells ...Cell) []Cell {
 	return cells
 }
 
-// Omitted is a cell that the planner skips, together with the reason.
-type Omitted struct {
+// OmittedCell is a cell that the planner skips, together with the reason.
+type OmittedCell struct {
 	Run    string       `json:"run"`
 	Fault  faults.Fault `json:"fault"`
 	Reason string       `json:"reason"`
@@ -56,18 +56,18 @@ const (
 	ReasonSameState        = "the same step of another order, or the same message again: a visited cell meets the same state"
 
 	// The next three reasons are for cells that the stepwise run already covers.
-	ReasonStart         = "a session setup: the stepwise run has the same one"
-	ReasonRelays        = "an exchange of the app or the consumer in the run with several relays: the stepwise run has the same one"
+	ReasonSameSetup     = "a session setup: the stepwise run has the same one"
+	ReasonNotARelay     = "an exchange of the app or the consumer in the run with several relays: the stepwise run has the same one"
 	ReasonBeforeOverlap = "an exchange before the transactions overlap: the stepwise run has the same one"
 
 	// The next three reasons are assigned while the sweep runs. Merging the results of shards can also assign the
 	// first of them.
-	ReasonSchedule      = "an exchange that some fault-free runs have and others have not: the schedule's choice"
-	ReasonRecovery      = "a second fault that did not fire in three trials: the target recovered in another way"
-	ReasonAlreadyFailed = "the same fault at the same point has already failed with another order"
+	ReasonDependsOnTiming   = "an exchange that some fault-free runs have and others have not: the schedule's choice"
+	ReasonDifferentRecovery = "a second fault that did not fire in three trials: the target recovered in another way"
+	ReasonAlreadyFailed     = "the same fault at the same point has already failed with another order"
 )
 
-// Reasons lists all reasons for omitting a cell, in the same order as the docs.
-func Reasons() []string {
-	return []string{ReasonIdle, ReasonSetup, ReasonEquivalent, ReasonNextRequest, ReasonTransient, ReasonSecondConnection, ReasonStart, ReasonRelays, ReasonBeforeOverlap, ReasonSameState, ReasonSchedule, ReasonRecovery, ReasonAlreadyFailed}
+// OmissionReasons lists all reasons for omitting a cell, in the same order as the docs.
+func OmissionReasons() []string {
+	return []string{ReasonIdle, ReasonSetup, ReasonEquivalent, ReasonNextRequest, ReasonTransient, ReasonSecondConnection, ReasonSameSetup, ReasonNotARelay, ReasonBeforeOverlap, ReasonSameState, ReasonDependsOnTiming, ReasonDifferentRecovery, ReasonAlreadyFailed}
 }

@@ -12,11 +12,11 @@ import (
 // CellChain is a chain: one scenario that tests several cells in sequence.
 type CellChain struct {
 	Scenario scenario.Scenario
-	// Cells holds, for each segment of the scenario, the index of the cell that the segment tests. The index is -1
+	// CellIndexBySegment holds, for each segment of the scenario, the index of the cell that the segment tests. The index is -1
 	// for a fault-free segment.
-	Cells []int
-	// Orders is a map from each order of the chain to the order of the recorded run that it copies.
-	Orders map[string]string
+	CellIndexBySegment []int
+	// OriginalByOrder is a map from each order of the chain to the order of the recorded run that it copies.
+	OriginalByOrder map[string]string
 }
 
 // NewChain joins cells of one run into one scenario. Every cell must have a segment. The chain begins and ends
@@ -25,18 +25,18 @@ type CellChain struct {
 // bug.
 func NewChain(cells []Cell) CellChain {
 	run := cells[0].Scenario
-	chain := CellChain{Orders: map[string]string{}}
+	chain := CellChain{OriginalByOrder: map[string]string{}}
 	number := 0 // of the segment; the scenario's own workload is 0
 	rename := func(o scenario.Order) scenario.Order {
 		original := o.Order
 		o.Order = fmt.Sprintf("%s-%d", original, number)
-		chain.Orders[o.Order] = original
+		chain.OriginalByOrder[o.Order] = original
 		return o
 	}
 	add := func(s scenario.Segment, cell int) {
 		number++
 		s.Workload = renameOrders(s.Workload, rename)
-		chain.Scenario.Segments, chain.Cells = append(chain.Scenario.Segments, s), append(chain.Cells, cell)
+		chain.Scenario.Segments, chain.CellIndexBySegment = append(chain.Scenario.Segments, s), append(chain.CellIndexBySegment, cell)
 	}
 	faultFree := []scenario.Step{firstPlacement(run)}
 	chain.Scenario = scenario.Scenario{Target: run.Target, Replicas: run.Replicas, Workload: renameOrders(faultFree, rename)}
@@ -55,7 +55,7 @@ func (l CellChain) CellsOfSegments(executed scenario.Scenario) (cells []int) {
 	for _, segment := range executed.Segments {
 		cell := -1
 		if len(segment.Faults) > 0 {
-			cell = l.Cells[slices.IndexFunc(l.Scenario.Segments, func(s scenario.Segment) bool { return s.Workload[0].Has(firstOrder(segment.Workload[0])) })]
+			cell = l.CellIndexBySegment[slices.IndexFunc(l.Scenario.Segments, func(s scenario.Segment) bool { return s.Workload[0].Has(firstOrder(segment.Workload[0])) })]
 		}
 		cells = append(cells, cell)
 	}
@@ -69,7 +69,7 @@ func (l CellChain) Baseline(ofRun *history.Baseline) *history.Baseline {
 		return nil
 	}
 	b := &history.Baseline{Events: map[string]int{}, Apart: ofRun.Apart, Later: ofRun.Later, Told: ofRun.Told}
-	for order, original := range l.Orders {
+	for order, original := range l.OriginalByOrder {
 		if n, known := ofRun.Events[original]; known {
 			b.Events[order] = n
 		}

@@ -73,7 +73,7 @@ func TestWhatIsUnderWayAtACallIsVisitedAlone(t *testing.T) {
 	})
 	reply := rec.History[publish]
 	rec.History = slices.Insert(slices.Delete(rec.History, publish, publish+1), at, reply)
-	cells, _ := ExchangeCells(rec, Options{Points: "publish"})
+	cells, _ := ExchangeCells(rec, Options{PointFilter: "publish"})
 	for _, c := range cells {
 		if c.Segment != nil {
 			t.Errorf("%s is in a chain, and cannot be counted from its call", c)
@@ -82,17 +82,17 @@ func TestWhatIsUnderWayAtACallIsVisitedAlone(t *testing.T) {
 }
 
 func TestChainGivesEveryCellASegment(t *testing.T) {
-	cells, _ := ExchangeCells(twoSteps(), Options{Points: `#2`})
+	cells, _ := ExchangeCells(twoSteps(), Options{PointFilter: `#2`})
 	cells = slices.DeleteFunc(cells, func(c Cell) bool { return c.Segment == nil })
 	links := NewChain(cells)
 	if err := links.Scenario.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	if len(links.Cells) != len(links.Scenario.Segments) {
-		t.Fatalf("%d segments, told of %d", len(links.Scenario.Segments), len(links.Cells))
+	if len(links.CellIndexBySegment) != len(links.Scenario.Segments) {
+		t.Fatalf("%d segments, told of %d", len(links.Scenario.Segments), len(links.CellIndexBySegment))
 	}
 	for i, s := range links.Scenario.Segments {
-		cell := links.Cells[i]
+		cell := links.CellIndexBySegment[i]
 		if cell < 0 {
 			if len(s.Faults) > 0 {
 				t.Errorf("segment %d should be fault-free and has %v", i+1, s.Faults)
@@ -103,16 +103,16 @@ func TestChainGivesEveryCellASegment(t *testing.T) {
 			t.Errorf("segment %d has %v, its cell is %s", i+1, s.Faults, cells[cell])
 		}
 		broken := cells[cell].Fault.Do != faults.Kill
-		if broken && links.Cells[i+1] >= 0 {
+		if broken && links.CellIndexBySegment[i+1] >= 0 {
 			t.Errorf("%s: the client learns of it at the next order, which belongs to another cell", cells[cell])
 		}
 	}
-	if links.Cells[len(links.Cells)-1] >= 0 {
+	if links.CellIndexBySegment[len(links.CellIndexBySegment)-1] >= 0 {
 		t.Error("no order comes after the last cell")
 	}
 	placed, _ := links.Scenario.Orders()
 	for _, token := range placed {
-		if was := links.Orders[token]; was != "o1" && was != "o2" {
+		if was := links.OriginalByOrder[token]; was != "o1" && was != "o2" {
 			t.Errorf("%s repeats %q", token, was)
 		}
 	}
@@ -123,7 +123,7 @@ func TestChainGivesEveryCellASegment(t *testing.T) {
 }
 
 func TestWhereACellIsVisitedOnAStandingSystem(t *testing.T) {
-	cells, left := ExchangeCells(stepByStep(3), Options{Chained: true})
+	cells, left := ExchangeCells(stepByStep(3), Options{UsesChains: true})
 	got := map[string]string{}
 	for _, c := range cells {
 		if got[c.Fault.String()] = "alone"; c.Segment != nil {
@@ -173,7 +173,7 @@ func TestNoRunChainsItsFirstOrder(t *testing.T) {
 	for _, run := range []string{RunReplicas, RunOverlap} {
 		rec := stepByStep(3)
 		rec.Run.Name = run
-		cells, _ := ExchangeCells(rec, Options{Chained: true})
+		cells, _ := ExchangeCells(rec, Options{UsesChains: true})
 		for cell, want := range map[string]bool{`cut at relay.0/broker "publish" #1 before`: false, `cut at relay.0/broker "publish" #2 before`: true} {
 			if at := slices.Index(texts(cells), cell); at < 0 || (cells[at].Segment != nil) != want {
 				t.Errorf("%s: %s is missing, or chained is not %t", run, cell, want)
@@ -212,7 +212,7 @@ func TestTheFirstPublishOfABatchGetsAFaultOnEmptyTables(t *testing.T) {
 // wantChained checks that the run has each of the cells, and whether a chain visits it.
 func wantChained(t *testing.T, rec Recording, want map[string]bool) {
 	t.Helper()
-	cells, _ := ExchangeCells(rec, Options{Chained: true})
+	cells, _ := ExchangeCells(rec, Options{UsesChains: true})
 	for cell, chained := range want {
 		if at := slices.Index(texts(cells), cell); at < 0 || (cells[at].Segment != nil) != chained {
 			t.Errorf("%s is missing, or chained is not %t", cell, chained)

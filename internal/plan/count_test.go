@@ -7,13 +7,13 @@ type LeftOut struct {
 }
 
 // Count counts left-out cells by reason, in the order of the docs.
-func Count(list []Omitted) []LeftOut {
+func Count(list []OmittedCell) []LeftOut {
 	n := map[string]int{}
 	for _, o := range list {
 		n[o.Reason]++
 	}
 	var left []LeftOut
-	for _, reason := range Reasons() {
+	for _, reason := range OmissionReasons() {
 		if n[reason] > 0 {
 			left = append(left, LeftOut{reason, n[reason]})
 		}

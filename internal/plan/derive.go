@@ -20,7 +20,7 @@ type cellBuilder struct {
 	options Options
 
 	cells        []Cell
-	omittedCells []Omitted
+	omittedCells []OmittedCell
 	// isCell and isOmitted say whether a fault is in cells or in omitted. The key is the fault's text.
 	isCell, isOmitted map[string]bool
 	// coveredBecause is the reason why another cell covers the current exchange. It is empty if none does.
@@ -33,11 +33,11 @@ func newCellBuilder(run *parsedRun, o Options) *cellBuilder {
 
 // ExchangeCells returns the cells for the exchanges of one recording, sorted by rank, and the omitted cells. It is
 // one step of [New], exported for the tests.
-func ExchangeCells(rec Recording, o Options) ([]Cell, []Omitted) {
+func ExchangeCells(rec Recording, o Options) ([]Cell, []OmittedCell) {
 	return exchangeCells(parseRecording(rec), o)
 }
 
-func exchangeCells(run *parsedRun, o Options) ([]Cell, []Omitted) {
+func exchangeCells(run *parsedRun, o Options) ([]Cell, []OmittedCell) {
 	d, which := newCellBuilder(run, o), cellsOfRun(run.Name)
 	switch which {
 	case AtEachExchange:
@@ -53,7 +53,7 @@ func exchangeCells(run *parsedRun, o Options) ([]Cell, []Omitted) {
 	}
 	// Two exchanges may have the same label and number. If one of them has a cell, do not list the other as
 	// omitted.
-	return d.cells, slices.DeleteFunc(d.omittedCells, func(o Omitted) bool { return d.isCell[o.Fault.String()] })
+	return d.cells, slices.DeleteFunc(d.omittedCells, func(o OmittedCell) bool { return d.isCell[o.Fault.String()] })
 }
 
 // addCellsForEachExchange adds the kills and the broken connections at each exchange.
@@ -62,10 +62,10 @@ func (d *cellBuilder) addCellsForEachExchange() {
 	for i, e := range d.run.exchanges {
 		switch {
 		case sameSetupAsStepwise(d.run.Name, e):
-			d.coveredBecause = ReasonStart
+			d.coveredBecause = ReasonSameSetup
 		case d.run.Name == RunReplicas && !e.Link.Is(faults.Relay):
-			d.coveredBecause = ReasonRelays
-		case e.Sent < overlapStart:
+			d.coveredBecause = ReasonNotARelay
+		case e.SentIndex < overlapStart:
 			d.coveredBecause = ReasonBeforeOverlap
 		case sameState[i]:
 			d.coveredBecause = ReasonSameState
@@ -73,7 +73,7 @@ func (d *cellBuilder) addCellsForEachExchange() {
 		if d.options.wantsFaultKind(faults.Kill) {
 			d.addKills(i, e)
 		}
-		if d.options.SingleOrder && e.Link.Is(faults.App) && d.coveredBecause == ReasonBeforeOverlap {
+		if d.options.HasSingleOrder && e.Link.Is(faults.App) && d.coveredBecause == ReasonBeforeOverlap {
 			d.coveredBecause = ""
 		}
 		for _, kind := range linkFaults {
@@ -98,7 +98,7 @@ func (d *cellBuilder) addCell(f faults.Fault, rank int, holds ...faults.Fault) {
 		d.isCell[key] = true
 		s := d.run.Scenario
 		s.Faults = slices.Concat(holds, s.Faults, []faults.Fault{f})
-		d.cells = append(d.cells, Cell{Run: d.run.Name, Fault: f, Scenario: s, Rank: rank})
+		d.cells = append(d.cells, Cell{RunName: d.run.Name, Fault: f, Scenario: s, Rank: rank})
 	}
 }
 
@@ -110,7 +110,7 @@ func (d *cellBuilder) omitFault(f faults.Fault, reason string) {
 		d.addCell(f, rankOmitted)
 	case d.options.wantsPoint(f) && !d.isOmitted[key]:
 		d.isOmitted[key] = true
-		d.omittedCells = append(d.omittedCells, Omitted{d.run.Name, f, reason})
+		d.omittedCells = append(d.omittedCells, OmittedCell{d.run.Name, f, reason})
 	}
 }
 
@@ -130,7 +130,7 @@ func sameSetupAsStepwise(run string, e traffic.Exchange) bool {
 // process are in the same state as at another exchange. It returns none if [Options.PointFilter] is set.
 func (d *cellBuilder) findSameStateExchanges() map[int]bool {
 	same := map[int]bool{}
-	if d.options.Points != "" {
+	if d.options.PointFilter != "" {
 		return same
 	}
 	var calls, placements []int // indexes into the history
@@ -149,9 +149,9 @@ func (d *cellBuilder) findSameStateExchanges() map[int]bool {
 		// Before its second order, the batch run is identical to the stepwise run. Only the relays differ, because
 		// they start later.
 		if d.run.Name == RunBatch && !e.Link.Is(faults.Relay) {
-			same[i] = len(placements) < 2 || e.Done < placements[1] && d.run.publisherRole != faults.App
+			same[i] = len(placements) < 2 || e.DoneIndex < placements[1] && d.run.publisherRole != faults.App
 		}
-		call, _ := slices.BinarySearch(calls, e.Sent)
+		call, _ := slices.BinarySearch(calls, e.SentIndex)
 		key := seriesOfCall{e.Series(), call}
 		if before := seen[key]; len(before) > maxOccurrences {
 			same[before[len(before)-1]] = true
@@ -172,11 +172,11 @@ func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e traffic.Exc
 		switch {
 		case e.IsRepeatedPoll():
 			d.omitFault(f, ReasonIdle)
-		case e.Label != label.Begin && e.Label.IsSetup() && e.N > 1:
+		case e.Label != label.Begin && e.Label.IsSetup() && e.Occurrence > 1:
 			d.omitFault(f, ReasonSetup)
 		case m == faults.After && e.InTx && d.wantsFaultAtNextRequest(kind, i):
 			d.omitFault(f, ReasonNextRequest)
-		case m == faults.Before && kind == faults.Cut && e.Transient() && d.wantsFaultAfterProcessing(e, kind):
+		case m == faults.Before && kind == faults.Cut && e.IsUndoneByDisconnect() && d.wantsFaultAfterProcessing(e, kind):
 			d.omitFault(f, ReasonTransient)
 		default:
 			d.addCell(f, rankOfBreak(e, m))
@@ -188,7 +188,7 @@ func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e traffic.Exc
 func (d *cellBuilder) wantsFaultAtNextRequest(kind faults.Kind, i int) bool {
 	next := d.run.exchanges[i+1:].First(func(e traffic.Exchange) bool { return e.Conn == d.run.exchanges[i].Conn })
 	if next == nil {
-		return d.options.Points == ""
+		return d.options.PointFilter == ""
 	}
 	return d.options.wantsPoint(faults.Fault{At: d.run.faultPoint(*next, next.Moments()[0]), Do: kind})
 }

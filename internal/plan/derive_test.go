@@ -114,7 +114,7 @@ func TestNamedPointsStandForThemselves(t *testing.T) {
 		{`relay.0/postgres "update outbox"`, `kill at relay.0/postgres "update outbox" #1 before`},
 		{`relay.0/postgres "update outbox"`, `cut at relay.0/postgres "update outbox" #1 after`},
 	} {
-		cells, _ := ExchangeCells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill, faults.Cut}, Points: c.points})
+		cells, _ := ExchangeCells(relay("").recording(), Options{Faults: []faults.Kind{faults.Kill, faults.Cut}, PointFilter: c.points})
 		if !slices.Contains(texts(cells), c.want) {
 			t.Errorf("--points %s: no cell %s in\n%s", c.points, c.want, strings.Join(texts(cells), "\n"))
 		}
@@ -133,7 +133,7 @@ func TestANamedReplicaStandsForSharedPoints(t *testing.T) {
 		"relay.0/broker": true, "relay.1/broker": true, "relay.*/broker": true, `broker "publish`: true,
 		"relay.0/postgres": false, "relay.x/broker": false, "app.0/broker": false,
 	} {
-		cells, _ := ExchangeCells(both.recording(), Options{Points: points})
+		cells, _ := ExchangeCells(both.recording(), Options{PointFilter: points})
 		if got := slices.Contains(texts(cells), `cut at relay.*/broker "publish" #1 before`); got != want {
 			t.Errorf("--points %s: the publish is visited: %v, want %v", points, got, want)
 		}
@@ -149,7 +149,7 @@ func TestAnAppWithOneOrderIsBrokenBeforeTheNext(t *testing.T) {
 		app.exchange("app.0/postgres", 1, i+1, "commit", i+1, "commit", true)
 	}
 	for _, alone := range []bool{true, false} {
-		cells, _ := ExchangeCells(overlapRecording(app), Options{SingleOrder: alone})
+		cells, _ := ExchangeCells(overlapRecording(app), Options{HasSingleOrder: alone})
 		for kind, want := range map[faults.Kind]bool{faults.Cut: alone, faults.Kill: false} {
 			first := fmt.Sprintf(`%s at app.0/postgres "commit" #1 unanswered`, kind)
 			if got := slices.Contains(texts(cells), first); got != want {
@@ -245,7 +245,7 @@ func TestEverythingVisitsWhatTheRulesLeaveOut(t *testing.T) {
 }
 
 func TestPointsNarrowWhatIsLeftOutToo(t *testing.T) {
-	cells, left := ExchangeCells(relay("").recording(), Options{Points: "relay.0/broker"})
+	cells, left := ExchangeCells(relay("").recording(), Options{PointFilter: "relay.0/broker"})
 	if len(cells) == 0 || len(left) == 0 {
 		t.Fatalf("%d cells and %d left out", len(cells), len(left))
 	}

@@ -51,7 +51,7 @@ func replaceTable(t *testing.T, text, table string) string {
 }
 
 func describeWaits(row plan.Row) (text string) {
-	for _, step := range row.Workload(plan.Shape{CanRunTwoApps: true, TakesConcurrentOrders: true}) {
+	for _, step := range row.Workload(plan.TargetShape{CanRunTwoApps: true, TakesConcurrentOrders: true}) {
 		if step.Blocked > 0 {
 			text += fmt.Sprintf(" The wait lasts %v.", step.Blocked)
 		}
@@ -60,21 +60,21 @@ func describeWaits(row plan.Row) (text string) {
 }
 
 func describe(in plan.Injection) string {
-	parts := []string{fmt.Sprintf("In the %s run: `%s`", in.Run, in.Do)}
+	parts := []string{fmt.Sprintf("In the %s run: `%s`", in.Run, in.FaultKind)}
 	add := func(applies bool, format string, args ...any) {
 		if applies {
 			parts = append(parts, fmt.Sprintf(format, args...))
 		}
 	}
 	add(in.Server != "", " of the instance's %s link", in.Server)
-	add(in.For > 0, " for %v", in.For)
-	add(in.PlusLease, " plus the lease")
-	add(in.Later > 0, " after the message has been delayed for %v", in.Later)
-	add(in.PlusAutoCommit, " plus the auto-commit interval")
+	add(in.Duration > 0, " for %v", in.Duration)
+	add(in.AddsLeaseTime, " plus the lease")
+	add(in.Delay > 0, " after the message has been delayed for %v", in.Delay)
+	add(in.AddsAutoCommitInterval, " plus the auto-commit interval")
 	add(in.Restart != "", ", restart %s", in.Restart)
-	add(in.AtRest, " of the same link at rest")
-	add(in.Open > 0, ", with the first transaction open for %v", in.Open)
+	add(in.WhileIdle, " of the same link at rest")
+	add(in.TxOpenTime > 0, ", with the first transaction open for %v", in.TxOpenTime)
 	add(in.AlsoAtAnchor != "", ", and a `%s` at the anchor", in.AlsoAtAnchor)
-	add(in.If != "", ", %s", in.If)
+	add(in.OnlyIf != "", ", %s", in.OnlyIf)
 	return strings.Join(slices.Concat(parts, []string{"."}), "")
 }

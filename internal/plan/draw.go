@@ -12,9 +12,9 @@ import (
 
 // scenarioGenerator returns a generator of random scenarios. If first is not nil, it decides the first fault of
 // each scenario.
-func (s Space) scenarioGenerator(first *faultTemplate) *rapid.Generator[scenario.Scenario] {
+func (s ScenarioSpace) scenarioGenerator(first *faultTemplate) *rapid.Generator[scenario.Scenario] {
 	minRelays := 1
-	if s.targetShape.Partitioned {
+	if s.targetShape.IsPartitioned {
 		minRelays = s.maxRelays
 	}
 	return rapid.Custom(func(t *rapid.T) scenario.Scenario {
@@ -41,7 +41,7 @@ func (s Space) scenarioGenerator(first *faultTemplate) *rapid.Generator[scenario
 	})
 }
 
-func (s Space) drawStep(t *rapid.T, newOrder func() scenario.Order) scenario.Step {
+func (s ScenarioSpace) drawStep(t *rapid.T, newOrder func() scenario.Order) scenario.Step {
 	choice, o := rapid.IntRange(0, 5).Draw(t, "step"), newOrder()
 	switch {
 	case choice == 0 && s.targetShape.CanAbort:
@@ -53,7 +53,7 @@ func (s Space) drawStep(t *rapid.T, newOrder func() scenario.Order) scenario.Ste
 }
 
 // drawFault returns a random fault, which fires either at a random exchange or at a random time.
-func (s Space) drawFault(t *rapid.T, of scenario.Scenario) faults.Fault {
+func (s ScenarioSpace) drawFault(t *rapid.T, of scenario.Scenario) faults.Fault {
 	do := rapid.SampledFrom(s.faultKinds).Draw(t, "do")
 	e := rapid.SampledFrom(s.exchanges).Draw(t, "exchange")
 	if rapid.IntRange(0, 3).Draw(t, "trigger") > 0 {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestDrawIsTheSameForTheSameSeed(t *testing.T) {
-	space := NewSpace(Shape{Target: "polling", Orders: 3, CanAbort: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, nil)
+	space := NewSpace(TargetShape{Target: "polling", Orders: 3, CanAbort: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, nil)
 	different := false
 	for i := range 50 {
 		one, two := space.Draw(7, i), space.Draw(7, i)
@@ -26,7 +26,7 @@ func TestDrawIsTheSameForTheSameSeed(t *testing.T) {
 }
 
 func TestDrawKeepsToWhatTheTargetCanDo(t *testing.T) {
-	space := NewSpace(Shape{Orders: 3}, []Recording{relay("").recording()}, 1, []faults.Kind{faults.Cut})
+	space := NewSpace(TargetShape{Orders: 3}, []Recording{relay("").recording()}, 1, []faults.Kind{faults.Cut})
 	for i := range 200 {
 		s := space.Draw(1, i)
 		if _, aborted := s.Orders(); len(aborted) > 0 {
@@ -49,7 +49,7 @@ func TestDrawKeepsToWhatTheTargetCanDo(t *testing.T) {
 // TestAnOccurrenceIsOneThatTheOrdersCanReach: the runs do not all place as many
 // orders as were asked for.
 func TestAnOccurrenceIsOneThatTheOrdersCanReach(t *testing.T) {
-	space := NewSpace(Shape{Target: "polling", Orders: 1, CanRunTwoApps: true}, []Recording{overlapped(true)}, 1, nil)
+	space := NewSpace(TargetShape{Target: "polling", Orders: 1, CanRunTwoApps: true}, []Recording{overlapped(true)}, 1, nil)
 	reached := 0
 	for i := range 500 {
 		s := space.Draw(1, i)

@@ -24,7 +24,7 @@ func templateName(p faults.Point, do faults.Kind) string {
 	return fmt.Sprintf("%s at %s/%s %q %s", do, s.Role, s.Server, s.Label, p.Moment)
 }
 
-func (s Space) listTemplates() (list []faultTemplate) {
+func (s ScenarioSpace) listTemplates() (list []faultTemplate) {
 	seen := map[string]bool{}
 	for _, e := range s.exchanges {
 		for _, m := range e.moments {
@@ -39,9 +39,9 @@ func (s Space) listTemplates() (list []faultTemplate) {
 	return list
 }
 
-// PreferUnvisited returns a copy of the space that prefers faults that are not in the list. Two faults count as
+// PreferUntested returns a copy of the space that prefers faults that are not in the list. Two faults count as
 // equal if they differ only in the occurrence number, the replica or the restart condition.
-func (s Space) PreferUnvisited(list []faults.Fault) Space {
+func (s ScenarioSpace) PreferUntested(list []faults.Fault) ScenarioSpace {
 	visited := map[string]bool{}
 	for _, f := range list {
 		if f.At != nil {
@@ -55,7 +55,7 @@ func (s Space) PreferUnvisited(list []faults.Fault) Space {
 // templateForDraw returns the template for the first fault of random scenario i. One in four scenarios has no
 // template. The other scenarios first use the templates that the sweep has not tested, and then cycle through all
 // templates. The result depends only on the seed and on i, so it does not depend on the timing of other trials.
-func (s Space) templateForDraw(seed uint64, i int) *faultTemplate {
+func (s ScenarioSpace) templateForDraw(seed uint64, i int) *faultTemplate {
 	// Vary which of the four scenarios has no template. Otherwise a shard that takes every n-th scenario might get
 	// none of these.
 	group, position := i/4, i%4

@@ -7,13 +7,13 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-func space(kinds ...faults.Kind) Space {
-	return NewSpace(Shape{Target: "polling", Orders: 3, CanAbort: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, kinds)
+func space(kinds ...faults.Kind) ScenarioSpace {
+	return NewSpace(TargetShape{Target: "polling", Orders: 3, CanAbort: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, kinds)
 }
 
 // firstFaultKinds are the distinct kinds of points, moments and faults with which some
 // draws begin.
-func firstFaultKinds(space Space, draws int) map[string]bool {
+func firstFaultKinds(space ScenarioSpace, draws int) map[string]bool {
 	found := map[string]bool{}
 	for i := range draws {
 		if f := space.Draw(5, i).Faults[0]; f.At != nil {
@@ -46,7 +46,7 @@ func TestDrawsPreferWhatWasNotVisited(t *testing.T) {
 	for _, c := range cells {
 		visited = append(visited, c.Fault)
 	}
-	s := space().PreferUnvisited(visited)
+	s := space().PreferUntested(visited)
 	if len(s.untestedTemplates) == 0 || len(s.untestedTemplates) >= len(s.templates) {
 		t.Fatalf("of %d goals %d are not visited", len(s.templates), len(s.untestedTemplates))
 	}
@@ -91,7 +91,7 @@ func TestEveryShardOfTheDrawsHasGoals(t *testing.T) {
 }
 
 func TestAimedDrawsAreTheSameForTheSameSeed(t *testing.T) {
-	s := space().PreferUnvisited([]faults.Fault{{At: point(t, `relay.0/broker "publish" #2 before`), Do: faults.Cut}})
+	s := space().PreferUntested([]faults.Fault{{At: point(t, `relay.0/broker "publish" #2 before`), Do: faults.Cut}})
 	for i := range 60 {
 		one, two := s.Draw(2, i), s.Draw(2, i)
 		if !reflect.DeepEqual(one, two) {

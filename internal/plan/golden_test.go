@@ -48,8 +48,8 @@ var recordedTargets = []recordedTarget{
 // reasonKeys keep the golden files the same when the sentence of a reason is reworded.
 var reasonKeys = map[string]string{
 	plan.ReasonIdle: "idle", plan.ReasonSetup: "setup", plan.ReasonEquivalent: "equivalent", plan.ReasonNextRequest: "next",
-	plan.ReasonTransient: "transient", plan.ReasonSecondConnection: "second-connection", plan.ReasonStart: "start",
-	plan.ReasonRelays: "relays", plan.ReasonBeforeOverlap: "before-overlap", plan.ReasonSameState: "same",
+	plan.ReasonTransient: "transient", plan.ReasonSecondConnection: "second-connection", plan.ReasonSameSetup: "start",
+	plan.ReasonNotARelay: "relays", plan.ReasonBeforeOverlap: "before-overlap", plan.ReasonSameState: "same",
 }
 
 // TestGoldenCells pins the cells of each reference, and their order. It needs no server.
@@ -78,8 +78,8 @@ func TestGoldenCells(t *testing.T) {
 func TestGoldenCellsWithOptions(t *testing.T) {
 	for name, change := range map[string]func(*plan.Options){
 		"hang":      func(o *plan.Options) { o.Faults = []faults.Kind{faults.Hang, faults.Stop} },
-		"points":    func(o *plan.Options) { o.Points = "relay.0/postgres" },
-		"no-chains": func(o *plan.Options) { o.Chained = false },
+		"points":    func(o *plan.Options) { o.PointFilter = "relay.0/postgres" },
+		"no-chains": func(o *plan.Options) { o.UsesChains = false },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -105,7 +105,7 @@ func checkPlan(t *testing.T, target recordedTarget, name string, o plan.Options)
 			fmt.Fprintf(&omitted, "%s %s: %s\n", reasonKeys[c.Reason], c.Run, c.Fault)
 		}
 		fmt.Fprintf(&cells, "run %s: workload %s, extended %s, %d cells listed as %s, omitted %v\n",
-			run.Recording.Run.Name, digest(run.Recording.Run.Scenario), digest(run.Extended), len(names), digest(names), counts)
+			run.Recording.Run.Name, digest(run.Recording.Run.Scenario), digest(run.ExtendedScenario), len(names), digest(names), counts)
 	}
 	cells.WriteString(cellLines(p.Cells))
 	checkGolden(t, filepath.Join("testdata", target.dir, name+".cells"), cells.String())
@@ -153,23 +153,23 @@ func TestGoldenDraws(t *testing.T) {
 		visited = append(visited, c.Fault)
 	}
 	space := plan.NewSpace(target.shape(), recordings, 3, []faults.Kind{faults.Kill, faults.Cut, faults.Hang, faults.Pause})
-	afterSweep := plan.NewSpace(target.shape(), recordings, 3, nil).PreferUnvisited(visited)
+	afterSweep := plan.NewSpace(target.shape(), recordings, 3, nil).PreferUntested(visited)
 	var text strings.Builder
 	for i := range 16 {
-		for _, s := range []scenario.Scenario{space.Draw(7, i), afterSweep.Draw(7, i), space.RandomMoment(7, i), space.RandomClock(7, i)} {
+		for _, s := range []scenario.Scenario{space.Draw(7, i), afterSweep.Draw(7, i), space.DrawAtRandomPoint(7, i), space.DrawAtRandomTime(7, i)} {
 			fmt.Fprintf(&text, "%d %s %s\n", i, digest(s), faults.FormatFaults(s.Faults))
 		}
 	}
 	checkGolden(t, filepath.Join("testdata", target.dir, "draws.txt"), text.String())
 }
 
-func (r recordedTarget) shape() plan.Shape {
-	return plan.Shape{Target: r.name, Orders: r.orders, Relays: r.relays, CanAbort: true, CanRunTwoApps: true, TakesConcurrentOrders: true}
+func (r recordedTarget) shape() plan.TargetShape {
+	return plan.TargetShape{Target: r.name, Orders: r.orders, Relays: r.relays, CanAbort: true, CanRunTwoApps: true, TakesConcurrentOrders: true}
 }
 
 func (r recordedTarget) options() plan.Options {
 	leases := map[string]time.Duration{"app": r.lease, "relay": r.lease, "consumer": r.lease}
-	return plan.Options{SingleOrder: r.orders == 1, AutoCommitInterval: r.commitEvery, Leases: leases, Chained: true}
+	return plan.Options{HasSingleOrder: r.orders == 1, AutoCommitInterval: r.commitEvery, LeaseByRole: leases, UsesChains: true}
 }
 
 func (r recordedTarget) recordings(t *testing.T) (list []plan.Recording) {

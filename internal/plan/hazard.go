@@ -19,9 +19,9 @@ import (
 func HazardCells(rec Recording, eventID string) []Cell {
 	run := parseRecording(rec)
 	publish := run.exchanges.First(func(e traffic.Exchange) bool {
-		request := run.traffic.Wire(e.Sent)
+		request := run.traffic.Wire(e.SentIndex)
 		hasEvent := slices.ContainsFunc(request.Carried(), func(c history.Carried) bool { return c.EventID == eventID })
-		return label.Of(request.Label) == label.Publish && hasEvent && run.traffic.Wire(e.Done).Error == ""
+		return label.Of(request.Label) == label.Publish && hasEvent && run.traffic.Wire(e.DoneIndex).Error == ""
 	})
 	if publish == nil || len(run.Scenario.Segments) > 0 {
 		return nil
@@ -29,7 +29,7 @@ func HazardCells(rec Recording, eventID string) []Cell {
 	longerThan := func(d time.Duration) time.Duration {
 		return min(d.Truncate(time.Second)+2*time.Second, faults.LaterMost-time.Second)
 	}
-	sent, done := rec.History[publish.Sent].At, rec.History[publish.Done].At
+	sent, done := rec.History[publish.SentIndex].At, rec.History[publish.DoneIndex].At
 	first := run.faultPoint(*publish, faults.Before)
 	first.N = 1
 	cells := []Cell{run.cellWithFaults(

@@ -20,7 +20,7 @@ func (d *cellBuilder) addKills(i int, e traffic.Exchange) {
 		switch {
 		case e.IsRepeatedPoll():
 			d.omitFault(f, ReasonIdle)
-		case processed && e.N == 1, e.MayChangeServer() && (processed || m == faults.Before && !d.wantsPreviousKill(i)):
+		case processed && e.Occurrence == 1, e.MayChangeServer() && (processed || m == faults.Before && !d.wantsPreviousKill(i)):
 			d.addKillVariants(i, e, f)
 		default:
 			d.omitFault(f, ReasonEquivalent)
@@ -72,30 +72,30 @@ func (d *cellBuilder) wantsPreviousKill(i int) bool {
 func (d *cellBuilder) isCoveredByNextExchange(i int, kind faults.Kind) bool {
 	e := d.run.exchanges[i]
 	next := d.run.exchanges[i+1:].First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance })
-	if !e.Transient() || next == nil {
+	if !e.IsUndoneByDisconnect() || next == nil {
 		return false
 	}
-	newOrder := slices.ContainsFunc(d.run.traffic.View.Events[e.Done:next.Done], func(x history.Event) bool { return x.Call != nil })
-	return !newOrder && next.Transient() && (next.MayChangeServer() || next.N == 1) && d.wantsFaultAfterProcessing(*next, kind)
+	newOrder := slices.ContainsFunc(d.run.traffic.View.Events[e.DoneIndex:next.DoneIndex], func(x history.Event) bool { return x.Call != nil })
+	return !newOrder && next.IsUndoneByDisconnect() && (next.MayChangeServer() || next.Occurrence == 1) && d.wantsFaultAfterProcessing(*next, kind)
 }
 
 // messagesInFlight lists the messages that the server may not have received yet at a moment of the exchange. These
 // are the messages that the instance sent on its other connections after the last message from the server on each
 // connection. Dropping one of these messages also drops all later messages on its connection.
 func (r *parsedRun) messagesInFlight(e traffic.Exchange, m faults.Moment) (list traffic.List) {
-	now := e.Done
+	now := e.DoneIndex
 	if m == faults.Before {
-		now = e.Sent
+		now = e.SentIndex
 	}
 	lastHeard := map[int]int{} // by connection
 	for _, x := range r.exchanges {
-		if x.Link.Instance == e.Link.Instance && x.Shape != traffic.OneWay && x.Done < now {
-			lastHeard[x.Conn] = max(lastHeard[x.Conn], x.Done)
+		if x.Link.Instance == e.Link.Instance && x.Shape != traffic.OneWay && x.DoneIndex < now {
+			lastHeard[x.Conn] = max(lastHeard[x.Conn], x.DoneIndex)
 		}
 	}
 	for _, x := range r.exchanges {
-		droppable := x.Link.Instance == e.Link.Instance && x.Conn != e.Conn && x.Holdable() && !x.Label.IsSetup()
-		if droppable && x.Sent < now && x.Sent > lastHeard[x.Conn] && len(list) < maxInFlightMessages {
+		droppable := x.Link.Instance == e.Link.Instance && x.Conn != e.Conn && x.CanBeHeld() && !x.Label.IsSetup()
+		if droppable && x.SentIndex < now && x.SentIndex > lastHeard[x.Conn] && len(list) < maxInFlightMessages {
 			list = append(list, x)
 		}
 	}

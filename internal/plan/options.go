@@ -13,19 +13,19 @@ import (
 type Options struct {
 	// Faults are the kinds of fault; nil means [DefaultFaults].
 	Faults []faults.Kind
-	// Points selects the cells whose point contains this text. A text that names one replica also
+	// PointFilter selects the cells whose point contains this text. A text that names one replica also
 	// selects the points that all replicas share.
-	Points string
-	// SingleOrder is true if the stepwise run places only one order. A failed order may leave bad state in the
+	PointFilter string
+	// HasSingleOrder is true if the stepwise run places only one order. A failed order may leave bad state in the
 	// app's memory, which only the next order reveals. With this option, only the other runs have such a next
 	// order.
-	SingleOrder bool
+	HasSingleOrder bool
 	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically; 0 if they never do.
 	AutoCommitInterval time.Duration
-	// Leases says for each role how long one instance may keep work from the other instances.
-	Leases map[string]time.Duration
-	// Chained is true if the sweep may combine several cells into one chain.
-	Chained bool
+	// LeaseByRole says for each role how long one instance may keep work from the other instances.
+	LeaseByRole map[string]time.Duration
+	// UsesChains is true if the sweep may combine several cells into one chain.
+	UsesChains bool
 	// HarnessPlaysApp is true if the harness itself writes the orders, using SQL from the manifest.
 	HarnessPlaysApp bool
 	// IncludeOmitted makes the planner also create the cells that it normally omits. The tests use this option to
@@ -48,7 +48,7 @@ func (o Options) wantsPoint(f faults.Fault) bool {
 	if f.On.Role != "" { // the fault hits the link f.On, and f.At only says when the fault fires
 		text = f.On.String()
 	}
-	return strings.Contains(text, o.Points) || f.At.Link.Index == faults.Any && strings.Contains(text, withAnyReplica(o.Points))
+	return strings.Contains(text, o.PointFilter) || f.At.Link.Index == faults.Any && strings.Contains(text, withAnyReplica(o.PointFilter))
 }
 
 // withAnyReplica turns a text such as relay.0/broker into relay.*/broker.

@@ -29,7 +29,7 @@ func TestAServerIsAwayForAWhile(t *testing.T) {
 			`cut consumer.0/broker at consumer.0/postgres "insert effects" #1 before, for 8s`},
 		{"a publish in another run", relay(""), RunBatch, Options{}, ""},
 		{"no cuts", relay(""), RunStepwise, Options{Faults: []faults.Kind{faults.Kill}}, ""},
-		{"some points", relay(""), RunStepwise, Options{Points: "publish"}, ""},
+		{"some points", relay(""), RunStepwise, Options{PointFilter: "publish"}, ""},
 		{"nobody publishes", newTape("relay"), RunStepwise, Options{}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -10,9 +10,9 @@ const (
 	// CellsInFirstLook is the number of top-ranked cells that always get a separate trial. These cells fail often,
 	// and a violation in a chain must be confirmed again in a separate trial.
 	CellsInFirstLook = 5
-	// CellsBeforeSlow is how many cells are tested before the slow cells of the catalogue. Most bugs are found
+	// CellsBeforeSlowCells is how many cells are tested before the slow cells of the catalogue. Most bugs are found
 	// within these first cells. Enough quick cells remain afterwards to keep the other jobs busy.
-	CellsBeforeSlow = 32
+	CellsBeforeSlowCells = 32
 )
 
 // Plan lists the cells that a sweep tests and the cells that it omits.
@@ -28,10 +28,10 @@ type RunPlan struct {
 	Recording Recording
 	// Cells are in the order in which the crash matrix lists them.
 	Cells   []Cell
-	Omitted []Omitted
-	// Extended is the workload for the cells that need a minimum number of orders, or nil if there are no such
+	Omitted []OmittedCell
+	// ExtendedScenario is the workload for the cells that need a minimum number of orders, or nil if there are no such
 	// cells. This workload may have more orders than the recorded run, but it uses the recorded run's baseline.
-	Extended *scenario.Scenario
+	ExtendedScenario *scenario.Scenario
 }
 
 // New derives the cells of the recorded runs and puts them in order. The quick cells are sorted by rank. The slow
@@ -46,7 +46,7 @@ func New(recordings []Recording, o Options) (p Plan) {
 		p.Runs = append(p.Runs, RunPlan{rec, slices.Concat(timed, cells), omitted, extended})
 		quick = append(quick, cells...)
 		for _, c := range timed {
-			if c.Postponed {
+			if c.IsPostponed {
 				postponed = append(postponed, c)
 			} else {
 				slow = append(slow, c)
@@ -55,12 +55,12 @@ func New(recordings []Recording, o Options) (p Plan) {
 	}
 	SortByRank(quick)
 	copy(quick, WithoutChains(quick[:min(CellsInFirstLook, len(quick))]...))
-	p.Cells = slices.Insert(quick, min(max(CellsBeforeSlow, len(quick)/2), len(quick)), postponed...)
-	p.Cells = slices.Insert(p.Cells, min(CellsBeforeSlow, len(p.Cells)), slow...)
+	p.Cells = slices.Insert(quick, min(max(CellsBeforeSlowCells, len(quick)/2), len(quick)), postponed...)
+	p.Cells = slices.Insert(p.Cells, min(CellsBeforeSlowCells, len(p.Cells)), slow...)
 	return p
 }
 
-// OfRow returns the cells that come from the named rows of the [Catalogue].
-func (p Plan) OfRow(names ...string) []Cell {
-	return slices.DeleteFunc(slices.Clone(p.Cells), func(c Cell) bool { return !slices.Contains(names, c.Row) })
+// CellsOfRows returns the cells that come from the named rows of the [Catalogue].
+func (p Plan) CellsOfRows(names ...string) []Cell {
+	return slices.DeleteFunc(slices.Clone(p.Cells), func(c Cell) bool { return !slices.Contains(names, c.CatalogueRowName) })
 }

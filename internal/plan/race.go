@@ -16,13 +16,13 @@ func (d *cellBuilder) addCommitRaces() {
 		return
 	}
 	if late, _ := d.run.overlapCommits(); late != nil {
-		d.addCommitRacesBetween(late, d.run.overlapStartIndex(), late.Index)
+		d.addCommitRacesBetween(late, d.run.overlapStartIndex(), late.HistoryIndex)
 	}
 	if first := d.run.traffic.NextCommit(0, ""); first != nil && d.run.Name == RunStepwise {
 		if second := d.run.secondCommit(); second != nil {
 			d.addCommitRacesBetween(second, d.run.steps[0].startIndex, d.run.steps[0].endIndex)
 		}
-		d.addCommitRacesBetween(first, 0, first.Index-1)
+		d.addCommitRacesBetween(first, 0, first.HistoryIndex-1)
 	}
 }
 
@@ -35,12 +35,12 @@ func (d *cellBuilder) addCommitRacesBetween(commit *traffic.Commit, from, until 
 	var lastRead *faults.Point
 	for _, e := range d.run.exchanges {
 		// A relay learns of a commit only from Postgres.
-		if !e.WithPostgres(faults.Relay) || e.Sent < from || e.Sent > until {
+		if !e.IsPostgresExchangeOf(faults.Relay) || e.SentIndex < from || e.SentIndex > until {
 			continue
 		}
 		removesRows := e.HasEffect() && slices.Contains([]label.Label{label.Truncate, label.Delete, label.Update}, e.Label.Verb())
-		if !starting && e.IsWork() && !e.NamedByReply || starting && removesRows {
-			holds := commit.Between(lastRead, d.run.faultPoint(e, faults.Before))
+		if !starting && e.IsWork() && !e.IsLabeledByReply || starting && removesRows {
+			holds := commit.HoldsToCommitBetween(lastRead, d.run.faultPoint(e, faults.Before))
 			d.addCell(holds[len(holds)-1], rankLateCommit, holds[:len(holds)-1]...)
 		}
 		if starting && e.Label.Verb() == label.Select {

@@ -49,7 +49,7 @@ func overlapRecording(t *tape) Recording { return recordingOf(t, RunOverlap) }
 // recordingOf is the tape as the recording of one of the runs with one order.
 func recordingOf(t *tape, name string) Recording {
 	rec := t.recording()
-	for _, run := range Runs(Shape{Orders: 1, CanRunTwoApps: true, TakesConcurrentOrders: true, Relays: 1}) {
+	for _, run := range Runs(TargetShape{Orders: 1, CanRunTwoApps: true, TakesConcurrentOrders: true, Relays: 1}) {
 		if run.Name == name {
 			rec.Run = run
 		}
@@ -96,7 +96,7 @@ func TestATransactionIsOpenForLong(t *testing.T) {
 		{"an app that ends no transaction", overlapped(false), Options{}, ""},
 		{"another run", recordingOf(newTape("relay"), RunStepwise), Options{}, ""},
 		{"no holds", overlapped(true), Options{Faults: []faults.Kind{faults.Kill}}, ""},
-		{"some points", overlapped(true), Options{Points: "commit"}, ""},
+		{"some points", overlapped(true), Options{PointFilter: "commit"}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cells := cellsOfRows(c.rec, c.o, "long-transaction")

@@ -34,9 +34,9 @@ func HasRetriedRequest(h []history.Event) bool {
 	all := traffic.Read(h).All
 	for i, e := range all {
 		isRetry := func(x traffic.Exchange) bool {
-			return x.Link == e.Link && x.Label == e.Label && x.Reached == faults.After
+			return x.Link == e.Link && x.Label == e.Label && x.LastMoment == faults.After
 		}
-		if e.Reached != faults.After && e.MayChangeServer() && slices.ContainsFunc(all[i+1:], isRetry) {
+		if e.LastMoment != faults.After && e.MayChangeServer() && slices.ContainsFunc(all[i+1:], isRetry) {
 			return true
 		}
 	}
@@ -63,7 +63,7 @@ func (r Run) cellWithFaults(list ...faults.Fault) Cell {
 	if len(list) > 1 {
 		r.Name = r.nameAfterFirstFault()
 	}
-	return Cell{Run: r.Name, Fault: list[len(list)-1], Scenario: r.Scenario, Rank: rankKillBetweenEffects}
+	return Cell{RunName: r.Name, Fault: list[len(list)-1], Scenario: r.Scenario, Rank: rankKillBetweenEffects}
 }
 
 // nameAfterFirstFault returns the name of the run for the cells of second faults.
@@ -207,10 +207,10 @@ func (r *parsedRun) secondCommit() *traffic.Commit {
 // firstFiredFault returns the link on which the first fault fired, and the fault's index in the history. For a
 // fault on a process, the link has no server.
 func (r *parsedRun) firstFiredFault() (on faults.Link, index int, fired bool) {
-	if len(r.traffic.View.Fired) == 0 {
+	if len(r.traffic.View.FiredFaults) == 0 {
 		return on, 0, false
 	}
-	e := r.traffic.View.Fired[0]
+	e := r.traffic.View.FiredFaults[0]
 	instance, err := faults.ParseInstance(history.InstanceOf(e.Fault.On))
 	return instance.To(history.ServerOf(e.Fault.On)), r.traffic.Index(e), err == nil
 }

@@ -40,7 +40,7 @@ func (k *talker) ask(sql, tag, state string, rows ...string) {
 	}
 	request := read(frame.FromClient, typed('Q', sql+"\x00"))[0]
 	asked := request.Label
-	if request.End && request.Idle {
+	if request.EndsTransaction && request.Idle {
 		asked += " idle"
 		if k.begun {
 			k.count["begin"]--
@@ -58,11 +58,11 @@ func (k *talker) ask(sql, tag, state string, rows ...string) {
 		k.count[asked]--
 		answered += " idle"
 		k.count[answered]++
-	} else if !request.Begin && !request.End {
+	} else if !request.BeginsTransaction && !request.EndsTransaction {
 		k.begun = false
 	}
-	k.begun = k.begun || request.Begin
-	k.tape.wire("relay.0/postgres", 1, properties.WireReply, int(request.Exchange), answered, k.count[answered], reply.Ended, reply.Write)
+	k.begun = k.begun || request.BeginsTransaction
+	k.tape.wire("relay.0/postgres", 1, properties.WireReply, int(request.Exchange), answered, k.count[answered], reply.TransactionOutcome, reply.ChangedRows)
 }
 
 // cursorRelay is a relay that keeps its position in a table and asks for it again

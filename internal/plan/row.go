@@ -19,7 +19,7 @@ type Row struct {
 	Mutant, Twin string
 
 	// Workload returns the steps of the run, or nil if the target cannot do them.
-	Workload func(Shape) []scenario.Step
+	Workload func(TargetShape) []scenario.Step
 	// Cells says which exchanges of the run get cells. It is empty if the run needs no fault.
 	Cells RunCells
 
@@ -28,9 +28,9 @@ type Row struct {
 	Faults []Injection
 	// MinOrders is the minimum number of orders that the cells place, even if the run has fewer.
 	MinOrders int
-	// Broad is true if the row has many cells for each role. The sweep tests only one of these cells early. If
+	// HasManyCellsPerRole is true if the row has many cells for each role. The sweep tests only one of these cells early. If
 	// [Options.PointFilter] is set, it filters the cells of such rows, and all other rows get no cells.
-	Broad bool
+	HasManyCellsPerRole bool
 }
 
 // RunCells says which exchanges of a fault-free run get cells. The docs print the value.
@@ -46,27 +46,27 @@ const (
 type Injection struct {
 	// Run is the recorded run into which the fault is injected.
 	Run string
-	// If restricts the fault to some points of the anchor. It is empty for all points.
-	If Condition
+	// OnlyIf restricts the fault to some points of the anchor. It is empty for all points.
+	OnlyIf Condition
 
 	// These fields are copied into the fields Do, For, Later and Restart of the [faults.Fault].
-	Do         faults.Kind
-	For, Later time.Duration
-	Restart    faults.Restart
-	// PlusLease adds the role's lease time to Duration. AddsAutoCommitInterval adds [Options.AutoCommitInterval] to
+	FaultKind       faults.Kind
+	Duration, Delay time.Duration
+	Restart         faults.Restart
+	// AddsLeaseTime adds the role's lease time to Duration. AddsAutoCommitInterval adds [Options.AutoCommitInterval] to
 	// Delay.
-	PlusLease, PlusAutoCommit bool
+	AddsLeaseTime, AddsAutoCommitInterval bool
 
 	// Server, if set, makes the fault hit the instance's link to this server. Otherwise the fault hits the link on
 	// which the anchor was found.
 	Server faults.Server
-	// AtRest makes the fault hit the anchor's link when the second order commits, while relays and
+	// WhileIdle makes the fault hit the anchor's link when the second order commits, while relays and
 	// consumers are idle. There is no such cell if the link keeps no connection open.
-	AtRest bool
+	WhileIdle bool
 	// AlsoAtAnchor is the kind of a second fault, which hits the anchor's own link at the same point.
 	AlsoAtAnchor faults.Kind
-	// Open is how long the first transaction of an overlap is open before the second order comes.
-	Open time.Duration
+	// TxOpenTime is how long the first transaction of an overlap is open before the second order comes.
+	TxOpenTime time.Duration
 }
 
 // Condition restricts an injection to some points of an anchor. The docs print the value.
@@ -125,7 +125,7 @@ func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario
 						continue
 					}
 					seen[c.String()] = true
-					c.Postponed = row.Broad && !early.tryAdd(c.Fault, run.publisherRole)
+					c.IsPostponed = row.HasManyCellsPerRole && !early.tryAdd(c.Fault, run.publisherRole)
 					cells = append(cells, c)
 					if row.MinOrders > 0 && extended == nil {
 						workload := row.withMinOrders(run.Run).Scenario
@@ -142,25 +142,25 @@ func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario
 // select.
 func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (cells []Cell) {
 	for _, in := range row.Faults {
-		if in.Run != l.run.Name || !l.options.wantsFaultKind(in.Do) || !in.If.isTrueAt(l.run, s, earlier) {
+		if in.Run != l.run.Name || !l.options.wantsFaultKind(in.FaultKind) || !in.OnlyIf.isTrueAt(l.run, s, earlier) {
 			continue
 		}
 		f := in.faultAt(l, s)
-		if f.At == nil || l.options.Points != "" && !(row.Broad && l.options.wantsPoint(f)) {
+		if f.At == nil || l.options.PointFilter != "" && !(row.HasManyCellsPerRole && l.options.wantsPoint(f)) {
 			continue
 		}
 		run := row.withMinOrders(l.run.Run)
 		run.Scenario.Workload = slices.Clone(run.Scenario.Workload)
 		for i, step := range run.Scenario.Workload {
-			if len(step.Overlap) > 0 && in.Open > 0 {
-				run.Scenario.Workload[i].Open = in.Open
+			if len(step.Overlap) > 0 && in.TxOpenTime > 0 {
+				run.Scenario.Workload[i].Open = in.TxOpenTime
 			}
 		}
 		c := run.cellWithFaults(f)
 		if in.AlsoAtAnchor != "" {
 			c = run.cellWithFaults(f, faults.Fault{At: s.faultPoint, Do: in.AlsoAtAnchor})
 		}
-		if c.Row = row.Name; in.Restart == faults.BackendsLinger {
+		if c.CatalogueRowName = row.Name; in.Restart == faults.BackendsLinger {
 			c.Rank = rankLingeringKill
 		}
 		cells = append(cells, c)
@@ -179,17 +179,17 @@ func (row Row) withMinOrders(run Run) Run {
 // faultAt returns the fault for this injection at a site. The fault's field At is nil if the run has no suitable
 // point.
 func (in Injection) faultAt(l *anchorLocator, s anchorSite) faults.Fault {
-	f := faults.Fault{At: s.faultPoint, Until: s.releasePoint, Do: in.Do, For: in.For, Later: in.Later, Then: faults.Then{Restart: in.Restart}}
-	if in.PlusLease {
-		f.For = min(f.For+l.options.Leases[s.link.Role], faults.ForMost)
+	f := faults.Fault{At: s.faultPoint, Until: s.releasePoint, Do: in.FaultKind, For: in.Duration, Later: in.Delay, Then: faults.Then{Restart: in.Restart}}
+	if in.AddsLeaseTime {
+		f.For = min(f.For+l.options.LeaseByRole[s.link.Role], faults.ForMost)
 	}
-	if in.PlusAutoCommit {
+	if in.AddsAutoCommitInterval {
 		f.Later += l.options.AutoCommitInterval
 	}
 	if in.Server != "" {
 		f.On = s.link.To(in.Server)
 	}
-	if in.AtRest {
+	if in.WhileIdle {
 		f.At, f.On = l.idlePoint(s.link), s.link
 	}
 	return f

@@ -12,8 +12,8 @@ type Run struct {
 	Scenario scenario.Scenario
 }
 
-// Shape describes what a target can do. It decides which fault-free runs the target has.
-type Shape struct {
+// TargetShape describes what a target can do. It decides which fault-free runs the target has.
+type TargetShape struct {
 	// Target is the name of the target in scenario files.
 	Target string
 	// Orders is the number of orders that a basic run places.
@@ -26,8 +26,8 @@ type Shape struct {
 	TakesConcurrentOrders bool
 	// Relays is the number of relays that the manifest asks for.
 	Relays int
-	// Partitioned is true if each relay has its own part of the events, so that all relays must run.
-	Partitioned bool
+	// IsPartitioned is true if each relay has its own part of the events, so that all relays must run.
+	IsPartitioned bool
 }
 
 // These are the names of the basic runs. The [Catalogue] adds the special runs.
@@ -38,10 +38,10 @@ const (
 )
 
 // Runs returns the fault-free runs of a target: the basic runs, then those of the [Catalogue].
-func Runs(s Shape) []Run {
+func Runs(s TargetShape) []Run {
 	basic := scenario.Scenario{Target: s.Target, Workload: basicWorkload(s.Orders, s.CanAbort)}
 	runs := []Run{{RunStepwise, basic}}
-	if s.Relays > 1 && !s.Partitioned {
+	if s.Relays > 1 && !s.IsPartitioned {
 		runs[0].Scenario.Replicas = 1
 		runs = append(runs, Run{RunReplicas, basic})
 	}

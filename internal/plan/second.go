@@ -19,7 +19,7 @@ func DefaultFirstFaults(cells []Cell) []Cell {
 		publishes := l == label.Publish && p.Moment != faults.After
 		applies := p.Link.Is(faults.Consumer) && p.Link.Server == faults.Postgres && p.Moment == faults.Before && c.Rank == rankUnknownOutcome
 		cut := c.Fault.Do == faults.Cut && p.N == 1 && (publishes || applies)
-		kill := c.Fault.Do == faults.Kill && !l.IsSetup() && !l.Idle() && !(p.Link.Is(faults.App) && hasRelay)
+		kill := c.Fault.Do == faults.Kill && !l.IsSetup() && !l.IsIdle() && !(p.Link.Is(faults.App) && hasRelay)
 		return len(c.Fault.Drop) > 0 || c.Fault.Then.Restart != "" || !cut && !kill
 	})
 }
@@ -53,8 +53,8 @@ func AllFirstFaults(cells []Cell) (list []Cell) {
 // isSimplerCell reports whether cell a is a simpler example of its kind of fault than cell b. It prefers the
 // stepwise run, then fewer dropped messages, then a lower occurrence number.
 func isSimplerCell(a, b Cell) bool {
-	if (a.Run == RunStepwise) != (b.Run == RunStepwise) {
-		return a.Run == RunStepwise
+	if (a.RunName == RunStepwise) != (b.RunName == RunStepwise) {
+		return a.RunName == RunStepwise
 	}
 	return cmp.Or(len(a.Fault.Drop)-len(b.Fault.Drop), a.Fault.At.N-b.Fault.At.N) < 0
 }
@@ -92,7 +92,7 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 	}
 	seen, retry := map[label.Label]bool{}, run.indexOfRetry(first.At, firedAt)
 	for i, e := range run.exchanges {
-		if e.Link.Role != on.Role || e.Sent <= firedAt || !e.IsWork() || len(d.cells) >= limit {
+		if e.Link.Role != on.Role || e.SentIndex <= firedAt || !e.IsWork() || len(d.cells) >= limit {
 			continue
 		}
 		at, writeBeforeRetry := run.faultPoint(e, e.ProcessedMoment()), i < retry && e.HasEffect()
@@ -106,7 +106,7 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 	}
 	d.cells = d.cells[:min(len(d.cells), limit)]
 	for i := range d.cells {
-		d.cells[i].Run = run.nameAfterFirstFault()
+		d.cells[i].RunName = run.nameAfterFirstFault()
 	}
 	return d.cells
 }
@@ -116,7 +116,7 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 func (d *cellBuilder) addSameBreak(first faults.Fault, on faults.Link, firedAt int) {
 	retried, reconnected := false, false
 	for _, e := range d.run.exchanges {
-		if e.Sent < firedAt || e.Link != on {
+		if e.SentIndex < firedAt || e.Link != on {
 			continue
 		}
 		if !reconnected && e.Label == label.Connect {
@@ -139,10 +139,10 @@ func (r *parsedRun) indexOfRetry(p *faults.Point, firedAt int) int {
 	l, order := label.Of(p.Label), ""
 	for _, e := range traffic.Read(r.traffic.View.Events[:firedAt]).All {
 		if p.Link.Matches(e.Link) && e.Label == l {
-			order = r.traffic.Wire(e.Seen).Order
+			order = r.traffic.Wire(e.ReceivedIndex).Order
 		}
 	}
 	return slices.IndexFunc(r.exchanges, func(e traffic.Exchange) bool {
-		return e.Sent > firedAt && e.Link.Role == p.Link.Role && e.Label == l && (order == "" || r.traffic.Wire(e.Seen).Order == order)
+		return e.SentIndex > firedAt && e.Link.Role == p.Link.Role && e.Label == l && (order == "" || r.traffic.Wire(e.ReceivedIndex).Order == order)
 	})
 }

@@ -188,7 +188,7 @@ func TestFirstsAreOneOfEveryKind(t *testing.T) {
 	firsts := AllFirstFaults(cells)
 	kinds := map[string]bool{}
 	for _, c := range firsts {
-		if c.Fault.At.N != 1 || c.Run != RunStepwise || len(c.Fault.Drop) > 0 {
+		if c.Fault.At.N != 1 || c.RunName != RunStepwise || len(c.Fault.Drop) > 0 {
 			t.Errorf("%s stands for its kind", c)
 		}
 		if kinds[c.Fault.String()] {

@@ -16,7 +16,7 @@ func (d *cellBuilder) assignSegments() {
 	seen := map[string]bool{}
 	var cells []Cell
 	for _, c := range d.cells {
-		if c.Segment = d.segmentOf(c.Fault); c.Segment != nil && d.options.Chained && !d.options.IncludeOmitted {
+		if c.Segment = d.segmentOf(c.Fault); c.Segment != nil && d.options.UsesChains && !d.options.IncludeOmitted {
 			step := c.Segment.Workload[0]
 			state := fmt.Sprint(c.Segment.Faults[0].String(), step.Abort != nil, len(step.Apart()))
 			if seen[state] {
@@ -50,11 +50,11 @@ func (d *cellBuilder) segmentOf(f faults.Fault) *scenario.Segment {
 			return nil
 		}
 		e := d.run.exchanges[at]
-		if len(steps) > 0 && e.Idle() && e.Done < steps[0].startIndex && len(points) == 1 && d.otherCellLeavesSameState(at, f) {
+		if len(steps) > 0 && e.Idle() && e.DoneIndex < steps[0].startIndex && len(points) == 1 && d.otherCellLeavesSameState(at, f) {
 			step = 0 // a poll before the first order happens again whenever the relay is idle
 			break
 		}
-		s := slices.IndexFunc(steps, func(s stepSpan) bool { return e.Sent >= s.startIndex && e.Done < s.endIndex })
+		s := slices.IndexFunc(steps, func(s stepSpan) bool { return e.SentIndex >= s.startIndex && e.DoneIndex < s.endIndex })
 		// A relay without a checkpoint may publish the existing rows as a snapshot, using a different code path.
 		snapshot := d.run.Scenario.Pace == scenario.Batch && e.Label == label.Publish && i == 0 && f.At.N == 1
 		if s < 0 || (steps[s].startsFresh || snapshot) && !d.otherCellLeavesSameState(at, f) || step >= 0 && s != step || !d.run.recursInChain(e) {
@@ -99,9 +99,9 @@ func (r *parsedRun) countEarlierOccurrences(e traffic.Exchange, index int) (n in
 	for _, x := range r.exchanges {
 		switch {
 		case x.Series() != e.Series() || x.Link != e.Link && !r.isOfReplicatedRelay(e):
-		case x.LastDone < index:
+		case x.LastDoneIndex < index:
 			n++
-		case x.Sent < index && x.Done >= index:
+		case x.SentIndex < index && x.DoneIndex >= index:
 			return 0, false
 		}
 	}

@@ -14,7 +14,7 @@ func deck(perRank ...int) []Cell {
 	for rank, n := range perRank {
 		for i := range n {
 			p := faults.Point{Link: link("relay.0/postgres"), Label: fmt.Sprintf("label %d", rank), N: i + 1, Moment: faults.After}
-			cells = append(cells, Cell{Run: "stepwise", Rank: rank, Fault: faults.Fault{At: &p, Do: faults.Cut}})
+			cells = append(cells, Cell{RunName: "stepwise", Rank: rank, Fault: faults.Fault{At: &p, Do: faults.Cut}})
 		}
 	}
 	return cells

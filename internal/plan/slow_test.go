@@ -56,7 +56,7 @@ func TestAServerIsSlowBeforeARoleDies(t *testing.T) {
 		{"a publish that nothing answers", relay(properties.WireOneWay), RunStepwise, Options{}, ""},
 		{"a publish in another run", relay(""), RunBatch, Options{}, ""},
 		{"no kills", relay(""), RunStepwise, Options{Faults: []faults.Kind{faults.Cut}}, ""},
-		{"some points", relay(""), RunStepwise, Options{Points: "publish"}, ""},
+		{"some points", relay(""), RunStepwise, Options{PointFilter: "publish"}, ""},
 		{"effects on one connection", consumer(deliver, effect(1, 1), effect(2, 1)), RunBatch, Options{}, first},
 		{"effects, and offsets are committed by a timer", consumer(deliver, effect(1, 1)), RunBatch, Options{AutoCommitInterval: 5 * time.Second}, strings.Replace(first, "1.5s", "6.5s", 1)},
 		{"effects on two connections", consumer(deliver, effect(1, 1), effect(2, 2)), RunBatch, Options{}, first + "; " + second},

@@ -12,9 +12,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// Space generates random scenarios. It knows the exchanges of the recorded runs, and how long those runs took.
-type Space struct {
-	targetShape      Shape
+// ScenarioSpace generates random scenarios. It knows the exchanges of the recorded runs, and how long those runs took.
+type ScenarioSpace struct {
+	targetShape      TargetShape
 	maxRelays        int
 	exchanges        []exchangeKind
 	workloadDuration time.Duration // from the first order to the last network message
@@ -39,12 +39,12 @@ type exchangeKind struct {
 // relays. The argument kinds lists the wanted kinds of fault, and nil means [DefaultFaults]. Only the kinds with
 // the trait Random are used. A random hold would not know what to wait for, and the remaining kinds take seconds
 // each.
-func NewSpace(shape Shape, recordings []Recording, maxRelays int, kinds []faults.Kind) Space {
+func NewSpace(shape TargetShape, recordings []Recording, maxRelays int, kinds []faults.Kind) ScenarioSpace {
 	if kinds == nil {
 		kinds = DefaultFaults()
 	}
 	kinds = slices.DeleteFunc(slices.Clone(kinds), func(k faults.Kind) bool { return !k.Traits().Random })
-	s := Space{targetShape: shape, maxRelays: max(1, maxRelays), faultKinds: kinds, uniform: newUniformSpace(recordings)}
+	s := ScenarioSpace{targetShape: shape, maxRelays: max(1, maxRelays), faultKinds: kinds, uniform: newUniformSpace(recordings)}
 	indexOfKind := map[string]int{}
 	for _, rec := range recordings {
 		t := traffic.Read(rec.History)
@@ -56,9 +56,9 @@ func NewSpace(shape Shape, recordings []Recording, maxRelays int, kinds []faults
 			}
 		}
 		for _, e := range t.Completed {
-			occurrence := e.N
+			occurrence := e.Occurrence
 			if e.Link.Is(faults.Relay) { // with several relays, a fault hits the first relay that makes the exchange
-				e.Link.Index, occurrence = 0, e.SharedN
+				e.Link.Index, occurrence = 0, e.OccurrenceInRole
 			}
 			if e.Link.Index > 0 || e.IsRepeatedPoll() { // not every scenario has a second app
 				continue
@@ -87,9 +87,9 @@ func workloadStart(v *history.View) time.Duration {
 }
 
 // Empty reports whether the space has no exchanges or no kinds of fault, and so cannot generate a scenario.
-func (s Space) Empty() bool { return len(s.exchanges) == 0 || len(s.faultKinds) == 0 }
+func (s ScenarioSpace) Empty() bool { return len(s.exchanges) == 0 || len(s.faultKinds) == 0 }
 
 // Draw returns the i-th random scenario of a seed. The same space always gives the same scenario.
-func (s Space) Draw(seed uint64, i int) scenario.Scenario {
+func (s ScenarioSpace) Draw(seed uint64, i int) scenario.Scenario {
 	return s.scenarioGenerator(s.templateForDraw(seed, i)).Example(int((seed + uint64(i)*0x9e3779b97f4a7c15) >> 1))
 }

@@ -16,7 +16,7 @@ func (d *cellBuilder) addKillsInSharedTransactions() {
 	}
 	both := d.run.steps[i]
 	for i, e := range d.run.exchanges {
-		if e.Sent >= both.startIndex && e.Sent < both.endIndex && e.WithPostgres(faults.App) {
+		if e.SentIndex >= both.startIndex && e.SentIndex < both.endIndex && e.IsPostgresExchangeOf(faults.App) {
 			d.addKills(i, e)
 		}
 	}
@@ -31,12 +31,12 @@ func (r *parsedRun) mixesOrdersInOneTx(step stepSpan) bool {
 	}
 	open, usual := map[int]*transaction{}, map[label.Label]bool{}
 	for _, e := range r.exchanges {
-		if !e.WithPostgres(faults.App) {
+		if !e.IsPostgresExchangeOf(faults.App) {
 			continue
 		}
 		if e.Writes {
 			if open[e.Conn] == nil {
-				open[e.Conn] = &transaction{start: e.Sent}
+				open[e.Conn] = &transaction{start: e.SentIndex}
 			}
 			open[e.Conn].writes += e.Label.WithoutIdle() + "; "
 		}

@@ -29,7 +29,7 @@ func asked(lines ...string) Recording {
 		}
 		t.exchange("app.0/postgres", conns[where], id+1, what, counts[what], ended, strings.HasPrefix(what, "insert"))
 	}
-	rec := recordingOf(t, RunTogether)
+	rec := recordingOf(t, RunConcurrentOrders)
 	rec.Run.Scenario.Workload = []scenario.Step{placeOrderStep(1), {Together: []scenario.Step{placeOrderStep(2), placeOrderStep(3)}}}
 	return rec
 }

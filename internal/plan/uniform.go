@@ -29,9 +29,9 @@ func newUniformSpace(recordings []Recording) (u uniformSpace) {
 	start := workloadStart(run.traffic.View)
 	for i, e := range run.exchanges {
 		if i == 0 {
-			u.firstExchangeTime = max(0, rec.History[e.Sent].At-start)
+			u.firstExchangeTime = max(0, rec.History[e.SentIndex].At-start)
 		}
-		u.lastExchangeTime = max(u.lastExchangeTime, rec.History[e.Done].At-start)
+		u.lastExchangeTime = max(u.lastExchangeTime, rec.History[e.DoneIndex].At-start)
 		u.links, u.instances = appendUnique(u.links, e.Link), appendUnique(u.instances, e.Link.Instance)
 		if e.IsRepeatedPoll() { // a relay polls a different number of times in every run
 			continue
@@ -43,9 +43,9 @@ func newUniformSpace(recordings []Recording) (u uniformSpace) {
 	return u
 }
 
-// RandomMoment returns the i-th scenario of a seed that has one fault at a random point of the
+// DrawAtRandomPoint returns the i-th scenario of a seed that has one fault at a random point of the
 // stepwise run. All occurrences, moments and kinds of fault are equally likely.
-func (s Space) RandomMoment(seed uint64, i int) scenario.Scenario {
+func (s ScenarioSpace) DrawAtRandomPoint(seed uint64, i int) scenario.Scenario {
 	out := s.uniform.scenario
 	if len(s.uniform.points) == 0 || len(s.faultKinds) == 0 {
 		return out
@@ -56,10 +56,10 @@ func (s Space) RandomMoment(seed uint64, i int) scenario.Scenario {
 	return out
 }
 
-// RandomClock returns random scenario i of a seed. The scenario has one fault at a random time, as in chaos
+// DrawAtRandomTime returns random scenario i of a seed. The scenario has one fault at a random time, as in chaos
 // testing tools. The fault hits any instance or link. It fires after the workload has begun, between the first and
 // the last exchange of the stepwise run.
-func (s Space) RandomClock(seed uint64, i int) scenario.Scenario {
+func (s ScenarioSpace) DrawAtRandomTime(seed uint64, i int) scenario.Scenario {
 	u, out := s.uniform, s.uniform.scenario
 	if len(u.links) == 0 || len(s.faultKinds) == 0 {
 		return out

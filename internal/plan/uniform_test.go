@@ -33,17 +33,17 @@ func timed() Recording {
 func TestRandomMomentsAreAllMomentsOfTheStepwiseRun(t *testing.T) {
 	other := relay("").recording()
 	other.Run.Name = RunBatch
-	s := NewSpace(Shape{Target: "polling", Orders: 1}, []Recording{other, timed()}, 2, nil)
+	s := NewSpace(TargetShape{Target: "polling", Orders: 1}, []Recording{other, timed()}, 2, nil)
 	found := map[string]int{}
 	for i := range 600 {
-		one := s.RandomMoment(4, i)
+		one := s.DrawAtRandomPoint(4, i)
 		if len(one.Faults) != 1 || !reflect.DeepEqual(one.Workload, timed().Run.Scenario.Workload) {
 			t.Fatalf("draw %d is %+v", i, one)
 		}
 		if err := one.Validate(); err != nil {
 			t.Fatal(err)
 		}
-		if !reflect.DeepEqual(one, s.RandomMoment(4, i)) {
+		if !reflect.DeepEqual(one, s.DrawAtRandomPoint(4, i)) {
 			t.Fatalf("draw %d of seed 4 is another one the second time", i)
 		}
 		found[one.Faults[0].String()]++
@@ -63,18 +63,18 @@ func TestRandomMomentsAreAllMomentsOfTheStepwiseRun(t *testing.T) {
 }
 
 func TestRandomTimesLieBetweenTheExchanges(t *testing.T) {
-	s := NewSpace(Shape{Target: "polling", Orders: 1}, []Recording{timed()}, 2, []faults.Kind{faults.Kill, faults.Cut, faults.Hang, faults.Hold})
+	s := NewSpace(TargetShape{Target: "polling", Orders: 1}, []Recording{timed()}, 2, []faults.Kind{faults.Kill, faults.Cut, faults.Hang, faults.Hold})
 	if s.workloadDuration != 30*time.Millisecond {
 		t.Errorf("the workload took %v", s.workloadDuration)
 	}
 	on := map[string]int{}
 	early, late := time.Hour, time.Duration(0)
 	for i := range 600 {
-		one := s.RandomClock(4, i)
+		one := s.DrawAtRandomTime(4, i)
 		if err := one.Validate(); err != nil || len(one.Faults) != 1 {
 			t.Fatalf("draw %d: %+v: %v", i, one, err)
 		}
-		if !reflect.DeepEqual(one, s.RandomClock(4, i)) {
+		if !reflect.DeepEqual(one, s.DrawAtRandomTime(4, i)) {
 			t.Fatalf("draw %d of seed 4 is another one the second time", i)
 		}
 		f := one.Faults[0]
@@ -98,8 +98,8 @@ func TestRandomTimesLieBetweenTheExchanges(t *testing.T) {
 }
 
 func TestNothingRecordedGivesNoFault(t *testing.T) {
-	s := NewSpace(Shape{}, nil, 1, nil)
-	if !s.Empty() || len(s.RandomClock(1, 1).Faults)+len(s.RandomMoment(1, 1).Faults) > 0 {
+	s := NewSpace(TargetShape{}, nil, 1, nil)
+	if !s.Empty() || len(s.DrawAtRandomTime(1, 1).Faults)+len(s.DrawAtRandomPoint(1, 1).Faults) > 0 {
 		t.Error("faults are drawn from nothing")
 	}
 }

@@ -121,7 +121,7 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 // monitor reads the replies of the guard process, and waits until that process exits.
 func (g *Guard) monitor(answers *os.File, ready chan<- error) {
 	in := bufio.NewScanner(answers)
-	in.Buffer(nil, MaxLine)
+	in.Buffer(nil, MaxLineBytes)
 	first := true
 	for in.Scan() {
 		var a guardReply
@@ -218,7 +218,7 @@ func (g *Guard) unregisterProcessGroup(pid int) {
 // selects one of the cleanup functions that [GuardMain] received. The parameter arg is passed to that function,
 // and may contain secrets. Register the task before you create the resource that the task removes. If you remove
 // the resource yourself, call release to cancel the task. A second call of release does nothing.
-func (g *Guard) Undo(kind, arg string) (release func(), err error) {
+func (g *Guard) RegisterCleanup(kind, arg string) (release func(), err error) {
 	if !slices.Contains(g.cleanupKinds, kind) {
 		return nil, fmt.Errorf("register an undo: the guard does not know how to %q (it knows %q)", kind, g.cleanupKinds)
 	}

@@ -17,7 +17,7 @@ func TestNothingOutlivesTheHarness(t *testing.T) {
 		t.Run(end, func(t *testing.T) {
 			dir := t.TempDir()
 			harness := begin(t, Spec{
-				Name: "harness", Argv: []string{self(t)}, Stdout: true,
+				Name: "harness", Argv: []string{self(t)}, PipeStdout: true,
 				Env: playing("harness", "PROC_TEST_DIR="+dir, "PROC_TEST_END="+end),
 			})
 			pids := pidsOf(t, harness)
@@ -60,11 +60,11 @@ func TestGuardClose(t *testing.T) {
 	stranger := begin(t, Spec{Name: "stranger", Argv: []string{"sleep", "1000"}})
 	all := members(t, dir, "child", "session", "bare")
 	for _, kind := range []string{"fail", "note", "panic"} {
-		if _, err := g.Undo(kind, filepath.Join(dir, "undone")+"|pass-word"); err != nil {
+		if _, err := g.RegisterCleanup(kind, filepath.Join(dir, "undone")+"|pass-word"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := g.Undo("unheard-of", ""); err == nil || !strings.Contains(err.Error(), "unheard-of") {
+	if _, err := g.RegisterCleanup("unheard-of", ""); err == nil || !strings.Contains(err.Error(), "unheard-of") {
 		t.Errorf("got %v", err)
 	}
 	err := g.Close()
@@ -94,7 +94,7 @@ func TestGuardClose(t *testing.T) {
 	if _, err := Start(t.Context(), Spec{Name: "late", Argv: []string{"sleep", "1000"}, Guard: g}); err == nil || !strings.Contains(err.Error(), "it is closed") {
 		t.Errorf("a start under a closed guard: %v", err)
 	}
-	if _, err := g.Undo("note", ""); err == nil {
+	if _, err := g.RegisterCleanup("note", ""); err == nil {
 		t.Error("a closed guard took an undo")
 	}
 }

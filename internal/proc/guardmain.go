@@ -21,14 +21,14 @@ const cleanupTaskTimeout = 30 * time.Second
 
 // CleanupFunc is a function that removes one kind of resource. The argument may contain secrets, so the returned
 // error must not quote those secrets.
-type Undoer func(ctx context.Context, arg string) error
+type CleanupFunc func(ctx context.Context, arg string) error
 
 // GuardMain is the main function of the guard process, which cleans up after the harness. GuardMain reads the
 // harness's commands until the end of the input. Then it kills the registered processes, runs the registered
 // cleanup tasks in reverse order, and returns their errors. Each error is written to out and is also logged,
 // because the harness may be dead and unable to read out. GuardMain ignores terminal signals such as SIGINT, so
 // only the end of the input stops the guard process.
-func GuardMain(in io.Reader, out io.Writer, undo map[string]Undoer) error {
+func GuardMain(in io.Reader, out io.Writer, undo map[string]CleanupFunc) error {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	w := &guardState{leaderStartTicksByGroup: map[int]uint64{}, runStartTicks: startTime(os.Getpid()), cleanupFuncByKind: undo, replyEncoder: json.NewEncoder(out)}
 	if err := w.replyEncoder.Encode(guardReply{IsReady: true, CleanupKinds: slices.Sorted(maps.Keys(undo))}); err != nil {
@@ -62,7 +62,7 @@ type guardState struct {
 	leaderStartTicksByGroup map[int]uint64
 	runStartTicks           uint64 // no process of the run started before this time
 	cleanupTasks            []guardCommand
-	cleanupFuncByKind       map[string]Undoer
+	cleanupFuncByKind       map[string]CleanupFunc
 	replyEncoder            *json.Encoder
 	cleanupErrors           []error
 }

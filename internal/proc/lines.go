@@ -18,7 +18,7 @@ type Line struct {
 	// Text is the line without its line ending.
 	Text string
 	// IsTruncated is true if the line was longer than MaxLineBytes. Text is then only the beginning of the line.
-	Cut bool
+	IsTruncated bool
 }
 
 // ReadLine waits for the next line of standard output. ReadLine works only if [Spec.PipeStdout] is set. Lines can
@@ -56,7 +56,7 @@ func (q *lineQueue) wakeWaiters() {
 // fillFrom adds the lines of r to the queue until r ends. If watch is not nil, fillFrom also calls watch with each
 // line.
 func (q *lineQueue) fillFrom(r io.Reader, watch func(string)) {
-	lines := &Splitter{OnLine: func(line Line) {
+	lines := &LineSplitter{OnLine: func(line Line) {
 		if watch != nil {
 			watch(line.Text)
 		}

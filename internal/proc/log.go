@@ -27,7 +27,7 @@ type boundedLog struct {
 
 func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
 	if size <= 0 {
-		size = DefaultMaxLog
+		size = DefaultMaxLogBytes
 	}
 	half := max(size/2, 1)
 	l := &boundedLog{headBytesLeft: size - half, maxTailBytes: int(half), redactor: newRedactor(secrets)}

@@ -48,8 +48,8 @@ func TestMain(m *testing.M) {
 
 // undoers is what the guard of these tests can undo: both leave a trace in a
 // file so that the order shows.
-func undoers() map[string]Undoer {
-	return map[string]Undoer{
+func undoers() map[string]CleanupFunc {
+	return map[string]CleanupFunc{
 		"note": func(_ context.Context, arg string) error {
 			path, word, _ := strings.Cut(arg, "|")
 			f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -74,10 +74,10 @@ func standIn() {
 	check(err)
 	dir := os.Getenv("PROC_TEST_DIR")
 	for _, word := range []string{"first", "second"} {
-		_, err = g.Undo("note", filepath.Join(dir, "undone")+"|"+word)
+		_, err = g.RegisterCleanup("note", filepath.Join(dir, "undone")+"|"+word)
 		check(err)
 	}
-	release, err := g.Undo("note", filepath.Join(dir, "undone")+"|released")
+	release, err := g.RegisterCleanup("note", filepath.Join(dir, "undone")+"|released")
 	check(err)
 	release()
 	end, script := os.Getenv("PROC_TEST_END"), family(dir)

@@ -21,7 +21,7 @@ func TestFlood(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	p := begin(t, Spec{
 		Name: "flood", Argv: []string{self(t)}, Env: playing("flood", fmt.Sprint("PROC_TEST_LINES=", lines)),
-		Log: path, MaxLog: 10_000, Secrets: []string{"secret-word"}, Stdout: true,
+		LogPath: path, MaxLogBytes: 10_000, Secrets: []string{"secret-word"}, PipeStdout: true,
 	})
 	// It says so only when all of its flood on standard error was taken.
 	if line, err := p.ReadLine(t.Context()); err != nil || line.Text != "flooded" {
@@ -76,7 +76,7 @@ func TestFlood(t *testing.T) {
 func TestEverythingIsReadWithoutABound(t *testing.T) {
 	const lines = 50_000
 	p := begin(t, Spec{
-		Name: "flood", Argv: []string{self(t)}, Env: playing("flood", fmt.Sprint("PROC_TEST_LINES=", lines)), Stdout: true,
+		Name: "flood", Argv: []string{self(t)}, Env: playing("flood", fmt.Sprint("PROC_TEST_LINES=", lines)), PipeStdout: true,
 	})
 	n := -1
 	for ; ; n++ {
@@ -94,7 +94,7 @@ func TestEverythingIsReadWithoutABound(t *testing.T) {
 }
 
 func TestReadLine(t *testing.T) {
-	long := strings.Repeat("x", MaxLine)
+	long := strings.Repeat("x", MaxLineBytes)
 	q := newLineQueue()
 	q.removeSizeLimit()
 	// The wrapper hides WriteTo, so that the text comes in pieces.
@@ -105,8 +105,8 @@ func TestReadLine(t *testing.T) {
 		err  error
 	}{{"a", false, nil}, {"", false, nil}, {long, true, nil}, {long, false, nil}, {"b", false, nil}, {"end", false, nil}, {"", false, io.EOF}} {
 		got, err := q.next(t.Context())
-		if got.Text != want.text || got.Cut != want.cut || !errors.Is(err, want.err) {
-			t.Errorf("got %.10q (%d) %v %v, want %.10q %v %v", got.Text, len(got.Text), got.Cut, err, want.text, want.cut, want.err)
+		if got.Text != want.text || got.IsTruncated != want.cut || !errors.Is(err, want.err) {
+			t.Errorf("got %.10q (%d) %v %v, want %.10q %v %v", got.Text, len(got.Text), got.IsTruncated, err, want.text, want.cut, want.err)
 		}
 	}
 }

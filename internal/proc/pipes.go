@@ -26,11 +26,11 @@ func (p *Process) connectPipes(s Spec) (*pipes, error) {
 	}
 	all.logReader, all.childStderr = pipe()
 	p.cmd.Stdout, p.cmd.Stderr = all.childStderr, all.childStderr
-	if s.Stdout {
+	if s.PipeStdout {
 		all.stdoutReader, all.childStdout = pipe()
 		p.cmd.Stdout, p.stdoutLines = all.childStdout, newLineQueue()
 	}
-	if s.Stdin {
+	if s.PipeStdin {
 		all.childStdin, all.stdinWriter = pipe()
 		p.cmd.Stdin, p.stdin = all.childStdin, all.stdinWriter
 	}

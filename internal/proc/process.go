@@ -86,14 +86,14 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 		return nil, err
 	}
 	p := &Process{
-		name: s.Name, processToken: rand.Text(), guard: s.Guard, killsTree: s.Tree, onLine: s.Watch, done: make(chan struct{}),
+		name: s.Name, processToken: rand.Text(), guard: s.Guard, killsTree: s.KillsTree, onLine: s.OnLine, done: make(chan struct{}),
 	}
 	env := s.environment(p.processToken)
 	program, err := s.findProgram(env)
 	if err != nil {
 		return nil, err
 	}
-	if p.log, err = openLog(s.Log, s.MaxLog, s.Secrets); err != nil {
+	if p.log, err = openLog(s.LogPath, s.MaxLogBytes, s.Secrets); err != nil {
 		return nil, err
 	}
 	p.cmd = &exec.Cmd{Path: program, Args: s.Argv, Dir: s.Dir, Env: env}
@@ -181,7 +181,7 @@ func (p *Process) copyToLog(output io.Reader) {
 		_, _ = io.Copy(p.log, output)
 		return
 	}
-	w := &Splitter{OnLine: func(line Line) { p.onLine(line.Text) }}
+	w := &LineSplitter{OnLine: func(line Line) { p.onLine(line.Text) }}
 	// The log is written first, so each line is already in the log when Spec.OnLine receives it.
 	_, _ = io.Copy(io.MultiWriter(p.log, w), output)
 	w.Flush()

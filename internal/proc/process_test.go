@@ -54,7 +54,7 @@ func TestKillEndsTheWholeFamily(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			dir := t.TempDir()
-			p := begin(t, Spec{Name: "family", Argv: []string{"sh", "-c", family(dir)}, Tree: test.tree})
+			p := begin(t, Spec{Name: "family", Argv: []string{"sh", "-c", family(dir)}, KillsTree: test.tree})
 			all := members(t, dir, "child", "session", "bare")
 			t.Cleanup(func() { _ = syscall.Kill(all[2], syscall.SIGKILL) })
 			if p.State().Exited {
@@ -104,7 +104,7 @@ func TestManyKillsAtOnce(t *testing.T) {
 }
 
 func TestStopAndContinue(t *testing.T) {
-	p := begin(t, Spec{Name: "echo", Argv: []string{self(t)}, Env: playing("echo"), Stdin: true, Stdout: true})
+	p := begin(t, Spec{Name: "echo", Argv: []string{self(t)}, Env: playing("echo"), PipeStdin: true, PipeStdout: true})
 	ask := func() Line {
 		t.Helper()
 		if _, err := io.WriteString(p.Stdin(), "hello\n"); err != nil {
@@ -174,7 +174,7 @@ func TestCannotStart(t *testing.T) {
 		{"not executable", Spec{Argv: []string{"./not-executable"}, Dir: dir}, "permission denied"},
 		{"no directory", Spec{Argv: []string{"sh"}, Dir: filepath.Join(dir, "absent")}, "its working directory"},
 		{"a file for a directory", Spec{Argv: []string{"sh"}, Dir: script}, "is not a directory"},
-		{"no log", Spec{Argv: []string{"sh"}, Log: filepath.Join(dir, "absent", "log")}, "open its log"},
+		{"no log", Spec{Argv: []string{"sh"}, LogPath: filepath.Join(dir, "absent", "log")}, "open its log"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			test.spec.Name = "relay.0"

@@ -23,9 +23,9 @@ type Leftover struct {
 	// Paths lists the top-level files and folders that the run created.
 	Paths []string
 	// HadProcesses is true if some of the run's processes were still alive.
-	Running bool
+	HadProcesses bool
 	// KeepReason says why Clean did not remove the paths. KeepReason is empty if the paths were removed.
-	Kept string
+	KeepReason string
 }
 
 // recordFilePath returns the path of a run's record file. Clean uses that file to clean up if both the harness and
@@ -59,7 +59,7 @@ func (o guardCommand) belongsInRecordFile() bool {
 // the remaining processes of those runs, including descendants, and removes the files that those runs created. The
 // returned list also includes the runs that are still alive, but Clean does not touch them. The error says what
 // could not be inspected or removed. The list is complete even if there is an error.
-func Clean(undo map[string]Undoer) ([]Leftover, error) {
+func Clean(undo map[string]CleanupFunc) ([]Leftover, error) {
 	entries, err := os.ReadDir(os.TempDir())
 	if err != nil {
 		return nil, fmt.Errorf("look for what dead runs have left: %w", err)
@@ -74,14 +74,14 @@ func Clean(undo map[string]Undoer) ([]Leftover, error) {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("remove what a dead run has left: %w", err))
 		}
-		if len(left.Paths) > 0 || left.Running {
+		if len(left.Paths) > 0 || left.HadProcesses {
 			list = append(list, left)
 		}
 	}
 	return list, errors.Join(errs...)
 }
 
-func cleanRun(record string, undo map[string]Undoer) (left Leftover, err error) {
+func cleanRun(record string, undo map[string]CleanupFunc) (left Leftover, err error) {
 	f, err := os.OpenFile(record, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return left, nil // the run has ended or belongs to another user
@@ -109,20 +109,20 @@ func cleanRun(record string, undo map[string]Undoer) (left Leftover, err error) 
 	left.Paths = w.keepOwnedPaths()
 	switch {
 	case lockErr != nil:
-		left.Kept = "its run is alive"
+		left.KeepReason = "its run is alive"
 		return left, nil
 	case w.runToken == "": // the run has only just created its record file
 		return left, nil
 	}
 	if w.leaderStartTicksByGroup, err = findByEnvMarker(runTokenEnvVar + "=" + w.runToken); err != nil && len(left.Paths) > 0 {
-		left.Kept = err.Error()
+		left.KeepReason = err.Error()
 		return left, err
 	}
-	left.Running = len(w.leaderStartTicksByGroup) > 0
+	left.HadProcesses = len(w.leaderStartTicksByGroup) > 0
 	w.killAll()
 	w.runCleanupTasks()
 	if err := errors.Join(w.cleanupErrors...); err != nil {
-		left.Kept = err.Error()
+		left.KeepReason = err.Error()
 		return left, err
 	}
 	return left, os.Remove(record)

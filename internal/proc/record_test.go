@@ -19,7 +19,7 @@ func TestCleanWhenTheGuardIsKilledToo(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	dir := t.TempDir()
 	stranger := begin(t, Spec{Name: "stranger", Argv: []string{"sleep", "1000"}, Guard: guard(t)})
-	harness := begin(t, Spec{Name: "harness", Argv: []string{self(t)}, Stdout: true, Env: playing("harness", "PROC_TEST_DIR="+dir)})
+	harness := begin(t, Spec{Name: "harness", Argv: []string{self(t)}, PipeStdout: true, Env: playing("harness", "PROC_TEST_DIR="+dir)})
 	pids := pidsOf(t, harness)
 	watcher := pids[0]
 	pids = append(pids[1:], members(t, dir, "child", "session", "bare")...)
@@ -42,7 +42,7 @@ func TestCleanWhenTheGuardIsKilledToo(t *testing.T) {
 	}
 	untouched := func(when string) {
 		t.Helper()
-		living := func(l Leftover) bool { return slices.Equal(l.Paths, things) && l.Kept == "its run is alive" }
+		living := func(l Leftover) bool { return slices.Equal(l.Paths, things) && l.KeepReason == "its run is alive" }
 		if list, err := Clean(undoers()); err != nil || len(list) != 1 || !living(list[0]) {
 			t.Errorf("%s it finds %+v, %v", when, list, err)
 		}
@@ -61,7 +61,7 @@ func TestCleanWhenTheGuardIsKilledToo(t *testing.T) {
 	eventually(t, "the guard's death", func() bool { return !alive(watcher) })
 
 	list, err := Clean(undoers())
-	if err != nil || len(list) != 1 || !list[0].Running || list[0].Kept != "" {
+	if err != nil || len(list) != 1 || !list[0].HadProcesses || list[0].KeepReason != "" {
 		t.Errorf("it finds %+v, %v", list, err)
 	}
 	for i, pid := range pids {
@@ -113,15 +113,15 @@ func TestCleanKeepsRecords(t *testing.T) {
 		}
 		return strings.Join(all, " ")
 	}
-	list, err := Clean(map[string]Undoer{"remove": undoers()["fail"]})
-	if err == nil || len(list) != 1 || !slices.Equal(list[0].Paths, []string{made}) || !strings.Contains(list[0].Kept, "cannot be undone") {
+	list, err := Clean(map[string]CleanupFunc{"remove": undoers()["fail"]})
+	if err == nil || len(list) != 1 || !slices.Equal(list[0].Paths, []string{made}) || !strings.Contains(list[0].KeepReason, "cannot be undone") {
 		t.Errorf("what cannot be removed: %+v, %v", list, err)
 	}
 	if got := records(); got != "new old" {
 		t.Errorf("the records %s are left, want new and old", got)
 	}
-	list, err = Clean(map[string]Undoer{"remove": func(_ context.Context, path string) error { return os.RemoveAll(path) }})
-	if err != nil || len(list) != 1 || list[0].Kept != "" {
+	list, err = Clean(map[string]CleanupFunc{"remove": func(_ context.Context, path string) error { return os.RemoveAll(path) }})
+	if err != nil || len(list) != 1 || list[0].KeepReason != "" {
 		t.Errorf("what can be removed: %+v, %v", list, err)
 	}
 	if got := records(); got != "new" {

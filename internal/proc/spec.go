@@ -11,10 +11,10 @@ import (
 )
 
 // DefaultMaxLogBytes is the size limit of a log when [Spec.MaxLogBytes] is zero.
-const DefaultMaxLog = 1 << 20
+const DefaultMaxLogBytes = 1 << 20
 
 // MaxLineBytes is the length above which [Process.ReadLine] truncates a line.
-const MaxLine = 1 << 20
+const MaxLineBytes = 1 << 20
 
 // The harness uses these environment variables to recognize the processes that it has started, including the guard
 // process.
@@ -44,21 +44,21 @@ type Spec struct {
 	// LogPath is the file to which standard error is appended. Standard output goes to the same file, unless
 	// PipeStdout is set. If LogPath is empty, the output is available only from [Process.Tail]. The harness always
 	// reads the logged output, so a process that logs a lot never blocks.
-	Log string
+	LogPath string
 	// MaxLogBytes is the most output that is written to the log file. Longer output loses its middle part, and a
 	// line in the file says how many bytes are missing. Zero means DefaultMaxLogBytes.
-	MaxLog int64
+	MaxLogBytes int64
 	// Secrets are replaced by *** in the log and in Tail.
 	Secrets []string
 	// PipeStdin lets the caller write to the standard input through [Process.Stdin]. If PipeStdin is false, the
 	// standard input is empty.
-	Stdin bool
+	PipeStdin bool
 	// PipeStdout lets the caller read the standard output through [Process.ReadLine].
-	Stdout bool
+	PipeStdout bool
 	// OnLine, if set, is called with each line of standard output and standard error as it arrives. The line has
 	// no line ending, and is truncated to MaxLineBytes. Secrets in the line are not masked. Two goroutines may
 	// call OnLine concurrently. No further output is read from a stream until the call returns.
-	Watch func(line string)
+	OnLine func(line string)
 	// User is the user that the process runs as. Nil means the current user.
 	User *Credential
 	// Guard is the guard process that kills this process if the harness dies. If Guard is nil, this process
@@ -66,7 +66,7 @@ type Spec struct {
 	Guard *Guard
 	// KillsTree makes Kill list the process's descendants first, and kill them too. Set KillsTree for programs
 	// whose children call setsid and clear their environment. Listing the descendants costs one scan of /proc.
-	Tree bool
+	KillsTree bool
 }
 
 // findProgram returns the path of the program to start. An error tells the user what to fix.

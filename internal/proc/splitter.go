@@ -3,7 +3,7 @@ package proc
 import "bytes"
 
 // LineSplitter is a writer that splits its input into lines. Each line is truncated to [MaxLineBytes].
-type Splitter struct {
+type LineSplitter struct {
 	// OnLine is called with each line.
 	OnLine func(Line)
 
@@ -12,10 +12,10 @@ type Splitter struct {
 }
 
 // Write never fails, so an io.Copy into the splitter always reads its source to the end.
-func (s *Splitter) Write(p []byte) (int, error) {
+func (s *LineSplitter) Write(p []byte) (int, error) {
 	for part := range bytes.Lines(p) {
 		part, ended := bytes.CutSuffix(part, []byte{'\n'})
-		if room := MaxLine - len(s.currentLine); len(part) > room {
+		if room := MaxLineBytes - len(s.currentLine); len(part) > room {
 			part, s.isTruncated = part[:room], true
 		}
 		s.currentLine = append(s.currentLine, part...)
@@ -27,14 +27,14 @@ func (s *Splitter) Write(p []byte) (int, error) {
 }
 
 // Flush passes the last line to OnLine if that line has no line ending.
-func (s *Splitter) Flush() {
+func (s *LineSplitter) Flush() {
 	if len(s.currentLine) > 0 {
 		s.emitLine()
 	}
 }
 
 // emitLine passes the current line to OnLine.
-func (s *Splitter) emitLine() {
-	s.OnLine(Line{Text: string(bytes.TrimSuffix(s.currentLine, []byte{'\r'})), Cut: s.isTruncated})
+func (s *LineSplitter) emitLine() {
+	s.OnLine(Line{Text: string(bytes.TrimSuffix(s.currentLine, []byte{'\r'})), IsTruncated: s.isTruncated})
 	s.currentLine, s.isTruncated = s.currentLine[:0], false
 }

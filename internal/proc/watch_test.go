@@ -11,7 +11,7 @@ import (
 )
 
 func TestLineWatch(t *testing.T) {
-	long := strings.Repeat("x", MaxLine)
+	long := strings.Repeat("x", MaxLineBytes)
 	for _, c := range []struct {
 		name  string
 		parts []string
@@ -27,7 +27,7 @@ func TestLineWatch(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got []string
-			w := &Splitter{OnLine: func(line Line) { got = append(got, line.Text) }}
+			w := &LineSplitter{OnLine: func(line Line) { got = append(got, line.Text) }}
 			for _, part := range c.parts {
 				if n, err := w.Write([]byte(part)); n != len(part) || err != nil {
 					t.Fatal(n, err)
@@ -48,8 +48,8 @@ func TestWatch(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "log")
 		lines := make(chan string, 3)
 		p := begin(t, Spec{
-			Name: "talker", Argv: []string{"sh", "-c", "echo one; echo two >&2; printf three"}, Log: path, Stdout: stdout,
-			Watch: func(line string) {
+			Name: "talker", Argv: []string{"sh", "-c", "echo one; echo two >&2; printf three"}, LogPath: path, PipeStdout: stdout,
+			OnLine: func(line string) {
 				if text, err := os.ReadFile(path); err != nil || line == "two" && !strings.Contains(string(text), "two\n") {
 					t.Errorf("the log is %q when %q is told: %v", text, line, err)
 				}

@@ -19,9 +19,9 @@ import (
 // These constants describe the built-in consumer: its name, the query that lists its effects, and the SQL that
 // creates its tables. The tables have their own schema in the trial's database.
 const (
-	ConsumerName    = "outboxtest"
-	ConsumerApplied = `SELECT event_id, consumer, count(*) FROM outboxtest_consumer.effects GROUP BY 1, 2`
-	ConsumerSchema  = `CREATE SCHEMA outboxtest_consumer;
+	ConsumerName         = "outboxtest"
+	ConsumerEffectsQuery = `SELECT event_id, consumer, count(*) FROM outboxtest_consumer.effects GROUP BY 1, 2`
+	ConsumerSchemaSQL    = `CREATE SCHEMA outboxtest_consumer;
 CREATE TABLE outboxtest_consumer.deduplication (event_id text, consumer text, PRIMARY KEY (event_id, consumer));
 CREATE TABLE outboxtest_consumer.effects (event_id text NOT NULL, consumer text NOT NULL, order_ref text NOT NULL);`
 )

@@ -9,15 +9,15 @@ import (
 	"os"
 )
 
-// Variable is the environment variable that tells the harness's binary which role to run.
-const Variable = "OUTBOXTEST_ROLE"
+// RoleEnvVar is the environment variable that tells the harness's binary which role to run.
+const RoleEnvVar = "OUTBOXTEST_ROLE"
 
 // SkipProcessListEnv is an environment entry that makes a role's process start faster. Without this entry,
 // testcontainers-go makes gopsutil list all processes of the machine before main begins. That listing took more
 // than half of a role's startup time, although no role uses testcontainers-go.
 const (
-	SkipProcessList = hostProcEnvVar + "=" + os.DevNull
-	hostProcEnvVar  = "HOST_PROC"
+	SkipProcessListEnv = hostProcEnvVar + "=" + os.DevNull
+	hostProcEnvVar     = "HOST_PROC"
 )
 
 // RestoreProcessList removes [SkipProcessListEnv] from the environment, so that the entry does not affect the
@@ -29,7 +29,7 @@ func RestoreProcessList() {
 }
 
 // SettingsEnvVar is the environment variable that holds a role's settings as JSON.
-const SettingsVariable = "OUTBOXTEST_SETTINGS"
+const SettingsEnvVar = "OUTBOXTEST_SETTINGS"
 
 // These are the values of [RoleEnvVar] that select the harness's own roles.
 const (
@@ -45,8 +45,8 @@ func TargetRole(target, role string) string { return "target/" + target + "/" + 
 // readSettings reads the role's settings from the environment.
 func readSettings[T any]() (T, error) {
 	var s T
-	if err := json.Unmarshal([]byte(os.Getenv(SettingsVariable)), &s); err != nil {
-		return s, fmt.Errorf("read %s: %w", SettingsVariable, err)
+	if err := json.Unmarshal([]byte(os.Getenv(SettingsEnvVar)), &s); err != nil {
+		return s, fmt.Errorf("read %s: %w", SettingsEnvVar, err)
 	}
 	return s, nil
 }

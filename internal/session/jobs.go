@@ -32,7 +32,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 		job, err := s.newJob(ctx, target, st)
 		return job, st.Close, err
 	}
-	servers := sweep.Servers{Postgres: s.Stacks[0].Postgres.Version(), Broker: descriptor.Title + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
+	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: descriptor.Title + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
 	return sweep.New(target, o, servers, pool, start), parallel.All(len(pool.Jobs), func(i int) (err error) {
 		pool.Jobs[i], err = s.newJob(ctx, target, s.Stacks[i])
 		return err
@@ -53,7 +53,7 @@ func (s *Session) UseBrokerOf(ctx context.Context, target targets.Target) error 
 	_, kind := s.Options.brokerSourceAndKind()
 	kind = cmp.Or(kind, target.Broker.Kind)
 	if given := s.Stacks[0].Broker; IsURL(s.Options.Broker) && given != nil && string(given.Descriptor().Kind) != kind {
-		return sweep.Invalid("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",
+		return sweep.InputErrorf("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",
 			target.Name, kind, given.Descriptor().Title, given.Descriptor().Kind)
 	}
 	return parallel.All(len(s.Stacks), func(i int) error { return s.Stacks[i].UseBroker(ctx, kind) })

@@ -15,7 +15,7 @@ import (
 // role.
 func (s *Session) RoleCommand(role string) (argv, env []string) {
 	// With the default GOGC, just loading the harness's packages would trigger a garbage collection at each start.
-	env = []string{roles.Variable + "=" + role, roles.SkipProcessList, "GOGC=400"}
+	env = []string{roles.RoleEnvVar + "=" + role, roles.SkipProcessListEnv, "GOGC=400"}
 	if role == roles.Consumer || role == roles.SQLApp || stack.IsBrokerRole(role) {
 		// Dozens of these processes run at the same time and are mostly idle, so additional threads would only
 		// waste CPU time. The target's own roles keep the default GOMAXPROCS.
@@ -26,7 +26,7 @@ func (s *Session) RoleCommand(role string) (argv, env []string) {
 
 // RunRole is the main function of a child process that was started with the command from [Session.RoleCommand].
 // The role is either built into the harness, or is a Go function of one of the listed targets.
-func PlayRole(ctx context.Context, role string, list []targets.Target) error {
+func RunRole(ctx context.Context, role string, list []targets.Target) error {
 	roles.RestoreProcessList()
 	if played, err := stack.BrokerMain(ctx, role); played {
 		return err

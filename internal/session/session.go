@@ -30,12 +30,12 @@ import (
 type Options struct {
 	// Jobs is the number of parallel jobs, each with its own PostgreSQL server and broker. If CanAddJobs is true,
 	// a run may start more jobs when the machine has spare capacity.
-	Jobs     int
-	Adaptive bool
+	Jobs       int
+	CanAddJobs bool
 	// Stack holds the server settings that are the same for all jobs. The session fills in the settings that
 	// differ between jobs.
-	Stack                  stack.Options
-	Broker, Registry, Pull string
+	Stack                        stack.Options
+	Broker, Registry, PullPolicy string
 	// Exe is the binary that is started for the harness's own roles. If Exe is empty, the running binary is used.
 	Exe string
 }
@@ -95,11 +95,11 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 	if s.Guard, err = proc.StartGuard(ctx, argv[0], env); err != nil {
 		return s, err
 	}
-	s.Engine.Options = engine.Options{Run: randomID(), Registry: o.Registry, Pull: o.Pull, Guard: s.Guard, Log: o.Stack.Log}
+	s.Engine.Options = engine.Options{RunID: randomID(), Registry: o.Registry, PullPolicy: o.PullPolicy, Guard: s.Guard, Log: o.Stack.Log}
 	if s.Dir, err = os.MkdirTemp(stack.TempDir(), "outboxtest-"); err != nil {
 		return s, fmt.Errorf("make a folder for the run: %w", err)
 	}
-	if _, err = s.Guard.Undo("remove-all", s.Dir); err != nil {
+	if _, err = s.Guard.RegisterCleanup("remove-all", s.Dir); err != nil {
 		return s, err
 	}
 	// The servers may run as other users, who must be able to reach their data.
@@ -125,8 +125,8 @@ func (s *Session) startStacks(ctx context.Context) error {
 	}
 	// Jobs are added only on Linux. On other systems, containers run in a virtual machine whose load the harness
 	// cannot measure. Those systems also have shared memory for only a few servers.
-	if s.Options.Adaptive && runtime.GOOS == "linux" {
-		s.tryReserveCapacity = machine.NewGauge(s.Dir).TryReserve
+	if s.Options.CanAddJobs && runtime.GOOS == "linux" {
+		s.tryReserveCapacity = machine.NewLoadGauge(s.Dir).TryReserve
 	}
 	s.Stacks = make([]*stack.Stack, s.Options.Jobs)
 	return parallel.All(len(s.Stacks), func(i int) (err error) {

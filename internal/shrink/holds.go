@@ -82,9 +82,9 @@ func hasClashingHold(list []faults.Fault) bool {
 // workExchanges lists the exchanges that change or find data, in the order in which they were sent. The list
 // includes exchanges whose reply never reached the client.
 func workExchanges(t *traffic.Traffic) traffic.List {
-	withheld := slices.DeleteFunc(slices.Clone(t.All), func(e traffic.Exchange) bool { return e.Reached != faults.Unanswered })
+	withheld := slices.DeleteFunc(slices.Clone(t.All), func(e traffic.Exchange) bool { return e.LastMoment != faults.Unanswered })
 	list := slices.DeleteFunc(slices.Concat(t.Completed, withheld), func(e traffic.Exchange) bool { return !e.IsWork() })
-	slices.SortFunc(list, traffic.BySent)
+	slices.SortFunc(list, traffic.CompareBySendTime)
 	return list
 }
 
@@ -104,7 +104,7 @@ func violationIndexes(h []history.Event, work traffic.List) (indexes []int) {
 		}
 	}
 	if len(indexes) == 0 && len(work) > 0 {
-		return []int{work[len(work)-1].Done}
+		return []int{work[len(work)-1].DoneIndex}
 	}
 	return indexes
 }
@@ -113,9 +113,9 @@ func violationIndexes(h []history.Event, work traffic.List) (indexes []int) {
 // they were sent.
 func nearestExchanges(all traffic.List, focus []int, n int) traffic.List {
 	list := slices.SortedStableFunc(slices.Values(all), func(a, b traffic.Exchange) int {
-		return cmp.Compare(distanceToNearest(focus, a.Sent), distanceToNearest(focus, b.Sent))
+		return cmp.Compare(distanceToNearest(focus, a.SentIndex), distanceToNearest(focus, b.SentIndex))
 	})
-	return slices.SortedFunc(slices.Values(list[:min(n, len(list))]), traffic.BySent)
+	return slices.SortedFunc(slices.Values(list[:min(n, len(list))]), traffic.CompareBySendTime)
 }
 
 // distanceToNearest returns the distance from index to the nearest element of focus, or -1 if focus is empty.

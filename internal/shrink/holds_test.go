@@ -136,11 +136,11 @@ func TestHoldsBeginNearTheViolation(t *testing.T) {
 	if got := before[0].later.Label; got != "update outbox" {
 		t.Errorf("nearest to the end is %q", got)
 	}
-	if got := violationIndexes(h.events, all); !slices.Equal(got, []int{all[len(all)-1].Done}) {
+	if got := violationIndexes(h.events, all); !slices.Equal(got, []int{all[len(all)-1].DoneIndex}) {
 		t.Errorf("a history without a violation is about %v", got)
 	}
 	early := findOrderings(all, []int{0})
-	if a, b := early[0].later.Sent, before[0].later.Sent; a > b {
+	if a, b := early[0].later.SentIndex, before[0].later.SentIndex; a > b {
 		t.Errorf("near the beginning is place %d, near the end place %d", a, b)
 	}
 }
@@ -167,8 +167,8 @@ func TestNothingToHold(t *testing.T) {
 func TestOfALongHistoryTheNearestCounts(t *testing.T) {
 	h, _ := race()
 	all := workExchanges(traffic.Read(h.events))
-	got := nearestExchanges(all, []int{all[2].Sent}, 3)
-	if len(got) != 3 || got[0].Sent != all[1].Sent || got[2].Sent != all[3].Sent {
-		t.Errorf("around place %d are %v", all[2].Sent, got)
+	got := nearestExchanges(all, []int{all[2].SentIndex}, 3)
+	if len(got) != 3 || got[0].SentIndex != all[1].SentIndex || got[2].SentIndex != all[3].SentIndex {
+		t.Errorf("around place %d are %v", all[2].SentIndex, got)
 	}
 }

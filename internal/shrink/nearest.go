@@ -68,7 +68,7 @@ func passedPoints(h []history.Event, on faults.Link) (points []faults.Point) {
 		if err != nil || !on.Instance.Matches(link.Instance) || on.Server != "" && on.Server != link.Server {
 			continue
 		}
-		key := history.KeyOf(w)
+		key := history.ExchangeKeyOf(w)
 		at := func(m faults.Moment) faults.Point { return faults.Point{Link: link, Label: w.Label, N: w.N, Moment: m} }
 		switch w.What {
 		case history.WireRequest:

@@ -44,17 +44,17 @@ func forceOrderings(s scenario.Scenario, all []ordering) []scenario.Scenario {
 // that instance's latest exchange on the same table.
 func findOrderings(all traffic.List, focus []int) (list []ordering) {
 	for i, then := range all {
-		if !then.Holdable() || then.Reached != faults.After {
+		if !then.CanBeHeld() || then.LastMoment != faults.After {
 			continue
 		}
 		paired, pairedAtTable := map[faults.Instance]bool{}, map[faults.Instance]bool{}
 		for _, first := range slices.Backward(all[:i]) {
 			o, other := ordering{earlier: first, later: then}, first.Link.Instance
-			if first.Done > then.Sent || other == then.Link.Instance || paired[other] && (!o.isSameTable() || pairedAtTable[other]) {
+			if first.DoneIndex > then.SentIndex || other == then.Link.Instance || paired[other] && (!o.isSameTable() || pairedAtTable[other]) {
 				continue
 			}
 			paired[other], pairedAtTable[other] = true, pairedAtTable[other] || o.isSameTable()
-			o.distanceToViolation, o.mirror = distanceToNearest(focus, then.Sent), o.findMirror(all)
+			o.distanceToViolation, o.mirror = distanceToNearest(focus, then.SentIndex), o.findMirror(all)
 			list = append(list, o)
 		}
 	}
@@ -78,7 +78,7 @@ func (o ordering) isSameTable() bool {
 }
 
 // eventsBetween returns the number of history events from the first exchange to the second.
-func (o ordering) eventsBetween() int { return o.later.Sent - o.earlier.Done }
+func (o ordering) eventsBetween() int { return o.later.SentIndex - o.earlier.DoneIndex }
 
 // findMirror returns the same ordering with the two replicas swapped, or nil if the history does not show that
 // ordering.
@@ -87,12 +87,12 @@ func (o ordering) findMirror(all traffic.List) *ordering {
 		return nil
 	}
 	then := all.First(func(e traffic.Exchange) bool {
-		return e.Link.Instance == o.earlier.Link.Instance && e.Sent > o.earlier.Sent && e.Series() == o.later.Series()
+		return e.Link.Instance == o.earlier.Link.Instance && e.SentIndex > o.earlier.SentIndex && e.Series() == o.later.Series()
 	})
 	first := all.Last(func(e traffic.Exchange) bool {
-		return e.Link.Instance == o.later.Link.Instance && e.Sent < o.later.Sent && e.Series() == o.earlier.Series()
+		return e.Link.Instance == o.later.Link.Instance && e.SentIndex < o.later.SentIndex && e.Series() == o.earlier.Series()
 	})
-	if first == nil || then == nil || then.NamedByReply || then.Reached != faults.After || first.Done >= then.Sent {
+	if first == nil || then == nil || then.IsLabeledByReply || then.LastMoment != faults.After || first.DoneIndex >= then.SentIndex {
 		return nil
 	}
 	return &ordering{earlier: *first, later: *then}
@@ -101,5 +101,5 @@ func (o ordering) findMirror(all traffic.List) *ordering {
 // holdFault returns the hold that forces the ordering. If anyReplica is true, the hold matches the first replica
 // that reaches the exchange. Otherwise the hold names the same instances as the history.
 func (o ordering) holdFault(anyReplica bool) faults.Fault {
-	return traffic.Hold(o.later.Point(faults.Before, anyReplica), o.earlier.Point(o.earlier.Reached, anyReplica))
+	return traffic.Hold(o.later.Point(faults.Before, anyReplica), o.earlier.Point(o.earlier.LastMoment, anyReplica))
 }

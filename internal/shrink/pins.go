@@ -107,10 +107,10 @@ func locateFault(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) 
 		return own, index
 	case slices.ContainsFunc(ofTrial.Faults, func(g faults.Fault) bool { return g.String() == f.String() }):
 		return nil, 0
-	case f.At.Moment == faults.Before || own.Done < 0:
-		return own, own.Seen
+	case f.At.Moment == faults.Before || own.DoneIndex < 0:
+		return own, own.ReceivedIndex
 	}
-	return own, own.Done
+	return own, own.DoneIndex
 }
 
 // firedFault is a fault at the moment when it fired, together with all exchanges of its trial.
@@ -127,22 +127,22 @@ func (f firedFault) buildPin(within pinScope, inFlightArrived bool) (p pin) {
 	// To delay the fault, hold the request at which the fault fires, or the previous request on the same
 	// connection.
 	delayed := f.allExchanges.Last(func(e traffic.Exchange) bool {
-		return e.Conn == f.faultedExchange.Conn && e.Holdable() && (e.Seen < f.faultedExchange.Seen || e.Seen == f.faultedExchange.Seen && f.fault.At.Moment != faults.Before)
+		return e.Conn == f.faultedExchange.Conn && e.CanBeHeld() && (e.ReceivedIndex < f.faultedExchange.ReceivedIndex || e.ReceivedIndex == f.faultedExchange.ReceivedIndex && f.fault.At.Moment != faults.Before)
 	})
 	anyReplica := f.fault.At.Link.Index == faults.Any
 	for _, last := range f.lastOfOtherConns(within) {
 		ownInstance := last.Link.Instance == f.faultedExchange.Link.Instance
 		shared := anyReplica && last.Role() == f.faultedExchange.Role()
-		passed, next := last.Done < f.historyIndex, f.nextRequestAfter(last)
-		if ownInstance && next != nil && inFlightArrived && next.Seen < f.historyIndex {
+		passed, next := last.DoneIndex < f.historyIndex, f.nextRequestAfter(last)
+		if ownInstance && next != nil && inFlightArrived && next.ReceivedIndex < f.historyIndex {
 			last, passed, next = *next, true, f.predictNextRequest(*next)
-			last.Reached = faults.Unanswered
+			last.LastMoment = faults.Unanswered
 		}
 		if passed && delayed != nil && !last.Label.IsSetup() && len(p.holds) < maxHoldsPerPin {
-			p.holds = append(p.holds, traffic.Hold(delayed.Point(faults.Before, anyReplica), last.Point(last.Reached, shared)))
+			p.holds = append(p.holds, traffic.Hold(delayed.Point(faults.Before, anyReplica), last.Point(last.LastMoment, shared)))
 		}
 		switch {
-		case next == nil || !next.Holdable():
+		case next == nil || !next.CanBeHeld():
 		case ownInstance && f.fault.Do.Traits().BreaksConnections:
 			p.droppedRequests = append(p.droppedRequests, *next.Point(faults.Before, shared))
 		case !ownInstance && len(p.holds) < maxHoldsPerPin:
@@ -164,20 +164,20 @@ func (f firedFault) lastOfOtherConns(within pinScope) traffic.List {
 	last := map[party]traffic.Exchange{}
 	for _, e := range f.allExchanges {
 		inScope := within == scopeAllInstances || isOwn(e) && (within == scopeSameInstance || e.Link.Server == f.faultedExchange.Link.Server)
-		finished := e.Seen < f.historyIndex && e.Done >= 0 && e.Done <= f.historyIndex
-		if !inScope || !finished || e.Conn == f.faultedExchange.Conn || e.NamedByReply && e.Idle() {
+		finished := e.ReceivedIndex < f.historyIndex && e.DoneIndex >= 0 && e.DoneIndex <= f.historyIndex
+		if !inScope || !finished || e.Conn == f.faultedExchange.Conn || e.IsLabeledByReply && e.Idle() {
 			continue
 		}
 		key := party{instance: e.Link.Instance}
 		if isOwn(e) {
 			key.conn = e.Conn
 		}
-		if old, known := last[key]; !known || e.Done > old.Done {
+		if old, known := last[key]; !known || e.DoneIndex > old.DoneIndex {
 			last[key] = e
 		}
 	}
 	return slices.SortedFunc(maps.Values(last), func(a, b traffic.Exchange) int {
-		return cmp.Or(compareTrueFirst(isOwn(a), isOwn(b)), b.Done-a.Done)
+		return cmp.Or(compareTrueFirst(isOwn(a), isOwn(b)), b.DoneIndex-a.DoneIndex)
 	})
 }
 
@@ -185,7 +185,7 @@ func (f firedFault) lastOfOtherConns(within pinScope) traffic.List {
 // fault fired. If the history has no such request, nextRequestAfter predicts one.
 func (f firedFault) nextRequestAfter(last traffic.Exchange) *traffic.Exchange {
 	if next := f.allExchanges.First(func(e traffic.Exchange) bool {
-		return isLaterRequest(e, last) && (e.Done < 0 || e.Done > f.historyIndex)
+		return isLaterRequest(e, last) && (e.DoneIndex < 0 || e.DoneIndex > f.historyIndex)
 	}); next != nil {
 		return next
 	}
@@ -194,7 +194,7 @@ func (f firedFault) nextRequestAfter(last traffic.Exchange) *traffic.Exchange {
 
 // isLaterRequest reports whether e is a request that came after another exchange on the same connection.
 func isLaterRequest(e, other traffic.Exchange) bool {
-	return e.Conn == other.Conn && e.Seen > other.Seen && e.Shape != traffic.Push
+	return e.Conn == other.Conn && e.ReceivedIndex > other.ReceivedIndex && e.Shape != traffic.Push
 }
 
 // predictNextRequest guesses which request would have followed an exchange if the fault had not broken the
@@ -206,17 +206,17 @@ func (f firedFault) predictNextRequest(last traffic.Exchange) *traffic.Exchange 
 			continue
 		}
 		next := f.allExchanges.First(func(e traffic.Exchange) bool { return isLaterRequest(e, similar) })
-		if next == nil || !next.Holdable() {
+		if next == nil || !next.CanBeHeld() {
 			continue
 		}
-		predicted := traffic.Exchange{Link: last.Link, Label: next.Label, N: 1, SharedN: 1, Conn: last.Conn, Seen: f.historyIndex, Done: -1}
+		predicted := traffic.Exchange{Link: last.Link, Label: next.Label, Occurrence: 1, OccurrenceInRole: 1, Conn: last.Conn, ReceivedIndex: f.historyIndex, DoneIndex: -1}
 		for _, e := range f.allExchanges {
-			if e.Seen > f.historyIndex || e.Series() != predicted.Series() {
+			if e.ReceivedIndex > f.historyIndex || e.Series() != predicted.Series() {
 				continue
 			}
-			predicted.SharedN = max(predicted.SharedN, e.SharedN+1)
+			predicted.OccurrenceInRole = max(predicted.OccurrenceInRole, e.OccurrenceInRole+1)
 			if e.Link == last.Link {
-				predicted.N = max(predicted.N, e.N+1)
+				predicted.Occurrence = max(predicted.Occurrence, e.Occurrence+1)
 			}
 		}
 		return &predicted

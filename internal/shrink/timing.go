@@ -20,23 +20,23 @@ func proposeLateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []sce
 	var last *traffic.Commit
 	next := t.NextCommit(0, "")
 	for _, e := range t.All {
-		firstPoll := e.N == 1 && slices.ContainsFunc(s.Faults, func(f faults.Fault) bool {
+		firstPoll := e.Occurrence == 1 && slices.ContainsFunc(s.Faults, func(f faults.Fault) bool {
 			return f.At != nil && f.At.Link.Matches(e.Link) && label.Of(f.At.Label) == e.Label.WithIdle()
 		})
-		if e.NamedByReply || !firstPoll && !e.Label.CreatesSlot() {
+		if e.IsLabeledByReply || !firstPoll && !e.Label.CreatesSlot() {
 			continue
 		}
-		for next != nil && next.Index < e.Done {
-			last, next = next, t.NextCommit(next.Index+1, "")
+		for next != nil && next.HistoryIndex < e.DoneIndex {
+			last, next = next, t.NextCommit(next.HistoryIndex+1, "")
 		}
 		if last == nil {
 			continue
 		}
-		fault := lastFaultBefore(t, s, last.Index)
+		fault := lastFaultBefore(t, s, last.HistoryIndex)
 		if fault != nil && fault.Link.Instance == last.Before.Link.Instance {
 			fault = nil
 		}
-		list = slices.Insert(list, 0, addFaults(s, last.Between(fault, e.Point(faults.Before, false))...))
+		list = slices.Insert(list, 0, addFaults(s, last.HoldsToCommitBetween(fault, e.Point(faults.Before, false))...))
 	}
 	return list
 }
@@ -44,7 +44,7 @@ func proposeLateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []sce
 // lastFaultBefore returns the point of the last fault that fired before an index of the history. It returns nil if
 // no fault fired, or if the last fault fired at a fixed time.
 func lastFaultBefore(t *traffic.Traffic, s scenario.Scenario, index int) *faults.Point {
-	for _, e := range slices.Backward(t.View.Fired) {
+	for _, e := range slices.Backward(t.View.FiredFaults) {
 		if t.Index(e) < index && e.Fault.Index < len(s.Faults) {
 			return s.Faults[e.Fault.Index].At
 		}
@@ -67,20 +67,20 @@ func proposeLateReplies(t *traffic.Traffic, s scenario.Scenario, focus []int) (l
 		}
 		txStart := 0
 		if begin := t.All.Last(func(e traffic.Exchange) bool {
-			return e.Conn == rollback.Conn && e.Seen < rollback.Seen && e.Label == label.Begin
+			return e.Conn == rollback.Conn && e.ReceivedIndex < rollback.ReceivedIndex && e.Label == label.Begin
 		}); begin != nil {
-			txStart = begin.Seen
+			txStart = begin.ReceivedIndex
 		}
 		if last := t.All.Last(func(e traffic.Exchange) bool {
 			otherServer := e.Link.Instance == rollback.Link.Instance && e.Link != rollback.Link
-			duringTx := e.Seen > txStart && e.Seen < max(rollback.Seen, rollback.Done)
-			return otherServer && duringTx && e.Shape == traffic.TwoWay && e.Done >= 0 && !e.Label.IsSetup()
+			duringTx := e.ReceivedIndex > txStart && e.ReceivedIndex < max(rollback.ReceivedIndex, rollback.DoneIndex)
+			return otherServer && duringTx && e.Shape == traffic.TwoWay && e.DoneIndex >= 0 && !e.Label.IsSetup()
 		}); last != nil {
 			timedOut = append(timedOut, *last)
 		}
 	}
 	slices.SortStableFunc(timedOut, func(a, b traffic.Exchange) int {
-		return cmp.Compare(distanceToNearest(focus, a.Seen), distanceToNearest(focus, b.Seen))
+		return cmp.Compare(distanceToNearest(focus, a.ReceivedIndex), distanceToNearest(focus, b.ReceivedIndex))
 	})
 	// A fault that did not fire had no part in the failure.
 	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f faults.Fault) bool { return indexWhereFired(t.View, f) < 0 })

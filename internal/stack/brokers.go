@@ -46,7 +46,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	}
 	if o.Broker != Container {
 		b, err := s.launchBroker(ctx, d, server.Options{})
-		if err == nil || o.Broker == Local || d.Image == "" || !errors.As(err, &missing) {
+		if err == nil || o.Broker == Local || d.DefaultImage == "" || !errors.As(err, &missing) {
 			return b, err
 		}
 	}
@@ -60,14 +60,14 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 
 // startBrokerContainer starts the broker in a container.
 func (s *Stack) startBrokerContainer(ctx context.Context, d brokers.Descriptor) (broker.Broker, error) {
-	if d.Image == "" {
+	if d.DefaultImage == "" {
 		return nil, fmt.Errorf("the harness supports no image of %s", d.Kind)
 	}
 	e, err := s.containerEngine(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.launchBroker(ctx, d, server.Options{Engine: e, Image: cmp.Or(s.options.BrokerImage, d.Image)})
+	return s.launchBroker(ctx, d, server.Options{Engine: e, Image: cmp.Or(s.options.BrokerImage, d.DefaultImage)})
 }
 
 // launchBroker creates a new folder for the broker and calls the Start function of the broker's driver.

@@ -19,7 +19,7 @@ import (
 // The servers are those of every stack; only that they run in containers is new.
 func TestContainerServers(t *testing.T) {
 	g, role := startGuard(t)
-	e, err := engine.Connect(t.Context(), engine.Options{Run: "stack", Guard: g})
+	e, err := engine.Connect(t.Context(), engine.Options{RunID: "stack", Guard: g})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func testContainedCrashes(t *testing.T, s *Stack) {
 
 func TestContainerMissing(t *testing.T) {
 	g, role := startGuard(t)
-	e, err := engine.Connect(t.Context(), engine.Options{Run: "missing", Guard: g, Pull: engine.PullNever})
+	e, err := engine.Connect(t.Context(), engine.Options{RunID: "missing", Guard: g, PullPolicy: engine.PullNever})
 	if err != nil {
 		t.Fatal(err)
 	}

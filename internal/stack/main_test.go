@@ -22,7 +22,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	role := os.Getenv(roles.Variable)
+	role := os.Getenv(roles.RoleEnvVar)
 	if played, err := BrokerMain(context.Background(), role); played {
 		exitWith(err)
 	}
@@ -48,7 +48,7 @@ func exitWith(err error) {
 
 // rolesOf starts this test binary again as a role.
 func rolesOf(exe string) func(string) ([]string, []string) {
-	return func(name string) ([]string, []string) { return []string{exe}, []string{roles.Variable + "=" + name} }
+	return func(name string) ([]string, []string) { return []string{exe}, []string{roles.RoleEnvVar + "=" + name} }
 }
 
 // traces is what the stand-in says it has made.

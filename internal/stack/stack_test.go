@@ -239,8 +239,8 @@ func testNothingIsLeft(t *testing.T, s *Stack) {
 		t.Fatal(err)
 	}
 	harness, err := proc.Start(t.Context(), proc.Spec{
-		Name: "harness", Argv: []string{exe}, Stdout: true,
-		Env: append(os.Environ(), roles.Variable+"=harness", "STACK_TEST_POSTGRES="+s.Postgres.URL("postgres", ""), "STACK_TEST_BROKER="+address),
+		Name: "harness", Argv: []string{exe}, PipeStdout: true,
+		Env: append(os.Environ(), roles.RoleEnvVar+"=harness", "STACK_TEST_POSTGRES="+s.Postgres.URL("postgres", ""), "STACK_TEST_BROKER="+address),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -25,9 +25,9 @@ func Clean() ([]proc.Leftover, error) { return proc.Clean(Undoers()) }
 
 // Undoers returns the cleanup functions by task name, for [proc.GuardMain]. They remove everything that this
 // package creates, and any other path that is registered with the task remove-all.
-func Undoers() map[string]proc.Undoer {
+func Undoers() map[string]proc.CleanupFunc {
 	table := postgres.Undoers()
-	table[undoRemoveAll], table[engine.UndoRemove] = removeAll, engine.Undo
+	table[undoRemoveAll], table[engine.CleanupKind] = removeAll, engine.CleanUpRun
 	for _, d := range brokers.All() {
 		table[broker.UndoKind(d.Kind)] = server.Undoer(driver.Of(d.Kind).Drop)
 	}

@@ -107,7 +107,7 @@ func (d diagram) actions() []action {
 	// The diagram starts at the order's call, or at an earlier call during which the first fault fired.
 	start := t.orderRequestedAt
 	for _, call := range t.view.Calls {
-		if len(t.view.Fired) > 0 && call.At < t.view.Fired[0].At {
+		if len(t.view.FiredFaults) > 0 && call.At < t.view.FiredFaults[0].At {
 			start = min(t.orderRequestedAt, call.At)
 		}
 	}

@@ -26,7 +26,7 @@ func (d diagram) commitAction(c history.Transaction) action {
 	if name := consumerOf(c); name != "" {
 		effect, relevant = effect+" as "+name, name == d.consumer.name && (relevant || len(orders) == 0)
 	}
-	if c.By.CommitsPrepared() {
+	if c.By.IsCommitPrepared() {
 		effect += " by COMMIT PREPARED" // another process may have written the rows
 	}
 	a := action{Step{At: c.At, Who: c.By.Instance(), From: string(c.By.Role()), To: string(faults.Postgres), Text: effect}, effect, relevant}
@@ -135,7 +135,7 @@ func (d diagram) describeServerChange(x exchange) string {
 		return "rolled back"
 	case x.insertsNothing():
 		return "added no row with " + x.sentMessage.Label
-	case len(t.view.Commits()) == 0 && x.Succeeded() && x.Answer.Wire.Ended == history.EndedCommit && !l.Idle():
+	case len(t.view.Commits()) == 0 && x.Succeeded() && x.Answer.Wire.Ended == history.EndedCommit && !l.IsIdle():
 		return "committed"
 	}
 	return ""

@@ -45,7 +45,7 @@ func (x exchange) isStatement(verb label.Label) bool {
 }
 
 func (x exchange) insertsNothing() bool {
-	return x.finalLabel.Verb() == label.Insert && x.finalLabel.Idle()
+	return x.finalLabel.Verb() == label.Insert && x.finalLabel.IsIdle()
 }
 
 // exchangeList holds exchanges in the order in which they were sent.

@@ -83,7 +83,7 @@ func describe(h []properties.Event) (facts, texts string) {
 	for _, r := range judgement.Results {
 		for _, v := range r.Violations {
 			v.Summary = "SUMMARY" // package properties owns this sentence, and pins it
-			got := Tell(h, r.Property, v)
+			got := ExplainViolation(h, r.Property, v)
 			fmt.Fprintf(&f, "%s order=%q consumer=%q cause=%q\n  steps:", r.Property, v.Order, v.Consumer, nameOf(got))
 			fmt.Fprintf(&s, "%s %s\n  %s\n", r.Property, v.Order, strings.Join(got.Sentences, "\n  "))
 			for _, step := range got.Steps {

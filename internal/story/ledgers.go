@@ -36,7 +36,7 @@ func readLedgers(v *history.View) ledgers {
 			committed[row.Order] = true
 		}
 	}
-	return ledgers{v.Trial, committed, v.Latest(history.LedgerLog).Log, v.Latest(history.LedgerApplied).Applied, v.Latest(history.LedgerPending).Pending}
+	return ledgers{v.Trial, committed, v.LatestReading(history.LedgerLog).Log, v.LatestReading(history.LedgerApplied).Applied, v.LatestReading(history.LedgerPending).Pending}
 }
 
 func (l ledgers) nothingPending() bool { return l.pendingCount != nil && *l.pendingCount == 0 }

@@ -123,7 +123,7 @@ func (p publisherChecks) confirmedPositionPastOrder() bool {
 
 func (p publisherChecks) createdSlotLate() bool {
 	return p.trace.exchanges.any(func(x exchange) bool {
-		return x.sentLabel.CreatesSlot() && x.Succeeded() && x.sentAt > p.trace.orderCommit.At && !x.finalLabel.Idle()
+		return x.sentLabel.CreatesSlot() && x.Succeeded() && x.sentAt > p.trace.orderCommit.At && !x.finalLabel.IsIdle()
 	})
 }
 

@@ -47,7 +47,7 @@ func (n narrator) faultSentence(actions, processActions []action) string {
 	if len(t.faults) == 0 {
 		return n.noFaultSentence(processActions)
 	}
-	first, last, earliest := t.faults[0], t.faults[len(t.faults)-1], t.view.Fired[0]
+	first, last, earliest := t.faults[0], t.faults[len(t.faults)-1], t.view.FiredFaults[0]
 	who, lastEffect := history.InstanceOf(first.Fault.On), ""
 	for _, a := range actions {
 		if a.Who == who && a.serverChange != "" && a.At <= first.At {
@@ -79,7 +79,7 @@ func (n narrator) noFaultSentence(processActions []action) string {
 	if other := t.orderCommittedMeanwhile(); other != "" {
 		text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.order)
 	}
-	if len(t.view.Trial.Faults) > 0 && len(t.view.Fired) == 0 {
+	if len(t.view.Trial.Faults) > 0 && len(t.view.FiredFaults) == 0 {
 		text += "; the planned fault never fired, so a timeout or a race in the target itself caused this"
 	}
 	return text + "."

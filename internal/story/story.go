@@ -22,8 +22,8 @@ type Story struct {
 	Ledgers []Account `json:"ledgers"`
 }
 
-// Tell returns the story of a violation of a property. It returns nil if the history lacks its trial event.
-func Tell(h []properties.Event, property string, v properties.Violation) *Story {
+// ExplainViolation returns the story of a violation of a property. It returns nil if the history lacks its trial event.
+func ExplainViolation(h []properties.Event, property string, v properties.Violation) *Story {
 	if len(h) == 0 || h[0].Trial == nil {
 		return nil
 	}

@@ -101,10 +101,10 @@ func TestCauses(t *testing.T) {
 		"reaper-ends":                       {"claim-never-ends", ledger(properties.LedgerPending)},
 	} {
 		h, property, v := recorded(t, name)
-		if got := nameOf(Tell(h, property, v)); got != c.cause {
+		if got := nameOf(ExplainViolation(h, property, v)); got != c.cause {
 			t.Errorf("%s: the cause is %q, want %q", name, got, c.cause)
 		}
-		if got := nameOf(Tell(slices.DeleteFunc(h, c.without), property, v)); got != "" {
+		if got := nameOf(ExplainViolation(slices.DeleteFunc(h, c.without), property, v)); got != "" {
 			t.Errorf("%s: without its trace the cause is %q", name, got)
 		}
 	}
@@ -120,7 +120,7 @@ func TestAConsumerThatTheBrokerCallsOtherwise(t *testing.T) {
 				e.Wire.Consumer = "ctag-1"
 			}
 		}
-		got := Tell(h, property, v)
+		got := ExplainViolation(h, property, v)
 		if text := fmt.Sprint(*got); nameOf(got) != want || !strings.Contains(text, "acknowledged o2") || strings.Contains(text, "ctag") {
 			t.Errorf("beside %v: cause %q, want %q: %s", others, nameOf(got), want, text)
 		}
@@ -128,7 +128,7 @@ func TestAConsumerThatTheBrokerCallsOtherwise(t *testing.T) {
 }
 
 func TestAKillThatComesLaterIsDrawnWhenItComes(t *testing.T) {
-	steps := Tell(recorded(t, "flush-cut-short")).Steps
+	steps := ExplainViolation(recorded(t, "flush-cut-short")).Steps
 	at := func(text string) int {
 		return slices.IndexFunc(steps, func(s Step) bool { return strings.HasPrefix(s.Text, text) })
 	}
@@ -141,7 +141,7 @@ func TestAFaultThatNeverFiredIsNotBlamed(t *testing.T) {
 	for name, want := range map[string]bool{"save-then-send": true, "last-id-cursor": false} {
 		h, property, v := recorded(t, name)
 		h = slices.DeleteFunc(h, func(e properties.Event) bool { return e.Fault != nil })
-		if got := Tell(h, property, v).Sentences[1]; strings.Contains(got, "never fired") != want {
+		if got := ExplainViolation(h, property, v).Sentences[1]; strings.Contains(got, "never fired") != want {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
@@ -149,7 +149,7 @@ func TestAFaultThatNeverFiredIsNotBlamed(t *testing.T) {
 
 func TestAStory(t *testing.T) {
 	ms := time.Millisecond
-	got := Tell(recorded(t, "mark-before-publish"))
+	got := ExplainViolation(recorded(t, "mark-before-publish"))
 	for i := range got.Steps {
 		got.Steps[i].At = got.Steps[i].At.Truncate(ms)
 	}
@@ -177,7 +177,7 @@ func TestAStory(t *testing.T) {
 
 // In this history a relay and a consumer commit at the same moment.
 func TestACommitIsOfWhoeverAskedForItsChanges(t *testing.T) {
-	steps := Tell(recorded(t, "effect-outside-dedupe-transaction")).Steps
+	steps := ExplainViolation(recorded(t, "effect-outside-dedupe-transaction")).Steps
 	if i := slices.IndexFunc(steps, func(s Step) bool { return strings.Contains(s.Text, "update outbox") }); i < 0 || steps[i].Who != "relay.0" {
 		t.Errorf("the relay does not mark the row in %+v", steps)
 	}
@@ -185,7 +185,7 @@ func TestACommitIsOfWhoeverAskedForItsChanges(t *testing.T) {
 
 // The relay's upsert commits while the app's commit is held in the server.
 func TestAnUpsertAsksForAnUpdate(t *testing.T) {
-	steps := Tell(recorded(t, "listener-skips-a-late-commit")).Steps
+	steps := ExplainViolation(recorded(t, "listener-skips-a-late-commit")).Steps
 	if i := slices.IndexFunc(steps, func(s Step) bool { return strings.Contains(s.Text, "update notification_tracking") }); i < 0 || steps[i].Who != "relay.0" {
 		t.Errorf("the relay does not move its position in %+v", steps)
 	}
@@ -205,7 +205,7 @@ func TestTheStepsThatDecideAreTold(t *testing.T) {
 		"mark-before-publish":        {"was killed, after it had committed update outbox (o1).", "earlier"},
 		"rejects-then-dies":          {"consumer.0 broker consumer received o1 }", "pending"},
 	} {
-		if text := fmt.Sprint(*Tell(recorded(t, name))); !strings.Contains(text, c.told) || strings.Contains(text, c.untold) {
+		if text := fmt.Sprint(*ExplainViolation(recorded(t, name))); !strings.Contains(text, c.told) || strings.Contains(text, c.untold) {
 			t.Errorf("%s: want %q and not %q: %s", name, c.told, c.untold, text)
 		}
 	}
@@ -215,7 +215,7 @@ func TestTheStepsThatDecideAreTold(t *testing.T) {
 func TestAnEarlierOrderThatAHoldMetIsDrawn(t *testing.T) {
 	h, property, v := recorded(t, "late-confirm")
 	drawn := func() bool {
-		return slices.ContainsFunc(Tell(h, property, v).Steps, func(s Step) bool { return s.Text == "published o1" })
+		return slices.ContainsFunc(ExplainViolation(h, property, v).Steps, func(s Step) bool { return s.Text == "published o1" })
 	}
 	if !drawn() {
 		t.Error("o1 is left out")
@@ -232,7 +232,7 @@ func TestTimeIsAllAccountedFor(t *testing.T) {
 	for _, long := range spent {
 		all += long
 	}
-	if all != h[len(h)-1].At || spent[Recovery] < 100*time.Second || spent[Outages].Round(time.Second) != 2*time.Second || spent[Starts] < 2*time.Second {
+	if all != h[len(h)-1].At || spent[ActivityRecovery] < 100*time.Second || spent[ActivityFaults].Round(time.Second) != 2*time.Second || spent[ActivityProcessStarts] < 2*time.Second {
 		t.Errorf("of %v: %v", h[len(h)-1].At, spent)
 	}
 }
@@ -253,7 +253,7 @@ func FuzzTell(f *testing.F) {
 		}
 		for _, r := range properties.Judge(h).Results {
 			for _, v := range r.Violations {
-				s := Tell(h, r.Property, v)
+				s := ExplainViolation(h, r.Property, v)
 				if len(s.Sentences) < 2 || len(s.Steps) > maxSteps || !slices.IsSortedFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) }) {
 					t.Errorf("%+v", s)
 				}

@@ -61,7 +61,7 @@ func faultsFor(v *history.View, order string) (list []*history.Event) {
 			segmentStart = e.Seq
 		}
 	}
-	for _, e := range v.Fired {
+	for _, e := range v.FiredFaults {
 		if faults.Kind(e.Fault.Do).Traits().OnlyReorders {
 			continue
 		}

@@ -29,9 +29,9 @@ func newBaselines(target targets.Target) *Baselines {
 	return &Baselines{target: target, baselineByWorkload: map[string]*properties.Baseline{}, judgementByWorkload: map[string]properties.Judgement{}}
 }
 
-// For returns the baseline that a trial of the scenario is compared with. It returns nil for a fault-free
+// ForScenario returns the baseline that a trial of the scenario is compared with. It returns nil for a fault-free
 // scenario, and for a workload that was never executed without faults.
-func (b *Baselines) For(s scenario.Scenario) *properties.Baseline {
+func (b *Baselines) ForScenario(s scenario.Scenario) *properties.Baseline {
 	if len(s.AllFaults()) == 0 {
 		return nil
 	}
@@ -45,8 +45,8 @@ func (b *Baselines) For(s scenario.Scenario) *properties.Baseline {
 	return baseline
 }
 
-// Learn stores the judgement and the baseline of a fault-free trial.
-func (b *Baselines) Learn(t triage.Trial) {
+// AddFaultFreeTrial stores the judgement and the baseline of a fault-free trial.
+func (b *Baselines) AddFaultFreeTrial(t triage.Trial) {
 	baseline := properties.BaselineOf(t.History)
 	b.mu.Lock()
 	defer b.mu.Unlock()

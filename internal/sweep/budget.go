@@ -29,5 +29,5 @@ func (b Budget) isExceededBy(d time.Duration) bool {
 // overdue event continues if the run has no violation yet. Otherwise the run would report no violation although an
 // event is missing.
 func (r *Run) ShouldGiveUp(overdue bool) bool {
-	return r.Budget.isExceededBy(budgetOverrun) && (!overdue || !r.Options.ProveOverdue && r.Findings.Result("").Verdict == properties.Fail)
+	return r.Budget.isExceededBy(budgetOverrun) && (!overdue || !r.Options.FinishOverdueTrials && r.Findings.Result("").Verdict == properties.Fail)
 }

@@ -36,7 +36,7 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 		return fmt.Errorf("%s: %w", chainName(item.cells[0]), err)
 	}
 	log := s.run.Options.Log
-	passed := chain.Judgement.Verdict == properties.Pass && chain.AllFired()
+	passed := chain.Judgement.Verdict == properties.Pass && chain.AllFaultsFired()
 	blamed, hasBlamed := BlamedCell(chain.Trial, chain.cellOfSegment)
 	if !passed {
 		log.Debug("chain did not pass", "segments", chain.Segments, "why", chain.WhyNotFired(), "reasons", chain.UnknownReasons())
@@ -81,7 +81,7 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 	}
 	// A violation is never dropped. If no single-cell trial has shown the same violation for the same fault, the
 	// whole chain is reported. The whole chain is also reported if it ended with an error of the target.
-	if chain.TargetMisbehaved || !s.run.Findings.ExplainsChain(chain.Trial) {
+	if chain.TargetMisbehaved || !s.run.Findings.HasSeenChainViolations(chain.Trial) {
 		err = cmp.Or(err, w.Triage(ctx, chain.Trial, chainName(item.cells[0])))
 	}
 	return cmp.Or(err, s.run.errIfStopped())
@@ -95,13 +95,13 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 	t, err := w.Execute(ctx, chain.Scenario, trial.Options{WantSegment: func(segment int) bool {
 		// A fault-free segment is skipped if the cell before it is skipped. The chain's last segment is always
 		// executed. A retry of the trial calls this function again, and must get the same answers.
-		i, _ := lastCellUpTo(chain.Cells, segment)
+		i, _ := lastCellUpTo(chain.CellIndexBySegment, segment)
 		if _, asked := included[i]; !asked {
 			if included[i] = s.queue.advanceToCell(item, i) && s.needsTrial(item.cells[i]); included[i] {
 				s.countDone(item.cells[i])
 			}
 		}
-		return included[i] || segment == len(chain.Cells)-1
+		return included[i] || segment == len(chain.CellIndexBySegment)-1
 	}})
 	s.run.Baselines.setBaseline(t.Scenario, baseline)
 	return chainResult{t, chain.CellsOfSegments(t.Scenario), included}, err
@@ -113,7 +113,7 @@ func (s *scheduler) keepLogsIfViolated(t *triage.Trial) {
 		return
 	}
 	copied := filepath.Join(s.run.Servers.TempDir, "kept-"+rand.Text())
-	if err := whole.Folder(copied, t.Logs); err != nil {
+	if err := whole.CopyFolder(copied, t.Logs); err != nil {
 		copied = ""
 		s.run.Options.Log.Warn("the logs of a violation are lost", "error", err)
 	}
@@ -150,4 +150,4 @@ func lastCellUpTo(cellOfSegment []int, segment int) (cell int, found bool) {
 }
 
 // chainName returns the name that messages use for the chain that contains the cell.
-func chainName(c plan.Cell) string { return c.Run + ", in a chain" }
+func chainName(c plan.Cell) string { return c.RunName + ", in a chain" }

@@ -23,7 +23,7 @@ func losesAt(label string, onlyInChain bool) func(call) answer {
 
 func TestCellsShareATrialUpToTheChainLength(t *testing.T) {
 	r, job := newFakeRun(t, inOrder(answer{}))
-	r.Options.Chain = 2
+	r.Options.MaxChainLength = 2
 	wantEqual(t, "statuses", visit(t, r, killCells(t, "a", "b", "c")), report.Exercised, report.Exercised, report.Exercised)
 	wantEqual(t, "trials", job.executed(), "a b", "c")
 	if n := r.Result().Trials; n != 3 {

@@ -64,7 +64,7 @@ func (c *coverage) rowFor(key rowKey, p faults.Point) *matrixRow {
 // addPlannedCells adds cells with the status "not tried".
 func (c *coverage) addPlannedCells(cells ...plan.Cell) {
 	for _, cell := range cells {
-		key := rowKey{runName: cell.Run}
+		key := rowKey{runName: cell.RunName}
 		if n := len(cell.Scenario.Faults); n > 1 {
 			key.firstFault = cell.Scenario.Faults[n-2].String()
 			key.runName = strings.TrimSuffix(key.runName, ", after "+key.firstFault)
@@ -76,9 +76,9 @@ func (c *coverage) addPlannedCells(cells ...plan.Cell) {
 }
 
 // addOmittedCells adds cells that a rule of the planner leaves out.
-func (c *coverage) addOmittedCells(cells ...plan.Omitted) {
+func (c *coverage) addOmittedCells(cells ...plan.OmittedCell) {
 	for _, o := range cells {
-		c.addCell(plan.Cell{Run: o.Run, Fault: o.Fault}, rowKey{runName: o.Run}, report.NotApplicable, o.Reason)
+		c.addCell(plan.Cell{RunName: o.Run, Fault: o.Fault}, rowKey{runName: o.Run}, report.NotApplicable, o.Reason)
 	}
 }
 

@@ -23,7 +23,7 @@ func cellAt(t *testing.T, run, point string, f faults.Fault, first ...faults.Fau
 		t.Fatal(err)
 	}
 	f.At = &p
-	return plan.Cell{Run: run, Fault: f, Scenario: scenario.Scenario{Faults: append(first, f)}}
+	return plan.Cell{RunName: run, Fault: f, Scenario: scenario.Scenario{Faults: append(first, f)}}
 }
 
 func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
@@ -44,7 +44,7 @@ func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
 		c.addPlannedCells(cell)
 	}
 	left := cellAt(t, "batch", `relay.0/broker "publish" #1 before`, cut)
-	c.addOmittedCells(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNextRequest})
+	c.addOmittedCells(plan.OmittedCell{Run: left.RunName, Fault: left.Fault, Reason: plan.ReasonNextRequest})
 	c.setCellStatus(publish, report.Exercised, "")
 	c.setCellStatus(second, report.NotReached, strings.Repeat("ä", 1000))
 
@@ -101,7 +101,7 @@ func TestVisitedIsWhatEveryRunVisits(t *testing.T) {
 		}
 	}
 	left := cellAt(t, "batch", `relay.0/broker "publish" #1 before`, cut)
-	c.addOmittedCells(plan.Omitted{Run: left.Run, Fault: left.Fault, Reason: plan.ReasonNextRequest})
+	c.addOmittedCells(plan.OmittedCell{Run: left.RunName, Fault: left.Fault, Reason: plan.ReasonNextRequest})
 	second := cellAt(t, "batch, after "+left.Fault.String(), `relay.0/broker "ack" #1 before`, cut, left.Fault)
 	c.addPlannedCells(second)
 	c.setCellStatus(second, report.Exercised, "")
@@ -126,14 +126,14 @@ func TestThePlanIsOfTheTargetAndTheOptions(t *testing.T) {
 	}
 	plain := digest(func(*targets.Target, *Options) {})
 	if plain != digest(func(_ *targets.Target, o *Options) {
-		o.Seed, o.Chain, o.Faults = 9, 7, []faults.Kind{faults.Cut, faults.Hold, faults.Kill, faults.Pause, faults.Silence, faults.Stop}
+		o.Seed, o.MaxChainLength, o.Faults = 9, 7, []faults.Kind{faults.Cut, faults.Hold, faults.Kill, faults.Pause, faults.Silence, faults.Stop}
 	}) {
 		t.Error("the plan follows what does not decide the cells")
 	}
 	for what, vary := range map[string]func(*targets.Target, *Options){
 		"orders":   func(_ *targets.Target, o *Options) { o.Orders = 1 },
 		"faults":   func(_ *targets.Target, o *Options) { o.Faults = []faults.Kind{faults.Cut} },
-		"points":   func(_ *targets.Target, o *Options) { o.Points = "relay" },
+		"points":   func(_ *targets.Target, o *Options) { o.PointFilter = "relay" },
 		"depth":    func(_ *targets.Target, o *Options) { o.Depth = 2 },
 		"manifest": func(t *targets.Target, _ *Options) { t.Relay.Replicas = 5 },
 		"schema":   func(t *targets.Target, _ *Options) { t.SchemaSQL = []string{"SELECT 1"} },
@@ -161,7 +161,7 @@ func TestStatusOfATrial(t *testing.T) {
 	} {
 		v := triage.Trial{Scenario: one, Outcome: trial.Outcome{History: c.history}, Judgement: properties.Judgement{Verdict: c.verdict, Why: []string{"so"}}}
 		if got, reason := cellStatusOf(v); got != c.want || reason != c.reason {
-			t.Errorf("fired %t, %s: %s %q", v.AllFired(), c.verdict, got, reason)
+			t.Errorf("fired %t, %s: %s %q", v.AllFaultsFired(), c.verdict, got, reason)
 		}
 	}
 }

@@ -23,19 +23,19 @@ const MaxExploredRelays = 3
 // out of time or could not reach a cell. With a time limit, the number of scenarios may vary.
 func (r *Run) explore(ctx context.Context) error {
 	o := r.Options
-	space := plan.NewSpace(Shape(r.Target, o.Orders), r.Recorder.Recordings, max(1, r.Target.Relays(MaxExploredRelays)), o.Faults)
+	space := plan.NewSpace(TargetShape(r.Target, o.Orders), r.Recorder.Recordings, max(1, r.Target.Relays(MaxExploredRelays)), o.Faults)
 	if space.Empty() {
-		return Invalid("there is nothing to explore: the recorded runs show no exchange")
+		return InputErrorf("there is nothing to explore: the recorded runs show no exchange")
 	}
 	if !o.SkipSweep {
-		space = space.PreferUnvisited(r.coverage.testedFaults())
+		space = space.PreferUntested(r.coverage.testedFaults())
 	}
 	var mu sync.Mutex
 	start, explored := time.Now(), &report.Explored{}
 	r.explorationStats = explored
 	return parallel.Times(ctx, r.Pool, cmp.Or(o.ExploreTrials, math.MaxInt), func(ctx context.Context, worker, i int) error {
 		// After the time limit, no new scenario starts. The running trials continue.
-		if o.Explore > 0 && time.Since(start) >= o.Explore {
+		if o.ExploreTime > 0 && time.Since(start) >= o.ExploreTime {
 			return cmp.Or(ctx.Err(), parallel.ErrStop)
 		}
 		if o.Shard.Of > 0 && i%o.Shard.Of != o.Shard.Index-1 {
@@ -46,8 +46,8 @@ func (r *Run) explore(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		t.Random = true
-		fired := t.FiredCount()
+		t.IsRandom = true
+		fired := t.FiredFaultCount()
 		mu.Lock()
 		explored.Trials++
 		explored.Faults += len(s.Faults)

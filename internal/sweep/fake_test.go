@@ -131,7 +131,7 @@ func newTestRun(t *testing.T, jobs ...Job) *Run {
 	t.Helper()
 	var target targets.Target
 	target.Name = "shop"
-	o := Options{Orders: 1, Chain: 32, Out: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	o := Options{Orders: 1, MaxChainLength: 32, OutputDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	return New(target.WithDefaults(), o, Servers{TempDir: t.TempDir()}, &Pool{Jobs: jobs}, time.Now())
 }
 
@@ -149,7 +149,7 @@ func killCells(t *testing.T, labels ...string) (cells []plan.Cell) {
 	t.Helper()
 	for _, label := range labels {
 		s := parse(t, fmt.Sprintf("%sfaults: [{at: 'relay.0/postgres %q #1 before', do: kill}]\n", oneOrder, label))
-		cells = append(cells, plan.Cell{Run: plan.RunStepwise, Fault: s.Faults[0], Scenario: s, Segment: &scenario.Segment{Workload: s.Workload, Faults: s.Faults}})
+		cells = append(cells, plan.Cell{RunName: plan.RunStepwise, Fault: s.Faults[0], Scenario: s, Segment: &scenario.Segment{Workload: s.Workload, Faults: s.Faults}})
 	}
 	return cells
 }
@@ -176,7 +176,7 @@ func (j *fakeJob) executed() (list []string) {
 // visit visits the cells and returns the status of each.
 func visit(t *testing.T, r *Run, cells []plan.Cell) (statuses []report.Status) {
 	t.Helper()
-	if err := r.Visit(t.Context(), phaseSweep, cells); err != nil {
+	if err := r.RunCells(t.Context(), phaseSweep, cells); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range cells {

@@ -92,7 +92,7 @@ func (q *queue) popChain() []plan.Cell {
 		return cells
 	}
 	q.waitingCells = slices.DeleteFunc(q.waitingCells, func(c plan.Cell) bool {
-		joins := len(cells) < q.maxChainLength && c.Run == cells[0].Run && canChain(c)
+		joins := len(cells) < q.maxChainLength && c.RunName == cells[0].RunName && canChain(c)
 		if joins {
 			cells = append(cells, c)
 		}

@@ -27,7 +27,7 @@ func TestEachCellOfAQueueIsVisitedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := chainable(rapid.IntRange(1, 40).Draw(t, "cells"))
 		for i := range cells {
-			cells[i].Run = rapid.SampledFrom([]string{plan.RunStepwise, plan.RunBatch}).Draw(t, "run")
+			cells[i].RunName = rapid.SampledFrom([]string{plan.RunStepwise, plan.RunBatch}).Draw(t, "run")
 		}
 		q, visits := newQueue(cells, rapid.IntRange(1, 20).Draw(t, "length")), make([]int, len(cells))
 		for _, done := q.workStatus(); !done; _, done = q.workStatus() {
@@ -38,7 +38,7 @@ func TestEachCellOfAQueueIsVisitedOnce(t *testing.T) {
 			i := e.nextIndex
 			has := q.advanceToCell(e, i)
 			e.startedAt, e.readyAt = e.startedAt.Add(-time.Minute), e.readyAt.Add(-time.Minute)
-			if has && e.cells[i].Run == e.cells[0].Run {
+			if has && e.cells[i].RunName == e.cells[0].RunName {
 				visits[e.cells[i].Rank]++
 			}
 			if !has || rapid.IntRange(0, 5).Draw(t, "breaks") == 5 {

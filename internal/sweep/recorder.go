@@ -46,7 +46,7 @@ func (rec *Recorder) RecordAll(ctx context.Context) error { return rec.RecordFir
 // RecordFirst is like [Recorder.RecordAll], but only for the first n runs.
 func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
 	r, from := rec.run, len(rec.Recordings)
-	runs := plan.Runs(Shape(r.Target, r.Options.Orders))
+	runs := plan.Runs(TargetShape(r.Target, r.Options.Orders))
 	missing, done := min(n, len(runs))-from, from
 	rec.AllPassed = rec.AllPassed || from == 0
 	rec.Recordings = append(rec.Recordings, make([]plan.Recording, missing)...)
@@ -56,7 +56,7 @@ func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
 		if err != nil {
 			return fmt.Errorf("the fault-free %s run: %w", run.Name, err)
 		}
-		r.Baselines.Learn(t)
+		r.Baselines.AddFaultFreeTrial(t)
 		rec.Recordings[from+i] = plan.Recording{Run: run, History: t.History}
 		if partitioned, err := rec.looksPartitioned(ctx, w, t); err != nil {
 			return fmt.Errorf("the fault-free %s run with all relays: %w", run.Name, err)
@@ -134,13 +134,13 @@ func diagnoseWrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
 // and no such run was recorded.
 func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
 	r := rec.run
-	for _, run := range plan.Runs(Shape(r.Target, max(2, r.Options.Orders))) {
+	for _, run := range plan.Runs(TargetShape(r.Target, max(2, r.Options.Orders))) {
 		if events := r.Baselines.eventsPerOrder; run.Name == plan.RunBatch && events.maxEvents >= 2 && !events.sawBatch {
 			t, err := r.Worker(0).Execute(ctx, run.Scenario, trial.Options{})
 			if err != nil {
 				return fmt.Errorf("the fault-free batch run: %w", err)
 			}
-			r.Baselines.Learn(t)
+			r.Baselines.AddFaultFreeTrial(t)
 		}
 	}
 	return nil
@@ -149,7 +149,7 @@ func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
 // DependsOnTiming reports whether the exchange of a cell is missing in some fault-free runs. That
 // happens, for example, when two relays share work that one relay did alone in the recording.
 func (rec *Recorder) DependsOnTiming(ctx context.Context, w Worker, c plan.Cell) (bool, error) {
-	index := slices.IndexFunc(rec.Recordings, func(r plan.Recording) bool { return r.Run.Name == c.Run })
+	index := slices.IndexFunc(rec.Recordings, func(r plan.Recording) bool { return r.Run.Name == c.RunName })
 	if index < 0 {
 		return false, nil
 	}

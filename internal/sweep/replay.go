@@ -85,7 +85,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		if baseline, err = r.Worker(0).Execute(ctx, s.Calm(), trial.Options{}); err != nil {
 			return out, fmt.Errorf("the scenario without its faults: %w", err)
 		}
-		r.Baselines.Learn(baseline)
+		r.Baselines.AddFaultFreeTrial(baseline)
 		if err := r.Recorder.ensureBatchBaseline(ctx); err != nil {
 			return out, err
 		}
@@ -116,16 +116,16 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 // keepReplayLogs copies the logs of a trial to Options.KeepLogsDir, and returns that folder or "". An
 // error is only logged: a full disk must not hide a violation.
 func keepReplayLogs(t triage.Trial, o Options) string {
-	if o.KeepLogs == "" || t.Logs == "" {
+	if o.KeepLogsDir == "" || t.Logs == "" {
 		return ""
 	}
-	err := os.MkdirAll(filepath.Dir(o.KeepLogs), 0o755)
+	err := os.MkdirAll(filepath.Dir(o.KeepLogsDir), 0o755)
 	if err == nil {
-		err = whole.Folder(o.KeepLogs, t.Logs)
+		err = whole.CopyFolder(o.KeepLogsDir, t.Logs)
 	}
 	if err != nil {
 		o.Log.Warn("the logs of a replay are not kept", "error", err)
 		return ""
 	}
-	return o.KeepLogs
+	return o.KeepLogsDir
 }

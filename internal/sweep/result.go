@@ -15,11 +15,11 @@ import (
 func (r *Run) Result() report.Result {
 	out, events := r.Findings.Result(r.endReason()), r.Baselines.eventsPerOrder
 	out.Target, out.Seed, out.Seconds, out.Trials = TargetName(r.Target), r.Options.Seed, time.Since(r.startedAt).Seconds(), r.progress.current.Trials
-	out.Explored, out.PlanDigest, out.Only = r.explorationStats, r.planDigest, r.Options.Points
+	out.Explored, out.PlanDigest, out.Only = r.explorationStats, r.planDigest, r.Options.PointFilter
 	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
 	out.Environment = report.Environment{
 		Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(),
-		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobs, Postgres: r.Servers.Postgres, Broker: r.Servers.Broker,
+		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobs, Postgres: r.Servers.PostgresVersion, Broker: r.Servers.BrokerVersion,
 	}
 	out.Caveat = cmp.Or(out.Caveat, events.caveat())
 	if events.maxEvents > 1 && events.constantCount() == 0 {
@@ -46,7 +46,7 @@ func (r *Run) endReason() string {
 	if r.wasInterrupted {
 		return report.ReasonInterrupted
 	}
-	if r.Budget.isUsedUp() && !r.Stopped() {
+	if r.Budget.isUsedUp() && !r.HasStoppedAtViolation() {
 		return report.ReasonBudget
 	}
 	return report.ReasonStopped

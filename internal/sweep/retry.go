@@ -81,18 +81,18 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 		verdict := t.Judgement.Verdict
 		unknown := verdict == properties.UnknownResult
 		switch rounds++; {
-		case rounds == 1 && shortWaits && !r.Findings.NeedsNoProof(t, p == purposeExplore):
+		case rounds == 1 && shortWaits && !r.Findings.AcceptsShortenedTrial(t, p == purposeExplore):
 			o = trial.Options{StartOverdue: true}
-		case p == purposeSweep && retries < MaxTries-1 && t.InfraErr == nil && verdict != properties.Fail && (unknown || !t.AllFired()):
+		case p == purposeSweep && retries < MaxTries-1 && t.InfraErr == nil && verdict != properties.Fail && (unknown || !t.AllFaultsFired()):
 			// If the fault did not fire, the next round starts the target in the same way as the recorded run did.
-			o, retries = trial.Options{WaitForFirstPoll: o.WaitForFirstPoll || !t.AllFired(), StartOverdue: t.AllFired()}, retries+1
+			o, retries = trial.Options{WaitForFirstPoll: o.WaitForFirstPoll || !t.AllFaultsFired(), StartOverdue: t.AllFaultsFired()}, retries+1
 		case p == purposeRecording && rounds == 1 && unknown && !isDiagnosisCertain(diagnoseWrongStep(r.Target, t)):
 			// The target's own timeouts may have expired while the machine was busy for a moment.
 			o = trial.Options{}
 		case p == purposeRecording && retries < MaxTries-1 && verdict == properties.Pass && plan.HasRetriedRequest(t.History):
 			// Record again, because the planner would create no cells for the request that the client abandoned.
 			o, retries = trial.Options{}, retries+1
-		case p == purposeReplay && rounds == 1 && unknown && t.InfraErr == nil && !t.AllFired():
+		case p == purposeReplay && rounds == 1 && unknown && t.InfraErr == nil && !t.AllFaultsFired():
 			o = trial.Options{WaitForFirstPoll: true}
 		default:
 			return t, nil

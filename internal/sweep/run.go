@@ -28,15 +28,15 @@ import (
 // Options holds the fields of harness.Options that concern one run, with all defaults filled in. See
 // harness.Options for the meaning of each field.
 type Options struct {
-	Orders, Depth, Chain, ExploreTrials, Replays int
-	Faults                                       []faults.Kind
-	Points, Out, KeepLogs                        string
-	Budget, Explore                              time.Duration
-	ProveOverdue, SkipSweep, StopAtFirst         bool
-	Shard                                        report.Shard
-	Seed                                         uint64
-	Progress                                     func(Progress)
-	Log                                          *slog.Logger
+	Orders, Depth, MaxChainLength, ExploreTrials, Replays int
+	Faults                                                []faults.Kind
+	PointFilter, OutputDir, KeepLogsDir                   string
+	Budget, ExploreTime                                   time.Duration
+	FinishOverdueTrials, SkipSweep, StopAtFirst           bool
+	Shard                                                 report.Shard
+	Seed                                                  uint64
+	Progress                                              func(Progress)
+	Log                                                   *slog.Logger
 }
 
 // InputError says that the options, the target or the scenario are invalid.
@@ -44,13 +44,13 @@ type InputError struct{ What string }
 
 func (e *InputError) Error() string { return e.What }
 
-// Invalid returns an [InputError] with a formatted message.
-func Invalid(format string, args ...any) error { return &InputError{fmt.Sprintf(format, args...)} }
+// InputErrorf returns an [InputError] with a formatted message.
+func InputErrorf(format string, args ...any) error { return &InputError{fmt.Sprintf(format, args...)} }
 
 // Servers is what a run needs to know about the servers that its jobs use.
 type Servers struct {
 	// These are the versions of the two servers, as the result shows them.
-	Postgres, Broker string
+	PostgresVersion, BrokerVersion string
 	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically. It is 0 if they
 	// never do.
 	AutoCommitInterval time.Duration
@@ -68,9 +68,9 @@ type Run struct {
 	Recorder  *Recorder
 	Baselines *Baselines
 	Findings  *triage.Findings
-	// PassedFirstLook holds the names of the cells that passed in [Run.firstLook], the quick check before the
+	// CellsPassedInFirstLook holds the names of the cells that passed in [Run.firstLook], the quick check before the
 	// sweep.
-	PassedFirstLook []string
+	CellsPassedInFirstLook []string
 
 	startedAt        time.Time
 	judgeHistory     func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
@@ -106,42 +106,42 @@ func (r *Run) Execute(ctx context.Context) (report.Result, error) {
 func (r *Run) executePhases(ctx context.Context) error {
 	o := r.Options
 	if o.StopAtFirst && !o.SkipSweep {
-		if err := r.firstLook(ctx); err != nil || r.Stopped() {
+		if err := r.firstLook(ctx); err != nil || r.HasStoppedAtViolation() {
 			return err
 		}
 	}
 	// Inject no faults if the target already fails without faults, or if its ledgers are empty.
-	if err := r.Recorder.RecordAll(ctx); err != nil || r.Stopped() || !r.Recorder.AllPassed {
+	if err := r.Recorder.RecordAll(ctx); err != nil || r.HasStoppedAtViolation() || !r.Recorder.AllPassed {
 		return err
 	}
 	if err := r.Recorder.ensureBatchBaseline(ctx); err != nil {
 		return err
 	}
 	if !o.SkipSweep {
-		if r.Budget.isUsedUp() && len(r.PassedFirstLook) == 0 {
+		if r.Budget.isUsedUp() && len(r.CellsPassedInFirstLook) == 0 {
 			r.Findings.AddUnknownReason(fmt.Sprintf("the budget of %v was spent before the first cell: the fault-free runs took %.1f s, and the cells are planned from them; set a longer --budget",
 				r.Budget.totalTime, time.Since(r.startedAt).Seconds()))
 		}
-		if err := r.Sweep(ctx); err != nil || r.Stopped() {
+		if err := r.Sweep(ctx); err != nil || r.HasStoppedAtViolation() {
 			return err
 		}
 	}
-	if o.Explore > 0 || o.ExploreTrials > 0 {
+	if o.ExploreTime > 0 || o.ExploreTrials > 0 {
 		return r.explore(ctx)
 	}
 	return nil
 }
 
-// Stopped reports whether the run is over because of the option StopAtFirst. That is the case once the first
+// HasStoppedAtViolation reports whether the run is over because of the option StopAtFirst. That is the case once the first
 // confirmed violation has been replayed and shrunk.
-func (r *Run) Stopped() bool {
+func (r *Run) HasStoppedAtViolation() bool {
 	_, refined := r.Findings.FirstConfirmed()
 	return r.Options.StopAtFirst && refined
 }
 
 // errIfStopped returns the error that ends a phase once the run has stopped.
 func (r *Run) errIfStopped() error {
-	if r.Stopped() {
+	if r.HasStoppedAtViolation() {
 		return parallel.ErrStop
 	}
 	return nil

@@ -41,9 +41,9 @@ func newRecordedRun(t *testing.T, faulted func(call) answer) (*Run, *fakeJob) {
 	t.Helper()
 	r, job := newFakeRun(t, nil)
 	r.Target.App.Abort, r.Target.Relay.Replicas = true, 2
-	r.Options.Faults, r.Options.Points = []faults.Kind{faults.Kill}, "relay.0/"
+	r.Options.Faults, r.Options.PointFilter = []faults.Kind{faults.Kill}, "relay.0/"
 	job.answer = func(c call) answer {
-		for _, run := range plan.Runs(Shape(r.Target, 1)) {
+		for _, run := range plan.Runs(TargetShape(r.Target, 1)) {
 			if reflect.DeepEqual(run.Scenario, c.scenario) {
 				return answer{recorded: storedHistory(t, "polling-one-order", run.Name)}
 			}
@@ -116,7 +116,7 @@ func TestAHazardIsFollowedUpBeforeTheOtherCells(t *testing.T) {
 
 func TestTheRecoveryOfAFirstFaultGetsSecondFaults(t *testing.T) {
 	s := parse(t, oneOrder+`faults: [{at: 'relay.0/broker "publish" #1 unanswered', do: cut}]`)
-	first := plan.Cell{Run: plan.RunStepwise, Fault: s.Faults[0], Scenario: s}
+	first := plan.Cell{RunName: plan.RunStepwise, Fault: s.Faults[0], Scenario: s}
 	r, job := newFakeRun(t, inOrder(answer{recorded: storedHistory(t, "polling", "fault-cut-publish")}, answer{}))
 	r.coverage.addPlannedCells(first)
 	if err := newScheduler(r, phaseSweep, []plan.Cell{first}, &SecondFaults{isFirstFaultCell: map[string]bool{first.String(): true}}).runAll(t.Context()); err != nil {

@@ -34,7 +34,7 @@ type scheduler struct {
 
 func newScheduler(r *Run, phase string, cells []plan.Cell, seconds *SecondFaults) *scheduler {
 	return &scheduler{
-		run: r, queue: newQueue(cells, r.Options.Chain), secondFaults: seconds, unknownReasonByCell: map[string]string{}, isCountedAsDone: map[string]bool{},
+		run: r, queue: newQueue(cells, r.Options.MaxChainLength), secondFaults: seconds, unknownReasonByCell: map[string]string{}, isCountedAsDone: map[string]bool{},
 		firstFaultProgress: Progress{Phase: phase, Total: len(cells)}, secondFaultProgress: Progress{Phase: "recovery"},
 	}
 }
@@ -89,7 +89,7 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 	r := s.run
 	confirmed, _ := r.Findings.FirstConfirmed()
 	switch {
-	case r.Budget.isUsedUp() && slices.Contains(r.PassedFirstLook, c.String()):
+	case r.Budget.isUsedUp() && slices.Contains(r.CellsPassedInFirstLook, c.String()):
 		s.setCellStatus(c, report.Exercised, "")
 	case r.Budget.isUsedUp():
 		// The cell does not count as progress.
@@ -115,10 +115,10 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 		r.Findings.CountUnknownTrial()
 		s.setCellStatus(c, report.NotReached, t.WhyNotFired())
 		return nil
-	case !failed && c.IsSecondFault && !(t.AllFired() && t.HoldsReleased()):
-		s.setCellStatus(c, report.NotApplicable, plan.ReasonRecovery)
+	case !failed && c.IsSecondFault && !(t.AllFaultsFired() && t.HoldsReleased()):
+		s.setCellStatus(c, report.NotApplicable, plan.ReasonDifferentRecovery)
 		return nil
-	case !failed && !t.AllFired():
+	case !failed && !t.AllFaultsFired():
 		dependsOnTiming := plan.OtherReplicaHadExchange(t.History, c.Fault)
 		if !dependsOnTiming {
 			if dependsOnTiming, err = r.Recorder.DependsOnTiming(ctx, w, c); err != nil {
@@ -126,15 +126,15 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 			}
 		}
 		if dependsOnTiming {
-			s.setCellStatus(c, report.NotApplicable, plan.ReasonSchedule)
+			s.setCellStatus(c, report.NotApplicable, plan.ReasonDependsOnTiming)
 			return nil
 		}
 	}
-	if err := w.Triage(ctx, t, c.Run); err != nil {
+	if err := w.Triage(ctx, t, c.RunName); err != nil {
 		return err
 	}
 	if !c.IsSecondFault {
-		s.withLock(func() { s.queueSecondFaults(2*plan.CellsBeforeSlow, s.secondFaults.After(c, t)) })
+		s.withLock(func() { s.queueSecondFaults(2*plan.CellsBeforeSlowCells, s.secondFaults.CellsAfter(c, t)) })
 	}
 	status, reason := cellStatusOf(t)
 	s.setCellStatus(c, status, reason)
@@ -147,7 +147,7 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 // cellStatusOf returns the status of a trial's cell, with a reason if the status alone says too little.
 func cellStatusOf(t triage.Trial) (report.Status, string) {
 	switch {
-	case !t.AllFired():
+	case !t.AllFaultsFired():
 		return report.NotReached, t.WhyNotFired()
 	case t.Judgement.Verdict == properties.Fail:
 		return report.Violated, ""

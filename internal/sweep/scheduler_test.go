@@ -44,7 +44,7 @@ func TestASecondFaultThatDoesNotFireIsNotApplicable(t *testing.T) {
 
 func TestEveryCellIsVisitedOnceOnSeveralJobs(t *testing.T) {
 	r, job := newFakeRun(t, func(call) answer { return answer{} })
-	r.Pool.Jobs, r.Options.Chain = []Job{job, job, job}, 2
+	r.Pool.Jobs, r.Options.MaxChainLength = []Job{job, job, job}, 2
 	var done []int
 	r.Options.Progress = func(p Progress) { done = append(done, p.Done) }
 	labels := strings.Fields("a b c d e f g")

@@ -45,7 +45,7 @@ func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 	var firsts []plan.Cell
 	if s.triesAllPairs {
 		firsts = plan.AllFirstFaults(cells)
-	} else if r.Options.Depth == DepthLikely && r.Options.Points == "" {
+	} else if r.Options.Depth == DepthLikely && r.Options.PointFilter == "" {
 		firsts = plan.DefaultFirstFaults(cells)
 	}
 	for _, c := range firsts {
@@ -54,17 +54,17 @@ func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 	return s
 }
 
-// IsFirst reports whether the recovery of the cell gets second faults.
-func (s *SecondFaults) IsFirst(c plan.Cell) bool { return s.isFirstFaultCell[c.String()] }
+// GetsSecondFaults reports whether the recovery of the cell gets second faults.
+func (s *SecondFaults) GetsSecondFaults(c plan.Cell) bool { return s.isFirstFaultCell[c.String()] }
 
-// After returns the cells of the second faults that can follow the given cell's fault. It returns none if the
+// CellsAfter returns the cells of the second faults that can follow the given cell's fault. It returns none if the
 // cell's trial did not pass, because a second fault would show nothing new.
-func (s *SecondFaults) After(c plan.Cell, t triage.Trial) (cells []plan.Cell) {
-	if len(s.isFirstFaultCell) == 0 || !t.AllFired() || t.Judgement.Verdict != properties.Pass {
+func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cell) {
+	if len(s.isFirstFaultCell) == 0 || !t.AllFaultsFired() || t.Judgement.Verdict != properties.Pass {
 		return nil
 	}
 	rec := recordingOf(c, t)
-	if s.IsFirst(c) {
+	if s.GetsSecondFaults(c) {
 		if cells = plan.RecoveryCells(rec, maxSecondFaults); c.Fault.Do == faults.Kill && !s.triesAllPairs {
 			cells = plan.SameKillAgain(cells, c.Fault)
 		}
@@ -81,7 +81,7 @@ func (s *SecondFaults) After(c plan.Cell, t triage.Trial) (cells []plan.Cell) {
 // trial. It returns all cells.
 func (s *SecondFaults) unchainFirstFaults(cells []plan.Cell) []plan.Cell {
 	for i, c := range cells {
-		if s.IsFirst(c) {
+		if s.GetsSecondFaults(c) {
 			cells[i].Segment = nil
 		}
 	}
@@ -90,7 +90,7 @@ func (s *SecondFaults) unchainFirstFaults(cells []plan.Cell) []plan.Cell {
 
 // recordingOf returns the trial of a cell in the form that the planner reads.
 func recordingOf(c plan.Cell, t triage.Trial) plan.Recording {
-	return plan.Recording{Run: plan.Run{Name: c.Run, Scenario: c.Scenario}, History: t.History}
+	return plan.Recording{Run: plan.Run{Name: c.RunName, Scenario: c.Scenario}, History: t.History}
 }
 
 // queueSecondFaults adds cells of second faults to the crash matrix, and inserts them into the queue at the given
@@ -112,12 +112,12 @@ func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
 func (s *scheduler) queueHazard(rec plan.Recording, j properties.Judgement) bool {
 	r, o := s.run, s.run.Options
 	hazard, found := triage.ViolationOf(j, properties.PositionNeverPassesDelivery, "")
-	if !found || o.Depth == DepthSingle || o.Points != "" || o.Faults != nil && !slices.Contains(o.Faults, faults.Kill) {
+	if !found || o.Depth == DepthSingle || o.PointFilter != "" || o.Faults != nil && !slices.Contains(o.Faults, faults.Kill) {
 		return false
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r.hazardCount == maxHazards || r.Findings.Failed(properties.NoLostEvent) {
+	if r.hazardCount == maxHazards || r.Findings.HasPropertyFailed(properties.NoLostEvent) {
 		return false
 	}
 	var cells []plan.Cell

@@ -23,7 +23,7 @@ func (r *Run) Sweep(ctx context.Context) error {
 		return err
 	}
 	if len(all) == 0 {
-		return Invalid("no cell of the recorded runs matches --faults %v --points '%s'", r.Options.Faults, r.Options.Points)
+		return InputErrorf("no cell of the recorded runs matches --faults %v --points '%s'", r.Options.Faults, r.Options.PointFilter)
 	}
 	seconds := r.NewSecondFaults(all)
 	s := newScheduler(r, phaseSweep, seconds.unchainFirstFaults(r.selectShardCells(all)), seconds)
@@ -42,7 +42,7 @@ func (r *Run) Sweep(ctx context.Context) error {
 // If no cell fails, the sweep tests these cells again. The sweep knows more from the other recordings, such as the
 // number of events per order. If the time budget ends before that, the results of the quick check count.
 func (r *Run) firstLook(ctx context.Context) error {
-	if err := r.Recorder.RecordFirst(ctx, 1); err != nil || r.Stopped() || !r.Recorder.AllPassed {
+	if err := r.Recorder.RecordFirst(ctx, 1); err != nil || r.HasStoppedAtViolation() || !r.Recorder.AllPassed {
 		return err
 	}
 	all, err := r.Plan()
@@ -51,20 +51,20 @@ func (r *Run) firstLook(ctx context.Context) error {
 	}
 	cells := r.selectShardCells(all)
 	cells = plan.WithoutChains(cells[:min(len(cells), plan.CellsInFirstLook)]...)
-	if err := r.Visit(ctx, "first look", cells); err != nil || r.Stopped() {
+	if err := r.RunCells(ctx, "first look", cells); err != nil || r.HasStoppedAtViolation() {
 		return err
 	}
 	for _, c := range cells {
 		if entry := r.coverage.cellByName[c.String()]; entry.Status == report.Exercised && entry.Reason == "" {
-			r.PassedFirstLook = append(r.PassedFirstLook, c.String())
+			r.CellsPassedInFirstLook = append(r.CellsPassedInFirstLook, c.String())
 		}
 	}
 	r.coverage = newCoverage() // no cell has failed, so the sweep will report these cells
 	return nil
 }
 
-// Visit executes the given cells, without the second faults of their recoveries.
-func (r *Run) Visit(ctx context.Context, phase string, cells []plan.Cell) error {
+// RunCells executes the given cells, without the second faults of their recoveries.
+func (r *Run) RunCells(ctx context.Context, phase string, cells []plan.Cell) error {
 	r.coverage.addPlannedCells(cells...)
 	return newScheduler(r, phase, cells, &SecondFaults{}).runAll(ctx)
 }
@@ -75,8 +75,8 @@ func (r *Run) Plan() (cells []plan.Cell, err error) {
 	p := r.planCells()
 	r.coverage = newCoverage()
 	for _, run := range p.Runs {
-		if run.Extended != nil {
-			r.Baselines.setBaseline(*run.Extended, properties.BaselineOf(run.Recording.History))
+		if run.ExtendedScenario != nil {
+			r.Baselines.setBaseline(*run.ExtendedScenario, properties.BaselineOf(run.Recording.History))
 		}
 		r.coverage.addExchangeRows(run.Recording)
 		r.coverage.addPlannedCells(run.Cells...)
@@ -96,8 +96,8 @@ func (r *Run) planCells() plan.Plan {
 		leases[targets.RoleConsumer] += r.Recorder.longestAckTimeout
 	}
 	return plan.New(r.Recorder.Recordings, plan.Options{
-		Faults: r.Options.Faults, Points: r.Options.Points, SingleOrder: r.Options.Orders == 1, Chained: r.Options.Chain > 1,
-		AutoCommitInterval: r.Servers.AutoCommitInterval, Leases: leases, HarnessPlaysApp: len(r.Target.App.SQL) > 0,
+		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,
+		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessPlaysApp: len(r.Target.App.SQL) > 0,
 	})
 }
 
@@ -105,7 +105,7 @@ func (r *Run) planCells() plan.Plan {
 // fails or is split. Second faults are not included.
 func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
 	cells := r.planCells().Cells
-	q := newQueue(r.NewSecondFaults(cells).unchainFirstFaults(cells), r.Options.Chain)
+	q := newQueue(r.NewSecondFaults(cells).unchainFirstFaults(cells), r.Options.MaxChainLength)
 	for item := q.nextItem(); item != nil; item = q.nextItem() {
 		trials = append(trials, item.cells)
 	}
@@ -142,7 +142,7 @@ func planDigest(t targets.Target, o Options) (string, error) {
 		Faults   []faults.Kind
 		Points   string
 		Depth    int
-	}{t.Manifest, t.SchemaSQL, o.Orders, slices.Sorted(slices.Values(kinds)), o.Points, o.Depth})
+	}{t.Manifest, t.SchemaSQL, o.Orders, slices.Sorted(slices.Values(kinds)), o.PointFilter, o.Depth})
 	if err != nil {
 		return "", fmt.Errorf("compute the digest of the plan: %w", err)
 	}

@@ -9,11 +9,11 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Shape returns the facts about a target that decide which fault-free runs are recorded.
-func Shape(t targets.Target, orders int) plan.Shape {
+// TargetShape returns the facts about a target that decide which fault-free runs are recorded.
+func TargetShape(t targets.Target, orders int) plan.TargetShape {
 	// Two instances of the app cannot run at once if each is also a relay and only one relay is allowed.
 	overlaps := !t.Relay.InApp || t.Limits.Replicas != 1
-	return plan.Shape{Target: t.Ref, Orders: orders, CanAbort: canAbort(t), CanRunTwoApps: overlaps, TakesConcurrentOrders: len(t.App.SQL) == 0, Relays: t.Relays(0), Partitioned: t.Limits.Partitioned}
+	return plan.TargetShape{Target: t.Ref, Orders: orders, CanAbort: canAbort(t), CanRunTwoApps: overlaps, TakesConcurrentOrders: len(t.App.SQL) == 0, Relays: t.Relays(0), IsPartitioned: t.Limits.Partitioned}
 }
 
 // canAbort reports whether the app can be asked to roll an order back. The harness's own app always can.
@@ -28,19 +28,19 @@ func TargetName(t targets.Target) string { return cmp.Or(t.Ref, t.Name) }
 // because a fault names a role that has no process.
 func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	if _, aborted := s.Orders(); len(aborted) > 0 && !canAbort(target) {
-		return Invalid("the scenario aborts an order, but the app of %s cannot be asked to: its manifest says abort: true if it can", target.Name)
+		return InputErrorf("the scenario aborts an order, but the app of %s cannot be asked to: its manifest says abort: true if it can", target.Name)
 	}
 	instances := trial.Instances(target, s)
 	relays := instances[targets.RoleRelay]
 	if target.Limits.Partitioned && s.Replicas != 0 && s.Replicas != relays {
-		return Invalid("the scenario asks for %d of the %d relays, but each relay of %s has its own part of the events (limits.partitioned): remove the key replicas", s.Replicas, relays, target.Name)
+		return InputErrorf("the scenario asks for %d of the %d relays, but each relay of %s has its own part of the events (limits.partitioned): remove the key replicas", s.Replicas, relays, target.Name)
 	}
 	for i, f := range s.AllFaults() {
 		switch in := f.Instance(); {
 		case instances[in.Role] == 0:
-			return Invalid("fault %d names %s, but the target %s has no process for the role %s (its manifest says relay: app)", i+1, in, target.Name, in.Role)
+			return InputErrorf("fault %d names %s, but the target %s has no process for the role %s (its manifest says relay: app)", i+1, in, target.Name, in.Role)
 		case in.Index >= instances[in.Role]:
-			return Invalid("fault %d names %s, but the scenario runs %d of the role %s", i+1, in, instances[in.Role], in.Role)
+			return InputErrorf("fault %d names %s, but the scenario runs %d of the role %s", i+1, in, instances[in.Role], in.Role)
 		}
 	}
 	return nil

@@ -51,7 +51,7 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 	if o.ShouldGiveUp = w.shouldGiveUp; w.shouldGiveUp != nil && w.shouldGiveUp(o.StartOverdue) {
 		return trial.Outcome{}, trial.ErrGivenUp
 	}
-	return w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.For(s), o)
+	return w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
 }
 
 // judgeAttempt counts an attempt and judges its history. If the attempt ended with an error, judgeAttempt decides
@@ -93,12 +93,12 @@ func (w Worker) Triage(ctx context.Context, t triage.Trial, runName string) erro
 	if prefix == "" || strings.ContainsAny(prefix, `./\`) {
 		prefix = w.run.Target.Name
 	}
-	triager := triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, Out: o.Out, Replays: o.Replays, StopAtFirst: o.StopAtFirst, Log: o.Log}
-	return triager.Add(ctx, t, runName)
+	triager := triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, Log: o.Log}
+	return triager.AddTrial(ctx, t, runName)
 }
 
-// Parallel implements [triage.Executor].
-func (w Worker) Parallel(ctx context.Context, n int, do func(context.Context, triage.Executor) error) error {
+// RunInParallel implements [triage.Executor].
+func (w Worker) RunInParallel(ctx context.Context, n int, do func(context.Context, triage.Executor) error) error {
 	indexes, release := w.run.Pool.borrowIdleWorkers(w.jobIndex, n)
 	defer release()
 	return parallel.Times(ctx, parallel.FixedPool(len(indexes)), n, func(ctx context.Context, i, _ int) error {
@@ -106,8 +106,10 @@ func (w Worker) Parallel(ctx context.Context, n int, do func(context.Context, tr
 	})
 }
 
-// Supports implements [triage.Executor].
-func (w Worker) Supports(s scenario.Scenario) bool { return CheckScenario(s, w.run.Target) == nil }
+// SupportsScenario implements [triage.Executor].
+func (w Worker) SupportsScenario(s scenario.Scenario) bool {
+	return CheckScenario(s, w.run.Target) == nil
+}
 
 // BudgetSpent implements [triage.Executor].
 func (w Worker) BudgetSpent() bool { return w.run.Budget.isUsedUp() }
@@ -119,16 +121,16 @@ func (w Worker) JudgeBaseline(ctx context.Context, s scenario.Scenario) (propert
 	}
 	t, err := w.Execute(ctx, s, trial.Options{Recheck: true})
 	if err == nil {
-		w.run.Baselines.Learn(t)
+		w.run.Baselines.AddFaultFreeTrial(t)
 	}
 	return t.Judgement, err
 }
 
-// Command implements [triage.Executor]. It returns "" unless the scenario has the workload of a recorded run.
-func (w Worker) Command(s scenario.Scenario) string {
+// ReplayCommand implements [triage.Executor]. It returns "" unless the scenario has the workload of a recorded run.
+func (w Worker) ReplayCommand(s scenario.Scenario) string {
 	placed, _ := s.Orders()
 	target, orders := TargetName(w.run.Target), strconv.Itoa(len(placed))
-	for _, run := range plan.Runs(Shape(w.run.Target, len(placed))) {
+	for _, run := range plan.Runs(TargetShape(w.run.Target, len(placed))) {
 		if len(s.Segments) > 0 || s.Pace != run.Scenario.Pace || s.Replicas != run.Scenario.Replicas || !reflect.DeepEqual(s.Workload, run.Scenario.Workload) {
 			continue
 		}

@@ -26,7 +26,7 @@ const (
 // addFinding adds a finding, and saves the scenario, the history and the logs of its trial. If a file cannot be
 // written, the finding is still added and mentions the error. A full disk must not hide a violation.
 func (tr *Triager) addFinding(t Trial, property string, violation properties.Violation, record *report.Violation) *finding {
-	x := &finding{property: property, faultSignature: faultSignature(t.Scenario), faultedRoles: faultedRoles(t.Scenario), isFromRandomScenario: t.Random, reportEntry: record}
+	x := &finding{property: property, faultSignature: faultSignature(t.Scenario), faultedRoles: faultedRoles(t.Scenario), isFromRandomScenario: t.IsRandom, reportEntry: record}
 	tr.updateReportEntry(x, t, violation, tr.saveFiles(x, t, violation))
 	tr.Findings.withLock(func() { tr.Findings.allFindings = append(tr.Findings.allFindings, x) })
 	return x
@@ -73,7 +73,7 @@ func (tr *Triager) saveFiles(x *finding, t Trial, violation properties.Violation
 // reservePath returns an unused path for a finding's files, under OutputDir and without an extension. It
 // creates an empty scenario file at that path, so that no other worker can choose the same path.
 func (tr *Triager) reservePath(property string) (string, error) {
-	dir := filepath.Join(tr.Out, "failures")
+	dir := filepath.Join(tr.OutputDir, "failures")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
@@ -108,8 +108,8 @@ func writeFiles(base string, t Trial, header []string) savedFiles {
 	}
 	saved := savedFiles{
 		hasScenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.Scenario, header...)),
-		hasHistory:  succeeded("the history", whole.File(base+historyExt, func(w io.Writer) error { return properties.Write(w, t.History) })),
-		hasLogs:     succeeded("the logs", whole.Folder(base+logsExt, t.Logs)),
+		hasHistory:  succeeded("the history", whole.WriteFile(base+historyExt, func(w io.Writer) error { return properties.Write(w, t.History) })),
+		hasLogs:     succeeded("the logs", whole.CopyFolder(base+logsExt, t.Logs)),
 	}
 	saved.err = errors.Join(errs...)
 	return saved
@@ -156,7 +156,7 @@ func (tr *Triager) updateReportEntry(x *finding, t Trial, violation properties.V
 		tr.Log.Warn("the files of a finding could not be saved", "property", x.property, "error", saved.err)
 	}
 	if !saved.hasScenario {
-		command = tr.Executor.Command(t.Scenario)
+		command = tr.Executor.ReplayCommand(t.Scenario)
 	}
 	pathIf := func(written bool, ext string) string {
 		if !saved.hasScenario || !written {
@@ -164,7 +164,7 @@ func (tr *Triager) updateReportEntry(x *finding, t Trial, violation properties.V
 		}
 		return report.DisplayPath(x.basePath + ext)
 	}
-	explanation := story.Tell(t.History, x.property, violation)
+	explanation := story.ExplainViolation(t.History, x.property, violation)
 	text, _ := scenario.Format(t.Scenario) // saved.err already has any error of Format
 	tr.Findings.withLock(func() {
 		record := x.reportEntry

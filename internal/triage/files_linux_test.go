@@ -10,7 +10,7 @@ import (
 // A better trial replaces either all files of a finding, or none.
 func TestAFailureIsReplacedWhole(t *testing.T) {
 	tr, v := newTestTriager(t), lost(t, `app.0/postgres "commit" #1 unanswered`)
-	if err := tr.Add(t.Context(), v, "stepwise"); err != nil {
+	if err := tr.AddTrial(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
 	x := tr.Findings.allFindings[0]

@@ -86,8 +86,8 @@ func (f *Findings) Counts() (violations, unknownTrials int) {
 	return violations, unknownTrials
 }
 
-// Failed reports whether a trial has violated the property.
-func (f *Findings) Failed(property string) (failed bool) {
+// HasPropertyFailed reports whether a trial has violated the property.
+func (f *Findings) HasPropertyFailed(property string) (failed bool) {
 	f.withLock(func() { failed = f.verdictByProperty[property] == properties.Fail })
 	return failed
 }

@@ -73,5 +73,5 @@ func (alwaysLoses) BudgetSpent() bool                { return false }
 
 func newTestTriager(t *testing.T) *Triager {
 	t.Helper()
-	return &Triager{Findings: NewFindings(), Executor: alwaysLoses{}, FilePrefix: "shop", Out: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	return &Triager{Findings: NewFindings(), Executor: alwaysLoses{}, FilePrefix: "shop", OutputDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 }

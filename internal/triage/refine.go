@@ -71,7 +71,7 @@ func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (er
 // race that happened by chance. The check is skipped if the user has chosen the number of replays, or if the run
 // stops at its first violation.
 func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.Scenario) error {
-	if tr.Replays > 0 || tr.StopAtFirst {
+	if tr.ReplayCount > 0 || tr.StopAtFirst {
 		return nil
 	}
 	runs := 0
@@ -104,7 +104,7 @@ func (tr *Triager) whyStopImproving(x *finding) string {
 // option StopAtFirst.
 func (tr *Triager) skipsShrinkingFaultFreeRun(t Trial) bool {
 	size := scenarioSize(t.Scenario)
-	return tr.StopAtFirst && !t.Random && len(t.Scenario.Segments) == 0 && size.Faults == 0 && size.Orders > fewOrders
+	return tr.StopAtFirst && !t.IsRandom && len(t.Scenario.Segments) == 0 && size.Faults == 0 && size.Orders > fewOrders
 }
 
 // findHolds looks for hold faults that make a race happen every time. It saves the first scenario that fails in
@@ -123,7 +123,7 @@ func (tr *Triager) findHolds(ctx context.Context, x *finding, t Trial) (saved Tr
 		search.Tried++
 		last, allFailed, err := tr.replayUntilPass(ctx, s, x.property, replaysForReliability)
 		if allFailed {
-			last.Random = t.Random
+			last.IsRandom = t.IsRandom
 			t, search.Found, err = last, true, tr.replaceTrial(x, last, replaysForReliability)
 		}
 		if err != nil {

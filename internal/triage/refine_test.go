@@ -55,7 +55,7 @@ func triageLoss(t *testing.T, e *fakeExecutor, text string) (report.Violation, s
 	t.Helper()
 	tr := newTestTriager(t)
 	tr.Executor, e.logs = e, t.TempDir()
-	if err := tr.Add(t.Context(), e.trialOf(parse(t, text), true), "stepwise"); err != nil {
+	if err := tr.AddTrial(t.Context(), e.trialOf(parse(t, text), true), "stepwise"); err != nil {
 		t.Fatal(err)
 	}
 	v := tr.Findings.Result("").Properties[0].Violations[0]

@@ -51,7 +51,7 @@ func TestReplaysThatWereCutShortProveLittle(t *testing.T) {
 		tr.Executor = job
 		looked := &report.Violation{Summary: "looked into", Reproduced: report.Reproduced{Failed: 1, Runs: 3}}
 		tr.Findings.allFindings = []*finding{{property: properties.NoLostEvent, isReplayDone: true, reportEntry: looked}}
-		if err := tr.Add(ctx, lost(t, `app.0/postgres "commit" #1 after`), "stepwise"); err != nil {
+		if err := tr.AddTrial(ctx, lost(t, `app.0/postgres "commit" #1 after`), "stepwise"); err != nil {
 			t.Fatal(err)
 		}
 		if got := tr.Findings.Result("").Properties[0].Violations[0].Summary; got != first {

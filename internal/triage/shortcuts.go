@@ -59,7 +59,7 @@ func shrinkShortcuts(s scenario.Scenario, order string) (list []scenario.Scenari
 // fired. These faults must be removed together, because the shrinker rejects any scenario in which a fault does
 // not fire.
 func (t Trial) withoutUnfiredFaults() []scenario.Scenario {
-	if len(t.Scenario.Segments) > 0 || t.AllFired() {
+	if len(t.Scenario.Segments) > 0 || t.AllFaultsFired() {
 		return nil
 	}
 	fired := t.firedFaultIndexes()

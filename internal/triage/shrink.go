@@ -57,9 +57,9 @@ var errLimitReached = errors.New("shrinking has reached its limit")
 func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 	s := t.Scenario
 	sh := &shrinker{executor: tr.Executor, property: property, maxAttempts: maxScenarioShrinkAttempts, deadline: time.Now().Add(scenarioShrinkTimeout), minFailures: 2, pinCount: countPins(s)}
-	sh.isRace = countHolds(s) > 0 || t.Random && sh.pinCount > 0
+	sh.isRace = countHolds(s) > 0 || t.IsRandom && sh.pinCount > 0
 	sh.isCandidate = func(scenario.Scenario) bool { return true }
-	if realFaults := scenarioSize(s).Faults - countHolds(s); !t.Random && len(s.Segments) == 0 && realFaults <= 1 && sh.pinCount <= fewPins {
+	if realFaults := scenarioSize(s).Faults - countHolds(s); !t.IsRandom && len(s.Segments) == 0 && realFaults <= 1 && sh.pinCount <= fewPins {
 		// Do not shrink a slow trial. Each smaller scenario would take minutes to confirm, only to save one order.
 		slow := len(t.History) > 0 && t.History[len(t.History)-1].At > scenarioShrinkTimeout
 		// If the scenario has no fault, it is a recorded run. A user who stops at the first violation needs
@@ -114,7 +114,7 @@ func (sh *shrinker) firstFailing(ctx context.Context, candidates []scenario.Scen
 // race from being mistaken for a reliable failure. The result is false for a scenario that the target cannot
 // execute.
 func (sh *shrinker) failsRepeatedly(ctx context.Context, s scenario.Scenario) (failsRepeatedly bool, err error) {
-	if !sh.isCandidate(s) || !sh.executor.Supports(s) {
+	if !sh.isCandidate(s) || !sh.executor.SupportsScenario(s) {
 		return false, nil
 	}
 	if sh.attemptCount == sh.maxAttempts || time.Now().After(sh.deadline) {
@@ -131,7 +131,7 @@ func (sh *shrinker) failsRepeatedly(ctx context.Context, s scenario.Scenario) (f
 	sh.attemptCount++
 	for range sh.failuresNeeded(s) {
 		t, err := sh.executor.Execute(ctx, s, trial.Options{Recheck: true})
-		if err != nil || !t.AllFired() || !Violates(t.Judgement, sh.property) {
+		if err != nil || !t.AllFaultsFired() || !Violates(t.Judgement, sh.property) {
 			return false, err
 		}
 	}

@@ -30,7 +30,7 @@ func TestWhatIsWorthShrinking(t *testing.T) {
 		{"a schedule of more orders", faulted(threeOrders, hold, kill), false, maxCellShrinkAttempts},
 		{"a chain", oneOrder + "segments: [{workload: [{place: {order: o2}}]}]\n", false, maxScenarioShrinkAttempts},
 	} {
-		k := tr.newShrinker("no-lost-event", Trial{Scenario: parse(t, c.text), Random: c.random})
+		k := tr.newShrinker("no-lost-event", Trial{Scenario: parse(t, c.text), IsRandom: c.random})
 		most := 0
 		if k != nil {
 			most = k.maxAttempts
@@ -50,7 +50,7 @@ func TestRemovingAPinNeedsAProof(t *testing.T) {
 	kill := at(`consumer.0/postgres "insert effects" #1 unanswered`, "kill")
 	dropping := `{at: 'consumer.0/postgres "insert effects" #1 unanswered', do: kill, drop: ['consumer.0/postgres "insert effects" #2 before']}`
 	hold := `{at: 'consumer.0/postgres "insert effects" #1 before', do: hold, until: 'consumer.0/postgres "commit" #2 after'}`
-	k := tr.newShrinker("applied-once", Trial{Scenario: parse(t, faulted(twoOrders, dropping, hold)), Random: true})
+	k := tr.newShrinker("applied-once", Trial{Scenario: parse(t, faulted(twoOrders, dropping, hold)), IsRandom: true})
 	for text, want := range map[string]int{
 		faulted(oneOrder, dropping, hold): replaysWithSamePins,
 		faulted(twoOrders, kill, hold):    replaysForReliability,
@@ -61,7 +61,7 @@ func TestRemovingAPinNeedsAProof(t *testing.T) {
 			t.Errorf("worth a try is %t, and it must fail %d times, want %d:\n%s", k.isCandidate(s), k.failuresNeeded(s), want, text)
 		}
 	}
-	k = tr.newShrinker("applied-once", Trial{Scenario: parse(t, faulted(twoOrders, kill)), Random: true})
+	k = tr.newShrinker("applied-once", Trial{Scenario: parse(t, faulted(twoOrders, kill)), IsRandom: true})
 	if n := k.failuresNeeded(parse(t, faulted(oneOrder, kill))); n != k.minFailures {
 		t.Errorf("what takes no schedule must fail %d times, want %d", n, k.minFailures)
 	}

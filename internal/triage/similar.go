@@ -77,10 +77,10 @@ func (f *Findings) ExpectsViolation(s scenario.Scenario, random bool) bool {
 	return slices.ContainsFunc(f.propertyNames, func(property string) bool { return f.hasEnoughFindings(property, s, random) })
 }
 
-// NeedsNoProof reports whether the result of a trial with shortened waits can be accepted. A pass is always
+// AcceptsShortenedTrial reports whether the result of a trial with shortened waits can be accepted. A pass is always
 // accepted. A violation is accepted if similar faults have already caused enough confirmed violations of the same
 // property.
-func (f *Findings) NeedsNoProof(t Trial, random bool) bool {
+func (f *Findings) AcceptsShortenedTrial(t Trial, random bool) bool {
 	violated := ViolatedProperties(t.Judgement)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -139,10 +139,10 @@ func faultKey(f faults.Fault) string {
 	return fmt.Sprintf("%s at %s/%s %q %s", f.Do, f.At.Link.Role, f.At.Link.Server, f.At.Label, f.At.Moment)
 }
 
-// ExplainsChain reports whether a chain's violations are already known. It checks that the same fault has caused
+// HasSeenChainViolations reports whether a chain's violations are already known. It checks that the same fault has caused
 // the first violation of each property before. An earlier violation with another fault is not enough, because it
 // may be a different bug that the user has accepted as a known failure.
-func (f *Findings) ExplainsChain(chain Trial) bool {
+func (f *Findings) HasSeenChainViolations(chain Trial) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return !slices.ContainsFunc(chain.Judgement.Results, func(p properties.Result) bool {

@@ -23,7 +23,7 @@ func TestTheSixthSimilarViolationIsNotTriaged(t *testing.T) {
 		})
 	}
 	for _, v := range []Trial{commit, commit, update, lost(t, `relay.0/postgres "update outbox" #3 after`)} {
-		if err := tr.Add(t.Context(), v, "stepwise"); err != nil {
+		if err := tr.AddTrial(t.Context(), v, "stepwise"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -53,7 +53,7 @@ func TestAViolationThatTakesNoFaultIsShownOnce(t *testing.T) {
 	for i, r := range v.Judgement.Results { // two lost orders are one cell
 		v.Judgement.Results[i].Violations = append(r.Violations, r.Violations...)
 	}
-	if err := tr.Add(t.Context(), v, "stepwise"); err != nil {
+	if err := tr.AddTrial(t.Context(), v, "stepwise"); err != nil {
 		t.Fatal(err)
 	}
 	if n := len(tr.Findings.allFindings); n != 0 || shown.Cells != 2 {

@@ -24,9 +24,9 @@ type Triager struct {
 	Findings *Findings
 	Executor Executor
 	// FilePrefix is the start of each saved file's name. OutputDir is the folder under which the files are saved.
-	FilePrefix, Out string
-	// Replays is how often a violation is replayed. With 0 the Triager decides.
-	Replays int
+	FilePrefix, OutputDir string
+	// ReplayCount is how often a violation is replayed. With 0 the Triager decides.
+	ReplayCount int
 	// StopAtFirst is true if the run ends at the first violation that a replay reproduces.
 	StopAtFirst bool
 	Log         *slog.Logger
@@ -37,29 +37,29 @@ type Triager struct {
 type Executor interface {
 	// Execute executes a scenario and judges it.
 	Execute(ctx context.Context, s scenario.Scenario, o trial.Options) (Trial, error)
-	// Parallel calls the function do n times in parallel, using this executor and any idle executors.
-	Parallel(ctx context.Context, n int, do func(context.Context, Executor) error) error
+	// RunInParallel calls the function do n times in parallel, using this executor and any idle executors.
+	RunInParallel(ctx context.Context, n int, do func(context.Context, Executor) error) error
 	// JudgeBaseline returns the judgement of a fault-free scenario. It executes each scenario at most once per
 	// run. Later trials of the same workload are compared with that fault-free trial.
 	JudgeBaseline(ctx context.Context, s scenario.Scenario) (properties.Judgement, error)
-	// Supports reports whether the target has every role and ability that the scenario needs.
-	Supports(s scenario.Scenario) bool
-	// Command returns a command line that executes the scenario without a file, or "" if there is none.
-	Command(s scenario.Scenario) string
+	// SupportsScenario reports whether the target has every role and ability that the scenario needs.
+	SupportsScenario(s scenario.Scenario) bool
+	// ReplayCommand returns a command line that executes the scenario without a file, or "" if there is none.
+	ReplayCommand(s scenario.Scenario) string
 	// BudgetSpent reports whether the run's time is over.
 	BudgetSpent() bool
 }
 
-// Add adds a judged trial of the named run to the findings. A violation of a new kind is saved,
+// AddTrial adds a judged trial of the named run to the findings. A violation of a new kind is saved,
 // replayed and shrunk before this method returns.
-func (tr *Triager) Add(ctx context.Context, t Trial, run string) error {
+func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 	f := tr.Findings
 	f.withLock(func() {
 		f.addVerdicts(t.Judgement, t.Describe(run))
 		if t.Judgement.Verdict == properties.UnknownResult {
 			f.unknownTrialCount++
 			f.allUnknownReasons.Add(t.Describe(run), t.WhyUnknown())
-			f.debugCommand = cmp.Or(f.debugCommand, tr.Executor.Command(t.Scenario))
+			f.debugCommand = cmp.Or(f.debugCommand, tr.Executor.ReplayCommand(t.Scenario))
 		}
 	})
 	// Every violation is saved before the first replay, because the job's next trial deletes the logs.
@@ -89,7 +89,7 @@ func (tr *Triager) Add(ctx context.Context, t Trial, run string) error {
 
 func faultAndCauseOf(t Trial, property string, violation properties.Violation) report.Sighting {
 	cause := ""
-	if s := story.Tell(t.History, property, violation); s != nil && s.Cause != nil {
+	if s := story.ExplainViolation(t.History, property, violation); s != nil && s.Cause != nil {
 		cause = s.Cause.Name
 	}
 	return report.NewSighting(t.faultsNearOrder(violation.Order), cause)
@@ -105,14 +105,14 @@ func (tr *Triager) newEntryIfUnseen(property string, t Trial) *report.Violation 
 	if faultFree := f.violationBySignature[property+" "+noFault]; known == nil && faultFree != nil && faultFree.Reproduced.Failed > 0 {
 		known = faultFree // the property already fails without any fault, so this violation is not new
 	}
-	if known == nil && t.Random {
+	if known == nil && t.IsRandom {
 		known = f.findBySingleFault(property, t.Scenario)
 	}
 	switch {
 	case known != nil:
 		known.Cells++
-	case f.hasEnoughFindings(property, t.Scenario, t.Random):
-		f.addUntriaged(property, t.Scenario, tr.Executor.Command(t.Scenario))
+	case f.hasEnoughFindings(property, t.Scenario, t.IsRandom):
+		f.addUntriaged(property, t.Scenario, tr.Executor.ReplayCommand(t.Scenario))
 	default:
 		f.violationBySignature[key] = &report.Violation{Cells: 1}
 		return f.violationBySignature[key]
@@ -147,7 +147,7 @@ func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) err
 // counted if the servers failed. A replay is also not counted if an error of the target ended it early, for
 // example after a server crash.
 func (tr *Triager) replayAndCount(ctx context.Context, x *finding, s scenario.Scenario, times int) error {
-	return tr.Executor.Parallel(ctx, times, func(ctx context.Context, e Executor) error {
+	return tr.Executor.RunInParallel(ctx, times, func(ctx context.Context, e Executor) error {
 		t, err := e.Execute(ctx, s, trial.Options{Recheck: true})
 		failed := Violates(t.Judgement, x.property)
 		if err == nil && t.InfraErr == nil && (failed || !t.TargetMisbehaved) {
@@ -159,8 +159,8 @@ func (tr *Triager) replayAndCount(ctx context.Context, x *finding, s scenario.Sc
 
 // replayCountFor returns how often the next violation of the property is replayed.
 func (tr *Triager) replayCountFor(property string) int {
-	if tr.Replays > 0 {
-		return tr.Replays
+	if tr.ReplayCount > 0 {
+		return tr.ReplayCount
 	}
 	if tr.Findings.hasReliableFinding(property) {
 		return 1

@@ -18,26 +18,26 @@ type Trial struct {
 	trial.Outcome
 	Scenario  scenario.Scenario
 	Judgement properties.Judgement
-	// Random is true if the scenario was drawn at random. It may then have faults that do not matter.
-	Random bool
+	// IsRandom is true if the scenario was drawn at random. It may then have faults that do not matter.
+	IsRandom bool
 	// InfraErr is the failure of a server or of the machine that kept the trial from finishing. It is usually nil.
 	InfraErr error
 	// TargetMisbehaved is true if the trial ended with a [trial.TargetError]. The judgement has the details.
 	TargetMisbehaved bool
 }
 
-// AllFired reports whether the trial finished and every planned fault fired.
-func (t Trial) AllFired() bool {
-	return t.InfraErr == nil && t.FiredCount() == len(t.Scenario.AllFaults())
+// AllFaultsFired reports whether the trial finished and every planned fault fired.
+func (t Trial) AllFaultsFired() bool {
+	return t.InfraErr == nil && t.FiredFaultCount() == len(t.Scenario.AllFaults())
 }
 
-// FiredCount returns how many of the planned faults fired.
-func (t Trial) FiredCount() int { return len(t.firedFaultIndexes()) }
+// FiredFaultCount returns how many of the planned faults fired.
+func (t Trial) FiredFaultCount() int { return len(t.firedFaultIndexes()) }
 
 // firedFaultIndexes returns the faults that fired, as indexes into [scenario.Scenario.AllFaults].
 func (t Trial) firedFaultIndexes() map[int]bool {
 	fired := map[int]bool{}
-	for _, e := range history.NewView(t.History).Fired {
+	for _, e := range history.NewView(t.History).FiredFaults {
 		fired[e.Fault.Index] = true
 	}
 	return fired
@@ -96,7 +96,7 @@ func (t Trial) Describe(run string) string {
 
 // faultsNearOrder returns, on one line, the faults that probably caused a violation for the order.
 func (t Trial) faultsNearOrder(order string) string {
-	if t.FiredCount() == 0 { // a list of known failures must not match a fault that never fired
+	if t.FiredFaultCount() == 0 { // a list of known failures must not match a fault that never fired
 		return ""
 	}
 	return faults.FormatFaults(t.Scenario.Near(order))

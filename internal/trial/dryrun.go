@@ -54,7 +54,7 @@ func (t *trial) placeDryRunOrder(ctx context.Context) error {
 	if err := t.instances.Start(faults.App); err != nil {
 		return err
 	}
-	if err := t.notes.Postpone(t.instances.Start(faults.Consumer)); err != nil {
+	if err := t.notes.CollectErrorInDryRun(t.instances.Start(faults.Consumer)); err != nil {
 		return err
 	}
 	if err := t.health.AwaitReady(ctx, faults.App); err != nil {
@@ -66,7 +66,7 @@ func (t *trial) placeDryRunOrder(ctx context.Context) error {
 			return err
 		}
 	}
-	t.board.Start()
+	t.board.StartTimedFaults()
 	if err := t.workload.Run(ctx, t.scenario.All()[0]); err != nil {
 		return err
 	}
@@ -93,8 +93,8 @@ func (t *trial) awaitAppExit(ctx context.Context) error {
 		return nil // the app is restarted
 	}
 	begin := t.rec.Now()
-	return t.rec.Until(ctx, func() (bool, error) {
-		if t.instances.Any(faults.App, func(in *target.Instance) bool { return in.Status().Exits > 0 }) {
+	return t.rec.PollUntil(ctx, func() (bool, error) {
+		if t.instances.Any(faults.App, func(in *target.Instance) bool { return in.Status().UnexpectedExitCount > 0 }) {
 			return false, t.health.Err()
 		}
 		unanswered := slices.ContainsFunc(t.rec.History(), func(e properties.Event) bool { return e.Answer != nil && e.Answer.Outcome == properties.Unknown })
@@ -106,14 +106,14 @@ func (t *trial) awaitAppExit(ctx context.Context) error {
 func (t *trial) allOrdersCommitted() bool {
 	return !slices.ContainsFunc(t.rec.History(), func(e properties.Event) bool {
 		a := e.Answer
-		return a != nil && (a.Outcome != properties.OK && !a.Accepted || !t.ledgers.Last.Committed.Has(a.Order))
+		return a != nil && (a.Outcome != properties.OK && !a.Accepted || !t.ledgers.LastSnapshot.CommittedRows.HasOrder(a.Order))
 	})
 }
 
 // awaitConsumersStarted waits until each consumer is ready, has missed its timeout, or has exited.
 func (t *trial) awaitConsumersStarted(ctx context.Context) error {
-	return t.rec.Until(ctx, func() (bool, error) {
-		if t.instances.Any(faults.Consumer, func(in *target.Instance) bool { s := in.Status(); return s.Running && !s.StartOver }) {
+	return t.rec.PollUntil(ctx, func() (bool, error) {
+		if t.instances.Any(faults.Consumer, func(in *target.Instance) bool { s := in.Status(); return s.IsRunning && !s.IsStartupOver }) {
 			return false, t.health.Err()
 		}
 		return true, nil

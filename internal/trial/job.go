@@ -63,7 +63,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 		return nil, fmt.Errorf("the path of the instances' files: %w", err)
 	}
 	launcher := &target.Launcher{
-		Target: c.Target, Stack: c.Stack, Guard: c.Guard, Self: c.Self, Dir: c.Dir, Files: files,
+		Target: c.Target, Stack: c.Stack, Guard: c.Guard, SelfCommand: c.Self, Dir: c.Dir, Files: files,
 		Ports: cmp.Or(c.Ports, NewPorts()), Containers: c.Containers, Log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)),
 	}
 	if err := launcher.Prepare(ctx); err != nil {
@@ -103,15 +103,15 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	if err = t.commits.Start(ctx); err != nil {
 		return out, err
 	}
-	if t.stream, err = servers.Broker.NewStream(ctx, j.launcher.Layout()); err != nil {
+	if t.stream, err = servers.Broker.NewStream(ctx, j.launcher.BrokerLayout()); err != nil {
 		return out, fmt.Errorf("make the trial's stream: %w", err)
 	}
 	defer func() { err = errors.Join(err, t.stream.Drop(context.WithoutCancel(ctx))) }()
 	t.connectParts(j)
 	err = t.run(ctx, out.Logs)
-	out.MissedOverlap = err == nil && t.workload.MissedOverlap()
+	out.MissedOverlap = err == nil && t.workload.OrdersFailedToOverlap()
 	out.Played, out.History = t.playedScenario(), t.finishHistory()
-	out.Segments, out.Seen, out.Unreadable = t.drainedSegments, t.notes.Observations(), t.drain.Unreadable
+	out.Segments, out.Seen, out.Unreadable = t.drainedSegments, t.notes.Observations(), t.drain.IsVerdictImpossible
 	return out, err
 }
 
@@ -121,7 +121,7 @@ func (j *Job) nextLogFolder() (_ string, err error) {
 		return "", fmt.Errorf("remove the last trial's logs: %w", err)
 	}
 	j.trials++
-	j.logs, err = j.launcher.EmptyLogFolder(fmt.Sprintf("trial-%d", j.trials))
+	j.logs, err = j.launcher.CreateEmptyLogFolder(fmt.Sprintf("trial-%d", j.trials))
 	return j.logs, err
 }
 

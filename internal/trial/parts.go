@@ -31,14 +31,14 @@ func (t *trial) createParts(ctx context.Context, j *Job) (err error) {
 	l, planned := j.launcher, t.scenario.AllFaults()
 	t.launcher = l
 	t.policy = wait.Policy{
-		Deadline: history.Promise{Polls: l.Target.Drain.Polls, Time: l.Target.Drain.Time()}, Outage: nemesis.LongestOutage(planned),
-		HasFaults: len(planned) > 0, Recheck: t.options.Recheck, FullAckWait: t.options.FullAckWait, DryRun: t.dryRun != nil,
+		DeliveryDeadline: history.Promise{Polls: l.Target.Drain.Polls, Time: l.Target.Drain.Time()}, LongestOutage: nemesis.LongestOutage(planned),
+		HasFaults: len(planned) > 0, IsRecheck: t.options.Recheck, FullAckWait: t.options.FullAckWait, IsDryRun: t.dryRun != nil,
 	}
-	if t.policy.DryRun || j.unreadable != nil && !t.policy.HasFaults {
-		t.notes = &notes.Collector{DryRun: t.policy.DryRun}
+	if t.policy.IsDryRun || j.unreadable != nil && !t.policy.HasFaults {
+		t.notes = &notes.Collector{IsDryRun: t.policy.IsDryRun}
 	}
 	t.orders = manifest.NewOrderFinder(slices.Concat(t.scenario.Orders()))
-	t.rec = recorder.New(j.events, t.orders, l.Publisher(), time.Now)
+	t.rec = recorder.New(j.events, t.orders, l.PublisherRole(), time.Now)
 	consumers, _ := l.Consumers()
 	t.commits = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed), Consumers: consumers, Recorder: t.rec}
 	t.instances, err = target.NewGroup(ctx, l.Target.App)
@@ -56,35 +56,35 @@ func (t *trial) connectParts(j *Job) {
 	t.rec.ReportPublishesTo(t.stream)
 	t.board = wire.New(wire.Options{
 		Observe: func(o wire.Observation) {
-			t.notes.AddPublished(o)
+			t.notes.AddPublishedMessage(o)
 			t.rec.Observe(o)
 		},
-		Fired:    func(f wire.Firing) { t.nemesis.OnFired(f) },
-		Released: func(f wire.Firing) { t.nemesis.OnReleased(f) },
+		Fired:    func(f wire.Firing) { t.nemesis.OnFaultFired(f) },
+		Released: func(f wire.Firing) { t.nemesis.OnHoldReleased(f) },
 		Log:      l.Log,
 	})
-	t.health = nemesis.NewHealth(t.rec, t.instances, t.notes.Postpone)
+	t.health = nemesis.NewHealth(t.rec, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances
 	g.Board, g.Record, g.Health, g.HasFaults, g.Log = t.board, t.rec.Add, t.health, t.policy.HasFaults, l.Log
 	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.board, Instances: g, Recorder: t.rec, Log: l.Log}
 	consumers, appliedQuery := l.Consumers()
 	t.ledgers = ledger.NewReader(ledger.Config{
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, AppliedQuery: appliedQuery, PendingQuery: l.Target.Pending,
-		Consumers: consumers, Events: j.events, Orders: t.orders, EventsPerOrder: baseline.Each, Recorder: t.rec, Notes: t.notes,
+		Consumers: consumers, EventReader: j.events, OrderFinder: t.orders, EventsPerOrder: baseline.Each, Recorder: t.rec, Notes: t.notes,
 	})
 	t.nemesis = nemesis.New(nemesis.Config{
-		Policy: t.policy, ScenarioPause: t.scenario.Pause(), ExitsOnError: l.Target.Limits.ExitsOnError, Publisher: l.Publisher(),
-		Board: t.board, Instances: g, Health: t.health, Recorder: t.rec, Backends: t.connections, Workload: progress,
+		Policy: t.policy, WorkloadWaitTime: t.scenario.Pause(), ExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
+		Board: t.board, Instances: g, Health: t.health, Recorder: t.rec, BackendMonitor: t.connections, WorkloadProgress: progress,
 	})
 	t.drain = drain.New(drain.Config{
-		Policy: t.policy, Publisher: l.Publisher(), ConnectsOnDemand: brokerTraits.ConnectsOnDemand, ApplyDelay: baseline.Later,
+		Policy: t.policy, PublisherRole: l.PublisherRole(), ConnectsOnDemand: brokerTraits.ConnectsOnDemand, ConsumerApplyDelay: baseline.Later,
 		SkipsNextWait: progress.SkipsNextWait, Board: t.board, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.rec,
 		Ledgers: t.ledgers, Connections: t.connections, Log: l.Log,
 	})
 	if j.unreadable != nil && !t.policy.HasFaults {
-		t.drain.IsUnreadable = func(events []properties.Event, idle, resting bool) bool {
+		t.drain.CannotBeJudged = func(events []properties.Event, idle, resting bool) bool {
 			seen := t.notes.Observations()
-			seen.Idle, seen.Resting = idle, resting
+			seen.RelaysAreIdle, seen.RelaysIdleWithoutConnecting = idle, resting
 			return j.unreadable(events, seen)
 		}
 	}

@@ -28,7 +28,7 @@ func (t *trial) playSegments(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if want != nil && len(s.Faults) == 1 && t.board.Withdraw() {
+		if want != nil && len(s.Faults) == 1 && t.board.RemoveLastCancelledFault() {
 			t.played[at].Faults = nil
 		}
 		if drained := complete && result.Restless == ""; !drained || t.drain.HasUnfiredFault() {
@@ -73,7 +73,7 @@ func (t *trial) startInstances(ctx context.Context, batch bool) error {
 	if err := t.health.AwaitReady(ctx, roles...); err != nil {
 		return err
 	}
-	t.board.Start()
+	t.board.StartTimedFaults()
 	return nil
 }
 
@@ -84,10 +84,10 @@ func (t *trial) beginLaterSegment(index int, s scenario.Segment) error {
 		}
 	}
 	for _, in := range t.instances.All() {
-		in.ResetExits()
+		in.ResetExitCount()
 	}
 	t.rec.Add(properties.Event{Kind: properties.KindSegment, Segment: index})
-	if err := t.board.Next(s.Faults); err != nil {
+	if err := t.board.ArmNextSegment(s.Faults); err != nil {
 		return fmt.Errorf("arm the faults of segment %d: %w", index, err)
 	}
 	return nil
@@ -111,12 +111,12 @@ func (t *trial) stopRelays() error {
 
 // whyIncomplete says why a segment did not end as planned.
 func (t *trial) whyIncomplete(result properties.Drain) string {
-	for _, s := range t.board.Faults() {
+	for _, s := range t.board.FaultStatuses() {
 		if !s.Fired() {
-			return fmt.Sprintf("did not drain with its faults fired: %s did not fire: %s", s.Fault, s.Why)
+			return fmt.Sprintf("did not drain with its faults fired: %s did not fire: %s", s.Fault, s.NotFiredReason)
 		}
 	}
-	missing, unapplied := t.ledgers.Outstanding()
+	missing, unapplied := t.ledgers.CountMissingEventsAndEffects()
 	text := fmt.Sprintf("did not drain: %d orders had no event and %d effects were missing", missing, unapplied)
 	if result.Why != "" {
 		text += ": " + result.Why
@@ -135,14 +135,14 @@ func (t *trial) playedScenario() scenario.Scenario {
 // recordUnfiredFaults records each fault that never fired, with the reason. That includes the faults of
 // segments that were left out.
 func (t *trial) recordUnfiredFaults() {
-	armed := t.board.Faults()
+	armed := t.board.FaultStatuses()
 	for i, f := range t.playedScenario().AllFaults() {
 		why := t.skipReason
 		if i < len(armed) {
 			if armed[i].Fired() {
 				continue
 			}
-			why = armed[i].Why
+			why = armed[i].NotFiredReason
 		}
 		t.rec.Add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{Index: i, What: history.FaultNotFired, Text: f.String(), Why: why}})
 	}

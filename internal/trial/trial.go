@@ -77,7 +77,7 @@ func (t *trial) run(ctx context.Context, logs string) error {
 	}
 	t.recordUnfiredFaults()
 	// A backend can commit after its client has died, so the ledgers are read only when no transaction is open.
-	if err := t.connections.Quiesce(ctx); err != nil {
+	if err := t.connections.AwaitNoOpenTransactions(ctx); err != nil {
 		return err
 	}
 	if err := t.ledgers.ReadFinal(ctx); err != nil {
@@ -94,7 +94,7 @@ func (t *trial) whileTargetRuns(ctx context.Context, logs string, play func(cont
 		err = errors.Join(err, t.instances.Stop())
 		t.workload.Wait()
 	}()
-	if err := t.launcher.Populate(t.instances, t.scenario, t.db.Name, t.stream, logs); err != nil {
+	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, t.db.Name, t.stream, logs); err != nil {
 		return err
 	}
 	if err := t.board.Arm(t.scenario.Faults); err != nil {
@@ -103,19 +103,19 @@ func (t *trial) whileTargetRuns(ctx context.Context, logs string, play func(cont
 	if err := t.unlessGivenUp(ctx, play); err != nil {
 		return err
 	}
-	return t.connections.RecordBypasses(ctx)
+	return t.connections.RecordUnproxiedConnections(ctx)
 }
 
 // awaitSlotEvidence waits until the history shows what is needed to judge the target's claims about replication slots.
 func (t *trial) awaitSlotEvidence(ctx context.Context) error {
 	claims := t.launcher.Target.Claims
 	if !t.policy.HasFaults && slices.Contains(claims, properties.PositionNeverPassesDelivery) {
-		if err := t.drain.AwaitConfirmedPosition(ctx); err != nil {
+		if err := t.drain.AwaitConfirmedWALPosition(ctx); err != nil {
 			return err
 		}
 	}
 	if slices.Contains(claims, properties.WALIsBounded) {
-		return t.drain.AwaitSlots(ctx, t.db, t.launcher.Stack.Postgres.AdvanceWAL)
+		return t.drain.AwaitReplicationSlots(ctx, t.db, t.launcher.Stack.Postgres.AdvanceWAL)
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func (t *trial) unlessGivenUp(ctx context.Context, do func(context.Context) erro
 	ctx, cancel := context.WithCancelCause(ctx)
 	asking.Go(func() {
 		for t.options.ShouldGiveUp != nil && wait.Sleep(ctx, interval) == nil {
-			if t.options.ShouldGiveUp(t.options.StartOverdue || t.drain.Overdue.Load()) {
+			if t.options.ShouldGiveUp(t.options.StartOverdue || t.drain.IsDeliveryOverdue.Load()) {
 				cancel(ErrGivenUp)
 			}
 		}
@@ -163,7 +163,7 @@ func (t *trial) unlessGivenUp(ctx context.Context, do func(context.Context) erro
 func (t *trial) recordHead() {
 	m := t.launcher.Target
 	head := &properties.Trial{
-		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: m.Claims, Promise: t.policy.ScaledDeadline(),
+		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: m.Claims, Promise: t.policy.DeadlineForLostEvent(),
 		OrderTable: t.commits.OrderTable, Pending: m.Pending != "", Roles: t.launcher.TestedRoles(), Baseline: t.baseline,
 	}
 	describeScenario(head, t.scenario)
@@ -188,7 +188,7 @@ func (t *trial) finishHistory() []properties.Event {
 	events := t.rec.History()
 	describeScenario(events[0].Trial, t.playedScenario())
 	for _, e := range events {
-		t.ledgers.ResolveTokens(e)
+		t.ledgers.ResolveOrderTokens(e)
 	}
 	return events
 }

@@ -17,7 +17,7 @@ const partialSuffix = ".part"
 // WriteFile writes a file under a temporary name in the same folder, and then renames it to path. After an error,
 // the old file is unchanged and no temporary file is left. The error is an [*Error]. Concurrent writers of the
 // same path are not supported.
-func File(path string, write func(io.Writer) error) error {
+func WriteFile(path string, write func(io.Writer) error) error {
 	err := writeBuffered(path+partialSuffix, write)
 	if err == nil {
 		err = os.Rename(path+partialSuffix, path)
@@ -29,8 +29,8 @@ func File(path string, write func(io.Writer) error) error {
 }
 
 // WriteBytes is like [WriteFile], for content that is already in memory.
-func Bytes(path string, content []byte) error {
-	return File(path, func(w io.Writer) error {
+func WriteBytes(path string, content []byte) error {
+	return WriteFile(path, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return err
 	})
@@ -49,7 +49,7 @@ func writeBuffered(path string, write func(io.Writer) error) error {
 }
 
 // CopyFolder copies a folder to a temporary name, and then renames the copy to path.
-func Folder(path, from string) error {
+func CopyFolder(path, from string) error {
 	if from == "" {
 		return &Error{path, errors.New("the folder to copy no longer exists")}
 	}

@@ -43,21 +43,21 @@ func TestAFileIsThereWholeOrNotAtAll(t *testing.T) {
 	path := filepath.Join(dir, "a")
 	broken := errors.New("no space left on device")
 	half := func(w io.Writer) error { return errors.Join(saying("half")(w), broken) }
-	if err := File(path, half); !errors.Is(err, broken) || !strings.HasPrefix(err.Error(), path+": ") {
+	if err := WriteFile(path, half); !errors.Is(err, broken) || !strings.HasPrefix(err.Error(), path+": ") {
 		t.Errorf("got %v", err)
 	}
 	holds(t, dir)
 	for _, text := range []string{"first", "second"} {
-		if err := File(path, saying(text)); err != nil {
+		if err := WriteFile(path, saying(text)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := File(path, half); !errors.Is(err, broken) {
+	if err := WriteFile(path, half); !errors.Is(err, broken) {
 		t.Errorf("got %v", err)
 	}
 	holds(t, dir, "a")
 	says(t, path, "second")
-	err := File(filepath.Join(dir, "no", "folder"), saying(""))
+	err := WriteFile(filepath.Join(dir, "no", "folder"), saying(""))
 	if !errors.Is(err, os.ErrNotExist) || strings.Contains(err.Error(), partialSuffix) {
 		t.Errorf("got %v", err)
 	}
@@ -70,12 +70,12 @@ func TestAFolderIsThereWholeOrNotAtAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if err := Folder(path, from); err != nil {
+		if err := CopyFolder(path, from); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, no := range []string{"", filepath.Join(from, "gone")} {
-		if err := Folder(path, no); err == nil {
+		if err := CopyFolder(path, no); err == nil {
 			t.Errorf("%q can be copied", no)
 		}
 	}

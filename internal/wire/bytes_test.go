@@ -118,8 +118,8 @@ func TestBytes(t *testing.T) {
 			}
 			st := b.State(relay0)
 			b.Close()
-			if broken != (opaque == 1) || opaque != st.EverOpaque {
-				t.Errorf("%d opaque observations and %d counted, broken %v", opaque, st.EverOpaque, broken)
+			if broken != (opaque == 1) || opaque != st.TotalUndecodableConns {
+				t.Errorf("%d opaque observations and %d counted, broken %v", opaque, st.TotalUndecodableConns, broken)
 			}
 		})
 	}
@@ -197,7 +197,7 @@ func TestLongFrames(t *testing.T) {
 		if _, err := io.ReadFull(server, make([]byte, len(p)-1)); err != nil {
 			t.Fatal(err)
 		}
-		if len(tr.fired) > 0 || tr.State(relay0).InFlight > 0 {
+		if len(tr.fired) > 0 || tr.State(relay0).InFlightRequestCount > 0 {
 			t.Error("half a request counts as one")
 		}
 		c.c.Write(p[len(p)-1:])

@@ -2,9 +2,9 @@ package wire
 
 import "time"
 
-// Start starts the timers of the faults that fire at a fixed time. The trial calls this method when the workload begins.
+// StartTimedFaults starts the timers of the faults that fire at a fixed time. The trial calls this method when the workload begins.
 // A second call does nothing.
-func (b *Board) Start() {
+func (b *Board) StartTimedFaults() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.timersStarted || b.closed {

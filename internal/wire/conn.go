@@ -171,11 +171,11 @@ func (c *conn) reportForwarded(m *numberedEvent) (after bool) {
 
 // noteConnectionInfo records what an event says about the connection itself.
 func (c *conn) noteConnectionInfo(e *frame.Event) {
-	if e.Backend != 0 {
-		c.backendID = e.Backend
-		c.link.backendIDs = append(c.link.backendIDs, e.Backend)
+	if e.BackendID != 0 {
+		c.backendID = e.BackendID
+		c.link.backendIDs = append(c.link.backendIDs, e.BackendID)
 	}
-	if e.Cancel {
+	if e.IsCancelRequest {
 		c.isCancelRequest = true
 	}
 }

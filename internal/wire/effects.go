@@ -50,7 +50,7 @@ func (f *armedFault) applyEffectsBeforeReport() {
 		f.link.pendingCutsAndSilences--
 		if !f.board.closed {
 			f.silencedConns = f.link.silenceOpenConns()
-			f.firingReport.Unaware = len(f.silencedConns.connsWithoutHeartbeat)
+			f.firingReport.UnawareClientConnCount = len(f.silencedConns.connsWithoutHeartbeat)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func TestDrop(t *testing.T) {
 			p := dial(t, tr.link(broker, nats))
 			c, other := dial(t, tr.link(relay0, pg)), dial(t, tr.network.links[broker].proxy.Listen)
 			p.send("!ack", "!ack", "publish")
-			tr.until("the message held", func() bool { return tr.State(broker).Held == 1 })
+			tr.until("the message held", func() bool { return tr.State(broker).HeldFrameCount == 1 })
 			nats.until("the first message", func() bool { return len(nats.got) == 1 })
 			c.ask("begin", "insert") // the instance's other connections go on
 			other.ask("publish")
@@ -67,20 +67,20 @@ func TestDropElsewhere(t *testing.T) {
 	p := dial(t, tr.link(broker, nats))
 	c := dial(t, tr.link(relay1, pg))
 	p.send("!ack", "publish")
-	tr.until("the message held", func() bool { return tr.State(broker).Held == 1 })
+	tr.until("the message held", func() bool { return tr.State(broker).HeldFrameCount == 1 })
 	c.ask("begin", "insert")
 	c.send("commit")
 	tr.wait()
 	p.want("+")
 	tr.Sever(relay1.Instance, false)
 	p.send("!other", "publish")
-	tr.until("the message held", func() bool { return tr.State(broker).Held == 1 })
+	tr.until("the message held", func() bool { return tr.State(broker).HeldFrameCount == 1 })
 	tr.Heal(1)
 	p.want("+")
 	if got := nats.texts(); !slices.Equal(got, []string{"!ack", "publish", "!other", "publish"}) {
 		t.Errorf("the broker got %q", got)
 	}
-	if st := tr.Faults()[1]; st.State != StateDisarmed {
+	if st := tr.FaultStatuses()[1]; st.State != StateDisarmed {
 		t.Errorf("state %s, want disarmed", st.State)
 	}
 }
@@ -99,7 +99,7 @@ func TestHold(t *testing.T) {
 	b.ask("begin", "insert b")
 	a.send("commit|a", "select")
 	tr.wait()
-	if n := tr.State(relay0).Held; n != 1 {
+	if n := tr.State(relay0).HeldFrameCount; n != 1 {
 		t.Errorf("%d held, want the commit", n)
 	}
 	b.ask("commit|b")
@@ -118,7 +118,7 @@ func TestHold(t *testing.T) {
 	if !slices.Equal(lines[from:from+len(want)], want) {
 		t.Errorf("the record goes on with\n%s", strings.Join(lines[from:], "\n"))
 	}
-	if st := tr.Faults()[0]; st.State != StateReleased {
+	if st := tr.FaultStatuses()[0]; st.State != StateReleased {
 		t.Errorf("state %s, want released", st.State)
 	}
 }
@@ -139,7 +139,7 @@ func TestHoldHealed(t *testing.T) {
 	tr.Heal(0)
 	a.want("+")
 	a.ask("early", "late")
-	if st := tr.Faults(); st[0].State != StateHealed || st[1].State != StateReleased {
+	if st := tr.FaultStatuses(); st[0].State != StateHealed || st[1].State != StateReleased {
 		t.Errorf("states %s and %s, want healed and released", st[0].State, st[1].State)
 	}
 }
@@ -257,7 +257,7 @@ func TestLinger(t *testing.T) {
 	if open != 3 {
 		t.Errorf("the server has %d connections, want 3", open)
 	}
-	if n := tr.InFlight("relay"); n != 0 {
+	if n := tr.InFlightRequestCount("relay"); n != 0 {
 		t.Errorf("%d in flight by the living", n)
 	}
 	tr.until("the late reply", func() bool { return slices.Contains(tr.lines(), "relay.0/postgres 2 dropped update #1") })
@@ -280,13 +280,13 @@ func TestClock(t *testing.T) {
 	c, d := dial(t, tr.link(relay0, s)), dial(t, tr.link(relay1, s))
 	c.ask("select")
 	d.ask("select")
-	tr.Start()
-	tr.Start()
+	tr.StartTimedFaults()
+	tr.StartTimedFaults()
 	for range 3 {
 		tr.wait()
 	}
 	c.ended()
-	if !tr.State(relay0).Frozen || !tr.State(relay1).Frozen {
+	if !tr.State(relay0).IsBlockedByFault || !tr.State(relay1).IsBlockedByFault {
 		t.Error("the killed instance and the hung link are not frozen")
 	}
 	d.send("select")
@@ -322,7 +322,7 @@ func TestHoldNext(t *testing.T) {
 	none := tr.HoldNext(relay0, "commit", 0)
 	none.Release()
 	a.ask("begin", "insert", "commit")
-	if len(tr.Faults()) != 0 || len(tr.fired) != 0 {
-		t.Errorf("it is reported as a fault: %+v", tr.Faults())
+	if len(tr.FaultStatuses()) != 0 || len(tr.fired) != 0 {
+		t.Errorf("it is reported as a fault: %+v", tr.FaultStatuses())
 	}
 }

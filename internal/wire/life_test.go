@@ -36,13 +36,13 @@ func TestConnectionsLeaveNothing(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	tr.until("the end of the connections", func() bool { return tr.State(relay0).Readable == 1 && tr.InFlight("relay") == 0 })
+	tr.until("the end of the connections", func() bool { return tr.State(relay0).Readable == 1 && tr.InFlightRequestCount("relay") == 0 })
 	for end := time.Now().Add(patience); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("%d goroutines, %d before", runtime.NumGoroutine(), before)
 		}
 	}
-	if got := tr.Backends()[faults.Postgres]; len(got) != 1 || got[0] != 7 {
+	if got := tr.AllBackendIDs()[faults.Postgres]; len(got) != 1 || got[0] != 7 {
 		t.Errorf("backends %v, want 7", got)
 	}
 	if n := strings.Count(strings.Join(tr.lines(), "\n"), "close"); n != 50 {
@@ -60,7 +60,7 @@ func TestCloseWhileHeld(t *testing.T) {
 		faults.Fault{Do: faults.Kill, At: point(t, `app.0/postgres "kill" #1 before`), Drop: drops(t, `app.0/postgres "drop" #1 before`)},
 		faults.Fault{Do: faults.Kill, At: point(t, `consumer.0/postgres "linger" #1 before`)},
 		faults.Fault{Do: faults.Cut, Clock: time.Hour, On: relay0})
-	tr.Start()
+	tr.StartTimedFaults()
 	clients := map[string]*client{}
 	for role, label := range map[string]string{"relay.0": "hold", "relay.1": "hang", "consumer.0": "linger"} {
 		clients[label] = dial(t, tr.link(link0(role+"/postgres"), s))

@@ -48,7 +48,7 @@ func TestMoments(t *testing.T) {
 				switch do {
 				case faults.Kill, faults.Cut:
 					if do == faults.Kill {
-						if !tr.State(relay0).Frozen {
+						if !tr.State(relay0).IsBlockedByFault {
 							t.Error("the link is not frozen between the firing and Sever")
 						}
 						c.send("too late")
@@ -87,7 +87,7 @@ func TestMoments(t *testing.T) {
 					c.ask("commit")
 					c2.want("+")
 				}
-				if st := tr.Faults()[0]; !st.Fired() || st.Why != "" {
+				if st := tr.FaultStatuses()[0]; !st.Fired() || st.NotFiredReason != "" {
 					t.Errorf("status %+v", st)
 				}
 			})
@@ -111,8 +111,8 @@ func TestKillFreezesTheInstance(t *testing.T) {
 	late.send("publish")
 	tr.kept(broker, 2*len(pack("publish")))
 	other.ask("insert")
-	if tr.InFlight("relay") != 1 {
-		t.Errorf("%d in flight, want the unanswered insert", tr.InFlight("relay"))
+	if tr.InFlightRequestCount("relay") != 1 {
+		t.Errorf("%d in flight, want the unanswered insert", tr.InFlightRequestCount("relay"))
 	}
 	tr.Sever(relay0.Instance, false)
 	c.ended()
@@ -121,8 +121,8 @@ func TestKillFreezesTheInstance(t *testing.T) {
 	if got := nats.closed(); len(got) != 1 {
 		t.Errorf("the broker got %q", got)
 	}
-	if tr.InFlight("relay") != 0 {
-		t.Errorf("%d in flight after Sever", tr.InFlight("relay"))
+	if tr.InFlightRequestCount("relay") != 0 {
+		t.Errorf("%d in flight after Sever", tr.InFlightRequestCount("relay"))
 	}
 	dial(t, b).ask("publish")
 }
@@ -217,10 +217,10 @@ func TestIdle(t *testing.T) {
 	c.ask("commit")
 	fires(3, "begin", "+")
 	tr.Heal(4)
-	if why := tr.Faults()[4].Why; !strings.Contains(why, "no moment before") {
+	if why := tr.FaultStatuses()[4].NotFiredReason; !strings.Contains(why, "no moment before") {
 		t.Errorf("why: %q", why)
 	}
-	if n := tr.State(relay0).Completed["claim idle"]; n != 3 {
+	if n := tr.State(relay0).CompletedByLabel["claim idle"]; n != 3 {
 		t.Errorf("%d idle claims, want 3", n)
 	}
 }
@@ -253,10 +253,10 @@ func TestWhy(t *testing.T) {
 		faults.Fault{Do: faults.Cut, Clock: 1e15, On: relay0},
 		faults.Fault{Do: faults.Cut, At: point(t, `relay.0/postgres "insert" #1 before`), On: relay1})
 	c := dial(t, tr.link(relay0, s))
-	tr.Start()
+	tr.StartTimedFaults()
 	c.ask("insert", "insert")
 	c.send("silent|silent")
-	tr.until("the silent request", func() bool { return tr.State(relay0).InFlight == 1 })
+	tr.until("the silent request", func() bool { return tr.State(relay0).InFlightRequestCount == 1 })
 	for i, want := range []string{
 		`"insert" was seen 2 times on relay.0/postgres, and #3 never came`,
 		`"update" was not seen on relay.0/postgres, where there were "insert" 2 times, "silent" once`,
@@ -265,7 +265,7 @@ func TestWhy(t *testing.T) {
 		`the clock did not come to 277h46m40s`,
 		`there is no link relay.1/postgres`,
 	} {
-		if got := tr.Faults()[i]; got.Fired() || got.Why != want {
+		if got := tr.FaultStatuses()[i]; got.Fired() || got.NotFiredReason != want {
 			t.Errorf("fault %d: %+v, want %q", i, got, want)
 		}
 	}

@@ -111,13 +111,13 @@ type numbering struct {
 func (c *numbering) numberRequest(e frame.Event) *exchange {
 	x := &exchange{id: e.Exchange, label: e.Label}
 	switch {
-	case e.Begin && !e.End: // COMMIT AND CHAIN counts for the transaction that it ends
+	case e.BeginsTransaction && !e.EndsTransaction: // COMMIT AND CHAIN counts for the transaction that it ends
 		c.releaseBeginNumber()
 		x.isLabelFinal = true
 		x.number = c.takeNextNumber(x.label)
 		c.beginOfOpenTransaction = x
 		return x
-	case e.End:
+	case e.EndsTransaction:
 		x.isLabelFinal = true
 		if e.Idle {
 			x.label = withIdleSuffix(x.label)

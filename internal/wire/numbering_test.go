@@ -79,7 +79,7 @@ func TestNumbers(t *testing.T) {
 				}
 				if step[1] == '>' {
 					e := frame.Event{Kind: frame.Request, Label: strings.TrimPrefix(text, "idle")}
-					e.Begin, e.End, e.Idle = text == "begin", strings.HasSuffix(text, "commit"), text == "idlecommit"
+					e.BeginsTransaction, e.EndsTransaction, e.Idle = text == "begin", strings.HasSuffix(text, "commit"), text == "idlecommit"
 					open[who] = c.numberRequest(e)
 				} else {
 					c.finalizeNumberOnReply(open[who], frame.Event{Kind: frame.Reply, Idle: text == "idle"})

@@ -49,8 +49,8 @@ type Firing struct {
 	Conn  int
 	Label string
 	N     int
-	// Unaware is the number of silenced connections whose client will never be told that the connection is dead.
-	Unaware int
+	// UnawareClientConnCount is the number of silenced connections whose client will never be told that the connection is dead.
+	UnawareClientConnCount int
 }
 
 // notifyObserver passes one observation to Options.Observe. The caller must hold Board.mu.

@@ -179,7 +179,7 @@ func (r *run) wait() wire.Firing {
 	case f := <-r.fired:
 		return f
 	case <-time.After(patience):
-		r.t.Fatalf("nothing fired: %+v\n%s", r.Faults(), strings.Join(r.lines(), "\n"))
+		r.t.Fatalf("nothing fired: %+v\n%s", r.FaultStatuses(), strings.Join(r.lines(), "\n"))
 		return wire.Firing{}
 	}
 }
@@ -272,10 +272,10 @@ func TestPostgres(t *testing.T) {
 		if slices.Contains(lines, "reply begin #3") || slices.Contains(lines, "reply update outbox #2") {
 			t.Errorf("idle polls took numbers:\n%s", strings.Join(lines, "\n"))
 		}
-		if ids := r.Backends()[faults.Postgres]; !slices.Equal(ids, []uint64{uint64(c.PgConn().PID())}) {
+		if ids := r.AllBackendIDs()[faults.Postgres]; !slices.Equal(ids, []uint64{uint64(c.PgConn().PID())}) {
 			t.Errorf("backends %v, want %d", ids, c.PgConn().PID())
 		}
-		if n := r.InFlight("relay"); n != 0 {
+		if n := r.InFlightRequestCount("relay"); n != 0 {
 			t.Errorf("%d in flight", n)
 		}
 	})

@@ -4,13 +4,13 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// Next schedules the faults for the next segment of the trial. Their request numbers are relative, so #1 means the
+// ArmNextSegment schedules the faults for the next segment of the trial. Their request numbers are relative, so #1 means the
 // first matching request from now on. An open request that may still turn out to be idle also counts as a new
 // request. Observations keep their absolute numbers.
 //
 // The indexes of the new faults follow the indexes of the earlier faults. An earlier fault that has not fired is
 // cancelled.
-func (b *Board) Next(fs []faults.Fault) error {
+func (b *Board) ArmNextSegment(fs []faults.Fault) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if err := b.validateFaults(fs); err != nil {
@@ -29,9 +29,9 @@ func (b *Board) Next(fs []faults.Fault) error {
 	return nil
 }
 
-// Withdraw removes the most recently added fault if that fault was cancelled and had no effect. It reports whether
+// RemoveLastCancelledFault removes the most recently added fault if that fault was cancelled and had no effect. It reports whether
 // it removed the fault. The next fault then reuses the index.
-func (b *Board) Withdraw() bool {
+func (b *Board) RemoveLastCancelledFault() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	last := len(b.faults) - 1

@@ -23,7 +23,7 @@ func TestNextCountsFromTheSegment(t *testing.T) {
 	c.ask("begin")
 	d.ask("begin")
 
-	if err := tr.Next([]faults.Fault{
+	if err := tr.ArmNextSegment([]faults.Fault{
 		{Do: faults.Hang, At: point(t, `relay.0/postgres "insert" #1 before`)},
 		{Do: faults.Hang, At: point(t, `relay.*/postgres "claim" #1 unanswered`)},
 		{Do: faults.Hang, At: point(t, `relay.*/postgres "begin" #2 before`)},
@@ -44,7 +44,7 @@ func TestNextCountsFromTheSegment(t *testing.T) {
 	fires(c, 1, "insert")
 	c.ask("commit")
 	fires(d, 3, "begin")
-	if all := tr.Faults(); len(all) != 4 || !all[0].Fired() {
+	if all := tr.FaultStatuses(); len(all) != 4 || !all[0].Fired() {
 		t.Errorf("faults: %+v", all)
 	}
 }
@@ -56,19 +56,19 @@ func TestNextForgets(t *testing.T) {
 	tr := newTrial(t, faults.Fault{Do: faults.Kill, At: point(t, `relay.0/postgres "insert" #2 before`)})
 	c := dial(t, tr.link(relay0, s))
 	c.ask("insert", "update", "delete")
-	if err := tr.Next([]faults.Fault{
+	if err := tr.ArmNextSegment([]faults.Fault{
 		{Do: faults.Kill, At: point(t, `relay.0/postgres "update" #2 before`)},
 		{Do: faults.Kill, At: point(t, `relay.0/postgres "delete" #1 before`)},
 	}); err != nil {
 		t.Fatal(err)
 	}
 	c.ask("insert", "update")
-	all := tr.Faults()
+	all := tr.FaultStatuses()
 	if all[0].Fired() || all[0].State != StateDisarmed || all[1].Fired() {
 		t.Errorf("faults: %+v", all)
 	}
 	for i, want := range []string{`"update" was seen once`, `"delete" was seen on relay.0/postgres only before the fault's turn, once`} {
-		if got := all[1+i].Why; !strings.Contains(got, want) {
+		if got := all[1+i].NotFiredReason; !strings.Contains(got, want) {
 			t.Errorf("why: %s, want %s", got, want)
 		}
 	}

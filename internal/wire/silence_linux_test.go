@@ -29,8 +29,8 @@ func TestSilence(t *testing.T) {
 		old := dial(t, addr)
 		old.ask("publish|first")
 		old.send("publish|lost")
-		if f := tr.wait(); f.Unaware != unaware {
-			t.Errorf("%d clients are never told, want %d", f.Unaware, unaware)
+		if f := tr.wait(); f.UnawareClientConnCount != unaware {
+			t.Errorf("%d clients are never told, want %d", f.UnawareClientConnCount, unaware)
 		}
 		fresh := dial(t, addr)
 		fresh.ask("publish|new")
@@ -56,7 +56,7 @@ func TestASilenceNeedsAConnection(t *testing.T) {
 	tr := newTrial(t, faults.Fault{Do: faults.Silence, On: broker, At: point(t, `relay.0/postgres "insert" #1 before`)})
 	tr.link(broker, serve(t))
 	dial(t, tr.link(relay0, serve(t))).ask("insert")
-	if s := tr.Faults()[0]; s.Fired() || s.Why != "relay.0/broker had no open connection" {
-		t.Errorf("%s: %s", s.State, s.Why)
+	if s := tr.FaultStatuses()[0]; s.Fired() || s.NotFiredReason != "relay.0/broker had no open connection" {
+		t.Errorf("%s: %s", s.State, s.NotFiredReason)
 	}
 }

@@ -68,9 +68,9 @@ func (s *simple) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
 		e := frame.Event{Kind: frame.Request, Exchange: s.last, Label: label}
 		switch label {
 		case "begin":
-			e.Begin, s.worked = true, false
+			e.BeginsTransaction, s.worked = true, false
 		case "commit", "rollback":
-			e.End, e.Idle = true, !s.worked
+			e.EndsTransaction, e.Idle = true, !s.worked
 		}
 		s.asked = append(s.asked, e)
 		return []frame.Event{e}, nil
@@ -78,7 +78,7 @@ func (s *simple) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
 	switch text[0] {
 	case '#':
 		id, err := strconv.ParseUint(text[1:], 10, 64)
-		return []frame.Event{{Backend: id}}, err
+		return []frame.Event{{BackendID: id}}, err
 	case '>':
 		return []frame.Event{{Kind: frame.Push, Label: label[1:]}}, nil
 	}
@@ -92,7 +92,7 @@ func (s *simple) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
 	}
 	s.asked = s.asked[1:]
 	idle := text[0] == '='
-	if !e.Begin && !e.End && !idle {
+	if !e.BeginsTransaction && !e.EndsTransaction && !idle {
 		s.worked = true
 	}
 	return []frame.Event{{Kind: frame.Reply, Exchange: e.Exchange, Label: e.Label, Idle: idle}}, nil
@@ -398,7 +398,7 @@ func (tr *trial) wait() Firing {
 	case f := <-tr.fired:
 		return f
 	case <-time.After(patience):
-		tr.t.Fatalf("no fault fired: %+v\n%s", tr.Faults(), strings.Join(tr.lines(), "\n"))
+		tr.t.Fatalf("no fault fired: %+v\n%s", tr.FaultStatuses(), strings.Join(tr.lines(), "\n"))
 		return Firing{}
 	}
 }

@@ -29,15 +29,15 @@ const stateFiring State = "firing"
 type Status struct {
 	Fault faults.Fault
 	State State
-	// Why is the reason why the fault did not fire, if the reason is known. It is empty if the fault fired.
-	Why string
+	// NotFiredReason is the reason why the fault did not fire, if the reason is known. It is empty if the fault fired.
+	NotFiredReason string
 }
 
 // Fired reports whether the fault fired, even if it was healed afterwards.
 func (s Status) Fired() bool { return s.State != StateArmed && s.State != StateDisarmed }
 
-// Faults returns the status of every fault, in the order in which the faults were added.
-func (b *Board) Faults() []Status {
+// FaultStatuses returns the status of every fault, in the order in which the faults were added.
+func (b *Board) FaultStatuses() []Status {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all := make([]Status, 0, len(b.faults))
@@ -47,7 +47,7 @@ func (b *Board) Faults() []Status {
 			s.State = StateFired
 		}
 		if !s.Fired() {
-			s.Why = f.whyNotFired()
+			s.NotFiredReason = f.whyNotFired()
 		}
 		all = append(all, s)
 	}
@@ -80,7 +80,7 @@ func (f *armedFault) whyNotFired() string {
 		text = fmt.Sprintf("%q was seen on %s only before the fault's turn, %s", p.Label, p.Link, formatOccurrenceCount(c.usedNumberCount()))
 	case c.usedNumberCount()-f.skippedOccurrences < p.N:
 		text = fmt.Sprintf("%q was seen %s on %s, and #%d never came", p.Label, formatOccurrenceCount(c.usedNumberCount()-f.skippedOccurrences), p.Link, p.N)
-	case name.Idle() && p.Moment == faults.Before && !name.EndsTransaction() && name.WithoutIdle() != label.Sync:
+	case name.IsIdle() && p.Moment == faults.Before && !name.EndsTransaction() && name.WithoutIdle() != label.Sync:
 		text = fmt.Sprintf("only the reply tells that %q is idle: it has no moment before", name.WithoutIdle())
 	default:
 		text = fmt.Sprintf("%q #%d came on %s, and its moment %s did not", p.Label, p.N, p.Link, p.Moment)
@@ -118,20 +118,20 @@ type LinkState struct {
 	// Readable is the number of open connections that the codec can decode, and Opaque is the number that it
 	// cannot decode. Both exclude cancel requests, closing connections, and connections of killed processes.
 	Readable, Opaque int
-	// InFlight is the number of requests whose reply has not been forwarded yet. It includes requests that the
+	// InFlightRequestCount is the number of requests whose reply has not been forwarded yet. It includes requests that the
 	// proxy holds back.
-	InFlight int
-	// Held is the number of frames that faults currently hold back.
-	Held int
-	// Frozen is true while a fault blocks all traffic on the link.
-	Frozen bool
-	// Completed is a map from a label to the total number of completed requests with that label.
-	Completed map[string]int
-	// Backends lists the ids that the server gave to the link's connections, including closed connections.
-	Backends []uint64
-	// EverOpaque is the total number of connections that the codec has failed to decode, including closed
+	InFlightRequestCount int
+	// HeldFrameCount is the number of frames that faults currently hold back.
+	HeldFrameCount int
+	// IsBlockedByFault is true while a fault blocks all traffic on the link.
+	IsBlockedByFault bool
+	// CompletedByLabel is a map from a label to the total number of completed requests with that label.
+	CompletedByLabel map[string]int
+	// BackendIDs lists the ids that the server gave to the link's connections, including closed connections.
+	BackendIDs []uint64
+	// TotalUndecodableConns is the total number of connections that the codec has failed to decode, including closed
 	// connections.
-	EverOpaque int
+	TotalUndecodableConns int
 }
 
 // State returns the state of a link, or the zero value if there is no such link.
@@ -143,14 +143,14 @@ func (b *Board) State(name faults.Link) LinkState {
 		return LinkState{}
 	}
 	s := LinkState{
-		Frozen:     l.isBlockedByFault(),
-		Completed:  make(map[string]int),
-		Backends:   slices.Clone(l.backendIDs),
-		EverOpaque: l.undecodableConnCount,
+		IsBlockedByFault:      l.isBlockedByFault(),
+		CompletedByLabel:      make(map[string]int),
+		BackendIDs:            slices.Clone(l.backendIDs),
+		TotalUndecodableConns: l.undecodableConnCount,
 	}
 	for label, c := range l.counters.link {
 		if c.completedCount > 0 {
-			s.Completed[label] = c.completedCount
+			s.CompletedByLabel[label] = c.completedCount
 		}
 	}
 	for _, c := range l.liveConns() {
@@ -159,8 +159,8 @@ func (b *Board) State(name faults.Link) LinkState {
 		} else {
 			s.Readable++
 		}
-		s.InFlight += len(c.openRequestsByID)
-		s.Held += c.toServer.heldFrameCount() + c.toClient.heldFrameCount()
+		s.InFlightRequestCount += len(c.openRequestsByID)
+		s.HeldFrameCount += c.toServer.heldFrameCount() + c.toClient.heldFrameCount()
 	}
 	return s
 }
@@ -175,9 +175,9 @@ func (h *connDirection) heldFrameCount() (n int) {
 	return n
 }
 
-// InFlight returns how many requests of a role's running instances still wait for their reply. It includes
+// InFlightRequestCount returns how many requests of a role's running instances still wait for their reply. It includes
 // requests that the proxy holds back.
-func (b *Board) InFlight(role string) (n int) {
+func (b *Board) InFlightRequestCount(role string) (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, l := range b.network.links {
@@ -191,9 +191,9 @@ func (b *Board) InFlight(role string) (n int) {
 	return n
 }
 
-// Backends returns the ids that the servers gave to all connections so far. Any other connection that a server
+// AllBackendIDs returns the ids that the servers gave to all connections so far. Any other connection that a server
 // lists has bypassed the proxies.
-func (b *Board) Backends() map[faults.Server][]uint64 {
+func (b *Board) AllBackendIDs() map[faults.Server][]uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all := map[faults.Server][]uint64{}
@@ -203,9 +203,9 @@ func (b *Board) Backends() map[faults.Server][]uint64 {
 	return all
 }
 
-// Living returns the ids that the servers gave to the connections of running clients. Any other connection that a
+// LiveBackendIDs returns the ids that the servers gave to the connections of running clients. Any other connection that a
 // server lists was left behind by a dead client.
-func (b *Board) Living() map[faults.Server][]uint64 {
+func (b *Board) LiveBackendIDs() map[faults.Server][]uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all := map[faults.Server][]uint64{}

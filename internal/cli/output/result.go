@@ -63,10 +63,10 @@ func saveResult(dir string, r report.Result) (coverageErr, resultErr error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("make the folder for the result: %w", err), nil
 	}
-	coverageErr = whole.File(filepath.Join(dir, report.CoverageFile), func(w io.Writer) error { return report.WriteCoverage(w, r) })
+	coverageErr = whole.WriteFile(filepath.Join(dir, report.CoverageFile), func(w io.Writer) error { return report.WriteCoverage(w, r) })
 	text, resultErr := marshalIndentedJSON(r)
 	if resultErr == nil {
-		resultErr = whole.Bytes(filepath.Join(dir, report.ResultFile), text)
+		resultErr = whole.WriteBytes(filepath.Join(dir, report.ResultFile), text)
 	}
 	return wrapError("write the coverage", coverageErr), wrapError("write the result", resultErr)
 }
@@ -87,7 +87,7 @@ func RemoveOldResult(dir string) error {
 func (o Output) WriteReports(r report.Result) error {
 	var errs []error
 	for _, f := range o.reportFiles {
-		errs = append(errs, wrapError("write the "+f.formatName+" file", whole.File(f.path, func(w io.Writer) error { return f.write(w, r) })))
+		errs = append(errs, wrapError("write the "+f.formatName+" file", whole.WriteFile(f.path, func(w io.Writer) error { return f.write(w, r) })))
 	}
 	if log, ok := o.Text.Writer.(*github.Log); ok {
 		errs = append(errs, o.writeToGitHub(log, r))

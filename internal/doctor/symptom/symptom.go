@@ -21,14 +21,14 @@ import (
 const maxLogBytes = 2000
 
 func diagnosisFacts(m targets.Manifest, seen trial.Observations) diagnosis.Facts {
-	return diagnosis.Facts{Manifest: m, Published: seen.Published, Stored: seen.Stored, Subjects: seen.Subjects, Idle: seen.Idle, Resting: seen.Resting}
+	return diagnosis.Facts{Manifest: m, PublishedMessages: seen.PublishedMessages, StoredMessages: seen.StoredMessages, Subjects: seen.Subjects, AreRelaysIdle: seen.RelaysAreIdle, AreRelaysInactive: seen.RelaysIdleWithoutConnecting}
 }
 
 // FinalFacts collects the input for a diagnosis from a finished fault-free trial: the manifest, the observations
 // and the ends of the logs.
 func FinalFacts(m targets.Manifest, seen trial.Observations, logDir string) diagnosis.Facts {
 	f := diagnosisFacts(m, seen)
-	f.Logs, f.Ended = logTails(logDir), true
+	f.LogTailByInstance, f.HasTrialEnded = logTails(logDir), true
 	return f
 }
 
@@ -54,7 +54,7 @@ func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure 
 	switch e.Stage {
 	case trial.StageStart, trial.StageReady, trial.StageExit:
 		f.Step = stepOfProcess(e, history.NewView(events))
-		f.Fix = cmp.Or(f.Fix, diagnosis.StreamOverlapFix(events), "check the process's log for why it ended; a role must run until it is killed")
+		f.Fix = cmp.Or(f.Fix, diagnosis.AdviceForStreamConflict(events), "check the process's log for why it ended; a role must run until it is killed")
 	case trial.StageLog:
 		f.Step = diagnosis.Event
 	}

@@ -53,7 +53,7 @@ func findServers(file *File, brokerKind string) []composeServer {
 			found.password = cmp.Or(env["POSTGRES_PASSWORD"], env["POSTGRESQL_PASSWORD"])
 			found.database = cmp.Or(env["POSTGRES_DB"], env["POSTGRESQL_DATABASE"], found.user)
 		case slices.Contains(broker.Images, image):
-			found.kind, found.urlSchemes, found.port = HostBroker, broker.Schemes, broker.Port
+			found.kind, found.urlSchemes, found.port = HostBroker, broker.URLSchemes, broker.Port
 			command := slices.Concat(s.commandWords("entrypoint"), s.commandWords("command"))
 			found.user = brokerSettingValue(broker.User, command, env)
 			found.password = brokerSettingValue(broker.Password, command, env)
@@ -84,7 +84,7 @@ func brokerSettingValue(setting brokers.Setting, command []string, env map[strin
 	if setting.Flag != "" {
 		value = flagValue(command, setting.Flag)
 	}
-	for _, name := range setting.Variables {
+	for _, name := range setting.EnvVariables {
 		value = cmp.Or(value, env[name])
 	}
 	return cmp.Or(value, setting.Default)

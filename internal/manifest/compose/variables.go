@@ -88,7 +88,7 @@ func (s composeServer) isMentionedInName(variable string) bool {
 	if s.kind == HostBroker {
 		usual = []string{"BROKER", "QUEUE", "MQ", "MESSAG", "EVENT"}
 		for _, d := range brokers.All() {
-			usual = append(usual, d.Compose.NameHints...)
+			usual = append(usual, d.Compose.EnvNameHints...)
 		}
 	}
 	words := splitIntoUpperCaseWords(variable)

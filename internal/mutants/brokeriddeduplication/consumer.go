@@ -24,7 +24,7 @@ func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, 
 		return true, err
 	}
 	eventID := msg.EventID()
-	sequence, err := msg.Number()
+	sequence, err := msg.BrokerNumber()
 	if err != nil {
 		return true, fmt.Errorf("read the message's number: %w", err)
 	}

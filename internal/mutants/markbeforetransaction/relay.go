@@ -42,7 +42,7 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 
 	const claim = `SELECT event_id, payload FROM outbox
 		WHERE published_at IS NULL ORDER BY id LIMIT 10 FOR UPDATE SKIP LOCKED`
-	batch, err := parts.Claim[parts.Event](ctx, tx, claim)
+	batch, err := parts.ClaimRows[parts.Event](ctx, tx, claim)
 	if err != nil {
 		return false, err
 	}

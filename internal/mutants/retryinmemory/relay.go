@@ -16,13 +16,13 @@ import (
 // PostgreSQL or to the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
-	return parts.Relay(ctx, &r.broker, r.poll)
+	return parts.RunRelay(ctx, &r.broker, r.poll)
 }
 
 type relay struct {
 	broker       parts.Broker
 	housekeeping parts.Housekeeping
-	retries      []parts.Row
+	retries      []parts.OutboxRow
 	retryAt      time.Time
 }
 
@@ -50,7 +50,7 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 
 	const claim = `SELECT id, event_id, payload FROM outbox
 		WHERE published_at IS NULL ORDER BY id LIMIT 100 FOR UPDATE SKIP LOCKED`
-	batch, err := parts.Claim[parts.Row](ctx, tx, claim)
+	batch, err := parts.ClaimRows[parts.OutboxRow](ctx, tx, claim)
 	if err != nil {
 		return false, err
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // App reads orders from standard input and places each one.
-func App(ctx context.Context) error { return parts.TakeOrders(ctx, new(app).place) }
+func App(ctx context.Context) error { return parts.ServeOrders(ctx, new(app).place) }
 
 type app struct{ broker parts.Broker }
 

@@ -17,12 +17,12 @@ const retryPause = 20 * time.Millisecond
 
 // Relay publishes the rows that are inserted into the outbox, until ctx ends. The relay keeps running when it
 // loses its connection to PostgreSQL or to the broker.
-func Relay(ctx context.Context) error { return run(ctx, capture.Outbox()) }
+func Relay(ctx context.Context) error { return run(ctx, capture.OutboxSource()) }
 
 func run(ctx context.Context, s capture.Source) error {
 	r := &relay{source: s}
 	// streamChanges returns only after a failure, so this step never reports that the relay is idle.
-	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.streamChanges(ctx, conn) })
+	return parts.RunRelay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.streamChanges(ctx, conn) })
 }
 
 type relay struct {
@@ -37,13 +37,13 @@ func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 	if err != nil {
 		return err
 	}
-	s, err := capture.Open(ctx, slot.Name)
+	s, err := capture.OpenStream(ctx, slot.Name)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
 	slog.Info("streaming", "slot", slot.Name)
-	report := slot.Reporter()
+	report := slot.LagReporter()
 	for {
 		if err := report(ctx, conn); err != nil {
 			return err
@@ -53,7 +53,7 @@ func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 			return err
 		}
 		for _, row := range rows {
-			if err := r.publish(ctx, s, r.source.Event(row)); err != nil {
+			if err := r.publish(ctx, s, r.source.EventFromRow(row)); err != nil {
 				return err
 			}
 		}
@@ -92,7 +92,7 @@ func (r *relay) prepareSlot(ctx context.Context, conn *pgx.Conn) (capture.Slot, 
 	switch {
 	case err != nil:
 		return slot, err
-	case slot.Backfilled:
+	case slot.IsBackfilled:
 		return slot, slot.Recreate(ctx, conn)
 	}
 	if err := slot.Recreate(ctx, conn); err != nil {

@@ -12,13 +12,13 @@ type Commit struct {
 	// Before and After are the points just before and just after the commit. Their labels may differ, because the
 	// reply can change the label of an exchange.
 	Before, After *faults.Point
-	// Index is the last index of the history before the server committed.
-	Index int
+	// HistoryIndex is the last index of the history before the server committed.
+	HistoryIndex int
 }
 
-// Between returns holds that make the commit happen between another instance's read and its next action. That
+// HoldsToCommitBetween returns holds that make the commit happen between another instance's read and its next action. That
 // instance then acts on outdated data. Pass nil for read if the workload already makes the commit late enough.
-func (c *Commit) Between(read, action *faults.Point) (holds []faults.Fault) {
+func (c *Commit) HoldsToCommitBetween(read, action *faults.Point) (holds []faults.Fault) {
 	if read != nil {
 		holds = append(holds, Hold(c.Before, read))
 	}
@@ -39,7 +39,7 @@ func (t *Traffic) NextCommit(from int, instance string) *Commit {
 	for i := from; i < len(h); i++ {
 		w := h[i].Wire
 		tx, logged := ofOrder[&h[i]]
-		if w == nil || w.What != history.WireRequest || !logged && (len(ofOrder) > 0 || !history.OnlyCommits(w.Label)) {
+		if w == nil || w.What != history.WireRequest || !logged && (len(ofOrder) > 0 || !history.IsCommitOnlyLabel(w.Label)) {
 			continue
 		}
 		link, err := faults.ParseLink(w.Link)
@@ -52,9 +52,9 @@ func (t *Traffic) NextCommit(from int, instance string) *Commit {
 			i += max(0, slices.IndexFunc(h[i+1:], func(e history.Event) bool { return e.At >= tx.At }))
 		}
 		return &Commit{
-			Before: &faults.Point{Link: link, Label: w.Label, N: w.N, Moment: faults.Before},
-			After:  &faults.Point{Link: link, Label: answer.Label, N: answer.N, Moment: faults.After},
-			Index:  i,
+			Before:       &faults.Point{Link: link, Label: w.Label, N: w.N, Moment: faults.Before},
+			After:        &faults.Point{Link: link, Label: answer.Label, N: answer.N, Moment: faults.After},
+			HistoryIndex: i,
 		}
 	}
 	return nil
@@ -77,7 +77,7 @@ func committingExchanges(v *history.View) map[history.ExchangeKey]bool {
 			continue
 		}
 		if w := tx.By.Answer.Wire; len(tx.Rows) > 0 || replies[[2]string{w.Link, w.Label}] <= len(v.Calls) || tx.By.ArrivedFrom(faults.App) && appNeverPolls {
-			found[history.KeyOf(w)] = true
+			found[history.ExchangeKeyOf(w)] = true
 		}
 	}
 	return found

@@ -22,25 +22,25 @@ const (
 type Exchange struct {
 	Link  faults.Link
 	Label label.Label
-	// N is the exchange's occurrence number among the exchanges with this label on the link. OccurrenceInRole is its
+	// Occurrence is the exchange's occurrence number among the exchanges with this label on the link. OccurrenceInRole is its
 	// occurrence number among those of all replicas of the role.
-	N, SharedN int
-	Shape      Shape
-	Conn       int
+	Occurrence, OccurrenceInRole int
+	Shape                        Shape
+	Conn                         int
 
 	// These three fields are indexes into the history. They say when the proxy received the message, when it
 	// forwarded the message, and when it forwarded the reply. The first two differ only if the message was held.
 	// For a one-way message or a push, the last two are equal. The last index is -1 if no reply came.
-	Seen, Sent, Done int
-	// LastDone is the history index at which the last exchange with the same link, label and number finished.
+	ReceivedIndex, SentIndex, DoneIndex int
+	// LastDoneIndex is the history index at which the last exchange with the same link, label and number finished.
 	// Several exchanges can have the same number, because the number of an idle transaction is used again.
-	LastDone int
-	// Reached is the last moment that the exchange reached: After if it completed, Unanswered if
+	LastDoneIndex int
+	// LastMoment is the last moment that the exchange reached: After if it completed, Unanswered if
 	// the proxy withheld the reply, and empty if the server did not reply.
-	Reached faults.Moment
+	LastMoment faults.Moment
 
-	// NamedByReply is true if the label is known only after the reply. Such an exchange has no moment Before.
-	NamedByReply bool
+	// IsLabeledByReply is true if the label is known only after the reply. Such an exchange has no moment Before.
+	IsLabeledByReply bool
 	// InTx is true if the connection has an open transaction after the exchange. InstanceInTx is true if any
 	// Postgres connection of the instance has an open transaction.
 	InTx, InstanceInTx bool
@@ -70,8 +70,8 @@ func (l List) Last(match func(Exchange) bool) *Exchange {
 	return nil
 }
 
-// BySent compares two exchanges for a sort in the order in which they were sent.
-func BySent(a, b Exchange) int { return a.Sent - b.Sent }
+// CompareBySendTime compares two exchanges for a sort in the order in which they were sent.
+func CompareBySendTime(a, b Exchange) int { return a.SentIndex - b.SentIndex }
 
 // Series is a kind of exchange: one label between one role and one server. The replicas of a role share the
 // occurrence numbers of a series.
@@ -92,16 +92,16 @@ func (e Exchange) Series() Series { return Series{e.Role(), e.Link.Server, e.Lab
 // Role returns the role of the client.
 func (e Exchange) Role() faults.Role { return faults.Role(e.Link.Role) }
 
-// WithPostgres reports whether the exchange is between an instance of the role and Postgres.
-func (e Exchange) WithPostgres(role faults.Role) bool {
+// IsPostgresExchangeOf reports whether the exchange is between an instance of the role and Postgres.
+func (e Exchange) IsPostgresExchangeOf(role faults.Role) bool {
 	return e.Link.Is(role) && e.Link.Server == faults.Postgres
 }
 
 // Idle reports whether the exchange touched nothing, like a poll that found no row.
-func (e Exchange) Idle() bool { return !e.Committed && e.Label.Idle() }
+func (e Exchange) Idle() bool { return !e.Committed && e.Label.IsIdle() }
 
 // IsRepeatedPoll reports whether the exchange is idle and is not the first with its label.
-func (e Exchange) IsRepeatedPoll() bool { return e.Idle() && e.N > 1 }
+func (e Exchange) IsRepeatedPoll() bool { return e.Idle() && e.Occurrence > 1 }
 
 // IsWork reports whether the exchange is neither idle nor part of the setup of a session.
 func (e Exchange) IsWork() bool { return !e.Idle() && !e.Label.IsSetup() }
@@ -119,10 +119,10 @@ func (e Exchange) HasEffect() bool {
 	return e.IsWork() && (e.Writes || e.EndsTx || e.Shape == OneWay)
 }
 
-// Transient reports whether Postgres forgets the exchange when the connection ends. That is true of
+// IsUndoneByDisconnect reports whether Postgres forgets the exchange when the connection ends. That is true of
 // a statement in an open transaction, a setting, and a read of the catalog. It is not true of a
 // function call or a command on a slot, because their effects may survive a rollback.
-func (e Exchange) Transient() bool {
+func (e Exchange) IsUndoneByDisconnect() bool {
 	if e.Link.Server != faults.Postgres || e.EndsTx || strings.ContainsAny(string(e.Label), ";(") || strings.Contains(string(e.Label), "slot") {
 		return false
 	}
@@ -135,12 +135,12 @@ func (e Exchange) TakesNoLock() bool {
 	return slices.Contains([]label.Label{label.Begin, "set", "show", "empty"}, e.Label) || !e.Writes && strings.HasPrefix(string(e.Label), "select pg_")
 }
 
-// Holdable reports whether a hold can delay the exchange. A hold needs a request whose label is known.
-func (e Exchange) Holdable() bool { return e.Shape != Push && !e.NamedByReply }
+// CanBeHeld reports whether a hold can delay the exchange. A hold needs a request whose label is known.
+func (e Exchange) CanBeHeld() bool { return e.Shape != Push && !e.IsLabeledByReply }
 
 // Moments lists the moments of the exchange in their order.
 func (e Exchange) Moments() (moments []faults.Moment) {
-	if !e.NamedByReply {
+	if !e.IsLabeledByReply {
 		moments = append(moments, faults.Before)
 	}
 	if e.Shape == TwoWay {
@@ -161,9 +161,9 @@ func (e Exchange) ProcessedMoment() faults.Moment {
 // Point returns the point for one moment of the exchange. If anyReplica is true, the point matches the first
 // replica of the role that makes the exchange.
 func (e Exchange) Point(m faults.Moment, anyReplica bool) *faults.Point {
-	link, n := e.Link, e.N
+	link, n := e.Link, e.Occurrence
 	if anyReplica {
-		link.Index, n = faults.Any, e.SharedN
+		link.Index, n = faults.Any, e.OccurrenceInRole
 	}
 	return &faults.Point{Link: link, Label: string(e.Label), N: n, Moment: m}
 }

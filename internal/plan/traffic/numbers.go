@@ -37,7 +37,7 @@ func numbersInSeries(h []history.Event) map[history.ExchangeKey]numberInSeries {
 
 // addEvent updates the numbers for the next network event.
 func (c *occurrenceCounter) addEvent(w *history.Wire) {
-	key, l := history.KeyOf(w), label.Of(w.Label)
+	key, l := history.ExchangeKeyOf(w), label.Of(w.Label)
 	series := Series{history.RoleOf(w.Link), history.ServerOf(w.Link), l}
 	switch old, known := c.numberByExchange[key]; {
 	case !known && l == label.Begin:
@@ -46,7 +46,7 @@ func (c *occurrenceCounter) addEvent(w *history.Wire) {
 		c.emptyTxBeginByConn[w.Conn] = c.numberByExchange[key]
 	case !known:
 		c.numberByExchange[key] = c.takeLowestFreeNumber(series)
-		if l.EndsTransaction() && l.Idle() {
+		if l.EndsTransaction() && l.IsIdle() {
 			c.freeBeginNumber(w.Conn)
 		} else if l.EndsTransaction() {
 			delete(c.emptyTxBeginByConn, w.Conn)
@@ -55,7 +55,7 @@ func (c *occurrenceCounter) addEvent(w *history.Wire) {
 		c.freeNumber(old)
 		c.numberByExchange[key] = c.takeLowestFreeNumber(series)
 	}
-	if w.What == history.WireReply && l != label.Begin && !l.Idle() {
+	if w.What == history.WireReply && l != label.Begin && !l.IsIdle() {
 		delete(c.emptyTxBeginByConn, w.Conn)
 	}
 }

@@ -55,20 +55,20 @@ func (t *Traffic) convertExchanges(armed *history.View) (list List) {
 			continue
 		}
 		first := x.First.Wire
-		key := history.KeyOf(first)
-		e := Exchange{Link: link, Label: label.Label(x.Label), N: x.N, SharedN: shared[key].n, Conn: x.Conn, Seen: t.Index(x.First), Sent: t.Index(x.Sent()), Done: -1}
+		key := history.ExchangeKeyOf(first)
+		e := Exchange{Link: link, Label: label.Label(x.Label), Occurrence: x.N, OccurrenceInRole: shared[key].n, Conn: x.Conn, ReceivedIndex: t.Index(x.First), SentIndex: t.Index(x.Sent()), DoneIndex: -1}
 		switch {
 		case x.OneWay != nil:
-			e.Shape, e.Done, e.Reached = OneWay, e.Sent, faults.After
+			e.Shape, e.DoneIndex, e.LastMoment = OneWay, e.SentIndex, faults.After
 		case x.Push != nil:
-			e.Shape, e.Done, e.Reached = Push, e.Sent, faults.After
+			e.Shape, e.DoneIndex, e.LastMoment = Push, e.SentIndex, faults.After
 		case x.Reply != nil:
-			e.Done, e.Reached = t.Index(x.Reply), faults.After
+			e.DoneIndex, e.LastMoment = t.Index(x.Reply), faults.After
 		case x.Answer != nil:
-			e.Done, e.Reached = t.Index(x.Answer), faults.Unanswered
+			e.DoneIndex, e.LastMoment = t.Index(x.Answer), faults.Unanswered
 		}
 		if x.Answer != nil {
-			e.NamedByReply = label.Of(first.Label) != e.Label || first.N != x.N
+			e.IsLabeledByReply = label.Of(first.Label) != e.Label || first.N != x.N
 			e.Writes, e.EndsTx, e.Committed = x.Answer.Wire.Write, x.Answer.Wire.Ended != "", committed[key]
 		}
 		list = append(list, e)
@@ -78,13 +78,13 @@ func (t *Traffic) convertExchanges(armed *history.View) (list List) {
 
 // completedExchanges builds [Traffic.Completed], and sets the fields that depend on earlier exchanges.
 func completedExchanges(all List) (list List) {
-	done := slices.DeleteFunc(slices.Clone(all), func(e Exchange) bool { return e.Reached != faults.After })
-	slices.SortFunc(done, func(a, b Exchange) int { return a.Done - b.Done })
+	done := slices.DeleteFunc(slices.Clone(all), func(e Exchange) bool { return e.LastMoment != faults.After })
+	slices.SortFunc(done, func(a, b Exchange) int { return a.DoneIndex - b.DoneIndex })
 	indexOfName := map[faults.Point]int{}
 	polls := map[Series]bool{} // a statement that is a poll for one replica is a poll for all
 	openTxs := map[faults.Instance]map[int]bool{}
 	for _, e := range done {
-		if e.NamedByReply && e.Label.Idle() {
+		if e.IsLabeledByReply && e.Label.IsIdle() {
 			polls[Series{e.Role(), e.Link.Server, e.Label.WithoutIdle()}] = true
 		}
 		if openTxs[e.Link.Instance] == nil {
@@ -103,10 +103,10 @@ func completedExchanges(all List) (list List) {
 		if _, known := indexOfName[name]; !known {
 			indexOfName[name], list = len(list), append(list, e)
 		}
-		list[indexOfName[name]].LastDone = e.Done
+		list[indexOfName[name]].LastDoneIndex = e.DoneIndex
 	}
 	for i, e := range list {
-		list[i].NamedByReply = e.NamedByReply || polls[e.Series()]
+		list[i].IsLabeledByReply = e.IsLabeledByReply || polls[e.Series()]
 	}
 	return list
 }

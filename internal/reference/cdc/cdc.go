@@ -30,7 +30,7 @@ func OrdersTarget() targets.Target { return parseTarget("orders.yaml", OrdersRol
 func OrdersRoles() map[string]targets.RoleFunc { return newRoles(OrdersApp, OrdersRelay) }
 
 // OrdersRelay is like [Relay], but publishes the rows of the orders table.
-func OrdersRelay(ctx context.Context) error { return run(ctx, capture.Orders()) }
+func OrdersRelay(ctx context.Context) error { return run(ctx, capture.OrdersSource()) }
 
 func newRoles(app, relay targets.RoleFunc) map[string]targets.RoleFunc {
 	return map[string]targets.RoleFunc{

@@ -29,11 +29,11 @@ func TestEvents(t *testing.T) {
 		row    map[string]string
 		want   manifest.EventFields
 	}{
-		{capture.Outbox(), Target(), map[string]string{"id": "7", "event_id": "e1", "payload": `{"order":"o1"}`}, manifest.EventFields{Order: "o1", ID: "e1", Event: true}},
-		{capture.Orders(), OrdersTarget(), map[string]string{"id": "7", "ref": "o1", "customer": "c1"}, manifest.EventFields{Order: "o1", ID: "order-7", Event: true}},
+		{capture.OutboxSource(), Target(), map[string]string{"id": "7", "event_id": "e1", "payload": `{"order":"o1"}`}, manifest.EventFields{Order: "o1", ID: "e1", Event: true}},
+		{capture.OrdersSource(), OrdersTarget(), map[string]string{"id": "7", "ref": "o1", "customer": "c1"}, manifest.EventFields{Order: "o1", ID: "order-7", Event: true}},
 	} {
-		e := c.source.Event(c.row)
-		if again := c.source.Event(c.row); !reflect.DeepEqual(e, again) {
+		e := c.source.EventFromRow(c.row)
+		if again := c.source.EventFromRow(c.row); !reflect.DeepEqual(e, again) {
 			t.Errorf("one row becomes %+v and %+v", e, again)
 		}
 		reader, err := manifest.CompileEvent(c.target.Event)

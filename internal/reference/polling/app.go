@@ -10,7 +10,7 @@ import (
 )
 
 // App reads orders from standard input, and writes each order with its event.
-func App(ctx context.Context) error { return parts.TakeOrders(ctx, place) }
+func App(ctx context.Context) error { return parts.ServeOrders(ctx, place) }
 
 // place writes the order and its event in one transaction. An abort request rolls both back.
 func place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {

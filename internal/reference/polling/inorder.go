@@ -43,7 +43,7 @@ func InOrderRoles() map[string]targets.RoleFunc {
 // locks of a dead relay, and later events must not overtake those rows.
 func InOrderRelay(ctx context.Context) error {
 	r := &relay{}
-	return parts.Relay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+	return parts.RunRelay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
 		if err := waitForLockedRows(ctx, conn); err != nil {
 			return false, err
 		}

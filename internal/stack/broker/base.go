@@ -57,7 +57,7 @@ func UndoKind(kind brokers.Kind) string { return "drop-stream-" + string(kind) }
 // HostPort returns the host and port of a URL, with the broker's default port if the URL has none.
 func (b *Base) HostPort(u *url.URL) string {
 	if u.Port() == "" {
-		return u.Host + ":" + b.Descriptor().Port
+		return u.Host + ":" + b.Descriptor().DefaultPort
 	}
 	return u.Host
 }

@@ -61,9 +61,9 @@ type Layout struct {
 	DeduplicationScope string
 	// Queues are RabbitMQ queues that receive everything published to the topics. Other brokers ignore them.
 	Queues []string
-	// Quorum is a map from the name of each quorum queue to its delivery limit. A limit of 0 means the default
+	// DeliveryLimitByQuorumQueue is a map from the name of each quorum queue to its delivery limit. A limit of 0 means the default
 	// limit of RabbitMQ 4.
-	Quorum map[string]int
+	DeliveryLimitByQuorumQueue map[string]int
 }
 
 // Stream is the destination for the events of one trial, together with everything that the broker needs for it.
@@ -143,14 +143,14 @@ type Message struct {
 // that the broker acknowledged before the log was read.
 type Log struct {
 	Messages []Message
-	// Last is the last sequence number that was read.
-	Last uint64
+	// LastSequence is the last sequence number that was read.
+	LastSequence uint64
 	// Missing lists the sequence numbers of messages that the broker no longer has. The broker lost those messages
 	// after acknowledging them, or a client deleted them.
 	Missing []uint64
-	// Incomplete means that the log may have more messages that are not visible yet. They become visible when a
+	// IsIncomplete means that the log may have more messages that are not visible yet. They become visible when a
 	// client's transaction ends, or when the broker confirms or refuses them.
-	Incomplete bool
+	IsIncomplete bool
 	// Unroutable lists the messages that the broker acknowledged although it had no queue for them.
 	Unroutable []Message
 }
@@ -162,17 +162,17 @@ type Consumer struct {
 	// messages that are delivered but not acknowledged. Redelivered is the number of unacknowledged messages that
 	// were delivered more than once.
 	Pending, AckPending, Redelivered int
-	// Delay is the longest time that a pending message may have to wait for a delayed retry.
-	Delay time.Duration
+	// MaxRetryDelay is the longest time that a pending message may have to wait for a delayed retry.
+	MaxRetryDelay time.Duration
 	// AckWait is how long the broker waits for an acknowledgement before it redelivers. It is 0 if the broker
 	// waits until the connection ends.
 	AckWait time.Duration
 	// Backoff is used instead of AckWait for redelivered messages. It is set only if the consumer has a separate
 	// timeout for each delivery attempt.
 	Backoff time.Duration
-	// WithoutOffset lists the pending messages in partitions for which the consumer has never committed an offset.
+	// PendingWithoutOffset lists the pending messages in partitions for which the consumer has never committed an offset.
 	// The consumer's own settings decide whether it reads those messages after a restart.
-	WithoutOffset []RecordPosition
+	PendingWithoutOffset []RecordPosition
 	// Durable means that the broker keeps the consumer while no client is connected. HasReader means that a client
 	// is waiting for the next message.
 	Durable, HasReader bool

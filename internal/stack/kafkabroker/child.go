@@ -30,7 +30,7 @@ func startChild(ctx context.Context, in java.Installation, o server.Options, fla
 	dir := filepath.Join(o.Dir, "kafka")
 	flags = append(flags, "-Xms64m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true")
 	c := &childProcess{spec: proc.Spec{
-		Name: "kafka", Log: filepath.Join(o.Dir, "kafka.log"), MaxLog: o.MaxLog, Guard: o.Guard,
+		Name: "kafka", LogPath: filepath.Join(o.Dir, "kafka.log"), MaxLogBytes: o.MaxLog, Guard: o.Guard,
 		Argv: in.Command(flags, "kafka.Kafka", propertiesPath(dir)),
 	}}
 	first := c.spec

@@ -41,7 +41,7 @@ func (k *Kafka) startContainer(ctx context.Context, o server.Options) error {
 				propertiesPath(containerDir):                        {Text: []byte(serverProperties(containerDataDir, p, "0.0.0.0")), Mode: 0o644},
 				filepath.Join(containerDataDir, metaPropertiesFile): {Text: []byte(metaProperties()), Mode: 0o644},
 			},
-			Log: filepath.Join(o.Dir, "kafka.log"), MaxLog: o.MaxLog,
+			LogPath: filepath.Join(o.Dir, "kafka.log"), MaxLogBytes: o.MaxLog,
 		}, func(ctx context.Context, c *engine.Container) error { return checkServing(ctx, c.Addr(p.clientPort)) })
 		if err != nil {
 			return err

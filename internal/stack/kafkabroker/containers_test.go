@@ -14,7 +14,7 @@ import (
 func TestContainerKafka(t *testing.T) {
 	o := options(t)
 	var err error
-	if o.Engine, err = engine.Connect(t.Context(), engine.Options{Run: "kafkatest"}); err != nil {
+	if o.Engine, err = engine.Connect(t.Context(), engine.Options{RunID: "kafkatest"}); err != nil {
 		t.Fatal(err)
 	}
 	defer func() {

@@ -70,7 +70,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 		}
 		g.topics = slices.AppendSeq(g.topics, maps.Keys(g.committedOffsets))
 		if pending, withoutOffset, reads := s.countPending(*g, topics); reads {
-			list = append(list, broker.Consumer{Name: g.name, Pending: pending, WithoutOffset: withoutOffset, Durable: true, HasReader: len(g.memberIDs) > 0})
+			list = append(list, broker.Consumer{Name: g.name, Pending: pending, PendingWithoutOffset: withoutOffset, Durable: true, HasReader: len(g.memberIDs) > 0})
 		}
 	}
 	return s.addRetryTopicRecords(ctx, admin, list, groups, topics)

@@ -46,7 +46,7 @@ func testGroups(t *testing.T, k *Kafka) {
 	for offset := range int64(3) {
 		withoutOffset = append(withoutOffset, broker.RecordPosition{Topic: s.Topic(), Partition: first[0].Partition, Offset: offset})
 	}
-	expect(broker.Consumer{Name: "kitchen", Pending: 3, WithoutOffset: withoutOffset, Durable: true, HasReader: true})
+	expect(broker.Consumer{Name: "kitchen", Pending: 3, PendingWithoutOffset: withoutOffset, Durable: true, HasReader: true})
 	if err := c.CommitRecords(t.Context(), first...); err != nil {
 		t.Fatal(err)
 	}

@@ -112,7 +112,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (log broker.Log, err 
 	}
 	s.numberNewRecords(parts)
 	log = s.logFrom(from, parts)
-	log.Incomplete = open
+	log.IsIncomplete = open
 	return log, nil
 }
 
@@ -185,7 +185,7 @@ func (s *Stream) numberNewRecords(parts []*partitionRead) {
 
 // logFrom returns the fetched records in sequence order, starting at the given sequence number.
 func (s *Stream) logFrom(from uint64, parts []*partitionRead) broker.Log {
-	log := broker.Log{Last: uint64(len(s.recordsInOrder))}
+	log := broker.Log{LastSequence: uint64(len(s.recordsInOrder))}
 	bySequence := map[uint64]broker.Message{}
 	for _, p := range parts {
 		for _, r := range p.records {
@@ -196,7 +196,7 @@ func (s *Stream) logFrom(from uint64, parts []*partitionRead) broker.Log {
 			}
 		}
 	}
-	for sequence := from; sequence <= log.Last; sequence++ {
+	for sequence := from; sequence <= log.LastSequence; sequence++ {
 		if m, found := bySequence[sequence]; found {
 			log.Messages = append(log.Messages, m)
 		} else {

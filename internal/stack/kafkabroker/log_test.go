@@ -49,8 +49,8 @@ func testLog(t *testing.T, k *Kafka) {
 	expectLog(t, s, 5, "5 e", "6 f")
 	expectLog(t, s, 1, "1 a", "2 b", "3 c", "4 d", "5 e", "6 f")
 	expectLog(t, s, 3, "3 c", "4 d", "5 e", "6 f")
-	if log := expectLog(t, s, 7); log.Last != 6 {
-		t.Errorf("the last is %d", log.Last)
+	if log := expectLog(t, s, 7); log.LastSequence != 6 {
+		t.Errorf("the last is %d", log.LastSequence)
 	}
 
 	// What the broker dropped is gone, also when nobody had read it.
@@ -63,8 +63,8 @@ func testLog(t *testing.T, k *Kafka) {
 		t.Fatal(err, dropped.Error())
 	}
 	log = expectLog(t, s, 1, "2 b", "3 c", "5 e", "6 f", "8 h")
-	if !slices.Equal(log.Missing, []uint64{1, 4, 7}) || log.Last != 8 {
-		t.Errorf("gone are %v, the last is %d", log.Missing, log.Last)
+	if !slices.Equal(log.Missing, []uint64{1, 4, 7}) || log.LastSequence != 8 {
+		t.Errorf("gone are %v, the last is %d", log.Missing, log.LastSequence)
 	}
 	if log = expectLog(t, s, 8, "8 h"); len(log.Missing) > 0 {
 		t.Errorf("gone are %v", log.Missing)
@@ -83,16 +83,16 @@ func testTransactions(t *testing.T, k *Kafka) {
 			t.Fatal(err)
 		}
 		publish(t, c, kgo.StringRecord(end.text))
-		if log, err := s.Log(t.Context(), 1); err != nil || len(log.Messages) > 0 || !log.Incomplete {
-			t.Errorf("in the transaction the log is %q, open: %t, %v", texts(log), log.Incomplete, err)
+		if log, err := s.Log(t.Context(), 1); err != nil || len(log.Messages) > 0 || !log.IsIncomplete {
+			t.Errorf("in the transaction the log is %q, open: %t, %v", texts(log), log.IsIncomplete, err)
 		}
 		if err := c.EndTransaction(t.Context(), end.how); err != nil {
 			t.Fatal(err)
 		}
 	}
 	publish(t, connect(t, k.Addr(), kgo.RecordPartitioner(kgo.ManualPartitioner())), &kgo.Record{Topic: s.Topic(), Value: []byte("plain")})
-	if log := expectLog(t, s, 1, "1 committed", "2 plain"); len(log.Missing) > 0 || log.Last != 2 || log.Incomplete {
-		t.Errorf("gone are %v, the last is %d, open: %t", log.Missing, log.Last, log.Incomplete)
+	if log := expectLog(t, s, 1, "1 committed", "2 plain"); len(log.Missing) > 0 || log.LastSequence != 2 || log.IsIncomplete {
+		t.Errorf("gone are %v, the last is %d, open: %t", log.Missing, log.LastSequence, log.IsIncomplete)
 	}
 }
 

@@ -65,7 +65,7 @@ func numbered(sequence int32, letters string) []byte {
 // that one, and a batch with the next number by its own.
 func testSequences(t *testing.T, k *Kafka) {
 	s := freshStream(t, k)
-	addr, stored := tap(t, k, "publish", func(e frame.Event) string { return e.Stored })
+	addr, stored := tap(t, k, "publish", func(e frame.Event) string { return e.StoredMessageID })
 	c := connect(t, addr)
 	ask := kmsg.NewPtrMetadataRequest()
 	ask.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr(s.Topic())}}

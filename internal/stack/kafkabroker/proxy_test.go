@@ -76,7 +76,7 @@ func testProxy(t *testing.T, k *Kafka) {
 			t.Errorf("fired: %+v", f)
 		}
 	case <-time.After(time.Minute):
-		t.Fatalf("no fault fired: %+v", board.Faults())
+		t.Fatalf("no fault fired: %+v", board.FaultStatuses())
 	}
 	records := take(t, c, 3)
 	if err := c.CommitRecords(t.Context(), records...); err != nil {

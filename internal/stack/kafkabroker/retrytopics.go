@@ -54,10 +54,10 @@ func (s *Stream) addRetryTopicRecords(ctx context.Context, admin *kadm.Client, l
 			c := &list[at]
 			pending, withoutOffset, _ := s.retryTopics.countPending(g, []kadm.TopicDetail{t})
 			if added || !counted {
-				c.Pending, c.WithoutOffset = c.Pending+pending, append(c.WithoutOffset, withoutOffset...)
+				c.Pending, c.PendingWithoutOffset = c.Pending+pending, append(c.PendingWithoutOffset, withoutOffset...)
 			}
 			if pending > 0 {
-				c.Delay = maxRetryTopicWait
+				c.MaxRetryDelay = maxRetryTopicWait
 			}
 		}
 	}

@@ -18,7 +18,7 @@ func testParked(t *testing.T, k *Kafka) {
 				list, err := s.Consumers(t.Context())
 				got := ""
 				for _, c := range list {
-					got += fmt.Sprintf("%s: %d for %v", c.Name, c.Pending, c.Delay)
+					got += fmt.Sprintf("%s: %d for %v", c.Name, c.Pending, c.MaxRetryDelay)
 				}
 				if err != nil || got != want {
 					t.Errorf("got %q, %v, want %q", got, err, want)

@@ -30,8 +30,8 @@ func (n *NATS) startChild(ctx context.Context, o server.Options) error {
 	c := &childProcess{config: newServerConfig(store)}
 	argv, env := o.Role(Role)
 	c.spec = proc.Spec{
-		Name: "nats", Argv: argv, Env: append(os.Environ(), env...), Log: filepath.Join(o.Dir, logFile), MaxLog: o.MaxLog, Guard: o.Guard,
-		Secrets: []string{c.config.Password, c.config.SystemPassword}, Stdin: true, Stdout: true,
+		Name: "nats", Argv: argv, Env: append(os.Environ(), env...), LogPath: filepath.Join(o.Dir, logFile), MaxLogBytes: o.MaxLog, Guard: o.Guard,
+		Secrets: []string{c.config.Password, c.config.SystemPassword}, PipeStdin: true, PipeStdout: true,
 	}
 	if err := c.Restart(ctx); err != nil {
 		return err

@@ -31,8 +31,8 @@ func (n *NATS) startContainer(ctx context.Context, o server.Options) error {
 	}
 	container, err := server.StartContainer(ctx, o.Engine, engine.Spec{
 		Name: "nats", Image: o.Image, Command: []string{"--config", containerConfigPath}, Ports: map[int]int{nats.DefaultPort: 0},
-		Files: map[string]engine.File{containerConfigPath: {Text: file, Mode: 0o644}},
-		Log:   filepath.Join(o.Dir, logFile), MaxLog: o.MaxLog, Secrets: []string{c.Password, c.SystemPassword},
+		Files:   map[string]engine.File{containerConfigPath: {Text: file, Mode: 0o644}},
+		LogPath: filepath.Join(o.Dir, logFile), MaxLogBytes: o.MaxLog, Secrets: []string{c.Password, c.SystemPassword},
 	}, func(ctx context.Context, c *engine.Container) error {
 		return server.ExpectGreeting(ctx, c.Addr(nats.DefaultPort), "", "INFO ")
 	})

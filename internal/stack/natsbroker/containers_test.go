@@ -13,7 +13,7 @@ import (
 func TestContainerNATS(t *testing.T) {
 	o := options(t)
 	var err error
-	if o.Engine, err = engine.Connect(t.Context(), engine.Options{Run: "natstest"}); err != nil {
+	if o.Engine, err = engine.Connect(t.Context(), engine.Options{RunID: "natstest"}); err != nil {
 		t.Fatal(err)
 	}
 	defer func() {

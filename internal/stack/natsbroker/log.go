@@ -64,7 +64,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 		return broker.Log{}, fmt.Errorf("the stream deletes acknowledged messages (retention %s), so the harness cannot see what was published: give the trial's stream the retention limits", config.Retention)
 	}
 	state := stream.CachedInfo().State
-	log := broker.Log{Last: state.LastSeq}
+	log := broker.Log{LastSequence: state.LastSeq}
 	for next := from; next <= state.LastSeq && state.Msgs > 0; {
 		batch, err := s.readBatch(ctx, conn, next, state.LastSeq, config.AllowDirect)
 		if err != nil {

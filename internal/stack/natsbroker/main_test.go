@@ -135,7 +135,7 @@ func testTaken(t *testing.T, n *NATS) {
 
 // testSecrets looks into the log that the tests before filled.
 func testSecrets(t *testing.T, n *NATS) {
-	text, err := os.ReadFile(n.Managed.(*childProcess).spec.Log)
+	text, err := os.ReadFile(n.Managed.(*childProcess).spec.LogPath)
 	if err != nil || len(text) == 0 {
 		t.Fatalf("the log: %d bytes, %v", len(text), err)
 	}

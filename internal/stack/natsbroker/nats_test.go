@@ -29,7 +29,7 @@ func publish(t *testing.T, n *NATS, s *Stream, data string) {
 
 func testStreams(t *testing.T, n *NATS) {
 	s := freshStream(t, n, "orders.*", "payments")
-	if log, err := s.Log(t.Context(), 1); err != nil || len(log.Messages) != 0 || log.Last != 0 {
+	if log, err := s.Log(t.Context(), 1); err != nil || len(log.Messages) != 0 || log.LastSequence != 0 {
 		t.Fatalf("an empty stream holds %+v, %v", log, err)
 	}
 	if got := s.Topic(); got != "payments" {
@@ -66,8 +66,8 @@ func testStreams(t *testing.T, n *NATS) {
 		}
 	}
 	log, err := s.Log(t.Context(), 0)
-	if err != nil || len(log.Messages) != count-4 || log.Last != count || !slices.Equal(log.Missing, []uint64{1, 2, count - 1, count}) {
-		t.Errorf("with gaps: %d messages up to %d, gone %v, %v", len(log.Messages), log.Last, log.Missing, err)
+	if err != nil || len(log.Messages) != count-4 || log.LastSequence != count || !slices.Equal(log.Missing, []uint64{1, 2, count - 1, count}) {
+		t.Errorf("with gaps: %d messages up to %d, gone %v, %v", len(log.Messages), log.LastSequence, log.Missing, err)
 	}
 	if log, err = s.Log(t.Context(), count-3); err != nil || len(log.Messages) != 2 || !slices.Equal(log.Missing, []uint64{count - 1, count}) {
 		t.Errorf("from the end: %+v, %v", log, err)
@@ -105,7 +105,7 @@ func testTheirs(t *testing.T, n *NATS) {
 	if list, err := s.Consumers(t.Context()); err != nil || list != nil {
 		t.Errorf("before it is made it has the consumers %v, %v", list, err)
 	}
-	if err != nil || log.Last != 0 || s.ForceRedelivery(t.Context(), time.Second) != nil {
+	if err != nil || log.LastSequence != 0 || s.ForceRedelivery(t.Context(), time.Second) != nil {
 		t.Errorf("before it is made it holds %+v, %v", log, err)
 	}
 	_, js, _ := n.currentConnections()

@@ -117,11 +117,11 @@ func (c *cluster) start(ctx context.Context) error {
 func (c *cluster) Restart(ctx context.Context) error {
 	argv := append([]string{filepath.Join(c.binaries.dir, "postgres"), "-D", c.dataDir, "-p", strconv.Itoa(c.port)}, settingFlags(serverSettings(), c.Settings)...)
 	return c.Start(ctx, proc.Spec{
-		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), Log: filepath.Join(c.Dir, logFileName), MaxLog: c.MaxLog,
+		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), LogPath: filepath.Join(c.Dir, logFileName), MaxLogBytes: c.MaxLog,
 		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
 		// Each backend process starts its own Unix session and clears its environment. So the harness can find the
 		// backends only as children of the server process.
-		Tree: true,
+		KillsTree: true,
 	}, func(ctx context.Context, p *proc.Process) error {
 		return server.PollUntilReady(ctx, p, func() error { return c.checkReady(p.Pid()) })
 	})

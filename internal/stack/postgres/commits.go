@@ -19,9 +19,9 @@ const commitSlotPrefix = "outboxtest_commits_"
 
 // Commit is a transaction as the write-ahead log records it.
 type Commit struct {
-	// Position is the location of the commit record in the write-ahead log. Transactions become visible in the
+	// WALPosition is the location of the commit record in the write-ahead log. Transactions become visible in the
 	// order of these positions.
-	Position int64
+	WALPosition int64
 	// At is the time of the commit, converted to this machine's clock.
 	At time.Time
 	// Changes lists the changed rows in the order of the write-ahead log. Rows of the system catalog are left out.
@@ -64,7 +64,7 @@ func (d *Database) Commits(ctx context.Context) (list []Commit, err error) {
 	var current Commit
 	for rows.Next() {
 		var data []byte
-		if err := rows.Scan(&current.Position, &data); err != nil {
+		if err := rows.Scan(&current.WALPosition, &data); err != nil {
 			return nil, fmt.Errorf("read the commits of the database %s: %w", d.Name, err)
 		}
 		if change, ok := parseChange(string(data)); ok {

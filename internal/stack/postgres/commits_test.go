@@ -63,8 +63,8 @@ func testCommits(t *testing.T, p *Server) {
 				t.Errorf("transaction %d has %q, want %q", i, change, want[i][j])
 			}
 		}
-		if c.Position <= last.Position || c.At.Before(last.At) || time.Since(c.At) > time.Minute {
-			t.Errorf("transaction %d committed at %v, position %d, behind one at %v, position %d", i, c.At, c.Position, last.At, last.Position)
+		if c.WALPosition <= last.WALPosition || c.At.Before(last.At) || time.Since(c.At) > time.Minute {
+			t.Errorf("transaction %d committed at %v, position %d, behind one at %v, position %d", i, c.At, c.WALPosition, last.At, last.WALPosition)
 		}
 		last = c
 	}

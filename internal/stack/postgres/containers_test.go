@@ -15,7 +15,7 @@ import (
 
 // A server in a container must behave like one on this machine.
 func TestContainerPostgres(t *testing.T) {
-	e, err := engine.Connect(t.Context(), engine.Options{Run: "postgres"})
+	e, err := engine.Connect(t.Context(), engine.Options{RunID: "postgres"})
 	if err != nil {
 		t.Fatal(err)
 	}

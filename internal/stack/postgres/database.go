@@ -103,8 +103,8 @@ func queryList[T any](ctx context.Context, d *Database, rowsDescription, sql str
 // Backend is a session in the database that does not belong to the harness.
 type Backend struct {
 	PID uint32
-	// XactStart is when the session's transaction began. It is nil outside a transaction.
-	XactStart *time.Time
+	// TransactionStart is when the session's transaction began. It is nil outside a transaction.
+	TransactionStart *time.Time
 	// State is the state column of pg_stat_activity, for example "idle in transaction".
 	State string
 	// ClientPort is the client's TCP port, or 0 for a Unix socket.

@@ -24,8 +24,8 @@ const (
 )
 
 // Undoers returns this package's cleanup functions by task name, for [proc.GuardMain].
-func Undoers() map[string]proc.Undoer {
-	return map[string]proc.Undoer{
+func Undoers() map[string]proc.CleanupFunc {
+	return map[string]proc.CleanupFunc{
 		undoRemoveSharedMemory: func(_ context.Context, data string) error { return removeSharedMemory(data) },
 		undoDropDatabase: server.Undoer(func(ctx context.Context, database server.Resource) error {
 			config, err := pgx.ParseConfig(database.URL)

@@ -94,14 +94,14 @@ func testBackends(t *testing.T, p *Server) {
 	}
 	b := list[0]
 	_, port, _ := strings.Cut(target.PgConn().Conn().LocalAddr().String(), ":")
-	if b.ApplicationName != "relay" || b.PID != target.PgConn().PID() || b.XactStart == nil || b.State != "idle in transaction" ||
+	if b.ApplicationName != "relay" || b.PID != target.PgConn().PID() || b.TransactionStart == nil || b.State != "idle in transaction" ||
 		itoa(b.ClientPort) != port || b.Type != "client backend" {
 		t.Errorf("got %+v", b)
 	}
 	if _, err := target.Exec(t.Context(), "ROLLBACK"); err != nil {
 		t.Fatal(err)
 	}
-	if list, err = db.Backends(t.Context()); err != nil || len(list) != 1 || list[0].XactStart != nil {
+	if list, err = db.Backends(t.Context()); err != nil || len(list) != 1 || list[0].TransactionStart != nil {
 		t.Errorf("after the rollback: %+v, %v", list, err)
 	}
 }

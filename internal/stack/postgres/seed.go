@@ -99,7 +99,7 @@ func (c *cluster) runAsServerUser(ctx context.Context, argv ...string) error {
 	name := filepath.Base(argv[0])
 	// A backend of initdb that dies from a signal, even SIGTERM, leaves its files in /dev/shm.
 	return server.Run(ctx, proc.Spec{
-		Name: name, Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), Log: filepath.Join(c.Dir, name+".log"),
+		Name: name, Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), LogPath: filepath.Join(c.Dir, name+".log"),
 		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
 	}, helperProgramGracePeriod)
 }

@@ -11,8 +11,8 @@ import (
 // position is 0 if the server reports none.
 type Slot struct {
 	Name string
-	// Active means that a client is streaming from the slot.
-	Active bool
+	// IsActive means that a client is streaming from the slot.
+	IsActive bool
 	// Confirmed is the slot's confirmed_flush_lsn: the client has confirmed everything before this position.
 	// Restart is the slot's restart_lsn: the server keeps the write-ahead log from this position on. Retained is
 	// the size of the log that the server keeps for this slot, in bytes.

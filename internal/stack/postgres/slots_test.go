@@ -41,7 +41,7 @@ func testSlots(t *testing.T, p *Server) {
 	if err != nil || len(list) != 1 {
 		t.Fatalf("got %v, %v", list, err)
 	}
-	if s := list[0]; s.Name != "watched" || s.Active || s.Confirmed != made || s.Restart == 0 || s.Restart > made || s.Retained < second-s.Restart {
+	if s := list[0]; s.Name != "watched" || s.IsActive || s.Confirmed != made || s.Restart == 0 || s.Restart > made || s.Retained < second-s.Restart {
 		t.Errorf("got %+v, made at %d", s, made)
 	}
 	write(t, db, "SELECT pg_replication_slot_advance('watched', pg_current_wal_lsn())")

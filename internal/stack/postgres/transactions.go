@@ -12,13 +12,13 @@ import (
 // transaction's first record until the transaction ends.
 type OpenTransaction struct {
 	ID string
-	// Foreign means that the transaction belongs to another database or to the server itself.
-	Foreign bool
-	// Prepared means that the transaction waits for the second phase of its commit.
-	Prepared bool
-	// Tables is a comma-separated list of the tables on which the transaction holds a lock stronger than a read
+	// IsFromOtherDatabase means that the transaction belongs to another database or to the server itself.
+	IsFromOtherDatabase bool
+	// IsPrepared means that the transaction waits for the second phase of its commit.
+	IsPrepared bool
+	// LockedTables is a comma-separated list of the tables on which the transaction holds a lock stronger than a read
 	// lock. It is filled only for sessions of this database.
-	Tables string
+	LockedTables string
 }
 
 // OpenTransactions lists the open transactions of the whole server.

@@ -67,7 +67,7 @@ func (c *childProcesses) startMapperAndServer(ctx context.Context, r *RabbitMQ) 
 	// The mapper must listen first, or the server starts one of its own.
 	if err := c.portMapper.Start(ctx, proc.Spec{
 		Name: portMapperProgram, Argv: []string{c.programs.portMapperPath, "-port", strconv.Itoa(c.ports.epmdPort), "-address", "127.0.0.1"},
-		Env: c.environment(), Log: c.logPath, MaxLog: c.options.MaxLog, Guard: c.options.Guard,
+		Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLog, Guard: c.options.Guard,
 	}, server.WhenListening(server.Loopback(c.ports.epmdPort))); err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (c *childProcesses) writeConfig(_ context.Context, vhosts []string) error {
 // kill, as it would after a real crash.
 func (c *childProcesses) Restart(ctx context.Context) error {
 	return c.Start(ctx, proc.Spec{
-		Name: serverProgram, Argv: []string{c.programs.startScriptPath}, Dir: c.dir, Env: c.environment(), Log: c.logPath, MaxLog: c.options.MaxLog,
+		Name: serverProgram, Argv: []string{c.programs.startScriptPath}, Dir: c.dir, Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLog,
 		Guard: c.options.Guard, Secrets: []string{c.password, c.erlangCookie},
 	}, func(ctx context.Context, p *proc.Process) error {
 		if err := server.WhenListening(server.Loopback(c.ports.amqpPort))(ctx, p); err != nil {

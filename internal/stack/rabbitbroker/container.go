@@ -28,9 +28,9 @@ func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
 	var err error
 	b.Containerized, err = server.StartContainer(ctx, o.Engine, engine.Spec{
 		Name: "rabbitmq", Image: o.Image, Ports: map[int]int{defaultPort: 0, managementPort: 0},
-		Env:   []string{"RABBITMQ_LOGS=-"},
-		Files: map[string]engine.File{containerConfigPath: b.configFile(nil), containerPluginsPath: {Text: []byte(enabledPlugins), Mode: 0o644}},
-		Log:   filepath.Join(o.Dir, "rabbitmq.log"), MaxLog: o.MaxLog, Secrets: []string{b.password},
+		Env:     []string{"RABBITMQ_LOGS=-"},
+		Files:   map[string]engine.File{containerConfigPath: b.configFile(nil), containerPluginsPath: {Text: []byte(enabledPlugins), Mode: 0o644}},
+		LogPath: filepath.Join(o.Dir, "rabbitmq.log"), MaxLogBytes: o.MaxLog, Secrets: []string{b.password},
 	}, func(ctx context.Context, c *engine.Container) error {
 		if r.api == nil {
 			r.setManagedAddresses(c.Addr(defaultPort), c.Addr(managementPort), b.password)

@@ -17,7 +17,7 @@ import (
 func TestContainerRabbitMQ(t *testing.T) {
 	o := options(t)
 	var err error
-	if o.Engine, err = engine.Connect(t.Context(), engine.Options{Run: "rabbittest"}); err != nil {
+	if o.Engine, err = engine.Connect(t.Context(), engine.Options{RunID: "rabbittest"}); err != nil {
 		t.Fatal(err)
 	}
 	defer func() {

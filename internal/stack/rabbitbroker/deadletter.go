@@ -87,7 +87,7 @@ func (s *Stream) addDelayedMessages(ctx context.Context, queues []queue, message
 		for i := range consumers {
 			if delay, reaches := to[consumers[i].Name]; reaches && consumers[i].Name != q.Name {
 				consumers[i].Pending += messageCounts[q.Name]
-				consumers[i].Delay = max(consumers[i].Delay, delay)
+				consumers[i].MaxRetryDelay = max(consumers[i].MaxRetryDelay, delay)
 			}
 		}
 	}

@@ -49,12 +49,12 @@ func testReturns(t *testing.T, r *RabbitMQ) {
 			t.Fatal(err)
 		}
 		publish(t, ch, "", c.name, "another")
-		want := broker.Consumer{Name: "kitchen", Durable: true, Delay: c.delay}
+		want := broker.Consumer{Name: "kitchen", Durable: true, MaxRetryDelay: c.delay}
 		if c.delay > 0 {
 			want.Pending = 2
 		}
 		got := consumersOf(t, s)
-		if len(got) != 1 || got[0].Name != want.Name || got[0].Pending != want.Pending || got[0].Delay != want.Delay {
+		if len(got) != 1 || got[0].Name != want.Name || got[0].Pending != want.Pending || got[0].MaxRetryDelay != want.MaxRetryDelay {
 			t.Errorf("%s: got %+v, want %+v", c.name, got, want)
 		}
 		if _, err := ch.QueuePurge(c.name, false); err != nil {
@@ -104,7 +104,7 @@ func deliveries(t *testing.T, s *Stream, queue string, most int) (times int) {
 }
 
 func testQuorum(t *testing.T, r *RabbitMQ) {
-	s := freshStream(t, r, broker.Layout{Queues: []string{"classic", "usual", "few"}, Quorum: map[string]int{"usual": 0, "few": 2}})
+	s := freshStream(t, r, broker.Layout{Queues: []string{"classic", "usual", "few"}, DeliveryLimitByQuorumQueue: map[string]int{"usual": 0, "few": 2}})
 	queues, err := r.api.listQueues(t.Context(), s.Name())
 	if err != nil {
 		t.Fatal(err)

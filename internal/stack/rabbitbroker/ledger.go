@@ -111,13 +111,13 @@ func (l *ledger) forgetMarker(id string) {
 func (l *ledger) logFrom(position uint64) broker.Log {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	log := broker.Log{Last: uint64(len(l.entries))}
-	for i := max(position, 1); i <= log.Last; i++ {
+	log := broker.Log{LastSequence: uint64(len(l.entries))}
+	for i := max(position, 1); i <= log.LastSequence; i++ {
 		switch e := l.entries[i-1]; {
 		case e.isGap:
 			log.Missing = append(log.Missing, i)
 		case e.publication.outcome == outcomeUndecided:
-			log.Last, log.Incomplete = i-1, true
+			log.LastSequence, log.IsIncomplete = i-1, true
 		case e.publication.outcome == outcomeRefused:
 		case e.isUnroutable:
 			log.Unroutable = append(log.Unroutable, e.message)

@@ -51,7 +51,7 @@ func testCrash(t *testing.T, r *RabbitMQ, g *proc.Guard) {
 	if got := consumersOf(t, s); len(got) != 1 || got[0].Pending != 3 {
 		t.Errorf("the queue holds %+v", got)
 	}
-	if log := logOf(t, freshStream(t, r, broker.Layout{}), 0); log.Last != 0 {
+	if log := logOf(t, freshStream(t, r, broker.Layout{}), 0); log.LastSequence != 0 {
 		t.Errorf("a stream that was made ahead of the crash holds %+v", log)
 	}
 }

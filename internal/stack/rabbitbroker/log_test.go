@@ -22,7 +22,7 @@ func testLog(t *testing.T, r *RabbitMQ) {
 	if s.Topic() != "orders" || !slices.Equal(s.Topics(), []string{"orders", "amq.topic"}) {
 		t.Errorf("publish to %s of %v", s.Topic(), s.Topics())
 	}
-	if log := logOf(t, s, 0); log.Last != 0 || len(log.Messages) > 0 {
+	if log := logOf(t, s, 0); log.LastSequence != 0 || len(log.Messages) > 0 {
 		t.Fatalf("an empty virtual host holds %+v", log)
 	}
 	ch := client(t, s)
@@ -43,8 +43,8 @@ func testLog(t *testing.T, r *RabbitMQ) {
 		return all
 	}
 	want := []entry{{1, "orders", "order.placed", "a"}, {2, "amq.topic", "k", "b"}, {3, "kitchen", "kitchen", "c"}, {5, "orders", "", "e"}}
-	if got := short(log.Messages); !slices.Equal(got, want) || log.Last != 5 || len(log.Missing) > 0 {
-		t.Errorf("the log holds %v up to %d, gone %v", got, log.Last, log.Missing)
+	if got := short(log.Messages); !slices.Equal(got, want) || log.LastSequence != 5 || len(log.Missing) > 0 {
+		t.Errorf("the log holds %v up to %d, gone %v", got, log.LastSequence, log.Missing)
 	}
 	if got := short(log.Unroutable); !slices.Equal(got, []entry{{4, "amq.fanout", "nowhere", "d"}}) {
 		t.Errorf("unroutable are %v", got)

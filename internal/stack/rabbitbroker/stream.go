@@ -37,7 +37,7 @@ func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Strea
 	if err != nil {
 		return nil, err
 	}
-	s := &Stream{vhost: v, topics: slices.Clone(l.Topics), exchangeType: cmp.Or(l.ExchangeType, amqp.ExchangeTopic), queues: slices.Clone(l.Queues), deliveryLimitByQuorumQueue: l.Quorum}
+	s := &Stream{vhost: v, topics: slices.Clone(l.Topics), exchangeType: cmp.Or(l.ExchangeType, amqp.ExchangeTopic), queues: slices.Clone(l.Queues), deliveryLimitByQuorumQueue: l.DeliveryLimitByQuorumQueue}
 	if len(s.topics) == 0 {
 		s.topics = []string{defaultExchange}
 	}

@@ -17,7 +17,7 @@ type Resource struct {
 
 // Undoer wraps a function that drops a resource, so that the guard process can call it as a cleanup task. The
 // wrapper refuses to drop anything whose name does not begin with [NamePrefix].
-func Undoer(drop func(context.Context, Resource) error) proc.Undoer {
+func Undoer(drop func(context.Context, Resource) error) proc.CleanupFunc {
 	return func(ctx context.Context, arg string) error {
 		var t Resource
 		if err := json.Unmarshal([]byte(arg), &t); err != nil {
@@ -36,5 +36,5 @@ func RegisterUndo(g *proc.Guard, kind, arg string) (release func(), err error) {
 	if g == nil {
 		return func() {}, nil
 	}
-	return g.Undo(kind, arg)
+	return g.RegisterCleanup(kind, arg)
 }

@@ -29,7 +29,7 @@ func startChild(ctx context.Context, in java.Installation, o server.Options, fla
 		}
 		c.addr = server.Loopback(ports[0])
 		return c.Start(ctx, proc.Spec{
-			Name: "elasticmq", Log: filepath.Join(o.Dir, "elasticmq.log"), MaxLog: o.MaxLog, Guard: o.Guard,
+			Name: "elasticmq", LogPath: filepath.Join(o.Dir, "elasticmq.log"), MaxLogBytes: o.MaxLog, Guard: o.Guard,
 			Argv: in.Command(append(flags, "-Dconfig.file="+file), "org.elasticmq.server.Main"),
 		}, c.awaitReady)
 	})

@@ -20,7 +20,7 @@ import (
 // The log has what was accepted, whatever became of it in the queue.
 func testLog(t *testing.T, s *SQS) {
 	stream := freshStream(t, s)
-	if log, err := stream.Log(t.Context(), 1); err != nil || len(log.Messages) != 0 || log.Last != 0 {
+	if log, err := stream.Log(t.Context(), 1); err != nil || len(log.Messages) != 0 || log.LastSequence != 0 {
 		t.Fatalf("an empty stream holds %+v, %v", log, err)
 	}
 	c := connect(t, stream.Address(""))
@@ -45,7 +45,7 @@ func testLog(t *testing.T, s *SQS) {
 		}
 	}
 	log, err := stream.Log(t.Context(), 0)
-	if err != nil || log.Last != 3 || len(log.Messages) != 3 {
+	if err != nil || log.LastSequence != 3 || len(log.Messages) != 3 {
 		t.Fatalf("the log is %+v, %v", log, err)
 	}
 	first := log.Messages[0]

@@ -76,7 +76,7 @@ func testProxy(t *testing.T, s *SQS) {
 			t.Errorf("fired: %+v", f)
 		}
 	case <-time.After(time.Minute):
-		t.Fatalf("no fault fired: %+v", board.Faults())
+		t.Fatalf("no fault fired: %+v", board.FaultStatuses())
 	}
 	// It was processed all the same.
 	if got := bodies(t, stream, 1); got != "a b c" {

@@ -114,7 +114,7 @@ func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	}
 	last := uint64(len(l.messages))
 	first := min(max(from, 1)-1, last)
-	return broker.Log{Messages: slices.Clone(l.messages[first:]), Last: last}, nil
+	return broker.Log{Messages: slices.Clone(l.messages[first:]), LastSequence: last}, nil
 }
 
 // Drop deletes the stream's queues. A second call does nothing.

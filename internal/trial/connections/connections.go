@@ -35,16 +35,16 @@ type Monitor struct {
 	Log       *slog.Logger
 }
 
-// Backends returns the process ids of the PostgreSQL backends that have served the instance so far.
-func (m *Monitor) Backends(id faults.Instance) []uint64 {
-	return m.Board.State(id.To(faults.Postgres)).Backends
+// BackendPIDs returns the process ids of the PostgreSQL backends that have served the instance so far.
+func (m *Monitor) BackendPIDs(id faults.Instance) []uint64 {
+	return m.Board.State(id.To(faults.Postgres)).BackendIDs
 }
 
-// Quiesce waits until no backend of the trial's database is in a transaction, and then adds a `quiesced` event to
+// AwaitNoOpenTransactions waits until no backend of the trial's database is in a transaction, and then adds a `quiesced` event to
 // the history. The wait is needed because a backend can commit seconds after its client has died.
-func (m *Monitor) Quiesce(ctx context.Context) error {
+func (m *Monitor) AwaitNoOpenTransactions(ctx context.Context) error {
 	const timeout = 60 * time.Second
-	busy, err := m.AwaitNoMatchingBackend(ctx, timeout, func(b postgres.Backend) bool { return b.XactStart != nil })
+	busy, err := m.AwaitNoMatchingBackend(ctx, timeout, func(b postgres.Backend) bool { return b.TransactionStart != nil })
 	if err != nil {
 		return fmt.Errorf("wait for the backends to finish: %w", err)
 	}
@@ -78,9 +78,9 @@ func (m *Monitor) HasOrphanTransaction(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("look for transactions of dead processes: %w", err)
 	}
-	connected := m.Board.Living()[faults.Postgres]
+	connected := m.Board.LiveBackendIDs()[faults.Postgres]
 	return slices.ContainsFunc(backends, func(b postgres.Backend) bool {
-		return b.XactStart != nil && !slices.Contains(connected, uint64(b.PID))
+		return b.TransactionStart != nil && !slices.Contains(connected, uint64(b.PID))
 	}), nil
 }
 
@@ -123,10 +123,10 @@ func (m *Monitor) AwaitBlockedByLock(ctx context.Context, isWaiter func(faults.I
 		var waiters []uint64
 		for _, other := range m.Instances.All() {
 			if other.ID != holder && isWaiter(other.ID) {
-				waiters = append(waiters, m.Backends(other.ID)...)
+				waiters = append(waiters, m.BackendPIDs(other.ID)...)
 			}
 		}
-		blocked, err := m.DB.IsBlockedBy(ctx, waiters, m.Backends(holder))
+		blocked, err := m.DB.IsBlockedBy(ctx, waiters, m.BackendPIDs(holder))
 		if err != nil && ctx.Err() == nil {
 			m.Log.Debug("PostgreSQL did not say which backends wait for locks", "error", err)
 		}
@@ -137,13 +137,13 @@ func (m *Monitor) AwaitBlockedByLock(ctx context.Context, isWaiter func(faults.I
 	return false
 }
 
-// RecordBypasses records the connections to the servers that do not go through a proxy.
-func (m *Monitor) RecordBypasses(ctx context.Context) error {
+// RecordUnproxiedConnections records the connections to the servers that do not go through a proxy.
+func (m *Monitor) RecordUnproxiedConnections(ctx context.Context) error {
 	// If a client dies during its handshake, the proxy never learns the server's id for that connection. The
 	// connection then seems to bypass the proxy. NATS closes such a connection after two seconds.
 	const handshakeTimeout = 3 * time.Second
 	begin := m.Recorder.Now()
-	return m.Recorder.Until(ctx, func() (bool, error) {
+	return m.Recorder.PollUntil(ctx, func() (bool, error) {
 		bypasses, err := m.findUnproxiedConnections(ctx)
 		if err != nil {
 			return false, fmt.Errorf("look for connections that bypass the proxies: %w", err)
@@ -161,7 +161,7 @@ func (m *Monitor) findUnproxiedConnections(ctx context.Context) (list []string, 
 	if err != nil {
 		return nil, err
 	}
-	proxied := m.Board.Backends()
+	proxied := m.Board.AllBackendIDs()
 	for _, b := range backends {
 		if !slices.Contains(proxied[faults.Postgres], uint64(b.PID)) {
 			list = append(list, fmt.Sprintf("a connection to Postgres by %q", b.ApplicationName))

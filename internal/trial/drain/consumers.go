@@ -44,7 +44,7 @@ type consumerTimers struct {
 
 // consumerState returns a text that changes whenever the effects or the broker's backlog change.
 func (w *Wait) consumerState() string {
-	return fmt.Sprint(w.Ledgers.Last.Applied, w.Ledgers.Last.Backlog)
+	return fmt.Sprint(w.Ledgers.LastSnapshot.AppliedEffects, w.Ledgers.LastSnapshot.Backlog)
 }
 
 // forceRedelivery asks the broker to redeliver the unacknowledged messages early. It asks once after each period
@@ -52,7 +52,7 @@ func (w *Wait) consumerState() string {
 // without waiting for the full acknowledgement timeout. A trial with a forced redelivery cannot prove a new
 // violation. It can only confirm a violation that is already proven.
 func (w *Wait) forceRedelivery(ctx context.Context, lastUnhealthy time.Time, healthy bool) error {
-	c, last := &w.consumerTimers, &w.Ledgers.Last
+	c, last := &w.consumerTimers, &w.Ledgers.LastSnapshot
 	unacked := int64(0)
 	for _, b := range last.Backlog {
 		if !b.Abandoned {
@@ -70,7 +70,7 @@ func (w *Wait) forceRedelivery(ctx context.Context, lastUnhealthy time.Time, hea
 		return nil
 	}
 	c.lastUnhealthyAtForcedRedelivery = lastUnhealthy
-	if !w.Policy.Recheck {
+	if !w.Policy.IsRecheck {
 		w.drain.shortenedAckWait = max(w.drain.shortenedAckWait, last.AckWait, last.LongestBackoff)
 	}
 	return w.requestRedelivery(ctx, shortAckTimeout-idleTimeBeforeForcedRedelivery)
@@ -83,8 +83,8 @@ func (w *Wait) noteConsumersAvailable() {
 	if c.availableSince.Before(w.stopwatch.HealthySince) {
 		c.availableSince = time.Time{}
 	}
-	if c.availableSince.IsZero() && (w.consumersConnected() || w.stopwatch.HealthyTime() > history.MaxAbsence) {
-		c.availableSince = w.stopwatch.Now
+	if c.availableSince.IsZero() && (w.consumersConnected() || w.stopwatch.HealthyTime() > history.MaxTimeToConnect) {
+		c.availableSince = w.stopwatch.RoundStart
 	}
 }
 
@@ -100,12 +100,12 @@ func (w *Wait) consumersAvailableTime() time.Duration {
 // trial. After a redelivery the timeout is longer, because a slow consumer may be about to apply the duplicate.
 func (w *Wait) redeliveryTimeout() time.Duration {
 	const affordable = 3 * time.Second
-	timeout := 2 * w.Ledgers.Last.AckWait
+	timeout := 2 * w.Ledgers.LastSnapshot.AckWait
 	if !w.Policy.FullAckWait {
 		timeout = min(timeout, affordable)
 	}
 	timeout = max(timeout, minEventApplyTime)
-	if w.Ledgers.Last.RedeliveredCount > 0 {
+	if w.Ledgers.LastSnapshot.RedeliveredCount > 0 {
 		timeout = max(timeout, w.Policy.LostEventTimeout())
 	}
 	return timeout
@@ -116,15 +116,15 @@ func (w *Wait) redeliveryTimeout() time.Duration {
 // can take. This limit is shorter in a recheck. It is also shorter after a forced redelivery, because the
 // violation must then be proven by another trial with FullAckWait.
 func (w *Wait) areConsumersStuck(unapplied int) bool {
-	c, last := &w.consumerTimers, &w.Ledgers.Last
+	c, last := &w.consumerTimers, &w.Ledgers.LastSnapshot
 	if unapplied != c.missingEffectCount || c.noProgressSince.Before(w.stopwatch.HealthySince) || last.HasOpenBrokerTransaction {
-		c.missingEffectCount, c.noProgressSince = unapplied, w.stopwatch.Now
+		c.missingEffectCount, c.noProgressSince = unapplied, w.stopwatch.RoundStart
 	}
 	timeout := max(wait.MinStuckConsumerTimeout, w.Policy.LostEventTimeout(), 2*last.AckWait, w.Health.DeadConnectionTimeout(faults.Consumer))
-	if w.Policy.Recheck || w.drain.shortenedAckWait > 0 {
+	if w.Policy.IsRecheck || w.drain.shortenedAckWait > 0 {
 		timeout /= wait.RecheckTimeoutDivisor
 	}
-	return w.stopwatch.Since(c.noProgressSince) >= timeout+last.LongestDeliveryDelay && w.consumersAvailableTime() >= wait.DeadlinesUntilLoss*w.Policy.ScaledDeadline().Time &&
+	return w.stopwatch.Since(c.noProgressSince) >= timeout+last.LongestDeliveryDelay && w.consumersAvailableTime() >= wait.DeadlinesUntilLoss*w.Policy.DeadlineForLostEvent().Time &&
 		!w.Instances.AnyMissedReadyTimeout(faults.Consumer) && w.Ledgers.DescribeBacklog() != ""
 }
 
@@ -141,6 +141,6 @@ func (w *Wait) consumersTimedOut(healthy bool) bool {
 	if c.backlogEmptySince.IsZero() {
 		c.backlogEmptySince = w.Recorder.Now()
 	}
-	return w.stopwatch.Since(c.backlogEmptySince) >= max(minEventApplyTime, wait.DeadlinesUntilLoss*w.Policy.ScaledDeadline().Time) &&
+	return w.stopwatch.Since(c.backlogEmptySince) >= max(minEventApplyTime, wait.DeadlinesUntilLoss*w.Policy.DeadlineForLostEvent().Time) &&
 		w.stopwatch.HealthyTime() >= w.Policy.ShortenIfRecheck(w.Health.DeadConnectionTimeout(faults.Consumer))
 }

@@ -23,27 +23,27 @@ func TestAConsumersTimeStartsWhenItConnects(t *testing.T) {
 	}{
 		{"there", 0, wait.DeadlinesUntilLoss * promise},
 		{"slow to start", 20 * time.Second, 20*time.Second + wait.DeadlinesUntilLoss*promise},
-		{"never there", time.Hour, history.MaxAbsence + wait.DeadlinesUntilLoss*promise},
+		{"never there", time.Hour, history.MaxTimeToConnect + wait.DeadlinesUntilLoss*promise},
 	} {
 		runInFakeTime(t, test.name, func(t *testing.T) {
 			for _, held := range []bool{false, true} {
 				c := &clock{at: time.Unix(0, 0), step: 10 * time.Millisecond}
 				l := ledger.Snapshot{
-					Log:     []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
-					Backlog: []properties.Backlog{{Consumer: "kitchen"}},
+					BrokerLog: []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
+					Backlog:   []properties.Backlog{{Consumer: "kitchen"}},
 				}
 				ends := test.ends
 				if held { // everything is applied, and what was not acknowledged may come again
-					l.Committed = []properties.Row{{Order: "o1"}}
-					l.Applied = []properties.Effect{{EventID: "e1", Consumer: "kitchen", Count: 1}}
+					l.CommittedRows = []properties.Row{{Order: "o1"}}
+					l.AppliedEffects = []properties.Effect{{EventID: "e1", Consumer: "kitchen", Count: 1}}
 					l.Backlog[0].Unacked = 1
 					l.AckWait = time.Minute
 					ends = test.ends - wait.DeadlinesUntilLoss*promise + 3*time.Second
 				}
 				d := newTestWait(t, c, l, targets.Drain{Seconds: promise.Seconds()})
 				d.Ledgers.Consumers = []string{"kitchen"}
-				begin := d.stopwatch.Now
-				d.consumersConnected = func() bool { return d.stopwatch.Now.Sub(begin) >= test.away }
+				begin := d.stopwatch.RoundStart
+				d.consumersConnected = func() bool { return d.stopwatch.RoundStart.Sub(begin) >= test.away }
 				// The relay's work does not prolong the wait.
 				d.refreshLedgers = func(context.Context) error { c.at = c.at.Add(100 * time.Millisecond); return nil }
 				if err := conclude(t.Context(), d); err != nil {
@@ -99,7 +99,7 @@ func TestARedeliveryIsForcedOnceAfterEachFault(t *testing.T) {
 		{"after no other hurt", first, true, 1, 2 * time.Second, 0},
 		{"after another hurt", second, true, 1, 2 * time.Second, 1},
 	} {
-		l.Backlog[0].Unacked, d.Ledgers.Last.AckWait = step.unacked, step.wait
+		l.Backlog[0].Unacked, d.Ledgers.LastSnapshot.AckWait = step.unacked, step.wait
 		if got := turns(step.lastUnhealthy, step.healthy); got != step.want {
 			t.Errorf("%s: hastened %d times, want %d", step.what, got, step.want)
 		}

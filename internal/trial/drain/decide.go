@@ -18,14 +18,14 @@ func (w *Wait) decideWhetherDone(ctx context.Context, out *properties.Drain, hea
 	if waits, err := w.mustWaitForPreparedTransaction(ctx, healthy); waits || err != nil {
 		return false, err
 	}
-	missing, unapplied := w.Ledgers.Outstanding()
+	missing, unapplied := w.Ledgers.CountMissingEventsAndEffects()
 	// An event that has missed its delivery deadline stays overdue, although the next wait restarts the deadline.
-	overdue := &w.drain.Overdue
-	overdue.Store(missing+unapplied > 0 && (overdue.Load() || max(out.Time, w.Health.CrashLoop().LongestDuration) > w.Policy.Deadline.Time))
-	if w.stopwatch.Now.Sub(w.lastDebugLogAt) > time.Second {
-		w.lastDebugLogAt = w.stopwatch.Now
+	overdue := &w.drain.IsDeliveryOverdue
+	overdue.Store(missing+unapplied > 0 && (overdue.Load() || max(out.Time, w.Health.CrashLoop().LongestDuration) > w.Policy.DeliveryDeadline.Time))
+	if w.stopwatch.RoundStart.Sub(w.lastDebugLogAt) > time.Second {
+		w.lastDebugLogAt = w.stopwatch.RoundStart
 		w.Log.Debug("draining", "missing", missing, "unapplied", unapplied, "polls", out.Polls, "time", out.Time,
-			"healthy", out.Healthy, "backlog", w.Ledgers.Last.Backlog, "pending", w.Ledgers.Last.Pending, "relays in flight", w.relays.requestsInFlight(),
+			"healthy", out.Healthy, "backlog", w.Ledgers.LastSnapshot.Backlog, "pending", w.Ledgers.LastSnapshot.PendingCount, "relays in flight", w.relays.requestsInFlight(),
 			"silence", w.stopwatch.Since(w.Recorder.Activity.RelayStats().LastExchangeAt))
 	}
 	budget := w.overallTimeout()
@@ -75,26 +75,26 @@ func (w *Wait) overallTimeout() time.Duration {
 	// With the default settings of client libraries, the broker aborts the open transaction of a dead client after
 	// a minute.
 	const openTransactionTimeout = 70 * time.Second
-	last := &w.Ledgers.Last
-	budget := max(minOverallTimeout, 20*w.Policy.Deadline.Time, 3*last.AckWait) + w.Instances.LongestReadyTimeout() + w.Health.CrashLoop().LongestDuration
+	last := &w.Ledgers.LastSnapshot
+	budget := max(minOverallTimeout, 20*w.Policy.DeliveryDeadline.Time, 3*last.AckWait) + w.Instances.LongestReadyTimeout() + w.Health.CrashLoop().LongestDuration
 	if last.HasOpenBrokerTransaction {
 		budget += openTransactionTimeout
 	}
-	return budget + min(last.LongestDeliveryDelay, ledger.MaxRedeliveryDelay) + w.Health.DeadConnectionTimeout(w.Publisher) + w.Health.DeadConnectionTimeout(faults.Consumer)
+	return budget + min(last.LongestDeliveryDelay, ledger.MaxRedeliveryDelay) + w.Health.DeadConnectionTimeout(w.PublisherRole) + w.Health.DeadConnectionTimeout(faults.Consumer)
 }
 
 // shouldGiveUp reports whether the wait must end without a result, and writes the reason into out.
 func (w *Wait) shouldGiveUp(out *properties.Drain, budget time.Duration, missing, unapplied int) bool {
 	elapsed, stuckSince := w.stopwatch.Elapsed(), w.consumerTimers.noProgressSince
 	switch {
-	case !out.Healthy && out.Time > max(history.MinSilence, w.Policy.LostEventTimeout()) && !w.Recorder.Activity.RelayStats().Seen:
+	case !out.Healthy && out.Time > max(history.MinTimeWithoutTraffic, w.Policy.LostEventTimeout()) && !w.Recorder.Activity.RelayStats().HasAnyExchange:
 		out.Why = "no relay has talked to Postgres or to the broker through its proxy: the relay is not running correctly, or it does not use the addresses that the harness gave it" + w.Instances.DescribeProblems()
 	case w.stopwatch.TooManyStalls():
-		out.Why = fmt.Sprintf("the harness stalled many times for more than %v: the machine is too busy", history.MinStall)
+		out.Why = fmt.Sprintf("the harness stalled many times for more than %v: the machine is too busy", history.StallThreshold)
 	// The timer that detects a stuck consumer restarts with each new effect, and at the end of a fault.
 	case elapsed > budget && (stuckSince.IsZero() || w.stopwatch.Since(stuckSince) > budget || elapsed > 2*budget):
 		out.Why = fmt.Sprintf("after %v, %d orders had no event and %d effects were missing, and no evidence shows why", budget, missing, unapplied) + w.Instances.DescribeProblems()
-		if needed := wait.DeadlinesUntilLoss * w.Policy.Deadline.Polls; missing > 0 && out.Polls > 1 && out.Polls < needed {
+		if needed := wait.DeadlinesUntilLoss * w.Policy.DeliveryDeadline.Polls; missing > 0 && out.Polls > 1 && out.Polls < needed {
 			out.Why += fmt.Sprintf("; the relay polled %d times, and proving a loss takes %d polls: shorten its interval, or lower drain.polls", out.Polls, needed)
 		}
 		out.Grace = w.Ledgers.DescribeBacklog()
@@ -110,11 +110,11 @@ func (w *Wait) shouldGiveUp(out *properties.Drain, budget time.Duration, missing
 // events are complete. If a row stays pending forever, or a request is never answered, the delivery deadline ends
 // the wait.
 func (w *Wait) isTargetIdle(out properties.Drain) bool {
-	tally, deadline, pending := w.Recorder.Activity.RelayStats(), w.Policy.Deadline, w.Ledgers.Last.Pending
-	silence, minSilence := w.stopwatch.Since(tally.LastExchangeAt), max(history.MinSilence, deadline.Time)
+	tally, deadline, pending := w.Recorder.Activity.RelayStats(), w.Policy.DeliveryDeadline, w.Ledgers.LastSnapshot.PendingCount
+	silence, minSilence := w.stopwatch.Since(tally.LastExchangeAt), max(history.MinTimeWithoutTraffic, deadline.Time)
 	// If the relay does not poll, only the elapsed time shows that the deadline has passed. A slow machine needs extra
 	// time, also for starting the relay.
-	long := max(history.MinSilence, 3*deadline.Time)
+	long := max(history.MinTimeWithoutTraffic, 3*deadline.Time)
 	deadlinePassed := out.Time > deadline.Time && (out.Polls >= deadline.Polls ||
 		min(silence, out.Time) > minSilence || out.Time > long && w.relayUptime() > long)
 	idle := w.relays.requestsInFlight() == 0 && (tally.IdlePollsSinceWork > 0 || silence > relayIdleTime)
@@ -122,7 +122,7 @@ func (w *Wait) isTargetIdle(out properties.Drain) bool {
 		idle = w.relays.requestsInFlight() == 0 && *pending == 0
 	}
 	final := w.phase != betweenSteps
-	switch applyDelay := w.ApplyDelay; {
+	switch applyDelay := w.ConsumerApplyDelay; {
 	case final && !deadlinePassed && w.drain.HasUnfiredFault():
 		return false // the fault may be waiting for an idle poll
 	case !(w.relays.haveBegunWork() && w.relays.haveResumedWork()) && min(out.Time, w.relayUptime()) < minSilence:
@@ -150,7 +150,7 @@ func (w *Wait) confirmComplete(ctx context.Context, budget time.Duration) (bool,
 	if err := w.Ledgers.ReadNow(ctx); err != nil {
 		return false, err
 	}
-	missing, unapplied := w.Ledgers.Outstanding()
+	missing, unapplied := w.Ledgers.CountMissingEventsAndEffects()
 	return missing == 0 && unapplied == 0, nil
 }
 
@@ -159,33 +159,33 @@ func (w *Wait) confirmComplete(ctx context.Context, budget time.Duration) (bool,
 // enough only in a recheck. The long wait is needed because the query can easily overlook rows that a relay has
 // claimed. If that relay has died, another relay publishes the rows when their lease expires.
 func (w *Wait) evidenceOfLostEvent(out properties.Drain, healthy bool) properties.Basis {
-	deadline, tally, last := w.Policy.ScaledDeadline(), w.Recorder.Activity.RelayStats(), &w.Ledgers.Last
-	empty := last.Pending != nil && *last.Pending == 0 && w.relays.publishesInFlight() == 0 &&
-		len(last.Log) == w.previousBrokerLogLength && tally.LastWorkAt.Equal(w.previousRelayWorkAt)
-	w.previousBrokerLogLength, w.previousRelayWorkAt = len(last.Log), tally.LastWorkAt
+	deadline, tally, last := w.Policy.DeadlineForLostEvent(), w.Recorder.Activity.RelayStats(), &w.Ledgers.LastSnapshot
+	empty := last.PendingCount != nil && *last.PendingCount == 0 && w.relays.publishesInFlight() == 0 &&
+		len(last.BrokerLog) == w.previousBrokerLogLength && tally.LastWorkAt.Equal(w.previousRelayWorkAt)
+	w.previousBrokerLogLength, w.previousRelayWorkAt = len(last.BrokerLog), tally.LastWorkAt
 	if !empty || !healthy || !out.Healthy {
 		w.outboxEmptySince = time.Time{}
 	} else if w.outboxEmptySince.IsZero() {
 		w.outboxEmptySince, w.pollsBeforeEmpty = w.Recorder.Now(), tally.IdlePolls
 	}
 	// An open transaction on the broker may hide the missing event.
-	if !out.Healthy || last.HasOpenBrokerTransaction || out.Time < w.Policy.ShortenIfRecheck(w.Health.DeadConnectionTimeout(w.Publisher)) {
+	if !out.Healthy || last.HasOpenBrokerTransaction || out.Time < w.Policy.ShortenIfRecheck(w.Health.DeadConnectionTimeout(w.PublisherRole)) {
 		return ""
 	}
 	timeout := wait.DeadlinesUntilLoss * deadline.Time
 	if !w.outboxEmptySince.IsZero() {
 		emptyFor := w.stopwatch.Since(w.outboxEmptySince)
-		enoughForRecheck := w.Policy.Recheck && emptyFor >= deadline.Time && tally.IdlePolls-w.pollsBeforeEmpty >= deadline.Polls
+		enoughForRecheck := w.Policy.IsRecheck && emptyFor >= deadline.Time && tally.IdlePolls-w.pollsBeforeEmpty >= deadline.Polls
 		if (emptyFor >= timeout || enoughForRecheck) && w.relayUptime() >= deadline.Time {
 			return properties.BasisPendingZero
 		}
 	}
-	timeout = max(timeout, wait.OutageBackoffFactor*w.Policy.Outage)
-	if !w.Policy.Recheck && w.stopwatch.Since(tally.LastConnectAt) < timeout {
+	timeout = max(timeout, wait.OutageBackoffFactor*w.Policy.LongestOutage)
+	if !w.Policy.IsRecheck && w.stopwatch.Since(tally.LastConnectAt) < timeout {
 		timeout = max(timeout, wait.MinConnectTimeout)
 	}
 	// checkerOutlook reads the whole history, so the cheap conditions come first.
-	if out.Time >= timeout && w.relayUptime() >= timeout && w.checkerOutlook(out).Shortfall() == history.NoShortfall {
+	if out.Time >= timeout && w.relayUptime() >= timeout && w.checkerOutlook(out).WhyWaitIsTooShort() == history.WaitIsLongEnough {
 		return properties.BasisPromise
 	}
 	return ""
@@ -194,16 +194,16 @@ func (w *Wait) evidenceOfLostEvent(out properties.Drain, healthy bool) propertie
 // checkerOutlook returns the data that the property checker will see if the wait ends now. The checker measures
 // backwards from the end of the current round. The result therefore includes a margin for the longest possible
 // round.
-func (w *Wait) checkerOutlook(out properties.Drain) history.Outlook {
-	return history.Outlook{
-		Events: w.Recorder.History(), Stalls: w.stopwatch.Stalls, At: w.stopwatch.Now.Sub(w.Recorder.Start), Publisher: w.Publisher,
-		Promise: w.Policy.ScaledDeadline(), Waited: out.Time, Polls: out.Polls, Margin: history.MinStall,
+func (w *Wait) checkerOutlook(out properties.Drain) history.WaitProgress {
+	return history.WaitProgress{
+		Events: w.Recorder.History(), Stalls: w.stopwatch.Stalls, At: w.stopwatch.RoundStart.Sub(w.Recorder.StartTime), Publisher: w.PublisherRole,
+		DeliveryDeadline: w.Policy.DeadlineForLostEvent(), HealthyTime: out.Time, IdlePollCount: out.Polls, StartTimeMargin: history.StallThreshold,
 	}
 }
 
 // relayUptime returns how long all relays have been able to work after their start.
 func (w *Wait) relayUptime() time.Duration {
-	return history.TimeAtWork(w.Recorder.History(), w.stopwatch.Stalls, w.Publisher, w.stopwatch.Now.Sub(w.Recorder.Start))
+	return history.TimeAtWork(w.Recorder.History(), w.stopwatch.Stalls, w.PublisherRole, w.stopwatch.RoundStart.Sub(w.Recorder.StartTime))
 }
 
 // findEndlessDuplicates returns the id of an event that the relays keep publishing forever, or an empty string. If
@@ -224,22 +224,22 @@ func (w *Wait) findEndlessDuplicates() (endless string, checkAgainIn time.Durati
 	if w.phase != endOfSegment {
 		return "", 0
 	}
-	deadline, timeout := w.Policy.Deadline.Time, w.Policy.ShortenIfRecheck(max(minDuration, w.Policy.LostEventTimeout()))
+	deadline, timeout := w.Policy.DeliveryDeadline.Time, w.Policy.ShortenIfRecheck(max(minDuration, w.Policy.LostEventTimeout()))
 	streaks, duplicates, unmarked := w.Recorder.Activity.RepeatedPublishes()
-	most := history.MinUselessTries - 1
+	most := history.MinFailedAttempts - 1
 	for _, s := range streaks {
 		// An unmarked row is published again when its lease expires, which is within the delivery deadline.
 		due := s.WasAlreadyInBrokerLog && unmarked
-		if pending := w.Ledgers.Last.Pending; pending != nil {
+		if pending := w.Ledgers.LastSnapshot.PendingCount; pending != nil {
 			due = *pending > 0
 		}
-		if s.DuplicateCount == 0 && !due || w.stopwatch.Since(s.Last) > max(deadline, 3*s.LastPublishInterval) {
+		if s.DuplicateCount == 0 && !due || w.stopwatch.Since(s.LastPublishAt) > max(deadline, 3*s.LastPublishInterval) {
 			continue
 		}
 		if checkAgainIn = max(checkAgainIn, time.Millisecond); s.DuplicateCount > 0 {
 			checkAgainIn = readInterval
 		}
-		duration := min(w.stopwatch.Since(s.FirstPublishAt), w.stopwatch.HealthyTime()) - w.stopwatch.Since(s.Last)
+		duration := min(w.stopwatch.Since(s.FirstPublishAt), w.stopwatch.HealthyTime()) - w.stopwatch.Since(s.LastPublishAt)
 		if s.DuplicateCount > most && (duration >= timeout || duration >= deadline && duplicates >= flood) {
 			endless, most = s.EventID, s.DuplicateCount
 		}

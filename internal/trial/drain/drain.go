@@ -42,16 +42,16 @@ const (
 // Config is what a [Drain] needs.
 type Config struct {
 	Policy wait.Policy
-	// Publisher is the role that takes events from the outbox to the broker. This package calls it the relay.
-	Publisher faults.Role
+	// PublisherRole is the role that takes events from the outbox to the broker. This package calls it the relay.
+	PublisherRole faults.Role
 	// ConnectsOnDemand is true if the broker's clients connect only when they have something to send.
 	ConnectsOnDemand bool
-	// ApplyDelay is the time between a consumer's acknowledgement of an event and the event's effect, as measured
+	// ConsumerApplyDelay is the time between a consumer's acknowledgement of an event and the event's effect, as measured
 	// in the fault-free run. The delay is 0 unless the consumers apply events from an inbox table.
-	ApplyDelay time.Duration
-	// IsUnreadable reports whether the history so far already shows that the trial cannot get a verdict. The
+	ConsumerApplyDelay time.Duration
+	// CannotBeJudged reports whether the history so far already shows that the trial cannot get a verdict. The
 	// function may be nil. The parameters idle and resting are explained in notes.Observations.
-	IsUnreadable func(events []properties.Event, idle, resting bool) bool
+	CannotBeJudged func(events []properties.Event, idle, resting bool) bool
 	// SkipsNextWait reports whether the workload wants to place its next order at once.
 	SkipsNextWait func() bool
 
@@ -68,11 +68,11 @@ type Config struct {
 // Drain creates each [Wait] of one trial, and holds the state that these waits share.
 type Drain struct {
 	Config
-	// Overdue is true while an event or an effect has been missing for longer than the delivery deadline. Other
+	// IsDeliveryOverdue is true while an event or an effect has been missing for longer than the delivery deadline. Other
 	// goroutines may read this field, but no other field.
-	Overdue atomic.Bool
-	// Unreadable is true once it is clear that the trial cannot get a verdict. Every wait then ends immediately.
-	Unreadable bool
+	IsDeliveryOverdue atomic.Bool
+	// IsVerdictImpossible is true once it is clear that the trial cannot get a verdict. Every wait then ends immediately.
+	IsVerdictImpossible bool
 
 	relays *relayMonitor
 	// shortenedAckWait is the longest acknowledgement timeout that a forced redelivery has cut short.
@@ -82,25 +82,25 @@ type Drain struct {
 // New returns the drain of one trial.
 func New(c Config) *Drain {
 	return &Drain{Config: c, relays: &relayMonitor{
-		role: c.Publisher, connectsOnDemand: c.ConnectsOnDemand, instances: c.Instances, recorder: c.Recorder, cpuUsageByInstance: map[faults.Instance]*cpuUsage{},
+		role: c.PublisherRole, connectsOnDemand: c.ConnectsOnDemand, instances: c.Instances, recorder: c.Recorder, cpuUsageByInstance: map[faults.Instance]*cpuUsage{},
 	}}
 }
 
 // HasUnfiredFault reports whether a scheduled fault has not fired yet.
 func (d *Drain) HasUnfiredFault() bool {
-	return slices.ContainsFunc(d.Board.Faults(), func(s wire.Status) bool { return !s.Fired() })
+	return slices.ContainsFunc(d.Board.FaultStatuses(), func(s wire.Status) bool { return !s.Fired() })
 }
 
 // WaitBetweenSteps waits for the outbox between two steps of the workload. It returns true if the remaining steps
 // should be skipped because the trial cannot get a verdict.
 func (d *Drain) WaitBetweenSteps(ctx context.Context) (giveUp bool, err error) {
 	_, _, err = d.newWait(betweenSteps).Run(ctx)
-	return d.Unreadable, err
+	return d.IsVerdictImpossible, err
 }
 
 // NewFinalWait returns the wait for the end of a segment, or of the whole trial.
 func (d *Drain) NewFinalWait() *Wait {
-	if d.Policy.DryRun {
+	if d.Policy.IsDryRun {
 		return d.newWait(endOfDryRun)
 	}
 	return d.newWait(endOfSegment)
@@ -114,22 +114,22 @@ func (d *Drain) AwaitEvent(ctx context.Context, order string, blockedByCaller fu
 	// If a relay has published one event more than maxCopies times, assume that it will not stop while the caller
 	// waits.
 	const maxCopies = 10
-	deadline, last := d.Policy.Deadline, &d.Ledgers.Last
+	deadline, last := d.Policy.DeliveryDeadline, &d.Ledgers.LastSnapshot
 	begin, pollsBefore := time.Now(), d.Recorder.Activity.RelayStats().IdlePolls
-	timeout := max(history.MinSilence, d.Policy.LostEventTimeout())
-	return d.Recorder.Until(ctx, func() (bool, error) {
+	timeout := max(history.MinTimeWithoutTraffic, d.Policy.LostEventTimeout())
+	return d.Recorder.PollUntil(ctx, func() (bool, error) {
 		if err := d.Ledgers.Refresh(ctx); err != nil {
 			return false, err
 		}
 		tally := d.Recorder.Activity.RelayStats()
 		copies, polls := 0, tally.IdlePolls-pollsBefore
-		for _, m := range last.Log {
+		for _, m := range last.BrokerLog {
 			if m.Order != "" && d.Ledgers.OrderToken(m.Order) == order {
 				copies++
 			}
 		}
 		// If a fault has prevented the order's commit, there is no event to wait for.
-		notCommitted := copies == 0 && !last.Committed.Has(order) && d.Health.AnyFaultFired() && polls > deadline.Polls
+		notCommitted := copies == 0 && !last.CommittedRows.HasOrder(order) && d.Health.AnyFaultFired() && polls > deadline.Polls
 		movedOn := tally.IdlePollsSinceWork > 0 || time.Since(tally.LastExchangeAt) > relayIdleTime
 		_, healthy, failure := d.Health.Status()
 		polledEnough := polls > 3*deadline.Polls && time.Since(begin) > deadline.Time
@@ -144,16 +144,16 @@ func (d *Drain) AwaitEvent(ctx context.Context, order string, blockedByCaller fu
 // a relay never connects or never finishes a poll.
 func (d *Drain) AwaitFirstPoll(ctx context.Context) error {
 	const pollTimeout, connectTimeout = time.Second, 5 * time.Second
-	if len(d.Instances.WithRole(d.Publisher)) == 0 {
+	if len(d.Instances.WithRole(d.PublisherRole)) == 0 {
 		return nil
 	}
 	end, connected := time.Now().Add(connectTimeout), false
-	return d.Recorder.Until(ctx, func() (bool, error) {
-		if d.IsUnreadable != nil {
+	return d.Recorder.PollUntil(ctx, func() (bool, error) {
+		if d.CannotBeJudged != nil {
 			d.relays.idleTimeBeforeConnecting() // takes the first sample of CPU usage, which a later wait needs
 		}
 		tally := d.Recorder.Activity.RelayStats()
-		if tally.Seen && !connected {
+		if tally.HasAnyExchange && !connected {
 			end, connected = time.Now().Add(pollTimeout), true
 		}
 		return tally.IdlePolls > 0 || connected && time.Since(tally.LastExchangeAt) > relayIdleTime || time.Now().After(end), nil

@@ -44,7 +44,7 @@ func (w *Wait) mustWaitForPreparedTransaction(ctx context.Context, healthy bool)
 		return false, nil
 	}
 	if p.firstSeenAt.IsZero() {
-		p.firstSeenAt = w.stopwatch.Now
+		p.firstSeenAt = w.stopwatch.RoundStart
 	}
 	if !p.wasOpenInLastRound { // the history must show what the transaction committed before the deadline starts
 		if err := w.Ledgers.ReadNow(ctx); err != nil {

@@ -25,18 +25,18 @@ type relayMonitor struct {
 // harness must report. If no relay has ever used its proxies, the relays may be connecting directly to the
 // servers.
 func (r *relayMonitor) areRunningAndUseProxies() bool {
-	return r.recorder.Activity.RelayStats().Seen && r.instances.AllReady(r.role)
+	return r.recorder.Activity.RelayStats().HasAnyExchange && r.instances.AllReady(r.role)
 }
 
 // haveBegunWork reports whether every relay has begun to work. A relay cannot publish a duplicate before it has begun
 // to work.
 func (r *relayMonitor) haveBegunWork() bool {
 	return !r.instances.Any(r.role, func(in *target.Instance) bool {
-		toPostgres := in.Link(faults.Postgres)
+		toPostgres := in.LinkState(faults.Postgres)
 		if r.connectsOnDemand {
-			return len(toPostgres.Completed) == 0
+			return len(toPostgres.CompletedByLabel) == 0
 		}
-		return !relayHasBegunWork(toPostgres, in.Link(faults.Broker), r.recorder.Activity.Of(in.ID).Idle)
+		return !relayHasBegunWork(toPostgres, in.LinkState(faults.Broker), r.recorder.Activity.OfInstance(in.ID).IsIdle)
 	})
 }
 
@@ -44,25 +44,27 @@ func (r *relayMonitor) haveBegunWork() bool {
 // connect to the broker only when they have an event. Such a relay counts as working after a poll that found
 // nothing.
 func relayHasBegunWork(toPostgres, toBroker wire.LinkState, idle bool) bool {
-	return len(toPostgres.Completed) > 0 && (len(toBroker.Completed) > 0 || idle && !everConnected(toBroker))
+	return len(toPostgres.CompletedByLabel) > 0 && (len(toBroker.CompletedByLabel) > 0 || idle && !everConnected(toBroker))
 }
 
 func everConnected(s wire.LinkState) bool {
-	return s.Readable+s.Opaque+s.EverOpaque+len(s.Completed) > 0
+	return s.Readable+s.Opaque+s.TotalUndecodableConns+len(s.CompletedByLabel) > 0
 }
 
 // haveResumedWork reports whether every relay has polled or worked since its last fault or restart.
 func (r *relayMonitor) haveResumedWork() bool {
-	return !r.instances.Any(r.role, func(in *target.Instance) bool { return !r.recorder.Activity.Of(in.ID).HasResumed() })
+	return !r.instances.Any(r.role, func(in *target.Instance) bool { return !r.recorder.Activity.OfInstance(in.ID).HasResumed() })
 }
 
 // requestsInFlight returns the number of the relays' requests that have no reply yet.
-func (r *relayMonitor) requestsInFlight() int { return r.instances.Board.InFlight(string(r.role)) }
+func (r *relayMonitor) requestsInFlight() int {
+	return r.instances.Board.InFlightRequestCount(string(r.role))
+}
 
 // publishesInFlight returns the number of the relays' requests to the broker that have no reply yet.
 func (r *relayMonitor) publishesInFlight() (n int) {
 	for _, in := range r.instances.WithRole(r.role) {
-		n += in.Link(faults.Broker).InFlight
+		n += in.LinkState(faults.Broker).InFlightRequestCount
 	}
 	return n
 }
@@ -75,7 +77,7 @@ func (r *relayMonitor) publishesInFlight() (n int) {
 func (r *relayMonitor) idleTimeBeforeConnecting() time.Duration {
 	var times []time.Duration
 	for _, in := range r.instances.WithRole(r.role) {
-		if everConnected(in.Link(faults.Postgres)) {
+		if everConnected(in.LinkState(faults.Postgres)) {
 			continue
 		}
 		u := cmp.Or(r.cpuUsageByInstance[in.ID], &cpuUsage{})
@@ -105,7 +107,7 @@ func (u *cpuUsage) sample(in *target.Instance, now time.Time) {
 		return
 	}
 	busy, known := in.BusyTime()
-	if worked := busy - u.totalBusyTime; !known || !in.Status().StartOver || passed > maxInterval || worked < 0 || worked > passed/2 {
+	if worked := busy - u.totalBusyTime; !known || !in.Status().IsStartupOver || passed > maxInterval || worked < 0 || worked > passed/2 {
 		u.idleSince = now
 	}
 	u.totalBusyTime, u.sampledAt = busy, now

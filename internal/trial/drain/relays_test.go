@@ -25,7 +25,7 @@ import (
 
 // A second replica that connects to the broker only for an event would hold every wait up for five seconds.
 func TestARelayHasBegunWithoutTheBrokerWhenItFindsNothing(t *testing.T) {
-	used, connecting, unused := wire.LinkState{Completed: map[string]int{"connect": 1}}, wire.LinkState{Readable: 1}, wire.LinkState{}
+	used, connecting, unused := wire.LinkState{CompletedByLabel: map[string]int{"connect": 1}}, wire.LinkState{Readable: 1}, wire.LinkState{}
 	for _, c := range []struct {
 		name             string
 		postgres, broker wire.LinkState
@@ -50,18 +50,18 @@ func TestSilenceTakesItsTimeToTell(t *testing.T) {
 		one := int64(1)
 		c := &clock{at: time.Unix(0, 0), step: 10 * time.Millisecond}
 		d := newTestWait(t, c, ledger.Snapshot{
-			Committed: []properties.Row{{Order: "o1"}},
-			Log:       []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
-			Applied:   []properties.Effect{{EventID: "e1", Consumer: roles.ConsumerName, Count: 1}},
-			Backlog:   []properties.Backlog{{Consumer: roles.ConsumerName}},
-			Pending:   &one,
+			CommittedRows:  []properties.Row{{Order: "o1"}},
+			BrokerLog:      []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
+			AppliedEffects: []properties.Effect{{EventID: "e1", Consumer: roles.ConsumerName, Count: 1}},
+			Backlog:        []properties.Backlog{{Consumer: roles.ConsumerName}},
+			PendingCount:   &one,
 		}, targets.Drain{Polls: 3, Seconds: 0.2})
 		d.refreshLedgers = func(context.Context) error { c.at = c.at.Add(100 * time.Millisecond); return nil }
 		if err := conclude(t.Context(), d); err != nil {
 			t.Fatal(err)
 		}
-		if drained, _ := recordedResult(t, d.Recorder); drained.Basis != properties.BasisComplete || drained.Time < history.MinSilence {
-			t.Errorf("it ended on %s after %v; want %s after %v", drained.Basis, drained.Time, properties.BasisComplete, history.MinSilence)
+		if drained, _ := recordedResult(t, d.Recorder); drained.Basis != properties.BasisComplete || drained.Time < history.MinTimeWithoutTraffic {
+			t.Errorf("it ended on %s after %v; want %s after %v", drained.Basis, drained.Time, properties.BasisComplete, history.MinTimeWithoutTraffic)
 		}
 	})
 }
@@ -80,13 +80,13 @@ func TestARelayThatComesIsWaitedFor(t *testing.T) {
 		least, most time.Duration
 	}{
 		{"it connects", false, 20 * time.Second, 25 * time.Second, 30 * time.Second},
-		{"it never does", false, 0, history.MaxAbsence + wait.DeadlinesUntilLoss*promise, history.MaxAbsence + 2*wait.DeadlinesUntilLoss*promise},
+		{"it never does", false, 0, history.MaxTimeToConnect + wait.DeadlinesUntilLoss*promise, history.MaxTimeToConnect + 2*wait.DeadlinesUntilLoss*promise},
 		{"it is answered again", true, 20 * time.Second, 25 * time.Second, 30 * time.Second},
-		{"it never is", true, 0, history.MaxAbsence + wait.DeadlinesUntilLoss*promise, history.MaxAbsence + 2*wait.DeadlinesUntilLoss*promise},
+		{"it never is", true, 0, history.MaxTimeToConnect + wait.DeadlinesUntilLoss*promise, history.MaxTimeToConnect + 2*wait.DeadlinesUntilLoss*promise},
 	} {
 		runInFakeTime(t, c.name, func(t *testing.T) {
 			now := &clock{at: time.Unix(0, 0), step: time.Millisecond}
-			d := newTestWait(t, now, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Seconds: promise.Seconds()})
+			d := newTestWait(t, now, ledger.Snapshot{CommittedRows: []properties.Row{{Order: "o1"}}}, targets.Drain{Seconds: promise.Seconds()})
 			d.Recorder.Add(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: relay.String(), What: "started"}})
 			comes := opens
 			if c.parted {
@@ -119,9 +119,9 @@ func TestARelayThatComesIsWaitedFor(t *testing.T) {
 // The checker measures a silence by the relay's own pauses, so the wait must do the same.
 func TestASilenceIsMeasuredByTheRelaysPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for pause, want := range map[time.Duration]time.Duration{10 * time.Millisecond: history.MinSilence, 500 * time.Millisecond: 15 * time.Second} {
+		for pause, want := range map[time.Duration]time.Duration{10 * time.Millisecond: history.MinTimeWithoutTraffic, 500 * time.Millisecond: 15 * time.Second} {
 			now := &clock{at: time.Unix(0, 0), step: time.Millisecond}
-			d := newTestWait(t, now, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 3, Seconds: 0.2})
+			d := newTestWait(t, now, ledger.Snapshot{CommittedRows: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 3, Seconds: 0.2})
 			for range 2 {
 				now.at = now.at.Add(pause)
 				d.Recorder.Add(properties.Event{Kind: properties.KindWire, Wire: &properties.Wire{Link: "relay.0/postgres", What: properties.WireReply, Label: "select outbox idle"}})
@@ -192,11 +192,11 @@ func TestTheEndWaitsForAnUnmarkedEvent(t *testing.T) {
 		runInFakeTime(t, c.name, func(t *testing.T) {
 			clk := &clock{at: time.Unix(0, 0), step: 200 * time.Millisecond}
 			d := newTestWait(t, clk, ledger.Snapshot{
-				Committed: []properties.Row{{Order: "o1"}},
-				Log:       []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
-				Applied:   []properties.Effect{{EventID: "e1", Consumer: "kitchen", Count: 1}},
-				Backlog:   []properties.Backlog{{Consumer: "kitchen"}},
-				Pending:   c.pending,
+				CommittedRows:  []properties.Row{{Order: "o1"}},
+				BrokerLog:      []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
+				AppliedEffects: []properties.Effect{{EventID: "e1", Consumer: "kitchen", Count: 1}},
+				Backlog:        []properties.Backlog{{Consumer: "kitchen"}},
+				PendingCount:   c.pending,
 			}, targets.Drain{Polls: 3, Seconds: 12})
 			d.Ledgers.Consumers = []string{"kitchen"}
 			if c.owed { // a fault hits a relay after it has published
@@ -237,14 +237,14 @@ func TestTheNextOrderComesWhileARelayIsAway(t *testing.T) {
 	} {
 		runInFakeTime(t, c.name, func(t *testing.T) {
 			now := &clock{at: time.Unix(0, 0), step: time.Millisecond}
-			d := newTestWait(t, now, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Seconds: 2})
+			d := newTestWait(t, now, ledger.Snapshot{CommittedRows: []properties.Row{{Order: "o1"}}}, targets.Drain{Seconds: 2})
 			var progress workload.Progress
 			d.phase, d.SkipsNextWait = betweenSteps, progress.SkipsNextWait
 			progress.BeginSegment([]scenario.Step{one, aborted, one, one})
 			progress.BeginStep(one)
-			n := nemesis.New(nemesis.Config{Health: d.Health, Recorder: d.Recorder, Workload: &progress})
-			n.OnFired(c.fired)
-			n.OnReleased(c.fired)
+			n := nemesis.New(nemesis.Config{Health: d.Health, Recorder: d.Recorder, WorkloadProgress: &progress})
+			n.OnFaultFired(c.fired)
+			n.OnHoldReleased(c.fired)
 			for _, step := range c.since {
 				progress.BeginStep(step)
 			}

@@ -10,18 +10,18 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// AwaitConfirmedPosition waits until a relay has received data by replication and then confirmed a WAL position.
+// AwaitConfirmedWALPosition waits until a relay has received data by replication and then confirmed a WAL position.
 // It times out after ten delivery deadlines.
-func (d *Drain) AwaitConfirmedPosition(ctx context.Context) error {
+func (d *Drain) AwaitConfirmedWALPosition(ctx context.Context) error {
 	return d.awaitCondition(ctx, func() bool { return properties.PositionShown(d.Recorder.History()) })
 }
 
-// AwaitSlots checks that the target's replication slots do not retain the WAL. Call it after the outbox has
+// AwaitReplicationSlots checks that the target's replication slots do not retain the WAL. Call it after the outbox has
 // drained and no more faults can fire. The function writeElsewhere must write to another database and return the
 // WAL position of that write. This method then waits, for up to ten delivery deadlines, until every slot has passed
 // that position. It records the state of the slots before and after the wait, or the reason why they could not be
 // read.
-func (d *Drain) AwaitSlots(ctx context.Context, db *postgres.Database, writeElsewhere func(context.Context) (int64, error)) error {
+func (d *Drain) AwaitReplicationSlots(ctx context.Context, db *postgres.Database, writeElsewhere func(context.Context) (int64, error)) error {
 	s := &replicationSlotWait{drain: d, db: db}
 	err := s.run(ctx, writeElsewhere)
 	if _, unread := errors.AsType[slotQueryError](err); unread && ctx.Err() == nil {
@@ -36,8 +36,8 @@ func (d *Drain) AwaitSlots(ctx context.Context, db *postgres.Database, writeElse
 
 // awaitCondition waits until the condition is true, or until the target has been healthy for ten delivery deadlines.
 func (d *Drain) awaitCondition(ctx context.Context, condition func() bool) error {
-	timeout, clock := max(history.MinSilence, d.Policy.LostEventTimeout()), d.Recorder.NewStopwatch()
-	return d.Recorder.Until(ctx, func() (bool, error) {
+	timeout, clock := max(history.MinTimeWithoutTraffic, d.Policy.LostEventTimeout()), d.Recorder.NewStopwatch()
+	return d.Recorder.PollUntil(ctx, func() (bool, error) {
 		lastUnhealthy, healthy, failure := d.Health.Status()
 		clock.BeginRound(lastUnhealthy, healthy)
 		return condition() || d.Health.CrashLoop().GiveUpReason != "" || clock.HealthyTime() >= timeout && !clock.StalledInRound() ||
@@ -70,7 +70,7 @@ func (s *replicationSlotWait) run(ctx context.Context, writeElsewhere func(conte
 	if s.requiredWALPosition, err = writeElsewhere(ctx); err != nil {
 		return slotQueryError{err}
 	}
-	if s.ownTransactions, err = s.listOpenTransactions(ctx, func(h postgres.OpenTransaction) bool { return !h.Foreign }); err != nil {
+	if s.ownTransactions, err = s.listOpenTransactions(ctx, func(h postgres.OpenTransaction) bool { return !h.IsFromOtherDatabase }); err != nil {
 		return err
 	}
 	if err := s.readSlots(ctx); err != nil {
@@ -87,7 +87,7 @@ func (s *replicationSlotWait) run(ctx context.Context, writeElsewhere func(conte
 // whether they keep a slot from advancing. A transaction that has an id but wrote nothing does not block a slot.
 func (s *replicationSlotWait) awaitTransactions(ctx context.Context) (err error) {
 	_, checkpointErr := s.db.Checkpoint(ctx) // this error does not matter if the transactions end
-	if s.otherTrialsTransactions, err = s.listOpenTransactions(ctx, func(h postgres.OpenTransaction) bool { return h.Foreign }); err != nil {
+	if s.otherTrialsTransactions, err = s.listOpenTransactions(ctx, func(h postgres.OpenTransaction) bool { return h.IsFromOtherDatabase }); err != nil {
 		return err
 	}
 	if err := s.pollSlotsUntil(ctx, s.noTransactionBlocksSlots); err != nil || s.noTransactionBlocksSlots() {
@@ -168,10 +168,10 @@ func (s *replicationSlotWait) recordSlots() {
 	reading := properties.Ledger{Name: properties.LedgerSlots, Written: uint64(s.requiredWALPosition), Checkpointed: s.hasRunCheckpoints}
 	for _, slot := range s.slots {
 		reading.Slots = append(reading.Slots, properties.Slot{
-			Name: slot.Name, Active: slot.Active, Confirmed: uint64(slot.Confirmed), Restart: uint64(slot.Restart), Retained: slot.Retained})
+			Name: slot.Name, Active: slot.IsActive, Confirmed: uint64(slot.Confirmed), Restart: uint64(slot.Restart), Retained: slot.Retained})
 	}
 	for _, h := range slices.Concat(s.ownTransactions, s.otherTrialsTransactions) {
-		reading.Holders = append(reading.Holders, properties.Holder(h))
+		reading.Holders = append(reading.Holders, properties.Holder{ID: h.ID, Foreign: h.IsFromOtherDatabase, Prepared: h.IsPrepared, Tables: h.LockedTables})
 	}
 	s.drain.Recorder.AddLedger(reading)
 }

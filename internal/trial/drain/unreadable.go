@@ -16,24 +16,24 @@ type cannotBeJudgedCheck struct {
 func (w *Wait) trialCannotBeJudged(healthy bool) bool {
 	const minInterval = 100 * time.Millisecond // each check reads the whole history
 	check := &w.lastCannotBeJudgedCheck
-	if w.drain.Unreadable || w.IsUnreadable == nil || min(w.stopwatch.Elapsed(), w.stopwatch.Now.Sub(check.checkedAt)) < minInterval {
-		return w.drain.Unreadable
+	if w.drain.IsVerdictImpossible || w.CannotBeJudged == nil || min(w.stopwatch.Elapsed(), w.stopwatch.RoundStart.Sub(check.checkedAt)) < minInterval {
+		return w.drain.IsVerdictImpossible
 	}
-	idle, resting := healthy && w.relaysFinished(), w.relays.idleTimeBeforeConnecting() >= max(history.MinSilence, w.Policy.Deadline.Time)
-	suspected := w.IsUnreadable(w.Ledgers.HistoryWithOrderTokens(), idle, resting)
+	idle, resting := healthy && w.relaysFinished(), w.relays.idleTimeBeforeConnecting() >= max(history.MinTimeWithoutTraffic, w.Policy.DeliveryDeadline.Time)
+	suspected := w.CannotBeJudged(w.Ledgers.HistoryWithOrderTokens(), idle, resting)
 	// Two consecutive checks must agree. The ledgers are read one after another, so an entry that seems to be
 	// missing may appear in the next read.
-	w.drain.Unreadable = check.result && suspected
-	check.checkedAt, check.result = w.stopwatch.Now, suspected
-	return w.drain.Unreadable
+	w.drain.IsVerdictImpossible = check.result && suspected
+	check.checkedAt, check.result = w.stopwatch.RoundStart, suspected
+	return w.drain.IsVerdictImpossible
 }
 
 // relaysFinished reports whether the relays have done all the work that they found. The relays must have no
 // request in flight. After their last work, they must also have made only idle polls, or had no traffic, for a
 // whole delivery deadline.
 func (w *Wait) relaysFinished() bool {
-	tally, deadline := w.Recorder.Activity.RelayStats(), w.Policy.Deadline
+	tally, deadline := w.Recorder.Activity.RelayStats(), w.Policy.DeliveryDeadline
 	silence := min(w.stopwatch.Since(tally.LastExchangeAt), w.stopwatch.HealthyTime())
-	return tally.Seen && w.relays.requestsInFlight() == 0 &&
+	return tally.HasAnyExchange && w.relays.requestsInFlight() == 0 &&
 		(tally.IdlePollsSinceWork >= deadline.Polls || silence > max(minStepDrainTimeout, deadline.Time))
 }

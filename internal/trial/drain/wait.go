@@ -110,7 +110,7 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 			done, err = w.disableRemainingFaults(lastUnhealthy)
 		}
 		if err != nil || done {
-			missing, unapplied := w.Ledgers.Outstanding()
+			missing, unapplied := w.Ledgers.CountMissingEventsAndEffects()
 			return out, done && out.Basis != properties.BasisNone && missing == 0 && unapplied == 0, err
 		}
 		if healthy {
@@ -147,12 +147,12 @@ func (w *Wait) shouldEndEarly(out properties.Drain, unhealthySince time.Time) bo
 	if w.phase == endOfSegment {
 		return false
 	}
-	deadline := w.Policy.Deadline
+	deadline := w.Policy.DeliveryDeadline
 	if w.phase == endOfDryRun || !w.Policy.HasFaults {
 		deadline.Time = max(deadline.Time, minStepDrainTimeout)
 	}
 	passed := out.Time > deadline.Time && (out.Polls >= deadline.Polls || out.Time > 3*deadline.Time)
-	if passed && (!w.Policy.DryRun || w.stopwatch.Elapsed() > dryRunTimeout || w.relays.haveBegunWork() && w.consumersConnected()) {
+	if passed && (!w.Policy.IsDryRun || w.stopwatch.Elapsed() > dryRunTimeout || w.relays.haveBegunWork() && w.consumersConnected()) {
 		return true
 	}
 	return w.phase == betweenSteps && (w.SkipsNextWait() || !unhealthySince.IsZero() && w.stopwatch.Since(unhealthySince) > stepDelayDuringFault)
@@ -162,7 +162,7 @@ func (w *Wait) shouldEndEarly(out properties.Drain, unhealthySince time.Time) bo
 // during this round. A result of false means that a fault has just fired. The wait must then continue, to observe
 // the target's recovery.
 func (w *Wait) disableRemainingFaults(lastUnhealthy time.Time) (stayedHealthy bool, err error) {
-	if err := w.Board.Next(nil); err != nil {
+	if err := w.Board.ArmNextSegment(nil); err != nil {
 		return false, fmt.Errorf("disarm the faults: %w", err)
 	}
 	latest, _, _ := w.Health.Status()

@@ -64,12 +64,12 @@ func newTestWait(t *testing.T, c *clock, reading ledger.Snapshot, deadline targe
 		t.Fatal(err)
 	}
 	rec := recorder.New(events, nil, faults.Relay, c.read)
-	ledgers := ledger.NewReader(ledger.Config{Orders: manifest.NewOrderFinder([]string{"o1"}), Consumers: []string{roles.ConsumerName}})
-	ledgers.Last = reading
+	ledgers := ledger.NewReader(ledger.Config{OrderFinder: manifest.NewOrderFinder([]string{"o1"}), Consumers: []string{roles.ConsumerName}})
+	ledgers.LastSnapshot = reading
 	health := nemesis.NewHealth(rec, group, func(err error) error { return err })
 	rec.Observe(wire.Observation{Link: faults.Relay.Instance(0).To(faults.Postgres), What: properties.WireReply, Event: frame.Event{Idle: true}})
 	w := New(Config{
-		Policy: wait.Policy{Deadline: history.Promise{Polls: deadline.Polls, Time: deadline.Time()}}, Publisher: faults.Relay,
+		Policy: wait.Policy{DeliveryDeadline: history.Promise{Polls: deadline.Polls, Time: deadline.Time()}}, PublisherRole: faults.Relay,
 		Board: group.Board, Instances: group, Health: health, Recorder: rec, Ledgers: ledgers, Log: slog.New(slog.DiscardHandler),
 	}).NewFinalWait()
 	w.refreshLedgers = func(context.Context) error { return nil }
@@ -108,7 +108,7 @@ func recordedResult(t *testing.T, rec *recorder.Recorder) (drained *properties.D
 	if drained == nil {
 		t.Fatal("the wait did not end")
 	}
-	return drained, min(drained.Time, history.CountedTime(stalls, at-drained.Time, at))
+	return drained, min(drained.Time, history.ElapsedSinceLastStall(stalls, at-drained.Time, at))
 }
 
 // A missing event is lost after ten delivery deadlines without a stall, wherever in the wait the harness stalls.
@@ -123,13 +123,13 @@ func TestNoStallCountsTowardTheDeadline(t *testing.T) {
 		takes   time.Duration
 		again   bool // the trial is a recheck
 	}{
-		{"by the promise", ledger.Snapshot{Committed: row}, targets.Drain{Seconds: 0.3}, properties.BasisPromise, 3 * time.Second, false},
-		{"by the silence of the relay", ledger.Snapshot{Committed: row}, targets.Drain{Polls: 3, Seconds: 0.3}, properties.BasisPromise, history.MinSilence, false},
-		{"by pending", ledger.Snapshot{Committed: row, Pending: &zero}, targets.Drain{Seconds: 1.5 * wait.RecheckTimeoutDivisor}, properties.BasisPendingZero, 1500 * time.Millisecond, true},
-		{"by pending the first time", ledger.Snapshot{Committed: row, Pending: &zero}, targets.Drain{Polls: 1 << 20, Seconds: 0.3}, properties.BasisPendingZero, 3 * time.Second, false},
+		{"by the promise", ledger.Snapshot{CommittedRows: row}, targets.Drain{Seconds: 0.3}, properties.BasisPromise, 3 * time.Second, false},
+		{"by the silence of the relay", ledger.Snapshot{CommittedRows: row}, targets.Drain{Polls: 3, Seconds: 0.3}, properties.BasisPromise, history.MinTimeWithoutTraffic, false},
+		{"by pending", ledger.Snapshot{CommittedRows: row, PendingCount: &zero}, targets.Drain{Seconds: 1.5 * wait.RecheckTimeoutDivisor}, properties.BasisPendingZero, 1500 * time.Millisecond, true},
+		{"by pending the first time", ledger.Snapshot{CommittedRows: row, PendingCount: &zero}, targets.Drain{Polls: 1 << 20, Seconds: 0.3}, properties.BasisPendingZero, 3 * time.Second, false},
 		{"the grace of the consumers", ledger.Snapshot{
-			Log:     []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
-			Backlog: []properties.Backlog{{Consumer: "kitchen"}},
+			BrokerLog: []properties.Message{{Position: 1, Order: "o1", EventID: "e1"}},
+			Backlog:   []properties.Backlog{{Consumer: "kitchen"}},
 		}, targets.Drain{Seconds: 0.15}, properties.BasisComplete, 1500 * time.Millisecond, false},
 	}
 	for _, test := range tests {
@@ -137,7 +137,7 @@ func TestNoStallCountsTowardTheDeadline(t *testing.T) {
 			for stop := 0; ; stop++ {
 				c := &clock{at: time.Unix(0, 0), step: 600 * time.Millisecond, still: time.Minute, stop: stop}
 				d := newTestWait(t, c, test.reading, test.drain)
-				d.Policy.Recheck = test.again
+				d.Policy.IsRecheck = test.again
 				if err := conclude(t.Context(), d); err != nil {
 					t.Fatal(err)
 				}
@@ -162,7 +162,7 @@ func TestAWaitEndsThoughItStandsStillAgainAndAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for every := 1; every < 4; every++ {
 			c := &clock{at: time.Unix(0, 0), step: time.Millisecond, still: 3 * time.Second, stop: 1, every: every}
-			d := newTestWait(t, c, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 3, Seconds: 2})
+			d := newTestWait(t, c, ledger.Snapshot{CommittedRows: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 3, Seconds: 2})
 			if err := conclude(t.Context(), d); err != nil {
 				t.Fatal(err)
 			}
@@ -179,7 +179,7 @@ func TestARelayThatPollsSeldomIsToldSo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for polls, want := range map[int]string{1000: "lower drain.polls", 1: ""} {
 			c := &clock{at: time.Unix(0, 0), step: 100 * time.Millisecond}
-			d := newTestWait(t, c, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: polls, Seconds: 2})
+			d := newTestWait(t, c, ledger.Snapshot{CommittedRows: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: polls, Seconds: 2})
 			d.refreshLedgers = func(context.Context) error {
 				relay := faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}
 				d.Recorder.Observe(wire.Observation{Link: relay, What: properties.WireReply, Label: "select outbox idle", Event: frame.Event{Idle: true}})
@@ -197,16 +197,16 @@ func TestARelayThatPollsSeldomIsToldSo(t *testing.T) {
 func TestTheRulesSeeAllRoundsOfAWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &clock{at: time.Unix(0, 0), step: time.Millisecond}
-		d := newTestWait(t, c, ledger.Snapshot{Committed: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 1, Seconds: 0.01})
+		d := newTestWait(t, c, ledger.Snapshot{CommittedRows: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 1, Seconds: 0.01})
 		d.refreshLedgers = func(context.Context) error {
 			d.Recorder.Observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, What: properties.WireReply, Label: "select outbox"})
 			c.at = c.at.Add(100 * time.Millisecond)
 			return nil
 		}
 		drained, _, err := d.Run(t.Context())
-		c.at = c.at.Add(history.MinStall / 2)
+		c.at = c.at.Add(history.StallThreshold / 2)
 		h := d.Recorder.History()
-		end := c.at.Sub(d.Recorder.Start)
+		end := c.at.Sub(d.Recorder.StartTime)
 		if rounds := history.CountPolls(h, faults.Relay, end-drained.Time, end); err != nil || drained.Basis != properties.BasisPromise || rounds < wait.DeadlinesUntilLoss {
 			t.Errorf("the wait ended on %q, and the rules count %d rounds: %v", drained.Basis, rounds, err)
 		}

@@ -44,7 +44,7 @@ func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
 	}
 	list := make([]properties.Commit, 0, len(decoded))
 	for _, tx := range decoded {
-		commit := properties.Commit{Position: uint64(tx.Position), At: c.Recorder.TimeSinceTrialStart(tx.At)}
+		commit := properties.Commit{Position: uint64(tx.WALPosition), At: c.Recorder.TimeSinceTrialStart(tx.At)}
 		for _, change := range tx.Changes {
 			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: c.Recorder.OrdersIn(change.Row), Consumer: consumerNameInRow(change.Row, c.Consumers)}
 			if slices.Contains(partitions, row.Table) {

@@ -108,9 +108,9 @@ func (r *Reader) OrderToken(value string) string {
 	return token
 }
 
-// ResolveTokens replaces each reference to an order in the event with the order's token, such as "o1". The result
+// ResolveOrderTokens replaces each reference to an order in the event with the order's token, such as "o1". The result
 // is final only after all committed rows have been read.
-func (r *Reader) ResolveTokens(e properties.Event) {
+func (r *Reader) ResolveOrderTokens(e properties.Event) {
 	if w := e.Wire; w != nil {
 		w.Order = r.OrderToken(w.Order)
 		for i := range w.More {
@@ -153,7 +153,7 @@ func (r *Reader) HistoryWithOrderTokens() []properties.Event {
 		reading := *e.Ledger // a copy, because later rows may assign an event to another order
 		reading.Log, reading.Unroutable = slices.Clone(reading.Log), slices.Clone(reading.Unroutable)
 		events[i].Ledger = &reading
-		r.ResolveTokens(events[i])
+		r.ResolveOrderTokens(events[i])
 	}
 	return events
 }

@@ -43,8 +43,8 @@ func TestEventsGetTheirTokens(t *testing.T) {
 		l.toLogEntry(broker.Message{Sequence: 3}, 0, manifest.EventReading{EventFields: manifest.EventFields{Event: true, Order: "17", ID: "e1", Key: "k", Sequence: "4"}}),
 		l.toLogEntry(broker.Message{Sequence: 3}, 1, manifest.EventReading{EventFields: manifest.EventFields{Event: true, Order: "o1 o2", ID: "e2"}}),
 	}}}
-	l.ResolveTokens(w)
-	l.ResolveTokens(log)
+	l.ResolveOrderTokens(w)
+	l.ResolveOrderTokens(log)
 	if w.Wire.Order != "o1" || w.Wire.More[0].Order != "o2" {
 		t.Errorf("on the wire: %+v", w.Wire)
 	}
@@ -58,7 +58,7 @@ func TestEventsGetTheirTokens(t *testing.T) {
 	// Only the last reading shows that a row's id is another order's token.
 	l.orderByRowID.add("o2", "o1")
 	late := properties.Event{Ledger: &properties.Ledger{Log: []properties.Message{{Position: 5, Order: "o2", EventID: "e3"}}}}
-	l.ResolveTokens(late)
+	l.ResolveOrderTokens(late)
 	if m := late.Ledger.Log[0]; m.Order != "" || m.EventID != "" || !strings.Contains(m.Unread, "which names the orders o2 and o1") {
 		t.Errorf("ambiguous in the end: %+v", m)
 	}

@@ -29,9 +29,9 @@ type Config struct {
 	// These are the manifest's queries. PendingQuery may be empty.
 	CommittedQuery, AppliedQuery, PendingQuery string
 	// Consumers are the names of the consumers whose effects are judged.
-	Consumers []string
-	Events    *manifest.EventReader
-	Orders    *manifest.OrderFinder
+	Consumers   []string
+	EventReader *manifest.EventReader
+	OrderFinder *manifest.OrderFinder
 	// EventsPerOrder is how many different event ids each order must have. The value 0 means that one event per
 	// order is enough.
 	EventsPerOrder int
@@ -43,8 +43,8 @@ type Config struct {
 // [Reader.CommittedRows] may be called concurrently with other methods.
 type Reader struct {
 	Config
-	// Last is the content of the ledgers when they were last read.
-	Last Snapshot
+	// LastSnapshot is the content of the ledgers when they were last read.
+	LastSnapshot Snapshot
 
 	orders           *orderIndex
 	orderByRowID     orderByRowID    // from all readings so far
@@ -59,7 +59,7 @@ type Reader struct {
 
 // NewReader returns a reader that has read nothing yet.
 func NewReader(c Config) *Reader {
-	return &Reader{Config: c, orders: newOrderIndex(c.Orders), orderByRowID: orderByRowID{}, recordedContents: map[string]bool{}}
+	return &Reader{Config: c, orders: newOrderIndex(c.OrderFinder), orderByRowID: orderByRowID{}, recordedContents: map[string]bool{}}
 }
 
 // Refresh reads the ledgers again if the proxies saw something that may have changed a ledger. It also reads them
@@ -86,8 +86,8 @@ func (r *Reader) ReadNow(ctx context.Context) error { return r.readAndRecord(ctx
 // ReadFinal reads and records the ledgers for the last time in a trial. It reads the broker's log from the
 // beginning. Earlier reads only fetch new messages, so they do not notice when the broker loses an old message.
 func (r *Reader) ReadFinal(ctx context.Context) error {
-	l := &r.Last
-	l.Log, l.unroutableEvents, l.lastBrokerLogPosition, l.messagesLostByBroker, l.nonEventMessageCount = nil, nil, 0, 0, 0
+	l := &r.LastSnapshot
+	l.BrokerLog, l.unroutableEvents, l.lastBrokerLogPosition, l.messagesLostByBroker, l.nonEventMessageCount = nil, nil, 0, 0, 0
 	return r.readAndRecord(ctx, true)
 }
 
@@ -115,7 +115,7 @@ func (r *Reader) readAndRecord(ctx context.Context, final bool) error {
 	if err := r.readAllLedgers(ctx); err != nil {
 		return err
 	}
-	for _, l := range r.Last.toHistoryLedgers() {
+	for _, l := range r.LastSnapshot.toHistoryLedgers() {
 		if l.Final = final; final || r.isNewContent(l) {
 			r.Recorder.AddLedger(l)
 		}
@@ -146,14 +146,14 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 			return err
 		}
 	}
-	if r.Last.Pending = before; before == nil || *before > 0 {
+	if r.LastSnapshot.PendingCount = before; before == nil || *before > 0 {
 		return nil
 	}
 	after, err := r.readPendingCount(ctx)
 	if after != nil && *before != *after {
 		after = nil
 	}
-	r.Last.Pending = after
+	r.LastSnapshot.PendingCount = after
 	return err
 }
 
@@ -162,7 +162,7 @@ func (r *Reader) readCommittedOrders(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.Last.Committed = rows
+	r.LastSnapshot.CommittedRows = rows
 	for _, row := range rows {
 		r.orderByRowID.add(row.ID, row.Order)
 	}
@@ -189,12 +189,12 @@ func (r *Reader) CommittedRows(ctx context.Context) (rows Rows, err error) {
 }
 
 func (r *Reader) readBrokerLog(ctx context.Context) error {
-	l := &r.Last
+	l := &r.LastSnapshot
 	log, err := r.Stream.Log(ctx, l.lastBrokerLogPosition+1)
 	if err != nil {
 		return fmt.Errorf("read the broker's log: %w", err)
 	}
-	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.Last, log.Incomplete
+	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.LastSequence, log.IsIncomplete
 	l.messagesLostByBroker += len(log.Missing)
 	for _, m := range log.Messages {
 		r.Notes.AddStoredMessage(m)
@@ -204,7 +204,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		} else if len(events) == 1 && events[0].Unread == "" {
 			events[0].Content = contentHash(m)
 		}
-		if l.Log = append(l.Log, events...); len(l.Log) > maxRows {
+		if l.BrokerLog = append(l.BrokerLog, events...); len(l.BrokerLog) > maxRows {
 			return &target.TargetError{Stage: target.StageLog, What: fmt.Sprintf("the broker's log holds more than %d events of one trial", maxRows)}
 		}
 	}
@@ -215,7 +215,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 }
 
 func (r *Reader) eventsIn(m broker.Message) (events []properties.Message) {
-	for part, e := range r.Events.Events(manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data}) {
+	for part, e := range r.EventReader.Events(manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data}) {
 		events = append(events, r.toLogEntry(m, part, e))
 	}
 	return events
@@ -223,13 +223,13 @@ func (r *Reader) eventsIn(m broker.Message) (events []properties.Message) {
 
 func (r *Reader) readAppliedEffects(ctx context.Context) error {
 	q := query{target.StageApplied, r.AppliedQuery, 3, 3, "event id, consumer and the number of effects"}
-	r.Last.Applied = nil
-	return r.Notes.Postpone(q.forEachRow(ctx, r.DB.Conn(), func(values []any) error {
+	r.LastSnapshot.AppliedEffects = nil
+	return r.Notes.CollectErrorInDryRun(q.forEachRow(ctx, r.DB.Conn(), func(values []any) error {
 		n, ok := asCount(values[2])
 		if !ok {
 			return &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("the applied query's third column is %v, which is not a number of effects", values[2])}
 		}
-		r.Last.Applied = append(r.Last.Applied, properties.Effect{EventID: asText(values[0]), Consumer: asText(values[1]), Count: int(n)})
+		r.LastSnapshot.AppliedEffects = append(r.LastSnapshot.AppliedEffects, properties.Effect{EventID: asText(values[0]), Consumer: asText(values[1]), Count: int(n)})
 		return nil
 	}))
 }
@@ -240,17 +240,17 @@ func (r *Reader) readPendingCount(ctx context.Context) (*int64, error) {
 	}
 	var value any
 	if err := r.DB.Conn().QueryRow(ctx, r.PendingQuery).Scan(&value); err != nil {
-		return nil, r.Notes.Postpone(&target.TargetError{Stage: target.StagePending, What: "the pending query fails: " + err.Error(), Mend: "it returns one number"})
+		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: "the pending query fails: " + err.Error(), Mend: "it returns one number"})
 	}
 	n, ok := asCount(value)
 	if !ok {
-		return nil, r.Notes.Postpone(&target.TargetError{Stage: target.StagePending, What: fmt.Sprintf("the pending query returns %v, not a number", value)})
+		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: fmt.Sprintf("the pending query returns %v, not a number", value)})
 	}
 	return &n, nil
 }
 
 func (r *Reader) readBacklog(ctx context.Context) error {
-	l, deliveries := &r.Last, r.Recorder.Deliveries
+	l, deliveries := &r.LastSnapshot, r.Recorder.Deliveries
 	if stream, ok := r.Stream.(broker.RetryTopicObserver); ok {
 		stream.ObserveRetryTopics(deliveries.TopicsPublishedByConsumers())
 	}
@@ -266,7 +266,7 @@ func (r *Reader) readBacklog(ctx context.Context) error {
 		if !b.Abandoned {
 			l.RedeliveredCount += c.Redelivered
 		}
-		l.LongestDeliveryDelay, l.LongestBackoff = max(l.LongestDeliveryDelay, c.Delay), max(l.LongestBackoff, c.Backoff)
+		l.LongestDeliveryDelay, l.LongestBackoff = max(l.LongestDeliveryDelay, c.MaxRetryDelay), max(l.LongestBackoff, c.Backoff)
 	}
 	l.AckWait = max(broker.LongestAckWait(consumers), min(l.LongestBackoff, MaxRedeliveryDelay))
 	r.Notes.AddAckWait(l.AckWait)

@@ -15,11 +15,11 @@ import (
 
 // Snapshot is the content of all ledgers at one time.
 type Snapshot struct {
-	Committed Rows
-	Log       []properties.Message
-	Applied   []properties.Effect
-	// Pending is the result of the manifest's `pending` query, or nil if there is no valid result.
-	Pending *int64
+	CommittedRows  Rows
+	BrokerLog      []properties.Message
+	AppliedEffects []properties.Effect
+	// PendingCount is the result of the manifest's `pending` query, or nil if there is no valid result.
+	PendingCount *int64
 	// Backlog is what the broker still holds for each consumer.
 	Backlog []properties.Backlog
 	// HasOpenBrokerTransaction is true if an open transaction on the broker may hide messages of the log.
@@ -43,21 +43,21 @@ type Snapshot struct {
 // Rows are the result of the manifest's `committed` query.
 type Rows []properties.Row
 
-// Has reports whether the order is committed.
-func (rows Rows) Has(order string) bool {
+// HasOrder reports whether the order is committed.
+func (rows Rows) HasOrder(order string) bool {
 	return slices.ContainsFunc(rows, func(r properties.Row) bool { return r.Order == order })
 }
 
 // toHistoryLedgers returns a copy of the reading in the form that a history has.
 func (r *Snapshot) toHistoryLedgers() []properties.Ledger {
 	list := []properties.Ledger{
-		{Name: properties.LedgerCommitted, Committed: slices.Clone(r.Committed)},
-		{Name: properties.LedgerLog, Log: slices.Clone(r.Log), Missing: r.messagesLostByBroker, Other: r.nonEventMessageCount, Open: r.HasOpenBrokerTransaction, Unroutable: slices.Clone(r.unroutableEvents)},
-		{Name: properties.LedgerApplied, Applied: slices.Clone(r.Applied)},
+		{Name: properties.LedgerCommitted, Committed: slices.Clone(r.CommittedRows)},
+		{Name: properties.LedgerLog, Log: slices.Clone(r.BrokerLog), Missing: r.messagesLostByBroker, Other: r.nonEventMessageCount, Open: r.HasOpenBrokerTransaction, Unroutable: slices.Clone(r.unroutableEvents)},
+		{Name: properties.LedgerApplied, Applied: slices.Clone(r.AppliedEffects)},
 		{Name: properties.LedgerBroker, Broker: slices.Clone(r.Backlog)},
 	}
-	if r.Pending != nil {
-		list = append(list, properties.Ledger{Name: properties.LedgerPending, Pending: r.Pending})
+	if r.PendingCount != nil {
+		list = append(list, properties.Ledger{Name: properties.LedgerPending, Pending: r.PendingCount})
 	}
 	return list
 }
@@ -67,7 +67,7 @@ func (r *Snapshot) toHistoryLedgers() []properties.Ledger {
 // subscribed. A consumer that has not subscribed yet still has to receive every message.
 func (r *Reader) IsBacklogEmpty() bool {
 	known := 0
-	for _, b := range r.Last.Backlog {
+	for _, b := range r.LastSnapshot.Backlog {
 		if b.Holds() {
 			return false
 		}
@@ -75,13 +75,13 @@ func (r *Reader) IsBacklogEmpty() bool {
 			known++
 		}
 	}
-	return len(r.Last.Backlog) > 0 && (known == 0 || known == len(r.Consumers))
+	return len(r.LastSnapshot.Backlog) > 0 && (known == 0 || known == len(r.Consumers))
 }
 
 // DescribeBacklog says what the broker still holds for each consumer. It is empty if the broker holds nothing.
 func (r *Reader) DescribeBacklog() string {
 	var list []string
-	for _, b := range r.Last.Backlog {
+	for _, b := range r.LastSnapshot.Backlog {
 		if b.Holds() {
 			list = append(list, fmt.Sprintf("%d not delivered and %d not acknowledged for %s", b.Pending, b.Unacked, b.Consumer))
 		}
@@ -92,21 +92,21 @@ func (r *Reader) DescribeBacklog() string {
 	return "the broker still held " + strings.Join(list, ", ")
 }
 
-// Outstanding returns the number of committed orders that have no event or too few events, and the number of
+// CountMissingEventsAndEffects returns the number of committed orders that have no event or too few events, and the number of
 // missing effects.
-func (r *Reader) Outstanding() (missing, unapplied int) {
+func (r *Reader) CountMissingEventsAndEffects() (missing, unapplied int) {
 	eventsOfOrder, ordersOfEvent := stringSetByKey{}, stringSetByKey{}
-	for _, m := range r.Last.Log {
+	for _, m := range r.LastSnapshot.BrokerLog {
 		eventsOfOrder.add(r.OrderToken(m.Order), m.EventID)
 		ordersOfEvent.add(m.EventID, m.Order)
 	}
-	for _, row := range r.Last.Committed {
+	for _, row := range r.LastSnapshot.CommittedRows {
 		if len(eventsOfOrder[row.Order]) < max(1, r.EventsPerOrder) {
 			missing++
 		}
 	}
 	effects := map[[2]string]int{}
-	for _, e := range r.Last.Applied {
+	for _, e := range r.LastSnapshot.AppliedEffects {
 		effects[[2]string{e.EventID, e.Consumer}] += e.Count
 	}
 	// If events of different orders share one id, each of them needs its own effect.

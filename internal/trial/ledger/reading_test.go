@@ -36,7 +36,7 @@ func TestBacklogEmpty(t *testing.T) {
 		"one has to take": {[]properties.Backlog{{Consumer: "kitchen"}, {Consumer: "billing", Pending: 1}}, false},
 		"other names":     {[]properties.Backlog{{Consumer: "shop"}}, true},
 	} {
-		if got := (&Reader{Config: Config{Consumers: judged}, Last: Snapshot{Backlog: c.backlog}}).IsBacklogEmpty(); got != c.want {
+		if got := (&Reader{Config: Config{Consumers: judged}, LastSnapshot: Snapshot{Backlog: c.backlog}}).IsBacklogEmpty(); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -151,9 +151,9 @@ func (h *Health) AwaitReady(ctx context.Context, roles ...faults.Role) error {
 		isHold := func(_ int, f faults.Fault) bool {
 			return f.Do.Traits().Ends == faults.AtRelease && f.Instance().Matches(in.ID)
 		}
-		return !in.Status().StartOver && (in.ID.Is(faults.App) || !h.anyActiveFault(isHold))
+		return !in.Status().IsStartupOver && (in.ID.Is(faults.App) || !h.anyActiveFault(isHold))
 	}
-	return h.recorder.Until(ctx, func() (bool, error) {
+	return h.recorder.PollUntil(ctx, func() (bool, error) {
 		return !slices.ContainsFunc(h.instances.WithRole(roles...), awaited) || h.CrashLoop().GiveUpReason != "", h.Err()
 	})
 }

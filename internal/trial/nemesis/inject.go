@@ -62,7 +62,7 @@ func (n *Nemesis) inject(ctx context.Context, f wire.Firing) {
 	case faults.Silence:
 		n.endLinkFaultAfter(ctx, f, silenceFaultDuration)
 	case faults.Hold:
-		timeout := n.Policy.LostEventTimeout() + n.ScenarioPause // the request that ends the hold may come after a workload step that waits
+		timeout := n.Policy.LostEventTimeout() + n.WorkloadWaitTime // the request that ends the hold may come after a workload step that waits
 		n.runAfterDelay(ctx, timeout, func() {
 			n.Board.Heal(f.Index)
 			n.recordFaultEnd(f, history.FaultReleased, fmt.Sprintf("its point did not pass within the drain budget of %v", timeout))
@@ -104,7 +104,7 @@ func (n *Nemesis) releaseOnDeadlock(ctx context.Context, f wire.Firing) {
 	stillHeld := func() bool {
 		return n.Health.anyActiveFault(func(index int, _ faults.Fault) bool { return index == f.Index })
 	}
-	if n.Backends.AwaitBlockedByLock(ctx, waiter.Instance.Matches, f.Instance, stillHeld) {
+	if n.BackendMonitor.AwaitBlockedByLock(ctx, waiter.Instance.Matches, f.Instance, stillHeld) {
 		n.Board.Heal(f.Index)
 		n.recordFaultEnd(f, history.FaultReleased, "")
 	}
@@ -116,8 +116,8 @@ func (n *Nemesis) killAndRestart(ctx context.Context, f wire.Firing, in *target.
 		n.Health.Fail(err)
 		return
 	}
-	stepsBegun := n.Workload.StepsBegun()
-	backends := n.Backends.Backends(f.Instance)
+	stepsBegun := n.WorkloadProgress.StepsBegun()
+	backends := n.BackendMonitor.BackendPIDs(f.Instance)
 	n.Board.Sever(f.Instance, f.Fault.Then.Restart == faults.BackendsLinger)
 	if ctx.Err() != nil {
 		return // the fault fired while the trial was ending
@@ -128,7 +128,7 @@ func (n *Nemesis) killAndRestart(ctx context.Context, f wire.Firing, in *target.
 	}
 	switch f.Fault.Then.Restart {
 	case faults.BackendsGone:
-		if err := n.Backends.AwaitBackendsEnded(ctx, backends); ctx.Err() == nil {
+		if err := n.BackendMonitor.AwaitBackendsEnded(ctx, backends); ctx.Err() == nil {
 			n.Health.Fail(err)
 			restartAndHeal()
 		}
@@ -155,8 +155,8 @@ func (n *Nemesis) pauseProcess(ctx context.Context, f wire.Firing, in *target.In
 		// Wait for the resumed consumer, which may be about to apply its event again. The ledgers may already look
 		// complete, because another instance may have done all the work. A resumed relay needs no wait here,
 		// because package drain waits for relays.
-		timeout := max(resumeWorkTimeout, n.Policy.Deadline.Time) + n.extraTimeForSlowMachine()
-		n.awaitCondition(ctx, timeout, func() bool { return n.Recorder.Activity.Of(in.ID).LastActiveAt.After(resumed) })
+		timeout := max(resumeWorkTimeout, n.Policy.DeliveryDeadline.Time) + n.extraTimeForSlowMachine()
+		n.awaitCondition(ctx, timeout, func() bool { return n.Recorder.Activity.OfInstance(in.ID).LastActiveAt.After(resumed) })
 	}
 	if ctx.Err() == nil {
 		n.recordFaultEnd(f, history.FaultHealed, "")

@@ -40,7 +40,7 @@ func (n *Nemesis) extraTimeForSlowMachine() time.Duration {
 func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in *target.Instance, stepsBegun int) {
 	activity := n.Recorder.Activity
 	begin, linger := n.Recorder.Now(), minBackendLingerTime
-	if !in.ID.Is(n.Publisher) {
+	if !in.ID.Is(n.PublisherRole) {
 		// For an app or a consumer, the harness can only see that the process has started. The old backends may
 		// even block the start, so the wait has a timeout.
 		firstStartup, _ := n.startupStatus(in)
@@ -52,11 +52,11 @@ func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in 
 			linger = backendLingerAfterRedelivery
 		}
 		begin = n.Recorder.Now()
-	} else if margin := n.extraTimeForSlowMachine(); n.awaitCondition(ctx, resumeWorkTimeout+margin, func() bool { return activity.Of(in.ID).HasResumed() }) {
+	} else if margin := n.extraTimeForSlowMachine(); n.awaitCondition(ctx, resumeWorkTimeout+margin, func() bool { return activity.OfInstance(in.ID).HasResumed() }) {
 		begin = n.Recorder.Now()
-		n.awaitCondition(ctx, nextOrderTimeout+margin, func() bool { return n.Workload.FinishedStepAfter(stepsBegun) })
-		placed := n.Workload.LastStepEnd()
-		n.awaitCondition(ctx, max(resumeWorkTimeout, n.Policy.Deadline.Time)+margin, func() bool { return activity.Of(in.ID).LastActiveAt.After(placed) })
+		n.awaitCondition(ctx, nextOrderTimeout+margin, func() bool { return n.WorkloadProgress.FinishedStepAfter(stepsBegun) })
+		placed := n.WorkloadProgress.LastStepEnd()
+		n.awaitCondition(ctx, max(resumeWorkTimeout, n.Policy.DeliveryDeadline.Time)+margin, func() bool { return activity.OfInstance(in.ID).LastActiveAt.After(placed) })
 	}
 	n.runAfterDelay(ctx, max(0, linger-n.Recorder.Now().Sub(begin)), func() {
 		n.Board.CloseLingering(f.Instance)
@@ -85,7 +85,7 @@ func (n *Nemesis) awaitRedelivery(ctx context.Context, f wire.Firing) bool {
 // ends when the instance is ready. If the instance has no readiness rule, a startup ends at the first connection
 // to a server.
 func (n *Nemesis) startupStatus(in *target.Instance) (first time.Duration, done bool) {
-	for _, life := range history.NewView(n.Recorder.History()).Lives {
+	for _, life := range history.NewView(n.Recorder.History()).ProcessRuns {
 		if life.Instance != in.ID.String() {
 			continue
 		}

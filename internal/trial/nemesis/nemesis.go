@@ -20,31 +20,31 @@ import (
 // Config is what a [Nemesis] needs.
 type Config struct {
 	Policy wait.Policy
-	// ScenarioPause is the total time for which the scenario's steps wait on purpose.
-	ScenarioPause time.Duration
+	// WorkloadWaitTime is the total time for which the scenario's steps wait on purpose.
+	WorkloadWaitTime time.Duration
 	// ExitsOnError is true if the target relies on a supervisor to restart it after an error.
 	ExitsOnError bool
-	// Publisher is the role that takes events from the outbox to the broker.
-	Publisher faults.Role
+	// PublisherRole is the role that takes events from the outbox to the broker.
+	PublisherRole faults.Role
 
-	Board     *wire.Board
-	Instances *target.Group
-	Health    *Health
-	Recorder  *recorder.Recorder
-	Backends  Backends
-	Workload  Workload
+	Board            *wire.Board
+	Instances        *target.Group
+	Health           *Health
+	Recorder         *recorder.Recorder
+	BackendMonitor   BackendMonitor
+	WorkloadProgress WorkloadProgress
 }
 
-// Backends reports the state of the target's PostgreSQL backends. connections.Monitor implements this interface.
-type Backends interface {
-	Backends(faults.Instance) []uint64
+// BackendMonitor reports the state of the target's PostgreSQL backends. connections.Monitor implements this interface.
+type BackendMonitor interface {
+	BackendPIDs(faults.Instance) []uint64
 	AwaitBackendsEnded(ctx context.Context, pids []uint64) error
 	AwaitBlockedByLock(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool
 }
 
-// Workload reports how many steps of the workload have begun and finished. workload.Progress implements this
+// WorkloadProgress reports how many steps of the workload have begun and finished. workload.Progress implements this
 // interface.
-type Workload interface {
+type WorkloadProgress interface {
 	SkipNextWait()
 	StepsBegun() int
 	FinishedStepAfter(begun int) bool
@@ -90,25 +90,25 @@ func (n *Nemesis) run(ctx context.Context) {
 	}
 }
 
-// OnFired records that a fault has fired, and queues the fault for injection. [wire.Board] calls this method while
+// OnFaultFired records that a fault has fired, and queues the fault for injection. [wire.Board] calls this method while
 // it holds its mutex, before the fault has any visible effect.
-func (n *Nemesis) OnFired(f wire.Firing) {
+func (n *Nemesis) OnFaultFired(f wire.Firing) {
 	h := n.Health
 	h.updateAndMarkUnhealthy(func() {
 		h.activeFaultByIndex[f.Index], h.anyFaultFired = f.Fault, true
-		if f.Unaware > 0 {
-			h.silentConnCountByInstance[f.Instance] += f.Unaware
+		if f.UnawareClientConnCount > 0 {
+			h.silentConnCountByInstance[f.Instance] += f.UnawareClientConnCount
 		}
 	})
 	if traits := f.Fault.Do.Traits(); f.Instance.Is(faults.Relay) && (traits.ActsOn == faults.AProcess || traits.BreaksConnections) {
-		n.Workload.SkipNextWait()
+		n.WorkloadProgress.SkipNextWait()
 	}
-	n.recordFaultEvent(f, properties.Fault{What: history.FaultFired, Unaware: f.Unaware})
+	n.recordFaultEvent(f, properties.Fault{What: history.FaultFired, Unaware: f.UnawareClientConnCount})
 	n.firedFaults <- f
 }
 
-// OnReleased records that a proxy has ended a hold fault. [wire.Board] calls this method while it holds its mutex.
-func (n *Nemesis) OnReleased(f wire.Firing) { n.recordFaultEnd(f, history.FaultReleased, "") }
+// OnHoldReleased records that a proxy has ended a hold fault. [wire.Board] calls this method while it holds its mutex.
+func (n *Nemesis) OnHoldReleased(f wire.Firing) { n.recordFaultEnd(f, history.FaultReleased, "") }
 
 // recordFaultEnd records that a fault was healed or released, unless it has already ended.
 func (n *Nemesis) recordFaultEnd(f wire.Firing, what, why string) {
@@ -144,7 +144,7 @@ func (n *Nemesis) runAfterDelay(ctx context.Context, delay time.Duration, do fun
 // awaitCondition waits until the condition is true, and reports whether that happened within the timeout.
 func (n *Nemesis) awaitCondition(ctx context.Context, timeout time.Duration, condition func() bool) (met bool) {
 	begin := n.Recorder.Now()
-	err := n.Recorder.Until(ctx, func() (bool, error) {
+	err := n.Recorder.PollUntil(ctx, func() (bool, error) {
 		met = condition()
 		return met || n.Recorder.Now().Sub(begin) >= timeout, nil
 	})

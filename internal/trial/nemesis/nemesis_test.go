@@ -20,7 +20,7 @@ type noBackends struct {
 	onAwait func()
 }
 
-func (noBackends) Backends(faults.Instance) []uint64 { return nil }
+func (noBackends) BackendPIDs(faults.Instance) []uint64 { return nil }
 
 func (noBackends) AwaitBlockedByLock(context.Context, func(faults.Instance) bool, faults.Instance, func() bool) bool {
 	return false
@@ -32,7 +32,7 @@ func (b noBackends) AwaitBackendsEnded(ctx context.Context, _ []uint64) error {
 }
 
 // noOrders is a workload without steps.
-type noOrders struct{ Workload }
+type noOrders struct{ WorkloadProgress }
 
 func (noOrders) SkipNextWait()   {}
 func (noOrders) StepsBegun() int { return 0 }
@@ -50,8 +50,8 @@ func nemesisOf(t *testing.T, relay *target.Instance) *Nemesis {
 	relay.ID, relay.Spec.Name = faults.Relay.Instance(0), "relay.0"
 	group.Add(relay)
 	return New(Config{
-		Publisher: faults.Relay, Board: group.Board, Instances: group, Health: health, Recorder: rec,
-		Backends: noBackends{onAwait: func() {}}, Workload: noOrders{},
+		PublisherRole: faults.Relay, Board: group.Board, Instances: group, Health: health, Recorder: rec,
+		BackendMonitor: noBackends{onAwait: func() {}}, WorkloadProgress: noOrders{},
 	})
 }
 
@@ -79,7 +79,7 @@ func withFault(n *Nemesis) { n.Policy.HasFaults, n.Instances.HasFaults = true, t
 
 // activate records that the fault has fired, and does not carry it out.
 func activate(n *Nemesis, f wire.Firing) {
-	New(n.Config).OnFired(f)
+	New(n.Config).OnFaultFired(f)
 }
 
 // killFiring is what the board reports when a kill fires on the relay.
@@ -113,7 +113,7 @@ func countLivesAndHeals(t *testing.T, n *Nemesis, relay *target.Instance) (lives
 	if _, _, failure := n.Health.Status(); failure != nil {
 		t.Errorf("the trial failed: %v", failure)
 	}
-	if relay.Status().Running || ends != lives {
+	if relay.Status().IsRunning || ends != lives {
 		t.Errorf("the relay was started %d times and ended %d times", lives, ends)
 	}
 	if fired != 1 {
@@ -129,7 +129,7 @@ func TestAKillAtTheVeryEndStartsNothing(t *testing.T) {
 			for range 20 { // the nemesis may see the end first, or the kill
 				n, relay, end := runningRelay(t)
 				f := killFiring(then)
-				n.OnFired(f)
+				n.OnFaultFired(f)
 				end()
 				if lives, healed := countLivesAndHeals(t, n, relay); lives != 1 || healed != 0 {
 					t.Fatalf("%d lives, healed %d times", lives, healed)
@@ -148,9 +148,9 @@ func TestTheEndInTheMidstOfAKill(t *testing.T) {
 			}
 			n, relay, end := runningRelay(t)
 			f := killFiring(then)
-			n.OnFired(f)
+			n.OnFaultFired(f)
 			ctx, cancel := context.WithCancel(t.Context())
-			n.Backends = noBackends{onAwait: cancel}
+			n.BackendMonitor = noBackends{onAwait: cancel}
 			if !late {
 				cancel()
 			}

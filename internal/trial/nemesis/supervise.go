@@ -26,9 +26,9 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		return
 	}
 	status := in.Status()
-	if !n.Policy.HasFaults && (!n.ExitsOnError || status.Exits > maxConsecutiveExits) {
+	if !n.Policy.HasFaults && (!n.ExitsOnError || status.UnexpectedExitCount > maxConsecutiveExits) {
 		fix := ""
-		if status.Exits > maxConsecutiveExits {
+		if status.UnexpectedExitCount > maxConsecutiveExits {
 			fix = fmt.Sprintf("limits.exits-on-error allows %d exits with healthy servers: fix the error in its log", maxConsecutiveExits)
 		} else if strings.HasPrefix(status.LastExitDescription, "exited with status 0") {
 			fix = target.FixRunInForeground // the first process of a daemon exits like this
@@ -40,7 +40,7 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 	if !h.noteExit(in, loop, n.isEndlessCrashLoop(loop, faults.Role(in.ID.Role))) {
 		return
 	}
-	backoff := min(time.Duration(status.Exits)*20*time.Millisecond, time.Second)
+	backoff := min(time.Duration(status.UnexpectedExitCount)*20*time.Millisecond, time.Second)
 	n.runAfterDelay(ctx, backoff, func() {
 		h.Fail(in.Start())
 		h.updateAndMarkUnhealthy(func() { h.downInstanceCount-- })
@@ -53,10 +53,10 @@ func (h *Health) noteExit(in *target.Instance, loop history.CrashLoop, endless b
 	defer h.mu.Unlock()
 	h.downInstanceCount++
 	c := &h.crashLoop
-	c.LongestDuration = max(c.LongestDuration, loop.Time)
+	c.LongestDuration = max(c.LongestDuration, loop.Duration)
 	if endless && len(h.activeFaultByIndex) == 0 && c.GiveUpReason == "" {
-		c.GiveUpReason = fmt.Sprintf("%s keeps exiting by itself, even after %d restarts; %s", in.ID, loop.Exits-1, in.LogTail())
-		if !in.Builtin {
+		c.GiveUpReason = fmt.Sprintf("%s keeps exiting by itself, even after %d restarts; %s", in.ID, loop.ExitCount-1, in.LogTail())
+		if !in.IsBuiltin {
 			c.Instance = in.ID.String()
 		}
 	}
@@ -69,12 +69,12 @@ func (h *Health) noteExit(in *target.Instance, loop history.CrashLoop, endless b
 // also have a minimum number of exits, so that a target does not fail just because the machine is slow.
 func (n *Nemesis) isEndlessCrashLoop(loop history.CrashLoop, role faults.Role) bool {
 	exits, minTime := maxConsecutiveExits, wait.MinConnectTimeout
-	if n.Policy.Recheck {
+	if n.Policy.IsRecheck {
 		exits /= wait.RecheckTimeoutDivisor
 	}
 	if role == faults.Consumer {
 		minTime = wait.MinStuckConsumerTimeout
 	}
-	timeout := max(minTime, n.Policy.LostEventTimeout(), wait.OutageBackoffFactor*n.Policy.Outage, n.Health.DeadConnectionTimeout(role))
-	return loop.Exits > exits && loop.Time >= n.Policy.ShortenIfRecheck(timeout)
+	timeout := max(minTime, n.Policy.LostEventTimeout(), wait.OutageBackoffFactor*n.Policy.LongestOutage, n.Health.DeadConnectionTimeout(role))
+	return loop.ExitCount > exits && loop.Duration >= n.Policy.ShortenIfRecheck(timeout)
 }

@@ -29,8 +29,8 @@ func supervised(t *testing.T, script string, ready targets.Ready, timeout time.D
 		t.Fatal(err)
 	}
 	relay := &target.Instance{
-		Spec:  proc.Spec{Argv: []string{"sh", "-c", script}, Log: filepath.Join(t.TempDir(), "relay.0.log"), Secrets: []string{"hunter2"}},
-		Ready: ready, ReadyTimeout: timeout, Port: port, Addresses: manifest.Addresses{Port: port.String()},
+		Spec:      proc.Spec{Argv: []string{"sh", "-c", script}, LogPath: filepath.Join(t.TempDir(), "relay.0.log"), Secrets: []string{"hunter2"}},
+		ReadyRule: ready, ReadyTimeout: timeout, Port: port, Addresses: manifest.Addresses{Port: port.String()},
 	}
 	n := nemesisOf(t, relay)
 	n.ExitsOnError = limits.ExitsOnError
@@ -146,7 +146,7 @@ func TestALifeIsReadyByItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	time.Sleep(250 * time.Millisecond) // a mistake would be seen by then; nothing else is decided
-	if s := relay.Status(); s.StartOver || !s.IsStarting {
+	if s := relay.Status(); s.IsStartupOver || !s.IsStarting {
 		t.Error("it is ready by the line of the life before")
 	}
 	events := n.Recorder.History()
@@ -182,7 +182,7 @@ func TestExitsOnError(t *testing.T) {
 		if err := relay.Start(); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "a second life", func() bool { return lives(n) == 2 && relay.Status().Running })
+		eventually(t, "a second life", func() bool { return lives(n) == 2 && relay.Status().IsRunning })
 		if _, _, failure := n.Health.Status(); failure != nil {
 			t.Error(failure)
 		}

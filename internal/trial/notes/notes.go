@@ -27,9 +27,9 @@ const (
 
 // Observations are what a fault-free trial saw in addition to its history.
 type Observations struct {
-	// Published are the first messages that the target sent to the broker. StoredMessages are the first
+	// PublishedMessages are the first messages that the target sent to the broker. StoredMessages are the first
 	// messages in the broker's log.
-	Published, Stored []history.RawMessage
+	PublishedMessages, StoredMessages []history.RawMessage
 	// Subjects are the subjects that the trial's stream stores. The field is set only for a broker that does not
 	// store messages with other subjects.
 	Subjects []string
@@ -37,16 +37,16 @@ type Observations struct {
 	AckWait time.Duration
 	// Errors are the errors of the target that did not end a dry run.
 	Errors []*target.TargetError
-	// Idle is true if the relays have finished all the work that they found. RelaysIdleWithoutConnecting is true
+	// RelaysAreIdle is true if the relays have finished all the work that they found. RelaysIdleWithoutConnecting is true
 	// if the relays have not connected to PostgreSQL and have used almost no CPU time for a whole delivery
 	// deadline.
-	Idle, Resting bool
+	RelaysAreIdle, RelaysIdleWithoutConnecting bool
 }
 
 // Collector gathers [Observations]. It is safe for concurrent use. A nil Collector collects nothing.
 type Collector struct {
-	// DryRun is true if [Collector.CollectErrorInDryRun] may collect errors instead of returning them.
-	DryRun bool
+	// IsDryRun is true if [Collector.CollectErrorInDryRun] may collect errors instead of returning them.
+	IsDryRun bool
 
 	mu           sync.Mutex
 	observations Observations
@@ -76,11 +76,11 @@ func (c *Collector) AddAckWait(timeout time.Duration) {
 	c.withLock(func() { c.observations.AckWait = max(c.observations.AckWait, timeout) })
 }
 
-// AddPublished notes a message that passed a proxy on its way to the broker.
-func (c *Collector) AddPublished(o wire.Observation) {
+// AddPublishedMessage notes a message that passed a proxy on its way to the broker.
+func (c *Collector) AddPublishedMessage(o wire.Observation) {
 	c.withLock(func() {
-		if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(c.observations.Published) < maxSamples {
-			c.observations.Published = append(c.observations.Published, history.RawMessage{
+		if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(c.observations.PublishedMessages) < maxSamples {
+			c.observations.PublishedMessages = append(c.observations.PublishedMessages, history.RawMessage{
 				Link: o.Link.String(), Conn: o.Conn, Exchange: o.Exchange, Subject: m.Subject, Header: m.Header, Body: truncateBody(m.Data),
 			})
 		}
@@ -90,21 +90,21 @@ func (c *Collector) AddPublished(o wire.Observation) {
 // AddStoredMessage notes a message of the broker's log. A message that is read twice is noted once.
 func (c *Collector) AddStoredMessage(m broker.Message) {
 	c.withLock(func() {
-		known := slices.ContainsFunc(c.observations.Stored, func(s history.RawMessage) bool { return s.Position == m.Sequence })
-		if !known && len(c.observations.Stored) < maxSamples {
-			c.observations.Stored = append(c.observations.Stored, history.RawMessage{Position: m.Sequence, Subject: m.Topic, Header: m.Header, Body: truncateBody(m.Data)})
+		known := slices.ContainsFunc(c.observations.StoredMessages, func(s history.RawMessage) bool { return s.Position == m.Sequence })
+		if !known && len(c.observations.StoredMessages) < maxSamples {
+			c.observations.StoredMessages = append(c.observations.StoredMessages, history.RawMessage{Position: m.Sequence, Subject: m.Topic, Header: m.Header, Body: truncateBody(m.Data)})
 		}
 	})
 }
 
 func truncateBody(data []byte) []byte { return bytes.Clone(data[:min(len(data), maxSampleBytes)]) }
 
-// Postpone lets a dry run continue after an error of a consumer, of the manifest's `pending` query or of its
+// CollectErrorInDryRun lets a dry run continue after an error of a consumer, of the manifest's `pending` query or of its
 // `applied` query. For such an error the method returns nil, and saves the first error of each stage and instance.
 // Every other error is returned unchanged. Outside a dry run, all errors are returned unchanged.
-func (c *Collector) Postpone(err error) error {
+func (c *Collector) CollectErrorInDryRun(err error) error {
 	e, ok := errors.AsType[*target.TargetError](err)
-	if c == nil || !c.DryRun || !ok || e.Stage != target.StagePending && e.Stage != target.StageApplied && faults.Role(e.Role()) != faults.Consumer {
+	if c == nil || !c.IsDryRun || !ok || e.Stage != target.StagePending && e.Stage != target.StageApplied && faults.Role(e.Role()) != faults.Consumer {
 		return err
 	}
 	c.withLock(func() {

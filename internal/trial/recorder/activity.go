@@ -36,8 +36,8 @@ type RelayStats struct {
 	// LastExchangeAt is the time of the last exchange of any kind. LastWorkAt is the time of the last exchange
 	// that returned rows, changed rows or published. LastConnectAt is the time of the last new connection.
 	LastExchangeAt, LastWorkAt, LastConnectAt time.Time
-	// Seen is true after the first exchange of a relay.
-	Seen bool
+	// HasAnyExchange is true after the first exchange of a relay.
+	HasAnyExchange bool
 	// TimeToFirstReply is the time from the trial's start until a server first replied to a relay. The value is 0 until
 	// that reply. It shows how fast the target starts on this machine.
 	TimeToFirstReply time.Duration
@@ -90,9 +90,9 @@ func (a *Activity) observe(o wire.Observation, w *properties.Wire) {
 	case properties.WireOpen:
 		a.relayStats.LastConnectAt = now
 	case properties.WireRequest, properties.WirePush, properties.WireAnswered:
-		a.relayStats.LastExchangeAt, a.relayStats.Seen = now, true
+		a.relayStats.LastExchangeAt, a.relayStats.HasAnyExchange = now, true
 	case properties.WireReply, properties.WireOneWay:
-		a.relayStats.LastExchangeAt, a.relayStats.Seen = now, true
+		a.relayStats.LastExchangeAt, a.relayStats.HasAnyExchange = now, true
 		a.countExchange(o, now)
 	}
 }
@@ -105,11 +105,11 @@ func (a *Activity) countExchange(o wire.Observation, now time.Time) {
 	case a.repeatedPolls.isIdlePoll(o):
 		a.relayStats.IdlePolls++
 		a.relayStats.IdlePollsSinceWork++
-		relay.Idle, relay.LastActiveAt = true, now
-	case o.Event.Write || o.Event.Rows > 0 || label.Of(o.Label) == label.Publish:
+		relay.IsIdle, relay.LastActiveAt = true, now
+	case o.Event.ChangedRows || o.Event.Rows > 0 || label.Of(o.Label) == label.Publish:
 		a.firstRowClaims.observe(o, now)
 		a.relayStats.IdlePollsSinceWork, a.relayStats.LastWorkAt = 0, now
-		relay.Idle, relay.LastActiveAt = false, now
+		relay.IsIdle, relay.LastActiveAt = false, now
 	}
 }
 
@@ -120,8 +120,8 @@ func (a *Activity) RelayStats() RelayStats {
 	return a.relayStats
 }
 
-// Of returns what the instance was last seen doing.
-func (a *Activity) Of(id faults.Instance) InstanceActivity {
+// OfInstance returns what the instance was last seen doing.
+func (a *Activity) OfInstance(id faults.Instance) InstanceActivity {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return *a.ensureInstanceActivity(id)
@@ -131,8 +131,8 @@ func (a *Activity) Of(id faults.Instance) InstanceActivity {
 type InstanceActivity struct {
 	// LastActiveAt is when a relay last polled or worked, or when a consumer last acknowledged a message.
 	LastActiveAt time.Time
-	// Idle is true for a relay whose last poll found nothing, and that has done no work after that poll.
-	Idle bool
+	// IsIdle is true for a relay whose last poll found nothing, and that has done no work after that poll.
+	IsIdle bool
 	// lastFaultOrRestartAt is when a fault last began or ended on the instance, or when the instance was restarted.
 	lastFaultOrRestartAt time.Time
 }

@@ -30,7 +30,7 @@ func TestARelayHasResumedWhenItPollsOrWorks(t *testing.T) {
 		}
 	}
 	poll := wired(relay, faults.Postgres, "select outbox", frame.Event{Idle: true})
-	work := wired(relay, faults.Broker, "publish", frame.Event{Write: true})
+	work := wired(relay, faults.Broker, "publish", frame.Event{ChangedRows: true})
 	connect := wired(relay, faults.Postgres, "connect", frame.Event{})
 	for _, c := range []struct {
 		name string
@@ -52,7 +52,7 @@ func TestARelayHasResumedWhenItPollsOrWorks(t *testing.T) {
 			for _, do := range c.what {
 				do(r)
 			}
-			if got := r.Activity.Of(relay).HasResumed(); got != c.want {
+			if got := r.Activity.OfInstance(relay).HasResumed(); got != c.want {
 				t.Errorf("back: %t, want %t", got, c.want)
 			}
 		})
@@ -103,9 +103,9 @@ func TestAnUnmarkedEventMayBeRepublished(t *testing.T) {
 		return seen(on, faults.Broker, properties.WireRequest, "publish", frame.Event{Message: &frame.Message{Subject: "orders", Data: []byte(body)}})
 	}
 	postgres := func(what string, e frame.Event) step { return seen(relay, faults.Postgres, what, "statement", e) }
-	mark := postgres(properties.WireReply, frame.Event{Write: true, Ended: "commit"})
-	update := postgres(properties.WireReply, frame.Event{Write: true, InTransaction: true})
-	commit := postgres(properties.WireReply, frame.Event{Ended: "commit"})
+	mark := postgres(properties.WireReply, frame.Event{ChangedRows: true, TransactionOutcome: "commit"})
+	update := postgres(properties.WireReply, frame.Event{ChangedRows: true, InTransaction: true})
+	commit := postgres(properties.WireReply, frame.Event{TransactionOutcome: "commit"})
 	fired := func(on string) step {
 		return func(r *Recorder) {
 			r.Add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{What: "fired", On: on}})
@@ -130,10 +130,10 @@ func TestAnUnmarkedEventMayBeRepublished(t *testing.T) {
 		{"another row is published and marked", []step{publish(relay, one), fired("relay.0"), publish(relay, two), mark}, true},
 		{"one of two is published again", []step{publish(relay, one), publish(relay, two), fired("relay.0"), publish(relay, two)}, true},
 		{"marked", []step{publish(relay, one), mark, fired("relay.0")}, false},
-		{"marked, which it did not learn", []step{publish(relay, one), postgres(properties.WireAnswered, frame.Event{Write: true, Ended: "commit"}), fired("relay.0")}, false},
+		{"marked, which it did not learn", []step{publish(relay, one), postgres(properties.WireAnswered, frame.Event{ChangedRows: true, TransactionOutcome: "commit"}), fired("relay.0")}, false},
 		{"marked in a transaction", []step{publish(relay, one), update, commit, fired("relay.0")}, false},
 		{"marked in a transaction that was not committed", []step{publish(relay, one), update, fired("relay.0")}, true},
-		{"marked in a transaction that was rolled back", []step{publish(relay, one), update, postgres(properties.WireReply, frame.Event{Ended: "rollback"}), fired("relay.0")}, true},
+		{"marked in a transaction that was rolled back", []step{publish(relay, one), update, postgres(properties.WireReply, frame.Event{TransactionOutcome: "rollback"}), fired("relay.0")}, true},
 		{"only read in a transaction", []step{publish(relay, one), commit, fired("relay.0")}, true},
 		{"its position confirmed", []step{publish(relay, one), postgres(properties.WireOneWay, frame.Event{}), fired("relay.0")}, false},
 		{"an old position confirmed", []step{publish(relay, one), postgres(properties.WireOneWay, frame.Event{Idle: true}), fired("relay.0")}, true},
@@ -158,7 +158,7 @@ func TestAnUnmarkedEventMayBeRepublished(t *testing.T) {
 // at work when it publishes it each time.
 func TestWhatIsReadAgainIsAPollUntilTheRelayActs(t *testing.T) {
 	reply := func(conn int, exchange, same uint64, e frame.Event) wire.Observation {
-		e.Same, e.Idle = same, e.Idle || same != 0
+		e.SameResultAsExchange, e.Idle = same, e.Idle || same != 0
 		return wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres},
 			Conn: conn, Exchange: exchange, What: properties.WireReply, Label: "select outbox", Event: e}
 	}
@@ -167,11 +167,11 @@ func TestWhatIsReadAgainIsAPollUntilTheRelayActs(t *testing.T) {
 	}
 	empty := func(exchange uint64) wire.Observation { return reply(1, exchange, 0, frame.Event{Idle: true}) }
 	took := func(exchange, same uint64) wire.Observation {
-		return reply(1, exchange, same, frame.Event{Rows: 1, Write: true})
+		return reply(1, exchange, same, frame.Event{Rows: 1, ChangedRows: true})
 	}
 	publish := wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Broker},
 		Conn: 9, Exchange: 1, What: properties.WireOneWay, Label: "publish"}
-	mark := reply(2, 1, 0, frame.Event{Rows: 1, Write: true})
+	mark := reply(2, 1, 0, frame.Event{Rows: 1, ChangedRows: true})
 	for _, c := range []struct {
 		name  string
 		what  []wire.Observation

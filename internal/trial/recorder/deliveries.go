@@ -127,7 +127,7 @@ func (d *Deliveries) TakeDeadGroupMembers() (dead []broker.Member) {
 func (d *Deliveries) CountSkippedMessages(c broker.Consumer) (n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, at := range c.WithoutOffset {
+	for _, at := range c.PendingWithoutOffset {
 		var deadBeganBefore, aliveBeganBefore, aliveBeganAfter bool
 		for by, first := range d.firstOffsetsByPartition[consumedPartition{c.Name, at.Topic, at.Partition}] {
 			switch alive := by == d.currentProcessRun(by.instance); {
@@ -168,7 +168,7 @@ func (r *retryTopics) observe(o wire.Observation) {
 		r.longestDelay = max(r.longestDelay, m.Delay)
 	}
 	if label.Of(o.Label) == label.Pull {
-		r.missingTopicsByLink[o.Link] = o.Event.Missed
+		r.missingTopicsByLink[o.Link] = o.Event.MissingTopics
 	}
 	if f := o.Event.Fetch; f != nil {
 		for _, at := range f.From {

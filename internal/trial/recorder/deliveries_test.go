@@ -114,7 +114,7 @@ func TestWhatAGroupPassesOver(t *testing.T) {
 		{"nobody knows whose fetch it is", []step{one, fetch(0, "", 0), one, fetch(0, "", 3)}, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			group := broker.Consumer{Name: "kitchen", Pending: 3, WithoutOffset: []broker.RecordPosition{{Topic: "orders"}, {Topic: "orders", Offset: 1}, {Topic: "orders", Offset: 2}}}
+			group := broker.Consumer{Name: "kitchen", Pending: 3, PendingWithoutOffset: []broker.RecordPosition{{Topic: "orders"}, {Topic: "orders", Offset: 1}, {Topic: "orders", Offset: 2}}}
 			if got := recorderAfter(c.what...).Deliveries.CountSkippedMessages(group); got != c.want {
 				t.Errorf("%d passed over, want %d", got, c.want)
 			}
@@ -141,8 +141,8 @@ func TestWhichParkedTopicsAreRead(t *testing.T) {
 	for topic, role := range map[string]string{"orders": "relay", "again": "consumer", "later": "consumer", "dead": "consumer"} {
 		see(role, "publish", frame.Event{Message: &frame.Message{Subject: topic}})
 	}
-	see("consumer", "pull", frame.Event{Missed: []string{"later", "dead"}, Fetch: &frame.Fetch{From: []frame.Place{{Topic: "orders"}, {Topic: "again"}}}})
-	see("consumer", "pull", frame.Event{Missed: []string{"later"}})
+	see("consumer", "pull", frame.Event{MissingTopics: []string{"later", "dead"}, Fetch: &frame.Fetch{From: []frame.Place{{Topic: "orders"}, {Topic: "again"}}}})
+	see("consumer", "pull", frame.Event{MissingTopics: []string{"later"}})
 	if got := p.hasReaderByTopic(); !maps.Equal(got, map[string]bool{"again": true, "later": true, "dead": false}) {
 		t.Errorf("got %v", got)
 	}

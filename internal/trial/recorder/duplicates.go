@@ -22,8 +22,8 @@ type eventDestination struct{ eventID, topic, key string }
 type RepeatedPublish struct {
 	EventID string
 	// DuplicateCount is the number of publishes after the first one.
-	DuplicateCount       int
-	FirstPublishAt, Last time.Time
+	DuplicateCount                int
+	FirstPublishAt, LastPublishAt time.Time
 	// LastPublishInterval is the time between the last two publishes.
 	LastPublishInterval time.Duration
 	// WasAlreadyInBrokerLog is true if the broker's log already had the event before the first of these publishes.
@@ -55,10 +55,10 @@ func (d *duplicateTracker) observe(o wire.Observation, w *properties.Wire, now t
 	for _, c := range w.Carried() {
 		to := eventDestination{c.EventID, o.Event.Message.Subject, o.Event.Message.Key}
 		if s := d.publishesByDestination[to]; s != nil && d.eventIDsInBrokerLog[c.EventID] {
-			s.DuplicateCount, s.LastPublishInterval, s.Last = s.DuplicateCount+1, now.Sub(s.Last), now
+			s.DuplicateCount, s.LastPublishInterval, s.LastPublishAt = s.DuplicateCount+1, now.Sub(s.LastPublishAt), now
 			d.totalDuplicates++
 		} else {
-			d.publishesByDestination[to] = &RepeatedPublish{EventID: c.EventID, FirstPublishAt: now, Last: now, WasAlreadyInBrokerLog: d.eventIDsInBrokerLog[c.EventID]}
+			d.publishesByDestination[to] = &RepeatedPublish{EventID: c.EventID, FirstPublishAt: now, LastPublishAt: now, WasAlreadyInBrokerLog: d.eventIDsInBrokerLog[c.EventID]}
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (p publishResults) observe(o wire.Observation) {
 		}
 	case wire.Reply, wire.Answered:
 		if report := p.unconfirmedByConn[o.Conn][o.Exchange]; report != nil {
-			report(o.Event.Error != amqpwire.Refused)
+			report(o.Event.Error != amqpwire.PublishRejectedError)
 			delete(p.unconfirmedByConn[o.Conn], o.Exchange)
 		} else if t := p.transactionsByConn[o.Conn][o.Event.Transaction]; t != nil {
 			t.end(o.Event.Error == "")

@@ -28,8 +28,8 @@ const MaxEvents = 200_000
 // Recorder holds the history of one trial. It is safe for concurrent use.
 type Recorder struct {
 	// Now returns the current time on the trial's clock. The times in the history are relative to the field StartTime.
-	Now   func() time.Time
-	Start time.Time
+	Now       func() time.Time
+	StartTime time.Time
 	// The summaries share the recorder's lock, so they always agree with the history.
 	Activity   *Activity
 	Deliveries *Deliveries
@@ -50,8 +50,8 @@ type Recorder struct {
 // find the trial's orders in database rows. The publisher is the role that takes events from the outbox to the
 // broker.
 func New(reader *manifest.EventReader, orders *manifest.OrderFinder, publisher faults.Role, now func() time.Time) *Recorder {
-	r := &Recorder{Now: now, Start: now(), eventReader: reader, orderFinder: orders, changed: make(chan struct{})}
-	r.Activity, r.Deliveries = newActivity(&r.mu, publisher, r.Start, now), newDeliveries(&r.mu, now)
+	r := &Recorder{Now: now, StartTime: now(), eventReader: reader, orderFinder: orders, changed: make(chan struct{})}
+	r.Activity, r.Deliveries = newActivity(&r.mu, publisher, r.StartTime, now), newDeliveries(&r.mu, now)
 	return r
 }
 
@@ -86,7 +86,7 @@ func (r *Recorder) append(e properties.Event) {
 		return
 	}
 	now := r.Now()
-	e.Seq, e.At = len(r.events)+1, now.Sub(r.Start)
+	e.Seq, e.At = len(r.events)+1, now.Sub(r.StartTime)
 	r.wallClock.sampleIfDrifted(now, e.At)
 	r.events = append(r.events, e)
 }
@@ -115,9 +115,9 @@ func (r *Recorder) Changed() <-chan struct{} {
 	return r.changed
 }
 
-// Until calls the function done after new events and at short intervals. It returns when that function returns
+// PollUntil calls the function done after new events and at short intervals. It returns when that function returns
 // true or an error.
-func (r *Recorder) Until(ctx context.Context, done func() (bool, error)) error {
+func (r *Recorder) PollUntil(ctx context.Context, done func() (bool, error)) error {
 	for {
 		changed := r.Changed()
 		if ok, err := done(); ok || err != nil {
@@ -152,7 +152,7 @@ func (r *Recorder) Observe(o wire.Observation) {
 	r.Activity.observe(o, w)
 	r.Deliveries.observe(o)
 	r.publishResults.observe(o)
-	if o.Event.Ended == history.EndedCommit && !o.Event.Idle || o.What == properties.WireOneWay || o.Link.Server == faults.Broker && o.Label != "" {
+	if o.Event.TransactionOutcome == history.EndedCommit && !o.Event.Idle || o.What == properties.WireOneWay || o.Link.Server == faults.Broker && o.Label != "" {
 		r.ledgerChangeCount++
 	}
 	r.append(properties.Event{Kind: properties.KindWire, Wire: w})
@@ -163,7 +163,7 @@ func (r *Recorder) Observe(o wire.Observation) {
 func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 	w := &properties.Wire{
 		Link: o.Link.String(), Conn: o.Conn, What: o.What, Exchange: o.Exchange, Label: o.Label, N: o.N,
-		Ended: o.Event.Ended, Write: o.Event.Write, Error: o.Event.Error, Transaction: o.Event.Transaction, Stored: o.Event.Stored,
+		Ended: o.Event.TransactionOutcome, Write: o.Event.ChangedRows, Error: o.Event.Error, Transaction: o.Event.Transaction, Stored: o.Event.StoredMessageID,
 		Rows: max(o.Event.Rows, 0), Batch: (*properties.Batch)(o.Event.Batch),
 	}
 	if m := o.Event.Message; m != nil {

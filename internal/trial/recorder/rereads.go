@@ -21,12 +21,12 @@ func (r repeatedPollTracker) isIdlePoll(o wire.Observation) (idle bool) {
 	conns := getOrCreateInnerMap(r, o.Link.Instance)
 	if o.Link.Server == faults.Postgres {
 		s := conns[o.Conn]
-		idle = o.Event.Idle && (o.Event.Same == 0 || o.Event.Same > s.lastExchangeBeforeWork)
+		idle = o.Event.Idle && (o.Event.SameResultAsExchange == 0 || o.Event.SameResultAsExchange > s.lastExchangeBeforeWork)
 		s.lastAnsweredExchange = max(s.lastAnsweredExchange, o.Exchange)
 		conns[o.Conn] = s
 	}
 	// The PostgreSQL protocol decoder already handles changes on the same connection.
-	if label.Of(o.Label) == label.Publish || o.Event.Write && !o.Event.Idle {
+	if label.Of(o.Label) == label.Publish || o.Event.ChangedRows && !o.Event.Idle {
 		for conn, s := range conns {
 			if conn != o.Conn {
 				conns[conn] = connProgress{s.lastAnsweredExchange, s.lastAnsweredExchange}

@@ -17,8 +17,8 @@ const maxStalls = 30
 // A stall is a period in which the harness got no CPU time. Stalls do not count as waiting time, because the
 // target may have got no CPU time either. The stopwatch records each stall in the history.
 type Stopwatch struct {
-	// Now is when the current round began.
-	Now time.Time
+	// RoundStart is when the current round began.
+	RoundStart time.Time
 	// HealthySince is the start of the current period in which the target is healthy and the harness has not
 	// stalled.
 	HealthySince time.Time
@@ -34,20 +34,20 @@ type Stopwatch struct {
 func (r *Recorder) NewStopwatch() *Stopwatch {
 	s := &Stopwatch{recorder: r}
 	s.Tick()
-	s.startedAt = s.Now
+	s.startedAt = s.RoundStart
 	s.ResetHealthyTime()
 	return s
 }
 
 // ResetHealthyTime sets HealthySince to the start of the current round. This also restarts the delivery deadline.
 func (s *Stopwatch) ResetHealthyTime() {
-	s.HealthySince, s.idlePollsBeforeHealthy = s.Now, s.recorder.Activity.RelayStats().IdlePolls
+	s.HealthySince, s.idlePollsBeforeHealthy = s.RoundStart, s.recorder.Activity.RelayStats().IdlePolls
 }
 
 // Tick begins a round, and reports whether the harness stalled before it.
 func (s *Stopwatch) Tick() (stalled bool) {
-	s.Now = s.recorder.Now()
-	stall, stalled := s.stallDetector.Tick(s.Now.Sub(s.recorder.Start))
+	s.RoundStart = s.recorder.Now()
+	stall, stalled := s.stallDetector.Tick(s.RoundStart.Sub(s.recorder.StartTime))
 	if stalled {
 		s.Stalls = append(s.Stalls, stall)
 		s.recorder.Add(properties.Event{Kind: properties.KindStall, Stall: &stall})
@@ -65,7 +65,7 @@ func (s *Stopwatch) BeginRound(lastUnhealthy time.Time, healthy bool) {
 // StalledInRound reports whether the harness has stalled in the current round. After a stall, the data that was
 // read in this round is out of date.
 func (s *Stopwatch) StalledInRound() bool {
-	return !s.TooManyStalls() && s.recorder.Now().Sub(s.Now) > history.MinStall
+	return !s.TooManyStalls() && s.recorder.Now().Sub(s.RoundStart) > history.StallThreshold
 }
 
 // TooManyStalls reports whether the harness stalls so often that the wait should end.
@@ -73,7 +73,7 @@ func (s *Stopwatch) TooManyStalls() bool { return len(s.Stalls) > maxStalls }
 
 // Since returns the duration from the given time to the start of the current round, excluding stalls.
 func (s *Stopwatch) Since(then time.Time) time.Duration {
-	return history.CountedTime(s.Stalls, then.Sub(s.recorder.Start), s.Now.Sub(s.recorder.Start))
+	return history.ElapsedSinceLastStall(s.Stalls, then.Sub(s.recorder.StartTime), s.RoundStart.Sub(s.recorder.StartTime))
 }
 
 // HealthyTime returns how long the target has been healthy.
@@ -91,7 +91,7 @@ func (s *Stopwatch) Expired(timeout time.Duration) bool {
 
 // Elapsed returns how long the wait has taken, without stalls.
 func (s *Stopwatch) Elapsed() time.Duration {
-	elapsed := s.Now.Sub(s.startedAt)
+	elapsed := s.RoundStart.Sub(s.startedAt)
 	for _, stall := range s.Stalls {
 		elapsed -= stall.For
 	}

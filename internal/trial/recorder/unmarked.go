@@ -47,9 +47,9 @@ func (u unmarkedEvents) observe(o wire.Observation, w *properties.Wire) {
 			delete(u.messagesByRelay, relay)
 		}
 	case properties.WireReply, properties.WireAnswered:
-		wrote := u.hasOpenWriteByConn[o.Conn] || o.Event.Write
+		wrote := u.hasOpenWriteByConn[o.Conn] || o.Event.ChangedRows
 		u.hasOpenWriteByConn[o.Conn] = wrote && o.Event.InTransaction
-		if wrote && o.Event.Ended == history.EndedCommit {
+		if wrote && o.Event.TransactionOutcome == history.EndedCommit {
 			delete(u.messagesByRelay, relay)
 		}
 	}

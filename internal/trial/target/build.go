@@ -34,7 +34,7 @@ func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir st
 		}
 		err := runCommand(ctx, StageBuild, proc.Spec{
 			Name: fmt.Sprintf("build[%d]", i), Argv: c.Run, Dir: target.CommandDir(c), Env: env, Guard: guard,
-			Log: filepath.Join(dir, fmt.Sprintf("build-%d.log", i)),
+			LogPath: filepath.Join(dir, fmt.Sprintf("build-%d.log", i)),
 		}, 0)
 		if err != nil {
 			return err
@@ -48,7 +48,7 @@ func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir st
 func runCommand(ctx context.Context, stage Stage, s proc.Spec, timeout time.Duration) error {
 	commandLine := strings.Join(s.Argv, " ")
 	// The log must hold only this command's output.
-	if err := os.Remove(s.Log); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := os.Remove(s.LogPath); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("%s: %w", s.Name, err)
 	}
 	p, err := proc.Start(ctx, s)
@@ -70,10 +70,10 @@ func runCommand(ctx context.Context, stage Stage, s proc.Spec, timeout time.Dura
 		if err := p.Kill(); err != nil {
 			return err
 		}
-		return &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) did not end within %v", s.Name, commandLine, timeout), s.Secrets), Log: logTail(s.Log)}
+		return &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) did not end within %v", s.Name, commandLine, timeout), s.Secrets), Log: logTail(s.LogPath)}
 	}
 	if state := p.State(); state.Code != 0 || state.Err != nil {
-		return &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) %s", s.Name, commandLine, state), s.Secrets), Log: logTail(s.Log)}
+		return &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) %s", s.Name, commandLine, state), s.Secrets), Log: logTail(s.LogPath)}
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func TestAnInterruptedCommandEndsWithItsChildren(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		ended <- runCommand(ctx, StageBuild, proc.Spec{Name: "build[0]", Argv: sh("mkfifo alive; sleep 1000 > alive & sleep 1000"), Dir: dir, Log: filepath.Join(dir, "log")}, 0)
+		ended <- runCommand(ctx, StageBuild, proc.Spec{Name: "build[0]", Argv: sh("mkfifo alive; sleep 1000 > alive & sleep 1000"), Dir: dir, LogPath: filepath.Join(dir, "log")}, 0)
 	}()
 	alive, err := waitOpen(t, filepath.Join(dir, "alive"))
 	if err != nil {
@@ -110,7 +110,7 @@ func waitOpen(t *testing.T, path string) (*os.File, error) {
 // A command that waits for input times out. The error does not show its password.
 func TestACommandThatDoesNotEnd(t *testing.T) {
 	err := runCommand(t.Context(), StageBuild, proc.Spec{
-		Name: "schema.run", Argv: sh("echo to postgres://u:hunter2@host; sleep 1000 # hunter2"), Secrets: []string{"hunter2"}, Log: filepath.Join(t.TempDir(), "log"),
+		Name: "schema.run", Argv: sh("echo to postgres://u:hunter2@host; sleep 1000 # hunter2"), Secrets: []string{"hunter2"}, LogPath: filepath.Join(t.TempDir(), "log"),
 	}, 300*time.Millisecond)
 	var wrong *TargetError
 	if !errors.As(err, &wrong) || !strings.Contains(err.Error(), "did not end within 300ms") || !strings.Contains(err.Error(), "to postgres://u:***@host") {

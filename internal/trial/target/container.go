@@ -76,7 +76,7 @@ func (l *Launcher) newContainer(ctx context.Context, role string) (*container, e
 
 // start creates and starts the container, or restarts it.
 func (c *container) start(ctx context.Context, s proc.Spec) (Process, error) {
-	c.logLineWatcher.Store(&s.Watch)
+	c.logLineWatcher.Store(&s.OnLine)
 	files := map[string]engine.File{}
 	for name, text := range c.files.contentByPath {
 		// The image may run as any user. Nobody outside the container can read the file.
@@ -85,8 +85,8 @@ func (c *container) start(ctx context.Context, s proc.Spec) (Process, error) {
 	if c.engineContainer == nil {
 		started, err := c.engine.StartRole(ctx, engine.Spec{
 			Name: s.Name, Image: c.image, Entrypoint: c.config.Entrypoint, Command: s.Argv, Env: s.Env, Dir: s.Dir, User: c.config.User,
-			Network: c.network, Hosts: c.ipByHostName, Mounts: c.config.Mounts, Files: files,
-			Log: s.Log, MaxLog: s.MaxLog, Secrets: s.Secrets, Stdin: s.Stdin, Stdout: s.Stdout, Watch: c.onLogLine,
+			Network: c.network, ExtraHosts: c.ipByHostName, Mounts: c.config.Mounts, Files: files,
+			LogPath: s.LogPath, MaxLogBytes: s.MaxLogBytes, Secrets: s.Secrets, PipeStdin: s.PipeStdin, PipeStdout: s.PipeStdout, OnLine: c.onLogLine,
 		})
 		if err != nil {
 			return nil, err
@@ -122,7 +122,7 @@ func (c *container) dial(ctx context.Context) (net.Conn, error) {
 	if ip == nil || *ip == "" {
 		return nil, errors.New("the container has no address")
 	}
-	from := &net.TCPAddr{IP: net.ParseIP(c.network.Gateway)}
+	from := &net.TCPAddr{IP: net.ParseIP(c.network.GatewayIP)}
 	return (&net.Dialer{LocalAddr: from}).DialContext(ctx, "tcp", net.JoinHostPort(*ip, c.config.Listens()))
 }
 

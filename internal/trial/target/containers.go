@@ -102,7 +102,7 @@ func (c *Containers) takeNetwork(ctx context.Context) (*engine.Engine, *engine.N
 		return e, n, nil
 	}
 	c.mu.Unlock()
-	n, err := e.Network(ctx)
+	n, err := e.CreateNetwork(ctx)
 	return e, n, err
 }
 

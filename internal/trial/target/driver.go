@@ -48,7 +48,7 @@ func UnknownAnswer(reason string) Answer { return Answer{Outcome: properties.Unk
 // newDriver returns nil unless the instance is an app.
 func (in *Instance) newDriver(p Process) Driver {
 	switch {
-	case in.Spec.Stdin:
+	case in.Spec.PipeStdin:
 		return newStdioDriver(p)
 	case in.ID.Is(faults.App) && in.group.httpApp != nil:
 		return newHTTPDriver(in.group.ctx, in.group.httpApp, in)

@@ -67,8 +67,8 @@ func Replicas(t targets.Target, s scenario.Scenario) map[string]int {
 	return n
 }
 
-// Populate adds the scenario's instances to the group, each with its proxies. It starts nothing.
-func (l *Launcher) Populate(g *Group, s scenario.Scenario, database string, stream broker.Stream, logsDir string) (err error) {
+// AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts nothing.
+func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database string, stream broker.Stream, logsDir string) (err error) {
 	g.filesDir = filepath.Join(l.Files, filepath.Base(logsDir))
 	for _, role := range []faults.Role{faults.App, faults.Consumer, faults.Relay} {
 		for i := range Replicas(l.Target, s)[string(role)] {
@@ -138,7 +138,7 @@ func (g *Group) Start(roles ...faults.Role) error {
 func (g *Group) AllReady(role faults.Role) bool {
 	return !g.Any(role, func(in *Instance) bool {
 		s := in.Status()
-		return !s.Running || !s.StartOver || s.NotReadyReason != ""
+		return !s.IsRunning || !s.IsStartupOver || s.NotReadyReason != ""
 	})
 }
 
@@ -155,8 +155,8 @@ func (g *Group) DescribeProblems() (text string) {
 		if s.NotReadyReason != "" {
 			text += "; " + in.ID.String() + " " + s.NotReadyReason
 		}
-		if s.Exits > 1 {
-			text += fmt.Sprintf("; %s exited by itself %d times; %s", in.ID, s.Exits, in.LogTail())
+		if s.UnexpectedExitCount > 1 {
+			text += fmt.Sprintf("; %s exited by itself %d times; %s", in.ID, s.UnexpectedExitCount, in.LogTail())
 		}
 	}
 	return text
@@ -173,14 +173,14 @@ func (g *Group) LongestReadyTimeout() (longest time.Duration) {
 	return longest
 }
 
-// Link returns the state of the instance's link to the server.
-func (in *Instance) Link(server faults.Server) wire.LinkState {
+// LinkState returns the state of the instance's link to the server.
+func (in *Instance) LinkState(server faults.Server) wire.LinkState {
 	return in.group.Board.State(in.ID.To(server))
 }
 
 // IsConnected reports whether the instance has an open connection to the server.
 func (in *Instance) IsConnected(server faults.Server) bool {
-	s := in.Link(server)
+	s := in.LinkState(server)
 	return s.Readable+s.Opaque > 0
 }
 

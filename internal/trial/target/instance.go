@@ -25,10 +25,10 @@ type Instance struct {
 	Addresses manifest.Addresses
 	// Port is nil for a built-in role and for a container.
 	Port *ports.Port
-	// Builtin is true if the harness implements the role.
-	Builtin bool
-	// Ready is the rule that says when the process is ready. ReadyTimeout limits how long each start may take.
-	Ready        targets.Ready
+	// IsBuiltin is true if the harness implements the role.
+	IsBuiltin bool
+	// ReadyRule is the rule that says when the process is ready. ReadyTimeout limits how long each start may take.
+	ReadyRule    targets.Ready
 	ReadyTimeout time.Duration
 
 	files     instanceFiles
@@ -131,7 +131,7 @@ func (in *Instance) prepareStart() (proc.Spec, *readinessProbe, error) {
 		}
 	}
 	probe, err := newProbe(in)
-	spec.Watch = probe.lineWatcher()
+	spec.OnLine = probe.lineWatcher()
 	return spec, probe, err
 }
 
@@ -193,18 +193,18 @@ func (in *Instance) Kill() error {
 
 // Status is a snapshot of an instance.
 type Status struct {
-	Running bool
+	IsRunning bool
 	// IsStarting is true while the instance is not ready and its timeout has not passed.
 	IsStarting bool
-	// StartOver is true if there is no reason to wait for the instance to become ready. Either the instance is
+	// IsStartupOver is true if there is no reason to wait for the instance to become ready. Either the instance is
 	// ready, or its readiness timeout has expired, or it has no readiness rule.
-	StartOver bool
+	IsStartupOver bool
 	// NotReadyReason is a message that says why the instance was not ready within its timeout. The message is cleared
 	// when the instance becomes ready.
 	NotReadyReason string
-	// Exits is the number of exits that the harness did not cause. LastExitDescription describes how the last
+	// UnexpectedExitCount is the number of exits that the harness did not cause. LastExitDescription describes how the last
 	// process ended.
-	Exits               int
+	UnexpectedExitCount int
 	LastExitDescription string
 
 	process Process
@@ -216,13 +216,13 @@ func (in *Instance) Status() Status {
 	defer in.mu.Unlock()
 	over := in.isReady || in.notReadyReason != ""
 	return Status{
-		Running: in.process != nil, IsStarting: in.launchFinished != nil || in.process != nil && !over, StartOver: over || !in.HasReadyRule(),
-		NotReadyReason: in.notReadyReason, Exits: in.unexpectedExitCount, LastExitDescription: in.lastExitDescription, process: in.process,
+		IsRunning: in.process != nil, IsStarting: in.launchFinished != nil || in.process != nil && !over, IsStartupOver: over || !in.HasReadyRule(),
+		NotReadyReason: in.notReadyReason, UnexpectedExitCount: in.unexpectedExitCount, LastExitDescription: in.lastExitDescription, process: in.process,
 	}
 }
 
-// ResetExits sets the count of exits to 0, at the start of a segment.
-func (in *Instance) ResetExits() {
+// ResetExitCount sets the count of exits to 0, at the start of a segment.
+func (in *Instance) ResetExitCount() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.unexpectedExitCount = 0
@@ -240,9 +240,9 @@ func (in *Instance) BusyTime() (time.Duration, bool) {
 func (in *Instance) LogTail() string {
 	if p := in.Status().process; p != nil {
 		// The end of a long log reaches the file only when the process exits.
-		return formatLogTail(filepath.Base(in.Spec.Log), []byte(p.Tail()))
+		return formatLogTail(filepath.Base(in.Spec.LogPath), []byte(p.Tail()))
 	}
-	return logTail(in.Spec.Log)
+	return logTail(in.Spec.LogPath)
 }
 
 // NewError returns an error about this instance, with the end of its log.
@@ -253,7 +253,7 @@ func (in *Instance) NewError(stage Stage, what, fix string) *TargetError {
 // CheckPortFree returns a [*ports.TakenError] if the instance is not running and another program listens on its
 // port. Such a port conflict may be the reason why the instance exited.
 func (in *Instance) CheckPortFree() error {
-	if in.Port == nil || in.Status().Running {
+	if in.Port == nil || in.Status().IsRunning {
 		return nil
 	}
 	return in.Port.CheckFree()
@@ -275,7 +275,7 @@ func (in *Instance) releasePort() error {
 }
 
 // HasReadyRule reports whether the manifest says how to tell that the instance is ready.
-func (in *Instance) HasReadyRule() bool { return in.Ready != (targets.Ready{}) }
+func (in *Instance) HasReadyRule() bool { return in.ReadyRule != (targets.Ready{}) }
 
 // watchReadiness follows one run until the process is ready or has exited.
 func (in *Instance) watchReadiness(p Process, probe *readinessProbe) {

@@ -24,14 +24,14 @@ import (
 // Launcher starts the roles of one target against one PostgreSQL server and one broker. Its fields are documented
 // in trial.Config, under the same names.
 type Launcher struct {
-	Target     targets.Target
-	Stack      *stack.Stack
-	Guard      *proc.Guard
-	Self       func(role string) (argv, env []string)
-	Dir, Files string
-	Ports      *ports.Pool
-	Containers *Containers
-	Log        *slog.Logger
+	Target      targets.Target
+	Stack       *stack.Stack
+	Guard       *proc.Guard
+	SelfCommand func(role string) (argv, env []string)
+	Dir, Files  string
+	Ports       *ports.Pool
+	Containers  *Containers
+	Log         *slog.Logger
 }
 
 // Prepare builds the target's images and creates its schema in the template database.
@@ -60,8 +60,8 @@ func (l *Launcher) TestedRoles() []string {
 	return list
 }
 
-// Publisher returns the role that takes events from the outbox to the broker.
-func (l *Launcher) Publisher() faults.Role {
+// PublisherRole returns the role that takes events from the outbox to the broker.
+func (l *Launcher) PublisherRole() faults.Role {
 	if l.Target.Relay.InApp {
 		return faults.App
 	}
@@ -73,12 +73,12 @@ func (l *Launcher) Consumers() (names []string, appliedQuery string) {
 	if c := l.Target.Consumer; c != nil {
 		return c.Names, c.Applied
 	}
-	return []string{roles.ConsumerName}, roles.ConsumerApplied
+	return []string{roles.ConsumerName}, roles.ConsumerEffectsQuery
 }
 
-// Layout returns what the broker must have before the roles start: the topics and queues of the manifest,
+// BrokerLayout returns what the broker must have before the roles start: the topics and queues of the manifest,
 // and a queue for the built-in consumer.
-func (l *Launcher) Layout() broker.Layout {
+func (l *Launcher) BrokerLayout() broker.Layout {
 	b := l.Target.Broker
 	layout := broker.Layout{Topics: b.Topics, Stream: b.Stream, ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope}
 	if l.Target.Consumer == nil {
@@ -87,18 +87,18 @@ func (l *Launcher) Layout() broker.Layout {
 	for _, name := range slices.Sorted(maps.Keys(b.QueuesAs)) {
 		layout.Queues = append(layout.Queues, name)
 		if q := b.QueuesAs[name]; q.Type == manifest.QueueQuorum {
-			if layout.Quorum == nil {
-				layout.Quorum = map[string]int{}
+			if layout.DeliveryLimitByQuorumQueue == nil {
+				layout.DeliveryLimitByQuorumQueue = map[string]int{}
 			}
-			layout.Quorum[name] = q.DeliveryLimit
+			layout.DeliveryLimitByQuorumQueue[name] = q.DeliveryLimit
 		}
 	}
 	return layout
 }
 
-// EmptyLogFolder creates an empty folder for logs below Dir. It first removes any folder of that name, which a job
+// CreateEmptyLogFolder creates an empty folder for logs below Dir. It first removes any folder of that name, which a job
 // for another target may have left there.
-func (l *Launcher) EmptyLogFolder(name string) (string, error) {
+func (l *Launcher) CreateEmptyLogFolder(name string) (string, error) {
 	dir := filepath.Join(l.Dir, name)
 	if err := os.RemoveAll(dir); err != nil {
 		return "", fmt.Errorf("remove another target's logs: %w", err)

@@ -53,9 +53,9 @@ func newProbe(in *Instance) (*readinessProbe, error) {
 	if !in.HasReadyRule() {
 		return nil, nil
 	}
-	p := &readinessProbe{rule: in.Ready, port: in.Addresses.Port, connect: in.dial, logLineMatched: make(chan struct{})}
-	if in.Ready.Log != "" {
-		pattern, err := regexp.Compile(in.Ready.Log)
+	p := &readinessProbe{rule: in.ReadyRule, port: in.Addresses.Port, connect: in.dial, logLineMatched: make(chan struct{})}
+	if in.ReadyRule.Log != "" {
+		pattern, err := regexp.Compile(in.ReadyRule.Log)
 		if err != nil {
 			return nil, fmt.Errorf("ready.log: %w", err)
 		}

@@ -58,7 +58,7 @@ func pollUntil(t *testing.T, p *readinessProbe, final string) (up bool, seen str
 
 func mustProbe(t *testing.T, r targets.Ready, port string) *readinessProbe {
 	t.Helper()
-	p, err := newProbe(&Instance{Ready: r, Addresses: manifest.Addresses{Port: port}})
+	p, err := newProbe(&Instance{ReadyRule: r, Addresses: manifest.Addresses{Port: port}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +142,7 @@ func TestReadyByALineOfTheLog(t *testing.T) {
 			{"echo not listening on 80", false},
 		} {
 			p := mustProbe(t, r, "")
-			process, err := proc.Start(t.Context(), proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "(" + c.says + ")" + stream + "; exec sleep 1000"}, Watch: p.lineWatcher()})
+			process, err := proc.Start(t.Context(), proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "(" + c.says + ")" + stream + "; exec sleep 1000"}, OnLine: p.lineWatcher()})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -163,7 +163,7 @@ func TestReadyByALineOfTheLog(t *testing.T) {
 // The probe stops waiting when the process exits.
 func TestNobodyWaitsForTheDead(t *testing.T) {
 	p := mustProbe(t, targets.Ready{Log: "up"}, "")
-	process, err := proc.Start(t.Context(), proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "exit 3"}, Watch: p.lineWatcher()})
+	process, err := proc.Start(t.Context(), proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "exit 3"}, OnLine: p.lineWatcher()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, br
 	if postgresAddr, err = add(faults.Postgres, "5432", l.Stack.Postgres.Addr(), func() frame.Conversation { return pgwire.New() }); err != nil {
 		return "", "", fmt.Errorf("make the proxy of %s to Postgres: %w", in.ID, err)
 	}
-	if brokerAddr, err = add(faults.Broker, brokers.Of(l.Target.Broker.Kind).Port, l.Stack.Broker.Addr(), l.Stack.Broker.Codec()); err != nil {
+	if brokerAddr, err = add(faults.Broker, brokers.Of(l.Target.Broker.Kind).DefaultPort, l.Stack.Broker.Addr(), l.Stack.Broker.Codec()); err != nil {
 		return "", "", fmt.Errorf("make the proxy of %s to the broker: %w", in.ID, err)
 	}
 	return postgresAddr, brokerAddr, nil
@@ -51,11 +51,11 @@ func (c *container) addProxy(board *wire.Board, name faults.Link, port, upstream
 		}
 		return list
 	}
-	addr, err := board.LinkAt(name, net.JoinHostPort(c.network.Gateway, port), upstream, protocol)
+	addr, err := board.LinkAt(name, net.JoinHostPort(c.network.GatewayIP, port), upstream, protocol)
 	switch {
 	case err == nil:
 		for _, host := range append(namesOfServer(c.config.Hosts), namesOfServer(c.config.Aliases)...) {
-			c.ipByHostName[host] = c.network.Gateway
+			c.ipByHostName[host] = c.network.GatewayIP
 		}
 		return addr, nil
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
@@ -68,5 +68,5 @@ func (c *container) addProxy(board *wire.Board, name faults.Link, port, upstream
 		return "", fmt.Errorf("%s.hosts has %s lead to port %s, where another program of this machine listens for all networks (ss -ltnp shows it): "+
 			"stop it, or leave the name out and hand over the address by env: %w", name.Role, names[0], port, err)
 	}
-	return board.LinkAt(name, net.JoinHostPort(c.network.Gateway, "0"), upstream, protocol)
+	return board.LinkAt(name, net.JoinHostPort(c.network.GatewayIP, "0"), upstream, protocol)
 }

@@ -37,7 +37,7 @@ func TestProxiesInANetwork(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			board := wire.New(wire.Options{})
 			defer func() { _ = board.Close() }()
-			b := &container{network: &engine.Network{Gateway: c.gateway}, config: c.role, ipByHostName: map[string]string{}}
+			b := &container{network: &engine.Network{GatewayIP: c.gateway}, config: c.role, ipByHostName: map[string]string{}}
 			link := faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}
 			addr, err := b.addProxy(board, link, c.port, "127.0.0.1:1", nil)
 			if c.refused != "" {

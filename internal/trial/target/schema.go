@@ -48,7 +48,7 @@ func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
 	if l.Target.Consumer != nil {
 		return nil
 	}
-	if _, err := conn.Exec(ctx, roles.ConsumerSchema); err != nil {
+	if _, err := conn.Exec(ctx, roles.ConsumerSchemaSQL); err != nil {
 		return fmt.Errorf("make the tables of the harness's own consumer: %w", err)
 	}
 	return nil
@@ -56,7 +56,7 @@ func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
 
 // runSchemaProgram runs the migration command, or else the app, and waits until its connections are gone.
 func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) error {
-	logs, err := l.EmptyLogFolder("template")
+	logs, err := l.CreateEmptyLogFolder("template")
 	if err != nil {
 		return err
 	}
@@ -77,8 +77,8 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
 	a := manifest.Addresses{Postgres: l.databaseAddress(database, l.Stack.Postgres.Addr())}
 	s := proc.Spec{
 		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: passwordsIn(a),
-		Env: append(cleanEnvironment(), targets.EnvPostgresURL+"="+a.Postgres.URL),
-		Log: filepath.Join(logs, "migration.log"),
+		Env:     append(cleanEnvironment(), targets.EnvPostgresURL+"="+a.Postgres.URL),
+		LogPath: filepath.Join(logs, "migration.log"),
 	}
 	if err := expandCommand(&s, "schema.run", c.Run, "schema.env", c.Env, a); err != nil {
 		return err
@@ -89,7 +89,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
 // createSchemaByApp starts the app, waits until it is ready, and stops it. Anything that the app publishes
 // meanwhile goes to a stream that no trial reads.
 func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string) (err error) {
-	stream, err := l.Stack.Broker.NewStream(ctx, l.Layout())
+	stream, err := l.Stack.Broker.NewStream(ctx, l.BrokerLayout())
 	if err != nil {
 		return fmt.Errorf("make a stream for the app that makes the schema: %w", err)
 	}
@@ -128,7 +128,7 @@ func runUntilReady(ctx context.Context, app *Instance) error {
 		return cmp.Or[error](ctx.Err(), &TargetError{Stage: StageSchema, Instance: name, What: "does not start: " + err.Error(), Mend: "check app.start in the manifest"})
 	}
 	var output *stdioDriver
-	if s.Stdout {
+	if s.PipeStdout {
 		output = newStdioDriver(process) // without a reader the app's output would fill the pipe
 	}
 	waiting, stop := context.WithCancel(ctx)
@@ -146,7 +146,7 @@ func runUntilReady(ctx context.Context, app *Instance) error {
 		return nil
 	case exited:
 		what := fmt.Sprintf("%s before it was ready: the harness waited for %s", process.State(), app.describeProbe(probe))
-		return cmp.Or[error](app.CheckPortFree(), &TargetError{Stage: StageSchema, Instance: name, What: what, Log: logTail(s.Log)})
+		return cmp.Or[error](app.CheckPortFree(), &TargetError{Stage: StageSchema, Instance: name, What: what, Log: logTail(s.LogPath)})
 	}
 	notReady := app.notReadyError(probe)
 	notReady.Stage, notReady.Instance = StageSchema, name

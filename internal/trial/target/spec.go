@@ -40,9 +40,9 @@ func (l *Launcher) databaseAddress(database, addr string) manifest.PostgresAddre
 // its addresses and its container, if it uses one. The caller must release the port, even after an error.
 func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) error {
 	p := l.Target.Process(in.ID.Role)
-	in.Ready, in.ReadyTimeout = p.Ready, p.StartBudget()
+	in.ReadyRule, in.ReadyTimeout = p.Ready, p.StartBudget()
 	builtin, settings := l.builtinRole(in.ID)
-	if in.Builtin = builtin != ""; !in.Builtin {
+	if in.IsBuiltin = builtin != ""; !in.IsBuiltin {
 		if err := l.assignPortAndFiles(in, p.Files, filesDir); err != nil {
 			return err
 		}
@@ -50,8 +50,8 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	a, usesStdio := in.Addresses, in.ID.Is(faults.App) && len(l.Target.App.Place) == 0
 	s := &in.Spec
 	*s = proc.Spec{
-		Name: in.ID.String(), Dir: l.Target.WorkDir(p), Log: filepath.Join(logsDir, in.ID.String()+".log"),
-		Stdin: usesStdio, Stdout: usesStdio, Guard: l.Guard, Secrets: passwordsIn(a),
+		Name: in.ID.String(), Dir: l.Target.WorkDir(p), LogPath: filepath.Join(logsDir, in.ID.String()+".log"),
+		PipeStdin: usesStdio, PipeStdout: usesStdio, Guard: l.Guard, Secrets: passwordsIn(a),
 		Env: append(cleanEnvironment(), manifest.Environment(a)...),
 	}
 	if p.InContainer() { // a container inherits nothing from this machine
@@ -59,13 +59,13 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	}
 	var command []string
 	switch {
-	case in.Builtin:
+	case in.IsBuiltin:
 		text, err := json.Marshal(settings)
 		if err != nil {
 			return fmt.Errorf("write the settings of the role %s: %w", builtin, err)
 		}
 		l.useHarnessBinary(s, builtin)
-		s.Env = append(s.Env, roles.SettingsVariable+"="+string(text))
+		s.Env = append(s.Env, roles.SettingsEnvVar+"="+string(text))
 	case l.Target.Go[in.ID.Role] != nil:
 		l.useHarnessBinary(s, roles.TargetRole(l.Target.Name, in.ID.Role))
 	default:
@@ -81,14 +81,14 @@ func (l *Launcher) builtinRole(id faults.Instance) (name string, settings any) {
 	case id.Is(faults.App) && len(l.Target.App.SQL) > 0:
 		return roles.SQLApp, roles.SQLSettings{Statements: l.Target.App.SQL}
 	case id.Is(faults.Consumer) && l.Target.Consumer == nil:
-		return roles.Consumer, roles.ConsumerSettings{Event: l.Target.Event, Queues: l.Layout().Queues}
+		return roles.Consumer, roles.ConsumerSettings{Event: l.Target.Event, Queues: l.BrokerLayout().Queues}
 	}
 	return "", nil
 }
 
 // useHarnessBinary changes the spec s so that it starts the harness's own binary in the named role.
 func (l *Launcher) useHarnessBinary(s *proc.Spec, role string) {
-	argv, env := l.Self(role)
+	argv, env := l.SelfCommand(role)
 	s.Argv, s.Dir, s.Env = argv, "", append(s.Env, env...)
 }
 

@@ -30,35 +30,35 @@ const (
 
 // Policy holds the facts about one trial that decide how long its parts wait.
 type Policy struct {
-	// Deadline is the delivery deadline of the manifest.
-	Deadline history.Promise
-	// Outage is the longest time for which the scenario makes a server unreachable.
-	Outage time.Duration
+	// DeliveryDeadline is the delivery deadline of the manifest.
+	DeliveryDeadline history.Promise
+	// LongestOutage is the longest time for which the scenario makes a server unreachable.
+	LongestOutage time.Duration
 	// HasFaults is true if the scenario has a fault. In a fault-free trial, any misbehaviour is an error of the
 	// target.
 	HasFaults bool
-	// Recheck is true if the trial only tests whether a proven violation happens again. FullAckWait is true if the
+	// IsRecheck is true if the trial only tests whether a proven violation happens again. FullAckWait is true if the
 	// trial waits for the consumers' full acknowledgement timeout and forces no redelivery.
-	Recheck, FullAckWait bool
-	// DryRun is true if the trial only shows how far the target gets, and is not judged.
-	DryRun bool
+	IsRecheck, FullAckWait bool
+	// IsDryRun is true if the trial only shows how far the target gets, and is not judged.
+	IsDryRun bool
 }
 
 // LostEventTimeout returns the delivery deadline multiplied by [DeadlinesUntilLoss].
-func (p Policy) LostEventTimeout() time.Duration { return DeadlinesUntilLoss * p.Deadline.Time }
+func (p Policy) LostEventTimeout() time.Duration { return DeadlinesUntilLoss * p.DeliveryDeadline.Time }
 
 // ShortenIfRecheck returns the given timeout unchanged, or divided by [RecheckTimeoutDivisor] if the trial is a
 // recheck.
 func (p Policy) ShortenIfRecheck(proof time.Duration) time.Duration {
-	if p.Recheck {
+	if p.IsRecheck {
 		return proof / RecheckTimeoutDivisor
 	}
 	return proof
 }
 
-// ScaledDeadline returns the delivery deadline by which this trial decides that an event is lost.
-func (p Policy) ScaledDeadline() history.Promise {
-	return history.Promise{Polls: p.Deadline.Polls, Time: p.ShortenIfRecheck(p.Deadline.Time)}
+// DeadlineForLostEvent returns the delivery deadline by which this trial decides that an event is lost.
+func (p Policy) DeadlineForLostEvent() history.Promise {
+	return history.Promise{Polls: p.DeliveryDeadline.Polls, Time: p.ShortenIfRecheck(p.DeliveryDeadline.Time)}
 }
 
 // Sleep waits for d. It returns the context's error if the context ends first.

@@ -230,9 +230,9 @@ func (c *client) reportNoAnswer(in *target.Instance, what string) {
 // wait ended without a commit. The timeout is normally ten delivery deadlines. It is one deadline in a dry run, or
 // if a fault may have made the app drop the order.
 func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order string) error {
-	begin, deadline := time.Now(), c.Policy.Deadline.Time
+	begin, deadline := time.Now(), c.Policy.DeliveryDeadline.Time
 	var faultSince time.Time
-	return c.Recorder.Until(ctx, func() (bool, error) {
+	return c.Recorder.PollUntil(ctx, func() (bool, error) {
 		rows, err := c.Ledgers.CommittedRows(ctx)
 		if err != nil {
 			if ctx.Err() == nil {
@@ -240,7 +240,7 @@ func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order 
 			}
 			return false, err
 		}
-		if rows.Has(order) {
+		if rows.HasOrder(order) {
 			c.Recorder.AddLedger(properties.Ledger{Name: properties.LedgerCommitted, Committed: rows})
 			return true, nil
 		}
@@ -256,7 +256,7 @@ func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order 
 			return false, fmt.Errorf("accepted, but the caller timed out while a fault was active on %s", app)
 		case time.Since(begin) > c.Policy.LostEventTimeout():
 			return false, fmt.Errorf("accepted, and not committed within %v", c.Policy.LostEventTimeout())
-		case time.Since(begin) > deadline && (c.Policy.DryRun || appMayHaveLostOrder(c.Recorder.History(), app, order)):
+		case time.Since(begin) > deadline && (c.Policy.IsDryRun || appMayHaveLostOrder(c.Recorder.History(), app, order)):
 			return false, fmt.Errorf("accepted, and not committed within %v", deadline)
 		}
 		return false, nil

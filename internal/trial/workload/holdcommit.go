@@ -35,7 +35,7 @@ type commitHolder struct {
 // isHolding reports whether a request of the app to PostgreSQL is being held, at its proxy or in the server.
 func (h *commitHolder) isHolding(app faults.Instance) bool {
 	link := h.Board.State(app.To(faults.Postgres))
-	return link.Held > 0 || slices.Contains(link.Backends, h.heldBackendPID.Load())
+	return link.HeldFrameCount > 0 || slices.Contains(link.BackendIDs, h.heldBackendPID.Load())
 }
 
 // holdNextCommit delays the commit of the app's next order. Earlier orders, in this trial or in an earlier trial
@@ -53,7 +53,7 @@ func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, 
 		return nil, err
 	}
 	view := history.NewView(h.Recorder.History())
-	if seen, found := h.findCommitStyle(view, view.Attribute(commits), ""); found && !h.CommitStyle.isConfirmed {
+	if seen, found := h.findCommitStyle(view, view.MatchCommitsToExchanges(commits), ""); found && !h.CommitStyle.isConfirmed {
 		*h.CommitStyle = seen
 	}
 	style := *h.CommitStyle
@@ -64,7 +64,7 @@ func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, 
 			return nil, err
 		}
 	}
-	if history.OnlyCommits(style.commitLabel) && !inServer {
+	if history.IsCommitOnlyLabel(style.commitLabel) && !inServer {
 		h.ordersHeldAtProxy = append(h.ordersHeldAtProxy, order)
 		return h.Board.HoldNext(app.To(faults.Postgres), style.commitLabel, style.requestsToSkip), nil
 	}
@@ -111,7 +111,7 @@ func (h *commitHolder) blockFirstAppBackend(ctx context.Context, gate *postgres.
 			return err
 		}
 		for _, pid := range waiting {
-			if kept == 0 && slices.Contains(h.Connections.Backends(app), pid) {
+			if kept == 0 && slices.Contains(h.Connections.BackendPIDs(app), pid) {
 				kept = pid
 				h.heldBackendPID.Store(pid)
 				close(held)
@@ -137,7 +137,7 @@ func (h *commitHolder) orderWithWrongCommitHeld(view *history.View) string {
 	for _, order := range h.ordersHeldAtProxy {
 		tx := h.eventTransaction(view, view.Commits(), order)
 		if tx != nil && !slices.ContainsFunc(view.Events, func(e properties.Event) bool {
-			return e.Wire != nil && e.Wire.What == properties.WireHeld && history.KeyOf(e.Wire) == history.KeyOf(tx.By.Request.Wire)
+			return e.Wire != nil && e.Wire.What == properties.WireHeld && history.ExchangeKeyOf(e.Wire) == history.ExchangeKeyOf(tx.By.Request.Wire)
 		}) {
 			return order
 		}

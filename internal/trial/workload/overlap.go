@@ -94,7 +94,7 @@ func (w *Workload) awaitOvertake(ctx context.Context, h requestHold, passing, he
 			return ctx.Err()
 		case <-poll.C:
 		}
-		blocked, err := w.DB.IsBlockedBy(ctx, w.Connections.Backends(passing), w.Connections.Backends(held))
+		blocked, err := w.DB.IsBlockedBy(ctx, w.Connections.BackendPIDs(passing), w.Connections.BackendPIDs(held))
 		if err != nil {
 			return err
 		}
@@ -120,7 +120,7 @@ func (w *Workload) awaitEventWhileCommitHeld(ctx context.Context, order string, 
 	return w.Drain.AwaitEvent(ctx, order, func() bool {
 		// A hold fault in the scenario may block the relay until the late order's app sends a request to
 		// PostgreSQL.
-		return slices.ContainsFunc(w.Board.Faults(), func(s wire.Status) bool {
+		return slices.ContainsFunc(w.Board.FaultStatuses(), func(s wire.Status) bool {
 			return s.State == wire.StateFired && s.Fault.Until != nil && s.Fault.Until.Link.Matches(lateApp.To(faults.Postgres))
 		})
 	})
@@ -140,10 +140,10 @@ func (w *Workload) releaseCommit(ctx context.Context, commit requestHold, app fa
 	if err := awaitAllClosed(ctx, answered); err != nil {
 		return err
 	}
-	own := w.Connections.Backends(app)
+	own := w.Connections.BackendPIDs(app)
 	if _, err := w.Connections.AwaitNoMatchingBackend(ctx, timeout, func(b postgres.Backend) bool {
-		return b.XactStart != nil && slices.Contains(own, uint64(b.PID)) && slices.ContainsFunc(before, func(was postgres.Backend) bool {
-			return was.PID == b.PID && was.XactStart != nil && was.XactStart.Equal(*b.XactStart)
+		return b.TransactionStart != nil && slices.Contains(own, uint64(b.PID)) && slices.ContainsFunc(before, func(was postgres.Backend) bool {
+			return was.PID == b.PID && was.TransactionStart != nil && was.TransactionStart.Equal(*b.TransactionStart)
 		})
 	}); err != nil {
 		return fmt.Errorf("wait for a late commit: %w", err)
@@ -153,18 +153,18 @@ func (w *Workload) releaseCommit(ctx context.Context, commit requestHold, app fa
 	return w.Ledgers.ReadNow(ctx)
 }
 
-// MissedOverlap reports whether two orders failed to overlap as planned, so that the trial should be retried. Call
+// OrdersFailedToOverlap reports whether two orders failed to overlap as planned, so that the trial should be retried. Call
 // it after the ledgers were read for the last time. If it returns true, it has also updated the [CommitStyle] and
 // recorded a problem, so that the trial cannot pass. An order that was refused, or that got no answer because of a
 // fault, is ignored because it had no commit to hold.
-func (w *Workload) MissedOverlap() bool {
+func (w *Workload) OrdersFailedToOverlap() bool {
 	h, view := w.commitHolder, history.NewView(w.Recorder.History())
 	order := cmp.Or(h.orderNotHeld, h.orderWithWrongCommitHeld(view))
 	if e := view.Answer(order); e == nil || e.Answer.Outcome != properties.OK {
 		return false
 	}
 	style, found := h.findCommitStyle(view, view.Commits(), order)
-	if !found && (w.Commits.IsAvailable || !w.Ledgers.Last.Committed.Has(order)) {
+	if !found && (w.Commits.IsAvailable || !w.Ledgers.LastSnapshot.CommittedRows.HasOrder(order)) {
 		return false // the app has committed nothing for the order, and the checker reports that
 	}
 	w.Recorder.AddProblem(fmt.Sprintf("the orders should have overlapped, but the harness could not hold the commit of %s", order))

@@ -35,7 +35,7 @@ type Config struct {
 	// CommitStyle is shared by all trials of a job. The workload updates it after observing how the app commits.
 	CommitStyle *CommitStyle
 	Progress    *Progress
-	Drain       Drain
+	Drain       DrainWaiter
 
 	DB          *postgres.Database
 	Board       *wire.Board
@@ -47,8 +47,8 @@ type Config struct {
 	Connections *connections.Monitor
 }
 
-// Drain lets a workload wait for the outbox. drain.Drain implements this interface.
-type Drain interface {
+// DrainWaiter lets a workload wait for the outbox. drain.Drain implements this interface.
+type DrainWaiter interface {
 	AwaitFirstPoll(ctx context.Context) error
 	AwaitEvent(ctx context.Context, order string, blockedByCaller func() bool) error
 	WaitBetweenSteps(ctx context.Context) (giveUp bool, err error)

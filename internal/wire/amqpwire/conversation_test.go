@@ -127,7 +127,7 @@ func show(e frame.Event) string {
 	add(e.Exchange != 0, "#%d", e.Exchange)
 	add(e.Label != "", "%s", e.Label)
 	add(e.Idle, "idle")
-	add(e.Write, "write")
+	add(e.ChangedRows, "write")
 	add(e.Error != "", "error=%s", e.Error)
 	add(e.Transaction != "", "in %s", e.Transaction)
 	add(e.Kind == frame.Reply && e.Rows != -1, "rows=%d", e.Rows)

@@ -2,8 +2,8 @@ package amqpwire
 
 import "github.com/outboxtest/outboxtest/internal/wire/frame"
 
-// Refused is the error text for a published message that at least one destination queue rejected.
-const Refused = "nack"
+// PublishRejectedError is the error text for a published message that at least one destination queue rejected.
+const PublishRejectedError = "nack"
 
 // closedBeforeAnswer is the error of a request that was still open when the client closed the channel or the connection.
 const closedBeforeAnswer = "closed before the answer"
@@ -36,7 +36,7 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 	default:
 		if p, found := c.pendingRequests.removeFirstMatch(ch.waitsForReply(m)); found {
 			e := replyEvent(p)
-			e.Write = p.storesMessages
+			e.ChangedRows = p.storesMessages
 			c.events.Add(e)
 		}
 	}
@@ -76,11 +76,11 @@ func (c *Conversation) readConfirm(ch *channel, good bool, tag uint64, multiple 
 		e := replyEvent(p)
 		switch {
 		case !good:
-			e.Error = Refused
+			e.Error = PublishRejectedError
 		case p.returnReason != "":
 			e.Error = "unroutable (" + p.returnReason + ")"
 		default:
-			e.Write = p.storesMessages
+			e.ChangedRows = p.storesMessages
 		}
 		c.events.Add(e)
 		if !multiple {

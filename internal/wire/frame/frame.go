@@ -67,28 +67,28 @@ type Event struct {
 	// Idle is true on a Reply if the statement touched and read no row, or read the same rows as an
 	// earlier request. It is true on the Request of a commit or rollback if the transaction had only idle statements.
 	Idle bool
-	// Same is the number of the latest earlier request on this connection that was identical and returned
+	// SameResultAsExchange is the number of the latest earlier request on this connection that was identical and returned
 	// identical rows. It is set only on an idle Reply that has rows. It is not set if this connection saw a change
 	// or new data between the two requests. The client's other connections are ignored.
-	Same uint64
-	// Begin is true on a Request that opens a transaction block. Whether the block did any work is known only when
+	SameResultAsExchange uint64
+	// BeginsTransaction is true on a Request that opens a transaction block. Whether the block did any work is known only when
 	// it ends.
-	Begin bool
-	// End is true on a Request that ends a transaction block.
-	End bool
-	// Ended is "commit" or "rollback" on a Reply that ends a transaction. A statement that changes data outside a
+	BeginsTransaction bool
+	// EndsTransaction is true on a Request that ends a transaction block.
+	EndsTransaction bool
+	// TransactionOutcome is "commit" or "rollback" on a Reply that ends a transaction. A statement that changes data outside a
 	// block ends with "commit".
-	Ended string
+	TransactionOutcome string
 	// InTransaction is true on a Reply if the connection is inside an open transaction.
 	InTransaction bool
 	// Transaction is the client's id for a broker transaction. It is set on a publish inside the transaction, and
 	// on the request that ends the transaction.
 	Transaction string
-	// Stored is the id that the broker gave to a published message. It is set on the Reply if the broker reports
+	// StoredMessageID is the id that the broker gave to a published message. It is set on the Reply if the broker reports
 	// no position in its log. For a duplicate, the broker returns the id of the original message.
-	Stored string
-	// Write is true on a Reply if the request changed rows.
-	Write bool
+	StoredMessageID string
+	// ChangedRows is true on a Reply if the request changed rows.
+	ChangedRows bool
 	// Rows is the number of rows that a Reply returned or changed, or -1 if the server did not say.
 	Rows int64
 	// Error is the server's error on a Reply, such as "23505: duplicate key ...".
@@ -101,16 +101,16 @@ type Event struct {
 	Member *Member
 	// Fetch is set on a fetch request that starts reading at a new offset.
 	Fetch *Fetch
-	// Missed is set on every fetch. It lists the topics that the client asked for before they existed.
-	Missed []string
+	// MissingTopics is set on every fetch. It lists the topics that the client asked for before they existed.
+	MissingTopics []string
 	// Replication is set on the messages of a replication stream: the reply that starts it, WAL data, and a status
 	// update.
 	Replication *Replication
-	// Backend is the server's id for this connection, such as the process id of a Postgres backend. It is set only
+	// BackendID is the server's id for this connection, such as the process id of a Postgres backend. It is set only
 	// on the event that carries the id.
-	Backend uint64
-	// Cancel is true if the connection carries a CancelRequest, which is not traffic of the target.
-	Cancel bool
+	BackendID uint64
+	// IsCancelRequest is true if the connection carries a CancelRequest, which is not traffic of the target.
+	IsCancelRequest bool
 }
 
 // Message is one message that is sent through a broker. Its slices are copies that belong to the event.

@@ -20,7 +20,7 @@ func (c *Conversation) readFetchRequest(r *kmsg.FetchRequest) {
 		}
 	}
 	e := c.events.BeginExchange(frame.OneWay, pullLabel, nil)
-	e.Missed = c.link.missingTopics()
+	e.MissingTopics = c.link.missingTopics()
 	if len(begins) > 0 {
 		e.Fetch = &frame.Fetch{Consumer: c.link.soleConsumerGroup(), From: begins}
 	}

@@ -67,7 +67,7 @@ func (c *Conversation) readProduceResponse(r *kmsg.ProduceResponse, p *pendingRe
 	}
 	end := func(text, stored string) {
 		e := p.replyEvent(text)
-		e.Write, e.Stored = text == "", stored
+		e.ChangedRows, e.StoredMessageID = text == "", stored
 		c.events.Add(e)
 		p.exchangeID++
 	}

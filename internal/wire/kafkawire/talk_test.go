@@ -125,9 +125,9 @@ func show(e frame.Event) string {
 	}
 	add(e.Exchange != 0, "#%d", e.Exchange)
 	add(e.Label != "", "%s", e.Label)
-	add(len(e.Missed) > 0, "misses %v", e.Missed)
+	add(len(e.MissingTopics) > 0, "misses %v", e.MissingTopics)
 	add(e.Idle, "idle")
-	add(e.Write, "write")
+	add(e.ChangedRows, "write")
 	add(e.Transaction != "", "in %s", e.Transaction)
 	add(e.Error != "", "error=%s", e.Error)
 	add(e.Kind == frame.Reply && e.Rows != -1, "rows=%d", e.Rows)

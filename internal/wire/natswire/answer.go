@@ -52,7 +52,7 @@ func replyEvent(p pendingRequest, m *frame.Message, a jetStreamReply) frame.Even
 	event := frame.Event{Kind: frame.Reply, Exchange: p.exchangeID, Label: p.label, Rows: -1, Message: m, Error: a.errorText}
 	stored := p.label == "publish" && a.Stream != "" && a.errorText == ""
 	if stored {
-		m.Sequence, event.Write = a.Seq, !a.Duplicate
+		m.Sequence, event.ChangedRows = a.Seq, !a.Duplicate
 	}
 	if p.batch != nil {
 		event.Batch = a.batchRange(p.batch.ID, p.batch.Last)

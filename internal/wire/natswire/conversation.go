@@ -38,7 +38,7 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	case verbInfo:
 		var server serverInfo
 		_ = json.Unmarshal(l.textAfterVerb, &server) // an unreadable INFO only lacks the client id
-		return c.singleEvent(dir, frame.Event{Kind: frame.Part, Backend: server.ClientID}), nil
+		return c.singleEvent(dir, frame.Event{Kind: frame.Part, BackendID: server.ClientID}), nil
 	case verbConnect:
 		event := c.beginExchange(frame.Request, "connect", nil)
 		c.pendingConnectID, c.clientIsLibrary = event.Exchange, isClientLibrary(l.textAfterVerb)

@@ -43,9 +43,9 @@ func show(e frame.Event) string {
 	}
 	add(e.Exchange != 0, "#%d", e.Exchange)
 	add(e.Label != "", "%s", e.Label)
-	add(e.Write, "write")
+	add(e.ChangedRows, "write")
 	add(e.Error != "", "error=%s", e.Error)
-	add(e.Backend != 0, "backend=%d", e.Backend)
+	add(e.BackendID != 0, "backend=%d", e.BackendID)
 	add(e.Kind == frame.Reply && e.Rows != -1, "rows=%d", e.Rows)
 	if e.Batch != nil {
 		add(true, "%s[%d..%d]", e.Batch.ID, e.Batch.First, e.Batch.Last)

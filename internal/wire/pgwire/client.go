@@ -28,7 +28,7 @@ func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 		c.pendingEncryptionRequests++
 		return c.partEvent(frame.FromClient, 0), nil
 	case code == cancelRequestCode:
-		return []frame.Event{{Kind: frame.Part, Cancel: true}}, nil
+		return []frame.Event{{Kind: frame.Part, IsCancelRequest: true}}, nil
 	case code>>16 == 3:
 		c.sawStartupMessage = true
 		return c.beginRequest(startupRequest, nil, 0, "connect"), nil
@@ -139,12 +139,12 @@ func (c *Conversation) beginRequest(k requestKind, s *Statement, requestHash uin
 	event := frame.Event{Kind: frame.Request, Exchange: c.lastExchangeID, Label: label}
 	if s != nil {
 		if s.EndsTransaction {
-			event.End, event.Idle = true, c.transactionIsIdle()
+			event.EndsTransaction, event.Idle = true, c.transactionIsIdle()
 			c.clientOpenedTransaction, c.transactionDidWork = false, false
 			c.transactionNumber++
 		}
 		if s.BeginsTransaction {
-			event.Begin = true
+			event.BeginsTransaction = true
 			if !c.clientOpenedTransaction {
 				c.clientOpenedTransaction, c.transactionDidWork = true, false
 				c.transactionNumber++
@@ -210,7 +210,7 @@ func (c *Conversation) recordSync() uint64 {
 // ReadyForQuery.
 func (c *Conversation) startSyncExchange() []frame.Event {
 	events := c.beginRequest(simpleQueryRequest, nil, 0, "sync")
-	events[0].End, events[0].Idle = true, !c.didWorkBeforeSync
+	events[0].EndsTransaction, events[0].Idle = true, !c.didWorkBeforeSync
 	return events
 }
 

@@ -53,7 +53,7 @@ func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 		}
 	case 'K':
 		if len(body) >= 4 {
-			return []frame.Event{{Kind: frame.Part, Exchange: first.withholdableExchangeID(), Backend: uint64(binary.BigEndian.Uint32(body))}}
+			return []frame.Event{{Kind: frame.Part, Exchange: first.withholdableExchangeID(), BackendID: uint64(binary.BigEndian.Uint32(body))}}
 		}
 	}
 	return c.partEvent(frame.FromServer, first.withholdableExchangeID())
@@ -143,14 +143,14 @@ func (c *Conversation) replyEvent(e *pendingRequest) frame.Event {
 		c.transactionDidWork = true
 	}
 	event := frame.Event{
-		Kind: frame.Reply, Exchange: e.exchangeID, Label: e.label, Ended: e.transactionOutcome, InTransaction: c.inTransactionBlock,
+		Kind: frame.Reply, Exchange: e.exchangeID, Label: e.label, TransactionOutcome: e.transactionOutcome, InTransaction: c.inTransactionBlock,
 		Error: e.errorText, Rows: -1,
 	}
 	if e.errorText == "" {
-		event.Rows, event.Write = e.rowCount, e.changedRows
-		event.Idle, event.Same = e.touchedNoRows() || same != 0, same
+		event.Rows, event.ChangedRows = e.rowCount, e.changedRows
+		event.Idle, event.SameResultAsExchange = e.touchedNoRows() || same != 0, same
 	} else if e.transactionOutcome == "commit" {
-		event.Write = e.changedRows // a part of the query was committed before the error
+		event.ChangedRows = e.changedRows // a part of the query was committed before the error
 	}
 	return event
 }
@@ -247,11 +247,11 @@ func (c *Conversation) readReadyForQuery(status byte) []frame.Event {
 	}
 	last := &events[len(events)-1]
 	switch {
-	case last.Ended != "" || c.inTransactionBlock:
+	case last.TransactionOutcome != "" || c.inTransactionBlock:
 	case last.Error != "" && wasBlock:
-		last.Ended = "rollback"
+		last.TransactionOutcome = "rollback"
 	case last.Error == "" && wrote:
-		last.Ended = "commit"
+		last.TransactionOutcome = "commit"
 	}
 	return events
 }

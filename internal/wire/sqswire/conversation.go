@@ -178,7 +178,7 @@ func (c *Conversation) readResponse(h httpHead, body []byte, whole bool) {
 	case p.label != pullLabel:
 		for i, id := range p.entryIDs {
 			text := a.errorForEntry(id)
-			c.events.Add(frame.Event{Kind: frame.Reply, Exchange: p.firstExchangeID + uint64(i), Label: p.label, Rows: -1, Write: p.label == publishLabel && text == "", Error: text, Stored: a.messageIDsByEntryID[id]})
+			c.events.Add(frame.Event{Kind: frame.Reply, Exchange: p.firstExchangeID + uint64(i), Label: p.label, Rows: -1, ChangedRows: p.label == publishLabel && text == "", Error: text, StoredMessageID: a.messageIDsByEntryID[id]})
 		}
 	case a.isUndecodable && a.requestError == "":
 		c.events.BeginExchange(frame.Push, deliverLabel, nil)

@@ -70,7 +70,7 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	if len(f.Orders.Committed) == 0 {
 		list.add("the committed ledger is empty: the manifest's committed query finds no order")
 	}
-	hasEvents := len(f.History.Final(history.LedgerLog).Log) > 0
+	hasEvents := len(f.History.FinalReading(history.LedgerLog).Log) > 0
 	switch {
 	case hasEvents:
 	case f.Log.IgnoredMessageCount > 0:
@@ -80,7 +80,7 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	}
 	list.add(f.Log.WhyUnreadable())
 	for _, consumer := range f.Trial.Consumers {
-		hasEffects := slices.ContainsFunc(f.History.Final(history.LedgerApplied).Applied, func(e history.Effect) bool {
+		hasEffects := slices.ContainsFunc(f.History.FinalReading(history.LedgerApplied).Applied, func(e history.Effect) bool {
 			return e.Consumer == consumer && e.Count > 0
 		})
 		switch {
@@ -166,7 +166,7 @@ func bypassedProxyReasons(f *facts.Facts) (list reasons) {
 		return x.IsBetween(faults.App, faults.Postgres) && (x.Committed() || x.Answer == nil)
 	}))
 	// If the app has more commits than orders, it may have written the effects for the consumer.
-	hasEffects := len(f.History.Final(history.LedgerApplied).Applied) > 0
+	hasEffects := len(f.History.FinalReading(history.LedgerApplied).Applied) > 0
 	if hasEffects && f.History.HasRole(faults.Consumer) && !f.Traffic.HasMessageBetween(faults.Consumer, faults.Postgres) && appCommits <= orders {
 		list.add("the applied query finds effects, but nothing passed between the consumer and the postgres proxy: the query reads rows that another role wrote, or the consumer uses another address")
 	}

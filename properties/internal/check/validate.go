@@ -114,7 +114,7 @@ func validateWire(h []history.Event) (list reasons) {
 			list.addf("event %d: connection %d is on %s and on %s", e.Seq, w.Conn, link, w.Link)
 		}
 		links[w.Conn] = w.Link
-		key := history.KeyOf(w)
+		key := history.ExchangeKeyOf(w)
 		switch w.What {
 		case history.WireRequest:
 			requests[key] = true

@@ -76,7 +76,7 @@ func wireEventDetails(x *facts.Exchange, w *history.Wire) (list []string) {
 	switch {
 	case w.Write && w.Rows > 0:
 		list = append(list, fmt.Sprintf("%d rows written", w.Rows))
-	case succeeded && isWrite && x.Label.Idle(): // as with ON CONFLICT DO NOTHING, or a WHERE that no row matched
+	case succeeded && isWrite && x.Label.IsIdle(): // as with ON CONFLICT DO NOTHING, or a WHERE that no row matched
 		list = append(list, "no row written")
 	}
 	return list
@@ -122,7 +122,7 @@ func CommittedNote(f *facts.Facts, order string) string {
 // FinalLogNote says what the broker's log holds at the end.
 func FinalLogNote(f *facts.Facts) string {
 	const maxListed = 20
-	final, ignored := f.History.Final(history.LedgerLog), ""
+	final, ignored := f.History.FinalReading(history.LedgerLog), ""
 	if final.Other > 0 {
 		ignored = fmt.Sprintf("; event.when in the manifest excludes %d of the log's messages", final.Other)
 	}

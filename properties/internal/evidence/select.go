@@ -34,7 +34,7 @@ func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange)
 			deliveries[delivery{x.Conn, x.Tag}] = true
 		}
 		switch {
-		case x.IsBetween(faults.App, faults.Postgres) && window.ContainsStartOf(x) && (x.CommitsOrder || !x.Label.Idle()),
+		case x.IsBetween(faults.App, faults.Postgres) && window.ContainsStartOf(x) && (x.CommitsOrder || !x.Label.IsIdle()),
 			x.Server() == faults.Broker && carries,
 			x.IsBetween(faults.Consumer, faults.Broker) && (positions[x.Position] || deliveries[delivery{x.Conn, x.Tag}]),
 			strings.HasPrefix(string(x.Label), string(label.RollbackPrepared)): // the target may roll back a prepared transaction long after the fault
@@ -128,7 +128,7 @@ func ExchangesRacingWithCommit(f *facts.Facts, order string) (list []*facts.Exch
 	groups := map[group][]*facts.Exchange{}
 	for _, x := range f.Traffic.Exchanges {
 		switch {
-		case x.Server() != faults.Postgres || x.Label == label.Begin || x.Label.Idle() || x.First.Seq <= window.FromSeq:
+		case x.Server() != faults.Postgres || x.Label == label.Begin || x.Label.IsIdle() || x.First.Seq <= window.FromSeq:
 		case x.Instance() == window.Instance || x.Role() == faults.Consumer || x.Role() == faults.App && f.History.HasRole(faults.Relay):
 		case x.Label.Verb() == label.Truncate && x.Label.Object() != "":
 			list = append(list, x)

@@ -31,12 +31,12 @@ func newCommits(view *history.View, traffic *Traffic, orders *Orders) *Commits {
 			c.transactions, c.wasLogRead = reading.Ledger.Commits, true
 		}
 	}
-	for _, tx := range view.Attribute(c.transactions) {
+	for _, tx := range view.MatchCommitsToExchanges(c.transactions) {
 		for _, row := range tx.Rows {
 			for _, order := range row.Orders {
 				if tx.By.ArrivedFrom(faults.App) {
 					c.isAddedByApp[order] = c.isAddedByApp[order] || row.Adds()
-					traffic.exchangeByKey[history.KeyOf(tx.By.Request.Wire)].CommitsOrder = true
+					traffic.exchangeByKey[history.ExchangeKeyOf(tx.By.Request.Wire)].CommitsOrder = true
 				} else if row.Table == view.Trial.OrderTable {
 					c.isChangedByOthers[order] = true
 				}
@@ -113,7 +113,7 @@ func (c *Commits) PossibleCommitsOf(order string) []history.Commit {
 		firstSeen = min(firstSeen, publishes[0].First.At)
 	}
 	hasRow := c.WroteOrderRow(order)
-	return filter(c.view.Latest(history.LedgerCommits).Commits, func(commit history.Commit) bool {
+	return filter(c.view.LatestReading(history.LedgerCommits).Commits, func(commit history.Commit) bool {
 		return commit.At <= firstSeen && commit.Names(order) && (!hasRow || writesRow(commit, c.view.Trial.OrderTable, order))
 	})
 }

@@ -46,7 +46,7 @@ func (d Deliveries) CountWhileHealthy(eventID, consumer string) int {
 // redeliver a message that got a nak, unless it has already redelivered that message many times.
 func (d Deliveries) IsConsumerStuck(consumer string) bool {
 	stuckFor := min(d.view.Drain.Drain.Stuck, d.health.EffectiveWaitTime())
-	hasBacklog := slices.ContainsFunc(d.view.Latest(history.LedgerBroker).Broker, func(b history.Backlog) bool {
+	hasBacklog := slices.ContainsFunc(d.view.LatestReading(history.LedgerBroker).Broker, func(b history.Backlog) bool {
 		return d.mayBeNameOf(b.Consumer, consumer) && b.Holds()
 	})
 	if stuckFor == 0 || stuckFor/10 < d.view.Trial.Promise.Time || !hasBacklog {
@@ -63,7 +63,7 @@ func (d Deliveries) IsConsumerStuck(consumer string) bool {
 		}
 	}
 	for position, waits := range givenBack {
-		if waits && deliveries[position] < history.MinUselessTries {
+		if waits && deliveries[position] < history.MinFailedAttempts {
 			return false
 		}
 	}
@@ -81,7 +81,7 @@ func (d Deliveries) MayHaveHiddenEffects() bool {
 	for _, e := range d.view.Events {
 		switch w := e.Wire; {
 		case w == nil || w.What != history.WirePush && w.What != history.WireReply && w.What != history.WireAnswered:
-		case history.Joins(w.Link, faults.Consumer, faults.Broker):
+		case history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker):
 			delivered = delivered || w.What == history.WirePush || len(w.Carried()) > 0
 		case delivered && history.ServerOf(w.Link) == faults.Postgres && history.RoleOf(w.Link) != faults.Relay: // the app may write for a consumer
 			if wrote[w.Conn] = wrote[w.Conn] || w.Write; wrote[w.Conn] && w.Ended == history.EndedCommit {

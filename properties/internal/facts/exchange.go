@@ -46,7 +46,7 @@ func (x *Exchange) Name() string { return fmt.Sprintf("%s %q #%d", x.Link, x.Lab
 
 // IsBetween reports whether the exchange is on a link from the role to the server.
 func (x *Exchange) IsBetween(role faults.Role, server faults.Server) bool {
-	return history.Joins(x.Link, role, server)
+	return history.IsLinkBetween(x.Link, role, server)
 }
 
 // ConnectedSeq returns the sequence number of the first event on the exchange's connection.

@@ -104,7 +104,7 @@ func (h Health) ServerFailed() bool {
 // The history must have a drain event.
 func (h Health) EffectiveWaitTime() time.Duration {
 	drain := h.view.Drain
-	return min(drain.Drain.Time, history.CountedTime(h.view.Stalls, drain.At-drain.Drain.Time, drain.At))
+	return min(drain.Drain.Time, history.ElapsedSinceLastStall(h.view.Stalls, drain.At-drain.Drain.Time, drain.At))
 }
 
 // StalledNearEnd reports whether the harness stalled less than one delivery deadline before the
@@ -118,11 +118,11 @@ func (h Health) StalledNearEnd() bool {
 // requires that the process kept exiting for ten times the delivery deadline.
 func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool) {
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
-	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.whyUnhealed() != "" || len(h.view.Fired) == 0 {
+	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.whyUnhealed() != "" || len(h.view.FiredFaults) == 0 {
 		return loop, false
 	}
 	loop = history.CrashLoopOf(h.view.Events[:drain.Seq-1], drain.Drain.Looping)
-	return loop, deadline > 0 && loop.Exits >= history.MinUselessTries && loop.Time/10 >= deadline
+	return loop, deadline > 0 && loop.ExitCount >= history.MinFailedAttempts && loop.Duration/10 >= deadline
 }
 
 // CrashLoopNotes returns a description of the role's crash loop, or nil if [Health.CrashLoop] proves none.
@@ -132,5 +132,5 @@ func (h Health) CrashLoopNotes(role faults.Role) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s %s, %d times in a row over %v, while its servers were healthy",
-		h.view.Drain.Drain.Looping, loop.Status, loop.Exits, loop.Time.Round(time.Second))}
+		h.view.Drain.Drain.Looping, loop.LastExitStatus, loop.ExitCount, loop.Duration.Round(time.Second))}
 }

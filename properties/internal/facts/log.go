@@ -65,7 +65,7 @@ func newLog(view *history.View, traffic *Traffic, orders *Orders) *Log {
 		}
 	}
 	slices.Sort(l.UnknownOrders)
-	for _, m := range view.Latest(history.LedgerLog).Unroutable { // every reading repeats all unroutable messages
+	for _, m := range view.LatestReading(history.LedgerLog).Unroutable { // every reading repeats all unroutable messages
 		if m.Order == "" {
 			l.unreadableMessages = append(l.unreadableMessages, m)
 		} else {
@@ -178,7 +178,7 @@ func (l *Log) WhyEventMayBeHidden(order string) string {
 		return l.WhyUnreadable()
 	case len(l.EntriesByOrder) == 0 && l.IgnoredMessageCount > 0 && (baseline == nil || baseline.Events[order] == 0):
 		return fmt.Sprintf("event.when in the manifest excludes all %d messages of the broker's log", l.IgnoredMessageCount)
-	case l.view.Final(history.LedgerLog).Open:
+	case l.view.FinalReading(history.LedgerLog).Open:
 		return "a transaction was still open at the broker, and it hides all later messages"
 	case len(l.UnknownOrders) > 0:
 		return "the broker's log holds events that name neither an order of the trial nor the id of a committed row"

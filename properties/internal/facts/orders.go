@@ -66,7 +66,7 @@ func (o *Orders) AnsweredOK(order string) bool {
 
 // CountFinalRows counts the order's rows in the final reading of the committed query.
 func (o *Orders) CountFinalRows(order string) int {
-	return len(filter(o.view.Final(history.LedgerCommitted).Committed, func(row history.Row) bool { return row.Order == order }))
+	return len(filter(o.view.FinalReading(history.LedgerCommitted).Committed, func(row history.Row) bool { return row.Order == order }))
 }
 
 // Token returns the harness's name for an order, such as o1. The argument is the name in a message, which may be

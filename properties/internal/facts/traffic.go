@@ -26,7 +26,7 @@ func newTraffic(view *history.View) *Traffic {
 	t := &Traffic{exchangeByKey: map[history.ExchangeKey]*Exchange{}, whyUnreadableByLink: map[string]string{}}
 	for _, plain := range view.Exchanges() {
 		x := &Exchange{Exchange: plain, Label: label.Of(plain.Label)}
-		t.Exchanges, t.exchangeByKey[history.KeyOf(x.First.Wire)] = append(t.Exchanges, x), x
+		t.Exchanges, t.exchangeByKey[history.ExchangeKeyOf(x.First.Wire)] = append(t.Exchanges, x), x
 	}
 	// Process the events in history order, because the state of a transaction or a batch depends on several
 	// exchanges.
@@ -45,7 +45,7 @@ func newTraffic(view *history.View) *Traffic {
 		case history.WireOpaque:
 			t.whyUnreadableByLink[w.Link] = cmp.Or(t.whyUnreadableByLink[w.Link], w.Error)
 		default:
-			x := t.exchangeByKey[history.KeyOf(w)]
+			x := t.exchangeByKey[history.ExchangeKeyOf(w)]
 			conns[w.Conn].add(x, e)
 			batches.add(x, e)
 		}

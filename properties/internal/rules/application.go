@@ -21,22 +21,22 @@ type expectedEffect struct {
 
 // countEffectsOf returns how often the consumer had applied the event at the end of the trial.
 func (a expectedEffect) countEffectsOf(consumer string) int {
-	return history.CountEffects(a.facts.History.Final(history.LedgerApplied).Applied, a.event.EventID, consumer)
+	return history.CountEffects(a.facts.History.FinalReading(history.LedgerApplied).Applied, a.event.EventID, consumer)
 }
 
 // whyMayStillApply says why a missing effect may still come.
 func (a expectedEffect) whyMayStillApply() string {
 	f, drain := a.facts, a.facts.History.Drain
-	if !slices.ContainsFunc(f.History.Final(history.LedgerLog).Log, func(m history.Message) bool { return m.EventID == a.event.EventID }) {
+	if !slices.ContainsFunc(f.History.FinalReading(history.LedgerLog).Log, func(m history.Message) bool { return m.EventID == a.event.EventID }) {
 		return "the event has disappeared from the broker's log: the broker lost it"
 	}
-	if loop, proven := f.Health.CrashLoop(faults.Consumer); proven && a.event.FirstReading.At <= drain.At-loop.Time/2 {
+	if loop, proven := f.Health.CrashLoop(faults.Consumer); proven && a.event.FirstReading.At <= drain.At-loop.Duration/2 {
 		return ""
 	}
 	switch why := f.Health.WhyWorkMayContinue(faults.Consumer); {
 	case why != "":
 		return why
-	case f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer) >= history.MinUselessTries || f.Deliveries.IsConsumerStuck(a.consumer):
+	case f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer) >= history.MinFailedAttempts || f.Deliveries.IsConsumerStuck(a.consumer):
 		return ""
 	case !drain.Drain.Consumers:
 		return facts.WithReason("the consumer has not had enough time", drain.Drain.Grace)
@@ -48,7 +48,7 @@ func (a expectedEffect) whyMayStillApply() string {
 
 // whyMayBeInBacklog says why the broker may still hold the event for the consumer.
 func (a expectedEffect) whyMayBeInBacklog() string {
-	last, readings := a.facts.History.Latest(history.LedgerBroker), a.facts.History.Readings(history.LedgerBroker)
+	last, readings := a.facts.History.LatestReading(history.LedgerBroker), a.facts.History.Readings(history.LedgerBroker)
 	isOwn := func(b history.Backlog) bool { return b.Consumer == a.consumer }
 	hasOwn := slices.ContainsFunc(last.Broker, isOwn)
 	switch {
@@ -117,11 +117,11 @@ func (a expectedEffect) evidenceNotes() []string {
 	if n > 0 {
 		return notes
 	}
-	if times := f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer); times >= history.MinUselessTries {
+	if times := f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer); times >= history.MinFailedAttempts {
 		notes = append(notes, fmt.Sprintf("%s has received the event %d times since everything became healthy", a.consumer, times))
 	}
 	notes = slices.Concat(notes, a.stuckConsumerNotes(), f.Health.CrashLoopNotes(faults.Consumer))
-	for _, b := range f.History.Latest(history.LedgerBroker).Broker {
+	for _, b := range f.History.LatestReading(history.LedgerBroker).Broker {
 		notes = append(notes, fmt.Sprintf("the broker holds %d waiting and %d unacknowledged messages for %s", b.Pending, b.Unacked, b.Consumer))
 		if b.PassedOver > 0 {
 			notes = append(notes, fmt.Sprintf("%s skipped %d messages that its dead process should have consumed: the process had committed no offset, and without one the consumer starts at the newest message (auto.offset.reset=latest, or the same setting of its client)", b.Consumer, b.PassedOver))

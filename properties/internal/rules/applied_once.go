@@ -56,7 +56,7 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 func (r *Finding) checkAppliedLedger(f *facts.Facts) (why string) {
 	const unknownEffects = "the applied query returns effects of unknown events or consumers"
 	total := 0
-	for _, effect := range f.History.Final(history.LedgerApplied).Applied {
+	for _, effect := range f.History.FinalReading(history.LedgerApplied).Applied {
 		total += effect.Count
 		if !slices.Contains(f.Trial.Consumers, effect.Consumer) {
 			r.addUnknownReason(fmt.Sprintf("the applied query returns the consumer %q, which the manifest does not list", effect.Consumer))

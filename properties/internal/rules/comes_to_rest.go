@@ -29,7 +29,7 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 		return len(entries) > 0 && x.IsPublish() && x.HasEvent(id) && x.First.Seq > max(healthySince, entries[0].FirstReading.Seq)
 	})
 	why := f.Health.WhyWorkMayContinue(f.History.Publisher())
-	if why == "" && len(duplicates) < history.MinUselessTries {
+	if why == "" && len(duplicates) < history.MinFailedAttempts {
 		why = "it was published only a few times after it reached the broker's log and everything was healthy"
 	}
 	if why != "" {
@@ -40,7 +40,7 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 		evidence.LogPositionNote("the event of "+order, entries[0]),
 		fmt.Sprintf("the event was published %d more times while everything was healthy, last at %s", len(duplicates), evidence.FormatTime(last.First.At)),
 	}
-	if final := f.History.Final(history.LedgerPending); final != nil {
+	if final := f.History.FinalReading(history.LedgerPending); final != nil {
 		notes = append(notes, fmt.Sprintf("the pending query returns %d at the end", *final.Pending))
 	}
 	r.addViolation(Violation{

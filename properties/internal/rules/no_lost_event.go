@@ -105,13 +105,13 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 	if why := f.Health.WhyWorkMayContinue(h.Publisher()); why != "" {
 		return why
 	}
-	outlook := history.Outlook{
+	outlook := history.WaitProgress{
 		Events: h.Events[:h.Drain.Seq-1], Stalls: h.Stalls, At: h.Drain.At,
-		Publisher: h.Publisher(), Promise: deadline, Waited: f.Health.EffectiveWaitTime(), Polls: h.Drain.Drain.Polls,
+		Publisher: h.Publisher(), DeliveryDeadline: deadline, HealthyTime: f.Health.EffectiveWaitTime(), IdlePollCount: h.Drain.Drain.Polls,
 	}
 	switch h.Drain.Drain.Basis {
 	case history.BasisPendingZero:
-		switch pending := h.Final(history.LedgerPending); {
+		switch pending := h.FinalReading(history.LedgerPending); {
 		case f.Health.StalledNearEnd():
 			return "the delivery deadline had not passed " + sinceStall
 		case !f.Trial.Pending:
@@ -122,16 +122,16 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 			return "the delivery deadline had not passed " + sinceStart
 		}
 	case history.BasisPromise:
-		switch shortfall := outlook.Shortfall(); {
+		switch shortfall := outlook.WhyWaitIsTooShort(); {
 		case deadline.Time <= 0:
 			return noDeadlineReason
-		case shortfall == history.ShortSinceHealthy && len(h.Stalls) > 0:
+		case shortfall == history.TooSoonAfterRecovery && len(h.Stalls) > 0:
 			return waitTooShortReason + " " + sinceStall
-		case shortfall == history.ShortSinceHealthy:
+		case shortfall == history.TooSoonAfterRecovery:
 			return waitTooShortReason
-		case shortfall == history.ShortSinceStart:
+		case shortfall == history.TooSoonAfterStart:
 			return waitTooShortReason + " " + sinceStart
-		case shortfall == history.ShortSinceReconnect:
+		case shortfall == history.TooSoonAfterReconnect:
 			return waitTooShortReason + " " + sinceReconnect
 		}
 	case history.BasisComplete:
@@ -160,7 +160,7 @@ func whyCommittedTooLate(f *facts.Facts, order string) string {
 	}
 	drain := f.History.Drain
 	for _, e := range proofs {
-		longAgo := history.CountedTime(f.History.Stalls, e.At, drain.At)/10 >= f.Trial.Promise.Time
+		longAgo := history.ElapsedSinceLastStall(f.History.Stalls, e.At, drain.At)/10 >= f.Trial.Promise.Time
 		if e.Seq <= drain.Seq && (drain.Drain.Basis == history.BasisPendingZero || longAgo) {
 			return ""
 		}

@@ -82,13 +82,13 @@ func judgeOpenTransactions(f *facts.Facts, first, last *history.Event) (r Findin
 // whySlotWaitProvesNothing returns a reason why the slots may not have had enough time to advance between the two
 // readings.
 func whySlotWaitProvesNothing(f *facts.Facts, first, last *history.Event) string {
-	deadline, waited := f.Trial.Promise.Time, history.CountedTime(f.History.Stalls, first.At, last.At)
+	deadline, waited := f.Trial.Promise.Time, history.ElapsedSinceLastStall(f.History.Stalls, first.At, last.At)
 	switch why := f.Health.WhyWorkMayContinue(f.History.Publisher()); {
 	case why != "":
 		return why
 	case deadline <= 0:
 		return noDeadlineReason
-	case waited/10 < deadline || waited < history.MinSilence:
+	case waited/10 < deadline || waited < history.MinTimeWithoutTraffic:
 		return waitTooShortReason
 	}
 	return ""

@@ -54,7 +54,7 @@ func judgeWritesDuringOutage(f *facts.Facts) (r Finding) {
 // The rule considers only cut and hang faults, although a silence fault also acts on a link. Selecting the faults
 // by their [faults.Traits] instead would change verdicts.
 func isBrokerOutage(f *facts.Facts, fault history.FaultRecord, from, until int) bool {
-	if fault.Kind != faults.Cut && fault.Kind != faults.Hang || !history.Joins(fault.On, faults.App, faults.Broker) || fault.Fired.Seq > until {
+	if fault.Kind != faults.Cut && fault.Kind != faults.Hang || !history.IsLinkBetween(fault.On, faults.App, faults.Broker) || fault.Fired.Seq > until {
 		return false
 	}
 	healed := facts.After(fault.Healed, fault.Fired) && fault.Healed.Seq <= from

@@ -26,7 +26,7 @@ type Slot struct {
 	Name string
 	// Exists is true if the slot exists. IsBackfilled is true if the relay has published the rows that were
 	// inserted before the slot was created.
-	Exists, Backfilled bool
+	Exists, IsBackfilled bool
 }
 
 // FindSlot returns the state of the relay's replication slot in the connected database.
@@ -35,7 +35,7 @@ func FindSlot(ctx context.Context, conn *pgx.Conn) (s Slot, err error) {
 	defer cancel()
 	err = conn.QueryRow(ctx, `WITH relay AS (SELECT ('relay_' || current_database())::name AS slot)
 		SELECT slot, EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = slot), EXISTS (SELECT FROM relay_slots WHERE slot_name = slot)
-		FROM relay`).Scan(&s.Name, &s.Exists, &s.Backfilled)
+		FROM relay`).Scan(&s.Name, &s.Exists, &s.IsBackfilled)
 	if err != nil {
 		return s, fmt.Errorf("look for the slot: %w", err)
 	}
@@ -70,7 +70,7 @@ func (s Slot) MarkBackfilled(ctx context.Context, conn *pgx.Conn) error {
 
 // LagReporter returns a function that a relay calls in each iteration of its loop. Once per lagReportInterval, the
 // function logs the slot's lag and how much WAL the server keeps for the slot.
-func (s Slot) Reporter() func(context.Context, *pgx.Conn) error {
+func (s Slot) LagReporter() func(context.Context, *pgx.Conn) error {
 	due := time.Tick(lagReportInterval)
 	return func(ctx context.Context, conn *pgx.Conn) error {
 		select {

@@ -17,20 +17,20 @@ type Source struct {
 	// Columns are the columns that EventFromRow needs.
 	Columns []string
 	Table   string
-	// Event builds the event from a row's columns. The same row always gives the same event.
-	Event func(row map[string]string) parts.Event
+	// EventFromRow builds the event from a row's columns. The same row always gives the same event.
+	EventFromRow func(row map[string]string) parts.Event
 }
 
 // OutboxSource returns the Source for the outbox table.
-func Outbox() Source {
-	return Source{Columns: []string{"event_id", "payload"}, Table: "outbox", Event: func(row map[string]string) parts.Event {
+func OutboxSource() Source {
+	return Source{Columns: []string{"event_id", "payload"}, Table: "outbox", EventFromRow: func(row map[string]string) parts.Event {
 		return parts.Event{ID: row["event_id"], Payload: []byte(row["payload"])}
 	}}
 }
 
-// Orders returns the source for the orders table, where each row is an event.
-func Orders() Source {
-	return Source{Columns: []string{"id", "ref", "customer"}, Table: "orders", Event: func(row map[string]string) parts.Event {
+// OrdersSource returns the source for the orders table, where each row is an event.
+func OrdersSource() Source {
+	return Source{Columns: []string{"id", "ref", "customer"}, Table: "orders", EventFromRow: func(row map[string]string) parts.Event {
 		text, err := json.Marshal(map[string]string{"order": row["ref"], "customer": row["customer"]})
 		if err != nil {
 			panic(err) // strings always encode
@@ -46,7 +46,7 @@ func (s Source) PublishAll(ctx context.Context, conn *pgx.Conn, broker *parts.Br
 	defer cancel()
 	rows, err := s.Rows(ctx, conn)
 	for _, row := range rows {
-		e := s.Event(row)
+		e := s.EventFromRow(row)
 		err = errors.Join(err, broker.Publish(ctx, e.ID, e.Payload))
 	}
 	return err

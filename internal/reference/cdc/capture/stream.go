@@ -34,7 +34,7 @@ type Stream struct {
 }
 
 // OpenStream starts streaming at the slot's last confirmed WAL position. The caller must close the stream.
-func Open(ctx context.Context, slot string) (*Stream, error) {
+func OpenStream(ctx context.Context, slot string) (*Stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
 	defer cancel()
 	config, err := pgconn.ParseConfig(os.Getenv(targets.EnvPostgresURL))

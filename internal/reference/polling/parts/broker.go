@@ -28,7 +28,7 @@ type Broker struct {
 	// WithoutAcks makes the client publish to Kafka with acks=0.
 	WithoutAcks bool
 	// IsBuffered lets Kafka's client buffer the events and retry them by itself. See [Broker.Flush].
-	Buffered bool
+	IsBuffered bool
 
 	mu        sync.Mutex
 	publisher publisher
@@ -124,8 +124,8 @@ func (b *Broker) PublishAll(ctx context.Context, events []Event) (refused []stri
 	return refused, nil
 }
 
-// Send sends one event to the trial's topic, and does not check that it arrives.
-func (b *Broker) Send(eventID string, data []byte) error {
+// SendWithoutAck sends one event to the trial's topic, and does not check that it arrives.
+func (b *Broker) SendWithoutAck(eventID string, data []byte) error {
 	p, err := b.open()
 	if err != nil {
 		return err

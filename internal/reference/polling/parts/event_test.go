@@ -50,7 +50,7 @@ func TestBrokerOfNoKind(t *testing.T) {
 		var b Broker
 		i := Inbox{Name: "kitchen"}
 		_, err := i.Next(t.Context())
-		for _, err := range []error{b.Open(), b.Publish(t.Context(), "e1", nil), b.Send("e1", nil), err} {
+		for _, err := range []error{b.Open(), b.Publish(t.Context(), "e1", nil), b.SendWithoutAck("e1", nil), err} {
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("at %q, to %q: %v", c.url, c.topic, err)
 			}

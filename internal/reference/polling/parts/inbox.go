@@ -14,7 +14,7 @@ type Delivery interface {
 	Data() []byte
 	// BrokerNumber returns the number that the broker has assigned to the message. An event that is published
 	// twice has two numbers.
-	Number() (uint64, error)
+	BrokerNumber() (uint64, error)
 	// Ack tells the broker that the message is processed.
 	Ack() error
 	// Nak asks the broker to deliver the message again.

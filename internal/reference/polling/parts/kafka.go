@@ -41,7 +41,7 @@ type kafkaClient struct {
 
 func openKafka(url, topic string, settings *Broker) (*kafkaClient, error) {
 	options := append(kafkaOptions(url), kgo.MaxProduceRequestsInflightPerBroker(1), kgo.AllowAutoTopicCreation())
-	if settings.Buffered {
+	if settings.IsBuffered {
 		// The client refreshes the topic's metadata before a retry. A low MetadataMinAge allows that refresh
 		// without a long delay.
 		options = append(options, kgo.MetadataMinAge(kafkaRetryBackoff))
@@ -140,7 +140,7 @@ type kafkaDelivery struct {
 }
 
 func (d kafkaDelivery) Data() []byte { return d.record.Value }
-func (d kafkaDelivery) Number() (uint64, error) {
+func (d kafkaDelivery) BrokerNumber() (uint64, error) {
 	return uint64(d.record.Partition)<<32 | uint64(d.record.Offset), nil
 }
 func (d kafkaDelivery) Drop() error { return d.Ack() }

@@ -16,12 +16,12 @@ const (
 
 // LoopStep is one iteration of a role's main loop. The step reports whether it found any work. After a step that
 // found work, the next iteration starts immediately.
-type Step func(ctx context.Context, conn *pgx.Conn) (worked bool, err error)
+type LoopStep func(ctx context.Context, conn *pgx.Conn) (worked bool, err error)
 
 // Loop calls step repeatedly until ctx ends, and then returns nil. Loop keeps one PostgreSQL connection open, and
 // replaces that connection when it breaks. After a step that failed or found no work, Loop backs off
 // exponentially.
-func Loop(ctx context.Context, step Step) error {
+func Loop(ctx context.Context, step LoopStep) error {
 	var conn *pgx.Conn
 	defer func() {
 		if conn != nil {

@@ -157,7 +157,7 @@ func (d natsDelivery) Ack() error      { return d.msg.Ack() }
 func (d natsDelivery) Nak() error      { return d.msg.Nak() }
 func (d natsDelivery) Drop() error     { return d.msg.Term() }
 
-func (d natsDelivery) Number() (uint64, error) {
+func (d natsDelivery) BrokerNumber() (uint64, error) {
 	meta, err := d.msg.Metadata()
 	if err != nil {
 		return 0, err

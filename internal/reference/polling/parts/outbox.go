@@ -7,8 +7,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Row is a row of the outbox.
-type Row struct {
+// OutboxRow is a row of the outbox.
+type OutboxRow struct {
 	ID      int64
 	EventID string
 	Payload []byte
@@ -16,7 +16,7 @@ type Row struct {
 
 // ClaimRows runs the query with which a relay selects rows to publish, and returns those rows. The query's columns
 // must match the fields of T.
-func Claim[T any](ctx context.Context, tx pgx.Tx, query string, args ...any) ([]T, error) {
+func ClaimRows[T any](ctx context.Context, tx pgx.Tx, query string, args ...any) ([]T, error) {
 	claimed, err := tx.Query(ctx, query, args...)
 	if err != nil {
 		return nil, fmt.Errorf("claim: %w", err)

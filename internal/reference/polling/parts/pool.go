@@ -17,14 +17,14 @@ const requestTimeout = 2 * time.Second
 // ConnPool is a pool of PostgreSQL connections with no upper limit. The pool keeps a few idle connections. The
 // zero value is ready to use. Unlike pgxpool, this small pool starts no goroutine, which saves time in a process
 // that lives for only milliseconds.
-type Pool struct {
+type ConnPool struct {
 	mu        sync.Mutex
 	idleConns []*pgx.Conn
 }
 
 // WithConn calls the function work with a connection that no other caller uses at the same time. If the function
 // leaves the connection broken or inside a transaction, the connection is closed.
-func (p *Pool) With(ctx context.Context, work func(context.Context, *pgx.Conn) error) error {
+func (p *ConnPool) WithConn(ctx context.Context, work func(context.Context, *pgx.Conn) error) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	conn := p.takeIdle()
@@ -42,7 +42,7 @@ func (p *Pool) With(ctx context.Context, work func(context.Context, *pgx.Conn) e
 }
 
 // Close closes the idle connections. No call to WithConn may still be running.
-func (p *Pool) Close() {
+func (p *ConnPool) Close() {
 	for conn := p.takeIdle(); conn != nil; conn = p.takeIdle() {
 		closeConn(conn)
 	}
@@ -50,7 +50,7 @@ func (p *Pool) Close() {
 
 // takeIdle removes the most recently used idle connection from the pool and returns it. This choice keeps the
 // number of active connections small. The result is nil if no connection is idle.
-func (p *Pool) takeIdle() *pgx.Conn {
+func (p *ConnPool) takeIdle() *pgx.Conn {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.idleConns) == 0 {
@@ -62,7 +62,7 @@ func (p *Pool) takeIdle() *pgx.Conn {
 	return conn
 }
 
-func (p *Pool) putBack(conn *pgx.Conn) bool {
+func (p *ConnPool) putBack(conn *pgx.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.idleConns) == maxIdleConns {

@@ -257,11 +257,11 @@ func (i *rabbitInbox) close() {
 
 type rabbitDelivery struct{ delivery amqp.Delivery }
 
-func (d rabbitDelivery) Data() []byte            { return d.delivery.Body }
-func (d rabbitDelivery) Number() (uint64, error) { return d.delivery.DeliveryTag, nil }
-func (d rabbitDelivery) Ack() error              { return d.delivery.Ack(false) }
-func (d rabbitDelivery) Nak() error              { return d.delivery.Nack(false, true) }
-func (d rabbitDelivery) Drop() error             { return d.delivery.Nack(false, false) }
+func (d rabbitDelivery) Data() []byte                  { return d.delivery.Body }
+func (d rabbitDelivery) BrokerNumber() (uint64, error) { return d.delivery.DeliveryTag, nil }
+func (d rabbitDelivery) Ack() error                    { return d.delivery.Ack(false) }
+func (d rabbitDelivery) Nak() error                    { return d.delivery.Nack(false, true) }
+func (d rabbitDelivery) Drop() error                   { return d.delivery.Nack(false, false) }
 
 func (d rabbitDelivery) EventID() string {
 	id, _ := d.delivery.Headers[EventIDHeader].(string)

@@ -11,19 +11,19 @@ import (
 
 // ServeOrders is the main loop of an app. ServeOrders reads orders from standard input, and calls place for each
 // order with a connection from a [ConnPool].
-func TakeOrders(ctx context.Context, place func(context.Context, *pgx.Conn, Request) error) error {
-	var db Pool
+func ServeOrders(ctx context.Context, place func(context.Context, *pgx.Conn, Request) error) error {
+	var db ConnPool
 	defer db.Close()
 	return Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req Request) error {
 		if req.Op != OpPlace && req.Op != OpAbort {
 			return fmt.Errorf("unknown op %q", req.Op)
 		}
-		return db.With(ctx, func(ctx context.Context, conn *pgx.Conn) error { return place(ctx, conn, req) })
+		return db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error { return place(ctx, conn, req) })
 	})
 }
 
 // RunRelay connects to the broker, calls step in a [Loop] until ctx ends, and then disconnects.
-func Relay(ctx context.Context, broker *Broker, step Step) error {
+func RunRelay(ctx context.Context, broker *Broker, step LoopStep) error {
 	defer broker.Close()
 	if err := broker.Open(); err != nil {
 		return err

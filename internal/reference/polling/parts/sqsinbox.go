@@ -63,7 +63,7 @@ func (d sqsDelivery) EventID() string {
 }
 
 // BrokerNumber returns a hash of the SQS message id. SQS assigns a new message id each time an event is sent.
-func (d sqsDelivery) Number() (uint64, error) {
+func (d sqsDelivery) BrokerNumber() (uint64, error) {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(aws.ToString(d.message.MessageId)))
 	return h.Sum64(), nil
