@@ -57,7 +57,7 @@ func (alwaysLoses) Execute(_ context.Context, s scenario.Scenario, _ trial.Optio
 	return Trial{Scenario: s, Judgement: loss()}, nil
 }
 
-func (j alwaysLoses) Parallel(ctx context.Context, n int, do func(context.Context, Executor) error) (err error) {
+func (j alwaysLoses) RunInParallel(ctx context.Context, n int, do func(context.Context, Executor) error) (err error) {
 	for range n {
 		err = errors.Join(err, do(ctx, j))
 	}
@@ -67,8 +67,8 @@ func (j alwaysLoses) Parallel(ctx context.Context, n int, do func(context.Contex
 func (alwaysLoses) JudgeBaseline(context.Context, scenario.Scenario) (properties.Judgement, error) {
 	return properties.Judgement{Verdict: properties.Pass}, nil
 }
-func (alwaysLoses) Supports(scenario.Scenario) bool  { return true }
-func (alwaysLoses) Command(scenario.Scenario) string { return "" }
+func (alwaysLoses) SupportsScenario(scenario.Scenario) bool  { return true }
+func (alwaysLoses) ReplayCommand(scenario.Scenario) string { return "" }
 func (alwaysLoses) BudgetSpent() bool                { return false }
 
 func newTestTriager(t *testing.T) *Triager {

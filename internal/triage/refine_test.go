@@ -41,7 +41,7 @@ func (e *fakeExecutor) Execute(_ context.Context, s scenario.Scenario, _ trial.O
 	return e.trialOf(s, e.loses(s)), nil
 }
 
-func (e *fakeExecutor) Parallel(ctx context.Context, n int, do func(context.Context, Executor) error) (err error) {
+func (e *fakeExecutor) RunInParallel(ctx context.Context, n int, do func(context.Context, Executor) error) (err error) {
 	for range n {
 		err = errors.Join(err, do(ctx, e))
 	}

@@ -34,7 +34,7 @@ type ending struct {
 	end func()
 }
 
-func (j ending) Parallel(ctx context.Context, _ int, do func(context.Context, Executor) error) error {
+func (j ending) RunInParallel(ctx context.Context, _ int, do func(context.Context, Executor) error) error {
 	defer j.end()
 	return do(ctx, j)
 }
