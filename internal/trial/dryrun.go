@@ -12,18 +12,19 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// dryRun marks a trial that only shows how far the target gets.
+// dryRun holds the settings of a dry run. A dry run is a trial that only checks whether the target can start,
+// commit an order and deliver the order's event.
 type dryRun struct {
 	progress func(history []properties.Event) // may be nil
 }
 
-// DryRun executes a fault-free scenario to see how far the target gets. Its history proves nothing and is not
-// judged. It differs from [Job.Execute] in three ways. The order is placed before the relays start. An error of
-// a consumer does not end the trial. The wait for the outbox ends after one delivery deadline, once all roles
-// have connected.
+// DryRun executes a fault-free scenario to find the first step, if any, at which the target fails. The history of
+// a dry run proves nothing and is not judged. DryRun differs from [Job.Execute] in three ways. The order is placed
+// before the relays start. An error of a consumer does not end the trial. After all roles have connected, the wait
+// for the outbox lasts at most one delivery deadline.
 //
-// If progress is not nil, it is called between the steps with the history so far. The events in that history
-// may still name their orders by row id.
+// If the function progress is not nil, DryRun calls it between the steps with the history so far. The events in
+// that history may still name their orders by row id.
 func (j *Job) DryRun(ctx context.Context, s scenario.Scenario, progress func(history []properties.Event)) (Outcome, Observations, error) {
 	if len(s.AllFaults()) > 0 {
 		return Outcome{}, Observations{}, errors.New("a dry run cannot have faults")
@@ -86,8 +87,8 @@ func (t *trial) reportProgress() {
 	}
 }
 
-// awaitAppExit returns the error of an app that gave no answer because it has exited. It waits a moment,
-// because the harness may not have noticed the exit yet.
+// awaitAppExit checks whether an app gave no answer because its process has exited, and returns the error for that
+// exit. The method waits a moment, because the harness may not have noticed the exit yet.
 func (t *trial) awaitAppExit(ctx context.Context) error {
 	if t.launcher.Target.Limits.ExitsOnError {
 		return nil // the app is restarted
@@ -110,7 +111,7 @@ func (t *trial) allOrdersCommitted() bool {
 	})
 }
 
-// awaitConsumersStarted waits until each consumer is ready, has missed its timeout, or has exited.
+// awaitConsumersStarted waits until each consumer is ready, has missed its readiness timeout, or has exited.
 func (t *trial) awaitConsumersStarted(ctx context.Context) error {
 	return t.rec.PollUntil(ctx, func() (bool, error) {
 		if t.instances.Any(faults.Consumer, func(in *target.Instance) bool { s := in.Status(); return s.IsRunning && !s.IsStartupOver }) {

@@ -12,21 +12,21 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Callers of this package need these names from the packages below it.
+// These aliases let callers use types of the subpackages without importing the subpackages.
 type (
-	// TargetError says that the target or its manifest is unfit for a trial.
+	// TargetError says that the target or its manifest has a problem that prevents a trial.
 	TargetError = target.TargetError
 	// Stage names the step at which a [TargetError] happened.
 	Stage = target.Stage
 	// Observations are what a fault-free trial saw in addition to its history.
 	Observations = notes.Observations
-	// Ports hands out the ports on which instances listen.
+	// Ports is a pool that assigns the TCP ports on which instances listen.
 	Ports = ports.Pool
-	// Containers holds what trials share when roles run in containers.
+	// Containers holds the container engine, the images and the networks that trials share.
 	Containers = target.Containers
 )
 
-// These are the stages that callers tell apart. Package target has all of them.
+// These are the only stages that callers need to compare with. Package target defines the full list.
 const (
 	StageStart = target.StageStart
 	StageReady = target.StageReady
@@ -34,18 +34,18 @@ const (
 	StageLog   = target.StageLog
 )
 
-// NewPorts is [ports.NewPool].
+// NewPorts returns a pool in which no port is in use.
 func NewPorts() *Ports { return ports.NewPool() }
 
-// NewContainers is [target.NewContainers].
+// NewContainers returns a Containers that has no images and no networks yet. See [target.NewContainers].
 func NewContainers(connect func(context.Context) (*engine.Engine, error)) *Containers {
 	return target.NewContainers(connect)
 }
 
-// Build is [target.Build].
+// Build runs the target's build commands. See [target.Build].
 func Build(ctx context.Context, t targets.Target, guard *proc.Guard, dir string, progress func(done, total int)) error {
 	return target.Build(ctx, t, guard, dir, progress)
 }
 
-// Instances is [target.Replicas].
+// Instances returns how many instances of each role the scenario runs, by the role's name.
 func Instances(t targets.Target, s scenario.Scenario) map[string]int { return target.Replicas(t, s) }

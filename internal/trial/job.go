@@ -19,37 +19,40 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Config is what a job needs. The job only borrows the stack and the guard. Their owner closes them after the
-// job's last trial.
+// Config holds the settings and dependencies of a [Job]. The job uses the servers in Stack and the cleanup process
+// in Guard, but does not close them. The caller closes both after the job's last trial.
 type Config struct {
 	Target targets.Target
 	Stack  *stack.Stack
 	Guard  *proc.Guard
 	// Self returns the command that starts the harness's own binary as the named role.
 	Self func(role string) (argv, env []string)
-	// Dir holds the logs of the current trial.
+	// Dir is the folder for the logs of the current trial.
 	Dir string
-	// Files holds the instances' configuration files, which may contain passwords. Each trial removes its files.
+	// Files is the folder for the instances' configuration files, which may contain passwords. Each trial removes
+	// its own files.
 	Files string
-	// Ports is shared by the jobs of a run. If it is nil, the job creates its own.
+	// Ports is the pool of TCP ports that the jobs of a run share. If the field is nil, the job creates its own
+	// pool.
 	Ports *Ports
-	// Containers is shared by the jobs of a run. Only roles that run in containers need it.
+	// Containers is shared by the jobs of a run. The field is needed only if a role runs in a container.
 	Containers *Containers
-	// Unreadable may be nil. Otherwise a fault-free trial asks it, while waiting, whether the history so far
-	// already shows that the trial cannot be judged. If so, the trial stops waiting.
+	// Unreadable is an optional function that reports whether the history so far already shows that the trial
+	// cannot be judged. A fault-free trial calls the function while waiting for the outbox, and stops waiting if
+	// the result is true.
 	Unreadable func(history []properties.Event, seen Observations) bool
 	Log        *slog.Logger
 }
 
-// Job executes trials of one target on one stack, one after another.
+// Job executes the trials of one target, one after another, on one PostgreSQL server and one broker.
 type Job struct {
 	launcher    *target.Launcher
 	events      *manifest.EventReader
 	unreadable  func([]properties.Event, Observations) bool
 	commitStyle *workload.CommitStyle
 
-	trials int    // how many have begun
-	logs   string // the folder of the latest trial
+	trials int    // the number of trials that have begun
+	logs   string // the log folder of the latest trial
 }
 
 // NewJob creates the target's schema in a template database. The target must already be built, see [Build].
@@ -72,10 +75,10 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	return &Job{launcher: launcher, events: events, unreadable: c.Unreadable, commitStyle: workload.NewCommitStyle()}, nil
 }
 
-// Execute makes one attempt at a scenario. The baseline is that of the scenario's workload, and may be nil.
-// The outcome has a history whenever one was recorded. An error means that the trial could not be
-// carried out, and is a *[TargetError] if the target is the cause. Execute leaves nothing behind
-// except the folder with the logs.
+// Execute runs one trial of a scenario, without retries. The baseline describes a fault-free run of the scenario's
+// workload, and may be nil. The outcome includes any history that was recorded, even if Execute returns an error.
+// An error means that the trial could not be carried out. The error is a *[TargetError] if the target is the
+// cause. Execute removes everything that the trial created, except the folder with the logs.
 func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o Options) (Outcome, error) {
 	return j.execute(ctx, &trial{scenario: s, baseline: baseline, options: o})
 }
@@ -125,46 +128,55 @@ func (j *Job) nextLogFolder() (_ string, err error) {
 	return j.logs, err
 }
 
-// ErrGivenUp ends a trial for which [Options.ShouldGiveUp] returned true. Its history must not be judged.
+// ErrGivenUp is the error of a trial that was cancelled because [Options.ShouldGiveUp] returned true. The history
+// of such a trial must not be judged.
 var ErrGivenUp = errors.New("the trial was given up")
 
-// Options say how a scenario is executed. With the zero value, a trial waits long enough to prove what it finds.
+// Options holds the settings for one trial. With the zero value, a trial waits long enough to prove that a missing
+// event is lost.
 type Options struct {
-	// Recheck only asks whether a proven violation comes back. A missing event then counts as lost after a fifth
-	// of the usual time. Such a trial must not decide a target's verdict, and its history must not be shown.
+	// Recheck is true if the trial only tests whether an already proven violation happens again. A missing event
+	// then counts as lost after a fifth of the usual time. Such a trial must not decide a target's verdict, and
+	// its history must not be shown to the user.
 	Recheck bool
 	// FullAckWait lets the broker wait for the consumers' whole acknowledgement timeout before it redelivers.
-	// Other trials shorten that time to one second, which cannot prove a violation.
+	// Other trials shorten the timeout to one second. A trial with a shortened timeout cannot prove a violation.
 	FullAckWait bool
-	// WaitForFirstPoll places the first order only after the relays have polled, as in a recording. It helps a
-	// fault that did not fire: a relay may handle the rows that exist at its start with other requests.
+	// WaitForFirstPoll delays the first order until the relays have polled, as in the recorded fault-free run. Use
+	// this option to retry a scenario whose fault did not fire. A relay that finds rows at startup may send
+	// different requests than in the recorded run.
 	WaitForFirstPoll bool
-	// WantSegment may be nil. Otherwise it is asked before each of the scenario's Segments, by index, whether to
-	// play it. A segment whose fault does not fire then counts as fault-free. See [Outcome.Played].
+	// WantSegment is an optional function that decides whether to run a segment. The trial calls the function
+	// before each element of the scenario's Segments, with that element's index. If the function is set, a segment
+	// whose fault does not fire counts as fault-free. See [Outcome.PlayedScenario].
 	WantSegment func(segment int) bool
-	// ShouldGiveUp may be nil. Otherwise another goroutine calls it regularly until the outbox has drained.
-	// overdue is true if an event or an effect has been missing for longer than the delivery deadline.
+	// ShouldGiveUp is an optional function that cancels the trial by returning true. A background goroutine calls
+	// the function regularly until the outbox has drained. The parameter overdue is true if an event or an effect
+	// has been missing for longer than the delivery deadline.
 	ShouldGiveUp func(overdue bool) bool
-	// StartOverdue makes the trial count as overdue from its start. It is for a trial that checks a suspicion
-	// from an earlier one.
+	// StartOverdue makes the trial always pass overdue=true to ShouldGiveUp, even before the delivery deadline has
+	// passed. Use this option for a trial that checks a violation that an earlier trial suspected.
 	StartOverdue bool
 }
 
 // Outcome is the result of one trial.
 type Outcome struct {
 	History []properties.Event
-	// Played is the scenario without the segments that [Options.WantSegment] skipped. It matches the history.
+	// Played is the scenario without the segments that [Options.ShouldRunSegment] skipped. The history shows a run
+	// of this scenario.
 	Played scenario.Scenario
-	// Logs is the folder with the log of each instance. The job removes it when the next trial begins.
+	// Logs is the folder with the log of each instance. The job removes the folder when the next trial begins.
 	Logs string
-	// Segments counts the segments that drained after all their faults had fired.
+	// Segments is the number of segments in which all faults fired and the outbox then drained.
 	Segments int
-	// Seen is set in a dry run, and in a fault-free trial of a job that has [Config.Unreadable].
+	// Seen holds sample messages, broker settings and errors for a diagnosis. The field is set in a dry run. It is
+	// also set in a fault-free trial if [Config.CannotBeJudged] is not nil.
 	Seen Observations
-	// Unreadable is true if [Config.Unreadable] ended the trial's waits.
+	// Unreadable is true if the trial stopped waiting because [Config.CannotBeJudged] returned true.
 	Unreadable bool
-	// MissedOverlap means that two orders did not overlap as planned, because the app commits by another
-	// request than the job expected. The job now knows that request, so the caller should execute the
-	// scenario once more on the same job. It is never set together with an error.
+	// MissedOverlap is true if the transactions of two orders did not overlap as planned. This happens if the app
+	// commits with a different request than the job expected. The job has now learned the right request, so the
+	// caller should execute the scenario once more on the same job. The field is always false if Execute returns
+	// an error.
 	MissedOverlap bool
 }

@@ -21,12 +21,14 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// recheckStepDelay delays each order in every second recheck, by about a few polls of a relay. It exposes a
-// violation that depends on how soon an order follows a start or a fault. Such a violation can come back ten
-// times in a row on one machine, and never on a faster or a slower one.
+// recheckStepDelay is an extra wait before each order, about as long as a few polls of a relay. Only every second
+// recheck trial uses the delay. The delay exposes a violation that depends on how soon an order follows a process
+// start or a fault. Such a violation can happen ten times in a row on one machine, and never on a faster or a
+// slower machine.
 const recheckStepDelay = 150 * time.Millisecond
 
-// createParts creates the parts of the trial that need no server. The history's clock starts here.
+// createParts creates the components of the trial that need no server, such as the recorder. The history's clock
+// starts here.
 func (t *trial) createParts(ctx context.Context, j *Job) (err error) {
 	l, planned := j.launcher, t.scenario.AllFaults()
 	t.launcher = l
@@ -45,8 +47,8 @@ func (t *trial) createParts(ctx context.Context, j *Job) (err error) {
 	return err
 }
 
-// connectParts creates the remaining parts once the trial has its database and its stream, and gives each part
-// the others that it uses.
+// connectParts creates the components that need the trial's database or stream, and passes each component its
+// dependencies.
 func (t *trial) connectParts(j *Job) {
 	l, baseline, progress := t.launcher, cmp.Or(t.baseline, &properties.Baseline{}), &workload.Progress{}
 	brokerTraits := l.Stack.Broker.Descriptor()

@@ -10,8 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// playSegments plays the scenario's segments in order. Each begins when the previous one has drained, with all
-// its faults fired and healed. If that does not happen, the remaining segments are left out.
+// playSegments runs the scenario's segments in order. A segment begins only after all faults of the previous
+// segment have fired and ended, and the outbox has drained. Otherwise the remaining segments are skipped.
 func (t *trial) playSegments(ctx context.Context) error {
 	all, want := t.scenario.All(), t.options.WantSegment
 	for i, s := range all {
@@ -44,7 +44,8 @@ func (t *trial) playSegments(ctx context.Context) error {
 	return nil
 }
 
-// playSegment places the orders of one segment. In a batch, the relays start only after the last order.
+// playSegment places the orders of one segment. If the segment's pace is [scenario.Batch], the relays start only
+// after the last order.
 func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) (err error) {
 	batch := s.Pace == scenario.Batch
 	if index == 0 {
@@ -61,7 +62,8 @@ func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) 
 	return t.instances.Start(faults.Relay)
 }
 
-// startInstances begins the first segment.
+// startInstances starts the target's processes for the first segment, and waits until they are ready. If batch is
+// true, the relays are not started yet.
 func (t *trial) startInstances(ctx context.Context, batch bool) error {
 	roles := faults.Roles()
 	if batch {
@@ -93,8 +95,8 @@ func (t *trial) beginLaterSegment(index int, s scenario.Segment) error {
 	return nil
 }
 
-// stopRelays kills the idle relays and waits until their connections are closed. All later traffic on their
-// links then comes from new processes.
+// stopRelays kills the idle relays and waits until their connections are closed. After that, all traffic through
+// the relays' proxies comes from new processes.
 func (t *trial) stopRelays() error {
 	relays := t.instances.WithRole(faults.Relay)
 	for _, in := range relays {
@@ -132,8 +134,8 @@ func (t *trial) playedScenario() scenario.Scenario {
 	return t.scenario.Made(t.played)
 }
 
-// recordUnfiredFaults records each fault that never fired, with the reason. That includes the faults of
-// segments that were left out.
+// recordUnfiredFaults records each fault that never fired, with the reason. The faults of skipped segments are
+// recorded too.
 func (t *trial) recordUnfiredFaults() {
 	armed := t.board.FaultStatuses()
 	for i, f := range t.playedScenario().AllFaults() {

@@ -25,7 +25,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// trial is one execution of one scenario. It only sequences its parts, which parts.go creates.
+// trial is one execution of one scenario. The type only calls its components in the right order. The file parts.go
+// creates these components.
 type trial struct {
 	scenario scenario.Scenario
 	baseline *properties.Baseline // may be nil
@@ -50,13 +51,15 @@ type trial struct {
 	connections *connections.Monitor
 
 	played          []scenario.Segment
-	drainedSegments int    // the segments that drained after all their faults had fired
-	skipReason      string // why the remaining segments were left out; empty if none was
-	// drainRecorded is true if the segment before the skipped ones ended with evidence, which the history has.
+	drainedSegments int    // the number of segments in which all faults fired and the outbox then drained
+	skipReason      string // why the remaining segments were skipped; empty if no segment was skipped
+	// drainRecorded is true if a segment failed to drain, and the history already has the result of that wait as
+	// evidence. The later segments are then skipped.
 	drainRecorded bool
 }
 
-// run is the whole trial: start, play, wait, stop, read. When it returns, every process is dead and every connection is closed.
+// run starts the target, places the orders, waits for the outbox, stops the target and reads the ledgers. When run
+// returns, every process of the target is dead and every connection is closed.
 func (t *trial) run(ctx context.Context, logs string) error {
 	t.recordHead()
 	err := t.whileTargetRuns(ctx, logs, func(ctx context.Context) error {
@@ -106,7 +109,8 @@ func (t *trial) whileTargetRuns(ctx context.Context, logs string, play func(cont
 	return t.connections.RecordUnproxiedConnections(ctx)
 }
 
-// awaitSlotEvidence waits until the history shows what is needed to judge the target's claims about replication slots.
+// awaitSlotEvidence waits until the history has enough data to judge the replication slot properties that the
+// target claims.
 func (t *trial) awaitSlotEvidence(ctx context.Context) error {
 	claims := t.launcher.Target.Claims
 	if !t.policy.HasFaults && slices.Contains(claims, properties.PositionNeverPassesDelivery) {
@@ -120,7 +124,8 @@ func (t *trial) awaitSlotEvidence(ctx context.Context) error {
 	return nil
 }
 
-// awaitFinalDrain waits for the outbox after the last segment, and records the result. It does not wait if segments were left out.
+// awaitFinalDrain waits for the outbox to drain after the last segment, and records the result. The method does
+// not wait if segments were skipped.
 func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) {
 	if t.skipReason != "" {
 		t.rec.Add(properties.Event{Kind: properties.KindDrain, Drain: &properties.Drain{Basis: properties.BasisNone, Why: t.skipReason}})
@@ -138,7 +143,8 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 	return complete, nil
 }
 
-// unlessGivenUp runs the part of a trial that may take minutes, and cancels it if [Options.ShouldGiveUp] says so.
+// unlessGivenUp calls the function do, which may take minutes. It cancels that call if [Options.ShouldGiveUp]
+// returns true.
 func (t *trial) unlessGivenUp(ctx context.Context, do func(context.Context) error) error {
 	const interval = 250 * time.Millisecond
 	var asking sync.WaitGroup
@@ -170,7 +176,7 @@ func (t *trial) recordHead() {
 	t.rec.Add(properties.Event{Kind: properties.KindTrial, Trial: head})
 }
 
-// describeScenario writes the scenario's orders and faults into the head of a history.
+// describeScenario writes the scenario's orders and faults into head, the first event of a history.
 func describeScenario(head *properties.Trial, s scenario.Scenario) {
 	head.Orders, head.Aborts = s.Orders()
 	head.Faults = nil
@@ -179,7 +185,8 @@ func describeScenario(head *properties.Trial, s scenario.Scenario) {
 	}
 }
 
-// finishHistory records the end of the trial and returns the history, with all orders named by their tokens.
+// finishHistory records the end of the trial and returns the history. In the result, each order is identified by
+// its token, such as "o1".
 func (t *trial) finishHistory() []properties.Event {
 	if len(t.rec.History()) >= recorder.MaxEvents {
 		t.rec.AddProblem(fmt.Sprintf("the links carried more than %d messages: the history lacks the later ones", recorder.MaxEvents))

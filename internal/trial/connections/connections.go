@@ -97,8 +97,8 @@ func (m *Monitor) AwaitBackendsEnded(ctx context.Context, pids []uint64) error {
 	return nil
 }
 
-// AwaitNoMatchingBackend waits until the function matches returns false for every backend of the trial's database.
-// If the timeout expires first, the method returns the number of backends that still match.
+// AwaitNoMatchingBackend waits until no PostgreSQL backend of the trial's database meets the given condition. If
+// the timeout expires first, the method returns the number of backends that still meet the condition.
 func (m *Monitor) AwaitNoMatchingBackend(ctx context.Context, timeout time.Duration, matches func(postgres.Backend) bool) (left int, err error) {
 	for clock := m.Recorder.NewStopwatch(); ; clock.Tick() {
 		backends, err := m.DB.Backends(ctx)
@@ -115,9 +115,9 @@ func (m *Monitor) AwaitNoMatchingBackend(ctx context.Context, timeout time.Durat
 	}
 }
 
-// AwaitBlockedByLock waits until another instance is blocked by a PostgreSQL lock of the instance holder. Only
-// instances for which isWaiter returns true are checked. The result is false if the context ends first, or if
-// keepWaiting returns false.
+// AwaitBlockedByLock waits until some instance is blocked by a PostgreSQL lock. The parameter holder names the
+// instance that must hold the lock. Only instances for which isWaiter returns true are checked. The result is
+// false if the context ends first, or if keepWaiting returns false.
 func (m *Monitor) AwaitBlockedByLock(ctx context.Context, isWaiter func(faults.Instance) bool, holder faults.Instance, keepWaiting func() bool) bool {
 	for wait.Sleep(ctx, LockPollInterval) == nil && keepWaiting() {
 		var waiters []uint64

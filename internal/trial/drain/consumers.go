@@ -27,10 +27,11 @@ type consumerTimers struct {
 	// availableSince is the start of the period in which the target is healthy and all consumers are connected.
 	availableSince time.Time
 	// backlogEmptySince is the start of the period in which the broker holds no messages for the consumers.
-	// stateWhileEmpty describes the effects and the backlog, which are unchanged in that period.
+	// stateWhileBacklogEmpty describes the effects and the backlog during that period. A change in either starts a new
+	// period.
 	backlogEmptySince time.Time
 	stateWhileEmpty   string
-	// unackedSince is the start of the period in which a message is unacknowledged. stateWhileUnacked describes
+	// unackedSince is the start of the period in which a message is unacknowledged. stateWhileMessageUnacked describes
 	// the effects and the backlog, which are unchanged in that period.
 	unackedSince      time.Time
 	stateWhileUnacked string
@@ -38,7 +39,8 @@ type consumerTimers struct {
 	// unchanged.
 	noProgressSince    time.Time
 	missingEffectCount int
-	// lastUnhealthyAtForcedRedelivery is the end of the unhealthy period for which a redelivery was last forced.
+	// lastUnhealthyAtForcedRedelivery identifies the unhealthy period after which the harness last forced a
+	// redelivery. The value is the time at which that period ended.
 	lastUnhealthyAtForcedRedelivery time.Time
 }
 
@@ -114,7 +116,7 @@ func (w *Wait) redeliveryTimeout() time.Duration {
 // areConsumersStuck reports whether healthy consumers have stopped applying the messages that the broker holds for
 // them. The consumers must have made no progress for longer than any lease, redelivery, delayed retry or timeout
 // can take. This limit is shorter in a recheck. It is also shorter after a forced redelivery, because the
-// violation must then be proven by another trial with FullAckWait.
+// violation must then be proven by another trial with UseFullAckTimeout.
 func (w *Wait) areConsumersStuck(unapplied int) bool {
 	c, last := &w.consumerTimers, &w.Ledgers.LastSnapshot
 	if unapplied != c.missingEffectCount || c.noProgressSince.Before(w.stopwatch.HealthySince) || last.HasOpenBrokerTransaction {

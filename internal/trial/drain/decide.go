@@ -13,13 +13,15 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// decideWhetherDone reports whether the wait can end, and writes the evidence into out.
+// decideWhetherDone reports whether the wait for the outbox can end. It writes the evidence for that decision into
+// the parameter out.
 func (w *Wait) decideWhetherDone(ctx context.Context, out *properties.Drain, healthy bool) (bool, error) {
 	if waits, err := w.mustWaitForPreparedTransaction(ctx, healthy); waits || err != nil {
 		return false, err
 	}
 	missing, unapplied := w.Ledgers.CountMissingEventsAndEffects()
-	// An event that has missed its delivery deadline stays overdue, although the next wait restarts the deadline.
+	// An event that has missed its delivery deadline stays overdue, even though each new wait starts a new
+	// deadline.
 	overdue := &w.drain.IsDeliveryOverdue
 	overdue.Store(missing+unapplied > 0 && (overdue.Load() || max(out.Time, w.Health.CrashLoop().LongestDuration) > w.Policy.DeliveryDeadline.Time))
 	if w.stopwatch.RoundStart.Sub(w.lastDebugLogAt) > time.Second {
@@ -112,8 +114,8 @@ func (w *Wait) shouldGiveUp(out *properties.Drain, budget time.Duration, missing
 func (w *Wait) isTargetIdle(out properties.Drain) bool {
 	tally, deadline, pending := w.Recorder.Activity.RelayStats(), w.Policy.DeliveryDeadline, w.Ledgers.LastSnapshot.PendingCount
 	silence, minSilence := w.stopwatch.Since(tally.LastExchangeAt), max(history.MinTimeWithoutTraffic, deadline.Time)
-	// If the relay does not poll, only the elapsed time shows that the deadline has passed. A slow machine needs extra
-	// time, also for starting the relay.
+	// If the relay does not poll, only the elapsed time shows that the deadline has passed. The limit is generous,
+	// because a slow machine needs longer to start and to run the relay.
 	long := max(history.MinTimeWithoutTraffic, 3*deadline.Time)
 	deadlinePassed := out.Time > deadline.Time && (out.Polls >= deadline.Polls ||
 		min(silence, out.Time) > minSilence || out.Time > long && w.relayUptime() > long)
@@ -124,11 +126,11 @@ func (w *Wait) isTargetIdle(out properties.Drain) bool {
 	final := w.phase != betweenSteps
 	switch applyDelay := w.ConsumerApplyDelay; {
 	case final && !deadlinePassed && w.drain.HasUnfiredFault():
-		return false // the fault may be waiting for an idle poll
+		return false // the unfired fault may be set to fire at a later idle poll
 	case !(w.relays.haveBegunWork() && w.relays.haveResumedWork()) && min(out.Time, w.relayUptime()) < minSilence:
 		return false
 	case final && pending == nil && w.Recorder.Activity.MayRepublish(!w.Policy.HasFaults) && out.Time < deadline.Time:
-		return false // an event that is published and not marked will be published again
+		return false // an event that is published but not marked as sent will be published again
 	case final && !w.lastRowClaimAt.IsZero() && w.stopwatch.Since(w.lastRowClaimAt) < deadline.Time:
 		return false
 	case final && applyDelay > 0 && w.stopwatch.Since(w.Recorder.Deliveries.LastDelivery()) < max(minEventApplyTime, deadline.Time, 2*applyDelay):
@@ -192,8 +194,8 @@ func (w *Wait) evidenceOfLostEvent(out properties.Drain, healthy bool) propertie
 }
 
 // checkerOutlook returns the data that the property checker will see if the wait ends now. The checker measures
-// backwards from the end of the current round. The result therefore includes a margin for the longest possible
-// round.
+// the waiting time backwards from the end of the current polling round. That end is not known yet, so the result
+// includes a margin for the longest possible round.
 func (w *Wait) checkerOutlook(out properties.Drain) history.WaitProgress {
 	return history.WaitProgress{
 		Events: w.Recorder.History(), Stalls: w.stopwatch.Stalls, At: w.stopwatch.RoundStart.Sub(w.Recorder.StartTime), Publisher: w.PublisherRole,
@@ -228,7 +230,8 @@ func (w *Wait) findEndlessDuplicates() (endless string, checkAgainIn time.Durati
 	streaks, duplicates, unmarked := w.Recorder.Activity.RepeatedPublishes()
 	most := history.MinFailedAttempts - 1
 	for _, s := range streaks {
-		// An unmarked row is published again when its lease expires, which is within the delivery deadline.
+		// A row that is not marked as sent is published again when its lease expires. The lease expires within the
+		// delivery deadline.
 		due := s.WasAlreadyInBrokerLog && unmarked
 		if pending := w.Ledgers.LastSnapshot.PendingCount; pending != nil {
 			due = *pending > 0

@@ -39,7 +39,7 @@ const (
 	minOverallTimeout = 90 * time.Second
 )
 
-// Config is what a [Drain] needs.
+// Config holds the settings and dependencies of a [Drain].
 type Config struct {
 	Policy wait.Policy
 	// PublisherRole is the role that takes events from the outbox to the broker. This package calls it the relay.
@@ -50,7 +50,8 @@ type Config struct {
 	// in the fault-free run. The delay is 0 unless the consumers apply events from an inbox table.
 	ConsumerApplyDelay time.Duration
 	// CannotBeJudged reports whether the history so far already shows that the trial cannot get a verdict. The
-	// function may be nil. The parameters idle and resting are explained in notes.Observations.
+	// function may be nil. The parameters idle and resting have the same meaning as the fields RelaysAreIdle and
+	// RelaysIdleWithoutConnecting of notes.Observations.
 	CannotBeJudged func(events []properties.Event, idle, resting bool) bool
 	// SkipsNextWait reports whether the workload wants to place its next order at once.
 	SkipsNextWait func() bool
@@ -79,7 +80,7 @@ type Drain struct {
 	shortenedAckWait time.Duration
 }
 
-// New returns the drain of one trial.
+// New returns the [Drain] for one trial.
 func New(c Config) *Drain {
 	return &Drain{Config: c, relays: &relayMonitor{
 		role: c.PublisherRole, connectsOnDemand: c.ConnectsOnDemand, instances: c.Instances, recorder: c.Recorder, cpuUsageByInstance: map[faults.Instance]*cpuUsage{},
@@ -111,8 +112,8 @@ func (d *Drain) NewFinalWait() *Wait {
 // transactions to end. The function blockedByCaller reports whether the relay is waiting for the caller, which
 // also ends the wait.
 func (d *Drain) AwaitEvent(ctx context.Context, order string, blockedByCaller func() bool) error {
-	// If a relay has published one event more than maxCopies times, assume that it will not stop while the caller
-	// waits.
+	// A relay that has published one event more than maxCopies times will probably keep publishing it, so the wait
+	// ends.
 	const maxCopies = 10
 	deadline, last := d.Policy.DeliveryDeadline, &d.Ledgers.LastSnapshot
 	begin, pollsBefore := time.Now(), d.Recorder.Activity.RelayStats().IdlePolls

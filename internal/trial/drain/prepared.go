@@ -21,11 +21,13 @@ type preparedTransactionState struct {
 
 // mustWaitForPreparedTransaction reports whether the wait must continue because of a prepared transaction. The
 // target must commit or roll back the transaction within the same timeout that applies to a missing event. The
-// delivery deadline restarts when the transaction ends, because no relay could see the transaction's rows before.
+// delivery deadline restarts when the transaction ends, because no relay can see the transaction's rows until
+// then.
 func (w *Wait) mustWaitForPreparedTransaction(ctx context.Context, healthy bool) (bool, error) {
 	p, events := &w.preparedTransactions, w.Recorder.History()
 	p.mayHavePrepared = p.mayHavePrepared || slices.ContainsFunc(events[p.scannedEventCount:], func(e properties.Event) bool {
-		// A truncated label may hide a PREPARE TRANSACTION statement.
+		// The label of a long SQL request is truncated, and the removed part may contain a PREPARE TRANSACTION
+		// statement.
 		return e.Wire != nil && (strings.Contains(e.Wire.Label, string(label.PrepareTransaction)) || strings.HasSuffix(e.Wire.Label, "; ..."))
 	})
 	if p.scannedEventCount = len(events); !p.mayHavePrepared || !healthy || w.phase == betweenSteps {

@@ -93,7 +93,7 @@ func (r *relayMonitor) idleTimeBeforeConnecting() time.Duration {
 
 // cpuUsage tracks whether a process is doing any work.
 type cpuUsage struct {
-	totalBusyTime time.Duration // the total at the last sample
+	totalBusyTime time.Duration // the total busy time of the process at the last sample
 	sampledAt     time.Time
 	idleSince     time.Time
 }

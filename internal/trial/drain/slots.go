@@ -45,7 +45,8 @@ func (d *Drain) awaitCondition(ctx context.Context, condition func() bool) error
 	})
 }
 
-// slotQueryError says that the server refused a query about the slots. It does not end the trial.
+// slotQueryError says that PostgreSQL refused a query about the replication slots. This error does not end the
+// trial.
 type slotQueryError struct{ error }
 
 func (e slotQueryError) Unwrap() error { return e.error }

@@ -35,14 +35,14 @@ type Wait struct {
 	relays    *relayMonitor
 	phase     trialPhase
 	stopwatch *recorder.Stopwatch
-	// Tests replace these three functions.
+	// These three functions are fields so that tests can replace them.
 	refreshLedgers     func(context.Context) error
 	requestRedelivery  func(ctx context.Context, within time.Duration) error
 	consumersConnected func() bool
 
 	// outboxEmptySince is the start of the current period in which the outbox looks empty. In that period the
 	// manifest's `pending` query returns 0, the broker's log does not grow, no publish is in flight, and all polls
-	// are idle. pollsBeforeEmpty is the number of idle polls before that period.
+	// are idle. idlePollsBeforeOutboxEmpty is the number of idle polls before that period.
 	outboxEmptySince time.Time
 	pollsBeforeEmpty int
 	// These two fields are kept from the previous round, to detect new messages and new work of the relays.
@@ -122,7 +122,8 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 			out.Basis = properties.BasisNone
 			return out, false, nil
 		}
-		// Do not throttle between two steps if the next step may have to start immediately after a fault.
+		// Throttling delays the next read of the ledgers. Between two workload steps, skip that delay if the next
+		// step may have to start immediately after a fault.
 		if err = wait.UntilNextPoll(ctx, changed); err == nil && w.Policy.HasFaults && (w.phase == endOfSegment || !w.drain.HasUnfiredFault() && !w.SkipsNextWait()) {
 			err = w.Ledgers.Throttle(ctx)
 		}

@@ -74,8 +74,8 @@ func (o *orderIndex) resolveOrderToken(value string, ids orderByRowID) (string, 
 	case order == "" || order == token:
 		return token, nil
 	}
-	// The value is ambiguous only if the row also belongs to an order of this trial. This check is needed because
-	// the first column of the manifest's `committed` query may contain any value.
+	// The value is ambiguous only if the row with this id also belongs to an order of this trial. This check is
+	// needed because the first column of the manifest's `committed` query may contain any value.
 	if other, err := o.findOrderToken(order); err == nil && other == order {
 		return "", &manifest.AmbiguousError{Value: value, Tokens: []string{token, other}}
 	}

@@ -77,7 +77,7 @@ func asText(v any) string {
 	return fmt.Sprint(v)
 }
 
-// asCount converts a count of any type that a query may return.
+// asCount converts a query's result to an int64. The query may return a number, a boolean or a text.
 func asCount(v any) (int64, bool) {
 	switch v := v.(type) {
 	case int64:
@@ -106,8 +106,9 @@ var (
 	endOfFromClausePattern   = regexp.MustCompile(`(?i)\b(where|order|group|limit)\b`)
 )
 
-// OrderTable returns the table that the manifest's `committed` query reads. The name has the same form as in the
-// label of an exchange. The result is empty if the query reads several tables, or is too complex to analyse.
+// OrderTable returns the table that the manifest's `committed` query reads. The table name is written as the
+// proxies write it in the labels of SQL requests. The result is empty if the query reads several tables, or is too
+// complex to analyse.
 func OrderTable(committed string) string {
 	if multiTableKeywordPattern.MatchString(committed) {
 		return ""

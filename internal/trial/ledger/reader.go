@@ -22,7 +22,7 @@ import (
 // MaxRedeliveryDelay is the longest time that a trial waits for a delayed redelivery.
 const MaxRedeliveryDelay = 5 * time.Minute
 
-// Config is what a [Reader] needs.
+// Config holds the settings and dependencies of a [Reader].
 type Config struct {
 	DB     *postgres.Database
 	Stream broker.Stream
@@ -47,8 +47,8 @@ type Reader struct {
 	LastSnapshot Snapshot
 
 	orders           *orderIndex
-	orderByRowID     orderByRowID    // from all readings so far
-	recordedContents map[string]bool // the content of each recorded reading
+	orderByRowID     orderByRowID    // includes the rows from all earlier reads
+	recordedContents map[string]bool // the ledger contents that are already in the history
 	// changeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
 	// is the time of that read.
 	changeCountAtLastRead int
@@ -91,9 +91,9 @@ func (r *Reader) ReadFinal(ctx context.Context) error {
 	return r.readAndRecord(ctx, true)
 }
 
-// Throttle delays the next read of the ledgers, to reduce the load. It waits for a pause in the traffic, because
-// the outbox cannot be drained while an event is in flight. The delay is longer if nothing has happened for a long
-// time.
+// Throttle delays the next read of the ledgers, to reduce the load. The method waits for a pause in the traffic,
+// because a read cannot find the outbox drained while an event is in flight. The delay is longer if nothing has
+// happened for a long time.
 func (r *Reader) Throttle(ctx context.Context) error {
 	const gap, maxWait = 4 * time.Millisecond, 40 * time.Millisecond
 	seen := r.Recorder.LedgerChangeCount()

@@ -48,7 +48,7 @@ func (rows Rows) HasOrder(order string) bool {
 	return slices.ContainsFunc(rows, func(r properties.Row) bool { return r.Order == order })
 }
 
-// toHistoryLedgers returns a copy of the reading in the form that a history has.
+// toHistoryLedgers returns a copy of the snapshot, converted to the ledger type of the history.
 func (r *Snapshot) toHistoryLedgers() []properties.Ledger {
 	list := []properties.Ledger{
 		{Name: properties.LedgerCommitted, Committed: slices.Clone(r.CommittedRows)},
@@ -109,7 +109,7 @@ func (r *Reader) CountMissingEventsAndEffects() (missing, unapplied int) {
 	for _, e := range r.LastSnapshot.AppliedEffects {
 		effects[[2]string{e.EventID, e.Consumer}] += e.Count
 	}
-	// If events of different orders share one id, each of them needs its own effect.
+	// If the events of different orders share one event id, each of these orders needs its own effect.
 	delete(ordersOfEvent, "")
 	for id, orders := range ordersOfEvent {
 		for _, consumer := range r.Consumers {

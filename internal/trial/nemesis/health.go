@@ -56,8 +56,8 @@ func NewHealth(rec *recorder.Recorder, instances *target.Group, postpone func(er
 }
 
 // Status returns when the target was last unhealthy, whether it is healthy now, and [Health.Err]. An instance that
-// is still starting makes the target unhealthy. After its readiness timeout has expired, the instance counts as
-// healthy but inactive.
+// is still starting makes the target unhealthy. An instance that has missed its readiness timeout counts as
+// healthy, although it does no work.
 func (h *Health) Status() (lastUnhealthy time.Time, healthy bool, err error) {
 	starting := slices.ContainsFunc(h.instances.All(), func(in *target.Instance) bool { return in.Status().IsStarting })
 	h.mu.Lock()
@@ -128,9 +128,9 @@ func (h *Health) anyActiveFault(matches func(index int, f faults.Fault) bool) bo
 // DeadConnectionTimeout returns how long the instances of the role may need to notice that a silence fault has broken
 // their connections. It returns 0 if they have no such connections.
 func (h *Health) DeadConnectionTimeout(role faults.Role) (timeout time.Duration) {
-	// A connection pool tries its connections one after another, often with a timeout of 30 seconds for each. A
-	// client gets time for at least two connections, because a timeout of 60 seconds is also common. It gets time
-	// for at most four connections.
+	// A connection pool tries its connections one after another, often with a timeout of 30 seconds for each. The
+	// total wait covers at least two such timeouts, because a single timeout of 60 seconds is also common. The
+	// total wait covers at most four such timeouts.
 	const perConnection = 35 * time.Second
 	h.mu.Lock()
 	defer h.mu.Unlock()

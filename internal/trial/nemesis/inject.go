@@ -16,7 +16,7 @@ import (
 )
 
 // These durations only affect the timing of the trial. No verdict depends on them, because the delivery deadline
-// starts at the end of the last fault.
+// starts only after the last fault has ended.
 const (
 	// hangFaultDuration is how long a hung link stays blocked.
 	hangFaultDuration = 250 * time.Millisecond
@@ -110,7 +110,8 @@ func (n *Nemesis) releaseOnDeadlock(ctx context.Context, f wire.Firing) {
 	}
 }
 
-// killAndRestart kills the instance, closes its connections, and restarts it in the way that the fault names.
+// killAndRestart kills the instance, closes its connections, and restarts the instance. The fault says how and
+// when to restart.
 func (n *Nemesis) killAndRestart(ctx context.Context, f wire.Firing, in *target.Instance) {
 	if err := in.Kill(); err != nil {
 		n.Health.Fail(err)

@@ -33,10 +33,10 @@ func (n *Nemesis) extraTimeForSlowMachine() time.Duration {
 	return startupTimeFactor * n.Recorder.Activity.RelayStats().TimeToFirstReply
 }
 
-// closeLingeringBackends closes the backends that a kill left open. It first gives the restarted process time to
-// be blocked by the locks of those backends. A relay must resume its work, and then see the first order that was
-// placed after the kill, if there is one. The event of that order is the one that the relay could publish before
-// the locked rows.
+// closeLingeringBackends closes the PostgreSQL backends that stayed open after their client was killed. The method
+// first waits, so that the locks of those backends can block the restarted process. For a relay, the wait lasts
+// until the relay has resumed its work and has seen the first order placed after the kill, if any. The relay could
+// wrongly publish that order's event before the events in the locked rows.
 func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in *target.Instance, stepsBegun int) {
 	activity := n.Recorder.Activity
 	begin, linger := n.Recorder.Now(), minBackendLingerTime

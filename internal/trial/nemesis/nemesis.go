@@ -17,10 +17,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Config is what a [Nemesis] needs.
+// Config holds the settings and dependencies of a [Nemesis].
 type Config struct {
 	Policy wait.Policy
-	// WorkloadWaitTime is the total time for which the scenario's steps wait on purpose.
+	// WorkloadWaitTime is the sum of all deliberate pauses in the scenario's steps.
 	WorkloadWaitTime time.Duration
 	// ExitsOnError is true if the target relies on a supervisor to restart it after an error.
 	ExitsOnError bool
@@ -110,7 +110,7 @@ func (n *Nemesis) OnFaultFired(f wire.Firing) {
 // OnHoldReleased records that a proxy has ended a hold fault. [wire.Board] calls this method while it holds its mutex.
 func (n *Nemesis) OnHoldReleased(f wire.Firing) { n.recordFaultEnd(f, history.FaultReleased, "") }
 
-// recordFaultEnd records that a fault was healed or released, unless it has already ended.
+// recordFaultEnd records the end of a fault in the history, unless the fault has already ended.
 func (n *Nemesis) recordFaultEnd(f wire.Firing, what, why string) {
 	h := n.Health
 	h.mu.Lock()

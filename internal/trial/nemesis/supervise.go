@@ -13,7 +13,8 @@ import (
 )
 
 // maxConsecutiveExits is how many times in a row an instance may exit by itself. The value matches the delivery
-// limit of a RabbitMQ quorum queue. Such a queue drops a message that has crashed its consumer this many times.
+// limit of a RabbitMQ quorum queue. Such a queue drops a message after the message has crashed a consumer 20
+// times.
 const maxConsecutiveExits = 20
 
 // restartAfterExit restarts an instance that has exited by itself, as a supervisor would. In a fault-free
@@ -31,7 +32,7 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		if status.UnexpectedExitCount > maxConsecutiveExits {
 			fix = fmt.Sprintf("limits.exits-on-error allows %d exits with healthy servers: fix the error in its log", maxConsecutiveExits)
 		} else if strings.HasPrefix(status.LastExitDescription, "exited with status 0") {
-			fix = target.FixRunInForeground // the first process of a daemon exits like this
+			fix = target.FixRunInForeground // a program that daemonizes exits in this way
 		}
 		h.Fail(in.NewError(target.StageExit, "exited by itself, without a fault: it "+status.LastExitDescription, fix))
 		return

@@ -30,12 +30,12 @@ type Observations struct {
 	// PublishedMessages are the first messages that the target sent to the broker. StoredMessages are the first
 	// messages in the broker's log.
 	PublishedMessages, StoredMessages []history.RawMessage
-	// Subjects are the subjects that the trial's stream stores. The field is set only for a broker that does not
-	// store messages with other subjects.
+	// Subjects are the NATS subjects that the trial's stream stores. The field is set only if the broker stores no
+	// messages with other subjects.
 	Subjects []string
-	// AckWait is the longest acknowledgement timeout of the target's consumers, or 0 if there was none.
+	// AckWait is the longest acknowledgement timeout of the target's consumers, or 0 if no such timeout was seen.
 	AckWait time.Duration
-	// Errors are the errors of the target that did not end a dry run.
+	// Errors are the target's errors after which the dry run continued.
 	Errors []*target.TargetError
 	// RelaysAreIdle is true if the relays have finished all the work that they found. RelaysIdleWithoutConnecting is true
 	// if the relays have not connected to PostgreSQL and have used almost no CPU time for a whole delivery

@@ -31,11 +31,11 @@ type Pool struct {
 }
 
 const (
-	// minPort is above the well-known ports of most servers.
+	// minPort is the lowest port that the pool picks. Most servers have a lower default port.
 	minPort = 10240
 	// minRangeSize is the smallest range from which the pool picks ports itself.
 	minRangeSize = 2048
-	// maxTries is the maximum number of ports that the pool tries when it looks for a free one. If all of these
+	// maxTries is the maximum number of ports that the pool tries when it looks for a free port. If all of these
 	// ports are busy, the machine has a problem.
 	maxTries = 100
 )
@@ -85,7 +85,7 @@ func (p *Pool) Take(instance string) (*Port, error) {
 // Port belongs to one instance for a whole trial, across restarts.
 type Port struct {
 	number       int
-	instanceName string // the name of the port's user, for errors
+	instanceName string // the instance that uses the port, for error messages
 	pool         *Pool
 
 	mu       sync.Mutex
@@ -104,7 +104,7 @@ func (p *Port) FreeForStart() error {
 	return p.CheckFree()
 }
 
-// closeListener closes our listener, and reports whether the port still had one.
+// closeListener closes the listener that reserves the port, and reports whether that listener was still open.
 func (p *Port) closeListener() (held bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,9 +16,9 @@ type firstRowClaimTracker struct {
 	// rowClaimingStatements is the set of SQL statements that are known to claim rows, because a relay published
 	// right after running them.
 	rowClaimingStatements map[string]bool
-	// firstResultTimesByRelay holds the time at which each statement first returned rows, for each relay that has
-	// not yet published. lastStatementByRelay holds the most recent of those statements. Only a statement's first
-	// result counts, because a connection pool's ping or reset returns a row every time.
+	// firstResultTimesByRelay holds the time at which each SQL statement first returned rows, for each relay that
+	// has not yet published. lastStatementByRelay holds the most recent of those statements. Only a statement's
+	// first result counts, because a connection pool's ping or reset returns a row every time.
 	firstResultTimesByRelay map[faults.Instance]map[string]time.Time
 	lastStatementByRelay    map[faults.Instance]string
 	hasPublished            map[faults.Instance]bool

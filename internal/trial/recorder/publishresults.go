@@ -8,9 +8,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// publishResults tells a stream whether the broker accepted each published message, based on the traffic that the
-// proxies see. This is needed for a broker whose log is only a trace of incoming messages. Such a trace does not
-// show whether a queue accepted a message.
+// publishResults is a tracker that tells a stream whether the broker accepted each published message. The tracker
+// learns this from the traffic that the proxies see. The tracker is needed for a broker whose log is only a trace
+// of incoming messages. Such a trace does not show whether a queue accepted a message.
 type publishResults struct {
 	stream broker.PublishObserver // nil if the broker's own log shows what it accepted
 	// unconfirmedByConn holds the publishes that the broker has not confirmed yet, by connection and exchange number.

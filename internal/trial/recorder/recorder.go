@@ -30,7 +30,7 @@ type Recorder struct {
 	// Now returns the current time on the trial's clock. The times in the history are relative to the field StartTime.
 	Now       func() time.Time
 	StartTime time.Time
-	// The summaries share the recorder's lock, so they always agree with the history.
+	// Activity and Deliveries share the recorder's mutex, so both always agree with the history.
 	Activity   *Activity
 	Deliveries *Deliveries
 
@@ -46,8 +46,8 @@ type Recorder struct {
 	ledgerChangeCount int
 }
 
-// New returns an empty recorder. The recorder uses reader to find events in broker messages, and uses orders to
-// find the trial's orders in database rows. The publisher is the role that takes events from the outbox to the
+// New returns an empty recorder. The parameter reader finds the events in broker messages. The parameter orders
+// finds the trial's orders in database rows. The publisher is the role that takes events from the outbox to the
 // broker.
 func New(reader *manifest.EventReader, orders *manifest.OrderFinder, publisher faults.Role, now func() time.Time) *Recorder {
 	r := &Recorder{Now: now, StartTime: now(), eventReader: reader, orderFinder: orders, changed: make(chan struct{})}
@@ -190,7 +190,7 @@ func (r *Recorder) eventsIn(m *frame.Message) (events []properties.Carried) {
 	return events
 }
 
-// OrdersIn returns the trial's orders that the text names.
+// OrdersIn returns the orders of this trial that are mentioned in the text.
 func (r *Recorder) OrdersIn(text string) []string {
 	token, err := r.orderFinder.Find(text)
 	if several, ok := errors.AsType[*manifest.AmbiguousError](err); ok {

@@ -11,8 +11,9 @@ import (
 // connection, after the previous poll. In that case the relay is about to process the rows again.
 type repeatedPollTracker map[faults.Instance]map[int]connProgress
 
-// connProgress holds two exchange numbers of one connection. The first is the last exchange that was answered. The
-// second is the last exchange that was answered before the relay last published or changed rows.
+// connProgress holds the sequence numbers of two exchanges (a request and its reply) on one connection. The first
+// field is the last exchange that the server answered. The second field is the last exchange that the server
+// answered before the relay last published or changed rows.
 type connProgress struct{ lastAnsweredExchange, lastExchangeBeforeWork uint64 }
 
 // isIdlePoll records a relay's completed exchange, and reports whether the exchange is a poll that found nothing

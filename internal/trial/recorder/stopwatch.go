@@ -27,7 +27,7 @@ type Stopwatch struct {
 	recorder               *Recorder
 	stallDetector          history.StallDetector
 	startedAt              time.Time
-	idlePollsBeforeHealthy int // idle polls before HealthySince
+	idlePollsBeforeHealthy int // the number of idle polls before TargetHealthySince
 }
 
 // NewStopwatch starts a stopwatch and its first round.
@@ -39,12 +39,13 @@ func (r *Recorder) NewStopwatch() *Stopwatch {
 	return s
 }
 
-// ResetHealthyTime sets HealthySince to the start of the current round. This also restarts the delivery deadline.
+// ResetHealthyTime sets TargetHealthySince to the start of the current round. This also restarts the delivery deadline.
 func (s *Stopwatch) ResetHealthyTime() {
 	s.HealthySince, s.idlePollsBeforeHealthy = s.RoundStart, s.recorder.Activity.RelayStats().IdlePolls
 }
 
-// Tick begins a round, and reports whether the harness stalled before it.
+// Tick begins a new round of the polling loop, and reports whether the harness has stalled since the previous
+// round began.
 func (s *Stopwatch) Tick() (stalled bool) {
 	s.RoundStart = s.recorder.Now()
 	stall, stalled := s.stallDetector.Tick(s.RoundStart.Sub(s.recorder.StartTime))
@@ -79,7 +80,7 @@ func (s *Stopwatch) Since(then time.Time) time.Duration {
 // HealthyTime returns how long the target has been healthy.
 func (s *Stopwatch) HealthyTime() time.Duration { return s.Since(s.HealthySince) }
 
-// IdlePollsWhileHealthy returns the number of idle polls that the relays have made after the time HealthySince.
+// IdlePollsWhileHealthy returns the number of idle polls that the relays have made after TargetHealthySince.
 func (s *Stopwatch) IdlePollsWhileHealthy() int {
 	return s.recorder.Activity.RelayStats().IdlePolls - s.idlePollsBeforeHealthy
 }

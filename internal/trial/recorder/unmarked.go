@@ -17,7 +17,7 @@ import (
 // idle until the lease expires.
 type unmarkedEvents struct {
 	// messagesByRelay holds the unmarked messages of each relay. A fault or a restart moves the relay's messages to the
-	// set interruptedMessages.
+	// set messagesOfInterruptedRelays.
 	messagesByRelay     map[faults.Instance]map[string]bool
 	interruptedMessages map[string]bool
 	// hasOpenWriteByConn is true for a connection whose open transaction has changed rows.

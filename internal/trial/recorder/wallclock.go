@@ -15,7 +15,8 @@ type clockReading struct {
 	sinceTrialStart time.Duration
 }
 
-// sampleIfDrifted stores the current time of both clocks if they have drifted apart after the last stored pair.
+// sampleIfDrifted stores the current values of the wall clock and the history's clock. It does so only if the two
+// clocks have drifted apart since their values were last stored.
 func (c *wallClock) sampleIfDrifted(now time.Time, at time.Duration) {
 	const maxDrift = 50 * time.Microsecond
 	if wall := now.Round(0); len(*c) == 0 || ((*c)[len(*c)-1].historyTime(wall)-at).Abs() > maxDrift {
@@ -27,8 +28,9 @@ func (r clockReading) historyTime(wall time.Time) time.Duration {
 	return r.sinceTrialStart + wall.Sub(r.wallTime)
 }
 
-// toHistoryTime converts a wall-clock time by using the last pair of clock values before that time. At least one
-// pair exists, because the first event of a history stores one.
+// toHistoryTime converts a wall-clock time to a time in the history. The conversion uses the last pair of clock
+// values that was stored before the given time. At least one pair exists, because the recorder stores a pair with
+// the first event of a history.
 func (c wallClock) toHistoryTime(wall time.Time) time.Duration {
 	for _, r := range slices.Backward(c) {
 		if !r.wallTime.After(wall) {

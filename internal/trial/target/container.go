@@ -79,7 +79,8 @@ func (c *container) start(ctx context.Context, s proc.Spec) (Process, error) {
 	c.logLineWatcher.Store(&s.OnLine)
 	files := map[string]engine.File{}
 	for name, text := range c.files.contentByPath {
-		// The image may run as any user. Nobody outside the container can read the file.
+		// The file is readable by all users, because the image may run as any user. This is safe because nobody
+		// outside the container can read the file.
 		files[path.Join(c.files.path, name)] = engine.File{Text: []byte(text), Mode: 0o644}
 	}
 	if c.engineContainer == nil {
@@ -137,7 +138,8 @@ func (c *container) remove() error {
 	return nil
 }
 
-// containerRun is one run of a container. It keeps its final state after the container is restarted.
+// containerRun represents a container from one start until the next exit. The value keeps its exit state after the
+// container is restarted.
 type containerRun struct {
 	*engine.Container
 	stdin io.WriteCloser
@@ -175,7 +177,8 @@ func (r *containerRun) State() proc.State {
 	return r.Container.State()
 }
 
-// Kill does nothing after this run has ended, so that it cannot kill the restarted container.
+// Kill kills the container. If this run has already ended, Kill does nothing, because the container may have been
+// restarted.
 func (r *containerRun) Kill() error {
 	if r.hasEnded() {
 		return nil
@@ -183,7 +186,8 @@ func (r *containerRun) Kill() error {
 	return r.Container.Kill()
 }
 
-// Signal fails after this run has ended, as it does for a dead process.
+// Signal sends the signal to the container. If this run has already ended, Signal returns an error, as it would
+// for a dead process.
 func (r *containerRun) Signal(signal syscall.Signal) error {
 	if r.hasEnded() {
 		return os.ErrProcessDone

@@ -24,7 +24,8 @@ type Driver interface {
 	close()
 }
 
-// Call is one request for an order. The caller calls either Send or Discard, once.
+// Call is one request to the app about one order. The caller must call exactly one of the methods Send and
+// Discard, and only once.
 type Call interface {
 	// Send sends the request. The channel yields the answer, or is closed if the process dies first.
 	Send(op string, o scenario.Order) <-chan Answer
@@ -45,7 +46,7 @@ type Answer struct {
 // UnknownAnswer returns the answer for an order that the app may or may not have received.
 func UnknownAnswer(reason string) Answer { return Answer{Outcome: properties.Unknown, Reason: reason} }
 
-// newDriver returns nil unless the instance is an app.
+// newDriver returns the driver that sends orders to the process. The result is nil if the instance is not an app.
 func (in *Instance) newDriver(p Process) Driver {
 	switch {
 	case in.Spec.PipeStdin:

@@ -16,7 +16,7 @@ type TargetError struct {
 	Stage    Stage
 	Instance string // may be empty
 	What     string
-	// Mend tells the user how to fix the problem. It may be empty.
+	// Mend is a text that tells the user how to fix the problem. The text may be empty.
 	Mend string
 	// Log is the end of the output of the instance or the command. It may be empty.
 	Log string
@@ -42,10 +42,10 @@ func (e *TargetError) Role() string {
 	return role
 }
 
-// Stage names the step, between reading the manifest and the first effect, at which a [TargetError] happened.
+// Stage names the step of a trial at which a [TargetError] happened, such as the build or the start of a process.
 type Stage string
 
-// The stages, in the order in which a trial reaches them.
+// These constants list the stages in the order in which a trial reaches them.
 const (
 	StageManifest  Stage = "manifest"  // a part of the manifest does not compile
 	StageBuild     Stage = "build"     // a build command fails
@@ -53,11 +53,11 @@ const (
 	StageStart     Stage = "start"     // a program cannot be started
 	StageReady     Stage = "ready"     // an instance is not ready in time
 	StageExit      Stage = "exit"      // an instance exited by itself
-	StageOrder     Stage = "order"     // the app does not take an order
-	StageCommitted Stage = "committed" // the committed query fails
-	StagePending   Stage = "pending"   // the pending query fails
+	StageOrder     Stage = "order"     // the app does not accept an order
+	StageCommitted Stage = "committed" // the manifest's `committed` query fails
+	StagePending   Stage = "pending"   // the manifest's `pending` query fails
 	StageLog       Stage = "log"       // the broker's log is too long
-	StageApplied   Stage = "applied"   // the applied query fails
+	StageApplied   Stage = "applied"   // the manifest's `applied` query fails
 )
 
 // FixRunInForeground is the suggested fix for a role whose child process keeps running after the role's main process

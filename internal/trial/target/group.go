@@ -29,7 +29,7 @@ type Health interface {
 
 // Group holds the instances of one trial. The caller sets the exported fields before it starts an instance.
 type Group struct {
-	// Board manages the proxies of all instances.
+	// Board is the object that manages the proxies of all instances.
 	Board *wire.Board
 	// Record adds an event to the history.
 	Record func(properties.Event)
@@ -41,7 +41,7 @@ type Group struct {
 	// harness. [NewGroup] creates the channel.
 	ExitedInstances chan *Instance
 
-	ctx               context.Context // lasts for the whole trial
+	ctx               context.Context // this context lasts for the whole trial
 	httpApp           *httpApp        // nil if the app does not take orders by HTTP
 	filesDir          string
 	instances         []*Instance // in the order in which they start
@@ -128,7 +128,7 @@ func (g *Group) Start(roles ...faults.Role) error {
 			}
 			return &TargetError{Stage: StageStart, Instance: in.ID.String(), What: "does not start: " + failed.err.Error(), Mend: fix}
 		} else if err != nil {
-			return err // a problem of the machine
+			return err // the machine, and not the target, caused this error
 		}
 	}
 	return nil
@@ -142,7 +142,8 @@ func (g *Group) AllReady(role faults.Role) bool {
 	})
 }
 
-// AnyMissedReadyTimeout reports whether an instance of the role has missed its timeout and is still not ready.
+// AnyMissedReadyTimeout reports whether an instance of the role has missed its readiness timeout and is still not
+// ready.
 func (g *Group) AnyMissedReadyTimeout(role faults.Role) bool {
 	return g.Any(role, func(in *Instance) bool { return in.Status().NotReadyReason != "" })
 }

@@ -27,13 +27,13 @@ const (
 	responseTimeoutAfterExit = time.Second
 )
 
-// httpDriver sends orders by HTTP to one process of the app, without a proxy. A caller that times out does not
-// close its connection, so the app's behaviour does not depend on how long the caller waits.
+// httpDriver sends orders by HTTP to one process of the app, without a proxy. The driver keeps a connection open
+// even after the caller has timed out. The app's behaviour therefore does not depend on the caller's timeout.
 type httpDriver struct {
 	app      *httpApp
 	instance *Instance
 
-	ctx    context.Context // for all requests; it ends with the process
+	ctx    context.Context // the context of all requests; it is cancelled when the process exits
 	cancel context.CancelFunc
 
 	mu           sync.Mutex
@@ -76,7 +76,7 @@ type httpCall struct {
 	driver *httpDriver
 
 	mu   sync.Mutex
-	conn net.Conn // nil once it is in use
+	conn net.Conn // nil after the first request has taken the connection
 }
 
 func (c *httpCall) takeConn() net.Conn {

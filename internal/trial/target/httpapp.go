@@ -19,10 +19,11 @@ type httpApp struct {
 	hasRegistrationRequest       bool // true if the manifest has a request that is sent only before a customer's first order
 
 	mu                    sync.Mutex
-	savedValuesByCustomer map[string]map[string]string // the values that were saved from the responses to those requests
+	savedValuesByCustomer map[string]map[string]string // the values saved from the responses to each customer's registration requests
 }
 
-// httpRequest is a request of the manifest, with the reader for the values that it saves.
+// httpRequest is an HTTP request that the manifest defines, together with the reader that extracts values from the
+// response.
 type httpRequest struct {
 	targets.Request
 	responseReader *manifest.ResponseReader
@@ -30,7 +31,8 @@ type httpRequest struct {
 	isSuccessStatus func(status int) bool
 }
 
-// newHTTPApp returns nil if the app does not take orders by HTTP.
+// newHTTPApp compiles the app's HTTP requests from the manifest. The result is nil if the app does not take orders
+// by HTTP.
 func newHTTPApp(app targets.App) (*httpApp, error) {
 	if len(app.Place) == 0 {
 		return nil, nil

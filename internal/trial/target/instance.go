@@ -139,7 +139,7 @@ func (in *Instance) recordProcessEvent(what, status string) {
 	in.group.Record(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: in.ID.String(), What: what, Status: status}})
 }
 
-// watchExit waits for the end of one run and records it.
+// watchExit waits for the process to exit, and records the exit in the history.
 func (in *Instance) watchExit(p Process, probe *readinessProbe, exitRecorded chan struct{}) {
 	defer close(exitRecorded)
 	<-p.Done()
@@ -194,7 +194,7 @@ func (in *Instance) Kill() error {
 // Status is a snapshot of an instance.
 type Status struct {
 	IsRunning bool
-	// IsStarting is true while the instance is not ready and its timeout has not passed.
+	// IsStarting is true while the instance is not ready and its readiness timeout has not expired.
 	IsStarting bool
 	// IsStartupOver is true if there is no reason to wait for the instance to become ready. Either the instance is
 	// ready, or its readiness timeout has expired, or it has no readiness rule.
@@ -228,7 +228,8 @@ func (in *Instance) ResetExitCount() {
 	in.unexpectedExitCount = 0
 }
 
-// BusyTime returns how long the process has had work to do. It returns false if that is unknown, as for a container.
+// BusyTime returns how long the process has been busy, as opposed to idle. The second result is false if that time
+// is unknown, as for a container.
 func (in *Instance) BusyTime() (time.Duration, bool) {
 	if p, ok := in.Status().process.(*proc.Process); ok {
 		return p.Toil()
@@ -277,7 +278,7 @@ func (in *Instance) releasePort() error {
 // HasReadyRule reports whether the manifest says how to tell that the instance is ready.
 func (in *Instance) HasReadyRule() bool { return in.ReadyRule != (targets.Ready{}) }
 
-// watchReadiness follows one run until the process is ready or has exited.
+// watchReadiness checks the readiness of a started process until the process is ready or has exited.
 func (in *Instance) watchReadiness(p Process, probe *readinessProbe) {
 	if !probe.awaitReady(in.group.ctx, p, in.ReadyTimeout, func() { in.reportMissedReadyTimeout(p, probe) }) {
 		return
@@ -289,7 +290,7 @@ func (in *Instance) watchReadiness(p Process, probe *readinessProbe) {
 		close(in.readySignal)
 	}
 	in.mu.Unlock()
-	in.group.Health.MarkUnhealthy() // the delivery deadline counts from now
+	in.group.Health.MarkUnhealthy() // the delivery deadline starts now
 }
 
 // reportMissedReadyTimeout reports that the process was not ready within its timeout. The process keeps running,

@@ -21,8 +21,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Launcher starts the roles of one target against one PostgreSQL server and one broker. Its fields are documented
-// in trial.Config, under the same names.
+// Launcher starts the roles of one target against one PostgreSQL server and one broker. The fields of Launcher are
+// documented in trial.Config, under the same names.
 type Launcher struct {
 	Target      targets.Target
 	Stack       *stack.Stack
@@ -96,8 +96,8 @@ func (l *Launcher) BrokerLayout() broker.Layout {
 	return layout
 }
 
-// CreateEmptyLogFolder creates an empty folder for logs below Dir. It first removes any folder of that name, which a job
-// for another target may have left there.
+// CreateEmptyLogFolder creates an empty folder for logs inside LogsDir. It first removes any folder of that name,
+// which a job for another target may have left there.
 func (l *Launcher) CreateEmptyLogFolder(name string) (string, error) {
 	dir := filepath.Join(l.Dir, name)
 	if err := os.RemoveAll(dir); err != nil {

@@ -48,7 +48,7 @@ type readinessProbe struct {
 	lastResult string
 }
 
-// newProbe returns nil if the role has no readiness rule.
+// newProbe returns the readiness probe for the instance, or nil if the instance's role has no readiness rule.
 func newProbe(in *Instance) (*readinessProbe, error) {
 	if !in.HasReadyRule() {
 		return nil, nil
@@ -81,7 +81,7 @@ func (p *readinessProbe) lineWatcher() func(string) {
 	}
 }
 
-// String says what the probe waits for, and what it last saw instead.
+// String describes the condition that the probe waits for, and the result of the last check.
 func (p *readinessProbe) String() string {
 	text := fmt.Sprintf("a line of its log that matches %q", p.rule.Log)
 	switch {
@@ -119,7 +119,7 @@ func (p *readinessProbe) pollUntilReady(ctx context.Context) error {
 		if up {
 			return nil
 		}
-		if ctx.Err() == nil { // otherwise the result only shows our own cancellation
+		if ctx.Err() == nil { // after a cancellation, the result says nothing about the process
 			p.mu.Lock()
 			p.lastResult = result
 			p.mu.Unlock()

@@ -24,7 +24,8 @@ import (
 )
 
 const (
-	// migrationTimeout ends a migration command that waits for input.
+	// migrationTimeout limits how long a migration command may run. Without the limit, a command that waits for
+	// input would hang forever.
 	migrationTimeout = 10 * time.Minute
 	// terminateTimeout is how long the app that created the schema gets to exit after SIGTERM.
 	terminateTimeout = 10 * time.Second
@@ -54,7 +55,8 @@ func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
 	return nil
 }
 
-// runSchemaProgram runs the migration command, or else the app, and waits until its connections are gone.
+// runSchemaProgram runs the migration command, or the app if there is no such command. It then waits until that
+// program's connections to PostgreSQL are closed.
 func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) error {
 	logs, err := l.CreateEmptyLogFolder("template")
 	if err != nil {
@@ -116,7 +118,7 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string)
 	return runUntilReady(ctx, app)
 }
 
-// runUntilReady runs the app until it is ready. It records nothing.
+// runUntilReady runs the app until the app is ready. Nothing is recorded in a history.
 func runUntilReady(ctx context.Context, app *Instance) error {
 	s, probe, err := app.prepareStart()
 	if err != nil {
@@ -216,7 +218,8 @@ func (l *Launcher) schemaError(i int, err error) *TargetError {
 		Mend: "correct the SQL: psql must be able to apply the files, in this order, to an empty database"}
 }
 
-// lineAndColumn returns the position of the n-th character of the text. All three numbers count from 1.
+// lineAndColumn returns the position of the n-th character of the text. The parameter n, the line and the column
+// all count from 1.
 func lineAndColumn(text string, n int) (line, column int) {
 	line, column = 1, 1
 	for _, r := range text {

@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// stdioRequest is one line to an app that speaks the stdio protocol (docs/stdio.md).
+// stdioRequest is one line that the harness writes to the app's standard input (see docs/stdio.md).
 type stdioRequest struct {
 	ID       int    `json:"id"`
 	Op       string `json:"op"`
@@ -18,14 +18,14 @@ type stdioRequest struct {
 	Customer string `json:"customer,omitempty"`
 }
 
-// stdioResponse is one line from an app that speaks the stdio protocol.
+// stdioResponse is one line that the app writes to its standard output to answer a request.
 type stdioResponse struct {
 	ID    int    `json:"id"`
 	OK    *bool  `json:"ok"`
 	Error string `json:"error,omitempty"`
 }
 
-// stdioDriver sends orders to the standard input of one run of the app. Answers may arrive in any order.
+// stdioDriver sends orders to the standard input of one process of the app. Answers may arrive in any order.
 type stdioDriver struct {
 	process Process
 
@@ -42,7 +42,7 @@ func newStdioDriver(p Process) *stdioDriver {
 	return d
 }
 
-// readAnswers returns when the process has closed its output.
+// readAnswers reads the app's answers until the process closes its standard output.
 func (d *stdioDriver) readAnswers() {
 	defer close(d.outputEnded)
 	defer d.endPendingCalls()
@@ -90,7 +90,7 @@ func (d *stdioDriver) Send(op string, o scenario.Order) <-chan Answer {
 	d.mu.Unlock()
 	text, err := json.Marshal(r)
 	if err != nil {
-		panic(err) // three strings and a number always encode
+		panic(err) // JSON encoding of three strings and a number cannot fail
 	}
 	// A failed write means that the process is dying, and readAnswers will then end the call.
 	_, _ = d.process.Stdin().Write(append(text, '\n'))

@@ -37,10 +37,10 @@ type Policy struct {
 	// HasFaults is true if the scenario has a fault. In a fault-free trial, any misbehaviour is an error of the
 	// target.
 	HasFaults bool
-	// IsRecheck is true if the trial only tests whether a proven violation happens again. FullAckWait is true if the
+	// IsRecheck is true if the trial only tests whether a proven violation happens again. UseFullAckTimeout is true if the
 	// trial waits for the consumers' full acknowledgement timeout and forces no redelivery.
 	IsRecheck, FullAckWait bool
-	// IsDryRun is true if the trial only shows how far the target gets, and is not judged.
+	// IsDryRun is true if the trial only checks the target's setup, and gets no verdict.
 	IsDryRun bool
 }
 
@@ -56,7 +56,7 @@ func (p Policy) ShortenIfRecheck(proof time.Duration) time.Duration {
 	return proof
 }
 
-// DeadlineForLostEvent returns the delivery deadline by which this trial decides that an event is lost.
+// DeadlineForLostEvent returns the delivery deadline that this trial uses to decide whether an event is lost.
 func (p Policy) DeadlineForLostEvent() history.Promise {
 	return history.Promise{Polls: p.DeliveryDeadline.Polls, Time: p.ShortenIfRecheck(p.DeliveryDeadline.Time)}
 }
@@ -71,8 +71,8 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// UntilNextPoll waits between two iterations of a polling loop, until the channel is closed or a short time has passed.
-// It always sleeps a little, so that a busy target cannot turn the loop into a busy loop.
+// UntilNextPoll waits between two iterations of a polling loop, until the channel is closed or a short time has
+// passed. The function always sleeps a little, so that heavy traffic cannot make the loop use a whole CPU.
 func UntilNextPoll(ctx context.Context, changed <-chan struct{}) error {
 	const minPause, maxPause = 2 * time.Millisecond, 25 * time.Millisecond
 	if err := Sleep(ctx, minPause); err != nil {

@@ -111,9 +111,9 @@ func hasConflictingOrder(s scenario.Scenario, o scenario.Order) bool {
 	})
 }
 
-// openCall waits until the instance has a process that accepts a call. If event is not nil, open records the event as
-// a call to that process. The timeout does not expire while the instance is starting. Each start has its own
-// timeout, and a fault can cause a second start.
+// openCall waits until the instance has a process that accepts a call. If event is not nil, openCall records the
+// event as a call to that process. The call's timeout does not expire while the instance is starting. Each start
+// has its own readiness timeout, and a fault can cause a second start.
 func (c *client) openCall(ctx context.Context, in *target.Instance, event *properties.Event, timeout *time.Timer) (target.Driver, target.Call, error) {
 	const retryInterval = 10 * time.Millisecond
 	for {

@@ -12,11 +12,12 @@ import (
 
 // CommitStyle describes how the app commits an order, so that the harness can recognise and delay the commit.
 type CommitStyle struct {
-	// commitLabel is the label of the request that commits the order. requestsToSkip is the number of earlier requests
+	// commitLabel is the label of the request that commits the order. requestCountBeforeCommit is the number of earlier requests
 	// with the same label that the app sends for one order.
 	commitLabel    string
 	requestsToSkip int
-	// changeKind and changedTable identify one write of the transaction, such as an insert into the order table.
+	// changeKind and changedTable identify one write of the order's transaction, such as an insert into the order
+	// table.
 	changeKind, changedTable string
 	// isLabelUsedByOtherConn is true if another connection of the app sends a request with the same label as the
 	// commit. The two requests may then arrive in either order.
@@ -79,8 +80,9 @@ func (h *commitHolder) eventTransaction(view *history.View, commits []history.Tr
 	return &commits[at]
 }
 
-// commitStyleOfCall finds out how the app committed the transaction tx. The parameter call holds the history from the
-// call to its answer. If tx is nil, commitStyleOfCall uses the first reply that reports a commit.
+// commitStyleOfCall finds out how the app committed the transaction tx. The parameter call is the part of the
+// history between a call to the app and the app's answer. If tx is nil, commitStyleOfCall uses the first reply of
+// PostgreSQL that reports a commit.
 func commitStyleOfCall(call []properties.Event, tx *history.Transaction, orderTable string) CommitStyle {
 	link := call[0].Call.Instance + "/" + string(faults.Postgres)
 	style := CommitStyle{changeKind: history.ChangeInsert, changedTable: orderTable}

@@ -77,9 +77,9 @@ func (w *Workload) placeOverlappingOrders(ctx context.Context, pace scenario.Pac
 	return w.releaseCommit(ctx, commit, lateApp, lateAnswered)
 }
 
-// awaitOvertake waits until channel a or b is closed, which shows that the app instance passing has overtaken the
-// instance held. The hold h is released if a lock of the held instance blocks the other instance for longer than
-// maxBlocked.
+// awaitOvertake waits until one app instance (passing) has overtaken another instance (held), whose request is
+// delayed. The overtaking is complete when channel a or channel b is closed. The delayed request is released early
+// if a lock of its instance blocks the other instance for longer than maxBlocked.
 func (w *Workload) awaitOvertake(ctx context.Context, h requestHold, passing, held faults.Instance, a, b <-chan struct{}, maxBlocked time.Duration) error {
 	poll := time.NewTicker(connections.LockPollInterval)
 	defer poll.Stop()
@@ -118,7 +118,7 @@ func (w *Workload) awaitEventWhileCommitHeld(ctx context.Context, order string, 
 		}
 	})
 	return w.Drain.AwaitEvent(ctx, order, func() bool {
-		// A hold fault in the scenario may block the relay until the late order's app sends a request to
+		// A hold fault in the scenario may block the relay until the app with the held commit sends a request to
 		// PostgreSQL.
 		return slices.ContainsFunc(w.Board.FaultStatuses(), func(s wire.Status) bool {
 			return s.State == wire.StateFired && s.Fault.Until != nil && s.Fault.Until.Link.Matches(lateApp.To(faults.Postgres))

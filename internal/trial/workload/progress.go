@@ -59,8 +59,8 @@ func (p *Progress) StepsBegun() int {
 	return p.begunSteps
 }
 
-// FinishedStepAfter reports whether step number begun+1 has finished. It also returns true if the segment has no
-// such step.
+// FinishedStepAfter reports whether the workload has finished the next step after the given number of steps. It
+// also returns true if the segment has no such step.
 func (p *Progress) FinishedStepAfter(begun int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -21,7 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// Config is what a [Workload] needs.
+// Config holds the settings and dependencies of a [Workload].
 type Config struct {
 	Scenario scenario.Scenario
 	Policy   wait.Policy
@@ -59,7 +59,7 @@ type Workload struct {
 	Config
 	client          *client
 	commitHolder    *commitHolder
-	backgroundTasks sync.WaitGroup // calls and holds that run in the background
+	backgroundTasks sync.WaitGroup // tracks the goroutines that call the app or delay a commit
 }
 
 // New returns the workload of one trial.
@@ -113,7 +113,7 @@ func (w *Workload) runStep(ctx context.Context, pace scenario.Pace, step scenari
 	return nil
 }
 
-// Wait waits for the workload's goroutines. They end when the instances are dead.
+// Wait waits for the workload's goroutines. These goroutines end after all instances have exited.
 func (w *Workload) Wait() { w.backgroundTasks.Wait() }
 
 // request asks the app to place or to abort an order.
