@@ -44,21 +44,22 @@ type Descriptor struct {
 
 	// TopicNoun is what error messages call an entry of broker.topics, for example "a subject".
 	TopicNoun string
-	// CheckTopic validates an entry of broker.topics. Its error says how to fix an invalid entry.
+	// CheckTopic validates an entry of broker.topics. If the entry is invalid, the error says how to fix it.
 	CheckTopic func(name string) error
 
 	// HasStreams means that the broker stores a message only if a stream covers the message's subject. The
-	// manifest key broker.stream is for such a broker.
+	// manifest key broker.stream applies only to brokers with streams.
 	HasStreams bool
 	// HasExchanges means that the broker drops a message unless a queue is bound to the
 	// exchange that the message was published to.
 	HasExchanges bool
-	// HasVirtualHosts means that each trial has a virtual host, which clients must name.
+	// HasVirtualHosts means that each trial has its own virtual host. Clients must give the name of that virtual
+	// host when they connect.
 	HasVirtualHosts bool
 	// HasConsumerGroups means that a consumer joins a group and commits offsets.
 	HasConsumerGroups bool
-	// HasFIFOQueues means that the broker has FIFO queues. The manifest key broker.deduplication-scope is for such
-	// a broker.
+	// HasFIFOQueues means that the broker has FIFO queues. The manifest key broker.deduplication-scope applies
+	// only to brokers with FIFO queues.
 	HasFIFOQueues bool
 
 	// AutoCommitInterval is how often clients commit their offsets by default.
@@ -74,10 +75,11 @@ type Compose struct {
 	// URLSchemes lists the schemes of this broker's URLs. The harness can replace such a URL with the URL of its own
 	// broker.
 	URLSchemes []string
-	// Port is the port that all those images listen on. It is empty if they differ.
+	// Port is the port that the broker listens on in all of Images. Port is empty if the images use different
+	// ports.
 	Port string
-	// EnvNameHints are word prefixes, such as "RABBIT". An environment variable whose name contains such a word is a
-	// setting for this broker.
+	// EnvNameHints are prefixes, such as "RABBIT". An environment variable counts as a setting for this broker if
+	// a word in the variable's name begins with one of these prefixes.
 	EnvNameHints []string
 	// User, Password and VirtualHost describe where the Compose service sets each of these three values.
 	User, Password, VirtualHost Setting

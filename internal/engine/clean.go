@@ -192,8 +192,8 @@ func (e *Engine) remove(ctx context.Context, t resource) (err error) {
 	case kindNetwork:
 		_, err = e.client.NetworkRemove(ctx, t.id, client.NetworkRemoveOptions{})
 	case kindImage:
-		// Parent images are not removed here. A parent image that belongs to the run has the run's labels, and is
-		// removed by a separate call.
+		// This call does not remove parent images. If the run built a parent image, that image has the run's
+		// labels and is removed by a separate call.
 		_, err = e.client.ImageRemove(ctx, t.id, client.ImageRemoveOptions{Force: true})
 		if err != nil { // if another process removes the image at the same time, the engine returns an error other than "not found"
 			if _, inspectErr := e.client.ImageInspect(ctx, t.id); errdefs.IsNotFound(inspectErr) {

@@ -90,7 +90,7 @@ func (e *MissingError) Error() string {
 
 func (e *MissingError) Unwrap() error { return e.Cause }
 
-// Log returns the logger for reporting slow operations.
+// Log returns the logger that tells the user about slow operations, such as pulling an image.
 func (e *Engine) Log() *slog.Logger { return e.options.Log }
 
 // Connect finds the container engine and checks that the engine answers. Like testcontainers, Connect tries

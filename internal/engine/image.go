@@ -27,9 +27,9 @@ type Dockerfile struct {
 	Args map[string]string
 }
 
-// Build builds an image and returns its name for [Spec]. Closing the Engine removes the image and its layers,
-// which would otherwise remain as unnamed images. As a result, a build cannot use the build cache of an earlier
-// run. If the build fails, the error includes the last lines of the build's output.
+// Build builds an image and returns the name to use in Spec.Image. Closing the Engine removes the image and its
+// layers. Otherwise the layers would remain as unnamed images. Because the layers are removed, a build cannot use
+// the build cache of an earlier run. If the build fails, the error includes the last lines of the build's output.
 func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err error) {
 	text, err := os.ReadFile(filepath.Join(d.Dir, cmp.Or(d.File, "Dockerfile")))
 	if err != nil {
@@ -55,7 +55,7 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 // buildOutputTail returns the end of a build's output, for an error message.
 func buildOutputTail(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
-	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.Contains(l, runLabel) }) // hide the lines that withLabels added
+	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.Contains(l, runLabel) }) // hide the lines that addLabelsToDockerfile added
 	return strings.Join(lines[max(0, len(lines)-10):], "\n")
 }
 
@@ -90,8 +90,8 @@ func (e *Engine) ensureImage(ctx context.Context, name string) (string, error) {
 	return name, nil
 }
 
-// pull downloads an image and does not retry, like the command docker pull. The pull function of testcontainers
-// would retry for 15 minutes.
+// pull downloads an image. Like the command docker pull, it does not retry after an error. The pull function of
+// testcontainers would retry for 15 minutes.
 func (e *Engine) pull(ctx context.Context, name string) error {
 	var options client.ImagePullOptions
 	// Use the credentials from docker login, if there are any. Most images need no credentials.
@@ -107,8 +107,8 @@ func (e *Engine) pull(ctx context.Context, name string) error {
 	return errors.Join(response.Wait(ctx), response.Close())
 }
 
-// withRegistry puts a registry before an image name that has none. The first part of a name is a registry if it
-// has a dot or a port, or is localhost.
+// withRegistry adds the registry as a prefix to an image name, unless the name already has a registry. The part
+// before the first slash counts as a registry if it contains a dot or a port, or is "localhost".
 func withRegistry(registry, name string) string {
 	first, _, parts := strings.Cut(name, "/")
 	if registry == "" || parts && (strings.ContainsAny(first, ".:") || first == "localhost") {

@@ -12,7 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// maxUnreadLines is how many lines may wait unread before the container's writes block.
+// maxUnreadLines is the maximum number of unread output lines. At this limit, the container blocks on its next
+// write.
 const maxUnreadLines = 4096
 
 // outputCollector collects a container's output line by line, from one start to the next exit.
@@ -26,7 +27,7 @@ type outputCollector struct {
 	logFile       *os.File // nil if Spec.LogPath is empty
 	headBytesLeft int64    // how many more bytes may be written directly to the file
 	halfLogBytes  int64
-	recentLines   []recentLine // the latest lines, with a total size of at most halfLogBytes
+	recentLines   []recentLine // the latest lines, with a total size of at most maxRecentBytes
 	recentBytes   int64        // the total size of recentLines
 	omittedBytes  int64        // the number of bytes that are neither in the file nor in recentLines
 	writeErr      error

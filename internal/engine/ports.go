@@ -10,8 +10,8 @@ import (
 
 const loopbackIP = "127.0.0.1"
 
-// bindAddress returns the address on which ports are published: the loopback address, unless the engine is on
-// another machine.
+// bindAddress returns the IP address on which container ports are published. This is the loopback address, unless
+// the engine is on another machine.
 func bindAddress(host string) netip.Addr {
 	if addr, err := netip.ParseAddr(host); err == nil && addr.IsLoopback() {
 		return addr
@@ -19,7 +19,7 @@ func bindAddress(host string) netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-// assignPorts replaces each host port that is 0 with a free port. The result chose is true if at least one port
+// assignPorts replaces each host port that is 0 with a free port. The boolean result is true if at least one port
 // was replaced.
 func assignPorts(asked map[int]int) (ports map[int]int, chose bool, err error) {
 	ports = maps.Clone(asked)

@@ -25,9 +25,9 @@ type CleanupFunc func(ctx context.Context, arg string) error
 
 // GuardMain is the main function of the guard process, which cleans up after the harness. GuardMain reads the
 // harness's commands until the end of the input. Then it kills the registered processes, runs the registered
-// cleanup tasks in reverse order, and returns their errors. Each error is written to out and is also logged,
-// because the harness may be dead and unable to read out. GuardMain ignores terminal signals such as SIGINT, so
-// only the end of the input stops the guard process.
+// cleanup tasks in reverse order, and returns the tasks' errors. Each error is sent to the harness through the
+// writer "out". Each error is also logged, because the harness may already be dead. GuardMain ignores terminal
+// signals such as SIGINT, so only the end of the input stops the guard process.
 func GuardMain(in io.Reader, out io.Writer, undo map[string]CleanupFunc) error {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	w := &guardState{leaderStartTicksByGroup: map[int]uint64{}, runStartTicks: startTime(os.Getpid()), cleanupFuncByKind: undo, replyEncoder: json.NewEncoder(out)}

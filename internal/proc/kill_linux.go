@@ -107,8 +107,8 @@ func (r *procReader) readProcStat(pid int) (procStat, bool) {
 	return parseProcStat(pid, line)
 }
 
-// hasEnvMarker reports whether the process was started with marker (NAME=value) in its environment. The result
-// unsure is true if the process has no environment at the moment, for example during an exec.
+// hasEnvMarker reports whether the process was started with marker (NAME=value) in its environment. The second
+// result, "unsure", is true if the process has no environment variables at the moment, for example during an exec.
 func (r *procReader) hasEnvMarker(pid int, marker string) (yes, unsure bool) {
 	const maxReads = 3 // an empty environment is read again, because the process may have just finished an exec
 	for range maxReads {
@@ -158,9 +158,9 @@ func (r *procReader) livingProcesses(minPID int) []procStat {
 	return all
 }
 
-// listPIDs returns the numeric names in a folder of /proc, starting at the directory offset from. In /proc, the
-// directory offset of a process is slightly above its pid. A seek to a pid therefore skips the older processes,
-// such as the servers of all jobs.
+// listPIDs returns the process or thread ids in a folder of /proc. The parameter "from" is the directory offset at
+// which the listing starts. In /proc, the directory offset of a process is slightly above its pid. Seeking to a
+// pid therefore skips the older processes, such as the servers of all jobs.
 func listPIDs(folder string, from int) []int {
 	dir, err := os.Open(folder)
 	if err != nil {
@@ -232,8 +232,8 @@ func killMatching(h killSelector) []int {
 		for _, target := range matches {
 			r.kill(target)
 			left = append(left, target.pid)
-			// A dying process loses its environment before it is dead. Later scans therefore recognize the process
-			// by its pid and start time.
+			// A dying process loses its environment variables before it is dead. Later scans of /proc therefore
+			// recognize the process by its pid and start time.
 			if !slices.Contains(h.descendants, target) {
 				h.descendants = append(slices.Clip(h.descendants), target)
 			}
@@ -245,8 +245,8 @@ func killMatching(h killSelector) []int {
 	}
 }
 
-// findMatching scans /proc once and returns the selected processes. The result unsure is true if the environment
-// of some process cannot be read yet.
+// findMatching scans /proc once and returns the selected processes. The second result, "unsure", is true if the
+// environment variables of some process cannot be read yet.
 func (r *procReader) findMatching(h killSelector) (matches []processIdentity, unsure bool) {
 	for _, s := range r.livingProcesses(h.minPID) {
 		_, grouped := h.leaderStartTicksByGroup[s.processGroupID]

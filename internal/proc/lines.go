@@ -53,7 +53,7 @@ func (q *lineQueue) wakeWaiters() {
 	q.changed = make(chan struct{})
 }
 
-// fillFrom adds the lines of r to the queue until r ends. If watch is not nil, fillFrom also calls watch with each
+// fillFrom adds the lines of r to the queue until r ends. If watch is not nil, watch is also called with each
 // line.
 func (q *lineQueue) fillFrom(r io.Reader, watch func(string)) {
 	lines := &LineSplitter{OnLine: func(line Line) {

@@ -46,8 +46,8 @@ func (r *redactor) flush() []byte {
 	return out
 }
 
-// maskSecrets masks the secrets that begin before the index end. The result rest is the unprocessed input. That
-// input starts at the index end, or later if a masked secret extends past that index.
+// maskSecrets masks the secrets that begin in in[:end]. The second result is the input that is not processed yet.
+// That input is in[end:], or less if a masked secret extends beyond in[:end].
 func (r *redactor) maskSecrets(in []byte, end int) (out, rest []byte) {
 	for {
 		at, length := -1, 0

@@ -45,8 +45,9 @@ type Spec struct {
 	// PipeStdout is set. If LogPath is empty, the output is available only from [Process.Tail]. The harness always
 	// reads the logged output, so a process that logs a lot never blocks.
 	LogPath string
-	// MaxLogBytes is the most output that is written to the log file. Longer output loses its middle part, and a
-	// line in the file says how many bytes are missing. Zero means DefaultMaxLogBytes.
+	// MaxLogBytes is the maximum number of output bytes that are written to the log file. If the output is longer,
+	// its middle part is left out, and a line in the file says how many bytes are missing. Zero means
+	// DefaultMaxLogBytes.
 	MaxLogBytes int64
 	// Secrets are replaced by *** in the log and in Tail.
 	Secrets []string
@@ -65,7 +66,8 @@ type Spec struct {
 	// survives the harness.
 	Guard *Guard
 	// KillsTree makes Kill list the process's descendants first, and kill them too. Set KillsTree for programs
-	// whose children call setsid and clear their environment. Listing the descendants costs one scan of /proc.
+	// whose children call setsid and clear their environment variables. Listing the descendants costs one scan of
+	// /proc.
 	KillsTree bool
 }
 

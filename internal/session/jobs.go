@@ -15,8 +15,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// NewRun prepares a run for a target that is already built. The run gets one job for each of the session's
-// PostgreSQL and broker pairs. The run's duration is measured from start.
+// NewRun prepares a run for a target that is already built. The run gets one job for each pair of a PostgreSQL
+// server and a broker in the session. The parameter "start" is the time from which the run's duration is measured.
 func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Options, start time.Time) (*sweep.Run, error) {
 	if err := s.UseBrokerOf(ctx, target); err != nil {
 		return nil, err

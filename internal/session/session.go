@@ -36,12 +36,12 @@ type Options struct {
 	// differ between jobs.
 	Stack                        stack.Options
 	Broker, Registry, PullPolicy string
-	// Exe is the binary that is started for the harness's own roles. If Exe is empty, the running binary is used.
+	// Exe is the binary that is started for the harness's own roles. If it is empty, the running binary is used.
 	Exe string
 }
 
-// brokerSourceAndKind splits Options.Broker into the broker's source, such as a container, and the broker's kind,
-// such as Kafka. The kind is empty if the manifest decides it.
+// brokerSourceAndKind splits the broker option into the broker's source, such as a container, and the broker's
+// kind, such as Kafka. The returned kind is empty if the option names no kind. The manifest then chooses the kind.
 func (o Options) brokerSourceAndKind() (source, kind string) {
 	if slices.Contains(brokers.Kinds(), o.Broker) {
 		return stack.Auto, o.Broker
@@ -65,8 +65,8 @@ type Session struct {
 	Dir    string
 	Engine *LazyEngine
 
-	// startStack starts the PostgreSQL server and the broker for one more job. If brokerKind is empty,
-	// Options.Broker decides the kind of broker.
+	// startStack starts the PostgreSQL server and the broker for one more job. If brokerKind is empty, the
+	// session's options choose the kind of broker.
 	startStack func(ctx context.Context, brokerKind string) (*stack.Stack, error)
 	// tryReserveCapacity reserves the machine's capacity for one more job, and reports whether there was enough.
 	// The function is nil if the number of jobs is fixed.
@@ -123,8 +123,9 @@ func (s *Session) startStacks(ctx context.Context) error {
 		o.DeferBroker = o.Broker == stack.Container && o.Kind == ""
 		return stack.Start(ctx, o)
 	}
-	// Jobs are added only on Linux. On other systems, containers run in a virtual machine whose load the harness
-	// cannot measure. Those systems also have shared memory for only a few servers.
+	// A run adds jobs only on Linux. On other operating systems, containers run in a virtual machine whose load
+	// the harness cannot measure. Those operating systems also limit shared memory so much that only a few servers
+	// can run.
 	if s.Options.CanAddJobs && runtime.GOOS == "linux" {
 		s.tryReserveCapacity = machine.NewLoadGauge(s.Dir).TryReserve
 	}

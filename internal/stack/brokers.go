@@ -28,8 +28,8 @@ func BrokerMain(ctx context.Context, role string) (handled bool, err error) {
 	return false, nil
 }
 
-// startBroker connects to an external broker, or starts a broker. It tries each start method that Options.Broker
-// allows until one works.
+// startBroker connects to an external broker, or starts a broker. It tries the start methods that
+// Options.BrokerSource allows, in order, until one works.
 func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	o := s.options
 	d, err := selectBroker(o.Kind, o.Broker)
@@ -86,7 +86,7 @@ func (s *Stack) launchBroker(ctx context.Context, d brokers.Descriptor, o server
 	return b, err
 }
 
-// selectBroker returns the broker that Options.Kind and Options.Broker ask for.
+// selectBroker returns the descriptor of the broker that Options.BrokerKind and Options.BrokerSource ask for.
 func selectBroker(kind, where string) (brokers.Descriptor, error) {
 	scheme, _, isURL := strings.Cut(where, "://")
 	if isURL {

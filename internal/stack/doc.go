@@ -11,6 +11,6 @@
 // databases and streams whose names have the form outboxtest_RUN_N.
 //
 // A separate guard process cleans up if the harness is killed. Before the harness creates anything that could be
-// left behind, it registers that resource with the guard process. [Undoers] returns the functions that remove such
+// left behind, it registers that resource with the guard process. [CleanupFuncs] returns the functions that remove such
 // resources.
 package stack

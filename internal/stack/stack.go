@@ -21,7 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// These are the start methods that Options.Postgres and Options.Broker accept instead of a URL.
+// These are the start methods that Options.PostgresSource and Options.BrokerSource accept instead of a URL.
 const (
 	Auto      = server.Auto
 	Local     = server.Local
@@ -44,14 +44,15 @@ type Options struct {
 	// Broker is a URL or a start method. Local starts a child process, and Container starts a container. The
 	// default, Auto, tries these two methods in that order.
 	Broker string
-	// DeferBroker tells Start not to start a broker. A caller that does not know the kind of broker yet sets it,
-	// and calls UseBroker later.
+	// DeferBroker tells Start not to start a broker. Set this field if you do not know the kind of broker yet, and
+	// call UseBroker later.
 	DeferBroker bool
-	// Kind is the kind of broker, one of [brokers.Kinds]. If Kind is empty, the scheme of the broker's URL
-	// decides. Without a URL the default is NATS.
+	// Kind is the kind of broker, one of [brokers.Kinds]. If this field is empty, the scheme of the broker's URL
+	// selects the kind. Without a URL the default is NATS.
 	Kind string
-	// Engine returns the container engine. It must return the same engine for all jobs of a run. The caller closes
-	// that engine after it has closed every [Stack]. If Engine is nil, containers are not available.
+	// Engine returns the container engine. The function must return the same engine for all jobs of a run. The
+	// caller must close every [Stack] first, and then the engine. If the function is nil, containers are not
+	// available.
 	Engine func(ctx context.Context) (*engine.Engine, error)
 	// PostgresImage and BrokerImage replace the official images.
 	PostgresImage, BrokerImage string
@@ -88,8 +89,8 @@ type Stack struct {
 
 var validRunID = regexp.MustCompile(`^[a-z0-9]{1,24}$`)
 
-// startFailureGracePeriod is how long one server may keep starting after the other has failed, so that it can report
-// its own error.
+// startFailureGracePeriod is how long one server may keep starting after the other server has failed. The delay
+// lets the server that is still starting report its own error.
 const startFailureGracePeriod = time.Second
 
 // Start starts both servers in parallel, or connects to them. If one server fails to start, Start cancels the

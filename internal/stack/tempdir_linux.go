@@ -9,7 +9,7 @@ import (
 // memoryDir is the in-memory file system that all users of a Linux machine can write to.
 const memoryDir = "/dev/shm"
 
-// minMemoryDirFreeBytes is the free space that memoryDir must have. A PostgreSQL cluster with a few databases
+// minMemoryDirFreeBytes is the free space that inMemoryDir must have. A PostgreSQL cluster with a few databases
 // takes 150 MB, and in a container /dev/shm has only 64 MB by default.
 const minMemoryDirFreeBytes = 1 << 30
 

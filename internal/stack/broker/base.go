@@ -22,7 +22,7 @@ type Base struct {
 	kind brokers.Kind
 }
 
-// NewBase returns the base of a broker that is about to be started or connected to.
+// NewBase returns the Base for a new broker. Call NewBase before you start the broker's server or connect to it.
 func NewBase(kind brokers.Kind, o server.Options) Base {
 	return Base{Handle: server.Handle{Options: o}, ServerVersion: UnknownVersion, kind: kind}
 }
@@ -45,7 +45,8 @@ func (b *Base) UnproxiedConnections(context.Context, []uint64) ([]string, error)
 	return server.UnproxiedConnections(b.Addr())
 }
 
-// ReserveStream is [server.Handle.Reserve] for a stream of this broker.
+// ReserveStream returns the name for a stream that the caller is about to create. See
+// [server.Handle.ReserveResourceName].
 func (b *Base) ReserveStream(url string) (name string, release func(), err error) {
 	return b.Reserve(UndoKind(b.kind), url)
 }

@@ -66,11 +66,11 @@ type Layout struct {
 	DeliveryLimitByQuorumQueue map[string]int
 }
 
-// Stream is the destination for the events of one trial, together with everything that the broker needs for it.
+// Stream holds the topics and queues to which the events of one trial are published.
 type Stream interface {
 	// Name returns the stream's name on the server.
 	Name() string
-	// Topics returns the topics that the stream covers, including patterns.
+	// Topics returns the names of the stream's topics. A name may be a pattern with wildcards.
 	Topics() []string
 	// Topic returns the topic that publishers should use.
 	Topic() string
@@ -94,7 +94,7 @@ type Stream interface {
 }
 
 // PublishObserver is a [Stream] whose broker reports each published message, but not whether a queue accepted the
-// message. The proxies read that outcome from the clients' connections and report it to the stream.
+// message. The proxies see on the clients' connections whether a queue accepted the message, and tell the stream.
 type PublishObserver interface {
 	// ObservePublish is called before a message goes to the broker. If inTransaction is true, the broker holds the
 	// message until the client commits. The caller calls resolve when the connection shows whether a queue
@@ -105,9 +105,9 @@ type PublishObserver interface {
 // RetryTopicObserver is a [Stream] whose consumers postpone a message by publishing it to a retry topic. Such a
 // topic need not be part of the log. The proxies learn the retry topics from the clients' connections.
 type RetryTopicObserver interface {
-	// ObserveRetryTopics receives the topics that consumers have published to. The value for a topic is true if a
-	// client has fetched from the topic or is looking for it. After this call, unread messages in such a topic
-	// count as pending.
+	// ObserveRetryTopics receives a map whose keys are the retry topics that consumers have published to. The
+	// value is true if a client has fetched from the topic or is looking for the topic. After this call, unread
+	// messages in a retry topic count as pending if a client reads that topic.
 	ObserveRetryTopics(fetched map[string]bool)
 }
 
@@ -122,7 +122,7 @@ type Address struct {
 // Message is one entry of the broker's log.
 type Message struct {
 	// Sequence is the message's position in the broker's log. Some brokers have no single order for the whole
-	// stream. There the harness numbers the messages from 1, in the order in which it reads them.
+	// stream. For those brokers, the harness numbers the messages from 1, in the order in which it reads them.
 	Sequence uint64
 	// Topic is the topic that the message was published to. Key is the value that the broker uses to order or
 	// route the message.
@@ -148,8 +148,8 @@ type Log struct {
 	// Missing lists the sequence numbers of messages that the broker no longer has. The broker lost those messages
 	// after acknowledging them, or a client deleted them.
 	Missing []uint64
-	// IsIncomplete means that the log may have more messages that are not visible yet. They become visible when a
-	// client's transaction ends, or when the broker confirms or refuses them.
+	// IsIncomplete means that the log may have more messages that are not visible yet. Such a message stays hidden
+	// until a client's transaction ends, or until the broker confirms or refuses the message.
 	IsIncomplete bool
 	// Unroutable lists the messages that the broker acknowledged although it had no queue for them.
 	Unroutable []Message
@@ -167,8 +167,8 @@ type Consumer struct {
 	// AckWait is how long the broker waits for an acknowledgement before it redelivers. It is 0 if the broker
 	// waits until the connection ends.
 	AckWait time.Duration
-	// Backoff is used instead of AckWait for redelivered messages. It is set only if the consumer has a separate
-	// timeout for each delivery attempt.
+	// Backoff is the acknowledgement timeout for redelivered messages, and replaces AckWait for them. It is set
+	// only if the consumer has a separate timeout for each delivery attempt.
 	Backoff time.Duration
 	// PendingWithoutOffset lists the pending messages in partitions for which the consumer has never committed an offset.
 	// The consumer's own settings decide whether it reads those messages after a restart.

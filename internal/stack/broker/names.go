@@ -30,7 +30,7 @@ func (n Names) Topic() string {
 	return strings.ReplaceAll(n[0], "*", "event")
 }
 
-// Matches reports whether a name or pattern in the list covers the topic.
+// Matches reports whether the topic equals a name in the list or matches a pattern in the list.
 func (n Names) Matches(topic string) bool {
 	return slices.ContainsFunc(n, func(name string) bool {
 		// A topic name cannot contain ?, [ or \, so * is the only character that path.Match treats specially here.

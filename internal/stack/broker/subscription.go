@@ -23,7 +23,7 @@ type Subscription struct {
 	Stream string
 	// Queues lists the queues to read. It is used only on brokers that have exchanges (RabbitMQ).
 	Queues []string
-	// Apply processes one message. If Apply returns an error, the message must be delivered again.
+	// Apply processes one message. If it returns an error, the message must be delivered again.
 	Apply func(context.Context, Message) error
 }
 

@@ -13,10 +13,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// ensureClassArchive returns the path of the class data archive for this Java and these jars. The archive is kept
-// in the cache folder. If the archive does not exist yet, ensureClassArchive calls train to create it. The
-// function train must run the server with the given flag, send it some requests, and stop it with
-// [StopGracefully].
+// ensureClassArchive returns the path of the class data archive for the given java executable and jars. Such an
+// archive holds preloaded classes, so that Java starts faster. The archive is kept in the cache folder. If the
+// archive does not exist yet, ensureClassArchive calls the function "train" to create it. That function must run
+// the server with the given Java flag, send the server some requests, and stop it with [StopGracefully].
 func ensureClassArchive(program, libs, cache string, train func(flag string) error) (archive string, err error) {
 	name, err := installationFingerprint(program, libs)
 	if err != nil {

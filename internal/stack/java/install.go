@@ -80,9 +80,9 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 	return in, nil
 }
 
-// Command returns the command line that runs a main class. The given flags are added to the standard Java flags.
-// The standard flags favor a fast start, because the server runs for only a few minutes. Such a server spends most
-// of its CPU time on loading, verifying and compiling classes.
+// Command returns the command line that runs a main class. The given flags are added to the Java flags that the
+// harness always sets. The harness's flags favor a fast start, because the server runs for only a few minutes. A
+// short-lived server spends most of its CPU time on loading, verifying and compiling classes.
 func (in Installation) Command(flags []string, mainClass string, args ...string) []string {
 	argv := []string{in.javaPath, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-XX:-UsePerfData"}
 	if in.classArchivePath != "" {

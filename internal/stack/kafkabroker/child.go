@@ -12,10 +12,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// longSessionTimeout is a broker setting for the first start only. On a busy machine the broker can miss its
-// heartbeats for two seconds. With a short timeout the controller would then fence the broker, and clients would
-// be refused although no fault was injected. A restart needs the short timeout, because the controller waits that
-// long for the killed broker.
+// longSessionTimeout is a broker setting that is used only for the broker's first start. On a busy machine the
+// broker can miss its heartbeats for two seconds. With a short session timeout, the controller would then mark the
+// broker as offline (fence it). Clients would be refused although no fault was injected. A restart needs the short
+// timeout, because the new broker must wait until the killed broker's session has timed out.
 const longSessionTimeout = "broker.session.timeout.ms=120000"
 
 // childProcess is the process of a managed broker.

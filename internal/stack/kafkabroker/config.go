@@ -11,8 +11,8 @@ import (
 
 const (
 	loopbackHost = "127.0.0.1"
-	// defaultPartitions is the number of partitions of a new topic. With this many partitions, events can be
-	// reordered if a publisher sends them without a key.
+	// defaultPartitions is the number of partitions of a new topic. A topic has several partitions so that events
+	// can be reordered if a publisher sends them without a key.
 	defaultPartitions  = 3
 	nodeID             = 1
 	metaPropertiesFile = "meta.properties"
@@ -27,8 +27,8 @@ const portCount = 3
 func assignPorts(free []int) ports { return ports{free[0], free[1], free[2]} }
 
 // formatStorage creates the data folder and the configuration of a new broker. Kafka needs only meta.properties in
-// that folder. Kafka's own tool also writes the metadata version, but the broker has a default for that. Skipping
-// the tool saves the start of a second Java process.
+// that folder. Kafka's storage tool would also write the metadata version, but the broker has a default version.
+// The harness does not run that tool, and so avoids starting a second Java process.
 func formatStorage(dir string, p ports) error {
 	data := filepath.Join(dir, "data")
 	if err := os.MkdirAll(data, 0o700); err != nil {
@@ -83,7 +83,7 @@ func serverProperties(data string, p ports, listenHost string) string {
 		"group.min.session.timeout.ms=100",
 		"group.initial.rebalance.delay.ms=0",
 		// After a restart, the new broker must wait until the session of the killed broker has timed out. The
-		// default timeout is 9 s. See also longSessionTimeout.
+		// default timeout is 9 s. See also longSessionTimeoutSetting.
 		"broker.session.timeout.ms=2000", "broker.heartbeat.interval.ms=200",
 
 		"num.network.threads=1", "num.io.threads=2", "background.threads=2", "num.recovery.threads.per.data.dir=1",

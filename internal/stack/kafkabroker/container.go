@@ -19,7 +19,7 @@ const (
 	// the broker's data.
 	containerDir     = "/outboxtest"
 	containerDataDir = containerDir + "/data"
-	// containerEntrypoint starts Kafka with the configuration file in $0. It adds longSessionTimeout on the first
+	// containerEntrypoint starts Kafka with the configuration file in $0. It adds longSessionTimeoutSetting on the first
 	// start only.
 	containerEntrypoint = `[ -e "$0.started" ] || { : >"$0.started"; set -- --override ` + longSessionTimeout + `; }
 exec ` + containerStartScript + ` "$0" "$@"`
@@ -27,9 +27,9 @@ exec ` + containerStartScript + ` "$0" "$@"`
 
 var imageVersionPattern = regexp.MustCompile(`:(\d[\w.]*)[^/]*$`)
 
-// startContainer starts the broker in a container, with the same configuration as a local broker. It bypasses the
-// image's setup script, which supports only some of the settings. The broker advertises its port to clients, so
-// the port must be the same inside and outside.
+// startContainer starts the broker in a container, with the same configuration as a local broker. The image's
+// setup script is not used, because the script supports only some of the settings. The broker advertises its port
+// to clients, so the port must be the same inside and outside the container.
 func (k *Kafka) startContainer(ctx context.Context, o server.Options) error {
 	return server.OnFreePorts(ctx, portCount, func(free []int) error {
 		p := assignPorts(free)

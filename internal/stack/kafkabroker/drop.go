@@ -29,9 +29,10 @@ func Drop(ctx context.Context, topic server.Resource) error {
 	return nil
 }
 
-// Drop deletes the stream's topics and waits until they are gone. On a managed broker it also deletes all topics
-// that are newer than the stream. There it deletes all consumer groups too, because the next trial uses the same
-// group names. All group members must be dead before the call. A second call does nothing.
+// Drop deletes the stream's topics and waits until they are gone. If the harness started the broker, Drop also
+// deletes all consumer groups and all topics that were created after the stream. The groups are deleted because
+// the next trial uses the same group names. All group members must be dead before the call. A second call does
+// nothing.
 func (s *Stream) Drop(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -32,9 +32,9 @@ type consumerGroup struct {
 	committedOffsets   kadm.OffsetResponses
 }
 
-// Consumers lists the groups that read the stream's topics or retry topics. A record counts as pending until the
-// group has committed a higher offset. The broker does not report a group's session timeout, so AckWait stays
-// zero.
+// Consumers lists the consumer groups that read the stream's topics or retry topics. A record counts as pending
+// until the group has committed an offset beyond that record. The broker does not report a group's session
+// timeout, so AckWait stays zero.
 func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

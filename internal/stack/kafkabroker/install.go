@@ -16,11 +16,12 @@ import (
 // homeVariable is the environment variable that can point to an unpacked Kafka distribution.
 const homeVariable = "KAFKA_HOME"
 
-// javaServer describes the Kafka that the harness downloads, with the small logger that Kafka needs.
+// javaServer describes the jars that the harness downloads: Kafka itself, and a small logging library that Kafka
+// needs.
 //
 // With Java's defaults, starting Kafka takes 10.4 s of CPU time (measured on two busy cores with Java 17). The
-// simple JIT compiler and the serial garbage collector reduce that time to 5.8 s. The class archive reduces it
-// further to 2.5 s.
+// simple JIT compiler and the serial garbage collector reduce the CPU time to 5.8 s. Java's archive of preloaded
+// classes reduces the CPU time further to 2.5 s.
 func javaServer() java.Server {
 	return java.Server{
 		Name: "Kafka", HomeVariable: homeVariable, RunTraining: runTraining,

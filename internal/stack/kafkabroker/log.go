@@ -13,8 +13,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// maxMissingRecords is the maximum number of records that may be deleted from the beginning of a partition before
-// the harness reads them.
+// maxMissingRecords is the limit on the records that are deleted from the beginning of a partition before the
+// harness has read them.
 const maxMissingRecords = 1 << 20
 
 // partitionID identifies a partition. It uses the topic's id and not its name, because an earlier topic may have
@@ -116,8 +116,8 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (log broker.Log, err 
 	return log, nil
 }
 
-// visibleOffsetRanges lists the partitions, each with the range of offsets that a consumer can see. The result open
-// means that an open transaction may hide more records.
+// visibleOffsetRanges lists the partitions, each with the range of offsets that a consumer can see. The boolean
+// result is true if an open transaction may hide more records.
 func (s *Stream) visibleOffsetRanges(ctx context.Context) (parts []*partitionRead, open bool, err error) {
 	admin := s.broker.adminClient()
 	topics, err := s.currentTopics(ctx, admin)
@@ -159,8 +159,8 @@ func (s *Stream) visibleOffsetRanges(ctx context.Context) (parts []*partitionRea
 	return parts, open, nil
 }
 
-// numberNewRecords assigns sequence numbers to the records that have none. At each step it takes the oldest of the
-// partitions' next records. The result approximates the order of publishing.
+// numberNewRecords assigns sequence numbers to the records that have none. It merges the partitions by timestamp,
+// and keeps the order within each partition. The sequence numbers therefore approximate the order of publishing.
 func (s *Stream) numberNewRecords(parts []*partitionRead) {
 	rest := make([][]*kgo.Record, len(parts))
 	for i, p := range parts {

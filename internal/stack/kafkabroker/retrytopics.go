@@ -30,8 +30,9 @@ func (s *Stream) ObserveRetryTopics(fetched map[string]bool) {
 // addRetryTopicRecords adds the records in retry topics to the pending counts of their consumers.
 //
 // Kafka cannot redeliver a single record. So a consumer that wants to retry later copies the record to a retry
-// topic and commits the original's offset. Records in a topic that no client reads count as dead letters and are
-// ignored. Records in the topics of the broker's log are not added, because the caller has already counted them.
+// topic and commits the original record's offset. Records in a topic that no client reads count as dead letters
+// and are ignored. Records in the stream's own topics (the parameter "logged") are not added, because the caller
+// has already counted those records.
 func (s *Stream) addRetryTopicRecords(ctx context.Context, admin *kadm.Client, list []broker.Consumer, groups []consumerGroup, logged []kadm.TopicDetail) ([]broker.Consumer, error) {
 	if len(s.isFetchedByTopic) == 0 {
 		return list, nil

@@ -31,7 +31,7 @@ type Stream struct {
 
 	mu sync.Mutex
 	ledger
-	// retryTopics is a second stream for the topics that consumers publish to. isFetchedByTopic records for each
+	// retryTopics is a second stream for the topics that consumers publish to. isFetchedByRetryTopic records for each
 	// such topic whether a client reads it.
 	retryTopics      *Stream
 	isFetchedByTopic map[string]bool

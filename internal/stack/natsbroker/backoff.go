@@ -9,10 +9,10 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// longestBackoff returns the longest delay in a consumer's backoff list that an unacknowledged message may have
-// reached. It returns 0 if no message was redelivered, because the server already reports the first delay as
-// ack_wait. The last delay in the list would be a bad estimate. It is often an hour, and no message is redelivered
-// that many times.
+// longestBackoff estimates the longest redelivery delay that currently applies to any unacknowledged message of a
+// consumer. The delay comes from the consumer's backoff list. The result is 0 if no message was redelivered,
+// because the server already reports the first delay as ack_wait. The last delay in the list would be a bad
+// estimate. That delay is often an hour, and no message is redelivered often enough to reach it.
 func (s *Stream) longestBackoff(ctx context.Context, info *jetstream.ConsumerInfo) (time.Duration, error) {
 	steps := info.Config.BackOff
 	if len(steps) == 0 || info.NumRedelivered == 0 || info.NumAckPending == 0 {
@@ -33,7 +33,7 @@ func (s *Stream) longestBackoff(ctx context.Context, info *jetstream.ConsumerInf
 }
 
 // countMessagesFor returns the number of messages in the stream that match a consumer's subject filters. No
-// message matches two filters of one consumer.
+// message is counted twice, because the filters of one consumer never overlap.
 func (s *Stream) countMessagesFor(ctx context.Context, c jetstream.ConsumerConfig) (n int, err error) {
 	_, js, _ := s.broker.currentConnections()
 	stream, err := js.Stream(ctx, s.name)

@@ -83,7 +83,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 	return log, nil
 }
 
-// missingSequences returns the sequence numbers from first to last for which the list has no message.
+// missingSequences returns the sequence numbers in the range [first, last] that none of the given messages has.
 func missingSequences(messages []broker.Message, first, last uint64) []uint64 {
 	var missing []uint64
 	for _, m := range messages {
@@ -98,8 +98,8 @@ func missingSequences(messages []broker.Message, first, last uint64) []uint64 {
 	return missing
 }
 
-// readBatch reads the next messages whose sequence numbers are between from and last. An empty result means that
-// this range has no more messages.
+// readBatch reads the next batch of messages with sequence numbers in the range [from, last]. An empty result
+// means that this range has no more messages.
 func (s *Stream) readBatch(ctx context.Context, conn *nats.Conn, from, last uint64, direct bool) ([]broker.Message, error) {
 	if !direct || !supportsBatchGet(s.broker.ServerVersion) {
 		return readNextMessage(ctx, conn, s.name, from, last)
@@ -130,8 +130,8 @@ func (s *Stream) readBatch(ctx context.Context, conn *nats.Conn, from, last uint
 		if err != nil {
 			return nil, err
 		}
-		// The batch size is a number of messages. If some sequence numbers are missing, the batch can include
-		// messages after last.
+		// The request limits the number of messages, not their sequence numbers. So if some sequence numbers are
+		// missing, the batch can include messages beyond the requested range.
 		if m.Sequence <= last {
 			batch = append(batch, m)
 		}

@@ -27,8 +27,8 @@ type Stream struct {
 var errTargetStreamOnExternal = errors.New("the target creates its own stream, which works only on a server that the harness starts: leave out --broker")
 
 // NewStream creates a stream with file storage and a generated name. If the layout names no subjects, the stream
-// gets a generated one. Two streams cannot share a subject, so the previous trial's stream must be dropped first.
-// The caller drops the stream.
+// gets one generated subject. Two streams cannot share a subject, so the previous trial's stream must be dropped
+// first. The caller must drop the new stream.
 func (n *NATS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	if l.Stream != "" {
 		if !n.IsManaged() {

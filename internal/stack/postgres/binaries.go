@@ -37,7 +37,8 @@ func commonInstallDirs() []string {
 	}
 }
 
-// findBinaries returns the first usable PostgreSQL on the path, or else the newest one in the given places.
+// findBinaries returns the first usable PostgreSQL in the search path, which has the format of the PATH variable.
+// If the search path has none, findBinaries returns the newest PostgreSQL in the given installation folders.
 func findBinaries(ctx context.Context, path string, places []string) (binaries, error) {
 	var errs []error
 	for _, dir := range filepath.SplitList(path) {

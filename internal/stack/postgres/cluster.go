@@ -46,8 +46,8 @@ func serverSettings() map[string]string {
 		"wal_level":                 "logical",
 		"max_prepared_transactions": "20",
 		"max_connections":           "200",
-		// Faults kill processes and never the machine. So every write that the kernel has accepted survives, and
-		// no page is half written.
+		// Faults kill processes and never the machine. So even without fsync, every write that the kernel has
+		// accepted survives, and no data page is half written.
 		"fsync":            "off",
 		"full_page_writes": "off",
 		"shared_buffers":   "32MB",
@@ -137,8 +137,9 @@ func (c *cluster) checkReady(pid int) error {
 	return nil
 }
 
-// Close stops the server permanently. It asks for an immediate shutdown, because the data is not needed any more.
-// It sends SIGKILL only afterwards, because SIGKILL alone would leave the shared memory segment behind.
+// Close stops the server permanently. Close first asks PostgreSQL for an immediate shutdown, because the data is
+// not needed any more. SIGKILL is sent only after that request, because SIGKILL alone would leave the shared
+// memory segment behind.
 func (c *cluster) Close() error {
 	p := c.Process()
 	var errs []error

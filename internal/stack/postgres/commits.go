@@ -129,7 +129,8 @@ func estimateClockOffset(lower, upper time.Duration) time.Duration {
 	return (lower + upper) / 2
 }
 
-// parseTimestamp parses a time as the server prints it. The zone offset has minutes only if they are not zero.
+// parseTimestamp parses a timestamp as PostgreSQL prints it. PostgreSQL leaves out the minutes of the time zone
+// offset if they are zero, as in +02.
 func parseTimestamp(text string) (time.Time, error) {
 	const layout = "2006-01-02 15:04:05.999999-07"
 	if at, err := time.Parse(layout+":00", text); err == nil {
@@ -144,8 +145,8 @@ const tableFamilySQL = `WITH RECURSIVE family (oid) AS (
 		UNION SELECT inhrelid FROM pg_inherits JOIN family ON inhparent = oid
 	) `
 
-// TableFamily returns the names of a table, of its partitions and of the tables that inherit from it. The
-// write-ahead log records the table's rows under these names.
+// TableFamily returns the names of a table, of its partitions and of the tables that inherit from it. In the
+// write-ahead log, a row of the table can appear under any of these names.
 func (d *Database) TableFamily(ctx context.Context, table string) (names []string, err error) {
 	if err := d.Conn().QueryRow(ctx, tableFamilySQL+"SELECT array_agg(relname::text) FROM family JOIN pg_class USING (oid)", table).Scan(&names); err != nil {
 		return nil, fmt.Errorf("list the partitions of %s: %w", table, err)
@@ -168,8 +169,8 @@ func parseChange(text string) (c Change, ok bool) {
 		return c, false
 	}
 	row := byteaPattern.ReplaceAllStringFunc(parts[3], func(digits string) string {
-		// Decode the value only if it is valid UTF-8. The random bytes of a hash or a ciphertext could contain the
-		// short token that identifies an order.
+		// Decode the bytea value only if it is valid UTF-8. Otherwise the random bytes of a hash or a ciphertext
+		// could, by chance, contain the short token that identifies a test order.
 		if plain, err := hex.DecodeString(digits[2:]); err == nil && utf8.Valid(plain) {
 			return string(plain)
 		}

@@ -50,8 +50,9 @@ const (
 		WHERE relkind = 'r' AND oid NOT IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'outboxtest_gate')`
 )
 
-// ShutGate pauses every transaction that makes the given kind of change (insert or update) in the table, just
-// before its commit. The caller must call [Gate.Open] to let the transactions continue.
+// ShutGate pauses every transaction that makes the given kind of change (insert or update) in the table. Each
+// transaction is paused just before its commit. The caller must call [CommitGate.AllowAllCommits] to let the
+// transactions continue.
 func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, error) {
 	conn, err := d.Connect(ctx)
 	if err != nil {

@@ -97,7 +97,8 @@ func (p *Server) useExternalServer(address string) error {
 	return nil
 }
 
-// startManaged starts a server. It tries each start method that Options.URLOrMethod allows until one works.
+// startManaged starts a server. It tries the start methods that Options.URLOrStartMethod allows, in order, until
+// one works.
 func (p *Server) startManaged(ctx context.Context, o Options) error {
 	way := cmp.Or(o.URLOrMethod, server.Auto)
 	if !slices.Contains([]string{server.Auto, server.Local, server.Container, server.Embedded}, way) {
@@ -111,7 +112,7 @@ func (p *Server) startManaged(ctx context.Context, o Options) error {
 		}
 		tried = append(tried, server.Attempt{StartMethod: "binaries of this machine", Err: err})
 		if o.BinDir != "" {
-			way = server.Local // a user who names a folder wants no fallback
+			way = server.Local // if the user names the folder with the binaries, no other start method is tried
 		}
 	}
 	if way == server.Auto || way == server.Container {

@@ -14,9 +14,10 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Seed is an initialized data folder that all clusters of a run copy instead of running initdb. The first cluster
-// that needs the seed creates it. Running initdb takes more than a second of CPU time, and copying is ten times
-// cheaper. All clusters that share a seed must use the same binaries. They also get the same password.
+// Seed is an initialized PostgreSQL data folder. Each local server of a run copies this folder instead of running
+// initdb. The first server that needs the folder creates it. Running initdb takes more than a second of CPU time,
+// and copying is ten times cheaper. All servers that share a seed must use the same binaries. All those servers
+// also get the same password.
 type Seed struct {
 	dir        string
 	password   string
@@ -97,7 +98,8 @@ const helperProgramGracePeriod = 5 * time.Second
 // runAsServerUser runs a program as the server's user and waits for it.
 func (c *cluster) runAsServerUser(ctx context.Context, argv ...string) error {
 	name := filepath.Base(argv[0])
-	// A backend of initdb that dies from a signal, even SIGTERM, leaves its files in /dev/shm.
+	// The program gets time to finish, because a backend of initdb leaves its files in /dev/shm if a signal kills
+	// it. Even SIGTERM has that effect.
 	return server.Run(ctx, proc.Spec{
 		Name: name, Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), LogPath: filepath.Join(c.Dir, name+".log"),
 		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},

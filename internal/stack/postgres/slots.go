@@ -13,9 +13,9 @@ type Slot struct {
 	Name string
 	// IsActive means that a client is streaming from the slot.
 	IsActive bool
-	// Confirmed is the slot's confirmed_flush_lsn: the client has confirmed everything before this position.
-	// Restart is the slot's restart_lsn: the server keeps the write-ahead log from this position on. Retained is
-	// the size of the log that the server keeps for this slot, in bytes.
+	// ConfirmedFlushLSN is the position before which the slot's client has confirmed everything. RestartLSN is the
+	// position from which the server keeps the write-ahead log (WAL). RetainedWALBytes is the size of the WAL that
+	// the server keeps for this slot.
 	Confirmed, Restart, Retained int64
 }
 
@@ -33,9 +33,9 @@ type scratchDatabase struct {
 	conn     *adminConn
 }
 
-// AdvanceWAL writes to the write-ahead log from a database that no trial uses, and returns the log position after
-// that write. A replication client has passed that position once it has read all flushed records. The extra
-// database stays empty and is dropped on Close.
+// AdvanceWAL writes to the write-ahead log (WAL) from an extra database that no trial uses. It returns the WAL
+// position after that write. A replication client that has read all flushed WAL records has reached at least that
+// position. The extra database stays empty and is dropped on Close.
 func (p *Server) AdvanceWAL(ctx context.Context) (position int64, err error) {
 	const messageSize = 64 << 10 // bytes
 	e := &p.scratchDatabase

@@ -38,9 +38,10 @@ func (d *Database) OpenTransactions(ctx context.Context) ([]OpenTransaction, err
 	return list, nil
 }
 
-// Checkpoint makes the server write a record that lists the open transactions to the write-ahead log. It returns a
-// log position after that record. A slot's restart_lsn advances only when its client confirms such a record.
-// Without a checkpoint, the server writes such a record at most once in 15 seconds.
+// Checkpoint makes the server write a list of the open transactions to the write-ahead log (WAL). Checkpoint
+// returns a WAL position after that list. A replication slot's restart_lsn advances only when the slot's client
+// confirms a WAL record with such a list. Without a checkpoint, the server writes the list at most once in 15
+// seconds.
 func (d *Database) Checkpoint(ctx context.Context) (position int64, err error) {
 	rows, err := d.Conn().Query(ctx, "CHECKPOINT")
 	if err == nil {

@@ -37,7 +37,8 @@ func newManagementAPI(base *url.URL, user *url.Userinfo) *managementAPI {
 func (a *managementAPI) close() { a.client.CloseIdleConnections() }
 
 // do sends a request to the management API. The path is relative to /api/ and must already be escaped. The
-// argument in is sent as the JSON body, and the JSON response is decoded into out. Both may be nil.
+// argument "in" is sent as the JSON body, and the JSON response is decoded into the argument "out". Both arguments
+// may be nil.
 func (a *managementAPI) do(ctx context.Context, method, path string, in, out any) error {
 	var body io.Reader = http.NoBody
 	if in != nil {

@@ -48,8 +48,8 @@ func (r routingHistory) record(m broker.Message, queues []any) {
 	}
 }
 
-// addDelayedMessages adds to each consumer the messages that wait in other queues and will be dead-lettered to its
-// queue.
+// addDelayedMessages adds delayed messages to each consumer's pending count. A delayed message waits in another
+// queue, and RabbitMQ moves it to the consumer's queue when it expires.
 func (s *Stream) addDelayedMessages(ctx context.Context, queues []queue, messageCounts map[string]int, consumers []broker.Consumer) error {
 	r := deadLetterGraph{queueByName: map[string]queue{}, policyByName: map[string]map[string]any{}, exchangeTypeByName: map[string]string{}, routingHistory: s.observer.ledger.copyRoutingHistory()}
 	hasPolicies := false
@@ -139,8 +139,8 @@ func (r *deadLetterGraph) collectReachableQueues(q queue, before time.Duration, 
 }
 
 // destinationQueues lists the queues to which an exchange sends messages that have one of the routing keys. An
-// empty list means that the routing keys are unknown, for example for messages that were already dead-lettered
-// once. The exchanges in visited are not followed again.
+// empty list of keys means that the routing keys are unknown, for example for messages that were already
+// dead-lettered once. The parameter "visited" lists the exchanges that must not be followed again.
 func (r *deadLetterGraph) destinationQueues(name string, keys, visited []string) (queues []string) {
 	for _, b := range r.bindings {
 		if b.Source != name || len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool { return bindingMatches(r.exchangeTypeByName[name], b.RoutingKey, key) }) {

@@ -86,8 +86,9 @@ func (l *ledger) reset() {
 	l.entries, l.lastDeliveryByQueue, l.traceMatcher, l.routingHistory = nil, map[string]time.Time{}, newTraceMatcher(), newRoutingHistory()
 }
 
-// expectMarker returns the id for a new marker message (see observer.catchUp). When the marker arrives, the
-// channel receives true if the marker's trace arrived before it.
+// expectMarker returns the id for a new marker message (see observer.awaitPendingTraces). The returned channel
+// receives a value when the marker message arrives. The value is true if RabbitMQ's trace of the marker arrived
+// first, which shows that tracing is on.
 func (l *ledger) expectMarker() (id string, arrived <-chan bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

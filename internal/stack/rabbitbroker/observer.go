@@ -22,8 +22,8 @@ const (
 	// observerQueue is the queue that collects the trace messages. It is durable, so that after a crash it exists
 	// before any client connects.
 	observerQueue = server.NamePrefix + "observer"
-	// markerTimeout is the longest wait for a marker message (see observer.catchUp). An earlier deadline of the
-	// context takes precedence.
+	// markerTimeout is the longest wait for a marker message (see observer.awaitPendingTraces). An earlier
+	// deadline of the context takes precedence.
 	markerTimeout = 30 * time.Second
 	// observerHeartbeatInterval is the heartbeat interval of the connection that reads the trace messages. If the
 	// broker is silent for two intervals, the connection ends and the ledger records a gap.
@@ -94,7 +94,7 @@ func (o *observer) connect(ctx context.Context) (err error) {
 		return err
 	}
 	disconnected := make(chan struct{})
-	// This goroutine ends with the connection. Whoever closes the connection waits for it.
+	// This goroutine ends when the connection ends. The code that closes the connection waits for this goroutine.
 	go func() {
 		defer close(disconnected)
 		for d := range copies {
@@ -166,7 +166,7 @@ func (o *observer) catchUp(ctx context.Context) error {
 	}
 }
 
-// awaitLastTracesAfterKill waits until the ledger has everything that the killed server had sent.
+// awaitLastTracesAfterKill waits until all trace messages that the killed server had sent are recorded.
 func (o *observer) awaitLastTracesAfterKill() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

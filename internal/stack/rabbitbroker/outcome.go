@@ -32,11 +32,12 @@ type publication struct {
 // publish have no common id, so they are matched by a hash of their content, called a fingerprint.
 type traceMatcher struct {
 	hashSeed maphash.Seed
-	// untracedByHash holds the publications whose trace message has not arrived yet. If several are identical, a
-	// trace message is matched with the latest one. An earlier one may never have reached the server.
+	// untracedByHash holds the published messages whose trace message has not arrived yet. If several published
+	// messages are identical, a trace message is matched with the latest of them. The reason is that the earlier
+	// copies may never have reached the server.
 	untracedByHash map[uint64][]*publication
-	// unconfirmedByHash holds the traced publications that no queue is known to have accepted. acceptedHashes is
-	// the set of hashes of the accepted publications.
+	// unconfirmedByHash holds the published messages whose trace message has arrived, but that no queue is known
+	// to have accepted. acceptedHashes is the set of hashes of the messages that a queue has accepted.
 	unconfirmedByHash map[uint64][]*publication
 	acceptedHashes    map[uint64]bool
 }
@@ -138,8 +139,9 @@ func (l *ledger) recordDelivery(m broker.Message) {
 	}
 }
 
-// markAccepted records that a queue accepted a message. A message in a transaction gets its sequence number now. A
-// message that was refused before gets a new sequence number, because readers of the log have skipped its old one.
+// markAccepted records that a queue accepted a message. If the message was published in a transaction, it gets its
+// sequence number only now. If the broker refused the message earlier, the message gets a new sequence number. The
+// reason is that readers of the log have already skipped the old number.
 func (l *ledger) markAccepted(fingerprint uint64, s *publication) {
 	before := s.outcome
 	if s.outcome = outcomeAccepted; before == outcomeAccepted || s.tracedEntry == nil {

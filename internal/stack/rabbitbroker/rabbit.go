@@ -164,7 +164,7 @@ func (r *RabbitMQ) Restart(ctx context.Context) error {
 	}
 	for _, v := range vhosts {
 		if !v.isInUse.Load() {
-			continue // the spare virtual host may not exist yet, and takeVhost reconnects its observer
+			continue // the spare virtual host may not exist yet, and takeSpareVhost reconnects its observer
 		}
 		if err := v.observer.ensureConnected(ctx); err != nil {
 			return fmt.Errorf("restart: %w", err)

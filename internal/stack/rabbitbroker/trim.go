@@ -12,7 +12,7 @@ import (
 // that are needed.
 const trimmedInstallFolder = "server"
 
-// linkNeededPlugins creates trimmedInstallFolder. RabbitMQ loads about 1500 modules when it starts, and Erlang
+// linkNeededPlugins creates minimalInstallFolder. RabbitMQ loads about 1500 modules when it starts, and Erlang
 // searches the folders of all plugins for each module. An installation has about seventy plugins. With only the
 // needed plugins, the start takes 25% less CPU time.
 func (c *childProcesses) linkNeededPlugins() error {

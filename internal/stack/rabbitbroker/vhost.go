@@ -23,8 +23,8 @@ type pendingVhost struct {
 	err   error
 }
 
-// prepareSpareVhost creates the next virtual host in the background. Creating one takes a fifth of a second, and a
-// trial takes only a tenth.
+// prepareSpareVhost creates the virtual host for the next trial in the background. Creating a virtual host takes
+// 0.2 s, while a whole trial takes only 0.1 s.
 func (r *RabbitMQ) prepareSpareVhost() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -50,7 +50,7 @@ func (r *RabbitMQ) runInBackground(do func(context.Context)) bool {
 }
 
 // takeVhost returns the virtual host that was prepared in advance. If the preparation failed, for example because
-// the server was down, takeVhost creates a new virtual host.
+// the server was down, a new virtual host is created.
 func (r *RabbitMQ) takeVhost(ctx context.Context) (*vhost, error) {
 	r.mu.Lock()
 	m, closed := r.spareVhost, r.isClosed
@@ -107,9 +107,9 @@ func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
 	return v, nil
 }
 
-// drop removes the virtual host. A second call does nothing. On a managed server the removal runs in the
-// background, because it takes as long as a whole trial. A failure does not matter there, because the server's
-// data is deleted later.
+// drop removes the virtual host. A second call does nothing. If the harness started the server, the removal runs
+// in the background, because removing a virtual host takes as long as a whole trial. A failed background removal
+// does not matter, because the server's data is deleted later.
 func (v *vhost) drop(ctx context.Context) error {
 	if !v.unregister() {
 		return nil

@@ -88,7 +88,7 @@ func (c *Child) Check() error {
 func (c *Child) Close() error { return c.Kill() }
 
 // Run runs a helper program to its end, and returns an error unless the program succeeds.
-// When the context ends, the program gets gracePeriod to finish before Run kills it.
+// When the context ends, the program gets gracePeriod to finish before it is killed.
 func Run(ctx context.Context, spec proc.Spec, gracePeriod time.Duration) error {
 	p, err := proc.Start(ctx, spec)
 	if err != nil {

@@ -31,8 +31,9 @@ type Containerized struct {
 	checkReady func(ctx context.Context, c *engine.Container) error
 }
 
-// StartContainer starts a server in a container and calls ready until ready succeeds. An open port does not show
-// that the server is ready, because the container engine accepts connections even before the server listens.
+// StartContainer starts a server in a container, and repeats the given readiness check until the check succeeds.
+// An open port does not show that the server is ready, because the container engine accepts connections even
+// before the server listens.
 func StartContainer(ctx context.Context, e *engine.Engine, s engine.Spec, ready func(ctx context.Context, c *engine.Container) error) (*Containerized, error) {
 	container, err := e.Start(ctx, s)
 	if err != nil {
@@ -96,7 +97,7 @@ func (c *Containerized) Check() error {
 // Close removes the container with its data.
 func (c *Containerized) Close() error { return c.container.Remove() }
 
-// ExpectGreeting connects to addr, sends request, and checks that the answer begins with want.
+// ExpectGreeting connects to addr, sends the request, and checks that the answer begins with the expected text.
 func ExpectGreeting(ctx context.Context, addr, request, want string) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
 	if err != nil {

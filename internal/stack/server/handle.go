@@ -37,9 +37,9 @@ func (l *Handle) NewName() string {
 	return NamePrefix + l.Options.RunID + "_" + strconv.FormatInt(l.lastNameNumber.Add(1), 10)
 }
 
-// Reserve returns the name for a database or stream that the caller is about to create. On an external server it
-// also asks the guard process to drop that resource if the harness dies. The guard process then connects to url.
-// The caller must call release after it has dropped the resource itself.
+// Reserve returns the name for a database or stream that the caller is about to create. On an external server, the
+// guard process is also asked to drop that database or stream if the harness dies. The guard process would connect
+// to the given URL to do so. If the caller drops the database or stream itself, the caller must then call release.
 func (l *Handle) Reserve(undoKind, url string) (name string, release func(), err error) {
 	name = l.NewName()
 	if l.IsManaged() {

@@ -16,7 +16,7 @@ import (
 func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
 // OnFreePorts calls start with n free ports. If another program takes one of the ports before the server listens,
-// OnFreePorts retries with other ports.
+// StartOnFreePorts retries with other ports.
 func OnFreePorts(ctx context.Context, n int, start func(ports []int) error) error {
 	const tries = 5
 	for try := 1; ; try++ {

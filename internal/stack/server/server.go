@@ -61,7 +61,7 @@ type Options struct {
 }
 
 // LastLines returns the end of a program's output, for an error message. It leaves out the frames of Java stack
-// traces, so that the exception's message stays in the result. OnFreePorts needs that message to recognize a port
+// traces, so that the exception's message stays in the result. StartOnFreePorts needs that message to recognize a port
 // conflict.
 func LastLines(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")

@@ -28,9 +28,9 @@ func otherClientProcessNames(to netip.AddrPort) ([]string, error) {
 		if scan > 0 {
 			time.Sleep(socketScanInterval)
 		}
-		// List the connections first and this process's sockets second. Then a socket that this process opens
-		// between the two steps is not reported by mistake. A socket that it closes between the steps is gone in
-		// the next scan.
+		// List the connections first and this process's sockets second. With this order, a socket that this
+		// process opens between the two steps is not mistaken for another process's socket. A socket that this
+		// process closes between the steps no longer appears in the next scan.
 		sockets, err := clientSockets(to)
 		if err != nil {
 			return nil, err

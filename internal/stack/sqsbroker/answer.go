@@ -20,7 +20,8 @@ type resultEntry struct {
 	ReceiptHandle string
 }
 
-// parseResponse parses the response to a call, in either protocol.
+// parseResponse parses the response to a call. The response may use SQS's JSON protocol or its older query
+// protocol.
 func parseResponse(c *apiCall, body []byte) (*parsedResponse, error) {
 	a := new(parsedResponse)
 	body = bytes.TrimSpace(body)
@@ -56,7 +57,7 @@ func (e *xmlElement) childText(name string) string {
 	return ""
 }
 
-// fillFromXML copies the results in an element and its descendants into the answer.
+// fillFromXML copies the results from an XML element and its descendants into the parsed response.
 func (a *parsedResponse) fillFromXML(e *xmlElement) {
 	p := resultEntry{ID: e.childText("Id"), MessageID: e.childText("MessageId"), ReceiptHandle: e.childText("ReceiptHandle")}
 	switch e.XMLName.Local {

@@ -102,8 +102,8 @@ func isJSON(body []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(body), []
 
 func (c *apiCall) isSend() bool { return c.action == actionSend }
 
-// mustRunAlone reports whether this is a send or a CreateQueue call. The gateway forwards only one of these calls
-// at a time.
+// mustRunAlone reports whether this call sends messages or creates a queue. The gateway forwards only one such
+// call at a time.
 func (c *apiCall) mustRunAlone() bool { return c.isSend() || c.action == actionCreateQueue }
 
 // addsNoMessageOrQueue reports whether the call can add neither a message nor a queue.
@@ -135,7 +135,8 @@ func (c *apiCall) entries() []requestEntry {
 	return slices.Concat(c.Entries, c.SendEntries, c.DeleteEntries, c.ChangeVisibilityEntries)
 }
 
-// parseCall parses a request in either protocol. The result may have its action set even if there is an error.
+// parseCall parses a request in SQS's JSON protocol or in its older query protocol. The result may have its action
+// set even if there is an error.
 func parseCall(r *http.Request, body []byte) (*apiCall, error) {
 	c := new(apiCall)
 	_, action, named := strings.Cut(r.Header.Get("X-Amz-Target"), ".")

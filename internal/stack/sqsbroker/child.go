@@ -58,9 +58,9 @@ func (c *childProcess) awaitReady(ctx context.Context, p *proc.Process) error {
 	return runSampleWorkload(ctx, probe)
 }
 
-// managedService is the SQS service that clients see: the gateway in front of a managed emulator. To simulate a
-// crash, it shuts the gateway and leaves the emulator's process running. The package comment explains why the
-// emulator is not killed.
+// managedService is the SQS service that clients see: the gateway in front of an emulator that the harness
+// started. To simulate a crash, the gateway stops listening while the emulator's process keeps running. The
+// package comment explains why the emulator is not killed.
 type managedService struct {
 	*childProcess
 	gateway *gateway
@@ -78,7 +78,7 @@ func (m managedService) Restart(ctx context.Context) error {
 	return m.gateway.open(ctx)
 }
 
-// Check returns an error if the emulator is not running or the gateway is shut.
+// Check returns an error if the emulator is not running or the gateway is not listening.
 func (m managedService) Check() error {
 	err := m.childProcess.Check()
 	if err == nil && !m.gateway.isOpen() {

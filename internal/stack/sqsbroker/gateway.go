@@ -29,8 +29,8 @@ var (
 	errBodyTooLong = fmt.Errorf("more than %d bytes", maxBodyBytes)
 )
 
-// gateway is the HTTP proxy through which all clients reach the emulator. After [gateway.shut] it accepts no
-// connections until [gateway.open] is called.
+// gateway is the HTTP proxy through which all clients reach the emulator. After [gateway.stopListening], the
+// gateway accepts no connections until [gateway.startListening] is called.
 type gateway struct {
 	emulatorClient   *client // for the gateway's own requests to the emulator
 	forwardingClient *http.Client
@@ -40,8 +40,8 @@ type gateway struct {
 	// rewriteCreateQueue returns the body to forward in place of a CreateQueue request.
 	rewriteCreateQueue func(context.Context, *apiCall, []byte) []byte
 
-	// sendLock is a mutex in the form of a channel. It is held during a send, during a CreateQueue call, and while
-	// the gateway shuts.
+	// sendLock is a mutex in the form of a channel. The lock is held while a SendMessage or CreateQueue call is
+	// forwarded, and during stopListening.
 	sendLock chan struct{}
 	// activeRequests tracks the requests in progress. A request can continue after its connection has closed, and
 	// stops when ctx is cancelled.
@@ -51,7 +51,7 @@ type gateway struct {
 
 	mu                  sync.Mutex
 	addr                string
-	currentServer       *gatewayServer // nil while the gateway is shut
+	currentServer       *gatewayServer // nil while the gateway is not listening
 	isClosedPermanently bool
 
 	batchFailures       batchFailures
@@ -60,13 +60,15 @@ type gateway struct {
 	// changeCount is the number of forwarded calls that may have added a message or a queue.
 	changeCount atomic.Int64
 
-	// receiversMu protects receiverCountByQueue, the number of clients that wait for messages from each queue. The
-	// map cannot use mu, because shut holds mu while it waits for a send.
+	// receiversMu protects receiverCountByQueue, which holds the number of clients that wait for messages from
+	// each queue. The mutex mu cannot protect that map, because stopListening holds mu while it waits for a
+	// SendMessage call to finish.
 	receiversMu          sync.Mutex
 	receiverCountByQueue map[string]int
 }
 
-// gatewayServer is the gateway's HTTP server from one call of open to the next call of shut.
+// gatewayServer is the gateway's HTTP server. It exists from one call of startListening to the next call of
+// stopListening.
 type gatewayServer struct {
 	gateway     *gateway
 	server      *http.Server
@@ -80,7 +82,7 @@ func newGateway(c *client, observe func(*apiCall, *parsedResponse, error), rewri
 	return d
 }
 
-// open starts accepting connections, on the previous port if there was one.
+// open makes the gateway accept connections. If the gateway has listened before, it uses the same port again.
 func (d *gateway) open(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -95,7 +97,7 @@ func (d *gateway) open(ctx context.Context) error {
 	l := &gatewayServer{gateway: d, serveResult: make(chan error, 1), stopped: make(chan struct{})}
 	l.server = &http.Server{Handler: l, ErrorLog: log.New(io.Discard, "", 0), ConnContext: d.batchFailures.connContext, ConnState: d.batchFailures.connState}
 	d.currentServer = l
-	go func() { l.serveResult <- l.server.Serve(listener) }() // shut waits for this goroutine
+	go func() { l.serveResult <- l.server.Serve(listener) }() // stopListening waits for this goroutine
 	return nil
 }
 
@@ -105,8 +107,9 @@ func (d *gateway) isOpen() bool {
 	return d.currentServer != nil
 }
 
-// shut breaks every connection. If a send has already reached the emulator, shut first waits until that send is
-// recorded in the ledger. No later send reaches the emulator.
+// shut closes the gateway's port and breaks every connection. If a SendMessage call has already reached the
+// emulator, the gateway first waits until that call is recorded in the log of sent messages. No later SendMessage
+// call reaches the emulator.
 func (d *gateway) shut() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -128,7 +131,7 @@ func (d *gateway) shut() error {
 	return nil
 }
 
-// close shuts the gateway permanently and waits for all requests in progress.
+// close stops the gateway permanently and waits for all requests in progress.
 func (d *gateway) close() error {
 	err := d.shut()
 	d.mu.Lock()
@@ -159,7 +162,8 @@ func (d *gateway) addToReceiverCount(queue string, delta int) int {
 	return d.receiverCountByQueue[queue]
 }
 
-// awaitSends waits until every send that reached the gateway before the call is in the ledger.
+// awaitSends waits until all SendMessage calls that have already reached the gateway are recorded in the log of
+// sent messages.
 func (d *gateway) awaitSends(ctx context.Context) error {
 	// Goroutines get the lock in the order in which they began to wait. So all earlier sends finish first.
 	select {

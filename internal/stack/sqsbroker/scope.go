@@ -98,8 +98,8 @@ func (s *deduplicationScopes) restoreOriginalIDs(queue string, body []byte) []by
 	})
 }
 
-// withDeduplicationIDs sets the deduplication id of each message in a send, in either protocol. The function idOf
-// computes the id from the message's fields.
+// withDeduplicationIDs sets the deduplication id of each message in a send request. The request may use SQS's JSON
+// protocol or its older query protocol. The function idOf computes the id from the message's fields.
 func withDeduplicationIDs(body []byte, idOf func(field func(name string) string) string) []byte {
 	inJSON := func(decoded map[string]any) {
 		entries, batch := decoded["Entries"].([]any)

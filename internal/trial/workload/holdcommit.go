@@ -99,7 +99,7 @@ func (h *commitHolder) holdCommitInPostgres(ctx context.Context, app faults.Inst
 	return s, nil
 }
 
-// blockFirstAppBackend keeps the first of the app's backends that reaches the [postgres.Gate] blocked, and lets
+// blockFirstAppBackend keeps the first of the app's backends that reaches the [postgres.CommitGate] blocked, and lets
 // all other backends continue. It returns when the context ends or a query fails.
 func (h *commitHolder) blockFirstAppBackend(ctx context.Context, gate *postgres.Gate, app faults.Instance, held chan<- struct{}) error {
 	const pollInterval = 5 * time.Millisecond
