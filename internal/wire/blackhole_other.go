@@ -4,6 +4,6 @@ package wire
 
 import "errors"
 
-func blackhole(string) error {
+func dropAllPacketsAt(string) error {
 	return errors.New("only Linux lets a process drop its sockets' packets")
 }
