@@ -19,16 +19,17 @@ const (
 	// BackendsGone restarts the instance after Postgres has ended all sessions (backends) of the dead process.
 	BackendsGone Restart = "when backends are gone"
 	// BackendsLinger restarts the instance at once, while the servers still keep the old connections open. This
-	// simulates the loss of a whole host. The old connections are closed when the trial ends its faults.
+	// simulates the loss of a whole host. The old connections are closed when outboxtest ends all faults of the
+	// trial.
 	BackendsLinger Restart = "while backends linger"
-	// Never leaves the instance dead until the trial ends all its faults.
+	// Never leaves the instance dead until outboxtest ends all faults of the trial.
 	Never Restart = "never"
 )
 
 const (
-	// LaterMost is the longest delay of a kill, see [Fault.Later].
+	// LaterMost is the maximum delay of a kill, see [Fault.Later].
 	LaterMost = time.Minute
-	// ForMost is the longest outage of a link, and the longest pause of an instance.
+	// ForMost is the maximum value of [Fault.For], the duration of an outage or a pause.
 	ForMost = time.Minute
 )
 
@@ -66,7 +67,7 @@ type Fault struct {
 // Instance returns the instance that the fault acts on. Its index can be [Any].
 func (f Fault) Instance() Instance { return f.Target().Instance }
 
-// Keeps reports whether the proxy holds back the message at the fault's point.
+// Keeps reports whether the proxy holds back the message that triggers the fault.
 func (f Fault) Keeps() bool {
 	// A stop fault holds the message back, so that the instance receives SIGTERM in the middle of a call.
 	stopsAtWork := f.Do == Stop && f.On.Role == "" && f.At != nil && f.At.Moment != After

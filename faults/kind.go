@@ -15,7 +15,7 @@ const (
 	Kill Kind = "kill"
 	// Cut closes every connection of a link. The link accepts new connections at once, or after [Fault.For].
 	Cut Kind = "cut"
-	// Hang blocks all traffic on a link until the fault is healed. It closes no connection.
+	// Hang blocks all traffic on a link until outboxtest ends the fault. It closes no connection.
 	Hang Kind = "hang"
 	// Hold delays one request at the proxy until the trial reaches the point in [Fault.Until].
 	Hold Kind = "hold"
@@ -44,7 +44,7 @@ type Traits struct {
 	EndsProcess bool
 	// OnlyReorders is true when the fault does no damage and only changes the order of messages.
 	OnlyReorders bool
-	// Slow is true when every trial with the fault takes seconds.
+	// Slow is true if a trial with this kind of fault always takes seconds to run.
 	Slow bool
 	// Default is true if outboxtest injects this kind of fault when the user does not choose any kinds.
 	Default bool
@@ -66,13 +66,13 @@ type Ending uint8
 
 // These are the events that can end a fault.
 const (
-	WhenHealed  Ending = iota // the harness heals the fault
+	WhenHealed  Ending = iota // outboxtest ends the fault
 	AtRestart                 // the instance runs again
 	AtReconnect               // the client opens a new connection
 	AtRelease                 // the trial reaches the point in [Fault.Until]
 )
 
-// Parameter says whether a kind of fault takes a parameter.
+// Parameter says whether a fault's parameter, such as its duration, is forbidden, optional or required.
 type Parameter uint8
 
 // A kind of fault can forbid, allow or require a parameter.

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// faultSyntaxHint is what a fault looks like on one line.
+// faultSyntaxHint is the text that explains the syntax of a fault in an error message.
 const faultSyntaxHint = `want FAULT at POINT, such as kill at relay.0/postgres "update outbox" #1 unanswered`
 
 // ParseFault parses the text that [Fault.String] writes. The text may be wrapped over several indented lines, as
@@ -68,12 +68,13 @@ func joinLines(text string) string {
 	return strings.Join(lines, " ")
 }
 
-// faultParser is the part of a text that the parser has not read yet.
+// faultParser parses faults and points. It holds the text that has not been parsed yet.
 type faultParser struct{ unparsed string }
 
 func (l *faultParser) skipSpace() { l.unparsed = strings.TrimLeftFunc(l.unparsed, unicode.IsSpace) }
 
-// consume consumes text if it comes next, after any white space. A space at the end of text matches any white space.
+// consume skips white space and then the given text, if that text comes next. A space at the end of the given text
+// matches any white space.
 func (l *faultParser) consume(text string) bool {
 	word, spaced := strings.CutSuffix(text, " ")
 	rest, ok := strings.CutPrefix(strings.TrimLeftFunc(l.unparsed, unicode.IsSpace), word)

@@ -10,10 +10,10 @@ const (
 	Consumer Role = "consumer" // applies the event
 )
 
-// Roles lists the roles in the order in which an event passes them.
+// Roles lists the roles in the order in which they handle an event.
 func Roles() []Role { return []Role{App, Relay, Consumer} }
 
-// Instance returns the replica of the role that has the index.
+// Instance returns the role's replica with the given index.
 func (r Role) Instance(index int) Instance { return Instance{Role: string(r), Index: index} }
 
 // Is reports whether the instance has the role.

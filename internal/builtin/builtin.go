@@ -12,8 +12,8 @@ import (
 type Builtin struct {
 	// Name is the name that users and scenario files use, such as save-then-send.
 	Name string
-	// NeutralName is a name such as outbox-17, which does not reveal the target's bug. Target has this name too,
-	// so the code that runs and checks a target cannot know which result is expected.
+	// NeutralName is a name such as outbox-17, which does not reveal the target's bug. The field Target uses the
+	// neutral name, so the code that runs and checks a target cannot know which result is expected.
 	NeutralName string
 	Target      targets.Target
 	// ExpectedViolation is the property that a mutant must violate. The field is empty for a reference.

@@ -20,10 +20,10 @@ const (
 
 // These labels are used only for some brokers.
 const (
-	Nack         Label = "nack" // RabbitMQ and SQS: a consumer gives a message back
-	Nak          Label = "nak"  // JetStream: a consumer gives a message back
+	Nack         Label = "nack" // RabbitMQ and SQS: a consumer rejects a message
+	Nak          Label = "nak"  // JetStream: a consumer asks for redelivery of a message
 	BatchAck     Label = "batch ack"
-	Get          Label = "get" // RabbitMQ: the reply holds a delivery
+	Get          Label = "get" // RabbitMQ: a consumer fetches one message with basic.get
 	BasicConsume Label = "basic.consume"
 	TxCommit     Label = "tx.commit"
 )
@@ -91,7 +91,8 @@ func (l Label) EndsTransaction() bool {
 	return l.WithoutIdle() == Commit || l.WithoutIdle() == Rollback
 }
 
-// IsSetup reports whether the exchange only prepares a session: it changes nothing on the server that outlives the connection.
+// IsSetup reports whether the request only sets up its connection. Such a request changes nothing on the server
+// that outlives the connection.
 func (l Label) IsSetup() bool {
 	switch l {
 	case Connect, "set", "show", Listen, "unlisten", "discard", "deallocate", Pull, Begin,

@@ -34,7 +34,8 @@ type ConsumerSettings struct {
 }
 
 // RunConsumer runs the built-in consumer, which is used when a target has no consumer of its own. To detect
-// duplicates, the consumer records the event id and its own name in the same transaction as the effect.
+// duplicates, the consumer stores each event id together with the consumer's name. This write is in the same
+// transaction as the event's effect.
 func RunConsumer(ctx context.Context) error {
 	s, err := readSettings[ConsumerSettings]()
 	if err != nil {

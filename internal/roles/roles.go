@@ -1,6 +1,6 @@
-// Package roles supports the child processes in which the harness's own binary runs as a role, such as the app.
-// The package defines the environment variables that tell a child process which role to run. The package also
-// implements two built-in roles: an app that runs a manifest's SQL, and a consumer that skips duplicates.
+// Package roles contains code for child processes that run the harness's own binary as an app, a relay or a
+// consumer. The package defines the environment variables that tell a child process which role to run. The package
+// also implements two built-in roles: an app that runs a manifest's SQL, and a consumer that skips duplicates.
 package roles
 
 import (

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dropAllPacketsAt makes the kernel drop every packet for the connections that this process has accepted at an address.
-// To the client, the host then seems to be down, so its TCP keepalives and its tcp_user_timeout expire. Toxiproxy
-// does not expose its sockets, so blackhole finds them among the process's open files.
+// dropAllPacketsAt makes the kernel drop every packet for the connections that this process has accepted at an
+// address. To the client, the host then seems to be down, so the client's TCP keepalives and tcp_user_timeout
+// expire. Toxiproxy does not expose its sockets, so this function finds them among the process's open files.
 func dropAllPacketsAt(listen string) error {
 	addr, err := netip.ParseAddrPort(listen)
 	if err != nil {
@@ -33,7 +33,7 @@ func dropAllPacketsAt(listen string) error {
 }
 
 func isConnAcceptedAt(fd int, addr netip.AddrPort) bool {
-	name, _ := unix.Getsockname(fd) // a file that is no socket has no name
+	name, _ := unix.Getsockname(fd) // a file that is not a socket has no address
 	local, ok := name.(*unix.SockaddrInet4)
 	if !ok || local.Port != int(addr.Port()) || netip.AddrFrom4(local.Addr) != addr.Addr() {
 		return false
@@ -62,7 +62,7 @@ func dropPackets(owners int, addr netip.AddrPort) error {
 		unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &keepNothing),
 		// Our own keepalives would tell the client that the connection is alive.
 		unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 0),
-		// Without this, closing the socket would wait for an acknowledgement that the filter drops.
+		// Without this option, closing the socket would wait for a TCP acknowledgement that the filter drops.
 		unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}),
 	)
 }

@@ -16,9 +16,10 @@ import (
 type Options struct {
 	// Observe is called for everything that happens on the links.
 	Observe func(Observation)
-	// Fired is called when a fault fires. For a kill, the instance's traffic is already blocked at this time.
-	// Every message that passed before the fault has been written to its socket. For each kill, the caller must
-	// kill the process from another goroutine, wait for its exit, and call Sever.
+	// Fired is called when a fault fires. For a kill, the instance's traffic is already blocked when the callback is
+	// called. Every message that the proxy accepted for forwarding before the fault has already been written to
+	// its socket. For each kill, the caller must kill the process from another goroutine, wait for its exit, and
+	// call [Board.CloseKilledInstanceConns].
 	Fired func(Firing)
 	// Released is called when a hold fault releases its request.
 	Released func(Firing)
@@ -35,7 +36,7 @@ type Board struct {
 	forwardingGoroutines sync.WaitGroup // the goroutines that forward bytes, two for each connection
 	faultTimers          sync.WaitGroup // the timers of faults that fire later
 
-	mu            sync.Mutex // guards all that follows, and every link and connection
+	mu            sync.Mutex // guards the fields below, and every link and connection
 	closed        bool
 	timersStarted bool
 	connCount     int
@@ -52,15 +53,16 @@ func New(o Options) *Board {
 	}
 	return &Board{
 		options: o,
-		// This server has no listener and no metrics. Toxiproxy only needs one to create proxies.
+		// This Toxiproxy API server has no listener and no metrics. The server exists only because Toxiproxy needs
+		// one to create proxies.
 		toxiproxyServer: toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
 		network:         linkRegistry{map[faults.Link]*link{}, map[faults.Instance]*instance{}, map[faults.Link]labelCounters{}},
 		triggers:        newTriggerIndex(),
 	}
 }
 
-// Arm sets the faults to inject in the trial. Call it once, before any traffic starts. If a fault is invalid, the
-// error lists every reason.
+// Arm sets the faults to inject in the trial. Call it once, before any traffic starts. If any fault is invalid,
+// the error lists all problems.
 func (b *Board) Arm(fs []faults.Fault) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -77,7 +79,7 @@ func (b *Board) Arm(fs []faults.Fault) error {
 }
 
 // Close drops all held messages, closes every connection, stops the proxies, and waits for the Board's goroutines.
-// [Options.Observe] still receives the dropped messages and closed connections, but no more faults fire. A second
+// [Options.OnObservation] still receives the dropped messages and closed connections, but no more faults fire. A second
 // call does nothing.
 //
 // Toxiproxy's own goroutines end when their sockets close. All these sockets are closed when Close returns.

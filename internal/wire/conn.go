@@ -12,18 +12,18 @@ type conn struct {
 	id    int
 
 	codec           frame.Conversation // nil if the link's traffic is not decoded
-	rewriter        frame.Rewriter     // the codec, if it also changes the bytes that arrive
+	rewriter        frame.Rewriter     // the same object as codec, if that codec also rewrites the traffic
 	isUndecodable   bool               // decoding has failed, so all further bytes pass without decoding
 	isCancelRequest bool               // the connection carries a cancel request, which is not traffic of the target
 	numbering
-	openRequestsByID   map[uint64]*exchange // requests whose reply has not passed yet
-	withheldReplyCount int                  // how many open requests have their answer withheld
+	openRequestsByID   map[uint64]*exchange // requests whose reply has not been forwarded yet
+	withheldReplyCount int                  // the number of open requests whose reply the proxy withholds
 	postponedFault     *postponedFault
 
 	toServer, toClient connDirection
 	backendID          uint64 // the server's id for the connection, or 0 until the server sends it
 	closeReported      bool   // the observer has been told that the connection closed
-	isBroken           bool   // the proxy has broken the connection, so nothing more passes
+	isBroken           bool   // the proxy has broken the connection, and forwards nothing more
 	clientKilled       bool   // the client process is gone
 	keepServerSideOpen bool   // the server's side stays open although the connection is dead
 	keepClientSideOpen bool   // the client's side stays open although the connection is dead
@@ -84,8 +84,8 @@ func (c *conn) stopDecoding(why error) {
 	c.wakeForwarders()
 }
 
-// breakConnection blocks the connection permanently and drops its held frames. Bytes that were already allowed to pass are
-// still written, and then both sides are closed.
+// breakConnection blocks the connection permanently and drops its held frames. Bytes that the proxy has already
+// started to forward are still written, and then both sides are closed.
 func (c *conn) breakConnection() {
 	if c.isBroken {
 		return
@@ -98,7 +98,7 @@ func (c *conn) breakConnection() {
 	c.wakeForwarders()
 }
 
-// numberedEvent is an event that has its label and its number.
+// numberedEvent is a decoded event together with the label and the number of its request.
 type numberedEvent struct {
 	event    frame.Event
 	exchange *exchange // nil for one-way messages and pushes
@@ -106,9 +106,9 @@ type numberedEvent struct {
 	number   requestNumber
 }
 
-// numberEvent assigns a label and a number to an event whose whole frame has reached the proxy. It also returns
-// the stage of the request, "before" or "unanswered". It returns false for an event that neither starts nor ends a
-// request.
+// numberEvent assigns a label and a request number to an event, after the event's whole frame has reached the
+// proxy. The second result is the stage of the request, "before" or "unanswered". The last result is false for an
+// event that neither starts nor ends a request.
 func (c *conn) numberEvent(e frame.Event) (m numberedEvent, moment faults.Moment, ok bool) {
 	m.event, moment = e, faults.Before
 	switch e.Kind {

@@ -16,25 +16,25 @@ type connDirection struct {
 	conn        *conn
 	dir         frame.Direction
 	wakeSignal  chan struct{} // signals the forwarding goroutine to check its state again
-	sourceEnded chan struct{} // closed when the source has ended
+	sourceEnded chan struct{} // closed when the sender has closed its side of the connection
 
-	buffer         []byte        // bytes at the proxy that have not passed yet
+	buffer         []byte        // bytes that the proxy has received but not yet forwarded
 	frameQueue     []queuedFrame // the decoded frames at the start of buffer
 	queuedBytes    int           // the total length of the queued frames; a long frame may extend beyond buffer
-	senderClosed   bool          // the source has ended
-	receiverClosed bool          // the destination is being closed
+	senderClosed   bool          // the sender has closed its side of the connection
+	receiverClosed bool          // the proxy is closing the receiver's side of the connection
 	undecodable    bool          // discardBuffer can no longer decode the bytes that it drops
 
-	currentWrite pendingWrite // the bytes that may pass; only the forwarding goroutine uses this field
+	currentWrite pendingWrite // the bytes to forward now; only the forwarding goroutine uses this field
 }
 
 // queuedFrame is a frame that has been decoded but not yet forwarded.
 type queuedFrame struct {
-	bytesLeft       int           // bytes still to pass
+	bytesLeft       int           // the number of bytes of the frame that have not been forwarded yet
 	events          []frame.Event // the decoded content of the frame
 	isFullyReceived bool          // the whole frame is at the proxy, and numberedEvents is filled
 	numberedEvents  []numberedEvent
-	holdingFaults   []*armedFault // faults that keep it back
+	holdingFaults   []*armedFault // the faults that hold back the frame
 	observedAsHeld  bool          // the observer was told that the frame is held
 }
 
@@ -63,7 +63,8 @@ func (h *connDirection) wakeForwarder() {
 	}
 }
 
-// receive buffers bytes from the source. It keeps the slice, because Toxiproxy allocates a new one for each chunk.
+// receive buffers bytes from the sender. The slice p is not copied, because Toxiproxy allocates a new slice for
+// each chunk.
 func (h *connDirection) receive(p []byte) {
 	if h.conn.rewriter != nil {
 		p = h.conn.rewriter.Rewrite(h.dir, p)
@@ -135,8 +136,8 @@ func (h *connDirection) close() {
 	}
 }
 
-// takeForwardableBytes returns the bytes that may be forwarded now. It also returns the faults to announce after these bytes are
-// written.
+// takeForwardableBytes returns the bytes that may be forwarded now. It also returns the faults to report after
+// these bytes are written.
 func (h *connDirection) takeForwardableBytes() (out []byte, fires []*armedFault) {
 	c, start, n := h.conn, h.buffer, 0
 	for !c.isBroken && !c.isBlockedByFault() && len(fires) == 0 {
@@ -155,8 +156,8 @@ func (h *connDirection) takeForwardableBytes() (out []byte, fires []*armedFault)
 	return start[:n:n], fires
 }
 
-// passNextFrame lets at most one frame through, and returns how many bytes it took from the buffer. The result more is
-// false when nothing else can be forwarded now.
+// passNextFrame takes at most one frame from the buffer for forwarding, and returns the number of bytes taken. The
+// result more is false when nothing else can be forwarded now.
 func (h *connDirection) passNextFrame() (k int, more bool, fires []*armedFault) {
 	c := h.conn
 	if len(h.frameQueue) > 0 && h.frameQueue[0].isHeldByFault() {
@@ -193,7 +194,7 @@ func (h *connDirection) passNextFrame() (k int, more bool, fires []*armedFault) 
 		h.matchFaults(w)
 		return 0, true, nil
 	case h.mustWithholdFrame(w):
-		// The frame is part of a withheld answer, so read on until the whole reply is here.
+		// The frame is part of a withheld reply, so keep decoding until the whole reply has reached the proxy.
 		if !h.decodeNextFrameAhead() {
 			return h.awaitMoreBytes()
 		}
@@ -206,7 +207,7 @@ func (h *connDirection) passNextFrame() (k int, more bool, fires []*armedFault) 
 	return k, true, fires
 }
 
-// awaitMoreBytes decides what passNextFrame returns when the buffer holds no further frame that can be decoded.
+// awaitMoreBytes decides what takeNextFrame returns when the buffer holds no further frame that can be decoded.
 func (h *connDirection) awaitMoreBytes() (k int, more bool, fires []*armedFault) {
 	if h.conn.isUndecodable {
 		return 0, true, nil
@@ -217,8 +218,8 @@ func (h *connDirection) awaitMoreBytes() (k int, more bool, fires []*armedFault)
 	return 0, false, nil
 }
 
-// flush lets all buffered bytes through, even an incomplete frame. It is used when a connection has ended or can
-// no longer be decoded.
+// flush takes all buffered bytes for forwarding, even an incomplete frame. It is used when a connection has ended
+// or can no longer be decoded.
 func (h *connDirection) flush() (k int, more bool, fires []*armedFault) {
 	for i := range h.frameQueue {
 		fires = append(fires, h.reportForwarded(&h.frameQueue[i])...)
@@ -243,7 +244,7 @@ func (h *connDirection) enqueue(w queuedFrame) {
 }
 
 // dequeue removes the first frame after it has been forwarded. If the queue is then empty, the next frame reuses
-// the slot, which saves an allocation.
+// the queue's memory, which saves an allocation.
 func (h *connDirection) dequeue() {
 	if len(h.frameQueue) > 1 {
 		h.frameQueue = h.frameQueue[1:]

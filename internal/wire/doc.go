@@ -6,8 +6,8 @@
 // the request and checks whether a fault must fire. The bytes stay unchanged, except for broker addresses that
 // would let clients bypass the proxy ([frame.Rewriter]).
 //
-// One lock covers all these steps, so all observations have one total order. A message that was observed before a
-// fault was forwarded, and no message was forwarded after the fault.
+// One lock covers all these steps, so all observations have one total order. That order shows exactly which
+// messages the proxy forwarded before a fault blocked the traffic.
 //
 // The file effects.go defines what each kind of fault does to the connections.
 package wire

@@ -8,7 +8,7 @@ import (
 )
 
 // This file contains all code that depends on the kind of a fault. When a fault fires, it first blocks the traffic
-// of its instance or link. The rest of its effect follows when the fault is reported to [Options.Fired].
+// of its instance or link. The rest of its effect follows when the fault is reported to [Options.OnFaultFired].
 // [Board.Heal] undoes the effect.
 
 func (f *armedFault) instance() *instance { return f.board.network.instance(f.firingReport.Instance) }
@@ -55,8 +55,9 @@ func (f *armedFault) applyEffectsBeforeReport() {
 	}
 }
 
-// applyEffectsAfterReport closes the connections of a cut, or releases a hold that is already over. These effects must
-// appear in the history after the fault itself.
+// applyEffectsAfterReport closes the connections for a cut fault. For a hold fault, it releases the request if the
+// trial has already reached the point in Fault.Until. These effects must appear in the history after the fault
+// itself.
 func (f *armedFault) applyEffectsAfterReport() {
 	switch f.fault.Do {
 	case faults.Cut:
@@ -103,7 +104,7 @@ func (f *armedFault) undo() bool {
 }
 
 // Sever closes both sides of a killed instance's connections and drops its held frames. Call it once for each
-// kill, after the process has exited. If linger is true, the server's side stays open until CloseLingering. The
+// kill, after the process has exited. If linger is true, the server's side stays open until CloseLingeringConns is called. The
 // instance's new connections work as soon as no other kill of it is in progress.
 func (b *Board) Sever(i faults.Instance, linger bool) {
 	b.mu.Lock()
@@ -126,7 +127,7 @@ func (b *Board) Sever(i faults.Instance, linger bool) {
 	b.notifyChange()
 }
 
-// CloseLingering closes the server's side of the connections that Sever left open.
+// CloseLingering closes the server's side of the connections that CloseKilledInstanceConns left open.
 func (b *Board) CloseLingering(i faults.Instance) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

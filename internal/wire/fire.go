@@ -14,14 +14,14 @@ type armedFault struct {
 	index               int
 	fault               faults.Fault
 	state               State
-	releasePointReached bool   // the point that releases a hold has passed
-	notFiredReason      string // why the fault found nothing to act on at its point
-	skippedOccurrences  int    // how many earlier occurrences of its point's label do not count
+	releasePointReached bool   // the trial has reached the point in Fault.Until, which releases a hold
+	notFiredReason      string // why the fault did not fire although the trial reached its point
+	skippedOccurrences  int    // the number of earlier requests with the same label that the fault ignores
 	link                *link
 	silencedConns       silencedConns
 	firingReport        Firing
 	timer               *time.Timer
-	// onFired, if set, is called instead of Options.Fired. Only [Board.HoldNext] sets it, because that hold is not
+	// onFired, if set, is called instead of Options.OnFaultFired. Only [Board.HoldNextRequest] sets it, because that hold is not
 	// one of the trial's faults.
 	onFired func()
 }
@@ -136,7 +136,7 @@ func (f *armedFault) releaseHeldRequest() {
 	}
 	f.releasePointReached = true
 	if f.state != StateFired {
-		return // the hold has not been announced yet, and announce will call release again
+		return // the hold has not been reported yet, and reportFired will release the request
 	}
 	b := f.board
 	f.state = StateReleased
@@ -154,7 +154,7 @@ func (b *Board) Heal(index int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	f := b.faults[index]
-	f.reportFired() // the fault may have fired and still wait for its bytes to be written
+	f.reportFired() // a fault that has fired may be unreported, because earlier bytes are still being written
 	switch {
 	case f.state == StateArmed:
 		f.state = StateDisarmed

@@ -32,7 +32,7 @@ func (h *connDirection) decodeFrameAt(off int) (w queuedFrame, ok bool) {
 	return w, true
 }
 
-// decodeNextFrameAhead decodes one more frame behind the queued frames.
+// decodeNextFrameAhead decodes the frame that follows the last queued frame.
 func (h *connDirection) decodeNextFrameAhead() bool {
 	last := &h.frameQueue[len(h.frameQueue)-1]
 	if !last.isFullyReceived {
@@ -83,8 +83,9 @@ func (h *connDirection) mustWithholdEvent(e *frame.Event) bool {
 	return x != nil && x.isReplyWithheld
 }
 
-// matchFaults numbers the events of a complete frame and fires the faults that match them. The order of the steps
-// matters. First a fault blocks its links, then the held frame is reported, and then the fault is reported.
+// matchFaults assigns request numbers to the events of a complete frame, and fires the faults that match these
+// events. The order of the steps matters. First a fault blocks its links, then the held frame is reported, and
+// then the fault is reported.
 func (h *connDirection) matchFaults(w *queuedFrame) {
 	c := h.conn
 	w.isFullyReceived = true
@@ -138,8 +139,8 @@ func (h *connDirection) reportForwarded(w *queuedFrame) (fires []*armedFault) {
 	return fires
 }
 
-// discardBuffer drops the buffered bytes. It still decodes the server's replies, because a commit takes effect even if
-// the client never receives the reply.
+// discardBuffer drops the buffered bytes. The server's replies in these bytes are still decoded, because a commit
+// takes effect even if the client never receives the reply.
 func (h *connDirection) discardBuffer() {
 	c := h.conn
 	for i := range h.frameQueue {

@@ -2,8 +2,8 @@ package wire
 
 import "github.com/outboxtest/outboxtest/faults"
 
-// NextHold holds back the next request with a given label on a link. Workloads use it to make two transactions run
-// concurrently. It does not count as a fault of the scenario.
+// NextHold holds back the next request with a given label on a link. Workloads use such a hold to make two
+// transactions run concurrently. The hold does not count as a fault of the scenario.
 type NextHold struct {
 	board      *Board
 	fault      *armedFault
@@ -11,7 +11,7 @@ type NextHold struct {
 }
 
 // HoldNext holds back one request with the given label on the link until Release is called. The parameter skip is
-// the number of such requests to let through first. Other connections of the link keep working. Call HoldNext only
+// the number of such requests to let through first. Other connections of the link keep working. Call this method only
 // when no request with this label is in progress.
 func (b *Board) HoldNext(name faults.Link, label string, skip int) *NextHold {
 	b.mu.Lock()
@@ -27,7 +27,7 @@ func (b *Board) HoldNext(name faults.Link, label string, skip int) *NextHold {
 	return h
 }
 
-// Held returns a channel that is closed when the request is at the proxy.
+// Held returns a channel that is closed when the proxy starts to hold back the request.
 func (h *NextHold) Held() <-chan struct{} { return h.heldSignal }
 
 // Release lets the held request continue, or cancels the hold if no request came. A second call does nothing.

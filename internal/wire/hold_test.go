@@ -244,7 +244,7 @@ func TestLinger(t *testing.T) {
 	s.until("the update", func() bool { return slices.Contains(s.got, "update|silent") })
 	c.send("insert")
 	tr.wait()
-	c.c.Close() // the process dies: its sockets close before Sever
+	c.c.Close() // the process dies: its sockets close before CloseKilledInstanceConns
 	quiet.c.Close()
 	tr.left(relay0)
 	tr.Sever(relay0.Instance, true)

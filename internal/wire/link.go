@@ -16,11 +16,11 @@ import (
 // link.
 type Protocol func() frame.Conversation
 
-// instance is the proxy-side state of one process under test. Board.mu guards it.
+// instance holds what the proxies know about one process under test. Board.mu guards all its fields.
 type instance struct {
 	links            []*link
-	pendingKillCount int // kills that fired and were not followed by Sever yet
-	activePauseCount int // pauses that were not healed
+	pendingKillCount int // the number of kill faults that have fired and still wait for a call of [Board.CloseKilledInstanceConns]
+	activePauseCount int // the number of pause faults in effect
 }
 
 // link holds the proxy and the connections between one instance and one server. Board.mu guards all fields except
@@ -34,11 +34,11 @@ type link struct {
 	counters linkAndRoleCounters
 
 	conns                  map[*conn]struct{}
-	connBeingAccepted      *conn // accepted, and waiting for its second direction
-	activeHangCount        int   // hangs that were not healed
-	pendingCutsAndSilences int   // cuts and silences that have fired and are not complete yet
+	connBeingAccepted      *conn // a new connection for which Toxiproxy has started only one direction so far
+	activeHangCount        int   // the number of hang faults in effect
+	pendingCutsAndSilences int   // the number of cut and silence faults that have fired but not yet taken full effect
 	activeOutageCount      int   // outages in progress, during which new connections are closed
-	undecodableConnCount   int   // connections that turned opaque so far
+	undecodableConnCount   int   // the number of connections that the codec has failed to decode so far
 	backendIDs             []uint64
 }
 

@@ -64,8 +64,9 @@ func (net linkRegistry) countersOf(name faults.Link) (s labelCounters, opaque in
 	return s, opaque, known
 }
 
-// countFinalizedRequests returns how many requests with the label of p have a final number. It leaves out open requests that
-// may still turn out to be idle, because an idle request is renumbered.
+// countFinalizedRequests returns how many requests with the label of p have a number that can no longer change. An
+// unanswered request that may turn out to be an idle poll is not counted, because idle polls are numbered
+// separately.
 func (net linkRegistry) countFinalizedRequests(p faults.Point) int {
 	s, _, known := net.countersOf(p.Link)
 	if !known {

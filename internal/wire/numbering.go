@@ -11,7 +11,7 @@ import (
 type requestCounter struct {
 	highestNumber  int   // the highest number in use
 	freeNumbers    []int // released numbers below highestNumber, in ascending order
-	completedCount int   // completed exchanges; counted for links only
+	completedCount int   // the number of completed requests; only the counters of a link maintain it
 }
 
 // usedNumberCount returns how many numbers are in use.
@@ -58,8 +58,8 @@ func (s labelCounters) counterFor(label string) *requestCounter {
 	return c
 }
 
-// requestNumber holds the two numbers of a request. One counts the requests on its own link, and the other counts the
-// requests of all replicas of its role.
+// requestNumber holds the two sequence numbers of a request. The first number counts the requests on one link. The
+// second number counts the requests of all replicas of the role.
 type requestNumber struct{ onLink, acrossReplicas int }
 
 // linkAndRoleCounters counts exchanges for a link and for its role at the same time.
@@ -90,12 +90,13 @@ type exchange struct {
 	// isReplyWithheld is true if a fault may fire when the reply arrives. The proxy then forwards no part of the reply
 	// until it has received the whole reply.
 	isReplyWithheld bool
-	// isRequestHeld is true while the request waits at the proxy. During the wait, no message from the server can be the
-	// reply to this request. Such a message can still arrive, for example when the server aborts a transaction.
+	// isRequestHeld is true while the proxy holds back the request. The server has not seen the request yet, so a
+	// message from the server cannot be its reply. The server may still send a message during this time, for
+	// example when it aborts a transaction.
 	isRequestHeld bool
 }
 
-// numbering gives the exchanges of one connection their labels and numbers.
+// numbering assigns labels and sequence numbers to the requests of one connection.
 type numbering struct {
 	linkAndRoleCounters
 	// beginOfOpenTransaction is the BEGIN request of the open transaction. It becomes nil when the transaction does any work.

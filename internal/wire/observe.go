@@ -5,17 +5,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// These constants are the values of [Observation.What].
+// These constants are the values of [Observation.Kind].
 const (
 	Open     = "open"     // a connection was accepted
-	Close    = "close"    // a connection ended; a lingering connection ends when its server side is closed
+	Close    = "close"    // a connection ended; if the server's side is kept open after a kill, the connection ends when that side is closed
 	Request  = "request"  // a request goes to the server
 	Reply    = "reply"    // a reply goes to the client
 	OneWay   = "one-way"  // a message that gets no reply goes to the server
 	Push     = "push"     // a message that the server sends without a request goes to the client
-	Held     = "held"     // a request, a one-way message or a push is kept at the proxy
-	Released = "released" // a held message continues; the next observation shows it passing
-	Dropped  = "dropped"  // a held message will never arrive
+	Held     = "held"     // the proxy holds back a request, a one-way message or a push
+	Released = "released" // the proxy stops holding a message; the next observation shows that the message is forwarded
+	Dropped  = "dropped"  // the proxy discards a held message, so the message never arrives
 	Answered = "answered" // the server replied and the reply is withheld
 	Opaque   = "opaque"   // the codec cannot read this connection any more; the event's error says why
 )
@@ -29,9 +29,9 @@ type Observation struct {
 	What string
 	// Exchange is the number of the request within its connection. It is 0 for Open, Close and Opaque.
 	Exchange uint64
-	// Label is the short name of the request, with the suffix " idle" if the request read and changed nothing. N
+	// Label is the short name of the request, with the suffix " idle" if the request read and changed nothing. RequestNumber
 	// is the number of the request among those with the same label on the link. Often only the reply shows that a
-	// request was idle. Such a request is first reported without the suffix and with a temporary N.
+	// request was idle. Such a request is first reported without the suffix and with a temporary number.
 	Label string
 	N     int
 	Event frame.Event
@@ -41,11 +41,11 @@ type Observation struct {
 type Firing struct {
 	Index int
 	Fault faults.Fault
-	// Instance and Link are what the fault acts on. For a kill, Link is the link whose request triggered the
-	// fault, if there is one.
+	// Instance and Link identify the process and the link that the fault acts on. For a kill, Link is the link
+	// whose request triggered the fault, if there is one.
 	Instance faults.Instance
 	Link     faults.Link
-	// Conn, Label and N identify the request at which the fault fired. They are zero for a time-based fault.
+	// ConnID, Label and RequestNumber identify the request at which the fault fired. They are zero for a time-based fault.
 	Conn  int
 	Label string
 	N     int
@@ -53,7 +53,7 @@ type Firing struct {
 	UnawareClientConnCount int
 }
 
-// notifyObserver passes one observation to Options.Observe. The caller must hold Board.mu.
+// notifyObserver passes one observation to Options.OnObservation. The caller must hold Board.mu.
 func (c *conn) notifyObserver(what string, m *numberedEvent) {
 	b := c.board
 	b.notifyChange()

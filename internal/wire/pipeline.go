@@ -23,8 +23,8 @@ type postponedFault struct {
 	request *exchange
 }
 
-// postponeForEarlierReplies reports whether a fault that breaks connections must wait for the replies to earlier requests. If so,
-// postpone starts a timer that fires the fault later.
+// postponeForEarlierReplies reports whether a fault that breaks connections must wait for the replies to earlier
+// requests. If so, the method starts a timer that fires the fault later.
 func (f *armedFault) postponeForEarlierReplies(c *conn, m *numberedEvent) bool {
 	if !f.fault.Do.Traits().BreaksConnections || f.fault.Keeps() || f.fault.On.Role != "" || m.event.Kind != frame.Request || !c.hasEarlierRequests(m.exchange) {
 		return false

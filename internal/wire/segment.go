@@ -4,9 +4,10 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// ArmNextSegment schedules the faults for the next segment of the trial. Their request numbers are relative, so #1 means the
-// first matching request from now on. An open request that may still turn out to be idle also counts as a new
-// request. Observations keep their absolute numbers.
+// ArmNextSegment schedules the faults for the next segment of the trial. The request numbers in these faults are
+// relative, so #1 means the first matching request from now on. A request that is still unanswered, and may turn
+// out to be an idle poll, also counts as a new request. An [Observation] still has the request number that is
+// counted from the start of the trial.
 //
 // The indexes of the new faults follow the indexes of the earlier faults. An earlier fault that has not fired is
 // cancelled.

@@ -41,8 +41,8 @@ func (l *link) silenceOpenConns() silencedConns {
 		return s
 	}
 	if err := dropAllPacketsAt(l.proxy.Listen); err != nil {
-		// Without the packet filter our kernel answers the client's keepalives, so even a correct client could not
-		// notice the silence.
+		// Without the packet filter, this machine's kernel answers the client's TCP keepalives. Even a correct
+		// client then cannot notice that the connection is dead.
 		l.board.options.Log.Warn("a silence is only a short one here", "link", l.name.String(), "error", err)
 		s.connsWithoutHeartbeat = nil
 	}

@@ -14,10 +14,10 @@ type State string
 
 // A scheduled fault is in one of these states.
 const (
-	StateArmed    State = "armed"    // it may still fire
-	StateFired    State = "fired"    // it fired
+	StateArmed    State = "armed"    // the fault may still fire
+	StateFired    State = "fired"    // the fault has fired
 	StateReleased State = "released" // a hold fired, and has released its request
-	StateHealed   State = "healed"   // a lasting fault fired, and has been ended
+	StateHealed   State = "healed"   // a fault with a lasting effect has fired, and that effect has ended
 	StateDisarmed State = "disarmed" // the fault was cancelled before it could fire
 )
 
@@ -98,7 +98,7 @@ func formatOccurrenceCount(n int) string {
 	return fmt.Sprintf("%d times", n)
 }
 
-// String lists the labels with how often each was seen.
+// String lists each label together with the number of requests that had that label.
 func (s labelCounters) String() string {
 	var all []string
 	for label, c := range s {
@@ -116,7 +116,8 @@ func (s labelCounters) String() string {
 // LinkState is a snapshot of a link's connections and request counts.
 type LinkState struct {
 	// Readable is the number of open connections that the codec can decode, and Opaque is the number that it
-	// cannot decode. Both exclude cancel requests, closing connections, and connections of killed processes.
+	// cannot decode. Neither number includes cancel requests, connections that are closing, or connections of
+	// killed processes.
 	Readable, Opaque int
 	// InFlightRequestCount is the number of requests whose reply has not been forwarded yet. It includes requests that the
 	// proxy holds back.

@@ -42,14 +42,14 @@ type pendingWrite struct {
 	// chunk after the bytes to learn when they have been written.
 	faultsToReport  []*armedFault
 	flushRequested  bool
-	closeAfterWrite bool // the destination is closed afterwards
-	isBufferFull    bool // the forwarding goroutine must not read from its source
-	// isLastBuffered is true if no more bytes are buffered after this delivery. The forwarding goroutine can then sleep
+	closeAfterWrite bool // the receiver's side is closed after the write
+	isBufferFull    bool // the forwarding goroutine must not read from the sender
+	// isLastBuffered is true if the buffer is empty after this write. The forwarding goroutine can then sleep
 	// until it is woken or new bytes arrive.
 	isLastBuffered bool
 }
 
-// nextChunk returns the next chunk to write, or nil when the delivery is complete.
+// nextChunk returns the next chunk to write, or nil when everything has been written.
 func (d *pendingWrite) nextChunk() *stream.StreamChunk {
 	switch {
 	case d.chunk != nil:
@@ -64,7 +64,7 @@ func (d *pendingWrite) nextChunk() *stream.StreamChunk {
 	return d.chunk
 }
 
-// reuseInputChunk forwards the incoming chunk itself if all of its bytes pass.
+// reuseInputChunk uses the incoming chunk as the outgoing chunk if all of its bytes are forwarded.
 func (d *pendingWrite) reuseInputChunk(c *stream.StreamChunk) {
 	if len(d.bytes) > 0 && len(d.bytes) == len(c.Data) && &d.bytes[0] == &c.Data[0] {
 		d.chunk, d.bytes = c, nil
@@ -95,7 +95,7 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 		if !sent {
 			select {
 			case <-stub.Interrupt:
-				return // Toxiproxy calls run again for the same direction
+				return // Toxiproxy calls Pipe again for the same direction
 			case output <- chunk:
 				sent = true
 			case arrived = <-source:
@@ -140,8 +140,8 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 	}
 }
 
-// tryWrite writes the chunk if the writer is ready, which is the usual case and cheaper than a select with many
-// cases. It returns false if there is no chunk or the writer is busy.
+// tryWrite writes the chunk if the writer is ready, and returns false if there is no chunk or the writer is busy.
+// The writer is usually ready, and this attempt is faster than a select with many cases.
 func tryWrite(output chan<- *stream.StreamChunk, chunk *stream.StreamChunk) bool {
 	select {
 	case output <- chunk:

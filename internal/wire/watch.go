@@ -25,7 +25,8 @@ func newTriggerIndex() triggerIndex {
 	return triggerIndex{map[string][]*watch{}, map[string][]replyTrigger{}}
 }
 
-// triggersOfFault returns the points in the fields At, Until and Drop of a fault, each with its purpose.
+// triggersOfFault returns the points in a fault's fields At, Until and Drop. Each result also says whether its
+// point fires the fault, releases a hold or drops a message.
 func triggersOfFault(f faults.Fault) (ws []watch) {
 	add := func(u triggerPurpose, p faults.Point) {
 		if p.N == 0 {
@@ -77,9 +78,9 @@ func (l triggerIndex) mayFireOnReply(c *conn, x *exchange) bool {
 	return false
 }
 
-// fireMatchingFaults fires or releases the faults whose point matches the event m at the given moment. The first result lists
-// the faults that fired, which the caller must announce. The second result lists the faults that hold back the
-// event's frame.
+// fireMatchingFaults fires or releases the faults whose point matches the event m at the given moment. The first
+// result lists the faults that fired, which the caller must report. The second result lists the faults that hold
+// back the event's frame.
 func (l triggerIndex) fireMatchingFaults(c *conn, m *numberedEvent, moment faults.Moment) (fires, holders []*armedFault) {
 	for _, w := range l.byLabel[m.label] {
 		if w.point.Moment != moment || !w.matches(c.link.name, m.number) {
@@ -117,12 +118,12 @@ func (l triggerIndex) fireMatchingFaults(c *conn, m *numberedEvent, moment fault
 type triggerPurpose uint8
 
 const (
-	purposeFire    triggerPurpose = iota // the fault fires there
-	purposeRelease                       // a hold is released there
-	purposeDrop                          // the message is kept back, for the fault to drop
+	purposeFire    triggerPurpose = iota // the fault fires at this point
+	purposeRelease                       // a hold is released at this point
+	purposeDrop                          // the proxy holds back the message at this point, and the fault later drops it
 )
 
-// watch is a point that a scheduled fault waits for.
+// watch is a request stage (a [faults.Point]) that a scheduled fault waits for.
 type watch struct {
 	fault   *armedFault
 	purpose triggerPurpose

@@ -5,15 +5,15 @@ import "github.com/outboxtest/outboxtest/internal/wire/frame"
 const (
 	// maxChannels is the maximum number of open channels. RabbitMQ allows 2047 by default.
 	maxChannels = 1 << 12
-	// maxDeliveryRuns is the maximum number of deliveryRun entries that a channel remembers.
+	// maxDeliveryRuns is the maximum number of deliveryTagRange entries that a channel remembers.
 	maxDeliveryRuns = 256
 )
 
-// channel is the state of one AMQP channel. Number 0 is the connection itself.
+// channel is the state of one AMQP channel. In AMQP, channel 0 stands for the whole connection.
 type channel struct {
 	number             uint16
 	incompleteMessages [2]incompleteMessage // the incomplete message of each direction
-	closedByServer     bool                 // the server has closed it, and ignores everything until the client's close-ok
+	closedByServer     bool                 // the server has closed the channel, and ignores everything until the client's close-ok
 	// hasConfirmsEnabled is true after the client has sent confirm.select. publishCount is the number of publishes after
 	// confirm.select, which equals the delivery tag of the latest publish.
 	hasConfirmsEnabled bool
@@ -30,8 +30,8 @@ func (ch *channel) waitsForReply(m method) func(*pendingRequest) bool {
 	return func(p *pendingRequest) bool { return p.channel == ch.number && p.replyMethod == m }
 }
 
-// deliveryRun is a series of consecutive deliveries to one consumer. An ack carries only a delivery tag, so the
-// codec looks up the tag in these series to find the consumer.
+// deliveryRun is a series of consecutive deliveries to one consumer. An ack carries only a delivery tag. To find
+// the consumer of an ack, the codec looks for the series that contains this tag.
 type deliveryRun struct {
 	firstTag uint64
 	consumer string

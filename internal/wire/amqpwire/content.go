@@ -10,23 +10,23 @@ const (
 	// maxBufferedBodyBytes is the maximum total size of the buffered incomplete messages of all channels. The codec buffers
 	// at most [frame.MaxRead] bytes of each message.
 	maxBufferedBodyBytes = 16 * frame.MaxRead
-	// maxFingerprintBytes is how many bytes of the body go into a message's fingerprint.
+	// maxFingerprintBytes is how many bytes of the body go into the hash that identifies a message.
 	maxFingerprintBytes = 4096
 )
 
 // incompleteMessage is a message of which some frames are still missing.
 type incompleteMessage struct {
-	method          method // the method that began the message
+	method          method // the AMQP method in the message's first frame
 	message         *frame.Message
 	isMandatory     bool
-	returnReason    string // why the broker returned the message
-	hasHeader       bool   // the header has passed
-	bodyBytesLeft   uint64 // bytes of the body that have not passed yet
+	returnReason    string // why the broker sent the message back to the publisher
+	hasHeader       bool   // the header frame has been read
+	bodyBytesLeft   uint64 // the number of body bytes that have not been read yet
 	isBodyTruncated bool   // the rest of the body is not kept
 }
 
-// messageTo returns an empty message addressed to a RabbitMQ exchange. For the default exchange, the routing key
-// is the queue name and becomes the message's subject.
+// messageTo creates an empty message that is addressed to a RabbitMQ exchange. For the default exchange, the
+// routing key is the queue name and becomes the message's subject.
 func messageTo(exchange, key string) *frame.Message {
 	if exchange == "" {
 		return &frame.Message{Subject: key}
@@ -108,8 +108,8 @@ func (c *Conversation) finishIfComplete(ch *channel, dir frame.Direction) {
 	}
 }
 
-// addPartEvent adds the event for a frame that does not complete its message. If the frame answers a basic.get, the
-// event carries the number of that request. The proxy can then withhold the whole answer.
+// addPartEvent adds the event for a frame that is not the last frame of its message. If the frame answers a
+// basic.get, the event carries the number of that request. The proxy can then withhold the whole answer.
 func (c *Conversation) addPartEvent(ch *channel, m method) {
 	e := frame.Event{Kind: frame.Part}
 	if m == basicGetOk {
@@ -120,8 +120,8 @@ func (c *Conversation) addPartEvent(ch *channel, m method) {
 	c.events.Add(e)
 }
 
-// matchReturnToPublish finds the publish that a returned message belongs to. If several publishes are identical, it picks
-// the oldest, because the broker returns messages in order.
+// matchReturnToPublish finds the publish whose message the broker has sent back with basic.return. If several
+// publishes are identical, the oldest one is chosen, because the broker sends messages back in order.
 func (c *Conversation) matchReturnToPublish(ch *channel, x incompleteMessage) {
 	mark := c.fingerprint(x.message)
 	p := c.pendingRequests.find(func(p *pendingRequest) bool {
@@ -132,7 +132,8 @@ func (c *Conversation) matchReturnToPublish(ch *channel, x incompleteMessage) {
 	}
 }
 
-// fingerprint returns a hash of a mandatory message's destination and the start of its body.
+// fingerprint returns a hash of a message's destination and the start of its body. The codec uses the hash for
+// messages that were published with the mandatory flag.
 func (c *Conversation) fingerprint(m *frame.Message) uint64 {
 	var h maphash.Hash
 	h.SetSeed(c.fingerprintSeed)

@@ -17,7 +17,7 @@ type Conversation struct {
 	// transactionCount is the number of transactions that have begun on all channels together.
 	transactionCount int
 	bufferedBytes    int          // buffered bytes of incomplete messages
-	fingerprintSeed  maphash.Seed // for the fingerprints of mandatory messages
+	fingerprintSeed  maphash.Seed // the hash seed for [Conversation.hashMessage]
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
@@ -100,8 +100,8 @@ func (c *Conversation) readProtocolHeader(dir frame.Direction, f []byte) {
 	c.endExchanges("the server speaks AMQP "+formatProtocolVersion(f), 0, func(*pendingRequest) bool { return true })
 }
 
-// endExchanges adds a reply event for every pending request that matches the filter. The reply carries text as its
-// error, unless m is the reply method that the request expected.
+// endExchanges adds a reply event for every pending request that matches the filter. If m is not the AMQP method
+// that a request expected as its reply, the parameter text becomes the event's error.
 func (c *Conversation) endExchanges(text string, m method, fits func(*pendingRequest) bool) {
 	for {
 		p, found := c.pendingRequests.removeFirstMatch(fits)

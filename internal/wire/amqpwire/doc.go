@@ -6,9 +6,9 @@
 //
 //   - "connect" covers the handshake, from the client's protocol header to connection.open-ok.
 //   - "publish" is a published message. On a channel with confirms, the broker's ack or nack is its reply. Without
-//     confirms, or inside an AMQP transaction, a publish has no reply. If the broker returns a mandatory message,
-//     the publish counts as failed, even though the broker confirms it. A publish inside a transaction carries the
-//     transaction's number, and so does the final tx.commit or tx.rollback.
+//     confirms, or inside an AMQP transaction, a publish has no reply. If the broker sends a mandatory message back
+//     to the publisher, the publish counts as failed, even though the broker confirms it. A publish inside a
+//     transaction carries the transaction's number, and so does the final tx.commit or tx.rollback.
 //   - "deliver" and "return" are messages that the server sends without a request.
 //   - "get" is a basic.get request together with the message that it returns.
 //   - "ack", "nack" and "reject" have no reply. Their events name the consumer that received the delivery.
@@ -23,7 +23,8 @@
 //   - A client first sends "AMQP" and four version bytes. A server that does not support that version sends its own
 //     version and closes the connection.
 //   - After confirm.select, the broker numbers the publishes of a channel from 1. One confirm can cover all
-//     publishes up to a number. The broker confirms a returned message after it has returned the message.
+//     publishes up to a number. If the broker sends a message back to the publisher, the confirm for that message
+//     comes afterwards.
 //   - The method tx.select starts a transaction on its channel. Each commit or rollback starts the next
 //     transaction. The messages of a transaction reach no queue before tx.commit.
 //   - The broker numbers the deliveries of a channel from 1, and calls these numbers delivery tags. An ack

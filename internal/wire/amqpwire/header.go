@@ -14,8 +14,8 @@ const (
 	maxTableDepth  = 8
 )
 
-// decodeHeaders returns the properties and the headers of a message as text. If a property and a header have the same
-// name, the header wins. Malformed input gives no headers.
+// decodeHeaders returns the properties and the headers of a message as text. If a property and a header have the
+// same name, the header's value is used. For malformed input, the result is empty.
 func decodeHeaders(a arguments) map[string][]string {
 	names := [...]string{"content-type", "content-encoding", "headers", "delivery-mode", "priority", "correlation-id",
 		"reply-to", "expiration", "message-id", "timestamp", "type", "user-id", "app-id", "cluster-id"}

@@ -50,7 +50,7 @@ type methodSpec struct {
 // specOfMethod returns the label of m and the method that answers m. The label is empty if the server does not answer m,
 // or if m is only one step of a longer request such as the handshake.
 func specOfMethod(m method) methodSpec {
-	const ticket = 2 // the length of the unused access ticket, which remains from version 0-8
+	const ticket = 2 // the length of the unused field "access ticket", which is left over from AMQP 0-8
 	ok := m + 1
 	switch m {
 	case connectionClose:
@@ -103,7 +103,7 @@ func specOfMethod(m method) methodSpec {
 	return methodSpec{}
 }
 
-// wantsNoAnswer reports whether the client has asked for no answer.
+// wantsNoAnswer reports whether the client has set the no-wait flag, which tells the server not to answer.
 func (c methodSpec) wantsNoAnswer(a *arguments) bool {
 	if c.noWaitMask == 0 {
 		return false

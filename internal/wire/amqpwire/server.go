@@ -54,7 +54,7 @@ func (c *Conversation) beginServerMessage(ch *channel, m method, a *arguments) {
 			consumer = a.ShortString()
 		}
 		tag = ch.connectionWideTag(a.ReadUint(8))
-		a.ReadBytes(1) // redelivered
+		a.ReadBytes(1) // skip the flag "redelivered"
 	}
 	exchange, key := a.ShortString(), a.ShortString()
 	x.message = messageTo(exchange, key)
@@ -63,7 +63,8 @@ func (c *Conversation) beginServerMessage(ch *channel, m method, a *arguments) {
 	c.addPartEvent(ch, m)
 }
 
-// readConfirm handles the broker's ack or nack for one publish, or for all unconfirmed publishes up to that one.
+// readConfirm handles the broker's ack or nack for the publish with the given tag. If multiple is true, the ack or
+// nack also covers all earlier unconfirmed publishes.
 func (c *Conversation) readConfirm(ch *channel, good bool, tag uint64, multiple bool) {
 	fits := func(p *pendingRequest) bool {
 		return p.channel == ch.number && p.replyMethod == basicAck && (p.deliveryTag == tag || multiple && (p.deliveryTag < tag || tag == 0))

@@ -17,14 +17,15 @@ const (
 )
 
 const (
-	// framePrefixLength is the length of the type, channel and size before a payload.
+	// framePrefixLength is the total length of the three fields before a payload: type, channel and size.
 	framePrefixLength = 7
 	// frameEnd is the byte after a payload.
 	frameEnd = 0xCE
 	// maxPayloadBytes is the size of the largest message that RabbitMQ accepts. Without a frame-max limit, one frame
 	// can hold a whole message.
 	maxPayloadBytes = 512 << 20
-	// protocolHeaderLength is the length of a protocol header: AMQP and four numbers.
+	// protocolHeaderLength is the length of a protocol header, which consists of the letters "AMQP" and four
+	// version bytes.
 	protocolHeaderLength = 8
 	// tlsHandshake is the first byte of a TLS record that carries a ClientHello.
 	tlsHandshake = 0x16

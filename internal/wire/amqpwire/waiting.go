@@ -6,23 +6,24 @@ import "slices"
 // oldest request and ignores its reply.
 const maxPendingRequests = 1 << 14
 
-// pendingRequest is an exchange that waits for its answer.
+// pendingRequest is a request that waits for its reply.
 type pendingRequest struct {
 	exchangeID  uint64
 	label       string
 	channel     uint16
-	replyMethod method // the method that ends the exchange; for a publish, basic.ack stands for basic.nack too
+	replyMethod method // the AMQP method that answers the request; for a publish, the value basic.ack also matches basic.nack
 	// storesMessages is true if a successful answer means that the broker has stored messages.
 	storesMessages bool
 	// transactionID is the transaction that the request ends, if any.
 	transactionID string
-	// These fields are set only for a publish. returnReason is set if the broker returned the message.
+	// These fields are set only for a publish. returnReason is set if the broker sent the message back to the
+	// publisher.
 	deliveryTag  uint64
 	fingerprint  uint64
 	returnReason string
 }
 
-// pendingList holds exchanges in the order of their requests.
+// pendingList holds the unanswered requests in the order in which they were sent.
 type pendingList struct{ requests []pendingRequest }
 
 func (w *pendingList) add(p pendingRequest) {
@@ -32,7 +33,7 @@ func (w *pendingList) add(p pendingRequest) {
 	w.requests = append(w.requests, p)
 }
 
-// find returns the first exchange that matches the filter, or nil.
+// find returns the first request that matches the filter, or nil.
 func (w *pendingList) find(fits func(*pendingRequest) bool) *pendingRequest {
 	if i := w.indexOfFirstMatch(fits); i >= 0 {
 		return &w.requests[i]
@@ -40,7 +41,7 @@ func (w *pendingList) find(fits func(*pendingRequest) bool) *pendingRequest {
 	return nil
 }
 
-// removeFirstMatch removes and returns the first exchange that matches the filter.
+// removeFirstMatch removes and returns the first request that matches the filter.
 func (w *pendingList) removeFirstMatch(fits func(*pendingRequest) bool) (p pendingRequest, found bool) {
 	i := w.indexOfFirstMatch(fits)
 	if i < 0 {

@@ -5,10 +5,10 @@ package frame
 type Batch struct {
 	// ID is the id that the client gave to the batch.
 	ID string
-	// First and Last are message numbers within the batch. On a publish, both are the number of that message. On a
-	// successful reply, they are the range of stored messages. On an error reply, they are the range of rejected
-	// messages.
+	// First and Last are message numbers within the batch. On a publish, both fields hold the number of the
+	// published message. On a successful reply, the fields give the range of stored messages. On an error reply,
+	// the fields give the range of rejected messages.
 	First, Last uint64
-	// Key is the id by which the broker recognizes a duplicate of a publish.
+	// Key is the id that the broker uses to detect a duplicate publish.
 	Key string
 }

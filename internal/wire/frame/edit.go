@@ -6,7 +6,7 @@ import "bytes"
 // arrived to decide whether they must change. The zero value is ready to use.
 type StreamEditor struct {
 	buffer      []byte
-	bytesToSkip int // the number of upcoming bytes that may pass without another check
+	bytesToSkip int // the number of upcoming bytes that are forwarded without being checked
 }
 
 // Edit takes the bytes that have arrived and returns the bytes to forward. If nothing changes, it returns p or a
@@ -21,8 +21,8 @@ func (e *StreamEditor) Edit(p []byte, next func(p []byte) (n int, changed []byte
 	if own {
 		in, e.buffer = append(e.buffer, p...), nil
 	}
-	// out holds the stream up to the last replacement. The variable from is the offset of the unchanged bytes
-	// after it.
+	// The variable out holds the output up to the end of the last replacement. The variable from is the offset of
+	// the first input byte after that replacement.
 	var out []byte
 	from, at := 0, 0
 	for at < len(in) {

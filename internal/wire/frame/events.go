@@ -11,8 +11,8 @@ type EventBuffer struct {
 	reusableSlices [2][]Event
 }
 
-// Collect calls read and returns the events that read added. If read added no event, Collect returns one event of
-// the kind [Part].
+// Collect calls the function read and returns the events that this function added to the buffer. If the function
+// added no event, Collect returns one event of the kind [Part].
 func (t *EventBuffer) Collect(dir Direction, read func() error) ([]Event, error) {
 	clear(t.reusableSlices[dir])
 	t.Events = t.reusableSlices[dir][:0]

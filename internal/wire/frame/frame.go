@@ -27,7 +27,7 @@ type Conversation interface {
 	Read(dir Direction, f []byte) ([]Event, error)
 }
 
-// Heartbeater is a codec that knows whether its client detects a dead connection without help.
+// Heartbeater is a codec that knows whether its client can detect a dead connection by itself.
 type Heartbeater interface {
 	// Heartbeats reports whether the client notices a silent connection, by the protocol's heartbeats or timeouts.
 	Heartbeats() bool
@@ -41,8 +41,8 @@ type Kind uint8
 
 // Every [Event] has one of these kinds.
 const (
-	// Part is a frame that neither starts nor ends an exchange, such as Parse, DataRow or PING. It belongs to an
-	// exchange if Exchange is not 0.
+	// Part is a frame that neither starts nor ends an exchange, such as Parse, DataRow or PING. If
+	// [Event.Exchange] is not 0, the frame belongs to the exchange with that number.
 	Part Kind = iota
 	// Request starts an exchange; a Reply with the same Exchange ends it.
 	Request
@@ -64,8 +64,9 @@ type Event struct {
 	// Label is the short name of the request, such as "publish". It is set on every kind of event except Part. It
 	// never has the suffix "idle", because the field Idle carries that information.
 	Label string
-	// Idle is true on a Reply if the statement touched and read no row, or read the same rows as an
-	// earlier request. It is true on the Request of a commit or rollback if the transaction had only idle statements.
+	// Idle is true on a Reply if the statement neither changed nor read a row, or read the same rows as an earlier
+	// request. Idle is also true on the Request of a commit or rollback if the transaction had only idle
+	// statements.
 	Idle bool
 	// SameResultAsExchange is the number of the latest earlier request on this connection that was identical and returned
 	// identical rows. It is set only on an idle Reply that has rows. It is not set if this connection saw a change
@@ -84,8 +85,9 @@ type Event struct {
 	// Transaction is the client's id for a broker transaction. It is set on a publish inside the transaction, and
 	// on the request that ends the transaction.
 	Transaction string
-	// StoredMessageID is the id that the broker gave to a published message. It is set on the Reply if the broker reports
-	// no position in its log. For a duplicate, the broker returns the id of the original message.
+	// StoredMessageID is the id that the broker gave to a published message. The field is set on the Reply if the
+	// broker does not report the message's offset or sequence number. For a duplicate, the broker returns the id
+	// of the original message.
 	StoredMessageID string
 	// ChangedRows is true on a Reply if the request changed rows.
 	ChangedRows bool
@@ -118,30 +120,30 @@ type Message struct {
 	// Delay is how long the broker should wait before it redelivers a message that the consumer rejected.
 	Delay   time.Duration
 	Subject string
-	// Key is the partition key or routing key, if the broker has one apart from the subject.
+	// Key is the partition key or routing key, if the broker has such a key in addition to the subject.
 	Key    string
 	Reply  string
 	Header map[string][]string
 	Data   []byte
 	// Sequence is the message's position in the broker's log, or 0 if the frame does not carry it.
 	Sequence uint64
-	// Tag is a number that identifies a delivery within its connection. It is used for brokers that report no
-	// position in their log. The consumer's ack has the same tag.
+	// Tag is a number that identifies a delivery within its connection. The tag is used for brokers that do not
+	// report the message's position in the broker's log. The consumer's ack has the same tag.
 	Tag uint64
 	// Consumer is the consumer's name at the broker, if the delivery includes it.
 	Consumer string
 }
 
-// Member identifies a client in its consumer group. When the client dies, the broker keeps its membership for a
-// while.
+// Member identifies a client in its consumer group. After the client dies, the broker still treats the client as a
+// member for a while.
 type Member struct{ Group, ID string }
 
 // Fetch says where a client starts reading from a broker that has partitions and offsets.
 type Fetch struct {
 	// Consumer is the consumer's name at the broker, or empty if the name is unknown.
 	Consumer string
-	// From lists the offsets at which the connection starts reading. A partition is listed when the connection
-	// reads it for the first time or seeks back in it.
+	// From lists the offsets at which the connection starts reading. A partition is listed when the client reads
+	// it for the first time on this connection, or goes back to an earlier offset.
 	From []Place
 }
 

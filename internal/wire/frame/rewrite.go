@@ -12,6 +12,7 @@ type Rewriter interface {
 	// result. Split and Read see only what Rewrite has returned. Rewrite never changes p and keeps no reference to
 	// it.
 	Rewrite(dir Direction, p []byte) []byte
-	// Rest returns the bytes that are still buffered when one side has closed: the start of an incomplete frame.
+	// Rest returns the bytes that are still buffered after the sender has closed the connection. These bytes are
+	// the start of an incomplete frame.
 	Rest(dir Direction) []byte
 }

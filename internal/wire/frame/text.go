@@ -6,10 +6,10 @@ import (
 	"unicode/utf8"
 )
 
-// MaxText is the longest server error text in an event, in bytes.
+// MaxText is the maximum length in bytes of a server's error text in an event.
 const MaxText = 400
 
-// OneLine makes s one printable line of valid UTF-8, of at most limit bytes.
+// OneLine converts s to a single printable line of valid UTF-8. The result has at most limit bytes.
 func OneLine(s string, limit int) string {
 	var b strings.Builder
 	b.Grow(min(len(s), limit))

@@ -18,7 +18,7 @@ type Conversation struct {
 	link             *Link
 	addressRewriter  addressRewriter
 	events           frame.EventBuffer
-	sawFirstRequest  bool // the first request has passed
+	sawFirstRequest  bool // the first request has been read
 	pendingRequests  pendingList
 	committedOffsets map[topicPartition]int64 // the offsets that the client has committed
 	lastFetchOffsets map[topicPartition]int64 // the offsets that the client last fetched from

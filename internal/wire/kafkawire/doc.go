@@ -28,8 +28,8 @@
 // becomes a [frame.Part] without a label.
 //
 // Each record becomes a [frame.Message] with the topic as its Subject and the record's key as its Key. Sequence is
-// not set, because Kafka has a separate sequence of offsets for each partition. Tag is a hash of the topic,
-// partition and offset, and the record's ack has the same Tag. Consumer is the consumer group.
+// not set, because Kafka has a separate sequence of offsets for each partition. DeliveryTag is a hash of the topic,
+// partition and offset, and the record's ack has the same DeliveryTag. Consumer is the consumer group.
 //
 // The codec does not decode records in frames longer than [frame.MaxRead] bytes, in share groups, or in formats
 // older than Kafka 0.11. A frame that has only such records produces one event without a message.

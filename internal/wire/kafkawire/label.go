@@ -12,7 +12,7 @@ const (
 	pullLabel    = "pull"
 	deliverLabel = "deliver"
 	ackLabel     = "ack"
-	// apiLabelPrefix begins the label of a request that only sets things up.
+	// apiLabelPrefix is the prefix of the labels of setup and admin requests.
 	apiLabelPrefix = "api "
 )
 

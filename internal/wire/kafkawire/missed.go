@@ -10,16 +10,16 @@ import (
 // maxMissingTopics limits how many missing topics a link remembers.
 const maxMissingTopics = 64
 
-// createsNoTopics reports whether a metadata request asks for topics without creating them, as a consumer does. Before
-// version 4 the broker always created them.
+// createsNoTopics reports whether a metadata request asks for topics without creating them, as a consumer does.
+// Before version 4 of this request, the broker always created missing topics.
 func createsNoTopics(r kmsg.Request) bool {
 	m, ok := r.(*kmsg.MetadataRequest)
 	return ok && m.Version >= 4 && !m.AllowAutoTopicCreation
 }
 
-// recordMissingTopics records the topics that a client asked for and that did not exist. librdkafka does not tell
-// its consumer group that it subscribes to a missing topic. It only asks for the topic again after five minutes.
-// So the metadata request is the only sign that the client will read the topic.
+// recordMissingTopics records the topics that a client asked for and that did not exist. The client library
+// librdkafka does not tell its consumer group that it subscribes to a missing topic. The library just asks for the
+// topic again five minutes later. So the metadata request is the only sign that the client will read the topic.
 func (l *Link) recordMissingTopics(decoded *kmsg.MetadataResponse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// topicPartition identifies a partition. A message gives its topic by name or by id.
+// topicPartition identifies a partition. A Kafka request or response identifies the topic either by name or by id.
 type topicPartition struct {
 	topic     string
 	topicID   [16]byte

@@ -23,8 +23,8 @@ const (
 	// maxDecompressedBytes limits the size of a decompressed batch.
 	maxDecompressedBytes = 8 * frame.MaxRead
 
-	// A record batch begins with an offset and the length of the rest. The byte that gives the format version is
-	// at the same offset in all versions.
+	// A record batch begins with two fields: its first Kafka offset, and the length of the remaining bytes. The
+	// byte that gives the format version has the same position in all versions.
 	batchPrefixLength      = 12
 	formatVersionOffset    = 16
 	supportedFormatVersion = 2
@@ -70,7 +70,7 @@ func (c *recordCollector) addBatches(topic string, partition int32, batches []by
 
 // decodeBatch decodes the records of a batch, and reports whether it could decode all of them.
 func (c *recordCollector) decodeBatch(topic string, partition int32, batch *kmsg.RecordBatch) bool {
-	// If a batch is too long or damaged, decompress still returns its beginning.
+	// If a batch is too long or damaged, decompress still returns the beginning of the batch.
 	records, err := decompress(batch.Records, batch.Attributes&compressionMask)
 	for len(records) > 0 {
 		length, n := kbin.Varint(records)

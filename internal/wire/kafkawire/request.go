@@ -76,7 +76,7 @@ const maxPendingRequests = 4096
 // pendingRequest is a request that waits for its response.
 type pendingRequest struct {
 	request
-	exchangeID uint64 // the first exchange that the response ends, or 0 for a Part
+	exchangeID uint64 // the first request number that the response answers, or 0 if the request has no label
 	label      string
 	// transactionalID is the transactional id of a produce request, or of a request that ends a transaction.
 	transactionalID string
@@ -109,7 +109,8 @@ func (w pendingList) find(correlation int32) (at int, found bool) {
 	return at, at >= 0
 }
 
-// dropUpTo removes an answered request and all earlier ones, which will never be answered.
+// dropUpTo removes an answered request and all earlier requests. The broker will never answer those earlier
+// requests.
 func (w *pendingList) dropUpTo(at int) { *w = slices.Delete(*w, 0, at+1) }
 
 // startsRawSASL reports whether the client will send SASL tokens without a Kafka header after this request.

@@ -18,7 +18,7 @@ const maxBufferedResponseBytes = 1 << 26
 // addressRewriter replaces the broker addresses in responses with the proxy's address. It processes the bytes of both
 // directions as they arrive, before [Conversation.Read] sees them.
 type addressRewriter struct {
-	// proxyHost and port are the address at which clients reach the proxy.
+	// proxyHost and proxyPort are the address at which clients reach the proxy.
 	proxyHost       string
 	proxyPort       int32
 	proxyAddressErr error // the proxy's address is invalid

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// sizeFieldLength is the length of the size in front of every message.
+	// sizeFieldLength is the length of the size field at the start of every message.
 	sizeFieldLength = 4
 	// maxMessageBytes is larger than any message that a broker accepts or sends by default. The defaults are 100 MiB for
 	// socket.request.max.bytes and 55 MiB for fetch.max.bytes.

@@ -10,8 +10,9 @@ import (
 // unsupportedVersion is the error code for an ApiVersions request in a version that the broker does not know.
 const unsupportedVersion = 35
 
-// limitVersions lowers the versions in the ApiVersions response f to the newest that the codec can decode. A newer
-// version could contain addresses that let the client bypass the proxy. The result is nil if nothing changes.
+// limitVersions lowers each API version in the ApiVersions response f to the newest version that the codec can
+// decode. Responses in a newer version could contain addresses that let the client bypass the proxy. The result is
+// nil if nothing changes.
 func limitVersions(q request, f []byte) []byte {
 	if len(f) < minResponseBytes+2 {
 		return nil

@@ -31,7 +31,8 @@ type jetStreamReply struct {
 	errorText string
 }
 
-// parseJetStreamReply parses a message with its status. A body that is not a JetStream response gives an empty answer.
+// parseJetStreamReply parses the body and the status of a server message. If the body is not a JetStream response,
+// the result is empty.
 func parseJetStreamReply(body []byte, status string) (a jetStreamReply) {
 	switch {
 	case status >= "400":

@@ -12,7 +12,7 @@ import (
 const (
 	fastBatchAppend = "1"
 	fastBatchCommit = "2"
-	fastBatchEnd    = "3" // commits, and is not stored itself
+	fastBatchEnd    = "3" // commits the batch; the server does not store this message
 	fastBatchPing   = "4"
 )
 
@@ -76,8 +76,8 @@ func assignBatch(e *frame.Event) (awaits string) {
 	return m.Reply
 }
 
-// readFastBatchAnswer decodes a server message about a JetStream fast batch. The server always answers only the
-// start and the commit of a batch. Any other message from the server becomes a [frame.Push] event.
+// readFastBatchAnswer decodes a server message about a JetStream fast batch. Only the first message and the commit
+// of a batch are certain to get a reply. Any other message from the server becomes a [frame.Push] event.
 func (c *Conversation) readFastBatchAnswer(s fastBatchSubject, m *frame.Message, status string) frame.Event {
 	a := parseJetStreamReply(m.Data, status)
 	p, found := c.pendingRequests.removeOldest(m.Subject)

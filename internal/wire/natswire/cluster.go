@@ -20,7 +20,7 @@ var _ frame.Rewriter = (*Conversation)(nil)
 // SetProxyAddress ignores the proxy's address, because a NATS client keeps the address that it was given.
 func (c *Conversation) SetProxyAddress(string) {}
 
-// Rewrite takes the addresses of the cluster out of every INFO.
+// Rewrite removes the cluster's addresses from every INFO message.
 func (c *Conversation) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir != frame.FromServer {
 		return p
@@ -36,8 +36,8 @@ func (c *Conversation) Rest(dir frame.Direction) []byte {
 	return c.addressHider.editor.Flush()
 }
 
-// rewriteNextMessage is the callback for [frame.Editor.Edit]. It returns the length of the first message in p and its
-// replacement, if any.
+// rewriteNextMessage is the callback for [frame.StreamEditor.Edit]. It returns the length of the first message in
+// p and its replacement, if any.
 func (s *clusterAddressHider) rewriteNextMessage(p []byte) (n int, changed []byte) {
 	if s.undecodable {
 		return len(p), nil

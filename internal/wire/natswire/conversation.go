@@ -37,7 +37,7 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	switch l.verb {
 	case verbInfo:
 		var server serverInfo
-		_ = json.Unmarshal(l.textAfterVerb, &server) // an unreadable INFO only lacks the client id
+		_ = json.Unmarshal(l.textAfterVerb, &server) // if INFO cannot be parsed, the event just has no client id
 		return c.singleEvent(dir, frame.Event{Kind: frame.Part, BackendID: server.ClientID}), nil
 	case verbConnect:
 		event := c.beginExchange(frame.Request, "connect", nil)

@@ -7,7 +7,8 @@ import "encoding/json"
 // wait.
 func (c *Conversation) Heartbeats() bool { return c.clientIsLibrary }
 
-// isClientLibrary reports whether the options of a CONNECT name a language and a version, as libraries do.
+// isClientLibrary reports whether the options of a CONNECT message contain a programming language and a version.
+// Client libraries send both options.
 func isClientLibrary(options []byte) bool {
 	var client struct{ Lang, Version string }
 	return json.Unmarshal(options, &client) == nil && client.Lang != "" && client.Version != ""

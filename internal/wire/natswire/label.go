@@ -46,7 +46,7 @@ func labelOf(m *frame.Message) (label string, answered bool) {
 func ackLabel(data []byte) (label string, answered bool) {
 	switch {
 	case bytes.HasPrefix(data, []byte("+NXT")):
-		return "ack", false // the reply subject waits for deliveries
+		return "ack", false // the server uses the reply subject for deliveries, and not for a confirmation
 	case bytes.HasPrefix(data, []byte("-NAK")):
 		return "nak", true
 	case bytes.HasPrefix(data, []byte("+TERM")):
@@ -79,7 +79,7 @@ func parseAckSubject(subject string) (sequence uint64, consumer string) {
 	switch {
 	case len(tokens) == 9:
 	case len(tokens) == 11 || len(tokens) == 12:
-		shift = 2 // domain and account stand in front
+		shift = 2 // the long form has a domain and an account before the stream
 	default:
 		return 0, ""
 	}
@@ -111,7 +111,7 @@ func apiLabel(api string) string {
 	return strings.ToLower(strings.Join(words[:n], "."))
 }
 
-// countFixedAPIWords is the number of constant words that an API subject begins with.
+// countFixedAPIWords returns the number of constant words at the start of an API subject.
 func countFixedAPIWords(words []string) int {
 	at := func(i int) string {
 		if i < len(words) {

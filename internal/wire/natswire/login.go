@@ -8,7 +8,7 @@ import (
 )
 
 // Login is a decoder that also adds credentials to a CONNECT message that has none. Some clients, such as nats.js,
-// ignore the user and password in a URL. Login changes nothing else that the client sends.
+// ignore the user and password in a URL. The decoder changes nothing else that the client sends.
 type Login struct {
 	*Conversation
 	user, password string

@@ -99,7 +99,7 @@ type controlLine struct {
 	textAfterVerb []byte // the text after the verb, trimmed
 	lineBytes     int    // the length of the line, including its line break
 	headerBytes   int    // the length of the headers, which payloadBytes includes
-	payloadBytes  int    // bytes after the line, without their CR LF
+	payloadBytes  int    // the number of bytes after the control line, without the final CR LF
 }
 
 // fieldFromEnd returns the field at index n, counted from the end of the line. It returns nil if there is no such field.
@@ -110,7 +110,8 @@ func (l *controlLine) fieldFromEnd(n int) []byte {
 	return nil
 }
 
-// parseControlLine parses the control line at the start of p. A size of 0 means that the line is not complete yet.
+// parseControlLine parses the control line at the start of p. If the line is not complete yet, lineBytes is 0 in
+// the result.
 func parseControlLine(dir frame.Direction, p []byte) (l controlLine, err error) {
 	if len(p) > 0 && p[0] == tlsHandshake {
 		return l, errTLS

@@ -10,7 +10,7 @@ const (
 	maxSubjectBytes    = 4096
 )
 
-// pendingRequest is an exchange that waits for a message on its reply subject.
+// pendingRequest is a request that waits for a message on its reply subject.
 type pendingRequest struct {
 	exchangeID uint64
 	label      string
@@ -45,7 +45,8 @@ func (w *pendingBySubject) add(subject string, p pendingRequest) {
 		w.recentSubjects = append(w.recentSubjects, s)
 	} else {
 		old := w.recentSubjects[w.oldestIndex]
-		// The oldest exchange of a subject is first in its list, unless it was answered already.
+		// The oldest request for a subject is first in the subject's list, unless that request has already been
+		// answered.
 		if list := w.bySubject[old.subject]; len(list) > 0 && list[0].exchangeID == old.exchangeID {
 			w.removeOldest(old.subject)
 		}
@@ -55,7 +56,7 @@ func (w *pendingBySubject) add(subject string, p pendingRequest) {
 	w.bySubject[subject] = append(w.bySubject[subject], p)
 }
 
-// removeOldest returns the exchange that has waited longest on a subject.
+// removeOldest removes and returns the request that has waited longest for a reply on the subject.
 func (w *pendingBySubject) removeOldest(subject string) (pendingRequest, bool) {
 	list := w.bySubject[subject]
 	if len(list) == 0 {

@@ -34,7 +34,7 @@ type Conversation struct {
 	// hasResultsBeforeSync is true if the server answered an Execute of the implicit transaction before the client sent Sync.
 	// didWorkBeforeSync is true if such an Execute was not idle.
 	hasResultsBeforeSync, didWorkBeforeSync bool
-	// isSkippingUntilSync is true after an error, while the server discards all messages until the next Sync. skipError is
+	// isSkippingUntilSync is true after an error, while the server discards all messages until the next Sync. errorThatStartedSkipping is
 	// the text of that error.
 	isSkippingUntilSync bool
 	skipError           string
@@ -46,8 +46,8 @@ type Conversation struct {
 	isReplicating bool
 	replication
 
-	// These fields track the transaction as the client's requests show it. The codec uses them to decide at a
-	// COMMIT or ROLLBACK whether the transaction did any work.
+	// These fields track the transaction based on the client's requests, and not on the server's replies. The
+	// codec uses the fields to decide at a COMMIT or ROLLBACK whether the transaction did any work.
 	clientOpenedTransaction bool
 	transactionNumber       uint64
 	transactionDidWork      bool
@@ -122,7 +122,7 @@ func (c *Conversation) oneWayEvent(dir frame.Direction, e frame.Event) []frame.E
 // isTruncated reports whether f is only the beginning of its message.
 func isTruncated(f []byte) bool { return uint64(binary.BigEndian.Uint32(f[1:]))+1 > uint64(len(f)) }
 
-// portal is a statement and its parameters.
+// portal is a prepared statement with bound parameters, as in PostgreSQL's extended query protocol.
 type portal struct {
 	statement *Statement
 	// requestHash is a hash of the statement and its parameters, or 0 if they are unknown. The first Execute
@@ -141,8 +141,8 @@ func storeBounded[T any](in map[string]T, name []byte, s T) {
 	in[string(name)] = s
 }
 
-// cutCString returns the zero-terminated string at the start of b, and the remaining bytes. The zero may be missing,
-// because the codec sees only the start of a long message.
+// cutCString returns the zero-terminated string at the start of b, and the remaining bytes. The terminating zero
+// byte may be missing, because the codec sees only the start of a long message.
 func cutCString(b []byte) (s, rest []byte) {
 	end := bytes.IndexByte(b, 0)
 	if end < 0 {

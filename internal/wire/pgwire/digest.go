@@ -16,8 +16,8 @@ const (
 // A client that puts its values into the SQL never sends the same text twice. Most of its texts differ only in
 // numbers, and numbers do not affect the label.
 type statementCache struct {
-	statementsByDigest map[string]Statement // by digest
-	latestDigest       []byte               // the digest of the latest text
+	statementsByDigest map[string]Statement
+	latestDigest       []byte // the digest of the latest text
 }
 
 // lookUp returns the cached statement that has the same digest as sql.

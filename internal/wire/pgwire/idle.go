@@ -36,13 +36,13 @@ type idleReadDetector struct {
 	activityCount uint64
 	// transactionChangedRows is true when the open transaction block has changed rows.
 	transactionChangedRows bool
-	lastReads              []lastRead // the oldest first
+	lastReads              []lastRead // sorted from oldest to newest
 }
 
 // lastRead is the last reply to a request.
 type lastRead struct {
 	requestHash, replyHash uint64
-	activityCountAtReply   uint64 // the value of idleReadDetector.activityCount at that reply
+	activityCountAtReply   uint64 // the value of idleReadDetector.writeOrNewResultCount at that reply
 	exchangeID             uint64
 }
 

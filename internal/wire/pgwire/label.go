@@ -36,10 +36,11 @@ type Statement struct {
 	TouchesNoData bool
 
 	deallocatesAll bool // DEALLOCATE ALL or DISCARD ALL
-	// traitsPerStatement are the traits of the single statements.
+	// traitsPerStatement holds the traits of each statement in the SQL text.
 	traitsPerStatement []statementTraits
-	// prepareName is the name that an SQL PREPARE gives to the statement in prepared. executeName is the name that an
-	// SQL EXECUTE runs. deallocatedNames are the names that a DEALLOCATE drops.
+	// prepareName is the name that an SQL PREPARE defines, and the field statementToPrepare holds the statement with that
+	// name. nameToExecute is the name of the statement that an SQL EXECUTE runs. deallocatedNames are the names of
+	// the statements that a DEALLOCATE drops.
 	prepareName      string
 	prepared         *Statement
 	executeName      string
@@ -57,11 +58,11 @@ const (
 	beginsTransaction    statementTraits = 1 << iota // opens a transaction block
 	endsTransaction                                  // ends a transaction block
 	chainsTransaction                                // ends a block and opens the next, as AND CHAIN does
-	rollsBackToSavepoint                             // has the tag ROLLBACK and ends nothing
+	rollsBackToSavepoint                             // has the command tag ROLLBACK, but does not end the transaction
 	mayChangeData                                    // may change data
-	changesUncountedRows                             // changes rows that its tag does not count
+	changesUncountedRows                             // changes rows that the row count in its command tag does not include
 	touchesNoData                                    // neither reads nor changes data
-	readsData                                        // a query without a visible change, whose result shows all that it did
+	readsData                                        // only reads, as far as the SQL text shows
 )
 
 // traitsAt returns the traits of the i-th statement, or 0 if they are not known.

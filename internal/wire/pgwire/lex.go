@@ -9,7 +9,7 @@ import (
 type tokenKind uint8
 
 const (
-	// otherToken is a run of literals, parameters, commas and operators.
+	// otherToken is a sequence of literals, parameters, commas and operators.
 	otherToken tokenKind = iota
 	wordToken
 	quotedNameToken // a quoted identifier; its text is without the quotes
@@ -38,8 +38,8 @@ type lexer struct {
 // valid until the next call.
 func (l *lexer) nextStatement(tokens []token) ([]token, bool) {
 	tokens = tokens[:0]
-	var open []int // the openings that are not closed yet
-	body := 0      // the depth of BEGIN ATOMIC ... END in a routine
+	var open []int // the indexes of the opening parentheses that are not closed yet
+	body := 0      // the nesting depth inside a BEGIN ATOMIC ... END function body
 	for l.offset < len(l.sql) {
 		kind, start, end := l.nextToken()
 		if end == start {

@@ -8,7 +8,7 @@ import (
 // parser finds the label for the tokens of one statement.
 type parser struct {
 	sql          string
-	lowerCaseSQL string // sql with its ASCII letters lowered, once for all words
+	lowerCaseSQL string // sql in lower case, so that words need not be converted one by one
 	tokens       []token
 	nestingDepth int
 }

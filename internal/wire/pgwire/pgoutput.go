@@ -60,7 +60,7 @@ func (p *pgoutputDecoder) read(b []byte) *frame.Replication {
 		return &frame.Replication{Position: p.commitLSN, Text: rowText(r)}
 	case 'M':
 		return p.readLogicalMessage(r)
-	case 'R', 'Y', 'O', 'T': // a table, a type, an origin, an emptied table
+	case 'R', 'Y', 'O', 'T': // the messages Relation, Type, Origin and Truncate
 		return nil
 	case 'S', 'E', 'c', 'A', 'b', 'P', 'K', 'r', 'p':
 		return p.stopDecoding(reasonStreamedTransaction)
@@ -80,7 +80,7 @@ func (p *pgoutputDecoder) readLogicalMessage(r *frame.FieldReader) *frame.Replic
 		return p.stopDecoding(reasonUnknownMessage)
 	}
 	var text strings.Builder
-	_, r.Rest = cutCString(r.Rest) // its prefix
+	_, r.Rest = cutCString(r.Rest) // skip the message's prefix
 	appendColumn(r, &text)
 	return &frame.Replication{Position: position, Text: text.String()}
 }

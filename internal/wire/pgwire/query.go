@@ -9,7 +9,7 @@ type query struct {
 	verb string
 	// table is the first table in the FROM clause. For a call of a function f, it is "f()".
 	table       string
-	writeLabels []string // the data-changing parts, in the order of the text
+	writeLabels []string // the labels of the parts that change data, in the order in which they appear in the SQL
 	// hasUncountedWrites is true if a part changes rows that the command tag does not count.
 	hasUncountedWrites bool
 	// isSelectInto is true for SELECT INTO, which creates a table.
@@ -57,7 +57,7 @@ func (p *parser) labelQuery(i int) (string, statementTraits) {
 		t = readsData
 	}
 	if q.verb == "" {
-		if q.verb = p.wordAt(i); q.verb == "" { // WITH and no statement behind it
+		if q.verb = p.wordAt(i); q.verb == "" { // no statement follows the WITH list
 			q.verb = "statement"
 		}
 	}

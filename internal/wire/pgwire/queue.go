@@ -7,7 +7,7 @@ const (
 	startupRequest     requestKind = iota
 	executeRequest                 // an Execute
 	simpleQueryRequest             // a simple Query or a FunctionCall
-	syncRequest                    // a Sync: no exchange, but a ReadyForQuery will answer it
+	syncRequest                    // a Sync, which has no request number but is answered by ReadyForQuery
 	alreadyAnswered                // a query already replied to, whose ReadyForQuery is still to come
 )
 
@@ -26,7 +26,7 @@ type pendingRequest struct {
 	rowCount           int64 // -1 until a command tag gives a count
 	dataRowCount       int64
 	changedRows        bool
-	hadEffect          bool // a statement did, or may have done, something
+	hadEffect          bool // a statement had an effect, or may have had one
 	transactionOutcome string
 	errorText          string
 
@@ -46,8 +46,9 @@ func (e *pendingRequest) unansweredExchangeID() uint64 {
 	return e.exchangeID
 }
 
-// withholdableExchangeID is like unansweredExchangeID, but returns 0 during authentication, so that the proxy withholds
-// nothing then. The client must answer the server's authentication messages before the server can become ready.
+// withholdableExchangeID is like unansweredExchangeID, but returns 0 during authentication, so that the proxy does
+// not withhold authentication messages. The client must answer these messages before the server can complete its
+// reply.
 func (e *pendingRequest) withholdableExchangeID() uint64 {
 	if e != nil && e.kind == startupRequest {
 		return 0
@@ -91,7 +92,7 @@ func (q *requestQueue) dropFront(n int) {
 	}
 }
 
-// dropSyncsAfterFirst removes the Syncs directly behind the first entry.
+// dropSyncsAfterFirst removes the Sync entries that directly follow the first entry.
 func (q *requestQueue) dropSyncsAfterFirst() {
 	for q.len() > 1 && q.at(1).kind == syncRequest {
 		i := q.frontIndex + 1
@@ -106,7 +107,7 @@ func (q *requestQueue) followedBySync(i int) bool {
 	return next != nil && next.kind == syncRequest
 }
 
-// countBeforeSync is the number of entries before the first Sync.
+// countBeforeSync returns the number of entries before the first Sync.
 func (q *requestQueue) countBeforeSync() int {
 	for i := range q.len() {
 		if q.at(i).kind == syncRequest {

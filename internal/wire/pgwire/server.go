@@ -41,7 +41,8 @@ func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 	case 'G':
 		c.isReceivingCopyData, c.copyExchangeID = true, first.unansweredExchangeID()
 		c.pendingRequests.dropSyncsAfterFirst()
-		// The client sends its data only after this message, so the proxy must never withhold it.
+		// The client sends its COPY data only after it has received this message, so the proxy must never withhold
+		// the message.
 		return c.partEvent(frame.FromServer, 0)
 	case 'W':
 		if first.unansweredExchangeID() != 0 {
@@ -136,7 +137,7 @@ func (c *Conversation) hashReplyPart(e *pendingRequest, tag byte, body []byte) {
 	}
 }
 
-// replyEvent returns the event that ends e.
+// replyEvent returns the event for the reply to the request e.
 func (c *Conversation) replyEvent(e *pendingRequest) frame.Event {
 	same := c.idleReads.recordReply(e, c.inTransactionBlock)
 	if e.transactionNumber == c.transactionNumber && (e.hadEffect && same == 0 || e.errorText != "") {
@@ -256,7 +257,7 @@ func (c *Conversation) readReadyForQuery(status byte) []frame.Event {
 	return events
 }
 
-// countAnsweredRequests is the number of entries that a ReadyForQuery answers.
+// countAnsweredRequests returns the number of pending requests that a ReadyForQuery message answers.
 func (c *Conversation) countAnsweredRequests() int {
 	if c.isSkippingUntilSync {
 		if n := c.pendingRequests.countBeforeSync(); n < c.pendingRequests.len() {

@@ -11,7 +11,7 @@ import (
 const (
 	// maxStartupBytes is the server's MAX_STARTUP_PACKET_LENGTH.
 	maxStartupBytes = 10000
-	// maxMessageBytes is the server's largest allocation, 1 GB.
+	// maxMessageBytes is the most memory that the server can allocate at once, 1 GB.
 	maxMessageBytes = 1 << 30
 	// tlsHandshake is the first byte of a TLS record that carries a ClientHello.
 	tlsHandshake = 0x16
@@ -22,8 +22,8 @@ var (
 	errGSS = errors.New("postgres: the connection goes on in GSS encryption, which cannot be read; connect with gssencmode=disable")
 )
 
-// Split returns the length of the first message in p. It changes no state. Only Read records that an SSLRequest
-// waits for its answer.
+// Split returns the length of the first message in p. Split changes no state. For example, it is Read that records
+// that an SSLRequest waits for its answer.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil

@@ -4,7 +4,7 @@ import "strings"
 
 // replicationRequest describes the replication stream that a START_REPLICATION command requests.
 type replicationRequest struct {
-	slotName string // empty for none
+	slotName string // empty if the command names no slot
 	// undecodableReason is the reason why the codec cannot decode the stream, or empty if the stream can be decoded.
 	undecodableReason string
 }

@@ -60,7 +60,7 @@ func errorText(body []byte) (text string, fatal bool) {
 		case 'V':
 			severity = value
 		case 'S':
-			local = value // may be translated
+			local = value // the server may have translated this field
 		}
 	}
 	if severity == nil {

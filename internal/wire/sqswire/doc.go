@@ -14,8 +14,8 @@
 //   - Any other request gets "api" and its action in lower case, such as "api create queue".
 //
 // Each SQS message becomes a [frame.Message] with the queue's name as its Subject and its Consumer. Key is the
-// message group, and Header holds the message attributes. A binary attribute is stored as its raw bytes. Tag is a
-// hash of the receipt handle, so a delivery and its deletion have the same Tag. Sequence is not set, because only
+// message group, and Header holds the message attributes. A binary attribute is stored as its raw bytes. DeliveryTag is a
+// hash of the receipt handle, so a delivery and its deletion have the same DeliveryTag. Sequence is not set, because only
 // FIFO queues have sequence numbers, and those numbers do not fit into 64 bits. The reply to a publish carries the
 // message id. For a duplicate in a FIFO queue, the server returns the id of the original message.
 //

@@ -18,7 +18,7 @@ const (
 	receiveAction          = "ReceiveMessage"
 	batchSuffix            = "Batch"
 
-	// maxActionLength is longer than the name of any action.
+	// maxActionLength is a limit that the name of every SQS API action fits in.
 	maxActionLength = 64
 	// maxBatchEntries and maxAttributes are safely above the SQS limits of 10 entries per batch and 10 attributes per
 	// message.
@@ -35,7 +35,7 @@ type request struct {
 	entries []requestEntry
 }
 
-// requestEntry is a request for one message, alone or in a batch.
+// requestEntry holds the parameters for one message of a request. A batch request has several entries.
 type requestEntry struct {
 	ID                string `json:"Id"` // set only in a batch
 	MessageBody       string

@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// maxHeadBytes limits the length of the start line and headers. Real servers accept less.
+	// maxHeadBytes limits the total length of the HTTP start line and headers. Real servers have a lower limit.
 	maxHeadBytes = 1 << 16
-	// maxBodyBytes is safely above the SQS limit of 1 MiB for all messages of one request together.
+	// maxBodyBytes is the maximum length of an HTTP body. The value is far above the 1 MiB that SQS allows for all
+	// messages of one request together.
 	maxBodyBytes = 1 << 28
 	// maxChunkLineBytes limits the length of the line before a chunk.
 	maxChunkLineBytes = 1 << 10
@@ -29,9 +30,9 @@ var (
 
 // httpHead is the start line and the headers of an HTTP message.
 type httpHead struct {
-	headLength int           // in bytes; 0 until all of the head has arrived
+	headLength int           // in bytes; 0 until the start line and all headers have arrived
 	bodyLength int           // the length of the body; -1 when it comes in chunks
-	request    *http.Request // nil for a response, which sets status and header
+	request    *http.Request // nil for a response, which uses the fields status and header instead
 	status     int
 	header     http.Header
 }

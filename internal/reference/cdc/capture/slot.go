@@ -11,8 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
 
-// PostgreSQL decodes the WAL with the plugin slotPlugin. PostgreSQL sends only the changes of the tables that
-// belong to the publication publicationName.
+// slotPlugin is the output plugin with which PostgreSQL decodes the WAL. publicationName names the publication
+// that lists the tables whose changes PostgreSQL sends.
 const (
 	slotPlugin      = "pgoutput"
 	publicationName = "events"

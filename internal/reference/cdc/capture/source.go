@@ -33,7 +33,7 @@ func OrdersSource() Source {
 	return Source{Columns: []string{"id", "ref", "customer"}, Table: "orders", EventFromRow: func(row map[string]string) parts.Event {
 		text, err := json.Marshal(map[string]string{"order": row["ref"], "customer": row["customer"]})
 		if err != nil {
-			panic(err) // strings always encode
+			panic(err) // encoding strings as JSON cannot fail
 		}
 		return parts.Event{ID: "order-" + row["id"], Payload: text}
 	}}

@@ -26,7 +26,7 @@ type eventPayload struct {
 func NewEvent(order, customer string) Event {
 	text, err := json.Marshal(eventPayload{Order: order, Customer: customer})
 	if err != nil {
-		panic(err) // two strings always encode
+		panic(err) // encoding two strings as JSON cannot fail
 	}
 	return Event{ID: newEventID(), Payload: text}
 }

@@ -12,8 +12,9 @@ import (
 
 const (
 	kafkaDialTimeout = 500 * time.Millisecond
-	// kafkaRequestTimeout is the time that the client waits for a response, in addition to any timeout inside the
-	// request. kafkaSessionTimeout is how long the broker waits for a silent member of a consumer group.
+	// kafkaRequestTimeout is how long the client waits for a response. If a request specifies its own timeout, the
+	// client waits for the sum of both. kafkaSessionTimeout is how long the broker waits for a silent member of a
+	// consumer group.
 	kafkaRequestTimeout = time.Second
 	kafkaSessionTimeout = time.Second
 	kafkaRetryBackoff   = 20 * time.Millisecond

@@ -33,8 +33,8 @@ func openNATS(url, topic string) (*natsClient, error) {
 		nats.MaxReconnects(-1),
 		nats.ReconnectWait(10*time.Millisecond),
 		nats.ReconnectJitter(5*time.Millisecond, 5*time.Millisecond),
-		// A publish while the connection is down fails at once instead of
-		// waiting in a buffer that dies with the process.
+		// While the connection is down, a publish fails at once. Otherwise the event would wait in a memory
+		// buffer, which is lost if the process dies.
 		nats.ReconnectBufSize(-1),
 		// Pings detect a connection that died without an error.
 		nats.PingInterval(300*time.Millisecond),

@@ -48,8 +48,8 @@ func (p *ConnPool) Close() {
 	}
 }
 
-// takeIdle removes the most recently used idle connection from the pool and returns it. This choice keeps the
-// number of active connections small. The result is nil if no connection is idle.
+// takeIdle removes the most recently used idle connection from the pool and returns it. Reusing the most recent
+// connection keeps the number of active connections small. The result is nil if no connection is idle.
 func (p *ConnPool) takeIdle() *pgx.Conn {
 	p.mu.Lock()
 	defer p.mu.Unlock()

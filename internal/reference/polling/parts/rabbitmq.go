@@ -79,8 +79,8 @@ func (c *rabbitClient) connect(ctx context.Context) error {
 		s.close()
 		return fmt.Errorf("ask for confirms: %w", err)
 	}
-	// RabbitMQ returns a message that no queue received. The client library puts such a message on this Go channel
-	// before it reports the message's confirm.
+	// If no queue receives a message, RabbitMQ sends the message back to the publisher. The client library puts
+	// such a message on this Go channel before it reports the publisher confirm for the message.
 	c.returnedMessages = s.channel.NotifyReturn(make(chan amqp.Return, maxUnconfirmedEvents))
 	c.session = s
 	return ctx.Err()
@@ -109,7 +109,7 @@ func (c *rabbitClient) publish(ctx context.Context, eventID string, data []byte)
 	return nil
 }
 
-// startPublish sends an event and returns its pending confirm.
+// startPublish sends an event, and returns a handle with which the caller can wait for the publisher confirm.
 func (c *rabbitClient) startPublish(ctx context.Context, eventID string, data []byte) (*amqp.DeferredConfirmation, error) {
 	const mandatory, immediate = true, false
 	confirm, err := c.session.channel.PublishWithDeferredConfirmWithContext(ctx, c.exchange, routingKey, mandatory, immediate, rabbitMessage(eventID, data))
@@ -119,8 +119,8 @@ func (c *rabbitClient) startPublish(ctx context.Context, eventID string, data []
 	return confirm, err
 }
 
-// publishAll sends all events before it waits for the first confirm. The broker may confirm them in any order,
-// several at once, or never.
+// publishAll sends all events before it waits for the first publisher confirm. The broker may confirm the events
+// in any order, may confirm several at once, or may never confirm them.
 func (c *rabbitClient) publishAll(ctx context.Context, events []Event) (refused []string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -146,7 +146,7 @@ func (c *rabbitClient) publishAll(ctx context.Context, events []Event) (refused 
 	return refused, nil
 }
 
-// returnedEventIDs returns the ids of the confirmed events that no queue received.
+// returnedEventIDs lists the events that RabbitMQ confirmed but sent back, because no queue received them.
 func (c *rabbitClient) returnedEventIDs() (ids []string) {
 	for {
 		select {

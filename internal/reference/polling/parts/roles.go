@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// ServeOrders is the main loop of an app. ServeOrders reads orders from standard input, and calls place for each
-// order with a connection from a [ConnPool].
+// ServeOrders is the main loop of an app. ServeOrders reads orders from standard input. For each order, it calls
+// the function place with a connection from a [ConnPool].
 func ServeOrders(ctx context.Context, place func(context.Context, *pgx.Conn, Request) error) error {
 	var db ConnPool
 	defer db.Close()

@@ -7,7 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// requiredEnv reads a variable that the harness sets for every role.
+// requiredEnv reads an environment variable that the harness sets for every role.
 func requiredEnv(name string) (string, error) {
 	value := os.Getenv(name)
 	if value == "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 )
 
-// sqsStartTimeout limits the attempt to create the queues when a process starts.
+// sqsStartTimeout is the timeout for creating the queues when a process starts.
 const sqsStartTimeout = 500 * time.Millisecond
 
 // sqsQueues is an SQS client with the URLs of the queues that it has created.
@@ -20,7 +20,7 @@ type sqsQueues struct {
 	topic  string
 
 	mu                 sync.Mutex
-	queueURLByConsumer map[string]string // by consumer name
+	queueURLByConsumer map[string]string
 }
 
 func newSQSQueues(endpoint, topic string) *sqsQueues {
@@ -30,7 +30,7 @@ func newSQSQueues(endpoint, topic string) *sqsQueues {
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 			return aws.Credentials{AccessKeyID: "outboxtest", SecretAccessKey: "outboxtest"}, nil
 		}),
-		RetryMaxAttempts: 1, // the caller retries in its next round
+		RetryMaxAttempts: 1, // the caller retries in the next iteration of its loop
 	})}
 }
 

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// sqsCallTimeout is the timeout for one call to SQS. A call that receives messages gets sqsWaitSeconds more.
+	// sqsCallTimeout is the timeout for one call to SQS. For a call that receives messages, the timeout is the sum
+	// of sqsCallTimeout and sqsWaitSeconds.
 	sqsCallTimeout = time.Second
 	// sqsWaitSeconds is how long a call waits for a message. sqsVisibilitySeconds is how long a received message
 	// is hidden from other receivers. SQS allows no shorter times.

@@ -40,7 +40,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, handle func(context
 	defer running.Wait()
 	var writing sync.Mutex
 	reply := func(a stdioResponse) {
-		line, _ := json.Marshal(a) // a number, a bool and a string always encode
+		line, _ := json.Marshal(a) // encoding a number, a bool and a string cannot fail
 		writing.Lock()
 		defer writing.Unlock()
 		_, _ = out.Write(append(line, '\n')) // a failure means that the harness is gone
