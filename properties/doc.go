@@ -12,18 +12,19 @@
 //   - The checker validates the history first. An invalid history gets the verdict unknown, with the reason.
 //     Examples are a ledger that was not read, an answer without a call, and a reply without a request. If a
 //     rule panics, its verdict is unknown too.
-//   - Fail outranks unknown, and unknown outranks pass.
+//   - The overall verdict is the worst one: fail is worse than unknown, and unknown is worse than pass.
 //   - Only the ledgers and the recorded traffic decide a verdict. The app's answer, ok or failed, proves
 //     neither a lost event nor a ghost event.
 //   - A loss needs evidence. Every fault must be healed, and every process that has work must be running.
-//     Then either nothing was pending, or everything was healthy for ten times the delivery deadline, in
-//     polls and in time. The wait counts only from the time at which the order is known to be committed.
+//     Then either nothing was pending, or everything was healthy for ten times the delivery deadline. The
+//     deadline is both a number of polls and a duration. The wait counts only from the time at which the
+//     order is known to be committed.
 //   - The recorded traffic is evidence too. If the broker acknowledged an event and no longer holds it, the
 //     broker has lost it, and the relay has not.
-//   - An event is a ghost if no reading of the whole trial finds its order, and no commit can have written
-//     the order. That means that no commit completed on a link of the app while the order was being placed,
-//     and that no commit was left without an answer. A row that is archived or deleted later does not make a
-//     ghost.
+//   - An event is a ghost if the harness never found its order in the database, and no commit can have
+//     written the order. That means that no commit completed on a link of the app while the order was being
+//     placed, and that no commit was left without an answer. An event is not a ghost if its order's row was
+//     committed and later archived or deleted.
 //   - The traffic does not show which row an event comes from. So a confirmed WAL position is a violation
 //     only if it is beyond every transaction that the relay had received, from any slot, when it published
 //     the event.

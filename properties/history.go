@@ -15,17 +15,17 @@ type (
 	Event    = history.Event    // one line of a history
 	Kind     = history.Kind     // says which part of an Event is filled in
 	Trial    = history.Trial    // what was planned, and what the target claims
-	Promise  = history.Promise  // the delivery deadline: a number of polls and a time
-	Baseline = history.Baseline // what the same workload showed without faults
+	Promise  = history.Promise  // the delivery deadline, as a number of polls and as a duration
+	Baseline = history.Baseline // the results of the same workload without faults
 	Call     = history.Call     // a request to the app
-	Answer   = history.Answer   // how a call ended for the caller
+	Answer   = history.Answer   // the result of a request to the app
 	Outcome  = history.Outcome  // ok, failed or unknown
 	Wire     = history.Wire     // what a proxy forwarded, held or dropped on a link
-	Carried  = history.Carried  // an event in a message on a link
+	Carried  = history.Carried  // an outbox event that a proxy saw in a message
 	Batch    = history.Batch    // messages that a broker confirms together
-	Process  = history.Process  // a change in the life of an instance
+	Process  = history.Process  // the start, readiness or end of a process
 	Fault    = history.Fault    // what happened to a planned fault
-	Ledger   = history.Ledger   // one reading of one ledger
+	Ledger   = history.Ledger   // a snapshot of one ledger, such as the broker's log
 	Row      = history.Row      // a committed order
 	Message  = history.Message  // an event of the broker's log
 	Effect   = history.Effect   // how often a consumer applied an event
@@ -36,7 +36,7 @@ type (
 	Changed  = history.Changed  // a row that a transaction changed
 	Stall    = history.Stall    // a period in which the harness did not run
 	Drain    = history.Drain    // how the wait for the outbox ended
-	Basis    = history.Basis    // the evidence on which that wait ended
+	Basis    = history.Basis    // the reason why the wait for the outbox ended
 )
 
 // These constants are the kinds of events in a history.

@@ -30,15 +30,17 @@ func (v Verdict) Worse(other Verdict) Verdict {
 	return Pass
 }
 
-// Violation is one proof that a property does not hold.
+// Violation is one case in which the target broke a property, together with the evidence.
 type Violation struct {
 	// Summary is one sentence. It has no ids, ports or times, so a replay gives the same sentence.
 	Summary string `json:"summary"`
-	// Order is the order's token. It is empty if no order could be read.
+	// Order is the harness's name for the affected order, such as o1. It is empty if the harness could not tell
+	// which order is affected.
 	Order    string `json:"order,omitempty"`
 	EventID  string `json:"event_id,omitempty"`
 	Consumer string `json:"consumer,omitempty"`
-	// Evidence holds the lines with which a person can check the violation, in order.
+	// Evidence is a timeline of the relevant events, followed by notes. A person can use it to check the
+	// violation.
 	Evidence []string `json:"evidence"`
 }
 
@@ -62,7 +64,7 @@ type Judgement struct {
 	// Blame is set if the broker lost events that it had acknowledged. The target is not responsible for such a
 	// loss.
 	Blame string `json:"blame,omitempty"`
-	// Caveat is set if the log of Postgres could not be read. It says which facts the harness took from the
+	// Caveat is set if the Postgres WAL could not be read. It says which facts the harness took from the
 	// network traffic instead.
 	Caveat string `json:"caveat,omitempty"`
 }
@@ -137,16 +139,17 @@ func BaselineOf(h []Event) *Baseline {
 	return facts.New(h).Baseline()
 }
 
-// PositionShown reports whether a relay confirmed a slot's WAL position after the broker had stored an event.
-// Without such a confirmation, a fault-free run cannot test [PositionNeverPassesDelivery]. The result is also true
-// if no client streams from a replication slot.
+// PositionShown reports whether a relay confirmed a slot's WAL position at some time after the broker had stored
+// an event. Without such a confirmation, a fault-free run cannot test [PositionNeverPassesDelivery]. The result is
+// also true if no client streams from a replication slot.
 func PositionShown(h []Event) bool {
 	f := facts.New(h)
 	replication := f.Traffic.Replication()
 	return replication.StreamCount == 0 || replication.ConfirmedAfterFirstEvent(f.Publishes.StoredSeqByEvent())
 }
 
-// factsOf returns the facts of a valid history. For any other history it returns nil and the reasons.
+// factsOf returns the facts of a valid history. For an invalid history, it returns nil and the reasons why the
+// history is invalid.
 func factsOf(h []Event) (f *facts.Facts, invalid []string) {
 	crash := runCatchingPanic("checking the history", func() {
 		if invalid = check.Validate(h); len(invalid) == 0 {
@@ -179,7 +182,7 @@ func runCatchingPanic(step string, run func()) (reasons []string) {
 	return nil
 }
 
-// unreadPostgresLogCaveat returns the text for [Judgement.Caveat], or "" if the log of Postgres was readable.
+// unreadPostgresLogCaveat returns the text for [Judgement.Caveat], or "" if the Postgres WAL was readable.
 func unreadPostgresLogCaveat(view *history.View) string {
 	for _, reading := range view.Readings(LedgerCommits) {
 		if why := reading.Ledger.Unread; why != "" {

@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Failure is an error of a trial, with the step to which it belongs.
+// Failure is an error that a trial reported, together with the diagnosis step in which it occurred.
 type Failure struct {
 	Step, What, Fix string
 	Evidence        []string

@@ -10,7 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// checkLinks checks that all traffic of every instance passed its proxies, and that they could read it.
+// checkLinks checks that all traffic of every instance went through the proxies, and that the proxies could decode
+// it.
 func (o *observation) checkLinks() Step {
 	if !o.facts.HasTrialEnded {
 		return Step{State: NotTried}

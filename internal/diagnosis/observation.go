@@ -17,7 +17,8 @@ type observation struct {
 	traffic  traffic
 	ledgers  ledgers
 	order    string
-	// call and answer are the order's events. They are nil until they happen.
+	// call is the history event of the request for the order, and answer is the event of the app's answer. Each is
+	// nil until it happens.
 	call, answer *history.Event
 }
 
@@ -34,7 +35,8 @@ func (o *observation) allEventsPublished() bool {
 	return o.facts.AreRelaysIdle && o.ledgers.messageCount() >= len(o.ledgers.committedRows)
 }
 
-// ledgers holds the most informative reading of each ledger.
+// ledgers holds what the harness read from the database and the broker. For each ledger, it keeps the result that
+// helps the diagnosis most.
 type ledgers struct {
 	// committedRows is the result of the manifest's committed query.
 	committedRows        []history.Row

@@ -167,16 +167,16 @@ func publishDelays(h []history.Event) (delays []time.Duration) {
 // RecoveryTimes returns two durations that start at a trial's first fault. The first ends when the broker next
 // confirms an event. The second ends when the affected instance connects again. Both are 0 if no fault fired, or
 // no event was confirmed.
-func RecoveryTimes(h []history.Event) (confirmed, connected time.Duration) {
+func RecoveryTimes(h []history.Event) (untilEventConfirmed, untilReconnect time.Duration) {
 	fired := history.NewView(h).FiredFaults
 	for _, e := range h {
 		switch w := e.Wire; {
 		case len(fired) == 0 || e.Seq < fired[0].Seq || w == nil:
-		case w.What == history.WireOpen && connected == 0 && history.InstanceOf(w.Link) == history.InstanceOf(fired[0].Fault.On):
-			connected = e.At - fired[0].At
+		case w.What == history.WireOpen && untilReconnect == 0 && history.InstanceOf(w.Link) == history.InstanceOf(fired[0].Fault.On):
+			untilReconnect = e.At - fired[0].At
 		case label.Of(w.Label) != label.Publish:
 		case w.What == history.WireReply && w.Error == "", w.What == history.WireOneWay:
-			return e.At - fired[0].At, connected
+			return e.At - fired[0].At, untilReconnect
 		}
 	}
 	return 0, 0

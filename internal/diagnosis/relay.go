@@ -107,7 +107,8 @@ func (e missingEvent) explainPublishedButNotStored() Step {
 	misrouted := slices.DeleteFunc(slices.Clone(f.PublishedMessages), func(m Message) bool { return len(f.Subjects) == 0 || matchesSubject(f.Subjects, m.Subject) })
 	if len(misrouted) > 0 {
 		subjects, from := quoteAll(subjectsOf(misrouted)), history.InstanceOf(misrouted[0].Link)
-		// The mistake is certain if these messages name the order, and the relays are idle or send them again and again.
+		// The routing mistake is certain if the misrouted messages name the order. In addition, the relays must be
+		// idle, or must keep sending these messages.
 		ofOrder := len(slices.DeleteFunc(misrouted, func(m Message) bool { return len(e.observation.ruleAdvisor().rulesThatFindOrder(m)) == 0 }))
 		return e.wrongStep(fmt.Sprintf("a message of %s was published to the subject %s, and the trial's stream takes %s", from, subjects, quoteAll(f.Subjects)),
 			fixTopics("subjects", subjects)).markCertainIf(ofOrder >= minFailuresToGiveUp || ofOrder > 0 && f.AreRelaysIdle)

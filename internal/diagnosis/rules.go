@@ -59,8 +59,9 @@ func (a ruleAdvisor) suggestIDRule(m Message) string {
 	return "event.id must find a value that is the same in every duplicate of an event, and differs between events"
 }
 
-// rulesThatFindOrder lists the rules that find the order in a message. Rules that find its token come
-// first, because another number may equal its row's id by chance.
+// rulesThatFindOrder lists the manifest rules that find the order in a message. Rules that find the order's token,
+// such as o1, come first. A match on the row id is weaker, because an unrelated number may equal that id by
+// chance.
 func (a ruleAdvisor) rulesThatFindOrder(m Message) []string {
 	finder := manifest.NewOrderFinder([]string{a.order})
 	var byToken, byID []string
@@ -102,13 +103,13 @@ const maxJSONDepth = 8
 
 // fieldsOf lists the headers, the values in the body, and the subject of a message.
 // It skips the body if the manifest's event.each splits a message into several events.
-func fieldsOf(m Message, each string) (list []messageField) {
+func fieldsOf(m Message, eventEachRule string) (list []messageField) {
 	for _, name := range slices.Sorted(maps.Keys(m.Header)) {
 		for _, value := range m.Header[name] {
 			list = append(list, messageField{"header:" + name, name, value})
 		}
 	}
-	if each == "" {
+	if eventEachRule == "" {
 		body := jsonFields("body:$", "", m.Body, 0)
 		if len(body) == 0 && len(m.Body) > 0 {
 			body = []messageField{{"body", "body", string(m.Body)}}

@@ -49,12 +49,12 @@ const (
 type Step struct {
 	Name  string `json:"name"`
 	State State  `json:"state"`
-	// What describes the observation. If the step is wrong, Mend says how to fix it.
+	// What describes what the check found. If the check failed, Mend says how to fix the problem.
 	What string `json:"what,omitempty"`
 	Mend string `json:"mend,omitempty"`
 	// Evidence holds lines that support What, such as rows, the start of a message, or a log.
 	Evidence []string `json:"evidence,omitempty"`
-	// Seen means that the problem was derived from the history, and no error reported it.
+	// Seen means that the diagnosis found the problem in the history, and that the trial reported no error for it.
 	Seen bool `json:"-"`
 	// Outbox means that the bug may be in the outbox itself, and not in its manifest.
 	Outbox bool `json:"-"`

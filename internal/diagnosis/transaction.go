@@ -10,8 +10,8 @@ import (
 )
 
 // Transaction says whether an order and its outbox row were committed together. This check is not a [Step],
-// because a sweep can test the target in both cases. Only a fault can prove that two separate transactions lose an
-// event.
+// because a sweep can test the target whether it uses one transaction or two. Only a fault can prove that two
+// separate transactions lose an event.
 type Transaction struct {
 	State Atomicity `json:"state"`
 	What  string    `json:"what"`
@@ -30,7 +30,7 @@ const (
 	AtomicityUnknown Atomicity = "unknown"
 )
 
-// CheckAtomicity uses the Postgres log to find out whether an order and its outbox row were committed together.
+// CheckAtomicity uses the Postgres WAL to find out whether an order and its outbox row were committed together.
 // The history must be complete, and must come from a trial with one order.
 func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 	o := observe(h, Facts{Manifest: m})

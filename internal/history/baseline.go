@@ -8,8 +8,9 @@ import "time"
 type Baseline struct {
 	// Events is a map from each order to the number of its event ids in the broker's log.
 	Events map[string]int `json:"events"`
-	// Each is the number of event ids that every order had in all fault-free runs. It is 0 if the numbers differ,
-	// if the number is one, or if a fault may have kept the app from doing all its work for an order.
+	// Each is the number of event ids that every order had in all fault-free runs. It is 0 if the orders had
+	// different numbers, or if each order had just one id. It is also 0 if a fault may have kept the app from
+	// doing all its work for an order.
 	Each int `json:"each,omitempty"`
 	// Whole means that all events of an order came from the order's own commit, and that no later commit changed
 	// the order's state. After that commit the rules expect all the events, even if the app dies. The harness sets
@@ -24,6 +25,6 @@ type Baseline struct {
 	// that the consumer made while it had no unacknowledged message count. Such writes show that the consumer
 	// stores a message first and applies it later. The value is 0 if no consumer made such a write.
 	Later time.Duration `json:"later_ns,omitempty"`
-	// Told means that the log of Postgres showed every committed order as a row of the orders table.
+	// Told means that the Postgres WAL showed every committed order as a row of the orders table.
 	Told bool `json:"told,omitempty"`
 }

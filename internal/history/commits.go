@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Commit is a transaction that has committed according to the log of Postgres, whichever statement committed it.
+// Commit is a transaction that has committed according to the Postgres WAL, whichever statement committed it.
 type Commit struct {
 	// Position is the WAL position of the commit. At is the time of the commit, measured from the start of the
 	// trial.

@@ -43,11 +43,11 @@ func (x Exchange) Instance() string { return InstanceOf(x.Link) }
 // Server returns the link's server, such as postgres for an exchange on relay.0/postgres.
 func (x Exchange) Server() faults.Server { return ServerOf(x.Link) }
 
-// Arrival returns the delivery of the message, or nil if the message never arrived.
+// Arrival returns the event in which the message reached its receiver, or nil if the message never arrived.
 func (x Exchange) Arrival() *Event { return cmp.Or(x.Request, x.OneWay, x.Push) }
 
-// Sent returns the delivery of the message. For a message that never arrived, it returns the first event at the
-// proxy.
+// Sent returns the event in which the message reached its receiver. For a message that never arrived, it returns
+// the first event at the proxy.
 func (x Exchange) Sent() *Event { return cmp.Or(x.Arrival(), x.First) }
 
 // ReplyDelivered reports whether an answer reached the client.

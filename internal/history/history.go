@@ -17,7 +17,7 @@ const (
 	KindProcess  Kind = "process"  // a process started, became ready or ended
 	KindFault    Kind = "fault"    // a fault fired, was healed, or did not fire
 	KindLedger   Kind = "ledger"   // one reading of one ledger
-	KindSegment  Kind = "segment"  // a segment begins, after the outbox has drained in the one before
+	KindSegment  Kind = "segment"  // the next part of the workload begins, after the outbox has drained
 	KindStall    Kind = "stall"    // the harness itself did not run for a while
 	KindDrain    Kind = "drain"    // how the wait for the outbox to drain ended
 	KindQuiesced Kind = "quiesced" // no client has an open transaction any more
@@ -59,10 +59,10 @@ type Trial struct {
 	Consumers []string `json:"consumers"`
 	// Claims are the optional properties that the target says it has.
 	Claims []string `json:"claims,omitempty"`
-	// Promise is the delivery deadline, which the manifest calls drain.
+	// Promise is the delivery deadline. The manifest sets it under the key "drain".
 	Promise Promise `json:"promise"`
-	// OrderTable is the table that the committed query reads, spelled as in labels. It is empty if the query reads
-	// several tables, or if the table is not known.
+	// OrderTable is the table that the manifest's committed query reads. The name is spelled as in the labels of
+	// exchanges. It is empty if the query reads several tables, or if the table is not known.
 	OrderTable string `json:"order_table,omitempty"`
 	// Pending tells whether the manifest has a query that counts unpublished events.
 	Pending bool `json:"pending"`
@@ -70,8 +70,8 @@ type Trial struct {
 	Faults []string `json:"faults,omitempty"`
 	// Roles are the roles that the target runs as processes of its own, behind proxies.
 	Roles []string `json:"roles"`
-	// Baseline is what the same workload showed without faults. It is nil if there was no such run, or if that run
-	// did not pass.
+	// Baseline holds the results of a fault-free run of the same workload. It is nil if there was no such run, or
+	// if that run did not pass.
 	Baseline *Baseline `json:"baseline,omitempty"`
 }
 
@@ -128,7 +128,7 @@ const (
 	ProcessStopped       = "stopped"
 )
 
-// Process is a change in the life of an instance.
+// Process records that an instance's process started, became ready or ended.
 type Process struct {
 	Instance string `json:"instance"`
 	What     string `json:"what"` // started, ready, killed, exited, failed to start, stopped
@@ -143,7 +143,7 @@ func (p *Process) Ended() bool {
 // These constants are the values of [Fault.What].
 const (
 	FaultFired    = "fired"
-	FaultReleased = "released" // a hold has ended
+	FaultReleased = "released" // a hold fault has stopped holding back its message
 	FaultHealed   = "healed"
 	FaultNotFired = "not fired"
 )
@@ -163,7 +163,7 @@ type Fault struct {
 	Unaware int `json:"unaware,omitempty"`
 }
 
-// Basis is the evidence on which the wait for the outbox ended.
+// Basis is the reason why the harness stopped waiting for the outbox to drain.
 type Basis string
 
 // These constants are the values of [Basis], from the strongest evidence to no evidence.
@@ -171,8 +171,8 @@ const (
 	// BasisComplete means that every committed order has its event, every consumer has applied it, and the relay
 	// had nothing left to do.
 	BasisComplete Basis = "complete"
-	// BasisPendingZero means that the pending query returned 0 before and after a reading of the log, with no
-	// request in flight on the relays' links.
+	// BasisPendingZero means that the manifest's pending query returned 0 both before and after the harness read
+	// the broker's log. In addition, no relay had a request in flight.
 	BasisPendingZero Basis = "pending is zero"
 	// BasisPromise means that the delivery deadline passed ten times while the relay and its links were healthy.
 	BasisPromise Basis = "ten times the promise"

@@ -3,17 +3,17 @@ package history
 // These constants are the values of [Ledger.Name].
 const (
 	LedgerCommitted = "committed" // the rows of the manifest's committed query
-	LedgerLog       = "log"       // the broker's whole log, up to a marker
+	LedgerLog       = "log"       // the broker's whole log, up to a marker message from the harness
 	LedgerApplied   = "applied"   // the effects, by event id and consumer
 	LedgerPending   = "pending"   // the manifest's pending query
 	LedgerBroker    = "broker"    // what the broker still holds for each consumer
 	LedgerBackends  = "backends"  // connections to the servers that bypass the proxies
 	LedgerSlots     = "slots"     // the replication slots of the trial's database
-	LedgerCommits   = "commits"   // the committed transactions, read from the log of Postgres
+	LedgerCommits   = "commits"   // the committed transactions, read from the Postgres WAL
 )
 
-// Ledger is one reading of one ledger. Final marks the readings that are made after every process has stopped and
-// every transaction has ended.
+// Ledger is a snapshot of one source of facts, such as the committed orders or the broker's log. Final is true if
+// the snapshot was taken after every process had stopped and every transaction had ended.
 type Ledger struct {
 	Name      string    `json:"name"`
 	Final     bool      `json:"final,omitempty"`
@@ -22,7 +22,7 @@ type Ledger struct {
 	Applied   []Effect  `json:"applied,omitempty"`
 	Pending   *int64    `json:"pending,omitempty"`
 	Broker    []Backlog `json:"broker,omitempty"`
-	// Bypassed are the connections to a server that bypass the proxies.
+	// Bypassed lists the connections to a server that did not go through a proxy.
 	Bypassed []string `json:"bypassed,omitempty"`
 	// Missing is the number of messages that have disappeared from the broker's log.
 	Missing int `json:"missing,omitempty"`
@@ -39,9 +39,9 @@ type Ledger struct {
 	Slots   []Slot `json:"slots,omitempty"`
 	Written uint64 `json:"written,omitempty"`
 	Unread  string `json:"unread,omitempty"`
-	// Holders lists the transactions that have been open since the first reading of the slots. Checkpointed means
-	// that every slot has confirmed checkpoints after that reading. Each slot's restart_lsn has therefore advanced
-	// as far as the open transactions allow.
+	// Holders lists the transactions that have been open since the harness first read the replication slots.
+	// Checkpointed means that every slot has confirmed checkpoints after that time. Each slot's restart_lsn has
+	// therefore advanced as far as the open transactions allow.
 	Holders      []Holder `json:"holders,omitempty"`
 	Checkpointed bool     `json:"checkpointed,omitempty"`
 	// Commits lists the committed transactions in the order in which they became visible.
@@ -73,7 +73,7 @@ type Holder struct {
 	Tables string `json:"tables,omitempty"`
 }
 
-// Row is a committed order: the harness's token and the row's own id.
+// Row identifies a committed order by the harness's name for it, such as o1, and by the id of its database row.
 type Row struct {
 	Order string `json:"order"`
 	ID    string `json:"id,omitempty"`
@@ -110,7 +110,8 @@ type Effect struct {
 	Count    int    `json:"count"`
 }
 
-// CountEffects counts how often a consumer applied an event, according to a reading of the applied ledger.
+// CountEffects returns how often a consumer applied an event. The argument applied is the result of the manifest's
+// applied query.
 func CountEffects(applied []Effect, eventID, consumer string) (n int) {
 	for _, e := range applied {
 		if e.EventID == eventID && e.Consumer == consumer {
@@ -134,5 +135,5 @@ type Backlog struct {
 	Abandoned bool `json:"abandoned,omitempty"`
 }
 
-// Holds reports whether the broker holds a message that a consumer may still take.
+// Holds reports whether the broker still has a message that the consumer may receive or has not acknowledged.
 func (b Backlog) Holds() bool { return !b.Abandoned && (b.Pending != 0 || b.Unacked != 0) }

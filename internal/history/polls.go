@@ -11,8 +11,8 @@ import (
 // relay is alive even if none of its polls is empty. For example, the relay may read a stuck row repeatedly, or
 // its query may always return a row.
 //
-// The result is the largest number of replies from Postgres for one label on one link. So a poll that consists of
-// several statements counts once.
+// The function counts the replies from Postgres separately for each statement label on each link, and returns the
+// largest count. So a poll that consists of several statements counts once.
 func CountPolls(h []Event, publisher faults.Role, from, until time.Duration) int {
 	type request struct {
 		link  string

@@ -19,15 +19,15 @@ const MaxRedeliveryWait = time.Minute
 
 // RedeliveredAfterFault returns the time of the first delivery to a consumer. It also reports whether any event
 // was delivered both before and after the fault with the given index.
-func RedeliveredAfterFault(h []Event, fault int) (first time.Duration, again bool) {
+func RedeliveredAfterFault(h []Event, faultIndex int) (firstDeliveryAt time.Duration, wasRedelivered bool) {
 	deliveredBefore, afterFault := map[[2]string]bool{}, false
 	for _, e := range h {
-		afterFault = afterFault || e.Fault != nil && e.Fault.Index == fault
+		afterFault = afterFault || e.Fault != nil && e.Fault.Index == faultIndex
 		if w := e.Wire; w != nil && w.EventID != "" && label.Of(w.Label) != label.Publish && RoleOf(w.Link) == faults.Consumer {
 			delivery := [2]string{w.Consumer, w.EventID}
-			first, again = cmp.Or(first, e.At), again || afterFault && deliveredBefore[delivery]
+			firstDeliveryAt, wasRedelivered = cmp.Or(firstDeliveryAt, e.At), wasRedelivered || afterFault && deliveredBefore[delivery]
 			deliveredBefore[delivery] = deliveredBefore[delivery] || !afterFault
 		}
 	}
-	return first, again
+	return firstDeliveryAt, wasRedelivered
 }

@@ -11,12 +11,14 @@ import (
 // never will. On a loaded machine, a start takes many times longer than usual.
 const MaxTimeToConnect = 30 * time.Second
 
-// TimeAtWork returns the shortest time for which any running process of the role had been working at the time at.
-// A process starts working with its first connection to a server.
+// TimeAtWork returns how long the role's running processes had been working at the given time. If the role has
+// several processes, the result is the shortest of their times. A process starts working with its first connection
+// to a server.
 //
 // A process can take longer to start than the delivery deadline, for example when it loads large libraries. An
-// event that is missing during the start is not lost. A process that never connects is treated as working after a
-// timeout. The timeout is the longer of [MaxTimeToConnect] and ten times the slowest earlier start.
+// event that is still unpublished while the process starts does not count as lost. A process that never connects
+// is treated as working after a timeout. The timeout is the longer of [MaxTimeToConnect] and ten times the slowest
+// earlier start.
 func TimeAtWork(h []Event, stalls []Stall, role faults.Role, at time.Duration) time.Duration {
 	type life struct {
 		started, connected time.Duration

@@ -17,8 +17,8 @@ type Tables struct {
 }
 
 // Tables finds the tables in the manifest's committed and pending queries, and in the requests of the publisher.
-func (v *View) Tables(committed, pending string) Tables {
-	asked, publisher := []string{pending}, v.Publisher()
+func (v *View) Tables(committedQuery, pendingQuery string) Tables {
+	asked, publisher := []string{pendingQuery}, v.Publisher()
 	for _, e := range v.Events {
 		w := e.Wire
 		if w != nil && w.What == WireRequest && IsLinkBetween(w.Link, publisher, faults.Postgres) &&
@@ -26,7 +26,7 @@ func (v *View) Tables(committed, pending string) Tables {
 			asked = append(asked, w.Label)
 		}
 	}
-	return Tables{committed, strings.Join(asked, " ")}
+	return Tables{committedQuery, strings.Join(asked, " ")}
 }
 
 // InOrdersTable reports whether the row is in a table of the orders.
@@ -39,11 +39,11 @@ func (t Tables) UsedByPublisher(r Changed) bool { return containsWord(t.Publishe
 // is no such row.
 //
 // OutboxRow prefers a row in a table that the publisher uses. Its second choice is a row that names an order, and
-// its third choice is a row in the order's own transaction. The result sure is false for a row that only names an
-// order, because a row of an audit trail also names the order.
-func (t Tables) OutboxRow(commits []Commit) (at int, row Changed, sure bool) {
+// its third choice is a row in the order's own transaction. If the row was chosen only because it names an order,
+// isCertain is false, because an audit table may name the order too.
+func (t Tables) OutboxRow(commits []Commit) (commitIndex int, row Changed, isCertain bool) {
 	const withOrderRow, namesOrder, usedByPublisher = 1, 2, 4
-	at, best := -1, -1
+	commitIndex, best := -1, -1
 	for i, c := range commits {
 		for _, r := range c.changes() {
 			score := namesOrder * min(1, len(r.Orders))
@@ -54,11 +54,11 @@ func (t Tables) OutboxRow(commits []Commit) (at int, row Changed, sure bool) {
 				score += usedByPublisher
 			}
 			if r.Adds() && !t.InOrdersTable(r) && score > best {
-				at, row, best = i, r, score
+				commitIndex, row, best = i, r, score
 			}
 		}
 	}
-	return at, row, best > 0 && best != namesOrder
+	return commitIndex, row, best > 0 && best != namesOrder
 }
 
 // containsWord reports whether the name is one of the words of the text.

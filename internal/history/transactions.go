@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// Transaction is a commit in the log of Postgres, and the exchange during which it happened.
+// Transaction is a commit in the Postgres WAL, and the exchange during which it happened.
 type Transaction struct {
 	Commit
 	// By is the exchange that caused the commit. It is the zero value if the commit bypassed the proxies.

@@ -8,8 +8,9 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// View is a history whose events are grouped by topic. The planner, the rules, the story, the doctor and a running
-// trial all read a history through a View, so that they agree on what happened.
+// View is a history whose events are grouped by topic. All code that analyzes a history reads it through a View,
+// so that all parts agree on what happened. That includes the planner, the rules, the story, the doctor command
+// and a running trial.
 //
 // A View never changes after it is built, so several goroutines may read it. Clone a list before you sort it or
 // delete from it. Every list is in the order of the history, and every *Event points into Events.
@@ -166,11 +167,11 @@ func (v *View) ExchangesAsSent() []Exchange {
 	return list
 }
 
-// Commits returns the transactions in the last reading of the server's log, each with the
-// exchange that committed it.
+// Commits returns the committed transactions that the harness last read from the Postgres WAL. Each transaction
+// comes with the exchange that committed it.
 func (v *View) Commits() []Transaction { return v.cachedCommits() }
 
-// Readings returns all readings of a ledger, such as [LedgerLog].
+// Readings returns the events in which the harness read the named ledger, such as [LedgerLog].
 func (v *View) Readings(ledger string) []*Event { return v.readingsByLedger[ledger] }
 
 // LatestReading returns the last reading of a ledger. If the ledger was never read, the result is empty

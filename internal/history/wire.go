@@ -7,12 +7,12 @@ const (
 	WireRequest  = "request"  // a request was delivered to the server
 	WireReply    = "reply"    // a reply was delivered to the client
 	WireOneWay   = "one-way"  // a message that gets no reply was delivered
-	WirePush     = "push"     // a message that the server sent unasked was delivered to the client
-	WireHeld     = "held"     // a request, reply or message is kept at the proxy
-	WireReleased = "released" // a held message goes on
+	WirePush     = "push"     // a message that the server sent without a request was delivered to the client
+	WireHeld     = "held"     // the proxy holds back a request, reply or message
+	WireReleased = "released" // the proxy forwards a message that it had held back
 	WireDropped  = "dropped"  // a held message will never arrive
 	WireAnswered = "answered" // the server replied, and the proxy withholds the reply
-	WireOpaque   = "opaque"   // the codec cannot read this connection any more: Error says why
+	WireOpaque   = "opaque"   // the proxy can no longer decode this connection, and Error says why
 )
 
 // These constants are the values of [Wire.Ended].
@@ -48,7 +48,8 @@ type Wire struct {
 	// Tag is the number of a delivery on its connection, for brokers that report no log position. The consumer's
 	// acknowledgement has the same tag.
 	Tag uint64 `json:"tag,omitempty"`
-	// Stored is the [Message.Stored] with which the broker acknowledged a publish.
+	// Stored is the broker's own id for the published message, taken from the acknowledgement. See
+	// [Message.Stored].
 	Stored string `json:"stored,omitempty"`
 	// Transaction is the client's name for the broker transaction that a publish belongs to, or that this exchange
 	// ends. The broker shows no message of a transaction before its commit.
@@ -77,7 +78,7 @@ type Batch struct {
 	Key string `json:"key,omitempty"`
 }
 
-// Carried is an event in a message on a link.
+// Carried is an outbox event that a proxy saw inside a broker message.
 type Carried struct {
 	Order   string `json:"order,omitempty"`
 	EventID string `json:"event_id,omitempty"`

@@ -80,7 +80,7 @@ func Causes() (list []Cause) {
 
 // findCause returns the cause of the first rule that matches, or nil.
 func findCause(t *orderTrace, c causeChecks) *Cause {
-	// Every check needs the commits from the server's log.
+	// Every check needs the commits from the Postgres WAL.
 	if !slices.ContainsFunc(t.view.Readings(history.LedgerCommits), func(e *history.Event) bool { return e.Ledger.Unread == "" }) {
 		return nil
 	}

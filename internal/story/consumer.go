@@ -16,7 +16,7 @@ const uniqueViolationCode = "23505"
 // consumerChecks holds the checks for bugs in how a consumer handles the event of the violation.
 type consumerChecks struct {
 	trace *orderTrace
-	// name is empty if the violation is not about one consumer.
+	// name is the consumer's name in the manifest. It is empty if the violation is not about one consumer.
 	name, eventID string
 	// effectCount is how often the consumer applied the event.
 	effectCount int
@@ -50,8 +50,8 @@ func (c consumerChecks) hasBrokerName(name string) bool {
 	return name == c.name || slices.Equal(c.trace.view.Trial.Consumers, []string{c.name})
 }
 
-// isAck reports whether the exchange acknowledges one of the deliveries.
-// Kafka's clients commit and fetch on different connections, and name their group only when they commit.
+// isAck reports whether the exchange acknowledges one of the deliveries. A Kafka client fetches messages and
+// commits offsets on different connections. It sends the name of its consumer group only with a commit.
 func (c consumerChecks) isAck(x exchange, deliveries exchangeList) bool {
 	return x.sentLabel == label.Ack && deliveries.any(func(d exchange) bool {
 		sameTag := d.sentMessage.Tag != 0 && x.sentMessage.Tag == d.sentMessage.Tag && (x.Conn == d.Conn || d.sentMessage.Consumer == "" && c.hasBrokerName(x.sentMessage.Consumer))

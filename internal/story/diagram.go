@@ -30,7 +30,7 @@ const (
 	Lost  = "lost" // a message that never arrived
 )
 
-// Lanes lists the lanes in the order in which an event passes them.
+// Lanes returns the columns of the sequence diagram, in the order in which an event travels through them.
 func Lanes() []string {
 	return []string{string(faults.App), string(faults.Postgres), string(faults.Relay), string(faults.Broker), string(faults.Consumer)}
 }
@@ -52,7 +52,8 @@ type action struct {
 	Step
 	// serverChange says what the action changed on a server, such as "published o1". It is empty if nothing changed.
 	serverChange string
-	// isRelevant is set for faults, for changes of processes, and for actions on the violation's order.
+	// isRelevant is true if the action is a fault, changes the state of a process, or concerns the order in the
+	// violation.
 	isRelevant bool
 }
 

@@ -15,7 +15,7 @@ import (
 // transactionAbortedCode is PostgreSQL's error code for a statement in a transaction that has already failed.
 const transactionAbortedCode = "25P02"
 
-// commitAction describes a transaction from the server's log.
+// commitAction describes a transaction from the Postgres WAL.
 func (d diagram) commitAction(c history.Transaction) action {
 	var orders []string
 	for _, r := range c.Rows {
@@ -68,15 +68,15 @@ func (d diagram) exchangeAction(x exchange) (a action, show bool) {
 	return a, true
 }
 
-// isNoise reports whether an exchange explains nothing, even if it failed.
+// isNoise reports whether the diagram should omit an exchange even if the exchange failed.
 func (d diagram) isNoise(x exchange) bool {
 	followsError := x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, transactionAbortedCode)
 	joinsGroup := x.ReplyDelivered() && strings.HasSuffix(string(x.sentLabel), " group") // Kafka refuses every first join
 	return followsError || joinsGroup || x.sentLabel == "" || x.sentLabel == label.Pull || x.Refused() && d.abortsOtherOrder(x)
 }
 
-// abortsOtherOrder reports whether the exchange belongs to an app that was last asked to roll back another order.
-// An app may do that by causing an error.
+// abortsOtherOrder reports whether the exchange comes from an app whose latest call asked it to roll back another
+// order. An app may cause an error on purpose to roll back.
 func (d diagram) abortsOtherOrder(x exchange) (aborts bool) {
 	for _, e := range d.trace.view.Calls {
 		if e.At <= x.sentAt && e.Call.Instance == x.Instance() {

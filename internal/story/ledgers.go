@@ -6,7 +6,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Account is what the ledgers hold about one order at the end of the trial.
+// Account summarizes one order at the end of the trial: whether it committed, how many events it has, and how
+// often they were applied.
 type Account struct {
 	Order     string `json:"order"`
 	Committed bool   `json:"committed"`
@@ -19,10 +20,11 @@ type Account struct {
 // maxOrdersShown limits how many orders a story shows from the ledgers.
 const maxOrdersShown = 8
 
-// ledgers holds the last reading of each ledger.
+// ledgers holds what the harness last read from the database and the broker.
 type ledgers struct {
 	trial *history.Trial
-	// isCommitted is true for every order that any reading showed, because a target may delete an order later.
+	// isCommitted is true for every order that the manifest's committed query ever returned. The last result is
+	// not enough, because a target may delete an order later.
 	isCommitted  map[string]bool
 	brokerLog    []history.Message
 	effects      []history.Effect

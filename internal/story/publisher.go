@@ -26,7 +26,7 @@ type publisherChecks struct {
 
 func newPublisherChecks(t *orderTrace) publisherChecks {
 	p := publisherChecks{trace: t, role: t.view.Publisher(), firstFault: t.firstFault(t.view.Publisher())}
-	// The Postgres log does not say which order a deleted row belonged to. Assume that the row was this order's if
+	// The Postgres WAL does not say which order a deleted row belonged to. Assume that the row was this order's if
 	// there is no other order, or if no row is pending.
 	ownsDeletedRows := len(t.ledgers.isCommitted) == 1 || t.ledgers.nothingPending()
 	updatesRow := func(r history.Changed) bool {
@@ -59,7 +59,8 @@ func (p publisherChecks) markedBeforePublish() bool {
 	return p.markedBeforeFault() && (len(p.trace.publishes) == 0 || p.lastUpdate.At < p.trace.publishes[0].First.At)
 }
 
-// markedBeforeBrokerCommit reports whether the row was marked while its event was in an open transaction of the broker.
+// markedBeforeBrokerCommit reports whether the publisher marked the outbox row as sent while the row's event was
+// still in an open broker transaction.
 func (p publisherChecks) markedBeforeBrokerCommit() bool {
 	return p.markedBeforeFault() && p.trace.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction != "" })
 }
@@ -106,7 +107,8 @@ func (p publisherChecks) skippedLateCommit() bool {
 		len(p.outboxRowUpdates)+len(t.publishes) == 0 && !t.exchanges.usesReplication() && polled
 }
 
-// confirmedPositionPastOrder reports whether the relay read the order from its slot, and confirmed a position after the start of the order's commit.
+// confirmedPositionPastOrder reports whether the relay read the order from its replication slot, and confirmed a
+// WAL position that lies beyond the start of the order's commit.
 func (p publisherChecks) confirmedPositionPastOrder() bool {
 	t := p.trace
 	i := slices.IndexFunc(t.exchanges, func(x exchange) bool {
@@ -148,7 +150,8 @@ func (p publisherChecks) droppedAsDuplicate() bool {
 	})
 }
 
-// stoppedPolling reports whether the relay was cut off, and got no reply during the second half of the wait.
+// stoppedPolling reports whether the relay lost its connection, and got no reply during the second half of the
+// wait for the outbox.
 func (p publisherChecks) stoppedPolling() bool {
 	t := p.trace
 	return t.firstFault(faults.Relay, faults.Cut) != nil && !t.exchanges.usesReplication() &&

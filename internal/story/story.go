@@ -1,8 +1,9 @@
-// Package story explains a violation to a person: in three sentences, with the name of its cause, and with
-// a diagram of the few steps that led to it. A story is derived from the history and never decides a verdict.
+// Package story explains a violation to a person: in three sentences, with the name of its cause, and with a
+// diagram of the few steps that led to it. A story is derived from the history and never decides a verdict.
 //
-// A [orderTrace] collects what the history shows about the violation. The checks in app.go, publisher.go and
-// consumer.go recognize causes in it, a [narrator] writes the sentences, and a [diagram] lists the steps.
+// An [orderTrace] collects what the history shows about the violation. The checks in app.go, publisher.go and
+// consumer.go use that trace to find the cause. Then a [narrator] writes the sentences, and a [diagram] lists the
+// steps.
 package story
 
 import (

@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// orderTrace is what a history shows about the order of one violation.
+// orderTrace collects what a history shows about the order that a violation affects.
 type orderTrace struct {
 	view            *history.View
 	property, order string

@@ -1,6 +1,6 @@
 // Package check decides whether a trial's result can be trusted. The package checks that the history is valid,
-// that the trial tested enough to pass, and that the broker itself lost no event. A failed check can make the
-// verdict unknown, but never fail. The package rules judges the target.
+// that the trial tested enough to pass, and that the broker itself lost no event. A failed check can lead to the
+// verdict "unknown", but never to the verdict "fail". Only the package "rules" judges the target.
 package check
 
 import (
@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// reasons are sentences that say why a trial cannot pass.
+// reasons is a list of sentences that say why a trial cannot pass.
 type reasons []string
 
 // add appends the reasons that are not empty.

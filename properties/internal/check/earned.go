@@ -43,9 +43,9 @@ func faultNotInjectedReasons(f *facts.Facts) (list reasons) {
 	return list
 }
 
-// unfinishedWorkReasons lists the work that is missing from a run with faults, where no fault explains the missing work. The
-// function accepts empty ledgers, because the faults affect what the ledgers contain. The fault-free run has
-// already checked the ledgers.
+// unfinishedWorkReasons lists the work that is missing from a run with faults, where no fault explains the missing
+// work. Empty ledgers are accepted here, because a fault can leave a ledger empty. The fault-free run has already
+// shown that the ledgers can be read.
 func unfinishedWorkReasons(f *facts.Facts) (list reasons) {
 	if drain := f.History.Drain; drain == nil {
 		list.add("the trial did not wait for the outbox to drain")
@@ -141,7 +141,8 @@ func unobservedLinkReasons(f *facts.Facts) (list reasons) {
 		switch {
 		case f.Traffic.HasMessageBetween(role, server):
 		case role == publisher && f.Traffic.HasMessageBetween(role, faults.Postgres) && len(f.Log.Entries)+f.Log.IgnoredMessageCount == 0:
-			// A client may connect only at its first publish. The log is empty, so nothing bypassed the proxy.
+			// Some clients connect to the broker only when they first publish. The broker's log is empty, so this
+			// client did not bypass the proxy.
 			list.addf("the %s talked to Postgres and never to the broker: it found nothing to publish, or it publishes to another broker", role)
 		default:
 			list.addf("nothing passed between the %s and the %s proxy: the process did not run, or it uses another address", role, server)

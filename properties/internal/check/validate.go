@@ -134,8 +134,8 @@ func validateWire(h []history.Event) (list reasons) {
 	return list
 }
 
-// validateFinalReadings checks that each ledger has exactly one final reading. It also checks that the target was
-// no longer active at the time of those readings.
+// validateFinalReadings checks that the harness read each ledger exactly once at the end of the trial. It also
+// checks that the target was no longer active when the harness did so.
 func validateFinalReadings(h []history.Event) (list reasons) {
 	quiesced := 0
 	for _, e := range h {

@@ -45,7 +45,7 @@ func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*fact
 	}
 	for i := range f.History.Events {
 		switch e := &f.History.Events[i]; {
-		case e.Process != nil && !facts.After(e, f.History.Drain): // the shutdown of the trial explains nothing
+		case e.Process != nil && !facts.After(e, f.History.Drain): // omit the processes that the harness stops at the end of the trial
 			lines.add(e, describeProcess(e.Process))
 		case e.Stall != nil:
 			lines.add(e, fmt.Sprintf("the harness stalled for %v: the time before this does not count as waiting", e.Stall.For))
@@ -79,7 +79,7 @@ func (t timeline) addExchanges(list []*facts.Exchange) {
 }
 
 // shorten returns at most limit lines of the timeline, in order. It drops the lines that are farthest from the
-// important sequence numbers, and adds a note at each gap.
+// events whose sequence numbers are in important. A note marks each place where lines were dropped.
 func (t timeline) shorten(important []int, limit int) (text []string) {
 	seqs := slices.Sorted(maps.Keys(t))
 	distance := map[int]int{} // by seq: how many lines away the nearest important line is

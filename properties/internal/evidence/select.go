@@ -47,8 +47,9 @@ func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange)
 	return list
 }
 
-// appCallDuring returns the call that the app was working on during the exchange, or nil. The call may be for another
-// order. The evidence shows such a call so that the reader understands that order's statements.
+// appCallDuring returns the call that the app was working on during the exchange, or nil. The call may be for
+// another order than the one in the violation. The evidence includes that call to explain why the app sent the
+// other order's SQL statements.
 func appCallDuring(f *facts.Facts, x *facts.Exchange) *history.Event {
 	for _, call := range slices.Backward(f.History.Calls) {
 		if x.Instance() == call.Call.Instance && f.Orders.CommitWindow(call.Call.Order).ContainsStartOf(x) {
@@ -58,9 +59,9 @@ func appCallDuring(f *facts.Facts, x *facts.Exchange) *history.Event {
 	return nil
 }
 
-// statementsAfter returns what a consumer sent to Postgres from a delivery until its acknowledgement,
-// its redelivery, or the end of the process. Statements that changed nothing are included, because
-// they may explain a missing effect.
+// statementsAfter returns the statements that a consumer sent to Postgres after it received a message. The list
+// ends when the message is acknowledged or redelivered, or when the consumer's process ends. Statements that
+// changed nothing are included, because they may explain a missing effect.
 func statementsAfter(f *facts.Facts, delivery *facts.Exchange) []*facts.Exchange {
 	from, until := delivery.Push.Seq, math.MaxInt
 	for _, x := range f.Traffic.Exchanges {

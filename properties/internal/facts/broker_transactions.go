@@ -27,8 +27,8 @@ func markAborted(exchanges []*Exchange) {
 	}
 }
 
-// mayHaveCommitted reports whether the publish's transaction may have committed. A commit without
-// an answer may have happened.
+// mayHaveCommitted reports whether the publish's transaction may have committed. A commit request that got no
+// answer may still have succeeded.
 func mayHaveCommitted(publish *Exchange, later []*Exchange) bool {
 	var nextProducer *history.Event // the answer to the next producer that starts with the same id
 	for _, x := range later {

@@ -7,14 +7,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Commits holds what the write-ahead log of Postgres says about the orders. That log is more reliable than the
+// Commits holds what the Postgres write-ahead log (WAL) says about the orders. The WAL is more reliable than the
 // traffic at the proxies, which shows only statements. For example, a function, a trigger or COMMIT PREPARED can
 // also commit an order.
 type Commits struct {
 	view    *history.View
 	traffic *Traffic
 	orders  *Orders
-	// transactions holds the commits from the last successful reading of the Postgres log. The list is empty if no
+	// transactions holds the commits from the last successful reading of the Postgres WAL. The list is empty if no
 	// reading succeeded.
 	transactions []history.Commit
 	wasLogRead   bool
@@ -46,7 +46,7 @@ func newCommits(view *history.View, traffic *Traffic, orders *Orders) *Commits {
 	return c
 }
 
-// ContainAllOrderRows reports whether the Postgres log shows every committed order as a row of the orders table. For a
+// ContainAllOrderRows reports whether the Postgres WAL shows every committed order as a row of the orders table. For a
 // trial with faults, the result comes from the fault-free run.
 func (c *Commits) ContainAllOrderRows() bool {
 	trial := c.view.Trial
@@ -59,7 +59,7 @@ func (c *Commits) ContainAllOrderRows() bool {
 	return len(c.orders.Committed) > 0 && c.allCommittedOrdersMatch(c.WroteOrderRow)
 }
 
-// AllAddedByApp reports whether the Postgres log shows that the app inserted every committed order through its
+// AllAddedByApp reports whether the Postgres WAL shows that the app inserted every committed order through its
 // proxy.
 func (c *Commits) AllAddedByApp() bool {
 	return c.allCommittedOrdersMatch(func(order string) bool { return c.isAddedByApp[order] })
@@ -87,7 +87,7 @@ func writesRow(commit history.Commit, table, order string) bool {
 }
 
 // MayHaveRemovedOrderRow reports whether a later transaction may have deleted the order's row, or hidden it from the
-// manifest's committed query. Every delete on the orders table counts, because the Postgres log has at most the
+// manifest's committed query. Every delete on the orders table counts, because the Postgres WAL has at most the
 // key of a deleted row.
 func (c *Commits) MayHaveRemovedOrderRow(order string) bool {
 	table, written := c.view.Trial.OrderTable, false

@@ -21,8 +21,8 @@ func (d Deliveries) MayBeDeliveryTo(x *Exchange, consumer string) bool {
 	return x.Push != nil && x.Role() == faults.Consumer && d.mayBeNameOf(x.Push.Wire.Consumer, consumer)
 }
 
-// mayBeNameOf reports whether name, which the broker uses for a consumer, may refer to this consumer of the manifest.
-// The broker and the manifest may use different names.
+// mayBeNameOf reports whether a consumer name at the broker may refer to the given consumer of the manifest. The
+// broker and the manifest may use different names for the same consumer.
 func (d Deliveries) mayBeNameOf(name, consumer string) bool {
 	return name == consumer || !slices.Contains(d.view.Trial.Consumers, name)
 }

@@ -19,7 +19,7 @@ type Exchange struct {
 	// Position is the message's position as the server reports it, and Tag is its delivery tag. Both are copied
 	// from the wire events of the exchange.
 	Position, Tag uint64
-	// CommitsOrder means that the log of Postgres shows a commit of an order's rows during this exchange.
+	// CommitsOrder means that the Postgres WAL shows a commit of an order's rows during this exchange.
 	CommitsOrder bool
 
 	conn *connection

@@ -11,7 +11,7 @@ import (
 // ExpectedEvents computes how many events an order must have, for targets that publish several events per order.
 //
 // An order may have fewer events than in the fault-free run without any loss. For example, a newer event may
-// replace an older one, or the business logic may take another path. The log of Postgres shows which events the
+// replace an older one, or the business logic may take another path. The Postgres WAL shows which events the
 // target must publish.
 type ExpectedEvents struct {
 	view    *history.View
@@ -59,7 +59,7 @@ func outboxRows(commits []history.Transaction, tables history.Tables, publisher 
 			}
 		}
 		for _, r := range tx.Changes() {
-			mayBeOfOrder := len(r.Orders) == 0 || slices.Contains(r.Orders, order) // the log has only the key of a deleted row
+			mayBeOfOrder := len(r.Orders) == 0 || slices.Contains(r.Orders, order) // the WAL has only the key of a deleted row
 			if byTable[r.Table] > 0 && !r.Adds() && mayBeOfOrder && (tx.By.Role() != publisher || added[r.Table] > 0) {
 				byTable[r.Table] = 0
 			}

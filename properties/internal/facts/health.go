@@ -83,8 +83,8 @@ func (h Health) LastDisturbanceSeq() (seq int) {
 	return seq
 }
 
-// ProcessEndSeqAfter returns the sequence number of the instance's first process end after seq. It returns [math.MaxInt]
-// if the process did not end.
+// ProcessEndSeqAfter returns the sequence number of the first event after seq in which the instance's process
+// ends. It returns [math.MaxInt] if the process did not end.
 func (h Health) ProcessEndSeqAfter(instance string, seq int) int {
 	for _, e := range h.view.Processes {
 		if e.Seq > seq && e.Process.Instance == instance && e.Process.Ended() {
@@ -113,9 +113,9 @@ func (h Health) StalledNearEnd() bool {
 	return len(h.view.Stalls) > 0 && h.EffectiveWaitTime() < h.view.Trial.Promise.Time
 }
 
-// CrashLoop returns the crash loop that ended the final wait for the outbox. The result proven means that the role
-// will never do its work. That conclusion requires that a fault fired and that all faults were healed. It also
-// requires that the process kept exiting for ten times the delivery deadline.
+// CrashLoop returns the crash loop that ended the final wait for the outbox. If proven is true, the role will
+// never do its work. That conclusion requires that a fault fired and that all faults were healed. It also requires
+// that the process kept exiting for ten times the delivery deadline.
 func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool) {
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
 	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.whyUnhealed() != "" || len(h.view.FiredFaults) == 0 {

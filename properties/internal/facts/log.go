@@ -8,13 +8,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Log is the union of all readings of the broker's log.
+// Log holds every message that the harness saw in the broker's log at any time during the trial.
 type Log struct {
 	Entries []LogEntry
-	// EntriesByOrder holds the log entries of each order that the harness asked the app for.
+	// EntriesByOrder is a map from each order that the harness placed to that order's entries in the broker's log.
 	EntriesByOrder map[string][]LogEntry
-	// UnknownOrders lists the order names in the broker's log that match no order that the harness asked the app
-	// for.
+	// UnknownOrders lists the orders that appear in the broker's log although the harness never placed them.
 	UnknownOrders []string
 	// InferredNameByOrder is a map from an order that never committed to the name by which its event refers to
 	// that order.
@@ -81,7 +80,8 @@ func newLog(view *history.View, traffic *Traffic, orders *Orders) *Log {
 	return l
 }
 
-// addReading adds the new messages of a reading, and notes the messages that the reading no longer has.
+// addReading merges one snapshot of the broker's log. It adds the new messages, and records which earlier messages
+// are now missing.
 func (l *Log) addReading(reading *history.Event) {
 	l.HasLostMessages = l.HasLostMessages || reading.Ledger.Missing > 0
 	l.IgnoredMessageCount = max(l.IgnoredMessageCount, reading.Ledger.Other)
@@ -102,7 +102,7 @@ func (l *Log) addReading(reading *history.Event) {
 	}
 }
 
-// Has reports whether any reading of the log had the event.
+// Has reports whether the harness ever saw the event in the broker's log.
 func (l *Log) Has(event history.Carried) bool {
 	return slices.ContainsFunc(l.EntriesByOrder[event.Order], func(e LogEntry) bool { return e.EventID == event.EventID })
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// Orders knows which orders the trial placed, which of them the committed query found, and when
-// the app can have committed each one.
+// Orders records which orders the trial placed, and which of them the manifest's committed query found. It also
+// tells when the app can have committed each order.
 type Orders struct {
 	// All lists the token of each planned order once, in workload order. The list includes the orders that the app
 	// must roll back.
@@ -26,7 +26,7 @@ type Orders struct {
 	orderByRowID map[string]string // "" if two orders share the id
 }
 
-// CommittedRow is an order's row in the first reading that found it.
+// CommittedRow is an order's row, as the manifest's committed query first returned it.
 type CommittedRow struct {
 	ID           string
 	FirstReading *history.Event
@@ -55,7 +55,7 @@ func newOrders(view *history.View, traffic *Traffic) *Orders {
 	return o
 }
 
-// IsCommitted reports whether any reading of the committed query found the order.
+// IsCommitted reports whether the manifest's committed query ever returned the order.
 func (o *Orders) IsCommitted(order string) bool { return o.Committed[order].FirstReading != nil }
 
 // AnsweredOK reports whether the app answered the call for the order with ok.
@@ -64,7 +64,8 @@ func (o *Orders) AnsweredOK(order string) bool {
 	return answer != nil && answer.Answer.Outcome == history.OK
 }
 
-// CountFinalRows counts the order's rows in the final reading of the committed query.
+// CountFinalRows returns how many rows the manifest's committed query returned for the order at the end of the
+// trial.
 func (o *Orders) CountFinalRows(order string) int {
 	return len(filter(o.view.FinalReading(history.LedgerCommitted).Committed, func(row history.Row) bool { return row.Order == order }))
 }
@@ -162,8 +163,8 @@ func (o *Orders) WireCommits(order string) WireCommits {
 	return commits
 }
 
-// canCommitTransaction reports whether the statement can commit an open transaction block. The label "..."
-// stands for statements that a long label leaves out.
+// canCommitTransaction reports whether the statement can commit an open transaction block. A long label is
+// shortened with "...", which may hide such a statement.
 func canCommitTransaction(statement label.Label) bool {
 	return slices.Contains([]label.Label{label.Commit, "end", "prepare", "..."}, statement.Verb())
 }

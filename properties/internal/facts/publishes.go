@@ -24,9 +24,9 @@ const SameDeduplicationKeyReason = "both messages had the same deduplication id 
 // LostByBroker reports whether the broker confirmed an event of the order, but does not have that event in its
 // log.
 //
-// Two kinds of confirmation are ignored. The first kind has the position of another message, which means that the
-// publisher made the event look like a duplicate. The second kind is for a message that no queue accepts. The
-// broker confirms such a message too, and returns it to the publisher on request.
+// Two kinds of confirmation are ignored. The first kind has the log position of another message, which means that
+// the publisher made the event look like a duplicate. The second kind is for a message that no queue accepts. The
+// broker confirms such a message too, and sends it back to the publisher if the publisher asked for that.
 func (p Publishes) LostByBroker(order string) bool {
 	confirmed := filter(p.traffic.PublishesOf(order), func(x *Exchange) bool {
 		return (x.Acknowledged() || x.batch.confirmation() != nil) && !p.log.hasEventsOf(x, order) && p.duplicateNote(x, order) == ""
@@ -156,9 +156,9 @@ func (p Publishes) StoredSeqByEvent() map[history.Carried]int {
 }
 
 // storedSeq returns the sequence number at which this publish stored the event at the broker, or [math.MaxInt] if
-// it did not. Normally that is the broker's acknowledgement, even if the client never received it. For a publish
-// that expects no acknowledgement, the result is the arrival of the publish. The arrival is also used if no
-// acknowledgement was seen but the event reached the broker's log.
+// it did not. Normally the event counts as stored when the broker sends its acknowledgement, even if the client
+// never receives it. If the client expects no acknowledgement, the event counts as stored when the publish arrives
+// at the broker. The same holds if no acknowledgement was seen but the event reached the broker's log.
 func (p Publishes) storedSeq(x *Exchange, event history.Carried) int {
 	mayBeInLog := p.log.HasLostMessages || p.log.Has(event)
 	switch {

@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// Replication holds what the proxies saw of the streams from replication slots.
+// Replication holds the Postgres replication traffic that the proxies saw.
 type Replication struct {
 	// StreamCount is the number of replication streams that started.
 	StreamCount int
@@ -116,9 +116,9 @@ func (r *Replication) ConfirmationOfAll(rows []SlotPosition) (confirmation, last
 	return confirmation, lastRow, len(rows) > 0
 }
 
-// ConfirmedAfterFirstEvent reports whether a client confirmed a WAL position after the broker had stored its first event.
-// The argument comes from [Publishes.StoredSeqByEvent].
-func (r *Replication) ConfirmedAfterFirstEvent(storedSince map[history.Carried]int) bool {
-	first := slices.Min(slices.AppendSeq([]int{math.MaxInt}, maps.Values(storedSince)))
+// ConfirmedAfterFirstEvent reports whether a client confirmed a WAL position at some time after the broker had
+// stored its first event. The argument comes from [Publishes.StoredSeqByEvent].
+func (r *Replication) ConfirmedAfterFirstEvent(storedSeqByEvent map[history.Carried]int) bool {
+	first := slices.Min(slices.AppendSeq([]int{math.MaxInt}, maps.Values(storedSeqByEvent)))
 	return slices.ContainsFunc(r.Confirmations, func(c SlotPosition) bool { return c.Seq > first })
 }

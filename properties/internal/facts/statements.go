@@ -21,13 +21,13 @@ var (
 )
 
 // transactionStatements returns the statements of the transaction that the exchange ended.
-func transactionStatements(end *Exchange) (statements []label.Label) {
-	for _, x := range end.conn.exchanges {
+func transactionStatements(lastExchange *Exchange) (statements []label.Label) {
+	for _, x := range lastExchange.conn.exchanges {
 		if x.Request == nil {
 			continue
 		}
 		statements = append(statements, x.Label.Statements()...)
-		if x == end {
+		if x == lastExchange {
 			break
 		}
 		if x.Answer != nil && x.Answer.Wire.Ended != "" {
@@ -39,8 +39,8 @@ func transactionStatements(end *Exchange) (statements []label.Label) {
 
 // WritesOrderTable reports whether the transaction that the exchange ended has an insert or an
 // update on the orders table.
-func (o *Orders) WritesOrderTable(end *Exchange) bool {
-	return slices.ContainsFunc(transactionStatements(end), func(s label.Label) bool {
+func (o *Orders) WritesOrderTable(transactionEnd *Exchange) bool {
+	return slices.ContainsFunc(transactionStatements(transactionEnd), func(s label.Label) bool {
 		m := writeStatement.FindStringSubmatch(string(s))
 		return m != nil && s.Verb() != label.Delete && m[2] == o.view.Trial.OrderTable
 	})
@@ -48,9 +48,9 @@ func (o *Orders) WritesOrderTable(end *Exchange) bool {
 
 // LeavesOrderTableAlone reports whether every statement of the transaction that the exchange ended
 // is read-only or changes another table. Such a transaction has committed no order, provided that
-// [Orders.WrittenByStatements] is true.
-func (o *Orders) LeavesOrderTableAlone(end *Exchange) bool {
-	return !slices.ContainsFunc(transactionStatements(end), func(s label.Label) bool {
+// [Orders.AreWrittenByDirectSQL] is true.
+func (o *Orders) LeavesOrderTableAlone(transactionEnd *Exchange) bool {
+	return !slices.ContainsFunc(transactionStatements(transactionEnd), func(s label.Label) bool {
 		if m := writeStatement.FindStringSubmatch(string(s)); m != nil {
 			return m[2] == o.view.Trial.OrderTable
 		}

@@ -24,7 +24,7 @@ func (a expectedEffect) countEffectsOf(consumer string) int {
 	return history.CountEffects(a.facts.History.FinalReading(history.LedgerApplied).Applied, a.event.EventID, consumer)
 }
 
-// whyMayStillApply says why a missing effect may still come.
+// whyMayStillApply returns a reason why the consumer may still apply the event later.
 func (a expectedEffect) whyMayStillApply() string {
 	f, drain := a.facts, a.facts.History.Drain
 	if !slices.ContainsFunc(f.History.FinalReading(history.LedgerLog).Log, func(m history.Message) bool { return m.EventID == a.event.EventID }) {
@@ -64,7 +64,8 @@ func (a expectedEffect) whyMayBeInBacklog() string {
 	return ""
 }
 
-// reachedBrokerSeq returns the sequence number of the first history event that shows the outbox event at the broker.
+// reachedBrokerSeq returns the point in the history, as a sequence number, at which the broker is first known to
+// have the event.
 func (a expectedEffect) reachedBrokerSeq() int {
 	seq := a.event.FirstReading.Seq
 	for _, x := range a.facts.Traffic.Exchanges {

@@ -104,7 +104,7 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 
 // whyRedeliveryWasEarly returns a reason if the harness forced a redelivery before the consumer's acknowledgement
 // timeout. The consumer's behavior after such a redelivery proves no bug. A correct consumer may rely on that
-// timeout, for example for a lease of its own.
+// timeout, for example to be sure that its own lock on the event has expired.
 func whyRedeliveryWasEarly(f *facts.Facts) string {
 	if drain := f.History.Drain; drain != nil && drain.Drain.Hastened != 0 {
 		return fmt.Sprintf("the harness forced a redelivery before the consumer's acknowledgement timeout of %v", drain.Drain.Hastened)

@@ -52,7 +52,8 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 	return r
 }
 
-// judgeDroppedAsDuplicate looks for a lost event of an order that has another event in the log.
+// judgeDroppedAsDuplicate checks whether the broker dropped one event of the order as a duplicate of another event
+// of the same order.
 func (r *Finding) judgeDroppedAsDuplicate(f *facts.Facts, order string) {
 	dropped, kept := f.Publishes.DroppedAsDuplicate(order)
 	if dropped == nil || f.Log.WhyEventMayBeHidden(order) != "" || f.Log.HasLostMessages {
@@ -94,7 +95,8 @@ func whyNotLost(f *facts.Facts, order string) string {
 	return whyCommittedTooLate(f, order)
 }
 
-// whyWaitProvesNothing says why a missing event may still come after the final wait for the outbox.
+// whyWaitProvesNothing returns a reason why a missing event may still be published, although the harness has
+// finished waiting for the outbox.
 func whyWaitProvesNothing(f *facts.Facts) string {
 	const (
 		sinceStall     = "since the harness last stalled"
@@ -142,14 +144,15 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 	return ""
 }
 
-// These texts explain why a wait proves nothing. The rule [WALIsBounded] uses them too.
+// These texts explain why the harness's wait is not enough to report a violation. The rule [WALIsBounded] uses
+// them too.
 const (
 	noDeadlineReason   = "the target's delivery deadline has no time limit"
 	waitTooShortReason = "less than ten times the delivery deadline had passed"
 )
 
-// whyCommittedTooLate says that the order may have committed too late for the final wait to see
-// its event. A Postgres backend can commit seconds after its client has died.
+// whyCommittedTooLate returns a reason if the order may have committed so late that the relay had too little time
+// to publish its event. A Postgres backend can commit seconds after its client has died.
 func whyCommittedTooLate(f *facts.Facts, order string) string {
 	proofs := []*history.Event{f.Orders.Committed[order].FirstReading}
 	if f.Orders.AnsweredOK(order) {
@@ -177,7 +180,7 @@ func publishNotes(f *facts.Facts, order string) []string {
 	}
 	if len(f.Traffic.PublishesOf(order)) == 0 {
 		note := "no publish of " + order + " was seen on any link"
-		if f.Log.IgnoredMessageCount > 0 { // a message that event.when excludes may also name the order
+		if f.Log.IgnoredMessageCount > 0 { // a message that the manifest's event.when filter excludes may also name the order
 			note += ", not counting the messages that event.when excludes"
 		}
 		notes = append(notes, note)

@@ -23,7 +23,7 @@ func perCustomerOrder() Rule {
 	}
 }
 
-// orderedPair is two orders of one customer, in the order of their commits.
+// orderedPair holds two orders of one customer. The first order committed before the second.
 type orderedPair struct {
 	first, second   string
 	commitOrderNote string // a note that shows which one committed first
@@ -31,7 +31,7 @@ type orderedPair struct {
 
 func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 	if !slices.Contains(f.Trial.Claims, PerCustomerOrder) {
-		return Finding{NotApplicable: true} // most outboxes do not guarantee any order
+		return Finding{NotApplicable: true} // most outboxes do not guarantee the sequence of events
 	}
 	pairs := r.orderedPairs(f)
 	if f.Log.HasLostMessages && len(pairs) > 0 {
@@ -42,7 +42,7 @@ func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 	for _, p := range pairs {
 		reported := slices.ContainsFunc(r.Violations, func(v Violation) bool { return v.Order == p.second })
 		if reported || len(f.Log.EntriesByOrder[p.first]) == 0 || len(f.Log.EntriesByOrder[p.second]) == 0 {
-			continue // a missing event belongs to no-lost-event
+			continue // the rule no-lost-event reports a missing event
 		}
 		var summary, note string
 		a, b := slices.MinFunc(f.Log.EntriesByOrder[p.first], byPosition), slices.MinFunc(f.Log.EntriesByOrder[p.second], byPosition)
@@ -62,8 +62,9 @@ func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 }
 
 // orderedPairs returns each pair of one customer's orders for which the harness knows which order committed first.
-// For each order, the pair with the most recent earlier order comes first. The verdict becomes unknown if the app
-// confirmed an order before the customer's next call, but the time of that order's commit is unknown.
+// Among the pairs with the same second order, the pair whose first order is the most recent comes first. The
+// verdict becomes unknown if the app confirmed an order before the customer's next call, but the time of that
+// order's commit is unknown.
 func (r *Finding) orderedPairs(f *facts.Facts) (pairs []orderedPair) {
 	calls := slices.DeleteFunc(slices.Clone(f.History.Calls), func(e *history.Event) bool { return !f.Orders.IsCommitted(e.Call.Order) })
 	commits := map[string][]history.Commit{}
@@ -92,9 +93,10 @@ func (r *Finding) orderedPairs(f *facts.Facts) (pairs []orderedPair) {
 	return pairs
 }
 
-// pairByWAL returns the pair if all commits of the first order precede all commits of the second.
-func pairByWAL(first, second string, ofFirst, ofSecond []history.Commit) []orderedPair {
-	last, next := ofFirst[len(ofFirst)-1], ofSecond[0]
+// pairByWAL returns the two orders as a pair if, in the WAL, all commits of the first order precede all commits of
+// the second.
+func pairByWAL(first, second string, firstCommits, secondCommits []history.Commit) []orderedPair {
+	last, next := firstCommits[len(firstCommits)-1], secondCommits[0]
 	if last.Position >= next.Position {
 		return nil
 	}
@@ -102,9 +104,9 @@ func pairByWAL(first, second string, ofFirst, ofSecond []history.Commit) []order
 		first, evidence.FormatTime(last.At), second, evidence.FormatTime(next.At))}}
 }
 
-// firstProofOfCommit returns the first history event that shows that the order has committed. One such event is a
-// ledger reading that contains the order's row. The other is the end of the last transaction that wrote to the
-// orders table while the app placed the order.
+// firstProofOfCommit returns the first history event that shows that the order has committed. Two kinds of event
+// show this. One is a result of the manifest's committed query that contains the order's row. The other is the end
+// of the last transaction that wrote to the orders table while the app placed the order.
 func firstProofOfCommit(f *facts.Facts, order string) *history.Event {
 	reading, commits := f.Orders.Committed[order].FirstReading, f.Orders.WireCommits(order)
 	own := slices.DeleteFunc(commits.Confirmed, func(x *facts.Exchange) bool { return !f.Orders.WritesOrderTable(x) })

@@ -52,12 +52,12 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 		r.addUnknownReason(why)
 		return r
 	}
-	storedSince, seen := f.Publishes.StoredSeqByEvent(), map[history.Carried]bool{}
+	storedSeqByEvent, seen := f.Publishes.StoredSeqByEvent(), map[history.Carried]bool{}
 	for _, publish := range f.Traffic.Where((*facts.Exchange).IsPublish) {
 		for _, event := range publish.CarriedEvents {
 			reported := slices.ContainsFunc(r.Violations, func(v Violation) bool { return v.Order == event.Order })
 			if !seen[event] && !reported && event.Order != "" && f.History.Call(event.Order) != nil {
-				r.judgeFirstPublish(f, replication, storedSince, publish, event)
+				r.judgeFirstPublish(f, replication, storedSeqByEvent, publish, event)
 			}
 			seen[event] = true
 		}
@@ -65,7 +65,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	// A fault-free run passes only if the relay confirmed a WAL position after an event had reached the broker.
 	switch {
 	case !faultFree || len(r.Violations) > 0:
-	case !replication.ConfirmedAfterFirstEvent(storedSince):
+	case !replication.ConfirmedAfterFirstEvent(storedSeqByEvent):
 		r.addUnknownReason("no position was confirmed within ten times the delivery deadline after an event reached the broker: check that the relay also confirms positions while it is idle")
 	case len(replication.Rows) > 0 && !slices.ContainsFunc(replication.Rows, func(row facts.SlotPosition) bool { return len(row.Orders) > 0 }):
 		r.addUnknownReason("no row of the stream names an order, so no event can be traced to the stream: add a column with the order's token or its UUID")
@@ -74,14 +74,14 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 }
 
 // judgeFirstPublish checks that the relay did not confirm the event's transaction before the broker had the event.
-func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replication, storedSince map[history.Carried]int, publish *facts.Exchange, event history.Carried) {
+func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replication, storedSeqByEvent map[history.Carried]int, publish *facts.Exchange, event history.Carried) {
 	newestRows, orderRow := replication.ReceivedRows(publish.Instance(), publish.First.Seq, event.Order)
 	confirmation, row, confirmed := replication.ConfirmationOfAll(newestRows)
-	if orderRow == nil || replication.WhyUnreadableByInstance[publish.Instance()] != "" || !confirmed || confirmation.Seq > storedSince[event] {
+	if orderRow == nil || replication.WhyUnreadableByInstance[publish.Instance()] != "" || !confirmed || confirmation.Seq > storedSeqByEvent[event] {
 		return
 	}
 	stored := 0
-	for other, seq := range storedSince {
+	for other, seq := range storedSeqByEvent {
 		if other.Order == event.Order && seq < confirmation.Seq {
 			stored++
 		}
@@ -90,7 +90,7 @@ func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replicati
 		return
 	}
 	outcome := "the event reached the broker only after that confirmation"
-	if storedSince[event] == math.MaxInt {
+	if storedSeqByEvent[event] == math.MaxInt {
 		outcome = "nothing shows that the event ever reached the broker"
 	}
 	notes := []string{
@@ -106,13 +106,13 @@ func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replicati
 	})
 }
 
-// eventsRequiredBeforeConfirm returns how many events of the order the broker must have before the relay may confirm the
-// order's transaction. Normally the result is the number of events in the fault-free run, and at least one. The
-// argument rowSeq is the sequence number at which the relay received the order's row.
+// eventsRequiredBeforeConfirm returns how many events of the order the broker must have before the relay may
+// confirm the order's transaction. Normally the result is the number of events in the fault-free run, and at least
+// one. The argument rowSeq is the sequence number at which the relay received the order's row.
 //
-// Between that row and the publish, the relay may have read a table or received a message. The event may then come
-// from that other source, and not from the slot. In that case the result is 1 if the target claims the property,
-// and 0 if it does not.
+// After receiving that row and before publishing, the relay may have read a table or received a message. The event
+// may then come from that table or message, and not from the replication slot. In that case the result is 1 if the
+// target claims the property, and 0 if it does not.
 func eventsRequiredBeforeConfirm(f *facts.Facts, publish *facts.Exchange, order string, rowSeq int) int {
 	hadOtherSource := slices.ContainsFunc(f.Traffic.Exchanges, func(x *facts.Exchange) bool {
 		input := x.Reply

@@ -1,7 +1,7 @@
-// Package rules has the rules that judge a target, each in the file of its name. A rule reads the
+// Package rules has the rules that judge a target. Each rule is in a file that is named after it. A rule reads the
 // facts of a valid history, and returns violations and reasons why it cannot decide.
 //
-// A function whose name begins with why returns a reason for the user, or "" if there is none.
+// A function whose name begins with "why" returns a reason for the user, or "" if there is none.
 package rules
 
 import "github.com/outboxtest/outboxtest/properties/internal/facts"

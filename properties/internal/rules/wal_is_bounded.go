@@ -50,9 +50,9 @@ func judgeWALIsBounded(f *facts.Facts) (r Finding) {
 	return r
 }
 
-// judgeOpenTransactions checks whether an open transaction of the target makes a fully confirmed slot keep WAL. An
-// old restart_lsn alone is not a violation. Postgres advances restart_lsn only at checkpoints, and any open
-// transaction on the server can block it.
+// judgeOpenTransactions checks whether an open transaction of the target forces a slot to keep WAL that the slot's
+// client has already confirmed. An old restart_lsn alone is not a violation. Postgres advances restart_lsn only at
+// checkpoints, and any open transaction on the server can block it.
 func judgeOpenTransactions(f *facts.Facts, first, last *history.Event) (r Finding) {
 	slots := laggingSlotNotes(first, last, func(s history.Slot) uint64 { return s.Restart })
 	var transactions []string
@@ -79,8 +79,8 @@ func judgeOpenTransactions(f *facts.Facts, first, last *history.Event) (r Findin
 	return r
 }
 
-// whySlotWaitProvesNothing returns a reason why the slots may not have had enough time to advance between the two
-// readings.
+// whySlotWaitProvesNothing returns a reason why the replication slots may not have had enough time to advance. The
+// arguments first and last are the events in which the harness read the slots' positions.
 func whySlotWaitProvesNothing(f *facts.Facts, first, last *history.Event) string {
 	deadline, waited := f.Trial.Promise.Time, history.ElapsedSinceLastStall(f.History.Stalls, first.At, last.At)
 	switch why := f.Health.WhyWorkMayContinue(f.History.Publisher()); {

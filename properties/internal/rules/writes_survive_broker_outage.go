@@ -53,13 +53,13 @@ func judgeWritesDuringOutage(f *facts.Facts) (r Finding) {
 //
 // The rule considers only cut and hang faults, although a silence fault also acts on a link. Selecting the faults
 // by their [faults.Traits] instead would change verdicts.
-func isBrokerOutage(f *facts.Facts, fault history.FaultRecord, from, until int) bool {
-	if fault.Kind != faults.Cut && fault.Kind != faults.Hang || !history.IsLinkBetween(fault.On, faults.App, faults.Broker) || fault.Fired.Seq > until {
+func isBrokerOutage(f *facts.Facts, fault history.FaultRecord, fromSeq, untilSeq int) bool {
+	if fault.Kind != faults.Cut && fault.Kind != faults.Hang || !history.IsLinkBetween(fault.On, faults.App, faults.Broker) || fault.Fired.Seq > untilSeq {
 		return false
 	}
-	healed := facts.After(fault.Healed, fault.Fired) && fault.Healed.Seq <= from
+	healed := facts.After(fault.Healed, fault.Fired) && fault.Healed.Seq <= fromSeq
 	reconnected := fault.Kind.Traits().Ends == faults.AtReconnect && slices.ContainsFunc(f.Traffic.Exchanges, func(x *facts.Exchange) bool {
-		return x.Link == fault.On && x.ConnectedSeq() > fault.Fired.Seq && x.First.Seq <= from
+		return x.Link == fault.On && x.ConnectedSeq() > fault.Fired.Seq && x.First.Seq <= fromSeq
 	})
 	return !healed && !reconnected
 }
