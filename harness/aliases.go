@@ -52,7 +52,7 @@ type (
 
 // These are the parts of an [Examination].
 type (
-	Step  = diagnosis.Step  // one thing that was checked, and what is wrong with it
+	Step  = diagnosis.Step  // one check of the target, and the problem that the check found, if any
 	State = diagnosis.State // the outcome of a step
 	Pace  = diagnosis.Pace  // the measured timings of the outbox
 	// Estimate is roughly how long a sweep will take.

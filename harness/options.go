@@ -19,12 +19,13 @@ const DefaultOut = ".outboxtest"
 // These are the values of Options.Depth, which chooses the second faults of a sweep.
 const (
 	// DepthLikely tests all single faults, and the second faults that most often find bugs. It injects a second
-	// fault after a broken publish and after a consumer's broken transaction. It also repeats a kill during the
-	// recovery from that kill.
+	// fault after a connection breaks during a publish or during a consumer's transaction. It also kills a process
+	// again while the process recovers from a kill.
 	DepthLikely = sweep.DepthLikely
 	// DepthSingle tests single faults only.
 	DepthSingle = sweep.DepthSingle
-	// DepthPairs tests all single faults. It also injects second faults after one first fault of every kind.
+	// DepthPairs tests all single faults. It also picks one fault of every kind, and injects second faults while
+	// the target recovers from that fault.
 	DepthPairs = sweep.DepthPairs
 )
 
@@ -37,8 +38,8 @@ const (
 
 // Options configures a run. The zero value runs a sweep with all defaults.
 type Options struct {
-	// Jobs is the number of trials that run side by side, each on its own servers. With 0, a run starts
-	// with two jobs for each processor, at most eight. On Linux it then adds more while processors are
+	// Jobs is the number of trials that run in parallel, each on its own servers. With 0, a run starts two jobs
+	// per processor, but no more than eight in total. On Linux the run then adds more jobs while processors are
 	// idle and memory is free. If Postgres or the broker is given by URL, there is one job.
 	Jobs int
 	// Orders is the number of orders in a recorded run; 0 means 3.
@@ -47,15 +48,15 @@ type Options struct {
 	Faults []faults.Kind
 	// Points restricts the sweep to the cells whose point contains this text, such as "relay.0/broker".
 	Points string
-	// Depth says which second faults are swept: [DepthLikely] (the zero value), [DepthSingle] or
+	// Depth says which second faults the sweep injects: [DepthLikely] (the zero value), [DepthSingle] or
 	// [DepthPairs]. [DepthLikely] adds its second faults only if Points is empty.
 	Depth int
 	// Budget is the time limit of the sweep, including the fault-free runs. Zero means no limit. The time for
 	// random scenarios is set separately, by Explore.
 	Budget time.Duration
 	// ProveOverdue lets a trial continue past the Budget while an event or an effect is overdue, so that the trial
-	// can confirm the loss. Without this option, trials continue only until the run has its first violation. Set
-	// it if you accept some violations as known failures.
+	// can confirm the loss. Without this option, a trial may exceed the Budget in this way only until the run has
+	// found its first violation. Set this option if you accept some violations as known failures.
 	ProveOverdue bool
 	// Chain is the maximum number of cells that run one after another in one trial, on the same processes. Zero
 	// means 32. With 1, every cell gets a separate trial. A cell that needs empty tables always gets a separate
@@ -74,13 +75,15 @@ type Options struct {
 	SkipSweep bool
 	// StopAtFirst ends the run at the first violation that a replay reproduces.
 	StopAtFirst bool
-	// Replays is how often a violation's scenario is replayed before it is reported. With 0 it is
-	// replayed three times, or once if another violation of the same property has failed in all its replays.
+	// Replays is the number of times that a violation's scenario is replayed before the violation is reported.
+	// With 0, the scenario is replayed three times. It is then replayed only once if another violation of the same
+	// property was already reproduced in every replay.
 	Replays int
-	// Postgres is auto, local, container, embedded, or a postgres:// URL; empty means auto.
+	// Postgres says where the PostgreSQL server comes from: auto, local, container, embedded, or a postgres://
+	// URL. Empty means auto.
 	Postgres string
-	// PostgresBin is the folder with the Postgres binaries. If it is empty, the PATH and the usual
-	// places are searched.
+	// PostgresBin is the folder with the Postgres binaries. If it is empty, the harness searches the PATH and the
+	// usual installation folders.
 	PostgresBin string
 	// Broker chooses the message broker. The values auto, local and container start the kind of broker that the
 	// manifest names. A kind such as kafka, or container:KIND, overrides the manifest. A URL selects an existing
@@ -150,7 +153,7 @@ func (o Options) sessionOptions() session.Options {
 	}
 }
 
-// sweepOptions returns the options that concern one run.
+// sweepOptions returns the options that apply to a single run, and not to the whole session.
 func (o Options) sweepOptions() sweep.Options {
 	return sweep.Options{
 		Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,

@@ -61,8 +61,8 @@ func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Re
 	return r.Execute(ctx)
 }
 
-// Replay executes a scenario the given number of times, on all jobs of the session. It first executes
-// the scenario once without its faults, for comparison. Progress is reported under the phase replay.
+// Replay executes a scenario the given number of times, spread over all jobs of the session. It first executes the
+// scenario once without its faults, for comparison. Progress reports use the phase name "replay".
 func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario.Scenario, times int, o Options) (Replayed, error) {
 	if times < 1 {
 		return Replayed{}, sweep.InputErrorf("a scenario is replayed at least once, not %d times", times)
@@ -77,7 +77,8 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 	return r.Replay(ctx, sc, times)
 }
 
-// newRun checks the options, the target and the scenario. It then builds the target and makes its jobs.
+// newRun checks the options, the target and the scenario. It then builds the target and creates the jobs that will
+// execute the trials.
 func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, sc scenario.Scenario) (*sweep.Run, error) {
 	o, err := o.withDefaults()
 	if err != nil {

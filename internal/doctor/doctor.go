@@ -23,14 +23,14 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Examination is what the doctor has found.
+// Examination is the result of checking a target with the doctor command.
 type Examination struct {
-	// Steps are all steps of the target, in their order.
+	// Steps holds the result of each check, in the order in which the checks are made.
 	Steps []diagnosis.Step
 	// Result is the result of the fault-free runs, if all steps work. If a step fails and the cause may be a bug
 	// in the outbox, Result comes from one trial that tries to confirm the bug. Otherwise Result is nil.
 	Result *report.Result
-	// Transaction says whether the order and its outbox row commit together. It is nil if a step is wrong.
+	// Transaction says whether the order and its outbox row commit together. It is nil if a step has failed.
 	Transaction *diagnosis.Transaction
 	// Pace, Estimate and Advice are set after the fault-free runs.
 	Pace     *diagnosis.Pace
@@ -41,7 +41,7 @@ type Examination struct {
 	Load float64
 }
 
-// Wrong returns the step that is wrong, or nil.
+// Wrong returns the step that has failed, or nil.
 func (e Examination) Wrong() *diagnosis.Step {
 	for i := range e.Steps {
 		if e.Steps[i].State == diagnosis.Wrong {
@@ -51,8 +51,8 @@ func (e Examination) Wrong() *diagnosis.Step {
 	return nil
 }
 
-// Verdict returns the verdict of the result. It is unknown if there is no result, or if the result
-// passes although a step is wrong.
+// Verdict returns the verdict in the field Result. The verdict is unknown if Result is nil, or if Result is a pass
+// although a step has failed.
 func (e Examination) Verdict() properties.Verdict {
 	if e.Result == nil || e.Wrong() != nil && e.Result.Verdict == properties.Pass {
 		return properties.UnknownResult
@@ -107,8 +107,8 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	ok(diagnosis.Schema, describeSchema(x.target))
 
 	dry, err := DryRun(ctx, r, x.addSteps)
-	// The app's own timeouts may have expired while the machine was busy for a moment, so a refused
-	// order gets a second chance.
+	// The app's own timeouts may have expired while the machine was briefly busy. So if the app refused the order,
+	// try once more.
 	if wrong := dry.Wrong(); wrong != nil && wrong.Name == diagnosis.Order {
 		dry, err = DryRun(ctx, r, x.addSteps)
 	}
@@ -126,8 +126,8 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	return nil
 }
 
-// addSteps adds each step to the examination once. A step that looked fine is replaced if it turns out to be
-// wrong, for example because its process exits later.
+// addSteps adds each step to the examination once. A step that has passed is replaced if it fails later, for
+// example because its process exits.
 func (x *examiner) addSteps(steps ...diagnosis.Step) {
 	for _, step := range steps {
 		if i := slices.IndexFunc(x.examination.Steps, func(s diagnosis.Step) bool { return s.Name == step.Name }); i >= 0 {
@@ -151,7 +151,8 @@ func (x *examiner) endWithSteps(steps ...diagnosis.Step) {
 	}
 }
 
-// endIfTargetError turns an error of the target into a wrong step. It returns any other error.
+// endIfTargetError records an error of the target as a failed step, and ends the examination. It returns any other
+// error.
 func (x *examiner) endIfTargetError(err error) error {
 	targetErr, ok := errors.AsType[*trial.TargetError](err)
 	if !ok {

@@ -56,8 +56,8 @@ func (x *examiner) measureFaultFreeRuns(ctx context.Context, r *sweep.Run) error
 }
 
 // estimateSweep adds up the durations of a sweep's trials. It assumes that each trial takes as long as a recorded
-// run. For a trial with one cell, it adds the time to restart a killed process. For a chain, it adds the time for
-// an order and a restart per cell.
+// run. For a trial with one cell, it adds the time to restart a killed process. For each cell of a chain, it adds
+// the time of one order and one restart.
 func estimateSweep(trials [][]plan.Cell, pace diagnosis.Pace, jobs int) *Estimate {
 	e := &Estimate{Trials: len(trials), Jobs: jobs}
 	var restart, total time.Duration

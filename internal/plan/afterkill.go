@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// The races in this file can happen only after a kill. So their cells are planned from the trial of that kill, and
-// not from a recorded run.
+// The races in this file can happen only after a kill. So their cells are planned from the trial in which the kill
+// happened, and not from a recorded run.
 
 // ListenRaceCells returns a cell in which the next order commits between a restarted relay's first read and its
 // LISTEN. A relay that reads first and listens afterwards misses that order. The argument rec is a trial in which
@@ -24,8 +24,8 @@ func ListenRaceCells(rec Recording) []Cell {
 	}
 	read, listen := readBeforeListen(rec.History, on.To(faults.Postgres), firedAt)
 	commit := run.traffic.NextCommit(firedAt, "")
-	// If the commit's two occurrence numbers differ, an earlier order sent a request with the same label and
-	// number. The hold would then delay the wrong request.
+	// If the commit has different occurrence numbers before and after its reply, an earlier order sent a request
+	// with the same label and number. The hold would then delay the wrong request.
 	if read == nil || commit == nil || commit.Before.N != commit.After.N || publishesEarlierOrder(rec.History, firedAt) {
 		return nil
 	}
@@ -34,7 +34,7 @@ func ListenRaceCells(rec Recording) []Cell {
 }
 
 // readBeforeListen returns the points of a restarted relay's first read and of the LISTEN after that read. The
-// read gets the label of a query that finds no rows.
+// first point has the label that the read would have if it found no rows.
 func readBeforeListen(h []history.Event, link faults.Link, killedAt int) (read, listen *faults.Point) {
 	var idleRead label.Label
 	idleReplies := map[label.Label]int{}
@@ -138,7 +138,7 @@ func checkBeforeEffect(all traffic.List, instance string, delivery int) (check, 
 			return check, &e
 		case e.Label.Verb() == label.Select && e.Label != label.Select:
 			check = &e
-		case e.Label.IsIdle(): // a write that met an existing row
+		case e.Label.IsIdle(): // a write that found that its row already exists
 			return nil, nil
 		}
 	}

@@ -21,8 +21,8 @@ const (
 	FirstAckedPublish Anchor = "first-acked-publish"
 	// FirstEffect is the moment before a consumer first commits something after a delivery.
 	FirstEffect Anchor = "first-effect"
-	// FirstEffects is the point of [FirstEffect], plus the same instance's first effect on a second connection.
-	// Both points are needed, because timing decides which of two messages is processed first.
+	// FirstEffects consists of two points: the point of [FirstEffect], and the same consumer's first effect on a
+	// second connection. Both points are needed, because timing decides which of two messages is processed first.
 	FirstEffects Anchor = "first-effects"
 	// ClaimCommit is each commit by which a role claims the first event. The fault fires before the commit's reply
 	// arrives.
@@ -33,8 +33,8 @@ const (
 	// EventInProgress is each point at which a role has started to process an event and has not finished. These points
 	// are just before and just after the first publish, and before each kind of write by a consumer.
 	EventInProgress Anchor = "event-in-hand"
-	// EachCall is each kind of request that a role sends for an order. The fault fires after the server has
-	// processed the request.
+	// EachCall has one point for each kind of request that a role sends for an order. The fault fires after the
+	// server has processed the request.
 	EachCall Anchor = "each-call"
 )
 
@@ -135,8 +135,8 @@ func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 	return sites
 }
 
-// claimCommitSites returns the publisher's last commits before its first publish, and a consumer's first
-// commits after a delivery. Each kind of commit counts once.
+// claimCommitSites returns the publisher's last commits before its first publish, and a consumer's first commits
+// after a delivery. It returns only one site for each kind of commit.
 func (l *anchorLocator) claimCommitSites() []anchorSite {
 	all := l.run.exchanges
 	starts, seen := l.workStartsByRole(all), map[traffic.Series]bool{}
@@ -165,8 +165,8 @@ func (l *anchorLocator) lateCommitSites() []anchorSite {
 	case history.IsCommitOnlyLabel(late.Before.Label):
 		return []anchorSite{{late.Before, early.After, late.Before.Link}}
 	}
-	// The late transaction commits with a request that also writes. That request must reach the server, where the
-	// overlap blocks it. So the hold delays the other commit until that request is sent.
+	// The late transaction writes and commits in a single request. That request must reach the server, where the
+	// overlap step blocks it. So the hold delays the other transaction's commit until that request is sent.
 	return []anchorSite{{early.Before, late.Before, early.Before.Link}}
 }
 
@@ -253,14 +253,14 @@ func (l *anchorLocator) workStartsByRole(exchanges traffic.List) map[faults.Role
 // result is nil if no order commits, or if the link keeps no connection open while idle.
 func (l *anchorLocator) idlePoint(link faults.Link) *faults.Point {
 	commit, later := l.run.secondCommit(), 0
-	if commit == nil { // the run has one order, and the second will commit in the same way
+	if commit == nil { // the recorded run has only one order, so assume that a second order commits in the same way
 		commit, later = l.run.traffic.NextCommit(0, ""), 1
 	}
 	if commit == nil || !keepsConnectionOpen(l.run.traffic.View.Events, link) {
 		return nil
 	}
 	p := *commit.Before
-	if commit.After.Label != p.Label { // only the reply tells the label
+	if commit.After.Label != p.Label { // the label is known only after the reply
 		p = *commit.After
 	}
 	p.N += later

@@ -9,8 +9,8 @@ import (
 
 // These are all durations that the rows of the catalogue use.
 const (
-	// outageDuration is long enough to use up five retries that are one second apart. A client with exponential
-	// backoff may need the same time again after the outage before it retries.
+	// outageDuration is long enough to use up five retries that are one second apart. After the outage, a client
+	// with exponential backoff may wait up to the length of the outage before it retries.
 	outageDuration = 8 * time.Second
 	// streamingOutageDuration is longer than ten seconds. By default, a replication client confirms its WAL
 	// position to Postgres every ten seconds.
@@ -25,8 +25,8 @@ const (
 	takeoverTime = 2 * time.Second
 )
 
-// ordersToShowStall is the minimum number of orders for faults that may make a role stop working permanently, or
-// let another instance overtake it. Only orders that come after the fault can reveal these problems.
+// ordersToShowStall is the minimum number of orders in a cell whose fault may stop an instance permanently, or let
+// another instance overtake it. Only orders that come after the fault can reveal these problems.
 const ordersToShowStall = 3
 
 // These are the names of the special fault-free runs in the [Catalogue].
@@ -38,8 +38,9 @@ const (
 	RunConcurrentOrders = "together"
 )
 
-// Catalogue returns the special runs and the timed cells of a sweep. To add one, add a row here,
-// add its mutant and twin to the tests, and run "go test ./internal/plan -update".
+// Catalogue returns the table of the extra fault-free runs and the long faults, such as outages, that a sweep
+// tests. To extend the table, add a row here, add the row's mutant and twin to the tests, and run "go test
+// ./internal/plan -update".
 func Catalogue() []Row {
 	return []Row{{
 		Name:     RunOverlap,

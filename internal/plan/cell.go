@@ -14,15 +14,17 @@ type Cell struct {
 	Scenario scenario.Scenario
 	// CatalogueRowName is the name of the [Catalogue] row that created the cell. It is empty for all other cells.
 	CatalogueRowName string
-	// Rank orders the cells: the lower the rank, the likelier the cell is to show a bug.
+	// Rank is the cell's priority. A cell with a lower rank is more likely to show a bug.
 	Rank int
-	// IsPostponed is true for a cell that spends most of its time waiting, if a similar cell is tested early.
-	// Postponed cells run in the middle of the sweep, in parallel with the chains, which need mostly CPU time.
+	// IsPostponed is true for a slow cell that can be tested later, because a similar cell is tested early. Such a
+	// cell spends most of its time waiting. Postponed cells run in the middle of the sweep, in parallel with the
+	// chains, which need mostly CPU time.
 	IsPostponed bool
 	// IsSecondFault is true if the cell was planned from a trial with a fault, and not from a recorded run. Such a
 	// cell's fault may not fire, because the target may recover differently next time.
 	IsSecondFault bool
-	// Segment is the cell as a part of a chain. It is nil if the cell needs a trial of its own.
+	// Segment holds the orders and the fault that test this cell inside a chain. It is nil if the cell needs a
+	// trial of its own.
 	Segment *scenario.Segment
 }
 
@@ -44,8 +46,9 @@ type OmittedCell struct {
 	Reason string       `json:"reason"`
 }
 
-// These are the reasons for omitting a cell. Results store these sentences, and docs/coverage-omitted.md explains
-// the rules. Each rule has a test which checks that the rule does not hide a bug.
+// These are the reasons for omitting a cell. Saved results contain these exact sentences. The page
+// docs/coverage-omitted.md explains the rule behind each reason. Each rule has a test which checks that the rule
+// does not hide a bug.
 const (
 	ReasonIdle             = "an idle poll after the first one: the state is the same"
 	ReasonSetup            = "a request for deliveries or a session setup after the first one: it changes nothing on a server"
@@ -60,8 +63,8 @@ const (
 	ReasonNotARelay     = "an exchange of the app or the consumer in the run with several relays: the stepwise run has the same one"
 	ReasonBeforeOverlap = "an exchange before the transactions overlap: the stepwise run has the same one"
 
-	// The next three reasons are assigned while the sweep runs. Merging the results of shards can also assign the
-	// first of them.
+	// The next three reasons are assigned while the sweep runs. [ReasonDependsOnTiming] can also be assigned when
+	// the results of shards are merged.
 	ReasonDependsOnTiming   = "an exchange that some fault-free runs have and others have not: the schedule's choice"
 	ReasonDifferentRecovery = "a second fault that did not fire in three trials: the target recovered in another way"
 	ReasonAlreadyFailed     = "the same fault at the same point has already failed with another order"

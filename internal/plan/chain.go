@@ -15,7 +15,8 @@ type CellChain struct {
 	// CellIndexBySegment holds, for each segment of the scenario, the index of the cell that the segment tests. The index is -1
 	// for a fault-free segment.
 	CellIndexBySegment []int
-	// OriginalByOrder is a map from each order of the chain to the order of the recorded run that it copies.
+	// OriginalByOrder is a map from the name of an order in the chain to the name of the original order in the
+	// recorded run.
 	OriginalByOrder map[string]string
 }
 
@@ -26,7 +27,7 @@ type CellChain struct {
 func NewChain(cells []Cell) CellChain {
 	run := cells[0].Scenario
 	chain := CellChain{OriginalByOrder: map[string]string{}}
-	number := 0 // of the segment; the scenario's own workload is 0
+	number := 0 // the segment's number; 0 is the workload before the first segment
 	rename := func(o scenario.Order) scenario.Order {
 		original := o.Order
 		o.Order = fmt.Sprintf("%s-%d", original, number)
@@ -97,7 +98,7 @@ func renameOrders(steps []scenario.Step, rename func(scenario.Order) scenario.Or
 	return list
 }
 
-// firstPlacement returns a step that places the scenario's first placed order.
+// firstPlacement returns a workload step that places the first order that the scenario places.
 func firstPlacement(s scenario.Scenario) scenario.Step {
 	for _, step := range s.Workload {
 		for _, one := range append([]scenario.Step{step}, step.Apart()...) {

@@ -9,8 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// maxOccurrences is how many repetitions of the same exchange get cells, per order. The last repetition always
-// gets cells too.
+// maxOccurrences limits how many repetitions of the same exchange get cells. The limit applies per order. The last
+// repetition always gets cells too.
 const maxOccurrences = 16
 
 // cellBuilder decides which faults at the exchanges of one run become cells. It collects the cells and the omitted
@@ -21,9 +21,11 @@ type cellBuilder struct {
 
 	cells        []Cell
 	omittedCells []OmittedCell
-	// isCell and isOmitted say whether a fault is in cells or in omitted. The key is the fault's text.
+	// isCell says whether a fault is in the list cells, and isOmitted says whether it is in omittedCells. The key
+	// of both maps is the fault's text.
 	isCell, isOmitted map[string]bool
-	// coveredBecause is the reason why another cell covers the current exchange. It is empty if none does.
+	// coveredBecause explains why the current exchange needs no cell of its own. It is empty if no other cell
+	// covers the exchange.
 	coveredBecause string
 }
 
@@ -87,8 +89,8 @@ func (d *cellBuilder) addCellsForEachExchange() {
 
 // addCell adds a cell for a fault. The argument holds lists extra faults that the cell's scenario needs.
 func (d *cellBuilder) addCell(f faults.Fault, rank int, holds ...faults.Fault) {
-	// Keep the first kill with lingering backends. No other cell restarts a relay while the dead process's
-	// transaction is still open.
+	// Keep the first kill after which the dead process's Postgres backends stay alive. No other cell restarts a
+	// relay while the dead process's transaction is still open.
 	firstLingeringKill := d.coveredBecause == ReasonSameState && f.Then.Restart != "" && f.At.N == 1
 	switch key := f.String(); {
 	case !d.options.wantsPoint(f):
@@ -119,10 +121,10 @@ func (d *cellBuilder) wantsFaultAfterProcessing(e traffic.Exchange, kind faults.
 	return d.options.wantsPoint(faults.Fault{At: d.run.faultPoint(e, e.ProcessedMoment()), Do: kind})
 }
 
-// sameSetupAsStepwise reports whether the exchange is a session setup that the stepwise run also makes, on empty
-// tables.
+// sameSetupAsStepwise reports whether the exchange only sets up a connection, in the same way as in the stepwise
+// run and while the tables are empty.
 func sameSetupAsStepwise(run string, e traffic.Exchange) bool {
-	// The relays of a batch are different: they start when the orders are already there.
+	// The relays of the batch run are an exception, because they start after the orders were placed.
 	return e.Label.IsSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.Link.Is(faults.Consumer))
 }
 

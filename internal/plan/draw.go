@@ -10,8 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
-// scenarioGenerator returns a generator of random scenarios. If first is not nil, it decides the first fault of
-// each scenario.
+// scenarioGenerator returns a generator of random scenarios. If the argument first is not nil, it is the template
+// for the first fault of each scenario.
 func (s ScenarioSpace) scenarioGenerator(first *faultTemplate) *rapid.Generator[scenario.Scenario] {
 	minRelays := 1
 	if s.targetShape.IsPartitioned {

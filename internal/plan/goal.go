@@ -56,8 +56,8 @@ func (s ScenarioSpace) PreferUntested(list []faults.Fault) ScenarioSpace {
 // template. The other scenarios first use the templates that the sweep has not tested, and then cycle through all
 // templates. The result depends only on the seed and on i, so it does not depend on the timing of other trials.
 func (s ScenarioSpace) templateForDraw(seed uint64, i int) *faultTemplate {
-	// Vary which of the four scenarios has no template. Otherwise a shard that takes every n-th scenario might get
-	// none of these.
+	// In each group of four scenarios, vary which one has no template. Otherwise a shard that takes every n-th
+	// scenario might never get a scenario without a template.
 	group, position := i/4, i%4
 	free := int(hashName(seed, fmt.Sprint("four ", group)) % 4)
 	if len(s.templates) == 0 || position == free {

@@ -11,11 +11,12 @@ import (
 )
 
 // HazardCells returns cells that kill a relay while an event exists only in the relay's memory. In the recording,
-// the relay released the event in Postgres before the broker had the event.
+// the relay told Postgres that it was done with the event before the broker had the event.
 //
-// In the first cell, the broker is unreachable from the relay's first publish on. The outage lasts longer than the
-// recording needed to publish the event, so any timer that releases the event expires during the outage. In the
-// second cell, the recording's own faults fire again, and the publish that succeeded in the recording is lost.
+// In the first cell, the broker becomes unreachable at the relay's first publish. The outage lasts longer than the
+// relay needed to publish the event in the recording. So if a timer makes the relay confirm the event to Postgres,
+// that timer expires during the outage. In the second cell, the recording's own faults fire again, and the publish
+// that succeeded in the recording is lost.
 func HazardCells(rec Recording, eventID string) []Cell {
 	run := parseRecording(rec)
 	publish := run.exchanges.First(func(e traffic.Exchange) bool {

@@ -66,9 +66,9 @@ func (d *cellBuilder) wantsPreviousKill(i int) bool {
 }
 
 // isCoveredByNextExchange reports whether the fault at exchange i can be omitted, because the same fault at the
-// instance's next exchange leaves the same state. If Postgres would roll back several statements in a row, only
-// the last statement gets a cell. At the last statement, the process has used the most sequence numbers and has
-// done the most internal work.
+// instance's next exchange leaves the same state. If Postgres would roll back several consecutive statements, only
+// the last statement gets a cell. By that statement, the process has taken the most values from database sequences
+// and has done the most internal work.
 func (d *cellBuilder) isCoveredByNextExchange(i int, kind faults.Kind) bool {
 	e := d.run.exchanges[i]
 	next := d.run.exchanges[i+1:].First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance })
@@ -79,9 +79,10 @@ func (d *cellBuilder) isCoveredByNextExchange(i int, kind faults.Kind) bool {
 	return !newOrder && next.IsUndoneByDisconnect() && (next.MayChangeServer() || next.Occurrence == 1) && d.wantsFaultAfterProcessing(*next, kind)
 }
 
-// messagesInFlight lists the messages that the server may not have received yet at a moment of the exchange. These
-// are the messages that the instance sent on its other connections after the last message from the server on each
-// connection. Dropping one of these messages also drops all later messages on its connection.
+// messagesInFlight lists the messages that the server may not have received yet at a moment of the exchange. It
+// looks at the instance's other connections. On each connection, it takes the messages that the instance sent
+// after it last heard from the server. Dropping one of these messages also drops all later messages on its
+// connection.
 func (r *parsedRun) messagesInFlight(e traffic.Exchange, m faults.Moment) (list traffic.List) {
 	now := e.DoneIndex
 	if m == faults.Before {

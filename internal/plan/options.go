@@ -13,16 +13,17 @@ import (
 type Options struct {
 	// Faults are the kinds of fault; nil means [DefaultFaults].
 	Faults []faults.Kind
-	// PointFilter selects the cells whose point contains this text. A text that names one replica also
-	// selects the points that all replicas share.
+	// PointFilter selects the cells whose point contains this text. A text that names one replica, such as
+	// relay.0, also selects the points that match any replica (relay.*).
 	PointFilter string
 	// HasSingleOrder is true if the stepwise run places only one order. A failed order may leave bad state in the
-	// app's memory, which only the next order reveals. With this option, only the other runs have such a next
-	// order.
+	// app's memory, which only the next order reveals. If the stepwise run has no second order, only the other
+	// recorded runs can reveal that state.
 	HasSingleOrder bool
 	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically; 0 if they never do.
 	AutoCommitInterval time.Duration
-	// LeaseByRole says for each role how long one instance may keep work from the other instances.
+	// LeaseByRole is a map from a role to its lease time. The lease time is how long one instance may block the
+	// other instances from taking over its work.
 	LeaseByRole map[string]time.Duration
 	// UsesChains is true if the sweep may combine several cells into one chain.
 	UsesChains bool

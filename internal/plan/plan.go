@@ -10,14 +10,15 @@ const (
 	// CellsInFirstLook is the number of top-ranked cells that always get a separate trial. These cells fail often,
 	// and a violation in a chain must be confirmed again in a separate trial.
 	CellsInFirstLook = 5
-	// CellsBeforeSlowCells is how many cells are tested before the slow cells of the catalogue. Most bugs are found
-	// within these first cells. Enough quick cells remain afterwards to keep the other jobs busy.
+	// CellsBeforeSlowCells is how many cells are tested before the slow cells of the catalogue. Most bugs are
+	// found within these first cells. While the slow cells run, enough quick cells remain to keep the other jobs
+	// busy.
 	CellsBeforeSlowCells = 32
 )
 
 // Plan lists the cells that a sweep tests and the cells that it omits.
 type Plan struct {
-	// Cells are the cells of all runs, in the order in which the sweep visits them.
+	// Cells are the cells of all runs, in the order in which the sweep tests them.
 	Cells []Cell
 	// Runs has one entry for each recording.
 	Runs []RunPlan

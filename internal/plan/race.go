@@ -8,9 +8,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// addCommitRaces adds the cells in which an order commits just before a statement of a relay. It covers three
-// cases. The later of two overlapping orders commits. A customer's second order commits while the relay works on
-// the first. The first order commits while the relay starts.
+// addCommitRaces adds the cells in which an order commits just before a statement of a relay. It does so for three
+// commits. One is the later commit of two overlapping orders. Another is the commit of a customer's second order
+// while the relay works on the first order. The last is the commit of the first order while the relay starts.
 func (d *cellBuilder) addCommitRaces() {
 	if !d.options.wantsFaultKind(faults.Hold) {
 		return
@@ -27,9 +27,9 @@ func (d *cellBuilder) addCommitRaces() {
 }
 
 // addCommitRacesBetween adds a cell for each statement of a relay between two history indexes. In each cell, the
-// commit happens just before that statement. If from is 0, the relay is still starting, and only statements that
-// can remove rows get a cell. The others are skipped because a relay creates its cursor or replication slot before
-// any order exists.
+// commit happens just before that statement. If the argument from is 0, the relay is still starting, and only
+// statements that can remove rows get a cell. The other statements are skipped because a relay creates its cursor
+// or replication slot before any order exists.
 func (d *cellBuilder) addCommitRacesBetween(commit *traffic.Commit, from, until int) {
 	starting := from == 0
 	var lastRead *faults.Point

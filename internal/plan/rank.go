@@ -10,11 +10,11 @@ import (
 // These are the ranks of cells, starting with the rank that is most likely to show a bug. A rank depends only on
 // the network traffic, and not on the target's code. The first rank finds dual-write bugs.
 const (
-	rankKillBetweenEffects   = iota // a kill between an effect on one server and the next effect on the other
+	rankKillBetweenEffects   = iota // a kill after a change in Postgres and before the next change in the broker, or the reverse
 	rankKillAtTxEnd                 // a kill at the end of a transaction
 	rankLateCommit                  // a late commit between two statements of a relay
 	rankKillWithLostMessages        // a kill that loses messages in flight
-	rankUnknownOutcome              // a connection that breaks at an effect, so the client cannot know the outcome
+	rankUnknownOutcome              // a connection that breaks during a change, so the client cannot know whether the change happened
 	rankOtherKill
 	rankOtherBreak
 	rankLingeringKill // a kill after which the process's Postgres backends stay alive
@@ -50,7 +50,7 @@ func rankOfBreak(e traffic.Exchange, m faults.Moment) int {
 }
 
 // rankOfDrop returns the rank of a kill just after exchange e that also loses a message in flight. If e and the
-// lost message change different servers, the kill gets the first rank.
+// lost message change different servers, the kill gets the highest priority.
 func rankOfDrop(e, lost traffic.Exchange) int {
 	if e.HasEffect() && lost.HasEffect() && e.Link.Server != lost.Link.Server {
 		return rankKillBetweenEffects

@@ -66,7 +66,8 @@ func (r Run) cellWithFaults(list ...faults.Fault) Cell {
 	return Cell{RunName: r.Name, Fault: list[len(list)-1], Scenario: r.Scenario, Rank: rankKillBetweenEffects}
 }
 
-// nameAfterFirstFault returns the name of the run for the cells of second faults.
+// nameAfterFirstFault returns the run's name followed by its first fault. The cells of second faults use this text
+// as their run name.
 func (r Run) nameAfterFirstFault() string {
 	return fmt.Sprintf("%s, after %s", r.Name, r.Scenario.Faults[0])
 }
@@ -86,7 +87,7 @@ type parsedRun struct {
 }
 
 // stepSpan is the part of a history that belongs to one step of the workload. It lasts from the step's call to the
-// app until the next step's call. A batch has one span for all its steps.
+// app until the next step's call. In the batch run, all steps share one span.
 type stepSpan struct {
 	startIndex, endIndex int // indexes into the history
 	workload             []scenario.Step
@@ -104,7 +105,8 @@ func parseRecording(rec Recording) *parsedRun {
 	return r
 }
 
-// stepSpans splits a history at the first call of each step. It returns nil if a step has no call.
+// stepSpans splits a history into one span per workload step, at each step's first call to the app. It returns nil
+// if a step made no call.
 func stepSpans(s scenario.Scenario, t *traffic.Traffic) (spans []stepSpan) {
 	for _, step := range s.Workload {
 		i := slices.IndexFunc(t.View.Calls, func(e *history.Event) bool { return e.Call.Order == firstOrder(step) })
@@ -121,8 +123,8 @@ func stepSpans(s scenario.Scenario, t *traffic.Traffic) (spans []stepSpan) {
 		return []stepSpan{{startIndex: spans[0].startIndex, endIndex: len(t.View.Events), workload: s.Workload}}
 	}
 	if len(spans) > 0 {
-		// The cells of the first step keep all later orders in their workload. If a fault hits a relay, these
-		// orders are placed immediately.
+		// A cell in the first step also places all later orders. If the cell's fault hits a relay, these orders
+		// are placed immediately.
 		spans[0].startsFresh, spans[0].workload = true, s.Workload
 	}
 	return spans
@@ -168,8 +170,8 @@ func (r *parsedRun) exchangeKindAt(i int) label.Label {
 	return "commit "
 }
 
-// overlapStartIndex returns the index of the history at which the transactions of the overlap run begin
-// to overlap. It returns 0 for any other run.
+// overlapStartIndex returns the history index at which the workload step with the two overlapping orders begins.
+// It returns 0 for any run other than the overlap run.
 func (r *parsedRun) overlapStartIndex() int {
 	i := slices.IndexFunc(r.Scenario.Workload, func(s scenario.Step) bool { return len(s.Overlap) > 0 })
 	if r.Name != RunOverlap || i < 0 || i >= len(r.steps) {

@@ -18,7 +18,7 @@ type Row struct {
 	// which must pass. Both are built-in targets, or variants in the tests of package harness.
 	Mutant, Twin string
 
-	// Workload returns the steps of the run, or nil if the target cannot do them.
+	// Workload returns the steps of the run, or nil if the target does not support those steps.
 	Workload func(TargetShape) []scenario.Step
 	// Cells says which exchanges of the run get cells. It is empty if the run needs no fault.
 	Cells RunCells
@@ -28,8 +28,9 @@ type Row struct {
 	Faults []Injection
 	// MinOrders is the minimum number of orders that the cells place, even if the run has fewer.
 	MinOrders int
-	// HasManyCellsPerRole is true if the row has many cells for each role. The sweep tests only one of these cells early. If
-	// [Options.PointFilter] is set, it filters the cells of such rows, and all other rows get no cells.
+	// HasManyCellsPerRole is true if the row has many cells for each role. The sweep tests only one of these cells
+	// early. If [Options.PointFilter] is set, only rows with this flag get cells, and only at the points that
+	// match the filter.
 	HasManyCellsPerRole bool
 }
 
@@ -42,11 +43,12 @@ const (
 	InSharedTransactions RunCells = "a kill at each of the app's exchanges with Postgres, if two orders met in one transaction"
 )
 
-// Injection describes a fault, but not where the fault fires. The anchor of the [Row] decides that.
+// Injection describes a fault, but not where the fault fires. The anchor of the [Row] decides where.
 type Injection struct {
 	// Run is the recorded run into which the fault is injected.
 	Run string
-	// OnlyIf restricts the fault to some points of the anchor. It is empty for all points.
+	// OnlyIf restricts the fault to some points of the anchor. If OnlyIf is empty, the fault is injected at all
+	// points.
 	OnlyIf Condition
 
 	// These fields are copied into the fields Do, For, Later and Restart of the [faults.Fault].
@@ -195,13 +197,14 @@ func (in Injection) faultAt(l *anchorLocator, s anchorSite) faults.Fault {
 	return f
 }
 
-// earlyCellSet records which pairs of fault kind and role already have a slow cell early in the sweep. One such
-// cell per pair is the limit. With more, most jobs would be waiting while more promising cells are still untested.
+// earlyCellSet records which pairs of fault kind and role already have a slow cell early in the sweep. Each pair
+// gets at most one such cell. With more slow cells, most jobs would be waiting while cells that are more likely to
+// show a bug are still untested.
 type earlyCellSet map[[2]string]bool
 
-// tryAdd reports whether the fault should be tested early, and records the fault if so. Only one fault per kind
-// and role is tested early, and none for an app that only places orders. A silence fault is tested early only on
-// Postgres, because Postgres clients have no heartbeats.
+// tryAdd reports whether the fault should be tested early in the sweep, and records the fault if so. Only one
+// fault per kind and role is tested early. No fault is tested early on an app that only places orders. A silence
+// fault is tested early only on Postgres, because Postgres clients have no heartbeats.
 func (e earlyCellSet) tryAdd(f faults.Fault, publisher faults.Role) bool {
 	on := f.Target()
 	key := [2]string{string(f.Do), on.Role}

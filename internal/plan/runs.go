@@ -16,13 +16,13 @@ type Run struct {
 type TargetShape struct {
 	// Target is the name of the target in scenario files.
 	Target string
-	// Orders is the number of orders that a basic run places.
+	// Orders is the number of orders in the stepwise, replicas and batch runs.
 	Orders int
 	// CanAbort is true if the app can be asked to roll an order back.
 	CanAbort bool
 	// CanRunTwoApps is true if two instances of the app may run at once.
 	CanRunTwoApps bool
-	// TakesConcurrentOrders is true if one instance of the app can be asked for two orders at once.
+	// TakesConcurrentOrders is true if one instance of the app accepts two orders at the same time.
 	TakesConcurrentOrders bool
 	// Relays is the number of relays that the manifest asks for.
 	Relays int
@@ -32,7 +32,7 @@ type TargetShape struct {
 
 // These are the names of the basic runs. The [Catalogue] adds the special runs.
 const (
-	RunStepwise = "stepwise" // one order after another, with one relay if one can do all the work
+	RunStepwise = "stepwise" // places one order after another, and uses a single relay if that relay can publish all events
 	RunReplicas = "replicas" // like the stepwise run, but with all relays
 	RunBatch    = "batch"    // all orders are placed before the relays start
 )

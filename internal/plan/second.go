@@ -9,9 +9,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// DefaultFirstFaults returns the cells that get a second fault by default. These are a cut at a role's first
-// publish, a cut at the end of a consumer's first transaction, and one kill at each kind of exchange
-// of the roles that publish or consume.
+// DefaultFirstFaults returns the cells that get a second fault by default. It selects a cut at a role's first
+// publish, and a cut at the end of a consumer's first transaction. For the roles that publish or consume, it also
+// selects one kill at each kind of exchange.
 func DefaultFirstFaults(cells []Cell) []Cell {
 	hasRelay := slices.ContainsFunc(cells, func(c Cell) bool { return c.Fault.At.Link.Is(faults.Relay) })
 	return slices.DeleteFunc(AllFirstFaults(cells), func(c Cell) bool {
@@ -50,8 +50,8 @@ func AllFirstFaults(cells []Cell) (list []Cell) {
 	return list
 }
 
-// isSimplerCell reports whether cell a is a simpler example of its kind of fault than cell b. It prefers the
-// stepwise run, then fewer dropped messages, then a lower occurrence number.
+// isSimplerCell reports whether the first cell is a simpler example of its kind of fault than the second cell. It
+// prefers the stepwise run, then fewer dropped messages, then a lower occurrence number.
 func isSimplerCell(a, b Cell) bool {
 	if (a.RunName == RunStepwise) != (b.RunName == RunStepwise) {
 		return a.RunName == RunStepwise
@@ -130,8 +130,9 @@ func (d *cellBuilder) addSameBreak(first faults.Fault, on faults.Link, firedAt i
 	}
 }
 
-// indexOfRetry returns the index of the exchange that retries the exchange at which a fault fired, or -1. The
-// retry must have the same label and belong to the same order, because exchanges of other orders may come first.
+// indexOfRetry returns the index of the exchange that retries a request after a fault interrupted that request, or
+// -1. The retry must have the same label and belong to the same order, because exchanges of other orders may come
+// first.
 func (r *parsedRun) indexOfRetry(p *faults.Point, firedAt int) int {
 	if p == nil {
 		return -1

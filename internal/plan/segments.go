@@ -10,8 +10,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// assignSegments gives a segment to each cell that can run in a chain. Cells that differ only in their order of
-// the recorded run get identical segments. Only one of these cells is kept.
+// assignSegments gives a segment to each cell that can run in a chain. Two cells get identical segments if they
+// inject the same fault for different orders, such as o2 and o3. Only one of these cells is kept.
 func (d *cellBuilder) assignSegments() {
 	seen := map[string]bool{}
 	var cells []Cell
@@ -36,8 +36,8 @@ func (d *cellBuilder) assignSegments() {
 // trial.
 //
 // The first order is special, because the tables are empty and the customer is new. The network traffic does not
-// show whether the recovery code depends on that. So for each server state during the first order, one kill and
-// one cut get separate trials.
+// show whether the recovery code behaves differently in that situation. So for each state that the servers go
+// through during the first order, one kill and one cut get separate trials.
 func (d *cellBuilder) segmentOf(f faults.Fault) *scenario.Segment {
 	if f.Until != nil {
 		return nil
@@ -72,7 +72,8 @@ func (d *cellBuilder) segmentOf(f faults.Fault) *scenario.Segment {
 
 // otherCellLeavesSameState reports whether another cell leaves the servers in the same state as the fault at
 // exchange i. For example, the other cell can be the same fault at an earlier idle poll, or the same kill without
-// lingering backends. It can also be a cut before the reply, or a cut at the transaction's next statement.
+// Postgres backends that stay alive. The other cell can also be a cut before the reply, or a cut at the
+// transaction's next statement.
 func (d *cellBuilder) otherCellLeavesSameState(i int, f faults.Fault) bool {
 	e := d.run.exchanges[i]
 	for j := 0; j < i && e.Idle(); j++ {

@@ -8,8 +8,8 @@ import (
 )
 
 // CellsOfShard returns the cells of shard i of n, in their given order. Shards are numbered from 1. A cell's shard
-// depends only on the cell's name, so machines with slightly different recordings still agree on their common
-// cells. Every cell is in exactly one shard. If n is 1 or less, CellsOfShard returns all cells.
+// depends only on the cell's name. So two machines assign a cell to the same shard even if their recordings differ
+// slightly. Every cell is in exactly one shard. If n is 1 or less, CellsOfShard returns all cells.
 func CellsOfShard(cells []Cell, i, n int) []Cell {
 	return slices.DeleteFunc(slices.Clone(cells), func(c Cell) bool { return n > 1 && hashName(0, c.String())%uint64(n) != uint64(i-1) })
 }

@@ -36,9 +36,9 @@ type exchangeKind struct {
 }
 
 // NewSpace learns from the recorded runs where a fault can fire. A random scenario starts at most maxRelays
-// relays. The argument kinds lists the wanted kinds of fault, and nil means [DefaultFaults]. Only the kinds with
-// the trait Random are used. A random hold would not know what to wait for, and the remaining kinds take seconds
-// each.
+// relays. The argument kinds lists the wanted kinds of fault, and nil means [DefaultFaults]. Only the kinds whose
+// [faults.Traits] have the flag Random are used. Holds are excluded, because a random hold has no point to wait
+// for. The other excluded kinds take several seconds per fault.
 func NewSpace(shape TargetShape, recordings []Recording, maxRelays int, kinds []faults.Kind) ScenarioSpace {
 	if kinds == nil {
 		kinds = DefaultFaults()
@@ -77,8 +77,8 @@ func NewSpace(shape TargetShape, recordings []Recording, maxRelays int, kinds []
 	return s
 }
 
-// workloadStart returns the time of the first call to the app. The times of fixed-time faults are measured from
-// that call.
+// workloadStart returns the time of the first call to the app. A fault that fires at a fixed time measures its
+// delay from that call.
 func workloadStart(v *history.View) time.Duration {
 	if len(v.Calls) == 0 {
 		return 0
@@ -89,7 +89,7 @@ func workloadStart(v *history.View) time.Duration {
 // Empty reports whether the space has no exchanges or no kinds of fault, and so cannot generate a scenario.
 func (s ScenarioSpace) Empty() bool { return len(s.exchanges) == 0 || len(s.faultKinds) == 0 }
 
-// Draw returns the i-th random scenario of a seed. The same space always gives the same scenario.
+// Draw returns random scenario number i for a seed. The same space, seed and number always give the same scenario.
 func (s ScenarioSpace) Draw(seed uint64, i int) scenario.Scenario {
 	return s.scenarioGenerator(s.templateForDraw(seed, i)).Example(int((seed + uint64(i)*0x9e3779b97f4a7c15) >> 1))
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// addKillsInSharedTransactions adds a kill at each of the app's exchanges with Postgres while the app has
-// two orders at once. It adds none if each order had its own transaction, because the overlap run covers that.
+// addKillsInSharedTransactions adds a kill at each of the app's exchanges with Postgres while the app processes
+// two orders at once. It adds no kills if each order had its own transaction, because the overlap run covers that
+// case.
 func (d *cellBuilder) addKillsInSharedTransactions() {
 	i := slices.IndexFunc(d.run.steps, func(s stepSpan) bool { return len(s.workload[0].Together) > 0 })
 	if i < 1 || !d.options.wantsFaultKind(faults.Kill) || !d.run.mixesOrdersInOneTx(d.run.steps[i]) {
@@ -22,11 +23,11 @@ func (d *cellBuilder) addKillsInSharedTransactions() {
 	}
 }
 
-// mixesOrdersInOneTx reports whether the app wrote two orders in one transaction during the step. It detects this
-// by a sequence of writes that no transaction before the step had.
+// mixesOrdersInOneTx reports whether the app wrote two orders in one transaction during the step. It looks for a
+// transaction whose sequence of writes differs from that of every transaction before the step.
 func (r *parsedRun) mixesOrdersInOneTx(step stepSpan) bool {
 	type transaction struct {
-		start  int // the index of its first write in the history
+		start  int // the history index of the transaction's first write
 		writes label.Label
 	}
 	open, usual := map[int]*transaction{}, map[label.Label]bool{}

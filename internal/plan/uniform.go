@@ -43,8 +43,8 @@ func newUniformSpace(recordings []Recording) (u uniformSpace) {
 	return u
 }
 
-// DrawAtRandomPoint returns the i-th scenario of a seed that has one fault at a random point of the
-// stepwise run. All occurrences, moments and kinds of fault are equally likely.
+// DrawAtRandomPoint returns random scenario number i for a seed. The scenario has one fault at a random point of
+// the stepwise run. All occurrences, moments and kinds of fault are equally likely.
 func (s ScenarioSpace) DrawAtRandomPoint(seed uint64, i int) scenario.Scenario {
 	out := s.uniform.scenario
 	if len(s.uniform.points) == 0 || len(s.faultKinds) == 0 {
@@ -76,7 +76,7 @@ func (s ScenarioSpace) DrawAtRandomTime(seed uint64, i int) scenario.Scenario {
 	return out
 }
 
-// randOfDraw returns the source of randomness for the i-th draw of a seed.
+// randOfDraw returns the random number generator for scenario number i of a seed.
 func randOfDraw(seed uint64, i int) *rand.Rand {
 	return rand.New(rand.NewPCG(splitMix64(seed), splitMix64(uint64(i))))
 }

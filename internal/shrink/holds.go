@@ -88,8 +88,8 @@ func workExchanges(t *traffic.Traffic) traffic.List {
 	return list
 }
 
-// violationIndexes returns the indexes of the history events that place, publish or deliver a violated order. If
-// there are no such events, it returns the index of the last exchange.
+// violationIndexes returns the indexes of the history events that place, publish or deliver an order that appears
+// in a violation. If there are no such events, it returns the index of the last exchange.
 func violationIndexes(h []history.Event, work traffic.List) (indexes []int) {
 	violated := map[string]bool{}
 	for _, r := range properties.Judge(h).Results {
@@ -109,8 +109,8 @@ func violationIndexes(h []history.Event, work traffic.List) (indexes []int) {
 	return indexes
 }
 
-// nearestExchanges returns the n exchanges that are nearest to the history indexes in focus, in the order in which
-// they were sent.
+// nearestExchanges returns the n exchanges that are nearest to the history indexes in the argument focus. The
+// exchanges are sorted by the time at which they were sent.
 func nearestExchanges(all traffic.List, focus []int, n int) traffic.List {
 	list := slices.SortedStableFunc(slices.Values(all), func(a, b traffic.Exchange) int {
 		return cmp.Compare(distanceToNearest(focus, a.SentIndex), distanceToNearest(focus, b.SentIndex))

@@ -22,8 +22,8 @@ func moveClockFaultsToPoints(s scenario.Scenario, v *history.View) (list []scena
 func firesAtFixedTime(f faults.Fault) bool { return f.At == nil }
 
 // atNearestPoints takes a fault that fired at a fixed time, and returns copies that fire at nearby points instead.
-// It uses only the connections that the fault hit. The result alternates between two points before the fault and
-// one point after the fault, nearest first.
+// It uses only the connections that the fault hit. The list starts with the nearest points, and repeats this
+// pattern: two points before the fault, then one point after it.
 func atNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
 	const maxBefore, maxAfter = 4, 2
 	fired := indexWhereFired(v, f)

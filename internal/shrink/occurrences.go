@@ -32,8 +32,8 @@ func earlierOccurrences(s scenario.Scenario) (list []scenario.Scenario) {
 
 // fewerOrders proposes scenarios without one step of the workload, or without one of two concurrent orders. It
 // starts with the last step. Removing an order also removes its exchanges, so a fault may need a lower occurrence
-// number. Each scenario is therefore proposed with the numbers unchanged, lowered by 1 to 3, lowered by the
-// average per order, and set to 1.
+// number. Each scenario is therefore proposed in several variants. In these variants, the occurrence numbers are
+// unchanged, lowered by 1 to 3, lowered by the average number of occurrences per order, or set to 1.
 func fewerOrders(s scenario.Scenario) (list []scenario.Scenario) {
 	placed, aborted := s.Orders()
 	orders, highest := len(placed)+len(aborted), maxOccurrence(s.Faults...)
@@ -62,7 +62,7 @@ func maxOccurrence(list ...faults.Fault) (n int) {
 	return n
 }
 
-// lowerOccurrences subtracts by from each occurrence number of the fault. No number goes below 1.
+// lowerOccurrences subtracts the given amount from each occurrence number of the fault. No number goes below 1.
 func lowerOccurrences(f faults.Fault, by int) faults.Fault {
 	return editPoints(f, func(p *faults.Point) { p.N = max(1, p.N-by) })
 }

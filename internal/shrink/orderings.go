@@ -21,10 +21,10 @@ type ordering struct {
 
 // forceOrderings proposes, for each ordering, the scenario with extra holds that force that ordering.
 //
-// For two replicas of one role, the first proposal forces both the ordering and its mirror, so either replica may
+// For two replicas of one role, the first proposal forces the ordering in both directions, so either replica may
 // be the faster one. The next proposal uses one hold that matches any replica. Proposals with a single hold on a
-// named instance come last. They work only if one particular replica is slower, and that can be true by chance ten
-// times in a row.
+// named instance come last. Such a proposal works only if one particular replica is slower, and that replica can
+// be slower by chance in ten replays in a row.
 func forceOrderings(s scenario.Scenario, all []ordering) []scenario.Scenario {
 	var ofReplicas, ofInstances []scenario.Scenario
 	for _, o := range all {

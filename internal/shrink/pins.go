@@ -10,16 +10,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// maxHoldsPerPin limits the holds that one pin adds.
+// maxHoldsPerPin is the maximum number of hold faults in one [pin].
 const maxHoldsPerPin = 6
 
-// pin is a set of holds and dropped messages for one fault. They reproduce the state that the other connections
-// had when the fault fired. A fault controls the timing of only one connection, so the state of the other
-// connections varies between trials. This is true even for two connections from one process to one server.
+// pin is a set of holds and dropped messages that makes one fault repeatable. The pin reproduces the state that
+// the other connections had when the fault fired. A fault controls the timing of only one connection, so the state
+// of the other connections varies between trials. The state varies even between two connections from one process
+// to one server.
 type pin struct {
 	faultIndex int // the index into the scenario's faults
-	// holds force the original order. The fault waits for the exchanges that came before it, and the later
-	// exchanges wait for the fault.
+	// holds are the faults that force the exchanges into the same order as in the failing trial. The pinned fault
+	// waits for the exchanges that came before it, and the later exchanges wait for the pinned fault.
 	holds []faults.Fault
 	// droppedRequests lists the requests of the faulted instance that were unfinished or not yet sent. The fault
 	// drops these requests.
@@ -36,8 +37,8 @@ const (
 )
 
 // pinnedScenarios proposes scenarios that add a [pin] to the faults, to repeat the timing of a failing trial. The
-// pins that control the fewest connections come first. For each scope, the first proposal pins all faults, and the
-// next proposals pin one fault each.
+// pins that control the fewest connections come first. For each [pinScope], the first proposal adds a pin to every
+// fault, and each later proposal adds a pin to one fault.
 func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
 	for _, base := range withoutClockFaults(t, s) {
 		for _, within := range []pinScope{scopeSameServer, scopeSameInstance, scopeAllInstances} {
@@ -80,7 +81,7 @@ func withoutClockFaults(t *traffic.Traffic, s scenario.Scenario) []scenario.Scen
 	return []scenario.Scenario{removed, moved}
 }
 
-// withPins returns the scenario with the holds and the drops of the pins.
+// withPins returns a copy of the scenario with the holds and the dropped messages of each [pin] added.
 func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 	s.Faults = slices.Clone(s.Faults)
 	for _, p := range pins {
@@ -93,7 +94,7 @@ func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 
 // locateFault returns the exchange at which a fault fired, and the index of that moment in the history. The
 // exchange is nil if the fault did not fire. A fault that is not in the trial's scenario is the replacement for a
-// fixed-time fault. For such a fault, locateFault returns the moment when the trial reached the fault's point.
+// fixed-time fault. For such a fault, the result is the moment when the trial reached the fault's point.
 func locateFault(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) (own *traffic.Exchange, index int) {
 	if firesAtFixedTime(f) || f.Do.Traits().OnlyReorders {
 		return nil, 0
@@ -153,8 +154,8 @@ func (f firedFault) buildPin(within pinScope, inFlightArrived bool) (p pin) {
 }
 
 // lastOfOtherConns returns the last finished exchange of each other connection in the scope, ignoring idle polls.
-// For any instance that the fault did not hit, it returns only one exchange. The exchanges of the faulted instance
-// come first, and newer exchanges come before older ones.
+// For an instance that the fault did not hit, it returns one exchange in total, and not one per connection. The
+// exchanges of the faulted instance come first, and newer exchanges come before older ones.
 func (f firedFault) lastOfOtherConns(within pinScope) traffic.List {
 	type party struct {
 		instance faults.Instance
@@ -181,8 +182,8 @@ func (f firedFault) lastOfOtherConns(within pinScope) traffic.List {
 	})
 }
 
-// nextRequestAfter returns the first request after last, on the same connection, that was unfinished when the
-// fault fired. If the history has no such request, nextRequestAfter predicts one.
+// nextRequestAfter returns the first request that follows the given exchange on its connection and was unfinished
+// when the fault fired. If the history has no such request, nextRequestAfter predicts one.
 func (f firedFault) nextRequestAfter(last traffic.Exchange) *traffic.Exchange {
 	if next := f.allExchanges.First(func(e traffic.Exchange) bool {
 		return isLaterRequest(e, last) && (e.DoneIndex < 0 || e.DoneIndex > f.historyIndex)

@@ -32,7 +32,7 @@ func simplifications(v *history.View) []simplification {
 	}
 }
 
-// withFaults returns the scenario with other faults.
+// withFaults returns a copy of the scenario whose faults are replaced by the given lists.
 func withFaults(s scenario.Scenario, lists ...[]faults.Fault) scenario.Scenario {
 	s.Faults = slices.Concat(lists...)
 	return s
@@ -146,8 +146,8 @@ func fewerReplicas(s scenario.Scenario, v *history.View) (list []scenario.Scenar
 	return list
 }
 
-// countRelays estimates the number of relays from a scenario's faults and history. It is for scenarios that leave
-// this number to the manifest.
+// countRelays estimates the number of relays from a scenario's faults and history. The estimate is needed if the
+// scenario does not state the number and uses the manifest's default.
 func countRelays(s scenario.Scenario, v *history.View) (n int) {
 	count := func(i faults.Instance) {
 		if i.Is(faults.Relay) && i.Index == faults.Any {

@@ -13,9 +13,9 @@ import (
 // The proposals in this file reproduce two accidents of timing in a failing trial: a relay that started late, and
 // a reply that came late.
 
-// proposeLateRelayStarts proposes scenarios in which a relay starts only after the same commit as in the failing
-// trial. The proposal for the latest start comes first. A relay counts as started when it creates a replication
-// slot. If the scenario has a fault at an idle poll, the relay's first poll also counts as a start.
+// proposeLateRelayStarts proposes scenarios that delay a relay's start until the commit that preceded that start
+// in the failing trial. The proposal for the latest start comes first. A relay counts as started when it creates a
+// replication slot. If the scenario has a fault at an idle poll, the relay's first poll also counts as a start.
 func proposeLateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
 	var last *traffic.Commit
 	next := t.NextCommit(0, "")

@@ -91,7 +91,7 @@ func (b *Baselines) judgementKey(s scenario.Scenario) string {
 func workloadKey(s scenario.Scenario) string {
 	text, err := json.Marshal(scenario.Scenario{Pace: s.Pace, Workload: s.Workload, Segments: s.Calm().Segments})
 	if err != nil {
-		panic(err) // a scenario is plain data
+		panic(err) // a scenario has only plain data, so encoding it cannot fail
 	}
 	return string(text)
 }
@@ -111,7 +111,8 @@ type eventsPerOrder struct {
 	// sawBatch is true if some run had several orders pending at once. In such a run the target had the chance to
 	// merge the events of those orders.
 	sawBatch bool
-	// hasSeveralCommits is true if, in some run, the commit of an order did not create all events of that order.
+	// hasSeveralCommits is true if some run had an order whose events were not all created by the order's own
+	// commit.
 	hasSeveralCommits bool
 }
 

@@ -28,7 +28,7 @@ type chainResult struct {
 
 // runChain injects the faults of several cells into one running target, one after another. The cells count as
 // tested only if the whole chain passes. A cell whose fault did not fire gets a separate trial. If the chain does
-// not pass, the cell that caused this also gets a separate trial, and the other cells go back to the queue.
+// not pass, the responsible cell also gets a separate trial, and the other cells go back to the queue.
 func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) error {
 	chain, err := s.executeChain(ctx, w, item)
 	unvisited := s.queue.takeUntestedCells(item)

@@ -29,8 +29,8 @@ type Job interface {
 	Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o trial.Options) (trial.Outcome, error)
 }
 
-// Pool gives the jobs of a run to its workers. The pool always allows len(Jobs) trials at the same time. It allows
-// more trials, and starts more jobs, only while the machine has free capacity.
+// Pool assigns the jobs of a run to its workers. The pool always allows len(Jobs) trials at the same time. It
+// allows more trials, and starts more jobs, only while the machine has free capacity.
 type Pool struct {
 	// Jobs are the jobs that the run starts with.
 	Jobs []Job
@@ -142,7 +142,7 @@ func (p *Pool) addJob(ctx context.Context) {
 	}
 }
 
-// StopAddedJobs ends the servers of the jobs that the pool has started.
+// StopAddedJobs stops the servers of the jobs that the pool has added during the run.
 func (p *Pool) StopAddedJobs() error {
 	p.pendingStarts.Wait()
 	stops := p.stopFuncs

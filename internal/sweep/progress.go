@@ -19,7 +19,7 @@ type Progress struct {
 	Trials int
 	// Violations is the number of different violations so far.
 	Violations int
-	// Undecided is the number of trials so far whose unknown verdict affects the result.
+	// Undecided is the number of trials so far that had an unknown verdict and that affect the run's result.
 	Undecided int
 	// Slow names the activity that takes most of a slow sweep's time. It is empty if there is no such activity.
 	Slow string
@@ -46,8 +46,8 @@ func (r *Run) ReportProgress(phase string, done, total int) {
 	r.progress.update(func(p *Progress) { p.Phase, p.Done, p.Total = phase, done, total })
 }
 
-// countTrial counts one trial and reports the progress. So the user also sees progress while a violation is
-// replayed and shrunk.
+// countTrial counts one trial and reports the progress. Because every trial is reported, the user also sees
+// progress while a violation is replayed and shrunk.
 func (m *progressMeter) countTrial(spent map[string]time.Duration, isReplay bool) {
 	m.update(func(p *Progress) {
 		p.Trials++

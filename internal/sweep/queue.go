@@ -8,8 +8,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan"
 )
 
-// maxChainFailures is the number of chains that cells of one kind may cause to fail. After that, each cell of this
-// kind gets a separate trial. One bug can make dozens of cells fail, and each failure would waste a chain.
+// maxChainFailures is the limit on failed chains for one kind of cell. Once cells of one kind have made this many
+// chains fail, each remaining cell of that kind gets a separate trial. One bug can make dozens of cells fail, and
+// each failure would waste a chain.
 const maxChainFailures = 2
 
 // queue holds the cells of a sweep and hands them out as work items. The cells that are most likely to show a bug

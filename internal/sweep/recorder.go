@@ -35,15 +35,15 @@ type Recorder struct {
 	longestAckTimeout time.Duration // the longest acknowledgement timeout of a consumer in any recording
 
 	mu sync.Mutex
-	// extraRecordingsByRun holds repetitions of the fault-free runs. A run is repeated when one of its faults does
-	// not fire.
+	// extraRecordingsByRun is a map from a fault-free run's name to the recordings of its repetitions. A run is
+	// repeated when the fault of one of its cells does not fire.
 	extraRecordingsByRun map[string][]plan.Recording
 }
 
 // RecordAll executes the fault-free runs that are not recorded yet.
 func (rec *Recorder) RecordAll(ctx context.Context) error { return rec.RecordFirst(ctx, math.MaxInt) }
 
-// RecordFirst is like [Recorder.RecordAll], but only for the first n runs.
+// RecordFirst executes those of the first n fault-free runs that are not recorded yet.
 func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
 	r, from := rec.run, len(rec.Recordings)
 	runs := plan.Runs(TargetShape(r.Target, r.Options.Orders))
@@ -76,8 +76,8 @@ func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
 }
 
 // looksPartitioned reports whether a fault-free run lost events only because each relay publishes its own
-// partition of the events. That is the case if a run with fewer relays loses events, and a run with all relays
-// passes. Each of these two results must occur twice, to rule out chance.
+// partition of the events. The result is true if a run with only some of the relays loses events, and a run with
+// all relays passes. Both outcomes must occur twice, to rule out chance.
 func (rec *Recorder) looksPartitioned(ctx context.Context, w Worker, t triage.Trial) (bool, error) {
 	fewer, all := t.Scenario, t.Scenario
 	all.Replicas = 0
@@ -130,8 +130,8 @@ func diagnoseWrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
 	return &step
 }
 
-// ensureBatchBaseline executes a batch run of at least two orders, if an order has several events
-// and no such run was recorded.
+// ensureBatchBaseline executes a batch run of at least two orders, if no such run was recorded. The run is needed
+// only if the target produces several events per order.
 func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
 	r := rec.run
 	for _, run := range plan.Runs(TargetShape(r.Target, max(2, r.Options.Orders))) {

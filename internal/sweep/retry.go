@@ -54,8 +54,8 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 	overlapRetried, serverFailures, rounds, retries := false, 0, 0, 0
 	for {
 		out, err := w.executeOnce(ctx, s, o)
-		// The two transactions did not overlap as planned. The job now knows which request commits an order, so
-		// try once more.
+		// The two transactions did not overlap as planned. The failed attempt has shown which request commits an
+		// order, so try once more.
 		if overlapRetried = out.MissedOverlap && !overlapRetried; overlapRetried {
 			continue
 		}
@@ -102,14 +102,14 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 	}
 }
 
-// checkServers handles a trial in which the servers have failed in every attempt. It returns an error if the
-// servers also fail without the trial's faults, because then no trial can work.
+// checkServers handles a trial in which Postgres or the broker has failed in every attempt. It returns an error if
+// the servers also fail without the trial's faults, because then no trial can work.
 func (w Worker) checkServers(ctx context.Context, failed triage.Trial) (err error) {
 	if len(failed.Scenario.AllFaults()) > 0 {
 		if failed, err = w.executeWithRetries(ctx, failed.Scenario.Calm(), purposeHealthCheck, trial.Options{}); ctx.Err() != nil {
 			return err
 		}
-		// An error of the target shows that the servers answer.
+		// If the error comes from the target, Postgres and the broker are still working.
 		if err != nil || failed.InfraErr == nil {
 			return nil
 		}

@@ -1,9 +1,9 @@
-// Package sweep tests one target. It records the fault-free runs, gets the cells from package plan,
-// and executes the cells with package trial. It then judges the histories with package properties, and passes the
-// judged trials to package triage.
+// Package sweep tests one target. It records the fault-free runs, gets the cells from package plan, and executes
+// the cells with package trial. It then judges the histories with package properties, and passes the judged trials
+// to package triage.
 //
-// A [Run] goes through these phases. The scheduler takes cells from a queue and gives them to the workers of a
-// [Pool]. All retries of trials are decided in retry.go.
+// A [Run] holds the state of one such test. The scheduler takes cells from a queue and gives them to the workers
+// of a [Pool]. The file retry.go decides when a trial is retried.
 //
 // This package starts no server. The caller supplies the jobs, so the tests can use a fake [Job].
 package sweep
@@ -68,7 +68,7 @@ type Run struct {
 	Recorder  *Recorder
 	Baselines *Baselines
 	Findings  *triage.Findings
-	// CellsPassedInFirstLook holds the names of the cells that passed in [Run.firstLook], the quick check before the
+	// CellsPassedInFirstLook holds the names of the cells that passed in [Run.runQuickCheck], the quick check before the
 	// sweep.
 	CellsPassedInFirstLook []string
 
@@ -76,7 +76,7 @@ type Run struct {
 	judgeHistory     func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
 	progress         *progressMeter
 	coverage         *coverage
-	hazardCount      int // the number of hazards for which [scheduler.queueHazard] has added cells
+	hazardCount      int // the number of hazards for which [scheduler.queueKillsIfHazard] has added cells
 	planDigest       string
 	explorationStats *report.Explored
 	wasInterrupted   bool
@@ -110,7 +110,8 @@ func (r *Run) executePhases(ctx context.Context) error {
 			return err
 		}
 	}
-	// Inject no faults if the target already fails without faults, or if its ledgers are empty.
+	// Inject no faults if the target already fails without faults, or if the harness saw no orders, events or
+	// effects to check.
 	if err := r.Recorder.RecordAll(ctx); err != nil || r.HasStoppedAtViolation() || !r.Recorder.AllPassed {
 		return err
 	}
@@ -139,7 +140,7 @@ func (r *Run) HasStoppedAtViolation() bool {
 	return r.Options.StopAtFirst && refined
 }
 
-// errIfStopped returns the error that ends a phase once the run has stopped.
+// errIfStopped returns an error that ends the current phase, if the run has stopped at its first violation.
 func (r *Run) errIfStopped() error {
 	if r.HasStoppedAtViolation() {
 		return parallel.ErrStop

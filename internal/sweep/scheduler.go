@@ -24,8 +24,8 @@ type scheduler struct {
 
 	mu           sync.Mutex // also protects Run.coverage and Run.hazardCount
 	secondFaults *SecondFaults
-	// unknownReasonByCell explains why a chain had an unknown verdict. A cell has an entry until a separate trial
-	// gives the cell a final status.
+	// unknownReasonByCell is a map from a cell's name to the reason why the cell's chain had an unknown verdict. A
+	// cell has an entry until a separate trial gives the cell a final status.
 	unknownReasonByCell map[string]string
 	isCountedAsDone     map[string]bool // true for each cell that is already counted as done
 	// First faults and second faults have separate progress counters.
@@ -144,7 +144,7 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 	return r.errIfStopped()
 }
 
-// cellStatusOf returns the status of a trial's cell, with a reason if the status alone says too little.
+// cellStatusOf returns the status of a trial's cell. It also returns a reason if the status needs an explanation.
 func cellStatusOf(t triage.Trial) (report.Status, string) {
 	switch {
 	case !t.AllFaultsFired():

@@ -19,7 +19,7 @@ const (
 const (
 	// maxSecondFaults is how many second faults are tried after one first fault.
 	maxSecondFaults = 16
-	// maxHazards is the maximum number of hazards that get extra cells in one run (see [scheduler.queueHazard]). A
+	// maxHazards is the maximum number of hazards that get extra cells in one run (see [scheduler.queueKillsIfHazard]). A
 	// relay with this problem shows it in most trials, so a few are enough.
 	maxHazards = 3
 )
@@ -28,7 +28,7 @@ const (
 // during the sweep, because the exchanges of a recovery are known only after the first fault's trial. The zero
 // value plans no faults.
 type SecondFaults struct {
-	isFirstFaultCell map[string]bool // true for each cell whose recovery gets second faults
+	isFirstFaultCell map[string]bool // true for each cell after whose fault a second fault is injected
 	// triesAllPairs is true if every kind of second fault is tried after a kill. If it is false, only the same
 	// kill is tried again.
 	triesAllPairs bool
@@ -37,7 +37,7 @@ type SecondFaults struct {
 	oneTimeRules []func(plan.Recording) []plan.Cell
 }
 
-// NewSecondFaults chooses the cells whose recovery gets second faults. The choice depends on Options.Depth.
+// NewSecondFaults chooses the cells whose fault is followed by second faults. The choice depends on Options.Depth.
 func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 	inParallel := slices.ContainsFunc(r.Recorder.Recordings, plan.ConsumerIsConcurrent)
 	twice := func(rec plan.Recording) []plan.Cell { return plan.DuplicateRaceCells(rec, inParallel) }
@@ -54,7 +54,7 @@ func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 	return s
 }
 
-// GetsSecondFaults reports whether the recovery of the cell gets second faults.
+// GetsSecondFaults reports whether second faults are injected while the target recovers from the cell's fault.
 func (s *SecondFaults) GetsSecondFaults(c plan.Cell) bool { return s.isFirstFaultCell[c.String()] }
 
 // CellsAfter returns the cells of the second faults that can follow the given cell's fault. It returns none if the
@@ -77,8 +77,8 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 	return cells
 }
 
-// unchainFirstFaults changes each cell whose recovery gets second faults so that the cell runs in a separate
-// trial. It returns all cells.
+// unchainFirstFaults makes each cell that gets second faults run in a separate trial instead of a chain. It
+// returns all cells.
 func (s *SecondFaults) unchainFirstFaults(cells []plan.Cell) []plan.Cell {
 	for i, c := range cells {
 		if s.GetsSecondFaults(c) {
@@ -106,7 +106,7 @@ func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
 }
 
 // queueHazard checks a trial for a hazard. A hazard means that a relay has advanced its replication slot past an
-// event that is not published yet. A kill at that moment would lose the event, so queueHazard puts such kills at
+// event that is not published yet. A kill at that moment would lose the event, so this method puts such kills at
 // the front of the queue. It reports whether it added any kills. After the run has found a lost event, hazards are
 // ignored.
 func (s *scheduler) queueHazard(rec plan.Recording, j properties.Judgement) bool {

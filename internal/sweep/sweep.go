@@ -36,11 +36,12 @@ func (r *Run) Sweep(ctx context.Context) error {
 }
 
 // firstLook is a quick check before the sweep, for a run that stops at its first violation. It records only the
-// first fault-free run, and tests the cells that are most likely to fail. Most bugs are found this way in fewer
-// trials than it takes to record all runs.
+// first fault-free run, and tests the cells that are most likely to fail. This check finds most bugs in fewer
+// trials than it takes to record all fault-free runs.
 //
-// If no cell fails, the sweep tests these cells again. The sweep knows more from the other recordings, such as the
-// number of events per order. If the time budget ends before that, the results of the quick check count.
+// If no cell fails, the sweep tests these cells again. The sweep can check more, because the other recordings show
+// facts such as the number of events per order. If the time budget ends before the cells are tested again, the
+// results of the quick check are reported.
 func (r *Run) firstLook(ctx context.Context) error {
 	if err := r.Recorder.RecordFirst(ctx, 1); err != nil || r.HasStoppedAtViolation() || !r.Recorder.AllPassed {
 		return err
@@ -87,9 +88,9 @@ func (r *Run) Plan() (cells []plan.Cell, err error) {
 }
 
 func (r *Run) planCells() plan.Plan {
-	// A lease is how long an instance may keep its work from the other instances of its role. The target's own
-	// leases expire within its delivery deadline. If a second consumer can take over, the consumer's lease also
-	// includes the broker's acknowledgement timeout.
+	// The lease time is how long one instance may block the other instances of its role from taking over its work.
+	// The target's own leases expire within its delivery deadline. With several consumers, a consumer's lease time
+	// is the sum of the delivery deadline and the broker's acknowledgement timeout.
 	deadline := r.Target.Drain.Time()
 	leases := map[string]time.Duration{targets.RoleApp: deadline, targets.RoleRelay: deadline, targets.RoleConsumer: deadline}
 	if c := r.Target.Consumer; c != nil && c.Replicas > 1 {

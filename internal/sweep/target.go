@@ -16,7 +16,8 @@ func TargetShape(t targets.Target, orders int) plan.TargetShape {
 	return plan.TargetShape{Target: t.Ref, Orders: orders, CanAbort: canAbort(t), CanRunTwoApps: overlaps, TakesConcurrentOrders: len(t.App.SQL) == 0, Relays: t.Relays(0), IsPartitioned: t.Limits.Partitioned}
 }
 
-// canAbort reports whether the app can be asked to roll an order back. The harness's own app always can.
+// canAbort reports whether the app can be asked to roll an order back. The result is always true if the harness
+// itself writes the orders with SQL.
 func canAbort(t targets.Target) bool {
 	return t.App.Abort || len(t.App.AbortBy) > 0 || len(t.App.SQL) > 0
 }

@@ -33,8 +33,8 @@ type Worker struct {
 // Worker returns the worker with the given index in the pool.
 func (r *Run) Worker(index int) Worker { return Worker{run: r, jobIndex: index} }
 
-// Execute executes a scenario and judges the trial. In a trial with faults, an error of the target is not
-// returned. The history then shows what happened, and the verdict is unknown.
+// Execute executes a scenario and judges the trial. In a trial with faults, Execute does not return an error of
+// the target. Instead, the history shows what happened, and the verdict is unknown.
 func (w Worker) Execute(ctx context.Context, s scenario.Scenario, o trial.Options) (triage.Trial, error) {
 	return w.executeWithRetries(ctx, s, purposeGeneral, o)
 }
@@ -46,8 +46,8 @@ func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, err
 
 // executeOnce executes a scenario once.
 func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
-	// Check the time budget before the trial starts. The job checks only periodically, so a short trial would
-	// never be aborted.
+	// Check the time budget before the trial starts. During a trial the budget is checked only periodically, so a
+	// short trial would never be aborted.
 	if o.ShouldGiveUp = w.shouldGiveUp; w.shouldGiveUp != nil && w.shouldGiveUp(o.StartOverdue) {
 		return trial.Outcome{}, trial.ErrGivenUp
 	}

@@ -52,8 +52,8 @@ type savedFiles struct {
 	err                              error
 }
 
-// saveFiles writes as many files as it can for a finding that has none yet. If the scenario
-// cannot be written, the other files are of little use, so they are removed again.
+// saveFiles writes as many of a new finding's files as it can. If the scenario file cannot be written, the other
+// files are of little use, so saveFiles removes them.
 func (tr *Triager) saveFiles(x *finding, t Trial, violation properties.Violation) savedFiles {
 	base, err := tr.reservePath(x.property)
 	if err != nil {
@@ -165,7 +165,7 @@ func (tr *Triager) updateReportEntry(x *finding, t Trial, violation properties.V
 		return report.DisplayPath(x.basePath + ext)
 	}
 	explanation := story.ExplainViolation(t.History, x.property, violation)
-	text, _ := scenario.Format(t.Scenario) // saved.err already has any error of Format
+	text, _ := scenario.Format(t.Scenario) // saved.err already contains any error from formatting this scenario
 	tr.Findings.withLock(func() {
 		record := x.reportEntry
 		record.Story, record.ScenarioText = explanation, string(text)

@@ -31,10 +31,10 @@ type Findings struct {
 
 	generalUnknownReasons Reasons // reasons for an unknown verdict that belong to no property
 	allUnknownReasons     Reasons // reasons for every unknown verdict, of the trials and of the run itself
-	debugCommand          string  // reruns the first trial with an unknown verdict that a command line can describe
+	debugCommand          string  // a command that reruns a trial with an unknown verdict: the first such trial that needs no scenario file
 	wrongStep             *report.WrongStep
-	externalCause         string // from the first trial that names a cause outside the target
-	caveat                string // from the first trial that has a caveat
+	externalCause         string // a cause outside the target, taken from the first trial that names one
+	caveat                string // a warning about what was not checked, taken from the first trial that has one
 }
 
 // finding is a violation that is saved, replayed and shrunk.

@@ -19,17 +19,17 @@ const (
 	// dropped messages of the original.
 	replaysWithSamePins = 3
 	// replaysForReliability is how many times in a row a scenario must fail to count as reliable. Consider a race
-	// that happens in two of three trials. The chance that it happens three times in a row is about 30%, but for
-	// ten times it is below 2%.
+	// that happens in two of three trials. The chance that it happens three times in a row is about 30%. The
+	// chance that it happens ten times in a row is below 2%.
 	replaysForReliability = 10
-	// reliabilityCheckTimeout is the time limit for the extra replays that check whether a scenario fails
+	// reliabilityCheckTimeout is the total time limit for all extra replays that check whether a scenario fails
 	// reliably. One replay can take half a minute if the scenario loses an event during an outage.
 	reliabilityCheckTimeout = 30 * time.Second
-	// maxHoldProposals is how many scenarios with holds are tried for a violation if another
-	// violation of the same property is already reliable.
+	// maxHoldProposals limits how many scenarios with holds are tried for one violation. The limit applies only if
+	// another violation of the same property is already reproduced in every replay.
 	maxHoldProposals = 6
 	// holdSearchTimeout is the time limit of the search for holds that make a race repeatable. A trial that is
-	// running at the limit may finish.
+	// still running when the time is over is allowed to finish.
 	holdSearchTimeout = 30 * time.Second
 )
 
@@ -86,8 +86,8 @@ func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.
 }
 
 // whyStopImproving returns the reason to stop looking for a better scenario, or "". One reason is that the time
-// budget is used up. With StopAtFirst, the search also stops if another finding was confirmed first. It stops too
-// if this finding is a race, because making a race repeatable takes minutes.
+// budget is used up. With StopAtFirst, the search also stops if another finding was confirmed first. With
+// StopAtFirst, it stops for a race as well, because making a race repeatable takes minutes.
 func (tr *Triager) whyStopImproving(x *finding) string {
 	var first *finding
 	tr.Findings.withLock(func() { first = tr.Findings.firstConfirmed })
@@ -108,7 +108,8 @@ func (tr *Triager) skipsShrinkingFaultFreeRun(t Trial) bool {
 }
 
 // findHolds looks for hold faults that make a race happen every time. It saves the first scenario that fails in
-// every replay, and returns that scenario's trial. If there is none, it returns the original trial.
+// every replay, and returns that scenario's trial. If no scenario fails in every replay, it returns the original
+// trial.
 func (tr *Triager) findHolds(ctx context.Context, x *finding, t Trial) (saved Trial, found bool, err error) {
 	search := &report.Holds{}
 	deadline := time.Now().Add(holdSearchTimeout)
@@ -151,7 +152,7 @@ func (tr *Triager) shrinkFinding(ctx context.Context, x *finding, t Trial, origi
 	}
 	changed := !reflect.DeepEqual(smallest, t.Scenario)
 	if changed {
-		// The failures during shrinking count as replays.
+		// The trials in which this scenario failed during shrinking count as replays.
 		extra := max(1, x.reportEntry.Reproduced.Runs-sh.failuresNeeded(smallest))
 		last, allFailed, err := tr.replayUntilPass(ctx, smallest, x.property, extra)
 		if allFailed {

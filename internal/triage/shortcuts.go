@@ -9,10 +9,12 @@ import (
 )
 
 // shrinkShortcuts returns much smaller scenarios to try before shrinking step by step. Each scenario keeps one
-// step of the workload: the step of the violated order, or the first step. One step is enough to show most bugs.
+// step of the workload: the step that places the order named in the violation, or the first step. One step is
+// enough to show most bugs.
 //
-// If the original has several faults, the first scenarios keep only one fault each. Step-by-step shrinking removes
-// one order or one fault at a time, so it gets stuck if an order and a fault must be removed together.
+// If the original scenario has several faults, the first scenarios in the list keep only one fault each.
+// Step-by-step shrinking removes one order or one fault at a time, so it gets stuck if an order and a fault must
+// be removed together.
 func shrinkShortcuts(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	if len(s.Segments) > 0 {
 		return lastSegments(s, order)
@@ -73,9 +75,9 @@ func (t Trial) withoutUnfiredFaults() []scenario.Scenario {
 	return []scenario.Scenario{s}
 }
 
-// lastSegments returns parts of a chain that end with the segment of the violated order: the last two segments,
-// the last four, and so on. The shortest part has two segments, because a fault often causes a violation in the
-// next segment.
+// lastSegments returns shortened copies of a chain. Each copy ends with the segment that places the given order,
+// and keeps two segments, four segments, and so on. The shortest copy has two segments, because a fault often
+// causes a violation in the next segment.
 func lastSegments(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	all := s.All()
 	end := 1 + SegmentOf(all, order)
@@ -85,7 +87,7 @@ func lastSegments(s scenario.Scenario, order string) (list []scenario.Scenario) 
 	return list
 }
 
-// SegmentOf returns the index of the segment that has the order, or -1.
+// SegmentOf returns the index of the segment that contains the given order, or -1.
 func SegmentOf(segments []scenario.Segment, order string) int {
 	return slices.IndexFunc(segments, func(s scenario.Segment) bool {
 		return slices.ContainsFunc(s.Workload, func(step scenario.Step) bool { return step.Has(order) })

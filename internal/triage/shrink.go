@@ -60,7 +60,8 @@ func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 	sh.isRace = countHolds(s) > 0 || t.IsRandom && sh.pinCount > 0
 	sh.isCandidate = func(scenario.Scenario) bool { return true }
 	if realFaults := scenarioSize(s).Faults - countHolds(s); !t.IsRandom && len(s.Segments) == 0 && realFaults <= 1 && sh.pinCount <= fewPins {
-		// Do not shrink a slow trial. Each smaller scenario would take minutes to confirm, only to save one order.
+		// Do not shrink a slow trial. Each smaller scenario would take minutes to confirm, and would have only one
+		// order fewer.
 		slow := len(t.History) > 0 && t.History[len(t.History)-1].At > scenarioShrinkTimeout
 		// If the scenario has no fault, it is a recorded run. A user who stops at the first violation needs
 		// nothing smaller.
@@ -88,8 +89,8 @@ func (sh *shrinker) findSmallest(ctx context.Context, t Trial, order string) (sm
 		smallest, err = sh.firstFailing(ctx, shrinkShortcuts(smallest, order), smallest)
 	}
 	if err == nil {
-		// The limits are checked in sh.failsRepeatedly, so a scenario that is rejected without a trial does not
-		// count against them.
+		// The limits on time and attempts are checked in sh.failsRepeatedly, so a scenario that is rejected
+		// without a trial does not use up an attempt.
 		smallest, err = shrink.Shrink(ctx, smallest, sh.failsRepeatedly, t.History)
 	}
 	if errors.Is(err, errLimitReached) {

@@ -14,8 +14,8 @@ import (
 )
 
 // maxTriagedPerRole is the maximum number of violations that are replayed and shrunk for one property and one
-// faulted role. More violations usually come from the same bug. Confirming each lost event would take ten times
-// the delivery deadline.
+// faulted role. Any further violations usually come from the same bug. Confirming each lost event would take ten
+// times the delivery deadline.
 const maxTriagedPerRole = 5
 
 // untriagedViolation is a violation that the report lists, but that was not replayed or shrunk.
@@ -43,8 +43,8 @@ func (f *Findings) AlreadyFailsAt(s scenario.Scenario) bool {
 func faultSignature(s scenario.Scenario) string {
 	var kinds []string
 	for _, f := range s.AllFaults() {
-		// All silence faults on one link share a signature. A client that lacks one timeout usually lacks the
-		// others too, and each such trial takes over a minute.
+		// All silence faults on one link share a signature. A client that has no timeout for one request usually
+		// has none for its other requests, and each such trial takes over a minute.
 		if f.Do == faults.Silence {
 			kinds = append(kinds, fmt.Sprintf("%s %s/%s", f.Do, f.Target().Role, f.Target().Server))
 			continue
@@ -89,8 +89,8 @@ func (f *Findings) AcceptsShortenedTrial(t Trial, random bool) bool {
 }
 
 // hasEnoughFindings reports whether faults on one of the scenario's roles have caused [maxTriagedPerRole] reliable
-// violations of the property. Cells and random scenarios are counted separately. Once the answer is true, it stays
-// true. The caller holds the lock.
+// violations of the property. Violations from cells and violations from random scenarios are counted separately.
+// Once the answer is true, it stays true. The caller holds the lock.
 func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, random bool) bool {
 	return slices.ContainsFunc(faultedRoles(s), func(role faults.Role) bool {
 		n := 0
@@ -139,9 +139,10 @@ func faultKey(f faults.Fault) string {
 	return fmt.Sprintf("%s at %s/%s %q %s", f.Do, f.At.Link.Role, f.At.Link.Server, f.At.Label, f.At.Moment)
 }
 
-// HasSeenChainViolations reports whether a chain's violations are already known. It checks that the same fault has caused
-// the first violation of each property before. An earlier violation with another fault is not enough, because it
-// may be a different bug that the user has accepted as a known failure.
+// HasSeenChainViolations reports whether a chain's violations are already known. For each property, it takes the
+// chain's first violation and checks that the same fault has violated the property before. An earlier violation
+// with another fault is not enough, because it may be a different bug that the user has accepted as a known
+// failure.
 func (f *Findings) HasSeenChainViolations(chain Trial) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

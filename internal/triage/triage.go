@@ -25,7 +25,7 @@ type Triager struct {
 	Executor Executor
 	// FilePrefix is the start of each saved file's name. OutputDir is the folder under which the files are saved.
 	FilePrefix, OutputDir string
-	// ReplayCount is how often a violation is replayed. With 0 the Triager decides.
+	// ReplayCount is the number of times that a violation is replayed. With 0, the Triager chooses the number.
 	ReplayCount int
 	// StopAtFirst is true if the run ends at the first violation that a replay reproduces.
 	StopAtFirst bool
@@ -46,7 +46,7 @@ type Executor interface {
 	SupportsScenario(s scenario.Scenario) bool
 	// ReplayCommand returns a command line that executes the scenario without a file, or "" if there is none.
 	ReplayCommand(s scenario.Scenario) string
-	// BudgetSpent reports whether the run's time is over.
+	// BudgetSpent reports whether the run's time budget is used up.
 	BudgetSpent() bool
 }
 
@@ -62,7 +62,8 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 			f.debugCommand = cmp.Or(f.debugCommand, tr.Executor.ReplayCommand(t.Scenario))
 		}
 	})
-	// Every violation is saved before the first replay, because the job's next trial deletes the logs.
+	// Every violation is saved before the first replay, because the job's next trial deletes the process logs of
+	// this trial.
 	var added []*finding
 	for _, p := range t.Judgement.Results {
 		for i, violation := range p.Violations {

@@ -44,7 +44,7 @@ func (t Trial) firedFaultIndexes() map[int]bool {
 }
 
 // HoldsReleased reports whether every hold that fired ended as planned. A hold ends as planned when the exchange
-// that it waits for happens, or when a lock releases the hold.
+// that it waits for happens, or when that exchange is blocked by a Postgres lock of the held instance.
 func (t Trial) HoldsReleased() bool {
 	return !slices.ContainsFunc(history.NewView(t.History).Faults, func(f history.FaultRecord) bool {
 		return f.Kind == faults.Hold && f.Fired != nil && (f.Released == nil || f.Why != "")

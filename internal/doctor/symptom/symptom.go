@@ -17,7 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// maxLogBytes is how much of the end of a log is read.
+// maxLogBytes is the number of bytes that are read from the end of a process's log file.
 const maxLogBytes = 2000
 
 func diagnosisFacts(m targets.Manifest, seen trial.Observations) diagnosis.Facts {
@@ -68,7 +68,7 @@ func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure 
 	return f
 }
 
-// stepOfProcess returns the step that fails when an instance does not start, or exits.
+// stepOfProcess returns the doctor's step that counts as failed when a process does not start or exits early.
 func stepOfProcess(e *trial.TargetError, v *history.View) string {
 	isReady := func(p *history.Event) bool {
 		return p.Process.Instance == e.Instance && p.Process.What == history.ProcessReady
@@ -87,7 +87,7 @@ func stepOfProcess(e *trial.TargetError, v *history.View) string {
 	return diagnosis.App
 }
 
-// logTails returns the end of each log in a folder, by the name of its instance.
+// logTails returns a map from each instance's name to the end of its log file in the given folder.
 func logTails(dir string) map[string]string {
 	logs := map[string]string{}
 	paths, _ := filepath.Glob(filepath.Join(dir, "*.log")) // the pattern is valid

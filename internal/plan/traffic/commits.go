@@ -12,12 +12,13 @@ type Commit struct {
 	// Before and After are the points just before and just after the commit. Their labels may differ, because the
 	// reply can change the label of an exchange.
 	Before, After *faults.Point
-	// HistoryIndex is the last index of the history before the server committed.
+	// HistoryIndex is the index of the last history event before Postgres committed the order.
 	HistoryIndex int
 }
 
-// HoldsToCommitBetween returns holds that make the commit happen between another instance's read and its next action. That
-// instance then acts on outdated data. Pass nil for read if the workload already makes the commit late enough.
+// HoldsToCommitBetween returns holds that make the commit happen between another instance's read and its next
+// action. That instance then acts on outdated data. The argument read may be nil if the workload already delays
+// the commit until after the read.
 func (c *Commit) HoldsToCommitBetween(read, action *faults.Point) (holds []faults.Fault) {
 	if read != nil {
 		holds = append(holds, Hold(c.Before, read))
@@ -26,8 +27,8 @@ func (c *Commit) HoldsToCommitBetween(read, action *faults.Point) (holds []fault
 }
 
 // NextCommit returns the first commit that an app instance requests at or after a history index, or nil. An empty
-// instance means any instance. If the Postgres log shows no order at all, every COMMIT counts as the commit of an
-// order.
+// instance means any instance. If the write-ahead log (WAL) shows no order at all, every COMMIT counts as the
+// commit of an order.
 func (t *Traffic) NextCommit(from int, instance string) *Commit {
 	ofOrder := map[*history.Event]history.Transaction{} // by request
 	for _, tx := range t.View.Commits() {
@@ -60,9 +61,9 @@ func (t *Traffic) NextCommit(from int, instance string) *Commit {
 	return nil
 }
 
-// committingExchanges returns the exchanges that committed work according to the Postgres log, whatever their
-// replies say. A poll that only writes a heartbeat does not count. Such a poll is recognized because it mentions
-// no order and happens more often than orders do.
+// committingExchanges returns the exchanges that committed work according to the write-ahead log (WAL), whatever
+// their replies say. A poll that only writes a heartbeat does not count. Such a poll is recognized because it
+// mentions no order and happens more often than orders do.
 func committingExchanges(v *history.View) map[history.ExchangeKey]bool {
 	replies := map[[2]string]int{} // by link and label
 	for _, e := range v.Events {

@@ -29,8 +29,9 @@ type Exchange struct {
 	Conn                         int
 
 	// These three fields are indexes into the history. They say when the proxy received the message, when it
-	// forwarded the message, and when it forwarded the reply. The first two differ only if the message was held.
-	// For a one-way message or a push, the last two are equal. The last index is -1 if no reply came.
+	// forwarded the message, and when it forwarded the reply. ReceivedIndex and SentIndex differ only if the
+	// message was held. For a one-way message or a push, SentIndex and DoneIndex are equal. DoneIndex is -1 if no
+	// reply came.
 	ReceivedIndex, SentIndex, DoneIndex int
 	// LastDoneIndex is the history index at which the last exchange with the same link, label and number finished.
 	// Several exchanges can have the same number, because the number of an idle transaction is used again.
@@ -45,7 +46,8 @@ type Exchange struct {
 	// Postgres connection of the instance has an open transaction.
 	InTx, InstanceInTx bool
 	Writes, EndsTx     bool
-	// Committed is true if the server's log shows that the exchange committed work, whatever its label is.
+	// Committed is true if the write-ahead log (WAL) shows that the exchange committed work, whatever the
+	// exchange's label is.
 	Committed bool
 }
 
@@ -73,8 +75,8 @@ func (l List) Last(match func(Exchange) bool) *Exchange {
 // CompareBySendTime compares two exchanges for a sort in the order in which they were sent.
 func CompareBySendTime(a, b Exchange) int { return a.SentIndex - b.SentIndex }
 
-// Series is a kind of exchange: one label between one role and one server. The replicas of a role share the
-// occurrence numbers of a series.
+// Series identifies all exchanges with one label between one role and one server, such as all commits of the
+// relays. The replicas of a role share one sequence of occurrence numbers for these exchanges.
 type Series struct {
 	Role   faults.Role
 	Server faults.Server
@@ -97,17 +99,17 @@ func (e Exchange) IsPostgresExchangeOf(role faults.Role) bool {
 	return e.Link.Is(role) && e.Link.Server == faults.Postgres
 }
 
-// Idle reports whether the exchange touched nothing, like a poll that found no row.
+// Idle reports whether the exchange found no data and changed no data, like a poll that returned no row.
 func (e Exchange) Idle() bool { return !e.Committed && e.Label.IsIdle() }
 
 // IsRepeatedPoll reports whether the exchange is idle and is not the first with its label.
 func (e Exchange) IsRepeatedPoll() bool { return e.Idle() && e.Occurrence > 1 }
 
-// IsWork reports whether the exchange is neither idle nor part of the setup of a session.
+// IsWork reports whether the exchange is neither idle nor part of the setup of a connection.
 func (e Exchange) IsWork() bool { return !e.Idle() && !e.Label.IsSetup() }
 
-// MayChangeServer reports whether a server may be in another state after the exchange. WAL data
-// that Postgres streams to a client changes nothing in Postgres.
+// MayChangeServer reports whether the exchange may change the state of Postgres or the broker. WAL data that
+// Postgres streams to a client changes nothing in Postgres.
 func (e Exchange) MayChangeServer() bool { return e.IsWork() && e.Label != label.XLogData }
 
 // HasEffect reports whether the exchange changes something that other clients can see.
@@ -115,13 +117,14 @@ func (e Exchange) HasEffect() bool {
 	if e.Link.Server == faults.Broker {
 		return e.IsWork() && e.Shape != Push
 	}
-	// A one-way message to Postgres moves a replication slot.
+	// A one-way message to Postgres advances the position of a replication slot.
 	return e.IsWork() && (e.Writes || e.EndsTx || e.Shape == OneWay)
 }
 
-// IsUndoneByDisconnect reports whether Postgres forgets the exchange when the connection ends. That is true of
-// a statement in an open transaction, a setting, and a read of the catalog. It is not true of a
-// function call or a command on a slot, because their effects may survive a rollback.
+// IsUndoneByDisconnect reports whether the exchange leaves no trace in Postgres once the connection ends. The
+// result is true for a statement in an open transaction, a change of a session setting, and a read of the system
+// catalog. It is false for a function call or a command on a replication slot, because their effects may survive a
+// rollback.
 func (e Exchange) IsUndoneByDisconnect() bool {
 	if e.Link.Server != faults.Postgres || e.EndsTx || strings.ContainsAny(string(e.Label), ";(") || strings.Contains(string(e.Label), "slot") {
 		return false
@@ -138,7 +141,7 @@ func (e Exchange) TakesNoLock() bool {
 // CanBeHeld reports whether a hold can delay the exchange. A hold needs a request whose label is known.
 func (e Exchange) CanBeHeld() bool { return e.Shape != Push && !e.IsLabeledByReply }
 
-// Moments lists the moments of the exchange in their order.
+// Moments lists the moments (before, unanswered, after) that the exchange has, in chronological order.
 func (e Exchange) Moments() (moments []faults.Moment) {
 	if !e.IsLabeledByReply {
 		moments = append(moments, faults.Before)
@@ -168,8 +171,8 @@ func (e Exchange) Point(m faults.Moment, anyReplica bool) *faults.Point {
 	return &faults.Point{Link: link, Label: string(e.Label), N: n, Moment: m}
 }
 
-// Hold returns a fault that delays a request until the trial has reached the point until. The planner and the
-// shrinker force all races with such faults.
+// Hold returns a fault that delays a request until the trial has reached the point in the argument until. The
+// planner and the shrinker force all races with such faults.
 func Hold(request, until *faults.Point) faults.Fault {
 	return faults.Fault{At: request, Do: faults.Hold, Until: until}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// numberInSeries is the number of an exchange within its series.
+// numberInSeries is the occurrence number of an exchange, counted over all replicas of its role (see [Series]).
 type numberInSeries struct {
 	series Series
 	n      int
@@ -24,7 +24,8 @@ type occurrenceCounter struct {
 	emptyTxBeginByConn  map[int]numberInSeries // the number of each connection's BEGIN, while the transaction has done nothing
 }
 
-// numbersInSeries returns the final number of each exchange within its series.
+// numbersInSeries returns the final occurrence number of each exchange, counted over all replicas of the
+// exchange's role.
 func numbersInSeries(h []history.Event) map[history.ExchangeKey]numberInSeries {
 	c := &occurrenceCounter{usedNumbersBySeries: map[Series][]bool{}, numberByExchange: map[history.ExchangeKey]numberInSeries{}, emptyTxBeginByConn: map[int]numberInSeries{}}
 	for _, e := range h {
@@ -35,7 +36,7 @@ func numbersInSeries(h []history.Event) map[history.ExchangeKey]numberInSeries {
 	return c.numberByExchange
 }
 
-// addEvent updates the numbers for the next network event.
+// addEvent updates the occurrence numbers with the next network event of the history.
 func (c *occurrenceCounter) addEvent(w *history.Wire) {
 	key, l := history.ExchangeKeyOf(w), label.Of(w.Label)
 	series := Series{history.RoleOf(w.Link), history.ServerOf(w.Link), l}
@@ -73,7 +74,8 @@ func (c *occurrenceCounter) freeNumber(number numberInSeries) {
 	c.usedNumbersBySeries[number.series][number.n-1] = false
 }
 
-// freeBeginNumber frees the number of the connection's BEGIN, if that transaction has done nothing.
+// freeBeginNumber makes the occurrence number of the connection's BEGIN available again, if that transaction has
+// done nothing.
 func (c *occurrenceCounter) freeBeginNumber(conn int) {
 	if number, open := c.emptyTxBeginByConn[conn]; open {
 		c.freeNumber(number)

@@ -14,7 +14,7 @@ import (
 // Traffic holds the exchanges between the target's processes and the servers in one trial.
 type Traffic struct {
 	View *history.View
-	// All has every exchange, in the order in which they came to the proxies.
+	// All lists every exchange, in the order in which the exchanges reached the proxies.
 	All List
 	// Completed has the exchanges that reached the moment After, in the order in which they finished. If several
 	// exchanges have the same link, label and number, only the first is listed.
@@ -42,7 +42,7 @@ func Read(h []history.Event) *Traffic {
 // Index returns the index of an event of [Traffic.View] in the history.
 func (t *Traffic) Index(e *history.Event) int { return t.indexByEvent[e] }
 
-// Wire returns the wire event at an index of the history.
+// Wire returns the network event at an index of the history.
 func (t *Traffic) Wire(index int) *history.Wire { return t.View.Events[index].Wire }
 
 // convertExchanges returns the exchanges of the target's processes. The argument armed is the part of the history
@@ -97,8 +97,8 @@ func completedExchanges(all List) (list List) {
 			open[e.Conn] = true
 		}
 		e.InstanceInTx, e.InTx, e.EndsTx = len(open) > 0, open[e.Conn], e.EndsTx || e.Committed
-		// The number of a BEGIN is used again if its transaction was idle. A fault fires at the first BEGIN with
-		// that number.
+		// The occurrence number of a BEGIN is reused if its transaction was idle. A fault fires at the first BEGIN
+		// with that number.
 		name := *e.Point(faults.After, false)
 		if _, known := indexOfName[name]; !known {
 			indexOfName[name], list = len(list), append(list, e)
