@@ -60,9 +60,9 @@ const (
 func Load(path string) (Target, error) { return manifest.Load(path) }
 
 // Parse decodes and validates a manifest that is given as text, such as an embedded manifest. The argument name
-// identifies the manifest in error messages. Schema files are read from the file system files. The map roles holds
-// the roles that are Go functions, which need no start command in the manifest. The errors are the same as for
-// [Load].
+// identifies the manifest in error messages. The argument files is the file system that holds the schema files.
+// The argument roles holds the roles that are written as Go functions. Such a role needs no start command in the
+// manifest. The errors are the same as for [Load].
 func Parse(name string, text []byte, files fs.FS, roles map[string]RoleFunc) (Target, error) {
 	return manifest.Parse(name, text, files, roles)
 }

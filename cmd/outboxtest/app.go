@@ -69,7 +69,7 @@ func (a *cliApp) executeCommandLine(args []string) int {
 	a.printError(status, err)
 	//nolint:errorlint // a WriteError that is joined with another error must not match
 	if _, onlyWriteFailed := err.(*output.WriteError); onlyWriteFailed && a.commandVerdict == properties.Fail && status != exit.StatusInterrupted {
-		return exit.StatusViolated // exit with the status of the violation, even if a full disk made a write fail
+		return exit.StatusViolated // exit with the status for a violation, even if writing the output failed, for example on a full disk
 	}
 	return status
 }
@@ -84,7 +84,7 @@ func (a *cliApp) printError(status int, err error) {
 		fmt.Fprintln(a.stderr, "outboxtest: interrupted")
 		return
 	}
-	// Cobra puts an empty line before its suggestions.
+	// Cobra, the command-line library, puts an empty line before its "Did you mean" suggestions. Remove that line.
 	fmt.Fprintf(a.stderr, "outboxtest: %s\n", strings.TrimSpace(strings.ReplaceAll(err.Error(), "\n\n", "\n")))
 	if log, ok := a.stderr.Writer.(*github.Log); ok {
 		_ = log.WriteCommands(report.Annotation("", fmt.Sprintf("exit status %d", status), err.Error())) // a failed write to stderr cannot be reported anywhere
@@ -131,7 +131,8 @@ func (a *cliApp) recordVerdict(run func(*cobra.Command, []string) (properties.Ve
 	}
 }
 
-// withUsageInArgsError adds the command's usage line to the error about a wrong number of arguments.
+// withUsageInArgsError wraps a check of the command's arguments. If the check fails, the error also shows the
+// command's usage line.
 func withUsageInArgsError(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if err := check(cmd, args); err != nil {
@@ -141,7 +142,7 @@ func withUsageInArgsError(check cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// usageError reports a mistake in the command line, and points to the help.
+// usageError returns an error for a mistake in the command line. The error tells the user where to find help.
 func usageError(cmd *cobra.Command, err error) error {
 	return exit.BadInput("%v\n  see: %s --help", err, cmd.CommandPath())
 }

@@ -92,8 +92,9 @@ type demoRun struct {
 	results    []harness.Result // one for each target
 }
 
-// testAllTargets tests the mutants in parallel, and then the references one by one. A mutant fails within seconds.
-// A reference needs a whole sweep, so each reference gets all parallel jobs for itself.
+// testAllTargets first tests the mutants (outboxes with a deliberate bug) in parallel. It then tests the
+// references (correct outboxes) one by one. A mutant fails within seconds. A reference needs a whole sweep, so
+// each reference gets all parallel jobs for itself.
 func (d *demoRun) testAllTargets(ctx context.Context, s *harness.Session) error {
 	var mutants, references []int
 	for i, b := range d.targets {
@@ -120,7 +121,7 @@ func (d *demoRun) testAllTargets(ctx context.Context, s *harness.Session) error 
 // orders, and has half as many cells.
 const ordersPerDemoTrial = 1
 
-// testTarget tests the i-th target and prints its row.
+// testTarget tests the i-th target and prints that target's row of the demo's table.
 func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, showProgress func(harness.Progress)) error {
 	b, o := d.targets[i], d.options
 	o.Progress, o.Orders, o.StopAtFirst = showProgress, ordersPerDemoTrial, b.ExpectedViolation != ""
@@ -141,7 +142,8 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 	return report.WriteDemoRow(d.textOutput, result, d.textOutput.UseColor)
 }
 
-// defaultDemoTargetFamily is the family of built-in targets that the demo tests by default.
+// defaultDemoTargetFamily selects the group of built-in targets that the demo tests by default: the polling
+// outboxes.
 const defaultDemoTargetFamily = "polling"
 
 // selectDemoTargets returns the built-in targets with the given names, in the order of the

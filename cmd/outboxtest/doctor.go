@@ -136,8 +136,8 @@ func invalidManifestStep(problems targets.Problems) diagnosis.Step {
 	return step
 }
 
-// doctorJSON is the object that "doctor --json" writes. It holds the result of each step. If doctor reached the
-// fault-free runs, the object also holds their result.
+// doctorJSON is the object that "doctor --json" writes. It holds the result of each step. If doctor ran the target
+// without faults, the object also holds the result of those runs.
 type doctorJSON struct {
 	Version     int                    `json:"version"`
 	Target      string                 `json:"target"`

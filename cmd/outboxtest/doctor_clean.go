@@ -40,7 +40,8 @@ func cleanFoldersAndProcesses(notes notePrinter) (removedRuns int, err error) {
 	return removedRuns, err
 }
 
-// cleanContainers removes containers, networks and images. A missing container engine is not an error.
+// cleanContainers removes the containers, networks and images that killed runs left behind. A missing container
+// engine is not an error.
 func cleanContainers(ctx context.Context, notes notePrinter) (removedItems int, err error) {
 	leftovers, err := engine.Clean(ctx)
 	if missing, ok := errors.AsType[*engine.MissingError](err); ok {

@@ -88,7 +88,7 @@ func (n notePrinter) printSummary(target string, e harness.Examination) {
 	}
 }
 
-// printFailedStep prints the fix for a step, and the evidence.
+// printFailedStep prints how to fix a failed step of doctor, and the evidence for the failure.
 func (n notePrinter) printFailedStep(target string, s diagnosis.Step) {
 	if s.Mend != "" {
 		n.printLabeledLine("fix", "%s", s.Mend)

@@ -140,7 +140,8 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (properties.Verdict
 	return c.tryManifest(cmd, path, text)
 }
 
-// manifestPath returns where the manifest will be written. Without --force, that file must not exist.
+// manifestPath returns the path where init will write the manifest. It returns an error if that file exists and
+// --force is not set.
 func (c *initCommand) manifestPath(folder string) (string, error) {
 	info, err := os.Stat(folder)
 	switch ext := filepath.Ext(c.manifestFileName); {
@@ -173,7 +174,7 @@ func folderName(folder string) string {
 	return folder
 }
 
-// applyFlags overrides the proposal with the values of the flags.
+// applyFlags replaces values in the proposed manifest with the values that the user gave in flags.
 func (c *initCommand) applyFlags(cmd *cobra.Command, p *propose.Proposal) error {
 	for _, part := range propose.Parts() {
 		if !cmd.Flags().Changed(string(part)) {

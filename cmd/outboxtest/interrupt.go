@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// handleInterrupts returns a context that ends at the first Ctrl-C, SIGTERM or SIGHUP. Each later
-// signal prints what the command still waits for. The caller must call stop.
+// handleInterrupts returns a context that is cancelled at the first Ctrl-C, SIGTERM or SIGHUP. After each further
+// signal, the command prints what it is still waiting for. The caller must call the returned function stop.
 func (a *cliApp) handleInterrupts(parent context.Context) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(parent)
 	a.shutdownWaitsFor.Store("the command to end")

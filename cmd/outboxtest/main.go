@@ -16,8 +16,8 @@ import (
 )
 
 func main() {
-	// The harness starts this same binary as a child process, to run its own roles and those of the built-in
-	// targets. A child process must not run the rest of main, so this call comes first.
+	// The harness runs its own roles, and the roles of the built-in targets, by starting this same binary as a
+	// child process. A child process must not run the rest of main, so this call comes first.
 	harness.Child(builtin.Roles()...)
 	if os.Getenv("GOGC") == "" {
 		// Collect garbage less often, because the heap is small and histories are short-lived. With the default
@@ -43,7 +43,7 @@ func versionFromBuildInfo(info *debug.BuildInfo) string {
 	if v := info.Main.Version; v != "" && v != unknownVersion {
 		return v
 	}
-	// In a shallow clone the go command knows the commit, but no version.
+	// A binary that was built in a shallow git clone records its commit but no version, so report the commit.
 	var commit, dirtySuffix string
 	for _, s := range info.Settings {
 		switch {

@@ -42,7 +42,7 @@ PATH is the --out folder of a shard, or its --json file.`,
 	return cmd
 }
 
-// run does the merge in a goroutine, so that Ctrl-C works even while a read from a pipe blocks.
+// The run method merges the results in a goroutine, so that Ctrl-C works even while a read from a pipe blocks.
 func (c *mergeCommand) run(cmd *cobra.Command, paths []string) (properties.Verdict, error) {
 	var verdict properties.Verdict
 	done := make(chan error, 1)

@@ -22,15 +22,16 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// replayCommand implements the subcommand "outboxtest replay". The subcommand's argument is called source in this
-// code. The source is either the path of a scenario file, or faults written directly on the command line.
+// replayCommand implements the subcommand "outboxtest replay". In this code, the variable source holds the
+// subcommand's argument. That argument is either the path of a scenario file, or faults written directly on the
+// command line.
 type replayCommand struct {
 	app            *cliApp
 	serverFlags    serverFlags
 	outputFlags    output.Flags
 	replayCount    int
 	targetOverride string
-	// orderCount and recordedRunName choose the workload when the faults are written directly on the command line.
+	// These two fields choose the workload when the faults are written directly on the command line.
 	orderCount      int
 	recordedRunName string
 }
@@ -66,8 +67,8 @@ same orders as a recorded run of outboxtest run.`,
 	return cmd
 }
 
-// recordedRunNames returns the valid values of --run: the three basic recorded runs and the special runs of the
-// catalogue.
+// recordedRunNames returns the valid values of --run. Each value names a workload: stepwise, replicas, batch, or
+// one of the special workloads in [plan.Catalogue].
 func recordedRunNames() []string {
 	names := []string{plan.RunStepwise, plan.RunReplicas, plan.RunBatch}
 	for _, row := range plan.Catalogue() {
@@ -97,7 +98,7 @@ func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 	if err != nil {
 		return "", err
 	}
-	// Use at most one job for each trial, because extra jobs would start servers that stay idle.
+	// Run no more parallel jobs than there are replays, because extra jobs would start servers that stay idle.
 	if o.Jobs = min(o.Jobs, c.replayCount); c.replayCount == 1 {
 		o.Jobs = 1
 	}
@@ -157,8 +158,9 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 }
 
 // isInlineFault reports whether source is a fault written directly on the command line, and not a file path. A
-// text counts as a fault if its first word is a fault's name. A text with spaces and no YAML extension also
-// counts, so that a misspelt fault is recognized. The name of an existing file never counts as a fault.
+// text counts as a fault if its first word is a fault's name. A text with spaces and no YAML extension also counts
+// as a fault, so that a misspelt fault is not mistaken for a file path. The name of an existing file never counts
+// as a fault.
 func isInlineFault(source string) bool {
 	words := strings.Fields(source)
 	if len(words) == 0 {

@@ -18,10 +18,10 @@ import (
 // JSON object of replay --json.
 type savedReplay struct {
 	harness.Replayed
-	// HistoryFile is the path of the history of the trial with the worst verdict.
+	// HistoryFile is the path of the history file for the trial that had the worst verdict.
 	HistoryFile string `json:"history"`
-	// UnknownHistoryFile is the path of the history of the first trial with an unknown verdict. It is empty if
-	// HistoryFile already holds that history.
+	// UnknownHistoryFile is the path of the history file for the first trial whose verdict was unknown. The path
+	// is empty if HistoryFile already holds that history.
 	UnknownHistoryFile string `json:"unknown_history,omitempty"`
 }
 

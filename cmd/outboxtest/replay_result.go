@@ -37,8 +37,8 @@ func formatVerdictCounts(r harness.Replayed) string {
 	return strings.Join(parts, ", ")
 }
 
-// print writes the details of the trial with the worst verdict. It also writes why any other trials had an unknown
-// verdict, and where the histories are saved.
+// The print method writes the details of the trial with the worst verdict. It also writes why any other trials had
+// an unknown verdict, and where the histories are saved.
 func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 	evidence.PrintJudgement(w, r.Judgement, r.History)
 	passed := r.Judgement.Verdict == properties.Pass
@@ -64,9 +64,9 @@ func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 	}
 }
 
-// toResult converts a replay to the result type of a run, which the JUnit, HTML and GitHub reports need. Each
-// trial counts as a cell. The result has the violations of the worst trial. The argument command is the shell
-// command that replays these violations.
+// toResult converts the outcome of a replay to a [report.Result], because the JUnit, HTML and GitHub reports need
+// that type. Each trial counts as one cell of the crash matrix. The result has the violations of the trial with
+// the worst verdict. The argument command is the shell command that replays these violations.
 func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elapsed time.Duration) report.Result {
 	j := r.Judgement
 	out := report.Result{

@@ -188,7 +188,8 @@ func checkOrderCount(n int) error {
 	return checkFlagInRange("--orders", n, 1, maxOrdersFlagValue, "each order adds cells to the sweep, and three orders find as much as more would")
 }
 
-// checkFlagInRange checks that a flag's value is within its limits. The hint explains the upper limit.
+// checkFlagInRange checks that a flag's value is between minimum and maximum. The argument hint is a text for the
+// error message that explains the maximum.
 func checkFlagInRange(flag string, value, minimum, maximum int, hint string) error {
 	switch {
 	case value < minimum:

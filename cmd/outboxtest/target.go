@@ -56,7 +56,8 @@ func joinBuiltinNames() string {
 	return strings.Join(names, ", ")
 }
 
-// expectedVerdict returns fail for a mutant and pass for a reference.
+// expectedVerdict returns "fail" for a mutant (an outbox with a deliberate bug) and "pass" for a reference (a
+// correct outbox).
 func expectedVerdict(b builtin.Builtin) properties.Verdict {
 	if b.ExpectedViolation != "" {
 		return properties.Fail

@@ -22,8 +22,8 @@ import (
 // maxFileBytes limits the size of a scenario file. It is the same limit as for a manifest.
 const maxFileBytes = 1 << 20
 
-// The type file has the same structure as the YAML file. It is separate from [Scenario], so that the exported types
-// do not depend on the file's layout.
+// A file has the same structure as a scenario's YAML file. This type is separate from [Scenario], so that the
+// exported types do not depend on the YAML layout.
 type file struct {
 	Version  int           `yaml:"version"`
 	Target   string        `yaml:"target,omitempty"`

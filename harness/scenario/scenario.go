@@ -53,17 +53,18 @@ type Step struct {
 	// after its first write. That transaction continues after the first order's transaction has made all its
 	// writes.
 	Crossed bool `yaml:"crossed,omitempty"`
-	// Blocked is an option for Overlap, for the case that the second order waits for a lock of the first order.
-	// The first order's transaction then keeps the lock for this long. With 0, the transaction continues at once.
+	// Blocked is an option for Overlap. It applies if the second order waits for a database lock that the first
+	// order's transaction holds. That transaction then keeps the lock for the duration Blocked. With 0, the
+	// transaction continues at once.
 	Blocked time.Duration `yaml:"blocked,omitempty"`
-	// Open is an option for Overlap. The first order's transaction stays open, ready to commit, for this long
+	// Open is an option for Overlap. It is how long the first order's transaction stays open, ready to commit,
 	// before the second order is sent.
 	Open time.Duration `yaml:"open,omitempty"`
 	// Together holds two steps whose orders go to the same app instance concurrently. Each of the two steps places
 	// or aborts one order. The second order arrives while the first order's transaction is open.
 	Together []Step `yaml:"together,omitempty"`
-	// After is an option for Together. If After is N, the second order is sent when PostgreSQL has answered N
-	// requests of the first order, and the proxy delays no request. If After is 0, the proxy delays the first
+	// After is an option for Together. If After is N > 0, the second order is sent when PostgreSQL has answered N
+	// requests of the first order. The proxy then delays no request. If After is 0, the proxy delays the first
 	// order's first write until the app has answered the second order.
 	After int `yaml:"after,omitempty"`
 }
@@ -84,7 +85,7 @@ type Scenario struct {
 	Target string
 	// Pace says when the relays run. An empty Pace means Stepwise.
 	Pace Pace
-	// Replicas is the number of relays. 0 means the manifest's number.
+	// Replicas is the number of relays. With 0, the manifest decides the number of relays.
 	Replicas int
 	Workload []Step
 	Faults   []faults.Fault

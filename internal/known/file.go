@@ -32,8 +32,9 @@ type List struct {
 	yamlComments yaml.CommentMap
 }
 
-// Entry describes one known failure of one property. If both the entry and a violation name a cause, they match
-// when the causes are equal. Otherwise they match when Faults contains the violation's fault.
+// Entry describes one known failure of one property. If both the entry and a violation name a cause, the violation
+// matches the entry when the causes are equal. Otherwise the violation matches when the field Faults contains its
+// fault.
 type Entry struct {
 	Property string   `yaml:"property"`
 	Cause    string   `yaml:"cause,omitempty"`
@@ -96,7 +97,7 @@ func (l *List) marshalYAML() ([]byte, error) {
 }
 
 // Save writes the list to a file and keeps the YAML comments. As a safety check, Save first parses the new text.
-// If that gives different entries, Save returns an error and leaves the file unchanged.
+// If the parsed entries differ from the list, Save returns an error and leaves the file unchanged.
 func (l *List) Save(path string) error {
 	text, err := l.marshalYAML()
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 )
 
 // streamNamePattern matches a valid JetStream stream name (see
-// https://docs.nats.io/nats-concepts/jetstream/streams). The length is checked separately. A length limit in the
-// pattern would take a millisecond to compile at the start of every process.
+// https://docs.nats.io/nats-concepts/jetstream/streams). The name's length is checked separately. With a length
+// limit, the pattern would take a millisecond to compile, and every process compiles it at startup.
 var streamNamePattern = regexp.MustCompile(`^[^\s.*>/\\]+$`)
 
 const maxStreamNameLength = 255
@@ -99,7 +99,7 @@ func checkQueue(key string, q Queue, f *problemList) {
 	}
 }
 
-// checkTopicOrQueueName checks the name of a topic or a queue by the broker's own rule.
+// checkTopicOrQueueName checks that a name follows the broker's naming rules for a topic or a queue.
 func checkTopicOrQueueName(key, name, what string, check func(string) error, f *problemList) {
 	if !requireNonBlank(f, key, name, what) {
 		return

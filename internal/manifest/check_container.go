@@ -18,10 +18,10 @@ var hostPattern = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
 // maxHostLength is the length of the longest DNS name, in bytes.
 const maxHostLength = 253
 
-// containerHint lists the keys that choose a role's container.
+// containerHint is the part of an error message that lists the manifest keys for choosing a role's container.
 const containerHint = "image for an existing image, dockerfile for one to build, compose for a service of a compose file"
 
-// checkContainer checks the container keys of a role. A role may have none of them.
+// checkContainer validates a role's container keys, such as image and dockerfile. All of these keys are optional.
 func checkContainer(t Target, role string, p Process, f *problemList) {
 	c := p.Container
 	forms := keysThatAreSet([]optionalKey{{"image", c.Image != ""}, {"dockerfile", c.Dockerfile != ""}, {"compose", c.Compose != ""}})

@@ -13,11 +13,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// maxReadySeconds is the largest allowed value of ready-within, the time that a service may take to start.
+// maxReadySeconds is the largest allowed value of the manifest key `ready-within`, which is the time that a
+// service may take to start.
 const maxReadySeconds = 600
 
-// checkProcess checks that a role has a start command, a Go function or a container. A command may be combined
-// with a container, but a Go function must stand alone.
+// checkProcess checks that a role has a start command, a Go function or a container. A role may have both a
+// command and a container. A role that is a Go function must not have a command or a container.
 func checkProcess(t Target, role string, p Process, f *problemList) {
 	isFunction := t.Go[role] != nil
 	start := role + ".start"
@@ -46,8 +47,8 @@ func checkProcess(t Target, role string, p Process, f *problemList) {
 	}
 }
 
-// checkEnv validates the names of environment variables, and the templates in their values. If the scope known is
-// nil, the values are plain text and are not checked.
+// checkEnv validates the names of environment variables, and the templates in their values. If the argument known
+// is nil, the values are plain text and are not checked.
 func checkEnv(at string, env map[string]string, known *templateScope, f *problemList) {
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		key := yamlfile.JoinKey(yamlfile.JoinKey(at, "env"), name)

@@ -19,7 +19,7 @@ func httpMethods() []string {
 var (
 	// variableNamePattern matches a name that can follow a dot in a template.
 	variableNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
-	// headerNamePattern matches a token of RFC 9110, section 5.6.2.
+	// headerNamePattern matches a valid HTTP header name (a "token" in RFC 9110, section 5.6.2).
 	headerNamePattern = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
 )
 
@@ -44,8 +44,8 @@ func checkPlaceOrderRequests(a App, f *problemList) {
 	requireOrderInRequests("app.abort", a.AbortBy, saved, f)
 }
 
-// requireOrderInRequests checks that some request sends the order's name to the service. Without that name, the
-// harness cannot find the order's row.
+// requireOrderInRequests checks that at least one HTTP request sends the order's name to the service. Without that
+// name, the harness cannot find the order's row in the database.
 func requireOrderInRequests(key string, requests []Request, saved []string, f *problemList) {
 	if f.hasProblem(key) {
 		return

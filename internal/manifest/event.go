@@ -75,14 +75,15 @@ func compileEventRules(r EventRules, report func(key, text string, err error)) *
 
 // Events returns the events in a message, in order. A message normally holds one event. If the manifest sets
 // `event.each`, each element of the selected array is one event. Events that do not match `event.when` are left
-// out. If the message cannot be read at all, the result is one EventReading with Err set and Event false.
+// out. If the message cannot be read at all, the result is one EventReading whose field Err is set and whose field
+// Event is false.
 func (r *EventReader) Events(m Message) []EventReading {
 	whole := &fieldrule.Input{Message: m}
 	if r.eventArrayRule == nil {
 		return r.readEvent(whole)
 	}
-	// Check the conditions on headers, key and topic first, because a message that is not an event may not contain
-	// the array.
+	// Check the conditions on the headers, key and topic first. A message that fails them is not an event, and
+	// might lack the array that `event.each` selects.
 	matches, err := r.eventConditions.WithoutBodyConditions().Match(whole)
 	var elements []*fieldrule.Input
 	if matches {

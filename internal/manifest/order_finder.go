@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// OrderFinder finds the order that a column or an event field refers to. It is safe for concurrent use.
+// OrderFinder finds the order that a value from a database column or from an event's field refers to. It is safe
+// for concurrent use.
 type OrderFinder struct {
 	orderTokens []string
 	tokenByUUID map[string]string // each UUID is written as 32 hex digits
@@ -28,7 +29,8 @@ func NewOrderFinder(tokens []string) *OrderFinder {
 
 // AmbiguousError means that one value refers to several orders.
 type AmbiguousError struct {
-	// Value is the value, shortened if it is long. Tokens are the orders that it refers to.
+	// Value is the ambiguous value, shortened if it is long. Tokens holds the names of the orders that the value
+	// refers to.
 	Value  string
 	Tokens []string
 }

@@ -27,9 +27,9 @@ func Load(path string) (Target, error) {
 }
 
 // Parse decodes and validates a manifest that is given as text, such as an embedded manifest. The argument name
-// identifies the manifest in error messages. Schema files are read from the file system files. The map roles holds
-// the roles that are Go functions, which need no start command in the manifest. The errors are the same as for
-// [Load].
+// identifies the manifest in error messages. The argument files is the file system that holds the schema files.
+// The argument roles holds the roles that are written as Go functions. Such a role needs no start command in the
+// manifest. The errors are the same as for [Load].
 func Parse(name string, text []byte, files fs.FS, roles map[string]RoleFunc) (Target, error) {
 	return parseAndCheck(name, text, files, Target{Go: roles})
 }
@@ -153,8 +153,10 @@ func (t Target) WithDefaults() Target {
 	return t
 }
 
-// WorkDir returns the working directory of a process: its dir, or else the manifest's folder.
+// WorkDir returns the working directory of a process. The directory is p.Dir if that is set, and otherwise the
+// manifest's folder.
 func (t Target) WorkDir(p Process) string { return yamlfile.ResolvePath(t.Dir, p.Dir) }
 
-// CommandDir returns the working directory of a command: its dir, or else the manifest's folder.
+// CommandDir returns the working directory of a command. The directory is c.Dir if that is set, and otherwise the
+// manifest's folder.
 func (t Target) CommandDir(c Command) string { return yamlfile.ResolvePath(t.Dir, c.Dir) }

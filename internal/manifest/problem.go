@@ -78,7 +78,7 @@ func (f *problemList) addAt(where yamlfile.Position, key, format string, args ..
 }
 
 // hasProblem reports whether a key, or a key nested in it, already has a problem. Callers then skip further checks
-// of that key, which would only report consequences of the first problem.
+// of that key, because those checks would only report consequences of the first problem.
 func (f *problemList) hasProblem(key string) bool {
 	return slices.ContainsFunc(f.problems, func(p Problem) bool {
 		return p.Key == key || strings.HasPrefix(p.Key, key+".") || strings.HasPrefix(p.Key, key+"[")
@@ -95,8 +95,9 @@ func (f *problemList) listElementKey(list string, i int) string {
 	return element
 }
 
-// fieldElementKey returns the key of the i-th element in a struct's list field, such as schema.files[0]. If the
-// file has the list instead of the whole struct, the result leaves out the field, as in schema[0].
+// fieldElementKey returns the key of the i-th element in a struct's list field, such as schema.files[0]. A
+// manifest may write only the list, as shorthand for the whole struct. The result then has no field name, as in
+// schema[0].
 func (f *problemList) fieldElementKey(key, list string, i int) string {
 	if f.isKeyInFile(key + "." + list) {
 		return fmt.Sprintf("%s.%s[%d]", key, list, i)

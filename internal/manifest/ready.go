@@ -18,10 +18,12 @@ type Ready struct {
 	Log string `yaml:"log"`
 }
 
-// defaultReadySeconds is the default of ready-within. It is long enough for a JVM to start on a busy machine.
+// defaultReadySeconds is the default value of the manifest key `ready-within`. It is long enough for a JVM to
+// start on a busy machine.
 const defaultReadySeconds = 30
 
-// StartBudget returns how long an instance may take to become ready: ready-within, or else 30 seconds.
+// StartBudget returns how long an instance may take to become ready. The manifest key `ready-within` sets this
+// time, and the default is 30 seconds.
 func (p Process) StartBudget() time.Duration {
 	if p.ReadyWithin == 0 {
 		return defaultReadySeconds * time.Second

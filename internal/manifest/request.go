@@ -56,7 +56,7 @@ type Call struct {
 	Body         string
 }
 
-// By default, a request body is sent with this header and value.
+// These constants are the default Content-Type header of a request that has a body.
 const contentTypeHeader, jsonContentType = "Content-Type", "application/json"
 
 // NewCall expands the templates of a request. A body without a Content-Type header is sent as JSON.

@@ -61,7 +61,7 @@ func migrationScope() templateScope {
 	return newTemplateScope(struct{ Postgres PostgresAddress }{}, nil)
 }
 
-// commonTemplateFields can be used in the templates of every process.
+// commonTemplateFields holds the fields that the templates of every process can use.
 type commonTemplateFields struct {
 	Postgres                       PostgresAddress
 	Broker                         BrokerAddress
@@ -84,7 +84,7 @@ func processScope(p Process) templateScope {
 	}{}, nil)
 }
 
-// orderTemplateFields can be used in the templates that belong to one order.
+// orderTemplateFields holds the fields that the templates in an order's SQL statements and HTTP requests can use.
 type orderTemplateFields struct{ Order, Customer, UUID, CustomerUUID string }
 
 // sqlStatementScope returns the names that the templates in an order's SQL statements may use.
@@ -96,7 +96,7 @@ func sqlStatementScope() templateScope {
 }
 
 // requestScope returns the names that the templates in an order's HTTP request may use. The argument saved lists
-// the values that earlier requests saved.
+// the names of the values that earlier requests saved from their responses.
 func requestScope(saved []string) templateScope {
 	type request struct {
 		commonTemplateFields
@@ -107,7 +107,7 @@ func requestScope(saved []string) templateScope {
 	return newTemplateScope(request{Saved: sampleSavedValues(saved)}, saved)
 }
 
-// sampleSavedValues returns a placeholder for each saved name.
+// sampleSavedValues returns a placeholder value for each name that a template can use as {{.Saved.NAME}}.
 func sampleSavedValues(saved []string) map[string]string {
 	sample := map[string]string{}
 	for _, name := range saved {
@@ -139,8 +139,9 @@ func newTemplateScope(sample any, saved []string) templateScope {
 	return n
 }
 
-// templateDependsOn reports whether a template uses any of the fields that the function vary sets. It expands the
-// template with two different values in those fields, and compares the results.
+// templateDependsOn reports whether a template uses certain fields of [Addresses]. The callback vary chooses those
+// fields by setting them to a given word. The template is expanded with two different words, and the two results
+// are compared.
 func templateDependsOn(text string, saved []string, vary func(a *Addresses, word string)) bool {
 	expanded := func(word string) string {
 		a := Addresses{Saved: sampleSavedValues(saved)}

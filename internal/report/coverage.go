@@ -106,7 +106,8 @@ func (t *matrixTable) columnForCell(c Cell) *faultColumn {
 	return col
 }
 
-// momentsPerExchange is the number of moments in an exchange. Each takes one character of a column.
+// momentsPerExchange is the number of moments in one request and its reply at which a fault can fire. Each moment
+// takes one character in a column of the crash matrix.
 const momentsPerExchange = 3
 
 // momentIndex returns the position of a moment's character in a column, or -1 for an unknown moment.

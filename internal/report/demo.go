@@ -48,8 +48,8 @@ func OutcomeOf(r Result) Outcome {
 	return Passed
 }
 
-// verdict returns the verdict that an outcome contributes to the demo. An expected outcome gives pass, and Missed
-// and Wrong give fail.
+// The verdict method returns the verdict that an outcome contributes to the demo. The outcomes [Passed] and
+// [Caught] give pass. The outcomes [Missed] and [Wrong] give fail.
 func (o Outcome) verdict() properties.Verdict {
 	switch o {
 	case Missed, Wrong:
@@ -150,7 +150,8 @@ func violationForDemoRow(r Result) (property string, shown Violation) {
 	return property, shown
 }
 
-// faultPointText says where the fault of a violation fired. The text follows the name of the property.
+// faultPointText says where the fault of a violation fired. The demo prints this text after the name of the
+// violated property.
 func faultPointText(v Violation) string {
 	if v.Fault == "" {
 		return " without any fault"

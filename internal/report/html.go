@@ -131,8 +131,8 @@ func svgPathForStep(s story.Step) string {
 type htmlMatrix struct {
 	Texts   []string `json:"texts"`
 	Columns []string `json:"columns"`
-	// Each row starts with two numbers, for the run and the exchange. Six numbers follow for each cell: column,
-	// moment, fault, status character, reason and violation.
+	// Each row starts with two numbers, which identify the recorded run and the exchange. Six numbers follow for
+	// each cell: column, moment, fault, status character, reason and violation.
 	Rows [][]int `json:"rows"`
 }
 

@@ -34,13 +34,15 @@ type (
 	}
 	junitCase struct {
 		Name string `xml:"name,attr"`
-		// GitLab shows Class as the suite. Jenkins treats the part before the last dot as a package.
+		// GitLab shows Class as the name of the test suite. Jenkins treats the part of Class before the last dot
+		// as a package name.
 		Class   string        `xml:"classname,attr"`
 		Failure *junitMessage `xml:"failure"`
 		Error   *junitMessage `xml:"error"`
 		Skipped *junitMessage `xml:"skipped"`
 	}
-	// junitMessage says why a test did not pass. GitLab shows only Text, so Text begins with Message.
+	// junitMessage says why a test did not pass. GitLab shows only the field Text, so Text starts with a copy of
+	// Message.
 	junitMessage struct {
 		Message string `xml:"message,attr"`
 		Type    string `xml:"type,attr"`

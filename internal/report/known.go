@@ -17,7 +17,8 @@ type Sighting struct {
 	Cause string `json:"cause,omitempty"`
 }
 
-// NewSighting returns the sighting for a violation's one-line fault text and its cause.
+// NewSighting returns the [Sighting] that identifies a violation, given the one-line text of its fault and its
+// cause.
 func NewSighting(fault, cause string) Sighting {
 	if fault == "" {
 		return Sighting{"no fault", cause}

@@ -34,16 +34,17 @@ const (
 	ReasonInterrupted = "the run was interrupted"
 )
 
-// ReasonSchedule is the reason for a cell that is not applicable because its exchange occurs in only some of the
-// fault-free runs.
+// ReasonSchedule is the reason for skipping a cell whose exchange (a request and its reply) occurs in only some of
+// the fault-free runs.
 const ReasonSchedule = "an exchange that some fault-free runs have and others have not: the schedule's choice"
 
-// Row holds the cells of one exchange of a recorded run. If After is set, it names the trial's first fault. The
-// row's cells are then second faults, which fire while the target recovers from that first fault.
+// Row holds the cells for one exchange (a request and its reply) of a recorded run. If the field After is set, it
+// names the trial's first fault. The row's cells are then second faults, which fire while the target recovers from
+// that first fault.
 type Row struct {
 	Run   string `json:"run"`
 	After string `json:"after,omitempty"`
-	// Exchange identifies one request on a link, such as relay.0/broker "publish" #1.
+	// Exchange identifies one request from an instance to a server, such as relay.0/broker "publish" #1.
 	Exchange string `json:"exchange"`
 	Cells    []Cell `json:"cells"`
 }
@@ -59,7 +60,7 @@ type Cell struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// Text formats a cell in the syntax of a scenario's fault.
+// Text formats a cell in the same way as a scenario file writes a fault.
 func (r Row) Text(c Cell) string {
 	kind, variant, ok := strings.Cut(c.Fault, ", ")
 	text := kind + " at " + r.Exchange + " " + c.Moment
@@ -99,8 +100,9 @@ func (p *Points) countCell(s Status) {
 	}
 }
 
-// LeftOut holds the number of cells that were skipped for one reason. Recovery is how many of these cells are
-// second faults. [Result.Points] does not count second faults.
+// LeftOut holds the number of cells that were skipped for one reason. The field Recovery counts the skipped cells
+// that are second faults (faults during the recovery from a first fault). [Result.Points] does not count second
+// faults.
 type LeftOut struct {
 	Reason   string `json:"reason"`
 	Cells    int    `json:"cells"`
@@ -179,9 +181,9 @@ func (r Result) Idle() bool {
 	return r.Shard == nil && r.Points.NotApplicable > 0 && r.Points.NotApplicable == r.Points.Total && len(r.NotTried) == 0
 }
 
-// countsAsMissing reports whether a cell that was not tried for this reason makes the result incomplete. A cell of
-// another shard does not count as missing. Neither does a cell after --stop-at-first ended the run, because that
-// run already has its verdict.
+// countsAsMissing reports whether skipping a cell for this reason makes the result incomplete. The result stays
+// complete if the cell belongs to another shard. It also stays complete if --stop-at-first ended the run before
+// the cell, because such a run already has its verdict.
 func (r Result) countsAsMissing(reason string) bool {
 	return reason != ReasonStopped && (reason != ReasonShard || r.Shard == nil)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Merge combines the results of one run's shards: their matrices, violations and counts. The slice from holds a
+// Merge combines the results of one run's shards: their matrices, violations and counts. The argument from holds a
 // name for each part, such as its file name, for use in messages.
 //
 // Merge returns an error if the parts have different targets or different numbers of shards. The verdict is
@@ -217,8 +217,9 @@ func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 	return list
 }
 
-// joinViolation adds a violation to the list. If the list already has a violation with the same generalized fault,
-// the two are merged. The merged entry is the one that reproduces more often, with the sum of both cell counts.
+// joinViolation adds a violation to the list. If the list already has a violation whose fault is the same
+// according to [generalizeFault], the two violations are merged. The merge keeps the violation that reproduces
+// more often, and adds up the two cell counts.
 func joinViolation(list []Violation, v Violation) []Violation {
 	kind := generalizeFault(v.Fault)
 	i := slices.IndexFunc(list, func(joined Violation) bool { return generalizeFault(joined.Fault) == kind })

@@ -52,7 +52,7 @@ func (u *matrixUnion) addShardMatrix(matrix []Row) {
 
 // mergePrecedence returns a rank that decides which status is kept when shards disagree about a cell. "Belongs to
 // another shard" has the lowest rank, because it gives no information. "Not tried" ranks above "not applicable",
-// because one shard planned that cell and never ran it.
+// because "not tried" means that a shard planned the cell and never ran it.
 func (c Cell) mergePrecedence() int {
 	switch {
 	case c.Status == Violated:
@@ -69,8 +69,8 @@ func (c Cell) mergePrecedence() int {
 	return 0
 }
 
-// skipUnrecordedCells handles a cell whose exchange did not occur in the recorded run of the shard that owns the
-// cell. No shard has tried such a cell, so it is marked as not applicable. The caller must have added each shard
+// skipUnrecordedCells marks the cells that no shard could try as not applicable. A shard cannot try one of its
+// cells if the cell's exchange did not occur in that shard's recorded run. The caller must have added each shard
 // of the run exactly once.
 func (u *matrixUnion) skipUnrecordedCells(shards int) {
 	for key, at := range u.indexInRowByCell {

@@ -18,7 +18,7 @@ func EndedByBudget(r Result) bool {
 		return false
 	}
 	for _, n := range r.NotTried {
-		// In a merged result, a cell that still belongs to "another shard" was tried by no shard.
+		// In a merged result, the reason "another shard" means that no shard tried the cell.
 		if n.Reason != ReasonBudget && (n.Reason != ReasonShard || r.Shard == nil) {
 			return false
 		}

@@ -119,7 +119,8 @@ func ShellCommand(words ...string) string {
 	return line
 }
 
-// faultText describes a violation's fault and its point, or says that the violation occurred without a fault.
+// faultText describes a violation's fault and where it was injected, or says that the violation occurred without a
+// fault.
 func faultText(v Violation) string {
 	text := v.Fault
 	switch {
@@ -151,7 +152,7 @@ func replayCountsText(v Violation) string {
 	return text
 }
 
-// describeShrinking describes how the saved scenario was derived from the one that first failed.
+// describeShrinking describes how the scenario that first failed was reduced to the smaller, saved scenario.
 func describeShrinking(v Violation) (texts []string) {
 	if h := v.Holds; h != nil {
 		text := "the violation depends on timing, and the scenario's holds reproduce it every time"
@@ -191,10 +192,10 @@ func describeShrinking(v Violation) (texts []string) {
 const maxListedUnreachedCells = 10
 
 // UnknownReasons explains why a result's verdict is unknown, with one reason in each line. The first lines name
-// the cells whose fault did not fire, and the cells that were not tried. The reasons for each claimed property
-// follow, and then the reasons for the run as a whole.
+// the cells whose fault did not fire, and the cells that were not tried. The next lines give the reasons for each
+// claimed property. The last lines give the reasons for the run as a whole.
 func UnknownReasons(r Result) []string {
-	if w := r.Wrong; w != nil { // a failed step causes all other reasons, so report only that step
+	if w := r.Wrong; w != nil { // a failed step of doctor is the cause of all other reasons, so report only that step
 		lines := []string{replaceControlChars("the step " + w.Step + " is wrong: " + w.What), replaceControlChars("fix: " + w.Mend)}
 		for _, e := range w.Evidence {
 			lines = append(lines, replaceControlChars(e))

@@ -18,8 +18,8 @@ const (
 	CoverageFile = "coverage.txt"
 )
 
-// MaxShards is the largest number of shards for one run. Each shard repeats the fault-free runs, so with more
-// shards almost all time would go into those runs.
+// MaxShards is the largest number of shards for one run. Each shard repeats the fault-free runs, so more shards
+// would spend almost all their time on that repeated work.
 const MaxShards = 1000
 
 // Read parses and validates the JSON result of a run, so that it is safe to count, merge and write again.

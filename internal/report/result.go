@@ -23,21 +23,21 @@ type Result struct {
 	Trials          int                `json:"trials"`
 	TrialsPerSecond float64            `json:"trials_per_second"`
 	Points          Points             `json:"points"`
-	// Only is the value of the flag --points. If Only is set, Points counts only the cells whose point contains
-	// this text.
+	// Only is the value of the flag --points. If that flag is set, the field Points counts only the cells whose
+	// fault point contains this text.
 	Only string `json:"only,omitempty"`
-	// Recovery holds the cell counts for second faults, which are not included in Points. It is nil if there were
-	// no second faults.
+	// Recovery holds the cell counts for second faults, which fire while the target recovers from a first fault.
+	// The field Points does not include these cells. Recovery is nil if there were no second faults.
 	Recovery   *Points    `json:"recovery,omitempty"`
 	Properties []Property `json:"properties"`
-	// Blame says who lost an event if it was not the target, for example the broker.
+	// Blame names the component that lost an event, for example the broker, if the target did not cause the loss.
 	Blame string `json:"blame"`
 	// Caveat describes a limitation of the verdict. For example, some facts may come from the proxies' traffic
 	// because a server could not be queried.
 	Caveat string `json:"caveat,omitempty"`
-	// Events is the largest number of events of one order in the fault-free runs. It is 0 if all orders have the
-	// same number of events. If the numbers differ, the checker notices a loss only when all events of an order
-	// are lost.
+	// Events is the largest number of events that one order produced in the fault-free runs. It is 0 if all orders
+	// produced the same number of events. If orders produce different numbers of events, the checker notices a
+	// loss only when all events of an order are lost.
 	Events      int         `json:"events,omitempty"`
 	Environment Environment `json:"environment"`
 	// Why lists the reasons for an unknown verdict that concern the whole run, and not one property.
@@ -52,8 +52,8 @@ type Result struct {
 	// Wrong is the first of doctor's steps, such as placing an order, that failed in the fault-free runs. It is
 	// nil if no step failed.
 	Wrong *WrongStep `json:"wrong,omitempty"`
-	// LeftOut holds the number of not-applicable cells for each reason. NotTried holds the same numbers for the
-	// cells that the run did not reach.
+	// LeftOut holds the number of not-applicable cells for each reason. NotTried holds the number of untried cells
+	// for each reason.
 	LeftOut  []LeftOut `json:"left_out,omitempty"`
 	NotTried []LeftOut `json:"not_tried,omitempty"`
 	// Unreached is the list of cells whose fault did not fire.
@@ -103,8 +103,8 @@ type Property struct {
 	Verdict    properties.Verdict `json:"verdict"`
 	Why        []string           `json:"why,omitempty"`
 	Violations []Violation        `json:"violations"`
-	// More is the list of other faults that violated the property but were not replayed. The run skips these
-	// replays once several violations with faults on the same role have reproduced every time.
+	// More is the list of other faults that violated the property but were not replayed. The run stops replaying
+	// the faults on a role once several violations from that role's faults have reproduced in every replay.
 	More []More `json:"more,omitempty"`
 	// Seen has one entry for each kind of violation of the property, whether or not the violation was replayed.
 	Seen []Seen `json:"seen,omitempty"`
@@ -156,13 +156,13 @@ type Violation struct {
 	// Holds describes the search for `hold` faults (delays) that make a flaky violation fail every time. It is nil
 	// if there was no such search.
 	Holds *Holds `json:"holds,omitempty"`
-	// Cells is the number of cells that showed the same violation at the same kind of point, including this
-	// violation's own cell.
+	// Cells is the number of cells that showed the same violation at the same kind of fault point. The count
+	// includes this violation's own cell.
 	Cells int `json:"cells"`
 }
 
-// Compare orders violations so that the easiest one to debug comes first. A violation that reproduces more
-// reliably is easier. In a tie, a violation that needs no `hold` faults is easier.
+// Compare ranks two violations for sorting, so that the one that is easier to debug comes first. A violation that
+// reproduces more reliably is easier. In a tie, a violation that needs no `hold` faults (delays) is easier.
 func (v Violation) Compare(other Violation) int {
 	held := func(v Violation) int {
 		if v.Holds != nil {
@@ -196,8 +196,8 @@ func (r Reproduced) Compare(other Reproduced) int {
 
 func (r Reproduced) failureRate() float64 { return float64(r.Failed) / float64(max(1, r.Runs)) }
 
-// Shrunk describes the search for a smaller scenario. All other fields of the violation refer to the saved
-// scenario.
+// Shrunk describes the search for a smaller scenario that still fails. All other fields of the violation describe
+// the scenario that was saved after this search.
 type Shrunk struct {
 	// Calls is the number of different scenarios that the search tried. A scenario that failed was run more than
 	// once, but counts once.
@@ -245,9 +245,9 @@ type Demo struct {
 	Targets []Result           `json:"targets"`
 }
 
-// Explored holds the statistics of the random scenarios. Struck is the number of faults that fired. Partly is the
-// number of scenarios in which at least one fault did not fire. Such a scenario can show a violation, but does not
-// count as a pass.
+// Explored holds the statistics of the random scenarios. The field Struck is the number of faults that fired. The
+// field Partly is the number of scenarios in which at least one fault did not fire. Such a scenario can show a
+// violation, but does not count as a pass.
 type Explored struct {
 	Trials int `json:"trials"`
 	Faults int `json:"faults"`

@@ -12,8 +12,8 @@ import (
 // maxLineWidth is the width at which reports wrap their text.
 const maxLineWidth = 100
 
-// replaceControlChars makes a text safe to print. Reports include output from targets and servers, which could
-// otherwise send escape sequences to the terminal.
+// replaceControlChars makes a text safe to print. Reports include output from targets and servers, and that output
+// may contain terminal escape sequences.
 func replaceControlChars(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

@@ -117,7 +117,8 @@ func writeOtherFaults(b *bytes.Buffer, more []More) {
 	}
 }
 
-// secondFaultsText returns a line that says how many cells of second faults were exercised.
+// secondFaultsText returns a line that says how many second faults were exercised. A second fault fires while the
+// target recovers from a first fault.
 func secondFaultsText(p Points) string {
 	text := fmt.Sprintf("second faults, during a recovery: %d of %s exercised", p.Exercised, countWithNoun(p.Total-p.NotApplicable, "cell"))
 	if p.NotApplicable > 0 {
@@ -135,7 +136,7 @@ func FormatTrialRate(perSecond float64) string {
 	return fmt.Sprintf("%.1f trials/s", perSecond)
 }
 
-// environmentText lists the seed, the rate, the versions and the machine of a run.
+// environmentText lists a run's random seed, its trial rate, the software versions and the machine.
 func environmentText(r Result) string {
 	e := r.Environment
 	var parts []string

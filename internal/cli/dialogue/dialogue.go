@@ -28,7 +28,8 @@ type question struct {
 // A prompt asks the user for one part of the manifest.
 type prompt struct {
 	manifestPart propose.Part
-	// text is empty if the text of the question already asks for this part.
+	// text is what the prompt asks. The field is empty if the question's own text already asks for this part of
+	// the manifest.
 	text string
 	// answerFormat describes what the user can type.
 	answerFormat string
@@ -97,8 +98,8 @@ func Ask(ctx context.Context, terminal *os.File, out io.Writer, p *propose.Propo
 
 func (d dialogue) printWrapped(text string) { output.PrintLines(d.out, report.Wrap("     ", text)) }
 
-// needsNoAnswer reports whether the prompt for a part can be skipped, because of the service's files or an earlier
-// answer.
+// needsNoAnswer reports whether init can skip the prompt for a part of the manifest. The service's files or an
+// earlier answer can make a prompt unnecessary.
 func (d dialogue) needsNoAnswer(part propose.Part) bool {
 	switch part {
 	case propose.Start: // no start command is needed if the harness runs the SQL statements itself

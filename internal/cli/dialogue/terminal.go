@@ -19,7 +19,7 @@ type lineReader struct {
 	bufferedInput []byte
 }
 
-// maxLineBytes limits the memory for a line that never ends.
+// maxLineBytes is the largest size of one input line, so that input without a newline cannot use up the memory.
 const maxLineBytes = 1 << 20
 
 // readLine returns the next line without its line ending, or io.EOF at the end of the input.
@@ -30,7 +30,7 @@ func (l *lineReader) readLine(ctx context.Context) (string, error) {
 	}
 	defer wakeReader.Close()
 	defer wakeWriter.Close()
-	// Closing the write end makes the pipe readable, which wakes up select.
+	// Closing the pipe's write end makes the read end readable, so the blocked select(2) call returns.
 	stop := context.AfterFunc(ctx, func() { wakeWriter.Close() })
 	defer stop()
 	buffer := make([]byte, 4096)

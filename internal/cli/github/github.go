@@ -1,7 +1,7 @@
 // Package github writes to the log and the summary page of a GitHub Actions job.
 //
-// GitHub's runner executes some log lines as workflow commands. A target's output can end up in
-// our reports, so everything except our own annotations is escaped.
+// GitHub's runner executes some log lines as workflow commands. Reports can contain a target's output, so the
+// package escapes all text except outboxtest's own annotations.
 package github
 
 import (
@@ -92,8 +92,8 @@ func (j jsonLog) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// ForJSON returns a writer to the same stream as w that does not insert spaces into JSON. The argument w is a
-// writer that [Wrap] returned.
+// ForJSON returns a writer for JSON that writes to the same stream as w. Unlike [Log], that writer inserts no
+// spaces. The argument w must be a writer that [Wrap] returned.
 func ForJSON(w io.Writer) io.Writer {
 	if log, ok := w.(*Log); ok {
 		return jsonLog{log.w}

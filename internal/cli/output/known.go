@@ -50,13 +50,14 @@ func (k *KnownFailures) load() (err error) {
 }
 
 // applyToResult marks each violation that is on the list of known failures. With --accept, the new violations are
-// first added to that list. The returned lines belong at the end of the report.
+// first added to that list. The caller should print the returned lines at the end of the report.
 func (k *KnownFailures) applyToResult(r *report.Result) (lines []string, err error) {
 	if k.list == nil {
 		return nil, nil
 	}
 	if k.acceptReason != nil {
-		// A new list is saved even if it is empty, because the next run needs the file.
+		// If the known-failures file does not exist yet, save the list even if it is empty, because the next run
+		// needs the file.
 		if n := k.list.Accept(*r, *k.acceptReason); n > 0 || k.list.Version == 0 {
 			if err := k.list.Save(k.File); err != nil {
 				return nil, fmt.Errorf("write the known failures: %w", err)

@@ -35,7 +35,8 @@ func (f *Flags) AddReportFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.junitFile, "junit", "", "write the result as JUnit XML to `FILE`, for the test reports of Jenkins, GitLab and others")
 }
 
-// AddCIFlags adds the flags of a command whose exit status passes or fails a CI pipeline.
+// AddCIFlags adds the flags for use in CI. Call it for a command whose exit status decides whether a CI pipeline
+// passes.
 func (f *Flags) AddCIFlags(cmd *cobra.Command) {
 	f.AddReportFlags(cmd)
 	f.KnownFailures.addFlags(cmd)

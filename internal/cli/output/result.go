@@ -27,9 +27,9 @@ func JoinWriteErrors(errs ...error) error {
 	return nil
 }
 
-// WriteResult saves the result of a run in dir, unless dir is empty. Then it prints the report
-// and writes the files that the flags ask for. If one write fails, the others still happen. It
-// returns the verdict for the exit status.
+// WriteResult saves the result of a run in dir, unless dir is empty. Then it prints the report and writes the
+// files that the flags ask for. If one write fails, the other writes are still tried. WriteResult returns the
+// verdict that decides the exit status.
 func (o Output) WriteResult(dir string, result report.Result) (properties.Verdict, error) {
 	lastLines, knownErr := o.flags.KnownFailures.applyToResult(&result)
 	var coverageErr, resultErr error
@@ -50,7 +50,8 @@ func (o Output) WriteResult(dir string, result report.Result) (properties.Verdic
 	return o.verdictForExitStatus(withoutKnown), JoinWriteErrors(knownErr, resultErr, coverageErr, wrapError("print the report", printErr), o.WriteJSON(result), o.WriteReports(result))
 }
 
-// verdictForExitStatus returns the verdict of a result after --partial-ok is applied.
+// verdictForExitStatus returns the verdict that decides the exit status. With --partial-ok, an unknown verdict can
+// count as a pass.
 func (o Output) verdictForExitStatus(r report.Result) properties.Verdict {
 	if o.flags.allowPartialRun && report.EndedByBudget(r) {
 		return properties.Pass

@@ -29,7 +29,7 @@ func (g *Group) CallbackForTarget(i int) func(harness.Progress) {
 // CountFinishedTarget counts one more target as finished.
 func (g *Group) CountFinishedTarget() { g.update(func() { g.finishedTargetCount++ }) }
 
-// update applies a change under the lock, and shows the new total.
+// update calls change while it holds the group's mutex, and then shows the new total progress.
 func (g *Group) update(change func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -25,8 +25,8 @@ const (
 	eraseLineSequence = "\r\x1b[2K"
 )
 
-// Meter prints progress. On a terminal it redraws one status line. Elsewhere it prints a new
-// line from time to time.
+// Meter prints the progress of a run. On a terminal, the meter redraws one status line. In a file or a pipe, it
+// prints a new line from time to time.
 type Meter struct {
 	mu                      sync.Mutex
 	w                       io.Writer
@@ -123,8 +123,9 @@ func formatProgress(target string, p harness.Progress, trials int, elapsed time.
 	return b.String()
 }
 
-// formatTimeLeft estimates the remaining time from the speed of the phase so far. It returns "" at the start of a
-// phase. It also returns "" near the end, because the slowest cells finish last.
+// formatTimeLeft estimates the remaining time of the run's current phase from the speed so far. It returns "" at
+// the start of a phase. It also returns "" near the end, where the estimate would be too low because the slowest
+// cells finish last.
 func formatTimeLeft(p harness.Progress, elapsed time.Duration) string {
 	if elapsed < 10*time.Second || p.Done < 5 || p.Done < p.Total/10 || p.Done >= p.Total-p.Total/30 {
 		return ""

@@ -23,7 +23,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// File is a compose file in which the variables have been replaced.
+// File is a parsed compose file in which variables such as ${PORT} have been replaced with their values.
 type File struct {
 	dir            string
 	lookupVariable template.Mapping
@@ -65,8 +65,8 @@ func Read(path string) (c *File, err error) {
 	if err := yaml.Unmarshal(text, &root); err != nil {
 		return nil, errors.New(yaml.FormatError(err, false, false))
 	}
-	// Top-level sections that start with x- are skipped. They only hold YAML anchors, which the parser has already
-	// resolved.
+	// Skip the top-level sections that start with "x-". Such sections only hold YAML anchors, which the parser has
+	// already resolved.
 	for _, key := range []string{"services", "secrets", "configs"} {
 		all, err := c.substituteVariables(root[key])
 		if err != nil {
@@ -214,7 +214,7 @@ func (s *yamlMapping) variableMap(key string) map[string]string {
 	return variables
 }
 
-// environment returns the variables of the keys env_file and environment.
+// environment returns the environment variables that a service sets with the keys "env_file" and "environment".
 func (s *yamlMapping) environment() map[string]string {
 	env := map[string]string{}
 	for _, entry := range s.listValue("env_file") {

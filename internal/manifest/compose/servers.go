@@ -35,7 +35,8 @@ func postgresImages() []string {
 	return []string{"postgres", "postgresql", "postgis", "timescaledb", "timescaledb-ha", "pgvector"}
 }
 
-// findServers recognizes the servers of a compose file by their images.
+// findServers returns the PostgreSQL servers and the brokers in a compose file. It recognizes them by their image
+// names.
 func findServers(file *File, brokerKind string) []composeServer {
 	var list []composeServer
 	broker := brokers.Of(brokerKind).Compose

@@ -21,7 +21,8 @@ type Service struct {
 	Entrypoint, Command []string
 	User, WorkingDir    string
 	Env                 map[string]string
-	// ServerByHostName gives [HostPostgres] or [HostBroker] for the host name of each server in the compose file.
+	// ServerByHostName is a map from the host name of each server in the compose file to the server's kind:
+	// [HostPostgres] or [HostBroker].
 	ServerByHostName map[string]string
 	// Mounts is a map from a path in the container to a path on this machine.
 	Mounts map[string]string
@@ -141,8 +142,8 @@ func (s *yamlMapping) tcpPorts() []int {
 }
 
 // bindMounts returns a map from paths in the container to files and folders on this machine. Named volumes are not
-// mounted, so their data stays inside the container. That data is new in each trial, and survives a restart of the
-// container.
+// mounted, so their data stays inside the container. That data is reset for each trial, but survives a restart of
+// the container within a trial.
 func (s *yamlMapping) bindMounts() map[string]string {
 	mounts := map[string]string{}
 	for _, entry := range s.listValue("volumes") {

@@ -9,8 +9,8 @@ import (
 )
 
 // redirectVariable rewrites an environment variable's value so that it points to the harness's servers. The
-// harness's servers have different addresses, users, passwords and databases from those in the compose file. A
-// value that does not clearly refer to a server keeps its text, escaped for use as a template.
+// harness's servers have different addresses, users, passwords and databases from those in the compose file. If a
+// value does not clearly refer to a server, it is only escaped for use as a template.
 func redirectVariable(name, value string, servers []composeServer) string {
 	if value == "" {
 		return ""
@@ -121,8 +121,8 @@ func settingPrefix(name string) (prefix string, isSetting bool) {
 	return m[1], true
 }
 
-// withVariablePrefixes records which prefix belongs to which server. If SHOP_HOST names a server,
-// then SHOP_USER refers to the same server.
+// withVariablePrefixes returns a copy of the servers in which each server lists the prefixes of its environment
+// variables. For example, if SHOP_HOST holds a server's host name, then SHOP_USER refers to the same server.
 func withVariablePrefixes(servers []composeServer, env map[string]string) []composeServer {
 	servers = slices.Clone(servers)
 	for i, s := range servers {

@@ -137,8 +137,8 @@ func (p jsonPath) findValue(document any) (any, error) {
 	return value, nil
 }
 
-// parseEmbeddedJSON parses a string that contains a JSON object or array. Serializers write such a
-// string when the payload was already JSON. Any other value is returned unchanged.
+// parseEmbeddedJSON parses a string that contains a JSON object or array. A serializer produces such a string when
+// it encodes a payload that is already JSON. Any other value is returned unchanged.
 func parseEmbeddedJSON(value any) any {
 	text, ok := value.(string)
 	if !ok || !strings.HasPrefix(text, "{") && !strings.HasPrefix(text, "[") {

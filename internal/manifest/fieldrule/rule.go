@@ -1,7 +1,7 @@
 // Package fieldrule compiles and applies field rules. A field rule selects a value in a message, for example
 // body:$.order or header:Event-Id. The package also evaluates conditions that compare such values.
 //
-// Errors about a message are stored in histories, so their wording must stay stable.
+// Do not reword the errors about a message's content, because saved histories contain the text of these errors.
 package fieldrule
 
 import (
@@ -131,7 +131,7 @@ func cutOutsideQuotes(text, separator string) (before, after string, found bool)
 type Message struct {
 	// Topic is the subject, the topic or the routing key that the message was published to.
 	Topic string
-	// Key is the message's key. If the broker has no keys, it is the subject.
+	// Key is the message's key. On a broker without message keys, Key is the message's subject.
 	Key    string
 	Header map[string][]string
 	Body   []byte

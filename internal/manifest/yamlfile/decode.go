@@ -36,8 +36,8 @@ type ShorthandForm struct {
 	Hint string
 }
 
-// Decoder fills a struct from a YAML file, by the struct's yaml tags. It walks the syntax tree
-// itself, because the library's decoder stops at the first mistake and forgets the positions.
+// Decoder fills a struct from a YAML file, using the struct's yaml tags. Decoder walks the syntax tree itself,
+// because the YAML library's decoder stops at the first mistake and does not keep line numbers.
 type Decoder struct {
 	// ShorthandOf returns the shorthand form of the struct that its argument points to.
 	ShorthandOf func(pointer any) ShorthandForm

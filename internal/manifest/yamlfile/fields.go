@@ -14,8 +14,8 @@ func JoinKey(key, name string) string {
 	return key + "." + name
 }
 
-// ForEachField visits the fields of a struct that have a YAML name, including the fields of inlined
-// structs. Two fields share a name if a key accepts two kinds of value.
+// ForEachField visits the fields of a struct that have a YAML name, including the fields of inlined structs. Two
+// fields have the same YAML name if that key accepts two kinds of value, such as a list or a mapping.
 func ForEachField(t reflect.Type, visit func(name string, field reflect.StructField, index []int)) {
 	for i := range t.NumField() {
 		field := t.Field(i)

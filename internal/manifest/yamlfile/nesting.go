@@ -9,8 +9,9 @@ const MaxDepth = 100
 const tooDeepMessageFormat = "lists and mappings are nested more than %d deep"
 
 // TooDeep reports whether a YAML text is nested deeper than [MaxDepth], and where. TooDeep does not parse the
-// text. It only counts the brackets outside quotes and comments, and the dashes at the start of a line. This
-// estimate rejects no realistic file, but it may accept a text that is not YAML.
+// text. It only counts the brackets outside quotes and comments, and the dashes at the start of a line. The count
+// is only an estimate of the depth. No realistic file is rejected, but a text that is not valid YAML may be
+// accepted.
 func TooDeep(text []byte) (line, column int, deep bool) {
 	depth := 0
 	quote := byte(0)

@@ -7,7 +7,8 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// mappingPairs returns the entries of a mapping. The library has two node types for a mapping.
+// mappingPairs returns the key-value pairs of a mapping. It accepts both node types that the YAML library uses for
+// a mapping.
 func mappingPairs(node ast.Node) []*ast.MappingValueNode {
 	switch n := node.(type) {
 	case *ast.MappingNode:
