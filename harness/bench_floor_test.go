@@ -192,7 +192,7 @@ func (p *floorPlay) start(ctx context.Context, list []faults.Instance, match fun
 		if err != nil {
 			return err
 		}
-		argv, env := p.run.session.servers.RoleCommand(roles.TargetRole(p.run.Target.Name, in.Role))
+		argv, env := p.run.session.servers.RoleCommand(roles.RoleEnvValue(p.run.Target.Name, in.Role))
 		ours := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
 		process, err := proc.Start(ctx, proc.Spec{
 			Name: in.String(), Argv: argv, Env: slices.Concat(ours, manifest.Environment(a), env), Guard: p.run.session.servers.Guard,

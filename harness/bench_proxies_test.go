@@ -61,9 +61,9 @@ type ourProxies struct {
 
 func newOurProxies() floorProxies {
 	o := &ourProxies{all: map[faults.Link]string{}}
-	o.board = wire.New(wire.Options{Observe: func(wire.Observation) { o.observed++ }})
+	o.board = wire.New(wire.Options{OnObservation: func(wire.Observation) { o.observed++ }})
 	never, err := faults.ParsePoint(`relay.0/postgres "never" #1 unanswered`)
-	o.armed = errors.Join(err, o.board.Arm([]faults.Fault{{Do: faults.Cut, At: &never}}))
+	o.armed = errors.Join(err, o.board.ScheduleFaults([]faults.Fault{{Do: faults.Cut, At: &never}}))
 	return o
 }
 

@@ -62,7 +62,7 @@ func TestKafka(t *testing.T) {
 	t.Run("a slow broker", func(t *testing.T) {
 		r := prepareRun(t, s, findBuiltin(t, "flush-cut-short").Target)
 		r.Options.Orders = 1
-		if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
+		if err := r.Recorder.RecordFirstRuns(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
 		if !anyCellFails(t, r, plan.New(r.Recorder.Recordings[:1], plan.Options{}).CellsOfRows("slow-publish", "slow-effect")) {

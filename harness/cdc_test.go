@@ -51,7 +51,7 @@ func TestOrdersDoNotWaitForAHeldRelay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.Judgement.Verdict != properties.Pass || !v.HoldsReleased() {
+	if v.Judgement.Verdict != properties.Pass || !v.AllHoldsEndedAsPlanned() {
 		t.Error(judgementText(v))
 	}
 }

@@ -56,7 +56,7 @@ func TestALossThatNeedsEmptyTablesIsFound(t *testing.T) {
 			target.App.Abort = false
 			addSchema(startsSchema + `; CREATE TABLE customers (name text PRIMARY KEY)`)(&target)
 			r := prepareRun(t, s, target)
-			if err := r.Recorder.RecordFirst(t.Context(), c.run+1); err != nil {
+			if err := r.Recorder.RecordFirstRuns(t.Context(), c.run+1); err != nil {
 				t.Fatal(err)
 			}
 			cells, _ := plan.ExchangeCells(r.Recorder.Recordings[c.run], plan.Options{Faults: []faults.Kind{c.kind}, PointFilter: c.points, UsesChains: true})

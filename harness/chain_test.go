@@ -102,8 +102,8 @@ func TestAChainThatMissesAFaultIsUnknown(t *testing.T) {
     faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}]
 `)
 	v := runTrials(t, s, reference(t), sc, 1)[0]
-	if v.Judgement.Verdict != properties.UnknownResult || v.Segments != 1 {
-		t.Errorf("the verdict is %s after %d segments", v.Judgement.Verdict, v.Segments)
+	if v.Judgement.Verdict != properties.UnknownResult || v.DrainedSegmentCount != 1 {
+		t.Errorf("the verdict is %s after %d segments", v.Judgement.Verdict, v.DrainedSegmentCount)
 	}
 	if why := v.WhyNotFired(); !strings.Contains(why, `#7 never came`) || !strings.Contains(why, "segment 1 did not drain") {
 		t.Errorf("why: %s", why)
@@ -120,8 +120,8 @@ func TestABatchSegmentHoldsTheRelays(t *testing.T) {
   - workload: [{place: {order: o4}}]
 `)
 	v := runTrials(t, s, reference(t), sc, 1)[0]
-	if v.Judgement.Verdict != properties.Pass || v.Segments != 3 {
-		t.Fatalf("the verdict is %s after %d segments: %s", v.Judgement.Verdict, v.Segments, judgementText(v))
+	if v.Judgement.Verdict != properties.Pass || v.DrainedSegmentCount != 3 {
+		t.Fatalf("the verdict is %s after %d segments: %s", v.Judgement.Verdict, v.DrainedSegmentCount, judgementText(v))
 	}
 	answered, segment, claims := 0, 0, 0
 	for _, e := range v.History {

@@ -75,7 +75,7 @@ func TestTwoDeliveriesAtOnce(t *testing.T) {
 				t.Fatalf("%d cells, want 1", len(cells))
 			}
 			v, err := r.try(t.Context(), 0, cells[0].Scenario)
-			if err != nil || !v.AllFaultsFired() || !v.HoldsReleased() || v.Judgement.Verdict != want {
+			if err != nil || !v.AllFaultsFired() || !v.AllHoldsEndedAsPlanned() || v.Judgement.Verdict != want {
 				t.Errorf("%s: %s, want %s: %v\n%s", cells[0], v.Judgement.Verdict, want, err, judgementText(v))
 			}
 		})

@@ -38,7 +38,7 @@ func TestARunWithAFailedPublishIsRecordedAgain(t *testing.T) {
 		r.Options.Orders = 1
 		j := &cutPublishJob{Job: r.Pool.Jobs[0], times: times}
 		r.Pool.Jobs = []sweep.Job{j}
-		if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
+		if err := r.Recorder.RecordFirstRuns(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
 		cells, _ := plan.ExchangeCells(r.Recorder.Recordings[0], plan.Options{PointFilter: `"publish" #1`})

@@ -62,7 +62,7 @@ func TestTheFirstLookCountsIfTheBudgetEndsAfterIt(t *testing.T) {
 		return false
 	})
 	result, err := r.Execute(t.Context())
-	if err != nil || result.Points.Exercised != len(r.CellsPassedInFirstLook) || len(r.CellsPassedInFirstLook) == 0 || len(result.Why) > 0 {
-		t.Errorf("%+v after a first look at %v: %v, %v", result.Points, r.CellsPassedInFirstLook, result.Why, err)
+	if err != nil || result.Points.Exercised != len(r.CellsPassedInQuickCheck) || len(r.CellsPassedInQuickCheck) == 0 || len(result.Why) > 0 {
+		t.Errorf("%+v after a first look at %v: %v, %v", result.Points, r.CellsPassedInQuickCheck, result.Why, err)
 	}
 }

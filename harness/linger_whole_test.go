@@ -19,7 +19,7 @@ func TestARelayMeetsTheSessionOfItsPredecessor(t *testing.T) {
 			target.Relay.Replicas = 1
 			r := prepareRun(t, borrowSession(t), target)
 			r.Options.Orders = 1
-			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
+			if err := r.Recorder.RecordFirstRuns(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
 			cells := plan.New(r.Recorder.Recordings[:1], plan.Options{Faults: []faults.Kind{faults.Kill}, PointFilter: "relay.0/"}).CellsOfRows("lingering-session")

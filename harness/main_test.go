@@ -57,10 +57,10 @@ func childTargets() []targets.Target {
 	if !strings.HasPrefix(role, "target/") {
 		return nil
 	}
-	list := append(builtin.Roles(), oneRoleVariations(targets.Target{Go: polling.Roles()})...)
+	list := append(builtin.TargetsWithoutManifests(), oneRoleVariations(targets.Target{Go: polling.Roles()})...)
 	for _, t := range list {
 		for name := range t.Go {
-			if roles.TargetRole(t.Name, name) == role {
+			if roles.RoleEnvValue(t.Name, name) == role {
 				return list
 			}
 		}
@@ -104,7 +104,7 @@ func openSession(ctx context.Context, o Options, adjust ...func(*session.Options
 		return nil, err
 	}
 	forSession := o.sessionOptions()
-	forSession.Exe = sessions.exe
+	forSession.HarnessBinary = sessions.exe
 	for _, change := range adjust {
 		change(&forSession)
 	}
@@ -251,7 +251,7 @@ func (r *run) try(ctx context.Context, worker int, s scenario.Scenario) (triage.
 
 // recheck executes a scenario with the short waits of a replay.
 func (r *run) recheck(ctx context.Context, worker int, s scenario.Scenario) (triage.Trial, error) {
-	return r.Worker(worker).Execute(ctx, s, trial.Options{Recheck: true})
+	return r.Worker(worker).Execute(ctx, s, trial.Options{IsRecheck: true})
 }
 
 // judgementText returns the whole judgement as text, for failure messages.

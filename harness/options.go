@@ -148,8 +148,8 @@ func (o Options) withDefaults() (Options, error) {
 // sessionOptions returns the options that choose the servers.
 func (o Options) sessionOptions() session.Options {
 	return session.Options{
-		Jobs: o.Jobs, CanAddJobs: o.mayAddJobs, Broker: o.Broker, Registry: o.Registry, PullPolicy: o.Pull,
-		Stack: stack.Options{Postgres: o.Postgres, PostgresBin: o.PostgresBin, PostgresImage: o.PostgresImage, BrokerImage: o.BrokerImage, Log: o.Log},
+		JobCount: o.Jobs, CanAddJobs: o.mayAddJobs, Broker: o.Broker, Registry: o.Registry, PullPolicy: o.Pull,
+		Stack: stack.Options{PostgresSource: o.Postgres, PostgresBinDir: o.PostgresBin, PostgresImage: o.PostgresImage, BrokerImage: o.BrokerImage, Log: o.Log},
 	}
 }
 

@@ -80,7 +80,7 @@ func TestAnOutageEndsTheReaper(t *testing.T) {
 			target.Drain.Seconds = 0.5
 			r := prepareRun(t, borrowSession(t), target)
 			r.Options.Orders = 1
-			if err := r.Recorder.RecordFirst(t.Context(), 1); err != nil {
+			if err := r.Recorder.RecordFirstRuns(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
 			cells := slices.DeleteFunc(outageCells(r), func(c plan.Cell) bool {

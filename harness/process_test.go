@@ -65,7 +65,7 @@ func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
 	if ready != 2 || !called {
 		t.Errorf("the relay was ready %d times, want once after each of its two starts", ready)
 	}
-	log, err := os.ReadFile(filepath.Join(v.Logs, "relay.0.log"))
+	log, err := os.ReadFile(filepath.Join(v.LogsDir, "relay.0.log"))
 	if err != nil || !strings.Contains(string(log), "the database is postgres://") {
 		t.Errorf("the relay's log is %q: %v", log, err)
 	}
@@ -128,9 +128,9 @@ func TestMigrationCommand(t *testing.T) {
 	target := variation(t, "app-makes-its-schema")
 	target.SchemaSQL = []string{"CREATE TABLE before (id int)"}
 	target.Committed = startedTwice + ` AND (SELECT count(*) FROM before) = 0`
-	target.Schema.Run = []string{s.servers.Options.Exe}
+	target.Schema.Run = []string{s.servers.Options.HarnessBinary}
 	target.Schema.Env = map[string]string{
-		roles.RoleEnvVar: roles.TargetRole(target.Name, targets.RoleApp), schemaVariable: "{{.Postgres.Database}}",
+		roles.RoleEnvVar: roles.RoleEnvValue(target.Name, targets.RoleApp), schemaVariable: "{{.Postgres.Database}}",
 	}
 	wantPass(t, s, target, oneOrder)
 

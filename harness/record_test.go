@@ -29,7 +29,7 @@ func openLogged(t *testing.T) *Session {
 func openWith(t *testing.T, settings map[string]string) *Session {
 	t.Helper()
 	// The context of the test ends before its cleanups run.
-	s, err := openSession(context.Background(), Options{Jobs: 1}, func(o *session.Options) { o.Stack.MaxLog, o.Stack.PostgresSettings = 64<<20, settings })
+	s, err := openSession(context.Background(), Options{Jobs: 1}, func(o *session.Options) { o.Stack.MaxLogBytes, o.Stack.PostgresSettings = 64<<20, settings })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func recordUntil(t *testing.T, r *run, names ...string) {
 		t.Fatal(err)
 	}
 	record, _ := sharedRecordings.LoadOrStore(string(key), sync.OnceValues(func() ([]plan.Recording, error) {
-		err := r.Recorder.RecordFirst(t.Context(), len(runs))
+		err := r.Recorder.RecordFirstRuns(t.Context(), len(runs))
 		return r.Recorder.Recordings, err
 	}))
 	if r.Recorder.Recordings, err = record.(func() ([]plan.Recording, error))(); err != nil {

@@ -46,7 +46,7 @@ func TestCellsAreShrunkToTheirOrders(t *testing.T) {
 	if !reflect.DeepEqual(small, want) || x.Order != "o3" {
 		t.Errorf("%s of %+v, want %+v", x.Order, small, want)
 	}
-	if x.Reproduced.Failed != x.Reproduced.Runs || !r.Findings.AlreadyFailsAt(v.Scenario) {
+	if x.Reproduced.Failed != x.Reproduced.Runs || !r.Findings.HasViolationForSameFaults(v.Scenario) {
 		t.Errorf("the finding is %+v with %+v", x, x.Reproduced)
 	}
 }

@@ -23,7 +23,7 @@ func wantPassWithoutFault(t *testing.T, target targets.Target, do faults.Kind) {
 func onlyCell(t *testing.T, r *run, do faults.Kind, point string) plan.Cell {
 	t.Helper()
 	r.Options.Orders, r.Options.Faults, r.Options.PointFilter = 1, []faults.Kind{do}, point
-	if err := r.Recorder.RecordFirst(t.Context(), 2); err != nil || !r.Recorder.AllPassed {
+	if err := r.Recorder.RecordFirstRuns(t.Context(), 2); err != nil || !r.Recorder.AllPassed {
 		t.Fatalf("the fault-free runs do not pass: %v", err)
 	}
 	cells, err := r.Plan()

@@ -27,7 +27,7 @@ func TestATimingDependentExchangeIsNotApplicable(t *testing.T) {
 		cells = append(cells, c)
 	}
 	for i, want := range []bool{true, false} {
-		if got, err := r.Recorder.DependsOnTiming(t.Context(), r.Worker(0), cells[i]); err != nil || got != want {
+		if got, err := r.Recorder.CellDependsOnTiming(t.Context(), r.Worker(0), cells[i]); err != nil || got != want {
 			t.Errorf("%s: %v, %v", cells[i], got, err)
 		}
 	}

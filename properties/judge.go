@@ -145,7 +145,7 @@ func BaselineOf(h []Event) *Baseline {
 func PositionShown(h []Event) bool {
 	f := facts.New(h)
 	replication := f.Traffic.Replication()
-	return replication.StreamCount == 0 || replication.ConfirmedAfterFirstEvent(f.Publishes.StoredSeqByEvent())
+	return replication.StreamCount == 0 || replication.HasConfirmationSinceFirstStoredEvent(f.Publishes.StoredSeqByEvent())
 }
 
 // factsOf returns the facts of a valid history. For an invalid history, it returns nil and the reasons why the

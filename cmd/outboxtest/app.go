@@ -30,9 +30,9 @@ type cliApp struct {
 	// isInteractive is true if a person at a terminal can answer questions.
 	isInteractive bool
 	progressMeter *progress.Meter
-	// shutdownWaitsFor holds the text that is printed after a second Ctrl-C, such as "the running trials to stop".
-	shutdownWaitsFor atomic.Value
-	commandVerdict   properties.Verdict
+	// shutdownWaitMessage holds the text that is printed after a second Ctrl-C, such as "the running trials to stop".
+	shutdownWaitMessage atomic.Value
+	commandVerdict      properties.Verdict
 }
 
 func newApp(stdin, stdout, stderr *os.File) *cliApp {
@@ -122,9 +122,9 @@ docs/glossary.md explains words such as target, trial, cell and sweep.`,
 	return root
 }
 
-// recordVerdict wraps a subcommand's function for cobra's RunE. The wrapper stores the returned verdict, which
+// withVerdictRecording wraps a subcommand's function for cobra's RunE. The wrapper stores the returned verdict, which
 // later decides the exit status.
-func (a *cliApp) recordVerdict(run func(*cobra.Command, []string) (properties.Verdict, error)) func(*cobra.Command, []string) error {
+func (a *cliApp) withVerdictRecording(run func(*cobra.Command, []string) (properties.Verdict, error)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) (err error) {
 		a.commandVerdict, err = run(cmd, args)
 		return err
@@ -156,7 +156,7 @@ func (e *cleanupError) Unwrap() error { return e.err }
 // withHarnessSession starts PostgreSQL and the broker, and calls the function use. It always stops the servers
 // afterwards.
 func (a *cliApp) withHarnessSession(ctx context.Context, o harness.Options, use func(*harness.Session) error) (err error) {
-	a.shutdownWaitsFor.Store("the servers, which are starting")
+	a.shutdownWaitMessage.Store("the servers, which are starting")
 	cancelNotice := a.warnIfServersStartSlowly()
 	s, err := harness.Open(ctx, o)
 	cancelNotice()
@@ -164,13 +164,13 @@ func (a *cliApp) withHarnessSession(ctx context.Context, o harness.Options, use 
 		return err
 	}
 	defer func() {
-		a.shutdownWaitsFor.Store("the servers and processes of this run to stop")
+		a.shutdownWaitMessage.Store("the servers and processes of this run to stop")
 		if closeErr := s.Close(); closeErr != nil {
 			err = errors.Join(err, &cleanupError{closeErr})
 		}
 		a.progressMeter.ClearStatusLine()
 	}()
-	a.shutdownWaitsFor.Store("the running trials to stop")
+	a.shutdownWaitMessage.Store("the running trials to stop")
 	return use(s)
 }
 

@@ -47,7 +47,7 @@ Exit status 0 means that every target had the expected verdict.`,
   outboxtest demo --only cdc,slot-made-anew
   outboxtest demo --json demo.json`,
 		Args: withUsageInArgsError(cobra.NoArgs),
-		RunE: a.recordVerdict(c.run),
+		RunE: a.withVerdictRecording(c.run),
 	}
 	c.serverFlags.addToCommand(cmd)
 	c.outputFlags.AddJSONFlag(cmd)

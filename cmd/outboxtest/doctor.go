@@ -20,10 +20,10 @@ import (
 
 // doctorCommand implements the subcommand "outboxtest doctor".
 type doctorCommand struct {
-	app         *cliApp
-	serverFlags serverFlags
-	outputFlags output.Flags
-	cleanUpOnly bool
+	app                 *cliApp
+	serverFlags         serverFlags
+	outputFlags         output.Flags
+	onlyRemoveLeftovers bool
 }
 
 func newDoctorCommand(a *cliApp) *cobra.Command {
@@ -53,20 +53,20 @@ they leave processes, folders, containers, networks and images. --clean removes 
   outboxtest doctor --postgres postgres://me:secret@localhost:5432/postgres
   outboxtest doctor --clean`,
 		Args: withUsageInArgsError(cobra.MaximumNArgs(1)),
-		RunE: a.recordVerdict(c.run),
+		RunE: a.withVerdictRecording(c.run),
 	}
 	c.serverFlags.addToCommand(cmd)
 	c.outputFlags.AddJSONFlag(cmd)
-	cmd.Flags().BoolVar(&c.cleanUpOnly, "clean", false, "only remove the processes, folders and containers that killed runs left behind")
+	cmd.Flags().BoolVar(&c.onlyRemoveLeftovers, "clean", false, "only remove the processes, folders and containers that killed runs left behind")
 	return cmd
 }
 
 func (c *doctorCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {
-	if c.cleanUpOnly {
+	if c.onlyRemoveLeftovers {
 		if len(args) > 0 || cmd.Flags().Changed("json") {
 			return "", exit.BadInput("doctor --clean only removes what killed runs left behind: leave out the target and --json")
 		}
-		return properties.Pass, cleanLeftovers(cmd.Context(), notePrinter{c.app.stdout})
+		return properties.Pass, removeLeftoversOfKilledRuns(cmd.Context(), labeledLinePrinter{c.app.stdout})
 	}
 	found, err := c.examineTarget(cmd, cmd.Flags().Arg(0))
 	return found.Verdict(), err
@@ -83,7 +83,7 @@ func (c *doctorCommand) examineTarget(cmd *cobra.Command, targetName string) (fo
 	if err != nil {
 		return found, err
 	}
-	notes := notePrinter{out.Text}
+	notes := labeledLinePrinter{out.Text}
 	notes.printLabeledLine("harness", "%s, %s/%s, %d processors", version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 	if targetName == "" {
 		targetName = builtin.All()[0].Name // the first built-in target is a correct outbox, so it is known to pass

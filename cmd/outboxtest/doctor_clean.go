@@ -8,11 +8,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack"
 )
 
-// cleanLeftovers removes the folders, processes and containers that killed runs left behind, and prints each item.
+// removeLeftoversOfKilledRuns removes the folders, processes and containers that killed runs left behind, and prints each item.
 // Items of a run that is still active are printed but not removed.
-func cleanLeftovers(ctx context.Context, notes notePrinter) error {
-	localCount, localErr := cleanFoldersAndProcesses(notes)
-	containerCount, containerErr := cleanContainers(ctx, notes)
+func removeLeftoversOfKilledRuns(ctx context.Context, notes labeledLinePrinter) error {
+	localCount, localErr := removeLeftoverFoldersAndProcesses(notes)
+	containerCount, containerErr := removeLeftoverContainers(ctx, notes)
 	err := errors.Join(localErr, containerErr)
 	if err == nil && localCount+containerCount == 0 {
 		notes.printLabeledLine("clean", "no dead run left anything behind")
@@ -20,7 +20,7 @@ func cleanLeftovers(ctx context.Context, notes notePrinter) error {
 	return err
 }
 
-func cleanFoldersAndProcesses(notes notePrinter) (removedRuns int, err error) {
+func removeLeftoverFoldersAndProcesses(notes labeledLinePrinter) (removedRuns int, err error) {
 	leftovers, err := stack.Clean()
 	for _, l := range leftovers {
 		if l.KeepReason != "" {
@@ -40,9 +40,9 @@ func cleanFoldersAndProcesses(notes notePrinter) (removedRuns int, err error) {
 	return removedRuns, err
 }
 
-// cleanContainers removes the containers, networks and images that killed runs left behind. A missing container
+// removeLeftoverContainers removes the containers, networks and images that killed runs left behind. A missing container
 // engine is not an error.
-func cleanContainers(ctx context.Context, notes notePrinter) (removedItems int, err error) {
+func removeLeftoverContainers(ctx context.Context, notes labeledLinePrinter) (removedItems int, err error) {
 	leftovers, err := engine.Clean(ctx)
 	if missing, ok := errors.AsType[*engine.MissingError](err); ok {
 		notes.printLabeledLine("engine", "no container engine answers, so doctor did not look for containers: %v", missing.Cause)

@@ -14,8 +14,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// notePrinter prints the output lines of the subcommands doctor and init. Each line has a label and a text.
-type notePrinter struct{ out output.Stream }
+// labeledLinePrinter prints the output lines of the subcommands doctor and init. Each line has a label and a text.
+type labeledLinePrinter struct{ out output.Stream }
 
 // These constants are the column widths of doctor's output, in characters.
 const (
@@ -23,12 +23,12 @@ const (
 	stateColumnWidth = 6
 )
 
-func (n notePrinter) printLabeledLine(label, format string, args ...any) {
+func (n labeledLinePrinter) printLabeledLine(label, format string, args ...any) {
 	n.printWrapped(fmt.Sprintf("%-*s", labelColumnWidth, label), labelColumnWidth, fmt.Sprintf(format, args...))
 }
 
 // printStep prints one step of doctor, with its state ("ok" or "WRONG") in a separate column.
-func (n notePrinter) printStep(s diagnosis.Step) {
+func (n labeledLinePrinter) printStep(s diagnosis.Step) {
 	state, colored := "-", "-"
 	switch s.State {
 	case diagnosis.OK:
@@ -40,7 +40,7 @@ func (n notePrinter) printStep(s diagnosis.Step) {
 }
 
 // printWrapped prints a text after its heading, and indents the following lines by the heading's width.
-func (n notePrinter) printWrapped(heading string, headingWidth int, text string) {
+func (n labeledLinePrinter) printWrapped(heading string, headingWidth int, text string) {
 	for i, line := range report.Wrap(strings.Repeat(" ", headingWidth+1), text) {
 		if i == 0 {
 			line = strings.TrimRight(heading+" "+strings.TrimSpace(line), " ")
@@ -51,7 +51,7 @@ func (n notePrinter) printWrapped(heading string, headingWidth int, text string)
 
 // printSummary prints the last part of doctor's output, which says whether the target is ready for a sweep, and
 // why.
-func (n notePrinter) printSummary(target string, e harness.Examination) {
+func (n labeledLinePrinter) printSummary(target string, e harness.Examination) {
 	if wrong := e.Wrong(); wrong != nil {
 		n.printFailedStep(target, *wrong)
 		if e.Result != nil && e.Result.Verdict == properties.Fail {
@@ -89,7 +89,7 @@ func (n notePrinter) printSummary(target string, e harness.Examination) {
 }
 
 // printFailedStep prints how to fix a failed step of doctor, and the evidence for the failure.
-func (n notePrinter) printFailedStep(target string, s diagnosis.Step) {
+func (n labeledLinePrinter) printFailedStep(target string, s diagnosis.Step) {
 	if s.Mend != "" {
 		n.printLabeledLine("fix", "%s", s.Mend)
 	}
@@ -101,7 +101,7 @@ func (n notePrinter) printFailedStep(target string, s diagnosis.Step) {
 
 // printVerdicts prints the verdict of each property in the fault-free runs. It also prints the reasons for an
 // unknown verdict.
-func (n notePrinter) printVerdicts(r harness.Result) {
+func (n labeledLinePrinter) printVerdicts(r harness.Result) {
 	for _, p := range r.Properties {
 		text := string(p.Verdict)
 		if !p.Claimed {
@@ -118,7 +118,7 @@ func (n notePrinter) printVerdicts(r harness.Result) {
 }
 
 // printTimings prints how fast the target is, and how long a sweep will take.
-func (n notePrinter) printTimings(e harness.Examination) {
+func (n labeledLinePrinter) printTimings(e harness.Examination) {
 	if e.Pace == nil {
 		return
 	}
@@ -146,23 +146,23 @@ func (n notePrinter) printTimings(e harness.Examination) {
 		n.printLabeledLine("recovery", "if the relay is killed while it holds an event, the event is published %s later, including the restart", roundDurationForDisplay(e.Pace.Return))
 	}
 	if est := e.Estimate; est != nil {
-		n.printLabeledLine("sweep", "about %s: %d cells in %d trials, %d at a time; second faults add to that, and --orders 1 takes less time", formatEstimateRange(est.Least, est.Most), est.Cells, est.Trials, est.Jobs)
+		n.printLabeledLine("sweep", "about %s: %d cells in %d trials, %d at a time; second faults add to that, and --orders 1 takes less time", formatEstimatedDurationRange(est.Least, est.Most), est.Cells, est.Trials, est.Jobs)
 	}
 	for _, text := range e.Advice {
 		n.printLabeledLine("lower", "%s", text)
 	}
 }
 
-func formatEstimateRange(shortest, longest time.Duration) string {
-	from, to := formatEstimate(shortest), formatEstimate(longest)
+func formatEstimatedDurationRange(shortest, longest time.Duration) string {
+	from, to := formatEstimatedDuration(shortest), formatEstimatedDuration(longest)
 	if from == to {
 		return from
 	}
 	return from + " to " + to
 }
 
-// formatEstimate formats an estimated duration. It rounds coarsely, so that the estimate does not look exact.
-func formatEstimate(d time.Duration) string {
+// formatEstimatedDuration formats an estimated duration. It rounds coarsely, so that the estimate does not look exact.
+func formatEstimatedDuration(d time.Duration) string {
 	switch {
 	case d < 90*time.Second:
 		return fmt.Sprintf("%.0f seconds", max(5, d.Round(5*time.Second).Seconds()))

@@ -19,7 +19,7 @@ func TestDoctorSaysWhatTheVerdictWillBe(t *testing.T) {
 		true:  "ready       for a verdict, which will be fail",
 	} {
 		var b bytes.Buffer
-		notePrinter{output.Stream{Writer: &b}}.printSummary("mine.yaml", harness.Examination{
+		labeledLinePrinter{output.Stream{Writer: &b}}.printSummary("mine.yaml", harness.Examination{
 			Result: &harness.Result{Target: "mine.yaml", Verdict: properties.Pass},
 			Pace:   &diagnosis.Pace{Stranded: stranded},
 		})

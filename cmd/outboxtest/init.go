@@ -28,7 +28,7 @@ import (
 // initCommand implements the subcommand "outboxtest init".
 type initCommand struct {
 	app                                                       *cliApp
-	notePrinter                                               notePrinter
+	linePrinter                                               labeledLinePrinter
 	serverFlags                                               serverFlags
 	manifestFileName, targetName                              string
 	overwriteManifest, acceptAllProposals, skipTryingManifest bool
@@ -37,7 +37,7 @@ type initCommand struct {
 }
 
 func newInitCommand(a *cliApp) *cobra.Command {
-	c := &initCommand{app: a, notePrinter: notePrinter{a.stdout}, flagValueByManifestPart: map[propose.Part]*string{}}
+	c := &initCommand{app: a, linePrinter: labeledLinePrinter{a.stdout}, flagValueByManifestPart: map[propose.Part]*string{}}
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
 		Short: "Write a manifest for a service, and try it",
@@ -56,7 +56,7 @@ step by step, as outboxtest doctor does. docs/init.md lists what init looks for.
   outboxtest init services/orders --yes
   outboxtest init --yes --order 'POST /orders {"ref":"{{.Order}}"}' --start 'python3 app.py' --relay app`,
 		Args: withUsageInArgsError(cobra.MaximumNArgs(1)),
-		RunE: a.recordVerdict(c.run),
+		RunE: a.withVerdictRecording(c.run),
 	}
 	c.serverFlags.addToCommand(cmd)
 	set := cmd.Flags()
@@ -119,25 +119,25 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (properties.Verdict
 	if err != nil {
 		return "", exit.BadInput("%v", err)
 	}
-	if err := c.applyFlags(cmd, p); err != nil {
+	if err := c.overrideProposalWithFlags(cmd, p); err != nil {
 		return "", err
 	}
-	c.notePrinter.printLabeledLine("looked at", "%s", p.Looked())
-	if err := c.completeProposal(cmd, folder, p); err != nil {
+	c.linePrinter.printLabeledLine("looked at", "%s", p.Looked())
+	if err := c.askForOrCheckManifestParts(cmd, folder, p); err != nil {
 		return "", err
 	}
 	text, err := p.Write(c.manifestFileName)
 	if err != nil {
-		return "", attributeProblemsToFlags(err)
+		return "", addFlagNamesToManifestErrors(err)
 	}
 	if err := c.saveManifest(path, text); err != nil {
 		return "", err
 	}
 	if c.skipTryingManifest {
-		c.notePrinter.printLabeledLine("next", "outboxtest doctor %s", path)
+		c.linePrinter.printLabeledLine("next", "outboxtest doctor %s", path)
 		return properties.Pass, nil
 	}
-	return c.tryManifest(cmd, path, text)
+	return c.runDoctorOnManifest(cmd, path, text)
 }
 
 // manifestPath returns the path where init will write the manifest. It returns an error if that file exists and
@@ -174,8 +174,8 @@ func folderName(folder string) string {
 	return folder
 }
 
-// applyFlags replaces values in the proposed manifest with the values that the user gave in flags.
-func (c *initCommand) applyFlags(cmd *cobra.Command, p *propose.Proposal) error {
+// overrideProposalWithFlags replaces values in the proposed manifest with the values that the user gave in flags.
+func (c *initCommand) overrideProposalWithFlags(cmd *cobra.Command, p *propose.Proposal) error {
 	for _, part := range propose.Parts() {
 		if !cmd.Flags().Changed(string(part)) {
 			continue
@@ -196,12 +196,12 @@ func (c *initCommand) applyFlags(cmd *cobra.Command, p *propose.Proposal) error 
 	return nil
 }
 
-// completeProposal asks the user about each part of the proposed manifest. Without a terminal, or with --yes, it
+// askForOrCheckManifestParts asks the user about each part of the proposed manifest. Without a terminal, or with --yes, it
 // only checks that no part is missing and prints the proposed values.
-func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *propose.Proposal) error {
+func (c *initCommand) askForOrCheckManifestParts(cmd *cobra.Command, folder string, p *propose.Proposal) error {
 	unsupported, supported := strings.Join(p.OtherBrokers(), ", "), propose.Brokers("and")
 	if unsupported != "" {
-		c.notePrinter.printLabeledLine("broker", "%s: init does not know its clients, only those of %s", unsupported, supported)
+		c.linePrinter.printLabeledLine("broker", "%s: init does not know its clients, only those of %s", unsupported, supported)
 	}
 	setByFlag := func(part propose.Part) bool { return cmd.Flags().Changed(string(part)) }
 	if c.app.isInteractive && !c.acceptAllProposals {
@@ -222,7 +222,7 @@ func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *pro
 		// Print the topic even if none was found, as a warning: the service may publish to a topic that the
 		// harness does not read.
 		if value := p.Value(part); value != "" || part == propose.Topic && !p.Seen(part) {
-			c.notePrinter.printLabeledLine(string(part), "%s", cmp.Or(value, "-"))
+			c.linePrinter.printLabeledLine(string(part), "%s", cmp.Or(value, "-"))
 			for _, line := range p.Why(part) {
 				output.PrintLines(c.app.stdout, report.Wrap("              ", line))
 			}
@@ -231,9 +231,9 @@ func (c *initCommand) completeProposal(cmd *cobra.Command, folder string, p *pro
 	return nil
 }
 
-// attributeProblemsToFlags rewrites a manifest's validation errors, so that each error names the flag that caused
+// addFlagNamesToManifestErrors rewrites a manifest's validation errors, so that each error names the flag that caused
 // it.
-func attributeProblemsToFlags(err error) error {
+func addFlagNamesToManifestErrors(err error) error {
 	problems, ok := errors.AsType[targets.Problems](err)
 	if !ok {
 		return err
@@ -268,6 +268,6 @@ func (c *initCommand) saveManifest(path string, text []byte) error {
 	if err := whole.WriteBytes(path, text); err != nil {
 		return exit.BadInput("write the manifest: %v", err)
 	}
-	c.notePrinter.printLabeledLine("wrote", "%s", path+schemaNote)
+	c.linePrinter.printLabeledLine("wrote", "%s", path+schemaNote)
 	return nil
 }

@@ -10,19 +10,19 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// tryManifest runs doctor on the new manifest, and prints what to do next. The manifest is kept
+// runDoctorOnManifest runs doctor on the new manifest, and prints what to do next. The manifest is kept
 // even if a step fails.
-func (c *initCommand) tryManifest(cmd *cobra.Command, path string, text []byte) (properties.Verdict, error) {
+func (c *initCommand) runDoctorOnManifest(cmd *cobra.Command, path string, text []byte) (properties.Verdict, error) {
 	fmt.Fprintln(c.app.stdout)
 	doctor := doctorCommand{app: c.app, serverFlags: c.serverFlags}
 	found, err := doctor.examineTarget(cmd, path)
 	switch wrong := found.Wrong(); {
 	case wrong != nil:
-		c.notePrinter.printLabeledLine("next", "%s, and try it again: outboxtest doctor %s", adviceForFailedStep(path, text, wrong.Name), path)
+		c.linePrinter.printLabeledLine("next", "%s, and try it again: outboxtest doctor %s", adviceForFailedStep(path, text, wrong.Name), path)
 	case err != nil && cmd.Context().Err() == nil:
-		c.notePrinter.printLabeledLine("next", "%s is written; fix the error below, and try it: outboxtest doctor %s", path, path)
+		c.linePrinter.printLabeledLine("next", "%s is written; fix the error below, and try it: outboxtest doctor %s", path, path)
 	case err == nil && found.Verdict() != properties.Pass:
-		c.notePrinter.printLabeledLine("next", "the manifest works; fix the outbox, and try it again: outboxtest doctor %s", path)
+		c.linePrinter.printLabeledLine("next", "the manifest works; fix the outbox, and try it again: outboxtest doctor %s", path)
 	}
 	return found.Verdict(), err
 }

@@ -13,7 +13,7 @@ import (
 // signal, the command prints what it is still waiting for. The caller must call the returned function stop.
 func (a *cliApp) handleInterrupts(parent context.Context) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(parent)
-	a.shutdownWaitsFor.Store("the command to end")
+	a.shutdownWaitMessage.Store("the command to end")
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP stays ignored
@@ -27,7 +27,7 @@ func (a *cliApp) handleInterrupts(parent context.Context) (ctx context.Context, 
 				fmt.Fprintln(a.stderr, "outboxtest: stopping and cleaning up")
 				cancel()
 			} else {
-				fmt.Fprintf(a.stderr, "outboxtest: still waiting for %s; kill -9 %d is safe too, because a guard process cleans up\n", a.shutdownWaitsFor.Load(), os.Getpid())
+				fmt.Fprintf(a.stderr, "outboxtest: still waiting for %s; kill -9 %d is safe too, because a guard process cleans up\n", a.shutdownWaitMessage.Load(), os.Getpid())
 			}
 		}
 	})

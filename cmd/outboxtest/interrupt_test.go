@@ -134,7 +134,7 @@ func TestFurtherInterruptsSayWhatIsWaitedFor(t *testing.T) {
 		t.Error("the context goes on")
 	}
 	interrupt("still waiting for the command to end; kill -9 ")
-	a.shutdownWaitsFor.Store("the servers")
+	a.shutdownWaitMessage.Store("the servers")
 	interrupt("still waiting for the servers; kill -9 ")
 	stop()
 }

@@ -22,7 +22,7 @@ import (
 func TestMain(m *testing.M) {
 	// The scripts' command is this test binary under another name, and the
 	// harness starts it again for the roles.
-	harness.Child(builtin.Roles()...)
+	harness.Child(builtin.TargetsWithoutManifests()...)
 	commands := roleCommands()
 	commands["outboxtest"] = main
 	testscript.Main(withCommands{m, slices.Collect(maps.Keys(commands))}, commands)

@@ -35,7 +35,7 @@ PATH is the --out folder of a shard, or its --json file.`,
   outboxtest merge shard-1 shard-2
   outboxtest merge shard-* --json whole.json --out whole`,
 		Args: withUsageInArgsError(cobra.MinimumNArgs(1)),
-		RunE: a.recordVerdict(c.run),
+		RunE: a.withVerdictRecording(c.run),
 	}
 	c.outputFlags.AddCIFlags(cmd)
 	cmd.Flags().StringVar(&c.outDir, "out", "", "write the joined "+report.ResultFile+" and "+report.CoverageFile+" to `DIR` (default: do not write them)")

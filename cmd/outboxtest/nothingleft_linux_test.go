@@ -170,7 +170,7 @@ func startServers(t *testing.T) *servers {
 		}
 	})
 	// The folder of a test is closed to the server's own user.
-	s, err := stack.Start(t.Context(), stack.Options{Guard: guard, Role: role})
+	s, err := stack.Start(t.Context(), stack.Options{Guard: guard, RoleCommand: role})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,8 +32,8 @@ type replayCommand struct {
 	replayCount    int
 	targetOverride string
 	// These two fields choose the workload when the faults are written directly on the command line.
-	orderCount      int
-	recordedRunName string
+	orderCount   int
+	runFlagValue string
 }
 
 func newReplayCommand(a *cliApp) *cobra.Command {
@@ -55,7 +55,7 @@ same orders as a recorded run of outboxtest run.`,
   outboxtest replay late-commit.yaml --target my-outbox.yaml
   outboxtest replay 'kill at app.0/postgres "commit" #1 unanswered' --target save-then-send`,
 		Args: withUsageInArgsError(cobra.ExactArgs(1)),
-		RunE: a.recordVerdict(c.run),
+		RunE: a.withVerdictRecording(c.run),
 	}
 	c.serverFlags.addToCommand(cmd)
 	c.outputFlags.AddReportFlags(cmd)
@@ -63,13 +63,13 @@ same orders as a recorded run of outboxtest run.`,
 	set.IntVar(&c.replayCount, "times", 1, "run the scenario `N` times, at most 10000")
 	set.StringVar(&c.targetOverride, "target", "", "run the scenario on `TARGET`, a built-in target or the path of a manifest, instead of the target in the file")
 	set.IntVar(&c.orderCount, "orders", 3, "place `N` orders, if SCENARIO is one line")
-	set.StringVar(&c.recordedRunName, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(recordedRunNames(), ", "))
+	set.StringVar(&c.runFlagValue, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(validRunFlagValues(), ", "))
 	return cmd
 }
 
-// recordedRunNames returns the valid values of --run. Each value names a workload: stepwise, replicas, batch, or
+// validRunFlagValues returns the valid values of --run. Each value names a workload: stepwise, replicas, batch, or
 // one of the special workloads in [plan.Catalogue].
-func recordedRunNames() []string {
+func validRunFlagValues() []string {
 	names := []string{plan.RunStepwise, plan.RunReplicas, plan.RunBatch}
 	for _, row := range plan.Catalogue() {
 		if row.Workload != nil {
@@ -115,7 +115,7 @@ func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 	}
 	saved, saveErr := saveReplay(o.Out, source, replayed)
 	title := source
-	if isInlineFault(source) {
+	if isFaultTextRatherThanPath(source) {
 		title = faults.FormatFaults(sc.Faults)
 	}
 	var b bytes.Buffer
@@ -128,7 +128,7 @@ func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 
 // loadScenario returns the scenario to replay, and the target to replay it on.
 func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harness.Options) (target targets.Target, sc scenario.Scenario, err error) {
-	if isInlineFault(source) {
+	if isFaultTextRatherThanPath(source) {
 		if _, err := faults.ParseFaults(source); err != nil {
 			return target, sc, exit.BadInput("%v", err)
 		}
@@ -138,7 +138,7 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 		if target, err = findTarget(c.targetOverride); err != nil {
 			return target, sc, err
 		}
-		sc, err = harness.OneLine(target, source, c.recordedRunName, o)
+		sc, err = harness.OneLine(target, source, c.runFlagValue, o)
 		return target, sc, err
 	}
 	for _, flag := range []string{"orders", "run"} {
@@ -157,11 +157,11 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 	return target, sc, err
 }
 
-// isInlineFault reports whether source is a fault written directly on the command line, and not a file path. A
+// isFaultTextRatherThanPath reports whether source is a fault written directly on the command line, and not a file path. A
 // text counts as a fault if its first word is a fault's name. A text with spaces and no YAML extension also counts
 // as a fault, so that a misspelt fault is not mistaken for a file path. The name of an existing file never counts
 // as a fault.
-func isInlineFault(source string) bool {
+func isFaultTextRatherThanPath(source string) bool {
 	words := strings.Fields(source)
 	if len(words) == 0 {
 		return false

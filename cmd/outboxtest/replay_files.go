@@ -46,7 +46,7 @@ func saveReplay(outDir, source string, r harness.Replayed) (saved savedReplay, e
 // replayOutputPath returns the path of an output file or folder for a replay of the given scenario source.
 func replayOutputPath(outDir, source, suffix string) string {
 	name := strings.TrimSuffix(filepath.Base(source), filepath.Ext(source))
-	if isInlineFault(source) {
+	if isFaultTextRatherThanPath(source) {
 		name = "one-line"
 	}
 	return filepath.Join(outDir, "replays", name+suffix)

@@ -98,8 +98,8 @@ func (c *replayCommand) commandLine(source string) string {
 	if c.targetOverride != "" {
 		words = append(words, "--target", c.targetOverride)
 	}
-	if isInlineFault(source) {
-		words = append(words, "--run", c.recordedRunName, "--orders", strconv.Itoa(c.orderCount))
+	if isFaultTextRatherThanPath(source) {
+		words = append(words, "--run", c.runFlagValue, "--orders", strconv.Itoa(c.orderCount))
 	}
 	return report.ShellCommand(words...)
 }

@@ -24,7 +24,7 @@ func TestAReplayIsAResult(t *testing.T) {
 				{Property: "applied-once", Claimed: true, Verdict: properties.Pass},
 			},
 		}}}
-		f := replayCommand{targetOverride: "./shop.yaml", recordedRunName: "batch", orderCount: 2}
+		f := replayCommand{targetOverride: "./shop.yaml", runFlagValue: "batch", orderCount: 2}
 		r := kept.toResult("./shop.yaml", f.commandLine(what), scenario.Scenario{}, time.Second)
 		if r.Verdict != properties.Fail || r.Points != (report.Points{Total: 3, Exercised: 2}) || len(r.Properties) != 2 {
 			t.Fatalf("%+v", r)

@@ -51,7 +51,7 @@ target (outboxtest list).`,
   outboxtest run my-outbox.yaml --explore 5m
   outboxtest run polling --sweep=false --explore-trials 1000 --seed 1`,
 		Args: withUsageInArgsError(cobra.ExactArgs(1)),
-		RunE: a.recordVerdict(c.run),
+		RunE: a.withVerdictRecording(c.run),
 	}
 	c.serverFlags.addToCommand(cmd)
 	c.outputFlags.AddCIFlags(cmd)

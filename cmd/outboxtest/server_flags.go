@@ -52,10 +52,10 @@ func (f *serverFlags) harnessOptions(a *cliApp, cmd *cobra.Command) (o harness.O
 	if o.Jobs < 0 || o.Jobs == 0 && cmd.Flags().Changed("jobs") {
 		return o, exit.BadInput("--jobs %d: give a number of at least 1, or leave the flag out for as many jobs as this machine can handle", o.Jobs)
 	}
-	if err := checkServerSource("--postgres", o.Postgres, []string{serverSourceAuto, serverSourceLocal, serverSourceContainer, "embedded"}, []string{"postgres", "postgresql"}); err != nil {
+	if err := checkServerFlagValue("--postgres", o.Postgres, []string{serverSourceAuto, serverSourceLocal, serverSourceContainer, "embedded"}, []string{"postgres", "postgresql"}); err != nil {
 		return o, err
 	}
-	if err := checkBrokerSource(o.Broker); err != nil {
+	if err := checkBrokerFlagValue(o.Broker); err != nil {
 		return o, err
 	}
 	if strings.Contains(o.Postgres, "://") {
@@ -108,11 +108,11 @@ func applyImageFlags(o harness.Options) (harness.Options, error) {
 	return o, nil
 }
 
-func checkBrokerSource(value string) error {
+func checkBrokerFlagValue(value string) error {
 	kinds := brokers.Kinds()
 	kind, inContainer := strings.CutPrefix(value, serverSourceContainer+":")
 	if !inContainer {
-		return checkServerSource("--broker", value, append([]string{serverSourceAuto, serverSourceLocal, serverSourceContainer}, kinds...), brokers.Schemes())
+		return checkServerFlagValue("--broker", value, append([]string{serverSourceAuto, serverSourceLocal, serverSourceContainer}, kinds...), brokers.Schemes())
 	}
 	if !slices.Contains(kinds, kind) {
 		return exit.BadInput("--broker %s: %q is not a broker: use %s", value, kind, strings.Join(kinds, ", "))
@@ -120,9 +120,9 @@ func checkBrokerSource(value string) error {
 	return nil
 }
 
-// checkServerSource checks that a flag's value is one of the allowed words, or a URL with an allowed scheme. The
+// checkServerFlagValue checks that a flag's value is one of the allowed words, or a URL with an allowed scheme. The
 // error message never includes the URL, because a URL may contain a password.
-func checkServerSource(flag, value string, words, schemes []string) error {
+func checkServerFlagValue(flag, value string, words, schemes []string) error {
 	if slices.Contains(words, value) {
 		return nil
 	}

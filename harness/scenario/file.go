@@ -160,9 +160,9 @@ func Save(path string, s Scenario, comment ...string) error {
 // Format returns the text of the scenario's file.
 func Format(s Scenario, comment ...string) ([]byte, error) {
 	f := file{Version: Version, Target: s.Target, Pace: s.Pace, Replicas: s.Replicas, Workload: s.Workload}
-	f.Faults = formatFaults(s.Faults)
+	f.Faults = toFileFaults(s.Faults)
 	for _, segment := range s.Segments {
-		f.Segments = append(f.Segments, fileSegment{Pace: segment.Pace, Workload: segment.Workload, Faults: formatFaults(segment.Faults)})
+		f.Segments = append(f.Segments, fileSegment{Pace: segment.Pace, Workload: segment.Workload, Faults: toFileFaults(segment.Faults)})
 	}
 	body, err := yaml.MarshalWithOptions(f, yaml.UseSingleQuote(true), yaml.IndentSequence(true), yaml.OmitEmpty())
 	if err != nil {
@@ -224,14 +224,14 @@ func (ff fileFault) toFault() (f faults.Fault, err error) {
 	return f, nil
 }
 
-func formatFaults(from []faults.Fault) (list []fileFault) {
+func toFileFaults(from []faults.Fault) (list []fileFault) {
 	for _, f := range from {
-		list = append(list, formatFault(f))
+		list = append(list, toFileFault(f))
 	}
 	return list
 }
 
-func formatFault(f faults.Fault) fileFault {
+func toFileFault(f faults.Fault) fileFault {
 	ff := fileFault{Do: string(f.Do), Then: f.Then}
 	if f.At != nil {
 		ff.At = f.At.String()

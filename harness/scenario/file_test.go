@@ -163,7 +163,7 @@ func FuzzParse(f *testing.F) {
 func TestClockIsKept(t *testing.T) {
 	f := faults.Fault{Clock: 1500 * time.Microsecond, Do: faults.Kill}
 	f.On.Instance = faults.Instance{Role: "relay"}
-	if got := formatFault(f); got.At != "clock 1.5ms" || got.Do != "kill relay.0" {
+	if got := toFileFault(f); got.At != "clock 1.5ms" || got.Do != "kill relay.0" {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -27,8 +27,8 @@ const (
 	Batch Pace = "batch"
 )
 
-// maxStepAfter is the largest allowed value of [Step.After].
-const maxStepAfter = 100
+// maxRequestsBeforeSecondOrder is the largest allowed value of [Step.After].
+const maxRequestsBeforeSecondOrder = 100
 
 // Order is one order of the workload. The field Order is the order's unique name, such as o1, which is also called
 // its token.
@@ -96,10 +96,10 @@ type Scenario struct {
 
 // Orders returns the names of the placed orders and the names of the aborted orders, from all segments.
 func (s Scenario) Orders() (placed, aborted []string) {
-	return orderTokens(s.allSteps())
+	return orderNamesInSteps(s.allSteps())
 }
 
-func orderTokens(steps []Step) (placed, aborted []string) {
+func orderNamesInSteps(steps []Step) (placed, aborted []string) {
 	for _, step := range steps {
 		switch {
 		case step.Place != nil:
@@ -107,7 +107,7 @@ func orderTokens(steps []Step) (placed, aborted []string) {
 		case step.Abort != nil:
 			aborted = append(aborted, step.Abort.Order)
 		default:
-			p, a := orderTokens(step.Apart())
+			p, a := orderNamesInSteps(step.Apart())
 			placed, aborted = append(placed, p...), append(aborted, a...)
 		}
 	}
@@ -185,8 +185,8 @@ func (s Step) validateAndListOrders() ([]Order, error) {
 			orders = append(orders, part...)
 		}
 	}
-	if s.After != 0 && (s.Together == nil || s.After < 0 || s.After > maxStepAfter) {
-		return nil, fmt.Errorf("after: %d belongs to together, and is a number of requests from 1 to %d", s.After, maxStepAfter)
+	if s.After != 0 && (s.Together == nil || s.After < 0 || s.After > maxRequestsBeforeSecondOrder) {
+		return nil, fmt.Errorf("after: %d belongs to together, and is a number of requests from 1 to %d", s.After, maxRequestsBeforeSecondOrder)
 	}
 	if s.Crossed && s.Overlap == nil {
 		return nil, errors.New("crossed belongs to overlap")

@@ -29,12 +29,12 @@ const (
 // that the broker does not have the feature.
 type Descriptor struct {
 	Kind Kind
-	// Title is the product's name as it is shown to users, for example "RabbitMQ".
-	Title string
-	// Scheme is the scheme of the URL that a user passes to --broker to use a running server.
-	Scheme string
-	// ClientScheme is the scheme of the broker URL that the target's processes get.
-	ClientScheme string
+	// DisplayName is the product's name as it is shown to users, for example "RabbitMQ".
+	DisplayName string
+	// ServerURLScheme is the scheme of the URL that a user passes to --broker to use a running server.
+	ServerURLScheme string
+	// ClientURLScheme is the scheme of the broker URL that the target's processes get.
+	ClientURLScheme string
 	// DefaultPort is the broker's default port.
 	DefaultPort string
 	// DefaultImage is the container image that the harness runs by default.
@@ -42,8 +42,8 @@ type Descriptor struct {
 	// Compose describes how to recognize this broker in a Docker Compose file.
 	Compose Compose
 
-	// TopicNoun is what error messages call an entry of broker.topics, for example "a subject".
-	TopicNoun string
+	// WordForTopic is what error messages call an entry of broker.topics, for example "a subject".
+	WordForTopic string
 	// CheckTopic validates an entry of broker.topics. If the entry is invalid, the error says how to fix it.
 	CheckTopic func(name string) error
 
@@ -121,7 +121,9 @@ func Of[K ~string](kind K) Descriptor {
 func Kinds() []string { return fieldOfEachBroker(func(d Descriptor) string { return string(d.Kind) }) }
 
 // Schemes returns the schemes of the URLs that --broker accepts.
-func Schemes() []string { return fieldOfEachBroker(func(d Descriptor) string { return d.Scheme }) }
+func Schemes() []string {
+	return fieldOfEachBroker(func(d Descriptor) string { return d.ServerURLScheme })
+}
 
 func fieldOfEachBroker(field func(Descriptor) string) (values []string) {
 	for _, d := range All() {

@@ -10,7 +10,7 @@ func TestDescriptorsAreCompleteAndDistinct(t *testing.T) {
 	seen := map[string]bool{}
 	for _, d := range All() {
 		for field, value := range map[string]string{
-			"Kind": string(d.Kind), "Title": d.Title, "Scheme": d.Scheme, "ClientScheme": d.ClientScheme, "Port": d.DefaultPort, "TopicNoun": d.TopicNoun,
+			"Kind": string(d.Kind), "Title": d.DisplayName, "Scheme": d.ServerURLScheme, "ClientScheme": d.ClientURLScheme, "Port": d.DefaultPort, "TopicNoun": d.WordForTopic,
 		} {
 			if value == "" || seen[field+" "+value] {
 				t.Errorf("%s: the %s %q is empty, or another broker has it too", d.Kind, field, value)

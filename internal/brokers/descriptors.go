@@ -4,8 +4,8 @@ import "time"
 
 func natsDescriptor() Descriptor {
 	return Descriptor{
-		Kind: NATS, Title: "NATS", Scheme: "nats", ClientScheme: "nats", DefaultPort: "4222", DefaultImage: "nats:2",
-		TopicNoun: "a subject", CheckTopic: checkNATSSubject,
+		Kind: NATS, DisplayName: "NATS", ServerURLScheme: "nats", ClientURLScheme: "nats", DefaultPort: "4222", DefaultImage: "nats:2",
+		WordForTopic: "a subject", CheckTopic: checkNATSSubject,
 		HasStreams: true,
 		Compose: Compose{
 			Images: []string{"nats"}, URLSchemes: []string{"nats"}, Port: "4222", EnvNameHints: []string{"NATS"},
@@ -17,8 +17,8 @@ func natsDescriptor() Descriptor {
 
 func rabbitMQDescriptor() Descriptor {
 	return Descriptor{
-		Kind: RabbitMQ, Title: "RabbitMQ", Scheme: "amqp", ClientScheme: "amqp", DefaultPort: "5672", DefaultImage: "rabbitmq:3.13",
-		TopicNoun: "the name of an exchange", CheckTopic: CheckAMQPName,
+		Kind: RabbitMQ, DisplayName: "RabbitMQ", ServerURLScheme: "amqp", ClientURLScheme: "amqp", DefaultPort: "5672", DefaultImage: "rabbitmq:3.13",
+		WordForTopic: "the name of an exchange", CheckTopic: CheckAMQPName,
 		HasExchanges: true, HasVirtualHosts: true,
 		Compose: Compose{
 			Images: []string{"rabbitmq"}, URLSchemes: []string{"amqp", "amqps"}, Port: "5672", EnvNameHints: []string{"RABBIT", "AMQP"},
@@ -31,8 +31,8 @@ func rabbitMQDescriptor() Descriptor {
 
 func kafkaDescriptor() Descriptor {
 	return Descriptor{
-		Kind: Kafka, Title: "Kafka", Scheme: "kafka", ClientScheme: "kafka", DefaultPort: "9092", DefaultImage: "apache/kafka:4.1.1",
-		TopicNoun: "a topic", CheckTopic: checkKafkaTopic,
+		Kind: Kafka, DisplayName: "Kafka", ServerURLScheme: "kafka", ClientURLScheme: "kafka", DefaultPort: "9092", DefaultImage: "apache/kafka:4.1.1",
+		WordForTopic: "a topic", CheckTopic: checkKafkaTopic,
 		HasConsumerGroups:  true,
 		AutoCommitInterval: 5 * time.Second, // auto.commit.interval.ms
 		Compose: Compose{
@@ -43,8 +43,8 @@ func kafkaDescriptor() Descriptor {
 
 func sqsDescriptor() Descriptor {
 	return Descriptor{
-		Kind: SQS, Title: "SQS", Scheme: "sqs", ClientScheme: "http", DefaultPort: "9324",
-		TopicNoun: "a queue", CheckTopic: checkSQSQueue,
+		Kind: SQS, DisplayName: "SQS", ServerURLScheme: "sqs", ClientURLScheme: "http", DefaultPort: "9324",
+		WordForTopic: "a queue", CheckTopic: checkSQSQueue,
 		HasFIFOQueues: true, ConnectsOnDemand: true,
 		Compose: Compose{
 			Images:     []string{"elasticmq", "elasticmq-native", "localstack", "localstack-pro"},

@@ -42,7 +42,7 @@ func All() []Builtin {
 			t.Go[e.mutatedRole] = e.mutatedRoleFunc
 			// No mutant's bug needs a second relay, and a second relay could hide the bug.
 			t.Relay.Replicas = 1
-			t.Claims = slices.DeleteFunc(t.Claims, func(claim string) bool { return claim == e.droppedClaim })
+			t.Claims = slices.DeleteFunc(t.Claims, func(claim string) bool { return claim == e.propertyNotClaimed })
 		}
 		if e.brokerKinds != nil {
 			t.Broker.Kind = e.brokerKinds[0]
@@ -52,10 +52,10 @@ func All() []Builtin {
 	return all
 }
 
-// Roles returns the built-in targets with only their names and Go functions filled in. The manifests are left out,
+// TargetsWithoutManifests returns the built-in targets with only their names and Go functions filled in. The manifests are left out,
 // because a child process that runs one role does not need them. Parsing all manifests would more than double the
 // startup time of such a process.
-func Roles() []targets.Target {
+func TargetsWithoutManifests() []targets.Target {
 	var list []targets.Target
 	for _, e := range targetEntries() {
 		t := targets.Target{Go: e.reference.newRoles()}

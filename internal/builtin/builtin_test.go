@@ -83,7 +83,7 @@ func TestAll(t *testing.T) {
 
 // TestRoles: a process that plays a role finds the function that the target has.
 func TestRoles(t *testing.T) {
-	all, roles := All(), Roles()
+	all, roles := All(), TargetsWithoutManifests()
 	if len(roles) != len(all) {
 		t.Fatalf("%d targets have roles, want %d", len(roles), len(all))
 	}

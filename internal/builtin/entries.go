@@ -49,10 +49,10 @@ type targetEntry struct {
 	mutatedRoleFunc                                   targets.RoleFunc
 	// brokerKinds is the list of brokers that the target can run on. Nil means all kinds.
 	brokerKinds []string
-	// droppedClaim is a property that the reference claims, but that the mutant violates even without a fault. The
+	// propertyNotClaimed is a property that the reference claims, but that the mutant violates even without a fault. The
 	// mutant does not claim this property. Otherwise the run would stop at that violation and never reach the
 	// expected violation.
-	droppedClaim string
+	propertyNotClaimed string
 }
 
 // reference holds the two constructors of a reference outbox: one for the whole target, and one for only its
@@ -201,12 +201,12 @@ func targetEntries() []targetEntry {
 		{
 			name: "confirm-while-publishing", neutralName: "outbox-26", expectedViolation: noLostEvent,
 			description: "the relay confirms a position while it is still publishing: a crash between the two loses the event",
-			reference:   onCDC, mutatedRole: targets.RoleRelay, mutatedRoleFunc: confirmwhilepublishing.Relay, droppedClaim: positionNeverPassesDelivery,
+			reference:   onCDC, mutatedRole: targets.RoleRelay, mutatedRoleFunc: confirmwhilepublishing.Relay, propertyNotClaimed: positionNeverPassesDelivery,
 		},
 		{
 			name: "confirm-inside-transaction", neutralName: "outbox-69", expectedViolation: noLostEvent,
 			description: "the relay confirms a transaction after each of its rows: a crash between two rows loses the later rows",
-			reference:   onCDC, mutatedRole: targets.RoleRelay, mutatedRoleFunc: confirminsidetransaction.Relay, droppedClaim: positionNeverPassesDelivery,
+			reference:   onCDC, mutatedRole: targets.RoleRelay, mutatedRoleFunc: confirminsidetransaction.Relay, propertyNotClaimed: positionNeverPassesDelivery,
 		},
 		{
 			name: "slot-made-anew", neutralName: "outbox-41", expectedViolation: noLostEvent,

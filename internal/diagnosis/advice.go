@@ -14,24 +14,24 @@ import (
 func (p Pace) Advice(m targets.Manifest) (list []string) {
 	advise := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if p.Poll > time.Second {
-		advise("the relay polls every %s: lower its poll interval for the tests, to 100ms or so, because every trial waits for several polls", shortDuration(p.Poll))
+		advise("the relay polls every %s: lower its poll interval for the tests, to 100ms or so, because every trial waits for several polls", roundDuration(p.Poll))
 	}
 	for _, role := range faults.Roles() {
 		// If the harness provides the role itself, a slow start only means that the machine is busy.
 		playedByHarness := role == faults.App && len(m.App.SQL) > 0 || role == faults.Consumer && m.Consumer == nil
 		if start := p.Starts[string(role)]; start > time.Second && !playedByHarness {
-			advise("the %s takes %s to start: cells share a trial where they can (--chain), and every other cell waits for a new start%s", role, shortDuration(start), jvmAdvice(m.Process(string(role)).Start))
+			advise("the %s takes %s to start: cells share a trial where they can (--chain), and every other cell waits for a new start%s", role, roundDuration(start), jvmAdvice(m.Process(string(role)).Start))
 		}
 	}
 	deadline := m.Drain.Time()
 	if afterRestart := p.Return - p.Restart; afterRestart > deadline { // the restart does not count against the deadline
-		advise("a killed relay's event was published %s after the next relay had connected, but drain.seconds is %g: lower the lease for the tests, if there is one, or raise drain.seconds", shortDuration(afterRestart), m.Drain.Seconds)
+		advise("a killed relay's event was published %s after the next relay had connected, but drain.seconds is %g: lower the lease for the tests, if there is one, or raise drain.seconds", roundDuration(afterRestart), m.Drain.Seconds)
 	}
 	switch {
 	case p.Slowest > deadline:
-		advise("an event took %s, but drain.seconds is %g: raise it, or a late event may be reported as lost", shortDuration(p.Slowest), m.Drain.Seconds)
+		advise("an event took %s, but drain.seconds is %g: raise it, or a late event may be reported as lost", roundDuration(p.Slowest), m.Drain.Seconds)
 	case deadline > 5*time.Second && m.Pending == "" && p.Slowest > 0:
-		advise("drain.seconds is %g, and an event took %s: without a pending query, the proof of each loss takes ten times drain.seconds; add pending, or lower the leases and drain.seconds", m.Drain.Seconds, shortDuration(p.Slowest))
+		advise("drain.seconds is %g, and an event took %s: without a pending query, the proof of each loss takes ten times drain.seconds; add pending, or lower the leases and drain.seconds", m.Drain.Seconds, roundDuration(p.Slowest))
 	}
 	return list
 }

@@ -40,7 +40,7 @@ func (o *observation) checkRunning(role faults.Role, notes ...string) Step {
 	for _, name := range slices.Sorted(maps.Keys(lives)) {
 		switch life := lives[name]; {
 		case life.Ready != nil:
-			texts = append(texts, fmt.Sprintf("%s is ready after %s", name, shortDuration(life.Ready.At-life.Started.At)))
+			texts = append(texts, fmt.Sprintf("%s is ready after %s", name, roundDuration(life.Ready.At-life.Started.At)))
 		case o.hasReadyRule(role), !o.facts.HasTrialEnded && !accepted: // a process without a ready rule may still exit at once
 			return Step{State: NotTried}
 		default:
@@ -54,12 +54,12 @@ func (o *observation) hasReadyRule(role faults.Role) bool {
 	return o.manifest.Process(string(role)).Ready != targets.Ready{}
 }
 
-// checkOrder checks that the app answered the order with ok, or accepted it for a later commit.
-func (o *observation) checkOrder() Step {
+// checkOrderAccepted checks that the app answered the order with ok, or accepted it for a later commit.
+func (o *observation) checkOrderAccepted() Step {
 	if o.call == nil || o.answer == nil {
 		return Step{State: NotTried}
 	}
-	a, took, log := o.answer.Answer, shortDuration(o.answer.At-o.call.At), o.facts.logEvidence(faults.App)
+	a, took, log := o.answer.Answer, roundDuration(o.answer.At-o.call.At), o.facts.logEvidence(faults.App)
 	switch {
 	case a.Outcome == history.OK && a.Accepted:
 		return okStep(fmt.Sprintf("the app accepted %s (HTTP 202), and it was committed after %s", o.order, took))
@@ -68,9 +68,9 @@ func (o *observation) checkOrder() Step {
 	case a.Accepted:
 		return okStep(fmt.Sprintf("the app accepted %s (HTTP 202)", o.order))
 	case a.Outcome == history.Failed:
-		return o.facts.failedStepIfEnded(fmt.Sprintf("the app refused %s: %s", o.order, truncate(a.Error)), o.fixForRefusedOrder(a.Error), log...).markCertainIf(refusesEveryOrder(o.view))
+		return o.facts.failedStepIfTrialEnded(fmt.Sprintf("the app refused %s: %s", o.order, truncate(a.Error)), o.fixForRefusedOrder(a.Error), log...).markCertainIf(refusesEveryOrder(o.view))
 	}
-	return o.facts.failedStepIfEnded(fmt.Sprintf("the outcome of %s is unknown: %s", o.order, truncate(a.Error)), "read the app's log to see why it does not answer", log...)
+	return o.facts.failedStepIfTrialEnded(fmt.Sprintf("the outcome of %s is unknown: %s", o.order, truncate(a.Error)), "read the app's log to see why it does not answer", log...)
 }
 
 func (o *observation) fixForRefusedOrder(appError string) string {
@@ -98,8 +98,8 @@ func refusesEveryOrder(v *history.View) bool {
 	return refused >= minFailuresToGiveUp
 }
 
-// checkCommitted checks that the manifest's committed query returns the order.
-func (o *observation) checkCommitted() Step {
+// checkCommittedQuery checks that the manifest's committed query returns the order.
+func (o *observation) checkCommittedQuery() Step {
 	if !o.ledgers.hasCommittedQueryRun {
 		return Step{State: NotTried}
 	}
@@ -112,7 +112,7 @@ func (o *observation) checkCommitted() Step {
 	}
 	why, fix := o.whyNotCommitted()
 	evidence := append(o.ledgers.rowEvidence(o.manifest.Committed), o.traffic.evidence(faults.App, faults.Postgres)...)
-	return o.facts.failedStepIfEnded(fmt.Sprintf("the app answered ok, but committed does not show %s: %s", o.order, why), fix, evidence...).markCertainIf(o.committedBeforeAnswer())
+	return o.facts.failedStepIfTrialEnded(fmt.Sprintf("the app answered ok, but committed does not show %s: %s", o.order, why), fix, evidence...).markCertainIf(o.committedBeforeAnswer())
 }
 
 func (o *observation) whyNotCommitted() (why, fix string) {
@@ -146,8 +146,8 @@ func (o *observation) committedBeforeAnswer() bool {
 	})
 }
 
-// checkPending checks that the pending query runs.
-func (o *observation) checkPending() Step {
+// checkPendingQuery checks that the pending query runs.
+func (o *observation) checkPendingQuery() Step {
 	switch pending := o.view.LatestReading(history.LedgerPending).Pending; {
 	case pending != nil:
 		return okStep(fmt.Sprintf("the query runs, and returns %d", *pending))

@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// checkApplied checks that each consumer applied an event of the broker's log.
-func (o *observation) checkApplied() Step {
+// checkEventApplied checks that each consumer applied an event of the broker's log.
+func (o *observation) checkEventApplied() Step {
 	consumers := o.view.Trial.Consumers
 	if missing := slices.DeleteFunc(slices.Clone(consumers), o.ledgers.hasApplied); len(missing) > 0 {
 		return missingEffect{o, missing}.explain()
@@ -38,7 +38,7 @@ func (e missingEffect) wrongStep(why, fix string) Step {
 	evidence := slices.Concat(o.ledgers.effectEvidence(), backlog,
 		o.traffic.evidence(faults.Consumer, faults.Broker), o.traffic.evidence(faults.Consumer, faults.Postgres), o.facts.logEvidence(faults.Consumer))
 	what := fmt.Sprintf("no effect of %s is seen: %s", strings.Join(e.consumers, ", "), why)
-	return o.facts.failedStepIfEnded(what, fix, evidence...).markCertainIf(!o.facts.isTrialRunning && o.manifest.Consumer != nil)
+	return o.facts.failedStepIfTrialEnded(what, fix, evidence...).markCertainIf(!o.facts.isTrialRunning && o.manifest.Consumer != nil)
 }
 
 func (e missingEffect) explain() Step {
@@ -46,7 +46,7 @@ func (e missingEffect) explain() Step {
 	if o.manifest.Consumer == nil {
 		return e.wrongStep("this is the harness's own consumer, and it did not finish in time", "try again when the machine is less busy; the consumer's log says what delayed it")
 	}
-	if step, found := e.explainMismatch(); found {
+	if step, found := e.explainUnknownConsumerOrEventID(); found {
 		return step.markCertainIf(o.allEventsPublished() || !o.facts.isTrialRunning)
 	}
 	const readLog = "read the consumer's log to see what happened to the message"
@@ -74,8 +74,8 @@ func (e missingEffect) explain() Step {
 		"make the applied query return event id, consumer and the number of effects from the table that the consumer writes: "+query)
 }
 
-// explainMismatch looks for effects whose consumer is not in the manifest, or whose event id is not in the broker's log.
-func (e missingEffect) explainMismatch() (Step, bool) {
+// explainUnknownConsumerOrEventID looks for effects whose consumer is not in the manifest, or whose event id is not in the broker's log.
+func (e missingEffect) explainUnknownConsumerOrEventID() (Step, bool) {
 	l, consumers := e.observation.ledgers, e.observation.view.Trial.Consumers
 	var unknownNames []string
 	for _, effect := range l.effects {

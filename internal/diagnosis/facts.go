@@ -44,9 +44,9 @@ type Facts struct {
 	isTrialRunning bool
 }
 
-// failedStepIfEnded returns a failed step for something that is missing from the history. If the trial has not ended, the
+// failedStepIfTrialEnded returns a failed step for something that is missing from the history. If the trial has not ended, the
 // step has the state [NotTried] instead.
-func (f Facts) failedStepIfEnded(what, fix string, evidence ...string) Step {
+func (f Facts) failedStepIfTrialEnded(what, fix string, evidence ...string) Step {
 	if !f.HasTrialEnded {
 		return Step{State: NotTried}
 	}

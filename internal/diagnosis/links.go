@@ -17,7 +17,7 @@ func (o *observation) checkLinks() Step {
 		return Step{State: NotTried}
 	}
 	if unreadable := slices.DeleteFunc(o.traffic.links(), func(link string) bool { return !o.traffic.summarizeLinks(link).isUnreadable }); len(unreadable) > 0 {
-		return o.facts.failedStepIfEnded(strings.Join(unreadable, ", ")+" could not be read: no fault can be injected there", disableTLSAdvice).markCertainIf(true)
+		return o.facts.failedStepIfTrialEnded(strings.Join(unreadable, ", ")+" could not be read: no fault can be injected there", disableTLSAdvice).markCertainIf(true)
 	}
 	var used []string
 	for _, link := range o.traffic.links() {
@@ -25,31 +25,31 @@ func (o *observation) checkLinks() Step {
 		case o.traffic.summarizeLinks(link).hasTraffic && o.view.HasRole(role):
 			used = append(used, link)
 		case o.mustConnect(role, server):
-			return o.unusedProxyStep(fmt.Sprintf("nothing passed on %s: %s", link, history.InstanceOf(link)), role, server)
+			return o.failedStepForUnusedProxy(fmt.Sprintf("nothing passed on %s: %s", link, history.InstanceOf(link)), role, server)
 		}
 	}
 	for _, role := range faults.Roles() {
 		for _, server := range []faults.Server{faults.Postgres, faults.Broker} {
 			if o.mustConnect(role, server) && o.traffic.summarizeBetween(role, server).isSilent() {
-				return o.unusedProxyStep(fmt.Sprintf("nothing passed between the %s and its proxy to %s: it", role, serverName(server)), role, server)
+				return o.failedStepForUnusedProxy(fmt.Sprintf("nothing passed between the %s and its proxy to %s: it", role, serverName(server)), role, server)
 			}
 		}
 	}
 	if note := o.ledgers.bypassNote(); note != "" {
-		return o.facts.failedStepIfEnded(strings.TrimPrefix(note, "; "),
+		return o.facts.failedStepIfTrialEnded(strings.TrimPrefix(note, "; "),
 			fmt.Sprintf("find the process that uses an address of its own, and give it %s; and %s", whereToFindAddress(faults.Postgres), whereToFindAddress(faults.Broker))).markCertainIf(true)
 	}
 	// A fault-free run can pass all steps and still not have tested enough for the verdict pass.
 	if reasons := properties.Earned(o.view.Events); len(reasons) > 0 {
-		return o.facts.failedStepIfEnded(reasons[0], "fix this first: until then the target cannot earn a pass", reasons[1:]...)
+		return o.facts.failedStepIfTrialEnded(reasons[0], "fix this first: until then the target cannot earn a pass", reasons[1:]...)
 	}
 	return okStep(strings.Join(used, ", ") + ": all traffic was read")
 }
 
-// unusedProxyStep returns a failed step for a role that did not use its proxy to a server. The failure is certain if
+// failedStepForUnusedProxy returns a failed step for a role that did not use its proxy to a server. The failure is certain if
 // the trial is over. It is also certain if a relay does almost nothing and has not connected to Postgres.
-func (o *observation) unusedProxyStep(what string, role faults.Role, server faults.Server) Step {
-	return o.facts.failedStepIfEnded(what+" uses another address"+o.ledgers.bypassNote(), proxyAddressAdvice(role, server)).
+func (o *observation) failedStepForUnusedProxy(what string, role faults.Role, server faults.Server) Step {
+	return o.facts.failedStepIfTrialEnded(what+" uses another address"+o.ledgers.bypassNote(), proxyAddressAdvice(role, server)).
 		markCertainIf(!o.facts.isTrialRunning || o.facts.AreRelaysInactive && role == o.view.Publisher() && server == faults.Postgres)
 }
 

@@ -19,8 +19,8 @@ func (o *observation) checkRelay() Step {
 	return o.checkRunning(faults.Relay)
 }
 
-// checkEvent checks that the broker's log holds a message.
-func (o *observation) checkEvent() Step {
+// checkEventReachedBroker checks that the broker's log holds a message.
+func (o *observation) checkEventReachedBroker() Step {
 	n := o.ledgers.messageCount()
 	if n == 0 {
 		role := o.view.Publisher()
@@ -51,7 +51,7 @@ type missingEvent struct {
 
 func (e missingEvent) wrongStep(why, fix string) Step {
 	evidence := slices.Concat(e.observation.traffic.evidence(e.publisher, faults.Postgres), e.observation.traffic.evidence(e.publisher, faults.Broker), e.observation.facts.logEvidence(e.publisher))
-	return e.observation.facts.failedStepIfEnded("no event reached the broker's log: "+why, fix, evidence...)
+	return e.observation.facts.failedStepIfTrialEnded("no event reached the broker's log: "+why, fix, evidence...)
 }
 
 func (e missingEvent) explain() Step {
@@ -75,7 +75,7 @@ func (e missingEvent) explain() Step {
 	case e.postgresTraffic.isUnreadable || e.brokerTraffic.isUnreadable:
 		return e.wrongStep(relay+" sends traffic that the proxies cannot read", disableTLSAdvice)
 	case slices.ContainsFunc(e.brokerTraffic.errors, isSubjectsOverlapError):
-		return e.wrongStep(relay+" could not create its stream", ownStreamAdvice)
+		return e.wrongStep(relay+" could not create its stream", streamConflictAdvice)
 	case len(e.brokerTraffic.errors) > 0 && e.brokerTraffic.countByLabel[label.Publish] == 0: // checked first, because the relay may connect to Postgres only afterwards
 		return rejected
 	case !e.postgresTraffic.hasTraffic && !e.brokerTraffic.hasTraffic:
@@ -147,7 +147,7 @@ func (e missingEvent) countMissingExchangeErrors() (n int) {
 func (e missingEvent) countPollsThatFoundRows() (n int) {
 	tables := e.observation.traffic.summarizeBetween(faults.App, faults.Postgres).writtenTables
 	for _, x := range e.observation.view.Exchanges() {
-		if x.ReplyDelivered() && x.Reply.Wire.Rows != 0 && history.IsLinkBetween(x.Link, e.publisher, faults.Postgres) && slices.Contains(tables, label.Of(x.Label).Object()) {
+		if x.ReplyDelivered() && x.Reply.Wire.Rows != 0 && history.IsLinkBetween(x.Link, e.publisher, faults.Postgres) && slices.Contains(tables, label.Of(x.Label).WordsAfterVerb()) {
 			n++
 		}
 	}
@@ -170,7 +170,7 @@ func matchesSubject(patterns []string, subject string) bool {
 	})
 }
 
-const ownStreamAdvice = "your service creates its own stream, but the harness had already created one for these subjects: name your stream in the manifest, and the harness creates none: broker: {stream: ORDERS, topics: ['orders.>']}"
+const streamConflictAdvice = "your service creates its own stream, but the harness had already created one for these subjects: name your stream in the manifest, and the harness creates none: broker: {stream: ORDERS, topics: ['orders.>']}"
 
 // AdviceForStreamConflict returns the fix for a target that could not create its NATS stream, because the
 // harness's stream already has the same subjects. It returns "" if that did not happen.
@@ -178,7 +178,7 @@ func AdviceForStreamConflict(h []history.Event) string {
 	if slices.ContainsFunc(h, func(e history.Event) bool {
 		return e.Wire != nil && isSubjectsOverlapError(e.Wire.Label+": "+e.Wire.Error)
 	}) {
-		return ownStreamAdvice
+		return streamConflictAdvice
 	}
 	return ""
 }

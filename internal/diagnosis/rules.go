@@ -127,21 +127,21 @@ func jsonFields(rule, name string, text []byte, depth int) []messageField {
 	if decoder.Decode(&document) != nil || decoder.More() {
 		return nil
 	}
-	return valueFields(rule, name, document, depth)
+	return jsonValueFields(rule, name, document, depth)
 }
 
-func valueFields(rule, name string, value any, depth int) (list []messageField) {
+func jsonValueFields(rule, name string, value any, depth int) (list []messageField) {
 	if depth > maxJSONDepth {
 		return nil
 	}
 	switch v := value.(type) {
 	case map[string]any:
 		for _, key := range slices.Sorted(maps.Keys(v)) {
-			list = append(list, valueFields(rule+pathSegment(key), key, v[key], depth+1)...)
+			list = append(list, jsonValueFields(rule+pathSegment(key), key, v[key], depth+1)...)
 		}
 	case []any:
 		for i, element := range v {
-			list = append(list, valueFields(fmt.Sprintf("%s[%d]", rule, i), name, element, depth+1)...)
+			list = append(list, jsonValueFields(fmt.Sprintf("%s[%d]", rule, i), name, element, depth+1)...)
 		}
 	case json.Number:
 		return []messageField{{rule, name, v.String()}}

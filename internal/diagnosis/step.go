@@ -81,8 +81,8 @@ func (s Step) markPossibleOutboxBug() Step {
 func Steps(h []history.Event, f Facts) (steps []Step) {
 	o := observe(h, f)
 	checks := map[string]func() Step{
-		App: o.checkApp, Order: o.checkOrder, Committed: o.checkCommitted, Pending: o.checkPending, Relay: o.checkRelay,
-		Event: o.checkEvent, Understood: o.checkEventIsReadable, Applied: o.checkApplied, Links: o.checkLinks,
+		App: o.checkApp, Order: o.checkOrderAccepted, Committed: o.checkCommittedQuery, Pending: o.checkPendingQuery, Relay: o.checkRelay,
+		Event: o.checkEventReachedBroker, Understood: o.checkEventIsReadable, Applied: o.checkEventApplied, Links: o.checkLinks,
 	}
 	stopped := false
 	for _, name := range StepNames(f.Manifest) {

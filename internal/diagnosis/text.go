@@ -77,8 +77,8 @@ func truncate(text string) string {
 	return strings.ToValidUTF8(text[:maxTextBytes], "") + "..."
 }
 
-// shortDuration rounds a duration to two or three digits.
-func shortDuration(d time.Duration) time.Duration {
+// roundDuration rounds a duration to two or three digits.
+func roundDuration(d time.Duration) time.Duration {
 	switch {
 	case d >= 10*time.Second:
 		return d.Round(time.Second)

@@ -85,8 +85,8 @@ func (s *linkSummary) add(w *history.Wire) {
 	switch w.What {
 	case history.WireReply, history.WireAnswered:
 		s.hasWrite, s.hasCommit = s.hasWrite || w.Write, s.hasCommit || w.Ended == history.EndedCommit
-		if w.Write && l.Object() != "" && slices.Contains([]label.Label{label.Insert, label.Update, label.Delete, label.Merge, "copy"}, l.Verb()) {
-			s.writtenTables = appendUnique(s.writtenTables, l.Object())
+		if w.Write && l.WordsAfterVerb() != "" && slices.Contains([]label.Label{label.Insert, label.Update, label.Delete, label.Merge, "copy"}, l.Verb()) {
+			s.writtenTables = appendUnique(s.writtenTables, l.WordsAfterVerb())
 		}
 		if w.Error != "" {
 			s.errors = appendUnique(s.errors, w.Label+": "+w.Error)

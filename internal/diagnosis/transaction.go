@@ -41,11 +41,11 @@ func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 	}
 	appCommits := make([]history.Commit, len(commits))
 	for i, c := range commits {
-		if c.By.ArrivedFrom(faults.App) {
+		if c.CommittedBy.ArrivedFrom(faults.App) {
 			appCommits[i] = c.Commit
 		}
 	}
-	rowAt, row, _ := tables.OutboxRow(appCommits)
+	rowAt, row, _ := tables.FindOutboxRow(appCommits)
 	if rowAt < 0 {
 		return Transaction{State: NoOutboxRow, What: fmt.Sprintf("no outbox row was committed with %s: unless the relay reads the orders themselves, a crash loses the event", o.order)}
 	}
@@ -58,7 +58,7 @@ func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 	}
 	first, second := commits[min(orderAt, rowAt)], commits[max(orderAt, rowAt)]
 	evidence := []string{describeCommit(first), describeCommit(second)}
-	if second.By.IsCommitPrepared() {
+	if second.CommittedBy.IsCommitPrepared() {
 		return Transaction{AtomicityUnknown, both + " are in two transactions, and the later one was prepared: a run shows whether the recovery keeps them together", evidence}
 	}
 	return Transaction{TwoTransactions, both + " are in TWO transactions: a crash between them leaves one without the other. Write both in one transaction", evidence}
@@ -75,9 +75,9 @@ func (o *observation) commitsUntilPublish() []history.Transaction {
 
 func describeCommit(c history.Transaction) string {
 	who := "a connection that bypassed the proxies"
-	if c.By.Request != nil {
-		w := c.By.Request.Wire
+	if c.CommittedBy.Request != nil {
+		w := c.CommittedBy.Request.Wire
 		who = fmt.Sprintf("%s %q #%d on connection %d", w.Link, w.Label, w.N, w.Conn)
 	}
-	return fmt.Sprintf("+%s %s committed: %s", shortDuration(c.At), who, history.DescribeChanges(c.Commit))
+	return fmt.Sprintf("+%s %s committed: %s", roundDuration(c.At), who, history.DescribeChanges(c.Commit))
 }

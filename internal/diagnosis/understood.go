@@ -11,7 +11,7 @@ import (
 func (o *observation) checkEventIsReadable() Step {
 	rules, log := o.manifest.Event, o.ledgers.brokerLog
 	wrongStep := func(what, fix string) Step {
-		return o.facts.failedStepIfEnded(what, fix, messageEvidence(o.facts.StoredMessages)...).markCertainIf(o.allEventsPublished())
+		return o.facts.failedStepIfTrialEnded(what, fix, messageEvidence(o.facts.StoredMessages)...).markCertainIf(o.allEventsPublished())
 	}
 	if len(log) == 0 {
 		return wrongStep(fmt.Sprintf("the when rule, %s, excludes all %s of the log", rules.When, plural(o.ledgers.ignoredMessageCount, "message")),

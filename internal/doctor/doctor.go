@@ -84,11 +84,11 @@ type examiner struct {
 func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Options) error {
 	ok := func(step, what string) { x.addSteps(diagnosis.Step{Name: step, State: diagnosis.OK, What: what}) }
 	if err := x.target.Validate(); err != nil {
-		x.endWithSteps(diagnosis.Step{Name: diagnosis.Manifest, State: diagnosis.Wrong, What: err.Error()})
+		x.addFinalSteps(diagnosis.Step{Name: diagnosis.Manifest, State: diagnosis.Wrong, What: err.Error()})
 		return nil
 	}
 	ok(diagnosis.Manifest, "the manifest can be read, and every key is valid")
-	if err := s.UseBrokerOf(ctx, x.target); err != nil {
+	if err := s.EnsureBrokersFor(ctx, x.target); err != nil {
 		return err
 	}
 	ok(diagnosis.Servers, describeServers(s))
@@ -120,7 +120,7 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 		x.addSteps(dry.Steps...)
 		return x.measureFaultFreeRuns(ctx, r)
 	}
-	if x.endWithSteps(dry.Steps...); x.examination.Wrong() != nil && x.examination.Wrong().Outbox {
+	if x.addFinalSteps(dry.Steps...); x.examination.Wrong() != nil && x.examination.Wrong().Outbox {
 		return x.confirmViolation(ctx, r)
 	}
 	return nil
@@ -143,8 +143,8 @@ func (x *examiner) addSteps(steps ...diagnosis.Step) {
 	}
 }
 
-// endWithSteps adds the given steps to the examination, and marks all remaining steps as not tried.
-func (x *examiner) endWithSteps(steps ...diagnosis.Step) {
+// addFinalSteps adds the given steps to the examination, and marks all remaining steps as not tried.
+func (x *examiner) addFinalSteps(steps ...diagnosis.Step) {
 	x.addSteps(steps...)
 	for _, name := range diagnosis.StepNames(x.target.Manifest) {
 		x.addSteps(diagnosis.Step{Name: name, State: diagnosis.NotTried})
@@ -159,7 +159,7 @@ func (x *examiner) endIfTargetError(err error) error {
 		return err
 	}
 	f := symptom.Failure(targetErr, nil)
-	x.endWithSteps(diagnosis.Step{Name: f.Step, State: diagnosis.Wrong, What: f.What, Mend: f.Fix, Evidence: f.Evidence})
+	x.addFinalSteps(diagnosis.Step{Name: f.Step, State: diagnosis.Wrong, What: f.What, Mend: f.Fix, Evidence: f.Evidence})
 	return nil
 }
 
@@ -171,7 +171,7 @@ func describeServers(s *session.Session) string {
 		postgres = " in a container of " + image
 	} else if !st.Postgres.IsManaged() {
 		postgres = " at " + st.Postgres.Addr() + ", given by URL"
-	} else if s.Options.Stack.Postgres == "embedded" {
+	} else if s.Options.Stack.PostgresSource == "embedded" {
 		postgres = ", downloaded, started for this run"
 	}
 	if image := st.BrokerImage(); image != "" {
@@ -179,7 +179,7 @@ func describeServers(s *session.Session) string {
 	} else if !st.Broker.IsManaged() {
 		broker = " at " + st.Broker.Addr() + ", given by URL"
 	}
-	return fmt.Sprintf("PostgreSQL %s%s; %s %s%s", st.Postgres.Version(), postgres, st.Broker.Descriptor().Title, st.Broker.Version(), broker)
+	return fmt.Sprintf("PostgreSQL %s%s; %s %s%s", st.Postgres.Version(), postgres, st.Broker.Descriptor().DisplayName, st.Broker.Version(), broker)
 }
 
 // describeSchema says how the target's schema was created.

@@ -40,7 +40,7 @@ func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) 
 	} else if err != nil || ctx.Err() != nil {
 		return Examination{}, errors.Join(ctx.Err(), err)
 	}
-	facts := symptom.FinalFacts(m, seen, out.Logs)
+	facts := symptom.FactsOfFinishedTrial(m, seen, out.LogsDir)
 	for _, targetErr := range seen.Errors {
 		facts.Failures = append(facts.Failures, symptom.Failure(targetErr, out.History))
 	}

@@ -49,7 +49,7 @@ func (x *examiner) measureFaultFreeRuns(ctx context.Context, r *sweep.Run) error
 	x.examination.Result, x.examination.Pace = &result, &pace
 	if result.Verdict == properties.Pass {
 		x.examination.Estimate = estimateSweep(r.PlannedTrials(), pace, x.jobCount)
-		err = measureLease(ctx, r, &pace)
+		err = measureDelayAfterRelayKill(ctx, r, &pace)
 	}
 	x.examination.Advice = pace.Advice(x.target.Manifest)
 	return err
@@ -75,10 +75,10 @@ func estimateSweep(trials [][]plan.Cell, pace diagnosis.Pace, jobs int) *Estimat
 	return e
 }
 
-// measureLease kills the relay once, just before a publish, and measures how long the event is delayed. A
+// measureDelayAfterRelayKill kills the relay once, just before a publish, and measures how long the event is delayed. A
 // fault-free run cannot show how long a dead relay keeps its rows locked. A violation in this trial is not
 // reported, because the sweep will find it.
-func measureLease(ctx context.Context, r *sweep.Run, pace *diagnosis.Pace) error {
+func measureDelayAfterRelayKill(ctx context.Context, r *sweep.Run, pace *diagnosis.Pace) error {
 	publisher := faults.Relay
 	if r.Target.Relay.InApp {
 		publisher = faults.App

@@ -73,9 +73,9 @@ func copyTarReplacing(to *tar.Writer, from *tar.Reader, name, text string) error
 // hereDocumentPattern matches the start of a here-document, and captures the word that ends it.
 var hereDocumentPattern = regexp.MustCompile(`<<-?["']?([A-Za-z_]\w*)`)
 
-// withLabels adds a LABEL instruction after each FROM, so that all later layers inherit the labels. Labels in the
+// addLabelsToDockerfile adds a LABEL instruction after each FROM, so that all later layers inherit the labels. Labels in the
 // build options would apply only to the last layer, and the cleanup could not find the earlier layers.
-func withLabels(dockerfile string, labels map[string]string) string {
+func addLabelsToDockerfile(dockerfile string, labels map[string]string) string {
 	label := "LABEL"
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		label += fmt.Sprintf(" %q=%q", name, labels[name])

@@ -20,11 +20,11 @@ func TestWithLabels(t *testing.T) {
 		{"of Windows", "\ufeffFROM a\r\nRUN b\r\n", "\ufeffFROM a\r\nLABEL\nRUN b\r\n"},
 		{"none", "", ""},
 	} {
-		if got := withLabels(c.text, nil); got != c.want {
+		if got := addLabelsToDockerfile(c.text, nil); got != c.want {
 			t.Errorf("%s: got\n%s\nwant\n%s", c.name, got, c.want)
 		}
 	}
-	if got := withLabels("FROM a", map[string]string{"b": `"2" 3`, "a": "1"}); got != "FROM a\nLABEL \"a\"=\"1\" \"b\"=\"\\\"2\\\" 3\"" {
+	if got := addLabelsToDockerfile("FROM a", map[string]string{"b": `"2" 3`, "a": "1"}); got != "FROM a\nLABEL \"a\"=\"1\" \"b\"=\"\\\"2\\\" 3\"" {
 		t.Errorf("got %s", got)
 	}
 }

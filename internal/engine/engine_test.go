@@ -26,7 +26,7 @@ func TestWithRegistry(t *testing.T) {
 		{"registry.example.com", "localhost/shop", "localhost/shop"},
 		{"registry.example.com", "here:5000/shop", "here:5000/shop"},
 	} {
-		if got := withRegistry(test.registry, test.name); got != test.want {
+		if got := prefixWithRegistry(test.registry, test.name); got != test.want {
 			t.Errorf("%q before %q is %q, want %q", test.registry, test.name, got, test.want)
 		}
 	}
@@ -42,11 +42,11 @@ func TestStateOf(t *testing.T) {
 		{container.WaitResponse{StatusCode: 137}, "was ended by the signal: killed"},
 		{container.WaitResponse{StatusCode: 255}, "exited with status 255"},
 	} {
-		if got := stateOf(test.answer); got.String() != test.want || !got.Exited {
+		if got := exitStateOf(test.answer); got.String() != test.want || !got.Exited {
 			t.Errorf("%+v %s, want %s", test.answer, got, test.want)
 		}
 	}
-	if got := stateOf(container.WaitResponse{Error: &container.WaitExitError{Message: "lost"}}); got.Err == nil {
+	if got := exitStateOf(container.WaitResponse{Error: &container.WaitExitError{Message: "lost"}}); got.Err == nil {
 		t.Errorf("an error is lost in %+v", got)
 	}
 }

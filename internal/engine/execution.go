@@ -64,7 +64,7 @@ func (l *execution) awaitExit(end client.ContainerWaitResult, read <-chan struct
 	var state proc.State
 	select {
 	case answer := <-end.Result:
-		state = stateOf(answer)
+		state = exitStateOf(answer)
 	case err := <-end.Error:
 		state = proc.State{Exited: true, Code: -1, Err: fmt.Errorf("wait for its end: %w", err)}
 	}
@@ -86,9 +86,9 @@ func (l *execution) setState(state proc.State) {
 	l.currentState = state
 }
 
-// stateOf converts a container's exit status to a proc.State. A status above 128 is treated as death by a signal,
+// exitStateOf converts a container's exit status to a proc.State. A status above 128 is treated as death by a signal,
 // because the engine has no other way to report a signal.
-func stateOf(answer container.WaitResponse) proc.State {
+func exitStateOf(answer container.WaitResponse) proc.State {
 	const signalBase, maxSignal = 128, 64
 	code := int(answer.StatusCode)
 	switch {

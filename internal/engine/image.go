@@ -36,7 +36,7 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 		return "", fmt.Errorf("build the image of %s: %w", d.Dir, err)
 	}
 	buildLog := &bytes.Buffer{}
-	request := buildRequest{dockerfileText: withLabels(string(text), e.resourceLabels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
+	request := buildRequest{dockerfileText: addLabelsToDockerfile(string(text), e.resourceLabels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
 		Context: d.Dir, Dockerfile: d.File, Repo: e.uniqueName("image"), Tag: "built", BuildLogWriter: buildLog, BuildArgs: map[string]*string{},
 		KeepImage: true, // testcontainers must not remove the image, because Engine.Close removes it
 	}}}
@@ -66,7 +66,7 @@ func (e *Engine) ensureImage(ctx context.Context, name string) (string, error) {
 	if e.hasImageByName[name] {
 		return name, nil
 	}
-	name = withRegistry(e.options.Registry, name)
+	name = prefixWithRegistry(e.options.Registry, name)
 	if e.hasImageByName[name] {
 		return name, nil
 	}
@@ -107,9 +107,9 @@ func (e *Engine) pull(ctx context.Context, name string) error {
 	return errors.Join(response.Wait(ctx), response.Close())
 }
 
-// withRegistry adds the registry as a prefix to an image name, unless the name already has a registry. The part
+// prefixWithRegistry adds the registry as a prefix to an image name, unless the name already has a registry. The part
 // before the first slash counts as a registry if it contains a dot or a port, or is "localhost".
-func withRegistry(registry, name string) string {
+func prefixWithRegistry(registry, name string) string {
 	first, _, parts := strings.Cut(name, "/")
 	if registry == "" || parts && (strings.ContainsAny(first, ".:") || first == "localhost") {
 		return name

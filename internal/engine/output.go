@@ -23,14 +23,14 @@ type outputCollector struct {
 	stdoutLines chan proc.Line // nil unless Spec.PipeStdout is set
 	exited      chan struct{}  // closed when the container has exited
 
-	mu            sync.Mutex
-	logFile       *os.File // nil if Spec.LogPath is empty
-	headBytesLeft int64    // how many more bytes may be written directly to the file
-	halfLogBytes  int64
-	recentLines   []recentLine // the latest lines, with a total size of at most maxRecentBytes
-	recentBytes   int64        // the total size of recentLines
-	omittedBytes  int64        // the number of bytes that are neither in the file nor in recentLines
-	writeErr      error
+	mu             sync.Mutex
+	logFile        *os.File // nil if Spec.LogPath is empty
+	headBytesLeft  int64    // how many more bytes may be written directly to the file
+	maxRecentBytes int64
+	recentLines    []recentLine // the latest lines, with a total size of at most maxRecentBytes
+	recentBytes    int64        // the total size of recentLines
+	omittedBytes   int64        // the number of bytes that are neither in the file nor in recentLines
+	writeErr       error
 }
 
 // recentLine is one of the latest lines of output.
@@ -44,7 +44,7 @@ func newOutputCollector(s Spec) (*outputCollector, error) {
 	if maxSize <= 0 {
 		maxSize = proc.DefaultMaxLogBytes
 	}
-	o := &outputCollector{onLine: s.OnLine, exited: make(chan struct{}), halfLogBytes: maxSize / 2}
+	o := &outputCollector{onLine: s.OnLine, exited: make(chan struct{}), maxRecentBytes: maxSize / 2}
 	var pairs []string
 	for _, secret := range s.Secrets {
 		if secret != "" {
@@ -60,7 +60,7 @@ func newOutputCollector(s Spec) (*outputCollector, error) {
 		if o.logFile, err = os.OpenFile(s.LogPath, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
 			return nil, fmt.Errorf("open its log: %w", err)
 		}
-		o.headBytesLeft = o.halfLogBytes
+		o.headBytesLeft = o.maxRecentBytes
 	}
 	return o, nil
 }
@@ -70,13 +70,13 @@ func (o *outputCollector) writers() (stdout, stderr *proc.LineSplitter) {
 	keep := func(l proc.Line) { o.logLine(l.Text) }
 	stdout, stderr = &proc.LineSplitter{OnLine: keep}, &proc.LineSplitter{OnLine: keep}
 	if o.stdoutLines != nil {
-		stdout.OnLine = o.enqueue
+		stdout.OnLine = o.enqueueStdoutLine
 	}
 	return stdout, stderr
 }
 
-// enqueue keeps a line of standard output for ReadLine.
-func (o *outputCollector) enqueue(l proc.Line) {
+// enqueueStdoutLine keeps a line of standard output for ReadLine.
+func (o *outputCollector) enqueueStdoutLine(l proc.Line) {
 	if o.onLine != nil {
 		o.onLine(o.redactor.Replace(l.Text))
 	}
@@ -110,7 +110,7 @@ func (o *outputCollector) logLine(text string) {
 	}
 	o.recentLines = append(o.recentLines, l)
 	o.recentBytes += size
-	for len(o.recentLines) > 1 && o.recentBytes > o.halfLogBytes {
+	for len(o.recentLines) > 1 && o.recentBytes > o.maxRecentBytes {
 		first := o.recentLines[0]
 		o.recentLines = o.recentLines[1:]
 		o.recentBytes -= int64(len(first.text))

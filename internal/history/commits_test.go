@@ -27,8 +27,8 @@ func TestAttribute(t *testing.T) {
 	want := []string{"", "select v", "update outbox", "delete outbox", "commit prepared", ""}
 	for i, commit := range NewView(h).MatchCommitsToExchanges(commits) {
 		got := ""
-		if commit.By.Request != nil {
-			got = commit.By.Request.Wire.Label
+		if commit.CommittedBy.Request != nil {
+			got = commit.CommittedBy.Request.Wire.Label
 		}
 		if got != want[i] {
 			t.Errorf("the commit at %v is by %q, want %q", commits[i].At, got, want[i])

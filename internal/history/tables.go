@@ -35,13 +35,13 @@ func (t Tables) InOrdersTable(r Changed) bool { return containsWord(t.OrdersText
 // UsedByPublisher reports whether the publisher uses the row's table.
 func (t Tables) UsedByPublisher(r Changed) bool { return containsWord(t.PublisherText, r.Table) }
 
-// OutboxRow finds the new row that holds an order's event, and the index of its commit. The index is -1 if there
+// FindOutboxRow finds the new row that holds an order's event, and the index of its commit. The index is -1 if there
 // is no such row.
 //
 // OutboxRow prefers a row in a table that the publisher uses. Its second choice is a row that names an order, and
 // its third choice is a row in the order's own transaction. If the row was chosen only because it names an order,
 // isCertain is false, because an audit table may name the order too.
-func (t Tables) OutboxRow(commits []Commit) (commitIndex int, row Changed, isCertain bool) {
+func (t Tables) FindOutboxRow(commits []Commit) (commitIndex int, row Changed, isCertain bool) {
 	const withOrderRow, namesOrder, usedByPublisher = 1, 2, 4
 	commitIndex, best := -1, -1
 	for i, c := range commits {

@@ -11,8 +11,8 @@ import (
 // Transaction is a commit in the Postgres WAL, and the exchange during which it happened.
 type Transaction struct {
 	Commit
-	// By is the exchange that caused the commit. It is the zero value if the commit bypassed the proxies.
-	By Exchange
+	// CommittedBy is the exchange that caused the commit. It is the zero value if the commit bypassed the proxies.
+	CommittedBy Exchange
 }
 
 // MatchCommitsToExchanges finds, for each commit, the exchange during which it happened.
@@ -70,10 +70,10 @@ func (v *View) MatchCommitsToExchanges(commits []Commit) (list []Transaction) {
 		t, best := Transaction{Commit: c}, 0.0
 		for _, x := range candidates {
 			if share := float64(overlapping[x.roleAndLabel()]) / float64(total[x.roleAndLabel()]); share >= best {
-				t.By, best = x, share
+				t.CommittedBy, best = x, share
 			}
 		}
-		list, usedRequests[t.By.Request] = append(list, t), true
+		list, usedRequests[t.CommittedBy.Request] = append(list, t), true
 	}
 	return list
 }

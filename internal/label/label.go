@@ -71,9 +71,9 @@ func (l Label) Verb() Label {
 	return Label(verb)
 }
 
-// Object returns the words after the verb, such as "outbox" for "update outbox idle". It leaves out the idle
+// WordsAfterVerb returns the words after the verb, such as "outbox" for "update outbox idle". It leaves out the idle
 // suffix.
-func (l Label) Object() string {
+func (l Label) WordsAfterVerb() string {
 	_, object, _ := strings.Cut(string(l.WithoutIdle()), " ")
 	return object
 }
@@ -91,9 +91,9 @@ func (l Label) EndsTransaction() bool {
 	return l.WithoutIdle() == Commit || l.WithoutIdle() == Rollback
 }
 
-// IsSetup reports whether the request only sets up its connection. Such a request changes nothing on the server
+// IsConnectionSetup reports whether the request only sets up its connection. Such a request changes nothing on the server
 // that outlives the connection.
-func (l Label) IsSetup() bool {
+func (l Label) IsConnectionSetup() bool {
 	switch l {
 	case Connect, "set", "show", Listen, "unlisten", "discard", "deallocate", Pull, Begin,
 		"channel.open", "channel.close", "connection.close", "confirm.select", "tx.select", "basic.qos", BasicConsume, "basic.cancel":
@@ -102,8 +102,8 @@ func (l Label) IsSetup() bool {
 	return strings.HasPrefix(string(l), "api ")
 }
 
-// CreatesSlot reports whether the exchange creates a replication slot, by a command or by a function.
-func (l Label) CreatesSlot() bool {
+// CreatesReplicationSlot reports whether the exchange creates a replication slot, by a command or by a function.
+func (l Label) CreatesReplicationSlot() bool {
 	has := func(command string) bool { return strings.Contains(string(l), command) }
 	return has("create_replication_slot") || has("create_logical_replication_slot") || has("copy_logical_replication_slot")
 }

@@ -26,7 +26,7 @@ func TestPartsOfALabel(t *testing.T) {
 		"drop_replication_slot":   {verb: "drop_replication_slot", withoutIdle: "drop_replication_slot"},
 	} {
 		l := Of(text)
-		if got := (parts{l.Verb(), l.WithoutIdle(), l.Object(), l.IsIdle(), l.EndsTransaction(), l.IsSetup(), l.CreatesSlot()}); got != want {
+		if got := (parts{l.Verb(), l.WithoutIdle(), l.WordsAfterVerb(), l.IsIdle(), l.EndsTransaction(), l.IsConnectionSetup(), l.CreatesReplicationSlot()}); got != want {
 			t.Errorf("%q: got %+v, want %+v", text, got, want)
 		}
 	}

@@ -50,7 +50,7 @@ func checkTarget(t Target, f *problemList) {
 	checkConsumer(t, f)
 	requireNonBlank(f, "committed", t.Committed, "the query for the committed orders, such as SELECT ref, id FROM orders")
 	checkEventRules(t.Event, f)
-	checkDeadlineAndClaims(t.Manifest, f)
+	checkDeliveryDeadlineAndClaims(t.Manifest, f)
 	for _, role := range slices.Sorted(maps.Keys(t.Go)) {
 		switch {
 		case !slices.Contains([]string{RoleApp, RoleRelay, RoleConsumer}, role):
@@ -73,14 +73,14 @@ func requireNonBlank(f *problemList, key, value, what string) bool {
 	return false
 }
 
-// optionalKey holds the name of a manifest key, and whether the manifest sets that key.
-type optionalKey struct {
+// manifestKeyPresence holds the name of a manifest key, and whether the manifest sets that key.
+type manifestKeyPresence struct {
 	key   string
 	isSet bool
 }
 
 // keysThatAreSet returns the names of the keys that the manifest sets.
-func keysThatAreSet(choices []optionalKey) []string {
+func keysThatAreSet(choices []manifestKeyPresence) []string {
 	var keys []string
 	for _, c := range choices {
 		if c.isSet {
@@ -103,7 +103,7 @@ func checkEventRules(e EventRules, f *problemList) {
 	})
 }
 
-func checkDeadlineAndClaims(m Manifest, f *problemList) {
+func checkDeliveryDeadlineAndClaims(m Manifest, f *problemList) {
 	if m.Drain.Polls < 0 || m.Drain.Polls > maxDrainPolls {
 		f.add("drain.polls", "%d is out of range; write 1 to %d", m.Drain.Polls, maxDrainPolls)
 	}

@@ -57,7 +57,7 @@ func checkBroker(b Broker, f *problemList) {
 		f.add("broker.stream", "%q is not a valid stream name; write the name that your service uses, without spaces, dots, wildcards and slashes", b.Stream)
 	}
 	for i, topic := range b.Topics {
-		checkTopicOrQueueName(fmt.Sprintf("broker.topics[%d]", i), topic, broker.TopicNoun, broker.CheckTopic, f)
+		checkTopicOrQueueName(fmt.Sprintf("broker.topics[%d]", i), topic, broker.WordForTopic, broker.CheckTopic, f)
 	}
 	for i, queue := range b.Queues {
 		checkTopicOrQueueName(fmt.Sprintf("broker.queues[%d]", i), queue, "the name of a queue", brokers.CheckAMQPName, f)

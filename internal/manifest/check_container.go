@@ -18,24 +18,24 @@ var hostPattern = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
 // maxHostLength is the length of the longest DNS name, in bytes.
 const maxHostLength = 253
 
-// containerHint is the part of an error message that lists the manifest keys for choosing a role's container.
-const containerHint = "image for an existing image, dockerfile for one to build, compose for a service of a compose file"
+// containerKeysHint is the part of an error message that lists the manifest keys for choosing a role's container.
+const containerKeysHint = "image for an existing image, dockerfile for one to build, compose for a service of a compose file"
 
 // checkContainer validates a role's container keys, such as image and dockerfile. All of these keys are optional.
 func checkContainer(t Target, role string, p Process, f *problemList) {
 	c := p.Container
-	forms := keysThatAreSet([]optionalKey{{"image", c.Image != ""}, {"dockerfile", c.Dockerfile != ""}, {"compose", c.Compose != ""}})
+	forms := keysThatAreSet([]manifestKeyPresence{{"image", c.Image != ""}, {"dockerfile", c.Dockerfile != ""}, {"compose", c.Compose != ""}})
 	if len(forms) == 0 {
 		checkNoContainerKeys(role, c, f)
 		return
 	}
 	if len(forms) > 1 {
-		f.add(role, "%s are set; keep one of them: %s", strings.Join(forms, " and "), containerHint)
+		f.add(role, "%s are set; keep one of them: %s", strings.Join(forms, " and "), containerKeysHint)
 	}
 	if t.Go[role] != nil {
 		f.add(yamlfile.JoinKey(role, forms[0]), "the role is a Go function, which runs in no container; leave it out")
 	}
-	if c.Image != strings.TrimSpace(c.Image) || hasSpaceOrControl(c.Image) {
+	if c.Image != strings.TrimSpace(c.Image) || hasSpaceOrControlChar(c.Image) {
 		f.add(role+".image", "%q is not an image name; write it as for docker run: ghcr.io/me/shop:latest", c.Image)
 	}
 	switch {
@@ -53,10 +53,10 @@ func checkContainer(t Target, role string, p Process, f *problemList) {
 	if c.Port < 0 || c.Port > maxPort {
 		f.add(role+".port", "%d is not a port; write 1 to %d", c.Port, maxPort)
 	}
-	checkHosts(role+".hosts", c.Hosts, f)
+	checkContainerHostNames(role+".hosts", c.Hosts, f)
 }
 
-func checkHosts(at string, hosts map[string]string, f *problemList) {
+func checkContainerHostNames(at string, hosts map[string]string, f *problemList) {
 	servers := []string{HostPostgres, HostBroker}
 	for _, name := range slices.Sorted(maps.Keys(hosts)) {
 		key := yamlfile.JoinKey(at, name)
@@ -72,12 +72,12 @@ func checkHosts(at string, hosts map[string]string, f *problemList) {
 // checkNoContainerKeys records a problem for each container key, such as port, in a role that does not run in a
 // container.
 func checkNoContainerKeys(role string, c Container, f *problemList) {
-	for _, key := range keysThatAreSet([]optionalKey{{"context", c.Context != ""}, {"service", c.Service != ""}, {"port", c.Port != 0}, {"hosts", len(c.Hosts) > 0}}) {
+	for _, key := range keysThatAreSet([]manifestKeyPresence{{"context", c.Context != ""}, {"service", c.Service != ""}, {"port", c.Port != 0}, {"hosts", len(c.Hosts) > 0}}) {
 		hint := "leave it out"
 		if key == "port" {
 			hint = "leave it out, and have the process listen on {{.Port}}"
 		}
-		f.add(yamlfile.JoinKey(role, key), "this key needs a container, and the role has none; %s, or say which container: %s", hint, containerHint)
+		f.add(yamlfile.JoinKey(role, key), "this key needs a container, and the role has none; %s, or say which container: %s", hint, containerKeysHint)
 	}
 }
 

@@ -13,9 +13,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// maxReadySeconds is the largest allowed value of the manifest key `ready-within`, which is the time that a
+// maxReadyWithinSeconds is the largest allowed value of the manifest key `ready-within`, which is the time that a
 // service may take to start.
-const maxReadySeconds = 600
+const maxReadyWithinSeconds = 600
 
 // checkProcess checks that a role has a start command, a Go function or a container. A role may have both a
 // command and a container. A role that is a Go function must not have a command or a container.
@@ -35,7 +35,7 @@ func checkProcess(t Target, role string, p Process, f *problemList) {
 		f.add(start, "the command is empty; write the program first and then its arguments")
 	}
 	checkContainer(t, role, p, f)
-	known := processScope(p)
+	known := processTemplateScope(p)
 	for i, word := range p.Start {
 		checkTemplate(f, fmt.Sprintf("%s[%d]", start, i), word, known)
 	}
@@ -81,20 +81,20 @@ func checkInstanceFiles(at string, files map[string]string, known templateScope,
 
 func checkReadinessProbe(role string, p Process, f *problemList) {
 	key := role + ".ready"
-	forms := len(keysThatAreSet([]optionalKey{{"get", p.Ready.Get != ""}, {"port", p.Ready.Port}, {"log", p.Ready.Log != ""}}))
+	forms := len(keysThatAreSet([]manifestKeyPresence{{"get", p.Ready.Get != ""}, {"port", p.Ready.Port}, {"log", p.Ready.Log != ""}}))
 	switch {
 	case forms > 1:
-		f.add(key, "more than one kind of check is set; %s", readyHint)
+		f.add(key, "more than one kind of check is set; %s", readyKeySyntaxHint)
 	case forms == 0 && f.isKeyInFile(key) && !f.hasProblem(key):
-		f.add(key, "nothing is written here; %s", readyHint)
+		f.add(key, "nothing is written here; %s", readyKeySyntaxHint)
 	case p.Ready.Log != "":
 		if _, err := regexp.Compile(p.Ready.Log); err != nil {
 			f.add(key+".log", "%s", fieldrule.ExplainPatternError(err))
 		}
 	}
 	timeoutKey := role + ".ready-within"
-	if s := p.ReadyWithin; s < 0 || s > maxReadySeconds || math.IsNaN(s) {
-		f.add(timeoutKey, "%v is out of range; write more than 0 and at most %d seconds", s, maxReadySeconds)
+	if s := p.ReadyWithin; s < 0 || s > maxReadyWithinSeconds || math.IsNaN(s) {
+		f.add(timeoutKey, "%v is out of range; write more than 0 and at most %d seconds", s, maxReadyWithinSeconds)
 	}
 }
 
@@ -109,7 +109,7 @@ func checkBuild(commands []Command, f *problemList) {
 			rejectAddressTemplate(yamlfile.JoinKey(yamlfile.JoinKey(at, "env"), name), c.Env[name], f)
 		}
 		for j, word := range c.Run {
-			rejectAddressTemplate(f.fieldElementKey(at, "run", j), word, f)
+			rejectAddressTemplate(f.keyOfListElementInStruct(at, "run", j), word, f)
 		}
 	}
 }
@@ -134,27 +134,27 @@ func checkCommandWords(at string, words []string, known *templateScope, f *probl
 		if !f.hasProblem(at) {
 			f.add(key, "the key is missing; write the program and its arguments: [npm, ci]")
 		}
-	case strings.TrimSpace(words[0]) == "" && !f.hasProblem(f.fieldElementKey(at, "run", 0)):
-		f.add(f.fieldElementKey(at, "run", 0), "the command is empty; write the program first and then its arguments")
+	case strings.TrimSpace(words[0]) == "" && !f.hasProblem(f.keyOfListElementInStruct(at, "run", 0)):
+		f.add(f.keyOfListElementInStruct(at, "run", 0), "the command is empty; write the program first and then its arguments")
 	}
 	if known == nil {
 		return
 	}
 	for i, word := range words {
-		checkTemplate(f, f.fieldElementKey(at, "run", i), word, *known)
+		checkTemplate(f, f.keyOfListElementInStruct(at, "run", i), word, *known)
 	}
 }
 
 func checkSchema(t Target, f *problemList) {
 	s := t.Schema
 	for i, name := range s.Files {
-		requireNonBlank(f, f.fieldElementKey("schema", "files", i), name, "a SQL file's path")
+		requireNonBlank(f, f.keyOfListElementInStruct("schema", "files", i), name, "a SQL file's path")
 	}
 	if s.ByApp {
-		checkSchemaByApp(t, f)
+		checkAppCanCreateSchema(t, f)
 		return
 	}
-	known := migrationScope()
+	known := migrationTemplateScope()
 	if len(s.Run) > 0 {
 		checkCommandWords("schema", s.Run, &known, f)
 		checkEnv("schema", s.Env, &known, f)
@@ -165,9 +165,9 @@ func checkSchema(t Target, f *problemList) {
 	}
 }
 
-// checkSchemaByApp checks "schema: by app". The harness must be able to start the app, and to see when the app is
+// checkAppCanCreateSchema checks "schema: by app". The harness must be able to start the app, and to see when the app is
 // ready.
-func checkSchemaByApp(t Target, f *problemList) {
+func checkAppCanCreateSchema(t Target, f *problemList) {
 	a := t.App
 	if len(t.Schema.Files) > 0 || len(t.Schema.Run) > 0 {
 		f.add("schema", "the app creates the schema, but files or a command are set too; keep one of them")
@@ -176,6 +176,6 @@ func checkSchemaByApp(t Target, f *problemList) {
 	case len(a.SQL) > 0:
 		f.add("schema", "sql is run by the harness's own process, which makes no tables; write a list of SQL files or a migration command")
 	case len(a.Place) == 0 && a.Ready == (Ready{}) && !f.hasProblem("app"):
-		f.add("app.ready", `the key is missing, and "schema: by app" needs it to know when the tables exist; %s`, readyHint)
+		f.add("app.ready", `the key is missing, and "schema: by app" needs it to know when the tables exist; %s`, readyKeySyntaxHint)
 	}
 }

@@ -28,7 +28,7 @@ func checkPlaceOrderRequests(a App, f *problemList) {
 	if last := len(a.Place) - 1; a.Place[last].ForCustomer() {
 		f.add(f.listElementKey("app.place", last)+".once", "the last request places the order, and every order has one; put this request before it")
 	}
-	requireOrderInRequests("app.place", a.Place, saved, f)
+	requireOrderNameInRequests("app.place", a.Place, saved, f)
 	if a.Abort {
 		f.add("app.abort", "an HTTP app needs the request that makes it roll back: {http: POST /orders, body: '...'}; leave it out if there is none")
 	}
@@ -41,12 +41,12 @@ func checkPlaceOrderRequests(a App, f *problemList) {
 			f.add(f.listElementKey("app.abort", i)+".once", "once belongs in place, whose once-per-customer requests also run before an abort; leave it out here")
 		}
 	}
-	requireOrderInRequests("app.abort", a.AbortBy, saved, f)
+	requireOrderNameInRequests("app.abort", a.AbortBy, saved, f)
 }
 
-// requireOrderInRequests checks that at least one HTTP request sends the order's name to the service. Without that
+// requireOrderNameInRequests checks that at least one HTTP request sends the order's name to the service. Without that
 // name, the harness cannot find the order's row in the database.
-func requireOrderInRequests(key string, requests []Request, saved []string, f *problemList) {
+func requireOrderNameInRequests(key string, requests []Request, saved []string, f *problemList) {
 	if f.hasProblem(key) {
 		return
 	}
@@ -67,9 +67,9 @@ func checkRequests(list string, requests []Request, savedBefore []string, f *pro
 	saved = slices.Clone(savedBefore)
 	for i, r := range requests {
 		at := f.listElementKey(list, i)
-		known := requestScope(saved)
+		known := requestTemplateScope(saved)
 		if r.ForCustomer() {
-			known = requestScope(savedPerCustomer)
+			known = requestTemplateScope(savedPerCustomer)
 		}
 		checkRequest(at, r, known, f)
 		for _, name := range slices.Sorted(maps.Keys(r.Save)) {
@@ -132,7 +132,7 @@ func checkRequestLine(key, line string, known templateScope, f *problemList) {
 	case strings.Contains(path, "://"):
 		f.add(key, "the harness knows where the app listens; leave out the host: %s /orders", method)
 	default:
-		if out, ok := checkTemplate(f, key, path, known); ok && (!strings.HasPrefix(path, "{{") && !strings.HasPrefix(out, "/") || hasSpaceOrControl(out)) {
+		if out, ok := checkTemplate(f, key, path, known); ok && (!strings.HasPrefix(path, "{{") && !strings.HasPrefix(out, "/") || hasSpaceOrControlChar(out)) {
 			f.add(key, `%s is not a path; begin it with "/", and write %%20 for a space`, fieldrule.QuoteTruncated(path))
 		}
 	}

@@ -10,7 +10,7 @@ const orderPlacementHint = "stdio if the app's own process takes orders on its s
 
 func checkApp(t Target, f *problemList) {
 	a := t.App
-	drivers := keysThatAreSet([]optionalKey{{"stdio", a.Stdio}, {"place", len(a.Place) > 0}, {"sql", len(a.SQL) > 0}})
+	drivers := keysThatAreSet([]manifestKeyPresence{{"stdio", a.Stdio}, {"place", len(a.Place) > 0}, {"sql", len(a.SQL) > 0}})
 	switch {
 	case len(drivers) == 0 && f.hasProblem("app"):
 	case len(drivers) == 0:
@@ -35,7 +35,7 @@ func checkSQL(t Target, f *problemList) {
 	for i, statement := range a.SQL {
 		key := fmt.Sprintf("app.sql[%d]", i)
 		if requireNonBlank(f, key, statement, "a statement") {
-			checkTemplate(f, key, statement, sqlStatementScope())
+			checkTemplate(f, key, statement, sqlStatementTemplateScope())
 		}
 	}
 	if len(a.Start) > 0 || a.Dir != "" || len(a.Env) > 0 || t.Go[RoleApp] != nil {

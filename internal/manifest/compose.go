@@ -12,16 +12,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
-// resolveCompose fills each role that names a compose service with the settings of that service.
-func resolveCompose(t *Target, f *problemList) {
-	resolveComposeRole(t, RoleApp, &t.App.Process, f)
+// fillRolesFromComposeFiles fills each role that names a compose service with the settings of that service.
+func fillRolesFromComposeFiles(t *Target, f *problemList) {
+	fillRoleFromComposeFile(t, RoleApp, &t.App.Process, f)
 	if t.Consumer != nil {
-		resolveComposeRole(t, RoleConsumer, &t.Consumer.Process, f)
+		fillRoleFromComposeFile(t, RoleConsumer, &t.Consumer.Process, f)
 	}
-	resolveComposeRole(t, RoleRelay, &t.Relay.Process, f)
+	fillRoleFromComposeFile(t, RoleRelay, &t.Relay.Process, f)
 }
 
-func resolveComposeRole(t *Target, role string, p *Process, f *problemList) {
+func fillRoleFromComposeFile(t *Target, role string, p *Process, f *problemList) {
 	if p.Compose == "" || f.hasProblem(role) {
 		return
 	}
@@ -38,7 +38,7 @@ func resolveComposeRole(t *Target, role string, p *Process, f *problemList) {
 		f.add(key, "%s cannot be read: %s", p.Compose, strings.Join(strings.Fields(err.Error()), " "))
 		return
 	}
-	s, ok := file.Service(p.Service, t.Broker.Kind, keysThatAreSet([]optionalKey{{"command", p.Start != nil}, {"working_dir", p.Dir != ""}})...)
+	s, ok := file.Service(p.Service, t.Broker.Kind, keysThatAreSet([]manifestKeyPresence{{"command", p.Start != nil}, {"working_dir", p.Dir != ""}})...)
 	if !ok {
 		f.add(role+".service", "%s has no service %q; %s", p.Compose, p.Service, yamlfile.SuggestName(p.Service, file.ServiceNames()))
 		return
@@ -54,15 +54,15 @@ func resolveComposeRole(t *Target, role string, p *Process, f *problemList) {
 	if len(s.UnsupportedKeys) > 0 {
 		f.add(role+".service", "the harness does not understand %s in the %s; leave it out there, or describe the container here, with image or dockerfile", strings.Join(s.UnsupportedKeys, " and "), name)
 	}
-	p.fillFromService(s)
+	p.fillFromComposeService(s)
 	if !f.hasProblem(role) {
 		checkProcess(*t, role, *p, f) // the values from the compose file can be invalid too
 	}
 }
 
-// fillFromService copies the settings of a compose service into the process. Settings in the manifest take
+// fillFromComposeService copies the settings of a compose service into the process. Settings in the manifest take
 // precedence over those in the compose file.
-func (p *Process) fillFromService(s compose.Service) {
+func (p *Process) fillFromComposeService(s compose.Service) {
 	p.Compose, p.Service = "", ""
 	p.Image, p.Context, p.Dockerfile, p.Arguments = s.Image, s.Context, s.Dockerfile, s.BuildArgs
 	p.Entrypoint, p.User, p.Aliases, p.Mounts = s.Entrypoint, s.User, s.ServerByHostName, s.Mounts

@@ -110,7 +110,7 @@ func TestManualIsWhole(t *testing.T) {
 			t.Errorf("the manual does not name %s", name)
 		}
 	}
-	for _, name := range slices.Concat(requestScope([]string{"NAME"}).allowedNames, processScope(Process{Files: map[string]string{"a": ""}}).allowedNames) {
+	for _, name := range slices.Concat(requestTemplateScope([]string{"NAME"}).allowedNames, processTemplateScope(Process{Files: map[string]string{"a": ""}}).allowedNames) {
 		if !strings.Contains(page, "`{{"+name+"}}`") {
 			t.Errorf("the manual does not name {{%s}}", name)
 		}

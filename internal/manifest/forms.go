@@ -12,7 +12,7 @@ const (
 	readyPortShorthand   = "port"
 )
 
-const readyHint = `write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`
+const readyKeySyntaxHint = `write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`
 
 // shorthandFormOf returns the shorthand that a manifest may use for a struct, such as a list or a single word
 // instead of a mapping.
@@ -39,10 +39,10 @@ func shorthandFormOf(pointer any) (form yamlfile.ShorthandForm) {
 			return true
 		}
 	case *Ready:
-		form.Hint = readyHint
+		form.Hint = readyKeySyntaxHint
 		form.SetFromWord = func(word string) bool {
 			v.Port = word == readyPortShorthand
-			if strings.HasPrefix(word, "GET /") && !hasSpaceOrControl(word[len("GET "):]) {
+			if strings.HasPrefix(word, "GET /") && !hasSpaceOrControlChar(word[len("GET "):]) {
 				v.Get = word[len("GET "):]
 			}
 			return v.Port || v.Get != ""

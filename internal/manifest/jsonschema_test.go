@@ -213,6 +213,6 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 	case "port":
 		value["minimum"], value["maximum"] = 1, maxPort
 	case "ready-within":
-		value["minimum"], value["maximum"] = 0, maxReadySeconds
+		value["minimum"], value["maximum"] = 0, maxReadyWithinSeconds
 	}
 }

@@ -61,7 +61,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 		checkTarget(t, f)
 		t.SchemaSQL = readSchemaFiles(t.Schema.Files, dir, f)
 		checkFoldersExist(t, dir, f)
-		resolveCompose(&t, f)
+		fillRolesFromComposeFiles(&t, f)
 		checkDockerfilesExist(t, dir, f)
 	}
 	if err := f.asError(); err != nil {
@@ -73,7 +73,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 func readSchemaFiles(names []string, dir fs.FS, f *problemList) []string {
 	var texts []string
 	for i, name := range names {
-		key := f.fieldElementKey("schema", "files", i)
+		key := f.keyOfListElementInStruct("schema", "files", i)
 		if f.hasProblem(key) {
 			continue
 		}

@@ -95,10 +95,10 @@ func (f *problemList) listElementKey(list string, i int) string {
 	return element
 }
 
-// fieldElementKey returns the key of the i-th element in a struct's list field, such as schema.files[0]. A
+// keyOfListElementInStruct returns the key of the i-th element in a struct's list field, such as schema.files[0]. A
 // manifest may write only the list, as shorthand for the whole struct. The result then has no field name, as in
 // schema[0].
-func (f *problemList) fieldElementKey(key, list string, i int) string {
+func (f *problemList) keyOfListElementInStruct(key, list string, i int) string {
 	if f.isKeyInFile(key + "." + list) {
 		return fmt.Sprintf("%s.%s[%d]", key, list, i)
 	}

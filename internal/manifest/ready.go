@@ -18,20 +18,20 @@ type Ready struct {
 	Log string `yaml:"log"`
 }
 
-// defaultReadySeconds is the default value of the manifest key `ready-within`. It is long enough for a JVM to
+// defaultReadyWithinSeconds is the default value of the manifest key `ready-within`. It is long enough for a JVM to
 // start on a busy machine.
-const defaultReadySeconds = 30
+const defaultReadyWithinSeconds = 30
 
 // StartBudget returns how long an instance may take to become ready. The manifest key `ready-within` sets this
 // time, and the default is 30 seconds.
 func (p Process) StartBudget() time.Duration {
 	if p.ReadyWithin == 0 {
-		return defaultReadySeconds * time.Second
+		return defaultReadyWithinSeconds * time.Second
 	}
 	return time.Duration(p.ReadyWithin * float64(time.Second))
 }
 
-// hasSpaceOrControl reports whether a text contains white space or control characters.
-func hasSpaceOrControl(text string) bool {
+// hasSpaceOrControlChar reports whether a text contains white space or control characters.
+func hasSpaceOrControlChar(text string) bool {
 	return strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r == 0x7f })
 }

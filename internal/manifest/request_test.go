@@ -82,7 +82,7 @@ save.b: "body:token": "token" does not begin with $; write $ and then .name, [0]
 func TestNamesAreThere(t *testing.T) {
 	a := Addresses{Saved: map[string]string{"one": "x"}}
 	files := Process{Files: map[string]string{"a": ""}}
-	for _, n := range []templateScope{migrationScope(), processScope(Process{}), processScope(files), sqlStatementScope(), requestScope([]string{"one"})} {
+	for _, n := range []templateScope{migrationTemplateScope(), processTemplateScope(Process{}), processTemplateScope(files), sqlStatementTemplateScope(), requestTemplateScope([]string{"one"})} {
 		for _, name := range n.allowedNames {
 			if _, err := Expand("{{"+name+"}}", a); err != nil {
 				t.Error(err)

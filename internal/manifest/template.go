@@ -55,9 +55,9 @@ type templateScope struct {
 	allowedNames []string
 }
 
-// migrationScope returns the names that the templates of a migration command may use. A migration command can only
+// migrationTemplateScope returns the names that the templates of a migration command may use. A migration command can only
 // use the address of the template database.
-func migrationScope() templateScope {
+func migrationTemplateScope() templateScope {
 	return newTemplateScope(struct{ Postgres PostgresAddress }{}, nil)
 }
 
@@ -68,9 +68,9 @@ type commonTemplateFields struct {
 	Topic, Stream, Instance, Index string
 }
 
-// processScope returns the names that the templates in a role's command, environment and files may use. The
+// processTemplateScope returns the names that the templates in a role's command, environment and files may use. The
 // order's fields are not included, because no order exists when a process starts.
-func processScope(p Process) templateScope {
+func processTemplateScope(p Process) templateScope {
 	type process struct {
 		commonTemplateFields
 		Port string
@@ -87,28 +87,28 @@ func processScope(p Process) templateScope {
 // orderTemplateFields holds the fields that the templates in an order's SQL statements and HTTP requests can use.
 type orderTemplateFields struct{ Order, Customer, UUID, CustomerUUID string }
 
-// sqlStatementScope returns the names that the templates in an order's SQL statements may use.
-func sqlStatementScope() templateScope {
+// sqlStatementTemplateScope returns the names that the templates in an order's SQL statements may use.
+func sqlStatementTemplateScope() templateScope {
 	return newTemplateScope(struct {
 		commonTemplateFields
 		orderTemplateFields
 	}{}, nil)
 }
 
-// requestScope returns the names that the templates in an order's HTTP request may use. The argument saved lists
+// requestTemplateScope returns the names that the templates in an order's HTTP request may use. The argument saved lists
 // the names of the values that earlier requests saved from their responses.
-func requestScope(saved []string) templateScope {
+func requestTemplateScope(saved []string) templateScope {
 	type request struct {
 		commonTemplateFields
 		Port string
 		orderTemplateFields
 		Saved map[string]string
 	}
-	return newTemplateScope(request{Saved: sampleSavedValues(saved)}, saved)
+	return newTemplateScope(request{Saved: placeholdersForSavedNames(saved)}, saved)
 }
 
-// sampleSavedValues returns a placeholder value for each name that a template can use as {{.Saved.NAME}}.
-func sampleSavedValues(saved []string) map[string]string {
+// placeholdersForSavedNames returns a placeholder value for each name that a template can use as {{.Saved.NAME}}.
+func placeholdersForSavedNames(saved []string) map[string]string {
 	sample := map[string]string{}
 	for _, name := range saved {
 		sample[name] = "x"
@@ -144,7 +144,7 @@ func newTemplateScope(sample any, saved []string) templateScope {
 // are compared.
 func templateDependsOn(text string, saved []string, vary func(a *Addresses, word string)) bool {
 	expanded := func(word string) string {
-		a := Addresses{Saved: sampleSavedValues(saved)}
+		a := Addresses{Saved: placeholdersForSavedNames(saved)}
 		vary(&a, word)
 		out, _ := Expand(text, a) // an invalid template gives "" for both values, so it counts as not using the fields
 		return out

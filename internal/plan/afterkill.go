@@ -22,7 +22,7 @@ func ListenRaceCells(rec Recording) []Cell {
 	if !fired || len(s.Faults) != 1 || s.Faults[0].Do != faults.Kill || !on.Is(faults.Relay) || s.Replicas > 1 {
 		return nil
 	}
-	read, listen := readBeforeListen(rec.History, on.To(faults.Postgres), firedAt)
+	read, listen := findReadAndListenPoints(rec.History, on.To(faults.Postgres), firedAt)
 	commit := run.traffic.NextCommit(firedAt, "")
 	// If the commit has different occurrence numbers before and after its reply, an earlier order sent a request
 	// with the same label and number. The hold would then delay the wrong request.
@@ -30,12 +30,12 @@ func ListenRaceCells(rec Recording) []Cell {
 		return nil
 	}
 	s.Faults = slices.Insert(commit.HoldsToCommitBetween(read, listen), 1, s.Faults[0])
-	return []Cell{{RunName: run.nameAfterFirstFault(), Fault: s.Faults[2], Scenario: s, Rank: rankLateCommit}}
+	return []Cell{{RunName: run.nameIncludingFirstFault(), Fault: s.Faults[2], Scenario: s, Rank: rankLateCommit}}
 }
 
-// readBeforeListen returns the points of a restarted relay's first read and of the LISTEN after that read. The
+// findReadAndListenPoints returns the points of a restarted relay's first read and of the LISTEN after that read. The
 // first point has the label that the read would have if it found no rows.
-func readBeforeListen(h []history.Event, link faults.Link, killedAt int) (read, listen *faults.Point) {
+func findReadAndListenPoints(h []history.Event, link faults.Link, killedAt int) (read, listen *faults.Point) {
 	var idleRead label.Label
 	idleReplies := map[label.Label]int{}
 	for i, e := range h {
@@ -52,7 +52,7 @@ func readBeforeListen(h []history.Event, link faults.Link, killedAt int) (read, 
 		case l == label.Listen:
 			return &faults.Point{Link: link, Label: string(idleRead), N: idleReplies[idleRead] + 1, Moment: faults.After},
 				&faults.Point{Link: link, Label: w.Label, N: w.N, Moment: faults.Before}
-		case idleRead == "" && l.Verb() == label.Select && l.Object() != "":
+		case idleRead == "" && l.Verb() == label.Select && l.WordsAfterVerb() != "":
 			idleRead = l.WithoutIdle().WithIdle()
 		}
 	}
@@ -88,13 +88,13 @@ func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 	if len(list) != 1 || list[0].Do != faults.Kill || list[0].Instance().Is(faults.Consumer) {
 		return nil
 	}
-	first, duplicate := firstDuplicate(rec.History)
+	first, duplicate := firstDuplicateDeliveryIndexes(rec.History)
 	instanceAt := func(index int) string { return history.InstanceOf(rec.History[index].Wire.Link) }
 	if duplicate < 0 || !concurrent && instanceAt(first) == instanceAt(duplicate) {
 		return nil
 	}
 	all := traffic.Read(rec.History).Completed
-	check, effect := checkBeforeEffect(all, instanceAt(first), first)
+	check, effect := findDuplicateCheckAndEffect(all, instanceAt(first), first)
 	if effect == nil {
 		return nil
 	}
@@ -108,8 +108,8 @@ func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 	return []Cell{rec.Run.cellWithFaults(list[0], traffic.Hold(effect.Point(faults.Before, true), until))}
 }
 
-// firstDuplicate returns the indexes of the first two deliveries of one event to one consumer, or -1 for both.
-func firstDuplicate(h []history.Event) (first, duplicate int) {
+// firstDuplicateDeliveryIndexes returns the indexes of the first two deliveries of one event to one consumer, or -1 for both.
+func firstDuplicateDeliveryIndexes(h []history.Event) (first, duplicate int) {
 	type delivery struct{ event, consumer string }
 	seen := map[delivery]int{}
 	for i, e := range h {
@@ -126,15 +126,15 @@ func firstDuplicate(h []history.Event) (first, duplicate int) {
 	return -1, -1
 }
 
-// checkBeforeEffect returns an instance's first write after a delivery, and its last read before
+// findDuplicateCheckAndEffect returns an instance's first write after a delivery, and its last read before
 // that write. Both are nil if the instance writes without a read.
-func checkBeforeEffect(all traffic.List, instance string, delivery int) (check, effect *traffic.Exchange) {
+func findDuplicateCheckAndEffect(all traffic.List, instance string, delivery int) (check, effect *traffic.Exchange) {
 	for _, e := range all {
 		switch {
 		case e.SentIndex < delivery || e.Link.Instance.String() != instance || e.Link.Server != faults.Postgres:
-		case e.HasEffect() && (check == nil || e.IsLabeledByReply):
+		case e.HasVisibleEffect() && (check == nil || e.LabelDependsOnReply):
 			return nil, nil
-		case e.HasEffect():
+		case e.HasVisibleEffect():
 			return check, &e
 		case e.Label.Verb() == label.Select && e.Label != label.Select:
 			check = &e

@@ -71,7 +71,7 @@ func newAnchorLocator(run *parsedRun, o Options) *anchorLocator {
 func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 	switch a {
 	case FirstPublish:
-		return l.firstPublishSites(func(e traffic.Exchange) bool { return !e.IsLabeledByReply })
+		return l.firstPublishSites(func(e traffic.Exchange) bool { return !e.LabelDependsOnReply })
 	case FirstAckedPublish:
 		return l.firstPublishSites(func(e traffic.Exchange) bool { return e.Shape == traffic.TwoWay })
 	case FirstEffect:
@@ -108,7 +108,7 @@ func (l *anchorLocator) isPublish(e traffic.Exchange) bool {
 
 // carriesEvent reports whether the request or the reply contains an event.
 func (l *anchorLocator) carriesEvent(e traffic.Exchange) bool {
-	return len(l.run.traffic.Wire(e.SentIndex).Carried())+len(l.run.traffic.Wire(e.DoneIndex).Carried()) > 0
+	return len(l.run.traffic.WireEventAt(e.SentIndex).Carried())+len(l.run.traffic.WireEventAt(e.DoneIndex).Carried()) > 0
 }
 
 func (l *anchorLocator) firstPublishSites(match func(traffic.Exchange) bool) []anchorSite {
@@ -125,7 +125,7 @@ func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 		case !e.Link.Is(faults.Consumer):
 		case e.Label == label.Deliver:
 			delivered = true
-		case !delivered || e.Link.Server != faults.Postgres || !e.HasEffect() || e.InTx:
+		case !delivered || e.Link.Server != faults.Postgres || !e.HasVisibleEffect() || e.InTx:
 		case len(sites) == 0:
 			sites, firstConn = append(sites, siteBefore(e)), e.Conn
 		case e.Link == sites[0].link && e.Conn != firstConn:
@@ -139,7 +139,7 @@ func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 // after a delivery. It returns only one site for each kind of commit.
 func (l *anchorLocator) claimCommitSites() []anchorSite {
 	all := l.run.exchanges
-	starts, seen := l.workStartsByRole(all), map[traffic.Series]bool{}
+	starts, seen := l.workStartIndexByRole(all), map[traffic.Series]bool{}
 	firstPublish := slices.IndexFunc(all, func(e traffic.Exchange) bool { return e.Label == label.Publish })
 	delivery, consumes := starts[faults.Consumer]
 	var ofPublisher, ofConsumer []anchorSite
@@ -181,7 +181,7 @@ func (l *anchorLocator) eventInProgressSites() (sites []anchorSite) {
 		case !e.Link.Is(faults.Consumer):
 		case l.carriesEvent(e):
 			delivered = true
-		case delivered && e.Link.Server == faults.Postgres && e.HasEffect() && len(writes) < maxCalls && !slices.Contains(writes, e.Label):
+		case delivered && e.Link.Server == faults.Postgres && e.HasVisibleEffect() && len(writes) < maxCalls && !slices.Contains(writes, e.Label):
 			writes = append(writes, e.Label)
 			sites = append(sites, l.siteOnAnyReplica(e, e.Moments()[0]))
 		}
@@ -192,7 +192,7 @@ func (l *anchorLocator) eventInProgressSites() (sites []anchorSite) {
 // eachCallSites returns a site for the first exchange of each kind. For the first order it also includes the
 // second Postgres request of each kind, because claiming a row and marking it may have the same label.
 func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
-	starts, steps := l.workStartsByRole(l.exchangesBySendTime), l.run.steps
+	starts, steps := l.workStartIndexByRole(l.exchangesBySendTime), l.run.steps
 	ofLink, ofSeries := map[traffic.Series]int{}, map[traffic.Series]int{}
 	for _, e := range l.exchangesBySendTime {
 		worksOnOrder, maxOfSeries := l.carriesEvent(e) || e.Label == label.Ack && e.Shape == traffic.TwoWay, 1
@@ -203,7 +203,7 @@ func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
 			}
 		}
 		link := traffic.Series{Role: e.Role(), Server: e.Link.Server}
-		if worksOnOrder && ofLink[link] < l.maxCallsOf(e.Role()) && ofSeries[e.Series()] < maxOfSeries {
+		if worksOnOrder && ofLink[link] < l.maxFaultPointsPerLink(e.Role()) && ofSeries[e.Series()] < maxOfSeries {
 			ofLink[link]++
 			ofSeries[e.Series()]++
 			sites = append(sites, l.siteOnAnyReplica(e, e.ProcessedMoment()))
@@ -212,10 +212,10 @@ func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
 	return sites
 }
 
-// maxCallsOf returns how many points [EachCall] may have on one link of the role.
-func (l *anchorLocator) maxCallsOf(role faults.Role) int {
+// maxFaultPointsPerLink returns how many points [EachCall] may have on one link of the role.
+func (l *anchorLocator) maxFaultPointsPerLink(role faults.Role) int {
 	switch {
-	case role == faults.App && l.options.HarnessPlaysApp:
+	case role == faults.App && l.options.HarnessWritesOrders:
 		return 0
 	case l.options.PointFilter != "": // the user may name any call
 		return len(l.exchangesBySendTime)
@@ -225,13 +225,13 @@ func (l *anchorLocator) maxCallsOf(role faults.Role) int {
 	return maxCalls
 }
 
-// workStartsByRole returns, for each role, the history index at which the role begins to work on the first order.
+// workStartIndexByRole returns, for each role, the history index at which the role begins to work on the first order.
 // The app begins when the harness places the order. A consumer begins at the delivery. A relay begins with its
 // last two Postgres requests before it publishes, because these may be a claim and its commit.
-func (l *anchorLocator) workStartsByRole(exchanges traffic.List) map[faults.Role]int {
+func (l *anchorLocator) workStartIndexByRole(exchanges traffic.List) map[faults.Role]int {
 	firstCall := -1
 	if calls := l.run.traffic.View.Calls; len(calls) > 0 {
-		firstCall = l.run.traffic.Index(calls[0])
+		firstCall = l.run.traffic.HistoryIndexOf(calls[0])
 	}
 	starts := map[faults.Role]int{faults.App: firstCall}
 	relayCalls := []int{firstCall, firstCall}
@@ -249,10 +249,10 @@ func (l *anchorLocator) workStartsByRole(exchanges traffic.List) map[faults.Role
 	return starts
 }
 
-// idlePoint returns the point at which the second order commits. Relays and consumers are idle at that moment. The
+// pointWhileLinkIsIdle returns the point at which the second order commits. Relays and consumers are idle at that moment. The
 // result is nil if no order commits, or if the link keeps no connection open while idle.
-func (l *anchorLocator) idlePoint(link faults.Link) *faults.Point {
-	commit, later := l.run.secondCommit(), 0
+func (l *anchorLocator) pointWhileLinkIsIdle(link faults.Link) *faults.Point {
+	commit, later := l.run.commitOfSecondStep(), 0
 	if commit == nil { // the recorded run has only one order, so assume that a second order commits in the same way
 		commit, later = l.run.traffic.NextCommit(0, ""), 1
 	}

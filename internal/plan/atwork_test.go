@@ -32,9 +32,9 @@ func TestCellsAtWork(t *testing.T) {
 		},
 		RunBatch: {`stop at relay.0/broker "publish" #1 before`, `stop at relay.0/broker "publish" #1 unanswered`},
 	}
-	for _, run := range Runs(TargetShape{Orders: 1, CanAbort: true, CanRunTwoApps: true}) {
+	for _, run := range Runs(TargetShape{Orders: 1, CanRollBackOrders: true, CanRunTwoApps: true}) {
 		var got []string
-		for _, c := range cellsOfRows(Recording{run, h.recording().History}, Options{HarnessPlaysApp: true, LeaseByRole: map[string]time.Duration{"relay": 5 * time.Second}}, broadRows...) {
+		for _, c := range cellsOfRows(Recording{run, h.recording().History}, Options{HarnessWritesOrders: true, LeaseByRole: map[string]time.Duration{"relay": 5 * time.Second}}, broadRows...) {
 			got = append(got, c.Fault.String())
 			if placed, _ := c.Scenario.Orders(); len(placed) != 3 || c.Scenario.Validate() != nil {
 				t.Errorf("%s places %v: %v", c, placed, c.Scenario.Validate())
@@ -61,7 +61,7 @@ func TestSilenceMeetsEachCallOfAnOrder(t *testing.T) {
 	h.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: "o2", Instance: "app.0"}})
 	h.exchange("relay.0/postgres", 2, 8, "commit", 2, "commit", true)
 	var got []string
-	for _, c := range cellsOfRows(Recording{Runs(TargetShape{Orders: 2})[0], h.recording().History}, Options{HarnessPlaysApp: true}, broadRows...) {
+	for _, c := range cellsOfRows(Recording{Runs(TargetShape{Orders: 2})[0], h.recording().History}, Options{HarnessWritesOrders: true}, broadRows...) {
 		got = append(got, c.Fault.String())
 	}
 	if !slices.Equal(got, want) {

@@ -25,9 +25,9 @@ const (
 	takeoverTime = 2 * time.Second
 )
 
-// ordersToShowStall is the minimum number of orders in a cell whose fault may stop an instance permanently, or let
+// minOrdersToRevealStuckRole is the minimum number of orders in a cell whose fault may stop an instance permanently, or let
 // another instance overtake it. Only orders that come after the fault can reveal these problems.
-const ordersToShowStall = 3
+const minOrdersToRevealStuckRole = 3
 
 // These are the names of the special fault-free runs in the [Catalogue].
 const (
@@ -90,7 +90,7 @@ func Catalogue() []Row {
 		Anchor: FirstPublish,
 		Faults: []Injection{
 			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Postgres, Duration: outageDuration, OnlyIf: IsRelay},
-			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Postgres, Duration: outageDuration, OnlyIf: IsRelay, AlsoAtAnchor: faults.Cut},
+			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Postgres, Duration: outageDuration, OnlyIf: IsRelay, ExtraFaultAtAnchor: faults.Cut},
 		},
 		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
 	}, {
@@ -131,26 +131,26 @@ func Catalogue() []Row {
 	}, {
 		Name:   "lingering-session",
 		Reason: "A dead process's session may hold an advisory lock or a slot outside any transaction, which the wire does not always show. The restarted process must ask again.",
-		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
+		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: minOrdersToRevealStuckRole,
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, Restart: faults.BackendsLinger, OnlyIf: FirstOfRole}},
 		Mutant: "relay-asks-once-to-lead", Twin: "relay-asks-again-to-lead",
 	}, {
 		Name:   "pause",
 		Reason: "The instance's lease expires, and another instance takes the work. An instance without a fence then does the work a second time.",
-		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
+		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: minOrdersToRevealStuckRole,
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Pause, Duration: takeoverTime, AddsLeaseTime: true}},
 		Mutant: "consumer-has-no-fence", Twin: "consumer-has-a-fence",
 	}, {
 		Name:   "pause-one-relay",
 		Reason: "Another relay takes the row meanwhile, or publishes the customer's next event first.",
-		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
+		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: minOrdersToRevealStuckRole,
 		Faults: []Injection{{Run: RunReplicas, FaultKind: faults.Pause, Duration: takeoverTime, AddsLeaseTime: true, OnlyIf: IsRelay}},
 		Mutant: "relay-leases", Twin: "relay-takes-turns",
 	}, {
 		Name: "stop",
 		Reason: "In the batch run the role holds more events than the one it works on, and its shutdown code may mark them as done. " +
 			"A relay that reads a slot handles a batch from before its start with other code, so it is also stopped in the stepwise run.",
-		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
+		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: minOrdersToRevealStuckRole,
 		Faults: []Injection{
 			{Run: RunBatch, FaultKind: faults.Stop},
 			{Run: RunStepwise, FaultKind: faults.Stop, OnlyIf: Streaming},
@@ -159,10 +159,10 @@ func Catalogue() []Row {
 	}, {
 		Name:   "silence",
 		Reason: "Any call may lack a timeout. A client without one waits for ever on a connection that carries nothing.",
-		Anchor: EachCall, HasManyCellsPerRole: true, MinOrders: ordersToShowStall,
+		Anchor: EachCall, HasManyCellsPerRole: true, MinOrders: minOrdersToRevealStuckRole,
 		Faults: []Injection{
 			{Run: RunStepwise, FaultKind: faults.Silence},
-			{Run: RunStepwise, FaultKind: faults.Silence, WhileIdle: true},
+			{Run: RunStepwise, FaultKind: faults.Silence, FiresWhileIdle: true},
 		},
 		Mutant: "relay-has-no-timeout", Twin: "relay-counts-on-tcp",
 	}}
@@ -187,7 +187,7 @@ func concurrentRequests(s TargetShape) []scenario.Step {
 		return nil
 	}
 	steps, first := []scenario.Step{placeOrderStep(1)}, placeOrderStep
-	if s.CanAbort { // if two orders share a transaction, one order's rollback also undoes the other order
+	if s.CanRollBackOrders { // if two orders share a transaction, one order's rollback also undoes the other order
 		steps, first = append(steps, abortOrderStep(1)), abortOrderStep
 	}
 	for after := range 4 {

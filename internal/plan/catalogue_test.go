@@ -11,7 +11,7 @@ func cellsOfRows(rec Recording, o Options, names ...string) []Cell {
 }
 
 func TestEachRowIsComplete(t *testing.T) {
-	runs := Runs(TargetShape{Orders: 1, Relays: 2, CanAbort: true, CanRunTwoApps: true, TakesConcurrentOrders: true})
+	runs := Runs(TargetShape{Orders: 1, Relays: 2, CanRollBackOrders: true, CanRunTwoApps: true, TakesConcurrentOrders: true})
 	names := map[string]bool{}
 	for _, row := range Catalogue() {
 		if names[row.Name] || row.Name == "" || row.Reason == "" || row.Mutant == "" || row.Twin == "" || row.Mutant == row.Twin {

@@ -39,7 +39,7 @@ func NewChain(cells []Cell) CellChain {
 		s.Workload = renameOrders(s.Workload, rename)
 		chain.Scenario.Segments, chain.CellIndexBySegment = append(chain.Scenario.Segments, s), append(chain.CellIndexBySegment, cell)
 	}
-	faultFree := []scenario.Step{firstPlacement(run)}
+	faultFree := []scenario.Step{stepPlacingFirstOrder(run)}
 	chain.Scenario = scenario.Scenario{Target: run.Target, Replicas: run.Replicas, Workload: renameOrders(faultFree, rename)}
 	for i, c := range cells {
 		add(*c.Segment, i)
@@ -98,8 +98,8 @@ func renameOrders(steps []scenario.Step, rename func(scenario.Order) scenario.Or
 	return list
 }
 
-// firstPlacement returns a workload step that places the first order that the scenario places.
-func firstPlacement(s scenario.Scenario) scenario.Step {
+// stepPlacingFirstOrder returns a workload step that places the first order that the scenario places.
+func stepPlacingFirstOrder(s scenario.Scenario) scenario.Step {
 	for _, step := range s.Workload {
 		for _, one := range append([]scenario.Step{step}, step.Apart()...) {
 			if one.Place != nil {

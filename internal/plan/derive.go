@@ -24,9 +24,9 @@ type cellBuilder struct {
 	// isCell says whether a fault is in the list cells, and isOmitted says whether it is in omittedCells. The key
 	// of both maps is the fault's text.
 	isCell, isOmitted map[string]bool
-	// coveredBecause explains why the current exchange needs no cell of its own. It is empty if no other cell
+	// reasonAlreadyCovered explains why the current exchange needs no cell of its own. It is empty if no other cell
 	// covers the exchange.
-	coveredBecause string
+	reasonAlreadyCovered string
 }
 
 func newCellBuilder(run *parsedRun, o Options) *cellBuilder {
@@ -40,7 +40,7 @@ func ExchangeCells(rec Recording, o Options) ([]Cell, []OmittedCell) {
 }
 
 func exchangeCells(run *parsedRun, o Options) ([]Cell, []OmittedCell) {
-	d, which := newCellBuilder(run, o), cellsOfRun(run.Name)
+	d, which := newCellBuilder(run, o), cellSelectionForRun(run.Name)
 	switch which {
 	case AtEachExchange:
 		d.addCellsForEachExchange()
@@ -63,27 +63,27 @@ func (d *cellBuilder) addCellsForEachExchange() {
 	overlapStart, sameState, linkFaults := d.run.overlapStartIndex(), d.findSameStateExchanges(), faults.KindsWhere(breaksLink)
 	for i, e := range d.run.exchanges {
 		switch {
-		case sameSetupAsStepwise(d.run.Name, e):
-			d.coveredBecause = ReasonSameSetup
+		case isSetupCoveredByStepwiseRun(d.run.Name, e):
+			d.reasonAlreadyCovered = ReasonSameSetup
 		case d.run.Name == RunReplicas && !e.Link.Is(faults.Relay):
-			d.coveredBecause = ReasonNotARelay
+			d.reasonAlreadyCovered = ReasonNotARelay
 		case e.SentIndex < overlapStart:
-			d.coveredBecause = ReasonBeforeOverlap
+			d.reasonAlreadyCovered = ReasonBeforeOverlap
 		case sameState[i]:
-			d.coveredBecause = ReasonSameState
+			d.reasonAlreadyCovered = ReasonSameState
 		}
 		if d.options.wantsFaultKind(faults.Kill) {
 			d.addKills(i, e)
 		}
-		if d.options.HasSingleOrder && e.Link.Is(faults.App) && d.coveredBecause == ReasonBeforeOverlap {
-			d.coveredBecause = ""
+		if d.options.HasSingleOrder && e.Link.Is(faults.App) && d.reasonAlreadyCovered == ReasonBeforeOverlap {
+			d.reasonAlreadyCovered = ""
 		}
 		for _, kind := range linkFaults {
 			if d.options.wantsFaultKind(kind) {
 				d.addConnectionBreaks(kind, i, e)
 			}
 		}
-		d.coveredBecause = ""
+		d.reasonAlreadyCovered = ""
 	}
 }
 
@@ -91,11 +91,11 @@ func (d *cellBuilder) addCellsForEachExchange() {
 func (d *cellBuilder) addCell(f faults.Fault, rank int, holds ...faults.Fault) {
 	// Keep the first kill after which the dead process's Postgres backends stay alive. No other cell restarts a
 	// relay while the dead process's transaction is still open.
-	firstLingeringKill := d.coveredBecause == ReasonSameState && f.Then.Restart != "" && f.At.N == 1
+	firstLingeringKill := d.reasonAlreadyCovered == ReasonSameState && f.Then.Restart != "" && f.At.N == 1
 	switch key := f.String(); {
 	case !d.options.wantsPoint(f):
-	case d.coveredBecause != "" && !firstLingeringKill && !d.options.IncludeOmitted:
-		d.omitFault(f, d.coveredBecause)
+	case d.reasonAlreadyCovered != "" && !firstLingeringKill && !d.options.IncludeOmitted:
+		d.omitFault(f, d.reasonAlreadyCovered)
 	case !d.isCell[key]: // add only one cell if several replicas have the same point
 		d.isCell[key] = true
 		s := d.run.Scenario
@@ -121,11 +121,11 @@ func (d *cellBuilder) wantsFaultAfterProcessing(e traffic.Exchange, kind faults.
 	return d.options.wantsPoint(faults.Fault{At: d.run.faultPoint(e, e.ProcessedMoment()), Do: kind})
 }
 
-// sameSetupAsStepwise reports whether the exchange only sets up a connection, in the same way as in the stepwise
+// isSetupCoveredByStepwiseRun reports whether the exchange only sets up a connection, in the same way as in the stepwise
 // run and while the tables are empty.
-func sameSetupAsStepwise(run string, e traffic.Exchange) bool {
+func isSetupCoveredByStepwiseRun(run string, e traffic.Exchange) bool {
 	// The relays of the batch run are an exception, because they start after the orders were placed.
-	return e.Label.IsSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.Link.Is(faults.Consumer))
+	return e.Label.IsConnectionSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.Link.Is(faults.Consumer))
 }
 
 // findSameStateExchanges returns the indexes of the exchanges that need no cells, because the servers and the
@@ -137,9 +137,9 @@ func (d *cellBuilder) findSameStateExchanges() map[int]bool {
 	}
 	var calls, placements []int // indexes into the history
 	for _, e := range d.run.traffic.View.Calls {
-		calls = append(calls, d.run.traffic.Index(e))
+		calls = append(calls, d.run.traffic.HistoryIndexOf(e))
 		if e.Call.Op == history.OpPlace {
-			placements = append(placements, d.run.traffic.Index(e))
+			placements = append(placements, d.run.traffic.HistoryIndexOf(e))
 		}
 	}
 	type seriesOfCall struct {
@@ -174,14 +174,14 @@ func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e traffic.Exc
 		switch {
 		case e.IsRepeatedPoll():
 			d.omitFault(f, ReasonIdle)
-		case e.Label != label.Begin && e.Label.IsSetup() && e.Occurrence > 1:
+		case e.Label != label.Begin && e.Label.IsConnectionSetup() && e.Occurrence > 1:
 			d.omitFault(f, ReasonSetup)
 		case m == faults.After && e.InTx && d.wantsFaultAtNextRequest(kind, i):
 			d.omitFault(f, ReasonNextRequest)
 		case m == faults.Before && kind == faults.Cut && e.IsUndoneByDisconnect() && d.wantsFaultAfterProcessing(e, kind):
 			d.omitFault(f, ReasonTransient)
 		default:
-			d.addCell(f, rankOfBreak(e, m))
+			d.addCell(f, rankOfConnectionBreak(e, m))
 		}
 	}
 }

@@ -72,9 +72,9 @@ func describe(in plan.Injection) string {
 	add(in.Delay > 0, " after the message has been delayed for %v", in.Delay)
 	add(in.AddsAutoCommitInterval, " plus the auto-commit interval")
 	add(in.Restart != "", ", restart %s", in.Restart)
-	add(in.WhileIdle, " of the same link at rest")
+	add(in.FiresWhileIdle, " of the same link at rest")
 	add(in.TxOpenTime > 0, ", with the first transaction open for %v", in.TxOpenTime)
-	add(in.AlsoAtAnchor != "", ", and a `%s` at the anchor", in.AlsoAtAnchor)
+	add(in.ExtraFaultAtAnchor != "", ", and a `%s` at the anchor", in.ExtraFaultAtAnchor)
 	add(in.OnlyIf != "", ", %s", in.OnlyIf)
 	return strings.Join(slices.Concat(parts, []string{"."}), "")
 }

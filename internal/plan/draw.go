@@ -28,23 +28,23 @@ func (s ScenarioSpace) scenarioGenerator(first *faultTemplate) *rapid.Generator[
 			return scenario.Order{Order: fmt.Sprintf("o%d", orders), Customer: fmt.Sprintf("c%d", rapid.IntRange(1, 2).Draw(t, "customer"))}
 		}
 		for range rapid.IntRange(1, 4).Draw(t, "steps") {
-			out.Workload = append(out.Workload, s.drawStep(t, newOrder))
+			out.Workload = append(out.Workload, s.randomWorkloadStep(t, newOrder))
 		}
 		for i := range rapid.IntRange(1, 3).Draw(t, "faults") {
 			if i == 0 && first != nil {
-				out.Faults = append(out.Faults, drawFaultAt(t, *first, out))
+				out.Faults = append(out.Faults, randomFaultFromTemplate(t, *first, out))
 			} else {
-				out.Faults = append(out.Faults, s.drawFault(t, out))
+				out.Faults = append(out.Faults, s.randomFault(t, out))
 			}
 		}
 		return out
 	})
 }
 
-func (s ScenarioSpace) drawStep(t *rapid.T, newOrder func() scenario.Order) scenario.Step {
+func (s ScenarioSpace) randomWorkloadStep(t *rapid.T, newOrder func() scenario.Order) scenario.Step {
 	choice, o := rapid.IntRange(0, 5).Draw(t, "step"), newOrder()
 	switch {
-	case choice == 0 && s.targetShape.CanAbort:
+	case choice == 0 && s.targetShape.CanRollBackOrders:
 		return scenario.Step{Abort: &o}
 	case choice == 1 && s.targetShape.CanRunTwoApps:
 		return scenario.Step{Overlap: []scenario.Order{o, newOrder()}, Crossed: rapid.Bool().Draw(t, "crossed")}
@@ -52,12 +52,12 @@ func (s ScenarioSpace) drawStep(t *rapid.T, newOrder func() scenario.Order) scen
 	return scenario.Step{Place: &o}
 }
 
-// drawFault returns a random fault, which fires either at a random exchange or at a random time.
-func (s ScenarioSpace) drawFault(t *rapid.T, of scenario.Scenario) faults.Fault {
+// randomFault returns a random fault, which fires either at a random exchange or at a random time.
+func (s ScenarioSpace) randomFault(t *rapid.T, of scenario.Scenario) faults.Fault {
 	do := rapid.SampledFrom(s.faultKinds).Draw(t, "do")
 	e := rapid.SampledFrom(s.exchanges).Draw(t, "exchange")
 	if rapid.IntRange(0, 3).Draw(t, "trigger") > 0 {
-		return drawFaultAt(t, faultTemplate{exchange: e, moment: rapid.SampledFrom(e.moments).Draw(t, "moment"), faultKind: do}, of)
+		return randomFaultFromTemplate(t, faultTemplate{exchange: e, moment: rapid.SampledFrom(e.moments).Draw(t, "moment"), faultKind: do}, of)
 	}
 	f := faults.Fault{Do: do, On: e.link}
 	f.Clock = time.Duration(rapid.Int64Range(0, int64(s.workloadDuration)).Draw(t, "clock")).Round(time.Microsecond)
@@ -70,9 +70,9 @@ func (s ScenarioSpace) drawFault(t *rapid.T, of scenario.Scenario) faults.Fault 
 	return f
 }
 
-// drawFaultAt returns a random fault that matches the template g. It chooses an occurrence number that the
+// randomFaultFromTemplate returns a random fault that matches the template g. It chooses an occurrence number that the
 // scenario's orders are likely to reach.
-func drawFaultAt(t *rapid.T, g faultTemplate, of scenario.Scenario) faults.Fault {
+func randomFaultFromTemplate(t *rapid.T, g faultTemplate, of scenario.Scenario) faults.Fault {
 	placed, _ := of.Orders()
 	n := rapid.IntRange(1, max(1, g.exchange.occurrencesPerOrder*len(placed))).Draw(t, "occurrence")
 	f := faults.Fault{At: &faults.Point{Link: g.exchange.link, Label: string(g.exchange.label), N: n, Moment: g.moment}, Do: g.faultKind}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestDrawIsTheSameForTheSameSeed(t *testing.T) {
-	space := NewSpace(TargetShape{Target: "polling", Orders: 3, CanAbort: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, nil)
+	space := NewSpace(TargetShape{Target: "polling", Orders: 3, CanRollBackOrders: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, nil)
 	different := false
 	for i := range 50 {
 		one, two := space.Draw(7, i), space.Draw(7, i)

@@ -52,10 +52,10 @@ func (s ScenarioSpace) PreferUntested(list []faults.Fault) ScenarioSpace {
 	return s
 }
 
-// templateForDraw returns the template for the first fault of random scenario i. One in four scenarios has no
+// templateForScenario returns the template for the first fault of random scenario i. One in four scenarios has no
 // template. The other scenarios first use the templates that the sweep has not tested, and then cycle through all
 // templates. The result depends only on the seed and on i, so it does not depend on the timing of other trials.
-func (s ScenarioSpace) templateForDraw(seed uint64, i int) *faultTemplate {
+func (s ScenarioSpace) templateForScenario(seed uint64, i int) *faultTemplate {
 	// In each group of four scenarios, vary which one has no template. Otherwise a shard that takes every n-th
 	// scenario might never get a scenario without a template.
 	group, position := i/4, i%4

@@ -8,7 +8,7 @@ import (
 )
 
 func space(kinds ...faults.Kind) ScenarioSpace {
-	return NewSpace(TargetShape{Target: "polling", Orders: 3, CanAbort: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, kinds)
+	return NewSpace(TargetShape{Target: "polling", Orders: 3, CanRollBackOrders: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 2, kinds)
 }
 
 // firstFaultKinds are the distinct kinds of points, moments and faults with which some
@@ -79,7 +79,7 @@ func TestEveryShardOfTheDrawsHasGoals(t *testing.T) {
 			aims, draws := 0, 0
 			for i := shard; i < 400; i += n {
 				draws++
-				if s.templateForDraw(1, i) != nil {
+				if s.templateForScenario(1, i) != nil {
 					aims++
 				}
 			}

@@ -124,7 +124,7 @@ func TestGoldenSecondFaults(t *testing.T) {
 			t.Parallel()
 			recordings := target.recordings(t)
 			cells := plan.New(recordings, target.options()).Cells
-			text := "# first faults by default\n" + cellLines(plan.DefaultFirstFaults(cells)) + "# first faults with --depth 2\n" + cellLines(plan.AllFirstFaults(cells))
+			text := "# first faults by default\n" + cellLines(plan.DefaultFirstFaultCells(cells)) + "# first faults with --depth 2\n" + cellLines(plan.OneCellPerFirstFaultKind(cells))
 			for _, file := range files {
 				rec := plan.Recording{Run: recordings[0].Run, History: readHistory(t, file)}
 				var err error
@@ -135,7 +135,7 @@ func TestGoldenSecondFaults(t *testing.T) {
 				first, recovery := rec.Run.Scenario.Faults[0], plan.RecoveryCells(rec, 16)
 				published := slices.IndexFunc(rec.History, func(e history.Event) bool { return e.Wire != nil && e.Wire.EventID != "" })
 				text += fmt.Sprintf("# recovery from %s\n%s# the same again\n%s# races\n%s# hazard\n%s", first, cellLines(recovery),
-					cellLines(plan.SameKillAgain(recovery, first)), cellLines(append(plan.ListenRaceCells(rec), plan.DuplicateRaceCells(rec, true)...)),
+					cellLines(plan.CellsRepeatingFirstKill(recovery, first)), cellLines(append(plan.ListenRaceCells(rec), plan.DuplicateRaceCells(rec, true)...)),
 					cellLines(plan.HazardCells(rec, rec.History[published].Wire.EventID)))
 			}
 			checkGolden(t, filepath.Join("testdata", target.dir, "second-faults.cells"), text)
@@ -164,7 +164,7 @@ func TestGoldenDraws(t *testing.T) {
 }
 
 func (r recordedTarget) shape() plan.TargetShape {
-	return plan.TargetShape{Target: r.name, Orders: r.orders, Relays: r.relays, CanAbort: true, CanRunTwoApps: true, TakesConcurrentOrders: true}
+	return plan.TargetShape{Target: r.name, Orders: r.orders, Relays: r.relays, CanRollBackOrders: true, CanRunTwoApps: true, TakesConcurrentOrders: true}
 }
 
 func (r recordedTarget) options() plan.Options {

@@ -20,9 +20,9 @@ import (
 func HazardCells(rec Recording, eventID string) []Cell {
 	run := parseRecording(rec)
 	publish := run.exchanges.First(func(e traffic.Exchange) bool {
-		request := run.traffic.Wire(e.SentIndex)
+		request := run.traffic.WireEventAt(e.SentIndex)
 		hasEvent := slices.ContainsFunc(request.Carried(), func(c history.Carried) bool { return c.EventID == eventID })
-		return label.Of(request.Label) == label.Publish && hasEvent && run.traffic.Wire(e.DoneIndex).Error == ""
+		return label.Of(request.Label) == label.Publish && hasEvent && run.traffic.WireEventAt(e.DoneIndex).Error == ""
 	})
 	if publish == nil || len(run.Scenario.Segments) > 0 {
 		return nil

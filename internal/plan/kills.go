@@ -20,7 +20,7 @@ func (d *cellBuilder) addKills(i int, e traffic.Exchange) {
 		switch {
 		case e.IsRepeatedPoll():
 			d.omitFault(f, ReasonIdle)
-		case processed && e.Occurrence == 1, e.MayChangeServer() && (processed || m == faults.Before && !d.wantsPreviousKill(i)):
+		case processed && e.Occurrence == 1, e.MayChangeServerState() && (processed || m == faults.Before && !d.wantsKillAtPreviousExchange(i)):
 			d.addKillVariants(i, e, f)
 		default:
 			d.omitFault(f, ReasonEquivalent)
@@ -51,16 +51,16 @@ func (d *cellBuilder) addKillVariants(i int, e traffic.Exchange, f faults.Fault)
 		if lost.Link == e.Link {
 			d.omitFault(dropping, ReasonSecondConnection)
 		} else {
-			d.addCell(dropping, rankOfDrop(e, lost))
+			d.addCell(dropping, rankOfKillWithDroppedMessage(e, lost))
 		}
 	}
 }
 
-// wantsPreviousKill reports whether the options select a kill at the instance's previous exchange that may change
+// wantsKillAtPreviousExchange reports whether the options select a kill at the instance's previous exchange that may change
 // a server. That kill leaves the same state as a kill just before exchange i.
-func (d *cellBuilder) wantsPreviousKill(i int) bool {
+func (d *cellBuilder) wantsKillAtPreviousExchange(i int) bool {
 	previous := d.run.exchanges[:i].Last(func(e traffic.Exchange) bool {
-		return e.Link.Instance == d.run.exchanges[i].Link.Instance && e.MayChangeServer()
+		return e.Link.Instance == d.run.exchanges[i].Link.Instance && e.MayChangeServerState()
 	})
 	return previous != nil && d.wantsFaultAfterProcessing(*previous, faults.Kill)
 }
@@ -76,7 +76,7 @@ func (d *cellBuilder) isCoveredByNextExchange(i int, kind faults.Kind) bool {
 		return false
 	}
 	newOrder := slices.ContainsFunc(d.run.traffic.View.Events[e.DoneIndex:next.DoneIndex], func(x history.Event) bool { return x.Call != nil })
-	return !newOrder && next.IsUndoneByDisconnect() && (next.MayChangeServer() || next.Occurrence == 1) && d.wantsFaultAfterProcessing(*next, kind)
+	return !newOrder && next.IsUndoneByDisconnect() && (next.MayChangeServerState() || next.Occurrence == 1) && d.wantsFaultAfterProcessing(*next, kind)
 }
 
 // messagesInFlight lists the messages that the server may not have received yet at a moment of the exchange. It
@@ -95,7 +95,7 @@ func (r *parsedRun) messagesInFlight(e traffic.Exchange, m faults.Moment) (list 
 		}
 	}
 	for _, x := range r.exchanges {
-		droppable := x.Link.Instance == e.Link.Instance && x.Conn != e.Conn && x.CanBeHeld() && !x.Label.IsSetup()
+		droppable := x.Link.Instance == e.Link.Instance && x.Conn != e.Conn && x.CanBeHeld() && !x.Label.IsConnectionSetup()
 		if droppable && x.SentIndex < now && x.SentIndex > lastHeard[x.Conn] && len(list) < maxInFlightMessages {
 			list = append(list, x)
 		}

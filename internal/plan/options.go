@@ -27,8 +27,8 @@ type Options struct {
 	LeaseByRole map[string]time.Duration
 	// UsesChains is true if the sweep may combine several cells into one chain.
 	UsesChains bool
-	// HarnessPlaysApp is true if the harness itself writes the orders, using SQL from the manifest.
-	HarnessPlaysApp bool
+	// HarnessWritesOrders is true if the harness itself writes the orders, using SQL from the manifest.
+	HarnessWritesOrders bool
 	// IncludeOmitted makes the planner also create the cells that it normally omits. The tests use this option to
 	// check that omitting them is safe.
 	IncludeOmitted bool

@@ -37,7 +37,7 @@ func TestAServerIsAwayForAWhile(t *testing.T) {
 			rec.Run.Name = c.run
 			cells := cellsOfRows(rec, c.o, "broker-outage", "relay-postgres-outage", "consumer-outage", "claim-outage")
 			wantCells(t, cells, c.want)
-			if got := AllFirstFaults(cells); len(got) > 0 {
+			if got := OneCellPerFirstFaultKind(cells); len(got) > 0 {
 				t.Errorf("%v gets a second fault", texts(got))
 			}
 		})

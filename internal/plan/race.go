@@ -19,7 +19,7 @@ func (d *cellBuilder) addCommitRaces() {
 		d.addCommitRacesBetween(late, d.run.overlapStartIndex(), late.HistoryIndex)
 	}
 	if first := d.run.traffic.NextCommit(0, ""); first != nil && d.run.Name == RunStepwise {
-		if second := d.run.secondCommit(); second != nil {
+		if second := d.run.commitOfSecondStep(); second != nil {
 			d.addCommitRacesBetween(second, d.run.steps[0].startIndex, d.run.steps[0].endIndex)
 		}
 		d.addCommitRacesBetween(first, 0, first.HistoryIndex-1)
@@ -38,8 +38,8 @@ func (d *cellBuilder) addCommitRacesBetween(commit *traffic.Commit, from, until 
 		if !e.IsPostgresExchangeOf(faults.Relay) || e.SentIndex < from || e.SentIndex > until {
 			continue
 		}
-		removesRows := e.HasEffect() && slices.Contains([]label.Label{label.Truncate, label.Delete, label.Update}, e.Label.Verb())
-		if !starting && e.IsWork() && !e.IsLabeledByReply || starting && removesRows {
+		removesRows := e.HasVisibleEffect() && slices.Contains([]label.Label{label.Truncate, label.Delete, label.Update}, e.Label.Verb())
+		if !starting && e.IsWork() && !e.LabelDependsOnReply || starting && removesRows {
 			holds := commit.HoldsToCommitBetween(lastRead, d.run.faultPoint(e, faults.Before))
 			d.addCell(holds[len(holds)-1], rankLateCommit, holds[:len(holds)-1]...)
 		}

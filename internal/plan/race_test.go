@@ -76,7 +76,7 @@ func TestALateCommitLandsBeforeEachStatementOfTheRelay(t *testing.T) {
 			t.Errorf("%s: %v, segment %v", c, err, c.Segment)
 		}
 	}
-	if got := AllFirstFaults(cells); len(got) > 0 {
+	if got := OneCellPerFirstFaultKind(cells); len(got) > 0 {
 		t.Errorf("a hold leaves nothing to recover from, and is taken for a first fault: %v", got)
 	}
 	if cells, _ := ExchangeCells(overlapped(false), hold); len(cells) > 0 {

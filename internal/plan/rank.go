@@ -29,8 +29,8 @@ func SortByRank(cells []Cell) {
 // rankOfKill returns the rank of a kill just after exchange e. The argument later holds the exchanges that follow
 // e.
 func rankOfKill(e traffic.Exchange, later traffic.List) int {
-	if e.HasEffect() {
-		next := later.First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance && x.HasEffect() })
+	if e.HasVisibleEffect() {
+		next := later.First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance && x.HasVisibleEffect() })
 		if next != nil && next.Link.Server != e.Link.Server {
 			return rankKillBetweenEffects
 		}
@@ -41,18 +41,18 @@ func rankOfKill(e traffic.Exchange, later traffic.List) int {
 	return rankOtherKill
 }
 
-// rankOfBreak returns the rank of a cell that breaks a connection at a moment of an exchange.
-func rankOfBreak(e traffic.Exchange, m faults.Moment) int {
-	if e.HasEffect() && m != faults.After && (e.Link.Server == faults.Broker || e.EndsTx) {
+// rankOfConnectionBreak returns the rank of a cell that breaks a connection at a moment of an exchange.
+func rankOfConnectionBreak(e traffic.Exchange, m faults.Moment) int {
+	if e.HasVisibleEffect() && m != faults.After && (e.Link.Server == faults.Broker || e.EndsTx) {
 		return rankUnknownOutcome
 	}
 	return rankOtherBreak
 }
 
-// rankOfDrop returns the rank of a kill just after exchange e that also loses a message in flight. If e and the
+// rankOfKillWithDroppedMessage returns the rank of a kill just after exchange e that also loses a message in flight. If e and the
 // lost message change different servers, the kill gets the highest priority.
-func rankOfDrop(e, lost traffic.Exchange) int {
-	if e.HasEffect() && lost.HasEffect() && e.Link.Server != lost.Link.Server {
+func rankOfKillWithDroppedMessage(e, lost traffic.Exchange) int {
+	if e.HasVisibleEffect() && lost.HasVisibleEffect() && e.Link.Server != lost.Link.Server {
 		return rankKillBetweenEffects
 	}
 	return rankKillWithLostMessages

@@ -34,9 +34,9 @@ func HasRetriedRequest(h []history.Event) bool {
 	all := traffic.Read(h).All
 	for i, e := range all {
 		isRetry := func(x traffic.Exchange) bool {
-			return x.Link == e.Link && x.Label == e.Label && x.LastMoment == faults.After
+			return x.Link == e.Link && x.Label == e.Label && x.LastMomentReached == faults.After
 		}
-		if e.LastMoment != faults.After && e.MayChangeServer() && slices.ContainsFunc(all[i+1:], isRetry) {
+		if e.LastMomentReached != faults.After && e.MayChangeServerState() && slices.ContainsFunc(all[i+1:], isRetry) {
 			return true
 		}
 	}
@@ -61,14 +61,14 @@ func OtherReplicaHadExchange(h []history.Event, f faults.Fault) bool {
 func (r Run) cellWithFaults(list ...faults.Fault) Cell {
 	r.Scenario.Faults = list
 	if len(list) > 1 {
-		r.Name = r.nameAfterFirstFault()
+		r.Name = r.nameIncludingFirstFault()
 	}
 	return Cell{RunName: r.Name, Fault: list[len(list)-1], Scenario: r.Scenario, Rank: rankKillBetweenEffects}
 }
 
-// nameAfterFirstFault returns the run's name followed by its first fault. The cells of second faults use this text
+// nameIncludingFirstFault returns the run's name followed by its first fault. The cells of second faults use this text
 // as their run name.
-func (r Run) nameAfterFirstFault() string {
+func (r Run) nameIncludingFirstFault() string {
 	return fmt.Sprintf("%s, after %s", r.Name, r.Scenario.Faults[0])
 }
 
@@ -91,8 +91,8 @@ type parsedRun struct {
 type stepSpan struct {
 	startIndex, endIndex int // indexes into the history
 	workload             []scenario.Step
-	// startsFresh is true if the step begins with new processes and empty tables.
-	startsFresh bool
+	// startsWithEmptyTables is true if the step begins with new processes and empty tables.
+	startsWithEmptyTables bool
 }
 
 func parseRecording(rec Recording) *parsedRun {
@@ -113,7 +113,7 @@ func stepSpans(s scenario.Scenario, t *traffic.Traffic) (spans []stepSpan) {
 		if i < 0 {
 			return nil
 		}
-		from := t.Index(t.View.Calls[i])
+		from := t.HistoryIndexOf(t.View.Calls[i])
 		if len(spans) > 0 {
 			spans[len(spans)-1].endIndex = from
 		}
@@ -125,7 +125,7 @@ func stepSpans(s scenario.Scenario, t *traffic.Traffic) (spans []stepSpan) {
 	if len(spans) > 0 {
 		// A cell in the first step also places all later orders. If the cell's fault hits a relay, these orders
 		// are placed immediately.
-		spans[0].startsFresh, spans[0].workload = true, s.Workload
+		spans[0].startsWithEmptyTables, spans[0].workload = true, s.Workload
 	}
 	return spans
 }
@@ -140,16 +140,16 @@ func firstOrder(step scenario.Step) string {
 	return firstOrder(step.Apart()[0])
 }
 
-// isOfReplicatedRelay reports whether the exchange belongs to a relay that has several replicas. A fault at such
+// isFromOneOfSeveralRelays reports whether the exchange belongs to a relay that has several replicas. A fault at such
 // an exchange matches any replica (relay.*).
-func (r *parsedRun) isOfReplicatedRelay(e traffic.Exchange) bool {
+func (r *parsedRun) isFromOneOfSeveralRelays(e traffic.Exchange) bool {
 	return e.Link.Is(faults.Relay) && r.hasReplicas[faults.Relay]
 }
 
 // faultPoint returns the point for a moment of the exchange. If the exchange belongs to one of several relays, the
 // point matches any relay.
 func (r *parsedRun) faultPoint(e traffic.Exchange, m faults.Moment) *faults.Point {
-	return e.Point(m, r.isOfReplicatedRelay(e))
+	return e.Point(m, r.isFromOneOfSeveralRelays(e))
 }
 
 // exchangeIndexOf returns the index of the exchange that a point names, or -1.
@@ -191,15 +191,15 @@ func (r *parsedRun) overlapCommits() (late, early *traffic.Commit) {
 	lateApp := view.Events[start].Call.Instance
 	late = r.traffic.NextCommit(start, lateApp)
 	for _, e := range view.Calls {
-		if i := r.traffic.Index(e); i > start && e.Call.Instance != lateApp {
+		if i := r.traffic.HistoryIndexOf(e); i > start && e.Call.Instance != lateApp {
 			return late, r.traffic.NextCommit(i, e.Call.Instance)
 		}
 	}
 	return late, nil
 }
 
-// secondCommit returns the commit of the second step of the workload, or nil.
-func (r *parsedRun) secondCommit() *traffic.Commit {
+// commitOfSecondStep returns the commit of the second step of the workload, or nil.
+func (r *parsedRun) commitOfSecondStep() *traffic.Commit {
 	if len(r.steps) < 2 {
 		return nil
 	}
@@ -214,5 +214,5 @@ func (r *parsedRun) firstFiredFault() (on faults.Link, index int, fired bool) {
 	}
 	e := r.traffic.View.FiredFaults[0]
 	instance, err := faults.ParseInstance(history.InstanceOf(e.Fault.On))
-	return instance.To(history.ServerOf(e.Fault.On)), r.traffic.Index(e), err == nil
+	return instance.To(history.ServerOf(e.Fault.On)), r.traffic.HistoryIndexOf(e), err == nil
 }

@@ -62,11 +62,11 @@ type Injection struct {
 	// Server, if set, makes the fault hit the instance's link to this server. Otherwise the fault hits the link on
 	// which the anchor was found.
 	Server faults.Server
-	// WhileIdle makes the fault hit the anchor's link when the second order commits, while relays and
+	// FiresWhileIdle makes the fault hit the anchor's link when the second order commits, while relays and
 	// consumers are idle. There is no such cell if the link keeps no connection open.
-	WhileIdle bool
-	// AlsoAtAnchor is the kind of a second fault, which hits the anchor's own link at the same point.
-	AlsoAtAnchor faults.Kind
+	FiresWhileIdle bool
+	// ExtraFaultAtAnchor is the kind of a second fault, which hits the anchor's own link at the same point.
+	ExtraFaultAtAnchor faults.Kind
 	// TxOpenTime is how long the first transaction of an overlap is open before the second order comes.
 	TxOpenTime time.Duration
 }
@@ -96,8 +96,8 @@ func (c Condition) isTrueAt(run *parsedRun, s anchorSite, earlier []anchorSite) 
 	return true
 }
 
-// cellsOfRun returns which exchanges of the named run get cells.
-func cellsOfRun(name string) RunCells {
+// cellSelectionForRun returns which exchanges of the named run get cells.
+func cellSelectionForRun(name string) RunCells {
 	for _, row := range Catalogue() {
 		if row.Name == name {
 			return row.Cells
@@ -127,7 +127,7 @@ func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario
 						continue
 					}
 					seen[c.String()] = true
-					c.IsPostponed = row.HasManyCellsPerRole && !early.tryAdd(c.Fault, run.publisherRole)
+					c.IsPostponed = row.HasManyCellsPerRole && !early.tryReserveEarlyCell(c.Fault, run.publisherRole)
 					cells = append(cells, c)
 					if row.MinOrders > 0 && extended == nil {
 						workload := row.withMinOrders(run.Run).Scenario
@@ -159,8 +159,8 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 			}
 		}
 		c := run.cellWithFaults(f)
-		if in.AlsoAtAnchor != "" {
-			c = run.cellWithFaults(f, faults.Fault{At: s.faultPoint, Do: in.AlsoAtAnchor})
+		if in.ExtraFaultAtAnchor != "" {
+			c = run.cellWithFaults(f, faults.Fault{At: s.faultPoint, Do: in.ExtraFaultAtAnchor})
 		}
 		if c.CatalogueRowName = row.Name; in.Restart == faults.BackendsLinger {
 			c.Rank = rankLingeringKill
@@ -191,8 +191,8 @@ func (in Injection) faultAt(l *anchorLocator, s anchorSite) faults.Fault {
 	if in.Server != "" {
 		f.On = s.link.To(in.Server)
 	}
-	if in.WhileIdle {
-		f.At, f.On = l.idlePoint(s.link), s.link
+	if in.FiresWhileIdle {
+		f.At, f.On = l.pointWhileLinkIsIdle(s.link), s.link
 	}
 	return f
 }
@@ -202,10 +202,10 @@ func (in Injection) faultAt(l *anchorLocator, s anchorSite) faults.Fault {
 // show a bug are still untested.
 type earlyCellSet map[[2]string]bool
 
-// tryAdd reports whether the fault should be tested early in the sweep, and records the fault if so. Only one
+// tryReserveEarlyCell reports whether the fault should be tested early in the sweep, and records the fault if so. Only one
 // fault per kind and role is tested early. No fault is tested early on an app that only places orders. A silence
 // fault is tested early only on Postgres, because Postgres clients have no heartbeats.
-func (e earlyCellSet) tryAdd(f faults.Fault, publisher faults.Role) bool {
+func (e earlyCellSet) tryReserveEarlyCell(f faults.Fault, publisher faults.Role) bool {
 	on := f.Target()
 	key := [2]string{string(f.Do), on.Role}
 	if e[key] || on.Is(faults.App) && publisher != faults.App || f.Do == faults.Silence && on.Server != faults.Postgres {

@@ -18,8 +18,8 @@ type TargetShape struct {
 	Target string
 	// Orders is the number of orders in the stepwise, replicas and batch runs.
 	Orders int
-	// CanAbort is true if the app can be asked to roll an order back.
-	CanAbort bool
+	// CanRollBackOrders is true if the app can be asked to roll an order back.
+	CanRollBackOrders bool
 	// CanRunTwoApps is true if two instances of the app may run at once.
 	CanRunTwoApps bool
 	// TakesConcurrentOrders is true if one instance of the app accepts two orders at the same time.
@@ -39,7 +39,7 @@ const (
 
 // Runs returns the fault-free runs of a target: the basic runs, then those of the [Catalogue].
 func Runs(s TargetShape) []Run {
-	basic := scenario.Scenario{Target: s.Target, Workload: basicWorkload(s.Orders, s.CanAbort)}
+	basic := scenario.Scenario{Target: s.Target, Workload: basicWorkload(s.Orders, s.CanRollBackOrders)}
 	runs := []Run{{RunStepwise, basic}}
 	if s.Relays > 1 && !s.IsPartitioned {
 		runs[0].Scenario.Replicas = 1

@@ -9,24 +9,24 @@ import (
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
-// DefaultFirstFaults returns the cells that get a second fault by default. It selects a cut at a role's first
+// DefaultFirstFaultCells returns the cells that get a second fault by default. It selects a cut at a role's first
 // publish, and a cut at the end of a consumer's first transaction. For the roles that publish or consume, it also
 // selects one kill at each kind of exchange.
-func DefaultFirstFaults(cells []Cell) []Cell {
+func DefaultFirstFaultCells(cells []Cell) []Cell {
 	hasRelay := slices.ContainsFunc(cells, func(c Cell) bool { return c.Fault.At.Link.Is(faults.Relay) })
-	return slices.DeleteFunc(AllFirstFaults(cells), func(c Cell) bool {
+	return slices.DeleteFunc(OneCellPerFirstFaultKind(cells), func(c Cell) bool {
 		p, l := c.Fault.At, label.Of(c.Fault.At.Label)
 		publishes := l == label.Publish && p.Moment != faults.After
 		applies := p.Link.Is(faults.Consumer) && p.Link.Server == faults.Postgres && p.Moment == faults.Before && c.Rank == rankUnknownOutcome
 		cut := c.Fault.Do == faults.Cut && p.N == 1 && (publishes || applies)
-		kill := c.Fault.Do == faults.Kill && !l.IsSetup() && !l.IsIdle() && !(p.Link.Is(faults.App) && hasRelay)
+		kill := c.Fault.Do == faults.Kill && !l.IsConnectionSetup() && !l.IsIdle() && !(p.Link.Is(faults.App) && hasRelay)
 		return len(c.Fault.Drop) > 0 || c.Fault.Then.Restart != "" || !cut && !kill
 	})
 }
 
-// AllFirstFaults returns one cell for each kind of first fault, sorted by rank. Two cells are of the same kind if
+// OneCellPerFirstFaultKind returns one cell for each kind of first fault, sorted by rank. Two cells are of the same kind if
 // they differ only in the occurrence number, the replica, the run, or the dropped messages.
-func AllFirstFaults(cells []Cell) (list []Cell) {
+func OneCellPerFirstFaultKind(cells []Cell) (list []Cell) {
 	type kind struct {
 		do      faults.Kind
 		series  traffic.Series
@@ -59,9 +59,9 @@ func isSimplerCell(a, b Cell) bool {
 	return cmp.Or(len(a.Fault.Drop)-len(b.Fault.Drop), a.Fault.At.N-b.Fault.At.N) < 0
 }
 
-// SameKillAgain returns the second fault that repeats the first kill, if the list has one. A role that counts an
+// CellsRepeatingFirstKill returns the second fault that repeats the first kill, if the list has one. A role that counts an
 // attempt before it does the work may run out of retries after two crashes.
-func SameKillAgain(seconds []Cell, first faults.Fault) []Cell {
+func CellsRepeatingFirstKill(seconds []Cell, first faults.Fault) []Cell {
 	i := slices.IndexFunc(seconds, func(c Cell) bool {
 		p := c.Fault.At
 		return p.Link.Server == first.At.Link.Server && p.Label == first.At.Label && p.Moment == first.At.Moment
@@ -88,32 +88,32 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 	}
 	d, first := newCellBuilder(run, Options{}), run.Scenario.Faults[0]
 	if breaksLink(first.Do.Traits()) {
-		d.addSameBreak(first, on, firedAt)
+		d.addRepeatedConnectionBreaks(first, on, firedAt)
 	}
 	seen, retry := map[label.Label]bool{}, run.indexOfRetry(first.At, firedAt)
 	for i, e := range run.exchanges {
 		if e.Link.Role != on.Role || e.SentIndex <= firedAt || !e.IsWork() || len(d.cells) >= limit {
 			continue
 		}
-		at, writeBeforeRetry := run.faultPoint(e, e.ProcessedMoment()), i < retry && e.HasEffect()
+		at, writeBeforeRetry := run.faultPoint(e, e.ProcessedMoment()), i < retry && e.HasVisibleEffect()
 		if kind := run.exchangeKindAt(i); !seen[kind] || writeBeforeRetry {
 			seen[kind] = true
 			d.addCell(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, run.exchanges[i+1:]))
 		}
 		if first.Do == faults.Cut && on.Server == faults.Broker && e.Link.Server == faults.Postgres && writeBeforeRetry && e.Label != label.Rollback {
-			d.addCell(faults.Fault{At: at, Do: faults.Cut}, rankOfBreak(e, at.Moment))
+			d.addCell(faults.Fault{At: at, Do: faults.Cut}, rankOfConnectionBreak(e, at.Moment))
 		}
 	}
 	d.cells = d.cells[:min(len(d.cells), limit)]
 	for i := range d.cells {
-		d.cells[i].RunName = run.nameAfterFirstFault()
+		d.cells[i].RunName = run.nameIncludingFirstFault()
 	}
 	return d.cells
 }
 
-// addSameBreak adds cells that break the same link again: once when the client reconnects, and once when it
+// addRepeatedConnectionBreaks adds cells that break the same link again: once when the client reconnects, and once when it
 // retries the exchange.
-func (d *cellBuilder) addSameBreak(first faults.Fault, on faults.Link, firedAt int) {
+func (d *cellBuilder) addRepeatedConnectionBreaks(first faults.Fault, on faults.Link, firedAt int) {
 	retried, reconnected := false, false
 	for _, e := range d.run.exchanges {
 		if e.SentIndex < firedAt || e.Link != on {
@@ -125,7 +125,7 @@ func (d *cellBuilder) addSameBreak(first faults.Fault, on faults.Link, firedAt i
 		}
 		if first.At != nil && !retried && e.Label == label.Of(first.At.Label) && slices.Contains(e.Moments(), first.At.Moment) {
 			retried = true
-			d.addCell(faults.Fault{At: d.run.faultPoint(e, first.At.Moment), Do: first.Do}, rankOfBreak(e, first.At.Moment))
+			d.addCell(faults.Fault{At: d.run.faultPoint(e, first.At.Moment), Do: first.Do}, rankOfConnectionBreak(e, first.At.Moment))
 		}
 	}
 }
@@ -140,10 +140,10 @@ func (r *parsedRun) indexOfRetry(p *faults.Point, firedAt int) int {
 	l, order := label.Of(p.Label), ""
 	for _, e := range traffic.Read(r.traffic.View.Events[:firedAt]).All {
 		if p.Link.Matches(e.Link) && e.Label == l {
-			order = r.traffic.Wire(e.ReceivedIndex).Order
+			order = r.traffic.WireEventAt(e.ReceivedIndex).Order
 		}
 	}
 	return slices.IndexFunc(r.exchanges, func(e traffic.Exchange) bool {
-		return e.SentIndex > firedAt && e.Link.Role == p.Link.Role && e.Label == l && (order == "" || r.traffic.Wire(e.ReceivedIndex).Order == order)
+		return e.SentIndex > firedAt && e.Link.Role == p.Link.Role && e.Label == l && (order == "" || r.traffic.WireEventAt(e.ReceivedIndex).Order == order)
 	})
 }

@@ -185,7 +185,7 @@ func TestFirstsAreOneOfEveryKind(t *testing.T) {
 	more, _ := ExchangeCells(stepwise, Options{})
 	cells := append(some, more...)
 	SortByRank(cells)
-	firsts := AllFirstFaults(cells)
+	firsts := OneCellPerFirstFaultKind(cells)
 	kinds := map[string]bool{}
 	for _, c := range firsts {
 		if c.Fault.At.N != 1 || c.RunName != RunStepwise || len(c.Fault.Drop) > 0 {
@@ -204,7 +204,7 @@ func TestFirstsAreOneOfEveryKind(t *testing.T) {
 			t.Errorf("no first fault stands for %s", c)
 		}
 	}
-	for _, c := range DefaultFirstFaults(cells) {
+	for _, c := range DefaultFirstFaultCells(cells) {
 		if !kinds[c.Fault.String()] {
 			t.Errorf("%s is a first fault by default, and none with more of them", c)
 		}

@@ -57,7 +57,7 @@ func (d *cellBuilder) segmentOf(f faults.Fault) *scenario.Segment {
 		s := slices.IndexFunc(steps, func(s stepSpan) bool { return e.SentIndex >= s.startIndex && e.DoneIndex < s.endIndex })
 		// A relay without a checkpoint may publish the existing rows as a snapshot, using a different code path.
 		snapshot := d.run.Scenario.Pace == scenario.Batch && e.Label == label.Publish && i == 0 && f.At.N == 1
-		if s < 0 || (steps[s].startsFresh || snapshot) && !d.otherCellLeavesSameState(at, f) || step >= 0 && s != step || !d.run.recursInChain(e) {
+		if s < 0 || (steps[s].startsWithEmptyTables || snapshot) && !d.otherCellLeavesSameState(at, f) || step >= 0 && s != step || !d.run.recursInChain(e) {
 			return nil
 		}
 		step = s
@@ -91,7 +91,7 @@ func (d *cellBuilder) otherCellLeavesSameState(i int, f faults.Fault) bool {
 // In a batch run the relays restart for each segment, but only their first start creates a replication slot.
 func (r *parsedRun) recursInChain(e traffic.Exchange) bool {
 	restarts := r.Scenario.Pace == scenario.Batch && e.Link.Is(faults.Relay) && !r.usesReplicationStream
-	return restarts || e.Label == label.Begin || !e.Label.IsSetup()
+	return restarts || e.Label == label.Begin || !e.Label.IsConnectionSetup()
 }
 
 // countEarlierOccurrences returns how many exchanges of the same kind as e finished before a history index. The
@@ -99,7 +99,7 @@ func (r *parsedRun) recursInChain(e traffic.Exchange) bool {
 func (r *parsedRun) countEarlierOccurrences(e traffic.Exchange, index int) (n int, certain bool) {
 	for _, x := range r.exchanges {
 		switch {
-		case x.Series() != e.Series() || x.Link != e.Link && !r.isOfReplicatedRelay(e):
+		case x.Series() != e.Series() || x.Link != e.Link && !r.isFromOneOfSeveralRelays(e):
 		case x.LastDoneIndex < index:
 			n++
 		case x.SentIndex < index && x.DoneIndex >= index:

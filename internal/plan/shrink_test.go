@@ -12,7 +12,7 @@ import (
 
 // Random scenarios are the most varied input that the shrinker can get.
 func TestShrinkTakesNothingThatDoesNotFail(t *testing.T) {
-	space := NewSpace(TargetShape{Target: "polling", Orders: 3, CanAbort: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 3, []faults.Kind{faults.Kill, faults.Cut, faults.Hang})
+	space := NewSpace(TargetShape{Target: "polling", Orders: 3, CanRollBackOrders: true, CanRunTwoApps: true}, []Recording{relay("").recording()}, 3, []faults.Kind{faults.Kill, faults.Cut, faults.Hang})
 	for i := range 40 {
 		given := space.Draw(3, i)
 		// An arbitrary rule that the given scenario breaks.

@@ -22,7 +22,7 @@ type ScenarioSpace struct {
 	// templates lists every fault template once. untestedTemplates lists the templates that the sweep has not
 	// tested.
 	templates, untestedTemplates []faultTemplate
-	uniform                      uniformSpace
+	unrankedFaultPlaces          uniformSpace
 }
 
 // exchangeKind describes an exchange of the recorded runs, without its occurrence number.
@@ -44,7 +44,7 @@ func NewSpace(shape TargetShape, recordings []Recording, maxRelays int, kinds []
 		kinds = DefaultFaults()
 	}
 	kinds = slices.DeleteFunc(slices.Clone(kinds), func(k faults.Kind) bool { return !k.Traits().Random })
-	s := ScenarioSpace{targetShape: shape, maxRelays: max(1, maxRelays), faultKinds: kinds, uniform: newUniformSpace(recordings)}
+	s := ScenarioSpace{targetShape: shape, maxRelays: max(1, maxRelays), faultKinds: kinds, unrankedFaultPlaces: newUniformSpace(recordings)}
 	indexOfKind := map[string]int{}
 	for _, rec := range recordings {
 		t := traffic.Read(rec.History)
@@ -91,5 +91,5 @@ func (s ScenarioSpace) Empty() bool { return len(s.exchanges) == 0 || len(s.faul
 
 // Draw returns random scenario number i for a seed. The same space, seed and number always give the same scenario.
 func (s ScenarioSpace) Draw(seed uint64, i int) scenario.Scenario {
-	return s.scenarioGenerator(s.templateForDraw(seed, i)).Example(int((seed + uint64(i)*0x9e3779b97f4a7c15) >> 1))
+	return s.scenarioGenerator(s.templateForScenario(seed, i)).Example(int((seed + uint64(i)*0x9e3779b97f4a7c15) >> 1))
 }

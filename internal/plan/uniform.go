@@ -46,12 +46,12 @@ func newUniformSpace(recordings []Recording) (u uniformSpace) {
 // DrawAtRandomPoint returns random scenario number i for a seed. The scenario has one fault at a random point of
 // the stepwise run. All occurrences, moments and kinds of fault are equally likely.
 func (s ScenarioSpace) DrawAtRandomPoint(seed uint64, i int) scenario.Scenario {
-	out := s.uniform.scenario
-	if len(s.uniform.points) == 0 || len(s.faultKinds) == 0 {
+	out := s.unrankedFaultPlaces.scenario
+	if len(s.unrankedFaultPlaces.points) == 0 || len(s.faultKinds) == 0 {
 		return out
 	}
-	r := randOfDraw(seed, i)
-	p := pickRandom(r, s.uniform.points)
+	r := newRandForScenario(seed, i)
+	p := pickRandom(r, s.unrankedFaultPlaces.points)
 	out.Faults = []faults.Fault{{At: &p, Do: pickRandom(r, s.faultKinds)}}
 	return out
 }
@@ -60,11 +60,11 @@ func (s ScenarioSpace) DrawAtRandomPoint(seed uint64, i int) scenario.Scenario {
 // testing tools. The fault hits any instance or link. It fires after the workload has begun, between the first and
 // the last exchange of the stepwise run.
 func (s ScenarioSpace) DrawAtRandomTime(seed uint64, i int) scenario.Scenario {
-	u, out := s.uniform, s.uniform.scenario
+	u, out := s.unrankedFaultPlaces, s.unrankedFaultPlaces.scenario
 	if len(u.links) == 0 || len(s.faultKinds) == 0 {
 		return out
 	}
-	r := randOfDraw(seed, i)
+	r := newRandForScenario(seed, i)
 	f := faults.Fault{Do: pickRandom(r, s.faultKinds)}
 	if f.Do.Traits().ActsOn == faults.AProcess {
 		f.On.Instance = pickRandom(r, u.instances)
@@ -76,8 +76,8 @@ func (s ScenarioSpace) DrawAtRandomTime(seed uint64, i int) scenario.Scenario {
 	return out
 }
 
-// randOfDraw returns the random number generator for scenario number i of a seed.
-func randOfDraw(seed uint64, i int) *rand.Rand {
+// newRandForScenario returns the random number generator for scenario number i of a seed.
+func newRandForScenario(seed uint64, i int) *rand.Rand {
 	return rand.New(rand.NewPCG(splitMix64(seed), splitMix64(uint64(i))))
 }
 

@@ -25,7 +25,7 @@ type guardCommand struct {
 	StartTicks  uint64 `json:"born,omitempty"`
 	TaskID      int    `json:"id,omitempty"`
 	CleanupKind string `json:"kind,omitempty"`
-	Arg         string `json:"arg,omitempty"`
+	CleanupArg  string `json:"arg,omitempty"`
 }
 
 // guardReply is one JSON line that the guard process sends to the harness.
@@ -104,7 +104,7 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, guardStartTimeout)
 	defer cancel()
-	if err = g.send(guardCommand{Action: "begin", Arg: g.runToken}); err == nil {
+	if err = g.send(guardCommand{Action: "begin", CleanupArg: g.runToken}); err == nil {
 		select {
 		case err = <-ready:
 		case <-ctx.Done():
@@ -161,7 +161,7 @@ func (g *Guard) monitor(answers *os.File, ready chan<- error) {
 
 // killAfterFailedStart kills a guard process that did not become ready.
 func (g *Guard) killAfterFailedStart() {
-	g.closePipe()
+	g.closeCommandPipe()
 	_ = g.cmd.Process.Kill()
 	<-g.exited
 	g.removeRecordFile()
@@ -175,8 +175,8 @@ func (g *Guard) removeRecordFile() {
 	}
 }
 
-// closePipe tells the guard process to clean up and exit. A second call is harmless.
-func (g *Guard) closePipe() {
+// closeCommandPipe tells the guard process to clean up and exit. A second call is harmless.
+func (g *Guard) closeCommandPipe() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.isClosing = true
@@ -226,7 +226,7 @@ func (g *Guard) RegisterCleanup(kind, arg string) (release func(), err error) {
 	g.lastTaskID++
 	id := g.lastTaskID
 	g.mu.Unlock()
-	if err := g.send(guardCommand{Action: "undo", TaskID: id, CleanupKind: kind, Arg: arg}); err != nil {
+	if err := g.send(guardCommand{Action: "undo", TaskID: id, CleanupKind: kind, CleanupArg: arg}); err != nil {
 		return nil, err
 	}
 	return sync.OnceFunc(func() { _ = g.send(guardCommand{Action: "release", TaskID: id}) }), nil
@@ -244,7 +244,7 @@ func (g *Guard) Done() <-chan struct{} { return g.exitedUnexpectedly }
 // waits until the guard process has exited, and returns the errors of the cleanup. A second call returns the same
 // result.
 func (g *Guard) Close() error {
-	g.closePipe()
+	g.closeCommandPipe()
 	<-g.exited
 	g.removeRecordFile()
 	g.mu.Lock()

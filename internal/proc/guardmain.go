@@ -81,7 +81,7 @@ func (w *guardState) handleCommand(line []byte) error {
 	}
 	switch o.Action {
 	case "begin":
-		w.runToken = o.Arg
+		w.runToken = o.CleanupArg
 	case "group":
 		w.leaderStartTicksByGroup[o.PID] = o.StartTicks
 	case "forget":
@@ -142,5 +142,5 @@ func (w *guardState) runCleanupTask(task guardCommand) (err error) {
 			err = fmt.Errorf("it panicked: %v", r)
 		}
 	}()
-	return undo(ctx, task.Arg)
+	return undo(ctx, task.CleanupArg)
 }

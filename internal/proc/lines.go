@@ -53,9 +53,9 @@ func (q *lineQueue) wakeWaiters() {
 	q.changed = make(chan struct{})
 }
 
-// fillFrom adds the lines of r to the queue until r ends. If watch is not nil, watch is also called with each
+// readLinesFrom adds the lines of r to the queue until r ends. If watch is not nil, watch is also called with each
 // line.
-func (q *lineQueue) fillFrom(r io.Reader, watch func(string)) {
+func (q *lineQueue) readLinesFrom(r io.Reader, watch func(string)) {
 	lines := &LineSplitter{OnLine: func(line Line) {
 		if watch != nil {
 			watch(line.Text)

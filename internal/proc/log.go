@@ -47,7 +47,7 @@ func openLog(path string, size int64, secrets []string) (*boundedLog, error) {
 func (l *boundedLog) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.appendOutput(l.redactor.push(p))
+	l.appendOutput(l.redactor.redactChunk(p))
 	return len(p), nil
 }
 

@@ -98,7 +98,7 @@ func TestReadLine(t *testing.T) {
 	q := newLineQueue()
 	q.removeSizeLimit()
 	// The wrapper hides WriteTo, so that the text comes in pieces.
-	q.fillFrom(struct{ io.Reader }{strings.NewReader("a\r\n\n" + long + "yz\n" + long + "\nb\nend")}, nil)
+	q.readLinesFrom(struct{ io.Reader }{strings.NewReader("a\r\n\n" + long + "yz\n" + long + "\nb\nend")}, nil)
 	for _, want := range []struct {
 		text string
 		cut  bool
@@ -134,7 +134,7 @@ func TestRedact(t *testing.T) {
 	} {
 		for split := range len(in) + 1 {
 			r := newRedactor(secrets)
-			got := string(r.push([]byte(in[:split]))) + string(r.push([]byte(in[split:]))) + string(r.flush())
+			got := string(r.redactChunk([]byte(in[:split]))) + string(r.redactChunk([]byte(in[split:]))) + string(r.flush())
 			if got != want {
 				t.Errorf("%q split at %d: got %q, want %q", in, split, got, want)
 			}
@@ -152,12 +152,12 @@ func FuzzRedact(f *testing.F) {
 		var out strings.Builder
 		for rest := in; rest != ""; {
 			n := random.IntN(len(rest)) + 1
-			out.Write(r.push([]byte(rest[:n])))
+			out.Write(r.redactChunk([]byte(rest[:n])))
 			rest = rest[n:]
 		}
 		out.Write(r.flush())
 		whole := newRedactor([]string{"hunter2", "hunter", "er2h"})
-		if want := string(whole.push([]byte(in))) + string(whole.flush()); out.String() != want {
+		if want := string(whole.redactChunk([]byte(in))) + string(whole.flush()); out.String() != want {
 			t.Errorf("in pieces %q, whole %q", out.String(), want)
 		}
 	})

@@ -131,7 +131,7 @@ func (p *Process) monitor(pipes *pipes) {
 	var readers sync.WaitGroup
 	readers.Go(func() { p.copyToLog(pipes.logReader) })
 	if p.stdoutLines != nil {
-		readers.Go(func() { p.stdoutLines.fillFrom(pipes.stdoutReader, p.onLine) })
+		readers.Go(func() { p.stdoutLines.readLinesFrom(pipes.stdoutReader, p.onLine) })
 	}
 
 	unreaped := awaitExit(p.pid)

@@ -52,7 +52,7 @@ func createRecordFile(token string) *os.File {
 // recorded only if its argument is a local path, because other arguments may contain secrets. Processes are not
 // recorded, because Clean finds them by the run's token in their environment.
 func (o guardCommand) belongsInRecordFile() bool {
-	return o.Action == "begin" || o.Action == "release" || o.Action == "undo" && filepath.IsAbs(o.Arg)
+	return o.Action == "begin" || o.Action == "release" || o.Action == "undo" && filepath.IsAbs(o.CleanupArg)
 }
 
 // Clean cleans up after this user's runs in which both the harness and the guard process were killed. Clean kills
@@ -70,7 +70,7 @@ func Clean(undo map[string]CleanupFunc) ([]Leftover, error) {
 		if !strings.HasPrefix(e.Name(), recordFilePrefix) {
 			continue
 		}
-		left, err := cleanRun(filepath.Join(os.TempDir(), e.Name()), undo)
+		left, err := cleanUpRecordedRun(filepath.Join(os.TempDir(), e.Name()), undo)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("remove what a dead run has left: %w", err))
 		}
@@ -81,7 +81,7 @@ func Clean(undo map[string]CleanupFunc) ([]Leftover, error) {
 	return list, errors.Join(errs...)
 }
 
-func cleanRun(record string, undo map[string]CleanupFunc) (left Leftover, err error) {
+func cleanUpRecordedRun(record string, undo map[string]CleanupFunc) (left Leftover, err error) {
 	f, err := os.OpenFile(record, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return left, nil // the run has ended or belongs to another user
@@ -106,7 +106,7 @@ func cleanRun(record string, undo map[string]CleanupFunc) (left Leftover, err er
 	for line := range bytes.Lines(text) {
 		_ = w.handleCommand(line) // a full disk may have truncated the line
 	}
-	left.Paths = w.keepOwnedPaths()
+	left.Paths = w.dropTasksForUnownedPaths()
 	switch {
 	case lockErr != nil:
 		left.KeepReason = "its run is alive"
@@ -128,21 +128,21 @@ func cleanRun(record string, undo map[string]CleanupFunc) (left Leftover, err er
 	return left, os.Remove(record)
 }
 
-// keepOwnedPaths drops the cleanup tasks whose paths no longer belong to this user, and returns the remaining
+// dropTasksForUnownedPaths drops the cleanup tasks whose paths no longer belong to this user, and returns the remaining
 // top-level paths. In a shared folder such as /tmp, another user may have created a new folder with the same name
 // as a deleted one.
-func (w *guardState) keepOwnedPaths() (owned []string) {
+func (w *guardState) dropTasksForUnownedPaths() (owned []string) {
 	var others []string
 	w.cleanupTasks = slices.DeleteFunc(w.cleanupTasks, func(task guardCommand) bool {
-		contains := func(path string) bool { return strings.HasPrefix(task.Arg+"/", path+"/") }
+		contains := func(path string) bool { return strings.HasPrefix(task.CleanupArg+"/", path+"/") }
 		if slices.ContainsFunc(owned, contains) || slices.ContainsFunc(others, contains) {
 			return !slices.ContainsFunc(owned, contains)
 		}
-		if info, err := os.Lstat(task.Arg); err != nil || !isOwnedByCurrentUser(info) {
-			others = append(others, task.Arg)
+		if info, err := os.Lstat(task.CleanupArg); err != nil || !isOwnedByCurrentUser(info) {
+			others = append(others, task.CleanupArg)
 			return true
 		}
-		owned = append(owned, task.Arg)
+		owned = append(owned, task.CleanupArg)
 		return false
 	})
 	return owned

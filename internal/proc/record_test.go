@@ -101,8 +101,8 @@ func TestCleanKeepsRecords(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(made, "within"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	write("old", guardCommand{Action: "begin", Arg: "old"}, guardCommand{Action: "undo", TaskID: 1, CleanupKind: "remove", Arg: made},
-		guardCommand{Action: "undo", TaskID: 2, CleanupKind: "remove", Arg: filepath.Join(made, "within")})
+	write("old", guardCommand{Action: "begin", CleanupArg: "old"}, guardCommand{Action: "undo", TaskID: 1, CleanupKind: "remove", CleanupArg: made},
+		guardCommand{Action: "undo", TaskID: 2, CleanupKind: "remove", CleanupArg: filepath.Join(made, "within")})
 	records := func() string {
 		all, err := filepath.Glob(recordFilePath("*"))
 		if err != nil {
@@ -144,8 +144,8 @@ func TestCleanLeavesOthersAlone(t *testing.T) {
 	if err := os.Lchown(taken, 65534, 65534); err != nil {
 		t.Fatal(err)
 	}
-	w := &guardState{cleanupTasks: []guardCommand{{TaskID: 1, Arg: taken}, {TaskID: 2, Arg: taken + "/within"}, {TaskID: 3, Arg: precious}}}
-	if ours := w.keepOwnedPaths(); !slices.Equal(ours, []string{precious}) || len(w.cleanupTasks) != 1 {
+	w := &guardState{cleanupTasks: []guardCommand{{TaskID: 1, CleanupArg: taken}, {TaskID: 2, CleanupArg: taken + "/within"}, {TaskID: 3, CleanupArg: precious}}}
+	if ours := w.dropTasksForUnownedPaths(); !slices.Equal(ours, []string{precious}) || len(w.cleanupTasks) != 1 {
 		t.Errorf("it would remove %q: %+v", ours, w.cleanupTasks)
 	}
 }

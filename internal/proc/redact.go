@@ -26,9 +26,9 @@ func newRedactor(secrets []string) redactor {
 	return r
 }
 
-// push adds p to the stream, and returns the masked bytes that are now safe to show. The result is valid until the
+// redactChunk adds p to the stream, and returns the masked bytes that are now safe to show. The result is valid until the
 // next call.
-func (r *redactor) push(p []byte) []byte {
+func (r *redactor) redactChunk(p []byte) []byte {
 	if len(r.secrets) == 0 {
 		return p
 	}

@@ -29,7 +29,7 @@ func WriteCoverage(w io.Writer, r Result) error {
 	t := newMatrixTable(r)
 	writeLines(&b, Wrap("", fmt.Sprintf("%s: the status of every cell: %s", r.Target, exercisedCellsText(r))))
 	if r.Recovery != nil {
-		writeLines(&b, Wrap("", secondFaultsText(*r.Recovery)))
+		writeLines(&b, Wrap("", secondFaultCoverageText(*r.Recovery)))
 	}
 	if len(r.Matrix) == 0 {
 		b.WriteString("There are no cells: the fault-free runs were not swept.\n")
@@ -110,8 +110,8 @@ func (t *matrixTable) columnForCell(c Cell) *faultColumn {
 // takes one character in a column of the crash matrix.
 const momentsPerExchange = 3
 
-// momentIndex returns the position of a moment's character in a column, or -1 for an unknown moment.
-func momentIndex(m string) int {
+// momentPositionInColumn returns the position of a moment's character in a column, or -1 for an unknown moment.
+func momentPositionInColumn(m string) int {
 	return slices.Index([]faults.Moment{faults.Before, faults.Unanswered, faults.After}, faults.Moment(m))
 }
 
@@ -127,13 +127,13 @@ func (t *matrixTable) statusChar(c Cell) string {
 	case NotReached:
 		return charUnreached
 	case NotApplicable:
-		return string(reasonDigits[min(slices.Index(t.notApplicableReasons, c.Reason), len(reasonDigits)-1)])
+		return string(notApplicableReasonChars[min(slices.Index(t.notApplicableReasons, c.Reason), len(notApplicableReasonChars)-1)])
 	}
 	return charNotTried
 }
 
-// reasonDigits holds the characters that mark not-applicable cells, one character for each reason.
-const reasonDigits = "123456789abcdefg"
+// notApplicableReasonChars holds the characters that mark not-applicable cells, one character for each reason.
+const notApplicableReasonChars = "123456789abcdefg"
 
 func (t *matrixTable) legendLines() []string {
 	lines := []string{
@@ -141,7 +141,7 @@ func (t *matrixTable) legendLines() []string {
 			charUnreached + " unreached   " + charNotTried + " not tried",
 	}
 	for i, l := range t.result.LeftOut {
-		lines = append(lines, Wrap("  ", fmt.Sprintf("%c not applicable (%s): %s", reasonDigits[min(i, len(reasonDigits)-1)], l, l.Reason))...)
+		lines = append(lines, Wrap("  ", fmt.Sprintf("%c not applicable (%s): %s", notApplicableReasonChars[min(i, len(notApplicableReasonChars)-1)], l, l.Reason))...)
 	}
 	for _, l := range t.result.NotTried {
 		lines = append(lines, Wrap("  ", fmt.Sprintf("%s not tried (%s): %s", charNotTried, l, l.Reason))...)
@@ -227,7 +227,7 @@ func (t *matrixTable) statusCharsForRow(row Row) string {
 			if t.columnForCell(c) != col {
 				continue
 			}
-			at := momentIndex(c.Moment)
+			at := momentPositionInColumn(c.Moment)
 			if col.holdsFaultVariants {
 				at, next = next, next+1
 			}

@@ -68,8 +68,8 @@ func (d *Demo) Judge() {
 	}
 }
 
-// maxDemoReasons is the largest number of reasons that the demo prints for one target with an unknown verdict.
-const maxDemoReasons = 3
+// maxUnknownReasonsPerDemoTarget is the largest number of reasons that the demo prints for one target with an unknown verdict.
+const maxUnknownReasonsPerDemoTarget = 3
 
 // These constants are the column widths of the demo's table. The first column is wide enough for the longest name
 // of a built-in target.
@@ -120,8 +120,8 @@ func WriteDemoRow(w io.Writer, r Result, color bool) error {
 	b.WriteString("\n")
 	if outcome == NoVerdict {
 		reasons := UnknownReasons(r)
-		below = append(below, reasons[:min(len(reasons), maxDemoReasons)]...)
-		if more := len(reasons) - maxDemoReasons; more > 0 {
+		below = append(below, reasons[:min(len(reasons), maxUnknownReasonsPerDemoTarget)]...)
+		if more := len(reasons) - maxUnknownReasonsPerDemoTarget; more > 0 {
 			below = append(below, fmt.Sprintf("%s more: outboxtest run %s lists them", countWithNoun(more, "reason"), shellQuote(r.Target)))
 		}
 	}

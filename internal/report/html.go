@@ -24,9 +24,9 @@ var (
 	pageJS string
 )
 
-// maxEvidenceBytes is the limit for the total size of the proxies' logs in one HTML page. Logs beyond the limit
+// maxProxyLogBytesPerPage is the limit for the total size of the proxies' logs in one HTML page. Logs beyond the limit
 // are only in the history files.
-const maxEvidenceBytes = 150 << 10
+const maxProxyLogBytesPerPage = 150 << 10
 
 // htmlPageData is the data for the HTML template.
 type htmlPageData struct {
@@ -34,15 +34,15 @@ type htmlPageData struct {
 	CoverageText, EnvironmentText, Policy string
 	IsPartial                             bool
 	Reasons, KnownLines                   []string
-	Violations                            []pageViolation
+	Violations                            []htmlPageViolation
 	Grid                                  htmlMatrix
 	TimeShares                            []activityTimeShare
 	Style                                 template.CSS
 	Script                                template.JS
 }
 
-// pageViolation is one violation as the HTML template shows it.
-type pageViolation struct {
+// htmlPageViolation is one violation as the HTML template shows it.
+type htmlPageViolation struct {
 	Violation
 	Number                                   int
 	Property                                 Property
@@ -61,33 +61,33 @@ func WriteHTML(w io.Writer, r Result) error {
 		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	}
 	p := htmlPageData{
-		Result: r, CoverageText: coverageText(r), IsPartial: isPartialRun(r) || len(r.Matrix) == 0, Reasons: UnknownReasons(r), Violations: pageViolations(r), TimeShares: activityTimeShares(r.Time),
+		Result: r, CoverageText: coverageText(r), IsPartial: isPartialRun(r) || len(r.Matrix) == 0, Reasons: UnknownReasons(r), Violations: htmlPageViolations(r), TimeShares: activityTimeShares(r.Time),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
 	for _, n := range r.NotTried {
-		if !r.countsAsMissing(n.Reason) {
-			p.Reasons = append(p.Reasons, notTriedLine(r, n))
+		if !r.skipReasonMakesResultIncomplete(n.Reason) {
+			p.Reasons = append(p.Reasons, untriedCellsLine(r, n))
 		}
 	}
 	p.Grid = newHTMLMatrix(r, p.Violations)
 	if r.Environment.Jobs > 0 {
 		p.EnvironmentText = environmentText(r)
 	}
-	if len(r.Gone) > 0 || slices.ContainsFunc(p.Violations, func(c pageViolation) bool { return c.Known != "" }) {
+	if len(r.Gone) > 0 || slices.ContainsFunc(p.Violations, func(c htmlPageViolation) bool { return c.Known != "" }) {
 		p.KnownLines = KnownFailureLines(r)
 	}
-	return template.Must(template.New("").Funcs(template.FuncMap{"lane": svgPathForStep, "lanes": story.Lanes}).Parse(pageHTML)).Execute(w, p)
+	return template.Must(template.New("").Funcs(template.FuncMap{"lane": svgPathForDiagramStep, "lanes": story.Lanes}).Parse(pageHTML)).Execute(w, p)
 }
 
-func pageViolations(r Result) (list []pageViolation) {
+func htmlPageViolations(r Result) (list []htmlPageViolation) {
 	logs := 0
 	for _, p := range r.Properties {
 		for _, v := range p.Violations {
-			if logs += len(strings.Join(v.Evidence, "")); logs > maxEvidenceBytes {
+			if logs += len(strings.Join(v.Evidence, "")); logs > maxProxyLogBytesPerPage {
 				v.Evidence = nil
 			}
-			list = append(list, pageViolation{v, len(list) + 1, p, p.knownFailureReason(v), faultText(v), ReplayLine(v), replayCountsText(v)})
+			list = append(list, htmlPageViolation{v, len(list) + 1, p, p.knownFailureReason(v), faultText(v), ReplayLine(v), replayCountsText(v)})
 		}
 	}
 	return list
@@ -109,11 +109,11 @@ func activityTimeShares(time map[string]float64) (list []activityTimeShare) {
 	return list
 }
 
-// svgPathForStep returns the SVG path for one step of a violation's sequence diagram. Each lane (one participant's
+// svgPathForDiagramStep returns the SVG path for one step of a violation's sequence diagram. Each lane (one participant's
 // column) is 60 units wide, and each step is 20 units high.
-func svgPathForStep(s story.Step) string {
+func svgPathForDiagramStep(s story.Step) string {
 	const cross = "m-6-6l12 12m0-12l-12 12"
-	from, to := 30+60*laneIndex(s.From), 30+60*laneIndex(s.To)
+	from, to := 30+60*diagramColumnIndex(s.From), 30+60*diagramColumnIndex(s.To)
 	direction, start := cmp.Compare(to, from), fmt.Sprintf("M%d 10", from)
 	switch {
 	case s.Mark == story.Fault:
@@ -136,7 +136,7 @@ type htmlMatrix struct {
 	Rows [][]int `json:"rows"`
 }
 
-func newHTMLMatrix(r Result, cases []pageViolation) htmlMatrix {
+func newHTMLMatrix(r Result, cases []htmlPageViolation) htmlMatrix {
 	g, numbers, t := htmlMatrix{Rows: [][]int{}}, map[string]int{}, newMatrixTable(r)
 	number := func(text string) int {
 		if _, known := numbers[text]; !known {
@@ -160,7 +160,9 @@ func newHTMLMatrix(r Result, cases []pageViolation) htmlMatrix {
 			}
 			if c.Status == Violated {
 				fault := NewSighting(row.Text(c), "").Fault
-				shown = 1 + slices.IndexFunc(cases, func(v pageViolation) bool { return v.Property.Claimed && strings.HasSuffix(v.Sighting.Fault, fault) })
+				shown = 1 + slices.IndexFunc(cases, func(v htmlPageViolation) bool {
+					return v.Property.Claimed && strings.HasSuffix(v.Sighting.Fault, fault)
+				})
 			}
 			line = append(line, slices.Index(t.columns, t.columnForCell(c)), number(c.Moment), number(c.Fault), number(sign), number(c.Reason), shown)
 		}

@@ -23,9 +23,9 @@ func JudgementLines(j properties.Judgement, h []properties.Event, brief bool) []
 			if brief && i > 0 { // explain only the first violation, because the others usually have the same explanation
 				continue
 			}
-			lines = append(lines, storyLines("      ", story.ExplainViolation(h, r.Property, v))...)
+			lines = append(lines, violationExplanationLines("      ", story.ExplainViolation(h, r.Property, v))...)
 			if brief {
-				v.Evidence = evidenceWithoutWireLog(v.Evidence)
+				v.Evidence = evidenceWithoutProxyLog(v.Evidence)
 			}
 			lines = append(lines, wrapEach("      ", v.Evidence...)...)
 		}

@@ -146,7 +146,7 @@ func junitCasesForViolations(p Property) (cases []junitCase) {
 	}
 	if len(p.More) > 0 && lastFailure != nil {
 		var b bytes.Buffer
-		writeOtherFaults(&b, p.More)
+		writeUnreplayedFaults(&b, p.More)
 		lastFailure.Text += "\n" + strings.TrimRight(b.String(), "\n")
 	}
 	return cases
@@ -155,7 +155,7 @@ func junitCasesForViolations(p Property) (cases []junitCase) {
 // junitViolationLines returns the evidence for a violation and the command that replays it. Unlike
 // [ViolationDetails], it does not wrap the evidence lines.
 func junitViolationLines(v Violation) []string {
-	lines := slices.Concat([]string{v.Summary}, storyLines("  ", v.Story, replayLines(v)...), []string{"  fault: " + faultText(v)})
+	lines := slices.Concat([]string{v.Summary}, violationExplanationLines("  ", v.Story, replayCommandLines(v)...), []string{"  fault: " + faultText(v)})
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 	}
@@ -181,7 +181,7 @@ func junitCasesForCoverage(r Result) []junitCase {
 	endedEarly := true
 	for _, n := range r.NotTried {
 		if n.Reason != ReasonShard || r.Shard == nil {
-			missing = append(missing, notTriedLine(r, n))
+			missing = append(missing, untriedCellsLine(r, n))
 			endedEarly = endedEarly && (n.Reason == ReasonBudget || n.Reason == ReasonStopped)
 		}
 	}

@@ -169,7 +169,7 @@ func sortByCellCountDescending(counts map[string]LeftOut) []LeftOut {
 // Complete reports whether the run did all that was planned: every cell was exercised, was not applicable, or
 // belongs to another shard.
 func (r Result) Complete() bool {
-	return len(r.Unreached) == 0 && !slices.ContainsFunc(r.NotTried, func(n LeftOut) bool { return r.countsAsMissing(n.Reason) })
+	return len(r.Unreached) == 0 && !slices.ContainsFunc(r.NotTried, func(n LeftOut) bool { return r.skipReasonMakesResultIncomplete(n.Reason) })
 }
 
 // Idle reports whether the run finished without firing any fault. This happens if no cell was applicable, or if no
@@ -181,10 +181,10 @@ func (r Result) Idle() bool {
 	return r.Shard == nil && r.Points.NotApplicable > 0 && r.Points.NotApplicable == r.Points.Total && len(r.NotTried) == 0
 }
 
-// countsAsMissing reports whether skipping a cell for this reason makes the result incomplete. The result stays
+// skipReasonMakesResultIncomplete reports whether skipping a cell for this reason makes the result incomplete. The result stays
 // complete if the cell belongs to another shard. It also stays complete if --stop-at-first ended the run before
 // the cell, because such a run already has its verdict.
-func (r Result) countsAsMissing(reason string) bool {
+func (r Result) skipReasonMakesResultIncomplete(reason string) bool {
 	return reason != ReasonStopped && (reason != ReasonShard || r.Shard == nil)
 }
 

@@ -31,7 +31,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.shardOrDefault().Of, from[i], p.shardOrDefault().Of)
 		}
 	}
-	u := newMatrixUnion()
+	u := newMatrixMerger()
 	for _, p := range parts {
 		out.Verdict = out.Verdict.Worse(p.Verdict)
 		out.Trials += p.Trials
@@ -66,7 +66,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 			out.Explored.Struck += x.Struck
 			out.Explored.Partly += x.Partly
 		}
-		out.Properties = joinProperties(out.Properties, p.Properties)
+		out.Properties = mergeProperties(out.Properties, p.Properties)
 		u.addShardMatrix(p.Matrix)
 	}
 	for _, p := range out.Properties {
@@ -75,10 +75,10 @@ func Merge(parts []Result, from []string) (Result, error) {
 	if out.Seconds > 0 {
 		out.TrialsPerSecond = float64(out.Trials) / out.Seconds
 	}
-	out.Environment = joinEnvironments(parts)
+	out.Environment = mergeEnvironments(parts)
 	why := shardMismatches(parts, from)
 	if len(why) == 0 {
-		u.skipUnrecordedCells(len(parts))
+		u.markUnrecordedCellsNotApplicable(len(parts))
 	}
 	out.Matrix = u.sortedRows()
 	out.Count()
@@ -151,9 +151,9 @@ func formatShardList(list []int, of int) string {
 	return fmt.Sprintf("%s of %d", text, of)
 }
 
-// joinEnvironments combines the environments of all shards. The result lists every distinct version, and has the
+// mergeEnvironments combines the environments of all shards. The result lists every distinct version, and has the
 // sum of the shards' jobs.
-func joinEnvironments(parts []Result) Environment {
+func mergeEnvironments(parts []Result) Environment {
 	join := func(of func(Environment) string) string {
 		var all []string
 		for _, p := range parts {
@@ -175,7 +175,7 @@ func joinEnvironments(parts []Result) Environment {
 	return e
 }
 
-func joinProperties(into, from []Property) []Property {
+func mergeProperties(into, from []Property) []Property {
 	for _, p := range from {
 		i := slices.IndexFunc(into, func(joined Property) bool { return joined.Name == p.Name })
 		if i < 0 {
@@ -191,7 +191,7 @@ func joinProperties(into, from []Property) []Property {
 			}
 		}
 		for _, v := range p.Violations {
-			joined.Violations = joinViolation(joined.Violations, v)
+			joined.Violations = addOrMergeViolation(joined.Violations, v)
 		}
 		for _, s := range p.Seen {
 			joined.Seen = AddSighting(joined.Seen, s.Sighting)
@@ -217,10 +217,10 @@ func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 	return list
 }
 
-// joinViolation adds a violation to the list. If the list already has a violation whose fault is the same
+// addOrMergeViolation adds a violation to the list. If the list already has a violation whose fault is the same
 // according to [generalizeFault], the two violations are merged. The merge keeps the violation that reproduces
 // more often, and adds up the two cell counts.
-func joinViolation(list []Violation, v Violation) []Violation {
+func addOrMergeViolation(list []Violation, v Violation) []Violation {
 	kind := generalizeFault(v.Fault)
 	i := slices.IndexFunc(list, func(joined Violation) bool { return generalizeFault(joined.Fault) == kind })
 	if i < 0 {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// matrixUnion builds one matrix from the matrices of several shards.
-type matrixUnion struct {
+// matrixMerger builds one matrix from the matrices of several shards.
+type matrixMerger struct {
 	rows             []*Row
 	rowByName        map[rowName]*Row
 	indexInRowByCell map[cellName]int // the cell's index in its row
@@ -20,13 +20,13 @@ type cellName struct {
 	moment, fault string
 }
 
-func newMatrixUnion() *matrixUnion {
-	return &matrixUnion{rowByName: map[rowName]*Row{}, indexInRowByCell: map[cellName]int{}, shardCountByCell: map[cellName]int{}}
+func newMatrixMerger() *matrixMerger {
+	return &matrixMerger{rowByName: map[rowName]*Row{}, indexInRowByCell: map[cellName]int{}, shardCountByCell: map[cellName]int{}}
 }
 
 // addShardMatrix merges the matrix of one more shard. If two shards list the same cell, the status with the higher
 // precedence is kept.
-func (u *matrixUnion) addShardMatrix(matrix []Row) {
+func (u *matrixMerger) addShardMatrix(matrix []Row) {
 	for _, from := range matrix {
 		name := rowName{from.Run, from.After, from.Exchange}
 		row := u.rowByName[name]
@@ -69,10 +69,10 @@ func (c Cell) mergePrecedence() int {
 	return 0
 }
 
-// skipUnrecordedCells marks the cells that no shard could try as not applicable. A shard cannot try one of its
+// markUnrecordedCellsNotApplicable marks the cells that no shard could try as not applicable. A shard cannot try one of its
 // cells if the cell's exchange did not occur in that shard's recorded run. The caller must have added each shard
 // of the run exactly once.
-func (u *matrixUnion) skipUnrecordedCells(shards int) {
+func (u *matrixMerger) markUnrecordedCellsNotApplicable(shards int) {
 	for key, at := range u.indexInRowByCell {
 		c := &u.rowByName[key.rowName].Cells[at]
 		if c.Status == NotTried && c.Reason == ReasonShard && u.shardCountByCell[key] < shards {
@@ -82,12 +82,12 @@ func (u *matrixUnion) skipUnrecordedCells(shards int) {
 }
 
 // sortedRows returns the merged rows, grouped by recorded run. The rows of second faults come last.
-func (u *matrixUnion) sortedRows() []Row {
+func (u *matrixMerger) sortedRows() []Row {
 	groups := map[string]int{}
 	rows := make([]Row, 0, len(u.rows))
 	for _, row := range u.rows {
 		slices.SortStableFunc(row.Cells, func(a, b Cell) int {
-			return cmp.Or(cmp.Compare(momentIndex(a.Moment), momentIndex(b.Moment)), cmp.Compare(a.Fault, b.Fault))
+			return cmp.Or(cmp.Compare(momentPositionInColumn(a.Moment), momentPositionInColumn(b.Moment)), cmp.Compare(a.Fault, b.Fault))
 		})
 		if _, known := groups[row.runTitle()]; !known {
 			groups[row.runTitle()] = len(groups)

@@ -19,9 +19,9 @@ func Headline(r Result) string {
 	return fmt.Sprintf("%s: %s, %s", replaceControlChars(r.Target), verdict, coverageText(r))
 }
 
-// notTriedLine returns a line that says how many cells were not tried, and why. If the budget ran out, the line
+// untriedCellsLine returns a line that says how many cells were not tried, and why. If the budget ran out, the line
 // also estimates how long those cells would take.
-func notTriedLine(r Result, n LeftOut) string {
+func untriedCellsLine(r Result, n LeftOut) string {
 	line := fmt.Sprintf("not tried: %s: %s", n, n.Reason)
 	if n.Reason != ReasonBudget || r.Trials == 0 {
 		return line
@@ -66,7 +66,7 @@ func countWithNoun(n int, noun string) string {
 // ViolationDetails returns the lines that are printed below a violation's summary, indented by two columns. The
 // lines show the explanation, the replay command, the fault, the evidence and the number of failed replays.
 func ViolationDetails(v Violation) []string {
-	lines := append(storyLines("  ", v.Story, replayLines(v)...), Wrap("  ", "fault: "+faultText(v))...)
+	lines := append(violationExplanationLines("  ", v.Story, replayCommandLines(v)...), Wrap("  ", "fault: "+faultText(v))...)
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 		lines = append(lines, wrapEach("    ", v.Evidence...)...)
@@ -77,7 +77,7 @@ func ViolationDetails(v Violation) []string {
 // violationFooterLines returns the last lines of a violation's report. These lines are printed even when the
 // report is shortened.
 func violationFooterLines(v Violation) []string {
-	lines := append(Wrap("  ", replayCountsText(v)), wrapNested("  ", describeShrinking(v)...)...)
+	lines := append(Wrap("  ", replayCountsText(v)), wrapLeavingRoomForIndent("  ", describeShrinking(v)...)...)
 	if v.Unkept != "" {
 		lines = append(lines, Wrap("  ", "not saved: "+v.Unkept)...)
 	}
@@ -90,7 +90,7 @@ func violationFooterLines(v Violation) []string {
 	return lines
 }
 
-func replayLines(v Violation) []string {
+func replayCommandLines(v Violation) []string {
 	if line := ReplayLine(v); line != "" {
 		return []string{"  replay it: " + line}
 	}
@@ -211,8 +211,8 @@ func UnknownReasons(r Result) []string {
 		lines = append(lines, replaceControlChars("not reached: "+u.reportLine()))
 	}
 	for _, n := range r.NotTried {
-		if r.countsAsMissing(n.Reason) {
-			lines = append(lines, notTriedLine(r, n))
+		if r.skipReasonMakesResultIncomplete(n.Reason) {
+			lines = append(lines, untriedCellsLine(r, n))
 		}
 	}
 	for _, p := range r.Properties {

@@ -42,7 +42,7 @@ func Read(in io.Reader) (Result, error) {
 }
 
 func (r Result) validate() error {
-	if !isVerdict(r.Verdict) {
+	if !isValidVerdict(r.Verdict) {
 		return fmt.Errorf("its verdict is %q: want pass, fail or unknown", r.Verdict)
 	}
 	if s := r.Shard; s != nil && (s.Index < 1 || s.Index > s.Of || s.Of > MaxShards) {
@@ -53,7 +53,7 @@ func (r Result) validate() error {
 	}
 	for _, row := range r.Matrix {
 		for _, c := range row.Cells {
-			if !slices.Contains([]Status{Exercised, Violated, NotReached, NotApplicable, NotTried}, c.Status) || momentIndex(c.Moment) < 0 {
+			if !slices.Contains([]Status{Exercised, Violated, NotReached, NotApplicable, NotTried}, c.Status) || momentPositionInColumn(c.Moment) < 0 {
 				return fmt.Errorf("its matrix has a cell %q that is %q: no such moment or status", row.Text(c), c.Status)
 			}
 		}
@@ -61,7 +61,7 @@ func (r Result) validate() error {
 	return r.checkConsistency()
 }
 
-func isVerdict(v properties.Verdict) bool {
+func isValidVerdict(v properties.Verdict) bool {
 	return v == properties.Pass || v == properties.Fail || v == properties.UnknownResult
 }
 
@@ -70,7 +70,7 @@ func isVerdict(v properties.Verdict) bool {
 func (r Result) checkConsistency() error {
 	worst := properties.Pass
 	for _, p := range r.Properties {
-		if !isVerdict(p.Verdict) {
+		if !isValidVerdict(p.Verdict) {
 			return fmt.Errorf("its property %s is %q: want pass, fail or unknown", p.Name, p.Verdict)
 		}
 		if p.Claimed {
@@ -124,14 +124,14 @@ func ReadFile(path string) (Result, error) {
 	for _, p := range r.Properties {
 		for i := range p.Violations {
 			v := &p.Violations[i]
-			v.Scenario, v.History, v.Logs = relocatePath(v.Scenario, folder), relocatePath(v.History, folder), relocatePath(v.Logs, folder)
+			v.Scenario, v.History, v.Logs = pathInFolderIfExists(v.Scenario, folder), pathInFolderIfExists(v.History, folder), pathInFolderIfExists(v.Logs, folder)
 		}
 	}
 	return r, nil
 }
 
-// relocatePath returns the path of a run's file inside folder if it exists there, and otherwise the original path.
-func relocatePath(path, folder string) string {
+// pathInFolderIfExists returns the path of a run's file inside folder if it exists there, and otherwise the original path.
+func pathInFolderIfExists(path, folder string) string {
 	here := filepath.Join(folder, "failures", filepath.Base(path))
 	if _, err := os.Stat(here); path != "" && err == nil {
 		return here

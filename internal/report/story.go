@@ -8,15 +8,15 @@ import (
 	"github.com/outboxtest/outboxtest/internal/story"
 )
 
-// storyLines formats the explanation of a violation: its sentences, its cause, the replay command and the sequence
+// violationExplanationLines formats the explanation of a violation: its sentences, its cause, the replay command and the sequence
 // diagram. The diagram comes last, because it can fill a screen.
-func storyLines(indent string, s *story.Story, replay ...string) []string {
+func violationExplanationLines(indent string, s *story.Story, replay ...string) []string {
 	if s == nil {
 		return replay
 	}
-	lines := wrapNested(indent, s.Sentences...)
+	lines := wrapLeavingRoomForIndent(indent, s.Sentences...)
 	if c := s.Cause; c != nil {
-		lines = append(lines, wrapNested(indent, fmt.Sprintf("cause: %s (%s)", c.What, c.Name), "fix: "+c.Mend)...)
+		lines = append(lines, wrapLeavingRoomForIndent(indent, fmt.Sprintf("cause: %s (%s)", c.What, c.Name), "fix: "+c.Mend)...)
 	}
 	if lines = append(lines, replay...); len(s.Steps) > 0 {
 		lines = append(lines, indent+"       app Postgres relay broker consumer")
@@ -27,15 +27,15 @@ func storyLines(indent string, s *story.Story, replay ...string) []string {
 	return lines
 }
 
-// laneIndex returns the index of a lane, which is one participant's column in the sequence diagram. An unknown
+// diagramColumnIndex returns the index of a lane, which is one participant's column in the sequence diagram. An unknown
 // name, which a result file may contain, gives index 0.
-func laneIndex(name string) int { return max(0, slices.Index(story.Lanes(), name)) }
+func diagramColumnIndex(name string) int { return max(0, slices.Index(story.Lanes(), name)) }
 
 // drawArrow draws one step of the sequence diagram as an ASCII arrow.
 func drawArrow(s story.Step) string {
 	const width = 7
 	line := []byte(strings.Repeat("|      ", len(story.Lanes())-1) + "|")
-	from, to := width*laneIndex(s.From), width*laneIndex(s.To)
+	from, to := width*diagramColumnIndex(s.From), width*diagramColumnIndex(s.To)
 	for i := min(from, to) + 1; i < max(from, to); i++ {
 		line[i] = '-'
 	}
@@ -64,7 +64,7 @@ func WithoutWireLog(r Result) Result {
 		list := slices.Clone(r.Properties[i].Violations)
 		for j, v := range list {
 			if v.Story != nil {
-				list[j].Evidence = evidenceWithoutWireLog(v.Evidence)
+				list[j].Evidence = evidenceWithoutProxyLog(v.Evidence)
 			}
 		}
 		r.Properties[i].Violations = list
@@ -72,7 +72,7 @@ func WithoutWireLog(r Result) Result {
 	return r
 }
 
-func evidenceWithoutWireLog(evidence []string) []string {
+func evidenceWithoutProxyLog(evidence []string) []string {
 	facts := slices.DeleteFunc(slices.Clone(evidence), func(line string) bool { return !strings.HasPrefix(line, "ledgers: ") })
 	if n := len(evidence) - len(facts); n > 0 {
 		facts = append(facts, fmt.Sprintf("and %s of the wire log: --evidence full shows them", countWithNoun(n, "line")))

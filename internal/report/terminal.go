@@ -54,9 +54,9 @@ func wrapEach(indent string, texts ...string) (lines []string) {
 	return lines
 }
 
-// wrapNested is like wrapEach, but makes the lines two columns shorter. The caller uses that space to indent the
+// wrapLeavingRoomForIndent is like wrapEach, but makes the lines two columns shorter. The caller uses that space to indent the
 // lines further.
-func wrapNested(indent string, texts ...string) []string {
+func wrapLeavingRoomForIndent(indent string, texts ...string) []string {
 	lines := wrapEach(indent+"  ", texts...)
 	for i := range lines {
 		lines[i] = lines[i][2:]

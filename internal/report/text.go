@@ -38,10 +38,10 @@ func Write(w io.Writer, r Result, color bool) error {
 		writeParagraph(&b, "", text)
 	}
 	if p := r.Recovery; p != nil {
-		writeParagraph(&b, "", secondFaultsText(*p))
+		writeParagraph(&b, "", secondFaultCoverageText(*p))
 	}
 	if n := cellsWithReason(r.NotTried, ReasonStopped); n.Cells > 0 {
-		writeParagraph(&b, "", notTriedLine(r, n))
+		writeParagraph(&b, "", untriedCellsLine(r, n))
 	}
 	if reasons := UnknownReasons(r); len(reasons) > 0 {
 		b.WriteString("\nwhat is not known, and why:\n")
@@ -90,26 +90,26 @@ func writeProperty(b *bytes.Buffer, property Property, width int, partial, color
 		}
 		lines := ViolationDetails(v)
 		if shown++; shown > maxDetailedViolations {
-			lines = slices.Concat(replayLines(v), Wrap("  ", "fault: "+faultText(v)), violationFooterLines(v))
+			lines = slices.Concat(replayCommandLines(v), Wrap("  ", "fault: "+faultText(v)), violationFooterLines(v))
 		}
 		for _, line := range lines {
 			b.WriteString("  " + line + "\n")
 		}
 	}
-	writeOtherFaults(b, property.More)
+	writeUnreplayedFaults(b, property.More)
 }
 
-// maxListedOtherFaults is the largest number of entries of [Property.More] that the text report lists. The JSON
+// maxListedUnreplayedFaults is the largest number of entries of [Property.More] that the text report lists. The JSON
 // result lists all of them.
-const maxListedOtherFaults = 3
+const maxListedUnreplayedFaults = 3
 
-func writeOtherFaults(b *bytes.Buffer, more []More) {
+func writeUnreplayedFaults(b *bytes.Buffer, more []More) {
 	if len(more) == 0 {
 		return
 	}
 	writeParagraph(b, "  ", fmt.Sprintf("also seen with %s on the same role (not replayed):", countWithNoun(len(more), "other fault")))
 	for i, m := range more {
-		if i == maxListedOtherFaults {
+		if i == maxListedUnreplayedFaults {
 			writeLines(b, Wrap("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
 			break
 		}
@@ -117,9 +117,9 @@ func writeOtherFaults(b *bytes.Buffer, more []More) {
 	}
 }
 
-// secondFaultsText returns a line that says how many second faults were exercised. A second fault fires while the
+// secondFaultCoverageText returns a line that says how many second faults were exercised. A second fault fires while the
 // target recovers from a first fault.
-func secondFaultsText(p Points) string {
+func secondFaultCoverageText(p Points) string {
 	text := fmt.Sprintf("second faults, during a recovery: %d of %s exercised", p.Exercised, countWithNoun(p.Total-p.NotApplicable, "cell"))
 	if p.NotApplicable > 0 {
 		text += fmt.Sprintf(", %d left out", p.NotApplicable)

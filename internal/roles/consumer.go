@@ -48,12 +48,12 @@ func RunConsumer(ctx context.Context) error {
 	url := os.Getenv(targets.EnvBrokerURL)
 	c := &consumer{db: lazyConn{url: os.Getenv(targets.EnvPostgresURL)}, eventReader: reader}
 	scheme, _, _ := strings.Cut(url, "://")
-	d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ClientScheme == scheme })
+	d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ClientURLScheme == scheme })
 	if !found {
 		return fmt.Errorf("the harness has no consumer for a broker at %s://: name one in the manifest", scheme)
 	}
 	return driver.Of(d.Kind).Consume(ctx, broker.Subscription{
-		URL: url, Name: ConsumerName, Stream: os.Getenv(targets.EnvStream), Queues: s.Queues, Apply: c.apply,
+		URL: url, ConsumerName: ConsumerName, Stream: os.Getenv(targets.EnvStream), Queues: s.Queues, HandleMessage: c.apply,
 	})
 }
 

@@ -20,9 +20,9 @@ const (
 	hostProcEnvVar     = "HOST_PROC"
 )
 
-// RestoreProcessList removes [SkipProcessListEnv] from the environment, so that the entry does not affect the
+// UnsetSkipProcessListEnv removes [SkipProcessListEnv] from the environment, so that the entry does not affect the
 // role's own code.
-func RestoreProcessList() {
+func UnsetSkipProcessListEnv() {
 	if os.Getenv(hostProcEnvVar) == os.DevNull {
 		_ = os.Unsetenv(hostProcEnvVar)
 	}
@@ -38,9 +38,9 @@ const (
 	Consumer = "harness/consumer"
 )
 
-// TargetRole returns the value of [RoleEnvVar] that selects a target's role, for a role that is written as a Go
+// RoleEnvValue returns the value of [RoleEnvVar] that selects a target's role, for a role that is written as a Go
 // function.
-func TargetRole(target, role string) string { return "target/" + target + "/" + role }
+func RoleEnvValue(target, role string) string { return "target/" + target + "/" + role }
 
 // readSettings reads the role's settings from the environment.
 func readSettings[T any]() (T, error) {

@@ -14,8 +14,8 @@ import (
 
 // buildCache remembers which builds have succeeded in a session.
 type buildCache struct {
-	mu                sync.Mutex
-	hasSucceededByKey map[string]bool // the key is the target's folder followed by its build commands
+	mu                 sync.Mutex
+	succeededBuildKeys map[string]bool // the key is the target's folder followed by its build commands
 }
 
 // Build runs the target's build commands, unless they have already succeeded in this session. A run and its
@@ -31,7 +31,7 @@ func (s *Session) Build(ctx context.Context, target targets.Target, progress fun
 	key := target.Dir + " " + string(commands)
 	s.builds.mu.Lock()
 	defer s.builds.mu.Unlock()
-	if s.builds.hasSucceededByKey[key] {
+	if s.builds.succeededBuildKeys[key] {
 		return nil
 	}
 	err = trial.Build(ctx, target, s.Guard, filepath.Join(s.Dir, "build"), func(done, total int) {
@@ -39,6 +39,6 @@ func (s *Session) Build(ctx context.Context, target targets.Target, progress fun
 			progress(sweep.Progress{Phase: sweep.PhaseBuild, Done: done, Total: total})
 		}
 	})
-	s.builds.hasSucceededByKey[key] = err == nil
+	s.builds.succeededBuildKeys[key] = err == nil
 	return err
 }

@@ -18,7 +18,7 @@ import (
 // NewRun prepares a run for a target that is already built. The run gets one job for each pair of a PostgreSQL
 // server and a broker in the session. The parameter "start" is the time from which the run's duration is measured.
 func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Options, start time.Time) (*sweep.Run, error) {
-	if err := s.UseBrokerOf(ctx, target); err != nil {
+	if err := s.EnsureBrokersFor(ctx, target); err != nil {
 		return nil, err
 	}
 	broker := s.Stacks[0].Broker
@@ -32,7 +32,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 		job, err := s.newJob(ctx, target, st)
 		return job, st.Close, err
 	}
-	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: descriptor.Title + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
+	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: descriptor.DisplayName + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
 	return sweep.New(target, o, servers, pool, start), parallel.All(len(pool.Jobs), func(i int) (err error) {
 		pool.Jobs[i], err = s.newJob(ctx, target, s.Stacks[i])
 		return err
@@ -42,19 +42,19 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack) (*trial.Job, error) {
 	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
 	return trial.NewJob(ctx, trial.Config{
-		Target: target, Stack: st, Guard: s.Guard, Self: s.RoleCommand, Dir: s.Dir + "/logs-" + number, Files: s.Dir + "/files-" + number,
-		Ports: s.ports, Containers: s.containers, Unreadable: symptom.CertainlyWrong(target.Manifest), Log: s.Options.Stack.Log,
+		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
+		Ports: s.ports, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest), Log: s.Options.Stack.Log,
 	})
 }
 
-// UseBrokerOf starts the kind of broker that the target needs, once for each job. A broker of that kind that is
+// EnsureBrokersFor starts the kind of broker that the target needs, once for each job. A broker of that kind that is
 // already running is reused.
-func (s *Session) UseBrokerOf(ctx context.Context, target targets.Target) error {
+func (s *Session) EnsureBrokersFor(ctx context.Context, target targets.Target) error {
 	_, kind := s.Options.brokerSourceAndKind()
 	kind = cmp.Or(kind, target.Broker.Kind)
 	if given := s.Stacks[0].Broker; IsURL(s.Options.Broker) && given != nil && string(given.Descriptor().Kind) != kind {
 		return sweep.InputErrorf("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",
-			target.Name, kind, given.Descriptor().Title, given.Descriptor().Kind)
+			target.Name, kind, given.Descriptor().DisplayName, given.Descriptor().Kind)
 	}
 	return parallel.All(len(s.Stacks), func(i int) error { return s.Stacks[i].UseBroker(ctx, kind) })
 }

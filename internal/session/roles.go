@@ -21,19 +21,19 @@ func (s *Session) RoleCommand(role string) (argv, env []string) {
 		// waste CPU time. The target's own roles keep the default GOMAXPROCS.
 		env = append(env, "GOMAXPROCS=1")
 	}
-	return []string{s.Options.Exe}, env
+	return []string{s.Options.HarnessBinary}, env
 }
 
 // RunRole is the main function of a child process that was started with the command from [Session.RoleCommand].
 // The role is either built into the harness, or is a Go function of one of the listed targets.
 func RunRole(ctx context.Context, role string, list []targets.Target) error {
-	roles.RestoreProcessList()
+	roles.UnsetSkipProcessListEnv()
 	if played, err := stack.BrokerMain(ctx, role); played {
 		return err
 	}
 	switch role {
 	case roles.Guard:
-		return proc.GuardMain(os.Stdin, os.Stdout, stack.Undoers())
+		return proc.GuardMain(os.Stdin, os.Stdout, stack.CleanupFuncs())
 	case roles.SQLApp:
 		return roles.RunSQLApp(ctx)
 	case roles.Consumer:
@@ -41,7 +41,7 @@ func RunRole(ctx context.Context, role string, list []targets.Target) error {
 	}
 	for _, t := range list {
 		for name, run := range t.Go {
-			if roles.TargetRole(t.Name, name) == role {
+			if roles.RoleEnvValue(t.Name, name) == role {
 				return run(ctx)
 			}
 		}

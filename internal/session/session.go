@@ -28,16 +28,16 @@ import (
 
 // Options describes which servers a session starts. Most fields are documented in harness.Options.
 type Options struct {
-	// Jobs is the number of parallel jobs, each with its own PostgreSQL server and broker. If CanAddJobs is true,
+	// JobCount is the number of parallel jobs, each with its own PostgreSQL server and broker. If CanAddJobs is true,
 	// a run may start more jobs when the machine has spare capacity.
-	Jobs       int
+	JobCount   int
 	CanAddJobs bool
 	// Stack holds the server settings that are the same for all jobs. The session fills in the settings that
 	// differ between jobs.
 	Stack                        stack.Options
 	Broker, Registry, PullPolicy string
-	// Exe is the binary that is started for the harness's own roles. If it is empty, the running binary is used.
-	Exe string
+	// HarnessBinary is the binary that is started for the harness's own roles. If it is empty, the running binary is used.
+	HarnessBinary string
 }
 
 // brokerSourceAndKind splits the broker option into the broker's source, such as a container, and the broker's
@@ -79,12 +79,12 @@ type Session struct {
 
 // Open starts the guard process that cleans up after a kill, and the servers of each job.
 func Open(ctx context.Context, o Options) (s *Session, err error) {
-	if o.Exe == "" {
-		if o.Exe, err = os.Executable(); err != nil {
+	if o.HarnessBinary == "" {
+		if o.HarnessBinary, err = os.Executable(); err != nil {
 			return nil, fmt.Errorf("find our own binary: %w", err)
 		}
 	}
-	s = &Session{Options: o, Engine: &LazyEngine{}, ports: trial.NewPorts(), builds: &buildCache{hasSucceededByKey: map[string]bool{}}}
+	s = &Session{Options: o, Engine: &LazyEngine{}, ports: trial.NewPortPool(), builds: &buildCache{succeededBuildKeys: map[string]bool{}}}
 	s.containers = trial.NewContainers(s.Engine.Connect)
 	defer func() {
 		if err != nil {
@@ -111,16 +111,16 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 
 func (s *Session) startStacks(ctx context.Context) error {
 	runID, shared := randomID(), s.Options.Stack
-	shared.Broker, shared.Kind = s.Options.brokerSourceAndKind()
-	shared.Engine, shared.Guard, shared.Role = s.Engine.Connect, s.Guard, s.RoleCommand
-	if s.Options.Jobs > 1 {
-		shared.Seed = postgres.NewSeed(s.Dir + "/seed")
+	shared.BrokerSource, shared.BrokerKind = s.Options.brokerSourceAndKind()
+	shared.FindEngine, shared.Guard, shared.RoleCommand = s.Engine.Connect, s.Guard, s.RoleCommand
+	if s.Options.JobCount > 1 {
+		shared.PostgresSeed = postgres.NewSeed(s.Dir + "/seed")
 	}
 	var started atomic.Int64
 	s.startStack = func(ctx context.Context, brokerKind string) (*stack.Stack, error) {
 		i, o := started.Add(1)-1, shared
-		o.Kind, o.Dir, o.RunID = cmp.Or(brokerKind, o.Kind), fmt.Sprintf("%s/job-%d", s.Dir, i), fmt.Sprintf("%s%d", runID, i)
-		o.DeferBroker = o.Broker == stack.Container && o.Kind == ""
+		o.BrokerKind, o.Dir, o.RunID = cmp.Or(brokerKind, o.BrokerKind), fmt.Sprintf("%s/job-%d", s.Dir, i), fmt.Sprintf("%s%d", runID, i)
+		o.StartsBrokerLater = o.BrokerSource == stack.Container && o.BrokerKind == ""
 		return stack.Start(ctx, o)
 	}
 	// A run adds jobs only on Linux. On other operating systems, containers run in a virtual machine whose load
@@ -129,7 +129,7 @@ func (s *Session) startStacks(ctx context.Context) error {
 	if s.Options.CanAddJobs && runtime.GOOS == "linux" {
 		s.tryReserveCapacity = machine.NewLoadGauge(s.Dir).TryReserve
 	}
-	s.Stacks = make([]*stack.Stack, s.Options.Jobs)
+	s.Stacks = make([]*stack.Stack, s.Options.JobCount)
 	return parallel.All(len(s.Stacks), func(i int) (err error) {
 		s.Stacks[i], err = s.startStack(ctx, "")
 		return err

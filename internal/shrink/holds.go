@@ -34,15 +34,15 @@ func ProposeHolds(h []history.Event, s scenario.Scenario) []scenario.Scenario {
 		return nil
 	}
 	t := traffic.Read(h)
-	work := workExchanges(t)
-	focus := violationIndexes(h, work)
+	work := nonIdleDataExchanges(t)
+	focus := historyIndexesOfViolation(h, work)
 	pinned := pinnedScenarios(t, s)
 	first := min(len(pinned), leadingPinnedProposals)
 	list := slices.Concat(proposeLateRelayStarts(t, s), pinned[:first], proposeLateReplies(t, s, focus), pinned[first:min(len(pinned), maxPinnedProposals)])
 	if !slices.ContainsFunc(s.Faults, firesAtFixedTime) {
 		list = append(list, forceOrderings(s, findOrderings(nearestExchanges(work, focus, maxSearchedExchanges), focus))...)
 	}
-	return validProposals(list, s)
+	return validProposedScenarios(list, s)
 }
 
 // addFaults returns the scenario with more faults.
@@ -50,13 +50,13 @@ func addFaults(s scenario.Scenario, more ...faults.Fault) scenario.Scenario {
 	return withFaults(s, s.Faults, more)
 }
 
-// validProposals returns the first [maxProposals] proposals that can be executed. It removes duplicates. It also
+// validProposedScenarios returns the first [maxProposals] proposals that can be executed. It removes duplicates. It also
 // removes the original scenario, which is known not to fail every time.
-func validProposals(proposals []scenario.Scenario, original scenario.Scenario) (list []scenario.Scenario) {
+func validProposedScenarios(proposals []scenario.Scenario, original scenario.Scenario) (list []scenario.Scenario) {
 	seen := scenarioSet{}
 	_, _ = seen.add(original) // if it cannot be formatted, no valid proposal equals it
 	for _, s := range proposals {
-		if len(list) == maxProposals || hasClashingHold(s.Faults) || s.Validate() != nil {
+		if len(list) == maxProposals || hasConflictingHoldFaults(s.Faults) || s.Validate() != nil {
 			continue
 		}
 		if isNew, _ := seen.add(s); isNew {
@@ -66,9 +66,9 @@ func validProposals(proposals []scenario.Scenario, original scenario.Scenario) (
 	return list
 }
 
-// hasClashingHold reports whether the list contains the same hold twice, or a hold and another kind of fault at
+// hasConflictingHoldFaults reports whether the list contains the same hold twice, or a hold and another kind of fault at
 // the same point.
-func hasClashingHold(list []faults.Fault) bool {
+func hasConflictingHoldFaults(list []faults.Fault) bool {
 	for i, f := range list {
 		for j, g := range list {
 			if f.Do == faults.Hold && i != j && g.At != nil && *g.At == *f.At && (g.Do != faults.Hold || *g.Until == *f.Until) {
@@ -79,18 +79,18 @@ func hasClashingHold(list []faults.Fault) bool {
 	return false
 }
 
-// workExchanges lists the exchanges that change or find data, in the order in which they were sent. The list
+// nonIdleDataExchanges lists the exchanges that change or find data, in the order in which they were sent. The list
 // includes exchanges whose reply never reached the client.
-func workExchanges(t *traffic.Traffic) traffic.List {
-	withheld := slices.DeleteFunc(slices.Clone(t.All), func(e traffic.Exchange) bool { return e.LastMoment != faults.Unanswered })
+func nonIdleDataExchanges(t *traffic.Traffic) traffic.List {
+	withheld := slices.DeleteFunc(slices.Clone(t.All), func(e traffic.Exchange) bool { return e.LastMomentReached != faults.Unanswered })
 	list := slices.DeleteFunc(slices.Concat(t.Completed, withheld), func(e traffic.Exchange) bool { return !e.IsWork() })
 	slices.SortFunc(list, traffic.CompareBySendTime)
 	return list
 }
 
-// violationIndexes returns the indexes of the history events that place, publish or deliver an order that appears
+// historyIndexesOfViolation returns the indexes of the history events that place, publish or deliver an order that appears
 // in a violation. If there are no such events, it returns the index of the last exchange.
-func violationIndexes(h []history.Event, work traffic.List) (indexes []int) {
+func historyIndexesOfViolation(h []history.Event, work traffic.List) (indexes []int) {
 	violated := map[string]bool{}
 	for _, r := range properties.Judge(h).Results {
 		for _, v := range r.Violations {

@@ -130,13 +130,13 @@ func TestHoldsBeginNearTheViolation(t *testing.T) {
 	h, _ := race()
 	// The order that is lost is asked for here; what follows is about others.
 	h.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: "o2"}})
-	all := workExchanges(traffic.Read(h.events))
+	all := nonIdleDataExchanges(traffic.Read(h.events))
 	places := []int{len(h.events) - 1}
 	before := findOrderings(all, places)
 	if got := before[0].later.Label; got != "update outbox" {
 		t.Errorf("nearest to the end is %q", got)
 	}
-	if got := violationIndexes(h.events, all); !slices.Equal(got, []int{all[len(all)-1].DoneIndex}) {
+	if got := historyIndexesOfViolation(h.events, all); !slices.Equal(got, []int{all[len(all)-1].DoneIndex}) {
 		t.Errorf("a history without a violation is about %v", got)
 	}
 	early := findOrderings(all, []int{0})
@@ -166,7 +166,7 @@ func TestNothingToHold(t *testing.T) {
 
 func TestOfALongHistoryTheNearestCounts(t *testing.T) {
 	h, _ := race()
-	all := workExchanges(traffic.Read(h.events))
+	all := nonIdleDataExchanges(traffic.Read(h.events))
 	got := nearestExchanges(all, []int{all[2].SentIndex}, 3)
 	if len(got) != 3 || got[0].SentIndex != all[1].SentIndex || got[2].SentIndex != all[3].SentIndex {
 		t.Errorf("around place %d are %v", all[2].SentIndex, got)

@@ -8,11 +8,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// moveClockFaultsToPoints proposes scenarios in which a fault fires at a nearby exchange instead of at a fixed
+// moveFixedTimeFaultsToPoints proposes scenarios in which a fault fires at a nearby exchange instead of at a fixed
 // time.
-func moveClockFaultsToPoints(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
+func moveFixedTimeFaultsToPoints(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
 	for i, f := range s.Faults {
-		for _, near := range atNearestPoints(v, f) {
+		for _, near := range faultCopiesAtNearestPoints(v, f) {
 			list = append(list, replaceFault(s, i, near))
 		}
 	}
@@ -21,16 +21,16 @@ func moveClockFaultsToPoints(s scenario.Scenario, v *history.View) (list []scena
 
 func firesAtFixedTime(f faults.Fault) bool { return f.At == nil }
 
-// atNearestPoints takes a fault that fired at a fixed time, and returns copies that fire at nearby points instead.
+// faultCopiesAtNearestPoints takes a fault that fired at a fixed time, and returns copies that fire at nearby points instead.
 // It uses only the connections that the fault hit. The list starts with the nearest points, and repeats this
 // pattern: two points before the fault, then one point after it.
-func atNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
+func faultCopiesAtNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
 	const maxBefore, maxAfter = 4, 2
 	fired := indexWhereFired(v, f)
 	if !firesAtFixedTime(f) || fired < 0 {
 		return nil
 	}
-	before, after := passedPoints(v.Events[:fired], f.On), passedPoints(v.Events[fired:], f.On)
+	before, after := pointsReachedOnLink(v.Events[:fired], f.On), pointsReachedOnLink(v.Events[fired:], f.On)
 	slices.Reverse(before)
 	before, after = before[:min(maxBefore, len(before))], after[:min(maxAfter, len(after))]
 	var points []faults.Point
@@ -54,9 +54,9 @@ func indexWhereFired(v *history.View, f faults.Fault) int {
 	})
 }
 
-// passedPoints lists the points that a link or an instance went through, in order. For a request that got no
+// pointsReachedOnLink lists the points that a link or an instance went through, in order. For a request that got no
 // answer, the point Unanswered comes at the end of the list, because the server may have processed the request.
-func passedPoints(h []history.Event, on faults.Link) (points []faults.Point) {
+func pointsReachedOnLink(h []history.Event, on faults.Link) (points []faults.Point) {
 	unanswered := map[history.ExchangeKey]faults.Point{}
 	var requests []history.ExchangeKey
 	for _, e := range h {

@@ -11,10 +11,10 @@ import (
 // becomes "commit" #1.
 func AtFirstOccurrence(f faults.Fault) faults.Fault { return lowerOccurrences(f, maxOccurrence(f)) }
 
-// earlierOccurrences proposes scenarios whose faults have lower occurrence numbers. The first proposal sets all
+// proposeEarlierOccurrences proposes scenarios whose faults have lower occurrence numbers. The first proposal sets all
 // numbers to 1. The other proposals change one fault each: they set its number to 1, halve the number, or subtract
 // 1.
-func earlierOccurrences(s scenario.Scenario) (list []scenario.Scenario) {
+func proposeEarlierOccurrences(s scenario.Scenario) (list []scenario.Scenario) {
 	if maxOccurrence(s.Faults...) <= 1 {
 		return nil
 	}
@@ -30,11 +30,11 @@ func earlierOccurrences(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// fewerOrders proposes scenarios without one step of the workload, or without one of two concurrent orders. It
+// proposeFewerOrders proposes scenarios without one step of the workload, or without one of two concurrent orders. It
 // starts with the last step. Removing an order also removes its exchanges, so a fault may need a lower occurrence
 // number. Each scenario is therefore proposed in several variants. In these variants, the occurrence numbers are
 // unchanged, lowered by 1 to 3, lowered by the average number of occurrences per order, or set to 1.
-func fewerOrders(s scenario.Scenario) (list []scenario.Scenario) {
+func proposeFewerOrders(s scenario.Scenario) (list []scenario.Scenario) {
 	placed, aborted := s.Orders()
 	orders, highest := len(placed)+len(aborted), maxOccurrence(s.Faults...)
 	for i, step := range slices.Backward(s.Workload) {

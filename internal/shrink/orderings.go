@@ -15,8 +15,8 @@ import (
 type ordering struct {
 	earlier, later      traffic.Exchange
 	distanceToViolation int // the number of history events between this ordering and the violation
-	// mirror is the same ordering with the two instances swapped, if the history shows that too.
-	mirror *ordering
+	// withReplicasSwapped is the same ordering with the two instances swapped, if the history shows that too.
+	withReplicasSwapped *ordering
 }
 
 // forceOrderings proposes, for each ordering, the scenario with extra holds that force that ordering.
@@ -28,8 +28,8 @@ type ordering struct {
 func forceOrderings(s scenario.Scenario, all []ordering) []scenario.Scenario {
 	var ofReplicas, ofInstances []scenario.Scenario
 	for _, o := range all {
-		if o.mirror != nil {
-			ofReplicas = append(ofReplicas, addFaults(s, o.holdFault(false), o.mirror.holdFault(false)))
+		if o.withReplicasSwapped != nil {
+			ofReplicas = append(ofReplicas, addFaults(s, o.holdFault(false), o.withReplicasSwapped.holdFault(false)))
 		}
 		if o.isSameRole() {
 			ofReplicas = append(ofReplicas, addFaults(s, o.holdFault(true)))
@@ -44,7 +44,7 @@ func forceOrderings(s scenario.Scenario, all []ordering) []scenario.Scenario {
 // that instance's latest exchange on the same table.
 func findOrderings(all traffic.List, focus []int) (list []ordering) {
 	for i, then := range all {
-		if !then.CanBeHeld() || then.LastMoment != faults.After {
+		if !then.CanBeHeld() || then.LastMomentReached != faults.After {
 			continue
 		}
 		paired, pairedAtTable := map[faults.Instance]bool{}, map[faults.Instance]bool{}
@@ -54,14 +54,14 @@ func findOrderings(all traffic.List, focus []int) (list []ordering) {
 				continue
 			}
 			paired[other], pairedAtTable[other] = true, pairedAtTable[other] || o.isSameTable()
-			o.distanceToViolation, o.mirror = distanceToNearest(focus, then.SentIndex), o.findMirror(all)
+			o.distanceToViolation, o.withReplicasSwapped = distanceToNearest(focus, then.SentIndex), o.findWithReplicasSwapped(all)
 			list = append(list, o)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b ordering) int {
 		return cmp.Or(
 			compareTrueFirst(a.isSameRole(), b.isSameRole()), compareTrueFirst(a.isSameTable(), b.isSameTable()), compareTrueFirst(a.isSameServer(), b.isSameServer()),
-			compareTrueFirst(a.mirror != nil, b.mirror != nil), a.distanceToViolation-b.distanceToViolation, a.eventsBetween()-b.eventsBetween(),
+			compareTrueFirst(a.withReplicasSwapped != nil, b.withReplicasSwapped != nil), a.distanceToViolation-b.distanceToViolation, a.eventsBetween()-b.eventsBetween(),
 		)
 	})
 	return list
@@ -80,9 +80,9 @@ func (o ordering) isSameTable() bool {
 // eventsBetween returns the number of history events from the first exchange to the second.
 func (o ordering) eventsBetween() int { return o.later.SentIndex - o.earlier.DoneIndex }
 
-// findMirror returns the same ordering with the two replicas swapped, or nil if the history does not show that
+// findWithReplicasSwapped returns the same ordering with the two replicas swapped, or nil if the history does not show that
 // ordering.
-func (o ordering) findMirror(all traffic.List) *ordering {
+func (o ordering) findWithReplicasSwapped(all traffic.List) *ordering {
 	if !o.isSameRole() {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (o ordering) findMirror(all traffic.List) *ordering {
 	first := all.Last(func(e traffic.Exchange) bool {
 		return e.Link.Instance == o.later.Link.Instance && e.SentIndex < o.later.SentIndex && e.Series() == o.earlier.Series()
 	})
-	if first == nil || then == nil || then.IsLabeledByReply || then.LastMoment != faults.After || first.DoneIndex >= then.SentIndex {
+	if first == nil || then == nil || then.LabelDependsOnReply || then.LastMomentReached != faults.After || first.DoneIndex >= then.SentIndex {
 		return nil
 	}
 	return &ordering{earlier: *first, later: *then}
@@ -101,5 +101,5 @@ func (o ordering) findMirror(all traffic.List) *ordering {
 // holdFault returns the hold that forces the ordering. If anyReplica is true, the hold matches the first replica
 // that reaches the exchange. Otherwise the hold names the same instances as the history.
 func (o ordering) holdFault(anyReplica bool) faults.Fault {
-	return traffic.Hold(o.later.Point(faults.Before, anyReplica), o.earlier.Point(o.earlier.LastMoment, anyReplica))
+	return traffic.Hold(o.later.Point(faults.Before, anyReplica), o.earlier.Point(o.earlier.LastMomentReached, anyReplica))
 }

@@ -40,23 +40,23 @@ const (
 // pins that control the fewest connections come first. For each [pinScope], the first proposal adds a pin to every
 // fault, and each later proposal adds a pin to one fault.
 func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
-	for _, base := range withoutClockFaults(t, s) {
+	for _, base := range withoutFixedTimeFaults(t, s) {
 		for _, within := range []pinScope{scopeSameServer, scopeSameInstance, scopeAllInstances} {
 			for _, inFlightArrived := range []bool{false, true} {
 				var pins []pin
 				for i, f := range base.Faults {
-					own, index := locateFault(t, s, f)
+					own, index := exchangeWhereFaultFired(t, s, f)
 					if own == nil {
 						continue
 					}
-					if p := (firedFault{t.All, f, *own, index}).buildPin(within, inFlightArrived); len(p.holds)+len(p.droppedRequests) > 0 {
+					if p := (firedFault{t.All, f, *own, index}).buildTimingPin(within, inFlightArrived); len(p.holds)+len(p.droppedRequests) > 0 {
 						p.faultIndex = i
 						pins = append(pins, p)
 					}
 				}
-				list = append(list, withPins(base, pins))
+				list = append(list, withTimingPins(base, pins))
 				for i := len(pins) - 1; i >= 0 && len(pins) > 1; i-- {
-					list = append(list, withPins(base, pins[i:i+1]))
+					list = append(list, withTimingPins(base, pins[i:i+1]))
 				}
 			}
 		}
@@ -64,25 +64,25 @@ func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.S
 	return list
 }
 
-// withoutClockFaults gets rid of the faults that fire at a fixed time, because they hit a different exchange in
+// withoutFixedTimeFaults gets rid of the faults that fire at a fixed time, because they hit a different exchange in
 // each trial. It returns one scenario without those faults, and one scenario with each such fault moved to its
 // nearest point.
-func withoutClockFaults(t *traffic.Traffic, s scenario.Scenario) []scenario.Scenario {
+func withoutFixedTimeFaults(t *traffic.Traffic, s scenario.Scenario) []scenario.Scenario {
 	if !slices.ContainsFunc(s.Faults, firesAtFixedTime) {
 		return []scenario.Scenario{s}
 	}
 	removed, moved := s, s
 	removed.Faults = slices.DeleteFunc(slices.Clone(s.Faults), firesAtFixedTime)
 	for i, f := range s.Faults {
-		if near := atNearestPoints(t.View, f); len(near) > 0 {
+		if near := faultCopiesAtNearestPoints(t.View, f); len(near) > 0 {
 			moved = replaceFault(moved, i, near[0])
 		}
 	}
 	return []scenario.Scenario{removed, moved}
 }
 
-// withPins returns a copy of the scenario with the holds and the dropped messages of each [pin] added.
-func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
+// withTimingPins returns a copy of the scenario with the holds and the dropped messages of each [pin] added.
+func withTimingPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 	s.Faults = slices.Clone(s.Faults)
 	for _, p := range pins {
 		f := &s.Faults[p.faultIndex]
@@ -92,10 +92,10 @@ func withPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 	return s
 }
 
-// locateFault returns the exchange at which a fault fired, and the index of that moment in the history. The
+// exchangeWhereFaultFired returns the exchange at which a fault fired, and the index of that moment in the history. The
 // exchange is nil if the fault did not fire. A fault that is not in the trial's scenario is the replacement for a
 // fixed-time fault. For such a fault, the result is the moment when the trial reached the fault's point.
-func locateFault(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) (own *traffic.Exchange, index int) {
+func exchangeWhereFaultFired(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) (own *traffic.Exchange, index int) {
 	if firesAtFixedTime(f) || f.Do.Traits().OnlyReorders {
 		return nil, 0
 	}
@@ -122,25 +122,25 @@ type firedFault struct {
 	historyIndex    int              // the index of the history event at which the fault fired
 }
 
-// buildPin returns the [pin] for the fault. If inFlightArrived is true, it assumes that the server received the
+// buildTimingPin returns the [pin] for the fault. If inFlightArrived is true, it assumes that the server received the
 // requests that were in flight on the instance's other connections.
-func (f firedFault) buildPin(within pinScope, inFlightArrived bool) (p pin) {
+func (f firedFault) buildTimingPin(within pinScope, inFlightArrived bool) (p pin) {
 	// To delay the fault, hold the request at which the fault fires, or the previous request on the same
 	// connection.
 	delayed := f.allExchanges.Last(func(e traffic.Exchange) bool {
 		return e.Conn == f.faultedExchange.Conn && e.CanBeHeld() && (e.ReceivedIndex < f.faultedExchange.ReceivedIndex || e.ReceivedIndex == f.faultedExchange.ReceivedIndex && f.fault.At.Moment != faults.Before)
 	})
 	anyReplica := f.fault.At.Link.Index == faults.Any
-	for _, last := range f.lastOfOtherConns(within) {
+	for _, last := range f.lastExchangesOnOtherConns(within) {
 		ownInstance := last.Link.Instance == f.faultedExchange.Link.Instance
 		shared := anyReplica && last.Role() == f.faultedExchange.Role()
 		passed, next := last.DoneIndex < f.historyIndex, f.nextRequestAfter(last)
 		if ownInstance && next != nil && inFlightArrived && next.ReceivedIndex < f.historyIndex {
 			last, passed, next = *next, true, f.predictNextRequest(*next)
-			last.LastMoment = faults.Unanswered
+			last.LastMomentReached = faults.Unanswered
 		}
-		if passed && delayed != nil && !last.Label.IsSetup() && len(p.holds) < maxHoldsPerPin {
-			p.holds = append(p.holds, traffic.Hold(delayed.Point(faults.Before, anyReplica), last.Point(last.LastMoment, shared)))
+		if passed && delayed != nil && !last.Label.IsConnectionSetup() && len(p.holds) < maxHoldsPerPin {
+			p.holds = append(p.holds, traffic.Hold(delayed.Point(faults.Before, anyReplica), last.Point(last.LastMomentReached, shared)))
 		}
 		switch {
 		case next == nil || !next.CanBeHeld():
@@ -153,10 +153,10 @@ func (f firedFault) buildPin(within pinScope, inFlightArrived bool) (p pin) {
 	return p
 }
 
-// lastOfOtherConns returns the last finished exchange of each other connection in the scope, ignoring idle polls.
+// lastExchangesOnOtherConns returns the last finished exchange of each other connection in the scope, ignoring idle polls.
 // For an instance that the fault did not hit, it returns one exchange in total, and not one per connection. The
 // exchanges of the faulted instance come first, and newer exchanges come before older ones.
-func (f firedFault) lastOfOtherConns(within pinScope) traffic.List {
+func (f firedFault) lastExchangesOnOtherConns(within pinScope) traffic.List {
 	type party struct {
 		instance faults.Instance
 		conn     int
@@ -166,7 +166,7 @@ func (f firedFault) lastOfOtherConns(within pinScope) traffic.List {
 	for _, e := range f.allExchanges {
 		inScope := within == scopeAllInstances || isOwn(e) && (within == scopeSameInstance || e.Link.Server == f.faultedExchange.Link.Server)
 		finished := e.ReceivedIndex < f.historyIndex && e.DoneIndex >= 0 && e.DoneIndex <= f.historyIndex
-		if !inScope || !finished || e.Conn == f.faultedExchange.Conn || e.IsLabeledByReply && e.Idle() {
+		if !inScope || !finished || e.Conn == f.faultedExchange.Conn || e.LabelDependsOnReply && e.Idle() {
 			continue
 		}
 		key := party{instance: e.Link.Instance}

@@ -92,7 +92,7 @@ func TestPinsLeaveTheClockOut(t *testing.T) {
 	s.Faults = append(s.Faults, clock)
 	h.events = slices.Insert(h.events, 4, properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{Index: 1, What: "fired", Text: clock.String()}})
 	list := ProposeHolds(h.events, s)
-	if len(list) == 0 || len(list) > maxPinnedProposals+maxLateReplies {
+	if len(list) == 0 || len(list) > maxPinnedProposals+maxLateReplyProposals {
 		t.Fatalf("%d proposals", len(list))
 	}
 	for _, p := range list {

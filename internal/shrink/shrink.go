@@ -36,7 +36,7 @@ func Shrink(ctx context.Context, s scenario.Scenario, fails Oracle, h []history.
 		for _, simplify := range simplifications(history.NewView(h)) {
 			for found := true; found; progress = progress || found {
 				var err error
-				if found, err = k.takeFirstFailing(ctx, simplify(k.smallestScenario)); err != nil {
+				if found, err = k.keepFirstFailingScenario(ctx, simplify(k.smallestScenario)); err != nil {
 					return k.smallestScenario, err
 				}
 			}
@@ -51,9 +51,9 @@ type shrinker struct {
 	smallestScenario scenario.Scenario
 }
 
-// takeFirstFailing tries the candidates in order, and stores the first failing candidate as the smallest scenario
+// keepFirstFailingScenario tries the candidates in order, and stores the first failing candidate as the smallest scenario
 // so far.
-func (k *shrinker) takeFirstFailing(ctx context.Context, candidates []scenario.Scenario) (found bool, err error) {
+func (k *shrinker) keepFirstFailingScenario(ctx context.Context, candidates []scenario.Scenario) (found bool, err error) {
 	for _, s := range candidates {
 		isNew, err := k.triedScenarios.add(s)
 		if err != nil {

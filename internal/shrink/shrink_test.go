@@ -67,7 +67,7 @@ func TestHoldsThatMirrorEachOtherStayTogether(t *testing.T) {
 		`{at: relay.1/postgres "insert attempts" #2 before, do: hold, until: relay.0/postgres "update outbox" #1 after}`
 	s := parsed(t, "version: 1\ntarget: polling\nworkload: [{place: {order: o1}}]\nfaults:\n  - {at: relay.0/broker \"publish\" #1 before, do: cut}\n  - "+one+"\n  - "+two+"\n")
 	var got []string
-	for _, fewer := range fewerFaults(s) {
+	for _, fewer := range proposeFewerFaults(s) {
 		var kinds []string
 		for _, f := range fewer.Faults {
 			kinds = append(kinds, string(f.Do))
@@ -246,7 +246,7 @@ func TestATimeBecomesTheNearestPoint(t *testing.T) {
 func TestWithAnOrderLessTheOccurrencesMayBeEarlier(t *testing.T) {
 	s := parsed(t, "version: 1\nworkload: [{place: {order: o1}}, {place: {order: o2}}]\nfaults: [{at: relay.0/postgres \"commit\" #9 after, do: kill}, {at: relay.0/broker \"publish\" #2 before, do: cut}]")
 	var got []string
-	for _, c := range fewerOrders(s) {
+	for _, c := range proposeFewerOrders(s) {
 		placed, _ := c.Orders()
 		if placed[0] == "o1" {
 			got = append(got, fmt.Sprintf("#%d and #%d", c.Faults[0].At.N, c.Faults[1].At.N))

@@ -18,16 +18,16 @@ type simplification func(s scenario.Scenario) []scenario.Scenario
 // earlier orders.
 func simplifications(v *history.View) []simplification {
 	return []simplification{
-		fewerSegments,
-		fewerFaults,
-		func(s scenario.Scenario) []scenario.Scenario { return moveClockFaultsToPoints(s, v) },
-		earlierOccurrences,
-		fewerOrders,
-		separateOrders,
-		func(s scenario.Scenario) []scenario.Scenario { return fewerReplicas(s, v) },
+		proposeFewerSegments,
+		proposeFewerFaults,
+		func(s scenario.Scenario) []scenario.Scenario { return moveFixedTimeFaultsToPoints(s, v) },
+		proposeEarlierOccurrences,
+		proposeFewerOrders,
+		proposeSequentialOrders,
+		func(s scenario.Scenario) []scenario.Scenario { return proposeFewerRelays(s, v) },
 		replaceBatchWithStepwise,
-		fewerDelays,
-		fewerDrops,
+		proposeFewerDelays,
+		proposeFewerDroppedMessages,
 		replaceHangsWithCuts,
 	}
 }
@@ -52,9 +52,9 @@ func replaceStep(s scenario.Scenario, i int, steps ...scenario.Step) scenario.Sc
 // withoutElement returns a copy of the list without element i.
 func withoutElement[T any](list []T, i int) []T { return slices.Delete(slices.Clone(list), i, i+1) }
 
-// fewerSegments first proposes each segment alone, starting with the last. Then it proposes the scenario with one
+// proposeFewerSegments first proposes each segment alone, starting with the last. Then it proposes the scenario with one
 // segment removed.
-func fewerSegments(s scenario.Scenario) (list []scenario.Scenario) {
+func proposeFewerSegments(s scenario.Scenario) (list []scenario.Scenario) {
 	all := s.All()
 	if len(all) == 1 {
 		return nil
@@ -68,14 +68,14 @@ func fewerSegments(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// fewerFaults first proposes the scenario with only one fault, and then with one fault removed. Two holds that
+// proposeFewerFaults first proposes the scenario with only one fault, and then with one fault removed. Two holds that
 // differ only in swapped instances are kept or removed together. With only one of these holds, the failure would
 // depend on which instance is faster. Replays may not reveal that, because a machine can have the same timing many
 // times in a row.
-func fewerFaults(s scenario.Scenario) (list []scenario.Scenario) {
+func proposeFewerFaults(s scenario.Scenario) (list []scenario.Scenario) {
 	var groups [][]faults.Fault
 	for _, f := range s.Faults {
-		if i := slices.IndexFunc(groups, func(g []faults.Fault) bool { return areMirrorHolds(g[0], f) }); i >= 0 {
+		if i := slices.IndexFunc(groups, func(g []faults.Fault) bool { return areHoldsWithSwappedInstances(g[0], f) }); i >= 0 {
 			groups[i] = append(groups[i], f)
 		} else {
 			groups = append(groups, []faults.Fault{f})
@@ -92,8 +92,8 @@ func fewerFaults(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// areMirrorHolds reports whether two holds are the same except that their instances are swapped.
-func areMirrorHolds(a, b faults.Fault) bool {
+// areHoldsWithSwappedInstances reports whether two holds are the same except that their instances are swapped.
+func areHoldsWithSwappedInstances(a, b faults.Fault) bool {
 	if a.Do != faults.Hold || b.Do != faults.Hold || a.At == nil || b.At == nil {
 		return false
 	}
@@ -104,9 +104,9 @@ func areMirrorHolds(a, b faults.Fault) bool {
 		b.At.Link.Instance == a.Until.Link.Instance && same(*a.At, *b.At) && same(*a.Until, *b.Until)
 }
 
-// separateOrders proposes scenarios in which two concurrent orders run one after the other. It also proposes
+// proposeSequentialOrders proposes scenarios in which two concurrent orders run one after the other. It also proposes
 // overlapping orders without the settings Crossed, Blocked and Open.
-func separateOrders(s scenario.Scenario) (list []scenario.Scenario) {
+func proposeSequentialOrders(s scenario.Scenario) (list []scenario.Scenario) {
 	for i, step := range s.Workload {
 		if two := step.Apart(); len(two) > 0 {
 			list = append(list, replaceStep(s, i, two...))
@@ -123,8 +123,8 @@ func separateOrders(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// fewerReplicas proposes scenarios with fewer relays. A fault on a removed relay moves to the first relay.
-func fewerReplicas(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
+// proposeFewerRelays proposes scenarios with fewer relays. A fault on a removed relay moves to the first relay.
+func proposeFewerRelays(s scenario.Scenario, v *history.View) (list []scenario.Scenario) {
 	relays := s.Replicas
 	if relays == 0 {
 		relays = countRelays(s, v)
@@ -192,9 +192,9 @@ func replaceBatchWithStepwise(s scenario.Scenario) []scenario.Scenario {
 	return []scenario.Scenario{s}
 }
 
-// fewerDelays proposes scenarios without the delay of a kill, the outage after a cut, or the condition for a
+// proposeFewerDelays proposes scenarios without the delay of a kill, the outage after a cut, or the condition for a
 // restart.
-func fewerDelays(s scenario.Scenario) (list []scenario.Scenario) {
+func proposeFewerDelays(s scenario.Scenario) (list []scenario.Scenario) {
 	for i, f := range s.Faults {
 		if now := f; f.Later != 0 {
 			now.Later = 0
@@ -212,8 +212,8 @@ func fewerDelays(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// fewerDrops proposes scenarios in which a fault drops no messages, or one message fewer.
-func fewerDrops(s scenario.Scenario) (list []scenario.Scenario) {
+// proposeFewerDroppedMessages proposes scenarios in which a fault drops no messages, or one message fewer.
+func proposeFewerDroppedMessages(s scenario.Scenario) (list []scenario.Scenario) {
 	for i, f := range s.Faults {
 		drops := f.Drop
 		if len(drops) == 0 {

@@ -23,7 +23,7 @@ func proposeLateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []sce
 		firstPoll := e.Occurrence == 1 && slices.ContainsFunc(s.Faults, func(f faults.Fault) bool {
 			return f.At != nil && f.At.Link.Matches(e.Link) && label.Of(f.At.Label) == e.Label.WithIdle()
 		})
-		if e.IsLabeledByReply || !firstPoll && !e.Label.CreatesSlot() {
+		if e.LabelDependsOnReply || !firstPoll && !e.Label.CreatesReplicationSlot() {
 			continue
 		}
 		for next != nil && next.HistoryIndex < e.DoneIndex {
@@ -45,15 +45,15 @@ func proposeLateRelayStarts(t *traffic.Traffic, s scenario.Scenario) (list []sce
 // no fault fired, or if the last fault fired at a fixed time.
 func lastFaultBefore(t *traffic.Traffic, s scenario.Scenario, index int) *faults.Point {
 	for _, e := range slices.Backward(t.View.FiredFaults) {
-		if t.Index(e) < index && e.Fault.Index < len(s.Faults) {
+		if t.HistoryIndexOf(e) < index && e.Fault.Index < len(s.Faults) {
 			return s.Faults[e.Fault.Index].At
 		}
 	}
 	return nil
 }
 
-// maxLateReplies is the maximum number of proposals from [proposeLateReplies].
-const maxLateReplies = 4
+// maxLateReplyProposals is the maximum number of proposals from [proposeLateReplies].
+const maxLateReplyProposals = 4
 
 // proposeLateReplies proposes scenarios in which a reply comes too late. The replies nearest to the violation come
 // first. On a busy machine, an instance may time out just as a reply arrives. A hold cannot reproduce that,
@@ -74,7 +74,7 @@ func proposeLateReplies(t *traffic.Traffic, s scenario.Scenario, focus []int) (l
 		if last := t.All.Last(func(e traffic.Exchange) bool {
 			otherServer := e.Link.Instance == rollback.Link.Instance && e.Link != rollback.Link
 			duringTx := e.ReceivedIndex > txStart && e.ReceivedIndex < max(rollback.ReceivedIndex, rollback.DoneIndex)
-			return otherServer && duringTx && e.Shape == traffic.TwoWay && e.DoneIndex >= 0 && !e.Label.IsSetup()
+			return otherServer && duringTx && e.Shape == traffic.TwoWay && e.DoneIndex >= 0 && !e.Label.IsConnectionSetup()
 		}); last != nil {
 			timedOut = append(timedOut, *last)
 		}
@@ -84,7 +84,7 @@ func proposeLateReplies(t *traffic.Traffic, s scenario.Scenario, focus []int) (l
 	})
 	// A fault that did not fire had no part in the failure.
 	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f faults.Fault) bool { return indexWhereFired(t.View, f) < 0 })
-	for _, e := range timedOut[:min(len(timedOut), maxLateReplies)] {
+	for _, e := range timedOut[:min(len(timedOut), maxLateReplyProposals)] {
 		list = append(list, addFaults(s, faults.Fault{At: e.Point(faults.Unanswered, false), Do: faults.Hang}))
 	}
 	return list

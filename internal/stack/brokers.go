@@ -32,27 +32,27 @@ func BrokerMain(ctx context.Context, role string) (handled bool, err error) {
 // Options.BrokerSource allows, in order, until one works.
 func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 	o := s.options
-	d, err := selectBroker(o.Kind, o.Broker)
+	d, err := selectBroker(o.BrokerKind, o.BrokerSource)
 	if err != nil {
 		return nil, err
 	}
 	s.brokerImage = ""
-	if server.IsURL(o.Broker) {
-		return s.launchBroker(ctx, d, server.Options{URL: o.Broker})
+	if server.IsURL(o.BrokerSource) {
+		return s.launchBroker(ctx, d, server.Options{ExternalURL: o.BrokerSource})
 	}
 	missing := &server.MissingError{
 		Server: string(d.Kind) + " in a container",
 		Fix:    "leave out --broker container: then the broker runs on this machine, where it is installed; or give the URL of one",
 	}
-	if o.Broker != Container {
+	if o.BrokerSource != Container {
 		b, err := s.launchBroker(ctx, d, server.Options{})
-		if err == nil || o.Broker == Local || d.DefaultImage == "" || !errors.As(err, &missing) {
+		if err == nil || o.BrokerSource == Local || d.DefaultImage == "" || !errors.As(err, &missing) {
 			return b, err
 		}
 	}
 	b, err := s.startBrokerContainer(ctx, d)
 	if err != nil {
-		missing.Attempts = append(missing.Attempts, server.Attempt{StartMethod: "a container", Err: err})
+		missing.Attempts = append(missing.Attempts, server.FailedStart{StartMethod: "a container", Err: err})
 		return nil, missing
 	}
 	return b, nil
@@ -78,7 +78,7 @@ func (s *Stack) launchBroker(ctx context.Context, d brokers.Descriptor, o server
 		return nil, fmt.Errorf("make the broker's folder: %w", err)
 	}
 	all := s.options
-	o.MaxLog, o.Guard, o.Role, o.Log, o.RunID = all.MaxLog, all.Guard, all.Role, all.Log, all.RunID
+	o.MaxLogBytes, o.Guard, o.RoleCommand, o.Log, o.RunID = all.MaxLogBytes, all.Guard, all.RoleCommand, all.Log, all.RunID
 	b, err := driver.Of(d.Kind).Start(ctx, o)
 	if err == nil {
 		s.brokerImage = o.Image
@@ -90,7 +90,7 @@ func (s *Stack) launchBroker(ctx context.Context, d brokers.Descriptor, o server
 func selectBroker(kind, where string) (brokers.Descriptor, error) {
 	scheme, _, isURL := strings.Cut(where, "://")
 	if isURL {
-		d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.Scheme == scheme })
+		d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ServerURLScheme == scheme })
 		if !found {
 			return d, fmt.Errorf("the broker's URL %s must begin with one of %s://", server.RedactURL(where), strings.Join(brokers.Schemes(), "://, "))
 		}

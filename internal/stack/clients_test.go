@@ -58,7 +58,7 @@ func TestClients(t *testing.T) {
 			{"Java", "java", nil, []string{"mvn", "--quiet", "--batch-mode", "compile", "org.codehaus.mojo:exec-maven-plugin:3.5.0:java"}},
 		}},
 	} {
-		t.Run(brokers.Of(c.kind).Title, func(t *testing.T) {
+		t.Run(brokers.Of(c.kind).DisplayName, func(t *testing.T) {
 			b, err := driver.Of(c.kind).Start(t.Context(), server.Options{Dir: t.TempDir(), RunID: "test", Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
 			if err != nil {
 				t.Fatal(err)
@@ -118,10 +118,10 @@ func testClient(t *testing.T, b broker.Broker, client *exec.Cmd) {
 	}
 	var mu sync.Mutex
 	seen := map[string]int{}
-	board := wire.New(wire.Options{Observe: func(o wire.Observation) {
+	board := wire.New(wire.Options{OnObservation: func(o wire.Observation) {
 		mu.Lock()
 		defer mu.Unlock()
-		seen[o.What+" "+o.Label]++
+		seen[o.Kind+" "+o.Label]++
 	}})
 	t.Cleanup(func() { _ = board.Close() })
 	addr, err := board.Link(link, b.Addr(), b.Codec())

@@ -31,9 +31,9 @@ func TestContainerServers(t *testing.T) {
 	for _, image := range strings.Fields(cmp.Or(os.Getenv("OUTBOXTEST_TEST_POSTGRES_IMAGES"), "postgres:14 postgres:17")) {
 		t.Run(image, func(t *testing.T) {
 			s := startStack(t, Options{
-				Postgres: Container, PostgresImage: image, PostgresSettings: map[string]string{"work_mem": "7MB"},
-				Broker: Container, BrokerImage: os.Getenv("OUTBOXTEST_TEST_NATS_IMAGE"), Guard: g, Role: role,
-				Engine: func(context.Context) (*engine.Engine, error) { return e, nil },
+				PostgresSource: Container, PostgresImage: image, PostgresSettings: map[string]string{"work_mem": "7MB"},
+				BrokerSource: Container, BrokerImage: os.Getenv("OUTBOXTEST_TEST_NATS_IMAGE"), Guard: g, RoleCommand: role,
+				FindEngine: func(context.Context) (*engine.Engine, error) { return e, nil },
 			})
 			if s.Postgres.Image() != image || s.BrokerImage() == "" || !s.Postgres.IsManaged() || !s.Broker.IsManaged() {
 				t.Errorf("they run in %q and %q", s.Postgres.Image(), s.BrokerImage())
@@ -103,12 +103,12 @@ func TestContainerMissing(t *testing.T) {
 	}
 	defer func() { _ = e.Close() }()
 	for _, o := range []Options{
-		{Postgres: Container, PostgresImage: "outboxtest/nothing:1"},
-		{Postgres: Local, Broker: Container, BrokerImage: "outboxtest/nothing:1"},
-		{Postgres: Local, Broker: Container, Kind: string(brokers.SQS)},
+		{PostgresSource: Container, PostgresImage: "outboxtest/nothing:1"},
+		{PostgresSource: Local, BrokerSource: Container, BrokerImage: "outboxtest/nothing:1"},
+		{PostgresSource: Local, BrokerSource: Container, BrokerKind: string(brokers.SQS)},
 	} {
-		o.Guard, o.Role = g, role
-		o.Engine = func(context.Context) (*engine.Engine, error) { return e, nil }
+		o.Guard, o.RoleCommand = g, role
+		o.FindEngine = func(context.Context) (*engine.Engine, error) { return e, nil }
 		s, err := Start(t.Context(), o)
 		if err == nil {
 			_ = s.Close()

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	case "":
 		goleak.VerifyTestMain(m)
 	case roles.Guard:
-		exitWith(proc.GuardMain(os.Stdin, os.Stdout, Undoers()))
+		exitWith(proc.GuardMain(os.Stdin, os.Stdout, CleanupFuncs()))
 	case "harness":
 		exitWith(standIn(context.Background()))
 	default:
@@ -74,14 +74,14 @@ func standIn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	own, err := Start(ctx, Options{Postgres: Local, Role: start, Guard: g})
+	own, err := Start(ctx, Options{PostgresSource: Local, RoleCommand: start, Guard: g})
 	if err != nil {
 		return err
 	}
 	if err := own.Postgres.SetTemplate(ctx, schema); err != nil {
 		return err
 	}
-	given, err := Start(ctx, Options{Postgres: os.Getenv("STACK_TEST_POSTGRES"), Broker: os.Getenv("STACK_TEST_BROKER"), Guard: g})
+	given, err := Start(ctx, Options{PostgresSource: os.Getenv("STACK_TEST_POSTGRES"), BrokerSource: os.Getenv("STACK_TEST_BROKER"), Guard: g})
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func startStack(t *testing.T, o Options) *Stack {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("started in %v at %s: Postgres %s, %s %s", time.Since(began).Round(time.Millisecond), s.Dir(), s.Postgres.Version(), s.Broker.Descriptor().Title, s.Broker.Version())
+	t.Logf("started in %v at %s: Postgres %s, %s %s", time.Since(began).Round(time.Millisecond), s.Dir(), s.Postgres.Version(), s.Broker.Descriptor().DisplayName, s.Broker.Version())
 	t.Cleanup(func() {
 		began := time.Now()
 		if err := s.Close(); err != nil {

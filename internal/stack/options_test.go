@@ -11,7 +11,7 @@ import (
 )
 
 func TestMissing(t *testing.T) {
-	_, err := Start(t.Context(), Options{Postgres: Local, PostgresBin: t.TempDir(), Role: noRole})
+	_, err := Start(t.Context(), Options{PostgresSource: Local, PostgresBinDir: t.TempDir(), RoleCommand: noRole})
 	var missing *server.MissingError
 	if !errors.Is(err, server.ErrMissing) || !errors.As(err, &missing) || len(missing.Attempts) != 1 {
 		t.Fatalf("got %v", err)
@@ -33,17 +33,17 @@ func TestWrongOptions(t *testing.T) {
 		want string
 	}{
 		{"run id", Options{RunID: "Run_1"}, "the run id"},
-		{"postgres", Options{Postgres: "mysql", Role: noRole}, `postgres "mysql" must be`},
-		{"no engine", Options{Postgres: Container, Role: noRole}, "a container: the stack was given no container engine"},
-		{"no engine for the broker", Options{Postgres: "mysql", Broker: Container}, "cannot start nats in a container:\n  a container: the stack was given"},
-		{"postgres URL", Options{Postgres: "postgres://u:hunter2@h:port/", Role: noRole}, "write it as postgres://"},
-		{"socket", Options{Postgres: "postgres:///db?host=/tmp&password=hunter2", Role: noRole}, "Unix socket"},
-		{"away", Options{Postgres: "postgres://u:hunter2@127.0.0.1:1/", Role: noRole}, "connect to Postgres"},
-		{"broker", Options{Postgres: "mysql", Broker: "somewhere"}, `broker "somewhere" must be`},
-		{"broker URL", Options{Postgres: "mysql", Broker: "nats://u:hunter2@h:port"}, "write it as nats://"},
-		{"broker away", Options{Postgres: "mysql", Broker: "nats://u:hunter2@127.0.0.1:1"}, "connect to the broker at 127.0.0.1:1"},
-		{"no role", Options{Postgres: "mysql"}, "Options.Role"},
-		{"another role", Options{Postgres: "mysql", Role: noRole}, "does not call natsbroker.Main"},
+		{"postgres", Options{PostgresSource: "mysql", RoleCommand: noRole}, `postgres "mysql" must be`},
+		{"no engine", Options{PostgresSource: Container, RoleCommand: noRole}, "a container: the stack was given no container engine"},
+		{"no engine for the broker", Options{PostgresSource: "mysql", BrokerSource: Container}, "cannot start nats in a container:\n  a container: the stack was given"},
+		{"postgres URL", Options{PostgresSource: "postgres://u:hunter2@h:port/", RoleCommand: noRole}, "write it as postgres://"},
+		{"socket", Options{PostgresSource: "postgres:///db?host=/tmp&password=hunter2", RoleCommand: noRole}, "Unix socket"},
+		{"away", Options{PostgresSource: "postgres://u:hunter2@127.0.0.1:1/", RoleCommand: noRole}, "connect to Postgres"},
+		{"broker", Options{PostgresSource: "mysql", BrokerSource: "somewhere"}, `broker "somewhere" must be`},
+		{"broker URL", Options{PostgresSource: "mysql", BrokerSource: "nats://u:hunter2@h:port"}, "write it as nats://"},
+		{"broker away", Options{PostgresSource: "mysql", BrokerSource: "nats://u:hunter2@127.0.0.1:1"}, "connect to the broker at 127.0.0.1:1"},
+		{"no role", Options{PostgresSource: "mysql"}, "Options.Role"},
+		{"another role", Options{PostgresSource: "mysql", RoleCommand: noRole}, "does not call natsbroker.Main"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s, err := Start(t.Context(), test.o)
@@ -59,11 +59,11 @@ func TestWrongOptions(t *testing.T) {
 }
 
 func TestUndoRefuses(t *testing.T) {
-	table := Undoers()
+	table := CleanupFuncs()
 	for kind, args := range map[string][]string{
-		undoRemoveAll:                 {"", "/", "relative", "/x/.."},
-		"drop-database":               {"", "{}", `{"url":"postgres://h/","name":"customers"}`},
-		broker.UndoKind(brokers.NATS): {"", "{}", `{"url":"nats://h","name":"ORDERS"}`},
+		removePathCleanupKind:            {"", "/", "relative", "/x/.."},
+		"drop-database":                  {"", "{}", `{"url":"postgres://h/","name":"customers"}`},
+		broker.CleanupKind(brokers.NATS): {"", "{}", `{"url":"nats://h","name":"ORDERS"}`},
 	} {
 		for _, arg := range args {
 			if err := table[kind](t.Context(), arg); err == nil {

@@ -31,41 +31,41 @@ const (
 
 // Options configures the servers that [Start] starts or connects to.
 type Options struct {
-	// Postgres is a postgres:// URL or a start method. Local uses the binaries that are installed on this machine.
+	// PostgresSource is a postgres:// URL or a start method. Local uses the binaries that are installed on this machine.
 	// Container uses the official image. Embedded uses binaries that are downloaded once. The default, Auto, tries
 	// these three methods in that order.
-	Postgres string
-	// PostgresBin is the folder with the PostgreSQL binaries. If it is empty, Start searches for them.
-	PostgresBin string
+	PostgresSource string
+	// PostgresBinDir is the folder with the PostgreSQL binaries. If it is empty, Start searches for them.
+	PostgresBinDir string
 	// PostgresSettings override the settings of a managed server, for example synchronous_commit: off.
 	PostgresSettings map[string]string
-	// Seed is the data folder that a local PostgreSQL copies at its start. If it is nil, the harness runs initdb.
-	Seed *postgres.Seed
-	// Broker is a URL or a start method. Local starts a child process, and Container starts a container. The
+	// PostgresSeed is the data folder that a local PostgreSQL copies at its start. If it is nil, the harness runs initdb.
+	PostgresSeed *postgres.Seed
+	// BrokerSource is a URL or a start method. Local starts a child process, and Container starts a container. The
 	// default, Auto, tries these two methods in that order.
-	Broker string
-	// DeferBroker tells Start not to start a broker. Set this field if you do not know the kind of broker yet, and
+	BrokerSource string
+	// StartsBrokerLater tells Start not to start a broker. Set this field if you do not know the kind of broker yet, and
 	// call UseBroker later.
-	DeferBroker bool
-	// Kind is the kind of broker, one of [brokers.Kinds]. If this field is empty, the scheme of the broker's URL
+	StartsBrokerLater bool
+	// BrokerKind is the kind of broker, one of [brokers.Kinds]. If this field is empty, the scheme of the broker's URL
 	// selects the kind. Without a URL the default is NATS.
-	Kind string
-	// Engine returns the container engine. The function must return the same engine for all jobs of a run. The
+	BrokerKind string
+	// FindEngine returns the container engine. The function must return the same engine for all jobs of a run. The
 	// caller must close every [Stack] first, and then the engine. If the function is nil, containers are not
 	// available.
-	Engine func(ctx context.Context) (*engine.Engine, error)
+	FindEngine func(ctx context.Context) (*engine.Engine, error)
 	// PostgresImage and BrokerImage replace the official images.
 	PostgresImage, BrokerImage string
 	// Dir is the folder for the servers' data and logs. Start creates it and Close removes it. Empty means a new
 	// folder in TempDir.
 	Dir string
-	// MaxLog is the size limit of each server's log file, as in [proc.Spec]. Zero selects the default limit.
-	MaxLog int64
+	// MaxLogBytes is the size limit of each server's log file, as in [proc.Spec]. Zero selects the default limit.
+	MaxLogBytes int64
 	// Guard is the process that cleans up if the harness is killed. If it is nil, nothing is cleaned up.
 	Guard *proc.Guard
-	// Role returns the command and the extra environment variables that make the harness's own binary call
+	// RoleCommand returns the command and the extra environment variables that make the harness's own binary call
 	// [BrokerMain].
-	Role func(name string) (argv, env []string)
+	RoleCommand func(name string) (argv, env []string)
 	// Log receives the harness's messages about the servers. If it is nil, the messages are discarded.
 	Log *slog.Logger
 	// RunID is part of the name of everything that the run creates on a server. It consists of lower-case letters
@@ -107,7 +107,7 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 		return nil, fmt.Errorf("the run id %q is not 1 to 24 lower-case letters and digits", o.RunID)
 	}
 	s := &Stack{options: o}
-	if err := s.makeDir(); err != nil {
+	if err := s.createDataDir(); err != nil {
 		return nil, err
 	}
 	starting, cancelStart := context.WithCancel(ctx)
@@ -119,7 +119,7 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 			time.AfterFunc(startFailureGracePeriod, cancelStart)
 		}
 	})
-	if !o.DeferBroker {
+	if !o.StartsBrokerLater {
 		servers.Go(func() {
 			if s.Broker, errBroker = startBroker(starting, s); errBroker != nil {
 				time.AfterFunc(startFailureGracePeriod, cancelStart)
@@ -142,14 +142,14 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 func (s *Stack) startPostgres(ctx context.Context) (*postgres.Server, error) {
 	o := s.options
 	return postgres.Start(ctx, postgres.Options{
-		Options:     server.Options{Dir: s.dir, Image: o.PostgresImage, MaxLog: o.MaxLog, Guard: o.Guard, RunID: o.RunID},
-		URLOrMethod: o.Postgres, BinDir: o.PostgresBin, Settings: o.PostgresSettings, Seed: o.Seed, FindEngine: s.containerEngine,
+		Options:          server.Options{Dir: s.dir, Image: o.PostgresImage, MaxLogBytes: o.MaxLogBytes, Guard: o.Guard, RunID: o.RunID},
+		URLOrStartMethod: o.PostgresSource, BinDir: o.PostgresBinDir, Settings: o.PostgresSettings, Seed: o.PostgresSeed, FindEngine: s.containerEngine,
 	})
 }
 
-// makeDir creates the folder for the servers' data. Before that, it tells the guard process to remove the folder
+// createDataDir creates the folder for the servers' data. Before that, it tells the guard process to remove the folder
 // if the harness is killed.
-func (s *Stack) makeDir() error {
+func (s *Stack) createDataDir() error {
 	dir := s.options.Dir
 	if dir == "" {
 		dir = filepath.Join(TempDir(), "outboxtest-"+s.options.RunID+"-"+rand.Text()[:8])
@@ -158,7 +158,7 @@ func (s *Stack) makeDir() error {
 	if err != nil {
 		return fmt.Errorf("the path of the stack's folder: %w", err)
 	}
-	if s.cancelCleanup, err = server.RegisterUndo(s.options.Guard, undoRemoveAll, dir); err != nil {
+	if s.cancelCleanup, err = server.RegisterCleanup(s.options.Guard, removePathCleanupKind, dir); err != nil {
 		return err
 	}
 	s.dir = dir
@@ -181,10 +181,10 @@ func (s *Stack) UseBroker(ctx context.Context, kind string) error {
 	}
 	if s.Broker != nil {
 		if err := s.Broker.Close(); err != nil {
-			return fmt.Errorf("end %s: %w", s.Broker.Descriptor().Title, err)
+			return fmt.Errorf("end %s: %w", s.Broker.Descriptor().DisplayName, err)
 		}
 	}
-	s.options.Kind = kind
+	s.options.BrokerKind = kind
 	var err error
 	s.Broker, err = startBroker(ctx, s)
 	return err
@@ -227,8 +227,8 @@ func (s *Stack) Check() error {
 
 // containerEngine returns the container engine. The first call searches for it.
 func (s *Stack) containerEngine(ctx context.Context) (*engine.Engine, error) {
-	if s.options.Engine == nil {
+	if s.options.FindEngine == nil {
 		return nil, errors.New("the stack was given no container engine")
 	}
-	return s.options.Engine(ctx)
+	return s.options.FindEngine(ctx)
 }

@@ -25,7 +25,7 @@ import (
 // One stack for all that can share it: a start costs a second.
 func TestStack(t *testing.T) {
 	g, start := startGuard(t)
-	s := startStack(t, Options{Guard: g, Role: start})
+	s := startStack(t, Options{Guard: g, RoleCommand: start})
 	if err := s.Postgres.SetTemplate(t.Context(), schema); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func testGiven(t *testing.T, s *Stack, g *proc.Guard) {
 	mine := freshStream(t, s.Broker)
 	before := databases(t, s.Postgres)
 	given, err := Start(t.Context(), Options{
-		Postgres: db.URL(""), Broker: mine.Address(s.Broker.Addr()).URL, Guard: g, RunID: "given",
+		PostgresSource: db.URL(""), BrokerSource: mine.Address(s.Broker.Addr()).URL, Guard: g, RunID: "given",
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -214,7 +214,7 @@ func testSecrets(t *testing.T, s *Stack) {
 		}
 	}
 	wrong := strings.Replace(s.Postgres.URL("postgres", ""), password, "hunter2", 1)
-	_, err := Start(t.Context(), Options{Postgres: wrong, Broker: strings.Replace(address.URL, second, "hunter2", 1)})
+	_, err := Start(t.Context(), Options{PostgresSource: wrong, BrokerSource: strings.Replace(address.URL, second, "hunter2", 1)})
 	if err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("got %v", err)
 	}

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// memoryDir is the in-memory file system that all users of a Linux machine can write to.
-const memoryDir = "/dev/shm"
+// inMemoryDir is the in-memory file system that all users of a Linux machine can write to.
+const inMemoryDir = "/dev/shm"
 
 // minMemoryDirFreeBytes is the free space that inMemoryDir must have. A PostgreSQL cluster with a few databases
 // takes 150 MB, and in a container /dev/shm has only 64 MB by default.
@@ -22,11 +22,11 @@ func TempDir() string {
 		return os.TempDir()
 	}
 	var fs unix.Statfs_t
-	if err := unix.Statfs(memoryDir, &fs); err != nil || fs.Type != unix.TMPFS_MAGIC {
+	if err := unix.Statfs(inMemoryDir, &fs); err != nil || fs.Type != unix.TMPFS_MAGIC {
 		return os.TempDir()
 	}
-	if uint64(fs.Bsize)*fs.Bavail < minMemoryDirFreeBytes || unix.Access(memoryDir, unix.W_OK|unix.X_OK) != nil {
+	if uint64(fs.Bsize)*fs.Bavail < minMemoryDirFreeBytes || unix.Access(inMemoryDir, unix.W_OK|unix.X_OK) != nil {
 		return os.TempDir()
 	}
-	return memoryDir
+	return inMemoryDir
 }

@@ -15,21 +15,21 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// undoRemoveAll is the name of the cleanup task that removes a path with everything below it.
-const undoRemoveAll = "remove-all"
+// removePathCleanupKind is the name of the cleanup task that removes a path with everything below it.
+const removePathCleanupKind = "remove-all"
 
 // Clean removes what this user's earlier runs have left on this machine. A run leaves something behind if its
 // guard process, which normally cleans up, was killed too. Clean also reports runs that are still alive. See
 // [proc.Clean].
-func Clean() ([]proc.Leftover, error) { return proc.Clean(Undoers()) }
+func Clean() ([]proc.Leftover, error) { return proc.Clean(CleanupFuncs()) }
 
-// Undoers returns the cleanup functions by task name, for [proc.GuardMain]. They remove everything that this
+// CleanupFuncs returns the cleanup functions by task name, for [proc.GuardMain]. They remove everything that this
 // package creates, and any other path that is registered with the task remove-all.
-func Undoers() map[string]proc.CleanupFunc {
-	table := postgres.Undoers()
-	table[undoRemoveAll], table[engine.CleanupKind] = removeAll, engine.CleanUpRun
+func CleanupFuncs() map[string]proc.CleanupFunc {
+	table := postgres.CleanupFuncs()
+	table[removePathCleanupKind], table[engine.CleanupKind] = removeAll, engine.CleanUpRun
 	for _, d := range brokers.All() {
-		table[broker.UndoKind(d.Kind)] = server.Undoer(driver.Of(d.Kind).Drop)
+		table[broker.CleanupKind(d.Kind)] = server.CleanupFuncFor(driver.Of(d.Kind).Drop)
 	}
 	return table
 }

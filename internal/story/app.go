@@ -40,21 +40,21 @@ func (a appChecks) omittedOutboxRow() bool {
 			})
 	}
 	return a.committedOnlyOrderRow() && a.trace.anyCommit(func(c history.Transaction) bool {
-		return c.By.ArrivedFrom(faults.App) && addsRowTo(c, orderTable) && slices.ContainsFunc(c.Rows, isOutboxRow)
+		return c.CommittedBy.ArrivedFrom(faults.App) && addsRowTo(c, orderTable) && slices.ContainsFunc(c.Rows, isOutboxRow)
 	})
 }
 
 // committedRowBeforePublish reports whether the app committed some row for the order before its event was published.
 func (a appChecks) committedRowBeforePublish() bool {
 	commits, publishes := a.trace.orderCommits, a.trace.publishes
-	return len(commits) > 0 && commits[0].By.ArrivedFrom(faults.App) && len(publishes) > 0 && commits[0].At < publishes[0].sentAt
+	return len(commits) > 0 && commits[0].CommittedBy.ArrivedFrom(faults.App) && len(publishes) > 0 && commits[0].At < publishes[0].sentAt
 }
 
 // publishedBeforeCommit reports whether the app published the event before it committed anything for the call.
 func (a appChecks) publishedBeforeCommit() bool {
 	t := a.trace
 	return len(t.publishes) > 0 && t.publishes[0].ArrivedFrom(faults.App) && !t.anyCommit(func(c history.Transaction) bool {
-		return c.By.ArrivedFrom(faults.App) && c.At > t.orderRequestedAt && c.At < t.publishes[0].sentAt
+		return c.CommittedBy.ArrivedFrom(faults.App) && c.At > t.orderRequestedAt && c.At < t.publishes[0].sentAt
 	})
 }
 
@@ -62,7 +62,7 @@ func (a appChecks) publishedBeforeCommit() bool {
 // one of the same tables.
 func (a appChecks) wroteRowTwice() bool {
 	first := a.trace.orderCommit
-	return !first.By.ReplyDelivered() && a.trace.firstFault(faults.App) != nil && slices.ContainsFunc(a.trace.orderCommits, func(c history.Transaction) bool {
-		return c.At > first.At && c.By.ArrivedFrom(faults.App) && slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && addsRowTo(first, r.Table) })
+	return !first.CommittedBy.ReplyDelivered() && a.trace.firstFault(faults.App) != nil && slices.ContainsFunc(a.trace.orderCommits, func(c history.Transaction) bool {
+		return c.At > first.At && c.CommittedBy.ArrivedFrom(faults.App) && slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && addsRowTo(first, r.Table) })
 	})
 }

@@ -76,16 +76,16 @@ func (c consumerChecks) waitsOnSilentLink() bool {
 	return c.lacksEffect() && c.trace.waitsOnSilentLink(faults.Consumer)
 }
 
-// appliedRedelivery reports whether the consumer applied the event again after a redelivery. If the consumer's
+// appliedAgainAfterRedelivery reports whether the consumer applied the event again after a redelivery. If the consumer's
 // commits name the order, one of these commits must come after the redelivery. Otherwise a consumer with an inbox
 // table may have applied the event twice before the redelivery.
-func (c consumerChecks) appliedRedelivery() bool {
+func (c consumerChecks) appliedAgainAfterRedelivery() bool {
 	if c.effectCount < 2 || len(c.deliveries) < 2 {
 		return false
 	}
 	own := slices.DeleteFunc(slices.Clone(c.trace.orderCommits), func(commit history.Transaction) bool {
 		name := consumerOf(commit)
-		return !commit.By.ArrivedFrom(faults.Consumer) || name != "" && name != c.name
+		return !commit.CommittedBy.ArrivedFrom(faults.Consumer) || name != "" && name != c.name
 	})
 	return len(own) == 0 || slices.ContainsFunc(own, func(commit history.Transaction) bool { return commit.At > c.deliveries[1].sentAt })
 }
@@ -94,8 +94,8 @@ func (c consumerChecks) appliedRedelivery() bool {
 // its first and last delivery of the event.
 func (c consumerChecks) deletedDedupRecord() bool {
 	added := map[string]bool{}
-	return c.appliedRedelivery() && c.trace.anyCommit(func(commit history.Transaction) bool {
-		return commit.By.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].sentAt && commit.At < c.lastDelivery().sentAt &&
+	return c.appliedAgainAfterRedelivery() && c.trace.anyCommit(func(commit history.Transaction) bool {
+		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].sentAt && commit.At < c.lastDelivery().sentAt &&
 			slices.ContainsFunc(commit.Changes(), func(r history.Changed) bool {
 				added[r.Table] = added[r.Table] || r.Adds()
 				return added[r.Table] && r.Kind == history.ChangeDelete
@@ -131,12 +131,12 @@ func (c consumerChecks) sharesDedupRecord() bool {
 		slices.ContainsFunc(c.trace.ledgers.effects, func(e history.Effect) bool { return e.EventID == c.eventID && e.Count > 0 })
 }
 
-// recordedBeforeEffect reports whether the consumer committed its deduplication record without the effect, and
+// wroteDedupRecordBeforeEffect reports whether the consumer committed its deduplication record without the effect, and
 // later skipped the event as a duplicate. The record is recognized as a single row that names no order, committed
 // between the first delivery and the fault.
-func (c consumerChecks) recordedBeforeEffect() bool {
+func (c consumerChecks) wroteDedupRecordBeforeEffect() bool {
 	return c.firstFault != nil && c.ackedWithoutEffect() && c.foundDedupRecord() && c.trace.anyCommit(func(commit history.Transaction) bool {
-		return commit.By.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].sentAt && commit.At <= c.firstFault.At && len(commit.Rows) == 0 && len(commit.Others) == 1
+		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].sentAt && commit.At <= c.firstFault.At && len(commit.Rows) == 0 && len(commit.Others) == 1
 	})
 }
 

@@ -96,7 +96,7 @@ func (d diagram) selectSteps(actions []action) (steps []Step) {
 func (d diagram) actions() []action {
 	t, list, isCommit := d.trace, d.processActions(), map[*history.Event]bool{}
 	for _, c := range t.view.Commits() {
-		if isCommit[c.By.First] = true; c.By.Request != nil {
+		if isCommit[c.CommittedBy.First] = true; c.CommittedBy.Request != nil {
 			list = append(list, d.commitAction(c))
 		}
 	}
@@ -143,7 +143,7 @@ func (d diagram) processActions() (list []action) {
 			}
 			add(e.Fault.On, describeFault(e.Fault), Fault, true)
 		case p == nil:
-		case p.What == history.ProcessKilled && !endedByFault[p.Instance] && segmentBeginsNext(d.trace.view.Events[i:]):
+		case p.What == history.ProcessKilled && !endedByFault[p.Instance] && segmentBeginsBeforeNextCall(d.trace.view.Events[i:]):
 			add(p.Instance, stoppedForBacklogText, "", true)
 		case exits[p.Instance] == maxExitsShown:
 		case p.What == history.ProcessExited:
@@ -159,8 +159,8 @@ func (d diagram) processActions() (list []action) {
 	return list
 }
 
-// segmentBeginsNext reports whether a segment begins before the next call to the app.
-func segmentBeginsNext(events []history.Event) bool {
+// segmentBeginsBeforeNextCall reports whether a segment begins before the next call to the app.
+func segmentBeginsBeforeNextCall(events []history.Event) bool {
 	next := slices.IndexFunc(events, func(e history.Event) bool { return e.Kind == history.KindSegment || e.Call != nil })
 	return next >= 0 && events[next].Kind == history.KindSegment
 }

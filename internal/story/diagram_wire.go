@@ -26,11 +26,11 @@ func (d diagram) commitAction(c history.Transaction) action {
 	if name := consumerOf(c); name != "" {
 		effect, relevant = effect+" as "+name, name == d.consumer.name && (relevant || len(orders) == 0)
 	}
-	if c.By.IsCommitPrepared() {
+	if c.CommittedBy.IsCommitPrepared() {
 		effect += " by COMMIT PREPARED" // another process may have written the rows
 	}
-	a := action{Step{At: c.At, Who: c.By.Instance(), From: string(c.By.Role()), To: string(faults.Postgres), Text: effect}, effect, relevant}
-	if !c.By.ReplyDelivered() {
+	a := action{Step{At: c.At, Who: c.CommittedBy.Instance(), From: string(c.CommittedBy.Role()), To: string(faults.Postgres), Text: effect}, effect, relevant}
+	if !c.CommittedBy.ReplyDelivered() {
 		a.Text += replyLostSuffix
 	}
 	return a
@@ -129,7 +129,7 @@ func (d diagram) describeServerChange(x exchange) string {
 		return "rolled back to a savepoint"
 	case l == label.Status:
 		return "confirmed a position on its slot"
-	case l.CreatesSlot():
+	case l.CreatesReplicationSlot():
 		return "created a replication slot"
 	case l == label.Rollback && (!x.ArrivedFrom(faults.App) && t.exchanges.rollbackUndoesWork(x) || x.ArrivedFrom(faults.App) && t.property == properties.NoGhostEvent):
 		return "rolled back"

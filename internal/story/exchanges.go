@@ -58,7 +58,7 @@ func (l exchangeList) any(condition func(exchange) bool) bool {
 // usesReplication reports whether the target reads its events from a replication slot.
 func (l exchangeList) usesReplication() bool {
 	return l.any(func(x exchange) bool {
-		return x.sentLabel == label.XLogData || x.Answer != nil && x.Answer.Wire.Slot != "" || x.sentLabel.CreatesSlot()
+		return x.sentLabel == label.XLogData || x.Answer != nil && x.Answer.Wire.Slot != "" || x.sentLabel.CreatesReplicationSlot()
 	})
 }
 

@@ -34,7 +34,7 @@ func newPublisherChecks(t *orderTrace) publisherChecks {
 		return own && !r.Adds() && addsRowTo(t.orderCommit, r.Table)
 	}
 	for _, c := range t.view.Commits() {
-		if c.At > t.orderCommit.At && c.By.ArrivedFrom(p.role) && slices.ContainsFunc(c.Changes(), updatesRow) {
+		if c.At > t.orderCommit.At && c.CommittedBy.ArrivedFrom(p.role) && slices.ContainsFunc(c.Changes(), updatesRow) {
 			p.outboxRowUpdates, p.lastUpdate = append(p.outboxRowUpdates, c), c
 		}
 	}
@@ -51,23 +51,23 @@ func (p publisherChecks) markedRowAsSent() bool {
 		(p.trace.ledgers.nothingPending() || strings.Contains(history.DescribeChanges(p.lastUpdate.Commit), history.ChangeDelete+" "))
 }
 
-func (p publisherChecks) markedBeforeFault() bool {
+func (p publisherChecks) markedSentBeforeFault() bool {
 	return p.markedRowAsSent() && p.lastUpdate.At <= p.trace.faults[0].At
 }
 
-func (p publisherChecks) markedBeforePublish() bool {
-	return p.markedBeforeFault() && (len(p.trace.publishes) == 0 || p.lastUpdate.At < p.trace.publishes[0].First.At)
+func (p publisherChecks) markedSentBeforePublish() bool {
+	return p.markedSentBeforeFault() && (len(p.trace.publishes) == 0 || p.lastUpdate.At < p.trace.publishes[0].First.At)
 }
 
-// markedBeforeBrokerCommit reports whether the publisher marked the outbox row as sent while the row's event was
+// markedSentBeforeBrokerCommit reports whether the publisher marked the outbox row as sent while the row's event was
 // still in an open broker transaction.
-func (p publisherChecks) markedBeforeBrokerCommit() bool {
-	return p.markedBeforeFault() && p.trace.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction != "" })
+func (p publisherChecks) markedSentBeforeBrokerCommit() bool {
+	return p.markedSentBeforeFault() && p.trace.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction != "" })
 }
 
-// markedWithoutAck reports whether the publisher marked the row as sent without an acknowledgement from the
+// markedSentWithoutAck reports whether the publisher marked the row as sent without an acknowledgement from the
 // broker. Either the publish failed, or the fault may have prevented the client from sending it.
-func (p publisherChecks) markedWithoutAck() bool {
+func (p publisherChecks) markedSentWithoutAck() bool {
 	if !p.markedRowAsSent() {
 		return false
 	}
@@ -75,7 +75,7 @@ func (p publisherChecks) markedWithoutAck() bool {
 	// does not mark the row as sent.
 	if kill := p.trace.firstFault(p.role, faults.Kill); kill != nil {
 		killedAt := kill.At + parseFault(kill.Fault).Later
-		if p.lastUpdate.By.Request.At > killedAt && !p.trace.publishes.any(func(x exchange) bool { return x.sentAt > killedAt }) {
+		if p.lastUpdate.CommittedBy.Request.At > killedAt && !p.trace.publishes.any(func(x exchange) bool { return x.sentAt > killedAt }) {
 			return false
 		}
 	}
@@ -83,9 +83,9 @@ func (p publisherChecks) markedWithoutAck() bool {
 	return len(p.trace.publishes) > 0 || history.ServerOf(p.firstFault.Fault.On) != faults.Postgres
 }
 
-// claimNeverExpires reports whether a relay's lease on the row never expired. In that case the row was updated
+// rowLeaseNeverExpires reports whether a relay's lease on the row never expired. In that case the row was updated
 // once before the connections broke, and is still pending although the polls find nothing.
-func (p publisherChecks) claimNeverExpires() bool {
+func (p publisherChecks) rowLeaseNeverExpires() bool {
 	t := p.trace
 	e := t.firstFault(p.role, faults.KindsWhere(func(f faults.Traits) bool { return f.BreaksConnections })...)
 	if len(p.outboxRowUpdates) != 1 || e == nil || p.lastUpdate.At > e.At {
@@ -103,7 +103,7 @@ func (p publisherChecks) skippedLateCommit() bool {
 	polled := t.drain.Polls > 0 || t.exchanges.any(func(x exchange) bool {
 		return x.ArrivedFrom(p.role) && x.sentAt > t.orderCommit.At && x.ReplyDelivered() && x.isStatement(label.Select)
 	})
-	return len(t.faults) == 0 && t.orderCommittedMeanwhile() != "" && len(t.orderCommit.Changes()) > 1 &&
+	return len(t.faults) == 0 && t.otherOrderCommittedEarlier() != "" && len(t.orderCommit.Changes()) > 1 &&
 		len(p.outboxRowUpdates)+len(t.publishes) == 0 && !t.exchanges.usesReplication() && polled
 }
 
@@ -114,7 +114,7 @@ func (p publisherChecks) confirmedPositionPastOrder() bool {
 	i := slices.IndexFunc(t.exchanges, func(x exchange) bool {
 		return x.sentLabel == label.XLogData && x.Arrival() != nil && slices.Contains(x.sentMessage.Orders, t.order)
 	})
-	if i < 0 || p.firstFault == nil || len(p.outboxRowUpdates) > 0 || p.createdSlotLate() {
+	if i < 0 || p.firstFault == nil || len(p.outboxRowUpdates) > 0 || p.createdSlotAfterOrderCommit() {
 		return false
 	}
 	commitStart := cmp.Or(t.exchanges[i].sentMessage.Position, t.orderCommit.Position-1) // some plugins give no position
@@ -123,16 +123,16 @@ func (p publisherChecks) confirmedPositionPastOrder() bool {
 	})
 }
 
-func (p publisherChecks) createdSlotLate() bool {
+func (p publisherChecks) createdSlotAfterOrderCommit() bool {
 	return p.trace.exchanges.any(func(x exchange) bool {
-		return x.sentLabel.CreatesSlot() && x.Succeeded() && x.sentAt > p.trace.orderCommit.At && !x.finalLabel.IsIdle()
+		return x.sentLabel.CreatesReplicationSlot() && x.Succeeded() && x.sentAt > p.trace.orderCommit.At && !x.finalLabel.IsIdle()
 	})
 }
 
 // readsSlotCreatedTooLate reports whether the relay reads a slot that it created after the order's commit.
 // Until it starts to read, the relay may still be copying the older rows.
 func (p publisherChecks) readsSlotCreatedTooLate() bool {
-	return p.createdSlotLate() && p.trace.exchanges.any(func(x exchange) bool {
+	return p.createdSlotAfterOrderCommit() && p.trace.exchanges.any(func(x exchange) bool {
 		return x.sentLabel == startReplicationLabel && x.sentAt > p.trace.orderCommit.At && x.Succeeded()
 	})
 }

@@ -29,7 +29,7 @@ func (n narrator) orderSentence() string {
 		return ""
 	case t.property == properties.NoGhostEvent && n.checks.app.committedRowBeforePublish():
 		c := t.orderCommits[0]
-		return fmt.Sprintf("%s was never committed, but %s committed %s for it at %s.", t.order, c.By.Instance(), history.DescribeChanges(c.Commit), timestamp(c.At))
+		return fmt.Sprintf("%s was never committed, but %s committed %s for it at %s.", t.order, c.CommittedBy.Instance(), history.DescribeChanges(c.Commit), timestamp(c.At))
 	case !committed && answer != nil && answer.Answer.Outcome == history.Failed && firstLine(answer.Answer.Error) != "":
 		return fmt.Sprintf("%s was never committed (the app's answer: %s).", t.order, firstLine(answer.Answer.Error))
 	case !committed:
@@ -76,7 +76,7 @@ func (n narrator) noFaultSentence(processActions []action) string {
 	if i := slices.IndexFunc(processActions, func(a action) bool { return a.Text == restartText || a.Text == stoppedForBacklogText }); i >= 0 {
 		text = "No fault fired, but " + processActions[i].Who + " " + processActions[i].Text
 	}
-	if other := t.orderCommittedMeanwhile(); other != "" {
+	if other := t.otherOrderCommittedEarlier(); other != "" {
 		text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.order)
 	}
 	if len(t.view.Trial.Faults) > 0 && len(t.view.FiredFaults) == 0 {
@@ -103,9 +103,9 @@ func (n narrator) outcomeSentence() string {
 	case t.property == properties.AppliedOnce && consumer.name != "" && len(consumer.deliveries) > 0:
 		applied := "did not apply it"
 		if consumer.effectCount > 0 {
-			applied = "applied it " + formatTimes(consumer.effectCount)
+			applied = "applied it " + formatRepeatCount(consumer.effectCount)
 		}
-		return fmt.Sprintf("The consumer %s received the event %s and %s.", consumer.name, formatTimes(len(consumer.deliveries)), applied)
+		return fmt.Sprintf("The consumer %s received the event %s and %s.", consumer.name, formatRepeatCount(len(consumer.deliveries)), applied)
 	}
 	return "In the end " + n.violationSummary + "."
 }
@@ -128,7 +128,7 @@ func (n narrator) lossSentence() string {
 	return text + "."
 }
 
-func formatTimes(n int) string {
+func formatRepeatCount(n int) string {
 	return cmp.Or(map[int]string{1: "once", 2: "twice"}[n], fmt.Sprintf("%d times", n))
 }
 

@@ -31,7 +31,7 @@ type orderTrace struct {
 }
 
 func newTrace(v *history.View, property, order string) *orderTrace {
-	t := &orderTrace{view: v, property: property, order: order, ledgers: readLedgers(v), faults: faultsFor(v, order), drainEndedAt: v.Events[len(v.Events)-1].At}
+	t := &orderTrace{view: v, property: property, order: order, ledgers: readLedgers(v), faults: faultsAffectingOrder(v, order), drainEndedAt: v.Events[len(v.Events)-1].At}
 	if call := v.Call(order); call != nil {
 		t.orderRequestedAt = call.At
 	}
@@ -52,9 +52,9 @@ func newTrace(v *history.View, property, order string) *orderTrace {
 	return t
 }
 
-// faultsFor returns the faults that may have harmed the order, starting with the order's segment. The list also
+// faultsAffectingOrder returns the faults that may have harmed the order, starting with the order's segment. The list also
 // has the last fault before that segment, because that fault may have left a process broken.
-func faultsFor(v *history.View, order string) (list []*history.Event) {
+func faultsAffectingOrder(v *history.View, order string) (list []*history.Event) {
 	segmentStart, call := 0, v.Call(order)
 	for _, e := range v.Events {
 		if e.Kind == history.KindSegment && (call == nil || e.Seq < call.Seq) {
@@ -98,12 +98,12 @@ func (t *orderTrace) anyCommit(condition func(history.Transaction) bool) bool {
 	return slices.ContainsFunc(t.view.Commits(), condition)
 }
 
-// orderCommittedMeanwhile returns another order that committed while this order's transaction was open, and
+// otherOrderCommittedEarlier returns another order that committed while this order's transaction was open, and
 // whose event is in the broker's log. It returns "" if there is none.
-func (t *orderTrace) orderCommittedMeanwhile() string {
+func (t *orderTrace) otherOrderCommittedEarlier() string {
 	for _, c := range t.view.Commits() {
 		for _, r := range c.Rows {
-			meanwhile := c.At > t.orderRequestedAt && c.At < t.orderCommit.At && c.By.ArrivedFrom(faults.App)
+			meanwhile := c.At > t.orderRequestedAt && c.At < t.orderCommit.At && c.CommittedBy.ArrivedFrom(faults.App)
 			if meanwhile && r.Adds() && len(r.Orders) == 1 && r.Orders[0] != t.order && t.ledgers.hasEvent(r.Orders[0]) {
 				return r.Orders[0]
 			}
@@ -120,7 +120,7 @@ func addsRowTo(c history.Transaction, table string) bool {
 // contain no such name, or several different names.
 func consumerOf(c history.Transaction) (name string) {
 	for _, r := range c.Changes() {
-		if name != "" && r.Consumer != "" && r.Consumer != name || !c.By.ArrivedFrom(faults.Consumer) {
+		if name != "" && r.Consumer != "" && r.Consumer != name || !c.CommittedBy.ArrivedFrom(faults.Consumer) {
 			return ""
 		}
 		name = cmp.Or(name, r.Consumer)

@@ -38,9 +38,9 @@ func (b *Baselines) ForScenario(s scenario.Scenario) *properties.Baseline {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	baseline := b.baselineByWorkload[workloadKey(s)]
-	if n := b.eventsPerOrder.constantCount(); baseline != nil && n > 0 && (!b.eventsPerOrder.hasSeveralCommits || !interruptsApp(s)) {
+	if n := b.eventsPerOrder.fixedEventCount(); baseline != nil && n > 0 && (!b.eventsPerOrder.eventsSpanSeveralCommits || !interruptsApp(s)) {
 		baseline = new(*baseline)
-		baseline.Each, baseline.Whole = n, !b.eventsPerOrder.hasSeveralCommits
+		baseline.Each, baseline.Whole = n, !b.eventsPerOrder.eventsSpanSeveralCommits
 	}
 	return baseline
 }
@@ -108,12 +108,12 @@ func interruptsApp(s scenario.Scenario) bool {
 // eventsPerOrder records how many events one order produced in the fault-free runs.
 type eventsPerOrder struct {
 	minEvents, maxEvents int
-	// sawBatch is true if some run had several orders pending at once. In such a run the target had the chance to
+	// hadSeveralPendingOrders is true if some run had several orders pending at once. In such a run the target had the chance to
 	// merge the events of those orders.
-	sawBatch bool
-	// hasSeveralCommits is true if some run had an order whose events were not all created by the order's own
+	hadSeveralPendingOrders bool
+	// eventsSpanSeveralCommits is true if some run had an order whose events were not all created by the order's own
 	// commit.
-	hasSeveralCommits bool
+	eventsSpanSeveralCommits bool
 }
 
 func (e *eventsPerOrder) addBaseline(s scenario.Scenario, b *properties.Baseline) {
@@ -123,23 +123,23 @@ func (e *eventsPerOrder) addBaseline(s scenario.Scenario, b *properties.Baseline
 		}
 		e.minEvents, e.maxEvents = min(e.minEvents, n), max(e.maxEvents, n)
 	}
-	e.hasSeveralCommits = e.hasSeveralCommits || !b.Whole
-	e.sawBatch = e.sawBatch || s.Pace == scenario.Batch && len(b.Events) > 1
+	e.eventsSpanSeveralCommits = e.eventsSpanSeveralCommits || !b.Whole
+	e.hadSeveralPendingOrders = e.hadSeveralPendingOrders || s.Pace == scenario.Batch && len(b.Events) > 1
 }
 
-// constantCount returns the number of events per order, if that number is at least 2 and is the same for every
+// fixedEventCount returns the number of events per order, if that number is at least 2 and is the same for every
 // order. Otherwise it returns 0, and an order with fewer events than usual does not count as a loss.
-func (e eventsPerOrder) constantCount() int {
-	if !e.sawBatch || e.minEvents != e.maxEvents || e.maxEvents < 2 {
+func (e eventsPerOrder) fixedEventCount() int {
+	if !e.hadSeveralPendingOrders || e.minEvents != e.maxEvents || e.maxEvents < 2 {
 		return 0
 	}
 	return e.maxEvents
 }
 
-// caveat returns a warning for the user if a passing run does not check all events of an order. Otherwise it
+// uncheckedEventsWarning returns a warning for the user if a passing run does not check all events of an order. Otherwise it
 // returns "".
-func (e eventsPerOrder) caveat() string {
-	if e.constantCount() == 0 || !e.hasSeveralCommits {
+func (e eventsPerOrder) uncheckedEventsWarning() string {
+	if e.fixedEventCount() == 0 || !e.eventsSpanSeveralCommits {
 		return ""
 	}
 	return fmt.Sprintf("Every order has %d events here, and the order's own commit does not seem to create them all. An event whose row was never written is not reported as lost, and "+

@@ -6,9 +6,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// budgetOverrun is how long running trials may continue after the time budget is used up. This extra time lets a
+// gracePeriodAfterBudget is how long running trials may continue after the time budget is used up. This extra time lets a
 // running chain finish. The cells of an unfinished chain would not count as tested.
-const budgetOverrun = 3 * time.Second
+const gracePeriodAfterBudget = 3 * time.Second
 
 // Budget is the time limit of a sweep. The zero value means no limit.
 type Budget struct {
@@ -29,5 +29,5 @@ func (b Budget) isExceededBy(d time.Duration) bool {
 // overdue event continues if the run has no violation yet. Otherwise the run would report no violation although an
 // event is missing.
 func (r *Run) ShouldGiveUp(overdue bool) bool {
-	return r.Budget.isExceededBy(budgetOverrun) && (!overdue || !r.Options.FinishOverdueTrials && r.Findings.Result("").Verdict == properties.Fail)
+	return r.Budget.isExceededBy(gracePeriodAfterBudget) && (!overdue || !r.Options.FinishOverdueTrials && r.Findings.Result("").Verdict == properties.Fail)
 }

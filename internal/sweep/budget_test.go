@@ -32,7 +32,7 @@ func TestNoCellStartsAfterTheBudget(t *testing.T) {
 		return answer{}
 	}
 	cells := plan.WithoutChains(killCells(t, "a", "b", "c")...)
-	r.CellsPassedInFirstLook = []string{cells[2].String()}
+	r.CellsPassedInQuickCheck = []string{cells[2].String()}
 	wantEqual(t, "statuses", visit(t, r, cells), report.Exercised, report.NotTried, report.Exercised)
 	wantEqual(t, "trials", job.executed(), "a")
 	wantEqual(t, "not tried", r.Result().NotTried, report.LeftOut{Reason: report.ReasonBudget, Cells: 1})

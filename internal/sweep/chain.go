@@ -20,8 +20,8 @@ import (
 // chainResult is the outcome of a chain. It identifies each cell by the cell's index in the work item.
 type chainResult struct {
 	triage.Trial
-	// cellOfSegment holds, for each executed segment, the index of the cell whose fault fired, or -1.
-	cellOfSegment []int
+	// cellIndexBySegment holds, for each executed segment, the index of the cell whose fault fired, or -1.
+	cellIndexBySegment []int
 	// wasCellExecuted is true for the index of each cell that the chain executed.
 	wasCellExecuted map[int]bool
 }
@@ -37,16 +37,16 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 	}
 	log := s.run.Options.Log
 	passed := chain.Judgement.Verdict == properties.Pass && chain.AllFaultsFired()
-	blamed, hasBlamed := BlamedCell(chain.Trial, chain.cellOfSegment)
+	blamed, hasBlamed := BlamedCell(chain.Trial, chain.cellIndexBySegment)
 	if !passed {
-		log.Debug("chain did not pass", "segments", chain.Segments, "why", chain.WhyNotFired(), "reasons", chain.UnknownReasons())
+		log.Debug("chain did not pass", "segments", chain.DrainedSegmentCount, "why", chain.WhyNotFired(), "reasons", chain.UnknownReasons())
 	}
 	var requeue, suspects []plan.Cell
 	exercised := 0
 	for i, c := range item.cells {
 		switch {
 		case !chain.wasCellExecuted[i] || hasBlamed && i == blamed:
-		case !slices.Contains(chain.cellOfSegment, i):
+		case !slices.Contains(chain.cellIndexBySegment, i):
 			log.Debug("a fault did not fire in a chain", "cell", c.String())
 			requeue = append(requeue, plan.WithoutChains(c)...)
 		case passed:
@@ -92,13 +92,13 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) (chainResult, error) {
 	chain, included := plan.NewChain(item.cells), map[int]bool{}
 	baseline := s.run.Baselines.DeriveForChain(chain, item.cells[0])
-	t, err := w.Execute(ctx, chain.Scenario, trial.Options{WantSegment: func(segment int) bool {
+	t, err := w.Execute(ctx, chain.Scenario, trial.Options{ShouldRunSegment: func(segment int) bool {
 		// A fault-free segment is skipped if the cell before it is skipped. The chain's last segment is always
 		// executed. A retry of the trial calls this function again, and must get the same answers.
-		i, _ := lastCellUpTo(chain.CellIndexBySegment, segment)
+		i, _ := lastCellUpToSegment(chain.CellIndexBySegment, segment)
 		if _, asked := included[i]; !asked {
 			if included[i] = s.queue.advanceToCell(item, i) && s.needsTrial(item.cells[i]); included[i] {
-				s.countDone(item.cells[i])
+				s.countCellAsDone(item.cells[i])
 			}
 		}
 		return included[i] || segment == len(chain.CellIndexBySegment)-1
@@ -113,11 +113,11 @@ func (s *scheduler) keepLogsIfViolated(t *triage.Trial) {
 		return
 	}
 	copied := filepath.Join(s.run.Servers.TempDir, "kept-"+rand.Text())
-	if err := whole.CopyFolder(copied, t.Logs); err != nil {
+	if err := whole.CopyFolder(copied, t.LogsDir); err != nil {
 		copied = ""
 		s.run.Options.Log.Warn("the logs of a violation are lost", "error", err)
 	}
-	t.Logs = copied
+	t.LogsDir = copied
 }
 
 // BlamedCell returns the index of the cell that made a chain fail. That is the cell whose order appears in a
@@ -127,20 +127,20 @@ func BlamedCell(chain triage.Trial, cellOfSegment []int) (cell int, found bool) 
 	for _, p := range chain.Judgement.Results {
 		for _, violation := range p.Violations {
 			if segment := triage.SegmentOf(chain.Scenario.Segments, violation.Order); segment >= 0 {
-				return lastCellUpTo(cellOfSegment, segment)
+				return lastCellUpToSegment(cellOfSegment, segment)
 			}
 		}
 	}
-	if chain.InfraErr != nil || chain.Segments > len(cellOfSegment) {
+	if chain.InfraErr != nil || chain.DrainedSegmentCount > len(cellOfSegment) {
 		return 0, false
 	}
 	// chain.Segments also counts the workload before the first segment, which has no cell.
-	return lastCellUpTo(cellOfSegment, chain.Segments-1)
+	return lastCellUpToSegment(cellOfSegment, chain.DrainedSegmentCount-1)
 }
 
-// lastCellUpTo returns the cell of the given segment. For a fault-free segment it returns the nearest earlier
+// lastCellUpToSegment returns the cell of the given segment. For a fault-free segment it returns the nearest earlier
 // cell, because only an earlier fault can make that segment fail.
-func lastCellUpTo(cellOfSegment []int, segment int) (cell int, found bool) {
+func lastCellUpToSegment(cellOfSegment []int, segment int) (cell int, found bool) {
 	for i := min(segment, len(cellOfSegment)-1); i >= 0; i-- {
 		if cellOfSegment[i] >= 0 {
 			return cellOfSegment[i], true

@@ -83,10 +83,10 @@ type fakeJob struct {
 }
 
 func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.Baseline, o trial.Options) (trial.Outcome, error) {
-	if offered := s.Segments; o.WantSegment != nil {
+	if offered := s.Segments; o.ShouldRunSegment != nil {
 		s.Segments = nil
 		for i, segment := range offered {
-			if o.WantSegment(i) {
+			if o.ShouldRunSegment(i) {
 				s.Segments = append(s.Segments, segment)
 			}
 		}
@@ -106,7 +106,7 @@ func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.
 		}
 	}
 	events = append(events, properties.Event{Segment: len(j.judgements)}) // tells judge which trial this is
-	return trial.Outcome{History: events, Played: s, Logs: j.logs, Segments: len(s.Segments) + 1, MissedOverlap: a.missedOverlap}, nil
+	return trial.Outcome{History: events, PlayedScenario: s, LogsDir: j.logs, DrainedSegmentCount: len(s.Segments) + 1, OrdersFailedToOverlap: a.missedOverlap}, nil
 }
 
 func (j *fakeJob) judge(events []properties.Event) properties.Judgement {
@@ -166,7 +166,7 @@ func labelsOf(s scenario.Scenario) string {
 // executed lists the attempts by their labels, without the replays of violations.
 func (j *fakeJob) executed() (list []string) {
 	for _, c := range j.calls {
-		if !c.options.Recheck {
+		if !c.options.IsRecheck {
 			list = append(list, labelsOf(c.scenario))
 		}
 	}

@@ -41,14 +41,14 @@ type Pool struct {
 	StartJob func(ctx context.Context) (job Job, stop func() error, err error)
 	Log      *slog.Logger
 
-	pendingStarts    sync.WaitGroup
-	mu               sync.Mutex
-	busyJobBits      uint64 // bit i is set while job i is busy
-	addedJobs        []Job
-	stopFuncs        []func() error
-	peakAddedJobs    int  // the highest number of added jobs so far
-	startingJobCount int  // the number of jobs whose servers are still starting
-	hasStartFailed   bool // if true, the pool starts no more jobs
+	pendingJobStarts  sync.WaitGroup
+	mu                sync.Mutex
+	busyJobsBitmask   uint64 // bit i is set while job i is busy
+	addedJobs         []Job
+	stopFuncs         []func() error
+	peakAddedJobCount int  // the highest number of added jobs so far
+	startingJobCount  int  // the number of jobs whose servers are still starting
+	hasJobStartFailed bool // if true, the pool starts no more jobs
 }
 
 // Acquire implements [parallel.Pool].
@@ -66,14 +66,14 @@ func (p *Pool) Acquire(ctx context.Context) (worker int, ok bool) {
 func (p *Pool) tryAcquire(ctx context.Context) (worker int, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	busy, cpus := bits.OnesCount64(p.busyJobBits), runtime.GOMAXPROCS(0)
+	busy, cpus := bits.OnesCount64(p.busyJobsBitmask), runtime.GOMAXPROCS(0)
 	if busy >= len(p.Jobs) && (p.HasCapacity == nil || !p.HasCapacity()) {
 		return 0, false
 	}
 	worker, ok = p.takeIdleJob(-1)
-	if !ok && !p.hasStartFailed && p.startingJobCount < cpus && busy+p.startingJobCount < min(MaxJobs, maxJobsPerCPU*cpus) {
+	if !ok && !p.hasJobStartFailed && p.startingJobCount < cpus && busy+p.startingJobCount < min(MaxJobs, maxJobsPerCPU*cpus) {
 		p.startingJobCount++
-		p.pendingStarts.Go(func() { p.addJob(ctx) })
+		p.pendingJobStarts.Go(func() { p.addJob(ctx) })
 	}
 	return worker, ok
 }
@@ -81,8 +81,8 @@ func (p *Pool) tryAcquire(ctx context.Context) (worker int, ok bool) {
 // takeIdleJob marks an idle job as busy. The caller holds the lock.
 func (p *Pool) takeIdleJob(except int) (worker int, ok bool) {
 	for worker := range len(p.Jobs) + len(p.addedJobs) {
-		if worker != except && p.busyJobBits&(1<<worker) == 0 {
-			p.busyJobBits |= 1 << worker
+		if worker != except && p.busyJobsBitmask&(1<<worker) == 0 {
+			p.busyJobsBitmask |= 1 << worker
 			return worker, true
 		}
 	}
@@ -93,7 +93,7 @@ func (p *Pool) takeIdleJob(except int) (worker int, ok bool) {
 func (p *Pool) Release(worker int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.busyJobBits &^= 1 << worker
+	p.busyJobsBitmask &^= 1 << worker
 }
 
 func (p *Pool) jobOfWorker(worker int) Job {
@@ -135,16 +135,16 @@ func (p *Pool) addJob(ctx context.Context) {
 	}
 	if err == nil {
 		p.addedJobs = append(p.addedJobs, job)
-		p.peakAddedJobs = max(p.peakAddedJobs, len(p.addedJobs))
+		p.peakAddedJobCount = max(p.peakAddedJobCount, len(p.addedJobs))
 	} else if ctx.Err() == nil {
-		p.hasStartFailed = true
+		p.hasJobStartFailed = true
 		p.Log.Warn("no more jobs are added", "error", err)
 	}
 }
 
 // StopAddedJobs stops the servers of the jobs that the pool has added during the run.
 func (p *Pool) StopAddedJobs() error {
-	p.pendingStarts.Wait()
+	p.pendingJobStarts.Wait()
 	stops := p.stopFuncs
 	p.addedJobs, p.stopFuncs = nil, nil
 	return parallel.All(len(stops), func(i int) error { return stops[i]() })

@@ -69,7 +69,7 @@ func (m *progressMeter) update(change func(*Progress)) {
 	change(&m.current)
 	if p := m.current; m.options.Progress != nil && p.Phase != "" {
 		if p.Phase == phaseSweep {
-			p.Slow = m.timeSpent.whySlow(p.Done)
+			p.Slow = m.timeSpent.describeDominantActivity(p.Done)
 		}
 		p.Violations, p.Undecided = m.findings.Counts()
 		m.options.Progress(p)
@@ -88,9 +88,9 @@ func (s secondsByActivity) add(spent map[string]time.Duration, isReplay bool) {
 	}
 }
 
-// whySlow names the activity that takes more than half of the total time and at least one second per cell. It
+// describeDominantActivity names the activity that takes more than half of the total time and at least one second per cell. It
 // returns "" if there is none.
-func (s secondsByActivity) whySlow(cells int) string {
+func (s secondsByActivity) describeDominantActivity(cells int) string {
 	const minCells = 20 // an average over fewer cells is not reliable
 	total := 0.0
 	for _, seconds := range s {

@@ -71,7 +71,7 @@ func (q *queue) nextItem() *workItem {
 	defer q.mu.Unlock()
 	item := &workItem{startedAt: time.Now()}
 	if len(q.waitingCells) > 0 {
-		item.cells = q.popChain()
+		item.cells = q.popCellsForChain()
 	} else if slow := q.slowestChain(); slow != nil {
 		half := (slow.nextIndex + slow.endIndex) / 2
 		item.cells, slow.endIndex = slow.cells[half:slow.endIndex], half
@@ -83,8 +83,8 @@ func (q *queue) nextItem() *workItem {
 	return item
 }
 
-// popChain removes the first waiting cell, and the cells that can share a chain with it.
-func (q *queue) popChain() []plan.Cell {
+// popCellsForChain removes the first waiting cell, and the cells that can share a chain with it.
+func (q *queue) popCellsForChain() []plan.Cell {
 	canChain := func(c plan.Cell) bool {
 		return c.Segment != nil && q.chainFailuresByKind[kindOfCell(c)] < maxChainFailures
 	}

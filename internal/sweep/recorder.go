@@ -41,10 +41,12 @@ type Recorder struct {
 }
 
 // RecordAll executes the fault-free runs that are not recorded yet.
-func (rec *Recorder) RecordAll(ctx context.Context) error { return rec.RecordFirst(ctx, math.MaxInt) }
+func (rec *Recorder) RecordAll(ctx context.Context) error {
+	return rec.RecordFirstRuns(ctx, math.MaxInt)
+}
 
-// RecordFirst executes those of the first n fault-free runs that are not recorded yet.
-func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
+// RecordFirstRuns executes those of the first n fault-free runs that are not recorded yet.
+func (rec *Recorder) RecordFirstRuns(ctx context.Context, n int) error {
 	r, from := rec.run, len(rec.Recordings)
 	runs := plan.Runs(TargetShape(r.Target, r.Options.Orders))
 	missing, done := min(n, len(runs))-from, from
@@ -58,7 +60,7 @@ func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
 		}
 		r.Baselines.AddFaultFreeTrial(t)
 		rec.Recordings[from+i] = plan.Recording{Run: run, History: t.History}
-		if partitioned, err := rec.looksPartitioned(ctx, w, t); err != nil {
+		if partitioned, err := rec.relaysSeemPartitioned(ctx, w, t); err != nil {
 			return fmt.Errorf("the fault-free %s run with all relays: %w", run.Name, err)
 		} else if partitioned {
 			r.Findings.AddUnknownReason(fmt.Sprintf("one relay alone leaves events unpublished, and all %d together publish them: if each has its own part of the events, write limits: {partitioned: true}, and all will run in every trial; if one should do the work of all, events are lost", r.Target.Relays(0)))
@@ -68,17 +70,17 @@ func (rec *Recorder) RecordFirst(ctx context.Context, n int) error {
 		rec.mu.Lock()
 		defer rec.mu.Unlock()
 		rec.AllPassed = rec.AllPassed && t.Judgement.Verdict == properties.Pass
-		rec.longestAckTimeout = max(rec.longestAckTimeout, t.Seen.AckWait)
+		rec.longestAckTimeout = max(rec.longestAckTimeout, t.Observations.AckWait)
 		done++
 		r.ReportProgress("recording", done, len(runs))
-		return cmp.Or(rec.reportWrongStep(t), r.errIfStopped())
+		return cmp.Or(rec.reportFailedDoctorStep(t), r.errIfStopped())
 	})
 }
 
-// looksPartitioned reports whether a fault-free run lost events only because each relay publishes its own
+// relaysSeemPartitioned reports whether a fault-free run lost events only because each relay publishes its own
 // partition of the events. The result is true if a run with only some of the relays loses events, and a run with
 // all relays passes. Both outcomes must occur twice, to rule out chance.
-func (rec *Recorder) looksPartitioned(ctx context.Context, w Worker, t triage.Trial) (bool, error) {
+func (rec *Recorder) relaysSeemPartitioned(ctx context.Context, w Worker, t triage.Trial) (bool, error) {
 	fewer, all := t.Scenario, t.Scenario
 	all.Replicas = 0
 	if target := rec.run.Target; target.Relays(fewer.Replicas) >= target.Relays(0) || !triage.Violates(t.Judgement, properties.NoLostEvent) {
@@ -97,12 +99,12 @@ func (rec *Recorder) looksPartitioned(ctx context.Context, w Worker, t triage.Tr
 	return true, nil
 }
 
-// reportWrongStep adds the doctor's diagnosis to the findings if a fault-free run has an unknown verdict. It stops
+// reportFailedDoctorStep adds the doctor's diagnosis to the findings if a fault-free run has an unknown verdict. It stops
 // the recording if the diagnosis is certain or no order could be placed, because the other runs would have the
 // same problem. If the cause may be a bug in the outbox, the other runs continue so that they can confirm the bug.
-func (rec *Recorder) reportWrongStep(t triage.Trial) error {
+func (rec *Recorder) reportFailedDoctorStep(t triage.Trial) error {
 	target, command := rec.run.Target, ""
-	step := diagnoseWrongStep(target, t)
+	step := findFailedDoctorStep(target, t)
 	if step == nil || step.Outbox {
 		return nil
 	}
@@ -116,17 +118,17 @@ func (rec *Recorder) reportWrongStep(t triage.Trial) error {
 	return nil
 }
 
-// diagnoseWrongStep returns the step of the doctor's check that explains the unknown verdict of a fault-free run,
+// findFailedDoctorStep returns the step of the doctor's check that explains the unknown verdict of a fault-free run,
 // or nil.
-func diagnoseWrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
+func findFailedDoctorStep(target targets.Target, t triage.Trial) *diagnosis.Step {
 	if t.Judgement.Verdict != properties.UnknownResult || t.InfraErr != nil {
 		return nil
 	}
-	step, found := diagnosis.FirstWrongStep(diagnosis.Steps(t.History, symptom.FinalFacts(target.Manifest, t.Seen, t.Logs)))
+	step, found := diagnosis.FirstWrongStep(diagnosis.Steps(t.History, symptom.FactsOfFinishedTrial(target.Manifest, t.Observations, t.LogsDir)))
 	if !found {
 		return nil
 	}
-	step.Certain = step.Certain || t.Unreadable
+	step.Certain = step.Certain || t.IsVerdictImpossible
 	return &step
 }
 
@@ -135,7 +137,7 @@ func diagnoseWrongStep(target targets.Target, t triage.Trial) *diagnosis.Step {
 func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
 	r := rec.run
 	for _, run := range plan.Runs(TargetShape(r.Target, max(2, r.Options.Orders))) {
-		if events := r.Baselines.eventsPerOrder; run.Name == plan.RunBatch && events.maxEvents >= 2 && !events.sawBatch {
+		if events := r.Baselines.eventsPerOrder; run.Name == plan.RunBatch && events.maxEvents >= 2 && !events.hadSeveralPendingOrders {
 			t, err := r.Worker(0).Execute(ctx, run.Scenario, trial.Options{})
 			if err != nil {
 				return fmt.Errorf("the fault-free batch run: %w", err)
@@ -146,9 +148,9 @@ func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
 	return nil
 }
 
-// DependsOnTiming reports whether the exchange of a cell is missing in some fault-free runs. That
+// CellDependsOnTiming reports whether the exchange of a cell is missing in some fault-free runs. That
 // happens, for example, when two relays share work that one relay did alone in the recording.
-func (rec *Recorder) DependsOnTiming(ctx context.Context, w Worker, c plan.Cell) (bool, error) {
+func (rec *Recorder) CellDependsOnTiming(ctx context.Context, w Worker, c plan.Cell) (bool, error) {
 	index := slices.IndexFunc(rec.Recordings, func(r plan.Recording) bool { return r.Run.Name == c.RunName })
 	if index < 0 {
 		return false, nil

@@ -109,19 +109,19 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		return nil
 	})
 	out.preferFailedBaseline(baseline)
-	out.Judgement.Caveat = cmp.Or(out.Judgement.Caveat, r.Baselines.eventsPerOrder.caveat())
+	out.Judgement.Caveat = cmp.Or(out.Judgement.Caveat, r.Baselines.eventsPerOrder.uncheckedEventsWarning())
 	return out, cmp.Or(err, r.Pool.StopAddedJobs())
 }
 
 // keepReplayLogs copies the logs of a trial to Options.KeepLogsDir, and returns that folder or "". An
 // error is only logged: a full disk must not hide a violation.
 func keepReplayLogs(t triage.Trial, o Options) string {
-	if o.KeepLogsDir == "" || t.Logs == "" {
+	if o.KeepLogsDir == "" || t.LogsDir == "" {
 		return ""
 	}
 	err := os.MkdirAll(filepath.Dir(o.KeepLogsDir), 0o755)
 	if err == nil {
-		err = whole.CopyFolder(o.KeepLogsDir, t.Logs)
+		err = whole.CopyFolder(o.KeepLogsDir, t.LogsDir)
 	}
 	if err != nil {
 		o.Log.Warn("the logs of a replay are not kept", "error", err)

@@ -19,10 +19,10 @@ func (r *Run) Result() report.Result {
 	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
 	out.Environment = report.Environment{
 		Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(),
-		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobs, Postgres: r.Servers.PostgresVersion, Broker: r.Servers.BrokerVersion,
+		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobCount, Postgres: r.Servers.PostgresVersion, Broker: r.Servers.BrokerVersion,
 	}
-	out.Caveat = cmp.Or(out.Caveat, events.caveat())
-	if events.maxEvents > 1 && events.constantCount() == 0 {
+	out.Caveat = cmp.Or(out.Caveat, events.uncheckedEventsWarning())
+	if events.maxEvents > 1 && events.fixedEventCount() == 0 {
 		out.Events = events.maxEvents
 	}
 	if r.Options.Shard.Of > 0 {

@@ -50,13 +50,13 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 	// If similar faults have already caused enough confirmed violations, this trial may report a lost event after
 	// a much shorter wait.
 	shortWaits := (p == purposeSweep || p == purposeExplore) && r.Findings.ExpectsViolation(s, p == purposeExplore)
-	o.Recheck = o.Recheck || shortWaits
+	o.IsRecheck = o.IsRecheck || shortWaits
 	overlapRetried, serverFailures, rounds, retries := false, 0, 0, 0
 	for {
 		out, err := w.executeOnce(ctx, s, o)
 		// The two transactions did not overlap as planned. The failed attempt has shown which request commits an
 		// order, so try once more.
-		if overlapRetried = out.MissedOverlap && !overlapRetried; overlapRetried {
+		if overlapRetried = out.OrdersFailedToOverlap && !overlapRetried; overlapRetried {
 			continue
 		}
 		t, err := w.judgeAttempt(ctx, s, o, out, err)
@@ -72,8 +72,8 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 			if err := w.checkServers(ctx, t); err != nil {
 				return t, err
 			}
-		case !o.FullAckWait && needsFullAckWait(t):
-			o.FullAckWait, o.StartOverdue = true, true
+		case !o.UseFullAckTimeout && needsRetryWithFullAckTimeout(t):
+			o.UseFullAckTimeout, o.TreatDeliveryAsOverdue = true, true
 			r.Options.Log.Debug("trial retried with the consumers' full ack wait", "why", t.UnknownReasons())
 			continue
 		}
@@ -82,11 +82,11 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 		unknown := verdict == properties.UnknownResult
 		switch rounds++; {
 		case rounds == 1 && shortWaits && !r.Findings.AcceptsShortenedTrial(t, p == purposeExplore):
-			o = trial.Options{StartOverdue: true}
+			o = trial.Options{TreatDeliveryAsOverdue: true}
 		case p == purposeSweep && retries < MaxTries-1 && t.InfraErr == nil && verdict != properties.Fail && (unknown || !t.AllFaultsFired()):
 			// If the fault did not fire, the next round starts the target in the same way as the recorded run did.
-			o, retries = trial.Options{WaitForFirstPoll: o.WaitForFirstPoll || !t.AllFaultsFired(), StartOverdue: t.AllFaultsFired()}, retries+1
-		case p == purposeRecording && rounds == 1 && unknown && !isDiagnosisCertain(diagnoseWrongStep(r.Target, t)):
+			o, retries = trial.Options{WaitForFirstPoll: o.WaitForFirstPoll || !t.AllFaultsFired(), TreatDeliveryAsOverdue: t.AllFaultsFired()}, retries+1
+		case p == purposeRecording && rounds == 1 && unknown && !isDiagnosisCertain(findFailedDoctorStep(r.Target, t)):
 			// The target's own timeouts may have expired while the machine was busy for a moment.
 			o = trial.Options{}
 		case p == purposeRecording && retries < MaxTries-1 && verdict == properties.Pass && plan.HasRetriedRequest(t.History):
@@ -118,10 +118,10 @@ func (w Worker) checkServers(ctx context.Context, failed triage.Trial) (err erro
 		MaxTries, failed.InfraErr)
 }
 
-// needsFullAckWait reports whether a consumer's verdict is unknown only because the harness forced an early
+// needsRetryWithFullAckTimeout reports whether a consumer's verdict is unknown only because the harness forced an early
 // redelivery. It returns false for a chain, because a chain would wait for many acknowledgement timeouts. The
 // cells of a chain that does not pass get separate trials anyway.
-func needsFullAckWait(t triage.Trial) bool {
+func needsRetryWithFullAckTimeout(t triage.Trial) bool {
 	open := slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) bool {
 		return p.Property == properties.AppliedOnce && p.Verdict == properties.UnknownResult
 	})

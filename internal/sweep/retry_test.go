@@ -22,8 +22,8 @@ func describeCalls(calls []call) string {
 	for _, c := range calls {
 		var names []string
 		for name, set := range map[string]bool{
-			"short": c.options.Recheck, "ackwait": c.options.FullAckWait, "poll": c.options.WaitForFirstPoll,
-			"overdue": c.options.StartOverdue, "faultfree": len(c.scenario.Faults) == 0,
+			"short": c.options.IsRecheck, "ackwait": c.options.UseFullAckTimeout, "poll": c.options.WaitForFirstPoll,
+			"overdue": c.options.TreatDeliveryAsOverdue, "faultfree": len(c.scenario.Faults) == 0,
 		} {
 			if set {
 				names = append(names, name)

@@ -68,9 +68,9 @@ type Run struct {
 	Recorder  *Recorder
 	Baselines *Baselines
 	Findings  *triage.Findings
-	// CellsPassedInFirstLook holds the names of the cells that passed in [Run.runQuickCheck], the quick check before the
+	// CellsPassedInQuickCheck holds the names of the cells that passed in [Run.runQuickCheck], the quick check before the
 	// sweep.
-	CellsPassedInFirstLook []string
+	CellsPassedInQuickCheck []string
 
 	startedAt        time.Time
 	judgeHistory     func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
@@ -106,7 +106,7 @@ func (r *Run) Execute(ctx context.Context) (report.Result, error) {
 func (r *Run) executePhases(ctx context.Context) error {
 	o := r.Options
 	if o.StopAtFirst && !o.SkipSweep {
-		if err := r.firstLook(ctx); err != nil || r.HasStoppedAtViolation() {
+		if err := r.runQuickCheck(ctx); err != nil || r.HasStoppedAtViolation() {
 			return err
 		}
 	}
@@ -119,7 +119,7 @@ func (r *Run) executePhases(ctx context.Context) error {
 		return err
 	}
 	if !o.SkipSweep {
-		if r.Budget.isUsedUp() && len(r.CellsPassedInFirstLook) == 0 {
+		if r.Budget.isUsedUp() && len(r.CellsPassedInQuickCheck) == 0 {
 			r.Findings.AddUnknownReason(fmt.Sprintf("the budget of %v was spent before the first cell: the fault-free runs took %.1f s, and the cells are planned from them; set a longer --budget",
 				r.Budget.totalTime, time.Since(r.startedAt).Seconds()))
 		}
@@ -136,7 +136,7 @@ func (r *Run) executePhases(ctx context.Context) error {
 // HasStoppedAtViolation reports whether the run is over because of the option StopAtFirst. That is the case once the first
 // confirmed violation has been replayed and shrunk.
 func (r *Run) HasStoppedAtViolation() bool {
-	_, refined := r.Findings.FirstConfirmed()
+	_, refined := r.Findings.FirstConfirmedStatus()
 	return r.Options.StopAtFirst && refined
 }
 

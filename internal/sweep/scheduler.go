@@ -87,16 +87,16 @@ func (s *scheduler) runItem(ctx context.Context, w Worker, item *workItem) (exec
 // in the crash matrix.
 func (s *scheduler) needsTrial(c plan.Cell) bool {
 	r := s.run
-	confirmed, _ := r.Findings.FirstConfirmed()
+	confirmed, _ := r.Findings.FirstConfirmedStatus()
 	switch {
-	case r.Budget.isUsedUp() && slices.Contains(r.CellsPassedInFirstLook, c.String()):
+	case r.Budget.isUsedUp() && slices.Contains(r.CellsPassedInQuickCheck, c.String()):
 		s.setCellStatus(c, report.Exercised, "")
 	case r.Budget.isUsedUp():
 		// The cell does not count as progress.
 		s.withLock(func() { r.coverage.setCellStatus(c, report.NotTried, report.ReasonBudget) })
 	case r.Options.StopAtFirst && confirmed:
 		// Skip the cell: the run ends as soon as the confirmed violation is shrunk.
-	case r.Findings.AlreadyFailsAt(c.Scenario):
+	case r.Findings.HasViolationForSameFaults(c.Scenario):
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonAlreadyFailed)
 	default:
 		return true
@@ -115,13 +115,13 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 		r.Findings.CountUnknownTrial()
 		s.setCellStatus(c, report.NotReached, t.WhyNotFired())
 		return nil
-	case !failed && c.IsSecondFault && !(t.AllFaultsFired() && t.HoldsReleased()):
+	case !failed && c.IsSecondFault && !(t.AllFaultsFired() && t.AllHoldsEndedAsPlanned()):
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonDifferentRecovery)
 		return nil
 	case !failed && !t.AllFaultsFired():
 		dependsOnTiming := plan.OtherReplicaHadExchange(t.History, c.Fault)
 		if !dependsOnTiming {
-			if dependsOnTiming, err = r.Recorder.DependsOnTiming(ctx, w, c); err != nil {
+			if dependsOnTiming, err = r.Recorder.CellDependsOnTiming(ctx, w, c); err != nil {
 				return err
 			}
 		}
@@ -139,7 +139,7 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 	status, reason := cellStatusOf(t)
 	s.setCellStatus(c, status, reason)
 	if !c.IsSecondFault || c.Fault.Later == 0 { // skip a delayed second fault, or one scenario would get more and more kills
-		s.queueHazard(recordingOf(c, t), t.Judgement)
+		s.queueKillsIfHazard(recordingOf(c, t), t.Judgement)
 	}
 	return r.errIfStopped()
 }
@@ -163,12 +163,12 @@ func (s *scheduler) setCellStatus(c plan.Cell, status report.Status, reason stri
 		delete(s.unknownReasonByCell, c.String())
 		s.run.coverage.setCellStatus(c, status, reason)
 	})
-	s.countDone(c)
+	s.countCellAsDone(c)
 }
 
-// countDone counts a cell as done, at most once. A cell in a chain counts as soon as its segment starts, before
+// countCellAsDone counts a cell as done, at most once. A cell in a chain counts as soon as its segment starts, before
 // the chain has a verdict.
-func (s *scheduler) countDone(c plan.Cell) {
+func (s *scheduler) countCellAsDone(c plan.Cell) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.isCountedAsDone[c.String()] {

@@ -29,24 +29,24 @@ const (
 // value plans no faults.
 type SecondFaults struct {
 	isFirstFaultCell map[string]bool // true for each cell after whose fault a second fault is injected
-	// triesAllPairs is true if every kind of second fault is tried after a kill. If it is false, only the same
+	// triesEverySecondFault is true if every kind of second fault is tried after a kill. If it is false, only the same
 	// kill is tried again.
-	triesAllPairs bool
-	// oneTimeRules are functions that derive extra cells from a trial. Each function is removed as soon as it has
+	triesEverySecondFault bool
+	// oneShotCellGenerators are functions that derive extra cells from a trial. Each function is removed as soon as it has
 	// returned cells once.
-	oneTimeRules []func(plan.Recording) []plan.Cell
+	oneShotCellGenerators []func(plan.Recording) []plan.Cell
 }
 
 // NewSecondFaults chooses the cells whose fault is followed by second faults. The choice depends on Options.Depth.
 func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 	inParallel := slices.ContainsFunc(r.Recorder.Recordings, plan.ConsumerIsConcurrent)
 	twice := func(rec plan.Recording) []plan.Cell { return plan.DuplicateRaceCells(rec, inParallel) }
-	s := &SecondFaults{isFirstFaultCell: map[string]bool{}, triesAllPairs: r.Options.Depth == DepthPairs, oneTimeRules: []func(plan.Recording) []plan.Cell{plan.ListenRaceCells, twice}}
+	s := &SecondFaults{isFirstFaultCell: map[string]bool{}, triesEverySecondFault: r.Options.Depth == DepthPairs, oneShotCellGenerators: []func(plan.Recording) []plan.Cell{plan.ListenRaceCells, twice}}
 	var firsts []plan.Cell
-	if s.triesAllPairs {
-		firsts = plan.AllFirstFaults(cells)
+	if s.triesEverySecondFault {
+		firsts = plan.OneCellPerFirstFaultKind(cells)
 	} else if r.Options.Depth == DepthLikely && r.Options.PointFilter == "" {
-		firsts = plan.DefaultFirstFaults(cells)
+		firsts = plan.DefaultFirstFaultCells(cells)
 	}
 	for _, c := range firsts {
 		s.isFirstFaultCell[c.String()] = true
@@ -65,11 +65,11 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 	}
 	rec := recordingOf(c, t)
 	if s.GetsSecondFaults(c) {
-		if cells = plan.RecoveryCells(rec, maxSecondFaults); c.Fault.Do == faults.Kill && !s.triesAllPairs {
-			cells = plan.SameKillAgain(cells, c.Fault)
+		if cells = plan.RecoveryCells(rec, maxSecondFaults); c.Fault.Do == faults.Kill && !s.triesEverySecondFault {
+			cells = plan.CellsRepeatingFirstKill(cells, c.Fault)
 		}
 	}
-	s.oneTimeRules = slices.DeleteFunc(s.oneTimeRules, func(rule func(plan.Recording) []plan.Cell) bool {
+	s.oneShotCellGenerators = slices.DeleteFunc(s.oneShotCellGenerators, func(rule func(plan.Recording) []plan.Cell) bool {
 		more := rule(rec)
 		cells = append(cells, more...)
 		return len(more) > 0
@@ -77,9 +77,9 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 	return cells
 }
 
-// unchainFirstFaults makes each cell that gets second faults run in a separate trial instead of a chain. It
+// runFirstFaultsSeparately makes each cell that gets second faults run in a separate trial instead of a chain. It
 // returns all cells.
-func (s *SecondFaults) unchainFirstFaults(cells []plan.Cell) []plan.Cell {
+func (s *SecondFaults) runFirstFaultsSeparately(cells []plan.Cell) []plan.Cell {
 	for i, c := range cells {
 		if s.GetsSecondFaults(c) {
 			cells[i].Segment = nil
@@ -105,11 +105,11 @@ func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
 	s.queue.insert(position, cells...)
 }
 
-// queueHazard checks a trial for a hazard. A hazard means that a relay has advanced its replication slot past an
+// queueKillsIfHazard checks a trial for a hazard. A hazard means that a relay has advanced its replication slot past an
 // event that is not published yet. A kill at that moment would lose the event, so this method puts such kills at
 // the front of the queue. It reports whether it added any kills. After the run has found a lost event, hazards are
 // ignored.
-func (s *scheduler) queueHazard(rec plan.Recording, j properties.Judgement) bool {
+func (s *scheduler) queueKillsIfHazard(rec plan.Recording, j properties.Judgement) bool {
 	r, o := s.run, s.run.Options
 	hazard, found := triage.ViolationOf(j, properties.PositionNeverPassesDelivery, "")
 	if !found || o.Depth == DepthSingle || o.PointFilter != "" || o.Faults != nil && !slices.Contains(o.Faults, faults.Kill) {

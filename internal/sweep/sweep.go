@@ -26,24 +26,24 @@ func (r *Run) Sweep(ctx context.Context) error {
 		return InputErrorf("no cell of the recorded runs matches --faults %v --points '%s'", r.Options.Faults, r.Options.PointFilter)
 	}
 	seconds := r.NewSecondFaults(all)
-	s := newScheduler(r, phaseSweep, seconds.unchainFirstFaults(r.selectShardCells(all)), seconds)
+	s := newScheduler(r, phaseSweep, seconds.runFirstFaultsSeparately(r.selectShardCells(all)), seconds)
 	for _, rec := range r.Recorder.Recordings {
-		if s.queueHazard(rec, r.judgeHistory(rec.History)) {
+		if s.queueKillsIfHazard(rec, r.judgeHistory(rec.History)) {
 			break
 		}
 	}
 	return s.runAll(ctx)
 }
 
-// firstLook is a quick check before the sweep, for a run that stops at its first violation. It records only the
+// runQuickCheck is a quick check before the sweep, for a run that stops at its first violation. It records only the
 // first fault-free run, and tests the cells that are most likely to fail. This check finds most bugs in fewer
 // trials than it takes to record all fault-free runs.
 //
 // If no cell fails, the sweep tests these cells again. The sweep can check more, because the other recordings show
 // facts such as the number of events per order. If the time budget ends before the cells are tested again, the
 // results of the quick check are reported.
-func (r *Run) firstLook(ctx context.Context) error {
-	if err := r.Recorder.RecordFirst(ctx, 1); err != nil || r.HasStoppedAtViolation() || !r.Recorder.AllPassed {
+func (r *Run) runQuickCheck(ctx context.Context) error {
+	if err := r.Recorder.RecordFirstRuns(ctx, 1); err != nil || r.HasStoppedAtViolation() || !r.Recorder.AllPassed {
 		return err
 	}
 	all, err := r.Plan()
@@ -57,7 +57,7 @@ func (r *Run) firstLook(ctx context.Context) error {
 	}
 	for _, c := range cells {
 		if entry := r.coverage.cellByName[c.String()]; entry.Status == report.Exercised && entry.Reason == "" {
-			r.CellsPassedInFirstLook = append(r.CellsPassedInFirstLook, c.String())
+			r.CellsPassedInQuickCheck = append(r.CellsPassedInQuickCheck, c.String())
 		}
 	}
 	r.coverage = newCoverage() // no cell has failed, so the sweep will report these cells
@@ -98,7 +98,7 @@ func (r *Run) planCells() plan.Plan {
 	}
 	return plan.New(r.Recorder.Recordings, plan.Options{
 		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,
-		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessPlaysApp: len(r.Target.App.SQL) > 0,
+		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessWritesOrders: len(r.Target.App.SQL) > 0,
 	})
 }
 
@@ -106,7 +106,7 @@ func (r *Run) planCells() plan.Plan {
 // fails or is split. Second faults are not included.
 func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
 	cells := r.planCells().Cells
-	q := newQueue(r.NewSecondFaults(cells).unchainFirstFaults(cells), r.Options.MaxChainLength)
+	q := newQueue(r.NewSecondFaults(cells).runFirstFaultsSeparately(cells), r.Options.MaxChainLength)
 	for item := q.nextItem(); item != nil; item = q.nextItem() {
 		trials = append(trials, item.cells)
 	}

@@ -13,12 +13,12 @@ import (
 func TargetShape(t targets.Target, orders int) plan.TargetShape {
 	// Two instances of the app cannot run at once if each is also a relay and only one relay is allowed.
 	overlaps := !t.Relay.InApp || t.Limits.Replicas != 1
-	return plan.TargetShape{Target: t.Ref, Orders: orders, CanAbort: canAbort(t), CanRunTwoApps: overlaps, TakesConcurrentOrders: len(t.App.SQL) == 0, Relays: t.Relays(0), IsPartitioned: t.Limits.Partitioned}
+	return plan.TargetShape{Target: t.Ref, Orders: orders, CanRollBackOrders: canRollBackOrders(t), CanRunTwoApps: overlaps, TakesConcurrentOrders: len(t.App.SQL) == 0, Relays: t.Relays(0), IsPartitioned: t.Limits.Partitioned}
 }
 
-// canAbort reports whether the app can be asked to roll an order back. The result is always true if the harness
+// canRollBackOrders reports whether the app can be asked to roll an order back. The result is always true if the harness
 // itself writes the orders with SQL.
-func canAbort(t targets.Target) bool {
+func canRollBackOrders(t targets.Target) bool {
 	return t.App.Abort || len(t.App.AbortBy) > 0 || len(t.App.SQL) > 0
 }
 
@@ -28,10 +28,10 @@ func TargetName(t targets.Target) string { return cmp.Or(t.Ref, t.Name) }
 // CheckScenario returns an [InputError] if the target cannot execute the scenario, for example
 // because a fault names a role that has no process.
 func CheckScenario(s scenario.Scenario, target targets.Target) error {
-	if _, aborted := s.Orders(); len(aborted) > 0 && !canAbort(target) {
+	if _, aborted := s.Orders(); len(aborted) > 0 && !canRollBackOrders(target) {
 		return InputErrorf("the scenario aborts an order, but the app of %s cannot be asked to: its manifest says abort: true if it can", target.Name)
 	}
-	instances := trial.Instances(target, s)
+	instances := trial.InstanceCountByRole(target, s)
 	relays := instances[targets.RoleRelay]
 	if target.Limits.Partitioned && s.Replicas != 0 && s.Replicas != relays {
 		return InputErrorf("the scenario asks for %d of the %d relays, but each relay of %s has its own part of the events (limits.partitioned): remove the key replicas", s.Replicas, relays, target.Name)

@@ -48,7 +48,7 @@ func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, err
 func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
 	// Check the time budget before the trial starts. During a trial the budget is checked only periodically, so a
 	// short trial would never be aborted.
-	if o.ShouldGiveUp = w.shouldGiveUp; w.shouldGiveUp != nil && w.shouldGiveUp(o.StartOverdue) {
+	if o.ShouldGiveUp = w.shouldGiveUp; w.shouldGiveUp != nil && w.shouldGiveUp(o.TreatDeliveryAsOverdue) {
 		return trial.Outcome{}, trial.ErrGivenUp
 	}
 	return w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
@@ -60,10 +60,10 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	if errors.Is(err, trial.ErrGivenUp) {
 		return triage.Trial{}, err
 	}
-	w.run.progress.countTrial(story.TimeSpent(out.History), o.Recheck)
+	w.run.progress.countTrial(story.TimeSpent(out.History), o.IsRecheck)
 	t := triage.Trial{Outcome: out, Scenario: s, Judgement: w.run.judgeHistory(out.History)}
-	if o.WantSegment != nil && out.History != nil {
-		t.Scenario = out.Played
+	if o.ShouldRunSegment != nil && out.History != nil {
+		t.Scenario = out.PlayedScenario
 	}
 	var took time.Duration
 	if n := len(out.History); n > 0 {
@@ -119,7 +119,7 @@ func (w Worker) JudgeBaseline(ctx context.Context, s scenario.Scenario) (propert
 	if j, known := w.run.Baselines.storedJudgement(s); known {
 		return j, nil
 	}
-	t, err := w.Execute(ctx, s, trial.Options{Recheck: true})
+	t, err := w.Execute(ctx, s, trial.Options{IsRecheck: true})
 	if err == nil {
 		w.run.Baselines.AddFaultFreeTrial(t)
 	}

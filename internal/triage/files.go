@@ -55,7 +55,7 @@ type savedFiles struct {
 // saveFiles writes as many of a new finding's files as it can. If the scenario file cannot be written, the other
 // files are of little use, so saveFiles removes them.
 func (tr *Triager) saveFiles(x *finding, t Trial, violation properties.Violation) savedFiles {
-	base, err := tr.reservePath(x.property)
+	base, err := tr.reserveFindingPath(x.property)
 	if err != nil {
 		return savedFiles{err: fmt.Errorf("its files could not be written: %w", err)}
 	}
@@ -70,9 +70,9 @@ func (tr *Triager) saveFiles(x *finding, t Trial, violation properties.Violation
 	return saved
 }
 
-// reservePath returns an unused path for a finding's files, under OutputDir and without an extension. It
+// reserveFindingPath returns an unused path for a finding's files, under OutputDir and without an extension. It
 // creates an empty scenario file at that path, so that no other worker can choose the same path.
-func (tr *Triager) reservePath(property string) (string, error) {
+func (tr *Triager) reserveFindingPath(property string) (string, error) {
 	dir := filepath.Join(tr.OutputDir, "failures")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
@@ -109,7 +109,7 @@ func writeFiles(base string, t Trial, header []string) savedFiles {
 	saved := savedFiles{
 		hasScenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.Scenario, header...)),
 		hasHistory:  succeeded("the history", whole.WriteFile(base+historyExt, func(w io.Writer) error { return properties.Write(w, t.History) })),
-		hasLogs:     succeeded("the logs", whole.CopyFolder(base+logsExt, t.Logs)),
+		hasLogs:     succeeded("the logs", whole.CopyFolder(base+logsExt, t.LogsDir)),
 	}
 	saved.err = errors.Join(errs...)
 	return saved

@@ -19,9 +19,9 @@ type Findings struct {
 	unknownTrialCount int
 	propertyNames     []string // in the order in which they were first judged
 	allFindings       []*finding
-	// firstConfirmed is the first finding of a claimed property that a replay reproduced.
-	firstConfirmed       *finding
-	violationBySignature map[string]*report.Violation // the key is the property's name and [faultSignature]
+	// firstConfirmedFinding is the first finding of a claimed property that a replay reproduced.
+	firstConfirmedFinding *finding
+	violationBySignature  map[string]*report.Violation // the key is the property's name and [faultSignature]
 
 	isPropertyClaimed         map[string]bool
 	verdictByProperty         map[string]properties.Verdict
@@ -34,7 +34,7 @@ type Findings struct {
 	debugCommand          string  // a command that reruns a trial with an unknown verdict: the first such trial that needs no scenario file
 	wrongStep             *report.WrongStep
 	externalCause         string // a cause outside the target, taken from the first trial that names one
-	caveat                string // a warning about what was not checked, taken from the first trial that has one
+	uncheckedWarning      string // a warning about what was not checked, taken from the first trial that has one
 }
 
 // finding is a violation that is saved, replayed and shrunk.
@@ -50,8 +50,8 @@ type finding struct {
 	isShrinkingDone      bool // true if the search for a smaller or more reliable scenario has finished
 }
 
-// alwaysFails reports whether every replay reproduced the violation. The caller holds the lock.
-func (x *finding) alwaysFails() bool {
+// failedInEveryReplay reports whether every replay reproduced the violation. The caller holds the lock.
+func (x *finding) failedInEveryReplay() bool {
 	r := x.reportEntry.Reproduced
 	return x.isReplayDone && r.Failed > 0 && r.Failed == r.Runs
 }
@@ -124,7 +124,7 @@ func (f *Findings) SetWrongStep(step report.WrongStep, debugCommand string) {
 // addVerdicts adds the verdicts of a trial and their reasons. The caller holds the lock.
 func (f *Findings) addVerdicts(j properties.Judgement, trialName string) {
 	f.generalUnknownReasons.Add(trialName, j.Why...)
-	f.caveat, f.externalCause = cmp.Or(f.caveat, j.Caveat), cmp.Or(f.externalCause, j.Blame)
+	f.uncheckedWarning, f.externalCause = cmp.Or(f.uncheckedWarning, j.Caveat), cmp.Or(f.externalCause, j.Blame)
 	for _, p := range j.Results {
 		if f.reasonsByProperty[p.Property] == nil {
 			f.propertyNames = append(f.propertyNames, p.Property)
@@ -143,7 +143,7 @@ func (f *Findings) addVerdicts(j properties.Judgement, trialName string) {
 func (f *Findings) Result(endReason string) report.Result {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	out := report.Result{Version: report.Version, Verdict: properties.Pass, Caveat: f.caveat, Blame: f.externalCause,
+	out := report.Result{Version: report.Version, Verdict: properties.Pass, Caveat: f.uncheckedWarning, Blame: f.externalCause,
 		Why: f.generalUnknownReasons.Lines(), Doubts: f.allUnknownReasons.Lines(), Look: f.debugCommand, Wrong: f.wrongStep}
 	sorted := slices.SortedStableFunc(slices.Values(f.allFindings), (*finding).compare)
 	for _, name := range f.propertyNames {
@@ -167,26 +167,26 @@ func (f *Findings) Result(endReason string) report.Result {
 	return out
 }
 
-// FirstConfirmed returns the state of the run's first confirmed violation. Its first result is true if a replay
+// FirstConfirmedStatus returns the state of the run's first confirmed violation. Its first result is true if a replay
 // has reproduced a violation of a claimed property. Its second result is true if the search for a smaller or more
 // reliable scenario has also finished.
-func (f *Findings) FirstConfirmed() (confirmed, refined bool) {
+func (f *Findings) FirstConfirmedStatus() (confirmed, refined bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.firstConfirmed != nil, f.firstConfirmed != nil && f.firstConfirmed.isShrinkingDone
+	return f.firstConfirmedFinding != nil, f.firstConfirmedFinding != nil && f.firstConfirmedFinding.isShrinkingDone
 }
 
 // setFirstConfirmed remembers the finding if it is the first confirmed finding of the run. The caller holds the
 // lock.
 func (f *Findings) setFirstConfirmed(x *finding) {
-	if f.firstConfirmed == nil && f.isPropertyClaimed[x.property] && x.isReplayDone && x.reportEntry.Reproduced.Failed > 0 {
-		f.firstConfirmed = x
+	if f.firstConfirmedFinding == nil && f.isPropertyClaimed[x.property] && x.isReplayDone && x.reportEntry.Reproduced.Failed > 0 {
+		f.firstConfirmedFinding = x
 	}
 }
 
-// isReliable reports whether every replay of the finding has failed so far.
-func (f *Findings) isReliable(x *finding) (reliable bool) {
-	f.withLock(func() { reliable = x.alwaysFails() })
+// isAlwaysReproduced reports whether every replay of the finding has failed so far.
+func (f *Findings) isAlwaysReproduced(x *finding) (reliable bool) {
+	f.withLock(func() { reliable = x.failedInEveryReplay() })
 	return reliable
 }
 
@@ -194,5 +194,5 @@ func (f *Findings) isReliable(x *finding) (reliable bool) {
 func (f *Findings) hasReliableFinding(property string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.ContainsFunc(f.allFindings, func(x *finding) bool { return x.property == property && x.alwaysFails() })
+	return slices.ContainsFunc(f.allFindings, func(x *finding) bool { return x.property == property && x.failedInEveryReplay() })
 }

@@ -47,7 +47,7 @@ func loss() properties.Judgement {
 func lost(t *testing.T, point string) Trial {
 	t.Helper()
 	history := []properties.Event{{Seq: 1, Kind: properties.KindTrial, Trial: &properties.Trial{Version: properties.Version}}}
-	return Trial{Outcome: trial.Outcome{History: history, Logs: t.TempDir()}, Scenario: parse(t, faulted(oneOrder, at(point, "kill"))), Judgement: loss()}
+	return Trial{Outcome: trial.Outcome{History: history, LogsDir: t.TempDir()}, Scenario: parse(t, faulted(oneOrder, at(point, "kill"))), Judgement: loss()}
 }
 
 // alwaysLoses is an executor on which every fault loses an event. Package harness tests triage on real servers.
@@ -67,9 +67,9 @@ func (j alwaysLoses) RunInParallel(ctx context.Context, n int, do func(context.C
 func (alwaysLoses) JudgeBaseline(context.Context, scenario.Scenario) (properties.Judgement, error) {
 	return properties.Judgement{Verdict: properties.Pass}, nil
 }
-func (alwaysLoses) SupportsScenario(scenario.Scenario) bool  { return true }
-func (alwaysLoses) ReplayCommand(scenario.Scenario) string { return "" }
-func (alwaysLoses) BudgetSpent() bool                { return false }
+func (alwaysLoses) SupportsScenario(scenario.Scenario) bool { return true }
+func (alwaysLoses) ReplayCommand(scenario.Scenario) string  { return "" }
+func (alwaysLoses) BudgetSpent() bool                       { return false }
 
 func newTestTriager(t *testing.T) *Triager {
 	t.Helper()

@@ -38,7 +38,7 @@ const (
 // replaces the saved one.
 func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (err error) {
 	f := tr.Findings
-	reliable := f.isReliable(x)
+	reliable := f.isAlwaysReproduced(x)
 	if why := tr.whyStopImproving(x); why != "" {
 		if !reliable || tr.newShrinker(x.property, t) != nil || tr.skipsShrinkingFaultFreeRun(t) {
 			f.withLock(func() { x.reportEntry.Unshrunk = why })
@@ -49,14 +49,14 @@ func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (er
 		if err := tr.checkReliability(ctx, x, t.Scenario); err != nil {
 			return err
 		}
-		reliable = f.isReliable(x)
+		reliable = f.isAlwaysReproduced(x)
 	}
 	originalSize := scenarioSize(t.Scenario)
 	// A fault that fires at a fixed time hits a different exchange in each trial. Shrinking tries to move such a
 	// fault to a fixed exchange, even if the search for holds has failed.
 	byClock := slices.ContainsFunc(t.Scenario.AllFaults(), func(f faults.Fault) bool { return f.At == nil })
 	if !reliable {
-		if t, reliable, err = tr.findHolds(ctx, x, t); err != nil {
+		if t, reliable, err = tr.findHoldsToReproduceRace(ctx, x, t); err != nil {
 			return err
 		}
 	}
@@ -77,8 +77,8 @@ func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.
 	runs := 0
 	tr.Findings.withLock(func() { runs = x.reportEntry.Reproduced.Runs })
 	deadline := time.Now().Add(reliabilityCheckTimeout)
-	for ; runs < replaysForReliability && tr.Findings.isReliable(x) && time.Now().Before(deadline) && tr.whyStopImproving(x) == ""; runs++ {
-		if err := tr.replayAndCount(ctx, x, s, 1); err != nil {
+	for ; runs < replaysForReliability && tr.Findings.isAlwaysReproduced(x) && time.Now().Before(deadline) && tr.whyStopImproving(x) == ""; runs++ {
+		if err := tr.replayAndCountFailures(ctx, x, s, 1); err != nil {
 			return err
 		}
 	}
@@ -90,11 +90,11 @@ func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.
 // StopAtFirst, it stops for a race as well, because making a race repeatable takes minutes.
 func (tr *Triager) whyStopImproving(x *finding) string {
 	var first *finding
-	tr.Findings.withLock(func() { first = tr.Findings.firstConfirmed })
+	tr.Findings.withLock(func() { first = tr.Findings.firstConfirmedFinding })
 	switch {
 	case tr.Executor.BudgetSpent():
 		return report.ReasonBudget
-	case tr.StopAtFirst && first != nil && (first != x || !tr.Findings.isReliable(x)):
+	case tr.StopAtFirst && first != nil && (first != x || !tr.Findings.isAlwaysReproduced(x)):
 		return report.ReasonStopped
 	}
 	return ""
@@ -107,10 +107,10 @@ func (tr *Triager) skipsShrinkingFaultFreeRun(t Trial) bool {
 	return tr.StopAtFirst && !t.IsRandom && len(t.Scenario.Segments) == 0 && size.Faults == 0 && size.Orders > fewOrders
 }
 
-// findHolds looks for hold faults that make a race happen every time. It saves the first scenario that fails in
+// findHoldsToReproduceRace looks for hold faults that make a race happen every time. It saves the first scenario that fails in
 // every replay, and returns that scenario's trial. If no scenario fails in every replay, it returns the original
 // trial.
-func (tr *Triager) findHolds(ctx context.Context, x *finding, t Trial) (saved Trial, found bool, err error) {
+func (tr *Triager) findHoldsToReproduceRace(ctx context.Context, x *finding, t Trial) (saved Trial, found bool, err error) {
 	search := &report.Holds{}
 	deadline := time.Now().Add(holdSearchTimeout)
 	proposals := shrink.ProposeHolds(t.History, t.Scenario)
@@ -189,7 +189,7 @@ func (tr *Triager) mergeDuplicate(x *finding, smallest scenario.Scenario) error 
 // violate the property. The last replay does not use shortened waits, so that its trial can be saved as evidence.
 func (tr *Triager) replayUntilPass(ctx context.Context, s scenario.Scenario, property string, times int) (last Trial, allFailed bool, err error) {
 	for i := range times {
-		if last, err = tr.Executor.Execute(ctx, s, trial.Options{Recheck: i < times-1}); err != nil || !Violates(last.Judgement, property) {
+		if last, err = tr.Executor.Execute(ctx, s, trial.Options{IsRecheck: i < times-1}); err != nil || !Violates(last.Judgement, property) {
 			return last, false, err
 		}
 	}

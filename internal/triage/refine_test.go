@@ -26,7 +26,7 @@ type fakeExecutor struct {
 
 func (e *fakeExecutor) trialOf(s scenario.Scenario, lost bool) Trial {
 	t := Trial{Scenario: s, Judgement: properties.Judgement{Verdict: properties.Pass}}
-	t.Logs, t.History = e.logs, []properties.Event{{Seq: 1, Kind: properties.KindTrial, Trial: &properties.Trial{Version: properties.Version}}}
+	t.LogsDir, t.History = e.logs, []properties.Event{{Seq: 1, Kind: properties.KindTrial, Trial: &properties.Trial{Version: properties.Version}}}
 	for i, f := range s.AllFaults() {
 		t.History = append(t.History, properties.Event{Seq: i + 2, Kind: properties.KindFault, Fault: &properties.Fault{Index: i, Do: string(f.Do), What: history.FaultFired}})
 	}

@@ -8,18 +8,18 @@ import (
 	"github.com/outboxtest/outboxtest/internal/shrink"
 )
 
-// shrinkShortcuts returns much smaller scenarios to try before shrinking step by step. Each scenario keeps one
+// muchSmallerScenarios returns much smaller scenarios to try before shrinking step by step. Each scenario keeps one
 // step of the workload: the step that places the order named in the violation, or the first step. One step is
 // enough to show most bugs.
 //
 // If the original scenario has several faults, the first scenarios in the list keep only one fault each.
 // Step-by-step shrinking removes one order or one fault at a time, so it gets stuck if an order and a fault must
 // be removed together.
-func shrinkShortcuts(s scenario.Scenario, order string) (list []scenario.Scenario) {
+func muchSmallerScenarios(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	if len(s.Segments) > 0 {
-		return lastSegments(s, order)
+		return chainsEndingAtOrder(s, order)
 	}
-	severalFaults := len(s.Faults) > 1 && countPins(s) == 0
+	severalFaults := len(s.Faults) > 1 && countHoldsAndDrops(s) == 0
 	manyOrders := scenarioSize(s).Orders > fewOrders
 	if len(s.Workload) == 1 || !severalFaults && !manyOrders {
 		return nil
@@ -75,10 +75,10 @@ func (t Trial) withoutUnfiredFaults() []scenario.Scenario {
 	return []scenario.Scenario{s}
 }
 
-// lastSegments returns shortened copies of a chain. Each copy ends with the segment that places the given order,
+// chainsEndingAtOrder returns shortened copies of a chain. Each copy ends with the segment that places the given order,
 // and keeps two segments, four segments, and so on. The shortest copy has two segments, because a fault often
 // causes a violation in the next segment.
-func lastSegments(s scenario.Scenario, order string) (list []scenario.Scenario) {
+func chainsEndingAtOrder(s scenario.Scenario, order string) (list []scenario.Scenario) {
 	all := s.All()
 	end := 1 + SegmentOf(all, order)
 	for n := 2; end > 0 && n < 2*end && len(all) > 2; n *= 2 {

@@ -13,7 +13,7 @@ func TestShortcutsKeepOneStep(t *testing.T) {
 	of := parse(t, faulted(threeOrders, at(`relay.0/broker "publish" #3 unanswered`, "kill")))
 	want := []string{"o3", "o1"}
 	var got []string
-	for _, s := range shrinkShortcuts(of, "o3") {
+	for _, s := range muchSmallerScenarios(of, "o3") {
 		placed, _ := s.Orders()
 		got = append(got, placed...)
 		if text := s.Faults[0].String(); text != `kill at relay.0/broker "publish" #1 unanswered` {
@@ -27,7 +27,7 @@ func TestShortcutsKeepOneStep(t *testing.T) {
 		t.Errorf("the scenario itself was changed: %+v", of)
 	}
 	for _, small := range []string{twoOrders, "workload: [{overlap: [{order: o1}, {order: o2}]}]\n"} {
-		if list := shrinkShortcuts(parse(t, small), "o1"); len(list) != 0 {
+		if list := muchSmallerScenarios(parse(t, small), "o1"); len(list) != 0 {
 			t.Errorf("%s has no need of %d leaps", small, len(list))
 		}
 	}
@@ -39,7 +39,7 @@ func TestShortcutsTryEachFaultAlone(t *testing.T) {
 	kill, cut := at(`app.0/postgres "begin" #2 unanswered`, "kill"), at(`app.0/postgres "insert orders" #1 after`, "cut")
 	hold := `{at: 'relay.0/postgres "commit" #2 before', do: hold, until: 'relay.1/postgres "commit" #2 after'}`
 	var got []string
-	for _, s := range shrinkShortcuts(parse(t, faulted(twoOrders, kill, cut)), "o2") {
+	for _, s := range muchSmallerScenarios(parse(t, faulted(twoOrders, kill, cut)), "o2") {
 		placed, _ := s.Orders()
 		got = append(got, fmt.Sprint(placed, s.Faults))
 	}
@@ -50,7 +50,7 @@ func TestShortcutsTryEachFaultAlone(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("tried are %q", got)
 	}
-	if list := shrinkShortcuts(parse(t, faulted(twoOrders, hold, kill)), "o2"); len(list) != 0 {
+	if list := muchSmallerScenarios(parse(t, faulted(twoOrders, hold, kill)), "o2"); len(list) != 0 {
 		t.Errorf("a schedule has no need of %d leaps", len(list))
 	}
 }
@@ -59,7 +59,7 @@ func TestAChainIsShrunkToItsLastSegments(t *testing.T) {
 	of := parse(t, oneOrder+"segments: [{workload: [{place: {order: o2}}]}, {workload: [{place: {order: o3}}]}, {workload: [{place: {order: o4}}]}]\n")
 	for order, want := range map[string]string{"o1": "", "o2": "o1 o2", "o3": "o2 o3; o1 o2 o3", "o4": "o3 o4; o1 o2 o3 o4", "o5": ""} {
 		var got []string
-		for _, s := range shrinkShortcuts(of, order) {
+		for _, s := range muchSmallerScenarios(of, order) {
 			placed, _ := s.Orders()
 			got = append(got, strings.Join(placed, " "))
 		}

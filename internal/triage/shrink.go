@@ -37,16 +37,16 @@ const (
 type shrinker struct {
 	executor Executor
 	property string
-	// isCandidate selects the scenarios that are worth a trial.
-	isCandidate               func(scenario.Scenario) bool
+	// isWorthTrying selects the scenarios that are worth a trial.
+	isWorthTrying             func(scenario.Scenario) bool
 	attemptCount, maxAttempts int
 	deadline                  time.Time
 	// isRace is true if the violation needs holds or dropped messages that force a certain order of exchanges.
 	isRace bool
-	// pinCount is the number of holds and dropped messages in the last scenario that failed.
-	pinCount int
-	// minFailures is how many times a smaller scenario must fail to be accepted, if the violation is not a race.
-	minFailures int
+	// holdAndDropCount is the number of holds and dropped messages in the last scenario that failed.
+	holdAndDropCount int
+	// minFailuresToAccept is how many times a smaller scenario must fail to be accepted, if the violation is not a race.
+	minFailuresToAccept int
 }
 
 // errLimitReached ends the search for a smaller scenario when the search has tried too many scenarios or has run
@@ -56,10 +56,10 @@ var errLimitReached = errors.New("shrinking has reached its limit")
 // newShrinker decides how a violation is shrunk. It returns nil if shrinking is not worth the time.
 func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 	s := t.Scenario
-	sh := &shrinker{executor: tr.Executor, property: property, maxAttempts: maxScenarioShrinkAttempts, deadline: time.Now().Add(scenarioShrinkTimeout), minFailures: 2, pinCount: countPins(s)}
-	sh.isRace = countHolds(s) > 0 || t.IsRandom && sh.pinCount > 0
-	sh.isCandidate = func(scenario.Scenario) bool { return true }
-	if realFaults := scenarioSize(s).Faults - countHolds(s); !t.IsRandom && len(s.Segments) == 0 && realFaults <= 1 && sh.pinCount <= fewPins {
+	sh := &shrinker{executor: tr.Executor, property: property, maxAttempts: maxScenarioShrinkAttempts, deadline: time.Now().Add(scenarioShrinkTimeout), minFailuresToAccept: 2, holdAndDropCount: countHoldsAndDrops(s)}
+	sh.isRace = countHolds(s) > 0 || t.IsRandom && sh.holdAndDropCount > 0
+	sh.isWorthTrying = func(scenario.Scenario) bool { return true }
+	if realFaults := scenarioSize(s).Faults - countHolds(s); !t.IsRandom && len(s.Segments) == 0 && realFaults <= 1 && sh.holdAndDropCount <= fewPins {
 		// Do not shrink a slow trial. Each smaller scenario would take minutes to confirm, and would have only one
 		// order fewer.
 		slow := len(t.History) > 0 && t.History[len(t.History)-1].At > scenarioShrinkTimeout
@@ -68,7 +68,7 @@ func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 		if scenarioSize(s).Orders <= fewOrders || slow || realFaults == 0 && tr.StopAtFirst {
 			return nil
 		}
-		sh.maxAttempts, sh.deadline, sh.minFailures, sh.isCandidate = maxCellShrinkAttempts, time.Now().Add(cellShrinkTimeout), 1, differsOnlyInOrders(s)
+		sh.maxAttempts, sh.deadline, sh.minFailuresToAccept, sh.isWorthTrying = maxCellShrinkAttempts, time.Now().Add(cellShrinkTimeout), 1, differsOnlyInOrders(s)
 	}
 	return sh
 }
@@ -84,9 +84,9 @@ func differsOnlyInOrders(cell scenario.Scenario) func(scenario.Scenario) bool {
 // findSmallest returns the smallest scenario that violates the same property as the trial. It also reports whether
 // the search finished within its limits.
 func (sh *shrinker) findSmallest(ctx context.Context, t Trial, order string) (smallest scenario.Scenario, complete bool, err error) {
-	smallest, err = sh.firstFailing(ctx, t.withoutUnfiredFaults(), t.Scenario)
+	smallest, err = sh.firstFailingScenario(ctx, t.withoutUnfiredFaults(), t.Scenario)
 	if err == nil {
-		smallest, err = sh.firstFailing(ctx, shrinkShortcuts(smallest, order), smallest)
+		smallest, err = sh.firstFailingScenario(ctx, muchSmallerScenarios(smallest, order), smallest)
 	}
 	if err == nil {
 		// The limits on time and attempts are checked in sh.failsRepeatedly, so a scenario that is rejected
@@ -99,8 +99,8 @@ func (sh *shrinker) findSmallest(ctx context.Context, t Trial, order string) (sm
 	return smallest, err == nil, err
 }
 
-// firstFailing returns the first candidate that fails, or the fallback if none does.
-func (sh *shrinker) firstFailing(ctx context.Context, candidates []scenario.Scenario, fallback scenario.Scenario) (scenario.Scenario, error) {
+// firstFailingScenario returns the first candidate that fails, or the fallback if none does.
+func (sh *shrinker) firstFailingScenario(ctx context.Context, candidates []scenario.Scenario, fallback scenario.Scenario) (scenario.Scenario, error) {
 	for _, s := range candidates {
 		if fails, err := sh.failsRepeatedly(ctx, s); err != nil {
 			return fallback, err
@@ -115,7 +115,7 @@ func (sh *shrinker) firstFailing(ctx context.Context, candidates []scenario.Scen
 // race from being mistaken for a reliable failure. The result is false for a scenario that the target cannot
 // execute.
 func (sh *shrinker) failsRepeatedly(ctx context.Context, s scenario.Scenario) (failsRepeatedly bool, err error) {
-	if !sh.isCandidate(s) || !sh.executor.SupportsScenario(s) {
+	if !sh.isWorthTrying(s) || !sh.executor.SupportsScenario(s) {
 		return false, nil
 	}
 	if sh.attemptCount == sh.maxAttempts || time.Now().After(sh.deadline) {
@@ -131,12 +131,12 @@ func (sh *shrinker) failsRepeatedly(ctx context.Context, s scenario.Scenario) (f
 	}
 	sh.attemptCount++
 	for range sh.failuresNeeded(s) {
-		t, err := sh.executor.Execute(ctx, s, trial.Options{Recheck: true})
+		t, err := sh.executor.Execute(ctx, s, trial.Options{IsRecheck: true})
 		if err != nil || !t.AllFaultsFired() || !Violates(t.Judgement, sh.property) {
 			return false, err
 		}
 	}
-	sh.pinCount = countPins(s)
+	sh.holdAndDropCount = countHoldsAndDrops(s)
 	return true, nil
 }
 
@@ -145,8 +145,8 @@ func (sh *shrinker) failsRepeatedly(ctx context.Context, s scenario.Scenario) (f
 func (sh *shrinker) failuresNeeded(s scenario.Scenario) int {
 	switch {
 	case !sh.isRace:
-		return sh.minFailures
-	case countPins(s) < sh.pinCount:
+		return sh.minFailuresToAccept
+	case countHoldsAndDrops(s) < sh.holdAndDropCount:
 		return replaysForReliability
 	}
 	return replaysWithSamePins
@@ -169,9 +169,9 @@ func countDroppedMessages(s scenario.Scenario) (n int) {
 	return n
 }
 
-// countPins returns the number of holds and dropped messages in a scenario. Both force a certain order of
+// countHoldsAndDrops returns the number of holds and dropped messages in a scenario. Both force a certain order of
 // exchanges.
-func countPins(s scenario.Scenario) int { return countHolds(s) + countDroppedMessages(s) }
+func countHoldsAndDrops(s scenario.Scenario) int { return countHolds(s) + countDroppedMessages(s) }
 
 func scenarioSize(s scenario.Scenario) report.Size {
 	placed, aborted := s.Orders()

@@ -38,7 +38,7 @@ func TestWhatIsWorthShrinking(t *testing.T) {
 		if most != c.most {
 			t.Errorf("%s: %d calls, want %d", c.name, most, c.most)
 		}
-		if k != nil && (!k.isCandidate(parse(t, c.text)) || strings.Contains(c.text, "hold") && k.isCandidate(parse(t, faulted(oneOrder, kill)))) {
+		if k != nil && (!k.isWorthTrying(parse(t, c.text)) || strings.Contains(c.text, "hold") && k.isWorthTrying(parse(t, faulted(oneOrder, kill)))) {
 			t.Errorf("%s: what is worth a try is wrong", c.name)
 		}
 	}
@@ -57,13 +57,13 @@ func TestRemovingAPinNeedsAProof(t *testing.T) {
 		faulted(twoOrders, dropping):      replaysForReliability,
 		faulted(twoOrders, kill):          replaysForReliability,
 	} {
-		if s := parse(t, text); !k.isCandidate(s) || k.failuresNeeded(s) != want {
-			t.Errorf("worth a try is %t, and it must fail %d times, want %d:\n%s", k.isCandidate(s), k.failuresNeeded(s), want, text)
+		if s := parse(t, text); !k.isWorthTrying(s) || k.failuresNeeded(s) != want {
+			t.Errorf("worth a try is %t, and it must fail %d times, want %d:\n%s", k.isWorthTrying(s), k.failuresNeeded(s), want, text)
 		}
 	}
 	k = tr.newShrinker("applied-once", Trial{Scenario: parse(t, faulted(twoOrders, kill)), IsRandom: true})
-	if n := k.failuresNeeded(parse(t, faulted(oneOrder, kill))); n != k.minFailures {
-		t.Errorf("what takes no schedule must fail %d times, want %d", n, k.minFailures)
+	if n := k.failuresNeeded(parse(t, faulted(oneOrder, kill))); n != k.minFailuresToAccept {
+		t.Errorf("what takes no schedule must fail %d times, want %d", n, k.minFailuresToAccept)
 	}
 }
 
@@ -89,17 +89,17 @@ func TestARandomScenarioIsExplainedByItsKnownFault(t *testing.T) {
 	f := NewFindings()
 	f.allFindings = []*finding{known}
 	random := parse(t, faulted(twoOrders, at(`relay.*/broker "publish" #2 unanswered`, "kill"), at(`app.0/postgres "commit" #1 before`, "cut")))
-	if f.findBySingleFault("no-lost-event", random) != known.reportEntry {
+	if f.findViolationBySingleFault("no-lost-event", random) != known.reportEntry {
 		t.Error("the kill is known")
 	}
-	if f.findBySingleFault("applied-once", random) != nil {
+	if f.findViolationBySingleFault("applied-once", random) != nil {
 		t.Error("another property was never violated by it")
 	}
-	if f.findBySingleFault("no-lost-event", parse(t, faulted(twoOrders, at(`relay.0/broker "publish" #1 unanswered`, "cut")))) != nil {
+	if f.findViolationBySingleFault("no-lost-event", parse(t, faulted(twoOrders, at(`relay.0/broker "publish" #1 unanswered`, "cut")))) != nil {
 		t.Error("a cut is no kill")
 	}
 	known.reportEntry.Reproduced.Runs = 2
-	if f.findBySingleFault("no-lost-event", random) != nil {
+	if f.findViolationBySingleFault("no-lost-event", random) != nil {
 		t.Error("what does not come every time explains nothing")
 	}
 }

@@ -24,17 +24,17 @@ type untriagedViolation struct {
 	reportEntry    report.More
 }
 
-// AlreadyFailsAt reports whether the scenario's faults have already caused a violation of a claimed property,
+// HasViolationForSameFaults reports whether the scenario's faults have already caused a violation of a claimed property,
 // ignoring their occurrence numbers. The earlier violation must have been reproduced, or listed without a replay.
 // Confirming the same loss again would take long and show nothing new.
-func (f *Findings) AlreadyFailsAt(s scenario.Scenario) bool {
+func (f *Findings) HasViolationForSameFaults(s scenario.Scenario) bool {
 	kind := faultSignature(s)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.ContainsFunc(f.allFindings, func(x *finding) bool {
 		return f.isPropertyClaimed[x.property] && x.faultSignature == kind && x.reportEntry.Reproduced.Failed > 0
 	}) || slices.ContainsFunc(f.propertyNames, func(property string) bool {
-		return f.isPropertyClaimed[property] && f.hasUntriaged(property, kind)
+		return f.isPropertyClaimed[property] && f.hasUntriagedViolation(property, kind)
 	})
 }
 
@@ -55,13 +55,13 @@ func faultSignature(s scenario.Scenario) string {
 	return cmp.Or(strings.Join(kinds, " and "), noFault)
 }
 
-// findBySingleFault returns a known violation of the property that one of the scenario's faults reproduces on its
+// findViolationBySingleFault returns a known violation of the property that one of the scenario's faults reproduces on its
 // own, in every replay. The caller holds the lock.
-func (f *Findings) findBySingleFault(property string, s scenario.Scenario) *report.Violation {
+func (f *Findings) findViolationBySingleFault(property string, s scenario.Scenario) *report.Violation {
 	for _, fault := range s.AllFaults() {
 		key := faultKey(fault)
 		for _, x := range f.allFindings {
-			if x.property == property && x.alwaysFails() && key != "" && x.singleFaultKey == key {
+			if x.property == property && x.failedInEveryReplay() && key != "" && x.singleFaultKey == key {
 				return x.reportEntry
 			}
 		}
@@ -95,7 +95,7 @@ func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, rando
 	return slices.ContainsFunc(faultedRoles(s), func(role faults.Role) bool {
 		n := 0
 		for _, x := range f.allFindings {
-			if x.property == property && x.isFromRandomScenario == random && x.isShrinkingDone && x.alwaysFails() && slices.Contains(x.faultedRoles, role) {
+			if x.property == property && x.isFromRandomScenario == random && x.isShrinkingDone && x.failedInEveryReplay() && slices.Contains(x.faultedRoles, role) {
 				n++
 			}
 		}
@@ -103,15 +103,15 @@ func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, rando
 	})
 }
 
-// addUntriaged lists a violation that will not be replayed or shrunk. It lists only one violation per
+// addUntriagedViolation lists a violation that will not be replayed or shrunk. It lists only one violation per
 // [faultSignature]. The caller holds the lock.
-func (f *Findings) addUntriaged(property string, s scenario.Scenario, command string) {
-	if kind := faultSignature(s); !f.hasUntriaged(property, kind) {
+func (f *Findings) addUntriagedViolation(property string, s scenario.Scenario, command string) {
+	if kind := faultSignature(s); !f.hasUntriagedViolation(property, kind) {
 		f.untriagedByProperty[property] = append(f.untriagedByProperty[property], untriagedViolation{kind, report.More{Fault: faults.FormatFaults(s.AllFaults()), Command: command}})
 	}
 }
 
-func (f *Findings) hasUntriaged(property, pointKind string) bool {
+func (f *Findings) hasUntriagedViolation(property, pointKind string) bool {
 	return slices.ContainsFunc(f.untriagedByProperty[property], func(u untriagedViolation) bool { return u.faultSignature == pointKind })
 }
 
@@ -150,7 +150,7 @@ func (f *Findings) HasSeenChainViolations(chain Trial) bool {
 		if len(p.Violations) == 0 {
 			return false
 		}
-		first := report.NewSighting(chain.faultsNearOrder(p.Violations[0].Order), "")
+		first := report.NewSighting(chain.describeFaultsNearOrder(p.Violations[0].Order), "")
 		return !slices.ContainsFunc(f.faultsAndCausesByProperty[p.Property], func(s report.Seen) bool { return s.Fault == first.Fault })
 	})
 }

@@ -30,7 +30,7 @@ func TestTheSixthSimilarViolationIsNotTriaged(t *testing.T) {
 	if len(f.allFindings) != maxTriagedPerRole || len(f.untriagedByProperty[property]) != 2 {
 		t.Errorf("%d are looked into, and told beyond them are %+v, want two", len(f.allFindings), f.untriagedByProperty[property])
 	}
-	if !f.AlreadyFailsAt(update.Scenario) {
+	if !f.HasViolationForSameFaults(update.Scenario) {
 		t.Error("the same point of another order is visited again")
 	}
 	if f.hasEnoughFindings(property, commit.Scenario, true) {

@@ -74,7 +74,7 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 			if i > 0 {
 				continue // a cell counts once, even if it affects several orders
 			}
-			if record := tr.newEntryIfUnseen(p.Property, t); record != nil {
+			if record := tr.reportEntryIfNewViolation(p.Property, t); record != nil {
 				record.Sighting = sighting
 				added = append(added, tr.addFinding(t, p.Property, violation, record))
 			}
@@ -93,12 +93,12 @@ func faultAndCauseOf(t Trial, property string, violation properties.Violation) r
 	if s := story.ExplainViolation(t.History, property, violation); s != nil && s.Cause != nil {
 		cause = s.Cause.Name
 	}
-	return report.NewSighting(t.faultsNearOrder(violation.Order), cause)
+	return report.NewSighting(t.describeFaultsNearOrder(violation.Order), cause)
 }
 
-// newEntryIfUnseen returns an empty report entry for a violation that must be replayed and shrunk. If similar
+// reportEntryIfNewViolation returns an empty report entry for a violation that must be replayed and shrunk. If similar
 // violations are already known, it only counts the violation and returns nil.
-func (tr *Triager) newEntryIfUnseen(property string, t Trial) *report.Violation {
+func (tr *Triager) reportEntryIfNewViolation(property string, t Trial) *report.Violation {
 	f, key := tr.Findings, property+" "+faultSignature(t.Scenario)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -107,13 +107,13 @@ func (tr *Triager) newEntryIfUnseen(property string, t Trial) *report.Violation 
 		known = faultFree // the property already fails without any fault, so this violation is not new
 	}
 	if known == nil && t.IsRandom {
-		known = f.findBySingleFault(property, t.Scenario)
+		known = f.findViolationBySingleFault(property, t.Scenario)
 	}
 	switch {
 	case known != nil:
 		known.Cells++
 	case f.hasEnoughFindings(property, t.Scenario, t.IsRandom):
-		f.addUntriaged(property, t.Scenario, tr.Executor.ReplayCommand(t.Scenario))
+		f.addUntriagedViolation(property, t.Scenario, tr.Executor.ReplayCommand(t.Scenario))
 	default:
 		f.violationBySignature[key] = &report.Violation{Cells: 1}
 		return f.violationBySignature[key]
@@ -123,7 +123,7 @@ func (tr *Triager) newEntryIfUnseen(property string, t Trial) *report.Violation 
 
 // replayAndShrink replays a saved finding, and then looks for a better scenario for it.
 func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) error {
-	if err := tr.replayAndCount(ctx, x, t.Scenario, tr.replayCountFor(x.property)); err != nil {
+	if err := tr.replayAndCountFailures(ctx, x, t.Scenario, tr.replayCountFor(x.property)); err != nil {
 		return fmt.Errorf("replay a violation of %s: %w", x.property, err)
 	}
 	if ctx.Err() != nil {
@@ -144,12 +144,12 @@ func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) err
 	return nil
 }
 
-// replayAndCount replays a finding's scenario and counts how often the violation happens again. A replay is not
+// replayAndCountFailures replays a finding's scenario and counts how often the violation happens again. A replay is not
 // counted if the servers failed. A replay is also not counted if an error of the target ended it early, for
 // example after a server crash.
-func (tr *Triager) replayAndCount(ctx context.Context, x *finding, s scenario.Scenario, times int) error {
+func (tr *Triager) replayAndCountFailures(ctx context.Context, x *finding, s scenario.Scenario, times int) error {
 	return tr.Executor.RunInParallel(ctx, times, func(ctx context.Context, e Executor) error {
-		t, err := e.Execute(ctx, s, trial.Options{Recheck: true})
+		t, err := e.Execute(ctx, s, trial.Options{IsRecheck: true})
 		failed := Violates(t.Judgement, x.property)
 		if err == nil && t.InfraErr == nil && (failed || !t.TargetMisbehaved) {
 			tr.Findings.withLock(func() { x.reportEntry.Reproduced.Count(failed) })

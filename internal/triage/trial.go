@@ -43,9 +43,9 @@ func (t Trial) firedFaultIndexes() map[int]bool {
 	return fired
 }
 
-// HoldsReleased reports whether every hold that fired ended as planned. A hold ends as planned when the exchange
+// AllHoldsEndedAsPlanned reports whether every hold that fired ended as planned. A hold ends as planned when the exchange
 // that it waits for happens, or when that exchange is blocked by a Postgres lock of the held instance.
-func (t Trial) HoldsReleased() bool {
+func (t Trial) AllHoldsEndedAsPlanned() bool {
 	return !slices.ContainsFunc(history.NewView(t.History).Faults, func(f history.FaultRecord) bool {
 		return f.Kind == faults.Hold && f.Fired != nil && (f.Released == nil || f.Why != "")
 	})
@@ -94,8 +94,8 @@ func (t Trial) Describe(run string) string {
 	return fmt.Sprintf("%s: %s", run, all[len(all)-1])
 }
 
-// faultsNearOrder returns, on one line, the faults that probably caused a violation for the order.
-func (t Trial) faultsNearOrder(order string) string {
+// describeFaultsNearOrder returns, on one line, the faults that probably caused a violation for the order.
+func (t Trial) describeFaultsNearOrder(order string) string {
 	if t.FiredFaultCount() == 0 { // a list of known failures must not match a fault that never fired
 		return ""
 	}

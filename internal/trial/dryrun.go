@@ -15,7 +15,7 @@ import (
 // dryRun holds the settings of a dry run. A dry run is a trial that only checks whether the target can start,
 // commit an order and deliver the order's event.
 type dryRun struct {
-	progress func(history []properties.Event) // may be nil
+	onProgress func(history []properties.Event) // may be nil
 }
 
 // DryRun executes a fault-free scenario to find the first step, if any, at which the target fails. The history of
@@ -30,7 +30,7 @@ func (j *Job) DryRun(ctx context.Context, s scenario.Scenario, progress func(his
 		return Outcome{}, Observations{}, errors.New("a dry run cannot have faults")
 	}
 	out, err := j.execute(ctx, &trial{scenario: s, dryRun: &dryRun{progress}})
-	return out, out.Seen, err
+	return out, out.Observations, err
 }
 
 // playDryRun places the order, and starts the relays only if the order was committed.
@@ -67,7 +67,7 @@ func (t *trial) placeDryRunOrder(ctx context.Context) error {
 			return err
 		}
 	}
-	t.board.StartTimedFaults()
+	t.proxyBoard.StartTimedFaults()
 	if err := t.workload.Run(ctx, t.scenario.All()[0]); err != nil {
 		return err
 	}
@@ -82,8 +82,8 @@ func (t *trial) placeDryRunOrder(ctx context.Context) error {
 }
 
 func (t *trial) reportProgress() {
-	if t.dryRun.progress != nil {
-		t.dryRun.progress(slices.Clip(t.rec.History()))
+	if t.dryRun.onProgress != nil {
+		t.dryRun.onProgress(slices.Clip(t.recorder.History()))
 	}
 }
 
@@ -93,19 +93,19 @@ func (t *trial) awaitAppExit(ctx context.Context) error {
 	if t.launcher.Target.Limits.ExitsOnError {
 		return nil // the app is restarted
 	}
-	begin := t.rec.Now()
-	return t.rec.PollUntil(ctx, func() (bool, error) {
-		if t.instances.Any(faults.App, func(in *target.Instance) bool { return in.Status().UnexpectedExitCount > 0 }) {
+	begin := t.recorder.Now()
+	return t.recorder.PollUntil(ctx, func() (bool, error) {
+		if t.instances.AnyInstanceMatches(faults.App, func(in *target.Instance) bool { return in.Status().UnexpectedExitCount > 0 }) {
 			return false, t.health.Err()
 		}
-		unanswered := slices.ContainsFunc(t.rec.History(), func(e properties.Event) bool { return e.Answer != nil && e.Answer.Outcome == properties.Unknown })
-		return !unanswered || t.rec.Now().Sub(begin) >= time.Second, nil
+		unanswered := slices.ContainsFunc(t.recorder.History(), func(e properties.Event) bool { return e.Answer != nil && e.Answer.Outcome == properties.Unknown })
+		return !unanswered || t.recorder.Now().Sub(begin) >= time.Second, nil
 	})
 }
 
 // allOrdersCommitted reports whether the app confirmed or accepted every order, and every order is committed.
 func (t *trial) allOrdersCommitted() bool {
-	return !slices.ContainsFunc(t.rec.History(), func(e properties.Event) bool {
+	return !slices.ContainsFunc(t.recorder.History(), func(e properties.Event) bool {
 		a := e.Answer
 		return a != nil && (a.Outcome != properties.OK && !a.Accepted || !t.ledgers.LastSnapshot.CommittedRows.HasOrder(a.Order))
 	})
@@ -113,8 +113,8 @@ func (t *trial) allOrdersCommitted() bool {
 
 // awaitConsumersStarted waits until each consumer is ready, has missed its readiness timeout, or has exited.
 func (t *trial) awaitConsumersStarted(ctx context.Context) error {
-	return t.rec.PollUntil(ctx, func() (bool, error) {
-		if t.instances.Any(faults.Consumer, func(in *target.Instance) bool { s := in.Status(); return s.IsRunning && !s.IsStartupOver }) {
+	return t.recorder.PollUntil(ctx, func() (bool, error) {
+		if t.instances.AnyInstanceMatches(faults.Consumer, func(in *target.Instance) bool { s := in.Status(); return s.IsRunning && !s.IsStartupOver }) {
 			return false, t.health.Err()
 		}
 		return true, nil

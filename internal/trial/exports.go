@@ -34,8 +34,8 @@ const (
 	StageLog   = target.StageLog
 )
 
-// NewPorts returns a pool in which no port is in use.
-func NewPorts() *Ports { return ports.NewPool() }
+// NewPortPool returns a pool in which no port is in use.
+func NewPortPool() *Ports { return ports.NewPool() }
 
 // NewContainers returns a Containers that has no images and no networks yet. See [target.NewContainers].
 func NewContainers(connect func(context.Context) (*engine.Engine, error)) *Containers {
@@ -47,5 +47,7 @@ func Build(ctx context.Context, t targets.Target, guard *proc.Guard, dir string,
 	return target.Build(ctx, t, guard, dir, progress)
 }
 
-// Instances returns how many instances of each role the scenario runs, by the role's name.
-func Instances(t targets.Target, s scenario.Scenario) map[string]int { return target.Replicas(t, s) }
+// InstanceCountByRole returns how many instances of each role the scenario runs, by the role's name.
+func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
+	return target.InstanceCountByRole(t, s)
+}

@@ -25,34 +25,34 @@ type Config struct {
 	Target targets.Target
 	Stack  *stack.Stack
 	Guard  *proc.Guard
-	// Self returns the command that starts the harness's own binary as the named role.
-	Self func(role string) (argv, env []string)
-	// Dir is the folder for the logs of the current trial.
-	Dir string
-	// Files is the folder for the instances' configuration files, which may contain passwords. Each trial removes
+	// SelfCommand returns the command that starts the harness's own binary as the named role.
+	SelfCommand func(role string) (argv, env []string)
+	// LogsDir is the folder for the logs of the current trial.
+	LogsDir string
+	// ConfigFilesDir is the folder for the instances' configuration files, which may contain passwords. Each trial removes
 	// its own files.
-	Files string
+	ConfigFilesDir string
 	// Ports is the pool of TCP ports that the jobs of a run share. If the field is nil, the job creates its own
 	// pool.
 	Ports *Ports
 	// Containers is shared by the jobs of a run. The field is needed only if a role runs in a container.
 	Containers *Containers
-	// Unreadable is an optional function that reports whether the history so far already shows that the trial
+	// CannotBeJudged is an optional function that reports whether the history so far already shows that the trial
 	// cannot be judged. A fault-free trial calls the function while waiting for the outbox, and stops waiting if
 	// the result is true.
-	Unreadable func(history []properties.Event, seen Observations) bool
-	Log        *slog.Logger
+	CannotBeJudged func(history []properties.Event, seen Observations) bool
+	Log            *slog.Logger
 }
 
 // Job executes the trials of one target, one after another, on one PostgreSQL server and one broker.
 type Job struct {
-	launcher    *target.Launcher
-	events      *manifest.EventReader
-	unreadable  func([]properties.Event, Observations) bool
-	commitStyle *workload.CommitStyle
+	launcher       *target.Launcher
+	eventReader    *manifest.EventReader
+	cannotBeJudged func([]properties.Event, Observations) bool
+	commitStyle    *workload.CommitStyle
 
-	trials int    // the number of trials that have begun
-	logs   string // the log folder of the latest trial
+	startedTrialCount int    // the number of trials that have begun
+	latestLogsDir     string // the log folder of the latest trial
 }
 
 // NewJob creates the target's schema in a template database. The target must already be built, see [Build].
@@ -61,18 +61,18 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	if err != nil {
 		return nil, &TargetError{Stage: target.StageManifest, What: "event: " + err.Error()}
 	}
-	files, err := filepath.Abs(c.Files) // the instances have other working directories
+	files, err := filepath.Abs(c.ConfigFilesDir) // the instances have other working directories
 	if err != nil {
 		return nil, fmt.Errorf("the path of the instances' files: %w", err)
 	}
 	launcher := &target.Launcher{
-		Target: c.Target, Stack: c.Stack, Guard: c.Guard, SelfCommand: c.Self, Dir: c.Dir, Files: files,
-		Ports: cmp.Or(c.Ports, NewPorts()), Containers: c.Containers, Log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)),
+		Target: c.Target, Stack: c.Stack, Guard: c.Guard, SelfCommand: c.SelfCommand, LogsDir: c.LogsDir, ConfigFilesDir: files,
+		Ports: cmp.Or(c.Ports, NewPortPool()), Containers: c.Containers, Log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)),
 	}
 	if err := launcher.Prepare(ctx); err != nil {
 		return nil, err
 	}
-	return &Job{launcher: launcher, events: events, unreadable: c.Unreadable, commitStyle: workload.NewCommitStyle()}, nil
+	return &Job{launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, commitStyle: workload.NewCommitStyle()}, nil
 }
 
 // Execute runs one trial of a scenario, without retries. The baseline describes a fault-free run of the scenario's
@@ -87,45 +87,45 @@ func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *proper
 func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := t.createParts(ctx, j); err != nil {
+	if err := t.createComponentsWithoutServers(ctx, j); err != nil {
 		return Outcome{}, err
 	}
-	if out.Logs, err = j.nextLogFolder(); err != nil {
+	if out.LogsDir, err = j.createNextLogFolder(); err != nil {
 		return Outcome{}, err
 	}
 	defer func() {
 		err = errors.Join(err, t.instances.Release())
-		out.MissedOverlap = out.MissedOverlap && err == nil
+		out.OrdersFailedToOverlap = out.OrdersFailedToOverlap && err == nil
 	}()
 	servers := j.launcher.Stack
 	if t.db, err = servers.Postgres.NewDatabase(ctx); err != nil {
 		return out, fmt.Errorf("make the trial's database: %w", err)
 	}
 	defer func() { err = errors.Join(err, t.db.Drop(context.WithoutCancel(ctx))) }()
-	t.commits.DB = t.db
-	if err = t.commits.Start(ctx); err != nil {
+	t.commitLog.DB = t.db
+	if err = t.commitLog.Start(ctx); err != nil {
 		return out, err
 	}
 	if t.stream, err = servers.Broker.NewStream(ctx, j.launcher.BrokerLayout()); err != nil {
 		return out, fmt.Errorf("make the trial's stream: %w", err)
 	}
 	defer func() { err = errors.Join(err, t.stream.Drop(context.WithoutCancel(ctx))) }()
-	t.connectParts(j)
-	err = t.run(ctx, out.Logs)
-	out.MissedOverlap = err == nil && t.workload.OrdersFailedToOverlap()
-	out.Played, out.History = t.playedScenario(), t.finishHistory()
-	out.Segments, out.Seen, out.Unreadable = t.drainedSegments, t.notes.Observations(), t.drain.IsVerdictImpossible
+	t.createRemainingComponents(j)
+	err = t.run(ctx, out.LogsDir)
+	out.OrdersFailedToOverlap = err == nil && t.workload.OrdersFailedToOverlap()
+	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
+	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
 	return out, err
 }
 
-// nextLogFolder removes the logs of the previous trial, and creates the folder for the next.
-func (j *Job) nextLogFolder() (_ string, err error) {
-	if err := os.RemoveAll(j.logs); err != nil {
+// createNextLogFolder removes the logs of the previous trial, and creates the folder for the next.
+func (j *Job) createNextLogFolder() (_ string, err error) {
+	if err := os.RemoveAll(j.latestLogsDir); err != nil {
 		return "", fmt.Errorf("remove the last trial's logs: %w", err)
 	}
-	j.trials++
-	j.logs, err = j.launcher.CreateEmptyLogFolder(fmt.Sprintf("trial-%d", j.trials))
-	return j.logs, err
+	j.startedTrialCount++
+	j.latestLogsDir, err = j.launcher.CreateEmptyLogFolder(fmt.Sprintf("trial-%d", j.startedTrialCount))
+	return j.latestLogsDir, err
 }
 
 // ErrGivenUp is the error of a trial that was cancelled because [Options.ShouldGiveUp] returned true. The history
@@ -135,48 +135,48 @@ var ErrGivenUp = errors.New("the trial was given up")
 // Options holds the settings for one trial. With the zero value, a trial waits long enough to prove that a missing
 // event is lost.
 type Options struct {
-	// Recheck is true if the trial only tests whether an already proven violation happens again. A missing event
+	// IsRecheck is true if the trial only tests whether an already proven violation happens again. A missing event
 	// then counts as lost after a fifth of the usual time. Such a trial must not decide a target's verdict, and
 	// its history must not be shown to the user.
-	Recheck bool
-	// FullAckWait lets the broker wait for the consumers' whole acknowledgement timeout before it redelivers.
+	IsRecheck bool
+	// UseFullAckTimeout lets the broker wait for the consumers' whole acknowledgement timeout before it redelivers.
 	// Other trials shorten the timeout to one second. A trial with a shortened timeout cannot prove a violation.
-	FullAckWait bool
+	UseFullAckTimeout bool
 	// WaitForFirstPoll delays the first order until the relays have polled, as in the recorded fault-free run. Use
 	// this option to retry a scenario whose fault did not fire. A relay that finds rows at startup may send
 	// different requests than in the recorded run.
 	WaitForFirstPoll bool
-	// WantSegment is an optional function that decides whether to run a segment. The trial calls the function
+	// ShouldRunSegment is an optional function that decides whether to run a segment. The trial calls the function
 	// before each element of the scenario's Segments, with that element's index. If the function is set, a segment
 	// whose fault does not fire counts as fault-free. See [Outcome.PlayedScenario].
-	WantSegment func(segment int) bool
+	ShouldRunSegment func(segment int) bool
 	// ShouldGiveUp is an optional function that cancels the trial by returning true. A background goroutine calls
 	// the function regularly until the outbox has drained. The parameter overdue is true if an event or an effect
 	// has been missing for longer than the delivery deadline.
 	ShouldGiveUp func(overdue bool) bool
-	// StartOverdue makes the trial always pass overdue=true to ShouldGiveUp, even before the delivery deadline has
+	// TreatDeliveryAsOverdue makes the trial always pass overdue=true to ShouldGiveUp, even before the delivery deadline has
 	// passed. Use this option for a trial that checks a violation that an earlier trial suspected.
-	StartOverdue bool
+	TreatDeliveryAsOverdue bool
 }
 
 // Outcome is the result of one trial.
 type Outcome struct {
 	History []properties.Event
-	// Played is the scenario without the segments that [Options.ShouldRunSegment] skipped. The history shows a run
+	// PlayedScenario is the scenario without the segments that [Options.ShouldRunSegment] skipped. The history shows a run
 	// of this scenario.
-	Played scenario.Scenario
-	// Logs is the folder with the log of each instance. The job removes the folder when the next trial begins.
-	Logs string
-	// Segments is the number of segments in which all faults fired and the outbox then drained.
-	Segments int
-	// Seen holds sample messages, broker settings and errors for a diagnosis. The field is set in a dry run. It is
+	PlayedScenario scenario.Scenario
+	// LogsDir is the folder with the log of each instance. The job removes the folder when the next trial begins.
+	LogsDir string
+	// DrainedSegmentCount is the number of segments in which all faults fired and the outbox then drained.
+	DrainedSegmentCount int
+	// Observations holds sample messages, broker settings and errors for a diagnosis. The field is set in a dry run. It is
 	// also set in a fault-free trial if [Config.CannotBeJudged] is not nil.
-	Seen Observations
-	// Unreadable is true if the trial stopped waiting because [Config.CannotBeJudged] returned true.
-	Unreadable bool
-	// MissedOverlap is true if the transactions of two orders did not overlap as planned. This happens if the app
+	Observations Observations
+	// IsVerdictImpossible is true if the trial stopped waiting because [Config.CannotBeJudged] returned true.
+	IsVerdictImpossible bool
+	// OrdersFailedToOverlap is true if the transactions of two orders did not overlap as planned. This happens if the app
 	// commits with a different request than the job expected. The job has now learned the right request, so the
 	// caller should execute the scenario once more on the same job. The field is always false if Execute returns
 	// an error.
-	MissedOverlap bool
+	OrdersFailedToOverlap bool
 }

@@ -27,75 +27,75 @@ import (
 // slower machine.
 const recheckStepDelay = 150 * time.Millisecond
 
-// createParts creates the components of the trial that need no server, such as the recorder. The history's clock
+// createComponentsWithoutServers creates the components of the trial that need no server, such as the recorder. The history's clock
 // starts here.
-func (t *trial) createParts(ctx context.Context, j *Job) (err error) {
+func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err error) {
 	l, planned := j.launcher, t.scenario.AllFaults()
 	t.launcher = l
-	t.policy = wait.Policy{
+	t.waitPolicy = wait.Policy{
 		DeliveryDeadline: history.Promise{Polls: l.Target.Drain.Polls, Time: l.Target.Drain.Time()}, LongestOutage: nemesis.LongestOutage(planned),
-		HasFaults: len(planned) > 0, IsRecheck: t.options.Recheck, FullAckWait: t.options.FullAckWait, IsDryRun: t.dryRun != nil,
+		HasFaults: len(planned) > 0, IsRecheck: t.options.IsRecheck, UseFullAckTimeout: t.options.UseFullAckTimeout, IsDryRun: t.dryRun != nil,
 	}
-	if t.policy.IsDryRun || j.unreadable != nil && !t.policy.HasFaults {
-		t.notes = &notes.Collector{IsDryRun: t.policy.IsDryRun}
+	if t.waitPolicy.IsDryRun || j.cannotBeJudged != nil && !t.waitPolicy.HasFaults {
+		t.notes = &notes.Collector{IsDryRun: t.waitPolicy.IsDryRun}
 	}
-	t.orders = manifest.NewOrderFinder(slices.Concat(t.scenario.Orders()))
-	t.rec = recorder.New(j.events, t.orders, l.PublisherRole(), time.Now)
+	t.orderFinder = manifest.NewOrderFinder(slices.Concat(t.scenario.Orders()))
+	t.recorder = recorder.New(j.eventReader, t.orderFinder, l.PublisherRole(), time.Now)
 	consumers, _ := l.Consumers()
-	t.commits = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed), Consumers: consumers, Recorder: t.rec}
+	t.commitLog = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed), Consumers: consumers, Recorder: t.recorder}
 	t.instances, err = target.NewGroup(ctx, l.Target.App)
 	return err
 }
 
-// connectParts creates the components that need the trial's database or stream, and passes each component its
+// createRemainingComponents creates the components that need the trial's database or stream, and passes each component its
 // dependencies.
-func (t *trial) connectParts(j *Job) {
+func (t *trial) createRemainingComponents(j *Job) {
 	l, baseline, progress := t.launcher, cmp.Or(t.baseline, &properties.Baseline{}), &workload.Progress{}
 	brokerTraits := l.Stack.Broker.Descriptor()
 	if brokerTraits.HasStreams {
 		t.notes.SetSubjects(t.stream.Topics())
 	}
-	t.rec.ReportPublishesTo(t.stream)
-	t.board = wire.New(wire.Options{
-		Observe: func(o wire.Observation) {
+	t.recorder.ReportPublishesTo(t.stream)
+	t.proxyBoard = wire.New(wire.Options{
+		OnObservation: func(o wire.Observation) {
 			t.notes.AddPublishedMessage(o)
-			t.rec.Observe(o)
+			t.recorder.Observe(o)
 		},
-		Fired:    func(f wire.Firing) { t.nemesis.OnFaultFired(f) },
-		Released: func(f wire.Firing) { t.nemesis.OnHoldReleased(f) },
-		Log:      l.Log,
+		OnFaultFired:   func(f wire.FiredFault) { t.nemesis.OnFaultFired(f) },
+		OnHoldReleased: func(f wire.FiredFault) { t.nemesis.OnHoldReleased(f) },
+		Log:            l.Log,
 	})
-	t.health = nemesis.NewHealth(t.rec, t.instances, t.notes.CollectErrorInDryRun)
+	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances
-	g.Board, g.Record, g.Health, g.HasFaults, g.Log = t.board, t.rec.Add, t.health, t.policy.HasFaults, l.Log
-	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.board, Instances: g, Recorder: t.rec, Log: l.Log}
+	g.Board, g.RecordEvent, g.Health, g.HasFaults, g.Log = t.proxyBoard, t.recorder.Add, t.health, t.waitPolicy.HasFaults, l.Log
+	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Log: l.Log}
 	consumers, appliedQuery := l.Consumers()
 	t.ledgers = ledger.NewReader(ledger.Config{
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, AppliedQuery: appliedQuery, PendingQuery: l.Target.Pending,
-		Consumers: consumers, EventReader: j.events, OrderFinder: t.orders, EventsPerOrder: baseline.Each, Recorder: t.rec, Notes: t.notes,
+		Consumers: consumers, EventReader: j.eventReader, OrderFinder: t.orderFinder, EventsPerOrder: baseline.Each, Recorder: t.recorder, Notes: t.notes,
 	})
 	t.nemesis = nemesis.New(nemesis.Config{
-		Policy: t.policy, WorkloadWaitTime: t.scenario.Pause(), ExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
-		Board: t.board, Instances: g, Health: t.health, Recorder: t.rec, BackendMonitor: t.connections, WorkloadProgress: progress,
+		Policy: t.waitPolicy, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
+		Board: t.proxyBoard, Instances: g, Health: t.health, Recorder: t.recorder, BackendMonitor: t.connections, WorkloadProgress: progress,
 	})
 	t.drain = drain.New(drain.Config{
-		Policy: t.policy, PublisherRole: l.PublisherRole(), ConnectsOnDemand: brokerTraits.ConnectsOnDemand, ConsumerApplyDelay: baseline.Later,
-		SkipsNextWait: progress.SkipsNextWait, Board: t.board, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.rec,
+		Policy: t.waitPolicy, PublisherRole: l.PublisherRole(), BrokerClientsConnectOnDemand: brokerTraits.ConnectsOnDemand, ConsumerApplyDelay: baseline.Later,
+		ShouldSkipWaitBetweenSteps: progress.ShouldSkipNextWait, Board: t.proxyBoard, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.recorder,
 		Ledgers: t.ledgers, Connections: t.connections, Log: l.Log,
 	})
-	if j.unreadable != nil && !t.policy.HasFaults {
+	if j.cannotBeJudged != nil && !t.waitPolicy.HasFaults {
 		t.drain.CannotBeJudged = func(events []properties.Event, idle, resting bool) bool {
 			seen := t.notes.Observations()
 			seen.RelaysAreIdle, seen.RelaysIdleWithoutConnecting = idle, resting
-			return j.unreadable(events, seen)
+			return j.cannotBeJudged(events, seen)
 		}
 	}
 	t.workload = workload.New(workload.Config{
-		Scenario: t.scenario, Policy: t.policy, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.policy.HasFaults,
-		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, Progress: progress, Drain: t.drain, DB: t.db, Board: t.board,
-		Instances: g, Health: t.health, Recorder: t.rec, Ledgers: t.ledgers, Commits: t.commits, Connections: t.connections,
+		Scenario: t.scenario, Policy: t.waitPolicy, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.waitPolicy.HasFaults,
+		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, Progress: progress, Drain: t.drain, DB: t.db, Board: t.proxyBoard,
+		Instances: g, Health: t.health, Recorder: t.recorder, Ledgers: t.ledgers, Commits: t.commitLog, Connections: t.connections,
 	})
-	if t.options.Recheck && j.trials%2 == 1 {
+	if t.options.IsRecheck && j.startedTrialCount%2 == 1 {
 		t.workload.StepDelay = recheckStepDelay
 	}
 }

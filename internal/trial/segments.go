@@ -13,13 +13,13 @@ import (
 // playSegments runs the scenario's segments in order. A segment begins only after all faults of the previous
 // segment have fired and ended, and the outbox has drained. Otherwise the remaining segments are skipped.
 func (t *trial) playSegments(ctx context.Context) error {
-	all, want := t.scenario.All(), t.options.WantSegment
+	all, want := t.scenario.All(), t.options.ShouldRunSegment
 	for i, s := range all {
 		if i > 0 && want != nil && !want(i-1) {
 			continue
 		}
-		at := len(t.played)
-		t.played = append(t.played, s)
+		at := len(t.playedSegments)
+		t.playedSegments = append(t.playedSegments, s)
 		if err := t.playSegment(ctx, at, s); err != nil || i == len(all)-1 {
 			return err
 		}
@@ -28,18 +28,18 @@ func (t *trial) playSegments(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if want != nil && len(s.Faults) == 1 && t.board.RemoveLastCancelledFault() {
-			t.played[at].Faults = nil
+		if want != nil && len(s.Faults) == 1 && t.proxyBoard.RemoveLastCancelledFault() {
+			t.playedSegments[at].Faults = nil
 		}
 		if drained := complete && result.Restless == ""; !drained || t.drain.HasUnfiredFault() {
-			t.skipReason = fmt.Sprintf("segment %d %s, and the later segments were left out", at, t.whyIncomplete(result))
+			t.segmentSkipReason = fmt.Sprintf("segment %d %s, and the later segments were left out", at, t.explainIncompleteSegment(result))
 			if !drained && (result.Basis != properties.BasisNone || result.Looping != "") {
 				w.Record(result)
-				t.drainRecorded = true
+				t.isDrainResultRecorded = true
 			}
 			return nil
 		}
-		t.drainedSegments++
+		t.drainedSegmentCount++
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (t *trial) startInstances(ctx context.Context, batch bool) error {
 	if err := t.health.AwaitReady(ctx, roles...); err != nil {
 		return err
 	}
-	t.board.StartTimedFaults()
+	t.proxyBoard.StartTimedFaults()
 	return nil
 }
 
@@ -88,8 +88,8 @@ func (t *trial) beginLaterSegment(index int, s scenario.Segment) error {
 	for _, in := range t.instances.All() {
 		in.ResetExitCount()
 	}
-	t.rec.Add(properties.Event{Kind: properties.KindSegment, Segment: index})
-	if err := t.board.ArmNextSegment(s.Faults); err != nil {
+	t.recorder.Add(properties.Event{Kind: properties.KindSegment, Segment: index})
+	if err := t.proxyBoard.ScheduleNextSegmentFaults(s.Faults); err != nil {
 		return fmt.Errorf("arm the faults of segment %d: %w", index, err)
 	}
 	return nil
@@ -106,14 +106,14 @@ func (t *trial) stopRelays() error {
 	}
 	err := t.instances.AwaitDisconnected(relays)
 	if err != nil {
-		t.rec.AddProblem(err.Error())
+		t.recorder.AddProblem(err.Error())
 	}
 	return err
 }
 
-// whyIncomplete says why a segment did not end as planned.
-func (t *trial) whyIncomplete(result properties.Drain) string {
-	for _, s := range t.board.FaultStatuses() {
+// explainIncompleteSegment says why a segment did not end as planned.
+func (t *trial) explainIncompleteSegment(result properties.Drain) string {
+	for _, s := range t.proxyBoard.FaultStatuses() {
 		if !s.Fired() {
 			return fmt.Sprintf("did not drain with its faults fired: %s did not fire: %s", s.Fault, s.NotFiredReason)
 		}
@@ -128,27 +128,27 @@ func (t *trial) whyIncomplete(result properties.Drain) string {
 
 // playedScenario returns the scenario against which the history is judged.
 func (t *trial) playedScenario() scenario.Scenario {
-	if t.options.WantSegment == nil || len(t.played) == 0 {
+	if t.options.ShouldRunSegment == nil || len(t.playedSegments) == 0 {
 		return t.scenario
 	}
-	return t.scenario.Made(t.played)
+	return t.scenario.Made(t.playedSegments)
 }
 
 // recordUnfiredFaults records each fault that never fired, with the reason. The faults of skipped segments are
 // recorded too.
 func (t *trial) recordUnfiredFaults() {
-	armed := t.board.FaultStatuses()
+	armed := t.proxyBoard.FaultStatuses()
 	for i, f := range t.playedScenario().AllFaults() {
-		why := t.skipReason
+		why := t.segmentSkipReason
 		if i < len(armed) {
 			if armed[i].Fired() {
 				continue
 			}
 			why = armed[i].NotFiredReason
 		}
-		t.rec.Add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{Index: i, What: history.FaultNotFired, Text: f.String(), Why: why}})
+		t.recorder.Add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{Index: i, What: history.FaultNotFired, Text: f.String(), Why: why}})
 	}
-	if t.skipReason != "" && !t.drainRecorded {
-		t.rec.AddProblem(t.skipReason)
+	if t.segmentSkipReason != "" && !t.isDrainResultRecorded {
+		t.recorder.AddProblem(t.segmentSkipReason)
 	}
 }

@@ -28,18 +28,18 @@ import (
 // trial is one execution of one scenario. The type only calls its components in the right order. The file parts.go
 // creates these components.
 type trial struct {
-	scenario scenario.Scenario
-	baseline *properties.Baseline // may be nil
-	options  Options
-	dryRun   *dryRun // nil in a trial that will be judged
-	policy   wait.Policy
-	orders   *manifest.OrderFinder
+	scenario    scenario.Scenario
+	baseline    *properties.Baseline // may be nil
+	options     Options
+	dryRun      *dryRun // nil in a trial that will be judged
+	waitPolicy  wait.Policy
+	orderFinder *manifest.OrderFinder
 
 	launcher    *target.Launcher
 	db          *postgres.Database
 	stream      broker.Stream
-	board       *wire.Board
-	rec         *recorder.Recorder
+	proxyBoard  *wire.Board
+	recorder    *recorder.Recorder
 	notes       *notes.Collector // may be nil
 	instances   *target.Group
 	health      *nemesis.Health
@@ -47,33 +47,33 @@ type trial struct {
 	workload    *workload.Workload
 	drain       *drain.Drain
 	ledgers     *ledger.Reader
-	commits     *ledger.CommitLog
+	commitLog   *ledger.CommitLog
 	connections *connections.Monitor
 
-	played          []scenario.Segment
-	drainedSegments int    // the number of segments in which all faults fired and the outbox then drained
-	skipReason      string // why the remaining segments were skipped; empty if no segment was skipped
-	// drainRecorded is true if a segment failed to drain, and the history already has the result of that wait as
+	playedSegments      []scenario.Segment
+	drainedSegmentCount int    // the number of segments in which all faults fired and the outbox then drained
+	segmentSkipReason   string // why the remaining segments were skipped; empty if no segment was skipped
+	// isDrainResultRecorded is true if a segment failed to drain, and the history already has the result of that wait as
 	// evidence. The later segments are then skipped.
-	drainRecorded bool
+	isDrainResultRecorded bool
 }
 
 // run starts the target, places the orders, waits for the outbox, stops the target and reads the ledgers. When run
 // returns, every process of the target is dead and every connection is closed.
 func (t *trial) run(ctx context.Context, logs string) error {
-	t.recordHead()
-	err := t.whileTargetRuns(ctx, logs, func(ctx context.Context) error {
+	t.recordHistoryHeader()
+	err := t.runWithTargetProcesses(ctx, logs, func(ctx context.Context) error {
 		if t.dryRun != nil {
 			return t.playDryRun(ctx)
 		}
 		// The roles start and the orders are placed. Meanwhile the proxies and the nemesis inject the faults.
-		if err := t.playSegments(ctx); err != nil || t.drainRecorded {
+		if err := t.playSegments(ctx); err != nil || t.isDrainResultRecorded {
 			return err
 		}
 		if complete, err := t.awaitFinalDrain(ctx); err != nil || !complete {
 			return err
 		}
-		return t.awaitSlotEvidence(ctx)
+		return t.awaitReplicationSlotEvidence(ctx)
 	})
 	if err != nil {
 		return err
@@ -86,11 +86,11 @@ func (t *trial) run(ctx context.Context, logs string) error {
 	if err := t.ledgers.ReadFinal(ctx); err != nil {
 		return err
 	}
-	return t.commits.Record(ctx)
+	return t.commitLog.Record(ctx)
 }
 
-// whileTargetRuns prepares the target's processes, arms the faults, and calls play. It then stops the processes, even after a panic.
-func (t *trial) whileTargetRuns(ctx context.Context, logs string, play func(context.Context) error) (err error) {
+// runWithTargetProcesses prepares the target's processes, arms the faults, and calls play. It then stops the processes, even after a panic.
+func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play func(context.Context) error) (err error) {
 	stopNemesis := t.nemesis.Start(ctx)
 	defer func() {
 		stopNemesis() // the nemesis stops first, or it would restart the processes that are killed now
@@ -100,20 +100,20 @@ func (t *trial) whileTargetRuns(ctx context.Context, logs string, play func(cont
 	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, t.db.Name, t.stream, logs); err != nil {
 		return err
 	}
-	if err := t.board.Arm(t.scenario.Faults); err != nil {
+	if err := t.proxyBoard.ScheduleFaults(t.scenario.Faults); err != nil {
 		return fmt.Errorf("arm the faults: %w", err)
 	}
-	if err := t.unlessGivenUp(ctx, play); err != nil {
+	if err := t.runUnlessGivenUp(ctx, play); err != nil {
 		return err
 	}
 	return t.connections.RecordUnproxiedConnections(ctx)
 }
 
-// awaitSlotEvidence waits until the history has enough data to judge the replication slot properties that the
+// awaitReplicationSlotEvidence waits until the history has enough data to judge the replication slot properties that the
 // target claims.
-func (t *trial) awaitSlotEvidence(ctx context.Context) error {
+func (t *trial) awaitReplicationSlotEvidence(ctx context.Context) error {
 	claims := t.launcher.Target.Claims
-	if !t.policy.HasFaults && slices.Contains(claims, properties.PositionNeverPassesDelivery) {
+	if !t.waitPolicy.HasFaults && slices.Contains(claims, properties.PositionNeverPassesDelivery) {
 		if err := t.drain.AwaitConfirmedWALPosition(ctx); err != nil {
 			return err
 		}
@@ -127,8 +127,8 @@ func (t *trial) awaitSlotEvidence(ctx context.Context) error {
 // awaitFinalDrain waits for the outbox to drain after the last segment, and records the result. The method does
 // not wait if segments were skipped.
 func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) {
-	if t.skipReason != "" {
-		t.rec.Add(properties.Event{Kind: properties.KindDrain, Drain: &properties.Drain{Basis: properties.BasisNone, Why: t.skipReason}})
+	if t.segmentSkipReason != "" {
+		t.recorder.Add(properties.Event{Kind: properties.KindDrain, Drain: &properties.Drain{Basis: properties.BasisNone, Why: t.segmentSkipReason}})
 		return false, nil
 	}
 	w := t.drain.NewFinalWait()
@@ -137,21 +137,21 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 		return false, err
 	}
 	if complete && !t.drain.HasUnfiredFault() {
-		t.drainedSegments++
+		t.drainedSegmentCount++
 	}
 	w.Record(result)
 	return complete, nil
 }
 
-// unlessGivenUp calls the function do, which may take minutes. It cancels that call if [Options.ShouldGiveUp]
+// runUnlessGivenUp calls the function do, which may take minutes. It cancels that call if [Options.ShouldGiveUp]
 // returns true.
-func (t *trial) unlessGivenUp(ctx context.Context, do func(context.Context) error) error {
+func (t *trial) runUnlessGivenUp(ctx context.Context, do func(context.Context) error) error {
 	const interval = 250 * time.Millisecond
 	var asking sync.WaitGroup
 	ctx, cancel := context.WithCancelCause(ctx)
 	asking.Go(func() {
 		for t.options.ShouldGiveUp != nil && wait.Sleep(ctx, interval) == nil {
-			if t.options.ShouldGiveUp(t.options.StartOverdue || t.drain.IsDeliveryOverdue.Load()) {
+			if t.options.ShouldGiveUp(t.options.TreatDeliveryAsOverdue || t.drain.IsDeliveryOverdue.Load()) {
 				cancel(ErrGivenUp)
 			}
 		}
@@ -165,19 +165,19 @@ func (t *trial) unlessGivenUp(ctx context.Context, do func(context.Context) erro
 	return err
 }
 
-// recordHead records the first event of the history, which describes the trial.
-func (t *trial) recordHead() {
+// recordHistoryHeader records the first event of the history, which describes the trial.
+func (t *trial) recordHistoryHeader() {
 	m := t.launcher.Target
 	head := &properties.Trial{
-		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: m.Claims, Promise: t.policy.DeadlineForLostEvent(),
-		OrderTable: t.commits.OrderTable, Pending: m.Pending != "", Roles: t.launcher.TestedRoles(), Baseline: t.baseline,
+		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: m.Claims, Promise: t.waitPolicy.DeadlineForLostEvent(),
+		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Roles: t.launcher.TestedRoles(), Baseline: t.baseline,
 	}
-	describeScenario(head, t.scenario)
-	t.rec.Add(properties.Event{Kind: properties.KindTrial, Trial: head})
+	writeScenarioToHeader(head, t.scenario)
+	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})
 }
 
-// describeScenario writes the scenario's orders and faults into head, the first event of a history.
-func describeScenario(head *properties.Trial, s scenario.Scenario) {
+// writeScenarioToHeader writes the scenario's orders and faults into head, the first event of a history.
+func writeScenarioToHeader(head *properties.Trial, s scenario.Scenario) {
 	head.Orders, head.Aborts = s.Orders()
 	head.Faults = nil
 	for _, f := range s.AllFaults() {
@@ -188,12 +188,12 @@ func describeScenario(head *properties.Trial, s scenario.Scenario) {
 // finishHistory records the end of the trial and returns the history. In the result, each order is identified by
 // its token, such as "o1".
 func (t *trial) finishHistory() []properties.Event {
-	if len(t.rec.History()) >= recorder.MaxEvents {
-		t.rec.AddProblem(fmt.Sprintf("the links carried more than %d messages: the history lacks the later ones", recorder.MaxEvents))
+	if len(t.recorder.History()) >= recorder.MaxEvents {
+		t.recorder.AddProblem(fmt.Sprintf("the links carried more than %d messages: the history lacks the later ones", recorder.MaxEvents))
 	}
-	t.rec.Add(properties.Event{Kind: properties.KindEnd})
-	events := t.rec.History()
-	describeScenario(events[0].Trial, t.playedScenario())
+	t.recorder.Add(properties.Event{Kind: properties.KindEnd})
+	events := t.recorder.History()
+	writeScenarioToHeader(events[0].Trial, t.playedScenario())
 	for _, e := range events {
 		t.ledgers.ResolveOrderTokens(e)
 	}

@@ -11,19 +11,19 @@ import (
 	"os"
 )
 
-// partialSuffix is added to a file's name while the file is being written.
-const partialSuffix = ".part"
+// temporaryFileSuffix is added to a file's name while the file is being written.
+const temporaryFileSuffix = ".part"
 
 // WriteFile writes a file under a temporary name in the same folder, and then renames it to path. After an error,
 // the old file is unchanged and no temporary file is left. The error is an [*Error]. Concurrent writers of the
 // same path are not supported.
 func WriteFile(path string, write func(io.Writer) error) error {
-	err := writeBuffered(path+partialSuffix, write)
+	err := writeBuffered(path+temporaryFileSuffix, write)
 	if err == nil {
-		err = os.Rename(path+partialSuffix, path)
+		err = os.Rename(path+temporaryFileSuffix, path)
 	}
 	if err != nil {
-		return errors.Join(pathError(path, err), remove(path+partialSuffix))
+		return errors.Join(pathError(path, err), remove(path+temporaryFileSuffix))
 	}
 	return nil
 }
@@ -53,18 +53,18 @@ func CopyFolder(path, from string) error {
 	if from == "" {
 		return &Error{path, errors.New("the folder to copy no longer exists")}
 	}
-	err := remove(path + partialSuffix)
+	err := remove(path + temporaryFileSuffix)
 	if err == nil {
-		err = os.CopyFS(path+partialSuffix, os.DirFS(from))
+		err = os.CopyFS(path+temporaryFileSuffix, os.DirFS(from))
 	}
 	if err == nil {
 		err = remove(path)
 	}
 	if err == nil {
-		err = os.Rename(path+partialSuffix, path)
+		err = os.Rename(path+temporaryFileSuffix, path)
 	}
 	if err != nil {
-		return errors.Join(pathError(path, err), remove(path+partialSuffix))
+		return errors.Join(pathError(path, err), remove(path+temporaryFileSuffix))
 	}
 	return nil
 }

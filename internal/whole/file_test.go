@@ -58,7 +58,7 @@ func TestAFileIsThereWholeOrNotAtAll(t *testing.T) {
 	holds(t, dir, "a")
 	says(t, path, "second")
 	err := WriteFile(filepath.Join(dir, "no", "folder"), saying(""))
-	if !errors.Is(err, os.ErrNotExist) || strings.Contains(err.Error(), partialSuffix) {
+	if !errors.Is(err, os.ErrNotExist) || strings.Contains(err.Error(), temporaryFileSuffix) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -38,7 +38,7 @@ func passages(b *testing.B, upstream string, link string, protocol wire.Protocol
 	p[stock] = startStock(b, upstream, "")
 	p[noop] = startStock(b, upstream, "noop")
 	observed := 0
-	board := wire.New(wire.Options{Observe: func(wire.Observation) { observed++ }})
+	board := wire.New(wire.Options{OnObservation: func(wire.Observation) { observed++ }})
 	b.Cleanup(func() {
 		board.Close()
 		if observed == 0 {
@@ -46,7 +46,7 @@ func passages(b *testing.B, upstream string, link string, protocol wire.Protocol
 		}
 	})
 	never := faults.Fault{Do: faults.Kill, At: at(b, link+` "never" #1 unanswered`)}
-	if err := board.Arm([]faults.Fault{never}); err != nil {
+	if err := board.ScheduleFaults([]faults.Fault{never}); err != nil {
 		b.Fatal(err)
 	}
 	name, err := faults.ParseLink(link)

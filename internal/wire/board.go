@@ -14,15 +14,15 @@ import (
 // Options holds the callbacks of a [Board]. The Board calls them one at a time while it holds its lock. A callback
 // must not block and must not call a method of the Board.
 type Options struct {
-	// Observe is called for everything that happens on the links.
-	Observe func(Observation)
-	// Fired is called when a fault fires. For a kill, the instance's traffic is already blocked when the callback is
+	// OnObservation is called for everything that happens on the links.
+	OnObservation func(Observation)
+	// OnFaultFired is called when a fault fires. For a kill, the instance's traffic is already blocked when the callback is
 	// called. Every message that the proxy accepted for forwarding before the fault has already been written to
 	// its socket. For each kill, the caller must kill the process from another goroutine, wait for its exit, and
 	// call [Board.CloseKilledInstanceConns].
-	Fired func(Firing)
-	// Released is called when a hold fault releases its request.
-	Released func(Firing)
+	OnFaultFired func(FiredFault)
+	// OnHoldReleased is called when a hold fault releases its request.
+	OnHoldReleased func(FiredFault)
 	// Log receives debug messages. If Log is nil, nothing is logged.
 	Log *slog.Logger
 }
@@ -36,14 +36,14 @@ type Board struct {
 	forwardingGoroutines sync.WaitGroup // the goroutines that forward bytes, two for each connection
 	faultTimers          sync.WaitGroup // the timers of faults that fire later
 
-	mu            sync.Mutex // guards the fields below, and every link and connection
-	closed        bool
-	timersStarted bool
-	connCount     int
-	changeSignal  chan struct{}
-	network       linkRegistry
-	faults        []*armedFault
-	triggers      triggerIndex
+	mu                 sync.Mutex // guards the fields below, and every link and connection
+	closed             bool
+	faultTimersStarted bool
+	connCount          int
+	stateChangeSignal  chan struct{}
+	network            linkRegistry
+	faults             []*armedFault
+	triggers           triggerIndex
 }
 
 // New returns a Board that has no proxies yet. The caller must close it.
@@ -61,9 +61,9 @@ func New(o Options) *Board {
 	}
 }
 
-// Arm sets the faults to inject in the trial. Call it once, before any traffic starts. If any fault is invalid,
+// ScheduleFaults sets the faults to inject in the trial. Call it once, before any traffic starts. If any fault is invalid,
 // the error lists all problems.
-func (b *Board) Arm(fs []faults.Fault) error {
+func (b *Board) ScheduleFaults(fs []faults.Fault) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.faults) > 0 {
@@ -89,7 +89,7 @@ func (b *Board) Close() error {
 	b.mu.Lock()
 	b.closed = true
 	var links []*link
-	for _, l := range b.network.links {
+	for _, l := range b.network.linksByName {
 		links = append(links, l)
 		for c := range l.conns {
 			c.keepServerSideOpen, c.keepClientSideOpen = false, false

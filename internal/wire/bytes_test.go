@@ -66,8 +66,8 @@ func TestBytes(t *testing.T) {
 			}
 			defer l.Close()
 			var opaque int
-			b := New(Options{Observe: func(o Observation) {
-				if o.What == Opaque {
+			b := New(Options{OnObservation: func(o Observation) {
+				if o.Kind == Opaque {
 					opaque++
 				}
 			}})
@@ -116,7 +116,7 @@ func TestBytes(t *testing.T) {
 			if rest, err := io.ReadAll(server); len(rest) > 0 || err != nil {
 				t.Errorf("then %d bytes more, %v", len(rest), err)
 			}
-			st := b.State(relay0)
+			st := b.LinkState(relay0)
 			b.Close()
 			if broken != (opaque == 1) || opaque != st.TotalUndecodableConns {
 				t.Errorf("%d opaque observations and %d counted, broken %v", opaque, st.TotalUndecodableConns, broken)
@@ -168,7 +168,7 @@ func TestLongFrames(t *testing.T) {
 		c.ask("select")
 		go c.c.Write(pack("insert|" + long))
 		tr.wait()
-		tr.Sever(relay0.Instance, false)
+		tr.CloseKilledInstanceConns(relay0.Instance, false)
 		c.ended()
 		if got := s.closed(); len(got) != 1 {
 			t.Errorf("the server got %d texts", len(got))
@@ -197,12 +197,12 @@ func TestLongFrames(t *testing.T) {
 		if _, err := io.ReadFull(server, make([]byte, len(p)-1)); err != nil {
 			t.Fatal(err)
 		}
-		if len(tr.fired) > 0 || tr.State(relay0).InFlightRequestCount > 0 {
+		if len(tr.fired) > 0 || tr.LinkState(relay0).InFlightRequestCount > 0 {
 			t.Error("half a request counts as one")
 		}
 		c.c.Write(p[len(p)-1:])
 		tr.wait()
-		tr.Sever(relay0.Instance, false)
+		tr.CloseKilledInstanceConns(relay0.Instance, false)
 		if rest, _ := io.ReadAll(server); len(rest) > 0 {
 			t.Errorf("%d bytes more", len(rest))
 		}
@@ -248,7 +248,7 @@ func TestLongFrames(t *testing.T) {
 			})
 			tr.wait()
 			if do == faults.Kill {
-				tr.Sever(relay0.Instance, false)
+				tr.CloseKilledInstanceConns(relay0.Instance, false)
 				c.ended()
 				return
 			}

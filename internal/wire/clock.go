@@ -7,16 +7,16 @@ import "time"
 func (b *Board) StartTimedFaults() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.timersStarted || b.closed {
+	if b.faultTimersStarted || b.closed {
 		return
 	}
-	b.timersStarted = true
+	b.faultTimersStarted = true
 	b.startFaultTimers()
 }
 
 // startFaultTimers starts a timer for each time-based fault that has no timer yet.
 func (b *Board) startFaultTimers() {
-	if !b.timersStarted || b.closed {
+	if !b.faultTimersStarted || b.closed {
 		return
 	}
 	for _, f := range b.faults {

@@ -36,7 +36,7 @@ func (l *link) newConn() *conn {
 	c := &conn{
 		board: b, link: l, id: b.connCount,
 		openRequestsByID:  make(map[uint64]*exchange),
-		numbering:         numbering{linkAndRoleCounters: l.counters},
+		numbering:         numbering{linkAndRoleCounters: l.requestCounters},
 		runningForwarders: 2,
 		isBroken:          b.closed,
 		clientKilled:      b.closed,
@@ -103,17 +103,17 @@ type numberedEvent struct {
 	event    frame.Event
 	exchange *exchange // nil for one-way messages and pushes
 	label    string
-	number   requestNumber
+	number   requestSequenceNumbers
 }
 
-// numberEvent assigns a label and a request number to an event, after the event's whole frame has reached the
+// assignRequestNumber assigns a label and a request number to an event, after the event's whole frame has reached the
 // proxy. The second result is the stage of the request, "before" or "unanswered". The last result is false for an
 // event that neither starts nor ends a request.
-func (c *conn) numberEvent(e frame.Event) (m numberedEvent, moment faults.Moment, ok bool) {
+func (c *conn) assignRequestNumber(e frame.Event) (m numberedEvent, moment faults.Moment, ok bool) {
 	m.event, moment = e, faults.Before
 	switch e.Kind {
 	case frame.Request:
-		m.exchange = c.numberRequest(e)
+		m.exchange = c.assignNumberToRequest(e)
 		c.openRequestsByID[e.Exchange] = m.exchange
 		if m.exchange.isReplyWithheld = c.board.triggers.mayFireOnReply(c, m.exchange); m.exchange.isReplyWithheld {
 			c.withheldReplyCount++
@@ -142,7 +142,7 @@ func (c *conn) numberEvent(e frame.Event) (m numberedEvent, moment faults.Moment
 	default:
 		return m, "", false
 	}
-	m.label, m.number = m.exchange.label, m.exchange.number
+	m.label, m.number = m.exchange.label, m.exchange.sequenceNumber
 	return m, moment, true
 }
 
@@ -169,8 +169,8 @@ func (c *conn) reportForwarded(m *numberedEvent) (after bool) {
 	return true
 }
 
-// noteConnectionInfo records what an event says about the connection itself.
-func (c *conn) noteConnectionInfo(e *frame.Event) {
+// recordConnectionInfo records what an event says about the connection itself.
+func (c *conn) recordConnectionInfo(e *frame.Event) {
 	if e.BackendID != 0 {
 		c.backendID = e.BackendID
 		c.link.backendIDs = append(c.link.backendIDs, e.BackendID)

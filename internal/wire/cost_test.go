@@ -14,12 +14,12 @@ import (
 func socketless(tb testing.TB) (do func()) {
 	tb.Helper()
 	observed := 0
-	b := New(Options{Observe: func(Observation) { observed++ }})
+	b := New(Options{OnObservation: func(Observation) { observed++ }})
 	never, err := faults.ParsePoint(`app.0/postgres "never" #1 unanswered`)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	if err := b.Arm([]faults.Fault{{Do: faults.Kill, At: &never}}); err != nil {
+	if err := b.ScheduleFaults([]faults.Fault{{Do: faults.Kill, At: &never}}); err != nil {
 		tb.Fatal(err)
 	}
 	l := &link{
@@ -33,7 +33,7 @@ func socketless(tb testing.TB) (do func()) {
 	pass := func(h *connDirection, p []byte) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		h.receive(p)
+		h.bufferReceivedBytes(p)
 		if d := h.planNextWrite(); len(d.bytes) != len(p) {
 			tb.Fatalf("%d bytes of %q passed", len(d.bytes), p)
 		}

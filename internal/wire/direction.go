@@ -13,29 +13,29 @@ const maxBufferedBytes = 4 * frame.MaxRead
 // connDirection is the state of one direction of a connection. One goroutine forwards its bytes.
 // Board.mu guards all fields, but the forwarding goroutine writes to the socket without holding that lock.
 type connDirection struct {
-	conn        *conn
-	dir         frame.Direction
-	wakeSignal  chan struct{} // signals the forwarding goroutine to check its state again
-	sourceEnded chan struct{} // closed when the sender has closed its side of the connection
+	conn               *conn
+	dir                frame.Direction
+	wakeSignal         chan struct{} // signals the forwarding goroutine to check its state again
+	senderClosedSignal chan struct{} // closed when the sender has closed its side of the connection
 
-	buffer         []byte        // bytes that the proxy has received but not yet forwarded
-	frameQueue     []queuedFrame // the decoded frames at the start of buffer
-	queuedBytes    int           // the total length of the queued frames; a long frame may extend beyond buffer
-	senderClosed   bool          // the sender has closed its side of the connection
-	receiverClosed bool          // the proxy is closing the receiver's side of the connection
-	undecodable    bool          // discardBuffer can no longer decode the bytes that it drops
+	buffer                     []byte        // bytes that the proxy has received but not yet forwarded
+	frameQueue                 []queuedFrame // the decoded frames at the start of buffer
+	queuedBytes                int           // the total length of the queued frames; a long frame may extend beyond buffer
+	senderClosed               bool          // the sender has closed its side of the connection
+	receiverClosed             bool          // the proxy is closing the receiver's side of the connection
+	cannotDecodeDiscardedBytes bool          // discardBuffer can no longer decode the bytes that it drops
 
 	currentWrite pendingWrite // the bytes to forward now; only the forwarding goroutine uses this field
 }
 
 // queuedFrame is a frame that has been decoded but not yet forwarded.
 type queuedFrame struct {
-	bytesLeft       int           // the number of bytes of the frame that have not been forwarded yet
-	events          []frame.Event // the decoded content of the frame
-	isFullyReceived bool          // the whole frame is at the proxy, and numberedEvents is filled
-	numberedEvents  []numberedEvent
-	holdingFaults   []*armedFault // the faults that hold back the frame
-	observedAsHeld  bool          // the observer was told that the frame is held
+	bytesLeftToForward int           // the number of bytes of the frame that have not been forwarded yet
+	events             []frame.Event // the decoded content of the frame
+	isFullyReceived    bool          // the whole frame is at the proxy, and numberedEvents is filled
+	numberedEvents     []numberedEvent
+	holdingFaults      []*armedFault // the faults that hold back the frame
+	wasReportedAsHeld  bool          // the observer was told that the frame is held
 }
 
 func (w *queuedFrame) isHeldByFault() bool {
@@ -45,7 +45,7 @@ func (w *queuedFrame) isHeldByFault() bool {
 func (h *connDirection) init(c *conn, dir frame.Direction) {
 	h.conn, h.dir = c, dir
 	h.wakeSignal = make(chan struct{}, 1)
-	h.sourceEnded = make(chan struct{})
+	h.senderClosedSignal = make(chan struct{})
 }
 
 // opposite returns the opposite direction of the connection.
@@ -63,9 +63,9 @@ func (h *connDirection) wakeForwarder() {
 	}
 }
 
-// receive buffers bytes from the sender. The slice p is not copied, because Toxiproxy allocates a new slice for
+// bufferReceivedBytes buffers bytes from the sender. The slice p is not copied, because Toxiproxy allocates a new slice for
 // each chunk.
-func (h *connDirection) receive(p []byte) {
+func (h *connDirection) bufferReceivedBytes(p []byte) {
 	if h.conn.rewriter != nil {
 		p = h.conn.rewriter.Rewrite(h.dir, p)
 	}
@@ -85,7 +85,7 @@ func (h *connDirection) markSenderClosed() {
 		h.buffer = append(h.buffer, h.conn.rewriter.Rest(h.dir)...)
 	}
 	h.senderClosed = true
-	close(h.sourceEnded)
+	close(h.senderClosedSignal)
 	h.opposite().wakeForwarder()
 }
 
@@ -109,25 +109,25 @@ func (h *connDirection) planNextWrite() (d pendingWrite) {
 		if h.dir == frame.FromServer && c.keepClientSideOpen && !c.toServer.senderClosed {
 			break
 		}
-		h.close()
+		h.closeReceiverSide()
 	case c.isBlockedByFault():
 	case h.opposite().senderClosed:
 		// The receiver has closed its side, so nothing can be delivered.
 		h.discardBuffer()
-		h.close()
+		h.closeReceiverSide()
 	default:
 		d.bytes, d.faultsToReport = h.takeForwardableBytes()
 		if h.senderClosed && len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !c.isBroken && !c.isBlockedByFault() {
-			h.close()
+			h.closeReceiverSide()
 		}
-		d.isLastBuffered = len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !h.senderClosed
+		d.emptiesBuffer = len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !h.senderClosed
 	}
 	d.closeAfterWrite = h.receiverClosed
 	d.isBufferFull = h.isBufferFull()
 	return d
 }
 
-func (h *connDirection) close() {
+func (h *connDirection) closeReceiverSide() {
 	if !h.receiverClosed {
 		h.receiverClosed = true
 		if !(h.conn.keepServerSideOpen && h.dir == frame.FromServer) {
@@ -143,7 +143,7 @@ func (h *connDirection) takeForwardableBytes() (out []byte, fires []*armedFault)
 	for !c.isBroken && !c.isBlockedByFault() && len(fires) == 0 {
 		var k int
 		var more bool
-		k, more, fires = h.passNextFrame()
+		k, more, fires = h.takeNextFrame()
 		// Count the bytes and slice the original buffer at the end, because a fault may have cleared h.buffer.
 		n += k
 		if !more {
@@ -156,42 +156,42 @@ func (h *connDirection) takeForwardableBytes() (out []byte, fires []*armedFault)
 	return start[:n:n], fires
 }
 
-// passNextFrame takes at most one frame from the buffer for forwarding, and returns the number of bytes taken. The
+// takeNextFrame takes at most one frame from the buffer for forwarding, and returns the number of bytes taken. The
 // result more is false when nothing else can be forwarded now.
-func (h *connDirection) passNextFrame() (k int, more bool, fires []*armedFault) {
+func (h *connDirection) takeNextFrame() (k int, more bool, fires []*armedFault) {
 	c := h.conn
 	if len(h.frameQueue) > 0 && h.frameQueue[0].isHeldByFault() {
 		return 0, false, nil
 	}
 	if c.isUndecodable {
-		return h.flush()
+		return h.takeAllBufferedBytes()
 	}
 	if len(h.frameQueue) == 0 {
 		w, ok := h.decodeFrameAt(0)
 		if !ok {
 			return h.awaitMoreBytes()
 		}
-		if w.bytesLeft <= len(h.buffer) && h.canForwardImmediately(w.events) {
-			h.buffer = h.buffer[w.bytesLeft:]
-			return w.bytesLeft, true, nil
+		if w.bytesLeftToForward <= len(h.buffer) && h.canForwardImmediately(w.events) {
+			h.buffer = h.buffer[w.bytesLeftToForward:]
+			return w.bytesLeftToForward, true, nil
 		}
-		h.enqueue(w)
+		h.enqueueFrame(w)
 	}
 	w := &h.frameQueue[0]
 	switch {
-	case !w.isFullyReceived && w.bytesLeft > len(h.buffer):
+	case !w.isFullyReceived && w.bytesLeftToForward > len(h.buffer):
 		// A long frame is forwarded in pieces. That is safe, because the receiver cannot act on an incomplete
 		// frame. The last byte waits until the whole frame has reached the proxy.
 		if h.senderClosed {
-			return h.flush()
+			return h.takeAllBufferedBytes()
 		}
 		if !h.mustWithholdFrame(w) {
 			k = len(h.buffer)
-			h.buffer, w.bytesLeft, h.queuedBytes = h.buffer[k:], w.bytesLeft-k, h.queuedBytes-k
+			h.buffer, w.bytesLeftToForward, h.queuedBytes = h.buffer[k:], w.bytesLeftToForward-k, h.queuedBytes-k
 		}
 		return k, false, nil
 	case !w.isFullyReceived:
-		h.matchFaults(w)
+		h.fireFaultsForFrame(w)
 		return 0, true, nil
 	case h.mustWithholdFrame(w):
 		// The frame is part of a withheld reply, so keep decoding until the whole reply has reached the proxy.
@@ -200,10 +200,10 @@ func (h *connDirection) passNextFrame() (k int, more bool, fires []*armedFault) 
 		}
 		return 0, true, nil
 	}
-	k = w.bytesLeft
+	k = w.bytesLeftToForward
 	h.buffer, h.queuedBytes = h.buffer[k:], h.queuedBytes-k
 	fires = h.reportForwarded(w)
-	h.dequeue()
+	h.dequeueFrame()
 	return k, true, fires
 }
 
@@ -213,14 +213,14 @@ func (h *connDirection) awaitMoreBytes() (k int, more bool, fires []*armedFault)
 		return 0, true, nil
 	}
 	if h.senderClosed {
-		return h.flush()
+		return h.takeAllBufferedBytes()
 	}
 	return 0, false, nil
 }
 
-// flush takes all buffered bytes for forwarding, even an incomplete frame. It is used when a connection has ended
+// takeAllBufferedBytes takes all buffered bytes for forwarding, even an incomplete frame. It is used when a connection has ended
 // or can no longer be decoded.
-func (h *connDirection) flush() (k int, more bool, fires []*armedFault) {
+func (h *connDirection) takeAllBufferedBytes() (k int, more bool, fires []*armedFault) {
 	for i := range h.frameQueue {
 		fires = append(fires, h.reportForwarded(&h.frameQueue[i])...)
 	}
@@ -229,8 +229,8 @@ func (h *connDirection) flush() (k int, more bool, fires []*armedFault) {
 	return k, false, fires
 }
 
-// enqueue appends a decoded frame to the queue. It copies the events, because a codec may reuse its slice.
-func (h *connDirection) enqueue(w queuedFrame) {
+// enqueueFrame appends a decoded frame to the queue. It copies the events, because a codec may reuse its slice.
+func (h *connDirection) enqueueFrame(w queuedFrame) {
 	n := len(h.frameQueue)
 	if n == cap(h.frameQueue) {
 		h.frameQueue = append(h.frameQueue, queuedFrame{})
@@ -238,14 +238,14 @@ func (h *connDirection) enqueue(w queuedFrame) {
 		h.frameQueue = h.frameQueue[:n+1]
 	}
 	slot := &h.frameQueue[n]
-	slot.bytesLeft = w.bytesLeft
+	slot.bytesLeftToForward = w.bytesLeftToForward
 	slot.events = append(slot.events, w.events...)
-	h.queuedBytes += w.bytesLeft
+	h.queuedBytes += w.bytesLeftToForward
 }
 
-// dequeue removes the first frame after it has been forwarded. If the queue is then empty, the next frame reuses
+// dequeueFrame removes the first frame after it has been forwarded. If the queue is then empty, the next frame reuses
 // the queue's memory, which saves an allocation.
-func (h *connDirection) dequeue() {
+func (h *connDirection) dequeueFrame() {
 	if len(h.frameQueue) > 1 {
 		h.frameQueue = h.frameQueue[1:]
 		return

@@ -11,14 +11,16 @@ import (
 // of its instance or link. The rest of its effect follows when the fault is reported to [Options.OnFaultFired].
 // [Board.Heal] undoes the effect.
 
-func (f *armedFault) instance() *instance { return f.board.network.instance(f.firingReport.Instance) }
+func (f *armedFault) affectedInstance() *instance {
+	return f.board.network.instance(f.firingReport.Instance)
+}
 
 func (f *armedFault) blockInstanceTraffic() {
 	switch f.fault.Do {
 	case faults.Kill:
-		f.instance().pendingKillCount++
+		f.affectedInstance().pendingKillCount++
 	case faults.Pause:
-		f.instance().activePauseCount++
+		f.affectedInstance().activePauseCount++
 	}
 }
 
@@ -27,7 +29,7 @@ func (f *armedFault) blockInstanceTraffic() {
 func (f *armedFault) blockLinkTraffic() bool {
 	switch f.fault.Do {
 	case faults.Cut:
-		f.link.pendingCutsAndSilences++
+		f.link.pendingCutAndSilenceCount++
 		if f.fault.For > 0 {
 			f.link.activeOutageCount++
 		}
@@ -36,7 +38,7 @@ func (f *armedFault) blockLinkTraffic() bool {
 			f.notFiredReason = fmt.Sprintf("%s had no open connection", f.link.name)
 			return false
 		}
-		f.link.pendingCutsAndSilences++
+		f.link.pendingCutAndSilenceCount++
 	case faults.Hang:
 		f.link.activeHangCount++
 	}
@@ -47,10 +49,10 @@ func (f *armedFault) blockLinkTraffic() bool {
 // number of clients that will never notice.
 func (f *armedFault) applyEffectsBeforeReport() {
 	if f.fault.Do == faults.Silence {
-		f.link.pendingCutsAndSilences--
+		f.link.pendingCutAndSilenceCount--
 		if !f.board.closed {
 			f.silencedConns = f.link.silenceOpenConns()
-			f.firingReport.UnawareClientConnCount = len(f.silencedConns.connsWithoutHeartbeat)
+			f.firingReport.SilencedConnsWithoutHeartbeat = len(f.silencedConns.connsWithoutHeartbeat)
 		}
 	}
 }
@@ -61,11 +63,11 @@ func (f *armedFault) applyEffectsBeforeReport() {
 func (f *armedFault) applyEffectsAfterReport() {
 	switch f.fault.Do {
 	case faults.Cut:
-		f.link.pendingCutsAndSilences--
+		f.link.pendingCutAndSilenceCount--
 		for c := range f.link.conns {
 			c.breakConnection()
 		}
-		for _, l := range f.instance().links {
+		for _, l := range f.affectedInstance().links {
 			for c := range l.conns {
 				if c.toServer.hasFrameHeldBy(f) || c.toClient.hasFrameHeldBy(f) {
 					c.breakConnection()
@@ -85,16 +87,16 @@ func (h *connDirection) hasFrameHeldBy(f *armedFault) bool {
 	return slices.ContainsFunc(h.frameQueue, func(w queuedFrame) bool { return slices.Contains(w.holdingFaults, f) })
 }
 
-// undo ends the effect of a fault that has fired. It returns false if the fault has no lasting effect on the
+// undoEffects ends the effect of a fault that has fired. It returns false if the fault has no lasting effect on the
 // proxy.
-func (f *armedFault) undo() bool {
+func (f *armedFault) undoEffects() bool {
 	switch do := f.fault.Do; {
 	case do == faults.Hang:
 		f.link.activeHangCount--
 	case do == faults.Silence:
-		f.silencedConns.heal()
+		f.silencedConns.endSilence()
 	case do == faults.Pause:
-		f.instance().activePauseCount--
+		f.affectedInstance().activePauseCount--
 	case f.fault.For > 0:
 		f.link.activeOutageCount--
 	default:
@@ -103,10 +105,10 @@ func (f *armedFault) undo() bool {
 	return true
 }
 
-// Sever closes both sides of a killed instance's connections and drops its held frames. Call it once for each
+// CloseKilledInstanceConns closes both sides of a killed instance's connections and drops its held frames. Call it once for each
 // kill, after the process has exited. If linger is true, the server's side stays open until CloseLingeringConns is called. The
 // instance's new connections work as soon as no other kill of it is in progress.
-func (b *Board) Sever(i faults.Instance, linger bool) {
+func (b *Board) CloseKilledInstanceConns(i faults.Instance, linger bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	in := b.network.instance(i)
@@ -127,8 +129,8 @@ func (b *Board) Sever(i faults.Instance, linger bool) {
 	b.notifyChange()
 }
 
-// CloseLingering closes the server's side of the connections that CloseKilledInstanceConns left open.
-func (b *Board) CloseLingering(i faults.Instance) {
+// CloseLingeringConns closes the server's side of the connections that CloseKilledInstanceConns left open.
+func (b *Board) CloseLingeringConns(i faults.Instance) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, l := range b.network.instance(i).links {

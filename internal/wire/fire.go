@@ -10,17 +10,17 @@ import (
 
 // armedFault is a scheduled fault together with its current state. Board.mu guards it.
 type armedFault struct {
-	board               *Board
-	index               int
-	fault               faults.Fault
-	state               State
-	releasePointReached bool   // the trial has reached the point in Fault.Until, which releases a hold
-	notFiredReason      string // why the fault did not fire although the trial reached its point
-	skippedOccurrences  int    // the number of earlier requests with the same label that the fault ignores
-	link                *link
-	silencedConns       silencedConns
-	firingReport        Firing
-	timer               *time.Timer
+	board                   *Board
+	index                   int
+	fault                   faults.Fault
+	state                   State
+	releasePointReached     bool   // the trial has reached the point in Fault.Until, which releases a hold
+	notFiredReason          string // why the fault did not fire although the trial reached its point
+	earlierRequestsToIgnore int    // the number of earlier requests with the same label that the fault ignores
+	link                    *link
+	silencedConns           silencedConns
+	firingReport            FiredFault
+	timer                   *time.Timer
 	// onFired, if set, is called instead of Options.OnFaultFired. Only [Board.HoldNextRequest] sets it, because that hold is not
 	// one of the trial's faults.
 	onFired func()
@@ -65,7 +65,7 @@ func (b *Board) scheduleFault(f faults.Fault, skipped func(faults.Point) int) {
 		w.fault = a
 		w.point.N += skip
 		if w.purpose == purposeFire {
-			a.skippedOccurrences = skip
+			a.earlierRequestsToIgnore = skip
 		}
 		b.triggers.add(&w)
 	}
@@ -83,11 +83,11 @@ func (f *armedFault) isHoldingFrames() bool {
 // nothing to act on. For a time-based fault, c and m are nil.
 func (f *armedFault) fire(c *conn, m *numberedEvent) bool {
 	target := f.fault.On
-	f.firingReport = Firing{Index: f.index, Fault: f.fault}
+	f.firingReport = FiredFault{FaultIndex: f.index, Fault: f.fault}
 	var pointLink faults.Link
 	if c != nil {
 		pointLink = c.link.name
-		f.firingReport.Conn, f.firingReport.Label, f.firingReport.N = c.id, m.label, m.number.onLink
+		f.firingReport.ConnID, f.firingReport.Label, f.firingReport.RequestNumber = c.id, m.label, m.number.onLink
 		if target.Role == "" {
 			target = pointLink
 		} else if target.Index == faults.Any {
@@ -100,7 +100,7 @@ func (f *armedFault) fire(c *conn, m *numberedEvent) bool {
 			f.firingReport.Link = pointLink
 		}
 		f.blockInstanceTraffic()
-	} else if f.link = f.board.network.links[target]; f.link == nil {
+	} else if f.link = f.board.network.linksByName[target]; f.link == nil {
 		f.notFiredReason = fmt.Sprintf("there is no link %s", target)
 		return false
 	} else if !f.blockLinkTraffic() {
@@ -122,8 +122,8 @@ func (f *armedFault) reportFired() {
 	switch {
 	case f.onFired != nil:
 		f.onFired()
-	case b.options.Fired != nil && !b.closed:
-		b.options.Fired(f.firingReport)
+	case b.options.OnFaultFired != nil && !b.closed:
+		b.options.OnFaultFired(f.firingReport)
 	}
 	f.applyEffectsAfterReport()
 	b.network.wakeForwarders()
@@ -141,8 +141,8 @@ func (f *armedFault) releaseHeldRequest() {
 	b := f.board
 	f.state = StateReleased
 	b.notifyChange()
-	if b.options.Released != nil && !b.closed {
-		b.options.Released(f.firingReport)
+	if b.options.OnHoldReleased != nil && !b.closed {
+		b.options.OnHoldReleased(f.firingReport)
 	}
 	b.network.wakeForwarders()
 }
@@ -158,7 +158,7 @@ func (b *Board) Heal(index int) {
 	switch {
 	case f.state == StateArmed:
 		f.state = StateDisarmed
-	case f.state == StateFired && f.undo():
+	case f.state == StateFired && f.undoEffects():
 		f.state = StateHealed
 	default:
 		return

@@ -18,7 +18,7 @@ func (h *connDirection) decodeFrameAt(off int) (w queuedFrame, ok bool) {
 		if n <= 0 || len(p) < need {
 			return w, false
 		}
-		w.bytesLeft = n
+		w.bytesLeftToForward = n
 		w.events, err = c.codec.Read(h.dir, p[:need])
 	}
 	if err != nil {
@@ -27,7 +27,7 @@ func (h *connDirection) decodeFrameAt(off int) (w queuedFrame, ok bool) {
 		return w, false
 	}
 	for i := range w.events {
-		c.noteConnectionInfo(&w.events[i])
+		c.recordConnectionInfo(&w.events[i])
 	}
 	return w, true
 }
@@ -39,16 +39,16 @@ func (h *connDirection) decodeNextFrameAhead() bool {
 		if h.queuedBytes > len(h.buffer) {
 			return false
 		}
-		h.matchFaults(last)
+		h.fireFaultsForFrame(last)
 		return true
 	}
 	w, ok := h.decodeFrameAt(h.queuedBytes)
 	if !ok {
 		return false
 	}
-	h.enqueue(w)
+	h.enqueueFrame(w)
 	if h.queuedBytes <= len(h.buffer) {
-		h.matchFaults(&h.frameQueue[len(h.frameQueue)-1])
+		h.fireFaultsForFrame(&h.frameQueue[len(h.frameQueue)-1])
 	}
 	return true
 }
@@ -83,15 +83,15 @@ func (h *connDirection) mustWithholdEvent(e *frame.Event) bool {
 	return x != nil && x.isReplyWithheld
 }
 
-// matchFaults assigns request numbers to the events of a complete frame, and fires the faults that match these
+// fireFaultsForFrame assigns request numbers to the events of a complete frame, and fires the faults that match these
 // events. The order of the steps matters. First a fault blocks its links, then the held frame is reported, and
 // then the fault is reported.
-func (h *connDirection) matchFaults(w *queuedFrame) {
+func (h *connDirection) fireFaultsForFrame(w *queuedFrame) {
 	c := h.conn
 	w.isFullyReceived = true
 	var fires []*armedFault
 	for _, e := range w.events {
-		m, moment, ok := c.numberEvent(e)
+		m, moment, ok := c.assignRequestNumber(e)
 		if !ok {
 			continue
 		}
@@ -101,7 +101,7 @@ func (h *connDirection) matchFaults(w *queuedFrame) {
 		w.holdingFaults = append(w.holdingFaults, holders...)
 	}
 	if c.isBlockedByFault() || w.isHeldByFault() {
-		w.observedAsHeld = true
+		w.wasReportedAsHeld = true
 		for i := range w.numberedEvents {
 			m := &w.numberedEvents[i]
 			c.notifyObserver(observationKindWhenHeld(m), m)
@@ -128,7 +128,7 @@ func (h *connDirection) reportForwarded(w *queuedFrame) (fires []*armedFault) {
 	c := h.conn
 	for i := range w.numberedEvents {
 		m := &w.numberedEvents[i]
-		if w.observedAsHeld {
+		if w.wasReportedAsHeld {
 			c.notifyObserver(Released, m)
 		}
 		if c.reportForwarded(m) {
@@ -145,10 +145,10 @@ func (h *connDirection) discardBuffer() {
 	c := h.conn
 	for i := range h.frameQueue {
 		w := &h.frameQueue[i]
-		h.undecodable = h.undecodable || !w.isFullyReceived
+		h.cannotDecodeDiscardedBytes = h.cannotDecodeDiscardedBytes || !w.isFullyReceived
 		for j := range w.numberedEvents {
-			if m := &w.numberedEvents[j]; w.observedAsHeld || m.event.Kind == frame.Reply {
-				if !w.observedAsHeld {
+			if m := &w.numberedEvents[j]; w.wasReportedAsHeld || m.event.Kind == frame.Reply {
+				if !w.wasReportedAsHeld {
 					c.notifyObserver(Answered, m)
 				}
 				c.notifyObserver(Dropped, m)
@@ -160,10 +160,10 @@ func (h *connDirection) discardBuffer() {
 	if c.isUndecodable || h.dir == frame.FromClient || h.receiverClosed && len(c.openRequestsByID) == 0 {
 		return
 	}
-	for !h.undecodable && len(rest) > 0 {
+	for !h.cannotDecodeDiscardedBytes && len(rest) > 0 {
 		n, err := c.codec.Split(h.dir, rest)
 		if err != nil || n > frame.MaxRead {
-			h.undecodable = true
+			h.cannotDecodeDiscardedBytes = true
 			return
 		}
 		if n <= 0 || n > len(rest) {
@@ -172,13 +172,13 @@ func (h *connDirection) discardBuffer() {
 		}
 		events, err := c.codec.Read(h.dir, rest[:n])
 		rest = rest[n:]
-		h.undecodable = err != nil
+		h.cannotDecodeDiscardedBytes = err != nil
 		for _, e := range events {
-			c.noteConnectionInfo(&e)
+			c.recordConnectionInfo(&e)
 			// The request keeps its number, even if the reply shows that it was idle. Otherwise the numbers of
 			// later requests would depend on a race between the reply and the fault.
 			if x := c.openRequestsByID[e.Exchange]; x != nil && !x.isRequestHeld && e.Kind == frame.Reply {
-				m := numberedEvent{event: e, exchange: x, label: x.label, number: x.number}
+				m := numberedEvent{event: e, exchange: x, label: x.label, number: x.sequenceNumber}
 				delete(c.openRequestsByID, e.Exchange)
 				c.notifyObserver(Answered, &m)
 				c.notifyObserver(Dropped, &m)

@@ -27,16 +27,16 @@ func TestDrop(t *testing.T) {
 				Drop: drops(t, `relay.0/broker "ack" #2 before`),
 			})
 			p := dial(t, tr.link(broker, nats))
-			c, other := dial(t, tr.link(relay0, pg)), dial(t, tr.network.links[broker].proxy.Listen)
+			c, other := dial(t, tr.link(relay0, pg)), dial(t, tr.network.linksByName[broker].proxy.Listen)
 			p.send("!ack", "!ack", "publish")
-			tr.until("the message held", func() bool { return tr.State(broker).HeldFrameCount == 1 })
+			tr.until("the message held", func() bool { return tr.LinkState(broker).HeldFrameCount == 1 })
 			nats.until("the first message", func() bool { return len(nats.got) == 1 })
 			c.ask("begin", "insert") // the instance's other connections go on
 			other.ask("publish")
 			c.send("commit")
 			tr.wait()
 			if do == faults.Kill {
-				tr.Sever(relay0.Instance, false)
+				tr.CloseKilledInstanceConns(relay0.Instance, false)
 			}
 			c.ended()
 			p.ended()
@@ -67,14 +67,14 @@ func TestDropElsewhere(t *testing.T) {
 	p := dial(t, tr.link(broker, nats))
 	c := dial(t, tr.link(relay1, pg))
 	p.send("!ack", "publish")
-	tr.until("the message held", func() bool { return tr.State(broker).HeldFrameCount == 1 })
+	tr.until("the message held", func() bool { return tr.LinkState(broker).HeldFrameCount == 1 })
 	c.ask("begin", "insert")
 	c.send("commit")
 	tr.wait()
 	p.want("+")
-	tr.Sever(relay1.Instance, false)
+	tr.CloseKilledInstanceConns(relay1.Instance, false)
 	p.send("!other", "publish")
-	tr.until("the message held", func() bool { return tr.State(broker).HeldFrameCount == 1 })
+	tr.until("the message held", func() bool { return tr.LinkState(broker).HeldFrameCount == 1 })
 	tr.Heal(1)
 	p.want("+")
 	if got := nats.texts(); !slices.Equal(got, []string{"!ack", "publish", "!other", "publish"}) {
@@ -99,7 +99,7 @@ func TestHold(t *testing.T) {
 	b.ask("begin", "insert b")
 	a.send("commit|a", "select")
 	tr.wait()
-	if n := tr.State(relay0).HeldFrameCount; n != 1 {
+	if n := tr.LinkState(relay0).HeldFrameCount; n != 1 {
 		t.Errorf("%d held, want the commit", n)
 	}
 	b.ask("commit|b")
@@ -179,7 +179,7 @@ func TestAKillThatComesLater(t *testing.T) {
 	}
 	s.mu.Unlock()
 	a.want("+")
-	tr.Sever(relay0.Instance, false)
+	tr.CloseKilledInstanceConns(relay0.Instance, false)
 	tr.Heal(0)
 	a.ended()
 	lines := tr.lines()
@@ -247,7 +247,7 @@ func TestLinger(t *testing.T) {
 	c.c.Close() // the process dies: its sockets close before CloseKilledInstanceConns
 	quiet.c.Close()
 	tr.left(relay0)
-	tr.Sever(relay0.Instance, true)
+	tr.CloseKilledInstanceConns(relay0.Instance, true)
 	again := dial(t, addr)
 	again.ask("select")
 	s.mu.Lock()
@@ -261,7 +261,7 @@ func TestLinger(t *testing.T) {
 		t.Errorf("%d in flight by the living", n)
 	}
 	tr.until("the late reply", func() bool { return slices.Contains(tr.lines(), "relay.0/postgres 2 dropped update #1") })
-	tr.CloseLingering(relay0.Instance)
+	tr.CloseLingeringConns(relay0.Instance)
 	s.until("the end of the lingering", func() bool { return s.open == 1 })
 	again.ask("select")
 	again.c.Close()
@@ -286,15 +286,15 @@ func TestClock(t *testing.T) {
 		tr.wait()
 	}
 	c.ended()
-	if !tr.State(relay0).IsBlockedByFault || !tr.State(relay1).IsBlockedByFault {
+	if !tr.LinkState(relay0).IsBlockedByFault || !tr.LinkState(relay1).IsBlockedByFault {
 		t.Error("the killed instance and the hung link are not frozen")
 	}
 	d.send("select")
 	tr.kept(relay1, len(pack("select")))
 	tr.Heal(1)
 	d.want("+")
-	tr.Sever(relay0.Instance, false)
-	dial(t, tr.network.links[relay0].proxy.Listen).ask("select")
+	tr.CloseKilledInstanceConns(relay0.Instance, false)
+	dial(t, tr.network.linksByName[relay0].proxy.Listen).ask("select")
 }
 
 // TestHoldNext keeps back a request that no fault names.
@@ -304,7 +304,7 @@ func TestHoldNext(t *testing.T) {
 	addr := tr.link(relay0, s)
 	a, b := dial(t, addr), dial(t, addr)
 	a.ask("begin", "insert", "commit")
-	h := tr.HoldNext(relay0, "commit", 0)
+	h := tr.HoldNextRequest(relay0, "commit", 0)
 	a.ask("begin", "insert")
 	a.send("commit|held")
 	select {
@@ -319,7 +319,7 @@ func TestHoldNext(t *testing.T) {
 	if got := s.texts(); !slices.Equal(got[len(got)-2:], []string{"commit|free", "commit|held"}) {
 		t.Errorf("the server got %q", got)
 	}
-	none := tr.HoldNext(relay0, "commit", 0)
+	none := tr.HoldNextRequest(relay0, "commit", 0)
 	none.Release()
 	a.ask("begin", "insert", "commit")
 	if len(tr.FaultStatuses()) != 0 || len(tr.fired) != 0 {

@@ -36,7 +36,7 @@ func TestConnectionsLeaveNothing(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	tr.until("the end of the connections", func() bool { return tr.State(relay0).Readable == 1 && tr.InFlightRequestCount("relay") == 0 })
+	tr.until("the end of the connections", func() bool { return tr.LinkState(relay0).Readable == 1 && tr.InFlightRequestCount("relay") == 0 })
 	for end := time.Now().Add(patience); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("%d goroutines, %d before", runtime.NumGoroutine(), before)
@@ -75,7 +75,7 @@ func TestCloseWhileHeld(t *testing.T) {
 	for range 4 {
 		tr.wait()
 	}
-	tr.Sever(faults.Instance{Role: "consumer"}, true)
+	tr.CloseKilledInstanceConns(faults.Instance{Role: "consumer"}, true)
 	clients["linger"].ended()
 	tr.Close()
 	for _, c := range clients {
@@ -119,7 +119,7 @@ func TestClientDiesJammed(t *testing.T) {
 	writes.Wait()
 	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
 		tr.Board.mu.Lock()
-		n := len(tr.network.links[relay0].conns)
+		n := len(tr.network.linksByName[relay0].conns)
 		tr.Board.mu.Unlock()
 		if n == 0 {
 			break
@@ -146,7 +146,7 @@ func (tr *trial) jammed(full func(*conn) bool) {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		yes := false
 		tr.Board.mu.Lock()
-		for c := range tr.network.links[relay0].conns {
+		for c := range tr.network.linksByName[relay0].conns {
 			yes = full(c)
 		}
 		tr.Board.mu.Unlock()

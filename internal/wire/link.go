@@ -26,20 +26,20 @@ type instance struct {
 // link holds the proxy and the connections between one instance and one server. Board.mu guards all fields except
 // the proxy, which has its own lock.
 type link struct {
-	board    *Board
-	name     faults.Link
-	proxy    *toxiproxy.Proxy
-	newCodec Protocol
-	instance *instance
-	counters linkAndRoleCounters
+	board           *Board
+	name            faults.Link
+	proxy           *toxiproxy.Proxy
+	newCodec        Protocol
+	instance        *instance
+	requestCounters linkAndRoleCounters
 
-	conns                  map[*conn]struct{}
-	connBeingAccepted      *conn // a new connection for which Toxiproxy has started only one direction so far
-	activeHangCount        int   // the number of hang faults in effect
-	pendingCutsAndSilences int   // the number of cut and silence faults that have fired but not yet taken full effect
-	activeOutageCount      int   // outages in progress, during which new connections are closed
-	undecodableConnCount   int   // the number of connections that the codec has failed to decode so far
-	backendIDs             []uint64
+	conns                     map[*conn]struct{}
+	connBeingAccepted         *conn // a new connection for which Toxiproxy has started only one direction so far
+	activeHangCount           int   // the number of hang faults in effect
+	pendingCutAndSilenceCount int   // the number of cut and silence faults that have fired but not yet taken full effect
+	activeOutageCount         int   // outages in progress, during which new connections are closed
+	undecodableConnCount      int   // the number of connections that the codec has failed to decode so far
+	backendIDs                []uint64
 }
 
 // Link starts the proxy for a link on a free loopback port, and returns the proxy's address. [Board.Close] stops
@@ -115,8 +115,8 @@ func (l *link) attachConnDirection(dir frame.Direction) *connDirection {
 	return &c.toClient
 }
 
-// forwarderFinished records that the forwarding goroutine of one direction has finished.
-func (c *conn) forwarderFinished() {
+// markForwarderFinished records that the forwarding goroutine of one direction has finished.
+func (c *conn) markForwarderFinished() {
 	b := c.board
 	b.mu.Lock()
 	if c.runningForwarders--; c.runningForwarders == 0 {
@@ -129,7 +129,7 @@ func (c *conn) forwarderFinished() {
 
 // isBlockedByFault reports whether a fault blocks all traffic on the link.
 func (l *link) isBlockedByFault() bool {
-	return l.activeHangCount > 0 || l.pendingCutsAndSilences > 0 || l.instance.pendingKillCount > 0 || l.instance.activePauseCount > 0
+	return l.activeHangCount > 0 || l.pendingCutAndSilenceCount > 0 || l.instance.pendingKillCount > 0 || l.instance.activePauseCount > 0
 }
 
 // wakeForwarders wakes the forwarding goroutines of every connection of the link.

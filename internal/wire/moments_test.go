@@ -24,7 +24,7 @@ func TestMoments(t *testing.T) {
 				c.ask("select")
 				c.send(insert)
 				f := tr.wait()
-				if f.Instance != relay0.Instance || f.Link != relay0 || f.Label != "insert" || f.N != 1 || f.Conn != 1 {
+				if f.Instance != relay0.Instance || f.Link != relay0 || f.Label != "insert" || f.RequestNumber != 1 || f.ConnID != 1 {
 					t.Fatalf("fired %+v", f)
 				}
 				if moment == faults.After {
@@ -48,11 +48,11 @@ func TestMoments(t *testing.T) {
 				switch do {
 				case faults.Kill, faults.Cut:
 					if do == faults.Kill {
-						if !tr.State(relay0).IsBlockedByFault {
+						if !tr.LinkState(relay0).IsBlockedByFault {
 							t.Error("the link is not frozen between the firing and Sever")
 						}
 						c.send("too late")
-						tr.Sever(relay0.Instance, false)
+						tr.CloseKilledInstanceConns(relay0.Instance, false)
 					}
 					c.ended()
 					if got := s.closed(); !slices.Equal(got, served) {
@@ -114,7 +114,7 @@ func TestKillFreezesTheInstance(t *testing.T) {
 	if tr.InFlightRequestCount("relay") != 1 {
 		t.Errorf("%d in flight, want the unanswered insert", tr.InFlightRequestCount("relay"))
 	}
-	tr.Sever(relay0.Instance, false)
+	tr.CloseKilledInstanceConns(relay0.Instance, false)
 	c.ended()
 	p.ended()
 	late.ended()
@@ -140,9 +140,9 @@ func TestOtherTarget(t *testing.T) {
 	if f := tr.wait(); f.Instance != relay1.Instance || f.Link != relay0 {
 		t.Errorf("fired %+v", f)
 	}
-	tr.Sever(relay1.Instance, false)
+	tr.CloseKilledInstanceConns(relay1.Instance, false)
 	d.ended()
-	e := dial(t, tr.network.links[relay1].proxy.Listen)
+	e := dial(t, tr.network.linksByName[relay1].proxy.Listen)
 	e.ask("select")
 	c.ask("insert", "commit")
 	if f := tr.wait(); f.Instance != relay1.Instance || f.Link != relay1 {
@@ -177,7 +177,7 @@ func TestOneWayAndPush(t *testing.T) {
 				// What passed must be there before the connection ends.
 				s.until("all that passed", func() bool { return len(s.got) == len(test.served) })
 			}
-			tr.Sever(relay0.Instance, false)
+			tr.CloseKilledInstanceConns(relay0.Instance, false)
 			c.ended()
 			if got := s.closed(); !slices.Equal(got, test.served) {
 				t.Errorf("the server got %q, want %q", got, test.served)
@@ -204,8 +204,8 @@ func TestIdle(t *testing.T) {
 	fires := func(index int, text, reply string) {
 		t.Helper()
 		c.send(text)
-		if f := tr.wait(); f.Index != index {
-			t.Fatalf("%s: fault %d fired, want %d", text, f.Index, index)
+		if f := tr.wait(); f.FaultIndex != index {
+			t.Fatalf("%s: fault %d fired, want %d", text, f.FaultIndex, index)
 		}
 		tr.Heal(index)
 		c.want(reply)
@@ -220,7 +220,7 @@ func TestIdle(t *testing.T) {
 	if why := tr.FaultStatuses()[4].NotFiredReason; !strings.Contains(why, "no moment before") {
 		t.Errorf("why: %q", why)
 	}
-	if n := tr.State(relay0).CompletedByLabel["claim idle"]; n != 3 {
+	if n := tr.LinkState(relay0).CompletedRequestsByLabel["claim idle"]; n != 3 {
 		t.Errorf("%d idle claims, want 3", n)
 	}
 }
@@ -234,11 +234,11 @@ func TestReplicas(t *testing.T) {
 	d.ask("insert")
 	c.ask("insert")
 	d.send("insert")
-	if f := tr.wait(); f.Instance != relay1.Instance || f.N != 2 {
+	if f := tr.wait(); f.Instance != relay1.Instance || f.RequestNumber != 2 {
 		t.Fatalf("fired %+v", f)
 	}
 	c.ask("insert")
-	tr.Sever(relay1.Instance, false)
+	tr.CloseKilledInstanceConns(relay1.Instance, false)
 	d.ended()
 }
 
@@ -256,7 +256,7 @@ func TestWhy(t *testing.T) {
 	tr.StartTimedFaults()
 	c.ask("insert", "insert")
 	c.send("silent|silent")
-	tr.until("the silent request", func() bool { return tr.State(relay0).InFlightRequestCount == 1 })
+	tr.until("the silent request", func() bool { return tr.LinkState(relay0).InFlightRequestCount == 1 })
 	for i, want := range []string{
 		`"insert" was seen 2 times on relay.0/postgres, and #3 never came`,
 		`"update" was not seen on relay.0/postgres, where there were "insert" 2 times, "silent" once`,
@@ -287,7 +287,7 @@ func TestWithheldAnswer(t *testing.T) {
 	c.want("-row", "?notice", "-row", "?notice", "+")
 	c.send("select|notices=1|idle")
 	tr.wait()
-	tr.Sever(relay0.Instance, false)
+	tr.CloseKilledInstanceConns(relay0.Instance, false)
 	c.ended()
 }
 
@@ -305,7 +305,7 @@ func TestAfterElsewhere(t *testing.T) {
 	tr.kept(relay0, 4*len(pack("+"))) // the replies pass in one go
 	tr.Heal(0 + 1)
 	c.want("+", "+", "+", "+")
-	if f := tr.wait(); f.Index != 0 {
+	if f := tr.wait(); f.FaultIndex != 0 {
 		t.Errorf("fired %+v", f)
 	}
 	got := tr.lines()

@@ -100,7 +100,7 @@ func TestNATS(t *testing.T) {
 					}
 				}
 				if do == faults.Kill {
-					r.Sever(f.Instance, false)
+					r.CloseKilledInstanceConns(f.Instance, false)
 				}
 				if moment != "after" {
 					if published = <-result; published == nil {
@@ -155,7 +155,7 @@ func TestNATS(t *testing.T) {
 			m.Ack()
 		}
 		f := r.wait()
-		r.Sever(f.Instance, false)
+		r.CloseKilledInstanceConns(f.Instance, false)
 		seen, err := stream.Consumer(ctx, "kitchen")
 		if err != nil {
 			t.Fatal(err)

@@ -8,13 +8,13 @@ import (
 
 // linkRegistry holds the links and instances of a trial, together with their request counters. Board.mu guards it.
 type linkRegistry struct {
-	links          map[faults.Link]*link
-	instances      map[faults.Instance]*instance
-	countersByRole map[faults.Link]labelCounters // the key is a link with the wildcard index faults.Any
+	linksByName     map[faults.Link]*link
+	instancesByName map[faults.Instance]*instance
+	countersByRole  map[faults.Link]labelCounters // the key is a link with the wildcard index faults.Any
 }
 
 func (net linkRegistry) add(l *link) error {
-	if net.links[l.name] != nil {
+	if net.linksByName[l.name] != nil {
 		return fmt.Errorf("link %s: it has a proxy already", l.name)
 	}
 	l.instance = net.instance(l.name.Instance)
@@ -24,61 +24,61 @@ func (net linkRegistry) add(l *link) error {
 	if net.countersByRole[anyReplica] == nil {
 		net.countersByRole[anyReplica] = labelCounters{}
 	}
-	l.counters = linkAndRoleCounters{link: labelCounters{}, role: net.countersByRole[anyReplica]}
-	net.links[l.name] = l
+	l.requestCounters = linkAndRoleCounters{link: labelCounters{}, role: net.countersByRole[anyReplica]}
+	net.linksByName[l.name] = l
 	return nil
 }
 
 // remove removes l, which must be the most recently added link.
 func (net linkRegistry) remove(l *link) {
-	delete(net.links, l.name)
+	delete(net.linksByName, l.name)
 	l.instance.links = l.instance.links[:len(l.instance.links)-1]
 }
 
 func (net linkRegistry) instance(i faults.Instance) *instance {
-	if net.instances[i] == nil {
-		net.instances[i] = new(instance)
+	if net.instancesByName[i] == nil {
+		net.instancesByName[i] = new(instance)
 	}
-	return net.instances[i]
+	return net.instancesByName[i]
 }
 
 // wakeForwarders wakes the forwarding goroutines of every connection.
 func (net linkRegistry) wakeForwarders() {
-	for _, l := range net.links {
+	for _, l := range net.linksByName {
 		l.wakeForwarders()
 	}
 }
 
-// countersOf returns the request counters of the named link. It also returns how many connections of that link the
+// requestCountersOf returns the request counters of the named link. It also returns how many connections of that link the
 // codec could not decode.
-func (net linkRegistry) countersOf(name faults.Link) (s labelCounters, opaque int, known bool) {
-	for _, l := range net.links {
+func (net linkRegistry) requestCountersOf(name faults.Link) (s labelCounters, opaque int, known bool) {
+	for _, l := range net.linksByName {
 		if name.Matches(l.name) {
 			known = true
 			opaque += l.undecodableConnCount
-			if s = l.counters.link; name.Index == faults.Any {
-				s = l.counters.role
+			if s = l.requestCounters.link; name.Index == faults.Any {
+				s = l.requestCounters.role
 			}
 		}
 	}
 	return s, opaque, known
 }
 
-// countFinalizedRequests returns how many requests with the label of p have a number that can no longer change. An
+// countRequestsWithFinalNumber returns how many requests with the label of p have a number that can no longer change. An
 // unanswered request that may turn out to be an idle poll is not counted, because idle polls are numbered
 // separately.
-func (net linkRegistry) countFinalizedRequests(p faults.Point) int {
-	s, _, known := net.countersOf(p.Link)
+func (net linkRegistry) countRequestsWithFinalNumber(p faults.Point) int {
+	s, _, known := net.requestCountersOf(p.Link)
 	if !known {
 		return 0
 	}
 	n := s.counterFor(p.Label).usedNumberCount()
-	for _, l := range net.links {
+	for _, l := range net.linksByName {
 		if !p.Link.Matches(l.name) {
 			continue
 		}
 		for c := range l.conns {
-			if c.beginOfOpenTransaction != nil && c.beginOfOpenTransaction.label == p.Label {
+			if c.openTransactionBeginRequest != nil && c.openTransactionBeginRequest.label == p.Label {
 				n--
 			}
 			for _, x := range c.openRequestsByID {

@@ -58,22 +58,22 @@ func (s labelCounters) counterFor(label string) *requestCounter {
 	return c
 }
 
-// requestNumber holds the two sequence numbers of a request. The first number counts the requests on one link. The
+// requestSequenceNumbers holds the two sequence numbers of a request. The first number counts the requests on one link. The
 // second number counts the requests of all replicas of the role.
-type requestNumber struct{ onLink, acrossReplicas int }
+type requestSequenceNumbers struct{ onLink, acrossReplicas int }
 
 // linkAndRoleCounters counts exchanges for a link and for its role at the same time.
 type linkAndRoleCounters struct{ link, role labelCounters }
 
-func (t linkAndRoleCounters) peekNextNumber(label string) requestNumber {
-	return requestNumber{t.link.counterFor(label).peekNextNumber(), t.role.counterFor(label).peekNextNumber()}
+func (t linkAndRoleCounters) peekNextNumber(label string) requestSequenceNumbers {
+	return requestSequenceNumbers{t.link.counterFor(label).peekNextNumber(), t.role.counterFor(label).peekNextNumber()}
 }
 
-func (t linkAndRoleCounters) takeNextNumber(label string) requestNumber {
-	return requestNumber{t.link.counterFor(label).takeNextNumber(), t.role.counterFor(label).takeNextNumber()}
+func (t linkAndRoleCounters) takeNextNumber(label string) requestSequenceNumbers {
+	return requestSequenceNumbers{t.link.counterFor(label).takeNextNumber(), t.role.counterFor(label).takeNextNumber()}
 }
 
-func (t linkAndRoleCounters) releaseNumber(label string, n requestNumber) {
+func (t linkAndRoleCounters) releaseNumber(label string, n requestSequenceNumbers) {
 	t.link.counterFor(label).releaseNumber(n.onLink)
 	t.role.counterFor(label).releaseNumber(n.acrossReplicas)
 }
@@ -82,9 +82,9 @@ func (t linkAndRoleCounters) recordCompleted(label string) { t.link.counterFor(l
 
 // exchange is the state of one request that has reached the proxy.
 type exchange struct {
-	id     uint64
-	label  string
-	number requestNumber
+	id             uint64
+	label          string
+	sequenceNumber requestSequenceNumbers
 	// isLabelFinal is true if the label can no longer change. Otherwise the reply may still add the suffix " idle".
 	isLabelFinal bool
 	// isReplyWithheld is true if a fault may fire when the reply arrives. The proxy then forwards no part of the reply
@@ -99,24 +99,24 @@ type exchange struct {
 // numbering assigns labels and sequence numbers to the requests of one connection.
 type numbering struct {
 	linkAndRoleCounters
-	// beginOfOpenTransaction is the BEGIN request of the open transaction. It becomes nil when the transaction does any work.
-	beginOfOpenTransaction *exchange
+	// openTransactionBeginRequest is the BEGIN request of the open transaction. It becomes nil when the transaction does any work.
+	openTransactionBeginRequest *exchange
 }
 
-// numberRequest assigns a number to a request that has reached the proxy. The request keeps its number unless the reply
+// assignNumberToRequest assigns a number to a request that has reached the proxy. The request keeps its number unless the reply
 // shows that it was idle.
 //
 // If a transaction ends without doing any work, the number of its BEGIN is released for reuse. So "begin #2" is
 // always the first BEGIN after the first transaction that did work, no matter how often an idle relay polls.
 // Transactions that are open at the same time have different numbers.
-func (c *numbering) numberRequest(e frame.Event) *exchange {
+func (c *numbering) assignNumberToRequest(e frame.Event) *exchange {
 	x := &exchange{id: e.Exchange, label: e.Label}
 	switch {
 	case e.BeginsTransaction && !e.EndsTransaction: // COMMIT AND CHAIN counts for the transaction that it ends
 		c.releaseBeginNumber()
 		x.isLabelFinal = true
-		x.number = c.takeNextNumber(x.label)
-		c.beginOfOpenTransaction = x
+		x.sequenceNumber = c.takeNextNumber(x.label)
+		c.openTransactionBeginRequest = x
 		return x
 	case e.EndsTransaction:
 		x.isLabelFinal = true
@@ -130,7 +130,7 @@ func (c *numbering) numberRequest(e frame.Event) *exchange {
 		x.isLabelFinal = true
 		x.label = withIdleSuffix(x.label)
 	}
-	x.number = c.takeNextNumber(x.label)
+	x.sequenceNumber = c.takeNextNumber(x.label)
 	return x
 }
 
@@ -139,9 +139,9 @@ func (c *numbering) finalizeNumberOnReply(x *exchange, e frame.Event) {
 	switch {
 	case x.isLabelFinal:
 	case e.Idle:
-		c.releaseNumber(x.label, x.number)
+		c.releaseNumber(x.label, x.sequenceNumber)
 		x.label = withIdleSuffix(x.label)
-		x.number = c.takeNextNumber(x.label)
+		x.sequenceNumber = c.takeNextNumber(x.label)
 		x.isLabelFinal = true
 	default:
 		c.keepBeginNumber()
@@ -149,13 +149,13 @@ func (c *numbering) finalizeNumberOnReply(x *exchange, e frame.Event) {
 }
 
 // keepBeginNumber records that the open transaction did some work, so that its BEGIN keeps its number.
-func (c *numbering) keepBeginNumber() { c.beginOfOpenTransaction = nil }
+func (c *numbering) keepBeginNumber() { c.openTransactionBeginRequest = nil }
 
 // releaseBeginNumber frees the number of a BEGIN whose transaction did no work.
 func (c *numbering) releaseBeginNumber() {
-	if c.beginOfOpenTransaction != nil {
-		c.releaseNumber(c.beginOfOpenTransaction.label, c.beginOfOpenTransaction.number)
-		c.beginOfOpenTransaction = nil
+	if c.openTransactionBeginRequest != nil {
+		c.releaseNumber(c.openTransactionBeginRequest.label, c.openTransactionBeginRequest.sequenceNumber)
+		c.openTransactionBeginRequest = nil
 	}
 }
 

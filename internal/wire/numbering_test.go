@@ -80,15 +80,15 @@ func TestNumbers(t *testing.T) {
 				if step[1] == '>' {
 					e := frame.Event{Kind: frame.Request, Label: strings.TrimPrefix(text, "idle")}
 					e.BeginsTransaction, e.EndsTransaction, e.Idle = text == "begin", strings.HasSuffix(text, "commit"), text == "idlecommit"
-					open[who] = c.numberRequest(e)
+					open[who] = c.assignNumberToRequest(e)
 				} else {
 					c.finalizeNumberOnReply(open[who], frame.Event{Kind: frame.Reply, Idle: text == "idle"})
 				}
 				x := open[who]
-				if x.number.onLink != x.number.acrossReplicas {
-					t.Fatalf("%s: %d on the link, %d in the role", step, x.number.onLink, x.number.acrossReplicas)
+				if x.sequenceNumber.onLink != x.sequenceNumber.acrossReplicas {
+					t.Fatalf("%s: %d on the link, %d in the role", step, x.sequenceNumber.onLink, x.sequenceNumber.acrossReplicas)
 				}
-				got = append(got, fmt.Sprintf("%s#%d", strings.ReplaceAll(x.label, " ", "-"), x.number.onLink))
+				got = append(got, fmt.Sprintf("%s#%d", strings.ReplaceAll(x.label, " ", "-"), x.sequenceNumber.onLink))
 			}
 			if strings.Join(got, " ") != test.want {
 				t.Errorf("got  %s\nwant %s", strings.Join(got, " "), test.want)
@@ -117,7 +117,7 @@ func TestCounterGivesBack(t *testing.T) {
 }
 
 func TestWatchMatches(t *testing.T) {
-	n := requestNumber{onLink: 1, acrossReplicas: 3}
+	n := requestSequenceNumbers{onLink: 1, acrossReplicas: 3}
 	for text, want := range map[string]bool{
 		`relay.0/postgres "insert" #1 before`: true,
 		`relay.0/postgres "insert" #3 before`: false,
@@ -127,7 +127,7 @@ func TestWatchMatches(t *testing.T) {
 		`relay.0/broker "insert" #1 before`:   false,
 		`app.*/postgres "insert" #3 before`:   false,
 	} {
-		w := watch{point: *point(t, text)}
+		w := faultTrigger{point: *point(t, text)}
 		if got := w.matches(relay0, n); got != want {
 			t.Errorf("%s: %v, want %v", text, got, want)
 		}
@@ -153,7 +153,7 @@ func TestArmRefuses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := New(Options{})
 			defer b.Close()
-			err := b.Arm([]faults.Fault{test.fault})
+			err := b.ScheduleFaults([]faults.Fault{test.fault})
 			if err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("got %v; want something about %q", err, test.want)
 			}
@@ -161,10 +161,10 @@ func TestArmRefuses(t *testing.T) {
 	}
 	b := New(Options{})
 	defer b.Close()
-	if err := b.Arm([]faults.Fault{{Do: faults.Kill, At: at}}); err != nil {
+	if err := b.ScheduleFaults([]faults.Fault{{Do: faults.Kill, At: at}}); err != nil {
 		t.Fatal(err)
 	}
-	if b.Arm(nil) == nil {
+	if b.ScheduleFaults(nil) == nil {
 		t.Error("armed twice")
 	}
 }

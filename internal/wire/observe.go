@@ -24,54 +24,54 @@ const (
 // order in which they happened.
 type Observation struct {
 	Link faults.Link
-	// Conn is the number of the connection. The numbers start at 1 and are unique across all links.
-	Conn int
-	What string
-	// Exchange is the number of the request within its connection. It is 0 for Open, Close and Opaque.
-	Exchange uint64
+	// ConnID is the number of the connection. The numbers start at 1 and are unique across all links.
+	ConnID int
+	Kind   string
+	// ExchangeID is the number of the request within its connection. It is 0 for Open, Close and Opaque.
+	ExchangeID uint64
 	// Label is the short name of the request, with the suffix " idle" if the request read and changed nothing. RequestNumber
 	// is the number of the request among those with the same label on the link. Often only the reply shows that a
 	// request was idle. Such a request is first reported without the suffix and with a temporary number.
-	Label string
-	N     int
-	Event frame.Event
+	Label         string
+	RequestNumber int
+	Event         frame.Event
 }
 
-// Firing describes a fault that has fired, or a hold that was released.
-type Firing struct {
-	Index int
-	Fault faults.Fault
+// FiredFault describes a fault that has fired, or a hold that was released.
+type FiredFault struct {
+	FaultIndex int
+	Fault      faults.Fault
 	// Instance and Link identify the process and the link that the fault acts on. For a kill, Link is the link
 	// whose request triggered the fault, if there is one.
 	Instance faults.Instance
 	Link     faults.Link
 	// ConnID, Label and RequestNumber identify the request at which the fault fired. They are zero for a time-based fault.
-	Conn  int
-	Label string
-	N     int
-	// UnawareClientConnCount is the number of silenced connections whose client will never be told that the connection is dead.
-	UnawareClientConnCount int
+	ConnID        int
+	Label         string
+	RequestNumber int
+	// SilencedConnsWithoutHeartbeat is the number of silenced connections whose client will never be told that the connection is dead.
+	SilencedConnsWithoutHeartbeat int
 }
 
 // notifyObserver passes one observation to Options.OnObservation. The caller must hold Board.mu.
 func (c *conn) notifyObserver(what string, m *numberedEvent) {
 	b := c.board
 	b.notifyChange()
-	if b.options.Observe == nil {
+	if b.options.OnObservation == nil {
 		return
 	}
-	o := Observation{Link: c.link.name, Conn: c.id, What: what}
+	o := Observation{Link: c.link.name, ConnID: c.id, Kind: what}
 	if m != nil {
-		o.Exchange, o.Label, o.N, o.Event = m.event.Exchange, m.label, m.number.onLink, m.event
+		o.ExchangeID, o.Label, o.RequestNumber, o.Event = m.event.Exchange, m.label, m.number.onLink, m.event
 	}
-	b.options.Observe(o)
+	b.options.OnObservation(o)
 }
 
 // notifyChange wakes the goroutines that wait on [Board.Changed]. The caller must hold Board.mu.
 func (b *Board) notifyChange() {
-	if b.changeSignal != nil {
-		close(b.changeSignal)
-		b.changeSignal = nil
+	if b.stateChangeSignal != nil {
+		close(b.stateChangeSignal)
+		b.stateChangeSignal = nil
 	}
 }
 
@@ -80,8 +80,8 @@ func (b *Board) notifyChange() {
 func (b *Board) Changed() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.changeSignal == nil {
-		b.changeSignal = make(chan struct{})
+	if b.stateChangeSignal == nil {
+		b.stateChangeSignal = make(chan struct{})
 	}
-	return b.changeSignal
+	return b.stateChangeSignal
 }

@@ -26,7 +26,7 @@ type postponedFault struct {
 // postponeForEarlierReplies reports whether a fault that breaks connections must wait for the replies to earlier
 // requests. If so, the method starts a timer that fires the fault later.
 func (f *armedFault) postponeForEarlierReplies(c *conn, m *numberedEvent) bool {
-	if !f.fault.Do.Traits().BreaksConnections || f.fault.Keeps() || f.fault.On.Role != "" || m.event.Kind != frame.Request || !c.hasEarlierRequests(m.exchange) {
+	if !f.fault.Do.Traits().BreaksConnections || f.fault.Keeps() || f.fault.On.Role != "" || m.event.Kind != frame.Request || !c.hasEarlierUnansweredRequests(m.exchange) {
 		return false
 	}
 	at := *m
@@ -35,9 +35,9 @@ func (f *armedFault) postponeForEarlierReplies(c *conn, m *numberedEvent) bool {
 	return true
 }
 
-// hasEarlierRequests reports whether an earlier request with the same label still waits for its reply. Requests
+// hasEarlierUnansweredRequests reports whether an earlier request with the same label still waits for its reply. Requests
 // with other labels are ignored, because a long poll may be open all the time.
-func (c *conn) hasEarlierRequests(x *exchange) bool {
+func (c *conn) hasEarlierUnansweredRequests(x *exchange) bool {
 	for _, other := range c.openRequestsByID {
 		if other.id < x.id && other.label == x.label && !other.isRequestHeld {
 			return true
@@ -49,7 +49,7 @@ func (c *conn) hasEarlierRequests(x *exchange) bool {
 // resumePostponedFault makes a postponed fault fire soon, once all earlier requests have received their replies.
 func (c *conn) resumePostponedFault() {
 	p := c.postponedFault
-	if p == nil || c.hasEarlierRequests(p.request) {
+	if p == nil || c.hasEarlierUnansweredRequests(p.request) {
 		return
 	}
 	c.postponedFault = nil

@@ -18,11 +18,11 @@ func TestAPartOfABatchIsAnswered(t *testing.T) {
 				c := dial(t, tr.link(broker, s))
 				c.send(first, "publish|second", "publish|third")
 				c.want(heard...)
-				if f := tr.wait(); f.Label != "publish" || f.N != 2 {
-					t.Errorf("it fired at %q #%d", f.Label, f.N)
+				if f := tr.wait(); f.Label != "publish" || f.RequestNumber != 2 {
+					t.Errorf("it fired at %q #%d", f.Label, f.RequestNumber)
 				}
 				if do == faults.Kill {
-					tr.Sever(broker.Instance, false)
+					tr.CloseKilledInstanceConns(broker.Instance, false)
 				}
 				c.ended()
 				if got := s.closed(); !slices.Equal(got, []string{first}) {

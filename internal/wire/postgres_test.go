@@ -130,7 +130,7 @@ type run struct {
 	*wire.Board
 	t     *testing.T
 	addr  string
-	fired chan wire.Firing
+	fired chan wire.FiredFault
 
 	mu     sync.Mutex
 	record []string
@@ -139,22 +139,22 @@ type run struct {
 
 func newRun(t *testing.T, link, upstream string, protocol wire.Protocol, fs ...faults.Fault) *run {
 	t.Helper()
-	r := &run{t: t, fired: make(chan wire.Firing, 8)}
+	r := &run{t: t, fired: make(chan wire.FiredFault, 8)}
 	r.Board = wire.New(wire.Options{
-		Observe: func(o wire.Observation) {
+		OnObservation: func(o wire.Observation) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			r.seen = append(r.seen, o)
 			if o.Label != "" {
-				r.record = append(r.record, fmt.Sprintf("%s %s #%d", o.What, o.Label, o.N))
+				r.record = append(r.record, fmt.Sprintf("%s %s #%d", o.Kind, o.Label, o.RequestNumber))
 			} else {
-				r.record = append(r.record, o.What)
+				r.record = append(r.record, o.Kind)
 			}
 		},
-		Fired: func(f wire.Firing) { r.fired <- f },
+		OnFaultFired: func(f wire.FiredFault) { r.fired <- f },
 	})
 	t.Cleanup(func() { r.Close() })
-	if err := r.Arm(fs); err != nil {
+	if err := r.ScheduleFaults(fs); err != nil {
 		t.Fatal(err)
 	}
 	l, err := faults.ParseLink(link)
@@ -173,14 +173,14 @@ func (r *run) lines() []string {
 	return slices.Clone(r.record)
 }
 
-func (r *run) wait() wire.Firing {
+func (r *run) wait() wire.FiredFault {
 	r.t.Helper()
 	select {
 	case f := <-r.fired:
 		return f
 	case <-time.After(patience):
 		r.t.Fatalf("nothing fired: %+v\n%s", r.FaultStatuses(), strings.Join(r.lines(), "\n"))
-		return wire.Firing{}
+		return wire.FiredFault{}
 	}
 }
 
@@ -296,7 +296,7 @@ func TestPostgres(t *testing.T) {
 				}()
 				f := r.wait()
 				if do == faults.Kill {
-					r.Sever(f.Instance, false)
+					r.CloseKilledInstanceConns(f.Instance, false)
 				}
 				if err := <-result; (err == nil) != (moment == "after") {
 					t.Errorf("the commit returned %v", err)
@@ -344,7 +344,7 @@ func TestPostgres(t *testing.T) {
 		if err := c.QueryRow(ctx, read, "late").Scan(&n); err != nil || n != 0 { // it is prepared from here on
 			t.Fatal(n, err)
 		}
-		hold := r.HoldNext(faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, "select outbox", 0)
+		hold := r.HoldNextRequest(faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, "select outbox", 0)
 		result := make(chan error, 1)
 		go func() { result <- c.QueryRow(ctx, read, "late").Scan(&n) }()
 		select {
@@ -372,7 +372,7 @@ func TestPostgres(t *testing.T) {
 			result <- err
 		}()
 		f := r.wait()
-		r.Sever(f.Instance, true)
+		r.CloseKilledInstanceConns(f.Instance, true)
 		if err := <-result; err == nil {
 			t.Error("the update returned no error")
 		}
@@ -383,7 +383,7 @@ func TestPostgres(t *testing.T) {
 		if !errors.As(err, &pg) || pg.Code != "55P03" {
 			t.Errorf("the row is not locked: %v", err)
 		}
-		r.CloseLingering(f.Instance)
+		r.CloseLingeringConns(f.Instance)
 		quiet(t, ctx, direct)
 		must(t)(again.Exec(ctx, try))
 	})

@@ -23,7 +23,7 @@ func TestNextCountsFromTheSegment(t *testing.T) {
 	c.ask("begin")
 	d.ask("begin")
 
-	if err := tr.ArmNextSegment([]faults.Fault{
+	if err := tr.ScheduleNextSegmentFaults([]faults.Fault{
 		{Do: faults.Hang, At: point(t, `relay.0/postgres "insert" #1 before`)},
 		{Do: faults.Hang, At: point(t, `relay.*/postgres "claim" #1 unanswered`)},
 		{Do: faults.Hang, At: point(t, `relay.*/postgres "begin" #2 before`)},
@@ -33,8 +33,8 @@ func TestNextCountsFromTheSegment(t *testing.T) {
 	fires := func(c *client, index int, text string) {
 		t.Helper()
 		c.send(text)
-		if f := tr.wait(); f.Index != index {
-			t.Fatalf("%s: fault %d fired, want %d", text, f.Index, index)
+		if f := tr.wait(); f.FaultIndex != index {
+			t.Fatalf("%s: fault %d fired, want %d", text, f.FaultIndex, index)
 		}
 		tr.Heal(index)
 		c.want("+")
@@ -56,7 +56,7 @@ func TestNextForgets(t *testing.T) {
 	tr := newTrial(t, faults.Fault{Do: faults.Kill, At: point(t, `relay.0/postgres "insert" #2 before`)})
 	c := dial(t, tr.link(relay0, s))
 	c.ask("insert", "update", "delete")
-	if err := tr.ArmNextSegment([]faults.Fault{
+	if err := tr.ScheduleNextSegmentFaults([]faults.Fault{
 		{Do: faults.Kill, At: point(t, `relay.0/postgres "update" #2 before`)},
 		{Do: faults.Kill, At: point(t, `relay.0/postgres "delete" #1 before`)},
 	}); err != nil {

@@ -49,7 +49,7 @@ func (l *link) silenceOpenConns() silencedConns {
 	return s
 }
 
-func (s silencedConns) heal() {
+func (s silencedConns) endSilence() {
 	for _, c := range s.conns {
 		c.keepServerSideOpen = false
 		c.keepClientSideOpen = c.keepClientSideOpen && slices.Contains(s.connsWithoutHeartbeat, c)

@@ -29,8 +29,8 @@ func TestSilence(t *testing.T) {
 		old := dial(t, addr)
 		old.ask("publish|first")
 		old.send("publish|lost")
-		if f := tr.wait(); f.UnawareClientConnCount != unaware {
-			t.Errorf("%d clients are never told, want %d", f.UnawareClientConnCount, unaware)
+		if f := tr.wait(); f.SilencedConnsWithoutHeartbeat != unaware {
+			t.Errorf("%d clients are never told, want %d", f.SilencedConnsWithoutHeartbeat, unaware)
 		}
 		fresh := dial(t, addr)
 		fresh.ask("publish|new")

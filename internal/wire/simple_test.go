@@ -318,7 +318,7 @@ func (c *client) ended() {
 type trial struct {
 	*Board
 	t     *testing.T
-	fired chan Firing
+	fired chan FiredFault
 
 	mu     sync.Mutex
 	record []string
@@ -349,23 +349,23 @@ func point(t *testing.T, text string) *faults.Point {
 
 func newTrial(t *testing.T, fs ...faults.Fault) *trial {
 	t.Helper()
-	tr := &trial{t: t, fired: make(chan Firing, 16)}
+	tr := &trial{t: t, fired: make(chan FiredFault, 16)}
 	tr.Board = New(Options{
-		Observe: func(o Observation) {
-			line := fmt.Sprintf("%s %d %s", o.Link, o.Conn, o.What)
+		OnObservation: func(o Observation) {
+			line := fmt.Sprintf("%s %d %s", o.Link, o.ConnID, o.Kind)
 			if o.Label != "" {
-				line += fmt.Sprintf(" %s #%d", o.Label, o.N)
+				line += fmt.Sprintf(" %s #%d", o.Label, o.RequestNumber)
 			}
 			tr.write(line)
 		},
-		Fired: func(f Firing) {
-			tr.write(fmt.Sprintf("fired %d", f.Index))
+		OnFaultFired: func(f FiredFault) {
+			tr.write(fmt.Sprintf("fired %d", f.FaultIndex))
 			tr.fired <- f
 		},
-		Released: func(f Firing) { tr.write(fmt.Sprintf("released %d", f.Index)) },
+		OnHoldReleased: func(f FiredFault) { tr.write(fmt.Sprintf("released %d", f.FaultIndex)) },
 	})
 	t.Cleanup(func() { tr.Close() })
-	if err := tr.Arm(fs); err != nil {
+	if err := tr.ScheduleFaults(fs); err != nil {
 		t.Fatal(err)
 	}
 	return tr
@@ -392,14 +392,14 @@ func (tr *trial) link(l faults.Link, s *server) string {
 	return addr
 }
 
-func (tr *trial) wait() Firing {
+func (tr *trial) wait() FiredFault {
 	tr.t.Helper()
 	select {
 	case f := <-tr.fired:
 		return f
 	case <-time.After(patience):
 		tr.t.Fatalf("no fault fired: %+v\n%s", tr.FaultStatuses(), strings.Join(tr.lines(), "\n"))
-		return Firing{}
+		return FiredFault{}
 	}
 }
 
@@ -427,7 +427,7 @@ func (tr *trial) kept(l faults.Link, n int) {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		got = 0
 		tr.Board.mu.Lock()
-		for c := range tr.network.links[l].conns {
+		for c := range tr.network.linksByName[l].conns {
 			got += len(c.toServer.buffer) + len(c.toClient.buffer)
 		}
 		tr.Board.mu.Unlock()
@@ -444,7 +444,7 @@ func (tr *trial) left(l faults.Link) {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		there := 0
 		tr.Board.mu.Lock()
-		for c := range tr.network.links[l].conns {
+		for c := range tr.network.linksByName[l].conns {
 			if !c.toServer.senderClosed {
 				there++
 			}

@@ -60,13 +60,13 @@ func (f *armedFault) whyNotFired() string {
 		return f.notFiredReason
 	}
 	if f.fault.At == nil {
-		if f.board.network.links[f.fault.On] == nil && !f.fault.Do.OnProcess() {
+		if f.board.network.linksByName[f.fault.On] == nil && !f.fault.Do.OnProcess() {
 			return fmt.Sprintf("there is no link %s", f.fault.On)
 		}
 		return fmt.Sprintf("the clock did not come to %v", f.fault.Clock)
 	}
 	p := triggersOfFault(f.fault)[0].point
-	s, opaque, known := f.board.network.countersOf(p.Link)
+	s, opaque, known := f.board.network.requestCountersOf(p.Link)
 	if !known {
 		return fmt.Sprintf("there is no link %s", p.Link)
 	}
@@ -76,10 +76,10 @@ func (f *armedFault) whyNotFired() string {
 	switch {
 	case c == nil || c.usedNumberCount() == 0:
 		text = fmt.Sprintf("%q was not seen on %s, where there were %s", p.Label, p.Link, s)
-	case c.usedNumberCount() <= f.skippedOccurrences:
+	case c.usedNumberCount() <= f.earlierRequestsToIgnore:
 		text = fmt.Sprintf("%q was seen on %s only before the fault's turn, %s", p.Label, p.Link, formatOccurrenceCount(c.usedNumberCount()))
-	case c.usedNumberCount()-f.skippedOccurrences < p.N:
-		text = fmt.Sprintf("%q was seen %s on %s, and #%d never came", p.Label, formatOccurrenceCount(c.usedNumberCount()-f.skippedOccurrences), p.Link, p.N)
+	case c.usedNumberCount()-f.earlierRequestsToIgnore < p.N:
+		text = fmt.Sprintf("%q was seen %s on %s, and #%d never came", p.Label, formatOccurrenceCount(c.usedNumberCount()-f.earlierRequestsToIgnore), p.Link, p.N)
 	case name.IsIdle() && p.Moment == faults.Before && !name.EndsTransaction() && name.WithoutIdle() != label.Sync:
 		text = fmt.Sprintf("only the reply tells that %q is idle: it has no moment before", name.WithoutIdle())
 	default:
@@ -126,8 +126,8 @@ type LinkState struct {
 	HeldFrameCount int
 	// IsBlockedByFault is true while a fault blocks all traffic on the link.
 	IsBlockedByFault bool
-	// CompletedByLabel is a map from a label to the total number of completed requests with that label.
-	CompletedByLabel map[string]int
+	// CompletedRequestsByLabel is a map from a label to the total number of completed requests with that label.
+	CompletedRequestsByLabel map[string]int
 	// BackendIDs lists the ids that the server gave to the link's connections, including closed connections.
 	BackendIDs []uint64
 	// TotalUndecodableConns is the total number of connections that the codec has failed to decode, including closed
@@ -135,23 +135,23 @@ type LinkState struct {
 	TotalUndecodableConns int
 }
 
-// State returns the state of a link, or the zero value if there is no such link.
-func (b *Board) State(name faults.Link) LinkState {
+// LinkState returns the state of a link, or the zero value if there is no such link.
+func (b *Board) LinkState(name faults.Link) LinkState {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	l := b.network.links[name]
+	l := b.network.linksByName[name]
 	if l == nil {
 		return LinkState{}
 	}
 	s := LinkState{
-		IsBlockedByFault:      l.isBlockedByFault(),
-		CompletedByLabel:      make(map[string]int),
-		BackendIDs:            slices.Clone(l.backendIDs),
-		TotalUndecodableConns: l.undecodableConnCount,
+		IsBlockedByFault:         l.isBlockedByFault(),
+		CompletedRequestsByLabel: make(map[string]int),
+		BackendIDs:               slices.Clone(l.backendIDs),
+		TotalUndecodableConns:    l.undecodableConnCount,
 	}
-	for label, c := range l.counters.link {
+	for label, c := range l.requestCounters.link {
 		if c.completedCount > 0 {
-			s.CompletedByLabel[label] = c.completedCount
+			s.CompletedRequestsByLabel[label] = c.completedCount
 		}
 	}
 	for _, c := range l.liveConns() {
@@ -169,7 +169,7 @@ func (b *Board) State(name faults.Link) LinkState {
 // heldFrameCount returns the number of frames that faults currently hold back.
 func (h *connDirection) heldFrameCount() (n int) {
 	for i := range h.frameQueue {
-		if h.frameQueue[i].observedAsHeld {
+		if h.frameQueue[i].wasReportedAsHeld {
 			n++
 		}
 	}
@@ -181,7 +181,7 @@ func (h *connDirection) heldFrameCount() (n int) {
 func (b *Board) InFlightRequestCount(role string) (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, l := range b.network.links {
+	for _, l := range b.network.linksByName {
 		if l.name.Role != role {
 			continue
 		}
@@ -198,7 +198,7 @@ func (b *Board) AllBackendIDs() map[faults.Server][]uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all := map[faults.Server][]uint64{}
-	for _, l := range b.network.links {
+	for _, l := range b.network.linksByName {
 		all[l.name.Server] = append(all[l.name.Server], l.backendIDs...)
 	}
 	return all
@@ -210,7 +210,7 @@ func (b *Board) LiveBackendIDs() map[faults.Server][]uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all := map[faults.Server][]uint64{}
-	for _, l := range b.network.links {
+	for _, l := range b.network.linksByName {
 		for c := range l.conns {
 			if c.isLive() && c.backendID != 0 {
 				all[l.name.Server] = append(all[l.name.Server], c.backendID)

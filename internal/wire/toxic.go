@@ -44,9 +44,9 @@ type pendingWrite struct {
 	flushRequested  bool
 	closeAfterWrite bool // the receiver's side is closed after the write
 	isBufferFull    bool // the forwarding goroutine must not read from the sender
-	// isLastBuffered is true if the buffer is empty after this write. The forwarding goroutine can then sleep
+	// emptiesBuffer is true if the buffer is empty after this write. The forwarding goroutine can then sleep
 	// until it is woken or new bytes arrive.
-	isLastBuffered bool
+	emptiesBuffer bool
 }
 
 // nextChunk returns the next chunk to write, or nil when everything has been written.
@@ -87,7 +87,7 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 		var gone <-chan struct{}
 		chunk := d.nextChunk()
 		if chunk != nil {
-			output, gone = stub.Output, h.opposite().sourceEnded
+			output, gone = stub.Output, h.opposite().senderClosedSignal
 		}
 		var arrived *stream.StreamChunk
 		var ended, lost bool
@@ -106,7 +106,7 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 			}
 		}
 		if sent {
-			if d.chunk = nil; d.nextChunk() != nil || d.isLastBuffered {
+			if d.chunk = nil; d.nextChunk() != nil || d.emptiesBuffer {
 				continue
 			}
 		}
@@ -115,10 +115,10 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 			in = nil
 			h.markSenderClosed()
 		} else if arrived != nil {
-			h.receive(arrived.Data)
+			h.bufferReceivedBytes(arrived.Data)
 		}
 		if chunk != nil && !sent && !lost && !h.mayAbandonWrite() {
-			d.isBufferFull, d.isLastBuffered = h.isBufferFull(), false
+			d.isBufferFull, d.emptiesBuffer = h.isBufferFull(), false
 			mu.Unlock()
 			continue
 		}
@@ -134,7 +134,7 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 			stub.Close()
 		}
 		if in == nil && stub.Closed() {
-			h.conn.forwarderFinished()
+			h.conn.markForwarderFinished()
 			return
 		}
 	}

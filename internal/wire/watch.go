@@ -8,7 +8,7 @@ import (
 // triggerIndex indexes the trigger points of the scheduled faults by label, so that each request can be matched
 // quickly.
 type triggerIndex struct {
-	byLabel map[string][]*watch
+	triggersByLabel map[string][]*faultTrigger
 	// replyTriggersByLabel holds the points at which a fault fires while the proxy withholds the reply.
 	replyTriggersByLabel map[string][]replyTrigger
 }
@@ -17,17 +17,17 @@ type triggerIndex struct {
 // idle. So a point with the label "select outbox idle" is also listed under "select outbox", with expectsIdleReply
 // set.
 type replyTrigger struct {
-	*watch
+	*faultTrigger
 	expectsIdleReply bool
 }
 
 func newTriggerIndex() triggerIndex {
-	return triggerIndex{map[string][]*watch{}, map[string][]replyTrigger{}}
+	return triggerIndex{map[string][]*faultTrigger{}, map[string][]replyTrigger{}}
 }
 
 // triggersOfFault returns the points in a fault's fields At, Until and Drop. Each result also says whether its
 // point fires the fault, releases a hold or drops a message.
-func triggersOfFault(f faults.Fault) (ws []watch) {
+func triggersOfFault(f faults.Fault) (ws []faultTrigger) {
 	add := func(u triggerPurpose, p faults.Point) {
 		if p.N == 0 {
 			p.N = 1
@@ -35,7 +35,7 @@ func triggersOfFault(f faults.Fault) (ws []watch) {
 		if u == purposeDrop {
 			p.Moment = faults.Before
 		}
-		ws = append(ws, watch{purpose: u, point: p})
+		ws = append(ws, faultTrigger{purpose: u, point: p})
 	}
 	if f.At != nil {
 		add(purposeFire, *f.At)
@@ -49,9 +49,9 @@ func triggersOfFault(f faults.Fault) (ws []watch) {
 	return ws
 }
 
-func (l triggerIndex) add(w *watch) {
+func (l triggerIndex) add(w *faultTrigger) {
 	name := w.point.Label
-	l.byLabel[name] = append(l.byLabel[name], w)
+	l.triggersByLabel[name] = append(l.triggersByLabel[name], w)
 	if w.purpose != purposeFire || w.point.Moment != faults.Unanswered {
 		return
 	}
@@ -68,7 +68,7 @@ func (l triggerIndex) mayFireOnReply(c *conn, x *exchange) bool {
 		switch {
 		case w.fault.state != StateArmed:
 		case !w.expectsIdleReply:
-			if w.matches(c.link.name, x.number) {
+			if w.matches(c.link.name, x.sequenceNumber) {
 				return true
 			}
 		case !x.isLabelFinal && w.mayMatchIdleReply(c.link.name, c.peekNextNumber(w.point.Label)):
@@ -82,7 +82,7 @@ func (l triggerIndex) mayFireOnReply(c *conn, x *exchange) bool {
 // result lists the faults that fired, which the caller must report. The second result lists the faults that hold
 // back the event's frame.
 func (l triggerIndex) fireMatchingFaults(c *conn, m *numberedEvent, moment faults.Moment) (fires, holders []*armedFault) {
-	for _, w := range l.byLabel[m.label] {
+	for _, w := range l.triggersByLabel[m.label] {
 		if w.point.Moment != moment || !w.matches(c.link.name, m.number) {
 			continue
 		}
@@ -123,8 +123,8 @@ const (
 	purposeDrop                          // the proxy holds back the message at this point, and the fault later drops it
 )
 
-// watch is a request stage (a [faults.Point]) that a scheduled fault waits for.
-type watch struct {
+// faultTrigger is a request stage (a [faults.Point]) that a scheduled fault waits for.
+type faultTrigger struct {
 	fault   *armedFault
 	purpose triggerPurpose
 	point   faults.Point
@@ -132,18 +132,18 @@ type watch struct {
 
 // matches reports whether the point refers to the request with the number n on the link. The caller has already
 // compared the label and the moment.
-func (w *watch) matches(link faults.Link, n requestNumber) bool {
+func (w *faultTrigger) matches(link faults.Link, n requestSequenceNumbers) bool {
 	return w.point.Link.Matches(link) && w.point.N == w.numberToCompare(n)
 }
 
 // mayMatchIdleReply reports whether a future idle request could still get the number that this point waits for.
-func (w *watch) mayMatchIdleReply(link faults.Link, next requestNumber) bool {
+func (w *faultTrigger) mayMatchIdleReply(link faults.Link, next requestSequenceNumbers) bool {
 	return w.point.Link.Matches(link) && w.point.N >= w.numberToCompare(next)
 }
 
 // numberToCompare returns the request number to compare with the point. For a wildcard such as relay.*, that is
 // the count across all replicas. Otherwise it is the count on the link.
-func (w *watch) numberToCompare(n requestNumber) int {
+func (w *faultTrigger) numberToCompare(n requestSequenceNumbers) int {
 	if w.point.Link.Index == faults.Any {
 		return n.acrossReplicas
 	}

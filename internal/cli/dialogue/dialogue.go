@@ -81,7 +81,7 @@ func Ask(ctx context.Context, terminal *os.File, out io.Writer, p *propose.Propo
 		fmt.Fprintf(out, "\n%d/%d  %s\n", i+1, len(list), q.text)
 		d.printWrapped(q.explanation)
 		for _, prompt := range q.prompts {
-			if setByFlag(prompt.manifestPart) || d.needsNoAnswer(prompt.manifestPart) {
+			if setByFlag(prompt.manifestPart) || d.canSkipPrompt(prompt.manifestPart) {
 				continue
 			}
 			if err := d.askUntilValid(ctx, prompt); err != nil {
@@ -98,9 +98,9 @@ func Ask(ctx context.Context, terminal *os.File, out io.Writer, p *propose.Propo
 
 func (d dialogue) printWrapped(text string) { output.PrintLines(d.out, report.Wrap("     ", text)) }
 
-// needsNoAnswer reports whether init can skip the prompt for a part of the manifest. The service's files or an
+// canSkipPrompt reports whether init can skip the prompt for a part of the manifest. The service's files or an
 // earlier answer can make a prompt unnecessary.
-func (d dialogue) needsNoAnswer(part propose.Part) bool {
+func (d dialogue) canSkipPrompt(part propose.Part) bool {
 	switch part {
 	case propose.Start: // no start command is needed if the harness runs the SQL statements itself
 		return strings.HasPrefix(d.proposal.Value(propose.Order), "sql ")

@@ -42,7 +42,7 @@ func (l *Log) Write(text []byte) (int, error) {
 	out := make([]byte, 0, len(text))
 	for rest := text; len(rest) > 0; {
 		r, n := utf8.DecodeRune(rest)
-		if l.completesCommand(r) {
+		if l.recordCharAndDetectWorkflowCommand(r) {
 			out = append(out, ' ')
 		}
 		out = append(out, rest[:n]...)
@@ -54,9 +54,9 @@ func (l *Log) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// completesCommand records the next character, and reports whether that character turns the line into a workflow
+// recordCharAndDetectWorkflowCommand records the next character, and reports whether that character turns the line into a workflow
 // command. A line is a command if it starts with "::" or contains "##[". The runner ignores invisible characters.
-func (l *Log) completesCommand(r rune) bool {
+func (l *Log) recordCharAndDetectWorkflowCommand(r rune) bool {
 	if r == '\n' || r == '\r' {
 		l.visibleCharsInLine, l.lastTwoVisibleChars = 0, [2]rune{}
 		return false
@@ -80,12 +80,12 @@ func (l *Log) WriteCommands(lines ...string) error {
 	return nil
 }
 
-// jsonLog is a writer for JSON in a job's log. It cannot insert spaces as [Log] does, because that would change
+// jsonEscapingWriter is a writer for JSON in a job's log. It cannot insert spaces as [Log] does, because that would change
 // the data. Instead it replaces the bracket in "##[" with a JSON escape, which is safe because "##[" can only
 // occur inside a string. The prefix "::" needs no escaping, because no line of JSON starts with a colon.
-type jsonLog struct{ w io.Writer }
+type jsonEscapingWriter struct{ w io.Writer }
 
-func (j jsonLog) Write(text []byte) (int, error) {
+func (j jsonEscapingWriter) Write(text []byte) (int, error) {
 	if _, err := j.w.Write(bytes.ReplaceAll(text, []byte("##["), []byte(`##\u005b`))); err != nil {
 		return 0, err
 	}
@@ -96,7 +96,7 @@ func (j jsonLog) Write(text []byte) (int, error) {
 // spaces. The argument w must be a writer that [Wrap] returned.
 func ForJSON(w io.Writer) io.Writer {
 	if log, ok := w.(*Log); ok {
-		return jsonLog{log.w}
+		return jsonEscapingWriter{log.w}
 	}
 	return w
 }

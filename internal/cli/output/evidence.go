@@ -35,8 +35,8 @@ func (e *Evidence) Set(text string) error {
 	return nil
 }
 
-// trimToLevel removes the proxies' log from a result, unless the user passed "--evidence full".
-func (e *Evidence) trimToLevel(r report.Result) report.Result {
+// removeProxyLogUnlessRequested removes the proxies' log from a result, unless the user passed "--evidence full".
+func (e *Evidence) removeProxyLogUnlessRequested(r report.Result) report.Result {
 	if e.includesProxyLog {
 		return r
 	}

@@ -49,9 +49,9 @@ func (k *KnownFailures) load() (err error) {
 	return nil
 }
 
-// applyToResult marks each violation that is on the list of known failures. With --accept, the new violations are
+// markKnownViolations marks each violation that is on the list of known failures. With --accept, the new violations are
 // first added to that list. The caller should print the returned lines at the end of the report.
-func (k *KnownFailures) applyToResult(r *report.Result) (lines []string, err error) {
+func (k *KnownFailures) markKnownViolations(r *report.Result) (lines []string, err error) {
 	if k.list == nil {
 		return nil, nil
 	}

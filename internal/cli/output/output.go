@@ -113,12 +113,12 @@ func marshalIndentedJSON(v any) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("write the result as JSON: %w", err)
 	}
-	return append(putEachCellOnOneLine(text), '\n'), nil
+	return append(putEachMatrixCellOnOneLine(text), '\n'), nil
 }
 
-// putEachCellOnOneLine puts each cell of the coverage matrix on one line of the JSON text. A matrix has
+// putEachMatrixCellOnOneLine puts each cell of the coverage matrix on one line of the JSON text. A matrix has
 // hundreds of cells, and people compare them line by line.
-func putEachCellOnOneLine(text []byte) []byte {
+func putEachMatrixCellOnOneLine(text []byte) []byte {
 	var out []byte
 	inCell := false
 	lines := bytes.Split(text, []byte("\n"))

@@ -31,7 +31,7 @@ func JoinWriteErrors(errs ...error) error {
 // files that the flags ask for. If one write fails, the other writes are still tried. WriteResult returns the
 // verdict that decides the exit status.
 func (o Output) WriteResult(dir string, result report.Result) (properties.Verdict, error) {
-	lastLines, knownErr := o.flags.KnownFailures.applyToResult(&result)
+	lastLines, knownErr := o.flags.KnownFailures.markKnownViolations(&result)
 	var coverageErr, resultErr error
 	if dir != "" {
 		coverageErr, resultErr = saveResult(dir, result)
@@ -43,7 +43,7 @@ func (o Output) WriteResult(dir string, result report.Result) (properties.Verdic
 	if o.flags.allowPartialRun && withoutKnown.Verdict == properties.UnknownResult {
 		lastLines = append(lastLines, report.PartialOKLine(withoutKnown))
 	}
-	printErr := report.Write(o.Text, o.flags.Evidence.trimToLevel(result), o.Text.UseColor)
+	printErr := report.Write(o.Text, o.flags.Evidence.removeProxyLogUnlessRequested(result), o.Text.UseColor)
 	if len(lastLines) > 0 && printErr == nil {
 		_, printErr = fmt.Fprintln(o.Text, strings.Join(lastLines, "\n"))
 	}
@@ -106,7 +106,7 @@ func (o Output) writeToGitHub(log *github.Log, r report.Result) error {
 		return err
 	}
 	return github.AppendSummary(func(w io.Writer) error {
-		err := report.WriteMarkdown(w, o.flags.Evidence.trimToLevel(r))
+		err := report.WriteMarkdown(w, o.flags.Evidence.removeProxyLogUnlessRequested(r))
 		if err == nil && o.flags.allowPartialRun && r.Verdict == properties.UnknownResult {
 			_, err = fmt.Fprintf(w, "The result %s.\n\n", report.PartialOKLine(r))
 		}

@@ -24,17 +24,17 @@ func diagnosisFacts(m targets.Manifest, seen trial.Observations) diagnosis.Facts
 	return diagnosis.Facts{Manifest: m, PublishedMessages: seen.PublishedMessages, StoredMessages: seen.StoredMessages, Subjects: seen.Subjects, AreRelaysIdle: seen.RelaysAreIdle, AreRelaysInactive: seen.RelaysIdleWithoutConnecting}
 }
 
-// FinalFacts collects the input for a diagnosis from a finished fault-free trial: the manifest, the observations
+// FactsOfFinishedTrial collects the input for a diagnosis from a finished fault-free trial: the manifest, the observations
 // and the ends of the logs.
-func FinalFacts(m targets.Manifest, seen trial.Observations, logDir string) diagnosis.Facts {
+func FactsOfFinishedTrial(m targets.Manifest, seen trial.Observations, logDir string) diagnosis.Facts {
 	f := diagnosisFacts(m, seen)
 	f.LogTailByInstance, f.HasTrialEnded = logTails(logDir), true
 	return f
 }
 
-// CertainlyWrong returns a check that a fault-free trial calls repeatedly while it waits. The check reports
+// NewPermanentFailureCheck returns a check that a fault-free trial calls repeatedly while it waits. The check reports
 // whether a step has failed permanently, so that waiting longer is useless. See [trial.Config].
-func CertainlyWrong(m targets.Manifest) func([]properties.Event, trial.Observations) bool {
+func NewPermanentFailureCheck(m targets.Manifest) func([]properties.Event, trial.Observations) bool {
 	return func(events []properties.Event, seen trial.Observations) bool {
 		_, certain := diagnosis.CertainlyWrongStep(events, diagnosisFacts(m, seen))
 		return certain
@@ -53,7 +53,7 @@ func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure 
 	}
 	switch e.Stage {
 	case trial.StageStart, trial.StageReady, trial.StageExit:
-		f.Step = stepOfProcess(e, history.NewView(events))
+		f.Step = failedStepForProcessError(e, history.NewView(events))
 		f.Fix = cmp.Or(f.Fix, diagnosis.AdviceForStreamConflict(events), "check the process's log for why it ended; a role must run until it is killed")
 	case trial.StageLog:
 		f.Step = diagnosis.Event
@@ -68,8 +68,8 @@ func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure 
 	return f
 }
 
-// stepOfProcess returns the doctor's step that counts as failed when a process does not start or exits early.
-func stepOfProcess(e *trial.TargetError, v *history.View) string {
+// failedStepForProcessError returns the doctor's step that counts as failed when a process does not start or exits early.
+func failedStepForProcessError(e *trial.TargetError, v *history.View) string {
 	isReady := func(p *history.Event) bool {
 		return p.Process.Instance == e.Instance && p.Process.What == history.ProcessReady
 	}

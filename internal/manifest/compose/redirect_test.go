@@ -41,7 +41,7 @@ func TestRedirect(t *testing.T) {
 		{"KAFKA", "kafka:29092,other:1", kafka, "kafka:29092,other:1"},
 		{"KAFKA", "kafka", kafka, "kafka"},
 	} {
-		got := redirectVariable(c.name, c.value, []composeServer{db, c.broker})
+		got := rewriteVariableToHarnessServer(c.name, c.value, []composeServer{db, c.broker})
 		if got != c.want {
 			t.Errorf("%s=%s: got %s, want %s", c.name, c.value, got, c.want)
 		}
@@ -62,10 +62,10 @@ func FuzzRedirect(f *testing.F) {
 		{kind: HostBroker, hostNames: []string{"mq"}, urlSchemes: []string{"amqp"}},
 	}
 	f.Fuzz(func(t *testing.T, name, value string) {
-		if _, err := expand(redirectVariable(name, value, servers)); err != nil {
+		if _, err := expand(rewriteVariableToHarnessServer(name, value, servers)); err != nil {
 			t.Errorf("%s=%q: %v", name, value, err)
 		}
-		if got, err := expand(redirectVariable(name, value, nil)); err != nil || got != value {
+		if got, err := expand(rewriteVariableToHarnessServer(name, value, nil)); err != nil || got != value {
 			t.Errorf("%s=%q is %q, %v", name, value, got, err)
 		}
 	})
@@ -79,7 +79,7 @@ func TestComposeKeysAreToldApart(t *testing.T) {
 	}
 	page := string(text)
 	seen := map[string]bool{}
-	for _, key := range slices.Concat(supportedKeys(), ignoredKeys()) {
+	for _, key := range slices.Concat(supportedServiceKeys(), ignoredServiceKeys()) {
 		if seen[key] {
 			t.Errorf("%s is in the lists twice", key)
 		}

@@ -25,9 +25,9 @@ type composeServer struct {
 	urlSchemes []string
 	// These fields are the connection settings that a client needs. For a broker, database is the virtual host.
 	port, user, password, database string
-	// variablePrefixes lists the prefixes of the environment variables that refer to this server, such as SHOP in
+	// envVariablePrefixes lists the prefixes of the environment variables that refer to this server, such as SHOP in
 	// SHOP_HOST.
-	variablePrefixes []string
+	envVariablePrefixes []string
 }
 
 // postgresImages returns the names of PostgreSQL images, without registry and tag.
@@ -118,9 +118,9 @@ func containsAny(text string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 }
 
-// redirectURL rewrites a URL that points to this compose server, so that it points to the harness's server. It
+// rewriteURLToHarnessServer rewrites a URL that points to this compose server, so that it points to the harness's server. It
 // returns false if the value is not such a URL.
-func (s composeServer) redirectURL(value string) (string, bool) {
+func (s composeServer) rewriteURLToHarnessServer(value string) (string, bool) {
 	m := urlPattern.FindStringSubmatch(value)
 	if m == nil || !slices.Contains(s.hostNames, m[3]) {
 		return "", false
@@ -135,12 +135,12 @@ func (s composeServer) redirectURL(value string) (string, bool) {
 	if user != "" {
 		user = "{{urlquery .Postgres.User}}:{{urlquery .Postgres.Password}}@"
 	}
-	return Escape(scheme) + "://" + user + "{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}" + redirectURLQuery(query), true
+	return Escape(scheme) + "://" + user + "{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}" + rewriteURLQueryForHarnessServer(query), true
 }
 
-// redirectURLQuery replaces the credentials in a URL's query. It also turns TLS off, because the
+// rewriteURLQueryForHarnessServer replaces the credentials in a URL's query. It also turns TLS off, because the
 // harness's servers have none.
-func redirectURLQuery(query string) string {
+func rewriteURLQueryForHarnessServer(query string) string {
 	if query == "" {
 		return ""
 	}
@@ -162,9 +162,9 @@ func redirectURLQuery(query string) string {
 	return "?" + strings.Join(parts, "&")
 }
 
-// isOwnAddressList reports whether the value is a list of host:port pairs in which every host is this server. The
+// isAddressListOfThisServer reports whether the value is a list of host:port pairs in which every host is this server. The
 // ports are not compared, because a compose file can give Kafka any ports.
-func (s composeServer) isOwnAddressList(value string) bool {
+func (s composeServer) isAddressListOfThisServer(value string) bool {
 	for _, one := range strings.Split(value, ",") {
 		host, port, ok := strings.Cut(strings.TrimSpace(one), ":")
 		if !ok || port == "" || strings.Trim(port, "0123456789") != "" || !slices.Contains(s.hostNames, host) {

@@ -42,7 +42,7 @@ func (c *File) Service(name, brokerKind string, overridden ...string) (Service, 
 	}
 	out := Service{Image: s.stringValue("image"), Env: map[string]string{}, ServerByHostName: map[string]string{}}
 	if s.hasKey("build") {
-		s.readBuild(&out)
+		s.readBuildSection(&out)
 	}
 	for _, word := range s.commandWords("command") {
 		out.Command = append(out.Command, Escape(word))
@@ -51,7 +51,7 @@ func (c *File) Service(name, brokerKind string, overridden ...string) (Service, 
 	env := s.environment()
 	servers := withVariablePrefixes(findServers(c, brokerKind), env)
 	for name, value := range env {
-		out.Env[name] = redirectVariable(name, value, servers)
+		out.Env[name] = rewriteVariableToHarnessServer(name, value, servers)
 	}
 	for _, server := range servers {
 		for _, host := range server.hostNames {
@@ -63,9 +63,9 @@ func (c *File) Service(name, brokerKind string, overridden ...string) (Service, 
 	return out, ok
 }
 
-// readBuild reads a service's "build" key. If the key is present, the image is built, even if the service also has
+// readBuildSection reads a service's "build" key. If the key is present, the image is built, even if the service also has
 // an "image" key.
-func (s *yamlMapping) readBuild(into *Service) {
+func (s *yamlMapping) readBuildSection(into *Service) {
 	build := &yamlMapping{file: s.file, valueByKey: map[string]any{"context": s.valueByKey["build"]}}
 	if keys, ok := s.valueByKey["build"].(map[string]any); ok {
 		build.valueByKey = keys
@@ -85,17 +85,17 @@ func (s *yamlMapping) readBuild(into *Service) {
 	}
 }
 
-// supportedKeys returns the keys of a service that the harness applies.
-func supportedKeys() []string {
+// supportedServiceKeys returns the keys of a service that the harness applies.
+func supportedServiceKeys() []string {
 	return []string{
 		"build", "command", "configs", "entrypoint", "env_file", "environment", "expose",
 		"image", "ports", "secrets", "user", "volumes", "working_dir",
 	}
 }
 
-// ignoredKeys returns the keys of a service that the harness ignores. Each of these keys either controls something
+// ignoredServiceKeys returns the keys of a service that the harness ignores. Each of these keys either controls something
 // that the harness manages itself, such as restarts, or has no effect on a trial.
-func ignoredKeys() []string {
+func ignoredServiceKeys() []string {
 	return []string{
 		"annotations", "attach", "cap_drop", "container_name", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota",
 		"cpu_shares", "cpus", "cpuset", "depends_on", "deploy", "develop", "domainname", "healthcheck", "hostname", "init",
@@ -111,7 +111,7 @@ func ignoredKeys() []string {
 func (s *yamlMapping) unknownKeys() []string {
 	var unknown []string
 	for key := range s.valueByKey {
-		if !strings.HasPrefix(key, "x-") && !slices.Contains(supportedKeys(), key) && !slices.Contains(ignoredKeys(), key) {
+		if !strings.HasPrefix(key, "x-") && !slices.Contains(supportedServiceKeys(), key) && !slices.Contains(ignoredServiceKeys(), key) {
 			unknown = append(unknown, key)
 		}
 	}

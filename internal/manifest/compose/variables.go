@@ -8,28 +8,28 @@ import (
 	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
-// redirectVariable rewrites an environment variable's value so that it points to the harness's servers. The
+// rewriteVariableToHarnessServer rewrites an environment variable's value so that it points to the harness's servers. The
 // harness's servers have different addresses, users, passwords and databases from those in the compose file. If a
 // value does not clearly refer to a server, it is only escaped for use as a template.
-func redirectVariable(name, value string, servers []composeServer) string {
+func rewriteVariableToHarnessServer(name, value string, servers []composeServer) string {
 	if value == "" {
 		return ""
 	}
 	name = strings.ToUpper(name)
 	for _, s := range servers {
-		if to, ok := s.redirectURL(value); ok {
+		if to, ok := s.rewriteURLToHarnessServer(value); ok {
 			return to
 		}
-		if s.kind == HostBroker && s.isOwnAddressList(value) {
+		if s.kind == HostBroker && s.isAddressListOfThisServer(value) {
 			return "{{.Broker.Addr}}"
 		}
-		if s.isOwnHostVariable(name, value) {
+		if s.isHostVariableOfThisServer(name, value) {
 			return s.templateForField("Host")
 		}
 	}
 	var found []string
-	for _, s := range candidateServers(name, servers) {
-		if to := s.redirectSetting(name, value); to != "" && !slices.Contains(found, to) {
+	for _, s := range serversThatVariableMayReferTo(name, servers) {
+		if to := s.rewriteSettingToHarnessServer(name, value); to != "" && !slices.Contains(found, to) {
 			found = append(found, to)
 		}
 	}
@@ -39,9 +39,9 @@ func redirectVariable(name, value string, servers []composeServer) string {
 	return Escape(value) // the value refers to no server, or it is ambiguous
 }
 
-// redirectSetting rewrites a variable that holds one connection setting, such as a password. It
+// rewriteSettingToHarnessServer rewrites a variable that holds one connection setting, such as a password. It
 // returns "" unless both the name and the value match a setting of this server.
-func (s composeServer) redirectSetting(name, value string) string {
+func (s composeServer) rewriteSettingToHarnessServer(name, value string) string {
 	switch {
 	case value == s.password && containsAny(name, "PASS", "PWD"):
 		return s.templateForField("Password")
@@ -57,21 +57,21 @@ func (s composeServer) redirectSetting(name, value string) string {
 	return ""
 }
 
-// isOwnHostVariable reports whether a variable holds the host name of this server.
-func (s composeServer) isOwnHostVariable(name, value string) bool {
+// isHostVariableOfThisServer reports whether a variable holds the host name of this server.
+func (s composeServer) isHostVariableOfThisServer(name, value string) bool {
 	return slices.Contains(s.hostNames, value) && containsAny(name, "HOST", "SERVER", "ADDR") && !isVirtualHostVariable(name)
 }
 
 func isVirtualHostVariable(name string) bool { return containsAny(name, "VHOST", "VIRTUAL") }
 
-// candidateServers returns the servers that an environment variable may refer to. For SHOP_USER, the first choice
+// serversThatVariableMayReferTo returns the servers that an environment variable may refer to. For SHOP_USER, the first choice
 // is the server whose host name is in SHOP_HOST. The second choice is a server that the variable's name mentions,
 // as in POSTGRES_USER. A name without a prefix, such as PASSWORD, may refer to any server.
-func candidateServers(name string, servers []composeServer) []composeServer {
-	prefix, isSetting := settingPrefix(name)
+func serversThatVariableMayReferTo(name string, servers []composeServer) []composeServer {
+	prefix, isSetting := connectionVariablePrefix(name)
 	for _, matches := range []func(composeServer) bool{
-		func(s composeServer) bool { return isSetting && slices.Contains(s.variablePrefixes, prefix) },
-		func(s composeServer) bool { return s.isMentionedInName(name) },
+		func(s composeServer) bool { return isSetting && slices.Contains(s.envVariablePrefixes, prefix) },
+		func(s composeServer) bool { return s.isMentionedInVariableName(name) },
 		func(composeServer) bool { return isSetting && prefix == "" },
 	} {
 		if list := slices.DeleteFunc(slices.Clone(servers), func(s composeServer) bool { return !matches(s) }); len(list) > 0 {
@@ -81,9 +81,9 @@ func candidateServers(name string, servers []composeServer) []composeServer {
 	return nil
 }
 
-// isMentionedInName reports whether a variable's name mentions this server. A mention is one of the server's host
+// isMentionedInVariableName reports whether a variable's name mentions this server. A mention is one of the server's host
 // names, or a typical word such as DB or BROKER.
-func (s composeServer) isMentionedInName(variable string) bool {
+func (s composeServer) isMentionedInVariableName(variable string) bool {
 	usual := []string{"POSTGRES", "PG", "PSQL", "DB", "DATABASE", "DATASOURCE", "JDBC", "SQL"}
 	if s.kind == HostBroker {
 		usual = []string{"BROKER", "QUEUE", "MQ", "MESSAG", "EVENT"}
@@ -111,9 +111,9 @@ func splitIntoUpperCaseWords(name string) []string {
 // connectionVariablePattern matches the name of a variable that holds one connection setting, such as SHOP_USER.
 var connectionVariablePattern = regexp.MustCompile(`^(.*?)[_.-]*(USER([_-]?NAME)?|LOGIN|PASS(WORD|WD)?|PWD|PORT|HOST([_-]?NAME)?|SERVER|ADDR(ESS)?|VHOST|VIRTUAL[_-]?HOST)$`)
 
-// settingPrefix returns the prefix of a variable's name, such as SHOP for SHOP_USER. The variables for one server
+// connectionVariablePrefix returns the prefix of a variable's name, such as SHOP for SHOP_USER. The variables for one server
 // usually share a prefix.
-func settingPrefix(name string) (prefix string, isSetting bool) {
+func connectionVariablePrefix(name string) (prefix string, isSetting bool) {
 	m := connectionVariablePattern.FindStringSubmatch(name)
 	if m == nil {
 		return "", false
@@ -128,8 +128,8 @@ func withVariablePrefixes(servers []composeServer, env map[string]string) []comp
 	for i, s := range servers {
 		for name, value := range env {
 			name = strings.ToUpper(name)
-			if prefix, isSetting := settingPrefix(name); isSetting && s.isOwnHostVariable(name, value) {
-				servers[i].variablePrefixes = append(servers[i].variablePrefixes, prefix)
+			if prefix, isSetting := connectionVariablePrefix(name); isSetting && s.isHostVariableOfThisServer(name, value) {
+				servers[i].envVariablePrefixes = append(servers[i].envVariablePrefixes, prefix)
 			}
 		}
 	}

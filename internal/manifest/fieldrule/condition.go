@@ -29,7 +29,7 @@ func CompileConditions(text string) (Conditions, error) {
 	var list Conditions
 	for rest, more := text, true; more; {
 		var one string
-		one, rest, more = cutAtAnd(rest)
+		one, rest, more = cutAtAndKeyword(rest)
 		c, err := compileCondition(one)
 		if err != nil {
 			return nil, err
@@ -39,10 +39,10 @@ func CompileConditions(text string) (Conditions, error) {
 	return list, nil
 }
 
-// cutAtAnd cuts at the first "and" that is outside quotes and is followed by a field rule.
-func cutAtAnd(text string) (before, after string, more bool) {
+// cutAtAndKeyword cuts at the first "and" that is outside quotes and is followed by a field rule.
+func cutAtAndKeyword(text string) (before, after string, more bool) {
 	for i := 0; i < len(text); i++ {
-		if rest, ok := strings.CutPrefix(text[i:], andSeparator); ok && startsWithRule(rest) {
+		if rest, ok := strings.CutPrefix(text[i:], andSeparator); ok && startsWithFieldRule(rest) {
 			return text[:i], rest, true
 		}
 		if text[i] == '"' {
@@ -54,7 +54,7 @@ func cutAtAnd(text string) (before, after string, more bool) {
 	return text, "", false
 }
 
-func startsWithRule(text string) bool {
+func startsWithFieldRule(text string) bool {
 	text = strings.TrimSpace(text)
 	if strings.HasPrefix(text, "header:") || strings.HasPrefix(text, "body:") {
 		return true
@@ -62,7 +62,7 @@ func startsWithRule(text string) bool {
 	word, rest, _ := strings.Cut(text, " ")
 	for _, operator := range []string{"==", "!="} {
 		bare, _, noSpace := strings.Cut(word, operator)
-		if _, err := compileField(bare); err == nil && (noSpace || strings.HasPrefix(strings.TrimSpace(rest), operator)) {
+		if _, err := compileFieldSelector(bare); err == nil && (noSpace || strings.HasPrefix(strings.TrimSpace(rest), operator)) {
 			return true
 		}
 	}
@@ -79,7 +79,7 @@ func compileCondition(text string) (condition, error) {
 		return condition{}, fmt.Errorf("%s is not a condition; %s", QuoteTruncated(text), conditionSyntaxHint)
 	}
 	var err error
-	if c.fieldRule, err = compileField(strings.TrimSpace(left)); err != nil {
+	if c.fieldRule, err = compileFieldSelector(strings.TrimSpace(left)); err != nil {
 		return condition{}, err
 	}
 	right = strings.TrimSpace(right)

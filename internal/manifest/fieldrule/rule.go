@@ -44,7 +44,7 @@ var errFieldMissing = errors.New("not there")
 // Compile parses a rule of the form FIELD or FIELD ~ REGEXP.
 func Compile(text string) (Rule, error) {
 	field, expression, hasPattern := cutOutsideQuotes(text, " ~ ")
-	r, err := compileField(strings.TrimSpace(field))
+	r, err := compileFieldSelector(strings.TrimSpace(field))
 	if err != nil || !hasPattern {
 		return r, err
 	}
@@ -85,7 +85,7 @@ func ExplainPatternError(err error) string {
 	return fmt.Sprintf("%v; %s", err, syntaxHint)
 }
 
-func compileField(text string) (Rule, error) {
+func compileFieldSelector(text string) (Rule, error) {
 	r := Rule{originalText: text}
 	source, detail, hasDetail := strings.Cut(text, ":")
 	switch {

@@ -111,7 +111,7 @@ func (d *Decoder) decodeValue(key string, node ast.Node, into reflect.Value) {
 	switch into.Kind() {
 	case reflect.Pointer:
 		if node.Type() == ast.NullType {
-			d.reportWrongKind(key, node, "leave the key out if there is none")
+			d.reportWrongValueType(key, node, "leave the key out if there is none")
 			return
 		}
 		into.Set(reflect.New(into.Type().Elem()))
@@ -167,7 +167,7 @@ func (d *Decoder) decodeStruct(key string, node ast.Node, into reflect.Value) {
 			d.decodeList(key, node, fieldsByName(into, form.ListKey)[0])
 			return
 		}
-		d.reportWrongKind(key, node, d.errorHintForStruct(into.Type()))
+		d.reportWrongValueType(key, node, d.errorHintForStruct(into.Type()))
 		return
 	}
 	for _, pair := range mappingPairs(node) {
@@ -183,13 +183,13 @@ func (d *Decoder) decodeStruct(key string, node ast.Node, into reflect.Value) {
 			d.decodeValue(child, pair.Value, fields[0])
 			continue
 		}
-		d.decodeSharedKey(child, pair.Value, into.Type(), name, fields)
+		d.decodeKeySharedByTwoFields(child, pair.Value, into.Type(), name, fields)
 	}
 }
 
-// decodeSharedKey decodes a key that two struct fields share. The kind of the value (mapping, list or boolean)
+// decodeKeySharedByTwoFields decodes a key that two struct fields share. The kind of the value (mapping, list or boolean)
 // decides which field is set.
-func (d *Decoder) decodeSharedKey(key string, node ast.Node, in reflect.Type, name string, fields []reflect.Value) {
+func (d *Decoder) decodeKeySharedByTwoFields(key string, node ast.Node, in reflect.Type, name string, fields []reflect.Value) {
 	node, ok := d.resolveAlias(key, node)
 	if !ok {
 		return
@@ -206,7 +206,7 @@ func (d *Decoder) decodeSharedKey(key string, node ast.Node, in reflect.Type, na
 			hint = field.Tag.Get("hint")
 		}
 	})
-	d.reportWrongKind(key, node, hint)
+	d.reportWrongValueType(key, node, hint)
 }
 
 // nodeFitsType reports whether a node is of the right kind (mapping, list or boolean) for a field of type t.
@@ -223,7 +223,7 @@ func nodeFitsType(node ast.Node, t reflect.Type) bool {
 
 func (d *Decoder) decodeMap(key string, node ast.Node, into reflect.Value) {
 	if !isMapping(node) {
-		d.reportWrongKind(key, node, "write a mapping: {NAME: value}")
+		d.reportWrongValueType(key, node, "write a mapping: {NAME: value}")
 		return
 	}
 	into.Set(reflect.MakeMap(into.Type()))
@@ -254,7 +254,7 @@ func (d *Decoder) decodeList(key string, node ast.Node, into reflect.Value) {
 		if isStruct {
 			hint = d.errorHintForStruct(element)
 		}
-		d.reportWrongKind(key, node, hint)
+		d.reportWrongValueType(key, node, hint)
 		return
 	}
 	if len(sequence.Values) > 0 && isStruct {
@@ -274,33 +274,33 @@ func (d *Decoder) decodeScalar(key string, node ast.Node, into reflect.Value) {
 	switch into.Kind() {
 	case reflect.Bool:
 		if node.Type() != ast.BoolType {
-			d.reportWrongKind(key, node, "write true or false")
+			d.reportWrongValueType(key, node, "write true or false")
 			return
 		}
 		into.SetBool(word == "true" || word == "True" || word == "TRUE")
 	case reflect.Int:
 		n, err := strconv.ParseInt(word, 10, 32)
 		if node.Type() != ast.IntegerType || err != nil {
-			d.reportWrongKind(key, node, "write a whole number")
+			d.reportWrongValueType(key, node, "write a whole number")
 			return
 		}
 		into.SetInt(n)
 	case reflect.Float64:
 		x, err := strconv.ParseFloat(word, 64)
 		if err != nil || isExplicitString(node) || math.IsInf(x, 0) || math.IsNaN(x) {
-			d.reportWrongKind(key, node, "write a number")
+			d.reportWrongValueType(key, node, "write a number")
 			return
 		}
 		into.SetFloat(x)
 	default:
 		if !isScalar {
-			d.reportWrongKind(key, node, "write a string")
+			d.reportWrongValueType(key, node, "write a string")
 		}
 		into.SetString(word)
 	}
 }
 
-// reportWrongKind reports a value of the wrong kind, such as a list where a number belongs.
-func (d *Decoder) reportWrongKind(key string, node ast.Node, hint string) {
+// reportWrongValueType reports a value of the wrong kind, such as a list where a number belongs.
+func (d *Decoder) reportWrongValueType(key string, node ast.Node, hint string) {
 	d.ReportMistake(positionOf(node.GetToken()), key, "this is %s; %s", describeNode(node), hint)
 }

@@ -15,7 +15,7 @@ import (
 // Relay publishes the rows of the outbox until ctx ends. The relay keeps running when it loses its connection to
 // PostgreSQL or to the broker.
 func Relay(ctx context.Context) error {
-	r := &relay{broker: parts.Broker{IsBuffered: true}}
+	r := &relay{broker: parts.Broker{BuffersEvents: true}}
 	return parts.RunRelay(ctx, &r.broker, r.poll)
 }
 

@@ -32,8 +32,8 @@ func (c *Commit) HoldsToCommitBetween(read, action *faults.Point) (holds []fault
 func (t *Traffic) NextCommit(from int, instance string) *Commit {
 	ofOrder := map[*history.Event]history.Transaction{} // by request
 	for _, tx := range t.View.Commits() {
-		if tx.By.ArrivedFrom(faults.App) && len(tx.Rows) > 0 {
-			ofOrder[tx.By.Request] = tx
+		if tx.CommittedBy.ArrivedFrom(faults.App) && len(tx.Rows) > 0 {
+			ofOrder[tx.CommittedBy.Request] = tx
 		}
 	}
 	h := t.View.Events
@@ -48,8 +48,8 @@ func (t *Traffic) NextCommit(from int, instance string) *Commit {
 			continue
 		}
 		answer := w
-		if logged && tx.By.Answer != nil {
-			answer = tx.By.Answer.Wire
+		if logged && tx.CommittedBy.Answer != nil {
+			answer = tx.CommittedBy.Answer.Wire
 			i += max(0, slices.IndexFunc(h[i+1:], func(e history.Event) bool { return e.At >= tx.At }))
 		}
 		return &Commit{
@@ -74,10 +74,10 @@ func committingExchanges(v *history.View) map[history.ExchangeKey]bool {
 	appNeverPolls := v.Publisher() == faults.Relay
 	found := map[history.ExchangeKey]bool{}
 	for _, tx := range v.Commits() {
-		if tx.By.Answer == nil {
+		if tx.CommittedBy.Answer == nil {
 			continue
 		}
-		if w := tx.By.Answer.Wire; len(tx.Rows) > 0 || replies[[2]string{w.Link, w.Label}] <= len(v.Calls) || tx.By.ArrivedFrom(faults.App) && appNeverPolls {
+		if w := tx.CommittedBy.Answer.Wire; len(tx.Rows) > 0 || replies[[2]string{w.Link, w.Label}] <= len(v.Calls) || tx.CommittedBy.ArrivedFrom(faults.App) && appNeverPolls {
 			found[history.ExchangeKeyOf(w)] = true
 		}
 	}

@@ -36,12 +36,12 @@ type Exchange struct {
 	// LastDoneIndex is the history index at which the last exchange with the same link, label and number finished.
 	// Several exchanges can have the same number, because the number of an idle transaction is used again.
 	LastDoneIndex int
-	// LastMoment is the last moment that the exchange reached: After if it completed, Unanswered if
+	// LastMomentReached is the last moment that the exchange reached: After if it completed, Unanswered if
 	// the proxy withheld the reply, and empty if the server did not reply.
-	LastMoment faults.Moment
+	LastMomentReached faults.Moment
 
-	// IsLabeledByReply is true if the label is known only after the reply. Such an exchange has no moment Before.
-	IsLabeledByReply bool
+	// LabelDependsOnReply is true if the label is known only after the reply. Such an exchange has no moment Before.
+	LabelDependsOnReply bool
 	// InTx is true if the connection has an open transaction after the exchange. InstanceInTx is true if any
 	// Postgres connection of the instance has an open transaction.
 	InTx, InstanceInTx bool
@@ -106,14 +106,14 @@ func (e Exchange) Idle() bool { return !e.Committed && e.Label.IsIdle() }
 func (e Exchange) IsRepeatedPoll() bool { return e.Idle() && e.Occurrence > 1 }
 
 // IsWork reports whether the exchange is neither idle nor part of the setup of a connection.
-func (e Exchange) IsWork() bool { return !e.Idle() && !e.Label.IsSetup() }
+func (e Exchange) IsWork() bool { return !e.Idle() && !e.Label.IsConnectionSetup() }
 
-// MayChangeServer reports whether the exchange may change the state of Postgres or the broker. WAL data that
+// MayChangeServerState reports whether the exchange may change the state of Postgres or the broker. WAL data that
 // Postgres streams to a client changes nothing in Postgres.
-func (e Exchange) MayChangeServer() bool { return e.IsWork() && e.Label != label.XLogData }
+func (e Exchange) MayChangeServerState() bool { return e.IsWork() && e.Label != label.XLogData }
 
-// HasEffect reports whether the exchange changes something that other clients can see.
-func (e Exchange) HasEffect() bool {
+// HasVisibleEffect reports whether the exchange changes something that other clients can see.
+func (e Exchange) HasVisibleEffect() bool {
 	if e.Link.Server == faults.Broker {
 		return e.IsWork() && e.Shape != Push
 	}
@@ -139,11 +139,11 @@ func (e Exchange) TakesNoLock() bool {
 }
 
 // CanBeHeld reports whether a hold can delay the exchange. A hold needs a request whose label is known.
-func (e Exchange) CanBeHeld() bool { return e.Shape != Push && !e.IsLabeledByReply }
+func (e Exchange) CanBeHeld() bool { return e.Shape != Push && !e.LabelDependsOnReply }
 
 // Moments lists the moments (before, unanswered, after) that the exchange has, in chronological order.
 func (e Exchange) Moments() (moments []faults.Moment) {
-	if !e.IsLabeledByReply {
+	if !e.LabelDependsOnReply {
 		moments = append(moments, faults.Before)
 	}
 	if e.Shape == TwoWay {

@@ -7,8 +7,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
-// numberInSeries is the occurrence number of an exchange, counted over all replicas of its role (see [Series]).
-type numberInSeries struct {
+// roleOccurrence is the occurrence number of an exchange, counted over all replicas of its role (see [Series]).
+type roleOccurrence struct {
 	series Series
 	n      int
 }
@@ -19,66 +19,66 @@ type numberInSeries struct {
 //   - A request that turns out to be idle frees its number and takes a number of the label's idle variant.
 //   - A begin frees its number if its transaction did nothing.
 type occurrenceCounter struct {
-	usedNumbersBySeries map[Series][]bool
-	numberByExchange    map[history.ExchangeKey]numberInSeries
-	emptyTxBeginByConn  map[int]numberInSeries // the number of each connection's BEGIN, while the transaction has done nothing
+	usedOccurrencesBySeries map[Series][]bool
+	occurrenceByExchange    map[history.ExchangeKey]roleOccurrence
+	emptyTxBeginByConn      map[int]roleOccurrence // the number of each connection's BEGIN, while the transaction has done nothing
 }
 
-// numbersInSeries returns the final occurrence number of each exchange, counted over all replicas of the
+// roleOccurrenceByExchange returns the final occurrence number of each exchange, counted over all replicas of the
 // exchange's role.
-func numbersInSeries(h []history.Event) map[history.ExchangeKey]numberInSeries {
-	c := &occurrenceCounter{usedNumbersBySeries: map[Series][]bool{}, numberByExchange: map[history.ExchangeKey]numberInSeries{}, emptyTxBeginByConn: map[int]numberInSeries{}}
+func roleOccurrenceByExchange(h []history.Event) map[history.ExchangeKey]roleOccurrence {
+	c := &occurrenceCounter{usedOccurrencesBySeries: map[Series][]bool{}, occurrenceByExchange: map[history.ExchangeKey]roleOccurrence{}, emptyTxBeginByConn: map[int]roleOccurrence{}}
 	for _, e := range h {
 		if w := e.Wire; w != nil && w.Exchange != 0 && w.Label != "" && w.N != 0 {
 			c.addEvent(w)
 		}
 	}
-	return c.numberByExchange
+	return c.occurrenceByExchange
 }
 
 // addEvent updates the occurrence numbers with the next network event of the history.
 func (c *occurrenceCounter) addEvent(w *history.Wire) {
 	key, l := history.ExchangeKeyOf(w), label.Of(w.Label)
 	series := Series{history.RoleOf(w.Link), history.ServerOf(w.Link), l}
-	switch old, known := c.numberByExchange[key]; {
+	switch old, known := c.occurrenceByExchange[key]; {
 	case !known && l == label.Begin:
-		c.freeBeginNumber(w.Conn)
-		c.numberByExchange[key] = c.takeLowestFreeNumber(series)
-		c.emptyTxBeginByConn[w.Conn] = c.numberByExchange[key]
+		c.releaseEmptyTxOccurrence(w.Conn)
+		c.occurrenceByExchange[key] = c.takeLowestFreeOccurrence(series)
+		c.emptyTxBeginByConn[w.Conn] = c.occurrenceByExchange[key]
 	case !known:
-		c.numberByExchange[key] = c.takeLowestFreeNumber(series)
+		c.occurrenceByExchange[key] = c.takeLowestFreeOccurrence(series)
 		if l.EndsTransaction() && l.IsIdle() {
-			c.freeBeginNumber(w.Conn)
+			c.releaseEmptyTxOccurrence(w.Conn)
 		} else if l.EndsTransaction() {
 			delete(c.emptyTxBeginByConn, w.Conn)
 		}
 	case old.series.Label != l:
-		c.freeNumber(old)
-		c.numberByExchange[key] = c.takeLowestFreeNumber(series)
+		c.releaseOccurrence(old)
+		c.occurrenceByExchange[key] = c.takeLowestFreeOccurrence(series)
 	}
 	if w.What == history.WireReply && l != label.Begin && !l.IsIdle() {
 		delete(c.emptyTxBeginByConn, w.Conn)
 	}
 }
 
-func (c *occurrenceCounter) takeLowestFreeNumber(s Series) numberInSeries {
-	i := slices.Index(c.usedNumbersBySeries[s], false)
+func (c *occurrenceCounter) takeLowestFreeOccurrence(s Series) roleOccurrence {
+	i := slices.Index(c.usedOccurrencesBySeries[s], false)
 	if i < 0 {
-		i, c.usedNumbersBySeries[s] = len(c.usedNumbersBySeries[s]), append(c.usedNumbersBySeries[s], false)
+		i, c.usedOccurrencesBySeries[s] = len(c.usedOccurrencesBySeries[s]), append(c.usedOccurrencesBySeries[s], false)
 	}
-	c.usedNumbersBySeries[s][i] = true
-	return numberInSeries{s, i + 1}
+	c.usedOccurrencesBySeries[s][i] = true
+	return roleOccurrence{s, i + 1}
 }
 
-func (c *occurrenceCounter) freeNumber(number numberInSeries) {
-	c.usedNumbersBySeries[number.series][number.n-1] = false
+func (c *occurrenceCounter) releaseOccurrence(number roleOccurrence) {
+	c.usedOccurrencesBySeries[number.series][number.n-1] = false
 }
 
-// freeBeginNumber makes the occurrence number of the connection's BEGIN available again, if that transaction has
+// releaseEmptyTxOccurrence makes the occurrence number of the connection's BEGIN available again, if that transaction has
 // done nothing.
-func (c *occurrenceCounter) freeBeginNumber(conn int) {
+func (c *occurrenceCounter) releaseEmptyTxOccurrence(conn int) {
 	if number, open := c.emptyTxBeginByConn[conn]; open {
-		c.freeNumber(number)
+		c.releaseOccurrence(number)
 		delete(c.emptyTxBeginByConn, conn)
 	}
 }

@@ -32,23 +32,23 @@ func Read(h []history.Event) *Traffic {
 	}
 	armed := t.View
 	if slots := t.View.Readings(history.LedgerSlots); len(slots) > 0 {
-		armed = history.NewView(h[:t.Index(slots[0])])
+		armed = history.NewView(h[:t.HistoryIndexOf(slots[0])])
 	}
-	t.All = t.convertExchanges(armed)
+	t.All = t.exchangesFromHistory(armed)
 	t.Completed = completedExchanges(t.All)
 	return t
 }
 
-// Index returns the index of an event of [Traffic.View] in the history.
-func (t *Traffic) Index(e *history.Event) int { return t.indexByEvent[e] }
+// HistoryIndexOf returns the index of an event of [Traffic.View] in the history.
+func (t *Traffic) HistoryIndexOf(e *history.Event) int { return t.indexByEvent[e] }
 
-// Wire returns the network event at an index of the history.
-func (t *Traffic) Wire(index int) *history.Wire { return t.View.Events[index].Wire }
+// WireEventAt returns the network event at an index of the history.
+func (t *Traffic) WireEventAt(index int) *history.Wire { return t.View.Events[index].Wire }
 
-// convertExchanges returns the exchanges of the target's processes. The argument armed is the part of the history
+// exchangesFromHistory returns the exchanges of the target's processes. The argument armed is the part of the history
 // in which faults can fire.
-func (t *Traffic) convertExchanges(armed *history.View) (list List) {
-	shared, committed := numbersInSeries(armed.Events), committingExchanges(t.View)
+func (t *Traffic) exchangesFromHistory(armed *history.View) (list List) {
+	shared, committed := roleOccurrenceByExchange(armed.Events), committingExchanges(t.View)
 	for _, x := range armed.Exchanges() {
 		link, err := faults.ParseLink(x.Link)
 		if err != nil || !t.View.HasRole(faults.Role(link.Role)) || x.Label == "" || x.N == 0 {
@@ -56,19 +56,19 @@ func (t *Traffic) convertExchanges(armed *history.View) (list List) {
 		}
 		first := x.First.Wire
 		key := history.ExchangeKeyOf(first)
-		e := Exchange{Link: link, Label: label.Label(x.Label), Occurrence: x.N, OccurrenceInRole: shared[key].n, Conn: x.Conn, ReceivedIndex: t.Index(x.First), SentIndex: t.Index(x.Sent()), DoneIndex: -1}
+		e := Exchange{Link: link, Label: label.Label(x.Label), Occurrence: x.N, OccurrenceInRole: shared[key].n, Conn: x.Conn, ReceivedIndex: t.HistoryIndexOf(x.First), SentIndex: t.HistoryIndexOf(x.Sent()), DoneIndex: -1}
 		switch {
 		case x.OneWay != nil:
-			e.Shape, e.DoneIndex, e.LastMoment = OneWay, e.SentIndex, faults.After
+			e.Shape, e.DoneIndex, e.LastMomentReached = OneWay, e.SentIndex, faults.After
 		case x.Push != nil:
-			e.Shape, e.DoneIndex, e.LastMoment = Push, e.SentIndex, faults.After
+			e.Shape, e.DoneIndex, e.LastMomentReached = Push, e.SentIndex, faults.After
 		case x.Reply != nil:
-			e.DoneIndex, e.LastMoment = t.Index(x.Reply), faults.After
+			e.DoneIndex, e.LastMomentReached = t.HistoryIndexOf(x.Reply), faults.After
 		case x.Answer != nil:
-			e.DoneIndex, e.LastMoment = t.Index(x.Answer), faults.Unanswered
+			e.DoneIndex, e.LastMomentReached = t.HistoryIndexOf(x.Answer), faults.Unanswered
 		}
 		if x.Answer != nil {
-			e.IsLabeledByReply = label.Of(first.Label) != e.Label || first.N != x.N
+			e.LabelDependsOnReply = label.Of(first.Label) != e.Label || first.N != x.N
 			e.Writes, e.EndsTx, e.Committed = x.Answer.Wire.Write, x.Answer.Wire.Ended != "", committed[key]
 		}
 		list = append(list, e)
@@ -78,13 +78,13 @@ func (t *Traffic) convertExchanges(armed *history.View) (list List) {
 
 // completedExchanges builds [Traffic.Completed], and sets the fields that depend on earlier exchanges.
 func completedExchanges(all List) (list List) {
-	done := slices.DeleteFunc(slices.Clone(all), func(e Exchange) bool { return e.LastMoment != faults.After })
+	done := slices.DeleteFunc(slices.Clone(all), func(e Exchange) bool { return e.LastMomentReached != faults.After })
 	slices.SortFunc(done, func(a, b Exchange) int { return a.DoneIndex - b.DoneIndex })
 	indexOfName := map[faults.Point]int{}
 	polls := map[Series]bool{} // a statement that is a poll for one replica is a poll for all
 	openTxs := map[faults.Instance]map[int]bool{}
 	for _, e := range done {
-		if e.IsLabeledByReply && e.Label.IsIdle() {
+		if e.LabelDependsOnReply && e.Label.IsIdle() {
 			polls[Series{e.Role(), e.Link.Server, e.Label.WithoutIdle()}] = true
 		}
 		if openTxs[e.Link.Instance] == nil {
@@ -106,7 +106,7 @@ func completedExchanges(all List) (list List) {
 		list[indexOfName[name]].LastDoneIndex = e.DoneIndex
 	}
 	for i, e := range list {
-		list[i].IsLabeledByReply = e.IsLabeledByReply || polls[e.Series()]
+		list[i].LabelDependsOnReply = e.LabelDependsOnReply || polls[e.Series()]
 	}
 	return list
 }

@@ -45,15 +45,15 @@ func (b *Base) UnproxiedConnections(context.Context, []uint64) ([]string, error)
 	return server.UnproxiedConnections(b.Addr())
 }
 
-// ReserveStream returns the name for a stream that the caller is about to create. See
+// ReserveStreamName returns the name for a stream that the caller is about to create. See
 // [server.Handle.ReserveResourceName].
-func (b *Base) ReserveStream(url string) (name string, release func(), err error) {
-	return b.Reserve(UndoKind(b.kind), url)
+func (b *Base) ReserveStreamName(url string) (name string, release func(), err error) {
+	return b.ReserveResourceName(CleanupKind(b.kind), url)
 }
 
-// UndoKind returns the name of the cleanup task that drops a stream on this kind of broker. The guard process runs
+// CleanupKind returns the name of the cleanup task that drops a stream on this kind of broker. The guard process runs
 // that task if the harness is killed.
-func UndoKind(kind brokers.Kind) string { return "drop-stream-" + string(kind) }
+func CleanupKind(kind brokers.Kind) string { return "drop-stream-" + string(kind) }
 
 // HostPort returns the host and port of a URL, with the broker's default port if the URL has none.
 func (b *Base) HostPort(u *url.URL) string {

@@ -51,9 +51,9 @@ type Layout struct {
 	// the list is empty, the stream gets one generated topic. Most servers do not let two streams share a topic
 	// name, so drop the previous trial's stream first.
 	Topics []string
-	// Stream is the name of a NATS stream that the target creates itself. That stream does not exist before the
+	// TargetStreamName is the name of a NATS stream that the target creates itself. That stream does not exist before the
 	// target's processes start.
-	Stream string
+	TargetStreamName string
 	// ExchangeType is the type of the RabbitMQ exchanges. The default is "topic".
 	ExchangeType string
 	// DeduplicationScope is the value of the SQS attribute DeduplicationScope for FIFO queues. The default is
@@ -135,8 +135,8 @@ type Message struct {
 	BrokerID string
 	Header   map[string][]string
 	Data     []byte
-	// Time is when the broker stored the message. It is zero if the broker does not report it.
-	Time time.Time
+	// StoredAt is when the broker stored the message. It is zero if the broker does not report it.
+	StoredAt time.Time
 }
 
 // Log is a part of the broker's log, from a given sequence number to the current end. It includes every message
@@ -145,9 +145,9 @@ type Log struct {
 	Messages []Message
 	// LastSequence is the last sequence number that was read.
 	LastSequence uint64
-	// Missing lists the sequence numbers of messages that the broker no longer has. The broker lost those messages
+	// MissingSequences lists the sequence numbers of messages that the broker no longer has. The broker lost those messages
 	// after acknowledging them, or a client deleted them.
-	Missing []uint64
+	MissingSequences []uint64
 	// IsIncomplete means that the log may have more messages that are not visible yet. Such a message stays hidden
 	// until a client's transaction ends, or until the broker confirms or refuses the message.
 	IsIncomplete bool
@@ -167,9 +167,9 @@ type Consumer struct {
 	// AckWait is how long the broker waits for an acknowledgement before it redelivers. It is 0 if the broker
 	// waits until the connection ends.
 	AckWait time.Duration
-	// Backoff is the acknowledgement timeout for redelivered messages, and replaces AckWait for them. It is set
+	// RedeliveryAckWait is the acknowledgement timeout for redelivered messages, and replaces AckWait for them. It is set
 	// only if the consumer has a separate timeout for each delivery attempt.
-	Backoff time.Duration
+	RedeliveryAckWait time.Duration
 	// PendingWithoutOffset lists the pending messages in partitions for which the consumer has never committed an offset.
 	// The consumer's own settings decide whether it reads those messages after a restart.
 	PendingWithoutOffset []RecordPosition

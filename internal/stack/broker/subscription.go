@@ -17,14 +17,14 @@ const RetryDelay = 20 * time.Millisecond
 type Subscription struct {
 	// URL is the broker's URL, with the address of the consumer's proxy.
 	URL string
-	// Name is the consumer's name on the broker.
-	Name string
+	// ConsumerName is the consumer's name on the broker.
+	ConsumerName string
 	// Stream is the name of the stream to read. It is used only on brokers that have streams (NATS).
 	Stream string
 	// Queues lists the queues to read. It is used only on brokers that have exchanges (RabbitMQ).
 	Queues []string
-	// Apply processes one message. If it returns an error, the message must be delivered again.
-	Apply func(context.Context, Message) error
+	// HandleMessage processes one message. If it returns an error, the message must be delivered again.
+	HandleMessage func(context.Context, Message) error
 }
 
 // Resubscribe calls consume in a loop until the context ends.

@@ -33,7 +33,7 @@ func fetchJars(ctx context.Context, cache string, o server.Options, list ...Jar)
 	}
 	o.Log.Info("fetching archives by mvn, once for all runs", "first", list[0].Artifact, "version", list[0].Version, "to", libs)
 	argv := []string{mvn, "--batch-mode", "--quiet", "--file", pom, "dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory=" + partial}
-	if err := server.Run(ctx, proc.Spec{Name: "mvn", Guard: o.Guard, Dir: cache, Argv: argv}, 0); err != nil {
+	if err := server.RunToCompletion(ctx, proc.Spec{Name: "mvn", Guard: o.Guard, Dir: cache, Argv: argv}, 0); err != nil {
 		return "", err
 	}
 	if err := os.Rename(partial, libs); err != nil {

@@ -23,15 +23,15 @@ type Server struct {
 	Name string
 	// Jars lists the jars to download, together with their dependencies. The first jar contains the server itself.
 	Jars []Jar
-	// HomeVariable is the name of an optional environment variable, such as KAFKA_HOME. If the variable points to
+	// HomeEnvVar is the name of an optional environment variable, such as KAFKA_HOME. If the variable points to
 	// an unpacked server, the jars in its libs folder are used and nothing is downloaded.
-	HomeVariable string
-	// AlternativeFix is the end of the error message for a machine without Java or Maven. It tells the user
+	HomeEnvVar string
+	// AlternativeSetupAdvice is the end of the error message for a machine without Java or Maven. It tells the user
 	// another way to get the server.
-	AlternativeFix string
-	// RunTraining starts the server with an extra Java flag that records the loaded classes. It then sends the
+	AlternativeSetupAdvice string
+	// RecordLoadedClasses starts the server with an extra Java flag that records the loaded classes. It then sends the
 	// server some requests and stops it with [StopGracefully].
-	RunTraining func(ctx context.Context, in Installation, o server.Options, flag string) error
+	RecordLoadedClasses func(ctx context.Context, in Installation, o server.Options, flag string) error
 }
 
 // Installation holds the paths that are needed to start a [Server].
@@ -50,8 +50,8 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 	defer cancel()
 	missing := func(way string, err error) error {
 		return &server.MissingError{
-			Server: s.Name, Attempts: []server.Attempt{{StartMethod: way, Err: err}},
-			Fix: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), %s", minJavaVersion, s.AlternativeFix),
+			Server: s.Name, Attempts: []server.FailedStart{{StartMethod: way, Err: err}},
+			Fix: fmt.Sprintf("install a JDK %d or newer and Maven (apt-get install openjdk-17-jdk-headless maven, brew install openjdk maven), %s", minJavaVersion, s.AlternativeSetupAdvice),
 		}
 	}
 	if in.javaPath, err = Find(ctx); err != nil {
@@ -63,8 +63,8 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 	}
 	defer unlock()
 	way := s.Name + "'s archives by mvn"
-	if home := os.Getenv(s.HomeVariable); home != "" {
-		way, in.jarDir = "the libs folder of "+s.HomeVariable, filepath.Join(home, "libs")
+	if home := os.Getenv(s.HomeEnvVar); home != "" {
+		way, in.jarDir = "the libs folder of "+s.HomeEnvVar, filepath.Join(home, "libs")
 	} else {
 		in.jarDir, err = fetchJars(ctx, cache, o, s.Jars...)
 	}
@@ -74,7 +74,7 @@ func (s Server) Install(ctx context.Context, o server.Options) (in Installation,
 	if err != nil {
 		return in, missing(way, err)
 	}
-	if in.classArchivePath, err = ensureClassArchive(in.javaPath, in.jarDir, cache, func(flag string) error { return s.RunTraining(ctx, in, o, flag) }); err != nil {
+	if in.classArchivePath, err = ensureClassArchive(in.javaPath, in.jarDir, cache, func(flag string) error { return s.RecordLoadedClasses(ctx, in, o, flag) }); err != nil {
 		o.Log.Warn(s.Name+" will start slowly", "err", err)
 	}
 	return in, nil

@@ -12,11 +12,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// longSessionTimeout is a broker setting that is used only for the broker's first start. On a busy machine the
+// longSessionTimeoutSetting is a broker setting that is used only for the broker's first start. On a busy machine the
 // broker can miss its heartbeats for two seconds. With a short session timeout, the controller would then mark the
 // broker as offline (fence it). Clients would be refused although no fault was injected. A restart needs the short
 // timeout, because the new broker must wait until the killed broker's session has timed out.
-const longSessionTimeout = "broker.session.timeout.ms=120000"
+const longSessionTimeoutSetting = "broker.session.timeout.ms=120000"
 
 // childProcess is the process of a managed broker.
 type childProcess struct {
@@ -30,17 +30,17 @@ func startChild(ctx context.Context, in java.Installation, o server.Options, fla
 	dir := filepath.Join(o.Dir, "kafka")
 	flags = append(flags, "-Xms64m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.showDateTime=true")
 	c := &childProcess{spec: proc.Spec{
-		Name: "kafka", LogPath: filepath.Join(o.Dir, "kafka.log"), MaxLogBytes: o.MaxLog, Guard: o.Guard,
+		Name: "kafka", LogPath: filepath.Join(o.Dir, "kafka.log"), MaxLogBytes: o.MaxLogBytes, Guard: o.Guard,
 		Argv: in.Command(flags, "kafka.Kafka", propertiesPath(dir)),
 	}}
 	first := c.spec
-	first.Argv = slices.Concat(first.Argv, []string{"--override", longSessionTimeout})
-	return c, server.OnFreePorts(ctx, portCount, func(free []int) error {
+	first.Argv = slices.Concat(first.Argv, []string{"--override", longSessionTimeoutSetting})
+	return c, server.StartOnFreePorts(ctx, portCount, func(free []int) error {
 		p := assignPorts(free)
 		if err := errors.Join(os.RemoveAll(dir), formatStorage(dir, p)); err != nil {
 			return err
 		}
-		c.addr = server.Loopback(p.clientPort)
+		c.addr = server.LoopbackAddr(p.clientPort)
 		return c.Start(ctx, first, server.WhenListening(c.addr))
 	})
 }

@@ -34,17 +34,17 @@ func formatStorage(dir string, p ports) error {
 	if err := os.MkdirAll(data, 0o700); err != nil {
 		return fmt.Errorf("make the broker's folder: %w", err)
 	}
-	if err := os.WriteFile(filepath.Join(data, metaPropertiesFile), []byte(metaProperties()), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(data, metaPropertiesFile), []byte(metaPropertiesText()), 0o600); err != nil {
 		return fmt.Errorf("format the broker's storage: %w", err)
 	}
-	if err := os.WriteFile(propertiesPath(dir), []byte(serverProperties(data, p, loopbackHost)), 0o600); err != nil {
+	if err := os.WriteFile(propertiesPath(dir), []byte(serverPropertiesText(data, p, loopbackHost)), 0o600); err != nil {
 		return fmt.Errorf("write the broker's configuration: %w", err)
 	}
 	return nil
 }
 
-// metaProperties returns the content of meta.properties for a new cluster.
-func metaProperties() string {
+// metaPropertiesText returns the content of meta.properties for a new cluster.
+func metaPropertiesText() string {
 	id := make([]byte, 16)
 	_, _ = rand.Read(id) // rand.Read never fails
 	id[0] &= 0x7f        // like Kafka's own ids, this one must not begin with a dash
@@ -53,10 +53,10 @@ func metaProperties() string {
 
 func propertiesPath(dir string) string { return filepath.Join(dir, "server.properties") }
 
-// serverProperties returns the broker's configuration. The durability settings are Kafka's defaults, with one
+// serverPropertiesText returns the broker's configuration. The durability settings are Kafka's defaults, with one
 // replica. The other settings make the broker small and quick to start. The broker listens for clients on
 // listenHost and advertises the loopback address.
-func serverProperties(data string, p ports, listenHost string) string {
+func serverPropertiesText(data string, p ports, listenHost string) string {
 	listener := func(name string, port int) string { return fmt.Sprintf("%s://%s:%d", name, loopbackHost, port) }
 	brokers := listener("CLIENTS", p.clientPort) + "," + listener("BROKERS", p.interBrokerPort)
 	listeners := fmt.Sprintf("CLIENTS://%s:%d,", listenHost, p.clientPort) + listener("BROKERS", p.interBrokerPort)

@@ -28,7 +28,7 @@ func Consume(ctx context.Context, sub broker.Subscription) error {
 func consume(ctx context.Context, sub broker.Subscription) error {
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(strings.TrimPrefix(sub.URL, "kafka://")),
-		kgo.ConsumerGroup(sub.Name), kgo.ConsumeRegex(), kgo.ConsumeTopics(`^[^_].*`), // Kafka's internal topics begin with __
+		kgo.ConsumerGroup(sub.ConsumerName), kgo.ConsumeRegex(), kgo.ConsumeTopics(`^[^_].*`), // Kafka's internal topics begin with __
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.SessionTimeout(consumerTimeout), kgo.HeartbeatInterval(consumerTimeout/5), kgo.RebalanceTimeout(consumerTimeout),
 		kgo.DialTimeout(consumerTimeout), kgo.RequestTimeoutOverhead(consumerTimeout), kgo.FetchMaxWait(consumerTimeout/2),
@@ -47,7 +47,7 @@ func consume(ctx context.Context, sub broker.Subscription) error {
 			return fmt.Errorf("fetch: %w", err)
 		}
 		for _, r := range fetches.Records() {
-			for sub.Apply(ctx, messageOf(0, r)) != nil {
+			for sub.HandleMessage(ctx, messageOf(0, r)) != nil {
 				// Kafka does not redeliver a single record, so the consumer retries it here.
 				if err := server.Sleep(ctx, broker.RetryDelay); err != nil {
 					return err

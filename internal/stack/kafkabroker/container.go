@@ -21,7 +21,7 @@ const (
 	containerDataDir = containerDir + "/data"
 	// containerEntrypoint starts Kafka with the configuration file in $0. It adds longSessionTimeoutSetting on the first
 	// start only.
-	containerEntrypoint = `[ -e "$0.started" ] || { : >"$0.started"; set -- --override ` + longSessionTimeout + `; }
+	containerEntrypoint = `[ -e "$0.started" ] || { : >"$0.started"; set -- --override ` + longSessionTimeoutSetting + `; }
 exec ` + containerStartScript + ` "$0" "$@"`
 )
 
@@ -31,17 +31,17 @@ var imageVersionPattern = regexp.MustCompile(`:(\d[\w.]*)[^/]*$`)
 // setup script is not used, because the script supports only some of the settings. The broker advertises its port
 // to clients, so the port must be the same inside and outside the container.
 func (k *Kafka) startContainer(ctx context.Context, o server.Options) error {
-	return server.OnFreePorts(ctx, portCount, func(free []int) error {
+	return server.StartOnFreePorts(ctx, portCount, func(free []int) error {
 		p := assignPorts(free)
 		c, err := server.StartContainer(ctx, o.Engine, engine.Spec{
 			Name: "kafka", Image: o.Image, User: "root", Ports: map[int]int{p.clientPort: p.clientPort},
 			Entrypoint: []string{"sh", "-c", containerEntrypoint, propertiesPath(containerDir)}, Command: []string{},
 			Env: []string{"KAFKA_HEAP_OPTS=-Xms64m -Xmx256m"},
 			Files: map[string]engine.File{
-				propertiesPath(containerDir):                        {Text: []byte(serverProperties(containerDataDir, p, "0.0.0.0")), Mode: 0o644},
-				filepath.Join(containerDataDir, metaPropertiesFile): {Text: []byte(metaProperties()), Mode: 0o644},
+				propertiesPath(containerDir):                        {Text: []byte(serverPropertiesText(containerDataDir, p, "0.0.0.0")), Mode: 0o644},
+				filepath.Join(containerDataDir, metaPropertiesFile): {Text: []byte(metaPropertiesText()), Mode: 0o644},
 			},
-			LogPath: filepath.Join(o.Dir, "kafka.log"), MaxLogBytes: o.MaxLog,
+			LogPath: filepath.Join(o.Dir, "kafka.log"), MaxLogBytes: o.MaxLogBytes,
 		}, func(ctx context.Context, c *engine.Container) error { return checkServing(ctx, c.Addr(p.clientPort)) })
 		if err != nil {
 			return err

@@ -50,7 +50,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	defer cancel()
 	admin := s.broker.adminClient()
 	groups, err := listGroups(ctx, admin)
-	if err != nil || len(groups)+len(s.isFetchedByTopic) == 0 {
+	if err != nil || len(groups)+len(s.isFetchedByRetryTopic) == 0 {
 		return nil, err
 	}
 	// Read the new records first, so that the pending counts include them.

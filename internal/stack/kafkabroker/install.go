@@ -13,8 +13,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// homeVariable is the environment variable that can point to an unpacked Kafka distribution.
-const homeVariable = "KAFKA_HOME"
+// kafkaHomeEnvVar is the environment variable that can point to an unpacked Kafka distribution.
+const kafkaHomeEnvVar = "KAFKA_HOME"
 
 // javaServer describes the jars that the harness downloads: Kafka itself, and a small logging library that Kafka
 // needs.
@@ -24,17 +24,17 @@ const homeVariable = "KAFKA_HOME"
 // classes reduces the CPU time further to 2.5 s.
 func javaServer() java.Server {
 	return java.Server{
-		Name: "Kafka", HomeVariable: homeVariable, RunTraining: runTraining,
+		Name: "Kafka", HomeEnvVar: kafkaHomeEnvVar, RecordLoadedClasses: recordLoadedClasses,
 		Jars: []java.Jar{
 			{Group: "org.apache.kafka", Artifact: "kafka_2.13", Version: "4.4.0"},
 			{Group: "org.slf4j", Artifact: "slf4j-simple", Version: "1.7.36"},
 		},
-		AlternativeFix: "have " + homeVariable + " name an unpacked Kafka 4 in place of Maven, or give the URL of a broker: kafka://host:port",
+		AlternativeSetupAdvice: "have " + kafkaHomeEnvVar + " name an unpacked Kafka 4 in place of Maven, or give the URL of a broker: kafka://host:port",
 	}
 }
 
-// runTraining runs a broker through a typical workload, so that Java records the classes that it loads.
-func runTraining(ctx context.Context, in java.Installation, o server.Options, flag string) error {
+// recordLoadedClasses runs a broker through a typical workload, so that Java records the classes that it loads.
+func recordLoadedClasses(ctx context.Context, in java.Installation, o server.Options, flag string) error {
 	o.Log.Info("preparing Kafka's classes, once for all runs")
 	dir, err := os.MkdirTemp(o.Dir, "kafka-train-")
 	if err != nil {

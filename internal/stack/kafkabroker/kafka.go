@@ -50,8 +50,8 @@ func Start(ctx context.Context, o server.Options) (*Kafka, error) {
 	k := &Kafka{Base: broker.NewBase(brokers.Kafka, o)}
 	var err error
 	switch {
-	case o.URL != "":
-		err = k.useExternalServer(o.URL)
+	case o.ExternalURL != "":
+		err = k.useExternalServer(o.ExternalURL)
 	case o.Engine != nil:
 		err = k.startContainer(ctx, o)
 	default:

@@ -110,7 +110,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (log broker.Log, err 
 	if err := s.broker.fetchPartitions(ctx, parts); err != nil {
 		return log, err
 	}
-	s.numberNewRecords(parts)
+	s.assignSequencesToNewRecords(parts)
 	log = s.logFrom(from, parts)
 	log.IsIncomplete = open
 	return log, nil
@@ -159,9 +159,9 @@ func (s *Stream) visibleOffsetRanges(ctx context.Context) (parts []*partitionRea
 	return parts, open, nil
 }
 
-// numberNewRecords assigns sequence numbers to the records that have none. It merges the partitions by timestamp,
+// assignSequencesToNewRecords assigns sequence numbers to the records that have none. It merges the partitions by timestamp,
 // and keeps the order within each partition. The sequence numbers therefore approximate the order of publishing.
-func (s *Stream) numberNewRecords(parts []*partitionRead) {
+func (s *Stream) assignSequencesToNewRecords(parts []*partitionRead) {
 	rest := make([][]*kgo.Record, len(parts))
 	for i, p := range parts {
 		at, _ := slices.BinarySearchFunc(p.records, s.nextOffsetByPartition[p.partitionID], func(r *kgo.Record, next int64) int { return int(r.Offset - next) })
@@ -200,14 +200,14 @@ func (s *Stream) logFrom(from uint64, parts []*partitionRead) broker.Log {
 		if m, found := bySequence[sequence]; found {
 			log.Messages = append(log.Messages, m)
 		} else {
-			log.Missing = append(log.Missing, sequence)
+			log.MissingSequences = append(log.MissingSequences, sequence)
 		}
 	}
 	return log
 }
 
 func messageOf(sequence uint64, r *kgo.Record) broker.Message {
-	m := broker.Message{Sequence: sequence, Topic: r.Topic, Partition: fmt.Sprintf("%s-%d", r.Topic, r.Partition), Key: string(r.Key), Data: r.Value, Time: r.Timestamp, Header: map[string][]string{}}
+	m := broker.Message{Sequence: sequence, Topic: r.Topic, Partition: fmt.Sprintf("%s-%d", r.Topic, r.Partition), Key: string(r.Key), Data: r.Value, StoredAt: r.Timestamp, Header: map[string][]string{}}
 	m.BrokerID = fmt.Sprintf("%s@%d", m.Partition, r.Offset)
 	for _, h := range r.Headers {
 		m.Header[h.Key] = append(m.Header[h.Key], string(h.Value))

@@ -41,7 +41,7 @@ func testLog(t *testing.T, k *Kafka) {
 	}
 	publish(t, c, one(2, "a", 0), one(0, "b", 1), one(2, "c", 2), one(1, "d", 3))
 	log := expectLog(t, s, 0, "1 a", "2 b", "3 c", "4 d")
-	if m := log.Messages[1]; m.Topic != s.Name() || m.Key != "c1" || !slices.Equal(m.Header["id"], []string{"e", "b"}) || !m.Time.Equal(at.Add(time.Millisecond)) {
+	if m := log.Messages[1]; m.Topic != s.Name() || m.Key != "c1" || !slices.Equal(m.Header["id"], []string{"e", "b"}) || !m.StoredAt.Equal(at.Add(time.Millisecond)) {
 		t.Errorf("a message is %+v", m)
 	}
 	// What has its sequence keeps it, whatever its time and place.
@@ -63,11 +63,11 @@ func testLog(t *testing.T, k *Kafka) {
 		t.Fatal(err, dropped.Error())
 	}
 	log = expectLog(t, s, 1, "2 b", "3 c", "5 e", "6 f", "8 h")
-	if !slices.Equal(log.Missing, []uint64{1, 4, 7}) || log.LastSequence != 8 {
-		t.Errorf("gone are %v, the last is %d", log.Missing, log.LastSequence)
+	if !slices.Equal(log.MissingSequences, []uint64{1, 4, 7}) || log.LastSequence != 8 {
+		t.Errorf("gone are %v, the last is %d", log.MissingSequences, log.LastSequence)
 	}
-	if log = expectLog(t, s, 8, "8 h"); len(log.Missing) > 0 {
-		t.Errorf("gone are %v", log.Missing)
+	if log = expectLog(t, s, 8, "8 h"); len(log.MissingSequences) > 0 {
+		t.Errorf("gone are %v", log.MissingSequences)
 	}
 }
 
@@ -91,8 +91,8 @@ func testTransactions(t *testing.T, k *Kafka) {
 		}
 	}
 	publish(t, connect(t, k.Addr(), kgo.RecordPartitioner(kgo.ManualPartitioner())), &kgo.Record{Topic: s.Topic(), Value: []byte("plain")})
-	if log := expectLog(t, s, 1, "1 committed", "2 plain"); len(log.Missing) > 0 || log.LastSequence != 2 || log.IsIncomplete {
-		t.Errorf("gone are %v, the last is %d, open: %t", log.Missing, log.LastSequence, log.IsIncomplete)
+	if log := expectLog(t, s, 1, "1 committed", "2 plain"); len(log.MissingSequences) > 0 || log.LastSequence != 2 || log.IsIncomplete {
+		t.Errorf("gone are %v, the last is %d, open: %t", log.MissingSequences, log.LastSequence, log.IsIncomplete)
 	}
 }
 

@@ -124,7 +124,7 @@ func testCrash(t *testing.T, k *Kafka, restarts int) {
 func testGiven(t *testing.T, k *Kafka) {
 	publish(t, connect(t, k.Addr()), &kgo.Record{Topic: "theirs", Value: []byte("x")})
 	o := options(t)
-	o.URL = k.URL()
+	o.ExternalURL = k.URL()
 	given, err := Start(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func testGiven(t *testing.T, k *Kafka) {
 	}
 	// The guard drops what is ours when the harness was killed, and nothing else.
 	for name, want := range map[string]string{s.Name(): "", "theirs": "outboxtest did not create it"} {
-		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, k.URL(), name))
+		err := server.CleanupFuncFor(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, k.URL(), name))
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("undo %s: %v", name, err)
 		}
@@ -167,7 +167,7 @@ func TestWrongURL(t *testing.T) {
 		"kafka://127.0.0.1:1":      "connect to the broker at 127.0.0.1:1",
 	} {
 		o := options(t)
-		o.URL = address
+		o.ExternalURL = address
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		if _, err := Start(ctx, o); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: got %v", address, err)
@@ -198,7 +198,7 @@ func TestMissing(t *testing.T) {
 			t.Setenv("PATH", folder)
 			t.Setenv("JAVA_HOME", "")
 			t.Setenv("XDG_CACHE_HOME", t.TempDir())
-			t.Setenv(homeVariable, c.home)
+			t.Setenv(kafkaHomeEnvVar, c.home)
 			_, err := Start(t.Context(), options(t))
 			if missing, ok := errors.AsType[*server.MissingError](err); !ok || !strings.Contains(err.Error(), c.want) || missing.Fix == "" {
 				t.Errorf("got %v", err)

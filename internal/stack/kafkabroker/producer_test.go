@@ -21,10 +21,10 @@ func tap(t *testing.T, k *Kafka, label string, pick func(frame.Event) string) (a
 	t.Helper()
 	var mu sync.Mutex
 	var list []string
-	board := wire.New(wire.Options{Observe: func(o wire.Observation) {
+	board := wire.New(wire.Options{OnObservation: func(o wire.Observation) {
 		mu.Lock()
 		defer mu.Unlock()
-		if o.Label == label && o.What != wire.Request && o.Event.Error == "" {
+		if o.Label == label && o.Kind != wire.Request && o.Event.Error == "" {
 			list = append(list, pick(o.Event))
 		}
 	}})
@@ -89,7 +89,7 @@ func testSequences(t *testing.T, k *Kafka) {
 // A producer's successor aborts what was open, and the wire tells of the deliveries that a client hands on.
 func testSuccessor(t *testing.T, k *Kafka) {
 	s := freshStream(t, k)
-	addr, started := tap(t, k, "api init producer id", func(e frame.Event) string { return e.Transaction })
+	addr, started := tap(t, k, "api init producer id", func(e frame.Event) string { return e.BrokerTransactionID })
 	for _, life := range [][]string{{"before", "left open"}, {"after"}} {
 		c := connect(t, addr, kgo.TransactionalID("restarts"), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic(s.Topic()))
 		for _, text := range life {

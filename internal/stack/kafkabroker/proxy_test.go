@@ -31,20 +31,20 @@ func testProxy(t *testing.T, k *Kafka) {
 	var mu sync.Mutex
 	labels := map[string]int{}
 	carried := []string{}
-	fired := make(chan wire.Firing, 1)
+	fired := make(chan wire.FiredFault, 1)
 	board := wire.New(wire.Options{
-		Fired: func(f wire.Firing) { fired <- f },
-		Observe: func(o wire.Observation) {
+		OnFaultFired: func(f wire.FiredFault) { fired <- f },
+		OnObservation: func(o wire.Observation) {
 			mu.Lock()
 			defer mu.Unlock()
-			labels[o.What+" "+o.Label]++
+			labels[o.Kind+" "+o.Label]++
 			if m := o.Event.Message; m != nil && o.Label != "ack" {
 				carried = append(carried, o.Label+" "+m.Subject+" "+string(m.Data)+" "+m.Consumer)
 			}
 		},
 	})
 	t.Cleanup(func() { _ = board.Close() })
-	if err := board.Arm([]faults.Fault{{Do: faults.Cut, At: &point}}); err != nil {
+	if err := board.ScheduleFaults([]faults.Fault{{Do: faults.Cut, At: &point}}); err != nil {
 		t.Fatal(err)
 	}
 	addr, err := board.Link(link, k.Addr(), new(kafkawire.Link).Conversation)
@@ -72,7 +72,7 @@ func testProxy(t *testing.T, k *Kafka) {
 	publish(t, c, kgo.StringRecord("c")) // the client tries again
 	select {
 	case f := <-fired:
-		if f.Label != "publish" || f.N != 3 {
+		if f.Label != "publish" || f.RequestNumber != 3 {
 			t.Errorf("fired: %+v", f)
 		}
 	case <-time.After(time.Minute):

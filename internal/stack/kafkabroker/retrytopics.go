@@ -21,7 +21,7 @@ var _ broker.RetryTopicObserver = (*Stream)(nil)
 func (s *Stream) ObserveRetryTopics(fetched map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.isFetchedByTopic = fetched; s.retryTopics == nil {
+	if s.isFetchedByRetryTopic = fetched; s.retryTopics == nil {
 		s.retryTopics = &Stream{broker: s.broker, hasTopicsFromLayout: true, ledger: newLedger()}
 	}
 	s.retryTopics.Names = slices.Sorted(maps.Keys(fetched))
@@ -34,7 +34,7 @@ func (s *Stream) ObserveRetryTopics(fetched map[string]bool) {
 // and are ignored. Records in the stream's own topics (the parameter "logged") are not added, because the caller
 // has already counted those records.
 func (s *Stream) addRetryTopicRecords(ctx context.Context, admin *kadm.Client, list []broker.Consumer, groups []consumerGroup, logged []kadm.TopicDetail) ([]broker.Consumer, error) {
-	if len(s.isFetchedByTopic) == 0 {
+	if len(s.isFetchedByRetryTopic) == 0 {
 		return list, nil
 	}
 	topics, err := s.retryTopics.currentTopics(ctx, admin)
@@ -72,11 +72,11 @@ func (s *Stream) addRetryTopicRecords(ctx context.Context, admin *kadm.Client, l
 // reader, the result is a placeholder group that has committed nothing.
 func (s *Stream) groupsReadingTopic(topic string, groups []consumerGroup) (list []consumerGroup) {
 	for _, g := range groups {
-		if slices.Contains(g.topics, topic) && (len(g.memberIDs) > 0 || s.isFetchedByTopic[topic]) {
+		if slices.Contains(g.topics, topic) && (len(g.memberIDs) > 0 || s.isFetchedByRetryTopic[topic]) {
 			list = append(list, g)
 		}
 	}
-	if len(list) == 0 && s.isFetchedByTopic[topic] {
+	if len(list) == 0 && s.isFetchedByRetryTopic[topic] {
 		return []consumerGroup{{name: "the reader of " + topic, topics: []string{topic}}}
 	}
 	return list

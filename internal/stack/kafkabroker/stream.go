@@ -33,8 +33,8 @@ type Stream struct {
 	ledger
 	// retryTopics is a second stream for the topics that consumers publish to. isFetchedByRetryTopic records for each
 	// such topic whether a client reads it.
-	retryTopics      *Stream
-	isFetchedByTopic map[string]bool
+	retryTopics           *Stream
+	isFetchedByRetryTopic map[string]bool
 }
 
 // NewStream creates the layout's topics, or one topic with a generated name. On a managed broker it first deletes
@@ -42,7 +42,7 @@ type Stream struct {
 func (k *Kafka) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	s := &Stream{broker: k, Names: l.Topics, hasTopicsFromLayout: len(l.Topics) > 0, preexistingTopicIDs: map[kadm.TopicID]bool{}, cancelCleanup: func() {}, ledger: newLedger()}
 	if !s.hasTopicsFromLayout {
-		name, release, err := k.ReserveStream(k.URL())
+		name, release, err := k.ReserveStreamName(k.URL())
 		if err != nil {
 			return nil, err
 		}

@@ -21,16 +21,16 @@ func (k *Kafka) warmUp(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()
-	if err := retryWhileRetriable(ctx, k.Done(), k.initTransactions); err != nil {
+	if err := retryWhileRetriable(ctx, k.Done(), k.createTransactionStateTopic); err != nil {
 		return fmt.Errorf("prepare the broker for transactions: %w", errors.Join(err, k.Check()))
 	}
-	if err := retryWhileRetriable(ctx, k.Done(), k.initGroups); err != nil {
+	if err := retryWhileRetriable(ctx, k.Done(), k.createGroupOffsetsTopic); err != nil {
 		return fmt.Errorf("prepare the broker for groups: %w", errors.Join(err, k.Check()))
 	}
 	return nil
 }
 
-func (k *Kafka) initTransactions(ctx context.Context) error {
+func (k *Kafka) createTransactionStateTopic(ctx context.Context) error {
 	begin := kmsg.NewPtrInitProducerIDRequest()
 	begin.TransactionalID, begin.TransactionTimeoutMillis = kmsg.StringPtr(server.ClientName), 1000
 	answer, err := begin.RequestWith(ctx, k.client.Load())
@@ -40,9 +40,9 @@ func (k *Kafka) initTransactions(ctx context.Context) error {
 	return kerr.ErrorForCode(answer.ErrorCode)
 }
 
-// initGroups makes the broker create its internal topic for consumer groups, by asking for the offsets of a group
+// createGroupOffsetsTopic makes the broker create its internal topic for consumer groups, by asking for the offsets of a group
 // that does not exist.
-func (k *Kafka) initGroups(ctx context.Context) error {
+func (k *Kafka) createGroupOffsetsTopic(ctx context.Context) error {
 	_, err := k.adminClient().FetchOffsets(ctx, server.ClientName)
 	return err
 }

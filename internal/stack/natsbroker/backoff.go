@@ -22,7 +22,7 @@ func (s *Stream) longestBackoff(ctx context.Context, info *jetstream.ConsumerInf
 	deliveries := int(info.Delivered.Consumer)
 	redeliveries := deliveries - int(info.AckFloor.Consumer) - info.NumAckPending
 	if info.Config.DeliverPolicy == jetstream.DeliverAllPolicy {
-		all, err := s.countMessagesFor(ctx, info.Config)
+		all, err := s.countMessagesMatchingFilters(ctx, info.Config)
 		if err != nil {
 			return 0, fmt.Errorf("count the messages for the consumer %s: %w", info.Name, err)
 		}
@@ -32,9 +32,9 @@ func (s *Stream) longestBackoff(ctx context.Context, info *jetstream.ConsumerInf
 	return slices.Max(steps[:min(maxStep+1, len(steps))]), nil
 }
 
-// countMessagesFor returns the number of messages in the stream that match a consumer's subject filters. No
+// countMessagesMatchingFilters returns the number of messages in the stream that match a consumer's subject filters. No
 // message is counted twice, because the filters of one consumer never overlap.
-func (s *Stream) countMessagesFor(ctx context.Context, c jetstream.ConsumerConfig) (n int, err error) {
+func (s *Stream) countMessagesMatchingFilters(ctx context.Context, c jetstream.ConsumerConfig) (n int, err error) {
 	_, js, _ := s.broker.currentConnections()
 	stream, err := js.Stream(ctx, s.name)
 	if err != nil {

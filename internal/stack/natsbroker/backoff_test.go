@@ -31,7 +31,7 @@ func testBackoff(t *testing.T, n *NATS) {
 	}
 	for _, want := range []time.Duration{0, 2 * time.Hour, 3 * time.Hour, 3 * time.Hour} {
 		list, err := s.Consumers(t.Context())
-		if err != nil || len(list) != 1 || list[0].AckWait != time.Hour || list[0].Backoff != want {
+		if err != nil || len(list) != 1 || list[0].AckWait != time.Hour || list[0].RedeliveryAckWait != want {
 			t.Fatalf("got %+v, %v; want a backoff of %v", list, err, want)
 		}
 		if err := s.ForceRedelivery(t.Context(), time.Millisecond); err != nil {

@@ -20,7 +20,7 @@ type childProcess struct {
 }
 
 func (n *NATS) startChild(ctx context.Context, o server.Options) error {
-	if o.Role == nil {
+	if o.RoleCommand == nil {
 		return errors.New("start a managed broker: Options.Role is not set")
 	}
 	store := filepath.Join(o.Dir, "nats")
@@ -28,15 +28,15 @@ func (n *NATS) startChild(ctx context.Context, o server.Options) error {
 		return fmt.Errorf("make the broker's folder: %w", err)
 	}
 	c := &childProcess{config: newServerConfig(store)}
-	argv, env := o.Role(Role)
+	argv, env := o.RoleCommand(Role)
 	c.spec = proc.Spec{
-		Name: "nats", Argv: argv, Env: append(os.Environ(), env...), LogPath: filepath.Join(o.Dir, logFile), MaxLogBytes: o.MaxLog, Guard: o.Guard,
+		Name: "nats", Argv: argv, Env: append(os.Environ(), env...), LogPath: filepath.Join(o.Dir, logFile), MaxLogBytes: o.MaxLogBytes, Guard: o.Guard,
 		Secrets: []string{c.config.Password, c.config.SystemPassword}, PipeStdin: true, PipeStdout: true,
 	}
 	if err := c.Restart(ctx); err != nil {
 		return err
 	}
-	n.setManagedServer(c, server.Loopback(c.config.Port), c.config)
+	n.setManagedServer(c, server.LoopbackAddr(c.config.Port), c.config)
 	return nil
 }
 

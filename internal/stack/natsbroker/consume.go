@@ -28,7 +28,7 @@ func Consume(ctx context.Context, sub broker.Subscription) error {
 // consume passes each message of the stream to sub.Apply, until an error occurs.
 func consume(ctx context.Context, js jetstream.JetStream, sub broker.Subscription) error {
 	durable, err := js.CreateOrUpdateConsumer(ctx, sub.Stream, jetstream.ConsumerConfig{
-		Durable: sub.Name, AckPolicy: jetstream.AckExplicitPolicy, AckWait: 300 * time.Millisecond,
+		Durable: sub.ConsumerName, AckPolicy: jetstream.AckExplicitPolicy, AckWait: 300 * time.Millisecond,
 	})
 	if err != nil {
 		return fmt.Errorf("create the consumer: %w", err)
@@ -43,7 +43,7 @@ func consume(ctx context.Context, js jetstream.JetStream, sub broker.Subscriptio
 		if err != nil {
 			return fmt.Errorf("next message: %w", err)
 		}
-		if sub.Apply(ctx, broker.Message{Topic: m.Subject(), Key: m.Subject(), Header: m.Headers(), Data: m.Data()}) != nil {
+		if sub.HandleMessage(ctx, broker.Message{Topic: m.Subject(), Key: m.Subject(), Header: m.Headers(), Data: m.Data()}) != nil {
 			if err := m.NakWithDelay(broker.RetryDelay); err != nil {
 				return fmt.Errorf("nak: %w", err)
 			}

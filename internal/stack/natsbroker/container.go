@@ -32,7 +32,7 @@ func (n *NATS) startContainer(ctx context.Context, o server.Options) error {
 	container, err := server.StartContainer(ctx, o.Engine, engine.Spec{
 		Name: "nats", Image: o.Image, Command: []string{"--config", containerConfigPath}, Ports: map[int]int{nats.DefaultPort: 0},
 		Files:   map[string]engine.File{containerConfigPath: {Text: file, Mode: 0o644}},
-		LogPath: filepath.Join(o.Dir, logFile), MaxLogBytes: o.MaxLog, Secrets: []string{c.Password, c.SystemPassword},
+		LogPath: filepath.Join(o.Dir, logFile), MaxLogBytes: o.MaxLogBytes, Secrets: []string{c.Password, c.SystemPassword},
 	}, func(ctx context.Context, c *engine.Container) error {
 		return server.ExpectGreeting(ctx, c.Addr(nats.DefaultPort), "", "INFO ")
 	})

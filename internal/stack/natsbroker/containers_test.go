@@ -21,7 +21,7 @@ func TestContainerNATS(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	o.Role, o.Image = nil, cmp.Or(os.Getenv("OUTBOXTEST_TEST_NATS_IMAGE"), "nats:2")
+	o.RoleCommand, o.Image = nil, cmp.Or(os.Getenv("OUTBOXTEST_TEST_NATS_IMAGE"), "nats:2")
 	n, err := Start(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)

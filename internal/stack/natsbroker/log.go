@@ -53,7 +53,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 	ctx, cancel := context.WithTimeout(ctx, readLogTimeout)
 	defer cancel()
 	stream, err := js.Stream(ctx, s.name) // this call fetches the current state
-	if s.isNotCreatedYetError(err) {
+	if s.meansStreamNotCreatedYet(err) {
 		return broker.Log{}, nil
 	}
 	if err != nil {
@@ -79,7 +79,7 @@ func (s *Stream) readLog(ctx context.Context, from uint64) (broker.Log, error) {
 		log.Messages = append(log.Messages, batch...)
 		next = batch[len(batch)-1].Sequence + 1
 	}
-	log.Missing = missingSequences(log.Messages, from, state.LastSeq)
+	log.MissingSequences = missingSequences(log.Messages, from, state.LastSeq)
 	return log, nil
 }
 
@@ -196,7 +196,7 @@ func parseGetReply(data []byte) (m broker.Message, found bool, err error) {
 	case got.Message == nil:
 		return m, false, errors.New("the broker's answer holds no message")
 	}
-	m = broker.Message{Sequence: got.Message.Seq, Topic: got.Message.Subject, Key: got.Message.Subject, Data: got.Message.Data, Time: got.Message.Time, Header: nats.Header{}}
+	m = broker.Message{Sequence: got.Message.Seq, Topic: got.Message.Subject, Key: got.Message.Subject, Data: got.Message.Data, StoredAt: got.Message.Time, Header: nats.Header{}}
 	if len(got.Message.Headers) > 0 {
 		if m.Header, err = nats.DecodeHeadersMsg(got.Message.Headers); err != nil {
 			return m, false, fmt.Errorf("read the headers of message %d: %w", m.Sequence, err)
@@ -220,7 +220,7 @@ func parseDirectGetReply(answer *nats.Msg) (broker.Message, error) {
 	if m.Sequence, err = strconv.ParseUint(last(headerSequence), 10, 64); err != nil {
 		return m, fmt.Errorf("the broker's answer has no sequence: %w", err)
 	}
-	if m.Time, err = time.Parse(time.RFC3339Nano, last(headerTimestamp)); err != nil {
+	if m.StoredAt, err = time.Parse(time.RFC3339Nano, last(headerTimestamp)); err != nil {
 		return m, fmt.Errorf("the broker's answer has no time: %w", err)
 	}
 	for name, values := range answer.Header {

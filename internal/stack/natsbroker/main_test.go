@@ -37,7 +37,7 @@ func options(t *testing.T) server.Options {
 	}
 	return server.Options{
 		Dir: t.TempDir(), RunID: "test", Log: slog.New(slog.DiscardHandler),
-		Role: func(name string) (argv, env []string) { return []string{exe}, []string{roleVariable + "=" + name} },
+		RoleCommand: func(name string) (argv, env []string) { return []string{exe}, []string{roleVariable + "=" + name} },
 	}
 }
 
@@ -151,11 +151,11 @@ func TestWrongOptions(t *testing.T) {
 		change func(*server.Options)
 		want   string
 	}{
-		"an address that cannot be read": {func(o *server.Options) { o.URL = "nats://u:hunter2@h:port" }, "write it as nats://"},
-		"nobody there":                   {func(o *server.Options) { o.URL = "nats://u:hunter2@127.0.0.1:1" }, "connect to the broker at 127.0.0.1:1"},
-		"no role":                        {func(o *server.Options) { o.Role = nil }, "Options.Role is not set"},
+		"an address that cannot be read": {func(o *server.Options) { o.ExternalURL = "nats://u:hunter2@h:port" }, "write it as nats://"},
+		"nobody there":                   {func(o *server.Options) { o.ExternalURL = "nats://u:hunter2@127.0.0.1:1" }, "connect to the broker at 127.0.0.1:1"},
+		"no role":                        {func(o *server.Options) { o.RoleCommand = nil }, "Options.Role is not set"},
 		"another program": {func(o *server.Options) {
-			o.Role = func(string) ([]string, []string) { return []string{"echo", "hello"}, nil }
+			o.RoleCommand = func(string) ([]string, []string) { return []string{"echo", "hello"}, nil }
 		}, "does not call natsbroker.Main"},
 	} {
 		t.Run(name, func(t *testing.T) {

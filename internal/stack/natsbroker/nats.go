@@ -39,8 +39,8 @@ func Start(ctx context.Context, o server.Options) (*NATS, error) {
 	n := &NATS{Base: broker.NewBase(brokers.NATS, o)}
 	var err error
 	switch {
-	case o.URL != "":
-		err = n.useExternalServer(o.URL)
+	case o.ExternalURL != "":
+		err = n.useExternalServer(o.ExternalURL)
 	case o.Engine != nil:
 		err = n.startContainer(ctx, o)
 	default:
@@ -136,7 +136,7 @@ func (n *NATS) Codec() func() frame.Conversation {
 		return func() frame.Conversation { return natswire.New() }
 	}
 	login := broker.AddressOf(n.serverURL)
-	return func() frame.Conversation { return natswire.NewLogin(login.User, login.Password) }
+	return func() frame.Conversation { return natswire.NewCredentialInjector(login.User, login.Password) }
 }
 
 // URL implements [broker.Broker].

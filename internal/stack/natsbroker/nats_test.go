@@ -49,7 +49,7 @@ func testStreams(t *testing.T, n *NATS) {
 	}
 	for i, m := range got {
 		if m.Sequence != uint64(i+1) || string(m.Data) != fmt.Sprint("m", i+1) || m.Topic != "payments" ||
-			nats.Header(m.Header).Get("Event-Id") != fmt.Sprint("id-m", i+1) || m.Time.Before(time.Now().Add(-time.Minute)) {
+			nats.Header(m.Header).Get("Event-Id") != fmt.Sprint("id-m", i+1) || m.StoredAt.Before(time.Now().Add(-time.Minute)) {
 			t.Fatalf("message %d is %+v", i+1, m)
 		}
 		if len(m.Header) != 2 || nats.Header(m.Header).Get(headerSequence) != "77" {
@@ -66,10 +66,10 @@ func testStreams(t *testing.T, n *NATS) {
 		}
 	}
 	log, err := s.Log(t.Context(), 0)
-	if err != nil || len(log.Messages) != count-4 || log.LastSequence != count || !slices.Equal(log.Missing, []uint64{1, 2, count - 1, count}) {
-		t.Errorf("with gaps: %d messages up to %d, gone %v, %v", len(log.Messages), log.LastSequence, log.Missing, err)
+	if err != nil || len(log.Messages) != count-4 || log.LastSequence != count || !slices.Equal(log.MissingSequences, []uint64{1, 2, count - 1, count}) {
+		t.Errorf("with gaps: %d messages up to %d, gone %v, %v", len(log.Messages), log.LastSequence, log.MissingSequences, err)
 	}
-	if log, err = s.Log(t.Context(), count-3); err != nil || len(log.Messages) != 2 || !slices.Equal(log.Missing, []uint64{count - 1, count}) {
+	if log, err = s.Log(t.Context(), count-3); err != nil || len(log.Messages) != 2 || !slices.Equal(log.MissingSequences, []uint64{count - 1, count}) {
 		t.Errorf("from the end: %+v, %v", log, err)
 	}
 	// One by one, as servers before 2.11 are read.
@@ -96,7 +96,7 @@ func testStreams(t *testing.T, n *NATS) {
 
 // testTheirs reads a stream that somebody else makes, with the defaults of a client.
 func testTheirs(t *testing.T, n *NATS) {
-	made, err := n.NewStream(t.Context(), broker.Layout{Stream: "ORDERS", Topics: []string{"shop.*"}})
+	made, err := n.NewStream(t.Context(), broker.Layout{TargetStreamName: "ORDERS", Topics: []string{"shop.*"}})
 	if err != nil {
 		t.Fatal(err)
 	}

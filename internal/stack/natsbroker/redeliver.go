@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
 
-// flushTimeout limits the wait until the server has received the NAKs.
-const flushTimeout = 10 * time.Second
+// nakFlushTimeout limits the wait until the server has received the NAKs.
+const nakFlushTimeout = 10 * time.Second
 
 // ForceRedelivery makes the server redeliver unacknowledged messages within the given time, to consumers that
 // asked for a longer wait.
@@ -45,7 +45,7 @@ func (s *Stream) ForceRedelivery(ctx context.Context, within time.Duration) erro
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	ctx, cancel := context.WithTimeout(ctx, nakFlushTimeout)
 	defer cancel()
 	if err := conn.FlushWithContext(ctx); err != nil {
 		return fmt.Errorf("force redelivery for the consumers of the stream %s: %w", s.name, err)

@@ -30,13 +30,13 @@ var errTargetStreamOnExternal = errors.New("the target creates its own stream, w
 // gets one generated subject. Two streams cannot share a subject, so the previous trial's stream must be dropped
 // first. The caller must drop the new stream.
 func (n *NATS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	if l.Stream != "" {
+	if l.TargetStreamName != "" {
 		if !n.IsManaged() {
-			return nil, fmt.Errorf("the stream %s: %w", l.Stream, errTargetStreamOnExternal)
+			return nil, fmt.Errorf("the stream %s: %w", l.TargetStreamName, errTargetStreamOnExternal)
 		}
-		return &Stream{name: l.Stream, subjects: l.Topics, broker: n, cancelCleanup: func() {}, isCreatedByTarget: true}, nil
+		return &Stream{name: l.TargetStreamName, subjects: l.Topics, broker: n, cancelCleanup: func() {}, isCreatedByTarget: true}, nil
 	}
-	name, release, err := n.ReserveStream(n.URL())
+	name, release, err := n.ReserveStreamName(n.URL())
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 		}
 		list = append(list, broker.Consumer{
 			Name: info.Name, Pending: int(info.NumPending), AckPending: info.NumAckPending, Redelivered: info.NumRedelivered,
-			AckWait: info.Config.AckWait, Backoff: backoff, Durable: info.Config.Durable != "", HasReader: info.PushBound || info.NumWaiting > 0,
+			AckWait: info.Config.AckWait, RedeliveryAckWait: backoff, Durable: info.Config.Durable != "", HasReader: info.PushBound || info.NumWaiting > 0,
 		})
 	}
 	return list, nil
@@ -116,7 +116,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 func (s *Stream) consumerInfos(ctx context.Context) (list []*jetstream.ConsumerInfo, err error) {
 	_, js, _ := s.broker.currentConnections()
 	stream, err := js.Stream(ctx, s.name)
-	if s.isNotCreatedYetError(err) {
+	if s.meansStreamNotCreatedYet(err) {
 		return nil, nil
 	}
 	if err != nil {
@@ -132,7 +132,7 @@ func (s *Stream) consumerInfos(ctx context.Context) (list []*jetstream.ConsumerI
 	return list, nil
 }
 
-// isNotCreatedYetError reports whether an error means that the target has not created its stream yet.
-func (s *Stream) isNotCreatedYetError(err error) bool {
+// meansStreamNotCreatedYet reports whether an error means that the target has not created its stream yet.
+func (s *Stream) meansStreamNotCreatedYet(err error) bool {
 	return s.isCreatedByTarget && errors.Is(err, jetstream.ErrStreamNotFound)
 }

@@ -90,11 +90,11 @@ func (c *cluster) createDataDir(ctx context.Context) (err error) {
 	}
 	// The server's shared memory segment survives a kill -9. So register its removal with the guard process before
 	// the server starts.
-	if c.cancelCleanup, err = server.RegisterUndo(c.Guard, undoRemoveSharedMemory, c.dataDir); err != nil {
+	if c.cancelCleanup, err = server.RegisterCleanup(c.Guard, undoRemoveSharedMemory, c.dataDir); err != nil {
 		return err
 	}
 	if c.Seed != nil {
-		return c.Seed.copyTo(ctx, c)
+		return c.Seed.copyToCluster(ctx, c)
 	}
 	return c.initdb(ctx, c.dataDir)
 }
@@ -107,7 +107,7 @@ func serverEnvironment() []string {
 
 // start starts the server for the first time.
 func (c *cluster) start(ctx context.Context) error {
-	return server.OnFreePorts(ctx, 1, func(ports []int) error {
+	return server.StartOnFreePorts(ctx, 1, func(ports []int) error {
 		c.port = ports[0]
 		return c.Restart(ctx)
 	})
@@ -117,7 +117,7 @@ func (c *cluster) start(ctx context.Context) error {
 func (c *cluster) Restart(ctx context.Context) error {
 	argv := append([]string{filepath.Join(c.binaries.dir, "postgres"), "-D", c.dataDir, "-p", strconv.Itoa(c.port)}, settingFlags(serverSettings(), c.Settings)...)
 	return c.Start(ctx, proc.Spec{
-		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), LogPath: filepath.Join(c.Dir, logFileName), MaxLogBytes: c.MaxLog,
+		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), LogPath: filepath.Join(c.Dir, logFileName), MaxLogBytes: c.MaxLogBytes,
 		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
 		// Each backend process starts its own Unix session and clears its environment. So the harness can find the
 		// backends only as children of the server process.

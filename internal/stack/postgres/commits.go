@@ -22,8 +22,8 @@ type Commit struct {
 	// WALPosition is the location of the commit record in the write-ahead log. Transactions become visible in the
 	// order of these positions.
 	WALPosition int64
-	// At is the time of the commit, converted to this machine's clock.
-	At time.Time
+	// CommittedAt is the time of the commit, converted to this machine's clock.
+	CommittedAt time.Time
 	// Changes lists the changed rows in the order of the write-ahead log. Rows of the system catalog are left out.
 	Changes []Change
 }
@@ -33,8 +33,8 @@ type Change struct {
 	// Table is the table's name without the schema. Kind is INSERT, UPDATE, DELETE or TRUNCATE. For
 	// pg_logical_emit_message, Kind is MESSAGE and Table is empty.
 	Table, Kind string
-	// Row has the columns and values as the server prints them. A bytea value that holds text is decoded.
-	Row string
+	// RowText has the columns and values as the server prints them. A bytea value that holds text is decoded.
+	RowText string
 }
 
 // WatchCommits makes the server keep every transaction that commits from now on, so that [Database.Commits] can
@@ -72,10 +72,10 @@ func (d *Database) Commits(ctx context.Context) (list []Commit, err error) {
 			continue
 		}
 		if at, ok := strings.CutPrefix(string(data), "COMMIT (at "); ok && len(current.Changes) > 0 {
-			if current.At, err = parseTimestamp(strings.TrimSuffix(at, ")")); err != nil {
+			if current.CommittedAt, err = parseTimestamp(strings.TrimSuffix(at, ")")); err != nil {
 				return nil, fmt.Errorf("read the time of a commit of the database %s: %w", d.Name, err)
 			}
-			current.At = current.At.Add(-offset)
+			current.CommittedAt = current.CommittedAt.Add(-offset)
 			list = append(list, current)
 		}
 		current = Commit{}
@@ -139,16 +139,16 @@ func parseTimestamp(text string) (time.Time, error) {
 	return time.Parse(layout, text)
 }
 
-// tableFamilySQL selects the tables named $1, with their partitions and inheriting tables.
-const tableFamilySQL = `WITH RECURSIVE family (oid) AS (
+// tableAndChildTablesSQL selects the tables named $1, with their partitions and inheriting tables.
+const tableAndChildTablesSQL = `WITH RECURSIVE family (oid) AS (
 		SELECT oid FROM pg_class WHERE $1::text IN (relname::text, lower(relname))
 		UNION SELECT inhrelid FROM pg_inherits JOIN family ON inhparent = oid
 	) `
 
-// TableFamily returns the names of a table, of its partitions and of the tables that inherit from it. In the
+// TableAndChildTables returns the names of a table, of its partitions and of the tables that inherit from it. In the
 // write-ahead log, a row of the table can appear under any of these names.
-func (d *Database) TableFamily(ctx context.Context, table string) (names []string, err error) {
-	if err := d.Conn().QueryRow(ctx, tableFamilySQL+"SELECT array_agg(relname::text) FROM family JOIN pg_class USING (oid)", table).Scan(&names); err != nil {
+func (d *Database) TableAndChildTables(ctx context.Context, table string) (names []string, err error) {
+	if err := d.Conn().QueryRow(ctx, tableAndChildTablesSQL+"SELECT array_agg(relname::text) FROM family JOIN pg_class USING (oid)", table).Scan(&names); err != nil {
 		return nil, fmt.Errorf("list the partitions of %s: %w", table, err)
 	}
 	return names, nil
@@ -162,7 +162,7 @@ var (
 
 func parseChange(text string) (c Change, ok bool) {
 	if message, is := strings.CutPrefix(text, "message: transactional: 1 prefix: "); is {
-		return Change{Kind: "MESSAGE", Row: message}, !strings.HasPrefix(message, commitSlotPrefix)
+		return Change{Kind: "MESSAGE", RowText: message}, !strings.HasPrefix(message, commitSlotPrefix)
 	}
 	parts := decodedRowPattern.FindStringSubmatch(text)
 	if parts == nil {
@@ -176,7 +176,7 @@ func parseChange(text string) (c Change, ok bool) {
 		}
 		return digits
 	})
-	return Change{Table: withoutSchema(parts[1]), Kind: parts[2], Row: row}, true
+	return Change{Table: withoutSchema(parts[1]), Kind: parts[2], RowText: row}, true
 }
 
 // withoutSchema returns the table part of schema.table. Either part may be quoted.

@@ -53,7 +53,7 @@ func testCommits(t *testing.T, p *Server) {
 	if len(list) != len(want) {
 		t.Fatalf("%d transactions are told, want %d: %v", len(list), len(want), list)
 	}
-	last := Commit{At: began.Add(-time.Minute)}
+	last := Commit{CommittedAt: began.Add(-time.Minute)}
 	for i, c := range list {
 		if len(c.Changes) != len(want[i]) {
 			t.Fatalf("transaction %d has %v, want %v", i, c.Changes, want[i])
@@ -63,8 +63,8 @@ func testCommits(t *testing.T, p *Server) {
 				t.Errorf("transaction %d has %q, want %q", i, change, want[i][j])
 			}
 		}
-		if c.WALPosition <= last.WALPosition || c.At.Before(last.At) || time.Since(c.At) > time.Minute {
-			t.Errorf("transaction %d committed at %v, position %d, behind one at %v, position %d", i, c.At, c.WALPosition, last.At, last.WALPosition)
+		if c.WALPosition <= last.WALPosition || c.CommittedAt.Before(last.CommittedAt) || time.Since(c.CommittedAt) > time.Minute {
+			t.Errorf("transaction %d committed at %v, position %d, behind one at %v, position %d", i, c.CommittedAt, c.WALPosition, last.CommittedAt, last.WALPosition)
 		}
 		last = c
 	}

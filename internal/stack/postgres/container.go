@@ -39,7 +39,7 @@ func (p *Server) startContainer(ctx context.Context, o Options, password string)
 			// These settings match the arguments in cluster.initdb.
 			"POSTGRES_HOST_AUTH_METHOD=md5", "POSTGRES_INITDB_ARGS=--auth=md5 --encoding=UTF8 --locale=C --no-sync",
 		},
-		LogPath: filepath.Join(o.Dir, logFileName), MaxLogBytes: o.MaxLog, Secrets: []string{password},
+		LogPath: filepath.Join(o.Dir, logFileName), MaxLogBytes: o.MaxLogBytes, Secrets: []string{password},
 	}, func(ctx context.Context, c *engine.Container) error {
 		config, err := pgx.ParseConfig(managedServerURL(c.Addr(postgresPort), password))
 		if err != nil {

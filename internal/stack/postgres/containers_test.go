@@ -27,7 +27,7 @@ func TestContainerPostgres(t *testing.T) {
 	for _, image := range strings.Fields(cmp.Or(os.Getenv("OUTBOXTEST_TEST_POSTGRES_IMAGES"), "postgres:14 postgres:17")) {
 		t.Run(image, func(t *testing.T) {
 			o := serverOptions(t)
-			o.URLOrMethod, o.Image = server.Container, image
+			o.URLOrStartMethod, o.Image = server.Container, image
 			o.FindEngine = func(context.Context) (*engine.Engine, error) { return e, nil }
 			p := startServer(t, o)
 			t.Run("databases", func(t *testing.T) { testDatabases(t, p) })

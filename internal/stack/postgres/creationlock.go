@@ -14,11 +14,11 @@ import (
 // connection pooler those sessions may never end.
 const creationLockTimeout = "10s"
 
-// creatorSessionConfig returns the configuration for sessions that create databases. Each such session holds the
+// configForCreatingDatabases returns the configuration for sessions that create databases. Each such session holds the
 // run's advisory lock until the session ends, and the cleanup waits for that lock. The server finishes a statement
 // even if its client was killed. Without the lock, CREATE DATABASE could finish after the cleanup and leave a
 // database behind.
-func (p *Server) creatorSessionConfig() *pgx.ConnConfig {
+func (p *Server) configForCreatingDatabases() *pgx.ConnConfig {
 	config, lock := p.config.Copy(), creationLockKey(p.NewName())
 	config.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		return conn.Exec(ctx, "SELECT pg_advisory_lock_shared("+lock+")").Close()
@@ -26,9 +26,9 @@ func (p *Server) creatorSessionConfig() *pgx.ConnConfig {
 	return config
 }
 
-// awaitCreatorSessions waits until all sessions that create databases for a run have ended. The name of the
+// awaitDatabaseCreationSessions waits until all sessions that create databases for a run have ended. The name of the
 // database identifies the run.
-func awaitCreatorSessions(ctx context.Context, conn *pgx.Conn, database string) error {
+func awaitDatabaseCreationSessions(ctx context.Context, conn *pgx.Conn, database string) error {
 	lock := creationLockKey(database)
 	_, err := conn.Exec(ctx, "SET lock_timeout = '"+creationLockTimeout+"'; SELECT pg_advisory_lock("+lock+"); SELECT pg_advisory_unlock("+lock+"); RESET lock_timeout")
 	var pgErr *pgconn.PgError

@@ -25,19 +25,19 @@ type Database struct {
 	isDropped     atomic.Bool
 }
 
-// reserveDatabase chooses the name for a database that is about to be created. On an external server it also tells
+// reserveDatabaseName chooses the name for a database that is about to be created. On an external server it also tells
 // the guard process to drop the database if the harness is killed. The result has a name even if there is an
 // error.
-func (p *Server) reserveDatabase() (d *Database, err error) {
+func (p *Server) reserveDatabaseName() (d *Database, err error) {
 	d = &Database{server: p}
 	d.conn.database = d
-	d.Name, d.cancelCleanup, err = p.Reserve(undoDropDatabase, p.url)
+	d.Name, d.cancelCleanup, err = p.ReserveResourceName(undoDropDatabase, p.url)
 	return d, err
 }
 
 // createDatabase runs CREATE DATABASE with the given options.
 func (p *Server) createDatabase(ctx context.Context, options string) (*Database, error) {
-	d, err := p.reserveDatabase()
+	d, err := p.reserveDatabaseName()
 	if err != nil {
 		return nil, err
 	}

@@ -23,11 +23,11 @@ const (
 	undoRemoveSharedMemory = "remove-segment" // takes the data folder of a cluster
 )
 
-// Undoers returns this package's cleanup functions by task name, for [proc.GuardMain].
-func Undoers() map[string]proc.CleanupFunc {
+// CleanupFuncs returns this package's cleanup functions by task name, for [proc.GuardMain].
+func CleanupFuncs() map[string]proc.CleanupFunc {
 	return map[string]proc.CleanupFunc{
 		undoRemoveSharedMemory: func(_ context.Context, data string) error { return removeSharedMemory(data) },
-		undoDropDatabase: server.Undoer(func(ctx context.Context, database server.Resource) error {
+		undoDropDatabase: server.CleanupFuncFor(func(ctx context.Context, database server.Resource) error {
 			config, err := pgx.ParseConfig(database.URL)
 			if err != nil {
 				return fmt.Errorf("read the URL of the server of database %s", database.Name)
@@ -89,7 +89,7 @@ func dropDatabase(ctx context.Context, config *pgx.ConnConfig, name string) erro
 		return fmt.Errorf("connect to drop the database %s: %w", name, err)
 	}
 	defer closeConn(conn)
-	if err := awaitCreatorSessions(ctx, conn, name); err != nil {
+	if err := awaitDatabaseCreationSessions(ctx, conn, name); err != nil {
 		return err
 	}
 	return forceDropDatabase(ctx, conn, config, name)

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Gate pauses transactions inside the server, after their last write and before their commit. A proxy cannot pause
+// CommitGate pauses transactions inside the server, after their last write and before their commit. A proxy cannot pause
 // at that stage if a single statement both writes and commits.
 //
 // A trigger on the target's table inserts a row into a table that belongs to the harness. The harness's table has
@@ -19,7 +19,7 @@ import (
 // transaction holds the lock with the second key 1. To let one backend commit, the harness takes the lock whose
 // second key is that backend's process id. The trigger polls instead of waiting for a lock, so that the target's
 // lock_timeout cannot cancel the trigger.
-type Gate struct{ conn *pgx.Conn }
+type CommitGate struct{ conn *pgx.Conn }
 
 const (
 	gateLockKey  = "1868722292"
@@ -44,16 +44,16 @@ const (
 			CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER INSERT ON outboxtest_gate.queued
 				INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.wait();
 		EXCEPTION WHEN duplicate_table THEN END $$;`
-	createGateTriggersSQL = tableFamilySQL + `SELECT coalesce(string_agg(format('CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER %s ON %s
+	createGateTriggersSQL = tableAndChildTablesSQL + `SELECT coalesce(string_agg(format('CREATE CONSTRAINT TRIGGER outboxtest_gate AFTER %s ON %s
 			INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outboxtest_gate.queue()', $2::text, oid::regclass), ';'), '')
 		FROM family JOIN pg_class USING (oid)
 		WHERE relkind = 'r' AND oid NOT IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'outboxtest_gate')`
 )
 
-// ShutGate pauses every transaction that makes the given kind of change (insert or update) in the table. Each
+// PauseCommits pauses every transaction that makes the given kind of change (insert or update) in the table. Each
 // transaction is paused just before its commit. The caller must call [CommitGate.AllowAllCommits] to let the
 // transactions continue.
-func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, error) {
+func (d *Database) PauseCommits(ctx context.Context, kind, table string) (*CommitGate, error) {
 	conn, err := d.Connect(ctx)
 	if err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func (d *Database) ShutGate(ctx context.Context, kind, table string) (*Gate, err
 		closeConn(conn)
 		return nil, fmt.Errorf("hold back commits on the table %s: %w", table, err)
 	}
-	return &Gate{conn}, nil
+	return &CommitGate{conn}, nil
 }
 
 // HasDeferredTriggers reports whether the target has a trigger that may write during a commit.
@@ -82,20 +82,20 @@ func (d *Database) HasDeferredTriggers(ctx context.Context) (defers bool, err er
 }
 
 // WaitingBackends returns the process ids of the backends that the gate has paused before their commit.
-func (g *Gate) WaitingBackends(ctx context.Context) (pids []uint64, err error) {
+func (g *CommitGate) WaitingBackends(ctx context.Context) (pids []uint64, err error) {
 	if err := g.conn.QueryRow(ctx, "SELECT array_agg(pid) FROM "+gateLocksSQL+" AND objid = 1 AND pid IS NOT NULL").Scan(&pids); err != nil {
 		return nil, fmt.Errorf("list the commits that are held back: %w", err)
 	}
 	return pids, nil
 }
 
-// Pass lets one backend commit its current transaction and all its later ones.
-func (g *Gate) Pass(ctx context.Context, pid uint64) error {
+// AllowBackendToCommit lets one backend commit its current transaction and all its later ones.
+func (g *CommitGate) AllowBackendToCommit(ctx context.Context, pid uint64) error {
 	if _, err := g.conn.Exec(ctx, "SELECT pg_advisory_lock("+gateLockKey+", $1)", pid); err != nil {
 		return fmt.Errorf("let a commit pass: %w", err)
 	}
 	return nil
 }
 
-// Open lets all transactions commit. The gate cannot be used afterwards.
-func (g *Gate) Open() { closeConn(g.conn) }
+// AllowAllCommits lets all transactions commit. The gate cannot be used afterwards.
+func (g *CommitGate) AllowAllCommits() { closeConn(g.conn) }

@@ -24,7 +24,7 @@ const guardVariable = "POSTGRES_TEST_GUARD"
 func TestMain(m *testing.M) {
 	if os.Getenv(guardVariable) == "" {
 		goleak.VerifyTestMain(m)
-	} else if proc.GuardMain(os.Stdin, os.Stdout, Undoers()) != nil {
+	} else if proc.GuardMain(os.Stdin, os.Stdout, CleanupFuncs()) != nil {
 		os.Exit(1)
 	}
 }
@@ -53,7 +53,7 @@ func serverOptions(t *testing.T) Options {
 			t.Error(err)
 		}
 	})
-	return Options{Options: server.Options{Dir: dir, RunID: "test", Guard: guard}, URLOrMethod: server.Local}
+	return Options{Options: server.Options{Dir: dir, RunID: "test", Guard: guard}, URLOrStartMethod: server.Local}
 }
 
 // startServer starts a server whose template has the table orders.
@@ -85,7 +85,7 @@ func TestServer(t *testing.T) {
 	t.Run("template anew", func(t *testing.T) { testTemplateAnew(t, p) })
 	t.Run("port taken", func(t *testing.T) { testTaken(t, p) })
 	t.Run("database created after the run died", func(t *testing.T) {
-		external, err := Start(t.Context(), Options{Options: server.Options{RunID: "given"}, URLOrMethod: freshDatabase(t, p).URL("")})
+		external, err := Start(t.Context(), Options{Options: server.Options{RunID: "given"}, URLOrStartMethod: freshDatabase(t, p).URL("")})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -29,8 +29,8 @@ import (
 // Options configures how the server is started or found.
 type Options struct {
 	server.Options
-	// URLOrMethod is a postgres:// URL or a start method such as [server.Local]. The default is [server.Auto].
-	URLOrMethod string
+	// URLOrStartMethod is a postgres:// URL or a start method such as [server.Local]. The default is [server.Auto].
+	URLOrStartMethod string
 	// BinDir is the folder with the PostgreSQL binaries. If it is empty, Start searches for them.
 	BinDir string
 	// Settings override the default settings of a managed server.
@@ -65,8 +65,8 @@ type Server struct {
 func Start(ctx context.Context, o Options) (*Server, error) {
 	p := &Server{Handle: server.Handle{Options: o.Options}}
 	var err error
-	if server.IsURL(o.URLOrMethod) {
-		err = p.useExternalServer(o.URLOrMethod)
+	if server.IsURL(o.URLOrStartMethod) {
+		err = p.useExternalServer(o.URLOrStartMethod)
 	} else {
 		p.logFile = filepath.Join(o.Dir, logFileName)
 		err = p.startManaged(ctx, o)
@@ -74,7 +74,7 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.monitorConn, p.createConn, p.dropConn = &adminConn{config: p.config}, &adminConn{config: p.creatorSessionConfig()}, &adminConn{config: p.config}
+	p.monitorConn, p.createConn, p.dropConn = &adminConn{config: p.config}, &adminConn{config: p.configForCreatingDatabases()}, &adminConn{config: p.config}
 	if err := p.checkVersion(ctx); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
@@ -100,17 +100,17 @@ func (p *Server) useExternalServer(address string) error {
 // startManaged starts a server. It tries the start methods that Options.URLOrStartMethod allows, in order, until
 // one works.
 func (p *Server) startManaged(ctx context.Context, o Options) error {
-	way := cmp.Or(o.URLOrMethod, server.Auto)
+	way := cmp.Or(o.URLOrStartMethod, server.Auto)
 	if !slices.Contains([]string{server.Auto, server.Local, server.Container, server.Embedded}, way) {
 		return fmt.Errorf("postgres %q must be %s, %s, %s, %s or a URL", way, server.Auto, server.Local, server.Container, server.Embedded)
 	}
-	var tried []server.Attempt
+	var tried []server.FailedStart
 	if way == server.Auto || way == server.Local {
 		found, err := localBinaries(ctx, o)
 		if err == nil {
 			return p.startCluster(ctx, o, found)
 		}
-		tried = append(tried, server.Attempt{StartMethod: "binaries of this machine", Err: err})
+		tried = append(tried, server.FailedStart{StartMethod: "binaries of this machine", Err: err})
 		if o.BinDir != "" {
 			way = server.Local // if the user names the folder with the binaries, no other start method is tried
 		}
@@ -121,14 +121,14 @@ func (p *Server) startManaged(ctx context.Context, o Options) error {
 		if err == nil {
 			return p.setManagedServer(c, c.Container().Addr(postgresPort), password)
 		}
-		tried = append(tried, server.Attempt{StartMethod: "a container", Err: err})
+		tried = append(tried, server.FailedStart{StartMethod: "a container", Err: err})
 	}
 	if way == server.Auto || way == server.Embedded {
 		found, err := ensureDownloadedBinaries(ctx, o.Dir)
 		if err == nil {
 			return p.startCluster(ctx, o, found)
 		}
-		tried = append(tried, server.Attempt{StartMethod: "binaries by download", Err: err})
+		tried = append(tried, server.FailedStart{StartMethod: "binaries by download", Err: err})
 	}
 	fix := "install PostgreSQL 13 or newer (the package is called postgresql on Debian, Ubuntu and with Homebrew, " +
 		"postgresql-server on Fedora), or give a server with --postgres URL"
@@ -155,7 +155,7 @@ func (p *Server) startCluster(ctx context.Context, o Options, bin binaries) erro
 	if err := c.start(ctx); err != nil {
 		return errors.Join(err, c.Close())
 	}
-	return p.setManagedServer(c, server.Loopback(c.port), c.password)
+	return p.setManagedServer(c, server.LoopbackAddr(c.port), c.password)
 }
 
 // setManagedServer stores the address and credentials of a server that the harness has just started.

@@ -29,8 +29,8 @@ type Seed struct {
 // not before all servers have started.
 func NewSeed(dir string) *Seed { return &Seed{dir: dir, password: rand.Text()} }
 
-// copyTo fills the data folder of a new cluster.
-func (s *Seed) copyTo(ctx context.Context, c *cluster) error {
+// copyToCluster fills the data folder of a new cluster.
+func (s *Seed) copyToCluster(ctx context.Context, c *cluster) error {
 	s.createOnce.Do(func() {
 		if s.createErr = c.makeFolder(s.dir); s.createErr == nil {
 			s.createErr = c.initdb(ctx, s.dir)
@@ -76,7 +76,7 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 		return err
 	}
 	// An interrupted initdb leaves its backend's shared memory behind.
-	release, err := server.RegisterUndo(c.Guard, undoRemoveSharedMemory, data)
+	release, err := server.RegisterCleanup(c.Guard, undoRemoveSharedMemory, data)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (c *cluster) runAsServerUser(ctx context.Context, argv ...string) error {
 	name := filepath.Base(argv[0])
 	// The program gets time to finish, because a backend of initdb leaves its files in /dev/shm if a signal kills
 	// it. Even SIGTERM has that effect.
-	return server.Run(ctx, proc.Spec{
+	return server.RunToCompletion(ctx, proc.Spec{
 		Name: name, Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), LogPath: filepath.Join(c.Dir, name+".log"),
 		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
 	}, helperProgramGracePeriod)

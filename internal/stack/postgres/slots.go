@@ -16,7 +16,7 @@ type Slot struct {
 	// ConfirmedFlushLSN is the position before which the slot's client has confirmed everything. RestartLSN is the
 	// position from which the server keeps the write-ahead log (WAL). RetainedWALBytes is the size of the WAL that
 	// the server keeps for this slot.
-	Confirmed, Restart, Retained int64
+	ConfirmedFlushLSN, RestartLSN, RetainedWALBytes int64
 }
 
 // Slots lists the replication slots of the database, except the harness's own.

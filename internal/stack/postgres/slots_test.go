@@ -41,11 +41,11 @@ func testSlots(t *testing.T, p *Server) {
 	if err != nil || len(list) != 1 {
 		t.Fatalf("got %v, %v", list, err)
 	}
-	if s := list[0]; s.Name != "watched" || s.IsActive || s.Confirmed != made || s.Restart == 0 || s.Restart > made || s.Retained < second-s.Restart {
+	if s := list[0]; s.Name != "watched" || s.IsActive || s.ConfirmedFlushLSN != made || s.RestartLSN == 0 || s.RestartLSN > made || s.RetainedWALBytes < second-s.RestartLSN {
 		t.Errorf("got %+v, made at %d", s, made)
 	}
 	write(t, db, "SELECT pg_replication_slot_advance('watched', pg_current_wal_lsn())")
-	if list, err = db.Slots(t.Context()); err != nil || len(list) != 1 || list[0].Confirmed < second {
+	if list, err = db.Slots(t.Context()); err != nil || len(list) != 1 || list[0].ConfirmedFlushLSN < second {
 		t.Errorf("moved behind %d it is %+v, %v", second, list, err)
 	}
 }

@@ -30,7 +30,7 @@ type copyResult struct {
 // SetTemplate creates the database that [Server.NewDatabase] copies, and replaces any earlier template. The
 // function apply creates the schema in the empty database, and must not keep the connection.
 func (p *Server) SetTemplate(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn) error) error {
-	db, err := p.reserveDatabase()
+	db, err := p.reserveDatabaseName()
 	t := &template{Database: db, readyCopies: make(chan copyResult, 1)}
 	if err == nil {
 		err = t.create(ctx, apply)

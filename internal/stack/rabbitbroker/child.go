@@ -47,19 +47,19 @@ func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func
 		programs: found, dir: filepath.Join(o.Dir, "rabbitmq"), password: rand.Text(), erlangCookie: rand.Text(),
 		logPath: filepath.Join(o.Dir, "rabbitmq.log"), options: o,
 	}
-	if err := server.OnFreePorts(ctx, 4, func(free []int) error {
+	if err := server.StartOnFreePorts(ctx, 4, func(free []int) error {
 		c.ports = choose(free)
-		return c.startMapperAndServer(ctx, r)
+		return c.startEpmdAndServer(ctx, r)
 	}); err != nil {
 		return err
 	}
-	r.Managed, r.traceOnRestart = c, c.writeConfig
+	r.Managed, r.enableTracingAfterRestart = c, c.writeConfig
 	return nil
 }
 
-// startMapperAndServer starts the port mapper and the server. After an error neither is running.
-func (c *childProcesses) startMapperAndServer(ctx context.Context, r *RabbitMQ) error {
-	r.setManagedAddresses(server.Loopback(c.ports.amqpPort), server.Loopback(c.ports.managementAPIPort), c.password)
+// startEpmdAndServer starts the port mapper and the server. After an error neither is running.
+func (c *childProcesses) startEpmdAndServer(ctx context.Context, r *RabbitMQ) error {
+	r.setManagedAddresses(server.LoopbackAddr(c.ports.amqpPort), server.LoopbackAddr(c.ports.managementAPIPort), c.password)
 	c.api = r.api
 	if err := errors.Join(os.RemoveAll(c.dir), c.createFiles(), c.writeConfig(ctx, nil)); err != nil {
 		return err
@@ -67,8 +67,8 @@ func (c *childProcesses) startMapperAndServer(ctx context.Context, r *RabbitMQ) 
 	// The mapper must listen first, or the server starts one of its own.
 	if err := c.portMapper.Start(ctx, proc.Spec{
 		Name: portMapperProgram, Argv: []string{c.programs.portMapperPath, "-port", strconv.Itoa(c.ports.epmdPort), "-address", "127.0.0.1"},
-		Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLog, Guard: c.options.Guard,
-	}, server.WhenListening(server.Loopback(c.ports.epmdPort))); err != nil {
+		Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLogBytes, Guard: c.options.Guard,
+	}, server.WhenListening(server.LoopbackAddr(c.ports.epmdPort))); err != nil {
 		return err
 	}
 	c.usesOnlyNeededPlugins = c.linkNeededPlugins() == nil // after an error the server starts with all plugins
@@ -96,10 +96,10 @@ func (c *childProcesses) writeConfig(_ context.Context, vhosts []string) error {
 // kill, as it would after a real crash.
 func (c *childProcesses) Restart(ctx context.Context) error {
 	return c.Start(ctx, proc.Spec{
-		Name: serverProgram, Argv: []string{c.programs.startScriptPath}, Dir: c.dir, Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLog,
+		Name: serverProgram, Argv: []string{c.programs.startScriptPath}, Dir: c.dir, Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLogBytes,
 		Guard: c.options.Guard, Secrets: []string{c.password, c.erlangCookie},
 	}, func(ctx context.Context, p *proc.Process) error {
-		if err := server.WhenListening(server.Loopback(c.ports.amqpPort))(ctx, p); err != nil {
+		if err := server.WhenListening(server.LoopbackAddr(c.ports.amqpPort))(ctx, p); err != nil {
 			return err
 		}
 		// Another program could be listening on that port, so the server must confirm that the listener is its

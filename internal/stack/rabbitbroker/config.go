@@ -99,7 +99,7 @@ func (c *childProcesses) environment() []string {
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+strings.Join(arguments, " "),
 	)
 	if c.usesOnlyNeededPlugins {
-		env = append(env, "RABBITMQ_SCRIPTS_DIR="+c.pathInServerDir(trimmedInstallFolder+"/sbin"), "RABBITMQ_PLUGINS_DIR="+c.pathInServerDir(trimmedInstallFolder+"/plugins"))
+		env = append(env, "RABBITMQ_SCRIPTS_DIR="+c.pathInServerDir(minimalInstallFolder+"/sbin"), "RABBITMQ_PLUGINS_DIR="+c.pathInServerDir(minimalInstallFolder+"/plugins"))
 	}
 	return env
 }

@@ -95,7 +95,7 @@ func asError(err *amqp.Error) error {
 
 func handleDelivery(ctx context.Context, d amqp.Delivery, sub broker.Subscription) error {
 	m := broker.Message{Topic: cmp.Or(d.Exchange, d.RoutingKey), Key: d.RoutingKey, Header: amqpheader.OfDelivery(d), Data: d.Body}
-	if sub.Apply(ctx, m) == nil {
+	if sub.HandleMessage(ctx, m) == nil {
 		if err := d.Ack(false); err != nil {
 			return fmt.Errorf("ack: %w", err)
 		}

@@ -47,7 +47,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 
 func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	// Wait until the harness has recorded all deliveries up to now.
-	if err := s.observer.catchUp(ctx); err != nil {
+	if err := s.observer.awaitPendingTraces(ctx); err != nil {
 		return nil, err
 	}
 	queues, err := s.broker.api.listQueues(ctx, s.name)
@@ -73,7 +73,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 			q.ReadyCount, q.UnackedCount = new(int), new(int)
 		}
 		messageCounts[q.Name] = max(*q.ReadyCount, ready) + *q.UnackedCount
-		last, ever := s.observer.ledger.lastDeliveryFrom(q.Name)
+		last, ever := s.observer.ledger.lastDeliveryTime(q.Name)
 		if !ever && !slices.Contains(s.queues, q.Name) {
 			continue
 		}

@@ -30,7 +30,7 @@ func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
 		Name: "rabbitmq", Image: o.Image, Ports: map[int]int{defaultPort: 0, managementPort: 0},
 		Env:     []string{"RABBITMQ_LOGS=-"},
 		Files:   map[string]engine.File{containerConfigPath: b.configFile(nil), containerPluginsPath: {Text: []byte(enabledPlugins), Mode: 0o644}},
-		LogPath: filepath.Join(o.Dir, "rabbitmq.log"), MaxLogBytes: o.MaxLog, Secrets: []string{b.password},
+		LogPath: filepath.Join(o.Dir, "rabbitmq.log"), MaxLogBytes: o.MaxLogBytes, Secrets: []string{b.password},
 	}, func(ctx context.Context, c *engine.Container) error {
 		if r.api == nil {
 			r.setManagedAddresses(c.Addr(defaultPort), c.Addr(managementPort), b.password)
@@ -45,7 +45,7 @@ func (r *RabbitMQ) startContainer(ctx context.Context, o server.Options) error {
 	if err != nil {
 		return err
 	}
-	r.Managed, r.traceOnRestart = b, b.writeConfig
+	r.Managed, r.enableTracingAfterRestart = b, b.writeConfig
 	return nil
 }
 

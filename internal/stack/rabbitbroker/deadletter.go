@@ -67,7 +67,7 @@ func (s *Stream) addDelayedMessages(ctx context.Context, queues []queue, message
 		}
 	}
 	waiting := slices.DeleteFunc(slices.Clone(queues), func(q queue) bool {
-		_, deadLetters := r.stringQueueSetting(q, "dead-letter-exchange")
+		_, deadLetters := r.queueSettingAsString(q, "dead-letter-exchange")
 		return messageCounts[q.Name] == 0 || !deadLetters || r.maxTimeUntilExpiry(q) == 0
 	})
 	if len(waiting) == 0 {
@@ -103,10 +103,10 @@ func (r *deadLetterGraph) queueSetting(q queue, name string) (value any, ok bool
 	return value, ok
 }
 
-func (r *deadLetterGraph) stringQueueSetting(q queue, setting string) (stringQueueSetting string, ok bool) {
+func (r *deadLetterGraph) queueSettingAsString(q queue, setting string) (queueSettingAsString string, ok bool) {
 	value, _ := r.queueSetting(q, setting)
-	stringQueueSetting, ok = value.(string)
-	return stringQueueSetting, ok
+	queueSettingAsString, ok = value.(string)
+	return queueSettingAsString, ok
 }
 
 // maxTimeUntilExpiry returns the longest time until a message in the queue expires, or 0 if messages do not expire there.
@@ -121,13 +121,13 @@ func (r *deadLetterGraph) maxTimeUntilExpiry(q queue) time.Duration {
 // collectReachableQueues finds every queue that a message can reach after it expires in q, also by expiring again
 // in other queues. For each such queue it stores the time until the message arrives there.
 func (r *deadLetterGraph) collectReachableQueues(q queue, before time.Duration, to map[string]time.Duration) {
-	name, ok := r.stringQueueSetting(q, "dead-letter-exchange")
+	name, ok := r.queueSettingAsString(q, "dead-letter-exchange")
 	delay := r.maxTimeUntilExpiry(q)
 	if !ok || delay == 0 {
 		return
 	}
 	keys := r.routingKeysByQueue[q.Name]
-	if key, ok := r.stringQueueSetting(q, "dead-letter-routing-key"); ok {
+	if key, ok := r.queueSettingAsString(q, "dead-letter-routing-key"); ok {
 		keys = []string{key}
 	}
 	for _, next := range r.destinationQueues(name, keys, nil) {

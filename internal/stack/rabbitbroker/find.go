@@ -39,7 +39,7 @@ type programs struct {
 
 // findPrograms searches the PATH and the given folders. The error is a [server.MissingError].
 func findPrograms(look func(string) (string, error), places []string) (p programs, err error) {
-	var tried []server.Attempt
+	var tried []server.FailedStart
 	find := func(name string, ways ...string) string {
 		for _, way := range append(ways, name) {
 			if found, err := look(way); err == nil {
@@ -51,7 +51,7 @@ func findPrograms(look func(string) (string, error), places []string) (p program
 				return found
 			}
 		}
-		tried = append(tried, server.Attempt{
+		tried = append(tried, server.FailedStart{
 			StartMethod: "local " + name, Err: fmt.Errorf("it is neither on the PATH nor in one of %q: %w", places, fs.ErrNotExist),
 		})
 		return ""

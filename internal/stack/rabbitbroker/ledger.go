@@ -72,8 +72,8 @@ func firstValue(values []string) string {
 	return values[0]
 }
 
-// recordGap adds an entry that says that some trace messages may have been lost.
-func (l *ledger) recordGap() {
+// recordPossibleTraceLoss adds an entry that says that some trace messages may have been lost.
+func (l *ledger) recordPossibleTraceLoss() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = append(l.entries, ledgerEntry{isGap: true})
@@ -86,10 +86,10 @@ func (l *ledger) reset() {
 	l.entries, l.lastDeliveryByQueue, l.traceMatcher, l.routingHistory = nil, map[string]time.Time{}, newTraceMatcher(), newRoutingHistory()
 }
 
-// expectMarker returns the id for a new marker message (see observer.awaitPendingTraces). The returned channel
+// expectMarkerMessage returns the id for a new marker message (see observer.awaitPendingTraces). The returned channel
 // receives a value when the marker message arrives. The value is true if RabbitMQ's trace of the marker arrived
 // first, which shows that tracing is on.
-func (l *ledger) expectMarker() (id string, arrived <-chan bool) {
+func (l *ledger) expectMarkerMessage() (id string, arrived <-chan bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.sentMarkerCount++
@@ -99,8 +99,8 @@ func (l *ledger) expectMarker() (id string, arrived <-chan bool) {
 	return id, c
 }
 
-// forgetMarker stops waiting for the marker message with this id.
-func (l *ledger) forgetMarker(id string) {
+// stopWaitingForMarkerMessage stops waiting for the marker message with this id.
+func (l *ledger) stopWaitingForMarkerMessage(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.waiterByMarkerID, id)
@@ -116,7 +116,7 @@ func (l *ledger) logFrom(position uint64) broker.Log {
 	for i := max(position, 1); i <= log.LastSequence; i++ {
 		switch e := l.entries[i-1]; {
 		case e.isGap:
-			log.Missing = append(log.Missing, i)
+			log.MissingSequences = append(log.MissingSequences, i)
 		case e.publication.outcome == outcomeUndecided:
 			log.LastSequence, log.IsIncomplete = i-1, true
 		case e.publication.outcome == outcomeRefused:
@@ -129,8 +129,8 @@ func (l *ledger) logFrom(position uint64) broker.Log {
 	return log
 }
 
-// lastDeliveryFrom returns when a queue last delivered a message, and whether the queue ever had a reader.
-func (l *ledger) lastDeliveryFrom(queue string) (at time.Time, ever bool) {
+// lastDeliveryTime returns when a queue last delivered a message, and whether the queue ever had a reader.
+func (l *ledger) lastDeliveryTime(queue string) (at time.Time, ever bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	at, ever = l.lastDeliveryByQueue[queue]

@@ -45,8 +45,8 @@ func testCrash(t *testing.T, r *RabbitMQ, g *proc.Guard) {
 	}
 	publish(t, client(t, s), "events", "", "after")
 	log := logOf(t, s, 0)
-	if !slices.Equal(dataOf(log.Messages), []string{"before", "early", "after"}) || !slices.Equal(log.Missing, []uint64{2}) || r.Addr() != addr {
-		t.Errorf("after the crash: %q, gone %v, at %s", dataOf(log.Messages), log.Missing, r.Addr())
+	if !slices.Equal(dataOf(log.Messages), []string{"before", "early", "after"}) || !slices.Equal(log.MissingSequences, []uint64{2}) || r.Addr() != addr {
+		t.Errorf("after the crash: %q, gone %v, at %s", dataOf(log.Messages), log.MissingSequences, r.Addr())
 	}
 	if got := consumersOf(t, s); len(got) != 1 || got[0].Pending != 3 {
 		t.Errorf("the queue holds %+v", got)
@@ -145,7 +145,7 @@ func testStrangers(t *testing.T, r *RabbitMQ) {
 // testGiven uses the own server as one that was given.
 func testGiven(t *testing.T, own *RabbitMQ) {
 	g := startGuard(t)
-	o := server.Options{URL: own.cleanupURL(), RunID: "given", Guard: g}
+	o := server.Options{ExternalURL: own.cleanupURL(), RunID: "given", Guard: g}
 	r, err := Start(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -211,7 +211,7 @@ func TestWrongURLs(t *testing.T) {
 		"amqp://u:hunter2@127.0.0.1:1/?management=nowhere":              "the address of the management API is invalid",
 		"amqp://u@127.0.0.1:1/?management=http://u:hunter2@127.0.0.1:1": "own credentials",
 	} {
-		_, err := Start(t.Context(), server.Options{URL: address})
+		_, err := Start(t.Context(), server.Options{ExternalURL: address})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: got %v", address, err)
 		}

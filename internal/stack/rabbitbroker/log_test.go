@@ -43,8 +43,8 @@ func testLog(t *testing.T, r *RabbitMQ) {
 		return all
 	}
 	want := []entry{{1, "orders", "order.placed", "a"}, {2, "amq.topic", "k", "b"}, {3, "kitchen", "kitchen", "c"}, {5, "orders", "", "e"}}
-	if got := short(log.Messages); !slices.Equal(got, want) || log.LastSequence != 5 || len(log.Missing) > 0 {
-		t.Errorf("the log holds %v up to %d, gone %v", got, log.LastSequence, log.Missing)
+	if got := short(log.Messages); !slices.Equal(got, want) || log.LastSequence != 5 || len(log.MissingSequences) > 0 {
+		t.Errorf("the log holds %v up to %d, gone %v", got, log.LastSequence, log.MissingSequences)
 	}
 	if got := short(log.Unroutable); !slices.Equal(got, []entry{{4, "amq.fanout", "nowhere", "d"}}) {
 		t.Errorf("unroutable are %v", got)
@@ -180,11 +180,11 @@ func testUntraced(t *testing.T, r *RabbitMQ) {
 		t.Fatal(err)
 	}
 	publish(t, ch, "events", "", "unseen")
-	if log := logOf(t, s, 0); !slices.Equal(dataOf(log.Messages), []string{"before"}) || !slices.Equal(log.Missing, []uint64{2}) {
+	if log := logOf(t, s, 0); !slices.Equal(dataOf(log.Messages), []string{"before"}) || !slices.Equal(log.MissingSequences, []uint64{2}) {
 		t.Errorf("without tracing: %+v", log)
 	}
 	publish(t, ch, "events", "", "after")
-	if log := logOf(t, s, 3); !slices.Equal(dataOf(log.Messages), []string{"after"}) || len(log.Missing) > 0 {
+	if log := logOf(t, s, 3); !slices.Equal(dataOf(log.Messages), []string{"after"}) || len(log.MissingSequences) > 0 {
 		t.Errorf("with tracing again: %+v", log)
 	}
 }

@@ -22,7 +22,7 @@ const guardVariable = "RABBITBROKER_TEST_GUARD"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(guardVariable) != "" {
-		if err := proc.GuardMain(os.Stdin, os.Stdout, map[string]proc.CleanupFunc{broker.UndoKind(brokers.RabbitMQ): server.Undoer(Drop)}); err != nil {
+		if err := proc.GuardMain(os.Stdin, os.Stdout, map[string]proc.CleanupFunc{broker.CleanupKind(brokers.RabbitMQ): server.CleanupFuncFor(Drop)}); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}

@@ -101,7 +101,7 @@ func (o *observer) connect(ctx context.Context) (err error) {
 			o.ledger.handleObserverMessage(d)
 		}
 		// Some trace messages may have been lost with the connection.
-		o.ledger.recordGap()
+		o.ledger.recordPossibleTraceLoss()
 	}()
 	o.conn, o.channel, o.disconnected = conn, ch, disconnected
 	return nil
@@ -130,10 +130,10 @@ func (r *RabbitMQ) dial(ctx context.Context, vhost string) (*amqp.Connection, er
 	})
 }
 
-// catchUp waits until the ledger has every message that was published before the call. It publishes a marker
+// awaitPendingTraces waits until the ledger has every message that was published before the call. It publishes a marker
 // message to the observer's queue and waits for it. RabbitMQ traces the marker like any other message. So if
 // tracing is on, the marker's trace arrives before the marker itself.
-func (o *observer) catchUp(ctx context.Context) error {
+func (o *observer) awaitPendingTraces(ctx context.Context) error {
 	if err := o.ensureConnected(ctx); err != nil {
 		return err
 	}
@@ -142,8 +142,8 @@ func (o *observer) catchUp(ctx context.Context) error {
 	o.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, markerTimeout)
 	defer cancel()
-	id, arrived := o.ledger.expectMarker()
-	defer o.ledger.forgetMarker(id)
+	id, arrived := o.ledger.expectMarkerMessage()
+	defer o.ledger.stopWaitingForMarkerMessage(id)
 	if err := ch.PublishWithContext(ctx, "", observerQueue, false, false, amqp.Publishing{MessageId: id}); err != nil {
 		return fmt.Errorf("publish a marker to the virtual host %s: %w", o.vhost.name, err)
 	}
@@ -157,7 +157,7 @@ func (o *observer) catchUp(ctx context.Context) error {
 			return fmt.Errorf("trace the virtual host %s again: %w", o.vhost.name, err)
 		}
 		o.vhost.broker.Options.Log.Warn("the broker had stopped tracing published messages", "vhost", o.vhost.name)
-		o.ledger.recordGap()
+		o.ledger.recordPossibleTraceLoss()
 		return nil
 	case <-disconnected:
 		return errors.New("the connection to the broker ended while its ledger was read")

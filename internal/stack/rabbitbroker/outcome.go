@@ -59,7 +59,7 @@ func (k *traceMatcher) hash(m broker.Message) uint64 {
 		_ = h.WriteByte(0)
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Header)) {
-		if isChangedByBroker(name) {
+		if isHeaderChangedByBroker(name) {
 			continue
 		}
 		write(name)
@@ -71,9 +71,9 @@ func (k *traceMatcher) hash(m broker.Message) uint64 {
 	return h.Sum64()
 }
 
-// isChangedByBroker reports whether RabbitMQ may add or change this header between a publish and a delivery.
+// isHeaderChangedByBroker reports whether RabbitMQ may add or change this header between a publish and a delivery.
 // Dead-lettering adds most of these headers and removes the expiration. A trace message truncates the timestamp.
-func isChangedByBroker(name string) bool {
+func isHeaderChangedByBroker(name string) bool {
 	switch strings.ToLower(name) {
 	case "expiration", "timestamp", "bcc", "x-delivery-count", "x-acquired-count", "x-stream-offset":
 		return true

@@ -27,8 +27,8 @@ func send(t *testing.T, s *Stream, ch *amqp.Channel, exchange, key, data string,
 
 func wantLog(t *testing.T, s *Stream, open bool, want ...string) {
 	t.Helper()
-	if log := logOf(t, s, 0); !slices.Equal(dataOf(log.Messages), want) || log.IsIncomplete != open || len(log.Missing) > 0 {
-		t.Errorf("the log holds %q, open: %v, gone: %v; want %q, open: %v", dataOf(log.Messages), log.IsIncomplete, log.Missing, want, open)
+	if log := logOf(t, s, 0); !slices.Equal(dataOf(log.Messages), want) || log.IsIncomplete != open || len(log.MissingSequences) > 0 {
+		t.Errorf("the log holds %q, open: %v, gone: %v; want %q, open: %v", dataOf(log.Messages), log.IsIncomplete, log.MissingSequences, want, open)
 	}
 }
 

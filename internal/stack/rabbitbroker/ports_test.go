@@ -20,7 +20,7 @@ func TestAPortIsTaken(t *testing.T) {
 	for name, place := range map[string]int{"clients": 0, "management": 1, "mapper": 3} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			stranger, err := net.Listen("tcp", server.Loopback(0))
+			stranger, err := net.Listen("tcp", server.LoopbackAddr(0))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -42,9 +42,9 @@ type RabbitMQ struct {
 	broker.Base
 	serverURL *url.URL // with credentials, without a virtual host
 	api       *managementAPI
-	// traceOnRestart rewrites a managed server's configuration, so that tracing is on for these virtual hosts as
+	// enableTracingAfterRestart rewrites a managed server's configuration, so that tracing is on for these virtual hosts as
 	// soon as the server restarts.
-	traceOnRestart func(ctx context.Context, vhosts []string) error
+	enableTracingAfterRestart func(ctx context.Context, vhosts []string) error
 
 	// backgroundWork tracks the goroutines that Close waits for. They stop when backgroundCtx is cancelled.
 	backgroundWork       sync.WaitGroup
@@ -71,8 +71,8 @@ func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 	r.backgroundCtx, r.cancelBackgroundWork = context.WithCancel(context.WithoutCancel(ctx))
 	var err error
 	switch {
-	case o.URL != "":
-		err = r.useExternalServer(o.URL)
+	case o.ExternalURL != "":
+		err = r.useExternalServer(o.ExternalURL)
 	case o.Engine != nil:
 		err = r.startContainer(ctx, o)
 	default:
@@ -159,7 +159,7 @@ func (r *RabbitMQ) Restart(ctx context.Context) error {
 	for i, v := range vhosts {
 		names[i] = v.name
 	}
-	if err := errors.Join(r.traceOnRestart(ctx, names), r.Handle.Restart(ctx)); err != nil {
+	if err := errors.Join(r.enableTracingAfterRestart(ctx, names), r.Handle.Restart(ctx)); err != nil {
 		return fmt.Errorf("restart: %w", err)
 	}
 	for _, v := range vhosts {

@@ -33,7 +33,7 @@ type Stream struct {
 // are not created, because they exist already. Each queue is durable and is bound to all the exchanges with the
 // key #. The caller must drop the stream.
 func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	v, err := r.takeVhost(ctx)
+	v, err := r.takeSpareVhost(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +147,7 @@ func (s *Stream) Drop(ctx context.Context) error { return s.drop(ctx) }
 // when the server is killed. The result lists one sequence number in Missing for each such interruption. A trace
 // message also keeps only 32 bits of a timestamp header.
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
-	if err := s.observer.catchUp(ctx); err != nil {
+	if err := s.observer.awaitPendingTraces(ctx); err != nil {
 		return broker.Log{}, fmt.Errorf("read the log of the virtual host %s: %w", s.name, err)
 	}
 	return s.observer.ledger.logFrom(from), nil

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// trimmedInstallFolder is a folder with symbolic links to the server's installation. It links only the plugins
+// minimalInstallFolder is a folder with symbolic links to the server's installation. It links only the plugins
 // that are needed.
-const trimmedInstallFolder = "server"
+const minimalInstallFolder = "server"
 
 // linkNeededPlugins creates minimalInstallFolder. RabbitMQ loads about 1500 modules when it starts, and Erlang
 // searches the folders of all plugins for each module. An installation has about seventy plugins. With only the
@@ -25,7 +25,7 @@ func (c *childProcesses) linkNeededPlugins() error {
 	if err != nil {
 		return err
 	}
-	trimmed := c.pathInServerDir(trimmedInstallFolder)
+	trimmed := c.pathInServerDir(minimalInstallFolder)
 	if err := os.MkdirAll(filepath.Join(trimmed, "plugins"), 0o700); err != nil {
 		return err
 	}

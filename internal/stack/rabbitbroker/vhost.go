@@ -49,9 +49,9 @@ func (r *RabbitMQ) runInBackground(do func(context.Context)) bool {
 	return !r.isClosed
 }
 
-// takeVhost returns the virtual host that was prepared in advance. If the preparation failed, for example because
+// takeSpareVhost returns the virtual host that was prepared in advance. If the preparation failed, for example because
 // the server was down, a new virtual host is created.
-func (r *RabbitMQ) takeVhost(ctx context.Context) (*vhost, error) {
+func (r *RabbitMQ) takeSpareVhost(ctx context.Context) (*vhost, error) {
 	r.mu.Lock()
 	m, closed := r.spareVhost, r.isClosed
 	r.mu.Unlock()
@@ -83,7 +83,7 @@ func (r *RabbitMQ) takeVhost(ctx context.Context) (*vhost, error) {
 }
 
 func (r *RabbitMQ) newVhost(ctx context.Context) (*vhost, error) {
-	name, release, err := r.ReserveStream(r.cleanupURL())
+	name, release, err := r.ReserveStreamName(r.cleanupURL())
 	if err != nil {
 		return nil, err
 	}

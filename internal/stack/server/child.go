@@ -87,9 +87,9 @@ func (c *Child) Check() error {
 // Close implements [Managed]. It kills the server, because its data is not needed any more.
 func (c *Child) Close() error { return c.Kill() }
 
-// Run runs a helper program to its end, and returns an error unless the program succeeds.
+// RunToCompletion runs a helper program to its end, and returns an error unless the program succeeds.
 // When the context ends, the program gets gracePeriod to finish before it is killed.
-func Run(ctx context.Context, spec proc.Spec, gracePeriod time.Duration) error {
+func RunToCompletion(ctx context.Context, spec proc.Spec, gracePeriod time.Duration) error {
 	p, err := proc.Start(ctx, spec)
 	if err != nil {
 		return err

@@ -21,13 +21,13 @@ type MissingError struct {
 	// Server is the name of the server that cannot be started, for example Postgres.
 	Server string
 	// Attempts lists the start methods that were tried, in order.
-	Attempts []Attempt
+	Attempts []FailedStart
 	// Fix tells the user what to install or which flag to pass.
 	Fix string
 }
 
-// Attempt is one failed attempt to start a server: the method that was tried and its error.
-type Attempt struct {
+// FailedStart is one failed attempt to start a server: the method that was tried and its error.
+type FailedStart struct {
 	StartMethod string
 	Err         error
 }

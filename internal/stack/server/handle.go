@@ -37,17 +37,17 @@ func (l *Handle) NewName() string {
 	return NamePrefix + l.Options.RunID + "_" + strconv.FormatInt(l.lastNameNumber.Add(1), 10)
 }
 
-// Reserve returns the name for a database or stream that the caller is about to create. On an external server, the
+// ReserveResourceName returns the name for a database or stream that the caller is about to create. On an external server, the
 // guard process is also asked to drop that database or stream if the harness dies. The guard process would connect
 // to the given URL to do so. If the caller drops the database or stream itself, the caller must then call release.
-func (l *Handle) Reserve(undoKind, url string) (name string, release func(), err error) {
+func (l *Handle) ReserveResourceName(undoKind, url string) (name string, release func(), err error) {
 	name = l.NewName()
 	if l.IsManaged() {
 		return name, func() {}, nil // the resource is deleted together with the server's data
 	}
 	arg, err := json.Marshal(Resource{URL: url, Name: name})
 	if err == nil {
-		release, err = RegisterUndo(l.Options.Guard, undoKind, string(arg))
+		release, err = RegisterCleanup(l.Options.Guard, undoKind, string(arg))
 	}
 	return name, release, err
 }

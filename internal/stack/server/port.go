@@ -12,12 +12,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// Loopback returns the loopback address with the given port.
-func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
+// LoopbackAddr returns the loopback address with the given port.
+func LoopbackAddr(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-// OnFreePorts calls start with n free ports. If another program takes one of the ports before the server listens,
+// StartOnFreePorts calls start with n free ports. If another program takes one of the ports before the server listens,
 // StartOnFreePorts retries with other ports.
-func OnFreePorts(ctx context.Context, n int, start func(ports []int) error) error {
+func StartOnFreePorts(ctx context.Context, n int, start func(ports []int) error) error {
 	const tries = 5
 	for try := 1; ; try++ {
 		ports, err := proc.FreePorts(n)
@@ -39,7 +39,7 @@ func OnFreePorts(ctx context.Context, n int, start func(ports []int) error) erro
 // AnyPortTaken reports whether a program is listening on one of the ports.
 func AnyPortTaken(ports ...int) bool {
 	return slices.ContainsFunc(ports, func(port int) bool {
-		l, err := net.Listen("tcp", Loopback(port))
+		l, err := net.Listen("tcp", LoopbackAddr(port))
 		return err != nil || l.Close() != nil
 	})
 }

@@ -9,12 +9,12 @@ import (
 func TestOnlyATakenPortIsAReasonToStartAgain(t *testing.T) {
 	for said, want := range map[string]int{"bind: Address already in use": 2, "the disk is full": 1, "": 2} {
 		starts := 0
-		err := OnFreePorts(t.Context(), 2, func(ports []int) error {
+		err := StartOnFreePorts(t.Context(), 2, func(ports []int) error {
 			if starts++; starts > 1 {
 				return nil
 			}
 			if said == "" { // the server does not tell, and the other is still there
-				l, err := net.Listen("tcp", Loopback(ports[1]))
+				l, err := net.Listen("tcp", LoopbackAddr(ports[1]))
 				if err != nil {
 					return err
 				}

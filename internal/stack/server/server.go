@@ -39,21 +39,21 @@ const (
 
 // Options configures how a server is started or found.
 type Options struct {
-	// URL is the URL of an external server. If it is empty, the harness starts a server.
-	URL string
+	// ExternalURL is the URL of an external server. If it is empty, the harness starts a server.
+	ExternalURL string
 	// Engine is the container engine that runs a managed server from Image. If Engine is nil, the server runs as a
 	// local process.
 	Engine *engine.Engine
 	Image  string
 	// Dir is an existing folder for the server's data and log.
 	Dir string
-	// MaxLog is the size limit of a managed server's log file, as in [proc.Spec]. Zero selects the default limit.
-	MaxLog int64
+	// MaxLogBytes is the size limit of a managed server's log file, as in [proc.Spec]. Zero selects the default limit.
+	MaxLogBytes int64
 	// Guard is the process that cleans up if the harness is killed. If it is nil, nothing is cleaned up.
 	Guard *proc.Guard
-	// Role returns the command and the extra environment variables that start the harness's own binary in the
+	// RoleCommand returns the command and the extra environment variables that start the harness's own binary in the
 	// named role.
-	Role func(name string) (argv, env []string)
+	RoleCommand func(name string) (argv, env []string)
 	// Log receives the harness's messages about the server.
 	Log *slog.Logger
 	// RunID is part of the name of everything that the run creates on the server.

@@ -15,9 +15,9 @@ type Resource struct {
 	Name string `json:"name"`
 }
 
-// Undoer wraps a function that drops a resource, so that the guard process can call it as a cleanup task. The
+// CleanupFuncFor wraps a function that drops a resource, so that the guard process can call it as a cleanup task. The
 // wrapper refuses to drop anything whose name does not begin with [NamePrefix].
-func Undoer(drop func(context.Context, Resource) error) proc.CleanupFunc {
+func CleanupFuncFor(drop func(context.Context, Resource) error) proc.CleanupFunc {
 	return func(ctx context.Context, arg string) error {
 		var t Resource
 		if err := json.Unmarshal([]byte(arg), &t); err != nil {
@@ -30,9 +30,9 @@ func Undoer(drop func(context.Context, Resource) error) proc.CleanupFunc {
 	}
 }
 
-// RegisterUndo registers a task that the guard process runs if the harness is killed. It does nothing if g is nil.
+// RegisterCleanup registers a task that the guard process runs if the harness is killed. It does nothing if g is nil.
 // The caller must call release when nothing is left to clean up.
-func RegisterUndo(g *proc.Guard, kind, arg string) (release func(), err error) {
+func RegisterCleanup(g *proc.Guard, kind, arg string) (release func(), err error) {
 	if g == nil {
 		return func() {}, nil
 	}

@@ -102,9 +102,9 @@ func isJSON(body []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(body), []
 
 func (c *apiCall) isSend() bool { return c.action == actionSend }
 
-// mustRunAlone reports whether this call sends messages or creates a queue. The gateway forwards only one such
+// needsSendLock reports whether this call sends messages or creates a queue. The gateway forwards only one such
 // call at a time.
-func (c *apiCall) mustRunAlone() bool { return c.isSend() || c.action == actionCreateQueue }
+func (c *apiCall) needsSendLock() bool { return c.isSend() || c.action == actionCreateQueue }
 
 // addsNoMessageOrQueue reports whether the call can add neither a message nor a queue.
 func (c *apiCall) addsNoMessageOrQueue() bool {

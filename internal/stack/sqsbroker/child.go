@@ -23,13 +23,13 @@ type childProcess struct {
 // startChild starts an emulator process that keeps its files in o.Dir. The flags are passed to Java.
 func startChild(ctx context.Context, in java.Installation, o server.Options, flags ...string) (*childProcess, error) {
 	c, file := &childProcess{}, filepath.Join(o.Dir, "elasticmq.conf")
-	return c, server.OnFreePorts(ctx, 1, func(ports []int) error {
+	return c, server.StartOnFreePorts(ctx, 1, func(ports []int) error {
 		if err := os.WriteFile(file, []byte(configFileText(ports[0])), 0o600); err != nil {
 			return fmt.Errorf("write the broker's configuration: %w", err)
 		}
-		c.addr = server.Loopback(ports[0])
+		c.addr = server.LoopbackAddr(ports[0])
 		return c.Start(ctx, proc.Spec{
-			Name: "elasticmq", LogPath: filepath.Join(o.Dir, "elasticmq.log"), MaxLogBytes: o.MaxLog, Guard: o.Guard,
+			Name: "elasticmq", LogPath: filepath.Join(o.Dir, "elasticmq.log"), MaxLogBytes: o.MaxLogBytes, Guard: o.Guard,
 			Argv: in.Command(append(flags, "-Dconfig.file="+file), "org.elasticmq.server.Main"),
 		}, c.awaitReady)
 	})
@@ -68,20 +68,20 @@ type managedService struct {
 
 // Kill breaks all connections and refuses new ones. When it returns, no earlier request
 // can reach the emulator any more.
-func (m managedService) Kill() error { return m.gateway.shut() }
+func (m managedService) Kill() error { return m.gateway.stopListening() }
 
 // Restart makes the gateway accept connections again, on the same port.
 func (m managedService) Restart(ctx context.Context) error {
 	if err := m.childProcess.Check(); err != nil {
 		return fmt.Errorf("restart: the emulator and its messages are lost: %w", err)
 	}
-	return m.gateway.open(ctx)
+	return m.gateway.startListening(ctx)
 }
 
 // Check returns an error if the emulator is not running or the gateway is not listening.
 func (m managedService) Check() error {
 	err := m.childProcess.Check()
-	if err == nil && !m.gateway.isOpen() {
+	if err == nil && !m.gateway.isListening() {
 		return errors.New("sqs was killed: it takes no connections")
 	}
 	return err

@@ -72,7 +72,7 @@ func (c *client) do(ctx context.Context, action string, in, out any) error {
 		return fmt.Errorf("ask for %s: %w", action, err)
 	}
 	defer func() { _ = response.Body.Close() }()
-	responseBody, err := readAll(response.Body)
+	responseBody, err := readBodyWithSizeLimit(response.Body)
 	if err != nil {
 		return fmt.Errorf("read the answer to %s: %w", action, err)
 	}

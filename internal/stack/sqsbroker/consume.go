@@ -32,7 +32,7 @@ func consume(ctx context.Context, sub broker.Subscription) error {
 	client := sqs.New(sqs.Options{
 		BaseEndpoint: aws.String(sub.URL), Region: "us-east-1", RetryMaxAttempts: 1,
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
-			return aws.Credentials{AccessKeyID: sub.Name, SecretAccessKey: sub.Name}, nil // an emulator accepts any credentials
+			return aws.Credentials{AccessKeyID: sub.ConsumerName, SecretAccessKey: sub.ConsumerName}, nil // an emulator accepts any credentials
 		}),
 	})
 	for {
@@ -76,7 +76,7 @@ func consumeBatch(ctx context.Context, client *sqs.Client, queue string, sub bro
 		for name, value := range m.MessageAttributes {
 			read.Header[name] = []string{cmp.Or(aws.ToString(value.StringValue), string(value.BinaryValue))}
 		}
-		if sub.Apply(ctx, read) != nil {
+		if sub.HandleMessage(ctx, read) != nil {
 			continue // the message comes back after its visibility timeout
 		}
 		if _, err := client.DeleteMessage(ctx, &sqs.DeleteMessageInput{QueueUrl: &queue, ReceiptHandle: m.ReceiptHandle}); err != nil {

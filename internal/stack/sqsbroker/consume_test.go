@@ -21,7 +21,7 @@ func TestTheConsumerOfSQSReadsAttributesOfBothTypes(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var got map[string][]string
-	err := consume(ctx, broker.Subscription{URL: endpoint.URL, Name: "test", Apply: func(_ context.Context, m broker.Message) error {
+	err := consume(ctx, broker.Subscription{URL: endpoint.URL, ConsumerName: "test", HandleMessage: func(_ context.Context, m broker.Message) error {
 		got = m.Header
 		cancel()
 		return nil

@@ -107,7 +107,7 @@ func (s *Stream) Consumers(ctx context.Context) ([]broker.Consumer, error) {
 		}
 		list = append(list, broker.Consumer{
 			Name: name, Pending: q.VisibleCount + q.DelayedCount, AckPending: q.InFlightCount, Redelivered: min(redelivered, q.InFlightCount),
-			AckWait: max(time.Duration(q.VisibilityTimeoutSeconds)*time.Second, l.maxVisibilityByQueue[name]), Durable: true, HasReader: s.broker.gateway.addToReceiverCount(name, 0) > 0,
+			AckWait: max(time.Duration(q.VisibilityTimeoutSeconds)*time.Second, l.maxVisibilityTimeoutByQueue[name]), Durable: true, HasReader: s.broker.gateway.addToReceiverCount(name, 0) > 0,
 		})
 	}
 	return list, nil

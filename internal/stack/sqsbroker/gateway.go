@@ -54,7 +54,7 @@ type gateway struct {
 	currentServer       *gatewayServer // nil while the gateway is not listening
 	isClosedPermanently bool
 
-	batchFailures       batchFailures
+	batchFailures       batchFailureInjector
 	receipts            receiptTracker
 	deduplicationScopes deduplicationScopes
 	// changeCount is the number of forwarded calls that may have added a message or a queue.
@@ -82,8 +82,8 @@ func newGateway(c *client, observe func(*apiCall, *parsedResponse, error), rewri
 	return d
 }
 
-// open makes the gateway accept connections. If the gateway has listened before, it uses the same port again.
-func (d *gateway) open(ctx context.Context) error {
+// startListening makes the gateway accept connections. If the gateway has listened before, it uses the same port again.
+func (d *gateway) startListening(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.isClosedPermanently {
@@ -101,16 +101,16 @@ func (d *gateway) open(ctx context.Context) error {
 	return nil
 }
 
-func (d *gateway) isOpen() bool {
+func (d *gateway) isListening() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.currentServer != nil
 }
 
-// shut closes the gateway's port and breaks every connection. If a SendMessage call has already reached the
+// stopListening closes the gateway's port and breaks every connection. If a SendMessage call has already reached the
 // emulator, the gateway first waits until that call is recorded in the log of sent messages. No later SendMessage
 // call reaches the emulator.
-func (d *gateway) shut() error {
+func (d *gateway) stopListening() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	l := d.currentServer
@@ -133,7 +133,7 @@ func (d *gateway) shut() error {
 
 // close stops the gateway permanently and waits for all requests in progress.
 func (d *gateway) close() error {
-	err := d.shut()
+	err := d.stopListening()
 	d.mu.Lock()
 	d.isClosedPermanently = true
 	d.mu.Unlock()
@@ -143,9 +143,9 @@ func (d *gateway) close() error {
 	return err
 }
 
-// admitRequest reports whether a request may be forwarded. If the result is true, the caller must call
+// tryBeginRequest reports whether a request may be forwarded. If the result is true, the caller must call
 // activeRequests.Done.
-func (d *gateway) admitRequest() bool {
+func (d *gateway) tryBeginRequest() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.isClosedPermanently {
@@ -177,11 +177,11 @@ func (d *gateway) awaitSends(ctx context.Context) error {
 
 // ServeHTTP forwards a request. If the emulator does not answer, the gateway breaks the client's connection.
 func (l *gatewayServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !l.gateway.admitRequest() {
+	if !l.gateway.tryBeginRequest() {
 		panic(http.ErrAbortHandler)
 	}
 	defer l.gateway.activeRequests.Done()
-	body, err := readAll(r.Body)
+	body, err := readBodyWithSizeLimit(r.Body)
 	if err != nil {
 		panic(http.ErrAbortHandler)
 	}
@@ -215,7 +215,7 @@ func (l *gatewayServer) handle(r *http.Request, body []byte) (*httpResponse, err
 		d.addToReceiverCount(c.queueName(), +1)
 		defer d.addToReceiverCount(c.queueName(), -1)
 	}
-	if c.mustRunAlone() {
+	if c.needsSendLock() {
 		select {
 		case d.sendLock <- struct{}{}:
 			defer func() { <-d.sendLock }()
@@ -275,11 +275,11 @@ func (d *gateway) forward(ctx context.Context, r *http.Request, body []byte) (*h
 		return nil, err
 	}
 	defer func() { _ = response.Body.Close() }()
-	responseBody, err := readAll(response.Body)
+	responseBody, err := readBodyWithSizeLimit(response.Body)
 	return &httpResponse{response.StatusCode, response.Header, responseBody}, err
 }
 
-func readAll(r io.Reader) ([]byte, error) {
+func readBodyWithSizeLimit(r io.Reader) ([]byte, error) {
 	body, err := io.ReadAll(io.LimitReader(r, maxBodyBytes+1))
 	if err == nil && len(body) > maxBodyBytes {
 		err = errBodyTooLong

@@ -24,7 +24,7 @@ func gatewayTo(t *testing.T, answers http.HandlerFunc) (*gateway, <-chan seen) {
 	t.Cleanup(c.close)
 	observed := make(chan seen, 10)
 	d := newGateway(c, func(c *apiCall, _ *parsedResponse, err error) { observed <- seen{c, err} }, func(_ context.Context, _ *apiCall, body []byte) []byte { return body })
-	if err := d.open(t.Context()); err != nil {
+	if err := d.startListening(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -59,7 +59,7 @@ func TestShutWaitsForSends(t *testing.T) {
 	sent := make(chan error, 1)
 	go func() { sent <- sendTo(d) }()
 	<-entered
-	go func() { shut <- d.shut() }()
+	go func() { shut <- d.stopListening() }()
 	if err := <-shut; err != nil {
 		t.Fatal(err)
 	}

@@ -11,15 +11,15 @@ import (
 // javaServer describes the ElasticMQ that the harness downloads.
 func javaServer() java.Server {
 	return java.Server{
-		Name: "ElasticMQ", RunTraining: runTraining,
-		Jars:           []java.Jar{{Group: "org.elasticmq", Artifact: "elasticmq-server_2.13", Version: "1.7.1"}},
-		AlternativeFix: "or give the URL of an SQS emulator: sqs://host:port",
+		Name: "ElasticMQ", RecordLoadedClasses: recordLoadedClasses,
+		Jars:                   []java.Jar{{Group: "org.elasticmq", Artifact: "elasticmq-server_2.13", Version: "1.7.1"}},
+		AlternativeSetupAdvice: "or give the URL of an SQS emulator: sqs://host:port",
 	}
 }
 
-// runTraining runs an emulator through a typical workload, so that Java records the classes that it loads. On two busy
+// recordLoadedClasses runs an emulator through a typical workload, so that Java records the classes that it loads. On two busy
 // cores with Java 17, a start takes 3.4 s of processor time without the class archive and 1.9 s with it.
-func runTraining(ctx context.Context, in java.Installation, o server.Options, flag string) error {
+func recordLoadedClasses(ctx context.Context, in java.Installation, o server.Options, flag string) error {
 	o.Log.Info("preparing the classes of ElasticMQ, once for all runs")
 	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()

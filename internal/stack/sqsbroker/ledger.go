@@ -19,8 +19,8 @@ type ledger struct {
 
 	// inFlightByMessageID holds the received and undeleted messages by id.
 	inFlightByMessageID map[string]*inFlightMessage
-	// maxVisibilityByQueue holds the longest visibility timeout that a client has asked for on each queue.
-	maxVisibilityByQueue map[string]time.Duration
+	// maxVisibilityTimeoutByQueue holds the longest visibility timeout that a client has asked for on each queue.
+	maxVisibilityTimeoutByQueue map[string]time.Duration
 }
 
 // inFlightMessage is a message that was received and not deleted.
@@ -78,7 +78,7 @@ func (l *ledger) recordSend(c *apiCall, a *parsedResponse) {
 			l.knownMessageIDs[id] = true
 		}
 		l.messages = append(l.messages, broker.Message{
-			Sequence: uint64(len(l.messages) + 1), BrokerID: id, Topic: c.queueName(), Key: i.MessageGroupID, Header: i.header(), Data: []byte(i.MessageBody), Time: time.Now(),
+			Sequence: uint64(len(l.messages) + 1), BrokerID: id, Topic: c.queueName(), Key: i.MessageGroupID, Header: i.header(), Data: []byte(i.MessageBody), StoredAt: time.Now(),
 		})
 	}
 }
@@ -104,10 +104,10 @@ func (l *ledger) recordReceive(c *apiCall, a *parsedResponse) {
 // recordVisibilityTimeout records the visibility timeout that a client asks for, if any.
 func (l *ledger) recordVisibilityTimeout(queue string, i requestEntry) {
 	if seconds, err := i.VisibilityTimeout.Int64(); err == nil {
-		if l.maxVisibilityByQueue == nil {
-			l.maxVisibilityByQueue = map[string]time.Duration{}
+		if l.maxVisibilityTimeoutByQueue == nil {
+			l.maxVisibilityTimeoutByQueue = map[string]time.Duration{}
 		}
-		l.maxVisibilityByQueue[queue] = max(l.maxVisibilityByQueue[queue], time.Duration(seconds)*time.Second)
+		l.maxVisibilityTimeoutByQueue[queue] = max(l.maxVisibilityTimeoutByQueue[queue], time.Duration(seconds)*time.Second)
 	}
 }
 

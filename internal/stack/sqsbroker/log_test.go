@@ -49,13 +49,13 @@ func testLog(t *testing.T, s *SQS) {
 		t.Fatalf("the log is %+v, %v", log, err)
 	}
 	first := log.Messages[0]
-	if age := time.Since(first.Time); age < 0 || age > time.Minute {
+	if age := time.Since(first.StoredAt); age < 0 || age > time.Minute {
 		t.Errorf("the first message is %v old", age)
 	}
 	if got := log.Messages[1].BrokerID; got != *sent.Successful[0].MessageId {
 		t.Errorf("the second message is stored as %q", got)
 	}
-	first.Time, first.BrokerID = time.Time{}, ""
+	first.StoredAt, first.BrokerID = time.Time{}, ""
 	want := broker.Message{Sequence: 1, Topic: stream.Topic(), Header: map[string][]string{"event-id": {"e1"}, "raw": {"\x00\x01"}}, Data: []byte("m1")}
 	if !reflect.DeepEqual(first, want) {
 		t.Errorf("got %+v, want %+v", first, want)

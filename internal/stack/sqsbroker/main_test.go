@@ -143,7 +143,7 @@ func bodies(t *testing.T, s *Stream, from uint64) string {
 // A broker given by URL keeps what is not ours.
 func testGiven(t *testing.T, s *SQS) {
 	o := options(t)
-	o.URL = strings.Replace(endpointURL(s.client.addr), "http", "sqs", 1)
+	o.ExternalURL = strings.Replace(endpointURL(s.client.addr), "http", "sqs", 1)
 	given, err := Start(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -173,7 +173,7 @@ func testGiven(t *testing.T, s *SQS) {
 	}
 	// The guard drops what is ours when the harness was killed, and nothing else.
 	for name, want := range map[string]string{stream.Name(): "", "theirs": "outboxtest did not create it"} {
-		err := server.Undoer(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, endpointURL(s.client.addr), name))
+		err := server.CleanupFuncFor(Drop)(t.Context(), fmt.Sprintf(`{"url": %q, "name": %q}`, endpointURL(s.client.addr), name))
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("undo %s: %v", name, err)
 		}
@@ -195,7 +195,7 @@ func TestWrongURL(t *testing.T) {
 		"sqs://127.0.0.1:1":      "ask the broker at 127.0.0.1:1",
 	} {
 		o := options(t)
-		o.URL = address
+		o.ExternalURL = address
 		if _, err := Start(t.Context(), o); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: got %v", address, err)
 		}

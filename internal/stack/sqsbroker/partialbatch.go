@@ -30,9 +30,9 @@ const (
 	refusedEntryErrorMessage = "We encountered an internal error. Please try again. (outboxtest injects this error once after a broken connection.)"
 )
 
-// batchFailures tracks the queues for which the gateway will refuse one entry of the next batch. The zero value is
+// batchFailureInjector tracks the queues for which the gateway will refuse one entry of the next batch. The zero value is
 // ready to use.
-type batchFailures struct {
+type batchFailureInjector struct {
 	mu               sync.Mutex
 	usedQueuesByConn map[net.Conn]map[string]bool // the queues that each connection has used
 	queuesToFail     map[string]bool
@@ -42,7 +42,7 @@ type batchFailures struct {
 type usedQueuesContextKey struct{}
 
 // connContext is the ConnContext hook of the [http.Server].
-func (t *batchFailures) connContext(ctx context.Context, conn net.Conn) context.Context {
+func (t *batchFailureInjector) connContext(ctx context.Context, conn net.Conn) context.Context {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.usedQueuesByConn == nil {
@@ -53,7 +53,7 @@ func (t *batchFailures) connContext(ctx context.Context, conn net.Conn) context.
 }
 
 // connState is the ConnState hook of the [http.Server].
-func (t *batchFailures) connState(conn net.Conn, state http.ConnState) {
+func (t *batchFailureInjector) connState(conn net.Conn, state http.ConnState) {
 	if state != http.StateClosed {
 		return
 	}
@@ -64,14 +64,14 @@ func (t *batchFailures) connState(conn net.Conn, state http.ConnState) {
 }
 
 // forgetQueues cancels the pending failures of the matching queues.
-func (t *batchFailures) forgetQueues(match func(queue string) bool) {
+func (t *batchFailureInjector) forgetQueues(match func(queue string) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.queuesToFail, func(queue string, _ bool) bool { return match(queue) })
 }
 
 // shouldRefuseEntry records that a client uses a queue, and reports whether an entry of this call must be refused.
-func (t *batchFailures) shouldRefuseEntry(ctx context.Context, c *apiCall) bool {
+func (t *batchFailureInjector) shouldRefuseEntry(ctx context.Context, c *apiCall) bool {
 	queue := cmp.Or(c.QueueName, c.queueName())
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -35,21 +35,21 @@ func testProxy(t *testing.T, s *SQS) {
 	var mu sync.Mutex
 	labels, tags := map[string]int{}, map[string][]uint64{}
 	var proxiedIDs []string
-	fired := make(chan wire.Firing, 1)
+	fired := make(chan wire.FiredFault, 1)
 	board := wire.New(wire.Options{
-		Fired: func(f wire.Firing) { fired <- f },
-		Observe: func(o wire.Observation) {
+		OnFaultFired: func(f wire.FiredFault) { fired <- f },
+		OnObservation: func(o wire.Observation) {
 			mu.Lock()
 			defer mu.Unlock()
-			labels[o.What+" "+o.Label]++
+			labels[o.Kind+" "+o.Label]++
 			if m := o.Event.Message; m != nil {
 				proxiedIDs = append(proxiedIDs, fmt.Sprint(o.Label, " ", m.Subject, " ", string(m.Data), " ", m.Header["event-id"]))
-				tags[o.Label] = append(tags[o.Label], m.Tag)
+				tags[o.Label] = append(tags[o.Label], m.DeliveryTag)
 			}
 		},
 	})
 	t.Cleanup(func() { _ = board.Close() })
-	if err := board.Arm([]faults.Fault{{Do: faults.Cut, At: &point}}); err != nil {
+	if err := board.ScheduleFaults([]faults.Fault{{Do: faults.Cut, At: &point}}); err != nil {
 		t.Fatal(err)
 	}
 	addr, err := board.Link(link, s.Addr(), func() frame.Conversation { return sqswire.New() })
@@ -72,7 +72,7 @@ func testProxy(t *testing.T, s *SQS) {
 	}
 	select {
 	case f := <-fired:
-		if f.Label != "publish" || f.N != 3 {
+		if f.Label != "publish" || f.RequestNumber != 3 {
 			t.Errorf("fired: %+v", f)
 		}
 	case <-time.After(time.Minute):

@@ -22,33 +22,33 @@ var failedEntryPattern = regexp.MustCompile(`(?s)<BatchResultErrorEntry>.*?<Id>(
 // old handle as expired. The zero value is ready to use.
 type receiptTracker struct {
 	mu                    sync.Mutex
-	validHandles          map[queueKey]bool
-	newestHandleByMessage map[queueKey]string
+	validHandles          map[queueScopedID]bool
+	newestHandleByMessage map[queueScopedID]string
 }
 
-// queueKey is a map key that combines a queue's name with an id that is unique only within that queue.
-type queueKey struct{ queue, id string }
+// queueScopedID is a map key that combines a queue's name with an id that is unique only within that queue.
+type queueScopedID struct{ queue, id string }
 
 func (r *receiptTracker) record(queue string, received []resultEntry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.validHandles == nil {
-		r.validHandles, r.newestHandleByMessage = map[queueKey]bool{}, map[queueKey]string{}
+		r.validHandles, r.newestHandleByMessage = map[queueScopedID]bool{}, map[queueScopedID]string{}
 	}
 	for _, m := range received {
-		if message := (queueKey{queue, m.MessageID}); isFIFO(queue) {
-			delete(r.validHandles, queueKey{queue, r.newestHandleByMessage[message]})
+		if message := (queueScopedID{queue, m.MessageID}); isFIFO(queue) {
+			delete(r.validHandles, queueScopedID{queue, r.newestHandleByMessage[message]})
 			r.newestHandleByMessage[message] = m.ReceiptHandle
 		}
-		r.validHandles[queueKey{queue, m.ReceiptHandle}] = true
+		r.validHandles[queueScopedID{queue, m.ReceiptHandle}] = true
 	}
 }
 
 func (r *receiptTracker) forgetQueues(match func(queue string) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.validHandles, func(in queueKey, _ bool) bool { return match(in.queue) })
-	maps.DeleteFunc(r.newestHandleByMessage, func(in queueKey, _ string) bool { return match(in.queue) })
+	maps.DeleteFunc(r.validHandles, func(in queueScopedID, _ bool) bool { return match(in.queue) })
+	maps.DeleteFunc(r.newestHandleByMessage, func(in queueScopedID, _ string) bool { return match(in.queue) })
 }
 
 // acceptRepeatedDeletes rewrites the emulator's response to a delete request. It replaces an error with a success
@@ -61,7 +61,7 @@ func (r *receiptTracker) acceptRepeatedDeletes(c *apiCall, response *httpRespons
 	defer r.mu.Unlock()
 	isValid := func(id string) bool {
 		return slices.ContainsFunc(c.entries(), func(i requestEntry) bool {
-			return i.ID == id && r.validHandles[queueKey{c.queueName(), i.ReceiptHandle}]
+			return i.ID == id && r.validHandles[queueScopedID{c.queueName(), i.ReceiptHandle}]
 		})
 	}
 	switch {

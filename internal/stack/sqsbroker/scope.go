@@ -28,7 +28,7 @@ var scopedIDPattern = regexp.MustCompile(`scoped-[0-9a-f]+`)
 type deduplicationScopes struct {
 	mu                   sync.Mutex
 	isGroupScopedByQueue map[string]bool
-	originalIDByScopedID map[queueKey]string // the client's id for each generated id
+	originalIDByScopedID map[queueScopedID]string // the client's id for each generated id
 }
 
 // setQueueScope records the scope of a queue. An empty scope changes nothing.
@@ -36,7 +36,7 @@ func (s *deduplicationScopes) setQueueScope(queue, scope string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.isGroupScopedByQueue == nil {
-		s.isGroupScopedByQueue, s.originalIDByScopedID = map[string]bool{}, map[queueKey]string{}
+		s.isGroupScopedByQueue, s.originalIDByScopedID = map[string]bool{}, map[queueScopedID]string{}
 	}
 	if scope != "" && isFIFO(queue) {
 		s.isGroupScopedByQueue[queue] = scope == scopeMessageGroup
@@ -47,7 +47,7 @@ func (s *deduplicationScopes) forgetQueues(match func(queue string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.isGroupScopedByQueue, func(queue string, _ bool) bool { return match(queue) })
-	maps.DeleteFunc(s.originalIDByScopedID, func(in queueKey, _ string) bool { return match(in.queue) })
+	maps.DeleteFunc(s.originalIDByScopedID, func(in queueScopedID, _ string) bool { return match(in.queue) })
 }
 
 // removeScopeAttributes removes the attributes DeduplicationScope and FifoThroughputLimit from a SetQueueAttributes request
@@ -62,9 +62,9 @@ func removeScopeAttributes(c *apiCall, body []byte) []byte {
 	return replaceQueueAttributes(body, rest)
 }
 
-// addGroupToIDs replaces each deduplication id in a send request with a hash of the message group and the id. It
+// scopeIDsToMessageGroup replaces each deduplication id in a send request with a hash of the message group and the id. It
 // does so only if the queue deduplicates within each group.
-func (s *deduplicationScopes) addGroupToIDs(queue string, body []byte) []byte {
+func (s *deduplicationScopes) scopeIDsToMessageGroup(queue string, body []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.isGroupScopedByQueue[queue] {
@@ -77,7 +77,7 @@ func (s *deduplicationScopes) addGroupToIDs(queue string, body []byte) []byte {
 			return clientID // the emulator must refuse this invalid id
 		}
 		scopedID := fmt.Sprintf("scoped-%x", sha256.Sum256([]byte(field("MessageGroupId")+" "+clientID)))
-		s.originalIDByScopedID[queueKey{queue, scopedID}] = clientID
+		s.originalIDByScopedID[queueScopedID{queue, scopedID}] = clientID
 		return scopedID
 	})
 }
@@ -87,7 +87,7 @@ func (s *deduplicationScopes) restoreOriginalIDs(queue string, body []byte) []by
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return scopedIDPattern.ReplaceAllFunc(body, func(scopedID []byte) []byte {
-		switch clientID, known := s.originalIDByScopedID[queueKey{queue, string(scopedID)}]; {
+		switch clientID, known := s.originalIDByScopedID[queueScopedID{queue, string(scopedID)}]; {
 		case !known:
 			return scopedID
 		case isJSON(body):

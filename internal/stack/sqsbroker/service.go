@@ -15,7 +15,7 @@ func (d *gateway) forwardWithSQSBehavior(ctx context.Context, c *apiCall, r *htt
 	case actionSetAttributes:
 		body = removeScopeAttributes(c, body)
 	case actionSend:
-		body = d.deduplicationScopes.addGroupToIDs(c.queueName(), body)
+		body = d.deduplicationScopes.scopeIDsToMessageGroup(c.queueName(), body)
 	}
 	if d.batchFailures.shouldRefuseEntry(r.Context(), c) {
 		return d.forwardPartialBatch(ctx, c, r, body)

@@ -63,7 +63,7 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 	s := &SQS{Base: broker.NewBase(brokers.SQS, o), precreatedQueueByName: map[string]*precreatedQueue{}}
 	var emulatorAddr string
 	var emulator *childProcess
-	if o.URL == "" {
+	if o.ExternalURL == "" {
 		in, err := javaServer().Install(ctx, o)
 		if err != nil {
 			return nil, err
@@ -73,9 +73,9 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 		}
 		emulatorAddr, s.ServerVersion = emulator.addr, in.Version
 	} else {
-		u, err := url.Parse(o.URL)
+		u, err := url.Parse(o.ExternalURL)
 		if err != nil || u.Hostname() == "" || u.User != nil {
-			return nil, fmt.Errorf("read the broker's URL %s: write it as sqs://host:port", server.RedactURL(o.URL))
+			return nil, fmt.Errorf("read the broker's URL %s: write it as sqs://host:port", server.RedactURL(o.ExternalURL))
 		}
 		emulatorAddr = s.HostPort(u)
 	}
@@ -87,7 +87,7 @@ func Start(ctx context.Context, o server.Options) (*SQS, error) {
 	if _, err := s.client.listQueueURLs(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("ask the broker at %s for its queues: %w", emulatorAddr, err), s.Close())
 	}
-	if err := s.gateway.open(ctx); err != nil {
+	if err := s.gateway.startListening(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	s.ServerAddr = s.gateway.addr

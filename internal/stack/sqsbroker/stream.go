@@ -36,7 +36,7 @@ type Stream struct {
 func (s *SQS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	stream := &Stream{broker: s, Names: l.Topics, hasQueuesFromLayout: len(l.Topics) > 0, deduplicationScope: l.DeduplicationScope, preexistingQueues: map[string]bool{}, cancelCleanup: func() {}}
 	if !stream.hasQueuesFromLayout {
-		name, release, err := s.ReserveStream(endpointURL(s.client.addr))
+		name, release, err := s.ReserveStreamName(endpointURL(s.client.addr))
 		if err != nil {
 			return nil, err
 		}

@@ -37,7 +37,7 @@ type Monitor struct {
 
 // BackendPIDs returns the process ids of the PostgreSQL backends that have served the instance so far.
 func (m *Monitor) BackendPIDs(id faults.Instance) []uint64 {
-	return m.Board.State(id.To(faults.Postgres)).BackendIDs
+	return m.Board.LinkState(id.To(faults.Postgres)).BackendIDs
 }
 
 // AwaitNoOpenTransactions waits until no backend of the trial's database is in a transaction, and then adds a `quiesced` event to

@@ -29,12 +29,12 @@ type consumerTimers struct {
 	// backlogEmptySince is the start of the period in which the broker holds no messages for the consumers.
 	// stateWhileBacklogEmpty describes the effects and the backlog during that period. A change in either starts a new
 	// period.
-	backlogEmptySince time.Time
-	stateWhileEmpty   string
-	// unackedSince is the start of the period in which a message is unacknowledged. stateWhileMessageUnacked describes
+	backlogEmptySince      time.Time
+	stateWhileBacklogEmpty string
+	// messageUnackedSince is the start of the period in which a message is unacknowledged. stateWhileMessageUnacked describes
 	// the effects and the backlog, which are unchanged in that period.
-	unackedSince      time.Time
-	stateWhileUnacked string
+	messageUnackedSince      time.Time
+	stateWhileMessageUnacked string
 	// noProgressSince is the start of the period in which the target is healthy and the number of missing effects is
 	// unchanged.
 	noProgressSince    time.Time
@@ -44,8 +44,8 @@ type consumerTimers struct {
 	lastUnhealthyAtForcedRedelivery time.Time
 }
 
-// consumerState returns a text that changes whenever the effects or the broker's backlog change.
-func (w *Wait) consumerState() string {
+// describeEffectsAndBacklog returns a text that changes whenever the effects or the broker's backlog change.
+func (w *Wait) describeEffectsAndBacklog() string {
 	return fmt.Sprint(w.Ledgers.LastSnapshot.AppliedEffects, w.Ledgers.LastSnapshot.Backlog)
 }
 
@@ -61,36 +61,36 @@ func (w *Wait) forceRedelivery(ctx context.Context, lastUnhealthy time.Time, hea
 			unacked += b.Unacked
 		}
 	}
-	if w.Policy.FullAckWait || c.lastUnhealthyAtForcedRedelivery.Equal(lastUnhealthy) || unacked == 0 || !healthy || !w.Policy.HasFaults || last.AckWait <= shortAckTimeout {
-		c.unackedSince = time.Time{}
+	if w.Policy.UseFullAckTimeout || c.lastUnhealthyAtForcedRedelivery.Equal(lastUnhealthy) || unacked == 0 || !healthy || !w.Policy.HasFaults || last.LongestAckTimeout <= shortAckTimeout {
+		c.messageUnackedSince = time.Time{}
 		return nil
 	}
-	if state := w.consumerState(); c.unackedSince.IsZero() || state != c.stateWhileUnacked {
-		c.unackedSince, c.stateWhileUnacked = w.Recorder.Now(), state
+	if state := w.describeEffectsAndBacklog(); c.messageUnackedSince.IsZero() || state != c.stateWhileMessageUnacked {
+		c.messageUnackedSince, c.stateWhileMessageUnacked = w.Recorder.Now(), state
 	}
-	if w.stopwatch.Since(c.unackedSince) < idleTimeBeforeForcedRedelivery {
+	if w.stopwatch.Since(c.messageUnackedSince) < idleTimeBeforeForcedRedelivery {
 		return nil
 	}
 	c.lastUnhealthyAtForcedRedelivery = lastUnhealthy
 	if !w.Policy.IsRecheck {
-		w.drain.shortenedAckWait = max(w.drain.shortenedAckWait, last.AckWait, last.LongestBackoff)
+		w.drain.ackTimeoutBeforeShortening = max(w.drain.ackTimeoutBeforeShortening, last.LongestAckTimeout, last.LongestRedeliveryBackoff)
 	}
 	return w.requestRedelivery(ctx, shortAckTimeout-idleTimeBeforeForcedRedelivery)
 }
 
-// noteConsumersAvailable starts the timer availableSince when the target is healthy and every consumer has
+// updateConsumersAvailableSince starts the timer availableSince when the target is healthy and every consumer has
 // connected to the broker. A consumer's startup time depends on the machine, so the timer excludes it.
-func (w *Wait) noteConsumersAvailable() {
+func (w *Wait) updateConsumersAvailableSince() {
 	c := &w.consumerTimers
-	if c.availableSince.Before(w.stopwatch.HealthySince) {
+	if c.availableSince.Before(w.stopwatch.TargetHealthySince) {
 		c.availableSince = time.Time{}
 	}
-	if c.availableSince.IsZero() && (w.consumersConnected() || w.stopwatch.HealthyTime() > history.MaxTimeToConnect) {
+	if c.availableSince.IsZero() && (w.areConsumersConnected() || w.stopwatch.HealthyTime() > history.MaxTimeToConnect) {
 		c.availableSince = w.stopwatch.RoundStart
 	}
 }
 
-func (w *Wait) consumersAvailableTime() time.Duration {
+func (w *Wait) timeSinceConsumersAvailable() time.Duration {
 	if w.consumerTimers.availableSince.IsZero() {
 		return 0
 	}
@@ -102,12 +102,12 @@ func (w *Wait) consumersAvailableTime() time.Duration {
 // trial. After a redelivery the timeout is longer, because a slow consumer may be about to apply the duplicate.
 func (w *Wait) redeliveryTimeout() time.Duration {
 	const affordable = 3 * time.Second
-	timeout := 2 * w.Ledgers.LastSnapshot.AckWait
-	if !w.Policy.FullAckWait {
+	timeout := 2 * w.Ledgers.LastSnapshot.LongestAckTimeout
+	if !w.Policy.UseFullAckTimeout {
 		timeout = min(timeout, affordable)
 	}
 	timeout = max(timeout, minEventApplyTime)
-	if w.Ledgers.LastSnapshot.RedeliveredCount > 0 {
+	if w.Ledgers.LastSnapshot.RedeliveredMessageCount > 0 {
 		timeout = max(timeout, w.Policy.LostEventTimeout())
 	}
 	return timeout
@@ -119,14 +119,14 @@ func (w *Wait) redeliveryTimeout() time.Duration {
 // violation must then be proven by another trial with UseFullAckTimeout.
 func (w *Wait) areConsumersStuck(unapplied int) bool {
 	c, last := &w.consumerTimers, &w.Ledgers.LastSnapshot
-	if unapplied != c.missingEffectCount || c.noProgressSince.Before(w.stopwatch.HealthySince) || last.HasOpenBrokerTransaction {
+	if unapplied != c.missingEffectCount || c.noProgressSince.Before(w.stopwatch.TargetHealthySince) || last.HasOpenBrokerTransaction {
 		c.missingEffectCount, c.noProgressSince = unapplied, w.stopwatch.RoundStart
 	}
-	timeout := max(wait.MinStuckConsumerTimeout, w.Policy.LostEventTimeout(), 2*last.AckWait, w.Health.DeadConnectionTimeout(faults.Consumer))
-	if w.Policy.IsRecheck || w.drain.shortenedAckWait > 0 {
+	timeout := max(wait.MinStuckConsumerTimeout, w.Policy.LostEventTimeout(), 2*last.LongestAckTimeout, w.Health.DeadConnectionTimeout(faults.Consumer))
+	if w.Policy.IsRecheck || w.drain.ackTimeoutBeforeShortening > 0 {
 		timeout /= wait.RecheckTimeoutDivisor
 	}
-	return w.stopwatch.Since(c.noProgressSince) >= timeout+last.LongestDeliveryDelay && w.consumersAvailableTime() >= wait.DeadlinesUntilLoss*w.Policy.DeadlineForLostEvent().Time &&
+	return w.stopwatch.Since(c.noProgressSince) >= timeout+last.LongestDeliveryDelay && w.timeSinceConsumersAvailable() >= wait.DeadlinesUntilLoss*w.Policy.DeadlineForLostEvent().Time &&
 		!w.Instances.AnyMissedReadyTimeout(faults.Consumer) && w.Ledgers.DescribeBacklog() != ""
 }
 
@@ -135,9 +135,9 @@ func (w *Wait) areConsumersStuck(unapplied int) bool {
 // as long as a relay's timeout for a missing event. Consumers need this time because they may acknowledge an event
 // first and apply it later from an inbox table.
 func (w *Wait) consumersTimedOut(healthy bool) bool {
-	c, state := &w.consumerTimers, w.consumerState()
-	if !healthy || w.Instances.AnyMissedReadyTimeout(faults.Consumer) || c.availableSince.IsZero() || !w.Ledgers.IsBacklogEmpty() || state != c.stateWhileEmpty {
-		c.backlogEmptySince, c.stateWhileEmpty = time.Time{}, state
+	c, state := &w.consumerTimers, w.describeEffectsAndBacklog()
+	if !healthy || w.Instances.AnyMissedReadyTimeout(faults.Consumer) || c.availableSince.IsZero() || !w.Ledgers.IsBacklogEmpty() || state != c.stateWhileBacklogEmpty {
+		c.backlogEmptySince, c.stateWhileBacklogEmpty = time.Time{}, state
 		return false
 	}
 	if c.backlogEmptySince.IsZero() {

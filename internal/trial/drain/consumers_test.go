@@ -37,13 +37,13 @@ func TestAConsumersTimeStartsWhenItConnects(t *testing.T) {
 					l.CommittedRows = []properties.Row{{Order: "o1"}}
 					l.AppliedEffects = []properties.Effect{{EventID: "e1", Consumer: "kitchen", Count: 1}}
 					l.Backlog[0].Unacked = 1
-					l.AckWait = time.Minute
+					l.LongestAckTimeout = time.Minute
 					ends = test.ends - wait.DeadlinesUntilLoss*promise + 3*time.Second
 				}
 				d := newTestWait(t, c, l, targets.Drain{Seconds: promise.Seconds()})
 				d.Ledgers.Consumers = []string{"kitchen"}
 				begin := d.stopwatch.RoundStart
-				d.consumersConnected = func() bool { return d.stopwatch.RoundStart.Sub(begin) >= test.away }
+				d.areConsumersConnected = func() bool { return d.stopwatch.RoundStart.Sub(begin) >= test.away }
 				// The relay's work does not prolong the wait.
 				d.refreshLedgers = func(context.Context) error { c.at = c.at.Add(100 * time.Millisecond); return nil }
 				if err := conclude(t.Context(), d); err != nil {
@@ -62,7 +62,7 @@ func TestAConsumersTimeStartsWhenItConnects(t *testing.T) {
 // too long for a trial.
 func TestARedeliveryIsForcedOnceAfterEachFault(t *testing.T) {
 	c := &clock{at: time.Unix(0, 0), step: 100 * time.Millisecond}
-	l := ledger.Snapshot{Backlog: []properties.Backlog{{Consumer: "kitchen", Unacked: 1}}, AckWait: 2 * time.Second}
+	l := ledger.Snapshot{Backlog: []properties.Backlog{{Consumer: "kitchen", Unacked: 1}}, LongestAckTimeout: 2 * time.Second}
 	d := newTestWait(t, c, l, targets.Drain{Seconds: 1})
 	d.Policy.HasFaults = true
 	times := 0
@@ -99,15 +99,15 @@ func TestARedeliveryIsForcedOnceAfterEachFault(t *testing.T) {
 		{"after no other hurt", first, true, 1, 2 * time.Second, 0},
 		{"after another hurt", second, true, 1, 2 * time.Second, 1},
 	} {
-		l.Backlog[0].Unacked, d.Ledgers.LastSnapshot.AckWait = step.unacked, step.wait
+		l.Backlog[0].Unacked, d.Ledgers.LastSnapshot.LongestAckTimeout = step.unacked, step.wait
 		if got := turns(step.lastUnhealthy, step.healthy); got != step.want {
 			t.Errorf("%s: hastened %d times, want %d", step.what, got, step.want)
 		}
 	}
-	if d.drain.shortenedAckWait != 2*time.Second {
-		t.Errorf("the history would tell of a wait of %v that was shortened", d.drain.shortenedAckWait)
+	if d.drain.ackTimeoutBeforeShortening != 2*time.Second {
+		t.Errorf("the history would tell of a wait of %v that was shortened", d.drain.ackTimeoutBeforeShortening)
 	}
-	d.Policy.FullAckWait = true
+	d.Policy.UseFullAckTimeout = true
 	if got := turns(c.at, true); got != 0 {
 		t.Errorf("a patient trial hastened %d times", got)
 	}

@@ -43,7 +43,7 @@ func (w *Wait) decideWhetherDone(ctx context.Context, out *properties.Drain, hea
 		}
 		if unapplied == 0 {
 			if out.Basis = properties.BasisComplete; healthy && w.isTargetIdle(*out) {
-				return w.confirmComplete(ctx, budget)
+				return w.confirmOutboxDrained(ctx, budget)
 			}
 			if out.Time <= 2*budget {
 				return false, nil
@@ -78,7 +78,7 @@ func (w *Wait) overallTimeout() time.Duration {
 	// a minute.
 	const openTransactionTimeout = 70 * time.Second
 	last := &w.Ledgers.LastSnapshot
-	budget := max(minOverallTimeout, 20*w.Policy.DeliveryDeadline.Time, 3*last.AckWait) + w.Instances.LongestReadyTimeout() + w.Health.CrashLoop().LongestDuration
+	budget := max(minOverallTimeout, 20*w.Policy.DeliveryDeadline.Time, 3*last.LongestAckTimeout) + w.Instances.LongestReadyTimeout() + w.Health.CrashLoop().LongestDuration
 	if last.HasOpenBrokerTransaction {
 		budget += openTransactionTimeout
 	}
@@ -129,20 +129,20 @@ func (w *Wait) isTargetIdle(out properties.Drain) bool {
 		return false // the unfired fault may be set to fire at a later idle poll
 	case !(w.relays.haveBegunWork() && w.relays.haveResumedWork()) && min(out.Time, w.relayUptime()) < minSilence:
 		return false
-	case final && pending == nil && w.Recorder.Activity.MayRepublish(!w.Policy.HasFaults) && out.Time < deadline.Time:
+	case final && pending == nil && w.Recorder.Activity.RelayMayRepublish(!w.Policy.HasFaults) && out.Time < deadline.Time:
 		return false // an event that is published but not marked as sent will be published again
 	case final && !w.lastRowClaimAt.IsZero() && w.stopwatch.Since(w.lastRowClaimAt) < deadline.Time:
 		return false
-	case final && applyDelay > 0 && w.stopwatch.Since(w.Recorder.Deliveries.LastDelivery()) < max(minEventApplyTime, deadline.Time, 2*applyDelay):
+	case final && applyDelay > 0 && w.stopwatch.Since(w.Recorder.Deliveries.LastDeliveryTime()) < max(minEventApplyTime, deadline.Time, 2*applyDelay):
 		return false // a consumer with an inbox table handles a duplicate only when it next reads that table
 	}
-	return (idle || deadlinePassed) && (w.Ledgers.IsBacklogEmpty() || w.consumersAvailableTime() > w.redeliveryTimeout())
+	return (idle || deadlinePassed) && (w.Ledgers.IsBacklogEmpty() || w.timeSinceConsumersAvailable() > w.redeliveryTimeout())
 }
 
-// confirmComplete makes two last checks before a wait ends as complete. First, no backend of a dead process may
+// confirmOutboxDrained makes two last checks before a wait ends as complete. First, no backend of a dead process may
 // still have an open transaction. Second, a new read of the ledgers must show the events and effects of every
 // committed order.
-func (w *Wait) confirmComplete(ctx context.Context, budget time.Duration) (bool, error) {
+func (w *Wait) confirmOutboxDrained(ctx context.Context, budget time.Duration) (bool, error) {
 	if !w.Policy.HasFaults || w.stopwatch.Elapsed() > budget {
 		return true, nil
 	}
@@ -168,7 +168,7 @@ func (w *Wait) evidenceOfLostEvent(out properties.Drain, healthy bool) propertie
 	if !empty || !healthy || !out.Healthy {
 		w.outboxEmptySince = time.Time{}
 	} else if w.outboxEmptySince.IsZero() {
-		w.outboxEmptySince, w.pollsBeforeEmpty = w.Recorder.Now(), tally.IdlePolls
+		w.outboxEmptySince, w.idlePollsBeforeOutboxEmpty = w.Recorder.Now(), tally.IdlePolls
 	}
 	// An open transaction on the broker may hide the missing event.
 	if !out.Healthy || last.HasOpenBrokerTransaction || out.Time < w.Policy.ShortenIfRecheck(w.Health.DeadConnectionTimeout(w.PublisherRole)) {
@@ -177,7 +177,7 @@ func (w *Wait) evidenceOfLostEvent(out properties.Drain, healthy bool) propertie
 	timeout := wait.DeadlinesUntilLoss * deadline.Time
 	if !w.outboxEmptySince.IsZero() {
 		emptyFor := w.stopwatch.Since(w.outboxEmptySince)
-		enoughForRecheck := w.Policy.IsRecheck && emptyFor >= deadline.Time && tally.IdlePolls-w.pollsBeforeEmpty >= deadline.Polls
+		enoughForRecheck := w.Policy.IsRecheck && emptyFor >= deadline.Time && tally.IdlePolls-w.idlePollsBeforeOutboxEmpty >= deadline.Polls
 		if (emptyFor >= timeout || enoughForRecheck) && w.relayUptime() >= deadline.Time {
 			return properties.BasisPendingZero
 		}
@@ -187,16 +187,16 @@ func (w *Wait) evidenceOfLostEvent(out properties.Drain, healthy bool) propertie
 		timeout = max(timeout, wait.MinConnectTimeout)
 	}
 	// checkerOutlook reads the whole history, so the cheap conditions come first.
-	if out.Time >= timeout && w.relayUptime() >= timeout && w.checkerOutlook(out).WhyWaitIsTooShort() == history.WaitIsLongEnough {
+	if out.Time >= timeout && w.relayUptime() >= timeout && w.waitProgressForChecker(out).WhyWaitIsTooShort() == history.WaitIsLongEnough {
 		return properties.BasisPromise
 	}
 	return ""
 }
 
-// checkerOutlook returns the data that the property checker will see if the wait ends now. The checker measures
+// waitProgressForChecker returns the data that the property checker will see if the wait ends now. The checker measures
 // the waiting time backwards from the end of the current polling round. That end is not known yet, so the result
 // includes a margin for the longest possible round.
-func (w *Wait) checkerOutlook(out properties.Drain) history.WaitProgress {
+func (w *Wait) waitProgressForChecker(out properties.Drain) history.WaitProgress {
 	return history.WaitProgress{
 		Events: w.Recorder.History(), Stalls: w.stopwatch.Stalls, At: w.stopwatch.RoundStart.Sub(w.Recorder.StartTime), Publisher: w.PublisherRole,
 		DeliveryDeadline: w.Policy.DeadlineForLostEvent(), HealthyTime: out.Time, IdlePollCount: out.Polls, StartTimeMargin: history.StallThreshold,

@@ -44,8 +44,8 @@ type Config struct {
 	Policy wait.Policy
 	// PublisherRole is the role that takes events from the outbox to the broker. This package calls it the relay.
 	PublisherRole faults.Role
-	// ConnectsOnDemand is true if the broker's clients connect only when they have something to send.
-	ConnectsOnDemand bool
+	// BrokerClientsConnectOnDemand is true if the broker's clients connect only when they have something to send.
+	BrokerClientsConnectOnDemand bool
 	// ConsumerApplyDelay is the time between a consumer's acknowledgement of an event and the event's effect, as measured
 	// in the fault-free run. The delay is 0 unless the consumers apply events from an inbox table.
 	ConsumerApplyDelay time.Duration
@@ -53,8 +53,8 @@ type Config struct {
 	// function may be nil. The parameters idle and resting have the same meaning as the fields RelaysAreIdle and
 	// RelaysIdleWithoutConnecting of notes.Observations.
 	CannotBeJudged func(events []properties.Event, idle, resting bool) bool
-	// SkipsNextWait reports whether the workload wants to place its next order at once.
-	SkipsNextWait func() bool
+	// ShouldSkipWaitBetweenSteps reports whether the workload wants to place its next order at once.
+	ShouldSkipWaitBetweenSteps func() bool
 
 	Board       *wire.Board
 	Stream      broker.Stream
@@ -76,14 +76,14 @@ type Drain struct {
 	IsVerdictImpossible bool
 
 	relays *relayMonitor
-	// shortenedAckWait is the longest acknowledgement timeout that a forced redelivery has cut short.
-	shortenedAckWait time.Duration
+	// ackTimeoutBeforeShortening is the longest acknowledgement timeout that a forced redelivery has cut short.
+	ackTimeoutBeforeShortening time.Duration
 }
 
 // New returns the [Drain] for one trial.
 func New(c Config) *Drain {
 	return &Drain{Config: c, relays: &relayMonitor{
-		role: c.PublisherRole, connectsOnDemand: c.ConnectsOnDemand, instances: c.Instances, recorder: c.Recorder, cpuUsageByInstance: map[faults.Instance]*cpuUsage{},
+		role: c.PublisherRole, connectsToBrokerOnDemand: c.BrokerClientsConnectOnDemand, instances: c.Instances, recorder: c.Recorder, cpuUsageByInstance: map[faults.Instance]*cpuUsage{},
 	}}
 }
 

@@ -13,10 +13,10 @@ import (
 
 // preparedTransactionState is what a [Wait] knows about prepared transactions (two-phase commit).
 type preparedTransactionState struct {
-	scannedEventCount  int       // how many events of the history were searched
-	mayHavePrepared    bool      // true if the target may have prepared a transaction
-	wasOpenInLastRound bool      // true if a prepared transaction existed in the last round
-	firstSeenAt        time.Time // when a prepared transaction was first seen while the target was healthy
+	scannedHistoryEventCount int       // how many events of the history were searched
+	targetMayHavePrepared    bool      // true if the target may have prepared a transaction
+	wasOpenAtLastCheck       bool      // true if a prepared transaction existed in the last round
+	firstSeenAt              time.Time // when a prepared transaction was first seen while the target was healthy
 }
 
 // mustWaitForPreparedTransaction reports whether the wait must continue because of a prepared transaction. The
@@ -25,12 +25,12 @@ type preparedTransactionState struct {
 // then.
 func (w *Wait) mustWaitForPreparedTransaction(ctx context.Context, healthy bool) (bool, error) {
 	p, events := &w.preparedTransactions, w.Recorder.History()
-	p.mayHavePrepared = p.mayHavePrepared || slices.ContainsFunc(events[p.scannedEventCount:], func(e properties.Event) bool {
+	p.targetMayHavePrepared = p.targetMayHavePrepared || slices.ContainsFunc(events[p.scannedHistoryEventCount:], func(e properties.Event) bool {
 		// The label of a long SQL request is truncated, and the removed part may contain a PREPARE TRANSACTION
 		// statement.
 		return e.Wire != nil && (strings.Contains(e.Wire.Label, string(label.PrepareTransaction)) || strings.HasSuffix(e.Wire.Label, "; ..."))
 	})
-	if p.scannedEventCount = len(events); !p.mayHavePrepared || !healthy || w.phase == betweenSteps {
+	if p.scannedHistoryEventCount = len(events); !p.targetMayHavePrepared || !healthy || w.phase == betweenSteps {
 		p.firstSeenAt = time.Time{}
 		return false, nil
 	}
@@ -41,14 +41,14 @@ func (w *Wait) mustWaitForPreparedTransaction(ctx context.Context, healthy bool)
 	if err != nil {
 		return false, err
 	}
-	wasOpen := p.wasOpenInLastRound
-	if p.wasOpenInLastRound = count > 0; !p.wasOpenInLastRound && !wasOpen {
+	wasOpen := p.wasOpenAtLastCheck
+	if p.wasOpenAtLastCheck = count > 0; !p.wasOpenAtLastCheck && !wasOpen {
 		return false, nil
 	}
 	if p.firstSeenAt.IsZero() {
 		p.firstSeenAt = w.stopwatch.RoundStart
 	}
-	if !p.wasOpenInLastRound { // the history must show what the transaction committed before the deadline starts
+	if !p.wasOpenAtLastCheck { // the history must show what the transaction committed before the deadline starts
 		if err := w.Ledgers.ReadNow(ctx); err != nil {
 			return false, err
 		}

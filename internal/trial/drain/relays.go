@@ -13,11 +13,11 @@ import (
 
 // relayMonitor reports the state of the instances that publish events, based on their processes and their links.
 type relayMonitor struct {
-	role               faults.Role
-	connectsOnDemand   bool
-	instances          *target.Group
-	recorder           *recorder.Recorder
-	cpuUsageByInstance map[faults.Instance]*cpuUsage
+	role                     faults.Role
+	connectsToBrokerOnDemand bool
+	instances                *target.Group
+	recorder                 *recorder.Recorder
+	cpuUsageByInstance       map[faults.Instance]*cpuUsage
 }
 
 // areRunningAndUseProxies reports whether every relay is running and ready, and at least one relay has ever used
@@ -31,10 +31,10 @@ func (r *relayMonitor) areRunningAndUseProxies() bool {
 // haveBegunWork reports whether every relay has begun to work. A relay cannot publish a duplicate before it has begun
 // to work.
 func (r *relayMonitor) haveBegunWork() bool {
-	return !r.instances.Any(r.role, func(in *target.Instance) bool {
+	return !r.instances.AnyInstanceMatches(r.role, func(in *target.Instance) bool {
 		toPostgres := in.LinkState(faults.Postgres)
-		if r.connectsOnDemand {
-			return len(toPostgres.CompletedByLabel) == 0
+		if r.connectsToBrokerOnDemand {
+			return len(toPostgres.CompletedRequestsByLabel) == 0
 		}
 		return !relayHasBegunWork(toPostgres, in.LinkState(faults.Broker), r.recorder.Activity.OfInstance(in.ID).IsIdle)
 	})
@@ -44,16 +44,16 @@ func (r *relayMonitor) haveBegunWork() bool {
 // connect to the broker only when they have an event. Such a relay counts as working after a poll that found
 // nothing.
 func relayHasBegunWork(toPostgres, toBroker wire.LinkState, idle bool) bool {
-	return len(toPostgres.CompletedByLabel) > 0 && (len(toBroker.CompletedByLabel) > 0 || idle && !everConnected(toBroker))
+	return len(toPostgres.CompletedRequestsByLabel) > 0 && (len(toBroker.CompletedRequestsByLabel) > 0 || idle && !everConnected(toBroker))
 }
 
 func everConnected(s wire.LinkState) bool {
-	return s.Readable+s.Opaque+s.TotalUndecodableConns+len(s.CompletedByLabel) > 0
+	return s.Readable+s.Opaque+s.TotalUndecodableConns+len(s.CompletedRequestsByLabel) > 0
 }
 
 // haveResumedWork reports whether every relay has polled or worked since its last fault or restart.
 func (r *relayMonitor) haveResumedWork() bool {
-	return !r.instances.Any(r.role, func(in *target.Instance) bool { return !r.recorder.Activity.OfInstance(in.ID).HasResumed() })
+	return !r.instances.AnyInstanceMatches(r.role, func(in *target.Instance) bool { return !r.recorder.Activity.OfInstance(in.ID).HasResumed() })
 }
 
 // requestsInFlight returns the number of the relays' requests that have no reply yet.

@@ -25,7 +25,7 @@ import (
 
 // A second replica that connects to the broker only for an event would hold every wait up for five seconds.
 func TestARelayHasBegunWithoutTheBrokerWhenItFindsNothing(t *testing.T) {
-	used, connecting, unused := wire.LinkState{CompletedByLabel: map[string]int{"connect": 1}}, wire.LinkState{Readable: 1}, wire.LinkState{}
+	used, connecting, unused := wire.LinkState{CompletedRequestsByLabel: map[string]int{"connect": 1}}, wire.LinkState{Readable: 1}, wire.LinkState{}
 	for _, c := range []struct {
 		name             string
 		postgres, broker wire.LinkState
@@ -71,8 +71,8 @@ func TestSilenceTakesItsTimeToTell(t *testing.T) {
 func TestARelayThatComesIsWaitedFor(t *testing.T) {
 	const promise = 500 * time.Millisecond
 	relay := faults.Instance{Role: "relay"}
-	opens := wire.Observation{Link: faults.Link{Instance: relay, Server: faults.Postgres}, Conn: 1, What: properties.WireOpen}
-	answered := wire.Observation{Link: faults.Link{Instance: relay, Server: faults.Broker}, Conn: 1, What: properties.WireReply, Label: "connect"}
+	opens := wire.Observation{Link: faults.Link{Instance: relay, Server: faults.Postgres}, ConnID: 1, Kind: properties.WireOpen}
+	answered := wire.Observation{Link: faults.Link{Instance: relay, Server: faults.Broker}, ConnID: 1, Kind: properties.WireReply, Label: "connect"}
 	for _, c := range []struct {
 		name        string
 		parted      bool          // it started, and its connection to the broker was cut
@@ -144,7 +144,7 @@ func relaySends(rec *recorder.Recorder, replica int, labels ...string) {
 		if label == "publish" {
 			link.Server = faults.Broker
 		}
-		rec.Observe(wire.Observation{Link: link, What: properties.WireReply, Label: label, Event: frame.Event{Rows: 1}})
+		rec.Observe(wire.Observation{Link: link, Kind: properties.WireReply, Label: label, Event: frame.Event{Rows: 1}})
 	}
 }
 
@@ -201,7 +201,7 @@ func TestTheEndWaitsForAnUnmarkedEvent(t *testing.T) {
 			d.Ledgers.Consumers = []string{"kitchen"}
 			if c.owed { // a fault hits a relay after it has published
 				link := faults.Relay.Instance(0).To(faults.Broker)
-				d.Recorder.Observe(wire.Observation{Link: link, What: properties.WireRequest, Label: "publish", Event: frame.Event{Message: &frame.Message{}}})
+				d.Recorder.Observe(wire.Observation{Link: link, Kind: properties.WireRequest, Label: "publish", Event: frame.Event{Message: &frame.Message{}}})
 				d.Recorder.Add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{What: history.FaultFired, On: link.String()}})
 			}
 			if err := conclude(t.Context(), d); err != nil {
@@ -224,22 +224,22 @@ func TestTheNextOrderComesWhileARelayIsAway(t *testing.T) {
 	aborted := scenario.Step{Abort: &scenario.Order{Order: "x1"}}
 	for _, c := range []struct {
 		name  string
-		fired wire.Firing
+		fired wire.FiredFault
 		since []scenario.Step // begun after the fault
 		waits bool
 	}{
-		{"killed", wire.Firing{Fault: faults.Fault{Do: faults.Kill}, Instance: relay}, nil, false},
-		{"cut off", wire.Firing{Fault: faults.Fault{Do: faults.Cut}, Instance: relay, Link: link}, nil, false},
-		{"killed, and only an abort came", wire.Firing{Fault: faults.Fault{Do: faults.Kill}, Instance: relay}, []scenario.Step{aborted}, false},
-		{"killed, and an order came", wire.Firing{Fault: faults.Fault{Do: faults.Kill}, Instance: relay}, []scenario.Step{one}, true},
-		{"kept waiting", wire.Firing{Fault: faults.Fault{Do: faults.Hold}, Instance: relay, Link: link}, nil, true},
-		{"another role was killed", wire.Firing{Fault: faults.Fault{Do: faults.Kill}, Instance: faults.Instance{Role: targets.RoleConsumer}}, nil, true},
+		{"killed", wire.FiredFault{Fault: faults.Fault{Do: faults.Kill}, Instance: relay}, nil, false},
+		{"cut off", wire.FiredFault{Fault: faults.Fault{Do: faults.Cut}, Instance: relay, Link: link}, nil, false},
+		{"killed, and only an abort came", wire.FiredFault{Fault: faults.Fault{Do: faults.Kill}, Instance: relay}, []scenario.Step{aborted}, false},
+		{"killed, and an order came", wire.FiredFault{Fault: faults.Fault{Do: faults.Kill}, Instance: relay}, []scenario.Step{one}, true},
+		{"kept waiting", wire.FiredFault{Fault: faults.Fault{Do: faults.Hold}, Instance: relay, Link: link}, nil, true},
+		{"another role was killed", wire.FiredFault{Fault: faults.Fault{Do: faults.Kill}, Instance: faults.Instance{Role: targets.RoleConsumer}}, nil, true},
 	} {
 		runInFakeTime(t, c.name, func(t *testing.T) {
 			now := &clock{at: time.Unix(0, 0), step: time.Millisecond}
 			d := newTestWait(t, now, ledger.Snapshot{CommittedRows: []properties.Row{{Order: "o1"}}}, targets.Drain{Seconds: 2})
 			var progress workload.Progress
-			d.phase, d.SkipsNextWait = betweenSteps, progress.SkipsNextWait
+			d.phase, d.ShouldSkipWaitBetweenSteps = betweenSteps, progress.ShouldSkipNextWait
 			progress.BeginSegment([]scenario.Step{one, aborted, one, one})
 			progress.BeginStep(one)
 			n := nemesis.New(nemesis.Config{Health: d.Health, Recorder: d.Recorder, WorkloadProgress: &progress})

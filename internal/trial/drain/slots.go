@@ -40,7 +40,7 @@ func (d *Drain) awaitCondition(ctx context.Context, condition func() bool) error
 	return d.Recorder.PollUntil(ctx, func() (bool, error) {
 		lastUnhealthy, healthy, failure := d.Health.Status()
 		clock.BeginRound(lastUnhealthy, healthy)
-		return condition() || d.Health.CrashLoop().GiveUpReason != "" || clock.HealthyTime() >= timeout && !clock.StalledInRound() ||
+		return condition() || d.Health.CrashLoop().GiveUpReason != "" || clock.HealthyTime() >= timeout && !clock.StalledInCurrentRound() ||
 			clock.Expired(max(minOverallTimeout, 2*timeout)+d.Instances.LongestReadyTimeout()), failure
 	})
 }
@@ -81,12 +81,12 @@ func (s *replicationSlotWait) run(ctx context.Context, writeElsewhere func(conte
 	if err := s.pollSlotsUntil(ctx, func() bool { return s.allSlotsConfirmed(s.requiredWALPosition) }); err != nil || !s.allSlotsConfirmed(s.requiredWALPosition) || s.noTransactionBlocksSlots() {
 		return err
 	}
-	return s.awaitTransactions(ctx)
+	return s.awaitOpenTransactionsEnded(ctx)
 }
 
-// awaitTransactions gives the trial's open transactions time to end. If they stay open, it runs checkpoints to see
+// awaitOpenTransactionsEnded gives the trial's open transactions time to end. If they stay open, it runs checkpoints to see
 // whether they keep a slot from advancing. A transaction that has an id but wrote nothing does not block a slot.
-func (s *replicationSlotWait) awaitTransactions(ctx context.Context) (err error) {
+func (s *replicationSlotWait) awaitOpenTransactionsEnded(ctx context.Context) (err error) {
 	_, checkpointErr := s.db.Checkpoint(ctx) // this error does not matter if the transactions end
 	if s.otherTrialsTransactions, err = s.listOpenTransactions(ctx, func(h postgres.OpenTransaction) bool { return h.IsFromOtherDatabase }); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (s *replicationSlotWait) awaitTransactions(ctx context.Context) (err error)
 	if checkpointErr != nil {
 		return slotQueryError{checkpointErr}
 	}
-	if s.otherTrialsTransactions, err = s.stillOpen(ctx, s.otherTrialsTransactions); err != nil {
+	if s.otherTrialsTransactions, err = s.transactionsStillOpen(ctx, s.otherTrialsTransactions); err != nil {
 		return err
 	}
 	// Run two checkpoints, because a slot ignores a checkpoint while an earlier checkpoint is still unconfirmed.
@@ -131,7 +131,7 @@ func (s *replicationSlotWait) readSlots(ctx context.Context) (err error) {
 	if s.slots, err = s.db.Slots(ctx); err != nil {
 		return slotQueryError{err}
 	}
-	s.ownTransactions, err = s.stillOpen(ctx, s.ownTransactions)
+	s.ownTransactions, err = s.transactionsStillOpen(ctx, s.ownTransactions)
 	return err
 }
 
@@ -143,7 +143,7 @@ func (s *replicationSlotWait) listOpenTransactions(ctx context.Context, wanted f
 	return slices.DeleteFunc(list, func(h postgres.OpenTransaction) bool { return !wanted(h) }), nil
 }
 
-func (s *replicationSlotWait) stillOpen(ctx context.Context, before []postgres.OpenTransaction) ([]postgres.OpenTransaction, error) {
+func (s *replicationSlotWait) transactionsStillOpen(ctx context.Context, before []postgres.OpenTransaction) ([]postgres.OpenTransaction, error) {
 	if len(before) == 0 {
 		return nil, nil
 	}
@@ -156,20 +156,20 @@ func (s *replicationSlotWait) stillOpen(ctx context.Context, before []postgres.O
 // slot exists yet. Creating a slot has to wait for open transactions, so an outbox with nothing to publish can
 // drain before the relay has its slot.
 func (s *replicationSlotWait) allSlotsConfirmed(position int64) bool {
-	return len(s.slots) > 0 && !slices.ContainsFunc(s.slots, func(slot postgres.Slot) bool { return slot.Restart != 0 && slot.Confirmed < position })
+	return len(s.slots) > 0 && !slices.ContainsFunc(s.slots, func(slot postgres.Slot) bool { return slot.RestartLSN != 0 && slot.ConfirmedFlushLSN < position })
 }
 
 // noTransactionBlocksSlots reports whether no transaction of the trial keeps a slot from advancing to the required
 // WAL position.
 func (s *replicationSlotWait) noTransactionBlocksSlots() bool {
-	return len(s.ownTransactions) == 0 || !slices.ContainsFunc(s.slots, func(slot postgres.Slot) bool { return slot.Restart != 0 && slot.Restart < s.requiredWALPosition })
+	return len(s.ownTransactions) == 0 || !slices.ContainsFunc(s.slots, func(slot postgres.Slot) bool { return slot.RestartLSN != 0 && slot.RestartLSN < s.requiredWALPosition })
 }
 
 func (s *replicationSlotWait) recordSlots() {
 	reading := properties.Ledger{Name: properties.LedgerSlots, Written: uint64(s.requiredWALPosition), Checkpointed: s.hasRunCheckpoints}
 	for _, slot := range s.slots {
 		reading.Slots = append(reading.Slots, properties.Slot{
-			Name: slot.Name, Active: slot.IsActive, Confirmed: uint64(slot.Confirmed), Restart: uint64(slot.Restart), Retained: slot.Retained})
+			Name: slot.Name, Active: slot.IsActive, Confirmed: uint64(slot.ConfirmedFlushLSN), Restart: uint64(slot.RestartLSN), Retained: slot.RetainedWALBytes})
 	}
 	for _, h := range slices.Concat(s.ownTransactions, s.otherTrialsTransactions) {
 		reading.Holders = append(reading.Holders, properties.Holder{ID: h.ID, Foreign: h.IsFromOtherDatabase, Prepared: h.IsPrepared, Tables: h.LockedTables})

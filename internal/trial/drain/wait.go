@@ -36,15 +36,15 @@ type Wait struct {
 	phase     trialPhase
 	stopwatch *recorder.Stopwatch
 	// These three functions are fields so that tests can replace them.
-	refreshLedgers     func(context.Context) error
-	requestRedelivery  func(ctx context.Context, within time.Duration) error
-	consumersConnected func() bool
+	refreshLedgers        func(context.Context) error
+	requestRedelivery     func(ctx context.Context, within time.Duration) error
+	areConsumersConnected func() bool
 
 	// outboxEmptySince is the start of the current period in which the outbox looks empty. In that period the
 	// manifest's `pending` query returns 0, the broker's log does not grow, no publish is in flight, and all polls
 	// are idle. idlePollsBeforeOutboxEmpty is the number of idle polls before that period.
-	outboxEmptySince time.Time
-	pollsBeforeEmpty int
+	outboxEmptySince           time.Time
+	idlePollsBeforeOutboxEmpty int
 	// These two fields are kept from the previous round, to detect new messages and new work of the relays.
 	previousBrokerLogLength int
 	previousRelayWorkAt     time.Time
@@ -52,18 +52,18 @@ type Wait struct {
 	// were read in this round.
 	lastRowClaimAt time.Time
 
-	consumerTimers          consumerTimers
-	preparedTransactions    preparedTransactionState
-	lastCannotBeJudgedCheck cannotBeJudgedCheck
-	lastDebugLogAt          time.Time
+	consumerTimers       consumerTimers
+	preparedTransactions preparedTransactionState
+	lastVerdictCheck     verdictCheck
+	lastDebugLogAt       time.Time
 }
 
 func (d *Drain) newWait(o trialPhase) *Wait {
 	return &Wait{
 		Config: d.Config, drain: d, relays: d.relays, phase: o, stopwatch: d.Recorder.NewStopwatch(), refreshLedgers: d.Ledgers.Refresh,
 		requestRedelivery: func(ctx context.Context, within time.Duration) error { return d.Stream.ForceRedelivery(ctx, within) },
-		consumersConnected: func() bool {
-			return !d.Instances.Any(faults.Consumer, func(in *target.Instance) bool { return !in.IsConnected(faults.Broker) })
+		areConsumersConnected: func() bool {
+			return !d.Instances.AnyInstanceMatches(faults.Consumer, func(in *target.Instance) bool { return !in.IsConnected(faults.Broker) })
 		},
 	}
 }
@@ -79,7 +79,7 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 			return properties.Drain{}, false, failure
 		}
 		w.stopwatch.BeginRound(lastUnhealthy, healthy)
-		w.noteConsumersAvailable()
+		w.updateConsumersAvailableSince()
 		if loop := w.Health.CrashLoop(); loop.GiveUpReason != "" {
 			return properties.Drain{Basis: properties.BasisNone, Why: loop.GiveUpReason, Looping: loop.Instance}, false, nil
 		}
@@ -103,7 +103,7 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 		}
 		out := properties.Drain{Polls: w.stopwatch.IdlePollsWhileHealthy(), Time: w.stopwatch.HealthyTime(), Healthy: healthy && w.relays.areRunningAndUseProxies()}
 		done, err := w.decideWhetherDone(ctx, &out, healthy)
-		if err == nil && done && w.stopwatch.StalledInRound() {
+		if err == nil && done && w.stopwatch.StalledInCurrentRound() {
 			continue // the decision used data from before the stall, so decide again
 		}
 		if err == nil && done && w.phase == endOfSegment {
@@ -124,8 +124,8 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 		}
 		// Throttling delays the next read of the ledgers. Between two workload steps, skip that delay if the next
 		// step may have to start immediately after a fault.
-		if err = wait.UntilNextPoll(ctx, changed); err == nil && w.Policy.HasFaults && (w.phase == endOfSegment || !w.drain.HasUnfiredFault() && !w.SkipsNextWait()) {
-			err = w.Ledgers.Throttle(ctx)
+		if err = wait.UntilNextPoll(ctx, changed); err == nil && w.Policy.HasFaults && (w.phase == endOfSegment || !w.drain.HasUnfiredFault() && !w.ShouldSkipWaitBetweenSteps()) {
+			err = w.Ledgers.DelayNextRead(ctx)
 		}
 		if err != nil {
 			return out, false, err
@@ -135,7 +135,7 @@ func (w *Wait) Run(ctx context.Context) (result properties.Drain, complete bool,
 
 // Record adds the result of [Wait.Run] to the history.
 func (w *Wait) Record(result properties.Drain) {
-	result.Hastened = w.drain.shortenedAckWait
+	result.Hastened = w.drain.ackTimeoutBeforeShortening
 	w.Recorder.Add(properties.Event{Kind: properties.KindDrain, Drain: &result})
 	w.stopwatch.Tick() // records a stall after the last round, because the checker must not count a stall as waiting time
 }
@@ -153,17 +153,17 @@ func (w *Wait) shouldEndEarly(out properties.Drain, unhealthySince time.Time) bo
 		deadline.Time = max(deadline.Time, minStepDrainTimeout)
 	}
 	passed := out.Time > deadline.Time && (out.Polls >= deadline.Polls || out.Time > 3*deadline.Time)
-	if passed && (!w.Policy.IsDryRun || w.stopwatch.Elapsed() > dryRunTimeout || w.relays.haveBegunWork() && w.consumersConnected()) {
+	if passed && (!w.Policy.IsDryRun || w.stopwatch.Elapsed() > dryRunTimeout || w.relays.haveBegunWork() && w.areConsumersConnected()) {
 		return true
 	}
-	return w.phase == betweenSteps && (w.SkipsNextWait() || !unhealthySince.IsZero() && w.stopwatch.Since(unhealthySince) > stepDelayDuringFault)
+	return w.phase == betweenSteps && (w.ShouldSkipWaitBetweenSteps() || !unhealthySince.IsZero() && w.stopwatch.Since(unhealthySince) > stepDelayDuringFault)
 }
 
 // disableRemainingFaults prevents any further fault from firing, and reports whether the target has stayed healthy
 // during this round. A result of false means that a fault has just fired. The wait must then continue, to observe
 // the target's recovery.
 func (w *Wait) disableRemainingFaults(lastUnhealthy time.Time) (stayedHealthy bool, err error) {
-	if err := w.Board.ArmNextSegment(nil); err != nil {
+	if err := w.Board.ScheduleNextSegmentFaults(nil); err != nil {
 		return false, fmt.Errorf("disarm the faults: %w", err)
 	}
 	latest, _, _ := w.Health.Status()

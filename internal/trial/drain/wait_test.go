@@ -67,7 +67,7 @@ func newTestWait(t *testing.T, c *clock, reading ledger.Snapshot, deadline targe
 	ledgers := ledger.NewReader(ledger.Config{OrderFinder: manifest.NewOrderFinder([]string{"o1"}), Consumers: []string{roles.ConsumerName}})
 	ledgers.LastSnapshot = reading
 	health := nemesis.NewHealth(rec, group, func(err error) error { return err })
-	rec.Observe(wire.Observation{Link: faults.Relay.Instance(0).To(faults.Postgres), What: properties.WireReply, Event: frame.Event{Idle: true}})
+	rec.Observe(wire.Observation{Link: faults.Relay.Instance(0).To(faults.Postgres), Kind: properties.WireReply, Event: frame.Event{Idle: true}})
 	w := New(Config{
 		Policy: wait.Policy{DeliveryDeadline: history.Promise{Polls: deadline.Polls, Time: deadline.Time()}}, PublisherRole: faults.Relay,
 		Board: group.Board, Instances: group, Health: health, Recorder: rec, Ledgers: ledgers, Log: slog.New(slog.DiscardHandler),
@@ -182,7 +182,7 @@ func TestARelayThatPollsSeldomIsToldSo(t *testing.T) {
 			d := newTestWait(t, c, ledger.Snapshot{CommittedRows: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: polls, Seconds: 2})
 			d.refreshLedgers = func(context.Context) error {
 				relay := faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}
-				d.Recorder.Observe(wire.Observation{Link: relay, What: properties.WireReply, Label: "select outbox idle", Event: frame.Event{Idle: true}})
+				d.Recorder.Observe(wire.Observation{Link: relay, Kind: properties.WireReply, Label: "select outbox idle", Event: frame.Event{Idle: true}})
 				return nil
 			}
 			drained, _, err := d.Run(t.Context())
@@ -199,7 +199,7 @@ func TestTheRulesSeeAllRoundsOfAWait(t *testing.T) {
 		c := &clock{at: time.Unix(0, 0), step: time.Millisecond}
 		d := newTestWait(t, c, ledger.Snapshot{CommittedRows: []properties.Row{{Order: "o1"}}}, targets.Drain{Polls: 1, Seconds: 0.01})
 		d.refreshLedgers = func(context.Context) error {
-			d.Recorder.Observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, What: properties.WireReply, Label: "select outbox"})
+			d.Recorder.Observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, Kind: properties.WireReply, Label: "select outbox"})
 			c.at = c.at.Add(100 * time.Millisecond)
 			return nil
 		}

@@ -38,15 +38,15 @@ func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
 	if err != nil {
 		return nil, err
 	}
-	partitions, err := c.DB.TableFamily(ctx, c.OrderTable)
+	partitions, err := c.DB.TableAndChildTables(ctx, c.OrderTable)
 	if err != nil {
 		return nil, err
 	}
 	list := make([]properties.Commit, 0, len(decoded))
 	for _, tx := range decoded {
-		commit := properties.Commit{Position: uint64(tx.WALPosition), At: c.Recorder.TimeSinceTrialStart(tx.At)}
+		commit := properties.Commit{Position: uint64(tx.WALPosition), At: c.Recorder.TimeSinceTrialStart(tx.CommittedAt)}
 		for _, change := range tx.Changes {
-			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: c.Recorder.OrdersIn(change.Row), Consumer: consumerNameInRow(change.Row, c.Consumers)}
+			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: c.Recorder.OrdersIn(change.RowText), Consumer: consumerNameInRow(change.RowText, c.Consumers)}
 			if slices.Contains(partitions, row.Table) {
 				row.Table = c.OrderTable
 			}

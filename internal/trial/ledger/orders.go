@@ -88,7 +88,7 @@ func (r *Reader) toLogEntry(from broker.Message, part int, e manifest.EventReadi
 	m := properties.Message{Position: from.Sequence, Part: part, Partition: from.Partition, Stored: from.BrokerID}
 	if e.Err == nil {
 		_, err := r.orders.findOrderToken(e.Order)
-		e.Err = explainAmbiguity(err)
+		e.Err = explainAmbiguousOrderError(err)
 	}
 	if e.Err != nil {
 		m.Unread = e.Err.Error()
@@ -125,7 +125,7 @@ func (r *Reader) ResolveOrderTokens(e properties.Event) {
 			m := &list[i]
 			token, err := r.orders.resolveOrderToken(m.Order, r.orderByRowID)
 			if err != nil {
-				*m = properties.Message{Position: m.Position, Part: m.Part, Unread: explainAmbiguity(err).Error()}
+				*m = properties.Message{Position: m.Position, Part: m.Part, Unread: explainAmbiguousOrderError(err).Error()}
 				continue
 			}
 			m.Order = token
@@ -133,9 +133,9 @@ func (r *Reader) ResolveOrderTokens(e properties.Event) {
 	}
 }
 
-// explainAmbiguity rewords a [*manifest.AmbiguousError] for an event that names several orders. It returns other
+// explainAmbiguousOrderError rewords a [*manifest.AmbiguousError] for an event that names several orders. It returns other
 // errors unchanged.
-func explainAmbiguity(err error) error {
+func explainAmbiguousOrderError(err error) error {
 	if ambiguous, ok := errors.AsType[*manifest.AmbiguousError](err); ok {
 		return fmt.Errorf("the order rule finds %q, which names the orders %s", ambiguous.Value, strings.Join(ambiguous.Tokens, " and "))
 	}

@@ -57,8 +57,8 @@ func (q query) forEachRow(ctx context.Context, conn *postgres.Conn, take func(va
 	return nil
 }
 
-// asText formats a column's value in the same way as the value appears in a field of an event.
-func asText(v any) string {
+// columnValueAsText formats a column's value in the same way as the value appears in a field of an event.
+func columnValueAsText(v any) string {
 	switch v := v.(type) {
 	case nil:
 		return ""
@@ -77,8 +77,8 @@ func asText(v any) string {
 	return fmt.Sprint(v)
 }
 
-// asCount converts a query's result to an int64. The query may return a number, a boolean or a text.
-func asCount(v any) (int64, bool) {
+// columnValueAsCount converts a query's result to an int64. The query may return a number, a boolean or a text.
+func columnValueAsCount(v any) (int64, bool) {
 	switch v := v.(type) {
 	case int64:
 		return v, true

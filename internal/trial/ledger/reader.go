@@ -46,20 +46,20 @@ type Reader struct {
 	// LastSnapshot is the content of the ledgers when they were last read.
 	LastSnapshot Snapshot
 
-	orders           *orderIndex
-	orderByRowID     orderByRowID    // includes the rows from all earlier reads
-	recordedContents map[string]bool // the ledger contents that are already in the history
-	// changeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
+	orders                 *orderIndex
+	orderByRowID           orderByRowID    // includes the rows from all earlier reads
+	recordedLedgerContents map[string]bool // the ledger contents that are already in the history
+	// ledgerChangeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
 	// is the time of that read.
-	changeCountAtLastRead int
-	lastReadAt            time.Time
+	ledgerChangeCountAtLastRead int
+	lastReadAt                  time.Time
 	// lastChangeAt is when the recorder's count of ledger changes last increased.
 	lastChangeAt time.Time
 }
 
 // NewReader returns a reader that has read nothing yet.
 func NewReader(c Config) *Reader {
-	return &Reader{Config: c, orders: newOrderIndex(c.OrderFinder), orderByRowID: orderByRowID{}, recordedContents: map[string]bool{}}
+	return &Reader{Config: c, orders: newOrderIndex(c.OrderFinder), orderByRowID: orderByRowID{}, recordedLedgerContents: map[string]bool{}}
 }
 
 // Refresh reads the ledgers again if the proxies saw something that may have changed a ledger. It also reads them
@@ -68,7 +68,7 @@ func NewReader(c Config) *Reader {
 func (r *Reader) Refresh(ctx context.Context) error {
 	const minAge, maxAge = 50 * time.Millisecond, 500 * time.Millisecond
 	changes := r.Recorder.LedgerChangeCount()
-	if changes != r.changeCountAtLastRead {
+	if changes != r.ledgerChangeCountAtLastRead {
 		r.lastChangeAt = time.Now()
 	} else if time.Since(r.lastReadAt) < min(max(minAge, time.Since(r.lastChangeAt)/4), maxAge) {
 		return nil
@@ -76,7 +76,7 @@ func (r *Reader) Refresh(ctx context.Context) error {
 	if err := r.ReadNow(ctx); err != nil {
 		return err
 	}
-	r.changeCountAtLastRead, r.lastReadAt = changes, time.Now()
+	r.ledgerChangeCountAtLastRead, r.lastReadAt = changes, time.Now()
 	return nil
 }
 
@@ -91,13 +91,13 @@ func (r *Reader) ReadFinal(ctx context.Context) error {
 	return r.readAndRecord(ctx, true)
 }
 
-// Throttle delays the next read of the ledgers, to reduce the load. The method waits for a pause in the traffic,
+// DelayNextRead delays the next read of the ledgers, to reduce the load. The method waits for a pause in the traffic,
 // because a read cannot find the outbox drained while an event is in flight. The delay is longer if nothing has
 // happened for a long time.
-func (r *Reader) Throttle(ctx context.Context) error {
+func (r *Reader) DelayNextRead(ctx context.Context) error {
 	const gap, maxWait = 4 * time.Millisecond, 40 * time.Millisecond
 	seen := r.Recorder.LedgerChangeCount()
-	if seen == r.changeCountAtLastRead {
+	if seen == r.ledgerChangeCountAtLastRead {
 		return wait.Sleep(ctx, min(time.Since(r.lastChangeAt)/8, maxWait))
 	}
 	for range maxWait / gap {
@@ -129,8 +129,8 @@ func (r *Reader) isNewContent(l properties.Ledger) bool {
 	if l.Pending != nil {
 		key += fmt.Sprint(*l.Pending)
 	}
-	known := r.recordedContents[key]
-	r.recordedContents[key] = true
+	known := r.recordedLedgerContents[key]
+	r.recordedLedgerContents[key] = true
 	return !known
 }
 
@@ -174,13 +174,13 @@ func (r *Reader) readCommittedOrders(ctx context.Context) error {
 func (r *Reader) CommittedRows(ctx context.Context) (rows Rows, err error) {
 	q := query{target.StageCommitted, r.CommittedQuery, 1, 2, "the order's token and optionally the row's own id"}
 	err = q.forEachRow(ctx, r.DB.Conn(), func(values []any) error {
-		token, err := r.orders.findOrderToken(asText(values[0]))
+		token, err := r.orders.findOrderToken(columnValueAsText(values[0]))
 		if err != nil {
 			return &target.TargetError{Stage: target.StageCommitted, What: "the first column of the committed query: " + err.Error()}
 		}
-		row := properties.Row{Order: cmp.Or(token, asText(values[0]))}
+		row := properties.Row{Order: cmp.Or(token, columnValueAsText(values[0]))}
 		if len(values) == 2 {
-			row.ID = asText(values[1])
+			row.ID = columnValueAsText(values[1])
 		}
 		rows = append(rows, row)
 		return nil
@@ -195,7 +195,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		return fmt.Errorf("read the broker's log: %w", err)
 	}
 	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.LastSequence, log.IsIncomplete
-	l.messagesLostByBroker += len(log.Missing)
+	l.messagesLostByBroker += len(log.MissingSequences)
 	for _, m := range log.Messages {
 		r.Notes.AddStoredMessage(m)
 		events := r.eventsIn(m)
@@ -225,11 +225,11 @@ func (r *Reader) readAppliedEffects(ctx context.Context) error {
 	q := query{target.StageApplied, r.AppliedQuery, 3, 3, "event id, consumer and the number of effects"}
 	r.LastSnapshot.AppliedEffects = nil
 	return r.Notes.CollectErrorInDryRun(q.forEachRow(ctx, r.DB.Conn(), func(values []any) error {
-		n, ok := asCount(values[2])
+		n, ok := columnValueAsCount(values[2])
 		if !ok {
 			return &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("the applied query's third column is %v, which is not a number of effects", values[2])}
 		}
-		r.LastSnapshot.AppliedEffects = append(r.LastSnapshot.AppliedEffects, properties.Effect{EventID: asText(values[0]), Consumer: asText(values[1]), Count: int(n)})
+		r.LastSnapshot.AppliedEffects = append(r.LastSnapshot.AppliedEffects, properties.Effect{EventID: columnValueAsText(values[0]), Consumer: columnValueAsText(values[1]), Count: int(n)})
 		return nil
 	}))
 }
@@ -242,7 +242,7 @@ func (r *Reader) readPendingCount(ctx context.Context) (*int64, error) {
 	if err := r.DB.Conn().QueryRow(ctx, r.PendingQuery).Scan(&value); err != nil {
 		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: "the pending query fails: " + err.Error(), Mend: "it returns one number"})
 	}
-	n, ok := asCount(value)
+	n, ok := columnValueAsCount(value)
 	if !ok {
 		return nil, r.Notes.CollectErrorInDryRun(&target.TargetError{Stage: target.StagePending, What: fmt.Sprintf("the pending query returns %v, not a number", value)})
 	}
@@ -258,17 +258,17 @@ func (r *Reader) readBacklog(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read what the broker still holds: %w", err)
 	}
-	l.Backlog, l.RedeliveredCount, l.LongestDeliveryDelay = nil, 0, max(l.LongestDeliveryDelay, deliveries.LongestRetryDelay())
+	l.Backlog, l.RedeliveredMessageCount, l.LongestDeliveryDelay = nil, 0, max(l.LongestDeliveryDelay, deliveries.LongestRetryDelay())
 	for _, c := range consumers {
 		skipped := int64(deliveries.CountSkippedMessages(c))
 		b := properties.Backlog{Consumer: c.Name, Pending: int64(c.Pending) - skipped, Unacked: int64(c.AckPending), PassedOver: skipped, Abandoned: deliveries.IsConsumerAbandoned(c, consumers)}
 		l.Backlog = append(l.Backlog, b)
 		if !b.Abandoned {
-			l.RedeliveredCount += c.Redelivered
+			l.RedeliveredMessageCount += c.Redelivered
 		}
-		l.LongestDeliveryDelay, l.LongestBackoff = max(l.LongestDeliveryDelay, c.MaxRetryDelay), max(l.LongestBackoff, c.Backoff)
+		l.LongestDeliveryDelay, l.LongestRedeliveryBackoff = max(l.LongestDeliveryDelay, c.MaxRetryDelay), max(l.LongestRedeliveryBackoff, c.RedeliveryAckWait)
 	}
-	l.AckWait = max(broker.LongestAckWait(consumers), min(l.LongestBackoff, MaxRedeliveryDelay))
-	r.Notes.AddAckWait(l.AckWait)
+	l.LongestAckTimeout = max(broker.LongestAckWait(consumers), min(l.LongestRedeliveryBackoff, MaxRedeliveryDelay))
+	r.Notes.AddAckWait(l.LongestAckTimeout)
 	return nil
 }

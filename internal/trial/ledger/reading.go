@@ -24,12 +24,12 @@ type Snapshot struct {
 	Backlog []properties.Backlog
 	// HasOpenBrokerTransaction is true if an open transaction on the broker may hide messages of the log.
 	HasOpenBrokerTransaction bool
-	// RedeliveredCount is the number of unacknowledged messages that consumers have received more than once.
-	RedeliveredCount int
-	// AckWait is the longest time for which the broker waits for an acknowledgement.
-	AckWait time.Duration
-	// LongestBackoff is the longest redelivery backoff that the broker has applied to a message.
-	LongestBackoff time.Duration
+	// RedeliveredMessageCount is the number of unacknowledged messages that consumers have received more than once.
+	RedeliveredMessageCount int
+	// LongestAckTimeout is the longest time for which the broker waits for an acknowledgement.
+	LongestAckTimeout time.Duration
+	// LongestRedeliveryBackoff is the longest redelivery backoff that the broker has applied to a message.
+	LongestRedeliveryBackoff time.Duration
 	// LongestDeliveryDelay is the longest time for which the broker has held back a message before delivering it
 	// automatically.
 	LongestDeliveryDelay time.Duration

@@ -35,7 +35,7 @@ const (
 // inject performs the part of a fault that the proxies cannot perform, such as killing a process. It also
 // schedules the end of the fault. A new kind of fault needs a case in this method, and no other change in
 // internal/trial.
-func (n *Nemesis) inject(ctx context.Context, f wire.Firing) {
+func (n *Nemesis) inject(ctx context.Context, f wire.FiredFault) {
 	in := n.Instances.Get(f.Instance)
 	if in == nil && f.Fault.Do.OnProcess() {
 		n.Health.Fail(fmt.Errorf("fault %s: the trial has no instance %s", f.Fault, f.Instance))
@@ -53,7 +53,7 @@ func (n *Nemesis) inject(ctx context.Context, f wire.Firing) {
 		}
 		n.runAfterDelay(ctx, f.Fault.Later, func() {
 			n.killAndRestart(ctx, f, in)
-			n.Board.Heal(f.Index) // drops the bytes that the proxy held
+			n.Board.Heal(f.FaultIndex) // drops the bytes that the proxy held
 		})
 	case faults.Cut:
 		n.endLinkFaultAfter(ctx, f, f.Fault.For)
@@ -62,12 +62,12 @@ func (n *Nemesis) inject(ctx context.Context, f wire.Firing) {
 	case faults.Silence:
 		n.endLinkFaultAfter(ctx, f, silenceFaultDuration)
 	case faults.Hold:
-		timeout := n.Policy.LostEventTimeout() + n.WorkloadWaitTime // the request that ends the hold may come after a workload step that waits
+		timeout := n.Policy.LostEventTimeout() + n.TotalWorkloadPause // the request that ends the hold may come after a workload step that waits
 		n.runAfterDelay(ctx, timeout, func() {
-			n.Board.Heal(f.Index)
+			n.Board.Heal(f.FaultIndex)
 			n.recordFaultEnd(f, history.FaultReleased, fmt.Sprintf("its point did not pass within the drain budget of %v", timeout))
 		})
-		n.backgroundTasks.Go(func() { n.releaseOnDeadlock(ctx, f) })
+		n.backgroundTasks.Go(func() { n.releaseHoldOnDeadlock(ctx, f) })
 	}
 }
 
@@ -82,44 +82,44 @@ func LongestOutage(list []faults.Fault) (longest time.Duration) {
 }
 
 // endLinkFaultAfter ends a fault on a link after the delay.
-func (n *Nemesis) endLinkFaultAfter(ctx context.Context, f wire.Firing, delay time.Duration) {
+func (n *Nemesis) endLinkFaultAfter(ctx context.Context, f wire.FiredFault, delay time.Duration) {
 	if delay == 0 {
 		n.recordFaultEnd(f, history.FaultHealed, "")
 		return
 	}
 	n.runAfterDelay(ctx, delay, func() {
-		n.Board.Heal(f.Index)
+		n.Board.Heal(f.FaultIndex)
 		n.recordFaultEnd(f, history.FaultHealed, "")
 	})
 }
 
-// releaseOnDeadlock ends a hold fault that causes a deadlock. The deadlock happens if the request that should end
+// releaseHoldOnDeadlock ends a hold fault that causes a deadlock. The deadlock happens if the request that should end
 // the hold is blocked by a PostgreSQL lock of the held instance. In that case the lock already forces the held
 // request to run first.
-func (n *Nemesis) releaseOnDeadlock(ctx context.Context, f wire.Firing) {
+func (n *Nemesis) releaseHoldOnDeadlock(ctx context.Context, f wire.FiredFault) {
 	waiter := f.Fault.Until.Link
 	if waiter.Server != faults.Postgres || f.Link.Server != faults.Postgres || waiter.Instance == f.Instance {
 		return
 	}
 	stillHeld := func() bool {
-		return n.Health.anyActiveFault(func(index int, _ faults.Fault) bool { return index == f.Index })
+		return n.Health.anyActiveFault(func(index int, _ faults.Fault) bool { return index == f.FaultIndex })
 	}
 	if n.BackendMonitor.AwaitBlockedByLock(ctx, waiter.Instance.Matches, f.Instance, stillHeld) {
-		n.Board.Heal(f.Index)
+		n.Board.Heal(f.FaultIndex)
 		n.recordFaultEnd(f, history.FaultReleased, "")
 	}
 }
 
 // killAndRestart kills the instance, closes its connections, and restarts the instance. The fault says how and
 // when to restart.
-func (n *Nemesis) killAndRestart(ctx context.Context, f wire.Firing, in *target.Instance) {
+func (n *Nemesis) killAndRestart(ctx context.Context, f wire.FiredFault, in *target.Instance) {
 	if err := in.Kill(); err != nil {
 		n.Health.Fail(err)
 		return
 	}
 	stepsBegun := n.WorkloadProgress.StepsBegun()
 	backends := n.BackendMonitor.BackendPIDs(f.Instance)
-	n.Board.Sever(f.Instance, f.Fault.Then.Restart == faults.BackendsLinger)
+	n.Board.CloseKilledInstanceConns(f.Instance, f.Fault.Then.Restart == faults.BackendsLinger)
 	if ctx.Err() != nil {
 		return // the fault fired while the trial was ending
 	}
@@ -145,11 +145,11 @@ func (n *Nemesis) killAndRestart(ctx context.Context, f wire.Firing, in *target.
 
 // pauseProcess suspends the process for the fault's duration. The proxies have already blocked the instance's links, so
 // the servers see the pause begin exactly when the fault fired.
-func (n *Nemesis) pauseProcess(ctx context.Context, f wire.Firing, in *target.Instance) {
+func (n *Nemesis) pauseProcess(ctx context.Context, f wire.FiredFault, in *target.Instance) {
 	p, _ := in.Process(false)
 	n.signal(in, p, syscall.SIGSTOP)
 	_ = wait.Sleep(ctx, f.Fault.For) // the process must be resumed even if the trial ends meanwhile
-	n.Board.Heal(f.Index)
+	n.Board.Heal(f.FaultIndex)
 	resumed := n.Recorder.Now()
 	n.signal(in, p, syscall.SIGCONT)
 	if in.ID.Is(faults.Consumer) {
@@ -166,14 +166,14 @@ func (n *Nemesis) pauseProcess(ctx context.Context, f wire.Firing, in *target.In
 
 // stopAndRestart sends SIGTERM to the process. When the process has exited or stopTimeout has expired, the instance is
 // killed and restarted as in a kill fault.
-func (n *Nemesis) stopAndRestart(ctx context.Context, f wire.Firing, in *target.Instance) {
+func (n *Nemesis) stopAndRestart(ctx context.Context, f wire.FiredFault, in *target.Instance) {
 	p, exited := in.Process(true)
 	n.signal(in, p, syscall.SIGTERM)
 	delay := requestDelayAtSIGTERM
 	if at := f.Fault.At; at != nil && at.Moment == faults.Unanswered {
 		delay = replyDelayAtSIGTERM
 	}
-	n.runAfterDelay(ctx, delay, func() { n.Board.Heal(f.Index) })
+	n.runAfterDelay(ctx, delay, func() { n.Board.Heal(f.FaultIndex) })
 	if p != nil {
 		select {
 		case <-exited:

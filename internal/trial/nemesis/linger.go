@@ -37,7 +37,7 @@ func (n *Nemesis) extraTimeForSlowMachine() time.Duration {
 // first waits, so that the locks of those backends can block the restarted process. For a relay, the wait lasts
 // until the relay has resumed its work and has seen the first order placed after the kill, if any. The relay could
 // wrongly publish that order's event before the events in the locked rows.
-func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in *target.Instance, stepsBegun int) {
+func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.FiredFault, in *target.Instance, stepsBegun int) {
 	activity := n.Recorder.Activity
 	begin, linger := n.Recorder.Now(), minBackendLingerTime
 	if !in.ID.Is(n.PublisherRole) {
@@ -59,7 +59,7 @@ func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in 
 		n.awaitCondition(ctx, max(resumeWorkTimeout, n.Policy.DeliveryDeadline.Time)+margin, func() bool { return activity.OfInstance(in.ID).LastActiveAt.After(placed) })
 	}
 	n.runAfterDelay(ctx, max(0, linger-n.Recorder.Now().Sub(begin)), func() {
-		n.Board.CloseLingering(f.Instance)
+		n.Board.CloseLingeringConns(f.Instance)
 		n.recordFaultEnd(f, history.FaultHealed, "")
 	})
 }
@@ -67,16 +67,16 @@ func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.Firing, in 
 // awaitRedelivery waits until a consumer again receives an event that was delivered before the fault. The consumer
 // needs the locks of its old backends only when it handles that event. During this wait, package drain may force
 // the redelivery.
-func (n *Nemesis) awaitRedelivery(ctx context.Context, f wire.Firing) bool {
-	firstDelivery, _ := history.RedeliveredAfterFault(n.Recorder.History(), f.Index)
+func (n *Nemesis) awaitRedelivery(ctx context.Context, f wire.FiredFault) bool {
+	firstDelivery, _ := history.RedeliveredAfterFault(n.Recorder.History(), f.FaultIndex)
 	timeout := nextOrderTimeout + startupTimeFactor*firstDelivery
-	if n.Policy.FullAckWait {
+	if n.Policy.UseFullAckTimeout {
 		timeout += history.MaxRedeliveryWait
 	}
 	n.Health.IsAwaitingRedelivery.Store(true)
 	defer n.Health.IsAwaitingRedelivery.Store(false)
 	return n.awaitCondition(ctx, timeout, func() bool {
-		_, redelivered := history.RedeliveredAfterFault(n.Recorder.History(), f.Index)
+		_, redelivered := history.RedeliveredAfterFault(n.Recorder.History(), f.FaultIndex)
 		return redelivered
 	})
 }

@@ -20,10 +20,10 @@ import (
 // Config holds the settings and dependencies of a [Nemesis].
 type Config struct {
 	Policy wait.Policy
-	// WorkloadWaitTime is the sum of all deliberate pauses in the scenario's steps.
-	WorkloadWaitTime time.Duration
-	// ExitsOnError is true if the target relies on a supervisor to restart it after an error.
-	ExitsOnError bool
+	// TotalWorkloadPause is the sum of all deliberate pauses in the scenario's steps.
+	TotalWorkloadPause time.Duration
+	// TargetExitsOnError is true if the target relies on a supervisor to restart it after an error.
+	TargetExitsOnError bool
 	// PublisherRole is the role that takes events from the outbox to the broker.
 	PublisherRole faults.Role
 
@@ -54,12 +54,12 @@ type WorkloadProgress interface {
 // Nemesis injects and ends the faults of one trial, and restarts the instances that exit.
 type Nemesis struct {
 	Config
-	firedFaults     chan wire.Firing
+	firedFaults     chan wire.FiredFault
 	backgroundTasks sync.WaitGroup // the goroutines that end faults and restart instances
 }
 
 // New returns a nemesis that does nothing until [Nemesis.Start].
-func New(c Config) *Nemesis { return &Nemesis{Config: c, firedFaults: make(chan wire.Firing, 64)} }
+func New(c Config) *Nemesis { return &Nemesis{Config: c, firedFaults: make(chan wire.FiredFault, 64)} }
 
 // Start runs the nemesis in the background. The returned function stops it and waits for its goroutines.
 func (n *Nemesis) Start(ctx context.Context) (stop func()) {
@@ -92,31 +92,31 @@ func (n *Nemesis) run(ctx context.Context) {
 
 // OnFaultFired records that a fault has fired, and queues the fault for injection. [wire.Board] calls this method while
 // it holds its mutex, before the fault has any visible effect.
-func (n *Nemesis) OnFaultFired(f wire.Firing) {
+func (n *Nemesis) OnFaultFired(f wire.FiredFault) {
 	h := n.Health
 	h.updateAndMarkUnhealthy(func() {
-		h.activeFaultByIndex[f.Index], h.anyFaultFired = f.Fault, true
-		if f.UnawareClientConnCount > 0 {
-			h.silentConnCountByInstance[f.Instance] += f.UnawareClientConnCount
+		h.activeFaultByIndex[f.FaultIndex], h.anyFaultFired = f.Fault, true
+		if f.SilencedConnsWithoutHeartbeat > 0 {
+			h.silentConnCountByInstance[f.Instance] += f.SilencedConnsWithoutHeartbeat
 		}
 	})
 	if traits := f.Fault.Do.Traits(); f.Instance.Is(faults.Relay) && (traits.ActsOn == faults.AProcess || traits.BreaksConnections) {
 		n.WorkloadProgress.SkipNextWait()
 	}
-	n.recordFaultEvent(f, properties.Fault{What: history.FaultFired, Unaware: f.UnawareClientConnCount})
+	n.recordFaultEvent(f, properties.Fault{What: history.FaultFired, Unaware: f.SilencedConnsWithoutHeartbeat})
 	n.firedFaults <- f
 }
 
 // OnHoldReleased records that a proxy has ended a hold fault. [wire.Board] calls this method while it holds its mutex.
-func (n *Nemesis) OnHoldReleased(f wire.Firing) { n.recordFaultEnd(f, history.FaultReleased, "") }
+func (n *Nemesis) OnHoldReleased(f wire.FiredFault) { n.recordFaultEnd(f, history.FaultReleased, "") }
 
 // recordFaultEnd records the end of a fault in the history, unless the fault has already ended.
-func (n *Nemesis) recordFaultEnd(f wire.Firing, what, why string) {
+func (n *Nemesis) recordFaultEnd(f wire.FiredFault, what, why string) {
 	h := n.Health
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if _, active := h.activeFaultByIndex[f.Index]; active {
-		delete(h.activeFaultByIndex, f.Index)
+	if _, active := h.activeFaultByIndex[f.FaultIndex]; active {
+		delete(h.activeFaultByIndex, f.FaultIndex)
 		h.lastUnhealthyAt = n.Recorder.Now()
 		n.recordFaultEvent(f, properties.Fault{What: what, Why: why})
 	}
@@ -124,8 +124,8 @@ func (n *Nemesis) recordFaultEnd(f wire.Firing, what, why string) {
 
 // recordFaultEvent adds the event e to the history. It first fills in the fault, and the instance or link that the
 // fault hit.
-func (n *Nemesis) recordFaultEvent(f wire.Firing, e properties.Fault) {
-	e.Index, e.Text, e.Do, e.On = f.Index, f.Fault.String(), string(f.Fault.Do), f.Link.String()
+func (n *Nemesis) recordFaultEvent(f wire.FiredFault, e properties.Fault) {
+	e.Index, e.Text, e.Do, e.On = f.FaultIndex, f.Fault.String(), string(f.Fault.Do), f.Link.String()
 	if f.Fault.Do.OnProcess() || f.Link.Server == "" {
 		e.On = f.Instance.String()
 	}

@@ -46,7 +46,7 @@ func nemesisOf(t *testing.T, relay *target.Instance) *Nemesis {
 	}
 	rec := recorder.New(nil, nil, faults.Relay, time.Now)
 	health := NewHealth(rec, group, func(err error) error { return err })
-	group.Board, group.Record, group.Health, group.Log = wire.New(wire.Options{}), rec.Add, health, slog.New(slog.DiscardHandler)
+	group.Board, group.RecordEvent, group.Health, group.Log = wire.New(wire.Options{}), rec.Add, health, slog.New(slog.DiscardHandler)
 	relay.ID, relay.Spec.Name = faults.Relay.Instance(0), "relay.0"
 	group.Add(relay)
 	return New(Config{
@@ -78,14 +78,14 @@ func runningRelay(t *testing.T) (n *Nemesis, relay *target.Instance, end func())
 func withFault(n *Nemesis) { n.Policy.HasFaults, n.Instances.HasFaults = true, true }
 
 // activate records that the fault has fired, and does not carry it out.
-func activate(n *Nemesis, f wire.Firing) {
+func activate(n *Nemesis, f wire.FiredFault) {
 	New(n.Config).OnFaultFired(f)
 }
 
 // killFiring is what the board reports when a kill fires on the relay.
-func killFiring(then faults.Restart) wire.Firing {
+func killFiring(then faults.Restart) wire.FiredFault {
 	id := faults.Instance{Role: "relay"}
-	return wire.Firing{Instance: id, Fault: faults.Fault{
+	return wire.FiredFault{Instance: id, Fault: faults.Fault{
 		At: &faults.Point{Link: faults.Link{Instance: id, Server: faults.Postgres}, Label: "commit", N: 1, Moment: faults.After},
 		Do: faults.Kill, Then: faults.Then{Restart: then},
 	}}

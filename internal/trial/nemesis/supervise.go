@@ -27,7 +27,7 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		return
 	}
 	status := in.Status()
-	if !n.Policy.HasFaults && (!n.ExitsOnError || status.UnexpectedExitCount > maxConsecutiveExits) {
+	if !n.Policy.HasFaults && (!n.TargetExitsOnError || status.UnexpectedExitCount > maxConsecutiveExits) {
 		fix := ""
 		if status.UnexpectedExitCount > maxConsecutiveExits {
 			fix = fmt.Sprintf("limits.exits-on-error allows %d exits with healthy servers: fix the error in its log", maxConsecutiveExits)
@@ -38,7 +38,7 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		return
 	}
 	loop := history.CrashLoopOf(n.Recorder.History(), in.ID.String())
-	if !h.noteExit(in, loop, n.isEndlessCrashLoop(loop, faults.Role(in.ID.Role))) {
+	if !h.recordInstanceExit(in, loop, n.isEndlessCrashLoop(loop, faults.Role(in.ID.Role))) {
 		return
 	}
 	backoff := min(time.Duration(status.UnexpectedExitCount)*20*time.Millisecond, time.Second)
@@ -48,8 +48,8 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 	})
 }
 
-// noteExit counts the instance as down, and reports whether it should be restarted.
-func (h *Health) noteExit(in *target.Instance, loop history.CrashLoop, endless bool) (restart bool) {
+// recordInstanceExit counts the instance as down, and reports whether it should be restarted.
+func (h *Health) recordInstanceExit(in *target.Instance, loop history.CrashLoop, endless bool) (restart bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.downInstanceCount++

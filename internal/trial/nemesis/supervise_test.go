@@ -25,7 +25,7 @@ func supervised(t *testing.T, script string, ready targets.Ready, timeout time.D
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := port.FreeForStart(); err != nil {
+	if err := port.FreeBeforeInstanceStart(); err != nil {
 		t.Fatal(err)
 	}
 	relay := &target.Instance{
@@ -33,7 +33,7 @@ func supervised(t *testing.T, script string, ready targets.Ready, timeout time.D
 		ReadyRule: ready, ReadyTimeout: timeout, Port: port, Addresses: manifest.Addresses{Port: port.String()},
 	}
 	n := nemesisOf(t, relay)
-	n.ExitsOnError = limits.ExitsOnError
+	n.TargetExitsOnError = limits.ExitsOnError
 	stop := n.Start(t.Context())
 	t.Cleanup(func() {
 		stop()

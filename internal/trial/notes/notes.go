@@ -81,7 +81,7 @@ func (c *Collector) AddPublishedMessage(o wire.Observation) {
 	c.withLock(func() {
 		if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(c.observations.PublishedMessages) < maxSamples {
 			c.observations.PublishedMessages = append(c.observations.PublishedMessages, history.RawMessage{
-				Link: o.Link.String(), Conn: o.Conn, Exchange: o.Exchange, Subject: m.Subject, Header: m.Header, Body: truncateBody(m.Data),
+				Link: o.Link.String(), Conn: o.ConnID, Exchange: o.ExchangeID, Subject: m.Subject, Header: m.Header, Body: truncateBody(m.Data),
 			})
 		}
 	})

@@ -26,8 +26,8 @@ type Pool struct {
 	// unknown or leaves too few ports below it. In that case the system chooses the port.
 	rangeStart, rangeEnd int
 
-	mu    sync.Mutex
-	inUse map[int]bool
+	mu          sync.Mutex
+	isPortInUse map[int]bool
 }
 
 const (
@@ -47,7 +47,7 @@ func NewPool() *Pool {
 }
 
 func newPool(systemRange string) *Pool {
-	p := &Pool{rangeStart: minPort, rangeEnd: minPort, inUse: map[int]bool{}}
+	p := &Pool{rangeStart: minPort, rangeEnd: minPort, isPortInUse: map[int]bool{}}
 	if fields := strings.Fields(systemRange); len(fields) == 2 {
 		if first, err := strconv.Atoi(fields[0]); err == nil && first-minPort >= minRangeSize {
 			p.rangeEnd = first
@@ -71,8 +71,8 @@ func (p *Pool) Take(instance string) (*Port, error) {
 		}
 		n = listener.Addr().(*net.TCPAddr).Port
 		p.mu.Lock()
-		inUse := p.inUse[n]
-		p.inUse[n] = true
+		inUse := p.isPortInUse[n]
+		p.isPortInUse[n] = true
 		p.mu.Unlock()
 		if !inUse {
 			return &Port{number: n, instanceName: instance, pool: p, listener: listener}, nil
@@ -95,9 +95,9 @@ type Port struct {
 // String returns the port number.
 func (p *Port) String() string { return strconv.Itoa(p.number) }
 
-// FreeForStart frees the port for the next start of the instance. It returns a *[TakenError] if another program listens
+// FreeBeforeInstanceStart frees the port for the next start of the instance. It returns a *[TakenError] if another program listens
 // on the port.
-func (p *Port) FreeForStart() error {
+func (p *Port) FreeBeforeInstanceStart() error {
 	if held, err := p.closeListener(); held {
 		return err
 	}
@@ -134,7 +134,7 @@ func (p *Port) Release() error {
 	_, err := p.closeListener()
 	p.pool.mu.Lock()
 	defer p.pool.mu.Unlock()
-	delete(p.pool.inUse, p.number)
+	delete(p.pool.isPortInUse, p.number)
 	return err
 }
 

@@ -54,7 +54,7 @@ func TestNoPortIsGivenTwice(t *testing.T) {
 		}
 		seen[port.number] = true
 		all = append(all, port)
-		if err := port.FreeForStart(); err != nil {
+		if err := port.FreeBeforeInstanceStart(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -63,8 +63,8 @@ func TestNoPortIsGivenTwice(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if len(p.inUse) != 0 {
-		t.Errorf("%d ports are still given", len(p.inUse))
+	if len(p.isPortInUse) != 0 {
+		t.Errorf("%d ports are still given", len(p.isPortInUse))
 	}
 }
 
@@ -80,7 +80,7 @@ func TestAnotherProgramOnAPort(t *testing.T) {
 		t.Error("the port is not held")
 	}
 	for range 3 { // runs that do not listen
-		if err := port.FreeForStart(); err != nil {
+		if err := port.FreeBeforeInstanceStart(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -89,13 +89,13 @@ func TestAnotherProgramOnAPort(t *testing.T) {
 		t.Fatalf("the port is not free for its instance: %v", err)
 	}
 	var taken *TakenError
-	if err := port.FreeForStart(); !errors.As(err, &taken) || strconv.Itoa(taken.Port) != port.String() {
+	if err := port.FreeBeforeInstanceStart(); !errors.As(err, &taken) || strconv.Itoa(taken.Port) != port.String() {
 		t.Errorf("with a stranger there: %v", err)
 	}
 	if err := stranger.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(port.FreeForStart(), port.Release()); err != nil {
+	if err := errors.Join(port.FreeBeforeInstanceStart(), port.Release()); err != nil {
 		t.Error(err)
 	}
 }

@@ -19,13 +19,13 @@ type Activity struct {
 	trialStart    time.Time
 	now           func() time.Time
 
-	mu                 *sync.Mutex // the recorder's mutex; callers of the unexported methods must hold it
-	relayStats         RelayStats
-	activityByInstance map[faults.Instance]*InstanceActivity
-	unmarkedEvents     unmarkedEvents
-	firstRowClaims     firstRowClaimTracker
-	repeatedPolls      repeatedPollTracker
-	duplicatePublishes duplicateTracker
+	mu                          *sync.Mutex // the recorder's mutex; callers of the unexported methods must hold it
+	relayStats                  RelayStats
+	activityByInstance          map[faults.Instance]*InstanceActivity
+	unmarkedEvents              unmarkedEvents
+	rowClaimsBeforeFirstPublish firstRowClaimTracker
+	repeatedPolls               repeatedPollTracker
+	duplicatePublishes          duplicateTracker
 }
 
 // RelayStats holds counts and times for the exchanges of all relays together.
@@ -47,11 +47,11 @@ func newActivity(mu *sync.Mutex, publisher faults.Role, start time.Time, now fun
 	return &Activity{
 		publisherRole: publisher, trialStart: start, now: now, mu: mu, relayStats: RelayStats{LastExchangeAt: start, LastWorkAt: start},
 		activityByInstance: map[faults.Instance]*InstanceActivity{},
-		unmarkedEvents:     newUnmarkedEvents(), firstRowClaims: newFirstRowClaimTracker(), repeatedPolls: repeatedPollTracker{}, duplicatePublishes: newDuplicateTracker(),
+		unmarkedEvents:     newUnmarkedEvents(), rowClaimsBeforeFirstPublish: newFirstRowClaimTracker(), repeatedPolls: repeatedPollTracker{}, duplicatePublishes: newDuplicateTracker(),
 	}
 }
 
-func (a *Activity) ensureInstanceActivity(id faults.Instance) *InstanceActivity {
+func (a *Activity) getOrCreateInstanceActivity(id faults.Instance) *InstanceActivity {
 	a.activityByInstance[id] = cmp.Or(a.activityByInstance[id], &InstanceActivity{})
 	return a.activityByInstance[id]
 }
@@ -63,7 +63,7 @@ func (a *Activity) observeHistoryEvent(e properties.Event) {
 		return
 	}
 	if id, err := faults.ParseInstance(history.InstanceOf(e.Fault.On)); err == nil {
-		a.ensureInstanceActivity(id).lastFaultOrRestartAt = a.now()
+		a.getOrCreateInstanceActivity(id).lastFaultOrRestartAt = a.now()
 		if e.Fault.What == history.FaultFired {
 			a.unmarkedEvents.noteRelayInterrupted(id)
 		}
@@ -71,14 +71,14 @@ func (a *Activity) observeHistoryEvent(e properties.Event) {
 }
 
 func (a *Activity) noteRestart(id faults.Instance) {
-	a.ensureInstanceActivity(id).lastFaultOrRestartAt = a.now()
+	a.getOrCreateInstanceActivity(id).lastFaultOrRestartAt = a.now()
 	a.unmarkedEvents.noteRelayInterrupted(id)
-	a.firstRowClaims.reset(id)
+	a.rowClaimsBeforeFirstPublish.reset(id)
 }
 
 func (a *Activity) observe(o wire.Observation, w *properties.Wire) {
 	if o.Link.Is(faults.Consumer) && label.Of(o.Label) == label.Ack {
-		a.ensureInstanceActivity(o.Link.Instance).LastActiveAt = a.now()
+		a.getOrCreateInstanceActivity(o.Link.Instance).LastActiveAt = a.now()
 	}
 	if !o.Link.Is(a.publisherRole) {
 		return
@@ -86,7 +86,7 @@ func (a *Activity) observe(o wire.Observation, w *properties.Wire) {
 	now := a.now()
 	a.unmarkedEvents.observe(o, w)
 	a.duplicatePublishes.observe(o, w, now)
-	switch o.What {
+	switch o.Kind {
 	case properties.WireOpen:
 		a.relayStats.LastConnectAt = now
 	case properties.WireRequest, properties.WirePush, properties.WireAnswered:
@@ -101,13 +101,13 @@ func (a *Activity) observe(o wire.Observation, w *properties.Wire) {
 // handshake, count as neither.
 func (a *Activity) countExchange(o wire.Observation, now time.Time) {
 	a.relayStats.TimeToFirstReply = cmp.Or(a.relayStats.TimeToFirstReply, now.Sub(a.trialStart))
-	switch relay := a.ensureInstanceActivity(o.Link.Instance); {
+	switch relay := a.getOrCreateInstanceActivity(o.Link.Instance); {
 	case a.repeatedPolls.isIdlePoll(o):
 		a.relayStats.IdlePolls++
 		a.relayStats.IdlePollsSinceWork++
 		relay.IsIdle, relay.LastActiveAt = true, now
 	case o.Event.ChangedRows || o.Event.Rows > 0 || label.Of(o.Label) == label.Publish:
-		a.firstRowClaims.observe(o, now)
+		a.rowClaimsBeforeFirstPublish.observe(o, now)
 		a.relayStats.IdlePollsSinceWork, a.relayStats.LastWorkAt = 0, now
 		relay.IsIdle, relay.LastActiveAt = false, now
 	}
@@ -124,7 +124,7 @@ func (a *Activity) RelayStats() RelayStats {
 func (a *Activity) OfInstance(id faults.Instance) InstanceActivity {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return *a.ensureInstanceActivity(id)
+	return *a.getOrCreateInstanceActivity(id)
 }
 
 // InstanceActivity says what one instance was last seen doing.

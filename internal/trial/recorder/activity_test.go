@@ -16,7 +16,7 @@ func TestARelayHasResumedWhenItPollsOrWorks(t *testing.T) {
 	relay := faults.Instance{Role: "relay"}
 	wired := func(on faults.Instance, server faults.Server, label string, e frame.Event) func(*Recorder) {
 		return func(r *Recorder) {
-			r.Observe(wire.Observation{Link: faults.Link{Instance: on, Server: server}, What: properties.WireReply, Label: label, Event: e})
+			r.Observe(wire.Observation{Link: faults.Link{Instance: on, Server: server}, Kind: properties.WireReply, Label: label, Event: e})
 		}
 	}
 	process := func(what string) func(*Recorder) {
@@ -66,7 +66,7 @@ func relaySends(rec *Recorder, replica int, labels ...string) {
 		if label == "publish" {
 			link.Server = faults.Broker
 		}
-		rec.Observe(wire.Observation{Link: link, What: properties.WireReply, Label: label, Event: frame.Event{Rows: 1}})
+		rec.Observe(wire.Observation{Link: link, Kind: properties.WireReply, Label: label, Event: frame.Event{Rows: 1}})
 	}
 }
 
@@ -96,7 +96,7 @@ func TestAnUnmarkedEventMayBeRepublished(t *testing.T) {
 	relay, other := faults.Instance{Role: "relay"}, faults.Instance{Role: "relay", Index: 1}
 	seen := func(on faults.Instance, server faults.Server, what, label string, e frame.Event) step {
 		return func(r *Recorder) {
-			r.Observe(wire.Observation{Link: faults.Link{Instance: on, Server: server}, Conn: on.Index + 1, What: what, Label: label, Event: e})
+			r.Observe(wire.Observation{Link: faults.Link{Instance: on, Server: server}, ConnID: on.Index + 1, Kind: what, Label: label, Event: e})
 		}
 	}
 	publish := func(on faults.Instance, body string) step {
@@ -147,7 +147,7 @@ func TestAnUnmarkedEventMayBeRepublished(t *testing.T) {
 			for _, do := range c.what {
 				do(r)
 			}
-			if got := r.Activity.MayRepublish(false); got != c.want {
+			if got := r.Activity.RelayMayRepublish(false); got != c.want {
 				t.Errorf("owing: %t, want %t", got, c.want)
 			}
 		})
@@ -160,7 +160,7 @@ func TestWhatIsReadAgainIsAPollUntilTheRelayActs(t *testing.T) {
 	reply := func(conn int, exchange, same uint64, e frame.Event) wire.Observation {
 		e.SameResultAsExchange, e.Idle = same, e.Idle || same != 0
 		return wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres},
-			Conn: conn, Exchange: exchange, What: properties.WireReply, Label: "select outbox", Event: e}
+			ConnID: conn, ExchangeID: exchange, Kind: properties.WireReply, Label: "select outbox", Event: e}
 	}
 	read := func(conn int, exchange, same uint64) wire.Observation {
 		return reply(conn, exchange, same, frame.Event{Rows: 1})
@@ -170,7 +170,7 @@ func TestWhatIsReadAgainIsAPollUntilTheRelayActs(t *testing.T) {
 		return reply(1, exchange, same, frame.Event{Rows: 1, ChangedRows: true})
 	}
 	publish := wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Broker},
-		Conn: 9, Exchange: 1, What: properties.WireOneWay, Label: "publish"}
+		ConnID: 9, ExchangeID: 1, Kind: properties.WireOneWay, Label: "publish"}
 	mark := reply(2, 1, 0, frame.Event{Rows: 1, ChangedRows: true})
 	for _, c := range []struct {
 		name  string

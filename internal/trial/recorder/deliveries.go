@@ -47,8 +47,8 @@ func newDeliveries(mu *sync.Mutex, now func() time.Time) *Deliveries {
 	}
 }
 
-// countProcessStart notes a start of the instance, and returns the number of its starts.
-func (d *Deliveries) countProcessStart(id faults.Instance) int {
+// incrementStartCount notes a start of the instance, and returns the number of its starts.
+func (d *Deliveries) incrementStartCount(id faults.Instance) int {
 	d.startCountByInstance[id]++
 	return d.startCountByInstance[id]
 }
@@ -65,17 +65,17 @@ func (d *Deliveries) observe(o wire.Observation) {
 	if f := o.Event.Fetch; f != nil && f.Consumer != "" {
 		d.noteFetch(f, current)
 	}
-	if m := o.Event.Message; m != nil && m.Consumer != "" && o.What == properties.WirePush {
+	if m := o.Event.Message; m != nil && m.Consumer != "" && o.Kind == properties.WirePush {
 		d.lastReceiverByConsumer[m.Consumer] = current
 	}
-	if o.Link.Is(faults.Consumer) && o.What == properties.WirePush {
+	if o.Link.Is(faults.Consumer) && o.Kind == properties.WirePush {
 		d.lastDeliveryAt = d.now()
 	}
 	d.retryTopics.observe(o)
 }
 
 func (d *Deliveries) noteFetch(f *frame.Fetch, by processRun) {
-	for _, at := range f.From {
+	for _, at := range f.StartOffsets {
 		p := consumedPartition{f.Consumer, at.Topic, at.Partition}
 		if first, known := getOrCreateInnerMap(d.firstOffsetsByPartition, p)[by]; !known || at.Offset < first {
 			d.firstOffsetsByPartition[p][by] = at.Offset
@@ -83,8 +83,8 @@ func (d *Deliveries) noteFetch(f *frame.Fetch, by processRun) {
 	}
 }
 
-// LastDelivery returns when a consumer last received a message.
-func (d *Deliveries) LastDelivery() time.Time {
+// LastDeliveryTime returns when a consumer last received a message.
+func (d *Deliveries) LastDeliveryTime() time.Time {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.lastDeliveryAt
@@ -153,8 +153,8 @@ type retryTopics struct {
 	// missingTopicsByLink holds the topics that each client is still looking for. The client will fetch from such
 	// a topic as soon as it finds the topic.
 	missingTopicsByLink map[faults.Link][]string
-	// longestDelay is the longest time for which a consumer has asked the broker to delay a message.
-	longestDelay time.Duration
+	// longestRetryDelay is the longest time for which a consumer has asked the broker to delay a message.
+	longestRetryDelay time.Duration
 }
 
 func (r *retryTopics) observe(o wire.Observation) {
@@ -165,13 +165,13 @@ func (r *retryTopics) observe(o wire.Observation) {
 		r.publishedTopics[m.Subject] = true
 	}
 	if m := o.Event.Message; m != nil {
-		r.longestDelay = max(r.longestDelay, m.Delay)
+		r.longestRetryDelay = max(r.longestRetryDelay, m.RedeliveryDelay)
 	}
 	if label.Of(o.Label) == label.Pull {
 		r.missingTopicsByLink[o.Link] = o.Event.MissingTopics
 	}
 	if f := o.Event.Fetch; f != nil {
-		for _, at := range f.From {
+		for _, at := range f.StartOffsets {
 			r.fetchedTopics[at.Topic] = true
 		}
 	}
@@ -193,7 +193,7 @@ func (r *retryTopics) hasReaderByTopic() map[string]bool {
 func (d *Deliveries) LongestRetryDelay() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.retryTopics.longestDelay
+	return d.retryTopics.longestRetryDelay
 }
 
 // TopicsPublishedByConsumers returns the topics to which consumers have published. The value for a topic is true

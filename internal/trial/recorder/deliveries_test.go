@@ -24,7 +24,7 @@ func started(instance string) step {
 // onConsumerLink is an observation on a consumer's link to the broker.
 func onConsumerLink(consumer int, what, label string, e frame.Event) step {
 	return func(r *Recorder) {
-		r.Observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "consumer", Index: consumer}, Server: faults.Broker}, What: what, Label: label, Event: e})
+		r.Observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "consumer", Index: consumer}, Server: faults.Broker}, Kind: what, Label: label, Event: e})
 	}
 }
 
@@ -74,7 +74,7 @@ func TestAConsumerOfADeadProcessIsAbandoned(t *testing.T) {
 func TestMembersOfDeadProcesses(t *testing.T) {
 	started := started("consumer.0")
 	join := func(id string) step {
-		return onConsumerLink(0, properties.WireRequest, "api join group", frame.Event{Member: &frame.Member{Group: "kitchen", ID: id}})
+		return onConsumerLink(0, properties.WireRequest, "api join group", frame.Event{Member: &frame.ConsumerGroupMember{Group: "kitchen", ID: id}})
 	}
 	r := recorderAfter(started, join("m1"), join("m1"))
 	if dead := r.Deliveries.TakeDeadGroupMembers(); len(dead) > 0 {
@@ -94,7 +94,7 @@ func TestMembersOfDeadProcesses(t *testing.T) {
 // living member may still take do not count, and neither do those from before the first fetch.
 func TestWhatAGroupPassesOver(t *testing.T) {
 	fetch := func(number int, group string, offset int64) step {
-		return onConsumerLink(number, properties.WireOneWay, "pull", frame.Event{Fetch: &frame.Fetch{Consumer: group, From: []frame.Place{{Topic: "orders", Offset: offset}}}})
+		return onConsumerLink(number, properties.WireOneWay, "pull", frame.Event{Fetch: &frame.Fetch{Consumer: group, StartOffsets: []frame.PartitionOffset{{Topic: "orders", Offset: offset}}}})
 	}
 	one, other := started("consumer.0"), started("consumer.1")
 	for _, c := range []struct {
@@ -141,7 +141,7 @@ func TestWhichParkedTopicsAreRead(t *testing.T) {
 	for topic, role := range map[string]string{"orders": "relay", "again": "consumer", "later": "consumer", "dead": "consumer"} {
 		see(role, "publish", frame.Event{Message: &frame.Message{Subject: topic}})
 	}
-	see("consumer", "pull", frame.Event{MissingTopics: []string{"later", "dead"}, Fetch: &frame.Fetch{From: []frame.Place{{Topic: "orders"}, {Topic: "again"}}}})
+	see("consumer", "pull", frame.Event{MissingTopics: []string{"later", "dead"}, Fetch: &frame.Fetch{StartOffsets: []frame.PartitionOffset{{Topic: "orders"}, {Topic: "again"}}}})
 	see("consumer", "pull", frame.Event{MissingTopics: []string{"later"}})
 	if got := p.hasReaderByTopic(); !maps.Equal(got, map[string]bool{"again": true, "later": true, "dead": false}) {
 		t.Errorf("got %v", got)

@@ -16,12 +16,12 @@ type firstRowClaimTracker struct {
 	// rowClaimingStatements is the set of SQL statements that are known to claim rows, because a relay published
 	// right after running them.
 	rowClaimingStatements map[string]bool
-	// firstResultTimesByRelay holds the time at which each SQL statement first returned rows, for each relay that
+	// firstQueryResultTimesByRelay holds the time at which each SQL statement first returned rows, for each relay that
 	// has not yet published. lastStatementByRelay holds the most recent of those statements. Only a statement's
 	// first result counts, because a connection pool's ping or reset returns a row every time.
-	firstResultTimesByRelay map[faults.Instance]map[string]time.Time
-	lastStatementByRelay    map[faults.Instance]string
-	hasPublished            map[faults.Instance]bool
+	firstQueryResultTimesByRelay map[faults.Instance]map[string]time.Time
+	lastStatementByRelay         map[faults.Instance]string
+	hasPublishedByRelay          map[faults.Instance]bool
 }
 
 func newFirstRowClaimTracker() firstRowClaimTracker {
@@ -31,21 +31,21 @@ func newFirstRowClaimTracker() firstRowClaimTracker {
 // observe updates the state with a relay's completed exchange. The exchange must not be an idle poll.
 func (c firstRowClaimTracker) observe(o wire.Observation, now time.Time) {
 	switch relay := o.Link.Instance; {
-	case c.hasPublished[relay]:
+	case c.hasPublishedByRelay[relay]:
 	case label.Of(o.Label) == label.Publish:
-		c.rowClaimingStatements[c.lastStatementByRelay[relay]], c.hasPublished[relay] = true, true
-		delete(c.firstResultTimesByRelay, relay)
-	case o.What == properties.WireReply && o.Link.Server == faults.Postgres && o.Event.Rows > 0:
-		if getOrCreateInnerMap(c.firstResultTimesByRelay, relay)[o.Label].IsZero() {
-			c.firstResultTimesByRelay[relay][o.Label], c.lastStatementByRelay[relay] = now, o.Label
+		c.rowClaimingStatements[c.lastStatementByRelay[relay]], c.hasPublishedByRelay[relay] = true, true
+		delete(c.firstQueryResultTimesByRelay, relay)
+	case o.Kind == properties.WireReply && o.Link.Server == faults.Postgres && o.Event.Rows > 0:
+		if getOrCreateInnerMap(c.firstQueryResultTimesByRelay, relay)[o.Label].IsZero() {
+			c.firstQueryResultTimesByRelay[relay][o.Label], c.lastStatementByRelay[relay] = now, o.Label
 		}
 	}
 }
 
 // reset forgets what a relay did before its restart.
 func (c firstRowClaimTracker) reset(relay faults.Instance) {
-	delete(c.firstResultTimesByRelay, relay)
-	delete(c.hasPublished, relay)
+	delete(c.firstQueryResultTimesByRelay, relay)
+	delete(c.hasPublishedByRelay, relay)
 }
 
 // LastRowClaimBeforeFirstPublish returns the last time at which rows were claimed by a relay that has not
@@ -53,9 +53,9 @@ func (c firstRowClaimTracker) reset(relay faults.Instance) {
 func (a *Activity) LastRowClaimBeforeFirstPublish() (last time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, found := range a.firstRowClaims.firstResultTimesByRelay {
+	for _, found := range a.rowClaimsBeforeFirstPublish.firstQueryResultTimesByRelay {
 		for statement, at := range found {
-			if a.firstRowClaims.rowClaimingStatements[statement] && at.After(last) {
+			if a.rowClaimsBeforeFirstPublish.rowClaimingStatements[statement] && at.After(last) {
 				last = at
 			}
 		}

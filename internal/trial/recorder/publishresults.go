@@ -13,10 +13,10 @@ import (
 // of incoming messages. Such a trace does not show whether a queue accepted a message.
 type publishResults struct {
 	stream broker.PublishObserver // nil if the broker's own log shows what it accepted
-	// unconfirmedByConn holds the publishes that the broker has not confirmed yet, by connection and exchange number.
+	// unconfirmedPublishesByConn holds the publishes that the broker has not confirmed yet, by connection and exchange number.
 	// transactionsByConn holds the open transactions, by connection and transaction name.
-	unconfirmedByConn  map[int]map[uint64]func(taken bool)
-	transactionsByConn map[int]map[string]*brokerTransaction
+	unconfirmedPublishesByConn map[int]map[uint64]func(taken bool)
+	transactionsByConn         map[int]map[string]*brokerTransaction
 }
 
 // brokerTransaction is a client's open transaction on the broker.
@@ -27,7 +27,7 @@ type brokerTransaction struct {
 
 func newPublishResults(stream broker.Stream) publishResults {
 	watched, _ := stream.(broker.PublishObserver)
-	return publishResults{stream: watched, unconfirmedByConn: map[int]map[uint64]func(bool){}, transactionsByConn: map[int]map[string]*brokerTransaction{}}
+	return publishResults{stream: watched, unconfirmedPublishesByConn: map[int]map[uint64]func(bool){}, transactionsByConn: map[int]map[string]*brokerTransaction{}}
 }
 
 // observe updates the results with an observation from a link to the broker. A reply of the broker counts even if
@@ -36,38 +36,38 @@ func (p publishResults) observe(o wire.Observation) {
 	if p.stream == nil {
 		return
 	}
-	switch o.What {
+	switch o.Kind {
 	case wire.Request, wire.OneWay:
 		if m := o.Event.Message; m != nil && label.Of(o.Event.Label) == label.Publish {
 			p.notePublish(o, m)
-		} else if t := p.transactionsByConn[o.Conn][o.Event.Transaction]; t != nil {
-			t.wasCommitSent = o.Event.Label == amqpwire.Commit
+		} else if t := p.transactionsByConn[o.ConnID][o.Event.BrokerTransactionID]; t != nil {
+			t.wasCommitSent = o.Event.Label == amqpwire.CommitLabel
 		}
 	case wire.Reply, wire.Answered:
-		if report := p.unconfirmedByConn[o.Conn][o.Exchange]; report != nil {
+		if report := p.unconfirmedPublishesByConn[o.ConnID][o.ExchangeID]; report != nil {
 			report(o.Event.Error != amqpwire.PublishRejectedError)
-			delete(p.unconfirmedByConn[o.Conn], o.Exchange)
-		} else if t := p.transactionsByConn[o.Conn][o.Event.Transaction]; t != nil {
+			delete(p.unconfirmedPublishesByConn[o.ConnID], o.ExchangeID)
+		} else if t := p.transactionsByConn[o.ConnID][o.Event.BrokerTransactionID]; t != nil {
 			t.end(o.Event.Error == "")
-			delete(p.transactionsByConn[o.Conn], o.Event.Transaction)
+			delete(p.transactionsByConn[o.ConnID], o.Event.BrokerTransactionID)
 		}
 	case wire.Close, wire.Opaque:
-		p.closeConn(o.Conn)
+		p.closeConn(o.ConnID)
 	}
 }
 
 func (p publishResults) notePublish(o wire.Observation, m *frame.Message) {
-	name := o.Event.Transaction
+	name := o.Event.BrokerTransactionID
 	report := p.stream.ObservePublish(broker.Message{Topic: m.Subject, Key: m.Key, Header: m.Header, Data: m.Data}, name != "")
 	switch {
 	case name != "":
-		if getOrCreateInnerMap(p.transactionsByConn, o.Conn)[name] == nil {
-			p.transactionsByConn[o.Conn][name] = &brokerTransaction{}
+		if getOrCreateInnerMap(p.transactionsByConn, o.ConnID)[name] == nil {
+			p.transactionsByConn[o.ConnID][name] = &brokerTransaction{}
 		}
-		t := p.transactionsByConn[o.Conn][name]
+		t := p.transactionsByConn[o.ConnID][name]
 		t.resultCallbacks = append(t.resultCallbacks, report)
-	case o.What == wire.Request:
-		getOrCreateInnerMap(p.unconfirmedByConn, o.Conn)[o.Exchange] = report
+	case o.Kind == wire.Request:
+		getOrCreateInnerMap(p.unconfirmedPublishesByConn, o.ConnID)[o.ExchangeID] = report
 	default:
 		report(true) // no confirmation will follow
 	}
@@ -85,12 +85,12 @@ func (t *brokerTransaction) end(succeeded bool) {
 // closeConn reports the unconfirmed messages of a closed connection as accepted. The broker still processes
 // everything that it has received, including a commit.
 func (p publishResults) closeConn(conn int) {
-	for _, report := range p.unconfirmedByConn[conn] {
+	for _, report := range p.unconfirmedPublishesByConn[conn] {
 		report(true)
 	}
 	for _, t := range p.transactionsByConn[conn] {
 		t.end(true)
 	}
-	delete(p.unconfirmedByConn, conn)
+	delete(p.unconfirmedPublishesByConn, conn)
 	delete(p.transactionsByConn, conn)
 }

@@ -23,15 +23,15 @@ func (e *watchedStream) ObservePublish(m broker.Message, _ bool) func(bool) {
 // onBrokerLink returns an observation on a connection to the broker.
 func onBrokerLink(conn int, what, label string, exchange uint64, e frame.Event) wire.Observation {
 	e.Label = label
-	return wire.Observation{Conn: conn, What: what, Label: label, Exchange: exchange, Event: e}
+	return wire.Observation{ConnID: conn, Kind: what, Label: label, ExchangeID: exchange, Event: e}
 }
 
 func TestPublishResults(t *testing.T) {
 	publish := func(conn int, what string, n uint64, in, data string) wire.Observation {
-		return onBrokerLink(conn, what, "publish", n, frame.Event{Transaction: in, Message: &frame.Message{Data: []byte(data)}})
+		return onBrokerLink(conn, what, "publish", n, frame.Event{BrokerTransactionID: in, Message: &frame.Message{Data: []byte(data)}})
 	}
 	end := func(conn int, what, label string, n uint64, in, failure string) wire.Observation {
-		return onBrokerLink(conn, what, label, n, frame.Event{Transaction: in, Error: failure})
+		return onBrokerLink(conn, what, label, n, frame.Event{BrokerTransactionID: in, Error: failure})
 	}
 	over := func(conn int) wire.Observation { return onBrokerLink(conn, wire.Close, "", 0, frame.Event{}) }
 	for _, c := range []struct {

@@ -71,7 +71,7 @@ func (r *Recorder) Add(e properties.Event) {
 	r.append(e)
 	r.Activity.observeHistoryEvent(e)
 	if e.Process != nil && e.Process.What == history.ProcessStarted {
-		if id, err := faults.ParseInstance(e.Process.Instance); err == nil && r.Deliveries.countProcessStart(id) > 1 {
+		if id, err := faults.ParseInstance(e.Process.Instance); err == nil && r.Deliveries.incrementStartCount(id) > 1 {
 			r.Activity.noteRestart(id)
 		}
 	}
@@ -152,7 +152,7 @@ func (r *Recorder) Observe(o wire.Observation) {
 	r.Activity.observe(o, w)
 	r.Deliveries.observe(o)
 	r.publishResults.observe(o)
-	if o.Event.TransactionOutcome == history.EndedCommit && !o.Event.Idle || o.What == properties.WireOneWay || o.Link.Server == faults.Broker && o.Label != "" {
+	if o.Event.TransactionOutcome == history.EndedCommit && !o.Event.Idle || o.Kind == properties.WireOneWay || o.Link.Server == faults.Broker && o.Label != "" {
 		r.ledgerChangeCount++
 	}
 	r.append(properties.Event{Kind: properties.KindWire, Wire: w})
@@ -162,20 +162,20 @@ func (r *Recorder) Observe(o wire.Observation) {
 // dropped, except for the orders and events that the content refers to.
 func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 	w := &properties.Wire{
-		Link: o.Link.String(), Conn: o.Conn, What: o.What, Exchange: o.Exchange, Label: o.Label, N: o.N,
-		Ended: o.Event.TransactionOutcome, Write: o.Event.ChangedRows, Error: o.Event.Error, Transaction: o.Event.Transaction, Stored: o.Event.StoredMessageID,
+		Link: o.Link.String(), Conn: o.ConnID, What: o.Kind, Exchange: o.ExchangeID, Label: o.Label, N: o.RequestNumber,
+		Ended: o.Event.TransactionOutcome, Write: o.Event.ChangedRows, Error: o.Event.Error, Transaction: o.Event.BrokerTransactionID, Stored: o.Event.StoredMessageID,
 		Rows: max(o.Event.Rows, 0), Batch: (*properties.Batch)(o.Event.Batch),
 	}
 	if m := o.Event.Message; m != nil {
-		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.Tag
+		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.DeliveryTag
 		if l := label.Of(o.Label); l == label.Publish || l == label.Deliver || l == label.Get {
 			w.Carry(r.eventsIn(m))
 		}
 	}
 	if m := o.Event.Replication; m != nil {
-		w.Slot, w.Unread, w.Position = m.Slot, m.Unread, m.Position
-		if m.Text != "" {
-			w.Orders = r.OrdersIn(m.Text)
+		w.Slot, w.Unread, w.Position = m.Slot, m.UndecodableReason, m.WALPosition
+		if m.RowText != "" {
+			w.Orders = r.OrdersIn(m.RowText)
 		}
 	}
 	return w
@@ -204,7 +204,7 @@ func (r *Recorder) OrdersIn(text string) []string {
 
 // IsPublish reports whether the observation is a publish on its way to the broker, and not the reply to one.
 func IsPublish(o wire.Observation) bool {
-	return label.Of(o.Label) == label.Publish && (o.What == properties.WireRequest || o.What == properties.WireOneWay)
+	return label.Of(o.Label) == label.Publish && (o.Kind == properties.WireRequest || o.Kind == properties.WireOneWay)
 }
 
 // getOrCreateInnerMap returns the map that is stored under the key, and creates it first if there is none.

@@ -27,8 +27,8 @@ func TestWhatAStreamSays(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := New(nil, manifest.NewOrderFinder([]string{"o1", "o2"}), faults.Relay, time.Now)
-			r.Observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, What: wire.Push, Label: "xlogdata",
-				Event: frame.Event{Kind: frame.Push, Label: "xlogdata", Replication: &frame.Replication{Position: 70, Text: c.text}}})
+			r.Observe(wire.Observation{Link: faults.Link{Instance: faults.Instance{Role: "relay"}, Server: faults.Postgres}, Kind: wire.Push, Label: "xlogdata",
+				Event: frame.Event{Kind: frame.Push, Label: "xlogdata", Replication: &frame.Replication{WALPosition: 70, RowText: c.text}}})
 			events := r.History()
 			if w := events[0].Wire; w.Position != 70 || !slices.Equal(w.Orders, c.orders) {
 				t.Errorf("got %+v, want the orders %v", w, c.orders)
@@ -36,8 +36,8 @@ func TestWhatAStreamSays(t *testing.T) {
 		})
 	}
 	r := New(nil, nil, faults.Relay, time.Now)
-	r.Observe(wire.Observation{What: wire.Reply, Label: "start_replication",
-		Event: frame.Event{Kind: frame.Reply, Replication: &frame.Replication{Slot: "s", Unread: "no"}}})
+	r.Observe(wire.Observation{Kind: wire.Reply, Label: "start_replication",
+		Event: frame.Event{Kind: frame.Reply, Replication: &frame.Replication{Slot: "s", UndecodableReason: "no"}}})
 	events := r.History()
 	if w := events[0].Wire; w.Slot != "s" || w.Unread != "no" || w.Orders != nil {
 		t.Errorf("got %+v", w)

@@ -9,28 +9,28 @@ import (
 // repeatedPollTracker tracks polls that return the same rows as the previous poll. Such a poll is idle if the
 // relay ignores those rows. The poll is not idle if the relay has published, or changed rows on another
 // connection, after the previous poll. In that case the relay is about to process the rows again.
-type repeatedPollTracker map[faults.Instance]map[int]connProgress
+type repeatedPollTracker map[faults.Instance]map[int]connExchangeNumbers
 
-// connProgress holds the sequence numbers of two exchanges (a request and its reply) on one connection. The first
+// connExchangeNumbers holds the sequence numbers of two exchanges (a request and its reply) on one connection. The first
 // field is the last exchange that the server answered. The second field is the last exchange that the server
 // answered before the relay last published or changed rows.
-type connProgress struct{ lastAnsweredExchange, lastExchangeBeforeWork uint64 }
+type connExchangeNumbers struct{ lastAnsweredExchange, lastExchangeBeforeWork uint64 }
 
 // isIdlePoll records a relay's completed exchange, and reports whether the exchange is a poll that found nothing
 // to do.
 func (r repeatedPollTracker) isIdlePoll(o wire.Observation) (idle bool) {
 	conns := getOrCreateInnerMap(r, o.Link.Instance)
 	if o.Link.Server == faults.Postgres {
-		s := conns[o.Conn]
+		s := conns[o.ConnID]
 		idle = o.Event.Idle && (o.Event.SameResultAsExchange == 0 || o.Event.SameResultAsExchange > s.lastExchangeBeforeWork)
-		s.lastAnsweredExchange = max(s.lastAnsweredExchange, o.Exchange)
-		conns[o.Conn] = s
+		s.lastAnsweredExchange = max(s.lastAnsweredExchange, o.ExchangeID)
+		conns[o.ConnID] = s
 	}
 	// The PostgreSQL protocol decoder already handles changes on the same connection.
 	if label.Of(o.Label) == label.Publish || o.Event.ChangedRows && !o.Event.Idle {
 		for conn, s := range conns {
-			if conn != o.Conn {
-				conns[conn] = connProgress{s.lastAnsweredExchange, s.lastAnsweredExchange}
+			if conn != o.ConnID {
+				conns[conn] = connExchangeNumbers{s.lastAnsweredExchange, s.lastAnsweredExchange}
 			}
 		}
 	}

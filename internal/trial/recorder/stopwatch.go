@@ -19,15 +19,15 @@ const maxStalls = 30
 type Stopwatch struct {
 	// RoundStart is when the current round began.
 	RoundStart time.Time
-	// HealthySince is the start of the current period in which the target is healthy and the harness has not
+	// TargetHealthySince is the start of the current period in which the target is healthy and the harness has not
 	// stalled.
-	HealthySince time.Time
-	Stalls       []properties.Stall
+	TargetHealthySince time.Time
+	Stalls             []properties.Stall
 
-	recorder               *Recorder
-	stallDetector          history.StallDetector
-	startedAt              time.Time
-	idlePollsBeforeHealthy int // the number of idle polls before TargetHealthySince
+	recorder                     *Recorder
+	stallDetector                history.StallDetector
+	startedAt                    time.Time
+	idlePollsBeforeTargetHealthy int // the number of idle polls before TargetHealthySince
 }
 
 // NewStopwatch starts a stopwatch and its first round.
@@ -41,7 +41,7 @@ func (r *Recorder) NewStopwatch() *Stopwatch {
 
 // ResetHealthyTime sets TargetHealthySince to the start of the current round. This also restarts the delivery deadline.
 func (s *Stopwatch) ResetHealthyTime() {
-	s.HealthySince, s.idlePollsBeforeHealthy = s.RoundStart, s.recorder.Activity.RelayStats().IdlePolls
+	s.TargetHealthySince, s.idlePollsBeforeTargetHealthy = s.RoundStart, s.recorder.Activity.RelayStats().IdlePolls
 }
 
 // Tick begins a new round of the polling loop, and reports whether the harness has stalled since the previous
@@ -58,14 +58,14 @@ func (s *Stopwatch) Tick() (stalled bool) {
 
 // BeginRound calls Tick. It also calls ResetHealthyTime if the harness stalled or the target was unhealthy.
 func (s *Stopwatch) BeginRound(lastUnhealthy time.Time, healthy bool) {
-	if stalled := s.Tick(); stalled || !healthy || lastUnhealthy.After(s.HealthySince) {
+	if stalled := s.Tick(); stalled || !healthy || lastUnhealthy.After(s.TargetHealthySince) {
 		s.ResetHealthyTime()
 	}
 }
 
-// StalledInRound reports whether the harness has stalled in the current round. After a stall, the data that was
+// StalledInCurrentRound reports whether the harness has stalled in the current round. After a stall, the data that was
 // read in this round is out of date.
-func (s *Stopwatch) StalledInRound() bool {
+func (s *Stopwatch) StalledInCurrentRound() bool {
 	return !s.TooManyStalls() && s.recorder.Now().Sub(s.RoundStart) > history.StallThreshold
 }
 
@@ -78,11 +78,11 @@ func (s *Stopwatch) Since(then time.Time) time.Duration {
 }
 
 // HealthyTime returns how long the target has been healthy.
-func (s *Stopwatch) HealthyTime() time.Duration { return s.Since(s.HealthySince) }
+func (s *Stopwatch) HealthyTime() time.Duration { return s.Since(s.TargetHealthySince) }
 
 // IdlePollsWhileHealthy returns the number of idle polls that the relays have made after TargetHealthySince.
 func (s *Stopwatch) IdlePollsWhileHealthy() int {
-	return s.recorder.Activity.RelayStats().IdlePolls - s.idlePollsBeforeHealthy
+	return s.recorder.Activity.RelayStats().IdlePolls - s.idlePollsBeforeTargetHealthy
 }
 
 // Expired reports whether the wait has taken longer than the timeout, or has had too many stalls.

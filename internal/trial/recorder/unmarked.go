@@ -18,14 +18,14 @@ import (
 type unmarkedEvents struct {
 	// messagesByRelay holds the unmarked messages of each relay. A fault or a restart moves the relay's messages to the
 	// set messagesOfInterruptedRelays.
-	messagesByRelay     map[faults.Instance]map[string]bool
-	interruptedMessages map[string]bool
+	messagesByRelay             map[faults.Instance]map[string]bool
+	messagesOfInterruptedRelays map[string]bool
 	// hasOpenWriteByConn is true for a connection whose open transaction has changed rows.
 	hasOpenWriteByConn map[int]bool
 }
 
 func newUnmarkedEvents() unmarkedEvents {
-	return unmarkedEvents{messagesByRelay: map[faults.Instance]map[string]bool{}, interruptedMessages: map[string]bool{}, hasOpenWriteByConn: map[int]bool{}}
+	return unmarkedEvents{messagesByRelay: map[faults.Instance]map[string]bool{}, messagesOfInterruptedRelays: map[string]bool{}, hasOpenWriteByConn: map[int]bool{}}
 }
 
 // observe updates the state with an observation from a relay's link. A reply of the server counts even if the
@@ -36,19 +36,19 @@ func (u unmarkedEvents) observe(o wire.Observation, w *properties.Wire) {
 		if IsPublish(o) && o.Event.Message != nil {
 			message := messageKey(w, o.Event.Message)
 			getOrCreateInnerMap(u.messagesByRelay, relay)[message] = true
-			delete(u.interruptedMessages, message)
+			delete(u.messagesOfInterruptedRelays, message)
 		}
 		return
 	}
-	switch o.What {
+	switch o.Kind {
 	case properties.WireOneWay:
 		// The relay confirms a WAL position for its replication slot, which marks its messages as sent.
 		if !o.Event.Idle {
 			delete(u.messagesByRelay, relay)
 		}
 	case properties.WireReply, properties.WireAnswered:
-		wrote := u.hasOpenWriteByConn[o.Conn] || o.Event.ChangedRows
-		u.hasOpenWriteByConn[o.Conn] = wrote && o.Event.InTransaction
+		wrote := u.hasOpenWriteByConn[o.ConnID] || o.Event.ChangedRows
+		u.hasOpenWriteByConn[o.ConnID] = wrote && o.Event.InTransaction
 		if wrote && o.Event.TransactionOutcome == history.EndedCommit {
 			delete(u.messagesByRelay, relay)
 		}
@@ -66,14 +66,14 @@ func messageKey(w *properties.Wire, m *frame.Message) string {
 
 // noteRelayInterrupted notes that a fault hit the relay, or that the relay was restarted.
 func (u unmarkedEvents) noteRelayInterrupted(relay faults.Instance) {
-	maps.Copy(u.interruptedMessages, u.messagesByRelay[relay])
+	maps.Copy(u.messagesOfInterruptedRelays, u.messagesByRelay[relay])
 	delete(u.messagesByRelay, relay)
 }
 
-// MayRepublish reports whether a fault or a restart has interrupted a relay between publishing a message and
+// RelayMayRepublish reports whether a fault or a restart has interrupted a relay between publishing a message and
 // marking it. If anyRelay is true, an unmarked message counts even if its relay was not interrupted.
-func (a *Activity) MayRepublish(anyRelay bool) bool {
+func (a *Activity) RelayMayRepublish(anyRelay bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return len(a.unmarkedEvents.interruptedMessages) > 0 || anyRelay && len(a.unmarkedEvents.messagesByRelay) > 0
+	return len(a.unmarkedEvents.messagesOfInterruptedRelays) > 0 || anyRelay && len(a.unmarkedEvents.messagesByRelay) > 0
 }

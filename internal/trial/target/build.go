@@ -28,7 +28,7 @@ func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir st
 		if progress != nil {
 			progress(i, len(target.Build))
 		}
-		env := cleanEnvironment()
+		env := environmentWithoutHarnessVars()
 		for name, value := range c.Env {
 			env = append(env, name+"="+value)
 		}

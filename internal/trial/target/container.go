@@ -81,7 +81,7 @@ func (c *container) start(ctx context.Context, s proc.Spec) (Process, error) {
 	for name, text := range c.files.contentByPath {
 		// The file is readable by all users, because the image may run as any user. This is safe because nobody
 		// outside the container can read the file.
-		files[path.Join(c.files.path, name)] = engine.File{Text: []byte(text), Mode: 0o644}
+		files[path.Join(c.files.dir, name)] = engine.File{Text: []byte(text), Mode: 0o644}
 	}
 	if c.engineContainer == nil {
 		started, err := c.engine.StartRole(ctx, engine.Spec{

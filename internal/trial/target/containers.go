@@ -19,15 +19,15 @@ import (
 type Containers struct {
 	connectToEngine func(ctx context.Context) (*engine.Engine, error)
 
-	mu               sync.Mutex
-	freeNetworks     []*engine.Network
-	imageNameByBuild map[string]string // the key is the build folder, the Dockerfile and the build arguments
+	mu                     sync.Mutex
+	freeNetworks           []*engine.Network
+	imageNameByBuildInputs map[string]string // the key is the build folder, the Dockerfile and the build arguments
 }
 
 // NewContainers returns a Containers that has no images and no networks yet. The function connect is called each
 // time that a role needs a container. That function must return the same engine until the engine is closed.
 func NewContainers(connect func(ctx context.Context) (*engine.Engine, error)) *Containers {
-	return &Containers{connectToEngine: connect, imageNameByBuild: map[string]string{}}
+	return &Containers{connectToEngine: connect, imageNameByBuildInputs: map[string]string{}}
 }
 
 // prepareImage checks, before the first trial, that a container engine is available and that the role's image can
@@ -61,8 +61,8 @@ func (c *Containers) ensureImage(ctx context.Context, target targets.Target, rol
 	key := fmt.Sprintf("%q %q %q", dir, file, config.Arguments) // fmt prints a map in the order of its keys
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.imageNameByBuild[key] != "" {
-		return c.imageNameByBuild[key], nil
+	if c.imageNameByBuildInputs[key] != "" {
+		return c.imageNameByBuildInputs[key], nil
 	}
 	name, err := e.Build(ctx, engine.Dockerfile{Dir: dir, File: filepath.FromSlash(file), Args: config.Arguments})
 	if err != nil {
@@ -74,7 +74,7 @@ func (c *Containers) ensureImage(ctx context.Context, target targets.Target, rol
 			Mend: "every file that the Dockerfile copies must exist, or be created by a build command; this command must succeed when you run it yourself: " + dockerBuildCommand(dir, file, config.Arguments),
 		}
 	}
-	c.imageNameByBuild[key] = name
+	c.imageNameByBuildInputs[key] = name
 	return name, nil
 }
 

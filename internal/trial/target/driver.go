@@ -36,8 +36,8 @@ type Call interface {
 type Answer struct {
 	Outcome properties.Outcome
 	Reason  string
-	// Accepted is true if the app has taken the order and may commit it later.
-	Accepted bool
+	// WasOrderAccepted is true if the app has taken the order and may commit it later.
+	WasOrderAccepted bool
 	// TargetError is the error to report if the trial has no fault that could explain this answer. The field may
 	// be nil.
 	TargetError *TargetError
@@ -77,7 +77,7 @@ func (in *Instance) RecordCall(d Driver, call properties.Event) bool {
 	if in.driver != d {
 		return false
 	}
-	in.group.Record(call)
+	in.group.RecordEvent(call)
 	return true
 }
 

@@ -31,9 +31,9 @@ type Health interface {
 type Group struct {
 	// Board is the object that manages the proxies of all instances.
 	Board *wire.Board
-	// Record adds an event to the history.
-	Record func(properties.Event)
-	Health Health
+	// RecordEvent adds an event to the history.
+	RecordEvent func(properties.Event)
+	Health      Health
 	// HasFaults is true if the scenario has a fault.
 	HasFaults bool
 	Log       *slog.Logger
@@ -55,8 +55,8 @@ func NewGroup(ctx context.Context, app targets.App) (*Group, error) {
 	return &Group{ctx: ctx, httpApp: http, ExitedInstances: make(chan *Instance, 64)}, err
 }
 
-// Replicas returns how many instances of each role a scenario runs, by the role's name.
-func Replicas(t targets.Target, s scenario.Scenario) map[string]int {
+// InstanceCountByRole returns how many instances of each role a scenario runs, by the role's name.
+func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 	n := map[string]int{targets.RoleApp: 1, targets.RoleRelay: t.Relays(s.Replicas), targets.RoleConsumer: 1}
 	if s.Overlaps() {
 		n[targets.RoleApp] = 2
@@ -69,9 +69,9 @@ func Replicas(t targets.Target, s scenario.Scenario) map[string]int {
 
 // AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts nothing.
 func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database string, stream broker.Stream, logsDir string) (err error) {
-	g.filesDir = filepath.Join(l.Files, filepath.Base(logsDir))
+	g.filesDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir))
 	for _, role := range []faults.Role{faults.App, faults.Consumer, faults.Relay} {
-		for i := range Replicas(l.Target, s)[string(role)] {
+		for i := range InstanceCountByRole(l.Target, s)[string(role)] {
 			in := &Instance{ID: role.Instance(i)}
 			g.Add(in) // add it now, so that Release can free its container and its port after an error
 			if in.container, err = l.newContainer(g.ctx, in.ID.Role); err != nil {
@@ -104,8 +104,8 @@ func (g *Group) WithRole(roles ...faults.Role) []*Instance {
 	return slices.DeleteFunc(slices.Clone(g.instances), func(in *Instance) bool { return !slices.ContainsFunc(roles, in.ID.Is) })
 }
 
-// Any reports whether an instance of the role meets the condition.
-func (g *Group) Any(role faults.Role, condition func(*Instance) bool) bool {
+// AnyInstanceMatches reports whether an instance of the role meets the condition.
+func (g *Group) AnyInstanceMatches(role faults.Role, condition func(*Instance) bool) bool {
 	return slices.ContainsFunc(g.WithRole(role), condition)
 }
 
@@ -136,7 +136,7 @@ func (g *Group) Start(roles ...faults.Role) error {
 
 // AllReady reports whether every instance of the role is running and ready.
 func (g *Group) AllReady(role faults.Role) bool {
-	return !g.Any(role, func(in *Instance) bool {
+	return !g.AnyInstanceMatches(role, func(in *Instance) bool {
 		s := in.Status()
 		return !s.IsRunning || !s.IsStartupOver || s.NotReadyReason != ""
 	})
@@ -145,7 +145,7 @@ func (g *Group) AllReady(role faults.Role) bool {
 // AnyMissedReadyTimeout reports whether an instance of the role has missed its readiness timeout and is still not
 // ready.
 func (g *Group) AnyMissedReadyTimeout(role faults.Role) bool {
-	return g.Any(role, func(in *Instance) bool { return in.Status().NotReadyReason != "" })
+	return g.AnyInstanceMatches(role, func(in *Instance) bool { return in.Status().NotReadyReason != "" })
 }
 
 // DescribeProblems lists the instances that were not ready in time or that keep exiting. Each entry begins with a
@@ -176,7 +176,7 @@ func (g *Group) LongestReadyTimeout() (longest time.Duration) {
 
 // LinkState returns the state of the instance's link to the server.
 func (in *Instance) LinkState(server faults.Server) wire.LinkState {
-	return in.group.Board.State(in.ID.To(server))
+	return in.group.Board.LinkState(in.ID.To(server))
 }
 
 // IsConnected reports whether the instance has an open connection to the server.

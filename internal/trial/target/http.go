@@ -127,7 +127,7 @@ func (c *httpCall) sendRequests(op string, o scenario.Order) Answer {
 	app := c.driver.app
 	addresses := c.driver.instance.Addresses
 	addresses.Order, addresses.Customer = o.Order, o.Customer
-	addresses.Saved = app.customerVars(o.Customer)
+	addresses.Saved = app.savedValuesOfCustomer(o.Customer)
 	requests := app.requestsForOperation(op)
 	a := Answer{Outcome: properties.OK}
 	for i, r := range requests {
@@ -149,10 +149,10 @@ func (c *httpCall) sendRequests(op string, o scenario.Order) Answer {
 				fmt.Sprintf("answered %s with HTTP %d: %v", r.HTTP, response.status, err), "correct the request's save")
 		}
 		maps.Copy(addresses.Saved, saved)
-		a.Accepted = last && op == history.OpPlace && response.status == http.StatusAccepted
+		a.WasOrderAccepted = last && op == history.OpPlace && response.status == http.StatusAccepted
 	}
 	if op == OpRegisterCustomer {
-		app.saveCustomerVars(o.Customer, addresses.Saved)
+		app.saveValuesOfCustomer(o.Customer, addresses.Saved)
 	}
 	return a
 }

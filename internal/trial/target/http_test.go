@@ -141,8 +141,8 @@ func TestHTTPOutcomes(t *testing.T) {
 			}
 			s := &shop{answer: test.answer}
 			a := driverFor(t, s, test.app).must(t, test.op, "o1")
-			if a.Outcome != test.Outcome || a.Accepted != test.Accepted || !strings.Contains(a.Reason, test.Reason) || (test.Reason == "") != (a.Reason == "") {
-				t.Errorf("%s, accepted %v: %q; want %s, %v: %q", a.Outcome, a.Accepted, a.Reason, test.Outcome, test.Accepted, test.Reason)
+			if a.Outcome != test.Outcome || a.WasOrderAccepted != test.Accepted || !strings.Contains(a.Reason, test.Reason) || (test.Reason == "") != (a.Reason == "") {
+				t.Errorf("%s, accepted %v: %q; want %s, %v: %q", a.Outcome, a.WasOrderAccepted, a.Reason, test.Outcome, test.Accepted, test.Reason)
 			}
 			if (a.Outcome == properties.OK) != (a.TargetError == nil) {
 				t.Errorf("without a fault the target is told %v", a.TargetError)
@@ -189,7 +189,7 @@ func TestCustomersAreIntroducedOnce(t *testing.T) {
 		if !c.app.needsCustomerRegistration("c1") {
 			t.Error("the customer is known already")
 		}
-		if a := c.must(t, OpRegisterCustomer, "o1"); a.Outcome != want || a.Accepted {
+		if a := c.must(t, OpRegisterCustomer, "o1"); a.Outcome != want || a.WasOrderAccepted {
 			t.Errorf("the introduction is %s: %s", a.Outcome, a.Reason)
 		}
 		if c.app.needsCustomerRegistration("c1") != stranger {

@@ -74,8 +74,8 @@ func (h *httpApp) needsCustomerRegistration(customer string) bool {
 	return h.hasRegistrationRequest && h.savedValuesByCustomer[customer] == nil
 }
 
-// customerVars returns a copy of the values that were saved for the customer.
-func (h *httpApp) customerVars(customer string) map[string]string {
+// savedValuesOfCustomer returns a copy of the values that were saved for the customer.
+func (h *httpApp) savedValuesOfCustomer(customer string) map[string]string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	vars := map[string]string{}
@@ -83,7 +83,7 @@ func (h *httpApp) customerVars(customer string) map[string]string {
 	return vars
 }
 
-func (h *httpApp) saveCustomerVars(customer string, vars map[string]string) {
+func (h *httpApp) saveValuesOfCustomer(customer string, vars map[string]string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.savedValuesByCustomer[customer] = vars

@@ -64,7 +64,7 @@ func (e *startError) Unwrap() error { return e.err }
 // Start starts the instance, unless it is running. It does not wait until the instance is ready.
 // The error is a [*ports.TakenError] if another program listens on the instance's port.
 func (in *Instance) Start() error {
-	in.lockAfterLaunch()
+	in.awaitLaunchThenLock()
 	if in.process != nil {
 		in.mu.Unlock()
 		return nil
@@ -91,10 +91,10 @@ func (in *Instance) Start() error {
 	return nil
 }
 
-// lockAfterLaunch waits until no start is in progress, and then locks the mutex. [Instance.Start] does not hold
+// awaitLaunchThenLock waits until no start is in progress, and then locks the mutex. [Instance.Start] does not hold
 // the mutex while the process starts. A container starts slowly, and callers that only read the state must not be
 // blocked for so long.
-func (in *Instance) lockAfterLaunch() {
+func (in *Instance) awaitLaunchThenLock() {
 	in.mu.Lock()
 	for in.launchFinished != nil {
 		launched := in.launchFinished
@@ -126,17 +126,17 @@ func (in *Instance) prepareStart() (proc.Spec, *readinessProbe, error) {
 		return spec, nil, err
 	}
 	if in.Port != nil {
-		if err := in.Port.FreeForStart(); err != nil {
+		if err := in.Port.FreeBeforeInstanceStart(); err != nil {
 			return spec, nil, err
 		}
 	}
 	probe, err := newProbe(in)
-	spec.OnLine = probe.lineWatcher()
+	spec.OnLine = probe.logLineCallback()
 	return spec, probe, err
 }
 
 func (in *Instance) recordProcessEvent(what, status string) {
-	in.group.Record(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: in.ID.String(), What: what, Status: status}})
+	in.group.RecordEvent(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: in.ID.String(), What: what, Status: status}})
 }
 
 // watchExit waits for the process to exit, and records the exit in the history.
@@ -171,7 +171,7 @@ func (in *Instance) watchExit(p Process, probe *readinessProbe, exitRecorded cha
 // Process returns the running process, or nil. It also returns a channel that is closed when the exit of the
 // process has been recorded. If expectExit is true, that exit will count as caused by the harness.
 func (in *Instance) Process(expectExit bool) (Process, <-chan struct{}) {
-	in.lockAfterLaunch()
+	in.awaitLaunchThenLock()
 	defer in.mu.Unlock()
 	in.isExitExpected = in.isExitExpected || expectExit
 	return in.process, in.exitRecorded

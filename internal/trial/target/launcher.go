@@ -24,14 +24,14 @@ import (
 // Launcher starts the roles of one target against one PostgreSQL server and one broker. The fields of Launcher are
 // documented in trial.Config, under the same names.
 type Launcher struct {
-	Target      targets.Target
-	Stack       *stack.Stack
-	Guard       *proc.Guard
-	SelfCommand func(role string) (argv, env []string)
-	Dir, Files  string
-	Ports       *ports.Pool
-	Containers  *Containers
-	Log         *slog.Logger
+	Target                  targets.Target
+	Stack                   *stack.Stack
+	Guard                   *proc.Guard
+	SelfCommand             func(role string) (argv, env []string)
+	LogsDir, ConfigFilesDir string
+	Ports                   *ports.Pool
+	Containers              *Containers
+	Log                     *slog.Logger
 }
 
 // Prepare builds the target's images and creates its schema in the template database.
@@ -80,7 +80,7 @@ func (l *Launcher) Consumers() (names []string, appliedQuery string) {
 // and a queue for the built-in consumer.
 func (l *Launcher) BrokerLayout() broker.Layout {
 	b := l.Target.Broker
-	layout := broker.Layout{Topics: b.Topics, Stream: b.Stream, ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope}
+	layout := broker.Layout{Topics: b.Topics, TargetStreamName: b.Stream, ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope}
 	if l.Target.Consumer == nil {
 		layout.Queues = append(layout.Queues, roles.ConsumerName)
 	}
@@ -99,7 +99,7 @@ func (l *Launcher) BrokerLayout() broker.Layout {
 // CreateEmptyLogFolder creates an empty folder for logs inside LogsDir. It first removes any folder of that name,
 // which a job for another target may have left there.
 func (l *Launcher) CreateEmptyLogFolder(name string) (string, error) {
-	dir := filepath.Join(l.Dir, name)
+	dir := filepath.Join(l.LogsDir, name)
 	if err := os.RemoveAll(dir); err != nil {
 		return "", fmt.Errorf("remove another target's logs: %w", err)
 	}

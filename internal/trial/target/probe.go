@@ -37,12 +37,12 @@ const (
 // readinessProbe checks whether a started process is ready. The probe does not use a proxy, so its requests are
 // not in the history.
 type readinessProbe struct {
-	rule             targets.Ready
-	logPattern       *regexp.Regexp
-	port             string
-	connect          func(ctx context.Context) (net.Conn, error)
-	logLineMatched   chan struct{} // closed by the first line that matches
-	closeMatchedOnce sync.Once
+	rule                    targets.Ready
+	logPattern              *regexp.Regexp
+	port                    string
+	connect                 func(ctx context.Context) (net.Conn, error)
+	logLineMatched          chan struct{} // closed by the first line that matches
+	closeLogLineMatchedOnce sync.Once
 
 	mu         sync.Mutex
 	lastResult string
@@ -64,9 +64,9 @@ func newProbe(in *Instance) (*readinessProbe, error) {
 	return p, nil
 }
 
-// lineWatcher returns the function that takes each line of the process's output, or nil if the probe does not read
+// logLineCallback returns the function that takes each line of the process's output, or nil if the probe does not read
 // the log.
-func (p *readinessProbe) lineWatcher() func(string) {
+func (p *readinessProbe) logLineCallback() func(string) {
 	if p == nil || p.logPattern == nil {
 		return nil
 	}
@@ -75,7 +75,7 @@ func (p *readinessProbe) lineWatcher() func(string) {
 		case <-p.logLineMatched:
 		default:
 			if p.logPattern.MatchString(lineWatcher) {
-				p.closeMatchedOnce.Do(func() { close(p.logLineMatched) })
+				p.closeLogLineMatchedOnce.Do(func() { close(p.logLineMatched) })
 			}
 		}
 	}

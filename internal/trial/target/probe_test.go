@@ -101,7 +101,7 @@ func freePort(t *testing.T) *ports.Port {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := port.FreeForStart(); err != nil {
+	if err := port.FreeBeforeInstanceStart(); err != nil {
 		t.Fatal(err)
 	}
 	return port
@@ -142,7 +142,7 @@ func TestReadyByALineOfTheLog(t *testing.T) {
 			{"echo not listening on 80", false},
 		} {
 			p := mustProbe(t, r, "")
-			process, err := proc.Start(t.Context(), proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "(" + c.says + ")" + stream + "; exec sleep 1000"}, OnLine: p.lineWatcher()})
+			process, err := proc.Start(t.Context(), proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "(" + c.says + ")" + stream + "; exec sleep 1000"}, OnLine: p.logLineCallback()})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -163,7 +163,7 @@ func TestReadyByALineOfTheLog(t *testing.T) {
 // The probe stops waiting when the process exits.
 func TestNobodyWaitsForTheDead(t *testing.T) {
 	p := mustProbe(t, targets.Ready{Log: "up"}, "")
-	process, err := proc.Start(t.Context(), proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "exit 3"}, OnLine: p.lineWatcher()})
+	process, err := proc.Start(t.Context(), proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "exit 3"}, OnLine: p.logLineCallback()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +189,7 @@ func TestWhatIsWaitedFor(t *testing.T) {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
-	if p, err := newProbe(&Instance{}); p != nil || err != nil || p.lineWatcher() != nil {
+	if p, err := newProbe(&Instance{}); p != nil || err != nil || p.logLineCallback() != nil {
 		t.Errorf("nothing to wait for: %v, %v", p, err)
 	}
 }

@@ -69,7 +69,7 @@ func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) error {
 	if err := run(ctx, conn.Config().Database, logs); err != nil {
 		return err
 	}
-	return awaitOnlyConnection(ctx, conn)
+	return awaitOtherConnectionsClosed(ctx, conn)
 }
 
 // migrate runs the migration command. The command connects to PostgreSQL without a proxy, because no trial has
@@ -79,7 +79,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
 	a := manifest.Addresses{Postgres: l.databaseAddress(database, l.Stack.Postgres.Addr())}
 	s := proc.Spec{
 		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: passwordsIn(a),
-		Env:     append(cleanEnvironment(), targets.EnvPostgresURL+"="+a.Postgres.URL),
+		Env:     append(environmentWithoutHarnessVars(), targets.EnvPostgresURL+"="+a.Postgres.URL),
 		LogPath: filepath.Join(logs, "migration.log"),
 	}
 	if err := expandCommand(&s, "schema.run", c.Run, "schema.env", c.Env, a); err != nil {
@@ -110,7 +110,7 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string)
 		}
 	}
 	app.Addresses = l.instanceAddresses(app.ID, database, postgresAddr, brokerAddr, stream)
-	files := filepath.Join(l.Files, "template")
+	files := filepath.Join(l.ConfigFilesDir, "template")
 	defer func() { err = errors.Join(err, app.releasePort(), os.RemoveAll(files)) }()
 	if err := l.configureInstance(app, files, logs); err != nil {
 		return err
@@ -168,9 +168,9 @@ func terminate(p Process) error {
 	}
 }
 
-// awaitOnlyConnection waits until conn is the only connection to its database. PostgreSQL cannot copy a
+// awaitOtherConnectionsClosed waits until conn is the only connection to its database. PostgreSQL cannot copy a
 // database that has connections, and a remaining backend could still write.
-func awaitOnlyConnection(ctx context.Context, conn *pgx.Conn) error {
+func awaitOtherConnectionsClosed(ctx context.Context, conn *pgx.Conn) error {
 	begin := time.Now()
 	for {
 		others := 0

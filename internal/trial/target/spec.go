@@ -52,7 +52,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	*s = proc.Spec{
 		Name: in.ID.String(), Dir: l.Target.WorkDir(p), LogPath: filepath.Join(logsDir, in.ID.String()+".log"),
 		PipeStdin: usesStdio, PipeStdout: usesStdio, Guard: l.Guard, Secrets: passwordsIn(a),
-		Env: append(cleanEnvironment(), manifest.Environment(a)...),
+		Env: append(environmentWithoutHarnessVars(), manifest.Environment(a)...),
 	}
 	if p.InContainer() { // a container inherits nothing from this machine
 		s.Dir, s.Env = p.Dir, manifest.Environment(a)
@@ -67,7 +67,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		l.useHarnessBinary(s, builtin)
 		s.Env = append(s.Env, roles.SettingsEnvVar+"="+string(text))
 	case l.Target.Go[in.ID.Role] != nil:
-		l.useHarnessBinary(s, roles.TargetRole(l.Target.Name, in.ID.Role))
+		l.useHarnessBinary(s, roles.RoleEnvValue(l.Target.Name, in.ID.Role))
 	default:
 		command = p.Start
 	}
@@ -107,7 +107,7 @@ func (l *Launcher) assignPortAndFiles(in *Instance, templates map[string]string,
 		return nil
 	}
 	in.Addresses.Files = dir
-	*files = instanceFiles{path: dir, contentByPath: map[string]string{}}
+	*files = instanceFiles{dir: dir, contentByPath: map[string]string{}}
 	for name, template := range templates {
 		if files.contentByPath[name], err = manifest.Expand(template, in.Addresses); err != nil {
 			return fmt.Errorf("%s.files.%s: %w", in.ID.Role, name, err)
@@ -149,15 +149,15 @@ func expandCommand(s *proc.Spec, argsKey string, args []string, envKey string, e
 	return nil
 }
 
-// cleanEnvironment returns this process's environment without the OUTBOXTEST_ variables, which a parent outboxtest
+// environmentWithoutHarnessVars returns this process's environment without the OUTBOXTEST_ variables, which a parent outboxtest
 // process may have set.
-func cleanEnvironment() []string {
+func environmentWithoutHarnessVars() []string {
 	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
 }
 
 // instanceFiles holds the files that the manifest defines for one instance.
 type instanceFiles struct {
-	path          string
+	dir           string
 	contentByPath map[string]string // by relative path, with slashes
 }
 
@@ -165,7 +165,7 @@ type instanceFiles struct {
 // added. The files may contain passwords, so only the current user can read them.
 func (f instanceFiles) write() error {
 	for _, name := range slices.Sorted(maps.Keys(f.contentByPath)) {
-		path := filepath.Join(f.path, filepath.FromSlash(name))
+		path := filepath.Join(f.dir, filepath.FromSlash(name))
 		if text, err := os.ReadFile(path); err == nil && string(text) == f.contentByPath[name] {
 			continue
 		}

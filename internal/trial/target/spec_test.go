@@ -8,11 +8,11 @@ import (
 )
 
 func TestFilesAreWrittenWhereTheyAreNotAsTheyAreToBe(t *testing.T) {
-	f := instanceFiles{path: filepath.Join(t.TempDir(), "app.0"), contentByPath: map[string]string{
+	f := instanceFiles{dir: filepath.Join(t.TempDir(), "app.0"), contentByPath: map[string]string{
 		"app.properties": "password=x", "conf/deep/a.yaml": "a: 1", "empty": "",
 	}}
 	past := time.Unix(1e9, 0)
-	at := func(name string) string { return filepath.Join(f.path, filepath.FromSlash(name)) }
+	at := func(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
 	write := func() (written []string) {
 		t.Helper()
 		if err := f.write(); err != nil {

@@ -30,7 +30,7 @@ type stdioDriver struct {
 	process Process
 
 	mu                sync.Mutex
-	lastID            int
+	lastRequestID     int
 	pendingAnswerByID map[int]chan Answer
 	closed            bool
 	outputEnded       chan struct{}
@@ -84,8 +84,8 @@ func (d *stdioDriver) Send(op string, o scenario.Order) <-chan Answer {
 		close(ch)
 		return ch
 	}
-	d.lastID++
-	r := stdioRequest{ID: d.lastID, Op: op, Order: o.Order, Customer: o.Customer}
+	d.lastRequestID++
+	r := stdioRequest{ID: d.lastRequestID, Op: op, Order: o.Order, Customer: o.Customer}
 	d.pendingAnswerByID[r.ID] = ch
 	d.mu.Unlock()
 	text, err := json.Marshal(r)

@@ -39,7 +39,7 @@ type Policy struct {
 	HasFaults bool
 	// IsRecheck is true if the trial only tests whether a proven violation happens again. UseFullAckTimeout is true if the
 	// trial waits for the consumers' full acknowledgement timeout and forces no redelivery.
-	IsRecheck, FullAckWait bool
+	IsRecheck, UseFullAckTimeout bool
 	// IsDryRun is true if the trial only checks the target's setup, and gets no verdict.
 	IsDryRun bool
 }

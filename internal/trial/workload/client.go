@@ -37,7 +37,7 @@ type client struct {
 func (c *client) call(ctx context.Context, app faults.Instance, r request) {
 	a := c.send(ctx, c.Instances.Get(app), r)
 	c.Recorder.Add(properties.Event{Kind: properties.KindAnswer, Answer: &properties.Answer{
-		Op: r.op, Order: r.order.Order, Outcome: a.Outcome, Error: a.Reason, Accepted: a.Accepted}})
+		Op: r.op, Order: r.order.Order, Outcome: a.Outcome, Error: a.Reason, Accepted: a.WasOrderAccepted}})
 }
 
 func (c *client) send(ctx context.Context, in *target.Instance, r request) target.Answer {
@@ -57,13 +57,13 @@ func (c *client) send(ctx context.Context, in *target.Instance, r request) targe
 	}
 	a := c.awaitAnswer(ctx, in, driver, r.op+" "+o.Order, call.Send(r.op, o), timeout)
 	c.failOnUnexpectedError(ctx, o, a)
-	if !a.Accepted {
+	if !a.WasOrderAccepted {
 		return a
 	}
 	if err := c.awaitCommitted(ctx, in.ID, o.Order); err != nil {
-		return target.Answer{Outcome: properties.Unknown, Reason: err.Error(), Accepted: true}
+		return target.Answer{Outcome: properties.Unknown, Reason: err.Error(), WasOrderAccepted: true}
 	}
-	return target.Answer{Outcome: properties.OK, Accepted: true}
+	return target.Answer{Outcome: properties.OK, WasOrderAccepted: true}
 }
 
 // registerCustomer registers the order's customer with the app, if the app requires registration and does not know the
@@ -136,7 +136,7 @@ func (c *client) openCall(ctx context.Context, in *target.Instance, event *prope
 			timeoutErr = fmt.Errorf("%s took no order for %v: %w", in.ID, answerTimeout, err)
 			ready, changed, retry = nil, nil, time.After(retryInterval)
 		}
-		if err := c.checkTrialEnded(); err != nil {
+		if err := c.errorIfTrialEnded(); err != nil {
 			return nil, nil, err
 		}
 		select {
@@ -157,8 +157,8 @@ func (c *client) openCall(ctx context.Context, in *target.Instance, event *prope
 	}
 }
 
-// checkTrialEnded returns an error if the trial has failed, or if an instance is no longer restarted.
-func (c *client) checkTrialEnded() error {
+// errorIfTrialEnded returns an error if the trial has failed, or if an instance is no longer restarted.
+func (c *client) errorIfTrialEnded() error {
 	err := c.Health.Err()
 	if gaveUp := c.Health.CrashLoop().GiveUpReason; err == nil && gaveUp != "" {
 		return errors.New(gaveUp)
@@ -249,7 +249,7 @@ func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order 
 		} else if faultSince.IsZero() {
 			faultSince = time.Now()
 		}
-		switch err := c.checkTrialEnded(); {
+		switch err := c.errorIfTrialEnded(); {
 		case err != nil:
 			return false, err
 		case !faultSince.IsZero() && time.Since(faultSince) >= answerTimeoutDuringFault:

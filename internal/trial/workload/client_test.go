@@ -21,7 +21,7 @@ func TestAnAppThatStartsIsWaitedFor(t *testing.T) {
 	}
 	rec := recorder.New(nil, nil, faults.Relay, time.Now)
 	health := nemesis.NewHealth(rec, group, func(err error) error { return err })
-	group.Board, group.Record, group.Health = wire.New(wire.Options{}), rec.Add, health
+	group.Board, group.RecordEvent, group.Health = wire.New(wire.Options{}), rec.Add, health
 	app := &target.Instance{
 		ID: faults.App.Instance(0), ReadyRule: targets.Ready{Log: "ready"}, ReadyTimeout: time.Minute,
 		Spec: proc.Spec{Name: "app.0", Argv: []string{"sh", "-c", "sleep 0.3; echo ready >&2; exec sleep 1000"}, PipeStdin: true, PipeStdout: true},

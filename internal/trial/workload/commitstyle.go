@@ -14,14 +14,14 @@ import (
 type CommitStyle struct {
 	// commitLabel is the label of the request that commits the order. requestCountBeforeCommit is the number of earlier requests
 	// with the same label that the app sends for one order.
-	commitLabel    string
-	requestsToSkip int
+	commitLabel              string
+	requestCountBeforeCommit int
 	// changeKind and changedTable identify one write of the order's transaction, such as an insert into the order
 	// table.
 	changeKind, changedTable string
-	// isLabelUsedByOtherConn is true if another connection of the app sends a request with the same label as the
+	// otherConnSendsSameRequest is true if another connection of the app sends a request with the same label as the
 	// commit. The two requests may then arrive in either order.
-	isLabelUsedByOtherConn bool
+	otherConnSendsSameRequest bool
 	// isConfirmed is true if the style was observed on an order whose commit the harness tried to delay. A confirmed
 	// style is not replaced by the style of other orders.
 	isConfirmed bool
@@ -47,7 +47,7 @@ func (h *commitHolder) findCommitStyle(view *history.View, commits []history.Tra
 		case e.Answer != nil:
 			if o := e.Answer.Order; o == cmp.Or(order, undisturbed) {
 				call := view.Events[calledAt[o] : i+1]
-				if s := commitStyleOfCall(call, h.eventTransaction(view, commits, o), h.Commits.OrderTable); s.commitLabel != "" || !found {
+				if s := commitStyleOfCall(call, h.findTransactionThatWroteEvent(view, commits, o), h.Commits.OrderTable); s.commitLabel != "" || !found {
 					style, found = s, s.commitLabel != ""
 				}
 			}
@@ -57,18 +57,18 @@ func (h *commitHolder) findCommitStyle(view *history.View, commits []history.Tra
 	return style, found
 }
 
-// eventTransaction returns the app's transaction that wrote the order's event, or else the transaction that wrote
+// findTransactionThatWroteEvent returns the app's transaction that wrote the order's event, or else the transaction that wrote
 // the order. The event's transaction is preferred because the relay reads the event. The result is nil if the
 // order does not appear in PostgreSQL's write-ahead log.
-func (h *commitHolder) eventTransaction(view *history.View, commits []history.Transaction, order string) *history.Transaction {
+func (h *commitHolder) findTransactionThatWroteEvent(view *history.View, commits []history.Transaction, order string) *history.Transaction {
 	tables := view.Tables(h.Commits.OrderTable, h.PendingQuery)
 	own := make([]properties.Commit, len(commits))
 	for i, tx := range commits {
-		if tx.Names(order) && tx.By.ArrivedFrom(faults.App) {
+		if tx.Names(order) && tx.CommittedBy.ArrivedFrom(faults.App) {
 			own[i] = tx.Commit
 		}
 	}
-	at, _, sure := tables.OutboxRow(own)
+	at, _, sure := tables.FindOutboxRow(own)
 	if placed := slices.IndexFunc(own, func(c properties.Commit) bool { return slices.ContainsFunc(c.Rows, tables.InOrdersTable) }); !sure && placed >= 0 {
 		at = placed
 	} else if at < 0 {
@@ -87,8 +87,8 @@ func commitStyleOfCall(call []properties.Event, tx *history.Transaction, orderTa
 	link := call[0].Call.Instance + "/" + string(faults.Postgres)
 	style := CommitStyle{changeKind: history.ChangeInsert, changedTable: orderTable}
 	var commit *properties.Wire
-	if tx != nil && tx.By.Request.Wire.Link == link {
-		commit = tx.By.Request.Wire
+	if tx != nil && tx.CommittedBy.Request.Wire.Link == link {
+		commit = tx.CommittedBy.Request.Wire
 		// The last matching candidate in this list is used, so the list goes from least to most specific. A relay
 		// inside the app also updates rows, and other transactions of the call may insert into an audit table.
 		for _, candidate := range []properties.Changed{{Kind: history.ChangeUpdate}, {Kind: history.ChangeInsert}, {Kind: history.ChangeInsert, Table: orderTable}} {
@@ -112,8 +112,8 @@ func commitStyleOfCall(call []properties.Event, tx *history.Transaction, orderTa
 	style.commitLabel = commit.Label
 	for _, e := range call {
 		if w := e.Wire; w != nil && w.What == properties.WireRequest && w.Link == link && w.Label == style.commitLabel {
-			if style.isLabelUsedByOtherConn = style.isLabelUsedByOtherConn || w.Conn != commit.Conn; w.N < commit.N {
-				style.requestsToSkip++
+			if style.otherConnSendsSameRequest = style.otherConnSendsSameRequest || w.Conn != commit.Conn; w.N < commit.N {
+				style.requestCountBeforeCommit++
 			}
 		}
 	}

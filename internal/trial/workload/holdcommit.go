@@ -27,14 +27,14 @@ type commitHolder struct {
 	Config
 	backgroundTasks *sync.WaitGroup
 
-	heldBackendPID    atomic.Uint64 // the backend whose commit is held inside the server, or 0
-	ordersHeldAtProxy []string      // the orders whose commits the proxy was asked to hold
-	orderNotHeld      string        // an order whose commit should have been held but was not
+	heldBackendPID             atomic.Uint64 // the backend whose commit is held inside the server, or 0
+	ordersHeldAtProxy          []string      // the orders whose commits the proxy was asked to hold
+	orderWhoseCommitWasNotHeld string        // an order whose commit should have been held but was not
 }
 
-// isHolding reports whether a request of the app to PostgreSQL is being held, at its proxy or in the server.
-func (h *commitHolder) isHolding(app faults.Instance) bool {
-	link := h.Board.State(app.To(faults.Postgres))
+// isHoldingAppRequest reports whether a request of the app to PostgreSQL is being held, at its proxy or in the server.
+func (h *commitHolder) isHoldingAppRequest(app faults.Instance) bool {
+	link := h.Board.LinkState(app.To(faults.Postgres))
 	return link.HeldFrameCount > 0 || slices.Contains(link.BackendIDs, h.heldBackendPID.Load())
 }
 
@@ -58,7 +58,7 @@ func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, 
 	}
 	style := *h.CommitStyle
 	serverCanHold := label.Of(style.commitLabel) == label.Commit && style.changedTable != ""
-	inServer := serverCanHold && style.isConfirmed && style.isLabelUsedByOtherConn
+	inServer := serverCanHold && style.isConfirmed && style.otherConnSendsSameRequest
 	if serverCanHold && crossed && !inServer {
 		if inServer, err = h.DB.HasDeferredTriggers(ctx); err != nil {
 			return nil, err
@@ -66,7 +66,7 @@ func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, 
 	}
 	if history.IsCommitOnlyLabel(style.commitLabel) && !inServer {
 		h.ordersHeldAtProxy = append(h.ordersHeldAtProxy, order)
-		return h.Board.HoldNext(app.To(faults.Postgres), style.commitLabel, style.requestsToSkip), nil
+		return h.Board.HoldNextRequest(app.To(faults.Postgres), style.commitLabel, style.requestCountBeforeCommit), nil
 	}
 	return h.holdCommitInPostgres(ctx, app, style)
 }
@@ -84,14 +84,14 @@ func (s postgresCommitHold) Release()              { s.release() }
 // transaction that makes the write described by style is held. The transactions of all other instances are not
 // delayed.
 func (h *commitHolder) holdCommitInPostgres(ctx context.Context, app faults.Instance, style CommitStyle) (requestHold, error) {
-	gate, err := h.DB.ShutGate(ctx, style.changeKind, style.changedTable)
+	gate, err := h.DB.PauseCommits(ctx, style.changeKind, style.changedTable)
 	if err != nil {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(ctx)
 	s := postgresCommitHold{make(chan struct{}), stop}
 	h.backgroundTasks.Go(func() {
-		defer gate.Open()
+		defer gate.AllowAllCommits()
 		if err := h.blockFirstAppBackend(ctx, gate, app, s.held); ctx.Err() == nil && !h.Health.AnyFaultFired() { // a fault may have stopped the server
 			h.Recorder.AddProblem(err.Error())
 		}
@@ -101,7 +101,7 @@ func (h *commitHolder) holdCommitInPostgres(ctx context.Context, app faults.Inst
 
 // blockFirstAppBackend keeps the first of the app's backends that reaches the [postgres.CommitGate] blocked, and lets
 // all other backends continue. It returns when the context ends or a query fails.
-func (h *commitHolder) blockFirstAppBackend(ctx context.Context, gate *postgres.Gate, app faults.Instance, held chan<- struct{}) error {
+func (h *commitHolder) blockFirstAppBackend(ctx context.Context, gate *postgres.CommitGate, app faults.Instance, held chan<- struct{}) error {
 	const pollInterval = 5 * time.Millisecond
 	var kept uint64
 	defer func() { h.heldBackendPID.CompareAndSwap(kept, 0) }()
@@ -119,7 +119,7 @@ func (h *commitHolder) blockFirstAppBackend(ctx context.Context, gate *postgres.
 			if pid == kept {
 				continue
 			}
-			if err := gate.Pass(ctx, pid); err != nil {
+			if err := gate.AllowBackendToCommit(ctx, pid); err != nil {
 				return err
 			}
 		}
@@ -135,9 +135,9 @@ func (h *commitHolder) orderWithWrongCommitHeld(view *history.View) string {
 		return ""
 	}
 	for _, order := range h.ordersHeldAtProxy {
-		tx := h.eventTransaction(view, view.Commits(), order)
+		tx := h.findTransactionThatWroteEvent(view, view.Commits(), order)
 		if tx != nil && !slices.ContainsFunc(view.Events, func(e properties.Event) bool {
-			return e.Wire != nil && e.Wire.What == properties.WireHeld && history.ExchangeKeyOf(e.Wire) == history.ExchangeKeyOf(tx.By.Request.Wire)
+			return e.Wire != nil && e.Wire.What == properties.WireHeld && history.ExchangeKeyOf(e.Wire) == history.ExchangeKeyOf(tx.CommittedBy.Request.Wire)
 		}) {
 			return order
 		}

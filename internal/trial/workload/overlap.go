@@ -39,14 +39,14 @@ func (w *Workload) placeOverlappingOrders(ctx context.Context, pace scenario.Pac
 	defer commit.Release()
 	var lateAnswered, earlyAnswered <-chan struct{}
 	if _, secondWrite := firstTwoWriteLabels(w.Recorder.History(), lateApp); step.Crossed && secondWrite != "" {
-		write := w.Board.HoldNext(earlyApp.To(faults.Postgres), secondWrite, 0)
+		write := w.Board.HoldNextRequest(earlyApp.To(faults.Postgres), secondWrite, 0)
 		defer write.Release()
 		earlyAnswered = w.startCall(ctx, earlyApp, early)
 		if err := awaitEitherClosed(ctx, write.Held(), earlyAnswered); err != nil {
 			return err
 		}
 		lateAnswered = w.startCall(ctx, lateApp, late)
-		if err := w.awaitOvertake(ctx, write, lateApp, earlyApp, commit.Held(), lateAnswered, 0); err != nil {
+		if err := w.awaitOrderOvertakesHeldOrder(ctx, write, lateApp, earlyApp, commit.Held(), lateAnswered, 0); err != nil {
 			return err
 		}
 		write.Release()
@@ -60,13 +60,13 @@ func (w *Workload) placeOverlappingOrders(ctx context.Context, pace scenario.Pac
 		}
 		earlyAnswered = w.startCall(ctx, earlyApp, early)
 	}
-	if err := w.awaitOvertake(ctx, commit, earlyApp, lateApp, earlyAnswered, nil, step.Blocked); err != nil {
+	if err := w.awaitOrderOvertakesHeldOrder(ctx, commit, earlyApp, lateApp, earlyAnswered, nil, step.Blocked); err != nil {
 		return err
 	}
 	select {
 	case <-commit.Held():
 	default:
-		w.commitHolder.orderNotHeld = late.order.Order
+		w.commitHolder.orderWhoseCommitWasNotHeld = late.order.Order
 		return nil
 	}
 	if pace != scenario.Batch {
@@ -77,10 +77,10 @@ func (w *Workload) placeOverlappingOrders(ctx context.Context, pace scenario.Pac
 	return w.releaseCommit(ctx, commit, lateApp, lateAnswered)
 }
 
-// awaitOvertake waits until one app instance (passing) has overtaken another instance (held), whose request is
+// awaitOrderOvertakesHeldOrder waits until one app instance (passing) has overtaken another instance (held), whose request is
 // delayed. The overtaking is complete when channel a or channel b is closed. The delayed request is released early
 // if a lock of its instance blocks the other instance for longer than maxBlocked.
-func (w *Workload) awaitOvertake(ctx context.Context, h requestHold, passing, held faults.Instance, a, b <-chan struct{}, maxBlocked time.Duration) error {
+func (w *Workload) awaitOrderOvertakesHeldOrder(ctx context.Context, h requestHold, passing, held faults.Instance, a, b <-chan struct{}, maxBlocked time.Duration) error {
 	poll := time.NewTicker(connections.LockPollInterval)
 	defer poll.Stop()
 	var blockedSince time.Time
@@ -159,7 +159,7 @@ func (w *Workload) releaseCommit(ctx context.Context, commit requestHold, app fa
 // fault, is ignored because it had no commit to hold.
 func (w *Workload) OrdersFailedToOverlap() bool {
 	h, view := w.commitHolder, history.NewView(w.Recorder.History())
-	order := cmp.Or(h.orderNotHeld, h.orderWithWrongCommitHeld(view))
+	order := cmp.Or(h.orderWhoseCommitWasNotHeld, h.orderWithWrongCommitHeld(view))
 	if e := view.Answer(order); e == nil || e.Answer.Outcome != properties.OK {
 		return false
 	}

@@ -82,8 +82,8 @@ func (p *Progress) SkipNextWait() {
 	p.skipWaitAfterStep = p.begunSteps
 }
 
-// SkipsNextWait reports whether the next order should be placed immediately.
-func (p *Progress) SkipsNextWait() bool {
+// ShouldSkipNextWait reports whether the next order should be placed immediately.
+func (p *Progress) ShouldSkipNextWait() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.skipWaitAfterStep == p.begunSteps

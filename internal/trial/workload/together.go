@@ -27,13 +27,13 @@ func (w *Workload) placeConcurrentOrders(ctx context.Context, app faults.Instanc
 	if step.After > 0 {
 		from := len(w.Recorder.History())
 		firstAnswered := w.startCall(ctx, app, first)
-		if err := w.awaitReplies(ctx, app, from, step.After, firstAnswered); err != nil {
+		if err := w.awaitPostgresReplies(ctx, app, from, step.After, firstAnswered); err != nil {
 			return err
 		}
 		return awaitAllClosed(ctx, firstAnswered, w.startCall(ctx, app, second))
 	}
 	firstWrite, _ := firstTwoWriteLabels(w.Recorder.History(), app)
-	hold := w.Board.HoldNext(app.To(faults.Postgres), firstWrite, 0)
+	hold := w.Board.HoldNextRequest(app.To(faults.Postgres), firstWrite, 0)
 	defer hold.Release()
 	firstAnswered := w.startCall(ctx, app, first)
 	if err := awaitEitherClosed(ctx, hold.Held(), firstAnswered); err != nil {
@@ -50,9 +50,9 @@ func (w *Workload) placeConcurrentOrders(ctx context.Context, app faults.Instanc
 	return awaitAllClosed(ctx, firstAnswered, secondAnswered)
 }
 
-// awaitReplies waits until PostgreSQL has sent count replies to the app, or until the app has answered its call.
+// awaitPostgresReplies waits until PostgreSQL has sent count replies to the app, or until the app has answered its call.
 // The parameter from is the index in the history at which the counting starts.
-func (w *Workload) awaitReplies(ctx context.Context, app faults.Instance, from, count int, answered <-chan struct{}) error {
+func (w *Workload) awaitPostgresReplies(ctx context.Context, app faults.Instance, from, count int, answered <-chan struct{}) error {
 	link := app.To(faults.Postgres).String()
 	for {
 		changed, n := w.Recorder.Changed(), 0

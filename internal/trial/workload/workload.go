@@ -66,7 +66,7 @@ type Workload struct {
 func New(c Config) *Workload {
 	w := &Workload{Config: c}
 	w.commitHolder = &commitHolder{Config: c, backgroundTasks: &w.backgroundTasks}
-	w.client = &client{Config: c, isAppRequestHeld: w.commitHolder.isHolding}
+	w.client = &client{Config: c, isAppRequestHeld: w.commitHolder.isHoldingAppRequest}
 	return w
 }
 

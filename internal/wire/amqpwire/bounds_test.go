@@ -44,11 +44,11 @@ func TestChannelsAreBounded(t *testing.T) {
 
 func TestDeliveriesAreRememberedForAWhile(t *testing.T) {
 	c := New()
-	for tag := 1; tag <= 2*maxDeliveryRuns; tag++ {
+	for tag := 1; tag <= 2*maxDeliveryTagRanges; tag++ {
 		play(t, c, "< "+deliver(1, fmt.Sprint("c", tag), tag, "a")+data(1))
 	}
 	want := []string{"oneway #513 ack | 1:tag=256", "oneway #514 ack | 1:tag=257 consumer=c257", "oneway #515 ack | 1:tag=512 consumer=c512"}
-	if got := play(t, c, "> "+ack(1, 256, 0)+ack(1, 257, 0)+ack(1, 512, 0)); !slices.Equal(got, want) || len(c.channelsByNumber[1].deliveryRuns) != maxDeliveryRuns {
+	if got := play(t, c, "> "+ack(1, 256, 0)+ack(1, 257, 0)+ack(1, 512, 0)); !slices.Equal(got, want) || len(c.channelsByNumber[1].deliveryTagRanges) != maxDeliveryTagRanges {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -5,8 +5,8 @@ import "github.com/outboxtest/outboxtest/internal/wire/frame"
 const (
 	// maxChannels is the maximum number of open channels. RabbitMQ allows 2047 by default.
 	maxChannels = 1 << 12
-	// maxDeliveryRuns is the maximum number of deliveryTagRange entries that a channel remembers.
-	maxDeliveryRuns = 256
+	// maxDeliveryTagRanges is the maximum number of deliveryTagRange entries that a channel remembers.
+	maxDeliveryTagRanges = 256
 )
 
 // channel is the state of one AMQP channel. In AMQP, channel 0 stands for the whole connection.
@@ -22,41 +22,41 @@ type channel struct {
 	// if that transaction contains a publish.
 	transactionID         string
 	hasUncommittedPublish bool
-	deliveryRuns          []deliveryRun
+	deliveryTagRanges     []deliveryTagRange
 }
 
-// waitsForReply returns a filter that matches this channel's requests that wait for the reply method m.
-func (ch *channel) waitsForReply(m method) func(*pendingRequest) bool {
+// filterByExpectedReply returns a filter that matches this channel's requests that wait for the reply method m.
+func (ch *channel) filterByExpectedReply(m method) func(*pendingRequest) bool {
 	return func(p *pendingRequest) bool { return p.channel == ch.number && p.replyMethod == m }
 }
 
-// deliveryRun is a series of consecutive deliveries to one consumer. An ack carries only a delivery tag. To find
+// deliveryTagRange is a series of consecutive deliveries to one consumer. An ack carries only a delivery tag. To find
 // the consumer of an ack, the codec looks for the series that contains this tag.
-type deliveryRun struct {
+type deliveryTagRange struct {
 	firstTag uint64
 	consumer string
 }
 
-// connectionWideTag turns a channel's delivery tag into one that is unique on the connection. No channel delivers enough
+// connectionWideDeliveryTag turns a channel's delivery tag into one that is unique on the connection. No channel delivers enough
 // messages for two tags to collide.
-func (ch *channel) connectionWideTag(onChannel uint64) uint64 {
+func (ch *channel) connectionWideDeliveryTag(onChannel uint64) uint64 {
 	return uint64(ch.number)<<48 | onChannel
 }
 
 func (ch *channel) recordDelivery(m *frame.Message) {
-	if n := len(ch.deliveryRuns); n > 0 && ch.deliveryRuns[n-1].consumer == m.Consumer {
+	if n := len(ch.deliveryTagRanges); n > 0 && ch.deliveryTagRanges[n-1].consumer == m.Consumer {
 		return
 	}
-	if len(ch.deliveryRuns) == maxDeliveryRuns {
-		ch.deliveryRuns = ch.deliveryRuns[1:]
+	if len(ch.deliveryTagRanges) == maxDeliveryTagRanges {
+		ch.deliveryTagRanges = ch.deliveryTagRanges[1:]
 	}
-	ch.deliveryRuns = append(ch.deliveryRuns, deliveryRun{m.Tag, m.Consumer})
+	ch.deliveryTagRanges = append(ch.deliveryTagRanges, deliveryTagRange{m.DeliveryTag, m.Consumer})
 }
 
 func (ch *channel) consumerOf(tag uint64) string {
-	for i := len(ch.deliveryRuns) - 1; i >= 0; i-- {
-		if ch.deliveryRuns[i].firstTag <= tag {
-			return ch.deliveryRuns[i].consumer
+	for i := len(ch.deliveryTagRanges) - 1; i >= 0; i-- {
+		if ch.deliveryTagRanges[i].firstTag <= tag {
+			return ch.deliveryTagRanges[i].consumer
 		}
 	}
 	return ""

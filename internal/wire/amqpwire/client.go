@@ -11,11 +11,11 @@ func (c *Conversation) readClientMethod(ch *channel, m method, a *arguments) {
 	switch m {
 	case basicPublish:
 		a.ReadBytes(2)
-		exchange, key := a.ShortString(), a.ShortString()
+		exchange, key := a.ReadShortString(), a.ReadShortString()
 		const mandatory = 1
 		ch.incompleteMessages[frame.FromClient] = incompleteMessage{
 			method:      m,
-			message:     messageTo(exchange, key),
+			message:     newMessageForExchange(exchange, key),
 			isMandatory: a.ReadUint(1)&mandatory != 0,
 		}
 		return
@@ -50,11 +50,11 @@ func (c *Conversation) readClientMethod(ch *channel, m method, a *arguments) {
 	case txSelect:
 		c.beginTransaction(ch)
 	case txCommit, txRollback:
-		p.storesMessages = ch.hasUncommittedPublish && m == txCommit
+		p.successMeansStored = ch.hasUncommittedPublish && m == txCommit
 		p.transactionID = ch.transactionID
 		c.beginTransaction(ch)
 	}
-	if call.wantsNoAnswer(a) {
+	if call.hasNoWaitFlag(a) {
 		c.events.BeginExchange(frame.OneWay, p.label, nil)
 		return
 	}
@@ -72,7 +72,7 @@ func (c *Conversation) beginTransaction(ch *channel) {
 // follow the delivery tag. Each flag that is set becomes a header of the event's message.
 func (c *Conversation) readAckOrReject(ch *channel, label string, a *arguments, bits ...string) {
 	tag, set := a.ReadUint(8), a.ReadUint(1)
-	m := &frame.Message{Tag: ch.connectionWideTag(tag), Consumer: ch.consumerOf(ch.connectionWideTag(tag))}
+	m := &frame.Message{DeliveryTag: ch.connectionWideDeliveryTag(tag), Consumer: ch.consumerOf(ch.connectionWideDeliveryTag(tag))}
 	for i, bit := range bits {
 		if set&(1<<i) != 0 {
 			if m.Header == nil {
@@ -88,14 +88,14 @@ func (c *Conversation) readAckOrReject(ch *channel, label string, a *arguments, 
 func (c *Conversation) addPublishEvent(ch *channel, x incompleteMessage) {
 	if ch.transactionID != "" {
 		ch.hasUncommittedPublish = true
-		c.events.BeginExchange(frame.OneWay, "publish", x.message).Transaction = ch.transactionID
+		c.events.BeginExchange(frame.OneWay, "publish", x.message).BrokerTransactionID = ch.transactionID
 		return
 	}
 	if ch.hasConfirmsEnabled {
 		ch.publishCount++
-		p := pendingRequest{label: "publish", replyMethod: basicAck, storesMessages: true, deliveryTag: ch.publishCount}
+		p := pendingRequest{label: "publish", replyMethod: basicAck, successMeansStored: true, deliveryTag: ch.publishCount}
 		if x.isMandatory {
-			p.fingerprint = c.fingerprint(x.message)
+			p.messageHash = c.hashMessage(x.message)
 		}
 		c.beginExchange(ch, p, x.message)
 		return

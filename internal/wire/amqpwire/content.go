@@ -10,8 +10,8 @@ const (
 	// maxBufferedBodyBytes is the maximum total size of the buffered incomplete messages of all channels. The codec buffers
 	// at most [frame.MaxRead] bytes of each message.
 	maxBufferedBodyBytes = 16 * frame.MaxRead
-	// maxFingerprintBytes is how many bytes of the body go into the hash that identifies a message.
-	maxFingerprintBytes = 4096
+	// maxHashedBodyBytes is how many bytes of the body go into the hash that identifies a message.
+	maxHashedBodyBytes = 4096
 )
 
 // incompleteMessage is a message of which some frames are still missing.
@@ -25,9 +25,9 @@ type incompleteMessage struct {
 	isBodyTruncated bool   // the rest of the body is not kept
 }
 
-// messageTo creates an empty message that is addressed to a RabbitMQ exchange. For the default exchange, the
+// newMessageForExchange creates an empty message that is addressed to a RabbitMQ exchange. For the default exchange, the
 // routing key is the queue name and becomes the message's subject.
-func messageTo(exchange, key string) *frame.Message {
+func newMessageForExchange(exchange, key string) *frame.Message {
 	if exchange == "" {
 		return &frame.Message{Subject: key}
 	}
@@ -44,7 +44,7 @@ func (c *Conversation) readContentHeader(ch *channel, dir frame.Direction, a *ar
 	}
 	x.hasHeader, x.bodyBytesLeft = true, size
 	x.message.Header = decodeHeaders(*a)
-	c.finishIfComplete(ch, dir)
+	c.finishMessageIfComplete(ch, dir)
 }
 
 // readContentBody adds one frame to the body of a message.
@@ -60,7 +60,7 @@ func (c *Conversation) readContentBody(ch *channel, dir frame.Direction, p parse
 		c.bufferedBytes += n
 	}
 	x.bodyBytesLeft -= min(x.bodyBytesLeft, uint64(p.payloadSize))
-	c.finishIfComplete(ch, dir)
+	c.finishMessageIfComplete(ch, dir)
 }
 
 // dropIncompleteMessage discards an incomplete message.
@@ -79,12 +79,12 @@ func (c *Conversation) forgetChannel(ch *channel) {
 	delete(c.channelsByNumber, ch.number)
 }
 
-// finishIfComplete adds the event for the message if its last frame has arrived. Otherwise it adds a [frame.Part]
+// finishMessageIfComplete adds the event for the message if its last frame has arrived. Otherwise it adds a [frame.Part]
 // event.
-func (c *Conversation) finishIfComplete(ch *channel, dir frame.Direction) {
+func (c *Conversation) finishMessageIfComplete(ch *channel, dir frame.Direction) {
 	x := ch.incompleteMessages[dir]
 	if x.bodyBytesLeft > 0 {
-		c.addPartEvent(ch, x.method)
+		c.addIntermediateFrameEvent(ch, x.method)
 		return
 	}
 	c.dropIncompleteMessage(&ch.incompleteMessages[dir])
@@ -93,11 +93,11 @@ func (c *Conversation) finishIfComplete(ch *channel, dir frame.Direction) {
 		c.addPublishEvent(ch, x)
 	case basicReturn:
 		c.events.BeginExchange(frame.Push, "return", x.message)
-		c.matchReturnToPublish(ch, x)
+		c.matchReturnedMessageToPublish(ch, x)
 	default:
 		ch.recordDelivery(x.message)
 		if x.method == basicGetOk {
-			if p, found := c.pendingRequests.removeFirstMatch(ch.waitsForReply(basicGetOk)); found {
+			if p, found := c.pendingRequests.removeFirstMatch(ch.filterByExpectedReply(basicGetOk)); found {
 				e := replyEvent(p)
 				e.Message = x.message
 				c.events.Add(e)
@@ -108,39 +108,39 @@ func (c *Conversation) finishIfComplete(ch *channel, dir frame.Direction) {
 	}
 }
 
-// addPartEvent adds the event for a frame that is not the last frame of its message. If the frame answers a
+// addIntermediateFrameEvent adds the event for a frame that is not the last frame of its message. If the frame answers a
 // basic.get, the event carries the number of that request. The proxy can then withhold the whole answer.
-func (c *Conversation) addPartEvent(ch *channel, m method) {
+func (c *Conversation) addIntermediateFrameEvent(ch *channel, m method) {
 	e := frame.Event{Kind: frame.Part}
 	if m == basicGetOk {
-		if p := c.pendingRequests.find(ch.waitsForReply(m)); p != nil {
+		if p := c.pendingRequests.find(ch.filterByExpectedReply(m)); p != nil {
 			e.Exchange = p.exchangeID
 		}
 	}
 	c.events.Add(e)
 }
 
-// matchReturnToPublish finds the publish whose message the broker has sent back with basic.return. If several
+// matchReturnedMessageToPublish finds the publish whose message the broker has sent back with basic.return. If several
 // publishes are identical, the oldest one is chosen, because the broker sends messages back in order.
-func (c *Conversation) matchReturnToPublish(ch *channel, x incompleteMessage) {
-	mark := c.fingerprint(x.message)
+func (c *Conversation) matchReturnedMessageToPublish(ch *channel, x incompleteMessage) {
+	mark := c.hashMessage(x.message)
 	p := c.pendingRequests.find(func(p *pendingRequest) bool {
-		return p.channel == ch.number && p.fingerprint == mark && p.returnReason == ""
+		return p.channel == ch.number && p.messageHash == mark && p.returnReason == ""
 	})
 	if p != nil {
 		p.returnReason = x.returnReason
 	}
 }
 
-// fingerprint returns a hash of a message's destination and the start of its body. The codec uses the hash for
+// hashMessage returns a hash of a message's destination and the start of its body. The codec uses the hash for
 // messages that were published with the mandatory flag.
-func (c *Conversation) fingerprint(m *frame.Message) uint64 {
+func (c *Conversation) hashMessage(m *frame.Message) uint64 {
 	var h maphash.Hash
-	h.SetSeed(c.fingerprintSeed)
+	h.SetSeed(c.messageHashSeed)
 	for _, s := range []string{m.Subject, m.Key} {
 		_, _ = h.WriteString(s)
 		_ = h.WriteByte(0)
 	}
-	_, _ = h.Write(m.Data[:min(len(m.Data), maxFingerprintBytes)])
+	_, _ = h.Write(m.Data[:min(len(m.Data), maxHashedBodyBytes)])
 	return h.Sum64()
 }

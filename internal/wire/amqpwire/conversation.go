@@ -17,14 +17,14 @@ type Conversation struct {
 	// transactionCount is the number of transactions that have begun on all channels together.
 	transactionCount int
 	bufferedBytes    int          // buffered bytes of incomplete messages
-	fingerprintSeed  maphash.Seed // the hash seed for [Conversation.hashMessage]
+	messageHashSeed  maphash.Seed // the hash seed for [Conversation.hashMessage]
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
 
 // New returns a decoder for a new connection.
 func New() *Conversation {
-	return &Conversation{channelsByNumber: map[uint16]*channel{}, fingerprintSeed: maphash.MakeSeed()}
+	return &Conversation{channelsByNumber: map[uint16]*channel{}, messageHashSeed: maphash.MakeSeed()}
 }
 
 // Heartbeats reports whether the client has enabled heartbeats. Such a client notices a dead connection.
@@ -52,7 +52,7 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 		ch = &channel{number: p.channel}
 		c.channelsByNumber[p.channel] = ch
 	}
-	a := &arguments{Rest: p.payload}
+	a := &arguments{UnreadBytes: p.payload}
 	switch p.frameType {
 	case methodFrame:
 		m := method(a.ReadUint(4))
@@ -80,14 +80,14 @@ func (c *Conversation) beginExchange(ch *channel, p pendingRequest, m *frame.Mes
 		c.events.BeginExchange(frame.OneWay, p.label, m)
 		return
 	}
-	c.events.BeginExchange(frame.Request, p.label, m).Transaction = p.transactionID
+	c.events.BeginExchange(frame.Request, p.label, m).BrokerTransactionID = p.transactionID
 	p.exchangeID, p.channel = c.events.LastExchangeID, ch.number
 	c.pendingRequests.add(p)
 }
 
 // replyEvent returns the event that ends an exchange.
 func replyEvent(p pendingRequest) frame.Event {
-	return frame.Event{Kind: frame.Reply, Exchange: p.exchangeID, Label: p.label, Transaction: p.transactionID, Rows: -1}
+	return frame.Event{Kind: frame.Reply, Exchange: p.exchangeID, Label: p.label, BrokerTransactionID: p.transactionID, Rows: -1}
 }
 
 // readProtocolHeader handles a protocol header. The client's header starts the request with the label "connect".
@@ -97,12 +97,12 @@ func (c *Conversation) readProtocolHeader(dir frame.Direction, f []byte) {
 		c.beginExchange(&channel{}, pendingRequest{label: "connect", replyMethod: connectionOpenOk}, nil)
 		return
 	}
-	c.endExchanges("the server speaks AMQP "+formatProtocolVersion(f), 0, func(*pendingRequest) bool { return true })
+	c.completePendingRequests("the server speaks AMQP "+formatProtocolVersion(f), 0, func(*pendingRequest) bool { return true })
 }
 
-// endExchanges adds a reply event for every pending request that matches the filter. If m is not the AMQP method
+// completePendingRequests adds a reply event for every pending request that matches the filter. If m is not the AMQP method
 // that a request expected as its reply, the parameter text becomes the event's error.
-func (c *Conversation) endExchanges(text string, m method, fits func(*pendingRequest) bool) {
+func (c *Conversation) completePendingRequests(text string, m method, fits func(*pendingRequest) bool) {
 	for {
 		p, found := c.pendingRequests.removeFirstMatch(fits)
 		if !found {

@@ -129,7 +129,7 @@ func show(e frame.Event) string {
 	add(e.Idle, "idle")
 	add(e.ChangedRows, "write")
 	add(e.Error != "", "error=%s", e.Error)
-	add(e.Transaction != "", "in %s", e.Transaction)
+	add(e.BrokerTransactionID != "", "in %s", e.BrokerTransactionID)
 	add(e.Kind == frame.Reply && e.Rows != -1, "rows=%d", e.Rows)
 	if m := e.Message; m != nil {
 		add(true, "|")
@@ -137,7 +137,7 @@ func show(e frame.Event) string {
 		add(m.Key != "", "key=%s", m.Key)
 		add(m.Header != nil, "%v", m.Header)
 		add(len(m.Data) > 0, "%q", m.Data)
-		add(m.Tag != 0, "%d:tag=%d", m.Tag>>48, m.Tag&(1<<48-1))
+		add(m.DeliveryTag != 0, "%d:tag=%d", m.DeliveryTag>>48, m.DeliveryTag&(1<<48-1))
 		add(m.Consumer != "", "consumer=%s", m.Consumer)
 	}
 	return b.String()

@@ -158,7 +158,7 @@ func TestHeader(t *testing.T) {
 		{"properties that end early", pack(uint16(0x8080), "json"), "map[]"},
 		{"very deep", pack(uint16(0x2000), table(deep+field("a", 't', byte(1)))), "map[a:[true]]"},
 	} {
-		if got := fmt.Sprint(decodeHeaders(arguments{Rest: []byte(c.properties)})); got != c.want {
+		if got := fmt.Sprint(decodeHeaders(arguments{UnreadBytes: []byte(c.properties)})); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.name, got, c.want)
 		}
 	}
@@ -168,7 +168,7 @@ func TestHeader(t *testing.T) {
 	}
 	for _, h := range []string{many, field("a", 'A', table(strings.Repeat("V", 2*maxTableValues)))} {
 		total := 0
-		for _, values := range decodeHeaders(arguments{Rest: []byte(pack(uint16(0x2000), table(h)))}) {
+		for _, values := range decodeHeaders(arguments{UnreadBytes: []byte(pack(uint16(0x2000), table(h)))}) {
 			total += len(values)
 		}
 		if total > maxTableValues || total < maxTableValues-1 {

@@ -26,17 +26,17 @@ func decodeHeaders(a arguments) map[string][]string {
 		switch {
 		case flags&(1<<(15-i)) == 0:
 		case name == "headers":
-			table = a.LongBytes()
+			table = a.ReadLongBytes()
 		case name == "delivery-mode", name == "priority":
 			texts[i] = strconv.FormatUint(a.ReadUint(1), 10)
 		case name == "timestamp":
 			texts[i] = formatTime(a.ReadUint(8))
 		default:
-			texts[i] = a.ShortString()
+			texts[i] = a.ReadShortString()
 		}
 	}
 	h := tableFlattener{header: map[string][]string{}}
-	t := arguments{Rest: table}
+	t := arguments{UnreadBytes: table}
 	if h.readTable("", &t, 0); a.IsTruncated || t.IsTruncated {
 		return nil
 	}
@@ -59,14 +59,14 @@ type tableFlattener struct {
 }
 
 func (h *tableFlattener) readTable(prefix string, a *arguments, depth int) {
-	for len(a.Rest) > 0 && h.valueCount < maxTableValues {
-		name := prefix + a.ShortString()
+	for len(a.UnreadBytes) > 0 && h.valueCount < maxTableValues {
+		name := prefix + a.ReadShortString()
 		h.readValue(name, a, depth)
 	}
 }
 
 func (h *tableFlattener) readArray(name string, a *arguments, depth int) {
-	for len(a.Rest) > 0 && h.valueCount < maxTableValues {
+	for len(a.UnreadBytes) > 0 && h.valueCount < maxTableValues {
 		h.readValue(name, a, depth)
 	}
 }
@@ -75,7 +75,7 @@ func (h *tableFlattener) readValue(name string, a *arguments, depth int) {
 	h.valueCount++
 	kind := a.ReadUint(1)
 	if kind == 'F' || kind == 'A' {
-		inner := arguments{Rest: a.LongBytes()}
+		inner := arguments{UnreadBytes: a.ReadLongBytes()}
 		switch {
 		case depth == maxTableDepth:
 		case kind == 'F':
@@ -96,7 +96,7 @@ func (h *tableFlattener) readValue(name string, a *arguments, depth int) {
 func readScalarAsText(kind byte, a *arguments) string {
 	switch kind {
 	case 'S', 'x':
-		return string(a.LongBytes())
+		return string(a.ReadLongBytes())
 	case 't':
 		return strconv.FormatBool(a.ReadUint(1) != 0)
 	case 'b':
@@ -125,7 +125,7 @@ func readScalarAsText(kind byte, a *arguments) string {
 	case 'V':
 		return ""
 	}
-	a.Rest, a.IsTruncated = nil, true // the length of an unknown type is unknown too
+	a.UnreadBytes, a.IsTruncated = nil, true // the length of an unknown type is unknown too
 	return ""
 }
 

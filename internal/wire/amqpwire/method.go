@@ -33,8 +33,8 @@ const (
 	txRollback        method = 90<<16 | 30
 )
 
-// Commit is the label of the request that commits an AMQP transaction.
-const Commit = "tx.commit"
+// CommitLabel is the label of the request that commits an AMQP transaction.
+const CommitLabel = "tx.commit"
 
 // methodSpec describes an AMQP method that the client sends and the server answers.
 type methodSpec struct {
@@ -96,21 +96,21 @@ func specOfMethod(m method) methodSpec {
 	case txSelect:
 		return methodSpec{label: "tx.select", replyMethod: ok}
 	case txCommit:
-		return methodSpec{label: Commit, replyMethod: ok}
+		return methodSpec{label: CommitLabel, replyMethod: ok}
 	case txRollback:
 		return methodSpec{label: "tx.rollback", replyMethod: ok}
 	}
 	return methodSpec{}
 }
 
-// wantsNoAnswer reports whether the client has set the no-wait flag, which tells the server not to answer.
-func (c methodSpec) wantsNoAnswer(a *arguments) bool {
+// hasNoWaitFlag reports whether the client has set the no-wait flag, which tells the server not to answer.
+func (c methodSpec) hasNoWaitFlag(a *arguments) bool {
 	if c.noWaitMask == 0 {
 		return false
 	}
 	a.ReadBytes(c.bytesBeforeFlags)
 	for range c.stringsBeforeFlags {
-		a.ShortString()
+		a.ReadShortString()
 	}
 	return byte(a.ReadUint(1))&c.noWaitMask != 0
 }
@@ -121,5 +121,5 @@ type arguments = frame.FieldReader
 // readReplyCodeAndText reads a reply-code and a reply-text, and formats them like "404: NOT_FOUND - no queue 'x'".
 func readReplyCodeAndText(a *arguments) string {
 	code := a.ReadUint(2)
-	return fmt.Sprintf("%d: %s", code, frame.OneLine(a.ShortString(), frame.MaxText))
+	return fmt.Sprintf("%d: %s", code, frame.OneLine(a.ReadShortString(), frame.MaxErrorTextBytes))
 }

@@ -5,8 +5,8 @@ import "github.com/outboxtest/outboxtest/internal/wire/frame"
 // PublishRejectedError is the error text for a published message that at least one destination queue rejected.
 const PublishRejectedError = "nack"
 
-// closedBeforeAnswer is the error of a request that was still open when the client closed the channel or the connection.
-const closedBeforeAnswer = "closed before the answer"
+// closedBeforeReplyError is the error of a request that was still open when the client closed the channel or the connection.
+const closedBeforeReplyError = "closed before the answer"
 
 // readServerMethod decodes a method that the server sent.
 func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
@@ -14,7 +14,7 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 	case basicDeliver, basicGetOk, basicReturn:
 		c.beginServerMessage(ch, m, a)
 	case basicGetEmpty:
-		if p, found := c.pendingRequests.removeFirstMatch(ch.waitsForReply(basicGetOk)); found {
+		if p, found := c.pendingRequests.removeFirstMatch(ch.filterByExpectedReply(basicGetOk)); found {
 			e := replyEvent(p)
 			e.Idle = true
 			c.events.Add(e)
@@ -24,19 +24,19 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 		c.readConfirm(ch, m == basicAck, tag, multiple)
 	case channelClose:
 		ch.closedByServer = true
-		c.endExchanges(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.channel == ch.number && p.replyMethod != channelCloseOk })
+		c.completePendingRequests(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.channel == ch.number && p.replyMethod != channelCloseOk })
 	case connectionClose:
 		c.closedByServer = true
-		c.endExchanges(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.replyMethod != connectionCloseOk })
+		c.completePendingRequests(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.replyMethod != connectionCloseOk })
 	case channelCloseOk:
-		c.endExchanges(closedBeforeAnswer, m, func(p *pendingRequest) bool { return p.channel == ch.number })
+		c.completePendingRequests(closedBeforeReplyError, m, func(p *pendingRequest) bool { return p.channel == ch.number })
 		c.forgetChannel(ch)
 	case connectionCloseOk:
-		c.endExchanges(closedBeforeAnswer, m, func(*pendingRequest) bool { return true })
+		c.completePendingRequests(closedBeforeReplyError, m, func(*pendingRequest) bool { return true })
 	default:
-		if p, found := c.pendingRequests.removeFirstMatch(ch.waitsForReply(m)); found {
+		if p, found := c.pendingRequests.removeFirstMatch(ch.filterByExpectedReply(m)); found {
 			e := replyEvent(p)
-			e.ChangedRows = p.storesMessages
+			e.ChangedRows = p.successMeansStored
 			c.events.Add(e)
 		}
 	}
@@ -51,16 +51,16 @@ func (c *Conversation) beginServerMessage(ch *channel, m method, a *arguments) {
 		x.returnReason = readReplyCodeAndText(a)
 	} else {
 		if m == basicDeliver {
-			consumer = a.ShortString()
+			consumer = a.ReadShortString()
 		}
-		tag = ch.connectionWideTag(a.ReadUint(8))
+		tag = ch.connectionWideDeliveryTag(a.ReadUint(8))
 		a.ReadBytes(1) // skip the flag "redelivered"
 	}
-	exchange, key := a.ShortString(), a.ShortString()
-	x.message = messageTo(exchange, key)
-	x.message.Consumer, x.message.Tag = consumer, tag
+	exchange, key := a.ReadShortString(), a.ReadShortString()
+	x.message = newMessageForExchange(exchange, key)
+	x.message.Consumer, x.message.DeliveryTag = consumer, tag
 	ch.incompleteMessages[frame.FromServer] = x
-	c.addPartEvent(ch, m)
+	c.addIntermediateFrameEvent(ch, m)
 }
 
 // readConfirm handles the broker's ack or nack for the publish with the given tag. If multiple is true, the ack or
@@ -81,7 +81,7 @@ func (c *Conversation) readConfirm(ch *channel, good bool, tag uint64, multiple 
 		case p.returnReason != "":
 			e.Error = "unroutable (" + p.returnReason + ")"
 		default:
-			e.ChangedRows = p.storesMessages
+			e.ChangedRows = p.successMeansStored
 		}
 		c.events.Add(e)
 		if !multiple {

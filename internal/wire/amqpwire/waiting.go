@@ -12,14 +12,14 @@ type pendingRequest struct {
 	label       string
 	channel     uint16
 	replyMethod method // the AMQP method that answers the request; for a publish, the value basic.ack also matches basic.nack
-	// storesMessages is true if a successful answer means that the broker has stored messages.
-	storesMessages bool
+	// successMeansStored is true if a successful answer means that the broker has stored messages.
+	successMeansStored bool
 	// transactionID is the transaction that the request ends, if any.
 	transactionID string
 	// These fields are set only for a publish. returnReason is set if the broker sent the message back to the
 	// publisher.
 	deliveryTag  uint64
-	fingerprint  uint64
+	messageHash  uint64
 	returnReason string
 }
 

@@ -6,18 +6,18 @@ import (
 
 // FieldReader reads the fields of a message in order. A read beyond the end returns zero and sets IsTruncated.
 type FieldReader struct {
-	Rest        []byte
+	UnreadBytes []byte
 	IsTruncated bool
 }
 
 // ReadBytes reads n bytes.
 func (f *FieldReader) ReadBytes(n uint64) []byte {
-	if n > uint64(len(f.Rest)) {
-		f.Rest, f.IsTruncated = nil, true
+	if n > uint64(len(f.UnreadBytes)) {
+		f.UnreadBytes, f.IsTruncated = nil, true
 		return nil
 	}
-	b := f.Rest[:n]
-	f.Rest = f.Rest[n:]
+	b := f.UnreadBytes[:n]
+	f.UnreadBytes = f.UnreadBytes[n:]
 	return b
 }
 
@@ -28,8 +28,8 @@ func (f *FieldReader) ReadUint(size uint64) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// ShortString reads a string that has a one-byte length prefix.
-func (f *FieldReader) ShortString() string { return string(f.ReadBytes(f.ReadUint(1))) }
+// ReadShortString reads a string that has a one-byte length prefix.
+func (f *FieldReader) ReadShortString() string { return string(f.ReadBytes(f.ReadUint(1))) }
 
-// LongBytes reads bytes that have a four-byte length prefix.
-func (f *FieldReader) LongBytes() []byte { return f.ReadBytes(f.ReadUint(4)) }
+// ReadLongBytes reads bytes that have a four-byte length prefix.
+func (f *FieldReader) ReadLongBytes() []byte { return f.ReadBytes(f.ReadUint(4)) }

@@ -82,9 +82,9 @@ type Event struct {
 	TransactionOutcome string
 	// InTransaction is true on a Reply if the connection is inside an open transaction.
 	InTransaction bool
-	// Transaction is the client's id for a broker transaction. It is set on a publish inside the transaction, and
+	// BrokerTransactionID is the client's id for a broker transaction. It is set on a publish inside the transaction, and
 	// on the request that ends the transaction.
-	Transaction string
+	BrokerTransactionID string
 	// StoredMessageID is the id that the broker gave to a published message. The field is set on the Reply if the
 	// broker does not report the message's offset or sequence number. For a duplicate, the broker returns the id
 	// of the original message.
@@ -100,7 +100,7 @@ type Event struct {
 	// Batch is set on a publish that is part of a batch, and on the broker's answers about such publishes.
 	Batch *Batch
 	// Member is set on a message by which a client joins, or stays in, a consumer group.
-	Member *Member
+	Member *ConsumerGroupMember
 	// Fetch is set on a fetch request that starts reading at a new offset.
 	Fetch *Fetch
 	// MissingTopics is set on every fetch. It lists the topics that the client asked for before they existed.
@@ -117,38 +117,38 @@ type Event struct {
 
 // Message is one message that is sent through a broker. Its slices are copies that belong to the event.
 type Message struct {
-	// Delay is how long the broker should wait before it redelivers a message that the consumer rejected.
-	Delay   time.Duration
-	Subject string
+	// RedeliveryDelay is how long the broker should wait before it redelivers a message that the consumer rejected.
+	RedeliveryDelay time.Duration
+	Subject         string
 	// Key is the partition key or routing key, if the broker has such a key in addition to the subject.
-	Key    string
-	Reply  string
-	Header map[string][]string
-	Data   []byte
+	Key          string
+	ReplySubject string
+	Header       map[string][]string
+	Data         []byte
 	// Sequence is the message's position in the broker's log, or 0 if the frame does not carry it.
 	Sequence uint64
-	// Tag is a number that identifies a delivery within its connection. The tag is used for brokers that do not
+	// DeliveryTag is a number that identifies a delivery within its connection. The tag is used for brokers that do not
 	// report the message's position in the broker's log. The consumer's ack has the same tag.
-	Tag uint64
+	DeliveryTag uint64
 	// Consumer is the consumer's name at the broker, if the delivery includes it.
 	Consumer string
 }
 
-// Member identifies a client in its consumer group. After the client dies, the broker still treats the client as a
+// ConsumerGroupMember identifies a client in its consumer group. After the client dies, the broker still treats the client as a
 // member for a while.
-type Member struct{ Group, ID string }
+type ConsumerGroupMember struct{ Group, ID string }
 
 // Fetch says where a client starts reading from a broker that has partitions and offsets.
 type Fetch struct {
 	// Consumer is the consumer's name at the broker, or empty if the name is unknown.
 	Consumer string
-	// From lists the offsets at which the connection starts reading. A partition is listed when the client reads
+	// StartOffsets lists the offsets at which the connection starts reading. A partition is listed when the client reads
 	// it for the first time on this connection, or goes back to an earlier offset.
-	From []Place
+	StartOffsets []PartitionOffset
 }
 
-// Place is a position in one partition of a topic.
-type Place struct {
+// PartitionOffset is a position in one partition of a topic.
+type PartitionOffset struct {
 	Topic     string
 	Partition int32
 	Offset    int64
@@ -158,13 +158,13 @@ type Place struct {
 type Replication struct {
 	// Slot is the name of the stream's slot, if it has one. It is set on the reply that starts the stream.
 	Slot string
-	// Position is a position in the Postgres write-ahead log (WAL). For a row, it is the start of the commit
+	// WALPosition is a position in the Postgres write-ahead log (WAL). For a row, it is the start of the commit
 	// record of the row's transaction. In a status update, the client confirms the WAL up to this position, and
 	// the server may then discard that WAL.
-	Position uint64
-	// Text holds the columns of the row, joined by newlines. A long row is truncated.
-	Text string
-	// Unread is the reason why the codec cannot decode the rest of the stream. It is set only on the event at
+	WALPosition uint64
+	// RowText holds the columns of the row, joined by newlines. A long row is truncated.
+	RowText string
+	// UndecodableReason is the reason why the codec cannot decode the rest of the stream. It is set only on the event at
 	// which decoding stops.
-	Unread string
+	UndecodableReason string
 }

@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// MaxText is the maximum length in bytes of a server's error text in an event.
-const MaxText = 400
+// MaxErrorTextBytes is the maximum length in bytes of a server's error text in an event.
+const MaxErrorTextBytes = 400
 
 // OneLine converts s to a single printable line of valid UTF-8. The result has at most limit bytes.
 func OneLine(s string, limit int) string {

@@ -28,7 +28,7 @@ func (c *Conversation) readOffsetCommit(r *kmsg.OffsetCommitRequest, p *pendingR
 				// A committed offset points to the next record to read, so the last processed record is at
 				// offset-1.
 				topic := c.link.topicName(t.Topic, t.TopicID)
-				m = &frame.Message{Subject: topic, Consumer: r.Group, Tag: recordTag(topic, at.partition, partition.Offset-1)}
+				m = &frame.Message{Subject: topic, Consumer: r.Group, DeliveryTag: hashRecordPosition(topic, at.partition, partition.Offset-1)}
 			}
 		}
 	}
@@ -42,24 +42,24 @@ func (c *Conversation) readOffsetCommitResponse(r kmsg.Response, p *pendingReque
 	if e.Error == "" {
 		e.Idle = len(p.changedOffsets) == 0
 		for _, o := range p.changedOffsets {
-			storeOffset(c.committedOffsets, o.topicPartition, o.offset)
+			storePartitionOffset(c.committedOffsets, o.topicPartition, o.offset)
 		}
 	}
 	c.events.Add(e)
 }
 
 // groupMemberOf returns the group member that sends a request, or nil if the client has no member id yet.
-func groupMemberOf(r kmsg.Request) *frame.Member {
-	var m frame.Member
+func groupMemberOf(r kmsg.Request) *frame.ConsumerGroupMember {
+	var m frame.ConsumerGroupMember
 	switch r := r.(type) {
 	case *kmsg.JoinGroupRequest:
-		m = frame.Member{Group: r.Group, ID: r.MemberID}
+		m = frame.ConsumerGroupMember{Group: r.Group, ID: r.MemberID}
 	case *kmsg.SyncGroupRequest:
-		m = frame.Member{Group: r.Group, ID: r.MemberID}
+		m = frame.ConsumerGroupMember{Group: r.Group, ID: r.MemberID}
 	case *kmsg.HeartbeatRequest:
-		m = frame.Member{Group: r.Group, ID: r.MemberID}
+		m = frame.ConsumerGroupMember{Group: r.Group, ID: r.MemberID}
 	case *kmsg.ConsumerGroupHeartbeatRequest:
-		m = frame.Member{Group: r.Group, ID: r.MemberID}
+		m = frame.ConsumerGroupMember{Group: r.Group, ID: r.MemberID}
 	}
 	if m.ID == "" {
 		return nil
@@ -67,8 +67,8 @@ func groupMemberOf(r kmsg.Request) *frame.Member {
 	return &m
 }
 
-// recordGroup records the consumer group that a request joins.
-func (l *Link) recordGroup(r kmsg.Request) {
+// recordGroupFromRequest records the consumer group that a request joins.
+func (l *Link) recordGroupFromRequest(r kmsg.Request) {
 	switch r := r.(type) {
 	case *kmsg.JoinGroupRequest:
 		l.recordGroupMembership(r.Group)

@@ -81,9 +81,9 @@ func (c *Conversation) readRequest(f []byte, size int) error {
 	case *kmsg.OffsetCommitRequest:
 		c.readOffsetCommit(r, &p)
 	default:
-		p.transactionalID, p.createsNoTopics = transactionEndedBy(body), createsNoTopics(body)
+		p.transactionalID, p.createsNoTopics = endedTransactionalID(body), createsNoTopics(body)
 		c.link.recordCreatedTopics(body)
-		c.link.recordGroup(body)
+		c.link.recordGroupFromRequest(body)
 		if p.label == "" {
 			p.exchangeID = 0
 			c.events.Add(frame.Event{Kind: frame.Part, Member: groupMemberOf(body)})
@@ -92,7 +92,7 @@ func (c *Conversation) readRequest(f []byte, size int) error {
 		}
 	}
 	for i := range c.events.Events {
-		c.events.Events[i].Transaction = p.transactionalID
+		c.events.Events[i].BrokerTransactionID = p.transactionalID
 	}
 	c.pendingRequests.add(p)
 	return nil

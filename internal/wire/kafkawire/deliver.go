@@ -9,20 +9,20 @@ import (
 // readFetchRequest decodes a fetch and records the offsets that it starts from. A fetch names only the partitions that have
 // changed since the previous fetch (KIP-227).
 func (c *Conversation) readFetchRequest(r *kmsg.FetchRequest) {
-	var begins []frame.Place
+	var begins []frame.PartitionOffset
 	for _, t := range r.Topics {
 		for _, partition := range t.Partitions {
 			at := topicPartition{t.Topic, t.TopicID, partition.Partition}
 			if last, known := c.lastFetchOffsets[at]; !known || partition.FetchOffset < last {
-				begins = append(begins, frame.Place{Topic: c.link.topicName(t.Topic, t.TopicID), Partition: partition.Partition, Offset: partition.FetchOffset})
+				begins = append(begins, frame.PartitionOffset{Topic: c.link.topicName(t.Topic, t.TopicID), Partition: partition.Partition, Offset: partition.FetchOffset})
 			}
-			storeOffset(c.lastFetchOffsets, at, partition.FetchOffset)
+			storePartitionOffset(c.lastFetchOffsets, at, partition.FetchOffset)
 		}
 	}
 	e := c.events.BeginExchange(frame.OneWay, pullLabel, nil)
 	e.MissingTopics = c.link.missingTopics()
 	if len(begins) > 0 {
-		e.Fetch = &frame.Fetch{Consumer: c.link.soleConsumerGroup(), From: begins}
+		e.Fetch = &frame.Fetch{Consumer: c.link.soleConsumerGroup(), StartOffsets: begins}
 	}
 }
 
@@ -54,9 +54,9 @@ func (c *Conversation) readFetchResponse(r *kmsg.FetchResponse) {
 	}
 }
 
-// storeOffset stores the offset of a partition. If the map is full, it is cleared first. No client under test has
+// storePartitionOffset stores the offset of a partition. If the map is full, it is cleared first. No client under test has
 // enough partitions to fill the map.
-func storeOffset(offsets map[topicPartition]int64, at topicPartition, offset int64) {
+func storePartitionOffset(offsets map[topicPartition]int64, at topicPartition, offset int64) {
 	if len(offsets) >= maxTopics {
 		clear(offsets)
 	}

@@ -40,7 +40,7 @@ func (c *Conversation) readProduceRequest(r *kmsg.ProduceRequest, p *pendingRequ
 			all.addBatches(topic, partition.Partition, partition.Records)
 			messages := all.messages[before:]
 			for _, m := range messages {
-				m.Tag = 0 // the record has no offset yet
+				m.DeliveryTag = 0 // the record has no offset yet
 				c.events.BeginExchange(kind, p.label, m)
 			}
 			if len(messages) == 0 {

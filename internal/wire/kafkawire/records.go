@@ -82,7 +82,7 @@ func (c *recordCollector) decodeBatch(topic string, partition int32, batch *kmsg
 		records = records[end:]
 		if offset := batch.FirstOffset + int64(r.OffsetDelta); offset >= c.startOffset {
 			m := recordToMessage(topic, &r)
-			m.Tag = recordTag(topic, partition, offset)
+			m.DeliveryTag = hashRecordPosition(topic, partition, offset)
 			c.messages = append(c.messages, m)
 		}
 	}
@@ -101,9 +101,9 @@ func recordToMessage(topic string, r *kmsg.Record) *frame.Message {
 	return m
 }
 
-// recordTag hashes a record's topic, partition and offset into one number. The record's deliveries and its ack get the
+// hashRecordPosition hashes a record's topic, partition and offset into one number. The record's deliveries and its ack get the
 // same number. The number has only 53 bits, so that JSON can store it exactly.
-func recordTag(topic string, partition int32, offset int64) uint64 {
+func hashRecordPosition(topic string, partition int32, offset int64) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32([]byte(topic), uint32(partition)), uint64(offset)))
 	return h.Sum64()>>11 | 1

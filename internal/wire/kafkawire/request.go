@@ -90,7 +90,7 @@ type pendingRequest struct {
 
 // replyEvent returns the event that ends the exchange.
 func (p *pendingRequest) replyEvent(failure string) frame.Event {
-	return frame.Event{Kind: frame.Reply, Exchange: p.exchangeID, Label: p.label, Rows: -1, Transaction: p.transactionalID, Error: failure}
+	return frame.Event{Kind: frame.Reply, Exchange: p.exchangeID, Label: p.label, Rows: -1, BrokerTransactionID: p.transactionalID, Error: failure}
 }
 
 // pendingList holds the open requests of a connection. The broker answers them in this order.

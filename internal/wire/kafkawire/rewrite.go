@@ -112,7 +112,7 @@ func (r *addressRewriter) rewriteNextResponse(p []byte) (n int, changed []byte) 
 	if !found {
 		return size, nil
 	}
-	if r.pendingRequests[at].mayNeedRewrite() && size <= maxBufferedResponseBytes {
+	if r.pendingRequests[at].responseMayNeedRewrite() && size <= maxBufferedResponseBytes {
 		if size > len(p) {
 			return 0, nil
 		}
@@ -122,8 +122,8 @@ func (r *addressRewriter) rewriteNextResponse(p []byte) (n int, changed []byte) 
 	return size, changed
 }
 
-// mayNeedRewrite reports whether the response may need a change and the codec can decode it.
-func (q request) mayNeedRewrite() bool {
+// responseMayNeedRewrite reports whether the response may need a change and the codec can decode it.
+func (q request) responseMayNeedRewrite() bool {
 	return q.responseHasAddresses() && q.isKnownVersion() || q.apiKey == kmsg.ApiVersions
 }
 
@@ -146,7 +146,7 @@ func (r *addressRewriter) rewriteResponse(q request, f []byte) []byte {
 		return nil
 	}
 	if q.apiKey == kmsg.ApiVersions {
-		return limitVersions(q, f)
+		return limitAPIVersions(q, f)
 	}
 	response, head, err := q.decodeResponse(f)
 	if err != nil || !r.replaceAddresses(response) {

@@ -128,7 +128,7 @@ func show(e frame.Event) string {
 	add(len(e.MissingTopics) > 0, "misses %v", e.MissingTopics)
 	add(e.Idle, "idle")
 	add(e.ChangedRows, "write")
-	add(e.Transaction != "", "in %s", e.Transaction)
+	add(e.BrokerTransactionID != "", "in %s", e.BrokerTransactionID)
 	add(e.Error != "", "error=%s", e.Error)
 	add(e.Kind == frame.Reply && e.Rows != -1, "rows=%d", e.Rows)
 	if m := e.Message; m != nil {
@@ -137,11 +137,11 @@ func show(e frame.Event) string {
 		add(len(m.Data) > 0, "%q", m.Data)
 		add(m.Key != "", "key=%s", m.Key)
 		add(m.Sequence != 0, "seq=%d", m.Sequence)
-		add(m.Tag != 0, "at %s", where(m))
+		add(m.DeliveryTag != 0, "at %s", where(m))
 		add(m.Consumer != "", "consumer=%s", m.Consumer)
 	}
 	if f := e.Fetch; f != nil {
-		add(true, "| from %v", f.From)
+		add(true, "| from %v", f.StartOffsets)
 		add(f.Consumer != "", "consumer=%s", f.Consumer)
 	}
 	return b.String()
@@ -151,7 +151,7 @@ func show(e frame.Event) string {
 func where(m *frame.Message) string {
 	for partition := range int32(3) {
 		for offset := range int64(50) {
-			if recordTag(m.Subject, partition, offset) == m.Tag {
+			if hashRecordPosition(m.Subject, partition, offset) == m.DeliveryTag {
 				return fmt.Sprintf("%d/%d", partition, offset)
 			}
 		}

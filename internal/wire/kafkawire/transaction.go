@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// transactionEndedBy returns the transactional id whose open transaction the request ends, or "" if there is none.
-func transactionEndedBy(r kmsg.Request) string {
+// endedTransactionalID returns the transactional id whose open transaction the request ends, or "" if there is none.
+func endedTransactionalID(r kmsg.Request) string {
 	switch r := r.(type) {
 	case *kmsg.EndTxnRequest:
 		return r.TransactionalID

@@ -7,17 +7,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// unsupportedVersion is the error code for an ApiVersions request in a version that the broker does not know.
-const unsupportedVersion = 35
+// unsupportedVersionErrorCode is the error code for an ApiVersions request in a version that the broker does not know.
+const unsupportedVersionErrorCode = 35
 
-// limitVersions lowers each API version in the ApiVersions response f to the newest version that the codec can
+// limitAPIVersions lowers each API version in the ApiVersions response f to the newest version that the codec can
 // decode. Responses in a newer version could contain addresses that let the client bypass the proxy. The result is
 // nil if nothing changes.
-func limitVersions(q request, f []byte) []byte {
+func limitAPIVersions(q request, f []byte) []byte {
 	if len(f) < minResponseBytes+2 {
 		return nil
 	}
-	if binary.BigEndian.Uint16(f[minResponseBytes:]) == unsupportedVersion {
+	if binary.BigEndian.Uint16(f[minResponseBytes:]) == unsupportedVersionErrorCode {
 		q.version = 0 // the broker then answers in the oldest version
 	}
 	latest := q.apiKey.Response().MaxVersion()

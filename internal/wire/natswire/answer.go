@@ -40,7 +40,7 @@ func parseJetStreamReply(body []byte, status string) (a jetStreamReply) {
 	case len(body) == 0 || body[0] != '{' || json.Unmarshal(body, &a) != nil:
 		return jetStreamReply{}
 	case a.Error != nil:
-		a.errorText = fmt.Sprintf("%d: %s", cmp.Or(a.Error.ErrCode, a.Error.Code), frame.OneLine(a.Error.Description, frame.MaxText))
+		a.errorText = fmt.Sprintf("%d: %s", cmp.Or(a.Error.ErrCode, a.Error.Code), frame.OneLine(a.Error.Description, frame.MaxErrorTextBytes))
 	case a.Type == "gap":
 		a.errorText = fmt.Sprintf("message %d of the batch came in place of message %d", a.Seq, a.ExpectedSeq)
 	}
@@ -56,7 +56,7 @@ func replyEvent(p pendingRequest, m *frame.Message, a jetStreamReply) frame.Even
 		m.Sequence, event.ChangedRows = a.Seq, !a.Duplicate
 	}
 	if p.batch != nil {
-		event.Batch = a.batchRange(p.batch.ID, p.batch.Last)
+		event.Batch = a.answeredMessageRange(p.batch.ID, p.batch.Last)
 		if event.Batch == nil || event.Batch.Last != p.batch.Last {
 			m.Sequence = 0 // the sequence number belongs to an earlier message
 		}

@@ -40,13 +40,13 @@ func (s fastBatchSubject) isCommit() bool {
 	return s.operation == fastBatchCommit || s.operation == fastBatchEnd
 }
 
-// commitKey returns the map key for the batch's pending commit. The key is not the reply subject, because a
+// pendingCommitMapKey returns the map key for the batch's pending commit. The key is not the reply subject, because a
 // replicated stream may answer the commit on the reply subject of an earlier message.
-func (s fastBatchSubject) commitKey() string { return "end of " + s.batchID }
+func (s fastBatchSubject) pendingCommitMapKey() string { return "end of " + s.batchID }
 
-// assignBatch sets e.Batch if the published message is part of a batch. It returns the map key for the pending
+// setBatchOfPublish sets e.Batch if the published message is part of a batch. It returns the map key for the pending
 // publish, or "" if the server will not answer.
-func assignBatch(e *frame.Event) (awaits string) {
+func setBatchOfPublish(e *frame.Event) (awaits string) {
 	m := e.Message
 	member := func(id string, number uint64, stored bool) {
 		e.Batch = &frame.Batch{ID: id, First: number, Last: number, Key: firstHeaderValue(m, "Nats-Msg-Id")}
@@ -54,13 +54,13 @@ func assignBatch(e *frame.Event) (awaits string) {
 			e.Message = nil
 		}
 	}
-	s, fast := parseFastBatchSubject(m.Reply)
+	s, fast := parseFastBatchSubject(m.ReplySubject)
 	if !fast {
 		if id := firstHeaderValue(m, "Nats-Batch-Id"); id != "" {
 			number, _ := strconv.ParseUint(firstHeaderValue(m, "Nats-Batch-Sequence"), 10, 64) // the server refuses a value that is not a number
 			member(id, number, firstHeaderValue(m, "Nats-Batch-Commit") != "eob")
 		}
-		return m.Reply
+		return m.ReplySubject
 	}
 	if s.operation == fastBatchPing {
 		e.Label, e.Message = "batch ping", nil
@@ -69,11 +69,11 @@ func assignBatch(e *frame.Event) (awaits string) {
 	member(s.batchID, s.messageNumber, s.operation != fastBatchEnd)
 	switch {
 	case s.isCommit():
-		return s.commitKey()
+		return s.pendingCommitMapKey()
 	case s.operation == fastBatchAppend:
 		return ""
 	}
-	return m.Reply
+	return m.ReplySubject
 }
 
 // readFastBatchAnswer decodes a server message about a JetStream fast batch. Only the first message and the commit
@@ -82,19 +82,19 @@ func (c *Conversation) readFastBatchAnswer(s fastBatchSubject, m *frame.Message,
 	a := parseJetStreamReply(m.Data, status)
 	p, found := c.pendingRequests.removeOldest(m.Subject)
 	if !found && a.Type == "" && (s.isCommit() || a.Batch != "") {
-		p, found = c.pendingRequests.removeOldest(s.commitKey())
+		p, found = c.pendingRequests.removeOldest(s.pendingCommitMapKey())
 	}
 	if found {
 		return replyEvent(p, m, a)
 	}
 	event := c.beginExchange(frame.Push, "batch ack", nil)
-	event.Batch, event.Error = a.batchRange(s.batchID, s.messageNumber), a.errorText
+	event.Batch, event.Error = a.answeredMessageRange(s.batchID, s.messageNumber), a.errorText
 	return event
 }
 
-// batchRange returns the range of batch messages that this answer confirms or rejects, or nil if the range is empty.
+// answeredMessageRange returns the range of batch messages that this answer confirms or rejects, or nil if the range is empty.
 // The parameter number identifies the message that the server is answering.
-func (a jetStreamReply) batchRange(id string, number uint64) *frame.Batch {
+func (a jetStreamReply) answeredMessageRange(id string, number uint64) *frame.Batch {
 	b := &frame.Batch{ID: id, First: 1}
 	switch {
 	case a.Type == "ack":

@@ -27,7 +27,7 @@ func TestAClustersAddressesAreLeftOut(t *testing.T) {
 		"\x16" + clustered: "\x16" + clustered,
 	} {
 		for _, size := range []int{1, 7, len(says)} {
-			for _, r := range []frame.Rewriter{New(), NewLogin("u", "p")} {
+			for _, r := range []frame.Rewriter{New(), NewCredentialInjector("u", "p")} {
 				if got := heard(r, says, size); got != want {
 					t.Errorf("%T in pieces of %d: %q, want %q", r, size, got, want)
 				}

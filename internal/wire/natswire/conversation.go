@@ -13,11 +13,11 @@ import (
 type Conversation struct {
 	lastExchangeID uint64
 	// pendingConnectID is the request number of a CONNECT that the server has not confirmed yet.
-	pendingConnectID uint64
-	clientIsLibrary  bool
-	pendingRequests  pendingBySubject
-	addressHider     clusterAddressHider
-	reusableEvents   [2][1]frame.Event
+	pendingConnectID  uint64
+	usesClientLibrary bool
+	pendingRequests   pendingBySubject
+	addressHider      clusterAddressHider
+	reusableEvents    [2][1]frame.Event
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
@@ -41,7 +41,7 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 		return c.singleEvent(dir, frame.Event{Kind: frame.Part, BackendID: server.ClientID}), nil
 	case verbConnect:
 		event := c.beginExchange(frame.Request, "connect", nil)
-		c.pendingConnectID, c.clientIsLibrary = event.Exchange, isClientLibrary(l.textAfterVerb)
+		c.pendingConnectID, c.usesClientLibrary = event.Exchange, optionsNameClientLibrary(l.textAfterVerb)
 		return c.singleEvent(dir, event), nil
 	case verbPong, verbOK, verbErr:
 		if dir == frame.FromServer {
@@ -75,7 +75,7 @@ func (c *Conversation) readConnectAnswer(l controlLine) frame.Event {
 	}
 	event := frame.Event{Kind: frame.Reply, Exchange: c.pendingConnectID, Label: "connect", Rows: -1}
 	if l.verb == verbErr {
-		event.Error = frame.OneLine(string(bytes.Trim(l.textAfterVerb, "' ")), frame.MaxText)
+		event.Error = frame.OneLine(string(bytes.Trim(l.textAfterVerb, "' ")), frame.MaxErrorTextBytes)
 	}
 	c.pendingConnectID = 0
 	return event
@@ -84,9 +84,9 @@ func (c *Conversation) readConnectAnswer(l controlLine) frame.Event {
 // readPublish decodes a client's PUB or HPUB.
 func (c *Conversation) readPublish(l controlLine, m *frame.Message) frame.Event {
 	label, answered := labelOf(m)
-	event, awaits := c.beginExchange(frame.OneWay, label, m), m.Reply
+	event, awaits := c.beginExchange(frame.OneWay, label, m), m.ReplySubject
 	if label == "publish" {
-		awaits = assignBatch(&event)
+		awaits = setBatchOfPublish(&event)
 	}
 	if answered && awaits != "" {
 		event.Kind = frame.Request
@@ -98,7 +98,7 @@ func (c *Conversation) readPublish(l controlLine, m *frame.Message) frame.Event 
 // readDelivery decodes a server's MSG or HMSG.
 func (c *Conversation) readDelivery(l controlLine, m *frame.Message, f []byte) frame.Event {
 	status := statusOf(l, f)
-	delivery := strings.HasPrefix(m.Reply, ackSubjectPrefix)
+	delivery := strings.HasPrefix(m.ReplySubject, ackSubjectPrefix)
 	if !delivery && !strings.HasPrefix(status, "1") {
 		if s, fast := parseFastBatchSubject(m.Subject); fast {
 			return c.readFastBatchAnswer(s, m, status)
@@ -115,7 +115,7 @@ func (c *Conversation) readDelivery(l controlLine, m *frame.Message, f []byte) f
 		return frame.Event{Kind: frame.Part}
 	}
 	if delivery {
-		m.Sequence, m.Consumer = parseAckSubject(m.Reply)
+		m.Sequence, m.Consumer = parseAckSubject(m.ReplySubject)
 	}
 	return c.beginExchange(frame.Push, "deliver", m)
 }

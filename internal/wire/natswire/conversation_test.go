@@ -52,7 +52,7 @@ func show(e frame.Event) string {
 	}
 	if m := e.Message; m != nil {
 		add(true, "| %s", m.Subject)
-		add(m.Reply != "", "reply=%s", m.Reply)
+		add(m.ReplySubject != "", "reply=%s", m.ReplySubject)
 		add(m.Header != nil, "%v", m.Header)
 		add(len(m.Data) > 0, "%q", m.Data)
 		add(m.Sequence != 0, "seq=%d", m.Sequence)
@@ -254,7 +254,7 @@ func TestStatusError(t *testing.T) {
 			t.Errorf("statusError(%q) = %q, want %q", status, got, want)
 		}
 	}
-	if got := frame.OneLine(strings.Repeat("é", 300), frame.MaxText); len(got) > 400 {
+	if got := frame.OneLine(strings.Repeat("é", 300), frame.MaxErrorTextBytes); len(got) > 400 {
 		t.Errorf("OneLine gives %d bytes", len(got))
 	}
 }
@@ -266,11 +266,11 @@ func TestWaitingIsBounded(t *testing.T) {
 		play(t, c, "> "+data("PUB o _INBOX.same", "", ""))
 	}
 	total := 0
-	for _, list := range c.pendingRequests.bySubject {
+	for _, list := range c.pendingRequests.requestsByReplySubject {
 		total += len(list)
 	}
-	if total != maxPendingRequests || len(c.pendingRequests.recentSubjects) != maxPendingRequests {
-		t.Errorf("%d exchanges wait, %d subjects are kept, want %d", total, len(c.pendingRequests.recentSubjects), maxPendingRequests)
+	if total != maxPendingRequests || len(c.pendingRequests.recentReplySubjects) != maxPendingRequests {
+		t.Errorf("%d exchanges wait, %d subjects are kept, want %d", total, len(c.pendingRequests.recentReplySubjects), maxPendingRequests)
 	}
 	if got := play(t, c, "< "+data("MSG _INBOX.0 1", "", "")); got[0] != fmt.Sprintf("push #%d deliver | _INBOX.0", 6*maxPendingRequests+1) {
 		t.Errorf("the oldest is not forgotten: %s", got)

@@ -17,8 +17,8 @@ func TestARefusalTellsItsDelay(t *testing.T) {
 		`+TERM 5s`:                     0,
 	} {
 		m := &frame.Message{Subject: "$JS.ACK.s.c.1.2.3.4.5", Data: []byte(payload)}
-		if label, _ := labelOf(m); m.Delay != want {
-			t.Errorf("%s is a %s with the delay %v, want %v", payload, label, m.Delay, want)
+		if label, _ := labelOf(m); m.RedeliveryDelay != want {
+			t.Errorf("%s is a %s with the delay %v, want %v", payload, label, m.RedeliveryDelay, want)
 		}
 	}
 }

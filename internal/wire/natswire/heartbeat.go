@@ -5,11 +5,11 @@ import "encoding/json"
 // Heartbeats reports whether the client uses a NATS client library. Every such library sends PINGs and closes a
 // connection that does not answer them. The default timeout is several minutes, which is too long for a trial to
 // wait.
-func (c *Conversation) Heartbeats() bool { return c.clientIsLibrary }
+func (c *Conversation) Heartbeats() bool { return c.usesClientLibrary }
 
-// isClientLibrary reports whether the options of a CONNECT message contain a programming language and a version.
+// optionsNameClientLibrary reports whether the options of a CONNECT message contain a programming language and a version.
 // Client libraries send both options.
-func isClientLibrary(options []byte) bool {
+func optionsNameClientLibrary(options []byte) bool {
 	var client struct{ Lang, Version string }
 	return json.Unmarshal(options, &client) == nil && client.Lang != "" && client.Version != ""
 }

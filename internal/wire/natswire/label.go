@@ -21,7 +21,7 @@ const (
 func labelOf(m *frame.Message) (label string, answered bool) {
 	if strings.HasPrefix(m.Subject, ackSubjectPrefix) {
 		m.Sequence, m.Consumer = parseAckSubject(m.Subject)
-		m.Delay = parseNakDelay(m.Data)
+		m.RedeliveryDelay = parseNakDelay(m.Data)
 		return ackLabel(m.Data)
 	}
 	if api, found := trimAPIPrefix(m.Subject); found {
@@ -34,7 +34,7 @@ func labelOf(m *frame.Message) (label string, answered bool) {
 	case strings.HasPrefix(m.Subject, "$JS.FC."):
 		return "flow", false
 	case strings.HasPrefix(m.Subject, "_INBOX."), strings.HasPrefix(m.Subject, "$SYS."), strings.HasPrefix(m.Subject, "$SRV."):
-		if m.Reply != "" {
+		if m.ReplySubject != "" {
 			return "request", true
 		}
 		return "reply", false

@@ -7,25 +7,25 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// Login is a decoder that also adds credentials to a CONNECT message that has none. Some clients, such as nats.js,
+// CredentialInjector is a decoder that also adds credentials to a CONNECT message that has none. Some clients, such as nats.js,
 // ignore the user and password in a URL. The decoder changes nothing else that the client sends.
-type Login struct {
+type CredentialInjector struct {
 	*Conversation
 	user, password string
 	buffer         []byte
 	firstLineSent  bool
 }
 
-var _ frame.Rewriter = (*Login)(nil)
+var _ frame.Rewriter = (*CredentialInjector)(nil)
 
-// NewLogin returns a decoder for a new connection. If the client sends no credentials, the decoder adds user and
+// NewCredentialInjector returns a decoder for a new connection. If the client sends no credentials, the decoder adds user and
 // password.
-func NewLogin(user, password string) *Login {
-	return &Login{Conversation: New(), user: user, password: password}
+func NewCredentialInjector(user, password string) *CredentialInjector {
+	return &CredentialInjector{Conversation: New(), user: user, password: password}
 }
 
 // Rewrite buffers the client's first line until it is complete, and then adds the credentials if needed.
-func (l *Login) Rewrite(dir frame.Direction, p []byte) []byte {
+func (l *CredentialInjector) Rewrite(dir frame.Direction, p []byte) []byte {
 	if dir != frame.FromClient || l.firstLineSent {
 		return l.Conversation.Rewrite(dir, p)
 	}
@@ -43,7 +43,7 @@ func (l *Login) Rewrite(dir frame.Direction, p []byte) []byte {
 }
 
 // Rest returns the buffered start of an incomplete line.
-func (l *Login) Rest(dir frame.Direction) []byte {
+func (l *CredentialInjector) Rest(dir frame.Direction) []byte {
 	if dir != frame.FromClient {
 		return l.Conversation.Rest(dir)
 	}
@@ -54,7 +54,7 @@ func (l *Login) Rest(dir frame.Direction) []byte {
 
 // withCredentials adds the credentials to the line if it is a CONNECT without any. The fields are described at
 // https://docs.nats.io/reference/reference-protocols/nats-protocol#connect.
-func (l *Login) withCredentials(first []byte) []byte {
+func (l *CredentialInjector) withCredentials(first []byte) []byte {
 	v, rest, _ := parseVerb(frame.FromClient, first)
 	options := map[string]json.RawMessage{}
 	if v != verbConnect || json.Unmarshal(rest, &options) != nil {

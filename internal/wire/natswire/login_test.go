@@ -20,7 +20,7 @@ func TestLogin(t *testing.T) {
 		{"a verb that does not end", "CON", "CON"},
 	} {
 		for _, size := range []int{1, 3, len(c.says)} {
-			l := NewLogin("u", `p"`)
+			l := NewCredentialInjector("u", `p"`)
 			var passed []byte
 			for p := []byte(c.says); len(p) > 0; p = p[min(size, len(p)):] {
 				passed = append(passed, l.Rewrite(frame.FromClient, p[:min(size, len(p))])...)
@@ -31,7 +31,7 @@ func TestLogin(t *testing.T) {
 			}
 		}
 	}
-	if l, p := NewLogin("u", "p"), []byte("INFO {}\r\n"); !bytes.Equal(l.Rewrite(frame.FromServer, p), p) || l.Rest(frame.FromServer) != nil {
+	if l, p := NewCredentialInjector("u", "p"), []byte("INFO {}\r\n"); !bytes.Equal(l.Rewrite(frame.FromServer, p), p) || l.Rest(frame.FromServer) != nil {
 		t.Error("it changes what the server says")
 	}
 }
@@ -45,7 +45,7 @@ func FuzzLogin(f *testing.F) {
 	f.Fuzz(func(t *testing.T, says []byte, size int) {
 		size = max(1, size)
 		pass := func(size int) []byte {
-			l := NewLogin("u", "p")
+			l := NewCredentialInjector("u", "p")
 			var passed []byte
 			for p := says; len(p) > 0; p = p[min(size, len(p)):] {
 				passed = append(passed, l.Rewrite(frame.FromClient, p[:min(size, len(p))])...)

@@ -20,7 +20,7 @@ func parseMessage(l controlLine, f []byte) *frame.Message {
 		subjects-- // the subscription's id follows the subject
 	}
 	if subjects == 2 {
-		m.Reply = string(l.fieldFromEnd(numbers))
+		m.ReplySubject = string(l.fieldFromEnd(numbers))
 	}
 	body := f[min(l.lineBytes, len(f)):]
 	body = body[:min(l.payloadBytes, len(body))]
@@ -97,5 +97,5 @@ func statusError(status string) string {
 			text = "status"
 		}
 	}
-	return code + ": " + frame.OneLine(text, frame.MaxText)
+	return code + ": " + frame.OneLine(text, frame.MaxErrorTextBytes)
 }

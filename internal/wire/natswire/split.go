@@ -41,18 +41,18 @@ const (
 	verbErr
 )
 
-// verbSpelling pairs a verb with its upper-case text in the protocol.
-type verbSpelling struct {
+// verbWithText pairs a verb with its upper-case text in the protocol.
+type verbWithText struct {
 	text string
 	verb verb
 }
 
 // verbsForDirection lists the verbs that one side may send.
-func verbsForDirection(dir frame.Direction) []verbSpelling {
+func verbsForDirection(dir frame.Direction) []verbWithText {
 	if dir == frame.FromClient {
-		return []verbSpelling{{"PUB", verbPub}, {"HPUB", verbHPub}, {"SUB", verbSub}, {"UNSUB", verbUnsub}, {"PING", verbPing}, {"PONG", verbPong}, {"CONNECT", verbConnect}}
+		return []verbWithText{{"PUB", verbPub}, {"HPUB", verbHPub}, {"SUB", verbSub}, {"UNSUB", verbUnsub}, {"PING", verbPing}, {"PONG", verbPong}, {"CONNECT", verbConnect}}
 	}
-	return []verbSpelling{{"MSG", verbMsg}, {"HMSG", verbHMsg}, {"PING", verbPing}, {"PONG", verbPong}, {"INFO", verbInfo}, {"+OK", verbOK}, {"-ERR", verbErr}}
+	return []verbWithText{{"MSG", verbMsg}, {"HMSG", verbHMsg}, {"PING", verbPing}, {"PONG", verbPong}, {"INFO", verbInfo}, {"+OK", verbOK}, {"-ERR", verbErr}}
 }
 
 // parseVerb parses the verb at the start of p, and returns verbNone if there is no verb. The result maybe is true if

@@ -20,52 +20,52 @@ type pendingRequest struct {
 // pendingBySubject holds the pending requests, indexed by reply subject. Requests that share a reply subject are
 // answered in order.
 type pendingBySubject struct {
-	bySubject map[string][]pendingRequest
-	// recentSubjects is a ring buffer of the latest maxPendingRequests reply subjects. oldestIndex is the index of its
+	requestsByReplySubject map[string][]pendingRequest
+	// recentReplySubjects is a ring buffer of the latest maxPendingRequests reply subjects. oldestIndex is the index of its
 	// oldest entry.
-	recentSubjects []subjectEntry
-	oldestIndex    int
+	recentReplySubjects []replySubjectEntry
+	oldestIndex         int
 }
 
-type subjectEntry struct {
+type replySubjectEntry struct {
 	subject    string
 	exchangeID uint64
 }
 
 func newPendingBySubject() pendingBySubject {
-	return pendingBySubject{bySubject: map[string][]pendingRequest{}}
+	return pendingBySubject{requestsByReplySubject: map[string][]pendingRequest{}}
 }
 
 func (w *pendingBySubject) add(subject string, p pendingRequest) {
 	if len(subject) > maxSubjectBytes {
 		return
 	}
-	s := subjectEntry{subject: subject, exchangeID: p.exchangeID}
-	if len(w.recentSubjects) < maxPendingRequests {
-		w.recentSubjects = append(w.recentSubjects, s)
+	s := replySubjectEntry{subject: subject, exchangeID: p.exchangeID}
+	if len(w.recentReplySubjects) < maxPendingRequests {
+		w.recentReplySubjects = append(w.recentReplySubjects, s)
 	} else {
-		old := w.recentSubjects[w.oldestIndex]
+		old := w.recentReplySubjects[w.oldestIndex]
 		// The oldest request for a subject is first in the subject's list, unless that request has already been
 		// answered.
-		if list := w.bySubject[old.subject]; len(list) > 0 && list[0].exchangeID == old.exchangeID {
+		if list := w.requestsByReplySubject[old.subject]; len(list) > 0 && list[0].exchangeID == old.exchangeID {
 			w.removeOldest(old.subject)
 		}
-		w.recentSubjects[w.oldestIndex] = s
+		w.recentReplySubjects[w.oldestIndex] = s
 		w.oldestIndex = (w.oldestIndex + 1) % maxPendingRequests
 	}
-	w.bySubject[subject] = append(w.bySubject[subject], p)
+	w.requestsByReplySubject[subject] = append(w.requestsByReplySubject[subject], p)
 }
 
 // removeOldest removes and returns the request that has waited longest for a reply on the subject.
 func (w *pendingBySubject) removeOldest(subject string) (pendingRequest, bool) {
-	list := w.bySubject[subject]
+	list := w.requestsByReplySubject[subject]
 	if len(list) == 0 {
 		return pendingRequest{}, false
 	}
 	if len(list) == 1 {
-		delete(w.bySubject, subject)
+		delete(w.requestsByReplySubject, subject)
 	} else {
-		w.bySubject[subject] = list[1:]
+		w.requestsByReplySubject[subject] = list[1:]
 	}
 	return list[0], true
 }

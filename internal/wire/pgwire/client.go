@@ -26,7 +26,7 @@ func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 	switch code := binary.BigEndian.Uint32(f[4:]); {
 	case code == sslRequestCode, code == gssRequestCode:
 		c.pendingEncryptionRequests++
-		return c.partEvent(frame.FromClient, 0), nil
+		return c.intermediateFrameEvent(frame.FromClient, 0), nil
 	case code == cancelRequestCode:
 		return []frame.Event{{Kind: frame.Part, IsCancelRequest: true}}, nil
 	case code>>16 == 3:
@@ -44,11 +44,11 @@ func (c *Conversation) readClientMessage(tag byte, body []byte) []frame.Event {
 	case 'P':
 		name, rest := cutCString(body)
 		sql, _ := cutCString(rest)
-		storeBounded(c.statementsByName, name, c.parseStatement(sql))
+		storeInBoundedMap(c.statementsByName, name, c.parseStatement(sql))
 	case 'B':
 		portal, rest := cutCString(body)
 		name, rest := cutCString(rest)
-		storeBounded(c.portalsByName, portal, c.newPortal(c.statementsByName[string(name)], rest))
+		storeInBoundedMap(c.portalsByName, portal, c.newPortal(c.statementsByName[string(name)], rest))
 	case 'C':
 		if len(body) > 0 {
 			name, _ := cutCString(body[1:])
@@ -82,21 +82,21 @@ func (c *Conversation) readClientMessage(tag byte, body []byte) []frame.Event {
 		if c.hasResultsBeforeSync && !c.isSkippingUntilSync && c.pendingRequests.len() == 0 {
 			return c.startSyncExchange()
 		}
-		return c.partEvent(frame.FromClient, c.recordSync())
+		return c.intermediateFrameEvent(frame.FromClient, c.recordSync())
 	case 'd':
 		if !c.isReplicating {
-			return c.partEvent(frame.FromClient, c.currentCopyExchangeID())
+			return c.intermediateFrameEvent(frame.FromClient, c.currentCopyExchangeID())
 		}
 		if len(body) > 0 && body[0] == 'r' {
 			return c.oneWayEvent(frame.FromClient, c.readStatusUpdate(body))
 		}
 	case 'c', 'f':
 		c.isReceivingCopyData = false
-		return c.partEvent(frame.FromClient, c.currentCopyExchangeID())
+		return c.intermediateFrameEvent(frame.FromClient, c.currentCopyExchangeID())
 	case 'p':
-		return c.partEvent(frame.FromClient, c.pendingRequests.at(0).unansweredExchangeID())
+		return c.intermediateFrameEvent(frame.FromClient, c.pendingRequests.at(0).unansweredExchangeID())
 	}
-	return c.partEvent(frame.FromClient, 0)
+	return c.intermediateFrameEvent(frame.FromClient, 0)
 }
 
 // parseStatement reads the SQL of a message.
@@ -104,8 +104,8 @@ func (c *Conversation) parseStatement(sql []byte) *Statement {
 	s := c.labeller.label(string(sql))
 	if !c.isMessageTruncated {
 		s.sqlHash = c.idleReads.hashBytes(1, sql)
-		if s.prepared != nil {
-			s.prepared.sqlHash = s.sqlHash
+		if s.statementToPrepare != nil {
+			s.statementToPrepare.sqlHash = s.sqlHash
 		}
 	}
 	return &s
@@ -123,8 +123,8 @@ func (c *Conversation) newPortal(s *Statement, parameters []byte) portal {
 // beginRequest records a new request and returns its event. The parameter requestHash is a hash of the statement and
 // its parameters, or 0 if they are unknown.
 func (c *Conversation) beginRequest(k requestKind, s *Statement, requestHash uint64, label string) []frame.Event {
-	if s != nil && s.executeName != "" && len(s.traitsPerStatement) == 1 && c.statementsByName[s.executeName] != nil {
-		s = c.statementsByName[s.executeName]
+	if s != nil && s.nameToExecute != "" && len(s.traitsPerStatement) == 1 && c.statementsByName[s.nameToExecute] != nil {
+		s = c.statementsByName[s.nameToExecute]
 		if requestHash = c.idleReads.hashPair(requestHash, s.sqlHash); s.sqlHash == 0 {
 			requestHash = 0
 		}
@@ -162,8 +162,8 @@ func (c *Conversation) beginRequest(k requestKind, s *Statement, requestHash uin
 // updatePreparedStatements updates the map of prepared statements for a PREPARE or DEALLOCATE. The updates happen in the
 // order of the requests, just as on the server.
 func (c *Conversation) updatePreparedStatements(s *Statement) {
-	if s.prepared != nil {
-		storeBounded(c.statementsByName, []byte(s.prepareName), s.prepared)
+	if s.statementToPrepare != nil {
+		storeInBoundedMap(c.statementsByName, []byte(s.nameToPrepare), s.statementToPrepare)
 	}
 	for _, name := range s.deallocatedNames {
 		delete(c.statementsByName, name)

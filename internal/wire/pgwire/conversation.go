@@ -36,8 +36,8 @@ type Conversation struct {
 	hasResultsBeforeSync, didWorkBeforeSync bool
 	// isSkippingUntilSync is true after an error, while the server discards all messages until the next Sync. errorThatStartedSkipping is
 	// the text of that error.
-	isSkippingUntilSync bool
-	skipError           string
+	isSkippingUntilSync      bool
+	errorThatStartedSkipping string
 	// copyExchangeID is the number of the latest request that started a COPY FROM. isReceivingCopyData is true while the
 	// server receives the data for that COPY.
 	copyExchangeID      uint64
@@ -91,7 +91,7 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	}
 	if c.pendingEncryptionRequests > 0 && len(f) == 1 {
 		c.pendingEncryptionRequests--
-		return c.partEvent(dir, 0), nil
+		return c.intermediateFrameEvent(dir, 0), nil
 	}
 	if len(f) < 5 {
 		return nil, fmt.Errorf("postgres: a server's message of %d bytes", len(f))
@@ -100,8 +100,8 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	return c.readServerMessage(f[0], f[5:]), nil
 }
 
-// partEvent returns the event for a frame that neither starts nor ends an exchange.
-func (c *Conversation) partEvent(dir frame.Direction, exchange uint64) []frame.Event {
+// intermediateFrameEvent returns the event for a frame that neither starts nor ends an exchange.
+func (c *Conversation) intermediateFrameEvent(dir frame.Direction, exchange uint64) []frame.Event {
 	return c.singleEvent(dir, frame.Event{Kind: frame.Part, Exchange: exchange})
 }
 
@@ -130,8 +130,8 @@ type portal struct {
 	requestHash uint64
 }
 
-// storeBounded stores s under a name. If the map is full, it first removes an arbitrary entry.
-func storeBounded[T any](in map[string]T, name []byte, s T) {
+// storeInBoundedMap stores s under a name. If the map is full, it first removes an arbitrary entry.
+func storeInBoundedMap[T any](in map[string]T, name []byte, s T) {
 	if _, known := in[string(name)]; !known && len(in) >= maxRememberedStatements {
 		for k := range in {
 			delete(in, k)

@@ -38,7 +38,7 @@ func TestALabellerRemembers(t *testing.T) {
 		t.Errorf("%d digests are remembered, want 2", n)
 	}
 	first, second := r.label("prepare p as select 1"), r.label("prepare p as select 2")
-	if first.prepared == second.prepared {
+	if first.statementToPrepare == second.statementToPrepare {
 		t.Error("two texts prepare one statement")
 	}
 	for i := range 2 * maxCachedDigests {

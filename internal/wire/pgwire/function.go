@@ -4,7 +4,7 @@ import "strings"
 
 // firstCalledFunction returns the name of the first function that an expression calls. If the expression calls no
 // function, the first table of a sub-query is stored in q instead.
-func (p *parser) firstCalledFunction(q *query, i, end int, known []withEntry) string {
+func (p *parser) firstCalledFunction(q *query, i, end int, known []commonTableExpression) string {
 	if p.nestingDepth++; p.nestingDepth > maxNestingDepth {
 		return ""
 	}

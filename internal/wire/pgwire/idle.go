@@ -32,8 +32,8 @@ const maxRememberedReads = 64
 // portal, a message longer than [frame.MaxRead] bytes, and SQL that begins or ends a transaction block.
 type idleReadDetector struct {
 	hash maphash.Hash
-	// activityCount increases each time the connection sees a write or a new result.
-	activityCount uint64
+	// writeOrNewResultCount increases each time the connection sees a write or a new result.
+	writeOrNewResultCount uint64
 	// transactionChangedRows is true when the open transaction block has changed rows.
 	transactionChangedRows bool
 	lastReads              []lastRead // sorted from oldest to newest
@@ -41,9 +41,9 @@ type idleReadDetector struct {
 
 // lastRead is the last reply to a request.
 type lastRead struct {
-	requestHash, replyHash uint64
-	activityCountAtReply   uint64 // the value of idleReadDetector.writeOrNewResultCount at that reply
-	exchangeID             uint64
+	requestHash, replyHash       uint64
+	writeOrNewResultCountAtReply uint64 // the value of idleReadDetector.writeOrNewResultCount at that reply
+	exchangeID                   uint64
 }
 
 // onlyReads reports whether the result of s is enough to decide whether s did any work. This is true if s only
@@ -81,24 +81,24 @@ func (r *idleReadDetector) recordReply(e *pendingRequest, block bool) (last uint
 	at := slices.IndexFunc(r.lastReads, func(s lastRead) bool { return s.requestHash == e.requestHash })
 	same := at >= 0 && r.lastReads[at].replyHash == e.replyHash && !e.isReplyTruncated
 	switch {
-	case same && (e.touchedNoRows() || r.lastReads[at].activityCountAtReply == r.activityCount):
+	case same && (e.touchedNoRows() || r.lastReads[at].writeOrNewResultCountAtReply == r.writeOrNewResultCount):
 		if e.rowCount > 0 {
 			last = r.lastReads[at].exchangeID
 		}
 	case same:
 		if e.changedRows {
-			r.activityCount++
+			r.writeOrNewResultCount++
 		}
 	case e.touchedNoRows():
 		if at >= 0 {
-			r.activityCount++
+			r.writeOrNewResultCount++
 		}
 	case e.statement.TouchesNoData:
 	case e.changedRows:
 		r.forgetReads()
 		at = -1
 	default:
-		r.activityCount++
+		r.writeOrNewResultCount++
 	}
 	if at >= 0 {
 		r.lastReads = slices.Delete(r.lastReads, at, at+1)
@@ -106,14 +106,14 @@ func (r *idleReadDetector) recordReply(e *pendingRequest, block bool) (last uint
 		r.lastReads = slices.Delete(r.lastReads, 0, 1)
 	}
 	if !e.isReplyTruncated {
-		r.lastReads = append(r.lastReads, lastRead{e.requestHash, e.replyHash, r.activityCount, e.exchangeID})
+		r.lastReads = append(r.lastReads, lastRead{e.requestHash, e.replyHash, r.writeOrNewResultCount, e.exchangeID})
 	}
 	return last
 }
 
 // forgetReads forgets all earlier reads, because their results may differ now.
 func (r *idleReadDetector) forgetReads() {
-	r.activityCount++
+	r.writeOrNewResultCount++
 	r.lastReads = r.lastReads[:0]
 }
 

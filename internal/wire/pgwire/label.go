@@ -38,13 +38,13 @@ type Statement struct {
 	deallocatesAll bool // DEALLOCATE ALL or DISCARD ALL
 	// traitsPerStatement holds the traits of each statement in the SQL text.
 	traitsPerStatement []statementTraits
-	// prepareName is the name that an SQL PREPARE defines, and the field statementToPrepare holds the statement with that
+	// nameToPrepare is the name that an SQL PREPARE defines, and the field statementToPrepare holds the statement with that
 	// name. nameToExecute is the name of the statement that an SQL EXECUTE runs. deallocatedNames are the names of
 	// the statements that a DEALLOCATE drops.
-	prepareName      string
-	prepared         *Statement
-	executeName      string
-	deallocatedNames []string
+	nameToPrepare      string
+	statementToPrepare *Statement
+	nameToExecute      string
+	deallocatedNames   []string
 	// replicationRequest describes the replication stream that a START_REPLICATION command requests.
 	replicationRequest *replicationRequest
 	// sqlHash is a hash of the SQL text, or 0 if the codec saw only a part of the text.
@@ -77,8 +77,8 @@ func (s *Statement) traitsAt(i int) statementTraits {
 // first word as its label, and a text without any word gets "statement" or "empty".
 func Label(sql string) Statement { return new(labeller).parseUncached(sql) }
 
-// maxRetainedTokens is the largest token buffer that a labeller keeps for reuse.
-const maxRetainedTokens = 1 << 10
+// maxReusedTokenBufferSize is the largest token buffer that a labeller keeps for reuse.
+const maxReusedTokenBufferSize = 1 << 10
 
 // labeller computes the labels of SQL texts, and reuses its buffers between calls.
 type labeller struct {
@@ -127,7 +127,7 @@ func (r *labeller) parseUncached(sql string) Statement {
 		all.TouchesNoData = all.TouchesNoData && t&touchesNoData != 0
 		all.traitsPerStatement = append(all.traitsPerStatement, t)
 	}
-	if r.tokens = tokens; cap(tokens) > maxRetainedTokens {
+	if r.tokens = tokens; cap(tokens) > maxReusedTokenBufferSize {
 		r.tokens = nil
 	}
 	all.BeginsTransaction = open
@@ -140,24 +140,24 @@ func (r *labeller) parseUncached(sql string) Statement {
 
 // labelList is a list of up to maxLabelParts labels without consecutive duplicates.
 type labelList struct {
-	list          [maxLabelParts]string
+	labels        [maxLabelParts]string
 	count         int
 	hasOverflowed bool
 }
 
 func (l *labelList) add(label string) {
 	switch {
-	case l.count > 0 && l.list[l.count-1] == label && !l.hasOverflowed:
+	case l.count > 0 && l.labels[l.count-1] == label && !l.hasOverflowed:
 	case l.count == maxLabelParts:
 		l.hasOverflowed = true
 	default:
-		l.list[l.count] = label
+		l.labels[l.count] = label
 		l.count++
 	}
 }
 
 func (l *labelList) join(by string) string {
-	s := strings.Join(l.list[:l.count], by)
+	s := strings.Join(l.labels[:l.count], by)
 	if l.hasOverflowed {
 		s += by + "..."
 	}

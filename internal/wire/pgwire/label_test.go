@@ -227,13 +227,13 @@ func FuzzLabel(f *testing.F) {
 		switch {
 		case s.Label == "", len(s.Label) > maxLabelBytes, !utf8.ValidString(s.Label), strings.ContainsAny(s.Label, "\"\n\r\x00"):
 			t.Fatalf("Label(%q) = %q", sql, s.Label)
-		case s.prepared != nil && (len(s.prepared.Label) > maxLabelBytes || s.prepared.Label == ""):
-			t.Fatalf("Label(%q) prepares %q", sql, s.prepared.Label)
+		case s.statementToPrepare != nil && (len(s.statementToPrepare.Label) > maxLabelBytes || s.statementToPrepare.Label == ""):
+			t.Fatalf("Label(%q) prepares %q", sql, s.statementToPrepare.Label)
 		}
 		if again := Label(sql); again.Label != s.Label {
 			t.Fatalf("Label(%q) is %q, then %q", sql, s.Label, again.Label)
 		}
-		if d := string(appendSQLDigest(nil, sql)); d != "" && s.prepared == nil && !reflect.DeepEqual(Label(d), s) {
+		if d := string(appendSQLDigest(nil, sql)); d != "" && s.statementToPrepare == nil && !reflect.DeepEqual(Label(d), s) {
 			t.Fatalf("Label(%q) is %+v, of its digest %q %+v", sql, s, d, Label(d))
 		}
 	})

@@ -118,7 +118,7 @@ func (l *lexer) nextToken() (kind tokenKind, start, end int) {
 	case b == '"':
 		return take(quotedNameToken, quoteEnd(s, start, '"', false))
 	case b == '$':
-		return take(otherToken, dollarEnd(s, start))
+		return take(otherToken, dollarQuoteEnd(s, start))
 	case b >= '0' && b <= '9':
 		return take(otherToken, wordEnd(s, start, true))
 	case b == '.':
@@ -199,8 +199,8 @@ func quoteEnd(s string, i int, quote byte, backslash bool) int {
 	return len(s)
 }
 
-// dollarEnd returns the offset after $tag$ ... $tag$, or after a parameter such as $1.
-func dollarEnd(s string, i int) int {
+// dollarQuoteEnd returns the offset after $tag$ ... $tag$, or after a parameter such as $1.
+func dollarQuoteEnd(s string, i int) int {
 	tag := i + 1
 	for tag < len(s) && (canStartWord(s[tag]) || tag > i+1 && s[tag] >= '0' && s[tag] <= '9') {
 		tag++

@@ -223,33 +223,33 @@ func (p *parser) labelPreparedCommand(i int, w string, all *Statement) (string, 
 		i = p.skipWords(i, "prepare")
 		if p.wordAt(i) == "all" {
 			all.deallocatesAll = true
-		} else if text := p.exactName(i); text != "" {
+		} else if text := p.caseSensitiveNameAt(i); text != "" {
 			all.deallocatedNames = append(all.deallocatedNames, text)
 		}
 		return w, touchesNoData
 	case "execute":
-		all.executeName = p.exactName(i)
+		all.nameToExecute = p.caseSensitiveNameAt(i)
 		return w, changesUncountedRows
 	}
 	if p.wordAt(i) == "transaction" {
 		return "prepare transaction", endsTransaction | mayChangeData
 	}
-	text := p.exactName(i)
+	text := p.caseSensitiveNameAt(i)
 	_, i, _ = p.parseName(i)
 	if p.hasKindAt(i, openParenToken) {
 		i = p.tokens[i].closingParenIndex + 1
 	}
 	if p.wordAt(i) == "as" && text != "" && i+1 < len(p.tokens) && p.wordAt(i+1) != "prepare" {
 		label, t := p.labelStatement(i+1, &Statement{})
-		all.prepareName = text
-		all.prepared = &Statement{Label: truncate(label, maxLabelBytes), MayChangeData: t&mayChangeData != 0, TouchesNoData: t&touchesNoData != 0, traitsPerStatement: []statementTraits{t}}
+		all.nameToPrepare = text
+		all.statementToPrepare = &Statement{Label: truncate(label, maxLabelBytes), MayChangeData: t&mayChangeData != 0, TouchesNoData: t&touchesNoData != 0, traitsPerStatement: []statementTraits{t}}
 	}
 	return w, touchesNoData
 }
 
-// exactName returns the name at i exactly as the server stores it. The result can be compared with the statement
+// caseSensitiveNameAt returns the name at i exactly as the server stores it. The result can be compared with the statement
 // names in Parse and Bind messages.
-func (p *parser) exactName(i int) string {
+func (p *parser) caseSensitiveNameAt(i int) string {
 	switch {
 	case p.hasKindAt(i, wordToken):
 		return p.wordAt(i)

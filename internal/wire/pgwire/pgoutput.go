@@ -39,7 +39,7 @@ func (p *pgoutputDecoder) read(b []byte) *frame.Replication {
 	if p.stoppedDecoding || len(b) == 0 {
 		return nil
 	}
-	switch kind, r := b[0], (&frame.FieldReader{Rest: b[1:]}); kind {
+	switch kind, r := b[0], (&frame.FieldReader{UnreadBytes: b[1:]}); kind {
 	case 'B':
 		position := r.ReadUint(8)
 		if position == 0 || p.commitLSN != 0 {
@@ -57,7 +57,7 @@ func (p *pgoutputDecoder) read(b []byte) *frame.Replication {
 		if p.commitLSN == 0 {
 			return p.stopDecoding(reasonUnknownMessage)
 		}
-		return &frame.Replication{Position: p.commitLSN, Text: rowText(r)}
+		return &frame.Replication{WALPosition: p.commitLSN, RowText: rowText(r)}
 	case 'M':
 		return p.readLogicalMessage(r)
 	case 'R', 'Y', 'O', 'T': // the messages Relation, Type, Origin and Truncate
@@ -80,14 +80,14 @@ func (p *pgoutputDecoder) readLogicalMessage(r *frame.FieldReader) *frame.Replic
 		return p.stopDecoding(reasonUnknownMessage)
 	}
 	var text strings.Builder
-	_, r.Rest = cutCString(r.Rest) // skip the message's prefix
+	_, r.UnreadBytes = cutCString(r.UnreadBytes) // skip the message's prefix
 	appendColumn(r, &text)
-	return &frame.Replication{Position: position, Text: text.String()}
+	return &frame.Replication{WALPosition: position, RowText: text.String()}
 }
 
 func (p *pgoutputDecoder) stopDecoding(why string) *frame.Replication {
 	p.stoppedDecoding = true
-	return &frame.Replication{Unread: why}
+	return &frame.Replication{UndecodableReason: why}
 }
 
 // rowText returns the columns of an insert, update or delete as text. The message has the table's OID, followed by
@@ -114,7 +114,7 @@ func appendColumn(r *frame.FieldReader, text *strings.Builder) {
 	if r.IsTruncated {
 		return
 	}
-	value := r.ReadBytes(min(length, uint64(len(r.Rest)))) // the message may be cut short
+	value := r.ReadBytes(min(length, uint64(len(r.UnreadBytes)))) // the message may be cut short
 	if text.Len() > 0 && text.Len() < maxRowTextBytes {
 		text.WriteByte('\n')
 	}

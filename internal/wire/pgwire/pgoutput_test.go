@@ -124,7 +124,7 @@ func TestARowBelongsToItsEvent(t *testing.T) {
 		t.Fatal(err)
 	}
 	clear(bytes)
-	if got := events[0].Replication.Text; got != "o1" {
+	if got := events[0].Replication.RowText; got != "o1" {
 		t.Errorf("the row says %q", got)
 	}
 }

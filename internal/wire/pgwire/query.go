@@ -10,8 +10,8 @@ type query struct {
 	// table is the first table in the FROM clause. For a call of a function f, it is "f()".
 	table       string
 	writeLabels []string // the labels of the parts that change data, in the order in which they appear in the SQL
-	// hasUncountedWrites is true if a part changes rows that the command tag does not count.
-	hasUncountedWrites bool
+	// hasWritesOutsideRowCount is true if a part changes rows that the command tag does not count.
+	hasWritesOutsideRowCount bool
 	// isSelectInto is true for SELECT INTO, which creates a table.
 	isSelectInto bool
 	// functionName is the function's name if the query reads from a function instead of a table.
@@ -39,7 +39,7 @@ func (p *parser) labelQuery(i int) (string, statementTraits) {
 	switch {
 	case len(q.writeLabels) > 0:
 		t = mayChangeData
-		if q.hasUncountedWrites {
+		if q.hasWritesOutsideRowCount {
 			t |= changesUncountedRows
 		}
 	case q.isSelectInto:
@@ -66,7 +66,7 @@ func (p *parser) labelQuery(i int) (string, statementTraits) {
 
 // readQuery parses the query in tokens[i:end]. The parameter outer lists the WITH entries of the enclosing
 // queries.
-func (p *parser) readQuery(i, end int, outer []withEntry) (q query) {
+func (p *parser) readQuery(i, end int, outer []commonTableExpression) (q query) {
 	if p.nestingDepth++; p.nestingDepth > maxNestingDepth {
 		return query{verb: "select"}
 	}
@@ -74,9 +74,9 @@ func (p *parser) readQuery(i, end int, outer []withEntry) (q query) {
 	if p.hasKindAt(i, openParenToken) {
 		return p.readQuery(i+1, min(p.tokens[i].closingParenIndex, end), outer)
 	}
-	var list []withEntry
+	var list []commonTableExpression
 	if p.wordAt(i) == "with" {
-		list, i = p.readWithList(i+1, end, outer)
+		list, i = p.readWithClause(i+1, end, outer)
 	}
 	known := append(list, outer...)
 	main := i
@@ -101,7 +101,7 @@ func (p *parser) readQuery(i, end int, outer []withEntry) (q query) {
 		before = append(before, w.query.writeLabels...)
 	}
 	if len(before) > 0 {
-		q.hasUncountedWrites = q.hasUncountedWrites || p.hasUncountedWrites(list, main, end)
+		q.hasWritesOutsideRowCount = q.hasWritesOutsideRowCount || p.hasWritesOutsideRowCount(list, main, end)
 		q.writeLabels = append(before, q.writeLabels...)
 	}
 	return q
@@ -136,7 +136,7 @@ func (p *parser) labelWriteStatement(i int) string {
 }
 
 // readSelect parses a SELECT, starting after its first word.
-func (p *parser) readSelect(q *query, i, end int, known []withEntry) {
+func (p *parser) readSelect(q *query, i, end int, known []commonTableExpression) {
 	for j := i; j < end && j < len(p.tokens); j++ {
 		if p.hasKindAt(j, openParenToken) {
 			j = p.tokens[j].closingParenIndex
@@ -160,7 +160,7 @@ func (p *parser) readSelect(q *query, i, end int, known []withEntry) {
 }
 
 // readFromItem reads the first item of a FROM list.
-func (p *parser) readFromItem(q *query, i, end int, known []withEntry) {
+func (p *parser) readFromItem(q *query, i, end int, known []commonTableExpression) {
 	if p.nestingDepth++; p.nestingDepth > maxNestingDepth {
 		return
 	}

@@ -46,10 +46,10 @@ func (e *pendingRequest) unansweredExchangeID() uint64 {
 	return e.exchangeID
 }
 
-// withholdableExchangeID is like unansweredExchangeID, but returns 0 during authentication, so that the proxy does
+// exchangeIDUnlessAuthenticating is like unansweredExchangeID, but returns 0 during authentication, so that the proxy does
 // not withhold authentication messages. The client must answer these messages before the server can complete its
 // reply.
-func (e *pendingRequest) withholdableExchangeID() uint64 {
+func (e *pendingRequest) exchangeIDUnlessAuthenticating() uint64 {
 	if e != nil && e.kind == startupRequest {
 		return 0
 	}
@@ -92,8 +92,8 @@ func (q *requestQueue) dropFront(n int) {
 	}
 }
 
-// dropSyncsAfterFirst removes the Sync entries that directly follow the first entry.
-func (q *requestQueue) dropSyncsAfterFirst() {
+// dropSyncsAfterFirstRequest removes the Sync entries that directly follow the first entry.
+func (q *requestQueue) dropSyncsAfterFirstRequest() {
 	for q.len() > 1 && q.at(1).kind == syncRequest {
 		i := q.frontIndex + 1
 		q.entries = append(q.entries[:i], q.entries[i+1:]...)

@@ -18,7 +18,7 @@ type replication struct {
 // event.
 func (r *replication) startStream(s replicationRequest) *frame.Replication {
 	*r = replication{walDecoder: pgoutputDecoder{stoppedDecoding: s.undecodableReason != ""}}
-	return &frame.Replication{Slot: s.slotName, Unread: s.undecodableReason}
+	return &frame.Replication{Slot: s.slotName, UndecodableReason: s.undecodableReason}
 }
 
 // readReplication decodes a server message in CopyBoth mode: WAL data or a keepalive. A keepalive only says how
@@ -49,7 +49,7 @@ func (c *Conversation) readStatusUpdate(body []byte) frame.Event {
 		return event
 	}
 	position := binary.BigEndian.Uint64(body[flushed:end])
-	event.Replication = &frame.Replication{Position: position}
+	event.Replication = &frame.Replication{WALPosition: position}
 	if position > c.confirmedLSN {
 		event.Idle = !c.hasUnconfirmedData
 		c.confirmedLSN, c.hasUnconfirmedData = position, false

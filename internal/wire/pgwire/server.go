@@ -22,7 +22,7 @@ func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 			}
 		}
 	case 'N', 'S':
-		return c.partEvent(frame.FromServer, 0)
+		return c.intermediateFrameEvent(frame.FromServer, 0)
 	case 'A':
 		return c.oneWayEvent(frame.FromServer, frame.Event{Kind: frame.Push, Label: "notify"})
 	case 'C':
@@ -40,10 +40,10 @@ func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 		return c.readReadyForQuery(status)
 	case 'G':
 		c.isReceivingCopyData, c.copyExchangeID = true, first.unansweredExchangeID()
-		c.pendingRequests.dropSyncsAfterFirst()
+		c.pendingRequests.dropSyncsAfterFirstRequest()
 		// The client sends its COPY data only after it has received this message, so the proxy must never withhold
 		// the message.
-		return c.partEvent(frame.FromServer, 0)
+		return c.intermediateFrameEvent(frame.FromServer, 0)
 	case 'W':
 		if first.unansweredExchangeID() != 0 {
 			c.isReplicating = true
@@ -54,10 +54,10 @@ func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
 		}
 	case 'K':
 		if len(body) >= 4 {
-			return []frame.Event{{Kind: frame.Part, Exchange: first.withholdableExchangeID(), BackendID: uint64(binary.BigEndian.Uint32(body))}}
+			return []frame.Event{{Kind: frame.Part, Exchange: first.exchangeIDUnlessAuthenticating(), BackendID: uint64(binary.BigEndian.Uint32(body))}}
 		}
 	}
-	return c.partEvent(frame.FromServer, first.withholdableExchangeID())
+	return c.intermediateFrameEvent(frame.FromServer, first.exchangeIDUnlessAuthenticating())
 }
 
 // completeStatement handles the end of one statement. A CommandComplete has a tag; an EmptyQueryResponse, PortalSuspended
@@ -66,12 +66,12 @@ func (c *Conversation) completeStatement(tag string) []frame.Event {
 	first := c.pendingRequests.at(0)
 	number := first.unansweredExchangeID()
 	if number == 0 {
-		return c.partEvent(frame.FromServer, 0)
+		return c.intermediateFrameEvent(frame.FromServer, 0)
 	}
 	c.hashReplyPart(first, 'C', []byte(tag))
 	c.recordOutcome(first, tag)
 	if first.kind != executeRequest || c.pendingRequests.followedBySync(0) {
-		return c.partEvent(frame.FromServer, number)
+		return c.intermediateFrameEvent(frame.FromServer, number)
 	}
 	event := c.replyEvent(first)
 	// Outside a transaction block, the implicit transaction stays open until a Sync, unless this statement ended
@@ -94,10 +94,10 @@ func (c *Conversation) recordOutcome(e *pendingRequest, tag string) {
 		e.rowCount = max(e.rowCount, 0) + rows
 	}
 	untouched := rows == 0 && t&changesUncountedRows == 0
-	if !untouched && t&touchesNoData == 0 && !tagTouchesNoData(verb) {
+	if !untouched && t&touchesNoData == 0 && !commandTagTouchesNoData(verb) {
 		e.hadEffect = true
 	}
-	wrote := !untouched && (t&mayChangeData != 0 || rows > 0 && tagCountsChanges(verb))
+	wrote := !untouched && (t&mayChangeData != 0 || rows > 0 && commandTagCountsChangedRows(verb))
 	e.changedRows = e.changedRows || wrote
 	switch verb {
 	case "BEGIN", "START TRANSACTION":
@@ -165,16 +165,16 @@ func (c *Conversation) readError(body []byte) []frame.Event {
 	case fatal || first != nil && first.kind == startupRequest:
 		return c.failAllPendingRequests(text)
 	case first != nil && first.kind == alreadyAnswered:
-		return c.partEvent(frame.FromServer, 0)
+		return c.intermediateFrameEvent(frame.FromServer, 0)
 	case first != nil && first.kind == simpleQueryRequest:
 		c.isReceivingCopyData = false
 		if first.errorText == "" {
 			first.errorText = text
 		}
-		return c.partEvent(frame.FromServer, number)
+		return c.intermediateFrameEvent(frame.FromServer, number)
 	}
 	c.isReceivingCopyData, c.implicitTxChangedRows = false, false
-	c.isSkippingUntilSync, c.skipError = true, text
+	c.isSkippingUntilSync, c.errorThatStartedSkipping = true, text
 	n := c.pendingRequests.countBeforeSync()
 	var events []frame.Event
 	gone := 0
@@ -192,7 +192,7 @@ func (c *Conversation) readError(body []byte) []frame.Event {
 	}
 	c.pendingRequests.dropFront(gone)
 	if events == nil {
-		return c.partEvent(frame.FromServer, number)
+		return c.intermediateFrameEvent(frame.FromServer, number)
 	}
 	return events
 }
@@ -214,7 +214,7 @@ func (c *Conversation) failAllPendingRequests(text string) []frame.Event {
 	}
 	c.pendingRequests.dropFront(c.pendingRequests.len())
 	if events == nil {
-		return c.partEvent(frame.FromServer, 0)
+		return c.intermediateFrameEvent(frame.FromServer, 0)
 	}
 	return events
 }
@@ -233,12 +233,12 @@ func (c *Conversation) readReadyForQuery(status byte) []frame.Event {
 			continue
 		}
 		if c.isSkippingUntilSync && e.errorText == "" {
-			e.errorText = "skipped: " + c.skipError
+			e.errorText = "skipped: " + c.errorThatStartedSkipping
 		}
 		events = append(events, c.replyEvent(e))
 	}
 	c.pendingRequests.dropFront(n)
-	c.isSkippingUntilSync, c.skipError = false, ""
+	c.isSkippingUntilSync, c.errorThatStartedSkipping = false, ""
 	c.copyExchangeID, c.isReceivingCopyData, c.isReplicating, c.replication = 0, false, false, replication{}
 	if c.pendingRequests.len() == 0 {
 		c.clientOpenedTransaction = c.inTransactionBlock

@@ -25,8 +25,8 @@ func parseCommandTag(tag string) (verb string, rows int64) {
 	return verb, n
 }
 
-// tagCountsChanges reports whether the row count in a command tag means changed rows, as for INSERT or UPDATE.
-func tagCountsChanges(verb string) bool {
+// commandTagCountsChangedRows reports whether the row count in a command tag means changed rows, as for INSERT or UPDATE.
+func commandTagCountsChangedRows(verb string) bool {
 	switch verb {
 	case "INSERT", "UPDATE", "DELETE", "MERGE":
 		return true
@@ -34,9 +34,9 @@ func tagCountsChanges(verb string) bool {
 	return false
 }
 
-// tagTouchesNoData reports whether a command tag belongs to a statement that has no effect on data. The codec needs this
+// commandTagTouchesNoData reports whether a command tag belongs to a statement that has no effect on data. The codec needs this
 // check when it does not know the statement's SQL.
-func tagTouchesNoData(verb string) bool {
+func commandTagTouchesNoData(verb string) bool {
 	switch verb {
 	case "BEGIN", "START TRANSACTION", "COMMIT", "ROLLBACK", "SAVEPOINT", "RELEASE", "SET", "RESET", "SHOW":
 		return true
@@ -70,5 +70,5 @@ func errorText(body []byte) (text string, fatal bool) {
 	if len(code) == 0 {
 		code = []byte("XX000")
 	}
-	return frame.OneLine(string(code), 16) + ": " + frame.OneLine(string(message), frame.MaxText), fatal
+	return frame.OneLine(string(code), 16) + ": " + frame.OneLine(string(message), frame.MaxErrorTextBytes), fatal
 }

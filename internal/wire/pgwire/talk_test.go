@@ -155,9 +155,9 @@ func show(e frame.Event) string {
 	add(e.IsCancelRequest, "cancel")
 	if r := e.Replication; r != nil {
 		add(r.Slot != "", "slot=%s", r.Slot)
-		add(r.Position != 0, "position=%d", r.Position)
-		add(r.Text != "", "text=%q", r.Text)
-		add(r.Unread != "", "unread: %s", r.Unread)
+		add(r.WALPosition != 0, "position=%d", r.WALPosition)
+		add(r.RowText != "", "text=%q", r.RowText)
+		add(r.UndecodableReason != "", "unread: %s", r.UndecodableReason)
 	}
 	return strings.TrimSuffix(b.String(), ",")
 }

@@ -1,19 +1,19 @@
 package pgwire
 
-// maxWithEntries is the maximum number of entries of a WITH list that the parser reads.
-const maxWithEntries = 64
+// maxCommonTableExpressions is the maximum number of entries of a WITH list that the parser reads.
+const maxCommonTableExpressions = 64
 
-// withEntry is one entry of a WITH list.
-type withEntry struct {
+// commonTableExpression is one entry of a WITH list.
+type commonTableExpression struct {
 	name       string
 	query      query
 	start, end int // the token range of the entry's query
 }
 
-// readWithList parses a WITH list, starting after the word WITH, and returns where the main statement begins.
-func (p *parser) readWithList(i, end int, outer []withEntry) (list []withEntry, main int) {
+// readWithClause parses a WITH list, starting after the word WITH, and returns where the main statement begins.
+func (p *parser) readWithClause(i, end int, outer []commonTableExpression) (list []commonTableExpression, main int) {
 	i = p.skipWords(i, "recursive")
-	for i < end && len(list) < maxWithEntries {
+	for i < end && len(list) < maxCommonTableExpressions {
 		text, next, _ := p.parseName(i)
 		if p.hasKindAt(next, openParenToken) {
 			next = p.tokens[next].closingParenIndex + 1
@@ -25,7 +25,7 @@ func (p *parser) readWithList(i, end int, outer []withEntry) (list []withEntry, 
 		if !p.hasKindAt(next, openParenToken) {
 			break
 		}
-		w := withEntry{name: text, start: next + 1, end: min(p.tokens[next].closingParenIndex, end)}
+		w := commonTableExpression{name: text, start: next + 1, end: min(p.tokens[next].closingParenIndex, end)}
 		w.query = p.readQuery(w.start, w.end, append(list[:len(list):len(list)], outer...))
 		list = append(list, w)
 		i = w.end + 1
@@ -50,10 +50,10 @@ func (p *parser) readWithList(i, end int, outer []withEntry) (list []withEntry, 
 	return list, end
 }
 
-// hasUncountedWrites reports whether a WITH list can change rows that the main statement's row count does not show.
+// hasWritesOutsideRowCount reports whether a WITH list can change rows that the main statement's row count does not show.
 // Suppose that the main statement reads, directly or indirectly, from every WITH entry that writes. A row count of
 // zero then means that nothing changed. ON CONFLICT is an exception, because it can skip rows.
-func (p *parser) hasUncountedWrites(list []withEntry, main, end int) bool {
+func (p *parser) hasWritesOutsideRowCount(list []commonTableExpression, main, end int) bool {
 	for j := main; j < end; j++ {
 		if p.wordAt(j) == "conflict" {
 			return true

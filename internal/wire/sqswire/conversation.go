@@ -23,10 +23,10 @@ const (
 // Conversation decodes the traffic of one SQS connection. The zero value is ready to use, and leaves the server's
 // URLs unchanged.
 type Conversation struct {
-	urlRewriter        urlRewriter
-	events             frame.EventBuffer
-	chunkedByDirection [2]chunkedMessage
-	pendingRequests    []pendingRequest
+	urlRewriter               urlRewriter
+	events                    frame.EventBuffer
+	chunkedMessageByDirection [2]chunkedMessage
+	pendingRequests           []pendingRequest
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)
@@ -49,7 +49,7 @@ type pendingRequest struct {
 	// Each entry id gets its own request number, starting at firstExchangeID. A batch request has one id for each
 	// entry, and any other request has one empty id.
 	firstExchangeID uint64
-	entryIDs        []string
+	batchEntryIDs   []string
 }
 
 // stopRewritingOnError stops the rewriting of responses if a request could not be decoded, and returns err. After such an
@@ -67,25 +67,25 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	return c.events.Collect(dir, func() error {
 		err := c.read(dir, f)
 		if err == nil && len(c.events.Events) == 0 {
-			c.addPartEvents(dir)
+			c.addIntermediateChunkEvents(dir)
 		}
 		return c.stopRewritingOnError(dir, err)
 	})
 }
 
-// addPartEvents adds the events for a chunk that does not complete its message. A chunk of a response belongs to the
+// addIntermediateChunkEvents adds the events for a chunk that does not complete its message. A chunk of a response belongs to the
 // oldest unanswered request.
-func (c *Conversation) addPartEvents(dir frame.Direction) {
+func (c *Conversation) addIntermediateChunkEvents(dir frame.Direction) {
 	if dir == frame.FromServer && len(c.pendingRequests) > 0 {
 		p := &c.pendingRequests[0]
-		for i := range p.entryIDs {
+		for i := range p.batchEntryIDs {
 			c.events.Add(frame.Event{Kind: frame.Part, Exchange: p.firstExchangeID + uint64(i)})
 		}
 	}
 }
 
 func (c *Conversation) read(dir frame.Direction, f []byte) error {
-	s := &c.chunkedByDirection[dir]
+	s := &c.chunkedMessageByDirection[dir]
 	if s.inProgress {
 		return c.readChunk(dir, f)
 	}
@@ -105,7 +105,7 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 }
 
 func (c *Conversation) readChunk(dir frame.Direction, f []byte) error {
-	s := &c.chunkedByDirection[dir]
+	s := &c.chunkedMessageByDirection[dir]
 	n, from, to, err := findFirstChunk(f)
 	if err != nil {
 		return err
@@ -154,13 +154,13 @@ func (c *Conversation) readRequest(r request) error {
 			case publishLabel:
 				m = &frame.Message{Subject: r.queueName, Key: e.MessageGroupID, Header: attributesToHeader(e.MessageAttributes), Data: []byte(e.MessageBody)}
 			case ackLabel, nackLabel:
-				m = &frame.Message{Subject: r.queueName, Consumer: r.queueName, Tag: receiptHandleTag(e.ReceiptHandle)}
+				m = &frame.Message{Subject: r.queueName, Consumer: r.queueName, DeliveryTag: hashReceiptHandle(e.ReceiptHandle)}
 			}
-			p.entryIDs = append(p.entryIDs, e.ID)
+			p.batchEntryIDs = append(p.batchEntryIDs, e.ID)
 			c.events.BeginExchange(frame.Request, p.label, m)
 		}
 		if len(r.entries) == 0 {
-			p.entryIDs = []string{undecodedBatchID}
+			p.batchEntryIDs = []string{undecodedBatchID}
 			c.events.BeginExchange(frame.Request, p.label, nil)
 		}
 	}
@@ -176,7 +176,7 @@ func (c *Conversation) readResponse(h httpHead, body []byte, whole bool) {
 	a := parseResponse(h.status, body, whole)
 	switch {
 	case p.label != pullLabel:
-		for i, id := range p.entryIDs {
+		for i, id := range p.batchEntryIDs {
 			text := a.errorForEntry(id)
 			c.events.Add(frame.Event{Kind: frame.Reply, Exchange: p.firstExchangeID + uint64(i), Label: p.label, Rows: -1, ChangedRows: p.label == publishLabel && text == "", Error: text, StoredMessageID: a.messageIDsByEntryID[id]})
 		}
@@ -187,7 +187,7 @@ func (c *Conversation) readResponse(h httpHead, body []byte, whole bool) {
 			m := &a.messages[i]
 			c.events.BeginExchange(frame.Push, deliverLabel, &frame.Message{
 				Subject: p.queueName, Consumer: p.queueName, Key: m.Attributes["MessageGroupId"], Header: attributesToHeader(m.MessageAttributes),
-				Data: []byte(m.Body), Tag: receiptHandleTag(m.ReceiptHandle),
+				Data: []byte(m.Body), DeliveryTag: hashReceiptHandle(m.ReceiptHandle),
 			})
 		}
 	}
@@ -197,8 +197,8 @@ func (c *Conversation) readResponse(h httpHead, body []byte, whole bool) {
 	c.pendingRequests = append(c.pendingRequests[:0], c.pendingRequests[1:]...)
 }
 
-// receiptHandleTag hashes a receipt handle into a number. The number has only 53 bits, so that JSON can store it exactly.
-func receiptHandleTag(receipt string) uint64 {
+// hashReceiptHandle hashes a receipt handle into a number. The number has only 53 bits, so that JSON can store it exactly.
+func hashReceiptHandle(receipt string) uint64 {
 	if receipt == "" {
 		return 0
 	}

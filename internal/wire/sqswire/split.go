@@ -119,7 +119,7 @@ func findFirstChunk(p []byte) (n, from, to int, err error) {
 // Split finds the end of the first message in p. For a chunked message, the head and each chunk are frames of
 // their own.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
-	if c.chunkedByDirection[dir].inProgress {
+	if c.chunkedMessageByDirection[dir].inProgress {
 		n, _, _, err := findFirstChunk(p)
 		return n, c.stopRewritingOnError(dir, err)
 	}

@@ -103,7 +103,7 @@ func show(e frame.Event) string {
 		add(len(m.Data) > 0, "%q", m.Data)
 		add(m.Key != "", "key=%s", m.Key)
 		for _, receipt := range []string{"r1", "r2"} {
-			add(m.Tag == receiptHandleTag(receipt), "tag=%s", receipt)
+			add(m.DeliveryTag == hashReceiptHandle(receipt), "tag=%s", receipt)
 		}
 		add(m.Consumer != "", "consumer=%s", m.Consumer)
 	}

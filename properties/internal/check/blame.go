@@ -17,7 +17,7 @@ func DescribeBrokerLoss(f *facts.Facts) string {
 	}
 	for _, m := range f.Log.VanishedMessages {
 		if m.Order != "" {
-			vanished = facts.AppendUnique(vanished, f.Orders.Token(m.Order))
+			vanished = facts.AppendUnique(vanished, f.Orders.TokenForName(m.Order))
 		}
 	}
 	switch {

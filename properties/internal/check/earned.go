@@ -171,7 +171,7 @@ func bypassedProxyReasons(f *facts.Facts) (list reasons) {
 	if hasEffects && f.History.HasRole(faults.Consumer) && !f.Traffic.HasMessageBetween(faults.Consumer, faults.Postgres) && appCommits <= orders {
 		list.add("the applied query finds effects, but nothing passed between the consumer and the postgres proxy: the query reads rows that another role wrote, or the consumer uses another address")
 	}
-	if appCommits < orders && !f.Commits.AllAddedByApp() {
+	if appCommits < orders && !f.Commits.AppInsertedAllOrders() {
 		list.addf("%d orders are committed and only %d commits were seen on the app's links: the others were written past the proxies", orders, appCommits)
 	}
 	for _, order := range f.Orders.All {

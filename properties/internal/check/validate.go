@@ -169,9 +169,9 @@ func validateFinalReadings(h []history.Event) (list reasons) {
 	return list
 }
 
-// isValidNextInLog reports whether m is a valid next entry of the broker's log. If a message holds several events, they
+// isValidNextLogMessage reports whether m is a valid next entry of the broker's log. If a message holds several events, they
 // all have the same position, and their Part fields count up from 0.
-func isValidNextInLog(before []history.Message, m history.Message) bool {
+func isValidNextLogMessage(before []history.Message, m history.Message) bool {
 	if len(before) == 0 {
 		return m.Part == 0
 	}
@@ -199,7 +199,7 @@ func validateReadings(h []history.Event) (list reasons) {
 		switch l.Name {
 		case history.LedgerLog:
 			for i, m := range l.Log {
-				if !isValidNextInLog(l.Log[:i], m) {
+				if !isValidNextLogMessage(l.Log[:i], m) {
 					report("does not have its positions in order")
 					break
 				}

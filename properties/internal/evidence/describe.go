@@ -128,7 +128,7 @@ func FinalLogNote(f *facts.Facts) string {
 	}
 	var events []string
 	for _, m := range final.Log[:min(len(final.Log), maxListed)] {
-		events = append(events, fmt.Sprintf("%s at position %d", f.Orders.Token(m.Order), m.Position))
+		events = append(events, fmt.Sprintf("%s at position %d", f.Orders.TokenForName(m.Order), m.Position))
 	}
 	switch n := len(final.Log); {
 	case n == 0 && ignored == "":

@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
 
-// maxLines is the maximum number of lines in the timeline of one violation.
-const maxLines = 120
+// maxTimelineLines is the maximum number of lines in the timeline of one violation.
+const maxTimelineLines = 120
 
 // Lines returns the evidence for a violation that concerns the order and the event id. The order and the id may
 // each be empty.
@@ -45,7 +45,7 @@ func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*fact
 	}
 	for i := range f.History.Events {
 		switch e := &f.History.Events[i]; {
-		case e.Process != nil && !facts.After(e, f.History.Drain): // omit the processes that the harness stops at the end of the trial
+		case e.Process != nil && !facts.HappenedAfter(e, f.History.Drain): // omit the processes that the harness stops at the end of the trial
 			lines.add(e, describeProcess(e.Process))
 		case e.Stall != nil:
 			lines.add(e, fmt.Sprintf("the harness stalled for %v: the time before this does not count as waiting", e.Stall.For))
@@ -54,7 +54,7 @@ func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*fact
 		}
 	}
 
-	text := lines.shorten(important, maxLines)
+	text := lines.shorten(important, maxTimelineLines)
 	for _, note := range notes {
 		text = append(text, "ledgers: "+note) // internal/report finds the notes by this prefix
 	}

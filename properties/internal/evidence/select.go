@@ -12,9 +12,9 @@ import (
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
 
-// exchangesPerSide is the number of exchanges that the evidence shows before a fault or a commit, and also the number
+// contextExchangeCount is the number of exchanges that the evidence shows before a fault or a commit, and also the number
 // after it.
-const exchangesPerSide = 6
+const contextExchangeCount = 6
 
 // exchangesOf returns the exchanges that placed the order, and the exchanges that published, delivered or applied
 // its events. The exchanges of the event with the given id are included too.
@@ -41,7 +41,7 @@ func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange)
 			list = append(list, x)
 		}
 		if x.Push != nil && x.Role() == faults.Consumer && (x.HasEvent(eventID) || positions[x.Position]) {
-			list = append(list, statementsAfter(f, x)...)
+			list = append(list, statementsAfterDelivery(f, x)...)
 		}
 	}
 	return list
@@ -59,10 +59,10 @@ func appCallDuring(f *facts.Facts, x *facts.Exchange) *history.Event {
 	return nil
 }
 
-// statementsAfter returns the statements that a consumer sent to Postgres after it received a message. The list
+// statementsAfterDelivery returns the statements that a consumer sent to Postgres after it received a message. The list
 // ends when the message is acknowledged or redelivered, or when the consumer's process ends. Statements that
 // changed nothing are included, because they may explain a missing effect.
-func statementsAfter(f *facts.Facts, delivery *facts.Exchange) []*facts.Exchange {
+func statementsAfterDelivery(f *facts.Facts, delivery *facts.Exchange) []*facts.Exchange {
 	from, until := delivery.Push.Seq, math.MaxInt
 	for _, x := range f.Traffic.Exchanges {
 		sameMessage := x.Link == delivery.Link && x.Position == delivery.Position && x.Tag == delivery.Tag
@@ -92,7 +92,7 @@ func exchangesAroundFault(f *facts.Facts, fault history.FaultRecord) []*facts.Ex
 // exchangesAround returns the last few exchanges before the sequence number seq, and the first few exchanges after it.
 func exchangesAround(list []*facts.Exchange, seq int) []*facts.Exchange {
 	i := sort.Search(len(list), func(i int) bool { return list[i].First.Seq > seq })
-	return list[max(0, i-exchangesPerSide):min(i+exchangesPerSide, len(list))]
+	return list[max(0, i-contextExchangeCount):min(i+contextExchangeCount, len(list))]
 }
 
 // ExchangesStartingAt returns an exchange and the next few exchanges of the same instance. These exchanges show why the
@@ -101,7 +101,7 @@ func ExchangesStartingAt(f *facts.Facts, first *facts.Exchange) []*facts.Exchang
 	list := f.Traffic.Where(func(x *facts.Exchange) bool {
 		return x.Instance() == first.Instance() && x.First.Seq >= first.First.Seq
 	})
-	return list[:min(1+exchangesPerSide, len(list))]
+	return list[:min(1+contextExchangeCount, len(list))]
 }
 
 // ExchangesRacingWithCommit returns the requests that the publishers sent to Postgres around the order's commit. These
@@ -131,7 +131,7 @@ func ExchangesRacingWithCommit(f *facts.Facts, order string) (list []*facts.Exch
 		switch {
 		case x.Server() != faults.Postgres || x.Label == label.Begin || x.Label.IsIdle() || x.First.Seq <= window.FromSeq:
 		case x.Instance() == window.Instance || x.Role() == faults.Consumer || x.Role() == faults.App && f.History.HasRole(faults.Relay):
-		case x.Label.Verb() == label.Truncate && x.Label.Object() != "":
+		case x.Label.Verb() == label.Truncate && x.Label.WordsAfterVerb() != "":
 			list = append(list, x)
 		default:
 			g := group{x.Instance(), slices.ContainsFunc(x.Events, func(e *history.Event) bool { return e.Wire.Write })}

@@ -26,11 +26,11 @@ func (b *batchEntry) confirmation() *history.Event {
 	return b.brokerReport
 }
 
-// originalInBatch returns the earlier publish if the broker dropped x from a batch as a duplicate of that publish.
+// earlierPublishWithSameKey returns the earlier publish if the broker dropped x from a batch as a duplicate of that publish.
 // It returns nil if x may be a retry. A publish on another connection may always be a retry. On the same
 // connection, x is not a retry if both publishes are in one batch, or if the broker confirmed the earlier publish
 // before x was sent.
-func (x *Exchange) originalInBatch() *Exchange {
+func (x *Exchange) earlierPublishWithSameKey() *Exchange {
 	if x.batch == nil || x.batch.duplicateOf == nil {
 		return nil
 	}
@@ -43,8 +43,8 @@ func (x *Exchange) originalInBatch() *Exchange {
 
 // batchTracker follows batches by their ids, because a batch may continue on a new connection.
 type batchTracker struct {
-	unconfirmedByBatchID map[string][]*Exchange // the publishes that the broker has not reported on yet
-	storedByKey          map[string]*Exchange   // the first publish that was stored with each key
+	unconfirmedByBatchID    map[string][]*Exchange // the publishes that the broker has not reported on yet
+	storedPublishByDedupKey map[string]*Exchange   // the first publish that was stored with each key
 }
 
 // add updates the batches with the next wire event of the history.
@@ -71,8 +71,8 @@ func (t *batchTracker) applyReport(publish *Exchange, report *history.Event) boo
 	}
 	entry.brokerReport = report
 	if entry.Key != "" && report.Wire.Error == "" {
-		if entry.duplicateOf = t.storedByKey[entry.Key]; entry.duplicateOf == nil {
-			t.storedByKey[entry.Key] = publish
+		if entry.duplicateOf = t.storedPublishByDedupKey[entry.Key]; entry.duplicateOf == nil {
+			t.storedPublishByDedupKey[entry.Key] = publish
 		}
 	}
 	return true

@@ -17,9 +17,9 @@ const (
 	rabbitRollback    label.Label = "tx.rollback"
 )
 
-// markAborted marks the publishes in Kafka transactions that did not commit. The broker has
+// markAbortedPublishes marks the publishes in Kafka transactions that did not commit. The broker has
 // acknowledged them, but no reader will see them.
-func markAborted(exchanges []*Exchange) {
+func markAbortedPublishes(exchanges []*Exchange) {
 	for i, x := range exchanges {
 		if x.IsPublish() && x.Answer != nil && x.brokerTransactionID != "" {
 			x.isAborted = !mayHaveCommitted(x, exchanges[i+1:])
@@ -46,9 +46,9 @@ func mayHaveCommitted(publish *Exchange, later []*Exchange) bool {
 	return false
 }
 
-// uncommittedNotes returns a note for each publish of the order that RabbitMQ discarded because the transaction
+// uncommittedPublishNotes returns a note for each publish of the order that RabbitMQ discarded because the transaction
 // did not commit. RabbitMQ confirms nothing inside a transaction, so these publishes have no answer.
-func (p Publishes) uncommittedNotes(order string) (notes []string) {
+func (p Publishes) uncommittedPublishNotes(order string) (notes []string) {
 	for _, x := range p.traffic.PublishesOf(order) {
 		if x.OneWay == nil || x.brokerTransactionID == "" {
 			continue

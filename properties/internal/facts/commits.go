@@ -17,7 +17,7 @@ type Commits struct {
 	// transactions holds the commits from the last successful reading of the Postgres WAL. The list is empty if no
 	// reading succeeded.
 	transactions []history.Commit
-	wasLogRead   bool
+	wasWALRead   bool
 	// isAddedByApp is true for each order for which the app inserted a row. isChangedByOthers is true for each
 	// order whose row in the orders table was changed by a client other than the app.
 	isAddedByApp, isChangedByOthers map[string]bool
@@ -28,15 +28,15 @@ func newCommits(view *history.View, traffic *Traffic, orders *Orders) *Commits {
 	c := &Commits{view: view, traffic: traffic, orders: orders, isAddedByApp: map[string]bool{}, isChangedByOthers: map[string]bool{}}
 	for _, reading := range view.Readings(history.LedgerCommits) {
 		if reading.Ledger.Unread == "" {
-			c.transactions, c.wasLogRead = reading.Ledger.Commits, true
+			c.transactions, c.wasWALRead = reading.Ledger.Commits, true
 		}
 	}
 	for _, tx := range view.MatchCommitsToExchanges(c.transactions) {
 		for _, row := range tx.Rows {
 			for _, order := range row.Orders {
-				if tx.By.ArrivedFrom(faults.App) {
+				if tx.CommittedBy.ArrivedFrom(faults.App) {
 					c.isAddedByApp[order] = c.isAddedByApp[order] || row.Adds()
-					traffic.exchangeByKey[history.ExchangeKeyOf(tx.By.Request.Wire)].CommitsOrder = true
+					traffic.exchangeByKey[history.ExchangeKeyOf(tx.CommittedBy.Request.Wire)].CommitsOrder = true
 				} else if row.Table == view.Trial.OrderTable {
 					c.isChangedByOthers[order] = true
 				}
@@ -50,7 +50,7 @@ func newCommits(view *history.View, traffic *Traffic, orders *Orders) *Commits {
 // trial with faults, the result comes from the fault-free run.
 func (c *Commits) ContainAllOrderRows() bool {
 	trial := c.view.Trial
-	if !c.wasLogRead || trial.OrderTable == "" {
+	if !c.wasWALRead || trial.OrderTable == "" {
 		return false
 	}
 	if len(trial.Faults) > 0 {
@@ -59,9 +59,9 @@ func (c *Commits) ContainAllOrderRows() bool {
 	return len(c.orders.Committed) > 0 && c.allCommittedOrdersMatch(c.WroteOrderRow)
 }
 
-// AllAddedByApp reports whether the Postgres WAL shows that the app inserted every committed order through its
+// AppInsertedAllOrders reports whether the Postgres WAL shows that the app inserted every committed order through its
 // proxy.
-func (c *Commits) AllAddedByApp() bool {
+func (c *Commits) AppInsertedAllOrders() bool {
 	return c.allCommittedOrdersMatch(func(order string) bool { return c.isAddedByApp[order] })
 }
 

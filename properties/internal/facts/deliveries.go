@@ -18,12 +18,12 @@ type Deliveries struct {
 
 // MayBeDeliveryTo reports whether the exchange is a delivery that may have gone to the consumer.
 func (d Deliveries) MayBeDeliveryTo(x *Exchange, consumer string) bool {
-	return x.Push != nil && x.Role() == faults.Consumer && d.mayBeNameOf(x.Push.Wire.Consumer, consumer)
+	return x.Push != nil && x.Role() == faults.Consumer && d.mayBeBrokerNameOfConsumer(x.Push.Wire.Consumer, consumer)
 }
 
-// mayBeNameOf reports whether a consumer name at the broker may refer to the given consumer of the manifest. The
+// mayBeBrokerNameOfConsumer reports whether a consumer name at the broker may refer to the given consumer of the manifest. The
 // broker and the manifest may use different names for the same consumer.
-func (d Deliveries) mayBeNameOf(name, consumer string) bool {
+func (d Deliveries) mayBeBrokerNameOfConsumer(name, consumer string) bool {
 	return name == consumer || !slices.Contains(d.view.Trial.Consumers, name)
 }
 
@@ -47,14 +47,14 @@ func (d Deliveries) CountWhileHealthy(eventID, consumer string) int {
 func (d Deliveries) IsConsumerStuck(consumer string) bool {
 	stuckFor := min(d.view.Drain.Drain.Stuck, d.health.EffectiveWaitTime())
 	hasBacklog := slices.ContainsFunc(d.view.LatestReading(history.LedgerBroker).Broker, func(b history.Backlog) bool {
-		return d.mayBeNameOf(b.Consumer, consumer) && b.Holds()
+		return d.mayBeBrokerNameOfConsumer(b.Consumer, consumer) && b.Holds()
 	})
 	if stuckFor == 0 || stuckFor/10 < d.view.Trial.Promise.Time || !hasBacklog {
 		return false
 	}
 	givenBack, deliveries, healthySince := map[uint64]bool{}, map[uint64]int{}, d.health.LastDisturbanceSeq()
 	for _, x := range d.traffic.Exchanges {
-		if x.Role() != faults.Consumer || x.Position == 0 || !d.mayBeNameOf(x.First.Wire.Consumer, consumer) {
+		if x.Role() != faults.Consumer || x.Position == 0 || !d.mayBeBrokerNameOfConsumer(x.First.Wire.Consumer, consumer) {
 			continue
 		}
 		givenBack[x.Position] = x.Label == label.Nak

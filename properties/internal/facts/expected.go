@@ -37,7 +37,7 @@ func (e ExpectedEvents) countForOrder(order string) int {
 	if trial.Baseline.Whole {
 		return trial.Baseline.Each
 	}
-	if rows, known := outboxRows(e.view.Commits(), e.view.Tables(trial.OrderTable, ""), e.view.Publisher(), order); known {
+	if rows, known := countOutboxRows(e.view.Commits(), e.view.Tables(trial.OrderTable, ""), e.view.Publisher(), order); known {
 		return min(trial.Baseline.Each, rows)
 	}
 	if !e.appDied() && e.wroteRowForEachEvent(order) {
@@ -46,10 +46,10 @@ func (e ExpectedEvents) countForOrder(order string) int {
 	return 1
 }
 
-// outboxRows counts the order's rows in the outbox. Rows that the business logic may have replaced or deleted do
+// countOutboxRows counts the order's rows in the outbox. Rows that the business logic may have replaced or deleted do
 // not count. If the publisher uses several tables, the result is the smallest of their counts. The result known is
 // false if none of these tables names the order.
-func outboxRows(commits []history.Transaction, tables history.Tables, publisher faults.Role, order string) (rows int, known bool) {
+func countOutboxRows(commits []history.Transaction, tables history.Tables, publisher faults.Role, order string) (rows int, known bool) {
 	byTable := map[string]int{}
 	for _, tx := range commits {
 		added := map[string]int{}
@@ -60,7 +60,7 @@ func outboxRows(commits []history.Transaction, tables history.Tables, publisher 
 		}
 		for _, r := range tx.Changes() {
 			mayBeOfOrder := len(r.Orders) == 0 || slices.Contains(r.Orders, order) // the WAL has only the key of a deleted row
-			if byTable[r.Table] > 0 && !r.Adds() && mayBeOfOrder && (tx.By.Role() != publisher || added[r.Table] > 0) {
+			if byTable[r.Table] > 0 && !r.Adds() && mayBeOfOrder && (tx.CommittedBy.Role() != publisher || added[r.Table] > 0) {
 				byTable[r.Table] = 0
 			}
 		}
@@ -79,7 +79,7 @@ func outboxRows(commits []history.Transaction, tables history.Tables, publisher 
 // appDied reports whether an app died, and so may have left part of its work undone.
 func (e ExpectedEvents) appDied() bool {
 	return slices.ContainsFunc(e.view.Processes, func(change *history.Event) bool {
-		return history.RoleOf(change.Process.Instance) == faults.App && change.Process.Ended() && !After(change, e.view.Drain)
+		return history.RoleOf(change.Process.Instance) == faults.App && change.Process.Ended() && !HappenedAfter(change, e.view.Drain)
 	})
 }
 
@@ -92,7 +92,7 @@ func (e ExpectedEvents) wroteRowForEachEvent(order string) bool {
 			written += x.Answer.Wire.Rows
 		}
 	}
-	return written > int64(e.view.Trial.Baseline.Each*(1+e.orders.countConcurrent(order)))
+	return written > int64(e.view.Trial.Baseline.Each*(1+e.orders.countConcurrentOrders(order)))
 }
 
 // Baseline summarizes a passing, fault-free run. The rules compare trials with faults against this summary.
@@ -102,7 +102,7 @@ func (f *Facts) Baseline() *history.Baseline {
 	hasSeveralEvents := slices.ContainsFunc(orders, func(order string) bool { return events[order] > 1 })
 	return &history.Baseline{
 		Events:      events,
-		OrderWrites: f.Orders.WrittenByStatements(),
+		OrderWrites: f.Orders.AreWrittenByDirectSQL(),
 		Told:        f.Commits.ContainAllOrderRows(),
 		Later:       f.Deliveries.longestWriteAfterAck(),
 		Whole:       hasSeveralEvents && f.Commits.ContainAllOrderRows() && oneCommitPerOrder(f.History.Commits(), f.Trial.OrderTable, f.History.Publisher(), orders),
@@ -115,7 +115,7 @@ func (f *Facts) Baseline() *history.Baseline {
 func oneCommitPerOrder(commits []history.Transaction, orderTable string, publisher faults.Role, orders []string) bool {
 	placed, writtenWithOrder := map[string]bool{}, map[string]bool{} // by order, and by table
 	for _, tx := range commits {
-		rows, role := tx.Changes(), tx.By.Role()
+		rows, role := tx.Changes(), tx.CommittedBy.Role()
 		newOrders := filter(orders, func(order string) bool { return writesRow(tx.Commit, orderTable, order) })
 		for _, order := range newOrders {
 			if placed[order] || slices.ContainsFunc(tx.Rows, func(r history.Changed) bool { return r.Kind == history.ChangeUpdate }) {

@@ -12,7 +12,7 @@ import (
 func parseCommits(text string) (commits []history.Transaction) {
 	for one := range strings.SplitSeq(text, "; ") {
 		role, changes, _ := strings.Cut(one, ": ")
-		commit := history.Transaction{By: history.Exchange{Link: role}}
+		commit := history.Transaction{CommittedBy: history.Exchange{Link: role}}
 		for change := range strings.SplitSeq(changes, ", ") {
 			kind, table, _ := strings.Cut(change, " ")
 			commit.Rows = append(commit.Rows, history.Changed{Table: table, Kind: kind, Orders: []string{"o1"}})
@@ -38,7 +38,7 @@ func TestOutboxRows(t *testing.T) {
 		{"the relay reads the order's lines", "relay", "app: insert orders, insert lines, insert lines, insert outbox", 1},
 		{"nobody reads the table", "relay", "app: insert orders, insert events, insert events", -1},
 	} {
-		if rows, known := outboxRows(parseCommits(c.commits), tables, faults.Role(c.publisher), "o1"); known != (c.rows >= 0) || rows != max(0, c.rows) {
+		if rows, known := countOutboxRows(parseCommits(c.commits), tables, faults.Role(c.publisher), "o1"); known != (c.rows >= 0) || rows != max(0, c.rows) {
 			t.Errorf("%s: %d rows, known: %t", c.name, rows, known)
 		}
 	}

@@ -18,7 +18,7 @@ type Health struct{ view *history.View }
 // ended.
 func (h Health) WhyWorkMayContinue(role faults.Role) string {
 	drain := h.view.Drain
-	switch unhealed := h.whyUnhealed(); {
+	switch unhealed := h.describeUnhealedFault(); {
 	case unhealed != "":
 		return unhealed
 	case drain == nil:
@@ -42,16 +42,16 @@ func (h Health) WhyWorkMayContinue(role faults.Role) string {
 	return ""
 }
 
-// whyUnhealed names a fault that is still active at the end of the history.
-func (h Health) whyUnhealed() string {
+// describeUnhealedFault names a fault that is still active at the end of the history.
+func (h Health) describeUnhealedFault() string {
 	for _, f := range h.view.Faults {
 		restarted := func(e *history.Event) bool {
-			return After(e, f.Fired) && e.Process.Instance == history.InstanceOf(f.On) && IsStartOrReady(e.Process)
+			return HappenedAfter(e, f.Fired) && e.Process.Instance == history.InstanceOf(f.On) && IsStartOrReady(e.Process)
 		}
 		switch ends := f.Kind.Traits().Ends; {
-		case f.Fired == nil, After(f.Healed, f.Fired):
+		case f.Fired == nil, HappenedAfter(f.Healed, f.Fired):
 		case ends == faults.AtReconnect: // the client may reconnect at once
-		case ends == faults.AtRelease && After(f.Released, f.Fired):
+		case ends == faults.AtRelease && HappenedAfter(f.Released, f.Fired):
 		case ends == faults.AtRestart && slices.ContainsFunc(h.view.Processes, restarted):
 		default:
 			return f.Text + " was never healed"
@@ -60,8 +60,10 @@ func (h Health) whyUnhealed() string {
 	return ""
 }
 
-// After reports whether both events happened, and e happened after other.
-func After(e, other *history.Event) bool { return e != nil && other != nil && e.Seq > other.Seq }
+// HappenedAfter reports whether both events happened, and e happened after other.
+func HappenedAfter(e, other *history.Event) bool {
+	return e != nil && other != nil && e.Seq > other.Seq
+}
 
 // IsStartOrReady reports whether the process has started or has become ready.
 func IsStartOrReady(p *history.Process) bool {
@@ -94,9 +96,9 @@ func (h Health) ProcessEndSeqAfter(instance string, seq int) int {
 	return math.MaxInt
 }
 
-// ServerFailed reports whether a fault was planned to crash a server or to make it fail over. The
+// HasServerCrashOrFailover reports whether a fault was planned to crash a server or to make it fail over. The
 // harness cannot inject these two kinds yet, but a history may name them.
-func (h Health) ServerFailed() bool {
+func (h Health) HasServerCrashOrFailover() bool {
 	return slices.ContainsFunc(h.view.Faults, func(f history.FaultRecord) bool { return f.Kind == "crash" || f.Kind == "failover" })
 }
 
@@ -107,9 +109,9 @@ func (h Health) EffectiveWaitTime() time.Duration {
 	return min(drain.Drain.Time, history.ElapsedSinceLastStall(h.view.Stalls, drain.At-drain.Drain.Time, drain.At))
 }
 
-// StalledNearEnd reports whether the harness stalled less than one delivery deadline before the
+// HarnessStalledNearEndOfWait reports whether the harness stalled less than one delivery deadline before the
 // end of the final wait.
-func (h Health) StalledNearEnd() bool {
+func (h Health) HarnessStalledNearEndOfWait() bool {
 	return len(h.view.Stalls) > 0 && h.EffectiveWaitTime() < h.view.Trial.Promise.Time
 }
 
@@ -118,7 +120,7 @@ func (h Health) StalledNearEnd() bool {
 // that the process kept exiting for ten times the delivery deadline.
 func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool) {
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
-	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.whyUnhealed() != "" || len(h.view.FiredFaults) == 0 {
+	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.describeUnhealedFault() != "" || len(h.view.FiredFaults) == 0 {
 		return loop, false
 	}
 	loop = history.CrashLoopOf(h.view.Events[:drain.Seq-1], drain.Drain.Looping)

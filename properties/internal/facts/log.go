@@ -68,12 +68,12 @@ func newLog(view *history.View, traffic *Traffic, orders *Orders) *Log {
 		if m.Order == "" {
 			l.unreadableMessages = append(l.unreadableMessages, m)
 		} else {
-			l.UnroutableCountByOrder[orders.Token(m.Order)]++
+			l.UnroutableCountByOrder[orders.TokenForName(m.Order)]++
 		}
 	}
 	for _, x := range traffic.Exchanges {
 		for i := range x.CarriedEvents {
-			x.CarriedEvents[i].Order = orders.Token(x.CarriedEvents[i].Order)
+			x.CarriedEvents[i].Order = orders.TokenForName(x.CarriedEvents[i].Order)
 		}
 	}
 	l.inferOrders()
@@ -97,19 +97,19 @@ func (l *Log) addReading(reading *history.Event) {
 	}
 	for _, m := range reading.Ledger.Log {
 		if !known[m] {
-			l.Entries = append(l.Entries, LogEntry{m, l.orders.Token(m.Order), reading})
+			l.Entries = append(l.Entries, LogEntry{m, l.orders.TokenForName(m.Order), reading})
 		}
 	}
 }
 
-// Has reports whether the harness ever saw the event in the broker's log.
-func (l *Log) Has(event history.Carried) bool {
+// HasEvent reports whether the harness ever saw the event in the broker's log.
+func (l *Log) HasEvent(event history.Carried) bool {
 	return slices.ContainsFunc(l.EntriesByOrder[event.Order], func(e LogEntry) bool { return e.EventID == event.EventID })
 }
 
 // hasEventsOf reports whether the log has all events of the order that the publish carries.
 func (l *Log) hasEventsOf(publish *Exchange, order string) bool {
-	return !slices.ContainsFunc(publish.CarriedEvents, func(c history.Carried) bool { return c.Order == order && !l.Has(c) })
+	return !slices.ContainsFunc(publish.CarriedEvents, func(c history.Carried) bool { return c.Order == order && !l.HasEvent(c) })
 }
 
 // EntriesWithID returns the entries that have the event id.

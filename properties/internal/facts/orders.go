@@ -70,9 +70,9 @@ func (o *Orders) CountFinalRows(order string) int {
 	return len(filter(o.view.FinalReading(history.LedgerCommitted).Committed, func(row history.Row) bool { return row.Order == order }))
 }
 
-// Token returns the harness's name for an order, such as o1. The argument is the name in a message, which may be
+// TokenForName returns the harness's name for an order, such as o1. The argument is the name in a message, which may be
 // the token itself or the id of the order's row. An unknown name is returned unchanged.
-func (o *Orders) Token(name string) string {
+func (o *Orders) TokenForName(name string) string {
 	if name == "" || slices.Contains(o.All, name) {
 		return name
 	}
@@ -128,8 +128,8 @@ func (o *Orders) CommitWindow(order string) CommitWindow {
 	return w
 }
 
-// countConcurrent returns the number of other orders that the app may have been placing at the same time as this order.
-func (o *Orders) countConcurrent(order string) int {
+// countConcurrentOrders returns the number of other orders that the app may have been placing at the same time as this order.
+func (o *Orders) countConcurrentOrders(order string) int {
 	w := o.CommitWindow(order)
 	return len(filter(o.view.Calls, func(call *history.Event) bool {
 		other := o.CommitWindow(call.Call.Order)
@@ -150,7 +150,7 @@ type WireCommits struct {
 // WireCommits returns the commits that the app requested during the order's [CommitWindow]. The reply may be
 // outside that window, because the app may time out and answer its caller first.
 func (o *Orders) WireCommits(order string) WireCommits {
-	commits, w := WireCommits{IsAmbiguous: o.view.Publisher() == faults.App || o.countConcurrent(order) > 0}, o.CommitWindow(order)
+	commits, w := WireCommits{IsAmbiguous: o.view.Publisher() == faults.App || o.countConcurrentOrders(order) > 0}, o.CommitWindow(order)
 	for _, x := range o.traffic.Exchanges {
 		switch {
 		case !x.IsBetween(faults.App, faults.Postgres) || !w.HasRequest(x):

@@ -45,17 +45,17 @@ func (p Publishes) NotStoredNotes(order string) (notes []string) {
 			notes = append(notes, fmt.Sprintf("the broker acknowledged %s in the transaction %q, which did not commit", x.Name(), x.brokerTransactionID))
 		}
 	}
-	return slices.Concat(notes, p.uncommittedNotes(order), p.batchNotes(order))
+	return slices.Concat(notes, p.uncommittedPublishNotes(order), p.batchNotes(order))
 }
 
 // duplicateNote returns a note if the broker acknowledged the publish with the log position of another message.
 // Otherwise the result is "". The result is also "" after a server crash, because the broker may then use a
 // position twice.
 func (p Publishes) duplicateNote(x *Exchange, order string) string {
-	if !x.Acknowledged() || p.health.ServerFailed() {
+	if !x.Acknowledged() || p.health.HasServerCrashOrFailover() {
 		return ""
 	}
-	if other := p.otherMessageStoredAs(x); other != "" {
+	if other := p.otherMessageWithSameBrokerID(x); other != "" {
 		return fmt.Sprintf("the broker acknowledged %s as %s, which is %s: the broker dropped it as a duplicate, because %s", x.Name(), x.BrokerMessageID(), other, SameDeduplicationKeyReason)
 	}
 	if other := p.otherOrderAtPosition(x, order); other != "" {
@@ -64,10 +64,10 @@ func (p Publishes) duplicateNote(x *Exchange, order string) string {
 	return ""
 }
 
-// otherMessageStoredAs describes another message that has the same broker message id as this publish, or returns
+// otherMessageWithSameBrokerID describes another message that has the same broker message id as this publish, or returns
 // "". The method searches both the broker's log and the traffic. A message whose reply was lost has its id only in
 // the log. A message that is not an event appears only in the traffic.
-func (p Publishes) otherMessageStoredAs(x *Exchange) string {
+func (p Publishes) otherMessageWithSameBrokerID(x *Exchange) string {
 	if x.BrokerMessageID() == "" {
 		return ""
 	}
@@ -121,7 +121,7 @@ func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *Exchange) {
 		if p.log.hasEventsOf(x, order) {
 			continue
 		}
-		if earlier := x.originalInBatch(); earlier != nil && earlier.HasOrder(order) && p.log.hasEventsOf(earlier, order) {
+		if earlier := x.earlierPublishWithSameKey(); earlier != nil && earlier.HasOrder(order) && p.log.hasEventsOf(earlier, order) {
 			return x, earlier
 		}
 		if x.Position == 0 && x.BrokerMessageID() == "" || x.Request == nil || !x.IsPublish() || !x.Acknowledged() {
@@ -160,7 +160,7 @@ func (p Publishes) StoredSeqByEvent() map[history.Carried]int {
 // never receives it. If the client expects no acknowledgement, the event counts as stored when the publish arrives
 // at the broker. The same holds if no acknowledgement was seen but the event reached the broker's log.
 func (p Publishes) storedSeq(x *Exchange, event history.Carried) int {
-	mayBeInLog := p.log.HasLostMessages || p.log.Has(event)
+	mayBeInLog := p.log.HasLostMessages || p.log.HasEvent(event)
 	switch {
 	case x.batch.confirmation() != nil:
 		return x.batch.confirmation().Seq

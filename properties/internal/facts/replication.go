@@ -54,7 +54,7 @@ func (t *Traffic) Replication() *Replication {
 		}
 		switch calls := func(name string) bool { return strings.Contains(string(x.Label), name) }; {
 		case x.Request == nil:
-		case (x.Label.CreatesSlot() || calls("drop_replication_slot")) && !x.Refused():
+		case (x.Label.CreatesReplicationSlot() || calls("drop_replication_slot")) && !x.Refused():
 			recreatedSeqs = append(recreatedSeqs, x.Request.Seq)
 		case calls("pg_replication_slot_advance") || calls("pg_logical_slot_get_"):
 			r.FirstSlotAdvanceBySQL = cmp.Or(r.FirstSlotAdvanceBySQL, x)
@@ -99,9 +99,9 @@ func (r *Replication) ReceivedRows(instance string, seq int, order string) (newe
 	return newest, firstOfOrder
 }
 
-// ConfirmationOfAll returns the status update after which the server may discard all the rows, and
+// ConfirmationCoveringRows returns the status update after which the server may discard all the rows, and
 // the row that this update confirms. It returns false if one of the rows was never confirmed.
-func (r *Replication) ConfirmationOfAll(rows []SlotPosition) (confirmation, lastRow SlotPosition, found bool) {
+func (r *Replication) ConfirmationCoveringRows(rows []SlotPosition) (confirmation, lastRow SlotPosition, found bool) {
 	for _, row := range rows {
 		i := slices.IndexFunc(r.Confirmations, func(c SlotPosition) bool {
 			return c.Slot == row.Slot && c.slotGeneration == row.slotGeneration && c.Position > row.Position
@@ -116,9 +116,9 @@ func (r *Replication) ConfirmationOfAll(rows []SlotPosition) (confirmation, last
 	return confirmation, lastRow, len(rows) > 0
 }
 
-// ConfirmedAfterFirstEvent reports whether a client confirmed a WAL position at some time after the broker had
+// HasConfirmationSinceFirstStoredEvent reports whether a client confirmed a WAL position at some time after the broker had
 // stored its first event. The argument comes from [Publishes.StoredSeqByEvent].
-func (r *Replication) ConfirmedAfterFirstEvent(storedSeqByEvent map[history.Carried]int) bool {
+func (r *Replication) HasConfirmationSinceFirstStoredEvent(storedSeqByEvent map[history.Carried]int) bool {
 	first := slices.Min(slices.AppendSeq([]int{math.MaxInt}, maps.Values(storedSeqByEvent)))
 	return slices.ContainsFunc(r.Confirmations, func(c SlotPosition) bool { return c.Seq > first })
 }

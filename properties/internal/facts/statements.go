@@ -46,10 +46,10 @@ func (o *Orders) WritesOrderTable(transactionEnd *Exchange) bool {
 	})
 }
 
-// LeavesOrderTableAlone reports whether every statement of the transaction that the exchange ended
+// CannotChangeOrderTable reports whether every statement of the transaction that the exchange ended
 // is read-only or changes another table. Such a transaction has committed no order, provided that
 // [Orders.AreWrittenByDirectSQL] is true.
-func (o *Orders) LeavesOrderTableAlone(transactionEnd *Exchange) bool {
+func (o *Orders) CannotChangeOrderTable(transactionEnd *Exchange) bool {
 	return !slices.ContainsFunc(transactionStatements(transactionEnd), func(s label.Label) bool {
 		if m := writeStatement.FindStringSubmatch(string(s)); m != nil {
 			return m[2] == o.view.Trial.OrderTable
@@ -58,10 +58,10 @@ func (o *Orders) LeavesOrderTableAlone(transactionEnd *Exchange) bool {
 	})
 }
 
-// WrittenByStatements reports whether the app writes every order's row with a statement directly on the orders
+// AreWrittenByDirectSQL reports whether the app writes every order's row with a statement directly on the orders
 // table. The result is false if any row was written in another way, such as by a trigger or by another process.
 // For a trial with faults, the result comes from the fault-free run.
-func (o *Orders) WrittenByStatements() bool {
+func (o *Orders) AreWrittenByDirectSQL() bool {
 	trial := o.view.Trial
 	if trial.OrderTable == "" {
 		return false

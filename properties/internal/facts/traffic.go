@@ -31,7 +31,7 @@ func newTraffic(view *history.View) *Traffic {
 	// Process the events in history order, because the state of a transaction or a batch depends on several
 	// exchanges.
 	conns := map[int]*connection{}
-	batches := batchTracker{unconfirmedByBatchID: map[string][]*Exchange{}, storedByKey: map[string]*Exchange{}}
+	batches := batchTracker{unconfirmedByBatchID: map[string][]*Exchange{}, storedPublishByDedupKey: map[string]*Exchange{}}
 	for i := range view.Events {
 		e, w := &view.Events[i], view.Events[i].Wire
 		if w == nil {
@@ -50,7 +50,7 @@ func newTraffic(view *history.View) *Traffic {
 			batches.add(x, e)
 		}
 	}
-	markAborted(t.Exchanges)
+	markAbortedPublishes(t.Exchanges)
 	for _, e := range view.Readings(history.LedgerBackends) {
 		t.BypassingConnections = append(t.BypassingConnections, e.Ledger.Bypassed...)
 	}

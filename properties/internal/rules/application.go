@@ -24,8 +24,8 @@ func (a expectedEffect) countEffectsOf(consumer string) int {
 	return history.CountEffects(a.facts.History.FinalReading(history.LedgerApplied).Applied, a.event.EventID, consumer)
 }
 
-// whyMayStillApply returns a reason why the consumer may still apply the event later.
-func (a expectedEffect) whyMayStillApply() string {
+// whyEffectMayStillCome returns a reason why the consumer may still apply the event later.
+func (a expectedEffect) whyEffectMayStillCome() string {
 	f, drain := a.facts, a.facts.History.Drain
 	if !slices.ContainsFunc(f.History.FinalReading(history.LedgerLog).Log, func(m history.Message) bool { return m.EventID == a.event.EventID }) {
 		return "the event has disappeared from the broker's log: the broker lost it"
@@ -40,7 +40,7 @@ func (a expectedEffect) whyMayStillApply() string {
 		return ""
 	case !drain.Drain.Consumers:
 		return facts.WithReason("the consumer has not had enough time", drain.Drain.Grace)
-	case f.Health.StalledNearEnd():
+	case f.Health.HarnessStalledNearEndOfWait():
 		return "the consumer has not had enough time since the harness last stalled"
 	}
 	return a.whyMayBeInBacklog()

@@ -41,7 +41,7 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 	for _, event := range f.Log.Events() {
 		for _, consumer := range f.Trial.Consumers {
 			if a := (expectedEffect{f, event, consumer}); len(event.Orders) > 1 {
-				r.judgeSharedID(a)
+				r.judgeEventIDSharedByOrders(a)
 			} else {
 				r.judgeEffects(a, whyLedgerIsDoubtful)
 			}
@@ -93,7 +93,7 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	case n > 1:
 		summary = fmt.Sprintf("%s applied %s more than once", a.consumer, event)
 	default:
-		if why := cmp.Or(whyLedgerIsDoubtful, a.whyMayStillApply(), forced); why != "" {
+		if why := cmp.Or(whyLedgerIsDoubtful, a.whyEffectMayStillCome(), forced); why != "" {
 			r.addUnknownReason(fmt.Sprintf("%s has not applied %s, but %s", a.consumer, event, why))
 			return
 		}
@@ -112,14 +112,14 @@ func whyRedeliveryWasEarly(f *facts.Facts) string {
 	return ""
 }
 
-// judgeSharedID judges events of different orders that have the same id. If a consumer has too few effects, it
+// judgeEventIDSharedByOrders judges events of different orders that have the same id. If a consumer has too few effects, it
 // treated one event as a duplicate of another. That is a bug in the target if other orders do get different ids.
 // Otherwise the manifest's event.id rule may be wrong.
-func (r *Finding) judgeSharedID(a expectedEffect) {
+func (r *Finding) judgeEventIDSharedByOrders(a expectedEffect) {
 	n, orders := a.countEffectsOf(a.consumer), strings.Join(a.event.Orders, " and ")
 	if n >= len(a.event.Orders) || !idsTellOrdersApart(a.facts) {
 		r.addUnknownReason("events of different orders have the same id: the manifest's id rule does not tell events apart")
-	} else if why := a.whyMayStillApply(); why != "" {
+	} else if why := a.whyEffectMayStillCome(); why != "" {
 		r.addUnknownReason(fmt.Sprintf("%s has applied %d of the events of %s, which have the same id, but %s", a.consumer, n, orders, why))
 	} else {
 		summary := fmt.Sprintf("the events of %s have the same id, and %s skipped one as a duplicate of the other", orders, a.consumer)

@@ -68,9 +68,9 @@ func whyNotGhost(f *facts.Facts, order string) (why string, rowDeleted bool) {
 		return "", false
 	}
 	commits := f.Orders.WireCommits(order)
-	if f.Orders.WrittenByStatements() {
-		commits.Confirmed = slices.DeleteFunc(commits.Confirmed, f.Orders.LeavesOrderTableAlone)
-		commits.Unanswered = slices.DeleteFunc(commits.Unanswered, f.Orders.LeavesOrderTableAlone)
+	if f.Orders.AreWrittenByDirectSQL() {
+		commits.Confirmed = slices.DeleteFunc(commits.Confirmed, f.Orders.CannotChangeOrderTable)
+		commits.Unanswered = slices.DeleteFunc(commits.Unanswered, f.Orders.CannotChangeOrderTable)
 	}
 	switch seen := len(commits.Confirmed) > 0; {
 	case seen && commits.IsAmbiguous:
@@ -90,7 +90,7 @@ func ghostNotes(f *facts.Facts, order string) []string {
 	switch {
 	case f.Commits.ContainAllOrderRows():
 		noCommit = "the log of Postgres has no transaction that committed a row of it in " + f.Trial.OrderTable
-	case f.Orders.WrittenByStatements():
+	case f.Orders.AreWrittenByDirectSQL():
 		noCommit = strings.Replace(noCommit, "transaction", "transaction that changes "+f.Trial.OrderTable, 1)
 	}
 	notes := []string{"the committed query never found " + order, noCommit}

@@ -88,16 +88,16 @@ func whyNotLost(f *facts.Facts, order string) string {
 		return why + ", so the broker may have acknowledged it"
 	}
 	if _, proven := f.Health.CrashLoop(f.History.Publisher()); !proven {
-		if why := whyWaitProvesNothing(f); why != "" {
+		if why := whyEventMayStillCome(f); why != "" {
 			return why
 		}
 	}
 	return whyCommittedTooLate(f, order)
 }
 
-// whyWaitProvesNothing returns a reason why a missing event may still be published, although the harness has
+// whyEventMayStillCome returns a reason why a missing event may still be published, although the harness has
 // finished waiting for the outbox.
-func whyWaitProvesNothing(f *facts.Facts) string {
+func whyEventMayStillCome(f *facts.Facts) string {
 	const (
 		sinceStall     = "since the harness last stalled"
 		sinceStart     = "since the publishing process started and connected to a server"
@@ -114,7 +114,7 @@ func whyWaitProvesNothing(f *facts.Facts) string {
 	switch h.Drain.Drain.Basis {
 	case history.BasisPendingZero:
 		switch pending := h.FinalReading(history.LedgerPending); {
-		case f.Health.StalledNearEnd():
+		case f.Health.HarnessStalledNearEndOfWait():
 			return "the delivery deadline had not passed " + sinceStall
 		case !f.Trial.Pending:
 			return "the wait for the outbox ended because nothing was pending, although the target has no pending query"

@@ -80,7 +80,7 @@ func (r *Finding) orderedPairs(f *facts.Facts) (pairs []orderedPair) {
 				// A caller that gave up on an order did not wait for its commit, so the caller cannot expect the
 				// events in a particular sequence.
 				if a[len(a)-1].At < call.At || f.Orders.AnsweredOK(earlier) && f.Orders.AnsweredOK(order) {
-					pairs = slices.Concat(pairs, pairByWAL(earlier, order, a, b), pairByWAL(order, earlier, b, a))
+					pairs = slices.Concat(pairs, pairIfOrderedInWAL(earlier, order, a, b), pairIfOrderedInWAL(order, earlier, b, a))
 				}
 			} else if proof := firstProofOfCommit(f, earlier); proof.Seq < call.Seq {
 				pairs = append(pairs, orderedPair{earlier, order,
@@ -93,9 +93,9 @@ func (r *Finding) orderedPairs(f *facts.Facts) (pairs []orderedPair) {
 	return pairs
 }
 
-// pairByWAL returns the two orders as a pair if, in the WAL, all commits of the first order precede all commits of
+// pairIfOrderedInWAL returns the two orders as a pair if, in the WAL, all commits of the first order precede all commits of
 // the second.
-func pairByWAL(first, second string, firstCommits, secondCommits []history.Commit) []orderedPair {
+func pairIfOrderedInWAL(first, second string, firstCommits, secondCommits []history.Commit) []orderedPair {
 	last, next := firstCommits[len(firstCommits)-1], secondCommits[0]
 	if last.Position >= next.Position {
 		return nil

@@ -45,7 +45,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	// The rule cannot decide if an event may have reached the broker unobserved, or if a slot's position may have
 	// moved backwards.
 	why := cmp.Or(f.Traffic.WhyUnreadable("", ""), f.Traffic.WhyBypassed())
-	if why == "" && f.Health.ServerFailed() {
+	if why == "" && f.Health.HasServerCrashOrFailover() {
 		why = "a server crashed or failed over, and may have gone back to an earlier position"
 	}
 	if why != "" {
@@ -65,7 +65,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	// A fault-free run passes only if the relay confirmed a WAL position after an event had reached the broker.
 	switch {
 	case !faultFree || len(r.Violations) > 0:
-	case !replication.ConfirmedAfterFirstEvent(storedSeqByEvent):
+	case !replication.HasConfirmationSinceFirstStoredEvent(storedSeqByEvent):
 		r.addUnknownReason("no position was confirmed within ten times the delivery deadline after an event reached the broker: check that the relay also confirms positions while it is idle")
 	case len(replication.Rows) > 0 && !slices.ContainsFunc(replication.Rows, func(row facts.SlotPosition) bool { return len(row.Orders) > 0 }):
 		r.addUnknownReason("no row of the stream names an order, so no event can be traced to the stream: add a column with the order's token or its UUID")
@@ -76,7 +76,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 // judgeFirstPublish checks that the relay did not confirm the event's transaction before the broker had the event.
 func (r *Finding) judgeFirstPublish(f *facts.Facts, replication *facts.Replication, storedSeqByEvent map[history.Carried]int, publish *facts.Exchange, event history.Carried) {
 	newestRows, orderRow := replication.ReceivedRows(publish.Instance(), publish.First.Seq, event.Order)
-	confirmation, row, confirmed := replication.ConfirmationOfAll(newestRows)
+	confirmation, row, confirmed := replication.ConfirmationCoveringRows(newestRows)
 	if orderRow == nil || replication.WhyUnreadableByInstance[publish.Instance()] != "" || !confirmed || confirmation.Seq > storedSeqByEvent[event] {
 		return
 	}

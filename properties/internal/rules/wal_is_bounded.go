@@ -33,7 +33,7 @@ func judgeWALIsBounded(f *facts.Facts) (r Finding) {
 	}
 	first, last := readings[0], readings[len(readings)-1]
 	unconfirmed := laggingSlotNotes(first, last, func(s history.Slot) uint64 { return s.Confirmed })
-	switch why := whySlotWaitProvesNothing(f, first, last); {
+	switch why := whySlotsMayStillAdvance(f, first, last); {
 	case last.Ledger.Unread != "":
 		return unknownFinding("the replication slots could not be read: " + last.Ledger.Unread)
 	case len(last.Ledger.Slots) == 0:
@@ -62,7 +62,7 @@ func judgeOpenTransactions(f *facts.Facts, first, last *history.Event) (r Findin
 		}
 	}
 	const but = "a transaction stayed open and a slot's restart_lsn did not advance, but "
-	switch why := whySlotWaitProvesNothing(f, first, last); {
+	switch why := whySlotsMayStillAdvance(f, first, last); {
 	case len(slots) == 0 || len(transactions) == 0:
 	case why != "":
 		r.addUnknownReason(but + why)
@@ -79,9 +79,9 @@ func judgeOpenTransactions(f *facts.Facts, first, last *history.Event) (r Findin
 	return r
 }
 
-// whySlotWaitProvesNothing returns a reason why the replication slots may not have had enough time to advance. The
+// whySlotsMayStillAdvance returns a reason why the replication slots may not have had enough time to advance. The
 // arguments first and last are the events in which the harness read the slots' positions.
-func whySlotWaitProvesNothing(f *facts.Facts, first, last *history.Event) string {
+func whySlotsMayStillAdvance(f *facts.Facts, first, last *history.Event) string {
 	deadline, waited := f.Trial.Promise.Time, history.ElapsedSinceLastStall(f.History.Stalls, first.At, last.At)
 	switch why := f.Health.WhyWorkMayContinue(f.History.Publisher()); {
 	case why != "":

@@ -28,7 +28,7 @@ func judgeWritesDuringOutage(f *facts.Facts) (r Finding) {
 			continue
 		}
 		i := slices.IndexFunc(f.History.Faults, func(fault history.FaultRecord) bool { return isBrokerOutage(f, fault, call.Seq, answer.Seq) })
-		if i < 0 || hadOtherReasonToRefuse(f, call, answer) {
+		if i < 0 || appHadOtherReasonToRefuseOrder(f, call, answer) {
 			continue
 		}
 		if why := whyMayHaveCommitted(f, order); why != "" {
@@ -57,21 +57,21 @@ func isBrokerOutage(f *facts.Facts, fault history.FaultRecord, fromSeq, untilSeq
 	if fault.Kind != faults.Cut && fault.Kind != faults.Hang || !history.IsLinkBetween(fault.On, faults.App, faults.Broker) || fault.Fired.Seq > untilSeq {
 		return false
 	}
-	healed := facts.After(fault.Healed, fault.Fired) && fault.Healed.Seq <= fromSeq
+	healed := facts.HappenedAfter(fault.Healed, fault.Fired) && fault.Healed.Seq <= fromSeq
 	reconnected := fault.Kind.Traits().Ends == faults.AtReconnect && slices.ContainsFunc(f.Traffic.Exchanges, func(x *facts.Exchange) bool {
 		return x.Link == fault.On && x.ConnectedSeq() > fault.Fired.Seq && x.First.Seq <= fromSeq
 	})
 	return !healed && !reconnected
 }
 
-// hadOtherReasonToRefuse reports whether something besides the broker explains a refused order:
+// appHadOtherReasonToRefuseOrder reports whether something besides the broker explains a refused order:
 // the business logic refuses it anyway, the app's process died, or its database was cut off.
-func hadOtherReasonToRefuse(f *facts.Facts, call, answer *history.Event) bool {
+func appHadOtherReasonToRefuseOrder(f *facts.Facts, call, answer *history.Event) bool {
 	if baseline := f.Trial.Baseline; baseline != nil && baseline.Events[call.Call.Order] == 0 {
 		return true
 	}
 	return f.Health.ProcessEndSeqAfter(call.Call.Instance, 0) < answer.Seq || slices.ContainsFunc(f.History.Faults, func(fault history.FaultRecord) bool {
-		firedOnApp := facts.After(answer, fault.Fired) && history.RoleOf(fault.On) == faults.App
+		firedOnApp := facts.HappenedAfter(answer, fault.Fired) && history.RoleOf(fault.On) == faults.App
 		return firedOnApp && (fault.Kind == faults.Kill || history.ServerOf(fault.On) != faults.Broker)
 	})
 }

@@ -23,12 +23,12 @@ var ErrUnroutable = errors.New("no queue or stream received the event")
 // RabbitMQ, Kafka or SQS. The client connects on first use, and reconnects by itself. The zero value is ready to
 // use.
 type Broker struct {
-	// WithoutKeys makes the client publish to Kafka without keys, so events go to any partition.
-	WithoutKeys bool
+	// WithoutPartitionKeys makes the client publish to Kafka without keys, so events go to any partition.
+	WithoutPartitionKeys bool
 	// WithoutAcks makes the client publish to Kafka with acks=0.
 	WithoutAcks bool
-	// IsBuffered lets Kafka's client buffer the events and retry them by itself. See [Broker.Flush].
-	IsBuffered bool
+	// BuffersEvents lets Kafka's client buffer the events and retry them by itself. See [Broker.Flush].
+	BuffersEvents bool
 
 	mu        sync.Mutex
 	publisher publisher

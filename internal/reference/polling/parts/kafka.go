@@ -35,14 +35,14 @@ func kafkaOptions(url string) []kgo.Opt {
 // kafkaClient publishes to Kafka. By default it waits for the acknowledgement of all replicas. It reconnects by
 // itself.
 type kafkaClient struct {
-	client  *kgo.Client
-	topic   string
-	useKeys bool
+	client            *kgo.Client
+	topic             string
+	usesPartitionKeys bool
 }
 
 func openKafka(url, topic string, settings *Broker) (*kafkaClient, error) {
 	options := append(kafkaOptions(url), kgo.MaxProduceRequestsInflightPerBroker(1), kgo.AllowAutoTopicCreation())
-	if settings.IsBuffered {
+	if settings.BuffersEvents {
 		// The client refreshes the topic's metadata before a retry. A low MetadataMinAge allows that refresh
 		// without a long delay.
 		options = append(options, kgo.MetadataMinAge(kafkaRetryBackoff))
@@ -64,7 +64,7 @@ func openKafka(url, topic string, settings *Broker) (*kafkaClient, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), kafkaDialTimeout)
 	defer cancel()
 	_ = client.Ping(ctx) // if the ping fails, the client connects again for the first publish
-	return &kafkaClient{client, topic, !settings.WithoutKeys}, nil
+	return &kafkaClient{client, topic, !settings.WithoutPartitionKeys}, nil
 }
 
 func (c *kafkaClient) publish(ctx context.Context, eventID string, data []byte) error {
@@ -84,7 +84,7 @@ func (c *kafkaClient) close() { c.client.Close() }
 // stay in order.
 func (c *kafkaClient) newRecord(eventID string, data []byte) *kgo.Record {
 	r := &kgo.Record{Topic: c.topic, Value: data, Headers: []kgo.RecordHeader{{Key: EventIDHeader, Value: []byte(eventID)}}}
-	if customer := customerOf(data); c.useKeys && customer != "" {
+	if customer := customerOf(data); c.usesPartitionKeys && customer != "" {
 		r.Key = []byte(customer)
 	}
 	return r

@@ -23,7 +23,7 @@ func (t *KafkaTransaction) Publish(ctx context.Context, events []Event) error {
 			return err
 		}
 	}
-	return t.runOrClose(ctx, "publish", func() error {
+	return t.runAndCloseOnFailure(ctx, "publish", func() error {
 		if err := t.client.client.BeginTransaction(); err != nil {
 			return err
 		}
@@ -37,14 +37,14 @@ func (t *KafkaTransaction) Publish(ctx context.Context, events []Event) error {
 
 // Commit commits the transaction. After an error, the events may or may not be committed.
 func (t *KafkaTransaction) Commit(ctx context.Context) error {
-	return t.runOrClose(ctx, "commit in Kafka", func() error {
+	return t.runAndCloseOnFailure(ctx, "commit in Kafka", func() error {
 		return t.client.client.EndTransaction(ctx, kgo.TryCommit)
 	})
 }
 
-// runOrClose runs an operation, and closes the client if ctx ends first or the operation fails. Closing is the
+// runAndCloseOnFailure runs an operation, and closes the client if ctx ends first or the operation fails. Closing is the
 // only way to stop a transactional client that waits for the outcome of a record.
-func (t *KafkaTransaction) runOrClose(ctx context.Context, what string, operation func() error) error {
+func (t *KafkaTransaction) runAndCloseOnFailure(ctx context.Context, what string, operation func() error) error {
 	if t.client == nil {
 		return errors.New(what + ": nothing has been published")
 	}

@@ -52,9 +52,9 @@ func (s *rabbitSession) close() { _ = s.conn.CloseDeadline(time.Now().Add(rabbit
 type rabbitClient struct {
 	url, exchange string
 
-	mu               sync.Mutex
-	session          *rabbitSession
-	returnedMessages chan amqp.Return
+	mu                 sync.Mutex
+	session            *rabbitSession
+	unroutableMessages chan amqp.Return
 }
 
 // openRabbit returns a client and tries to connect it. If connecting fails, the first publish tries again.
@@ -81,7 +81,7 @@ func (c *rabbitClient) connect(ctx context.Context) error {
 	}
 	// If no queue receives a message, RabbitMQ sends the message back to the publisher. The client library puts
 	// such a message on this Go channel before it reports the publisher confirm for the message.
-	c.returnedMessages = s.channel.NotifyReturn(make(chan amqp.Return, maxUnconfirmedEvents))
+	c.unroutableMessages = s.channel.NotifyReturn(make(chan amqp.Return, maxUnconfirmedEvents))
 	c.session = s
 	return ctx.Err()
 }
@@ -103,7 +103,7 @@ func (c *rabbitClient) publish(ctx context.Context, eventID string, data []byte)
 		c.dropSession()
 		return errors.Join(err, errors.New("the broker did not confirm it"))
 	}
-	if len(c.returnedEventIDs()) > 0 {
+	if len(c.unroutableEventIDs()) > 0 {
 		return ErrUnroutable
 	}
 	return nil
@@ -139,18 +139,18 @@ func (c *rabbitClient) publishAll(ctx context.Context, events []Event) (refused 
 		}
 	}
 	unconfirmed := len(refused) > 0
-	refused = append(refused, c.returnedEventIDs()...)
+	refused = append(refused, c.unroutableEventIDs()...)
 	if unconfirmed {
 		c.dropSession()
 	}
 	return refused, nil
 }
 
-// returnedEventIDs lists the events that RabbitMQ confirmed but sent back, because no queue received them.
-func (c *rabbitClient) returnedEventIDs() (ids []string) {
+// unroutableEventIDs lists the events that RabbitMQ confirmed but sent back, because no queue received them.
+func (c *rabbitClient) unroutableEventIDs() (ids []string) {
 	for {
 		select {
-		case r, open := <-c.returnedMessages:
+		case r, open := <-c.unroutableMessages:
 			if !open {
 				return ids
 			}
