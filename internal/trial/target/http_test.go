@@ -78,9 +78,9 @@ func driverFor(t *testing.T, s *shop, app targets.App) *httpDriver {
 	return c
 }
 
-func (c *httpDriver) must(t *testing.T, op, order string) Answer {
+func (d *httpDriver) must(t *testing.T, op, order string) Answer {
 	t.Helper()
-	l, err := c.Open(t.Context())
+	l, err := d.Open(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
