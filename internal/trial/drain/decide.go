@@ -186,7 +186,7 @@ func (w *Wait) evidenceOfLostEvent(out properties.Drain, healthy bool) propertie
 	if !w.Policy.IsRecheck && w.stopwatch.Since(tally.LastConnectAt) < timeout {
 		timeout = max(timeout, wait.MinConnectTimeout)
 	}
-	// checkerOutlook reads the whole history, so the cheap conditions come first.
+	// waitProgressForChecker reads the whole history, so the cheap conditions come first.
 	if out.Time >= timeout && w.relayUptime() >= timeout && w.waitProgressForChecker(out).WhyWaitIsTooShort() == history.WaitIsLongEnough {
 		return properties.BasisPromise
 	}

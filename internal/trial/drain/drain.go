@@ -35,7 +35,7 @@ const (
 	// stepDelayDuringFault is how long the workload waits between two steps while a fault is active.
 	stepDelayDuringFault = 100 * time.Millisecond
 	// minOverallTimeout is the lower limit for the overall timeout of one wait. If the overall timeout expires, the
-	// verdict is unknown. That timeout is long enough for [history.MaxAbsence] plus ten delivery deadlines.
+	// verdict is unknown. That timeout is long enough for [history.MaxTimeToConnect] plus ten delivery deadlines.
 	minOverallTimeout = 90 * time.Second
 )
 
