@@ -23,6 +23,7 @@ type InputError = sweep.InputError
 // These are the parts of a [Result]. The file docs/json.md describes each of them.
 type (
 	Points      = report.Points
+	Quick       = report.Quick
 	Property    = report.Property
 	Violation   = report.Violation
 	More        = report.More

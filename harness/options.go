@@ -42,6 +42,10 @@ const (
 
 // Options configures a run. The zero value runs a sweep with all defaults.
 type Options struct {
+	// Quick replaces the whole sweep with a small fixed plan, which is meant for every pull request. The result
+	// says what the plan left to the whole sweep. The plan chooses its own orders, points and second faults, so
+	// Quick cannot be combined with Orders, Points or [DepthPairs].
+	Quick bool
 	// Jobs is the number of trials that run in parallel, each on its own servers. With 0, a run starts two jobs
 	// per processor, but no more than eight in total. On Linux the run then adds more jobs while processors are
 	// idle and memory is free. If Postgres or the broker is given by URL, there is one job.
@@ -128,6 +132,8 @@ func (o Options) withDefaults() (Options, error) {
 		return o, sweep.InputErrorf("jobs, orders, replays and explore must not be negative")
 	case o.Depth < DepthLikely || o.Depth > DepthPairs:
 		return o, sweep.InputErrorf("--depth %d: 1 injects one fault in a trial, 2 adds second faults during the recovery from every kind of fault, 0 adds them only where a bug is likeliest", o.Depth)
+	case o.Quick && (cmp.Or(o.Orders, defaultOrders) != defaultOrders || o.Points != "" || o.Depth == DepthPairs):
+		return o, sweep.InputErrorf("--quick is a fixed plan, which --orders, --points and --depth 2 would change: leave these out, or leave out --quick")
 	case o.Chain < 0:
 		return o, sweep.InputErrorf("--chain %d: give the largest number of cells that may share a trial, from 1", o.Chain)
 	case o.Budget < 0:
@@ -174,7 +180,7 @@ func (o Options) sessionOptions() session.Options {
 // sweepOptions returns the options that apply to a single run, and not to the whole session.
 func (o Options) sweepOptions() sweep.Options {
 	return sweep.Options{
-		Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,
+		Quick: o.Quick, Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,
 		MaxChainLength: o.Chain, Shard: o.Shard, ExploreTime: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep,
 		StopAtFirst: o.StopAtFirst, Replays: o.Replays, OutputDir: o.Out, KeepLogsDir: o.KeepLogs, Progress: o.Progress, Log: o.Log,
 	}

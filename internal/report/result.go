@@ -23,6 +23,11 @@ type Result struct {
 	Trials          int                `json:"trials"`
 	TrialsPerSecond float64            `json:"trials_per_second"`
 	Points          Points             `json:"points"`
+	// Quick is set if the run had the small plan of --quick. Points and Matrix then have only the cells of that plan.
+	Quick *Quick `json:"quick,omitempty"`
+	// RunsNotRecorded names the fault-free runs that the run ended before. Their cells are unknown, so Points and
+	// Matrix lack them.
+	RunsNotRecorded []string `json:"runs_not_recorded,omitempty"`
 	// Outcomes says what became of the missing events and effects that fail the run, the worst outcome first.
 	Outcomes []properties.Delivery `json:"outcomes,omitempty"`
 	// NoFaultInjected means that no fault fired. The verdict pass of a property then says only that the property held
@@ -87,6 +92,13 @@ type Result struct {
 	CaughtBy         []string           `json:"caught_by,omitempty"`
 	// After is the time in seconds from the start of the demo until it finished this target.
 	After float64 `json:"after,omitempty"`
+}
+
+// Quick says what a run with --quick left to the whole sweep.
+type Quick struct {
+	// CellsLeft is the number of further cells that a whole sweep would plan from the runs that this run recorded.
+	// The whole sweep also records more runs, so it has at least this many more cells.
+	CellsLeft int `json:"cells_left"`
 }
 
 // WrongStep is a step of outboxtest doctor that failed.

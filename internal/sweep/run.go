@@ -33,7 +33,7 @@ type Options struct {
 	Faults                                                []faults.Kind
 	PointFilter, OutputDir, KeepLogsDir                   string
 	Budget, ExploreTime                                   time.Duration
-	FinishOverdueTrials, SkipSweep, StopAtFirst           bool
+	Quick, FinishOverdueTrials, SkipSweep, StopAtFirst    bool
 	Shard                                                 report.Shard
 	Seed                                                  uint64
 	Progress                                              func(Progress)
