@@ -127,9 +127,12 @@ bench: ## print the speed benchmarks as ratios; docs/benchmarks.md explains them
 	@echo '== Trials to the first violation: make bench-search, which takes longer than all of this'
 
 .PHONY: bench-sweeps
-bench-sweeps: build ## seconds and processor seconds of a whole sweep, for each of SWEEPS
-	@set -e; for target in $(SWEEPS); do \
-		bash -c 'TIMEFORMAT="  %0R s; processor: %0U s, and %0S s in the kernel"; time ./outboxtest run "$$0" 2>/dev/null | sed -n 1p' "$$target"; \
+bench-sweeps: build ## seconds, processor seconds and process starts of a whole sweep, for each of SWEEPS
+	@set -e; result=$$(mktemp); trap 'rm -f "$$result"' EXIT; for target in $(SWEEPS); do \
+		: > "$$result"; \
+		bash -c 'TIMEFORMAT="  %0R s; processor: %0U s, and %0S s in the kernel"; time ./outboxtest run "$$0" --json "$$1" 2>/dev/null | sed -n 1p' "$$target" "$$result"; \
+		awk '/"starts": / { seen = 1 } seen && /"total": / { starts = $$2 + 0 } \
+			seen && /"kills": / { kills = $$2 + 0; printf "  %d process starts for %d kills: %.2f for each kill\n", starts, kills, starts / (kills ? kills : 1); exit }' "$$result"; \
 	done
 
 .PHONY: bench-search

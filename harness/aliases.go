@@ -43,6 +43,9 @@ type (
 	Status      = report.Status
 	Size        = report.Size
 	WrongStep   = report.WrongStep
+	Starts      = report.Starts
+	StartCount  = report.StartCount
+	StartCause  = report.StartCause
 )
 
 // These types explain a [Violation] to a human reader.

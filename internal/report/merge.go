@@ -36,6 +36,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 	for _, p := range parts {
 		out.Verdict = out.Verdict.Worse(p.Verdict)
 		out.Trials += p.Trials
+		out.Starts = out.Starts.Plus(p.Starts)
 		out.Seconds = max(out.Seconds, p.Seconds)
 		out.Blame = cmp.Or(out.Blame, p.Blame)
 		out.Caveat = cmp.Or(out.Caveat, p.Caveat)

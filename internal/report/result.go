@@ -83,6 +83,8 @@ type Result struct {
 	PlanDigest string `json:"plan_digest,omitempty"`
 	// Time is a map from an activity to the total seconds that all trials spent on it.
 	Time map[string]float64 `json:"time,omitempty"`
+	// Starts counts the starts of the target's processes in all trials. The results of older releases lack it.
+	Starts Starts `json:"starts,omitzero"`
 	// Matrix holds the status of every cell.
 	Matrix []Row `json:"matrix,omitempty"`
 

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/triage"
 )
 
@@ -44,6 +45,7 @@ type progressMeter struct {
 	mu        sync.Mutex
 	current   Progress
 	timeSpent secondsByActivity
+	starts    report.Starts
 	changedAt time.Time // when current last changed
 }
 
@@ -62,6 +64,13 @@ func (m *progressMeter) countTrial(spent map[string]time.Duration, isReplay bool
 		p.Trials++
 		m.timeSpent.add(spent, isReplay)
 	})
+}
+
+// countStarts adds the process starts of one attempt, even if that attempt is never judged.
+func (m *progressMeter) countStarts(starts report.Starts) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.starts = m.starts.Plus(starts)
 }
 
 // countChainedCells adds n to the number of trials, because the progress counts each cell of a chain as one trial.

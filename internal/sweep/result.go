@@ -17,6 +17,7 @@ func (r *Run) Result() report.Result {
 	out.Target, out.Seed, out.Seconds, out.Trials = TargetName(r.Target), r.Options.Seed, time.Since(r.startedAt).Seconds(), r.progress.current.Trials
 	out.Explored, out.PlanDigest, out.Only = r.explorationStats, r.planDigest, r.Options.PointFilter
 	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
+	out.Starts = r.progress.starts
 	out.Environment = report.Environment{
 		Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(),
 		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobCount, Postgres: r.Servers.PostgresVersion, Broker: r.Servers.BrokerVersion,

@@ -58,7 +58,9 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 		return trial.Outcome{}, trial.ErrGivenUp
 	}
 	o.OnWait = w.run.progress.reportWait
-	return w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
+	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
+	w.run.progress.countStarts(report.StartsOf(out.History))
+	return out, err
 }
 
 // judgeAttempt counts an attempt and judges its history. If the attempt ended with an error, judgeAttempt decides
