@@ -12,8 +12,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// If the fault-free runs use up the budget, the result says so. No cell is started or passed, and random
-// exploration still gets its own time.
+// If the budget ends before the first cell, the result says so. No cell is started or passed, and random
+// exploration still gets its recordings and its own time.
 func TestASpentBudgetIsUnknown(t *testing.T) {
 	s := borrowSession(t)
 	r, err := s.Run(t.Context(), reference(t), Options{

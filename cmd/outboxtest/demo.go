@@ -24,6 +24,7 @@ type demoCommand struct {
 	serverFlags     serverFlags
 	outputFlags     output.Flags
 	onlyTargetNames []string
+	isWhole         bool
 }
 
 func newDemoCommand(a *cliApp) *cobra.Command {
@@ -31,7 +32,7 @@ func newDemoCommand(a *cliApp) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Test built-in targets: a correct outbox passes, its broken copies are caught",
-		Long: `demo starts the servers and tests built-in targets with one order. By default these
+		Long: `demo starts the servers and tests built-in targets. By default these
 are the polling outbox and its mutants. --only chooses others from outboxtest list.
 
 A mutant is a copy of a correct outbox with one bug. The mutants run first, in
@@ -39,7 +40,8 @@ parallel, under neutral names. Each mutant must violate the property that is lis
 for it. Its test ends at the first violation that a replay reproduces, and its row
 ends with the command for that replay.
 
-A reference is a correct outbox. It gets a full sweep with all jobs, and must pass.
+A reference is a correct outbox. It must pass the plan of run --quick, or with --whole
+a whole sweep.
 
 Exit status 0 means that every target had the expected verdict.`,
 		Example: `  outboxtest demo
@@ -52,6 +54,7 @@ Exit status 0 means that every target had the expected verdict.`,
 	c.serverFlags.addToCommand(cmd)
 	c.outputFlags.AddJSONFlag(cmd)
 	cmd.Flags().StringSliceVar(&c.onlyTargetNames, "only", nil, "test only these `TARGETS`, with commas between their names")
+	cmd.Flags().BoolVar(&c.isWhole, "whole", false, "give each reference a whole sweep with one order, in place of the quick plan")
 	return cmd
 }
 
@@ -71,7 +74,7 @@ func (c *demoCommand) run(cmd *cobra.Command, _ []string) (properties.Verdict, e
 	if err := report.WriteDemoHeader(out.Text, out.Text.UseColor); err != nil {
 		return "", err
 	}
-	d := &demoRun{progressMeter: c.app.progressMeter, options: o, textOutput: out.Text, startTime: time.Now(), targets: list, results: make([]harness.Result, len(list))}
+	d := &demoRun{progressMeter: c.app.progressMeter, options: o, isWhole: c.isWhole, textOutput: out.Text, startTime: time.Now(), targets: list, results: make([]harness.Result, len(list))}
 	if err := c.app.withHarnessSession(cmd.Context(), o, func(s *harness.Session) error { return d.testAllTargets(cmd.Context(), s) }); err != nil {
 		return "", err
 	}
@@ -84,6 +87,7 @@ func (c *demoCommand) run(cmd *cobra.Command, _ []string) (properties.Verdict, e
 type demoRun struct {
 	progressMeter *progress.Meter
 	options       harness.Options
+	isWhole       bool
 	startTime     time.Time
 	targets       []builtin.Builtin
 
@@ -93,7 +97,7 @@ type demoRun struct {
 }
 
 // testAllTargets first tests the mutants (outboxes with a deliberate bug) in parallel. It then tests the
-// references (correct outboxes) one by one. A mutant fails within seconds. A reference needs a whole sweep, so
+// references (correct outboxes) one by one. A mutant fails within seconds. A reference needs all of its cells, so
 // each reference gets all parallel jobs for itself.
 func (d *demoRun) testAllTargets(ctx context.Context, s *harness.Session) error {
 	var mutants, references []int
@@ -125,7 +129,9 @@ const ordersPerDemoTrial = 1
 func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, showProgress func(harness.Progress)) error {
 	b, o := d.targets[i], d.options
 	o.Progress, o.Orders, o.StopAtFirst = showProgress, ordersPerDemoTrial, b.ExpectedViolation != ""
-	if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
+	if b.ExpectedViolation == "" && !d.isWhole {
+		o.Quick, o.Orders = true, 0
+	} else if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
 		o.Orders = 2 // a test of event ordering needs two events of one customer
 	}
 	result, err := s.Run(ctx, b.Target, o)

@@ -90,7 +90,7 @@ func runDemo(ctx context.Context, command, kind string) (d report.Demo, err erro
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	result := filepath.Join(dir, "demo.json")
-	cmd := exec.CommandContext(ctx, command, "demo", "--broker", kind, "--json", result)
+	cmd := exec.CommandContext(ctx, command, "demo", "--whole", "--broker", kind, "--json", result)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 	runErr := cmd.Run()

@@ -80,7 +80,7 @@ func Catalogue() []Row {
 			{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration, OnlyIf: NotStreaming},
 			{Run: RunStepwise, FaultKind: faults.Cut, Duration: streamingOutageDuration, OnlyIf: Streaming},
 		},
-		Mutant: "relay-counts-its-tries", Twin: "relay-doubles-its-pauses",
+		Mutant: "relay-counts-its-tries", Twin: "relay-doubles-its-pauses", IsQuick: true,
 	}, {
 		// This row skips an app that publishes its own events, because such an app could not accept any order
 		// during the outage.
@@ -114,13 +114,13 @@ func Catalogue() []Row {
 		Reason: "A relay that gives the broker one second, as with flush(1.0), and ignores the result marks an event that is only in its memory.",
 		Anchor: FirstAckedPublish,
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, Delay: longerThanCommonTimeout}},
-		Mutant: "flush-cut-short", Twin: "polling",
+		Mutant: "flush-cut-short", Twin: "polling", IsQuick: true,
 	}, {
 		Name:   "slow-effect",
 		Reason: "A consumer that works on several messages at once, and acknowledges all up to a later one or commits its offset, loses the delayed message.",
 		Anchor: FirstEffects,
 		Faults: []Injection{{Run: RunBatch, FaultKind: faults.Kill, Delay: slowEffectDelay, AddsAutoCommitInterval: true}},
-		Mutant: "consumer-acknowledges-all-before", Twin: "consumer-acknowledges-each",
+		Mutant: "consumer-acknowledges-all-before", Twin: "consumer-acknowledges-each", IsQuick: true,
 	}, {
 		Name: "long-transaction",
 		Reason: "The first order's transaction has been open for long when the second order comes, and it commits last. " +
@@ -133,7 +133,7 @@ func Catalogue() []Row {
 		Reason: "A dead process's session may hold an advisory lock or a slot outside any transaction, which the wire does not always show. The restarted process must ask again.",
 		Anchor: EventInProgress, HasManyCellsPerRole: true, MinOrders: minOrdersToRevealStuckRole,
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, Restart: faults.BackendsLinger, OnlyIf: FirstOfRole}},
-		Mutant: "relay-asks-once-to-lead", Twin: "relay-asks-again-to-lead",
+		Mutant: "relay-asks-once-to-lead", Twin: "relay-asks-again-to-lead", IsQuick: true,
 	}, {
 		Name:   "pause",
 		Reason: "The instance's lease expires, and another instance takes the work. An instance without a fence then does the work a second time.",

@@ -11,6 +11,8 @@ import (
 
 // Options say which cells the user wants, and what the planner must know about the target.
 type Options struct {
+	// Quick replaces the cells of the whole sweep with those of the quick plan.
+	Quick bool
 	// Faults are the kinds of fault; nil means [DefaultFaults].
 	Faults []faults.Kind
 	// PointFilter selects the cells whose point contains this text. A text that names one replica, such as

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// CellsInFirstLook is the number of top-ranked cells that always get a separate trial. These cells fail often,
-	// and a violation in a chain must be confirmed again in a separate trial.
-	CellsInFirstLook = 5
+	// LikeliestCells is the number of top-ranked cells of the stepwise run that always get a separate trial. These
+	// cells fail often, and a violation in a chain must be confirmed again in a separate trial.
+	LikeliestCells = 5
 	// CellsBeforeSlowCells is how many cells are tested before the slow cells of the catalogue. Most bugs are
 	// found within these first cells. While the slow cells run, enough quick cells remain to keep the other jobs
 	// busy.
@@ -34,35 +34,62 @@ type RunPlan struct {
 	// ExtendedScenario is the workload for the cells that need a minimum number of orders, or nil if there are no such
 	// cells. This workload may have more orders than the recorded run, but it uses the recorded run's baseline.
 	ExtendedScenario *scenario.Scenario
+	// CellsLeft is the number of the run's cells that the quick plan leaves to the whole sweep.
+	CellsLeft int
 }
 
-// New derives the cells of the recorded runs and puts them in order. The quick cells are sorted by rank. The slow
-// cells of the catalogue are inserted after the first [CellsBeforeSlowCells] cells. The postponed cells are inserted in
-// the middle of the list.
+// New derives the cells of the recorded runs and puts them in order.
 func New(recordings []Recording, o Options) (p Plan) {
-	var quick, slow, postponed []Cell
 	for _, rec := range recordings {
-		run := parseRecording(rec)
-		timed, extended := catalogueCells(run, o)
-		cells, omitted := exchangeCells(run, o)
-		if o.CannotSilence {
-			timed, omitted = omitSilences(timed, omitted)
-		}
-		p.Runs = append(p.Runs, RunPlan{rec, slices.Concat(timed, cells), omitted, extended})
-		quick = append(quick, cells...)
-		for _, c := range timed {
-			if c.IsPostponed {
+		p.Runs = append(p.Runs, ForRun(rec, o))
+	}
+	p.Cells = Order(p.Runs, o)
+	return p
+}
+
+// ForRun derives the cells of one recording. They do not depend on the other recordings, so a sweep can test them
+// while it still records other runs.
+func ForRun(rec Recording, o Options) RunPlan {
+	run := parseRecording(rec)
+	timed, extended := catalogueCells(run, o)
+	cells, omitted := exchangeCells(run, o)
+	if o.CannotSilence {
+		timed, omitted = omitSilences(timed, omitted)
+	}
+	if run.Name == RunStepwise {
+		copy(cells, WithoutChains(cells[:min(LikeliestCells, len(cells))]...))
+	}
+	whole := RunPlan{Recording: rec, Cells: slices.Concat(timed, cells), Omitted: omitted, ExtendedScenario: extended}
+	if o.Quick {
+		return quickPlan(run, whole, o)
+	}
+	return whole
+}
+
+// Order returns the cells of the runs in the order in which a sweep tests them. The cells at single exchanges are
+// sorted by rank. The slow cells of the catalogue are inserted after the first [CellsBeforeSlowCells] cells, and the
+// postponed cells in the middle of the list. The quick plan begins with its slow cells, because the whole plan takes
+// little longer than the slowest of them.
+func Order(runs []RunPlan, o Options) []Cell {
+	var cells, slow, postponed []Cell
+	for _, run := range runs {
+		for _, c := range run.Cells {
+			switch {
+			case c.IsPostponed:
 				postponed = append(postponed, c)
-			} else {
+			case c.CatalogueRowName != "":
 				slow = append(slow, c)
+			default:
+				cells = append(cells, c)
 			}
 		}
 	}
-	SortByRank(quick)
-	copy(quick, WithoutChains(quick[:min(CellsInFirstLook, len(quick))]...))
-	p.Cells = slices.Insert(quick, min(max(CellsBeforeSlowCells, len(quick)/2), len(quick)), postponed...)
-	p.Cells = slices.Insert(p.Cells, min(CellsBeforeSlowCells, len(p.Cells)), slow...)
-	return p
+	SortByRank(cells)
+	if o.Quick {
+		return slices.Concat(slow, postponed, cells)
+	}
+	cells = slices.Insert(cells, min(max(CellsBeforeSlowCells, len(cells)/2), len(cells)), postponed...)
+	return slices.Insert(cells, min(CellsBeforeSlowCells, len(cells)), slow...)
 }
 
 // omitSilences moves the cells of silence faults to the omitted cells.

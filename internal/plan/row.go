@@ -32,6 +32,8 @@ type Row struct {
 	// early. If [Options.PointFilter] is set, only rows with this flag get cells, and only at the points that
 	// match the filter.
 	HasManyCellsPerRole bool
+	// IsQuick puts the row's first cell into the quick plan.
+	IsQuick bool
 }
 
 // RunCells says which exchanges of a fault-free run get cells. The docs print the value.
@@ -98,6 +100,9 @@ func (c Condition) isTrueAt(run *parsedRun, s anchorSite, earlier []anchorSite) 
 
 // CellsOfRun returns which exchanges of the named run get cells. The result is empty if none do.
 func CellsOfRun(name string) RunCells {
+	if name == RunRaces {
+		return ""
+	}
 	for _, row := range Catalogue() {
 		if row.Name == name {
 			return row.Cells
@@ -152,11 +157,8 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 			continue
 		}
 		run := row.withMinOrders(l.run.Run)
-		run.Scenario.Workload = slices.Clone(run.Scenario.Workload)
-		for i, step := range run.Scenario.Workload {
-			if len(step.Overlap) > 0 && in.TxOpenTime > 0 {
-				run.Scenario.Workload[i].Open = in.TxOpenTime
-			}
+		if in.TxOpenTime > 0 {
+			run.Scenario.Workload = withLongTransactions(run.Scenario.Workload, in.TxOpenTime)
 		}
 		c := run.cellWithFaults(f)
 		if in.ExtraFaultAtAnchor != "" {

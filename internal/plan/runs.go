@@ -2,6 +2,8 @@ package plan
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
@@ -53,6 +55,49 @@ func Runs(s TargetShape) []Run {
 		}
 	}
 	return runs
+}
+
+// RunRaces is the one run in which the quick plan joins all special runs of the [Catalogue].
+const RunRaces = "races"
+
+// QuickRuns returns the fault-free runs of the quick plan: the stepwise run, the batch run and [RunRaces]. Joining
+// the special runs saves the process starts of four trials.
+func QuickRuns(s TargetShape) []Run {
+	runs := slices.DeleteFunc(Runs(s), func(r Run) bool { return r.Name != RunStepwise && r.Name != RunBatch })
+	var steps []scenario.Step
+	for _, row := range Catalogue() {
+		switch {
+		case row.Workload == nil:
+		case row.Name == RunFirstOrders: // this run needs empty tables
+			steps = append(row.Workload(s), steps...)
+		case row.Name == RunOverlap: // a long transaction shows all that a short one shows, and more
+			steps = append(steps, withLongTransactions(row.Workload(s), longerThanCommonTimeout)...)
+		default:
+			steps = append(steps, row.Workload(s)...)
+		}
+	}
+	if len(steps) == 0 {
+		return runs
+	}
+	count := 0
+	steps = renameOrders(steps, func(o scenario.Order) scenario.Order {
+		count++
+		o.Order = fmt.Sprintf("%c%d", o.Order[0], count) // the letter tells an order from one that is rolled back
+		return o
+	})
+	return append(runs, Run{RunRaces, scenario.Scenario{Target: s.Target, Workload: steps}})
+}
+
+// withLongTransactions returns a copy of the steps in which the first transaction of each overlap has been open for
+// the given time when the second order comes.
+func withLongTransactions(steps []scenario.Step, open time.Duration) []scenario.Step {
+	steps = slices.Clone(steps)
+	for i, step := range steps {
+		if len(step.Overlap) > 0 {
+			steps[i].Open = open
+		}
+	}
+	return steps
 }
 
 // basicWorkload returns steps that place the given number of orders. If aborts is true, it adds an aborted order

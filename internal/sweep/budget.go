@@ -1,8 +1,11 @@
 package sweep
 
 import (
+	"errors"
+	"fmt"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -29,5 +32,45 @@ func (b Budget) isExceededBy(d time.Duration) bool {
 // overdue event continues if the run has no violation yet. Otherwise the run would report no violation although an
 // event is missing.
 func (r *Run) ShouldGiveUp(overdue bool) bool {
-	return r.Budget.isExceededBy(gracePeriodAfterBudget) && (!overdue || !r.Options.FinishOverdueTrials && r.Findings.Result("").Verdict == properties.Fail)
+	if !r.Budget.isExceededBy(gracePeriodAfterBudget) {
+		return false
+	}
+	if !overdue || !r.Options.FinishOverdueTrials && r.Findings.Result("").Verdict == properties.Fail {
+		return true
+	}
+	r.hasOverrunBudget.Store(true)
+	return false
+}
+
+// recordingWorker returns a worker for fault-free runs. The time budget does not end these runs if random scenarios
+// follow, because those need the recordings and have their own time.
+func (r *Run) recordingWorker(index int) Worker {
+	if r.Options.explores() {
+		return r.Worker(index)
+	}
+	return Worker{r, index, r.ShouldGiveUp}
+}
+
+// errUnlessGivenUp returns nil for the error of a trial that the time budget has ended, and any other error unchanged.
+func errUnlessGivenUp(err error) error {
+	if errors.Is(err, trial.ErrGivenUp) {
+		return nil
+	}
+	return err
+}
+
+// reportBudget tells the user if the time budget was too short for any cell, or if the run has exceeded it.
+func (r *Run) reportBudget() {
+	b := r.Budget
+	if r.hasOverrunBudget.Load() {
+		r.notes.add(properties.Note{Text: fmt.Sprintf("The run went %.0f s beyond its budget of %v, to find out what became of an overdue event or effect.", time.Since(b.deadline).Seconds(), b.totalTime)})
+	}
+	if !b.isUsedUp() || r.Options.SkipSweep || r.coverage.hasTestedCell() {
+		return
+	}
+	why := "no trial with a fault had finished"
+	if len(r.Recorder.Recordings) == 0 {
+		why = "the first fault-free run had not finished, and the cells are planned from it"
+	}
+	r.Findings.AddUnknownReason(fmt.Sprintf("the budget of %v was spent before the first cell: %s; set a longer --budget", b.totalTime, why))
 }

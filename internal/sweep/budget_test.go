@@ -32,10 +32,9 @@ func TestNoCellStartsAfterTheBudget(t *testing.T) {
 		return answer{}
 	}
 	cells := plan.WithoutChains(killCells(t, "a", "b", "c")...)
-	r.CellsPassedInQuickCheck = []string{cells[2].String()}
-	wantEqual(t, "statuses", visit(t, r, cells), report.Exercised, report.NotTried, report.Exercised)
+	wantEqual(t, "statuses", visit(t, r, cells), report.Exercised, report.NotTried, report.NotTried)
 	wantEqual(t, "trials", job.executed(), "a")
-	wantEqual(t, "not tried", r.Result().NotTried, report.LeftOut{Reason: report.ReasonBudget, Cells: 1})
+	wantEqual(t, "not tried", r.Result().NotTried, report.LeftOut{Reason: report.ReasonBudget, Cells: 2})
 }
 
 // After the budget, a cell whose fault did not fire is not retried. A cell that may show a violation is.

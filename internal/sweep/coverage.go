@@ -99,6 +99,28 @@ func (c *coverage) hasCellWithReason(reason string) bool {
 	return false
 }
 
+// hasTestedCell reports whether the fault of any cell has fired in a finished trial.
+func (c *coverage) hasTestedCell() bool {
+	for _, cell := range c.cellByName {
+		if cell.Status == report.Exercised || cell.Status == report.Violated {
+			return true
+		}
+	}
+	return false
+}
+
+// sortRows puts the rows into the order of the named runs, whichever run was recorded first. The rows of second
+// faults come last.
+func (c *coverage) sortRows(runNames []string) {
+	position := func(r *matrixRow) int {
+		if r.firstFault != "" {
+			return len(runNames)
+		}
+		return slices.Index(runNames, r.runName)
+	}
+	slices.SortStableFunc(c.rows, func(a, b *matrixRow) int { return position(a) - position(b) })
+}
+
 // setCellStatus stores the status of a planned cell.
 func (c *coverage) setCellStatus(cell plan.Cell, status report.Status, reason string) {
 	const maxReasonBytes = 500

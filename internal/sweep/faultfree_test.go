@@ -40,8 +40,23 @@ func TestTheRunsThatPassedAreSweptBesideOneThatFails(t *testing.T) {
 	}
 }
 
-func TestNothingIsSweptBesideARunWithAnUnknownVerdict(t *testing.T) {
-	if result := runWithBatchAnswer(t, unknown("so")); result.Verdict != properties.UnknownResult || len(result.Matrix) > 0 {
+func TestARunWithAnUnknownVerdictGetsNoCells(t *testing.T) {
+	result := runWithBatchAnswer(t, unknown("so"))
+	if len(result.Matrix) == 0 || slices.ContainsFunc(result.Matrix, func(row report.Row) bool { return row.Run == plan.RunBatch }) || len(result.Doubts) == 0 {
+		t.Errorf("the doubts are %q, and the matrix is %+v", result.Doubts, result.Matrix)
+	}
+}
+
+func TestNothingIsSweptAfterAFirstRunWithAnUnknownVerdict(t *testing.T) {
+	r, job := newRecordedRun(t, inOrder(loss("o1")))
+	others := job.answer
+	job.answer = func(c call) answer {
+		if c.scenario.Replicas == 1 {
+			return unknown("so")
+		}
+		return others(c)
+	}
+	if result := execute(t, r); result.Verdict != properties.UnknownResult || len(result.Matrix) > 0 {
 		t.Errorf("the verdict is %s, and the matrix is %+v", result.Verdict, result.Matrix)
 	}
 }

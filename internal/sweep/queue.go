@@ -18,16 +18,21 @@ const maxChainFailures = 2
 type queue struct {
 	maxChainLength int
 
-	mu                  sync.Mutex
-	waitingCells        []plan.Cell
-	runningItems        []*workItem
+	mu           sync.Mutex
+	waitingCells []plan.Cell
+	runningItems []*workItem
+	// waitingRuns are the fault-free runs that are still to be recorded. The next of them is due when itemsBeforeRun
+	// more items with cells have been handed out.
+	waitingRuns         []plan.Run
+	itemsBeforeRun      int
 	chainFailuresByKind map[string]int // the key is [kindOfCell]
 }
 
 // workItem is what one worker does at a time: one cell in a trial of its own, or several cells of
-// one run in a chain.
+// one run in a chain, or the recording of a fault-free run.
 type workItem struct {
-	cells []plan.Cell
+	faultFreeRun *plan.Run // if it is set, the item has no cells
+	cells        []plan.Cell
 	// The item still has to test cells[nextIndex:endIndex]. The cells from endIndex on were given to another item.
 	nextIndex, endIndex int
 	// startedAt is when the item was handed out. readyAt is when its processes were ready for the first cell.
@@ -45,6 +50,34 @@ func (q *queue) insert(position int, cells ...plan.Cell) {
 	q.waitingCells = slices.Insert(q.waitingCells, min(position, len(q.waitingCells)), cells...)
 }
 
+// addRuns adds fault-free runs that are to be recorded. After the given number of items with cells, runs and cells take
+// turns.
+func (q *queue) addRuns(runs []plan.Run, itemsBeforeFirstRun int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.waitingRuns, q.itemsBeforeRun = runs, itemsBeforeFirstRun
+}
+
+// mergeCells puts new cells among the waiting cells, by their positions in order. A waiting cell that is not in that
+// list, such as a second fault, stays behind the cell that it follows.
+func (q *queue) mergeCells(cells, order []plan.Cell) {
+	position := map[string]int{}
+	for i, c := range order {
+		position[c.String()] = i
+	}
+	cells = slices.SortedStableFunc(slices.Values(cells), func(a, b plan.Cell) int { return position[a.String()] - position[b.String()] })
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	var merged []plan.Cell
+	for _, waiting := range q.waitingCells {
+		for limit := position[waiting.String()]; len(cells) > 0 && position[cells[0].String()] < limit; cells = cells[1:] {
+			merged = append(merged, cells[0])
+		}
+		merged = append(merged, waiting)
+	}
+	q.waitingCells = append(merged, cells...)
+}
+
 // countChainFailure records that a cell has made a chain fail.
 func (q *queue) countChainFailure(c plan.Cell) {
 	q.mu.Lock()
@@ -60,7 +93,8 @@ func kindOfCell(c plan.Cell) string {
 func (q *queue) workStatus() (hasWork, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.waitingCells) > 0 || q.slowestChain() != nil, len(q.waitingCells)+len(q.runningItems) == 0
+	waiting := len(q.waitingCells) + len(q.waitingRuns)
+	return waiting > 0 || q.slowestChain() != nil, waiting+len(q.runningItems) == 0
 }
 
 // nextItem returns a work item, or nil if none is available now. The caller must pass the item to
@@ -70,8 +104,11 @@ func (q *queue) nextItem() *workItem {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	item := &workItem{startedAt: time.Now()}
-	if len(q.waitingCells) > 0 {
+	if len(q.waitingRuns) > 0 && (q.itemsBeforeRun <= 0 || len(q.waitingCells) == 0) {
+		item.faultFreeRun, q.waitingRuns, q.itemsBeforeRun = &q.waitingRuns[0], q.waitingRuns[1:], 1
+	} else if len(q.waitingCells) > 0 {
 		item.cells = q.popCellsForChain()
+		q.itemsBeforeRun--
 	} else if slow := q.slowestChain(); slow != nil {
 		half := (slow.nextIndex + slow.endIndex) / 2
 		item.cells, slow.endIndex = slow.cells[half:slow.endIndex], half

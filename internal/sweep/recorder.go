@@ -1,10 +1,8 @@
 package sweep
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -29,73 +27,142 @@ const maxExtraRecordings = 5
 // Recorder executes the fault-free runs and stores their histories. The planner derives the cells from these
 // histories.
 type Recorder struct {
-	run        *Run
+	run *Run
+
+	mu sync.Mutex
+	// Recordings holds the finished recordings, in the order of [Run.FaultFreeRuns].
 	Recordings []plan.Recording
 	// AllPassed is true if every recording so far has passed.
 	AllPassed         bool
 	longestAckTimeout time.Duration // the longest acknowledgement timeout of a consumer in any recording
-
-	mu sync.Mutex
 	// failedRuns and undecidedRuns hold the names of the recorded runs with a violation and with an unknown verdict.
 	failedRuns, undecidedRuns []string
+	// hasWrongManifest is true if a recording has shown a mistake that every other run would show too.
+	hasWrongManifest bool
+
+	extraMu sync.Mutex // is held while a run is repeated, which takes long
 	// extraRecordingsByRun is a map from a fault-free run's name to the recordings of its repetitions. A run is
 	// repeated when the fault of one of its cells does not fire.
 	extraRecordingsByRun map[string][]plan.Recording
 }
 
+// FaultFreeRuns returns the workloads that the run records.
+func (r *Run) FaultFreeRuns() []plan.Run {
+	if r.Options.Quick {
+		return plan.QuickRuns(TargetShape(r.Target, r.Options.Orders))
+	}
+	return plan.Runs(TargetShape(r.Target, r.Options.Orders))
+}
+
+func namesOf(runs []plan.Run) (names []string) {
+	for _, run := range runs {
+		names = append(names, run.Name)
+	}
+	return names
+}
+
+// missingRuns returns the fault-free runs that are not recorded yet.
+func (rec *Recorder) missingRuns() []plan.Run {
+	return slices.DeleteFunc(rec.run.FaultFreeRuns(), func(run plan.Run) bool {
+		_, found := rec.recordingOfRun(run.Name)
+		return found
+	})
+}
+
+func (rec *Recorder) recordingOfRun(name string) (_ plan.Recording, found bool) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	if i := slices.IndexFunc(rec.Recordings, func(r plan.Recording) bool { return r.Run.Name == name }); i >= 0 {
+		return rec.Recordings[i], true
+	}
+	return plan.Recording{}, false
+}
+
 // RecordAll executes the fault-free runs that are not recorded yet.
 func (rec *Recorder) RecordAll(ctx context.Context) error {
-	return rec.RecordFirstRuns(ctx, math.MaxInt)
+	return rec.RecordRuns(ctx, namesOf(rec.run.FaultFreeRuns())...)
 }
 
 // RecordFirstRuns executes those of the first n fault-free runs that are not recorded yet.
 func (rec *Recorder) RecordFirstRuns(ctx context.Context, n int) error {
-	r, from := rec.run, len(rec.Recordings)
-	runs := plan.Runs(TargetShape(r.Target, r.Options.Orders))
-	missing, done := min(n, len(runs))-from, from
-	rec.AllPassed = rec.AllPassed || from == 0
-	rec.Recordings = append(rec.Recordings, make([]plan.Recording, missing)...)
-	r.ReportProgress("recording", done, len(runs))
-	return parallel.Times(ctx, r.Pool, missing, func(ctx context.Context, worker, i int) error {
-		w, run := r.Worker(worker), runs[from+i]
-		t, err := w.executeWithRetries(ctx, run.Scenario, purposeRecording, trial.Options{})
-		if err != nil {
-			return fmt.Errorf("the fault-free %s run: %w", run.Name, err)
-		}
-		r.Baselines.AddFaultFreeTrial(t)
-		rec.Recordings[from+i] = plan.Recording{Run: run, History: t.History}
-		verdict := t.Judgement.Verdict
-		if partitioned, err := rec.relaysSeemPartitioned(ctx, w, t); err != nil {
-			return fmt.Errorf("the fault-free %s run with all relays: %w", run.Name, err)
-		} else if partitioned {
-			verdict = properties.UnknownResult
-			r.Findings.AddUnknownReason(fmt.Sprintf("one relay alone leaves events unpublished, and all %d together publish them: if each has its own part of the events, write limits: {partitioned: true}, and all will run in every trial; if one should do the work of all, events are lost", r.Target.Relays(0)))
-		} else if err := w.Triage(ctx, t, run.Name); err != nil {
+	names := namesOf(rec.run.FaultFreeRuns())
+	return rec.RecordRuns(ctx, names[:min(n, len(names))]...)
+}
+
+// RecordRuns executes those of the named fault-free runs that are not recorded yet. It ends early if a recording
+// shows that the manifest is wrong.
+func (rec *Recorder) RecordRuns(ctx context.Context, names ...string) error {
+	r := rec.run
+	missing := slices.DeleteFunc(rec.missingRuns(), func(run plan.Run) bool { return !slices.Contains(names, run.Name) })
+	if len(missing) == 0 || rec.hasWrongManifest {
+		return nil
+	}
+	done := len(names) - len(missing)
+	r.ReportProgress("recording", done, len(names))
+	return parallel.Times(ctx, r.Pool, len(missing), func(ctx context.Context, worker, i int) error {
+		if err := rec.record(ctx, worker, missing[i]); err != nil {
 			return err
 		}
 		rec.mu.Lock()
 		defer rec.mu.Unlock()
-		rec.addVerdict(run.Name, verdict)
-		rec.longestAckTimeout = max(rec.longestAckTimeout, t.Observations.AckWait)
 		done++
-		r.ReportProgress("recording", done, len(runs))
-		return cmp.Or(rec.reportFailedDoctorStep(t), r.errIfStopped())
+		r.ReportProgress("recording", done, len(names))
+		if rec.hasWrongManifest {
+			return parallel.ErrStop
+		}
+		return r.errIfStopped()
 	})
+}
+
+// record executes one fault-free run and keeps its history. The run stays unrecorded if the time budget ends it.
+func (rec *Recorder) record(ctx context.Context, worker int, run plan.Run) error {
+	r := rec.run
+	w := r.recordingWorker(worker)
+	if w.shouldGiveUp != nil && r.Budget.isUsedUp() {
+		return nil
+	}
+	t, err := w.executeWithRetries(ctx, run.Scenario, purposeRecording, trial.Options{})
+	if err != nil {
+		return errUnlessGivenUp(fmt.Errorf("the fault-free %s run: %w", run.Name, err))
+	}
+	r.Baselines.AddFaultFreeTrial(t)
+	verdict := t.Judgement.Verdict
+	if partitioned, err := rec.relaysSeemPartitioned(ctx, w, t); err != nil {
+		return errUnlessGivenUp(fmt.Errorf("the fault-free %s run with all relays: %w", run.Name, err))
+	} else if partitioned {
+		verdict = properties.UnknownResult
+		r.Findings.AddUnknownReason(fmt.Sprintf("one relay alone leaves events unpublished, and all %d together publish them: if each has its own part of the events, write limits: {partitioned: true}, and all will run in every trial; if one should do the work of all, events are lost", r.Target.Relays(0)))
+	} else if err := w.Triage(ctx, t, run.Name); err != nil {
+		return err
+	}
+	names := namesOf(r.FaultFreeRuns())
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	rec.Recordings = append(rec.Recordings, plan.Recording{Run: run, History: t.History})
+	slices.SortStableFunc(rec.Recordings, func(a, b plan.Recording) int {
+		return slices.Index(names, a.Run.Name) - slices.Index(names, b.Run.Name)
+	})
+	rec.addVerdict(run.Name, verdict)
+	rec.longestAckTimeout = max(rec.longestAckTimeout, t.Observations.AckWait)
+	rec.reportFailedDoctorStep(t)
+	return nil
 }
 
 // addVerdict stores the verdict of a recorded run. The caller holds the lock.
 func (rec *Recorder) addVerdict(runName string, verdict properties.Verdict) {
-	rec.AllPassed = rec.AllPassed && verdict == properties.Pass
 	if verdict == properties.Fail {
 		rec.failedRuns = append(rec.failedRuns, runName)
 	} else if verdict == properties.UnknownResult {
 		rec.undecidedRuns = append(rec.undecidedRuns, runName)
 	}
+	rec.AllPassed = len(rec.failedRuns)+len(rec.undecidedRuns) == 0
 }
 
 // passedRecordings returns the recordings into which faults are injected. In any other run, a violation would not
 // show that the fault caused it.
 func (rec *Recorder) passedRecordings() []plan.Recording {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(rec.Recordings), func(r plan.Recording) bool {
 		return slices.Contains(rec.failedRuns, r.Run.Name) || slices.Contains(rec.undecidedRuns, r.Run.Name)
 	})
@@ -104,8 +171,8 @@ func (rec *Recorder) passedRecordings() []plan.Recording {
 // originOf returns the recorded run from which a trial was planned, or the trial itself if there is no such run.
 func (rec *Recorder) originOf(t plan.Recording) plan.Recording {
 	name, _, _ := strings.Cut(t.Run.Name, ", after ") // a second fault's run is named after the first fault too
-	if i := slices.IndexFunc(rec.Recordings, func(r plan.Recording) bool { return r.Run.Name == name }); i >= 0 {
-		return rec.Recordings[i]
+	if origin, found := rec.recordingOfRun(name); found {
+		return origin
 	}
 	return t
 }
@@ -114,8 +181,7 @@ func (rec *Recorder) originOf(t plan.Recording) plan.Recording {
 // recording does not prevent that. An unknown verdict does, because it usually means that the manifest is wrong. The
 // exception is an unknown verdict beside a violation, which the same bug may have caused.
 func (rec *Recorder) allowsFaults() bool {
-	endedEarly := slices.ContainsFunc(rec.Recordings, func(r plan.Recording) bool { return r.History == nil })
-	return !endedEarly && len(rec.passedRecordings()) > 0 && (len(rec.undecidedRuns) == 0 || len(rec.failedRuns) > 0)
+	return !rec.hasWrongManifest && len(rec.passedRecordings()) > 0 && (len(rec.undecidedRuns) == 0 || len(rec.failedRuns) > 0)
 }
 
 // reportUnsweptRuns tells the user which recorded runs would have had cells and get none. The run then cannot pass,
@@ -140,7 +206,7 @@ func (rec *Recorder) relaysSeemPartitioned(ctx context.Context, w Worker, t tria
 		return false, nil
 	}
 	for _, s := range []scenario.Scenario{all, fewer, all} {
-		next, err := w.Execute(ctx, s, trial.Options{})
+		next, err := w.Execute(ctx, s, trial.Options{TreatDeliveryAsOverdue: true})
 		asExpected := triage.MissesEvent(next.Judgement)
 		if s.Replicas == 0 {
 			asExpected = next.Judgement.Verdict == properties.Pass
@@ -155,20 +221,18 @@ func (rec *Recorder) relaysSeemPartitioned(ctx context.Context, w Worker, t tria
 // reportFailedDoctorStep adds the doctor's diagnosis to the findings if a fault-free run has an unknown verdict. It stops
 // the recording if the diagnosis is certain or no order could be placed, because the other runs would have the
 // same problem. If the cause may be a bug in the outbox, the other runs continue so that they can confirm the bug.
-func (rec *Recorder) reportFailedDoctorStep(t triage.Trial) error {
+// The caller holds the lock.
+func (rec *Recorder) reportFailedDoctorStep(t triage.Trial) {
 	target, command := rec.run.Target, ""
 	step := findFailedDoctorStep(target, t)
 	if step == nil || step.Outbox {
-		return nil
+		return
 	}
 	if target.Ref != "" {
 		command = report.ShellCommand("doctor", target.Ref)
 	}
 	rec.run.Findings.SetWrongStep(report.WrongStep{Step: step.Name, What: step.What, Mend: step.Mend, Evidence: step.Evidence}, command)
-	if step.Certain || step.Name == diagnosis.Order {
-		return parallel.ErrStop
-	}
-	return nil
+	rec.hasWrongManifest = rec.hasWrongManifest || step.Certain || step.Name == diagnosis.Order
 }
 
 // findFailedDoctorStep returns the step of the doctor's check that explains the unknown verdict of a fault-free run,
@@ -191,9 +255,9 @@ func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
 	r := rec.run
 	for _, run := range plan.Runs(TargetShape(r.Target, max(2, r.Options.Orders))) {
 		if events := r.Baselines.eventsPerOrder; run.Name == plan.RunBatch && events.maxEvents >= 2 && !events.hadSeveralPendingOrders {
-			t, err := r.Worker(0).Execute(ctx, run.Scenario, trial.Options{})
+			t, err := r.recordingWorker(0).Execute(ctx, run.Scenario, trial.Options{})
 			if err != nil {
-				return fmt.Errorf("the fault-free batch run: %w", err)
+				return errUnlessGivenUp(fmt.Errorf("the fault-free batch run: %w", err))
 			}
 			r.Baselines.AddFaultFreeTrial(t)
 		}
@@ -204,13 +268,13 @@ func (rec *Recorder) ensureBatchBaseline(ctx context.Context) error {
 // CellDependsOnTiming reports whether the exchange of a cell is missing in some fault-free runs. That
 // happens, for example, when two relays share work that one relay did alone in the recording.
 func (rec *Recorder) CellDependsOnTiming(ctx context.Context, w Worker, c plan.Cell) (bool, error) {
-	index := slices.IndexFunc(rec.Recordings, func(r plan.Recording) bool { return r.Run.Name == c.RunName })
-	if index < 0 {
+	first, found := rec.recordingOfRun(c.RunName)
+	if !found {
 		return false, nil
 	}
-	run := rec.Recordings[index].Run
-	rec.mu.Lock()
-	defer rec.mu.Unlock()
+	run := first.Run
+	rec.extraMu.Lock()
+	defer rec.extraMu.Unlock()
 	for i := range maxExtraRecordings {
 		if i == len(rec.extraRecordingsByRun[run.Name]) {
 			t, err := w.Execute(ctx, run.Scenario, trial.Options{})

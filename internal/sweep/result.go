@@ -16,6 +16,14 @@ func (r *Run) Result() report.Result {
 	out, events := r.Findings.Result(r.endReason()), r.Baselines.eventsPerOrder
 	out.Target, out.Seed, out.Seconds, out.Trials = TargetName(r.Target), r.Options.Seed, time.Since(r.startedAt).Seconds(), r.progress.current.Trials
 	out.Explored, out.PlanDigest, out.Only = r.explorationStats, r.planDigest, r.Options.PointFilter
+	out.RunsNotRecorded = r.runsNotRecorded
+	if r.Options.Quick {
+		out.Quick = &report.Quick{}
+		for _, run := range r.runPlans {
+			out.Quick.CellsLeft += run.CellsLeft
+		}
+	}
+	r.coverage.sortRows(namesOf(r.FaultFreeRuns()))
 	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
 	out.Starts = r.progress.starts
 	out.Environment = report.Environment{

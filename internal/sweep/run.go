@@ -48,6 +48,9 @@ func (o Options) faultKinds() []faults.Kind {
 	return o.Faults
 }
 
+// explores reports whether the run executes random scenarios.
+func (o Options) explores() bool { return o.ExploreTime > 0 || o.ExploreTrials > 0 }
+
 // InputError says that the options, the target or the scenario are invalid.
 type InputError struct{ What string }
 
@@ -79,9 +82,6 @@ type Run struct {
 	Recorder  *Recorder
 	Baselines *Baselines
 	Findings  *triage.Findings
-	// CellsPassedInQuickCheck holds the names of the cells that passed in [Run.runQuickCheck], the quick check before the
-	// sweep.
-	CellsPassedInQuickCheck []string
 
 	startedAt        time.Time
 	judgeHistory     func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
@@ -90,10 +90,14 @@ type Run struct {
 	hazardCount      int // the number of hazards for which [scheduler.queueKillsIfHazard] has added cells
 	planDigest       string
 	explorationStats *report.Explored
+	runPlans         []plan.RunPlan // the plans of the recordings so far
+	runsNotRecorded  []string
 	wasInterrupted   bool
 	notes            *closingNotes
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
 	hasSeenLateDelivery atomic.Bool
+	// hasOverrunBudget is true once a trial has gone on beyond the time budget, because an event or effect was overdue.
+	hasOverrunBudget atomic.Bool
 }
 
 // New returns a run that has executed nothing yet. The run's duration and time budget are measured from start.
@@ -110,6 +114,7 @@ func New(target targets.Target, o Options, servers Servers, pool *Pool, start ti
 func (r *Run) Execute(ctx context.Context) (report.Result, error) {
 	r.Budget = NewBudget(r.Options.Budget, r.startedAt)
 	err := cmp.Or(r.executePhases(ctx), r.Pool.StopAddedJobs())
+	r.runsNotRecorded = namesOf(r.Recorder.missingRuns())
 	if r.wasInterrupted = err != nil; errors.Is(err, context.Canceled) {
 		r.Findings.AddUnknownReason(report.ReasonInterrupted)
 	} else if err != nil {
@@ -118,33 +123,47 @@ func (r *Run) Execute(ctx context.Context) (report.Result, error) {
 	return r.Result(), err
 }
 
-func (r *Run) executePhases(ctx context.Context) error {
-	o := r.Options
-	if o.StopAtFirst && !o.SkipSweep {
-		if err := r.runQuickCheck(ctx); err != nil || r.HasStoppedAtViolation() {
-			return err
-		}
-	}
-	if err := r.Recorder.RecordAll(ctx); err != nil || r.HasStoppedAtViolation() || !r.Recorder.allowsFaults() {
+func (r *Run) executePhases(ctx context.Context) (err error) {
+	if r.planDigest, err = planDigest(r.Target, r.Options); err != nil {
 		return err
 	}
-	if err := r.Recorder.ensureBatchBaseline(ctx); err != nil {
+	if err := r.recordBeforeFaults(ctx); err != nil || r.HasStoppedAtViolation() {
 		return err
 	}
-	if !o.SkipSweep {
-		r.Recorder.reportUnsweptRuns()
-		if r.Budget.isUsedUp() && len(r.CellsPassedInQuickCheck) == 0 {
-			r.Findings.AddUnknownReason(fmt.Sprintf("the budget of %v was spent before the first cell: the fault-free runs took %.1f s, and the cells are planned from them; set a longer --budget",
-				r.Budget.totalTime, time.Since(r.startedAt).Seconds()))
-		}
+	allowsFaults := r.Recorder.allowsFaults()
+	if allowsFaults && !r.Options.SkipSweep {
 		if err := r.Sweep(ctx); err != nil || r.HasStoppedAtViolation() {
 			return err
 		}
+		r.Recorder.reportUnsweptRuns()
 	}
-	if o.ExploreTime > 0 || o.ExploreTrials > 0 {
+	r.reportBudget()
+	if allowsFaults && r.Options.explores() {
 		return r.explore(ctx)
 	}
 	return nil
+}
+
+// recordBeforeFaults records the runs that the first fault has to wait for. That is usually the first run alone, and
+// the sweep records the others among its cells.
+func (r *Run) recordBeforeFaults(ctx context.Context) error {
+	rec := r.Recorder
+	if !r.Options.SkipSweep {
+		if err := rec.RecordFirstRuns(ctx, 1); err != nil || r.HasStoppedAtViolation() {
+			return err
+		}
+	}
+	var names []string
+	switch {
+	case r.Options.SkipSweep || !rec.AllPassed: // the other runs decide whether faults are worth injecting
+		names = namesOf(r.FaultFreeRuns())
+	case r.Baselines.eventsPerOrder.maxEvents > 1: // only a batch shows whether every one of an order's events is due
+		names = []string{plan.RunStepwise, plan.RunBatch}
+	}
+	if err := rec.RecordRuns(ctx, names...); err != nil || r.HasStoppedAtViolation() || !rec.allowsFaults() {
+		return err
+	}
+	return rec.ensureBatchBaseline(ctx)
 }
 
 // HasStoppedAtViolation reports whether the run is over because of the option StopAtFirst. That is the case once the first

@@ -68,13 +68,13 @@ func TestARunGoesThroughItsPhases(t *testing.T) {
 	r.Options.StopAtFirst, r.Options.ExploreTrials = true, 3
 	r.Options.Progress = func(p Progress) { phases = append(phases, p.Phase) }
 	result := execute(t, r)
-	wantEqual(t, "phases", slices.Compact(phases), "recording", "first look", "recording", "sweep", "explore")
+	wantEqual(t, "phases", slices.Compact(phases), "recording", "sweep", "explore")
 	if p := result.Points; result.Verdict != properties.Pass || p.Exercised == 0 || p.Exercised+p.NotApplicable != p.Total || result.Explored.Trials != 3 {
 		t.Errorf("%s: %+v, %+v, %v", result.Verdict, p, result.Explored, result.Why)
 	}
 }
 
-func TestAFailureInTheFirstLookEndsTheRecording(t *testing.T) {
+func TestAFailureInALikelyCellEndsTheRecording(t *testing.T) {
 	r, _ := newRecordedRun(t, inOrder(loss("o1")))
 	r.Options.StopAtFirst = true
 	if result := execute(t, r); result.Verdict != properties.Fail || len(r.Recorder.Recordings) != 1 {
@@ -119,11 +119,13 @@ func TestTheRecoveryOfAFirstFaultGetsSecondFaults(t *testing.T) {
 	first := plan.Cell{RunName: plan.RunStepwise, Fault: s.Faults[0], Scenario: s}
 	r, job := newFakeRun(t, inOrder(answer{recorded: storedHistory(t, "polling", "fault-cut-publish")}, answer{}))
 	r.coverage.addPlannedCells(first)
-	if err := newScheduler(r, phaseSweep, []plan.Cell{first}, &SecondFaults{isFirstFaultCell: map[string]bool{first.String(): true}}).runAll(t.Context()); err != nil {
+	seconds := r.NewSecondFaults(nil)
+	seconds.addRun(plan.Recording{Run: plan.Run{Name: plan.RunStepwise}}, []plan.Cell{first})
+	if err := newScheduler(r, phaseSweep, []plan.Cell{first}, seconds).runAll(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	seconds := job.calls[1:]
-	if len(seconds) == 0 || len(seconds) > maxSecondFaults || slices.ContainsFunc(seconds, func(c call) bool { return len(c.scenario.Faults) != 2 }) {
+	later := job.calls[1:]
+	if len(later) == 0 || len(later) > maxSecondFaults || slices.ContainsFunc(later, func(c call) bool { return len(c.scenario.Faults) != 2 }) {
 		t.Errorf("the trials are %q", job.executed())
 	}
 }

@@ -2,17 +2,15 @@ package sweep
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/triage"
-	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -22,7 +20,7 @@ type scheduler struct {
 	run   *Run
 	queue *queue
 
-	mu           sync.Mutex // also protects Run.coverage and Run.hazardCount
+	mu           sync.Mutex // also protects Run.coverage, Run.runPlans and Run.hazardCount
 	secondFaults *SecondFaults
 	// unknownReasonByCell is a map from a cell's name to the reason why the cell's chain had an unknown verdict. A
 	// cell has an entry until a separate trial gives the cell a final status.
@@ -30,6 +28,8 @@ type scheduler struct {
 	isCountedAsDone     map[string]bool // true for each cell that is already counted as done
 	// First faults and second faults have separate progress counters.
 	firstFaultProgress, secondFaultProgress Progress
+	// hasFollowedRecordedHazard is true once a hazard in a fault-free run has added cells.
+	hasFollowedRecordedHazard atomic.Bool
 }
 
 func newScheduler(r *Run, phase string, cells []plan.Cell, seconds *SecondFaults) *scheduler {
@@ -70,6 +70,8 @@ func (s *scheduler) runAll(ctx context.Context) error {
 func (s *scheduler) runItem(ctx context.Context, w Worker, item *workItem) (executed bool, err error) {
 	defer s.queue.finishItem(item)
 	switch {
+	case item.faultFreeRun != nil:
+		err = s.recordAndQueueCells(ctx, w.jobIndex, *item.faultFreeRun)
 	case !s.needsTrial(item.cells[0]):
 		s.queue.insert(0, item.cells[1:]...)
 		return false, nil
@@ -78,10 +80,7 @@ func (s *scheduler) runItem(ctx context.Context, w Worker, item *workItem) (exec
 	default:
 		err = s.runCell(ctx, w, item.cells[0])
 	}
-	if errors.Is(err, trial.ErrGivenUp) {
-		err = nil // the item's cells keep the status "not tried"
-	}
-	return true, err
+	return true, errUnlessGivenUp(err) // the cells of a trial that was given up keep the status "not tried"
 }
 
 // needsTrial reports whether a cell must still be executed. If the cell is skipped, needsTrial stores the reason
@@ -90,8 +89,6 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 	r := s.run
 	confirmed, _ := r.Findings.FirstConfirmedStatus()
 	switch {
-	case r.Budget.isUsedUp() && slices.Contains(r.CellsPassedInQuickCheck, c.String()):
-		s.setCellStatus(c, report.Exercised, "")
 	case r.Budget.isUsedUp():
 		// The cell does not count as progress.
 		s.withLock(func() { r.coverage.setCellStatus(c, report.NotTried, report.ReasonBudget) })

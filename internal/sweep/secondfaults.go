@@ -29,30 +29,61 @@ const (
 // during the sweep, because the exchanges of a recovery are known only after the first fault's trial. The zero
 // value plans no faults.
 type SecondFaults struct {
-	isFirstFaultCell map[string]bool // true for each cell after whose fault a second fault is injected
-	// triesEverySecondFault is true if every kind of second fault is tried after a kill. If it is false, only the same
-	// kill is tried again.
-	triesEverySecondFault bool
-	// oneShotCellGenerators are functions that derive extra cells from a trial. Each function is removed as soon as it has
-	// returned cells once.
-	oneShotCellGenerators []func(plan.Recording) []plan.Cell
+	// selectFirstFaults returns the cells after whose fault second faults are injected. It is nil if there are none.
+	selectFirstFaults func([]plan.Cell) []plan.Cell
+	isFirstFaultCell  map[string]bool // true for each cell that selectFirstFaults has returned
+	// planRecovery returns the second faults for the trial of such a cell.
+	planRecovery func(plan.Recording) []plan.Cell
+	// Each of the two races is tested once.
+	hasListenRace, hasDuplicateRace bool
+	// isConsumerConcurrent is true once a recording has shown a consumer that works on several messages at once.
+	// Until then, concurrentDuplicateRace keeps the cell that only such a consumer needs.
+	isConsumerConcurrent    bool
+	concurrentDuplicateRace []plan.Cell
 }
 
-// NewSecondFaults chooses the cells whose fault is followed by second faults. The choice depends on Options.Depth.
+// NewSecondFaults chooses the cells whose fault is followed by second faults. The choice depends on Options.Depth and
+// Options.Quick.
 func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
-	inParallel := slices.ContainsFunc(r.Recorder.passedRecordings(), plan.ConsumerIsConcurrent)
-	twice := func(rec plan.Recording) []plan.Cell { return plan.DuplicateRaceCells(rec, inParallel) }
-	s := &SecondFaults{isFirstFaultCell: map[string]bool{}, triesEverySecondFault: r.Options.Depth == DepthPairs, oneShotCellGenerators: []func(plan.Recording) []plan.Cell{plan.ListenRaceCells, twice}}
-	var firsts []plan.Cell
-	if s.triesEverySecondFault {
-		firsts = plan.OneCellPerFirstFaultKind(cells)
-	} else if r.Options.Depth == DepthLikely && r.Options.PointFilter == "" {
-		firsts = plan.DefaultFirstFaultCells(cells)
+	s := &SecondFaults{isFirstFaultCell: map[string]bool{}}
+	everyKind := func(rec plan.Recording) []plan.Cell { return plan.RecoveryCells(rec, maxSecondFaults) }
+	switch o := r.Options; {
+	case o.Depth == DepthPairs:
+		s.selectFirstFaults, s.planRecovery = plan.OneCellPerFirstFaultKind, everyKind
+	case o.Depth == DepthSingle || o.PointFilter != "":
+	case o.Quick:
+		s.selectFirstFaults, s.planRecovery = plan.QuickFirstFaultCells, plan.QuickRecoveryCells
+	default:
+		s.selectFirstFaults, s.planRecovery = plan.DefaultFirstFaultCells, func(rec plan.Recording) []plan.Cell {
+			if first := rec.Run.Scenario.Faults[0]; first.Do == faults.Kill {
+				return plan.CellsRepeatingFirstKill(everyKind(rec), first)
+			}
+			return everyKind(rec)
+		}
 	}
-	for _, c := range firsts {
-		s.isFirstFaultCell[c.String()] = true
+	for _, rec := range r.Recorder.passedRecordings() {
+		s.addRun(rec, cells)
 	}
 	return s
+}
+
+// addRun chooses the first faults among the cells of one more recording. The argument cells has the cells of all
+// recordings so far. addRun returns the second faults that have waited for what this recording shows.
+func (s *SecondFaults) addRun(rec plan.Recording, cells []plan.Cell) (released []plan.Cell) {
+	if s.selectFirstFaults == nil {
+		return nil
+	}
+	for _, c := range s.selectFirstFaults(cells) {
+		if c.RunName == rec.Run.Name {
+			s.isFirstFaultCell[c.String()] = true
+		}
+	}
+	s.isConsumerConcurrent = s.isConsumerConcurrent || plan.ConsumerIsConcurrent(rec)
+	if !s.isConsumerConcurrent || s.hasDuplicateRace {
+		return nil
+	}
+	s.hasDuplicateRace = len(s.concurrentDuplicateRace) > 0
+	return s.concurrentDuplicateRace
 }
 
 // GetsSecondFaults reports whether second faults are injected while the target recovers from the cell's fault.
@@ -68,15 +99,19 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 	rec := recordingOf(c, t)
 	rec.History = history.BeforeProbes(rec.History)
 	if s.GetsSecondFaults(c) {
-		if cells = plan.RecoveryCells(rec, maxSecondFaults); c.Fault.Do == faults.Kill && !s.triesEverySecondFault {
-			cells = plan.CellsRepeatingFirstKill(cells, c.Fault)
+		cells = s.planRecovery(rec)
+	}
+	if !s.hasListenRace {
+		race := plan.ListenRaceCells(rec)
+		cells, s.hasListenRace = append(cells, race...), len(race) > 0
+	}
+	if !s.hasDuplicateRace {
+		race := plan.DuplicateRaceCells(rec, s.isConsumerConcurrent)
+		cells, s.hasDuplicateRace = append(cells, race...), len(race) > 0
+		if len(s.concurrentDuplicateRace) == 0 {
+			s.concurrentDuplicateRace = plan.DuplicateRaceCells(rec, true)
 		}
 	}
-	s.oneShotCellGenerators = slices.DeleteFunc(s.oneShotCellGenerators, func(rule func(plan.Recording) []plan.Cell) bool {
-		more := rule(rec)
-		cells = append(cells, more...)
-		return len(more) > 0
-	})
 	return cells
 }
 

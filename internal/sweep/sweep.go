@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -16,58 +17,73 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// Sweep tests the cells of the recorded runs that passed. It also injects second faults while the target recovers from
-// some of the first faults.
+// Sweep tests the cells of the recorded runs that passed. The fault-free runs that are not recorded yet take their turn
+// among the cells, and each adds its own cells when it has passed. Sweep also injects second faults while the target
+// recovers from some of the first faults.
 func (r *Run) Sweep(ctx context.Context) error {
-	all, err := r.Plan(ctx)
-	if err != nil {
-		return err
+	r.coverage, r.runPlans = newCoverage(), nil
+	s := newScheduler(r, phaseSweep, nil, r.NewSecondFaults(nil))
+	// The quick plan takes as long as its slowest trial, so its recordings and their cells must begin early.
+	cellsFirst := plan.LikeliestCells
+	if r.Options.Quick {
+		cellsFirst = 1
 	}
-	if r.coverage.hasCellWithReason(plan.ReasonCannotSilence) {
-		r.notes.add(properties.Note{Text: "No silence was injected, because this machine cannot make a connection silent. That takes Linux with the socket option TCP_MD5SIG."})
-	} else if len(all) == 0 && len(r.Recorder.failedRuns) == 0 { // otherwise the options may select only cells of a run that failed
-		return InputErrorf("no cell of the recorded runs matches --faults %v --points '%s'", r.Options.faultKinds(), r.Options.PointFilter)
-	}
-	seconds := r.NewSecondFaults(all)
-	s := newScheduler(r, phaseSweep, seconds.runFirstFaultsSeparately(r.selectShardCells(all)), seconds)
+	s.queue.addRuns(r.Recorder.missingRuns(), cellsFirst)
 	for _, rec := range r.Recorder.passedRecordings() {
-		j, err := parallel.Compute(ctx, func() properties.Judgement { return r.judgeHistory(rec.History) })
-		if err != nil {
+		if err := s.queueCellsOf(ctx, rec); err != nil {
 			return err
 		}
-		if s.queueKillsIfHazard(rec, j) {
-			break
-		}
 	}
-	return s.runAll(ctx)
-}
-
-// runQuickCheck is a quick check before the sweep, for a run that stops at its first violation. It records only the
-// first fault-free run, and tests the cells that are most likely to fail. This check finds most bugs in fewer
-// trials than it takes to record all fault-free runs.
-//
-// If no cell fails, the sweep tests these cells again. The sweep can check more, because the other recordings show
-// facts such as the number of events per order. If the time budget ends before the cells are tested again, the
-// results of the quick check are reported.
-func (r *Run) runQuickCheck(ctx context.Context) error {
-	if err := r.Recorder.RecordFirstRuns(ctx, 1); err != nil || r.HasStoppedAtViolation() || !r.Recorder.AllPassed {
+	if err := s.runAll(ctx); err != nil {
 		return err
 	}
-	all, err := r.Plan(ctx)
+	hasCells := slices.ContainsFunc(r.runPlans, func(run plan.RunPlan) bool { return len(run.Cells) > 0 })
+	if r.coverage.hasCellWithReason(plan.ReasonCannotSilence) {
+		r.notes.add(properties.Note{Text: "No silence was injected, because this machine cannot make a connection silent. That takes Linux with the socket option TCP_MD5SIG."})
+	} else if !hasCells && len(r.runPlans) == len(r.FaultFreeRuns()) { // otherwise the options may select only cells of another run
+		return InputErrorf("no cell of the recorded runs matches --faults %v --points '%s'", r.Options.faultKinds(), r.Options.PointFilter)
+	}
+	return nil
+}
+
+// recordAndQueueCells executes a fault-free run, and queues its cells if it passes.
+func (s *scheduler) recordAndQueueCells(ctx context.Context, worker int, run plan.Run) error {
+	r := s.run
+	if confirmed, _ := r.Findings.FirstConfirmedStatus(); confirmed && r.Options.StopAtFirst {
+		return nil
+	}
+	if err := r.Recorder.record(ctx, worker, run); err != nil {
+		return err
+	}
+	for _, rec := range r.Recorder.passedRecordings() {
+		if rec.Run.Name == run.Name {
+			return cmp.Or(s.queueCellsOf(ctx, rec), r.errIfStopped())
+		}
+	}
+	return r.errIfStopped()
+}
+
+// queueCellsOf plans the cells of a recording, and merges those of this shard into the queue.
+func (s *scheduler) queueCellsOf(ctx context.Context, rec plan.Recording) error {
+	r, o := s.run, s.run.planOptions()
+	run, err := parallel.Compute(ctx, func() plan.RunPlan { return plan.ForRun(rec, o) })
 	if err != nil {
 		return err
 	}
-	cells := r.selectShardCells(all)
-	cells = plan.WithoutChains(cells[:min(len(cells), plan.CellsInFirstLook)]...)
-	if err := r.RunCells(ctx, "first look", cells); err != nil || r.HasStoppedAtViolation() {
-		return err
+	s.withLock(func() {
+		r.addRunPlan(run)
+		all := plan.Order(r.runPlans, o)
+		ofRun := plan.Order([]plan.RunPlan{run}, o)
+		races := s.secondFaults.addRun(rec, all)
+		own := s.secondFaults.runFirstFaultsSeparately(r.selectShardCells(ofRun))
+		s.firstFaultProgress.Total += len(own)
+		s.queue.mergeCells(own, all)
+		s.queueSecondFaults(2*plan.CellsBeforeSlowCells, races)
+	})
+	// One recording with a hazard is enough. The other hazards that a run follows come from trials with a fault.
+	if j, known := r.Baselines.storedJudgement(rec.Run.Scenario); known && !s.hasFollowedRecordedHazard.Load() && s.queueKillsIfHazard(rec, j) {
+		s.hasFollowedRecordedHazard.Store(true)
 	}
-	for _, c := range cells {
-		if entry := r.coverage.cellByName[c.String()]; entry.Status == report.Exercised && entry.Reason == "" {
-			r.CellsPassedInQuickCheck = append(r.CellsPassedInQuickCheck, c.String())
-		}
-	}
-	r.coverage = newCoverage() // no cell has failed, so the sweep will report these cells
 	return nil
 }
 
@@ -84,33 +100,46 @@ func (r *Run) Plan(ctx context.Context) (cells []plan.Cell, err error) {
 	if err != nil {
 		return nil, err
 	}
-	r.coverage = newCoverage()
+	r.coverage, r.runPlans = newCoverage(), nil
 	for _, run := range p.Runs {
-		if run.ExtendedScenario != nil {
-			r.Baselines.setBaseline(*run.ExtendedScenario, properties.BaselineOf(run.Recording.History))
-		}
-		r.coverage.addExchangeRows(run.Recording)
-		r.coverage.addPlannedCells(run.Cells...)
-		r.coverage.addOmittedCells(run.Omitted...)
+		r.addRunPlan(run)
 	}
-	r.planDigest, err = planDigest(r.Target, r.Options)
-	return p.Cells, err
+	return p.Cells, nil
 }
 
-func (r *Run) planCells() plan.Plan {
+// addRunPlan keeps the plan of one recording, and adds its cells to the crash matrix.
+func (r *Run) addRunPlan(run plan.RunPlan) {
+	if run.ExtendedScenario != nil {
+		r.Baselines.setBaseline(*run.ExtendedScenario, properties.BaselineOf(run.Recording.History))
+	}
+	names := namesOf(r.FaultFreeRuns())
+	r.runPlans = append(r.runPlans, run)
+	slices.SortStableFunc(r.runPlans, func(a, b plan.RunPlan) int {
+		return slices.Index(names, a.Recording.Run.Name) - slices.Index(names, b.Recording.Run.Name)
+	})
+	r.coverage.addExchangeRows(run.Recording)
+	r.coverage.addPlannedCells(run.Cells...)
+	r.coverage.addOmittedCells(run.Omitted...)
+}
+
+func (r *Run) planCells() plan.Plan { return plan.New(r.Recorder.passedRecordings(), r.planOptions()) }
+
+func (r *Run) planOptions() plan.Options {
 	// The lease time is how long one instance may block the other instances of its role from taking over its work.
 	// The target's own leases expire within its delivery deadline. With several consumers, a consumer's lease time
 	// is the sum of the delivery deadline and the broker's acknowledgement timeout.
 	deadline := r.Target.Drain.Time()
 	leases := map[string]time.Duration{targets.RoleApp: deadline, targets.RoleRelay: deadline, targets.RoleConsumer: deadline}
 	if c := r.Target.Consumer; c != nil && c.Replicas > 1 {
+		r.Recorder.mu.Lock()
 		leases[targets.RoleConsumer] += r.Recorder.longestAckTimeout
+		r.Recorder.mu.Unlock()
 	}
-	return plan.New(r.Recorder.passedRecordings(), plan.Options{
+	return plan.Options{
 		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,
 		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessWritesOrders: len(r.Target.App.SQL) > 0,
-		CannotSilence: r.Servers.CannotSilence,
-	})
+		CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick,
+	}
 }
 
 // PlannedTrials returns the sweep's cells, grouped by the trial that will execute them. It assumes that no chain
@@ -150,7 +179,8 @@ func planDigest(t targets.Target, o Options) (string, error) {
 		Faults   []faults.Kind
 		Points   string
 		Depth    int
-	}{t.Manifest, t.SchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth})
+		Quick    bool `json:",omitempty"` // a whole sweep keeps the digest that older releases gave it
+	}{t.Manifest, t.SchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth, o.Quick})
 	if err != nil {
 		return "", fmt.Errorf("compute the digest of the plan: %w", err)
 	}

@@ -1,0 +1,161 @@
+package sweep
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// newThreeOrderRun returns a run whose fault-free runs return the stored histories of a reference with three orders.
+// All other trials pass.
+func newThreeOrderRun(t *testing.T, dir string, relays int) (*Run, *fakeJob) {
+	t.Helper()
+	r, job := newFakeRun(t, nil)
+	r.Options.Orders, r.Target.App.Abort, r.Target.Relay.Replicas = 3, true, relays
+	job.answer = func(c call) answer {
+		for _, run := range plan.Runs(TargetShape(r.Target, 3)) {
+			if reflect.DeepEqual(run.Scenario, c.scenario) {
+				return answer{recorded: storedHistory(t, dir, run.Name)}
+			}
+		}
+		return answer{}
+	}
+	return r, job
+}
+
+// trialKinds has one letter for each trial: r for a recording, and f for a trial with faults.
+func trialKinds(job *fakeJob) string {
+	var kinds strings.Builder
+	for _, labels := range job.executed() {
+		if labels == "" {
+			kinds.WriteByte('r')
+		} else {
+			kinds.WriteByte('f')
+		}
+	}
+	return kinds.String()
+}
+
+func TestFaultsBeginAfterTheFirstRecording(t *testing.T) {
+	r, job := newThreeOrderRun(t, "polling", 2)
+	result := execute(t, r)
+	if kinds := trialKinds(job); !strings.HasPrefix(kinds, "rfffffrfrfrfrfrfrfrff") || strings.Count(kinds, "r") != len(r.FaultFreeRuns()) {
+		t.Errorf("the trials are %s", kinds)
+	}
+	if p := result.Points; result.Verdict != properties.Pass || p.Exercised+p.NotApplicable != p.Total || result.Quick != nil || result.RunsNotRecorded != nil {
+		t.Errorf("%s: %+v, %v, %v", result.Verdict, p, result.Quick, result.RunsNotRecorded)
+	}
+	var runs []string
+	for _, row := range result.Matrix {
+		if row.After == "" {
+			runs = append(runs, row.Run)
+		}
+	}
+	wantEqual(t, "runs of the matrix", slices.Compact(runs), plan.RunStepwise, plan.RunReplicas, plan.RunBatch, plan.RunOverlap)
+}
+
+// The cells are the same whether the runs are recorded before the sweep or among its cells.
+func TestTheTimeOfARecordingDoesNotChangeItsCells(t *testing.T) {
+	early, _ := newThreeOrderRun(t, "polling", 2)
+	if err := early.Recorder.RecordAll(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	late, _ := newThreeOrderRun(t, "polling", 2)
+	if a, b := execute(t, early), execute(t, late); a.Points.Exercised == 0 || !reflect.DeepEqual(a.Matrix, b.Matrix) {
+		t.Errorf("the matrices differ: %+v and %+v", a.Points, b.Points)
+	}
+}
+
+// Without the batch run, a cell could not tell that an order has lost one of its events.
+func TestOrdersWithSeveralEventsWaitForTheBatchRun(t *testing.T) {
+	for events, want := range map[int]string{2: "rrf", 1: "rff"} {
+		r, job := newThreeOrderRun(t, "cdc-orders", 1)
+		r.Options.Faults, r.Baselines.eventsPerOrder.maxEvents = []faults.Kind{faults.Kill}, events
+		if execute(t, r); !strings.HasPrefix(trialKinds(job), want) {
+			t.Errorf("with %d events for an order, the trials are %s, want %s first", events, trialKinds(job), want)
+		}
+	}
+}
+
+func TestTheBudgetEndsTheRecordingsToo(t *testing.T) {
+	r, job := newThreeOrderRun(t, "polling", 2)
+	recorded := job.answer
+	job.answer = func(c call) answer {
+		if len(c.scenario.AllFaults()) > 0 {
+			r.Budget = NewBudget(time.Nanosecond, time.Now().Add(-time.Second))
+		}
+		return recorded(c)
+	}
+	result := execute(t, r)
+	if kinds := trialKinds(job); kinds != "rf" || result.Verdict != properties.UnknownResult || len(result.Why) > 0 {
+		t.Errorf("%s after the trials %s: %q", result.Verdict, kinds, result.Why)
+	}
+	wantEqual(t, "runs that were not recorded", result.RunsNotRecorded, namesOf(r.FaultFreeRuns())[1:]...)
+}
+
+func TestABudgetThatEndsBeforeTheFirstRecordingSaysSo(t *testing.T) {
+	r, job := newThreeOrderRun(t, "polling", 2)
+	r.Options.Budget, r.startedAt = time.Second, time.Now().Add(-time.Minute)
+	result := execute(t, r)
+	if why := strings.Join(result.Why, "\n"); len(job.calls) > 0 || result.Verdict != properties.UnknownResult || !strings.Contains(why, "the first fault-free run had not finished") {
+		t.Errorf("%s after %d trials: %s", result.Verdict, len(job.calls), why)
+	}
+}
+
+func TestOnlyARunThatProvesAnOverdueEventReportsAnOverrun(t *testing.T) {
+	for _, overdue := range []bool{true, false} {
+		r, job := newThreeOrderRun(t, "polling", 2)
+		recorded := job.answer
+		job.answer = func(c call) answer {
+			if len(c.scenario.AllFaults()) > 0 {
+				r.Budget = NewBudget(time.Second, time.Now().Add(-time.Minute))
+				c.options.ShouldGiveUp(overdue)
+			}
+			return recorded(c)
+		}
+		notes := strings.Join(noteTexts(execute(t, r).Notes), "\n")
+		if strings.Contains(notes, "beyond its budget of 1s") != overdue {
+			t.Errorf("an event was overdue: %t, and the notes are %q", overdue, notes)
+		}
+	}
+}
+
+func TestAQuickRunPassesAndCountsWhatItLeft(t *testing.T) {
+	r, job := newThreeOrderRun(t, "polling", 2)
+	r.Options.Quick = true
+	result := execute(t, r)
+	if p := result.Points; result.Verdict != properties.Pass || p.Exercised != p.Total || result.Quick == nil || result.Quick.CellsLeft < 3*p.Total {
+		t.Errorf("%s: %+v, %+v, %q", result.Verdict, p, result.Quick, result.Why)
+	}
+	if kinds := trialKinds(job); strings.Count(kinds, "r") != 3 || len(kinds) > 14 {
+		t.Errorf("the trials are %s", kinds)
+	}
+	whole, _ := newThreeOrderRun(t, "polling", 2)
+	whole.Options.Shard = report.Shard{Index: 1, Of: 100}
+	if execute(t, whole).PlanDigest == result.PlanDigest {
+		t.Error("the shards of a quick run and of a whole sweep could be merged")
+	}
+}
+
+func TestAConcurrentConsumerThatALaterRunShowsStillGetsItsRace(t *testing.T) {
+	race := killCells(t, "race")
+	for dir, want := range map[string]int{"polling": 1, "": 0} {
+		r, _ := newFakeRun(t, nil)
+		seconds := r.NewSecondFaults(nil)
+		seconds.concurrentDuplicateRace = race
+		var batch plan.Recording
+		if dir != "" {
+			batch.History = storedHistory(t, dir, plan.RunBatch)
+		}
+		if got := len(seconds.addRun(batch, nil)) + len(seconds.addRun(batch, nil)); got != want {
+			t.Errorf("the recording %q released %d cells, want %d", dir, got, want)
+		}
+	}
+}
