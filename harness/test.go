@@ -15,6 +15,8 @@ import (
 // Every violation fails the test, with its evidence and the file that replays it. An unknown verdict
 // also fails the test, because something that was planned was not exercised. Warnings and notes are logged.
 //
+// Set Options.Quick for the tests of a pull request. The log then says what was left to the whole sweep.
+//
 // Keep the scenario files of earlier failures in that folder. Each is replayed Options.Replays times,
 // at least once. If t is a *testing.T, each file gets a subtest.
 //
@@ -65,8 +67,20 @@ func Test(t testing.TB, target targets.Target, o Options) {
 	if err != nil && len(result.Properties) == 0 {
 		return
 	}
+	reportToTest(t, result)
+}
+
+// reportToTest logs a result, and fails the test unless the verdict is pass.
+func reportToTest(t testing.TB, result Result) {
+	t.Helper()
 	t.Log(report.Headline(result))
+	if line := report.QuickLine(result); line != "" {
+		t.Log(line)
+	}
 	for _, p := range result.Properties {
+		if p.Claimed && p.Untested {
+			t.Logf("%s: %s", p.Name, report.VerdictText(result, p))
+		}
 		for _, v := range p.Violations {
 			if details := strings.Join(report.ViolationDetails(v), "\n"); p.Claimed {
 				t.Errorf("%s: %s\n%s", p.Name, report.ViolationTitle(v), details)

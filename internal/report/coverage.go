@@ -32,6 +32,12 @@ func WriteCoverage(w io.Writer, r Result) error {
 	if r.Recovery != nil {
 		writeLines(&b, Wrap("", secondFaultCoverageText(*r.Recovery)))
 	}
+	if len(r.RunsNotRecorded) > 0 {
+		writeLines(&b, Wrap("", unrecordedRunsLine(r)))
+	}
+	if line := QuickLine(r); line != "" {
+		b.WriteString(line + "\n")
+	}
 	if len(r.Matrix) == 0 {
 		b.WriteString("There are no cells: the fault-free runs were not swept.\n")
 	} else {

@@ -60,13 +60,16 @@ func escapeWorkflowCommandProperty(text string) string {
 // WriteMarkdown writes a result as Markdown, for the summary of a CI job. It fails only if the write to w fails.
 func WriteMarkdown(w io.Writer, r Result) error {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "### outboxtest: %s%s\n\n%s\n\n", r.Verdict, r.verdictDetails(), markdownInlineCode(Headline(r)))
+	fmt.Fprintf(&b, "### %s: %s%s\n\n%s\n\n", r.commandName(), r.Verdict, r.verdictDetails(), markdownInlineCode(Headline(r)))
 	for _, p := range r.Properties {
 		shown := p.showVerdict(r.NoFaultInjected, isPartialRun(r) && p.Claimed)
 		if p.Warning || p.Claimed && p.Verdict != properties.Pass {
 			shown.Word = "**" + shown.Word + "**"
 		}
 		fmt.Fprintf(&b, "- %s: %s%s\n", markdownInlineCode(p.Name), shown.Word, shown.Remark)
+	}
+	if line := QuickLine(r); line != "" {
+		fmt.Fprintf(&b, "\n%s\n", line)
 	}
 	for _, p := range r.Properties {
 		if len(p.Violations) > 0 {

@@ -32,6 +32,7 @@ const maxProxyLogBytesPerPage = 150 << 10
 type htmlPageData struct {
 	Result
 	CoverageText, EnvironmentText, Policy string
+	CommandName, QuickLine                string
 	VerdictDetails                        VerdictDetails
 	Verdicts                              []htmlPageVerdict
 	Reasons, KnownLines, NoteTexts        []string
@@ -69,6 +70,7 @@ func WriteHTML(w io.Writer, r Result) error {
 	}
 	p := htmlPageData{
 		Result: r, CoverageText: coverageText(r), VerdictDetails: r.verdictDetails(), NoteTexts: noteTexts(r.Notes),
+		CommandName: r.commandName(), QuickLine: QuickLine(r),
 		Reasons: UnknownReasons(r), Violations: htmlPageViolations(r), TimeShares: activityTimeShares(r.Time),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
@@ -77,9 +79,9 @@ func WriteHTML(w io.Writer, r Result) error {
 	for _, property := range r.Properties {
 		p.Verdicts = append(p.Verdicts, htmlPageVerdict{property.Name, property.showVerdict(r.NoFaultInjected, isPartial && property.Claimed)})
 	}
-	for _, n := range r.NotTried {
-		if !r.skipReasonMakesResultIncomplete(n.Reason) {
-			p.Reasons = append(p.Reasons, untriedCellsLine(r, n))
+	for _, g := range r.gaps() {
+		if !r.skipReasonMakesResultIncomplete(g.reason) {
+			p.Reasons = append(p.Reasons, g.line)
 		}
 	}
 	p.Grid = newHTMLMatrix(r, p.Violations)

@@ -111,6 +111,8 @@ func junitCasesForProperty(r Result, p Property) []junitCase {
 	switch {
 	case p.Verdict == properties.Pass && r.NoFaultInjected:
 		c.Skipped = newJUnitMessage("unknown", "judged in fault-free runs only")
+	case p.Verdict == properties.Pass && p.Untested:
+		c.Skipped = newJUnitMessage("unknown", "not tested: "+whyUntested(p.Name))
 	case p.Verdict == properties.Pass:
 	case p.Verdict == properties.UnknownResult && p.Claimed:
 		c.Error = newJUnitMessage("unknown", p.unknownVerdictReasons()...)
@@ -192,10 +194,10 @@ func junitCasesForCoverage(r Result) []junitCase {
 	}
 	var missing []string
 	endedEarly := true
-	for _, n := range r.NotTried {
-		if n.Reason != ReasonShard || r.Shard == nil {
-			missing = append(missing, untriedCellsLine(r, n))
-			endedEarly = endedEarly && (n.Reason == ReasonBudget || n.Reason == ReasonStopped)
+	for _, g := range r.gaps() {
+		if g.reason != ReasonShard || r.Shard == nil {
+			missing = append(missing, g.line)
+			endedEarly = endedEarly && (g.reason == ReasonBudget || g.reason == ReasonStopped)
 		}
 	}
 	switch {
@@ -218,5 +220,9 @@ func junitCasesForCoverage(r Result) []junitCase {
 	if len(why) > 0 {
 		judged.Error = newJUnitMessage("unknown", why...)
 	}
-	return []junitCase{tried, fired, judged}
+	if r.Quick == nil {
+		return []junitCase{tried, fired, judged}
+	}
+	tried.Name = "every cell of the quick plan was tried"
+	return []junitCase{tried, fired, judged, {Name: "the whole sweep", Skipped: newJUnitMessage("quick", QuickLine(r))}}
 }

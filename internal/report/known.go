@@ -83,7 +83,7 @@ func WithoutKnownFailures(r Result) Result {
 	if r.NoFaultInjected {
 		r.Why = append(r.Why, "no fault has fired: the target fails without a fault, so the sweep cannot start; fix that failure first")
 	}
-	if cellsWithReason(r.NotTried, ReasonStopped).Cells > 0 {
+	if len(r.gapLines(ReasonStopped)) > 0 {
 		r.Why = append(r.Why, ReasonStopped)
 	}
 	if len(r.Why) > 0 || !r.Complete() {
@@ -115,7 +115,7 @@ func KnownFailureLines(r Result) (lines []string) {
 	default:
 		lines = append(lines, "every violation is on the list, and the rest is unknown:")
 		lines = append(lines, wrapEach("  ", UnknownReasons(withoutKnown)...)...)
-		if cellsWithReason(r.NotTried, ReasonStopped).Cells > 0 {
+		if len(r.gapLines(ReasonStopped)) > 0 {
 			lines = append(lines, "run it with --known in place of --stop-at-first")
 		}
 	}

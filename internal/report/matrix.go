@@ -135,7 +135,7 @@ func (u Unreached) reportLine() string {
 }
 
 // Count sets the fields Points, Recovery, LeftOut, NotTried and Unreached by counting the cells in Matrix. It
-// also derives Outcomes and NoFaultInjected, so Properties and Explored must be complete.
+// also derives Outcomes, NoFaultInjected and [Property.Untested], so Properties and Explored must be complete.
 func (r *Result) Count() {
 	r.Points, r.Recovery, r.Unreached = Points{}, nil, nil
 	leftOut, notTried := map[string]LeftOut{}, map[string]LeftOut{}
@@ -162,6 +162,9 @@ func (r *Result) Count() {
 	}
 	r.LeftOut, r.NotTried = sortByCellCountDescending(leftOut), sortByCellCountDescending(notTried)
 	r.Outcomes, r.NoFaultInjected = r.claimedOutcomes(), noFaultFired(*r)
+	for i, p := range r.Properties {
+		r.Properties[i].Untested = r.hasNotTested(p)
+	}
 }
 
 // sortByCellCountDescending sorts the counts by their number of cells.
@@ -171,10 +174,10 @@ func sortByCellCountDescending(counts map[string]LeftOut) []LeftOut {
 	})
 }
 
-// Complete reports whether the run did all that was planned: every cell was exercised, was not applicable, or
-// belongs to another shard.
+// Complete reports whether the run did all that was planned: every fault-free run was recorded, and every cell
+// was exercised, was not applicable, or belongs to another shard.
 func (r Result) Complete() bool {
-	return len(r.Unreached) == 0 && !slices.ContainsFunc(r.NotTried, func(n LeftOut) bool { return r.skipReasonMakesResultIncomplete(n.Reason) })
+	return len(r.Unreached) == 0 && !slices.ContainsFunc(r.gaps(), func(g gap) bool { return r.skipReasonMakesResultIncomplete(g.reason) })
 }
 
 // Idle reports whether the run finished without firing any fault. This happens if no cell was applicable, or if no

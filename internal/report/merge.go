@@ -32,6 +32,8 @@ func Merge(parts []Result, from []string) (Result, error) {
 		}
 	}
 	out.Notes, out.Crashes = mergeNotes(parts)
+	out.Quick = mergeQuick(parts)
+	out.RunsNotRecorded, out.WhyNotRecorded = mergeUnrecordedRuns(parts)
 	u := newMatrixMerger()
 	for _, p := range parts {
 		out.Verdict = out.Verdict.Worse(p.Verdict)
@@ -80,7 +82,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 	out.Environment = mergeEnvironments(parts)
 	why := shardMismatches(parts, from)
 	if len(why) == 0 {
-		u.markUnrecordedCellsNotApplicable(len(parts))
+		u.explainCellsThatNoShardTried(parts)
 	}
 	out.Matrix = u.sortedRows()
 	out.Count()
@@ -118,7 +120,11 @@ func shardMismatches(parts []Result, from []string) []string {
 	if i := slices.IndexFunc(parts, func(p Result) bool { return p.Environment.Harness != harness }); i >= 0 {
 		why = append(why, fmt.Sprintf("%s was written by outboxtest %s and %s by outboxtest %s", from[0], harness, from[i], parts[i].Environment.Harness))
 	}
-	if i := slices.IndexFunc(parts, func(p Result) bool { return p.PlanDigest != digest && p.PlanDigest != "" }); i >= 0 && digest != "" {
+	// The digests differ too, but a shard that ended before its plan has none.
+	quick, whole := slices.IndexFunc(parts, func(p Result) bool { return p.Quick != nil }), slices.IndexFunc(parts, func(p Result) bool { return p.Quick == nil })
+	if quick >= 0 && whole >= 0 {
+		why = append(why, fmt.Sprintf("%s was run with --quick and %s without it, so a cell may be in no shard; run the shards again, with the same flags", from[quick], from[whole]))
+	} else if i := slices.IndexFunc(parts, func(p Result) bool { return p.PlanDigest != digest && p.PlanDigest != "" }); i >= 0 && digest != "" {
 		why = append(why, fmt.Sprintf("%s and %s are not from the same run: the target or the flags that select the cells differ, so a cell may be in no shard; run the shards again, with the same flags", from[0], from[i]))
 	}
 	return why

@@ -71,13 +71,19 @@ func (c Cell) mergePrecedence() int {
 	return 0
 }
 
-// markUnrecordedCellsNotApplicable marks the cells that no shard could try as not applicable. A shard cannot try one of its
-// cells if the cell's exchange did not occur in that shard's recorded run. The caller must have added each shard
-// of the run exactly once.
-func (u *matrixMerger) markUnrecordedCellsNotApplicable(shards int) {
+// explainCellsThatNoShardTried gives a status to the cells that their own shard does not list. If a shard ended before it
+// had recorded the cell's run, the cell may be one of that shard's, and is untried. Otherwise the cell's exchange did
+// not occur in its shard's recording, and the cell is not applicable. The caller must have added each shard of the run
+// exactly once.
+func (u *matrixMerger) explainCellsThatNoShardTried(shards []Result) {
 	for key, at := range u.indexInRowByCell {
 		c := &u.rowByName[key.rowName].Cells[at]
-		if c.Status == NotTried && c.Reason == ReasonShard && u.shardCountByCell[key] < shards {
+		if c.Status != NotTried || c.Reason != ReasonShard || u.shardCountByCell[key] >= len(shards) {
+			continue
+		}
+		if i := slices.IndexFunc(shards, func(p Result) bool { return slices.Contains(p.RunsNotRecorded, key.run) }); i >= 0 {
+			c.Reason = cmp.Or(shards[i].WhyNotRecorded, c.Reason)
+		} else {
 			c.Status, c.Reason = NotApplicable, ReasonSchedule
 		}
 	}

@@ -1,8 +1,8 @@
 package report
 
 import (
-	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -14,12 +14,12 @@ func EndedByBudget(r Result) bool {
 	if r.Verdict != properties.UnknownResult || len(r.Why) > 0 || r.Blame != "" || len(r.Unreached) > 0 {
 		return false
 	}
-	if r.Points.Exercised == 0 || cellsWithReason(r.NotTried, ReasonBudget).Cells == 0 {
+	if r.Points.Exercised == 0 || len(r.gapLines(ReasonBudget)) == 0 {
 		return false
 	}
-	for _, n := range r.NotTried {
+	for _, g := range r.gaps() {
 		// In a merged result, the reason "another shard" means that no shard tried the cell.
-		if n.Reason != ReasonBudget && (n.Reason != ReasonShard || r.Shard == nil) {
+		if g.reason != ReasonBudget && (g.reason != ReasonShard || r.Shard == nil) {
 			return false
 		}
 	}
@@ -35,7 +35,14 @@ func EndedByBudget(r Result) bool {
 // PartialOKLine says in one sentence whether --partial-ok lets an unknown result count as a pass, and why.
 func PartialOKLine(r Result) string {
 	if EndedByBudget(r) {
-		return fmt.Sprintf("counts as a pass, by --partial-ok: the only gap is what the budget left untried: %s", cellsWithReason(r.NotTried, ReasonBudget))
+		var untried []string
+		if n := cellsWithReason(r.NotTried, ReasonBudget); n.Cells > 0 {
+			untried = append(untried, n.String())
+		}
+		if n := len(r.RunsNotRecorded); n > 0 {
+			untried = append(untried, countWithNoun(n, "fault-free run"))
+		}
+		return "counts as a pass, by --partial-ok: the only gap is what the budget left untried: " + strings.Join(untried, ", and ")
 	}
 	if r.Points.Exercised == 0 {
 		return "does not count as a pass in spite of --partial-ok: no cell was exercised"

@@ -2,9 +2,9 @@ package report
 
 import (
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/properties"
@@ -14,7 +14,7 @@ import (
 // and the duration.
 func Headline(r Result) string {
 	verdict := string(r.Verdict)
-	if reasons := UnknownReasons(r); r.Verdict == properties.UnknownResult && len(reasons) == 1 && cellsWithReason(r.NotTried, ReasonBudget).Cells > 0 {
+	if lines := r.gapLines(ReasonBudget); r.Verdict == properties.UnknownResult && len(lines) > 0 && slices.Equal(lines, UnknownReasons(r)) {
 		verdict += " because the budget ran out"
 	}
 	return firstLine(r, replaceControlChars(r.Target), verdict)
@@ -27,19 +27,6 @@ func firstLine(r Result, target, verdict string) string {
 		separator = ";"
 	}
 	return fmt.Sprintf("%s: %s%s%s %s", target, verdict, details, separator, coverageText(r))
-}
-
-// untriedCellsLine returns a line that says how many cells were not tried, and why. If the budget ran out, the line
-// also estimates how long those cells would take.
-func untriedCellsLine(r Result, n LeftOut) string {
-	line := fmt.Sprintf("not tried: %s: %s", n, n.Reason)
-	if n.Reason != ReasonBudget || r.Trials == 0 {
-		return line
-	}
-	if minutes := math.Ceil(r.Seconds / float64(r.Trials) * float64(n.Cells) / 60); minutes >= 2 {
-		line += fmt.Sprintf("; at this rate they need %.0f more minutes", minutes)
-	}
-	return line
 }
 
 // coverageText formats the number of cells, the number of trials and the duration of a run.
@@ -56,6 +43,13 @@ func exercisedCellsText(r Result) string {
 		others := cellsWithReason(r.NotTried, ReasonShard)
 		planned -= others.Cells - others.Recovery
 		scope = fmt.Sprintf(" in shard %s", r.Shard)
+	}
+	if r.Quick != nil {
+		preposition := " in"
+		if r.Shard != nil {
+			preposition = " of"
+		}
+		scope += preposition + " a quick run"
 	}
 	if r.Only != "" {
 		scope += ", all at points with " + shellQuote(r.Only)
@@ -202,8 +196,8 @@ func describeShrinking(v Violation) (texts []string) {
 const maxListedUnreachedCells = 10
 
 // UnknownReasons explains why a result's verdict is unknown, with one reason in each line. The first lines name
-// the cells whose fault did not fire, and the cells that were not tried. The next lines give the reasons for each
-// claimed property. The last lines give the reasons for the run as a whole.
+// the cells whose fault did not fire, and what was not tried or not recorded. The next lines give the reasons for
+// each claimed property. The last lines give the reasons for the run as a whole.
 func UnknownReasons(r Result) []string {
 	if w := r.Wrong; w != nil { // a failed step of doctor is the cause of all other reasons, so report only that step
 		lines := []string{replaceControlChars("the step " + w.Step + " is wrong: " + w.What), replaceControlChars("fix: " + w.Mend)}
@@ -220,9 +214,9 @@ func UnknownReasons(r Result) []string {
 		}
 		lines = append(lines, replaceControlChars("not reached: "+u.reportLine()))
 	}
-	for _, n := range r.NotTried {
-		if r.skipReasonMakesResultIncomplete(n.Reason) {
-			lines = append(lines, untriedCellsLine(r, n))
+	for _, g := range r.gaps() {
+		if r.skipReasonMakesResultIncomplete(g.reason) {
+			lines = append(lines, g.line)
 		}
 	}
 	for _, p := range r.Properties {

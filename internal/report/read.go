@@ -93,6 +93,8 @@ func (r Result) checkConsistency() error {
 		return nil
 	case len(r.Properties) == 0:
 		return errors.New("its verdict is pass, and no property was judged")
+	case len(r.RunsNotRecorded) > 0:
+		return fmt.Errorf("its verdict is pass, and its run %q was not recorded", r.RunsNotRecorded[0])
 	}
 	for _, row := range r.Matrix {
 		for _, c := range row.Cells {

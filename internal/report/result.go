@@ -28,6 +28,9 @@ type Result struct {
 	// RunsNotRecorded names the fault-free runs that the run ended before. Their cells are unknown, so Points and
 	// Matrix lack them.
 	RunsNotRecorded []string `json:"runs_not_recorded,omitempty"`
+	// WhyNotRecorded is [ReasonBudget], [ReasonStopped] or [ReasonInterrupted] if that is why these runs are missing.
+	// Otherwise it is empty.
+	WhyNotRecorded string `json:"why_not_recorded,omitempty"`
 	// Outcomes says what became of the missing events and effects that fail the run, the worst outcome first.
 	Outcomes []properties.Delivery `json:"outcomes,omitempty"`
 	// NoFaultInjected means that no fault fired. The verdict pass of a property then says only that the property held
@@ -129,6 +132,9 @@ type Property struct {
 	// Warning means that the property is violated and not claimed, and that the user should still fix the violation.
 	// A warning does not change the run's verdict.
 	Warning bool `json:"warning,omitempty"`
+	// Untested means that the property is about certain faults, and that the run injected none of them. The verdict
+	// pass then says nothing.
+	Untested bool `json:"untested,omitempty"`
 	// More is the list of other faults that violated the property but were not replayed. The run stops replaying
 	// the faults on a role once several violations from that role's faults have reproduced in every replay.
 	More []More `json:"more,omitempty"`

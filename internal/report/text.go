@@ -41,8 +41,12 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	if p := r.Recovery; p != nil {
 		writeParagraph(&b, "", secondFaultCoverageText(*p))
 	}
-	if n := cellsWithReason(r.NotTried, ReasonStopped); n.Cells > 0 {
-		writeParagraph(&b, "", untriedCellsLine(r, n))
+	if lines := r.gapLines(ReasonStopped); len(lines) > 0 {
+		b.WriteString("\n")
+		writeLines(&b, wrapEach("", lines...))
+	}
+	if line := QuickLine(r); line != "" {
+		b.WriteString("\n" + line + "\n")
 	}
 	if reasons := UnknownReasons(r); len(reasons) > 0 {
 		b.WriteString("\nwhat is not known, and why:\n")
@@ -71,10 +75,10 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	return err
 }
 
-// isPartialRun reports whether a run has unreached or untried cells, was limited by --points, or has no cells at
-// all.
+// isPartialRun reports whether a run has unreached or untried cells, lacks a fault-free run, was limited by
+// --points, or has no cells at all.
 func isPartialRun(r Result) bool {
-	return len(r.Unreached)+len(r.NotTried) > 0 || r.Only != "" || r.Points.Total == 0
+	return len(r.Unreached)+len(r.gaps()) > 0 || r.Only != "" || r.Points.Total == 0
 }
 
 func writeProperty(b *bytes.Buffer, r Result, property Property, width int, color bool) {

@@ -69,8 +69,8 @@ type shownVerdict struct {
 	Style properties.Verdict
 }
 
-// showVerdict words the verdict of a property. A warning is not called a failure, and a property that met no fault
-// is not said to pass.
+// showVerdict words the verdict of a property. A warning is not called a failure, and a property that met no fault,
+// or none of the faults that it is about, is not said to pass.
 func (p Property) showVerdict(noFaultInjected, isPartial bool) shownVerdict {
 	const notClaimed = " (not claimed: for information)"
 	held := p.Verdict == properties.Pass && noFaultInjected
@@ -86,7 +86,11 @@ func (p Property) showVerdict(noFaultInjected, isPartial bool) shownVerdict {
 	if !p.Claimed {
 		shown.Remark = notClaimed
 	}
-	if isPartial && p.Verdict == properties.Pass {
+	switch {
+	case p.Verdict != properties.Pass:
+	case p.Untested:
+		return shownVerdict{"not tested", ": " + whyUntested(p.Name) + shown.Remark, properties.UnknownResult}
+	case isPartial:
 		shown.Remark += ", in what was tried"
 	}
 	return shown

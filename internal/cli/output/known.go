@@ -23,7 +23,7 @@ type KnownFailures struct {
 }
 
 func (k *KnownFailures) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&k.File, "known", "", "do not fail for the violations that `FILE` lists, and report those that no longer occur")
+	cmd.Flags().StringVar(&k.File, "known", "", "do not fail for the violations that `FILE` lists, and report those that a whole sweep no longer finds")
 	cmd.Flags().Func("accept", "add the violations that are found to the file of --known, with this `REASON`", func(reason string) error {
 		k.acceptReason = &reason
 		return nil
