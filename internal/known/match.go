@@ -101,7 +101,7 @@ func (l *List) Mark(r *report.Result) {
 }
 
 // wasFullyTestedBy reports whether the run was a complete sweep that injected every kind of fault that the entry
-// names.
+// names. A quick run never is one: it may have an entry's fault, but not in the run or at the order that shows the bug.
 func (e Entry) wasFullyTestedBy(r report.Result) bool {
 	kindOf := func(fault string) string { return fault[:strings.IndexAny(fault+" ", " ,")] }
 	swept := map[string]bool{kindOf(report.NewSighting("", "").Fault): true}
@@ -112,6 +112,6 @@ func (e Entry) wasFullyTestedBy(r report.Result) bool {
 			}
 		}
 	}
-	complete := r.Only == "" && r.Points.Exercised > 0 && len(r.NotTried)+len(r.Unreached)+len(r.Doubts) == 0
+	complete := r.Quick == nil && r.Only == "" && r.Points.Exercised > 0 && len(r.RunsNotRecorded)+len(r.NotTried)+len(r.Unreached)+len(r.Doubts) == 0
 	return complete && !slices.ContainsFunc(e.Faults, func(fault string) bool { return !swept[kindOf(fault)] })
 }
