@@ -44,7 +44,7 @@ const (
 type Options struct {
 	// Quick replaces the whole sweep with a small fixed plan, which is meant for every pull request. The result
 	// says what the plan left to the whole sweep. The plan chooses its own orders, points and second faults, so
-	// Quick cannot be combined with Orders, Points or [DepthPairs].
+	// Quick cannot be combined with Orders, Points or [DepthPairs]. Faults may list only kill and cut.
 	Quick bool
 	// Jobs is the number of trials that run in parallel, each on its own servers. With 0, a run starts two jobs
 	// per processor, but no more than eight in total. On Linux the run then adds more jobs while processors are
@@ -134,6 +134,8 @@ func (o Options) withDefaults() (Options, error) {
 		return o, sweep.InputErrorf("--depth %d: 1 injects one fault in a trial, 2 adds second faults during the recovery from every kind of fault, 0 adds them only where a bug is likeliest", o.Depth)
 	case o.Quick && (cmp.Or(o.Orders, defaultOrders) != defaultOrders || o.Points != "" || o.Depth == DepthPairs):
 		return o, sweep.InputErrorf("--quick is a fixed plan, which --orders, --points and --depth 2 would change: leave these out, or leave out --quick")
+	case o.Quick && slices.ContainsFunc(o.Faults, func(k faults.Kind) bool { return k != faults.Kill && k != faults.Cut }):
+		return o, sweep.InputErrorf("--quick injects only kill and cut, and --faults asks for more: leave one of them out")
 	case o.Chain < 0:
 		return o, sweep.InputErrorf("--chain %d: give the largest number of cells that may share a trial, from 1", o.Chain)
 	case o.Budget < 0:

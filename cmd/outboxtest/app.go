@@ -107,7 +107,8 @@ the environment; 130 interrupted.
 docs/glossary.md explains words such as target, trial, cell and sweep.`,
 		Example: `  outboxtest demo                         watch it catch ten broken outboxes
   outboxtest init                         write a manifest for the service in this folder
-  outboxtest run my-outbox.yaml           test your own outbox
+  outboxtest run my-outbox.yaml --quick   test your own outbox, as for a pull request
+  outboxtest run my-outbox.yaml           test it with the whole sweep
   outboxtest replay .outboxtest/failures/my-outbox-no-lost-event-1.yaml`,
 		Version:           version(),
 		SilenceErrors:     true,

@@ -66,9 +66,13 @@ func textOf(t *testing.T, path string) string {
 	return string(text)
 }
 
-// narrowed is a shell function that adds flags to outboxtest run, so that a run takes only seconds.
+// narrowed is a shell function that adds flags to outboxtest run, so that a run takes only seconds. A quick run
+// refuses other orders and points.
 const narrowed = `outboxtest() {
-	[ "$1" != run ] || set -- "$@" --orders 1 --depth 1 --jobs 1 --replays 1 --faults kill,cut --points 'broker "publish" #1 before' --explore-trials 1
+	case "$*" in
+	run*--quick*) set -- "$@" --depth 1 --replays 1 --faults kill ;;
+	run*) set -- "$@" --orders 1 --depth 1 --jobs 1 --replays 1 --faults kill,cut --points 'broker "publish" #1 before' --explore-trials 1 ;;
+	esac
 	command outboxtest "$@"
 }
 `

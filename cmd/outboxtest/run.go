@@ -38,6 +38,9 @@ a fault at every point that they show, and judges each trial. This is the sweep,
 and one fault at one point is a cell. run replays a violation before it reports
 it. The report has the evidence and names a file that replays the violation.
 
+--quick replaces the whole sweep with a small fixed plan (docs/quick.md). Use it
+for every pull request, and run the whole sweep at night.
+
 The verdict is unknown if a fault did not fire, or if --budget ran out before all
 cells were tried. With --partial-ok, the second reason alone does not fail a
 pipeline. DIR/coverage.txt (see --out) shows every cell, and docs/coverage.md
@@ -46,7 +49,8 @@ on every machine. outboxtest merge joins the parts.
 
 TARGET is the path of a manifest (docs/manifest.md), or the name of a built-in
 target (outboxtest list).`,
-		Example: `  outboxtest run my-outbox.yaml
+		Example: `  outboxtest run my-outbox.yaml --quick
+  outboxtest run my-outbox.yaml
   outboxtest run save-then-send --json result.json
   outboxtest run my-outbox.yaml --faults kill --points 'relay.0/postgres "commit"'
   outboxtest run my-outbox.yaml --budget 10m --partial-ok
@@ -61,6 +65,7 @@ target (outboxtest list).`,
 	set, o := cmd.Flags(), &c.serverFlags.unvalidatedOptions
 	allFaults := faultNamesWhere(func(faults.Traits) bool { return true })
 	defaultFaults := faultNamesWhere(func(t faults.Traits) bool { return t.Default })
+	set.BoolVar(&o.Quick, "quick", false, "try a small fixed plan of kills and cuts in place of the whole sweep, for a pull request; the report says what it left out")
 	set.IntVar(&o.Orders, "orders", 3, "place `N` orders in each recorded run, at most 1000")
 	set.StringSliceVar(&c.faultNames, "faults", defaultFaults, "inject these `KINDS` of fault: "+strings.Join(allFaults, ", "))
 	set.StringVar(&o.Points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults are then injected only with --depth 2")
@@ -170,7 +175,7 @@ func (c *runCommand) harnessOptions(cmd *cobra.Command) (harness.Options, error)
 	if o.SkipSweep = !c.isSweepEnabled; c.isSweepEnabled {
 		return o, nil
 	}
-	sweepFlags := []string{"faults", "points", "depth", "chain", "budget"}
+	sweepFlags := []string{"quick", "faults", "points", "depth", "chain", "budget"}
 	if i := slices.IndexFunc(sweepFlags, isSet); i >= 0 {
 		return o, exit.BadInput("--%s applies to the sweep, but --sweep=false turns the sweep off: leave one of them out", sweepFlags[i])
 	}
