@@ -5,9 +5,12 @@ inputs:
   manifest:
     description: The path of the manifest, or the name of a built-in target
     default: outbox.yaml
+  quick:
+    description: With true, the action runs the small fixed plan for a pull request in place of the whole sweep
+    default: "false"
   budget:
-    description: The time limit for the sweep. Untested cells are reported and do not fail the job. An empty value means no limit
-    default: 10m
+    description: The time limit for the sweep. Untested cells are reported and do not fail the job. An empty value means no limit. The value auto means 10m, or no limit with the input quick
+    default: auto
   shard:
     description: The part of the cells to run, such as 1/4
     default: ""
@@ -32,12 +35,15 @@ runs:
       env:
         MANIFEST: ${{ inputs.manifest }}
         NAME: ${{ inputs.name }}
+        QUICK: ${{ inputs.quick }}
         SHARD: ${{ inputs.shard }}
         SHARDS: ${{ inputs.merge }}
         MATRIX: ${{ toJSON(matrix) }}
       run: |
+        [ "$QUICK" = true ] || QUICK=""
         mkdir -p .outboxtest/found
-        part=$(printf %s "${NAME:-${MANIFEST#./}}${SHARD:+ $SHARD}" | LC_ALL=C tr -c 'A-Za-z0-9_' -)
+        # A quick run has a cache of its own, so that a pull request does not fail for what the night found on the default branch.
+        part=$(printf %s "${NAME:-${MANIFEST#./}}${QUICK:+ quick}${SHARD:+ $SHARD}" | LC_ALL=C tr -c 'A-Za-z0-9_' -)
         # The legs of a matrix may have the same inputs, and each needs an artifact and a cache of its own.
         [ "$MATRIX" = null ] || part+=-$(git hash-object --stdin <<<"$MATRIX" | cut -c -8)
         # When a merging job is run again, it must not find its own artifact among those that match outboxtest-*.
@@ -102,12 +108,22 @@ runs:
       shell: bash
       env:
         MANIFEST: ${{ inputs.manifest }}
+        QUICK: ${{ inputs.quick }}
         BUDGET: ${{ inputs.budget }}
         SHARD: ${{ inputs.shard }}
         KNOWN: ${{ inputs.known }}
         FLAGS: ${{ inputs.flags }}
       run: |
         read -r -d '' -a words <<<"$FLAGS" || true
+        case $QUICK in
+          true) words+=(--quick) ;;
+          false | "") ;;
+          *) echo "::error title=outboxtest::the input quick must be true or false"; exit 3 ;;
+        esac
+        if [ "$BUDGET" = auto ]; then
+          # A quick run is the same on every machine only if no clock ends it.
+          if [ "$QUICK" = true ]; then BUDGET=""; else BUDGET=10m; fi
+        fi
         [ -z "$BUDGET" ] || words+=(--budget "$BUDGET")
         [ -z "$SHARD" ] || words+=(--shard "$SHARD")
         outboxtest run --partial-ok --known "$KNOWN" --junit .outboxtest/junit.xml --html .outboxtest/report.html "${words[@]}" -- "$MANIFEST"
