@@ -23,6 +23,9 @@ func (c *initCommand) runDoctorOnManifest(cmd *cobra.Command, path string, text 
 		c.linePrinter.printLabeledLine("next", "%s is written; fix the error below, and try it: outboxtest doctor %s", path, path)
 	case err == nil && found.Verdict() != properties.Pass:
 		c.linePrinter.printLabeledLine("next", "the manifest works; fix the outbox, and try it again: outboxtest doctor %s", path)
+	case err == nil:
+		c.linePrinter.printLabeledLine("next", "now, and for every pull request: outboxtest run %s --quick", path)
+		c.linePrinter.printLabeledLine("next", "every night, the whole sweep: outboxtest run %s", path)
 	}
 	return found.Verdict(), err
 }

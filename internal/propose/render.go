@@ -116,7 +116,7 @@ func (p *Proposal) render(name string) string {
 	w.line("#")
 	w.comment(0, "Written by outboxtest init from what it found in this folder: the comments say where. Nothing was tried yet when it was written. Where it says NOT FOUND, or made up, look first.")
 	w.comment(0, "Try it step by step: outboxtest doctor "+name)
-	w.comment(0, "Sweep it: outboxtest run "+name)
+	w.comment(0, "Test it: outboxtest run "+name+" --quick (without --quick: the whole sweep)")
 	w.comment(0, "Every key: docs/manifest.md of outboxtest")
 	w.comment(0, p.also...)
 	w.line("name: %s", word(m.Name))

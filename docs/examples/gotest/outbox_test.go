@@ -3,6 +3,7 @@
 package gotest_test
 
 import (
+	"os"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness"
@@ -25,8 +26,7 @@ func TestOutbox(t *testing.T) {
 		t.Skip("needs PostgreSQL and a broker")
 	}
 	harness.Test(t, target(), harness.Options{
-		Orders: 1,                // leave it out for the default, 3
-		Points: "relay.0/broker", // leave it out to sweep every link
-		Out:    t.TempDir(),
+		Quick: os.Getenv("WHOLE_SWEEP") == "", // set this variable in your nightly job
+		Out:   t.TempDir(),
 	})
 }
