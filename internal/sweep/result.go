@@ -17,6 +17,10 @@ func (r *Run) Result() report.Result {
 	out.Target, out.Seed, out.Seconds, out.Trials = TargetName(r.Target), r.Options.Seed, time.Since(r.startedAt).Seconds(), r.progress.current.Trials
 	out.Explored, out.PlanDigest, out.Only = r.explorationStats, r.planDigest, r.Options.PointFilter
 	out.RunsNotRecorded = r.runsNotRecorded
+	// A recording that does not pass can end the run too, and none of the three reasons says that.
+	if len(out.RunsNotRecorded) > 0 && (r.endReason() != report.ReasonStopped || r.HasStoppedAtViolation()) {
+		out.WhyNotRecorded = r.endReason()
+	}
 	if r.Options.Quick {
 		out.Quick = &report.Quick{}
 		for _, run := range r.runPlans {
