@@ -26,6 +26,9 @@ SWEEPS ?= polling docs/examples/outboxes/lease/manifest.yaml targets/thirdparty/
 THIRDPARTY ?= --orders 1
 # Flags of outboxtest replay for `make findings`, such as --jobs 10 where the replays mostly wait.
 FINDINGS ?=
+# The depths that `make recall` measures (quick, whole, or quick,whole), and its flags of outboxtest run.
+DEPTH ?= quick
+RECALL ?= --replays 1
 
 # Lists the built-in targets on NATS that have the given expected verdict. It needs ./outboxtest.
 on_nats = ./outboxtest list --json - 2>/dev/null | awk -F '"' -v want=$(1) \
@@ -181,6 +184,10 @@ third-party-one: build ## sweep one library: NAME=river
 .PHONY: findings
 findings: build ## replay each finding and its fix, and update docs/findings.md. NAME=river for one target, MISSING=1 for the unconfirmed, ONCE=1 for one replay
 	go run ./targets/thirdparty/table -findings docs/findings.md -only '$(NAME)' $(if $(MISSING),-missing) $(if $(ONCE),-once) -- $(FINDINGS)
+
+.PHONY: recall
+recall: build ## which known bugs --quick and the whole sweep find; updates docs/recall.md. It measures the mutants, or NAME=losses, all, none, river; DEPTH=whole
+	go run ./targets/thirdparty/table -recall docs/recall.md -only '$(NAME)' -depth '$(DEPTH)' -build "$$(git describe --always 2>/dev/null)" -- $(RECALL)
 
 .PHONY: brokers
 brokers: build ## run the references and mutants on each broker and update the table in docs/brokers.md

@@ -70,7 +70,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/mutants/...", "targets internal/reference/...", "a mutant is a reference with one bug"},
 	{"internal/builtin", "targets internal/reference/... internal/mutants/...", "it only lists the built-in targets"},
 	{"docs/brokertable", "properties internal/report", "the table in docs/brokers.md is written from results alone"},
-	{"targets/thirdparty/table", "properties internal/report", "the table of third-party targets is written from results alone"},
+	{"targets/thirdparty/table", "properties harness/scenario internal/report internal/story internal/whole", "the tables of third-party targets and of recall are written from the files of runs alone"},
 	{"docs/examples/...", "harness targets/...", "an example uses only the public API"},
 }
 
