@@ -27,11 +27,13 @@ type procStat struct {
 	isDead                    bool
 	// hasNoEnvironment is true in the middle of an exec or an exit, when the process briefly has no environment.
 	hasNoEnvironment bool
+	// endedChildrenTicks is the processor time of the children that the process has reaped.
+	endedChildrenTicks uint64
 }
 
 // parseProcStat parses the content of /proc/PID/stat (see proc(5)). The process name is in parentheses, and may
 // itself contain spaces and parentheses. The fields after the name include state (3), ppid (4), pgrp (5), flags
-// (9), num_threads (20), starttime (22) and env_end (51).
+// (9), cutime (16), cstime (17), num_threads (20), starttime (22) and env_end (51).
 func parseProcStat(pid int, line []byte) (procStat, bool) {
 	end := bytes.LastIndexByte(line, ')')
 	if end < 0 {
@@ -57,6 +59,7 @@ func parseProcStat(pid int, line []byte) (procStat, bool) {
 	s.isDead = (fields[0][0] == 'Z' && number(20) <= 1) || fields[0][0] == 'X'
 	const kernelThread = 0x00200000 // PF_KTHREAD of include/linux/sched.h
 	s.hasNoEnvironment = number(51) == 0 && number(9)&kernelThread == 0
+	s.endedChildrenTicks = number(16) + number(17)
 	return s, true
 }
 

@@ -55,3 +55,12 @@ func killGroup(group int) []int {
 
 // Starved returns 0, because this system has no /proc.
 func (p *Process) Starved() time.Duration { return 0 }
+
+// ProcessorTime returns 0, because this system has no /proc.
+func ProcessorTime(int) time.Duration { return 0 }
+
+// OwnProcessorTime returns 0, because this system has no /proc.
+func OwnProcessorTime() time.Duration { return 0 }
+
+// ProgramsWithLibrary knows no program, because this system has no /proc.
+func ProgramsWithLibrary(int, string) (found []Program, isKnown bool) { return nil, false }

@@ -49,6 +49,9 @@ func (s State) String() string {
 	}
 }
 
+// Program describes how a running process was started.
+type Program struct{ Argv, Env []string }
+
 // Process is a started process together with its process group. Its methods are safe for concurrent use.
 type Process struct {
 	name             string
