@@ -118,6 +118,11 @@ func LimitsOf(t *history.Trial) Limits {
 // TenDeadlines returns ten times the delivery deadline. It is the same in a recheck.
 func (l Limits) TenDeadlines() time.Duration { return deadlinesUntilProbe * l.Deadline.Time }
 
+// SilenceTime returns the least time that a trial waits for a role that does not notice a silence.
+func (l Limits) SilenceTime() time.Duration {
+	return l.shorten(max(minSilentConns*silentConnTime, l.TenDeadlines()))
+}
+
 // DeadlineForProof returns the delivery deadline by which this trial decides that an event is missing.
 func (l Limits) DeadlineForProof() history.Promise {
 	return history.Promise{Polls: l.Deadline.Polls, Time: l.deadlines(1)}

@@ -53,6 +53,9 @@ type Config struct {
 
 // Job executes the trials of one target, one after another, on one PostgreSQL server and one broker.
 type Job struct {
+	// Watch is an optional function that the job calls at the start of each trial. It returns that trial's watcher.
+	Watch func() Watcher
+
 	launcher       *target.Launcher
 	eventReader    *manifest.EventReader
 	cannotBeJudged func([]properties.Event, Observations) bool
@@ -100,6 +103,10 @@ func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *proper
 func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if j.Watch != nil {
+		t.watcher = j.Watch()
+		defer func() { t.watcher.Ended(out) }()
+	}
 	if err := t.createComponentsWithoutServers(ctx, j); err != nil {
 		return Outcome{}, err
 	}

@@ -35,6 +35,7 @@ type trial struct {
 	baseline    *properties.Baseline // may be nil
 	options     Options
 	dryRun      *dryRun // nil in a trial that will be judged
+	watcher     Watcher // may be nil
 	limits      outlook.Limits
 	orderFinder *manifest.OrderFinder
 
@@ -110,7 +111,7 @@ func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play fu
 	if err := t.proxyBoard.ScheduleFaults(t.scenario.Faults); err != nil {
 		return fmt.Errorf("arm the faults: %w", err)
 	}
-	if err := t.runUnlessGivenUp(ctx, play); err != nil {
+	if err := t.playWatched(ctx, play); err != nil {
 		return err
 	}
 	return t.connections.RecordUnproxiedConnections(ctx)

@@ -1,0 +1,27 @@
+package trial
+
+import (
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// PlannedStarts returns how many processes of each role a trial of the scenario starts, if every fault fires and no
+// process exits by itself.
+func PlannedStarts(t targets.Target, s scenario.Scenario) map[faults.Role]int {
+	instances, starts := InstanceCountByRole(t, s), map[faults.Role]int{}
+	for role, n := range instances {
+		starts[faults.Role(role)] = n
+	}
+	for _, segment := range s.Segments {
+		if segment.Pace == scenario.Batch {
+			starts[faults.Relay] += instances[targets.RoleRelay]
+		}
+	}
+	for _, f := range s.AllFaults() {
+		if f.Do.Traits().EndsProcess {
+			starts[faults.Role(f.Instance().Role)]++
+		}
+	}
+	return starts
+}
