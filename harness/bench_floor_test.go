@@ -104,14 +104,14 @@ type floorPlay struct {
 // segment places the orders of one segment and waits for their events. Each kill of the segment happens after the
 // first order in which its instance takes part.
 func (p *floorPlay) segment(ctx context.Context, i int, s scenario.Segment, instances []faults.Instance) error {
-	held := s.Pace == scenario.Batch
-	if held && i > 0 {
+	restarts := s.Pace == scenario.Batch
+	if restarts && i > 0 {
 		if err := p.kill(targets.RoleRelay); err != nil {
 			return err
 		}
 	}
 	relay := func(in faults.Instance) bool { return in.Role == targets.RoleRelay }
-	if err := p.start(ctx, instances, func(in faults.Instance) bool { return i == 0 && !(held && relay(in)) }); err != nil {
+	if err := p.start(ctx, instances, func(in faults.Instance) bool { return i == 0 && !(restarts && relay(in)) }); err != nil {
 		return err
 	}
 	kills := slices.DeleteFunc(slices.Clone(s.Faults), func(f faults.Fault) bool { return f.Do != faults.Kill })
@@ -124,13 +124,13 @@ func (p *floorPlay) segment(ctx context.Context, i int, s scenario.Segment, inst
 		}); err != nil {
 			return err
 		}
-		if !held && n < len(s.Workload)-1 {
+		if !s.Pace.PilesUpOrders() && n < len(s.Workload)-1 {
 			if err := p.waitUntilApplied(ctx); err != nil {
 				return err
 			}
 		}
 	}
-	if held {
+	if restarts {
 		if err := p.start(ctx, instances, relay); err != nil {
 			return err
 		}

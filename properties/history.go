@@ -54,6 +54,7 @@ const (
 	KindFault      = history.KindFault
 	KindLedger     = history.KindLedger
 	KindSegment    = history.KindSegment
+	KindRelaysHeld = history.KindRelaysHeld
 	KindStall      = history.KindStall
 	KindRedelivery = history.KindRedelivery
 	KindProbe      = history.KindProbe

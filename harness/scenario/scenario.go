@@ -25,7 +25,14 @@ const (
 	Stepwise Pace = "stepwise"
 	// Batch means that the harness runs the whole workload first, and starts the relays after that.
 	Batch Pace = "batch"
+	// Held is like Batch, but the relays are already running. The proxies hold back the relays' traffic with
+	// PostgreSQL during the workload. The harness kills and restarts the relays instead if one of them is never
+	// outside a transaction, or if the workload lasts longer than the delivery deadline.
+	Held Pace = "held"
 )
+
+// PilesUpOrders reports whether the relays see the orders only after the whole workload.
+func (p Pace) PilesUpOrders() bool { return p == Batch || p == Held }
 
 // maxRequestsBeforeSecondOrder is the largest allowed value of [Step.After].
 const maxRequestsBeforeSecondOrder = 100

@@ -86,9 +86,9 @@ func (s Step) Has(order string) bool {
 // validate adds this segment's order names to the set.
 func (s Segment) validate(seen map[string]bool) error {
 	switch s.Pace {
-	case "", Stepwise, Batch:
+	case "", Stepwise, Batch, Held:
 	default:
-		return fmt.Errorf("pace: %q is not a pace: use stepwise or batch", s.Pace)
+		return fmt.Errorf("pace: %q is not a pace: use stepwise, batch or held", s.Pace)
 	}
 	if len(s.Workload) == 0 {
 		return fmt.Errorf("workload: is empty: a scenario places at least one order")

@@ -97,7 +97,7 @@ func CheckPayload(e Event) error {
 		{KindSegment, e.Segment > 0},
 		{KindStall, e.Stall != nil},
 	}
-	known := e.Kind == KindQuiesced || e.Kind == KindRedelivery || e.Kind == KindEnd
+	known := e.Kind == KindQuiesced || e.Kind == KindRedelivery || e.Kind == KindRelaysHeld || e.Kind == KindEnd
 	for _, p := range payloads {
 		switch {
 		case p.kind == e.Kind && !p.present:

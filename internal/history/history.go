@@ -32,6 +32,7 @@ const (
 	KindFault      Kind = "fault"      // a fault fired, was healed, or did not fire
 	KindLedger     Kind = "ledger"     // one reading of one ledger
 	KindSegment    Kind = "segment"    // the next part of the workload begins, after the outbox has drained
+	KindRelaysHeld Kind = "backlog"    // the relays cannot reach PostgreSQL until the segment's last order has ended
 	KindStall      Kind = "stall"      // the harness itself did not run for a while
 	KindRedelivery Kind = "redelivery" // the harness made the broker redeliver the unacknowledged messages early
 	KindProbe      Kind = "probe"      // the harness tried to find out why an event or an effect is missing

@@ -74,7 +74,7 @@ func (r *relays) observe(e *history.Event, publisher faults.Role, l *ledgers) {
 		}
 	case e.Probe != nil: // a duplicate that a probe releases shows no rhythm
 		r.duplicates.forgetStreaks()
-	case e.Stall != nil:
+	case e.Stall != nil, e.Kind == history.KindRelaysHeld:
 		r.polls.interrupt("")
 	}
 }

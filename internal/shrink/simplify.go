@@ -185,7 +185,7 @@ func editPoints(f faults.Fault, edit func(*faults.Point)) faults.Fault {
 }
 
 func replaceBatchWithStepwise(s scenario.Scenario) []scenario.Scenario {
-	if s.Pace != scenario.Batch {
+	if !s.Pace.PilesUpOrders() {
 		return nil
 	}
 	s.Pace = ""

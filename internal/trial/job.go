@@ -171,8 +171,8 @@ type Options struct {
 	// different requests than in the recorded run.
 	WaitForFirstPoll bool
 	// ShouldRunSegment is an optional function that decides whether to run a segment. The trial calls the function
-	// before each element of the scenario's Segments, with that element's index. If the function is set, a segment
-	// whose fault does not fire counts as fault-free. See [Outcome.PlayedScenario].
+	// before each element of the scenario's Segments, with that element's index. If the function is set, the last
+	// faults of a segment are taken out of it if they do not fire. See [Outcome.PlayedScenario].
 	ShouldRunSegment func(segment int) bool
 	// ShouldGiveUp is an optional function that cancels the trial by returning true. A background goroutine calls
 	// the function regularly until the outbox has drained. The parameter overdue is true if an event or an effect

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -30,8 +31,8 @@ func (t *trial) playSegments(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if want != nil && len(s.Faults) == 1 && t.proxyBoard.RemoveLastCancelledFault() {
-			t.playedSegments[at].Faults = nil
+		for played := &t.playedSegments[at]; want != nil && len(played.Faults) > 0 && t.proxyBoard.RemoveLastCancelledFault(); {
+			played.Faults = played.Faults[:len(played.Faults)-1]
 		}
 		if drained := complete && result.Restless == ""; !drained || t.drain.HasUnfiredFault() {
 			t.segmentSkipReason = fmt.Sprintf("segment %d %s, and the later segments were left out", at, t.explainIncompleteSegment(result))
@@ -46,29 +47,31 @@ func (t *trial) playSegments(ctx context.Context) error {
 	return nil
 }
 
-// playSegment places the orders of one segment. If the segment's pace is [scenario.Batch], the relays start only
-// after the last order.
-func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) (err error) {
-	batch := s.Pace == scenario.Batch
+// playSegment places the orders of one segment.
+func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) error {
 	if index == 0 {
-		err = t.startInstances(ctx, batch)
-	} else {
+		if err := t.startInstances(ctx, s.Pace); err != nil {
+			return err
+		}
+	}
+	releaseRelays, err := t.keepRelaysAway(ctx, s.Pace)
+	if err == nil && index > 0 {
 		err = t.beginLaterSegment(index, s)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = t.workload.Run(ctx, s)
 	}
-	if err := t.workload.Run(ctx, s); err != nil || !batch {
+	if err := errors.Join(err, releaseRelays()); err != nil || !s.Pace.PilesUpOrders() {
 		return err
 	}
 	return t.instances.Start(faults.Relay)
 }
 
-// startInstances starts the target's processes for the first segment, and waits until they are ready. If batch is
-// true, the relays are not started yet.
-func (t *trial) startInstances(ctx context.Context, batch bool) error {
+// startInstances starts the target's processes for the first segment, and waits until they are ready. For a batch, the
+// relays are not started yet.
+func (t *trial) startInstances(ctx context.Context, pace scenario.Pace) error {
 	roles := faults.Roles()
-	if batch {
+	if pace == scenario.Batch {
 		roles = []faults.Role{faults.App, faults.Consumer}
 	}
 	if err := t.instances.Start(roles...); err != nil {
@@ -78,15 +81,13 @@ func (t *trial) startInstances(ctx context.Context, batch bool) error {
 		return err
 	}
 	t.proxyBoard.StartTimedFaults()
+	if pace == scenario.Held {
+		return t.drain.AwaitFirstPoll(ctx)
+	}
 	return nil
 }
 
 func (t *trial) beginLaterSegment(index int, s scenario.Segment) error {
-	if s.Pace == scenario.Batch {
-		if err := t.stopRelays(); err != nil {
-			return err
-		}
-	}
 	for _, in := range t.instances.All() {
 		in.ResetExitCount()
 	}
@@ -95,22 +96,6 @@ func (t *trial) beginLaterSegment(index int, s scenario.Segment) error {
 		return fmt.Errorf("arm the faults of segment %d: %w", index, err)
 	}
 	return nil
-}
-
-// stopRelays kills the idle relays and waits until their connections are closed. After that, all traffic through
-// the relays' proxies comes from new processes.
-func (t *trial) stopRelays() error {
-	relays := t.instances.WithRole(faults.Relay)
-	for _, in := range relays {
-		if err := in.Kill(); err != nil {
-			return err
-		}
-	}
-	err := t.instances.AwaitDisconnected(relays)
-	if err != nil {
-		t.recorder.AddProblem(err.Error())
-	}
-	return err
 }
 
 // explainIncompleteSegment says why a segment did not end as planned.

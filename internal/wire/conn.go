@@ -21,6 +21,7 @@ type conn struct {
 	numbering
 	openRequestsByID   map[uint64]*exchange // requests whose reply has not been forwarded yet
 	withheldReplyCount int                  // the number of open requests whose reply the proxy withholds
+	isInTransaction    bool                 // the last forwarded reply left a transaction open
 	postponedFault     *postponedFault
 
 	toServer, toClient connDirection
@@ -56,8 +57,8 @@ func (l *link) newConn() *conn {
 	return c
 }
 
-// isBlockedByFault reports whether a fault blocks all traffic on this connection.
-func (c *conn) isBlockedByFault() bool { return c.link.isBlockedByFault() }
+// isBlocked reports whether all traffic on this connection is blocked.
+func (c *conn) isBlocked() bool { return c.link.isBlocked() }
 
 // wakeForwarders wakes the goroutines that forward the two directions of the connection.
 func (c *conn) wakeForwarders() {
@@ -168,6 +169,7 @@ func (c *conn) reportForwarded(m *numberedEvent) (after bool) {
 		return false
 	case frame.Reply:
 		delete(c.openRequestsByID, m.event.Exchange)
+		c.isInTransaction = m.event.InTransaction
 		c.recordCompleted(m.label)
 		c.notifyObserver(Reply, m)
 		c.resumePostponedFault()

@@ -110,14 +110,14 @@ func (h *connDirection) planNextWrite() (d pendingWrite) {
 			break
 		}
 		h.closeReceiverSide()
-	case c.isBlockedByFault():
+	case c.isBlocked():
 	case h.opposite().senderClosed:
 		// The receiver has closed its side, so nothing can be delivered.
 		h.discardBuffer()
 		h.closeReceiverSide()
 	default:
 		d.bytes, d.faultsToReport = h.takeForwardableBytes()
-		if h.senderClosed && len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !c.isBroken && !c.isBlockedByFault() {
+		if h.senderClosed && len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !c.isBroken && !c.isBlocked() {
 			h.closeReceiverSide()
 		}
 		d.emptiesBuffer = len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !h.senderClosed
@@ -140,7 +140,7 @@ func (h *connDirection) closeReceiverSide() {
 // these bytes are written.
 func (h *connDirection) takeForwardableBytes() (out []byte, fires []*armedFault) {
 	c, start, n := h.conn, h.buffer, 0
-	for !c.isBroken && !c.isBlockedByFault() && len(fires) == 0 {
+	for !c.isBroken && !c.isBlocked() && len(fires) == 0 {
 		var k int
 		var more bool
 		k, more, fires = h.takeNextFrame()

@@ -100,7 +100,7 @@ func (h *connDirection) fireFaultsForFrame(w *queuedFrame) {
 		fires = append(fires, hits...)
 		w.holdingFaults = append(w.holdingFaults, holders...)
 	}
-	if c.isBlockedByFault() || w.isHeldByFault() {
+	if c.isBlocked() || w.isHeldByFault() {
 		w.wasReportedAsHeld = true
 		for i := range w.numberedEvents {
 			m := &w.numberedEvents[i]

@@ -42,6 +42,7 @@ type link struct {
 	pendingCutAndSilenceCount int            // the number of cut and silence faults that have fired but not yet taken full effect
 	activeOutageCount         int            // outages in progress, during which new connections are closed
 	undecodableConnCount      int            // the number of connections that the codec has failed to decode so far
+	isHeldAtRest              bool           // see [Board.HoldLinkAtRest]
 	backendIDs                []uint64
 }
 
@@ -131,9 +132,9 @@ func (c *conn) markForwarderFinished() {
 	b.forwardingGoroutines.Done()
 }
 
-// isBlockedByFault reports whether a fault blocks all traffic on the link.
-func (l *link) isBlockedByFault() bool {
-	return l.activeHangCount > 0 || l.pendingCutAndSilenceCount > 0 || l.instance.pendingKillCount > 0 || l.instance.activePauseCount > 0
+// isBlocked reports whether a fault or [Board.HoldLinkAtRest] blocks all traffic on the link.
+func (l *link) isBlocked() bool {
+	return l.isHeldAtRest || l.activeHangCount > 0 || l.pendingCutAndSilenceCount > 0 || l.instance.pendingKillCount > 0 || l.instance.activePauseCount > 0
 }
 
 // wakeForwarders wakes the forwarding goroutines of every connection of the link.

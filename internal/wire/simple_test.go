@@ -34,6 +34,7 @@ type simple struct {
 	asked  []frame.Event
 	last   uint64
 	worked bool
+	inTx   bool
 	part   [1]frame.Event // good until the next Read, as a codec may have it
 }
 
@@ -95,7 +96,8 @@ func (s *simple) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {
 	if !e.BeginsTransaction && !e.EndsTransaction && !idle {
 		s.worked = true
 	}
-	return []frame.Event{{Kind: frame.Reply, Exchange: e.Exchange, Label: e.Label, Idle: idle}}, nil
+	s.inTx = e.BeginsTransaction || s.inTx && !e.EndsTransaction
+	return []frame.Event{{Kind: frame.Reply, Exchange: e.Exchange, Label: e.Label, Idle: idle, InTransaction: s.inTx}}, nil
 }
 
 // server speaks the simple protocol: it answers "+", after "|rows=n" with n

@@ -144,7 +144,7 @@ func (b *Board) LinkState(name faults.Link) LinkState {
 		return LinkState{}
 	}
 	s := LinkState{
-		IsBlockedByFault:         l.isBlockedByFault(),
+		IsBlockedByFault:         l.isBlocked(),
 		CompletedRequestsByLabel: make(map[string]int),
 		BackendIDs:               slices.Clone(l.backendIDs),
 		TotalUndecodableConns:    l.undecodableConnCount,

@@ -69,7 +69,7 @@ func (w *Workload) placeOverlappingOrders(ctx context.Context, pace scenario.Pac
 		w.commitHolder.orderWhoseCommitWasNotHeld = late.order.Order
 		return nil
 	}
-	if pace != scenario.Batch {
+	if !pace.PilesUpOrders() {
 		if err := w.awaitEventWhileCommitHeld(ctx, early.order.Order, commit, lateApp); err != nil {
 			return err
 		}

@@ -80,7 +80,7 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 				return err
 			}
 		}
-		if i == 0 && s.Pace != scenario.Batch && w.WaitForFirstPoll {
+		if i == 0 && !s.Pace.PilesUpOrders() && w.WaitForFirstPoll {
 			if err := w.Drain.AwaitFirstPoll(ctx); err != nil {
 				return err
 			}
@@ -90,7 +90,7 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 			return err
 		}
 		w.Progress.endStep(step, w.Recorder.Elapsed())
-		if s.Pace != scenario.Batch && i < len(s.Workload)-1 {
+		if !s.Pace.PilesUpOrders() && i < len(s.Workload)-1 {
 			if giveUp, err := w.Drain.WaitBetweenSteps(ctx); err != nil || giveUp {
 				return err
 			}
