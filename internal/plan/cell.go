@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -25,12 +26,19 @@ type Cell struct {
 	IsSecondFault bool
 	// FollowsHazard is true for a cell of [HazardCells].
 	FollowsHazard bool
-	// Segment holds the orders and the fault that test this cell inside a chain. It is nil if the cell needs a
+	// Segment holds the orders and the faults that test this cell inside a chain. It is nil if the cell needs a
 	// trial of its own.
 	Segment *scenario.Segment
 }
 
 func (c Cell) String() string { return c.RunName + ": " + c.Fault.String() }
+
+// RecordedRun returns the name of the recorded run whose workload the cell uses. Cells with the same recorded run can
+// share a chain.
+func (c Cell) RecordedRun() string {
+	name, _, _ := strings.Cut(c.RunName, firstFaultSeparator)
+	return name
+}
 
 // WithoutChains returns copies of the cells that each get a trial of their own.
 func WithoutChains(cells ...Cell) []Cell {

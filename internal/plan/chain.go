@@ -43,24 +43,29 @@ func NewChain(cells []Cell) CellChain {
 	chain.Scenario = scenario.Scenario{Target: run.Target, Replicas: run.Replicas, Workload: renameOrders(faultFree, rename)}
 	for i, c := range cells {
 		add(*c.Segment, i)
-		if i == len(cells)-1 || c.Fault.Do.Traits().ActsOn == faults.ALink {
+		if i == len(cells)-1 || slices.ContainsFunc(c.Segment.Faults, actsOnLink) {
 			add(scenario.Segment{Workload: faultFree}, -1)
 		}
 	}
 	return chain
 }
 
+func actsOnLink(f faults.Fault) bool { return f.Do.Traits().ActsOn == faults.ALink }
+
 // CellsOfSegments returns the cell index for each segment of a chain that was actually executed. The index is -1
-// for a segment without a fault.
-func (l CellChain) CellsOfSegments(executed scenario.Scenario) (cells []int) {
+// for a segment without a fault. The result complete lists the cells whose segments have kept all their faults.
+func (l CellChain) CellsOfSegments(executed scenario.Scenario) (cells, complete []int) {
 	for _, segment := range executed.Segments {
 		cell := -1
 		if len(segment.Faults) > 0 {
-			cell = l.CellIndexBySegment[slices.IndexFunc(l.Scenario.Segments, func(s scenario.Segment) bool { return s.Workload[0].Has(firstOrder(segment.Workload[0])) })]
+			planned := slices.IndexFunc(l.Scenario.Segments, func(s scenario.Segment) bool { return s.Workload[0].Has(firstOrder(segment.Workload[0])) })
+			if cell = l.CellIndexBySegment[planned]; len(segment.Faults) == len(l.Scenario.Segments[planned].Faults) {
+				complete = append(complete, cell)
+			}
 		}
 		cells = append(cells, cell)
 	}
-	return cells
+	return cells, complete
 }
 
 // Baseline converts the baseline of the recorded run into a baseline for the chain. Each order of the chain must

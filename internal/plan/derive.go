@@ -5,7 +5,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
@@ -121,8 +120,15 @@ func (d *cellBuilder) wantsFaultAfterProcessing(e traffic.Exchange, kind faults.
 // isSetupCoveredByStepwiseRun reports whether the exchange only sets up a connection, in the same way as in the stepwise
 // run and while the tables are empty.
 func isSetupCoveredByStepwiseRun(run string, e traffic.Exchange) bool {
-	// The relays of the batch run are an exception, because they start after the orders were placed.
-	return e.Label.IsConnectionSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.Link.Is(faults.Consumer))
+	switch run {
+	case RunReplicas:
+		return e.Label.IsConnectionSetup()
+	case RunBatch: // the relays are an exception, because they start after the orders were placed
+		return e.Label.IsConnectionSetup() && !e.Link.Is(faults.Relay)
+	case RunOverlap: // a second instance connects like the first, but its transaction is one of the two that overlap
+		return e.Label.IsConnectionSetup() && (e.Link.Is(faults.Consumer) || e.Link.Index > 0 && isSessionSetup(e))
+	}
+	return false
 }
 
 // findSameStateExchanges returns the indexes of the exchanges that need no cells, because the servers and the
@@ -174,7 +180,7 @@ func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e traffic.Exc
 		switch {
 		case e.IsRepeatedPoll():
 			d.omitFault(f, ReasonIdle)
-		case e.Label != label.Begin && e.Label.IsConnectionSetup() && e.Occurrence > 1:
+		case isSessionSetup(e) && e.Occurrence > 1:
 			d.omitFault(f, ReasonSetup)
 		case m == faults.After && e.InTx && d.wantsFaultAtNextRequest(kind, i):
 			d.omitFault(f, ReasonNextRequest)

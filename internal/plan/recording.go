@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -66,10 +65,13 @@ func (r Run) cellWithFaults(list ...faults.Fault) Cell {
 	return Cell{RunName: r.Name, Fault: list[len(list)-1], Scenario: r.Scenario, Rank: rankKillBetweenEffects}
 }
 
+// firstFaultSeparator stands between the two parts of [Run.nameIncludingFirstFault].
+const firstFaultSeparator = ", after "
+
 // nameIncludingFirstFault returns the run's name followed by its first fault. The cells of second faults use this text
 // as their run name.
 func (r Run) nameIncludingFirstFault() string {
-	return fmt.Sprintf("%s, after %s", r.Name, r.Scenario.Faults[0])
+	return r.Name + firstFaultSeparator + r.Scenario.Faults[0].String()
 }
 
 // parsedRun is a recording that has been parsed for the planner. Its methods only report what happened in the run,
@@ -91,8 +93,6 @@ type parsedRun struct {
 type stepSpan struct {
 	startIndex, endIndex int // indexes into the history
 	workload             []scenario.Step
-	// startsWithEmptyTables is true if the step begins with new processes and empty tables.
-	startsWithEmptyTables bool
 }
 
 func parseRecording(rec Recording) *parsedRun {
@@ -125,7 +125,7 @@ func stepSpans(s scenario.Scenario, t *traffic.Traffic) (spans []stepSpan) {
 	if len(spans) > 0 {
 		// A cell in the first step also places all later orders. If the cell's fault hits a relay, these orders
 		// are placed immediately.
-		spans[0].startsWithEmptyTables, spans[0].workload = true, s.Workload
+		spans[0].workload = s.Workload
 	}
 	return spans
 }

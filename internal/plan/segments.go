@@ -13,12 +13,12 @@ import (
 // assignSegments gives a segment to each cell that can run in a chain. Two cells get identical segments if they
 // inject the same fault for different orders, such as o2 and o3. Only one of these cells is kept.
 func (d *cellBuilder) assignSegments() {
-	seen := map[string]bool{}
+	seen, relaysOnlyPoll := map[string]bool{}, d.run.relaysOnlyPoll()
 	var cells []Cell
 	for _, c := range d.cells {
-		if c.Segment = d.segmentOf(c.Fault); c.Segment != nil && d.options.UsesChains && !d.options.IncludeOmitted {
+		if c.Segment = d.segmentOf(c, relaysOnlyPoll); c.Segment != nil && d.options.UsesChains && !d.options.IncludeOmitted {
 			step := c.Segment.Workload[0]
-			state := fmt.Sprint(c.Segment.Faults[0].String(), step.Abort != nil, len(step.Apart()))
+			state := fmt.Sprint(faults.FormatFaults(c.Segment.Faults), step.Abort != nil, len(step.Apart()))
 			if seen[state] {
 				delete(d.isCell, c.Fault.String())
 				d.omitFault(c.Fault, ReasonSameState)
@@ -31,43 +31,71 @@ func (d *cellBuilder) assignSegments() {
 	d.cells = cells
 }
 
-// segmentOf returns a segment with the fault and the workload step in which the fault fires. The fault's
-// occurrence numbers are counted from the start of that step. The result is nil if the fault needs a separate
-// trial.
-//
-// The first order is special, because the tables are empty and the customer is new. The network traffic does not
-// show whether the recovery code behaves differently in that situation. So for each state that the servers go
-// through during the first order, one kill and one cut get separate trials.
-func (d *cellBuilder) segmentOf(f faults.Fault) *scenario.Segment {
-	if f.Until != nil {
+// segmentOf returns a segment with the cell's faults and the workload step in which they fire. The result is nil if
+// the cell needs a separate trial.
+func (d *cellBuilder) segmentOf(c Cell, relaysOnlyPoll bool) *scenario.Segment {
+	run, at := d.run, d.run.exchangeIndexOf(*c.Fault.At)
+	if at < 0 || len(run.steps) == 0 {
 		return nil
 	}
-	steps, points := d.run.steps, append([]faults.Point{*f.At}, f.Drop...)
-	step := -1
-	for i := range points {
-		at := d.run.exchangeIndexOf(points[i])
-		if at < 0 {
-			return nil
+	e := run.exchanges[at]
+	segment := scenario.Segment{Pace: run.paceInChain(e, relaysOnlyPoll), Workload: run.steps[0].workload, Faults: c.Scenario.Faults}
+	step := run.stepOf(e)
+	switch {
+	case step <= 0 && d.needsEmptyTables(at, c.Fault):
+		return nil
+	case e.Idle() && e.DoneIndex < run.steps[0].startIndex && len(c.Fault.Drop) == 0:
+		return &segment // a poll before the first order happens again whenever the relay is idle
+	case step < 0:
+		return nil
+	}
+	segment.Workload = run.steps[step].workload
+	if segment.Faults = run.countFromStep(c.Scenario.Faults, step, func(p faults.Point) bool {
+		i := run.exchangeIndexOf(p)
+		return i >= 0 && run.stepOf(run.exchanges[i]) == step && run.recursInChain(run.exchanges[i])
+	}); segment.Faults == nil {
+		return nil
+	}
+	return &segment
+}
+
+// WithSegments returns the cells of [RecoveryCells], each with a segment if it can run in a chain. Only the cells
+// that use the workload of the given stepwise run can.
+//
+// A cell that hits a reconnect keeps a separate trial. A client that connects on demand may connect before the first
+// fault, so the reconnect has no certain number in a chain.
+func WithSegments(cells []Cell, stepwise Recording) []Cell {
+	if len(cells) == 0 || cells[0].RecordedRun() != stepwise.Run.Name {
+		return cells
+	}
+	run, cells := parseRecording(stepwise), slices.Clone(cells)
+	for i, c := range cells {
+		first := run.exchangeIndexOf(*c.Scenario.Faults[0].At)
+		if first < 0 || run.stepOf(run.exchanges[first]) < 0 {
+			continue
 		}
-		e := d.run.exchanges[at]
-		if len(steps) > 0 && e.Idle() && e.DoneIndex < steps[0].startIndex && len(points) == 1 && d.otherCellLeavesSameState(at, f) {
-			step = 0 // a poll before the first order happens again whenever the relay is idle
-			break
+		isWork := func(p faults.Point) bool {
+			return !label.Of(p.Label).IsConnectionSetup() && !label.Of(p.Label).IsIdle()
 		}
-		s := slices.IndexFunc(steps, func(s stepSpan) bool { return e.SentIndex >= s.startIndex && e.DoneIndex < s.endIndex })
-		// A relay without a checkpoint may publish the existing rows as a snapshot, using a different code path.
-		snapshot := d.run.Scenario.Pace == scenario.Batch && e.Label == label.Publish && i == 0 && f.At.N == 1
-		if s < 0 || (steps[s].startsWithEmptyTables || snapshot) && !d.otherCellLeavesSameState(at, f) || step >= 0 && s != step || !d.run.recursInChain(e) {
-			return nil
-		}
-		step = s
-		before, certain := d.run.countEarlierOccurrences(e, steps[s].startIndex)
-		if points[i].N -= before; !certain || points[i].N < 1 {
-			return nil
+		if list := run.countFromStep(c.Scenario.Faults, 0, isWork); list != nil {
+			cells[i].Segment = &scenario.Segment{Workload: c.Scenario.Workload, Faults: list}
 		}
 	}
-	f.At, f.Drop = &points[0], append([]faults.Point(nil), points[1:]...)
-	return &scenario.Segment{Pace: d.run.Scenario.Pace, Workload: steps[step].workload, Faults: []faults.Fault{f}}
+	return cells
+}
+
+// needsEmptyTables reports whether a fault at exchange i, which comes before the second step, gets a separate trial.
+//
+// During the first order the tables are empty and the customer is new. The network traffic does not show whether the
+// recovery code behaves differently in that situation. So for each state that the servers go through, one kill and one
+// cut get separate trials. The batch run and the replicas run leave that to the stepwise run, except at the first
+// publish. A relay without a checkpoint may publish the existing rows as a snapshot, or take over from another relay.
+func (d *cellBuilder) needsEmptyTables(i int, f faults.Fault) bool {
+	if f.Until != nil {
+		return true // no other cell has the same race
+	}
+	isFirstPublish := d.run.exchanges[i].Label == label.Publish && f.At.N == 1
+	return (isFirstPublish || d.run.Name != RunBatch && d.run.Name != RunReplicas) && !d.otherCellLeavesSameState(i, f)
 }
 
 // otherCellLeavesSameState reports whether another cell leaves the servers in the same state as the fault at
@@ -87,19 +115,94 @@ func (d *cellBuilder) otherCellLeavesSameState(i int, f faults.Fault) bool {
 	return f.At.Moment == faults.After && e.Shape == traffic.TwoWay && d.wantsFaultAfterProcessing(e, f.Do) || d.isCoveredByNextExchange(i, f.Do)
 }
 
-// recursInChain reports whether the exchange happens again when a running target repeats the same workload step.
-// In a batch run the relays restart for each segment, but only their first start creates a replication slot.
-func (r *parsedRun) recursInChain(e traffic.Exchange) bool {
-	restarts := r.Scenario.Pace == scenario.Batch && e.Link.Is(faults.Relay) && !r.usesReplicationStream
-	return restarts || e.Label == label.Begin || !e.Label.IsConnectionSetup()
+// stepOf returns the index of the workload step during which the exchange began and ended, or -1.
+func (r *parsedRun) stepOf(e traffic.Exchange) int {
+	return slices.IndexFunc(r.steps, func(s stepSpan) bool { return e.SentIndex >= s.startIndex && e.DoneIndex < s.endIndex })
 }
 
-// countEarlierOccurrences returns how many exchanges of the same kind as e finished before a history index. The
-// count is not certain if such an exchange was in progress at that index.
-func (r *parsedRun) countEarlierOccurrences(e traffic.Exchange, index int) (n int, certain bool) {
+// recursInChain reports whether the exchange happens again when a running target repeats the same workload step.
+// A segment of the batch run can restart the relays, but only their first start creates a replication slot.
+func (r *parsedRun) recursInChain(e traffic.Exchange) bool {
+	restarts := r.Scenario.Pace == scenario.Batch && e.Link.Is(faults.Relay) && !r.usesReplicationStream
+	return restarts || !isSessionSetup(e)
+}
+
+// isSessionSetup reports whether the exchange prepares a connection, and is not repeated for each transaction.
+func isSessionSetup(e traffic.Exchange) bool {
+	return e.Label != label.Begin && e.Label.IsConnectionSetup()
+}
+
+// paceInChain returns the pace of the segment for a fault at the exchange. Orders can pile up without a restart of
+// the relays, unless the fault hits an exchange that the relays' start may have caused or renumbered.
+func (r *parsedRun) paceInChain(e traffic.Exchange, relaysOnlyPoll bool) scenario.Pace {
+	needsRestart := e.Link.Is(faults.Relay) && (!relaysOnlyPoll || isSessionSetup(e))
+	if r.Scenario.Pace == scenario.Batch && r.publisherRole == faults.Relay && !needsRestart {
+		return scenario.Held
+	}
+	return r.Scenario.Pace
+}
+
+// relaysOnlyPoll reports whether the relays find the rows at their start in the same way as all later rows. That is
+// so if they do not listen for notifications, and if each statement before the first publish comes again in an idle
+// poll after that publish.
+func (r *parsedRun) relaysOnlyPoll() bool {
+	type statement struct {
+		label       label.Label
+		fingerprint uint32
+	}
+	hasPublished, isOnlyAtStart := false, map[statement]bool{}
+	for _, e := range r.exchanges {
+		s := statement{e.Label.WithoutIdle(), r.traffic.WireEventAt(e.DoneIndex).SQL}
+		switch {
+		case !e.Link.Is(faults.Relay):
+		case s.label == label.Listen:
+			return false
+		case e.Label == label.Publish:
+			hasPublished = true
+		case e.Label.IsConnectionSetup() || e.Label.EndsTransaction():
+		case !hasPublished:
+			isOnlyAtStart[s] = true
+		case e.Idle():
+			delete(isOnlyAtStart, s)
+		}
+	}
+	return hasPublished && len(isOnlyAtStart) == 0
+}
+
+// countFromStep returns copies of the faults whose occurrence numbers are counted from the start of a step. It returns
+// nil if the function allows rejects one of their points, or if a point has no certain number.
+func (r *parsedRun) countFromStep(list []faults.Fault, step int, allows func(faults.Point) bool) []faults.Fault {
+	list = slices.Clone(list)
+	var points []*faults.Point
+	for i := range list {
+		f := &list[i]
+		f.At, f.Drop = new(*f.At), slices.Clone(f.Drop)
+		points = append(points, f.At)
+		if f.Until != nil {
+			f.Until = new(*f.Until)
+			points = append(points, f.Until)
+		}
+		for j := range f.Drop {
+			points = append(points, &f.Drop[j])
+		}
+	}
+	for _, p := range points {
+		before, certain := r.countEarlierOccurrences(*p, r.steps[step].startIndex)
+		if !allows(*p) || !certain || p.N <= before {
+			return nil
+		}
+		p.N -= before
+	}
+	return list
+}
+
+// countEarlierOccurrences returns how many exchanges with the point's link and label finished before a history index.
+// The count is not certain if such an exchange was in progress at that index.
+func (r *parsedRun) countEarlierOccurrences(p faults.Point, index int) (n int, certain bool) {
+	series := traffic.SeriesOf(p)
 	for _, x := range r.exchanges {
 		switch {
-		case x.Series() != e.Series() || x.Link != e.Link && !r.isFromOneOfSeveralRelays(e):
+		case x.Series() != series || !p.Link.Matches(x.Link):
 		case x.LastDoneIndex < index:
 			n++
 		case x.SentIndex < index && x.DoneIndex >= index:

@@ -20,8 +20,10 @@ import (
 // chainResult is the outcome of a chain. It identifies each cell by the cell's index in the work item.
 type chainResult struct {
 	triage.Trial
-	// cellIndexBySegment holds, for each executed segment, the index of the cell whose fault fired, or -1.
+	// cellIndexBySegment holds, for each executed segment, the index of the cell of which a fault fired, or -1.
 	cellIndexBySegment []int
+	// cellsWithAllFaults lists the cells of which every fault fired.
+	cellsWithAllFaults []int
 	// wasCellExecuted is true for the index of each cell that the chain executed.
 	wasCellExecuted map[int]bool
 }
@@ -47,7 +49,7 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 	for i, c := range item.cells {
 		switch {
 		case !chain.wasCellExecuted[i] || hasBlamed && i == blamed:
-		case !slices.Contains(chain.cellIndexBySegment, i):
+		case !slices.Contains(chain.cellsWithAllFaults, i):
 			log.Debug("a fault did not fire in a chain", "cell", c.String())
 			requeue = append(requeue, plan.WithoutChains(c)...)
 		case passed:
@@ -105,7 +107,8 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 		return included[i] || segment == len(chain.CellIndexBySegment)-1
 	}})
 	s.run.Baselines.setBaseline(t.Scenario, baseline)
-	return chainResult{t, chain.CellsOfSegments(t.Scenario), included}, err
+	cellIndexBySegment, complete := chain.CellsOfSegments(t.Scenario)
+	return chainResult{t, cellIndexBySegment, complete, included}, err
 }
 
 // keepLogsIfViolated copies the logs of a trial with a violation, because the job's next trial deletes them.
@@ -157,4 +160,4 @@ func lastCellUpToSegment(cellOfSegment []int, segment int) (cell int, found bool
 }
 
 // chainName returns the name that messages use for the chain that contains the cell.
-func chainName(c plan.Cell) string { return c.RunName + ", in a chain" }
+func chainName(c plan.Cell) string { return c.RecordedRun() + ", in a chain" }

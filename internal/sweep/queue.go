@@ -130,7 +130,7 @@ func (q *queue) popCellsForChain() []plan.Cell {
 		return cells
 	}
 	q.waitingCells = slices.DeleteFunc(q.waitingCells, func(c plan.Cell) bool {
-		joins := len(cells) < q.maxChainLength && c.RunName == cells[0].RunName && canChain(c)
+		joins := len(cells) < q.maxChainLength && c.RecordedRun() == cells[0].RecordedRun() && canChain(c)
 		if joins {
 			cells = append(cells, c)
 		}

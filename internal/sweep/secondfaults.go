@@ -34,6 +34,8 @@ type SecondFaults struct {
 	isFirstFaultCell  map[string]bool // true for each cell that selectFirstFaults has returned
 	// planRecovery returns the second faults for the trial of such a cell.
 	planRecovery func(plan.Recording) []plan.Cell
+	// stepwise is the recording that the segments of second faults count their points from.
+	stepwise plan.Recording
 	// Each of the two races is tested once.
 	hasListenRace, hasDuplicateRace bool
 	// isConsumerConcurrent is true once a recording has shown a consumer that works on several messages at once.
@@ -73,6 +75,9 @@ func (s *SecondFaults) addRun(rec plan.Recording, cells []plan.Cell) (released [
 	if s.selectFirstFaults == nil {
 		return nil
 	}
+	if rec.Run.Name == plan.RunStepwise {
+		s.stepwise = rec
+	}
 	for _, c := range s.selectFirstFaults(cells) {
 		if c.RunName == rec.Run.Name {
 			s.isFirstFaultCell[c.String()] = true
@@ -99,7 +104,7 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 	rec := recordingOf(c, t)
 	rec.History = history.BeforeProbes(rec.History)
 	if s.GetsSecondFaults(c) {
-		cells = s.planRecovery(rec)
+		cells = plan.WithSegments(s.planRecovery(rec), s.stepwise)
 	}
 	if !s.hasListenRace {
 		race := plan.ListenRaceCells(rec)
@@ -134,7 +139,7 @@ func recordingOf(c plan.Cell, t triage.Trial) plan.Recording {
 // queueSecondFaults adds cells of second faults to the crash matrix, and inserts them into the queue at the given
 // position. The caller holds the lock.
 func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
-	cells = plan.WithoutChains(cells...)
+	cells = slices.Clone(cells)
 	for i := range cells {
 		cells[i].IsSecondFault = true
 	}
