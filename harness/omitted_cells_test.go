@@ -65,6 +65,12 @@ var omittedBugs = []omittedBug{
 	{plan.ReasonSameState, func(t *testing.T) targets.Target { return findBuiltin(t, "save-then-send").Target }, 3, `app.0/postgres "commit"`, func(c plan.Cell) bool {
 		return c.RunName == plan.RunStepwise && c.Fault.At.N == 3 && c.Fault.Do == faults.Cut
 	}},
+	{plan.ReasonFurtherInstance, func(t *testing.T) targets.Target { return variation(t, "app-degrades-after-a-broken-start") }, 1, `/postgres "connect" #1 unanswered`, func(c plan.Cell) bool {
+		return c.Fault.At.Link.Instance == faults.App.Instance(1) && c.Fault.Do == faults.Cut
+	}},
+	{plan.ReasonFailedConnect, func(t *testing.T) targets.Target { return variation(t, "app-degrades-after-a-broken-start") }, 1, `app.0/postgres "connect" #1`, func(c plan.Cell) bool {
+		return c.RunName == plan.RunStepwise && c.Fault.At.Moment == faults.Before && c.Fault.Do == faults.Cut
+	}},
 }
 
 func withRelays(target targets.Target, n int) targets.Target {

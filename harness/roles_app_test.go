@@ -135,13 +135,13 @@ func beginTwice(ctx context.Context) error {
 	})
 }
 
-// degradeAfterBrokenStart has a bug: if its first connection fails, it writes all later orders without events.
+// degradeAfterBrokenStart has a bug: if its first connection fails, it connects again and writes all orders without events.
 func degradeAfterBrokenStart(ctx context.Context) error {
 	var db parts.ConnPool
 	defer db.Close()
 	var started, degraded atomic.Bool
 	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
-		err := db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+		write := func(ctx context.Context, conn *pgx.Conn) error {
 			started.Store(true)
 			return inTransaction(ctx, conn, req, func() error {
 				if degraded.Load() {
@@ -150,9 +150,11 @@ func degradeAfterBrokenStart(ctx context.Context) error {
 				}
 				return writeOrderAndEvent(ctx, conn, req)
 			})
-		})
+		}
+		err := db.WithConn(ctx, write)
 		if err != nil && !started.Load() {
 			degraded.Store(true)
+			return db.WithConn(ctx, write)
 		}
 		return err
 	})

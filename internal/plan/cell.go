@@ -68,6 +68,10 @@ const (
 	ReasonSecondConnection = "a message lost on a second connection to the same server: timing decides which connection comes first"
 	ReasonSameState        = "the same step of another order, or the same message again: a visited cell meets the same state"
 
+	// The next two reasons apply only to a sweep that uses chains.
+	ReasonFurtherInstance = "the session setup or the first idle poll of a further instance: the role's first instance has the same one"
+	ReasonFailedConnect   = "a cut before the first message of a connection: connecting fails, as it does at the cut before the reply"
+
 	// The next three reasons are for cells that the stepwise run already covers.
 	ReasonSameSetup     = "a session setup: the stepwise run has the same one"
 	ReasonNotARelay     = "an exchange of the app or the consumer in the run with several relays: the stepwise run has the same one"
@@ -86,5 +90,5 @@ const ReasonCannotSilence = "a silence, which this machine cannot make: it takes
 
 // OmissionReasons lists the reasons of all rules for omitting a cell, in the same order as the docs.
 func OmissionReasons() []string {
-	return []string{ReasonIdle, ReasonSetup, ReasonEquivalent, ReasonNextRequest, ReasonTransient, ReasonSecondConnection, ReasonSameSetup, ReasonNotARelay, ReasonBeforeOverlap, ReasonSameState, ReasonDependsOnTiming, ReasonDifferentRecovery, ReasonAlreadyFailed, ReasonAlreadyStalled}
+	return []string{ReasonIdle, ReasonSetup, ReasonEquivalent, ReasonNextRequest, ReasonTransient, ReasonSecondConnection, ReasonSameSetup, ReasonNotARelay, ReasonBeforeOverlap, ReasonSameState, ReasonFurtherInstance, ReasonFailedConnect, ReasonDependsOnTiming, ReasonDifferentRecovery, ReasonAlreadyFailed, ReasonAlreadyStalled}
 }

@@ -138,7 +138,8 @@ func TestWhereACellIsVisitedOnAStandingSystem(t *testing.T) {
 		`cut at relay.0/broker "publish" #2 before`:            "chained",
 		`cut at relay.0/broker "publish" #3 before`:            ReasonSameState,
 		`kill at app.0/postgres "insert outbox" #1 unanswered`: "alone",
-		`cut at app.0/postgres "connect" #1 before`:            "alone",
+		`cut at app.0/postgres "connect" #1 before`:            ReasonFailedConnect,
+		`cut at app.0/postgres "connect" #1 unanswered`:        "alone",
 		// On empty tables each state of the servers has one kill and one cut.
 		`cut at relay.0/broker "publish" #1 unanswered`:                                 "alone",
 		`cut at relay.0/broker "publish" #1 after`:                                      "chained",
@@ -203,6 +204,7 @@ func TestTheFirstPublishOfABatchGetsAFaultOnEmptyTables(t *testing.T) {
 	wantChained(t, rec, map[string]bool{
 		`cut at relay.0/broker "publish" #1 before`:      false,
 		`kill at relay.0/broker "publish" #1 unanswered`: false,
+		`cut at relay.0/broker "publish" #1 unanswered`:  true,
 		`cut at relay.0/broker "publish" #1 after`:       true,
 		`cut at relay.0/broker "publish" #2 before`:      true,
 		`cut at relay.0/postgres "commit" #1 before`:     true,

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
@@ -67,6 +68,8 @@ func (d *cellBuilder) addCellsForEachExchange() {
 			d.reasonAlreadyCovered = ReasonBeforeOverlap
 		case sameState[i]:
 			d.reasonAlreadyCovered = ReasonSameState
+		case d.isCoveredByFirstInstance(e):
+			d.reasonAlreadyCovered = ReasonFurtherInstance
 		}
 		if d.options.wantsFaultKind(faults.Kill) {
 			d.addKills(i, e)
@@ -120,15 +123,18 @@ func (d *cellBuilder) wantsFaultAfterProcessing(e traffic.Exchange, kind faults.
 // isSetupCoveredByStepwiseRun reports whether the exchange only sets up a connection, in the same way as in the stepwise
 // run and while the tables are empty.
 func isSetupCoveredByStepwiseRun(run string, e traffic.Exchange) bool {
-	switch run {
-	case RunReplicas:
-		return e.Label.IsConnectionSetup()
-	case RunBatch: // the relays are an exception, because they start after the orders were placed
-		return e.Label.IsConnectionSetup() && !e.Link.Is(faults.Relay)
-	case RunOverlap: // a second instance connects like the first, but its transaction is one of the two that overlap
-		return e.Label.IsConnectionSetup() && (e.Link.Is(faults.Consumer) || e.Link.Index > 0 && isSessionSetup(e))
-	}
-	return false
+	// The relays of the batch run are an exception, because they start after the orders were placed.
+	return e.Label.IsConnectionSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.Link.Is(faults.Consumer))
+}
+
+// isCoveredByFirstInstance reports whether the exchange is the session setup or the first idle poll of a further
+// instance, and the options select the same exchange of the role's first instance.
+func (d *cellBuilder) isCoveredByFirstInstance(e traffic.Exchange) bool {
+	p := d.run.faultPoint(e, e.ProcessedMoment())
+	first := *p
+	first.Link.Index, first.N = min(p.Link.Index, 0), 1 // faults.Any is negative, and stays
+	return d.options.UsesChains && (isSessionSetup(e) || e.Idle()) && e.Occurrence == 1 && first != *p &&
+		d.run.exchangeIndexOf(first) >= 0 && d.options.wantsPoint(faults.Fault{At: &first})
 }
 
 // findSameStateExchanges returns the indexes of the exchanges that need no cells, because the servers and the
@@ -186,6 +192,8 @@ func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e traffic.Exc
 			d.omitFault(f, ReasonNextRequest)
 		case m == faults.Before && kind == faults.Cut && e.IsUndoneByDisconnect() && d.wantsFaultAfterProcessing(e, kind):
 			d.omitFault(f, ReasonTransient)
+		case m == faults.Before && kind == faults.Cut && e.Label == label.Connect && e.Shape == traffic.TwoWay && d.options.UsesChains && d.wantsFaultAfterProcessing(e, kind):
+			d.omitFault(f, ReasonFailedConnect)
 		default:
 			d.addCell(f, rankOfConnectionBreak(e, m))
 		}

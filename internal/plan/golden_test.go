@@ -50,6 +50,7 @@ var reasonKeys = map[string]string{
 	plan.ReasonIdle: "idle", plan.ReasonSetup: "setup", plan.ReasonEquivalent: "equivalent", plan.ReasonNextRequest: "next",
 	plan.ReasonTransient: "transient", plan.ReasonSecondConnection: "second-connection", plan.ReasonSameSetup: "start",
 	plan.ReasonNotARelay: "relays", plan.ReasonBeforeOverlap: "before-overlap", plan.ReasonSameState: "same",
+	plan.ReasonFurtherInstance: "further-instance", plan.ReasonFailedConnect: "failed-connect",
 }
 
 // TestGoldenCells pins the cells of each reference, and their order. It needs no server.

@@ -88,6 +88,9 @@ func Order(runs []RunPlan, o Options) []Cell {
 	if o.Quick {
 		return slices.Concat(slow, postponed, cells)
 	}
+	if o.UsesChains {
+		putLastChainsFirst(cells)
+	}
 	cells = slices.Insert(cells, min(max(CellsBeforeSlowCells, len(cells)/2), len(cells)), postponed...)
 	return slices.Insert(cells, min(CellsBeforeSlowCells, len(cells)), slow...)
 }

@@ -88,14 +88,18 @@ func WithSegments(cells []Cell, stepwise Recording) []Cell {
 //
 // During the first order the tables are empty and the customer is new. The network traffic does not show whether the
 // recovery code behaves differently in that situation. So for each state that the servers go through, one kill and one
-// cut get separate trials. The batch run and the replicas run leave that to the stepwise run, except at the first
-// publish. A relay without a checkpoint may publish the existing rows as a snapshot, or take over from another relay.
+// cut get separate trials. The batch run and the replicas run leave that to the stepwise run, except for a kill and a
+// cut at the first publish. A relay without a checkpoint may publish the existing rows as a snapshot, or take over from another relay.
 func (d *cellBuilder) needsEmptyTables(i int, f faults.Fault) bool {
 	if f.Until != nil {
 		return true // no other cell has the same race
 	}
-	isFirstPublish := d.run.exchanges[i].Label == label.Publish && f.At.N == 1
-	return (isFirstPublish || d.run.Name != RunBatch && d.run.Name != RunReplicas) && !d.otherCellLeavesSameState(i, f)
+	if e := d.run.exchanges[i]; d.run.Name == RunBatch || d.run.Name == RunReplicas {
+		if e.Label != label.Publish || f.At.N > 1 || f.Do != faults.Kill && f.At.Moment != e.Moments()[0] {
+			return false
+		}
+	}
+	return !d.otherCellLeavesSameState(i, f)
 }
 
 // otherCellLeavesSameState reports whether another cell leaves the servers in the same state as the fault at

@@ -127,3 +127,42 @@ func TestACellOfAChainCountsOnlyWithAllItsFaults(t *testing.T) {
 		t.Errorf("the segments had faults of the cells %v, and all faults of %v", cells, complete)
 	}
 }
+
+func TestAFurtherInstanceConnectsLikeTheFirst(t *testing.T) {
+	tape := newTape("relay")
+	for conn, link := range []string{"relay.0/postgres", "relay.1/postgres"} {
+		tape.exchange(link, conn, 1, "connect", 1, "", false)
+		tape.exchange(link, conn, 2, "update leases", 1, "commit", true)
+	}
+	const second = `cut at relay.*/postgres "connect" #2 unanswered`
+	for _, c := range []struct {
+		options Options
+		cell    string
+		isCell  bool
+	}{
+		{Options{UsesChains: true}, second, false},
+		{Options{UsesChains: true}, `cut at relay.*/postgres "connect" #1 unanswered`, true},
+		{Options{UsesChains: true}, `cut at relay.*/postgres "update leases" #2 unanswered`, true},
+		{Options{UsesChains: true, PointFilter: "#2"}, second, true},
+		{Options{}, second, true},
+		{Options{}, `cut at relay.*/postgres "connect" #1 before`, true},
+	} {
+		if cells, _ := ExchangeCells(tape.recording(), c.options); slices.Contains(texts(cells), c.cell) != c.isCell {
+			t.Errorf("with %+v, %s is a cell: %t", c.options, c.cell, !c.isCell)
+		}
+	}
+}
+
+func TestChainsBeginBeforeTheUnlikelySeparateTrials(t *testing.T) {
+	segment := &scenario.Segment{}
+	run := RunPlan{Cells: []Cell{{Rank: rankLingeringKill, Segment: segment}, {Rank: rankOtherKill}, {Rank: rankUnknownOutcome}}}
+	for usesChains, want := range map[bool][]int{true: {rankUnknownOutcome, rankLingeringKill, rankOtherKill}, false: {rankUnknownOutcome, rankOtherKill, rankLingeringKill}} {
+		var ranks []int
+		for _, c := range Order([]RunPlan{run}, Options{UsesChains: usesChains}) {
+			ranks = append(ranks, c.Rank)
+		}
+		if !slices.Equal(ranks, want) {
+			t.Errorf("with chains %t the ranks are %v, want %v", usesChains, ranks, want)
+		}
+	}
+}
