@@ -58,6 +58,8 @@ type Drain struct {
 	transactions     transactionWatch
 	lastVerdictCheck verdictCheck
 	lastReportAt     time.Duration
+	// isProvingViolation is true once a probe has placed an order or has restarted a role.
+	isProvingViolation bool
 }
 
 // New returns the [Drain] for one trial.

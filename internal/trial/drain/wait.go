@@ -27,6 +27,7 @@ func (d *Drain) wait(ctx context.Context, purpose outlook.Purpose) (outlook.Outl
 			return o, err
 		case o.Step == outlook.Probe:
 			d.Log.Debug("probing", "probe", o.Probe.Kind, "role", o.Probe.Role)
+			d.isProvingViolation = d.isProvingViolation || o.Probe.Kind != history.ProbeTime
 			err = d.Probe(ctx, o)
 			stopwatch = d.Recorder.NewStopwatch() // the time that a probe takes is no stall
 		case o.Step != outlook.Wait:
@@ -101,8 +102,9 @@ func (d *Drain) ask(q outlook.Question, stopwatch *recorder.Stopwatch) outlook.O
 	// The question has the time of the tick, so that a stall of the harness is in the history before its time counts.
 	q.Now = stopwatch.Tick()
 	o := recorder.Ask(d.Recorder, func(f *outlook.Fold, _ time.Duration) outlook.Outlook { return f.Ask(q) })
-	// An event stays overdue, although a restart of its role starts a new deadline.
-	d.IsDeliveryOverdue.Store(o.IsOverdue || o.IsAnythingMissing && d.IsDeliveryOverdue.Load())
+	// An event stays overdue, although a restart of its role starts a new deadline. If a probe brings the event along,
+	// the trial still has to end in order, or the stall would not be reported.
+	d.IsDeliveryOverdue.Store(o.IsOverdue || d.isProvingViolation || o.IsAnythingMissing && d.IsDeliveryOverdue.Load())
 	return o
 }
 
