@@ -46,9 +46,10 @@ type Options struct {
 	// says what the plan left to the whole sweep. The plan chooses its own orders, points and second faults, so
 	// Quick cannot be combined with Orders, Points or [DepthPairs]. Faults may list only kill and cut.
 	Quick bool
-	// Jobs is the number of trials that run in parallel, each on its own servers. With 0, a run starts two jobs
-	// per processor, but no more than eight in total. On Linux the run then adds more jobs while processors are
-	// idle and memory is free. If Postgres or the broker is given by URL, there is one job.
+	// Jobs is the number of trials that run in parallel, each on its own servers. With 0, a run starts with one job
+	// and grows to two jobs per processor, but no more than eight in total. On Linux the run then adds more jobs while
+	// processors are idle and memory is free. With 0, a target that is slow to start also gets no further trial while
+	// its starts keep the processors busy. If Postgres or the broker is given by URL, there is one job.
 	Jobs int
 	// Orders is the number of orders in a recorded run; 0 means 3.
 	Orders int
@@ -60,8 +61,9 @@ type Options struct {
 	// Depth says which second faults the sweep injects: [DepthLikely] (the zero value), [DepthSingle] or
 	// [DepthPairs]. [DepthLikely] adds its second faults only if Points is empty.
 	Depth int
-	// Budget is the time limit of the sweep, including the fault-free runs. Zero means no limit. The time for
-	// random scenarios is set separately, by Explore.
+	// Budget is the time limit of the sweep, counted from the end of the build. It includes the schema step, the
+	// fault-free runs, and the replays of violations. Zero means no limit. The time for random scenarios is set
+	// separately, by Explore.
 	Budget time.Duration
 	// ProveOverdue lets a trial continue past the Budget while an event or an effect is overdue, so that the trial
 	// can confirm the loss. Without this option, a trial may exceed the Budget in this way only until the run has

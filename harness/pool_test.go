@@ -13,9 +13,9 @@ import (
 )
 
 // Three tasks that wait for each other need three jobs, so the pool must grow. Each added job has its own servers,
-// which stop with the run. When the machine has no capacity, the added jobs stay unused.
+// which the session's next run takes over. When the machine has no capacity, the added jobs stay unused.
 func TestJobsAreAddedWhileTheMachineHasCapacity(t *testing.T) {
-	s := borrowSession(t)
+	s := openOwnSession(t, Options{Jobs: 1})
 	var room atomic.Bool
 	room.Store(true)
 	r := prepareRun(t, s, reference(t))
@@ -43,7 +43,32 @@ func TestJobsAreAddedWhileTheMachineHasCapacity(t *testing.T) {
 	if err := errors.Join(err, r.Pool.StopAddedJobs()); err != nil {
 		t.Fatal(err)
 	}
-	if left, _ := filepath.Glob(s.servers.Dir + "/job-*"); len(left) != 1 || r.Result().Environment.Jobs < 3 {
-		t.Errorf("of %d jobs these are left: %v", r.Result().Environment.Jobs, left)
+	jobs := r.Result().Environment.Jobs
+	before, _ := filepath.Glob(s.servers.Dir + "/job-*")
+	_, stop, err := prepareRun(t, s, reference(t)).Pool.StartJob(t.Context())
+	if err != nil {
+		t.Fatal(err)
 	}
+	if after, _ := filepath.Glob(s.servers.Dir + "/job-*"); jobs < 3 || len(after) != len(before) {
+		t.Errorf("the first run had %d jobs in %v, and the next one has added a job to get %v", jobs, before, after)
+	}
+	if err := stop(); err != nil {
+		t.Error(err)
+	}
+}
+
+// openOwnSession marks the test as parallel, and opens a session that ends with it.
+func openOwnSession(t *testing.T, o Options) *Session {
+	t.Helper()
+	takeTurn(t)
+	s, err := openSession(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return s
 }

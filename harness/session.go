@@ -18,8 +18,9 @@ import (
 // stops everything that the session has started.
 type Session struct{ servers *session.Session }
 
-// Open starts a session with one PostgreSQL server and one broker for each job. It also starts the guard process
-// that cleans up if the current process is killed.
+// Open starts a session with one PostgreSQL server and one broker for each job. If Options.Jobs is 0, it starts only
+// those of the first job, and runs add the others. Open also starts the guard process that cleans up if the current
+// process is killed.
 func Open(ctx context.Context, o Options) (*Session, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -70,6 +71,7 @@ func (s *Session) Replay(ctx context.Context, target targets.Target, sc scenario
 	if err := sc.Validate(); err != nil {
 		return Replayed{}, sweep.InputErrorf("%v", err)
 	}
+	o.Budget = min(o.Budget, 0) // a replay has no time limit, but a negative one is still refused
 	r, err := s.newRun(ctx, target, o, sc)
 	if err != nil {
 		return Replayed{}, err
@@ -92,11 +94,14 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	if err := sweep.CheckScenario(sc, target); err != nil {
 		return nil, err
 	}
-	start := time.Now()
+	// The budget begins after the build, so a broker that has to be downloaded or started comes before it.
+	if err := s.servers.EnsureServersFor(ctx, target); err != nil {
+		return nil, err
+	}
 	if err := s.servers.Build(ctx, target, o.Progress); err != nil {
 		return nil, err
 	}
-	return s.servers.NewRun(ctx, target, o.sweepOptions(), start)
+	return s.servers.NewRun(ctx, target, o.sweepOptions(), time.Now())
 }
 
 // Examine checks a target step by step: it builds the target, creates the schema, and observes one fault-free
@@ -121,7 +126,7 @@ func (s *Session) Examine(ctx context.Context, target targets.Target, o Options,
 // If a call returns an error, SideBySide cancels the running calls, starts no more calls, and returns that error.
 // Closing a part does nothing: the parts are closed together with the session.
 func (s *Session) SideBySide(ctx context.Context, n int, do func(ctx context.Context, part *Session, i int) error) error {
-	parts, err := s.servers.Split(n)
+	parts, err := s.servers.Split(ctx, n)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 
 // fakeSession returns a session with the given number of jobs, and starts no servers.
 func fakeSession(t *testing.T, jobs int) *Session {
-	s := &Session{&session.Session{Dir: t.TempDir()}}
+	s := &Session{&session.Session{Dir: t.TempDir(), Options: session.Options{JobCount: jobs}}}
 	for range jobs {
 		s.servers.Stacks = append(s.servers.Stacks, &stack.Stack{})
 	}
@@ -50,7 +50,7 @@ func TestSideBySideSharesOutAllJobs(t *testing.T) {
 		if slices.ContainsFunc(done, func(n int) bool { return n != 1 }) {
 			t.Errorf("%d jobs: each thing is done once, got %v", c.jobs, done)
 		}
-		parts, err := s.servers.Split(c.things)
+		parts, err := s.servers.Split(t.Context(), c.things)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,9 +18,16 @@ type buildCache struct {
 	succeededBuildKeys map[string]bool // the key is the target's folder followed by its build commands
 }
 
-// Build runs the target's build commands, unless they have already succeeded in this session. A run and its
-// replays therefore use the same build. The function progress may be nil.
+// Build runs the target's build commands and builds its images, unless that has already succeeded in this session. A
+// run and its replays therefore use the same build. The function progress may be nil.
 func (s *Session) Build(ctx context.Context, target targets.Target, progress func(sweep.Progress)) error {
+	if err := s.runBuildCommands(ctx, target, progress); err != nil {
+		return err
+	}
+	return trial.BuildImages(ctx, target, s.containers)
+}
+
+func (s *Session) runBuildCommands(ctx context.Context, target targets.Target, progress func(sweep.Progress)) error {
 	if len(target.Build) == 0 {
 		return nil
 	}

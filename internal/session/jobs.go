@@ -16,40 +16,43 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// NewRun prepares a run for a target that is already built. The run gets one job for each pair of a PostgreSQL
-// server and a broker in the session. The parameter "start" is the time from which the run's duration is measured.
+// NewRun prepares a run for a target that is already built. The run starts with one job for each element of Stacks.
+// The parameter "start" is the time from which the run's duration and its time budget are measured.
 func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Options, start time.Time) (*sweep.Run, error) {
 	if err := s.EnsureServersFor(ctx, target); err != nil {
 		return nil, err
 	}
 	broker := s.Stacks[0].Broker
 	descriptor := broker.Descriptor()
-	login := &trial.LoginChoice{}
-	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), HasCapacity: s.tryReserveCapacity, Log: o.Log}
+	login, starts := &trial.LoginChoice{}, trial.NewStartMonitor()
+	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
+	if s.Options.CanAddJobs {
+		pool.Starts = starts.Status
+	}
 	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
-		st, err := s.startStack(ctx, string(descriptor.Kind))
+		st, err := s.takeStack(ctx, string(descriptor.Kind))
 		if err != nil {
 			return nil, nil, err
 		}
-		if err := st.UsePostgresSettings(ctx, target.Postgres.Settings); err != nil {
+		if err := fitStack(ctx, st, target, string(descriptor.Kind)); err != nil {
 			return nil, st.Close, err
 		}
-		job, err := s.newJob(ctx, target, st, login)
-		return job, st.Close, err
+		job, err := s.newJob(ctx, target, st, login, starts)
+		return job, func() error { return s.spares.keep(st) }, err
 	}
 	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: descriptor.DisplayName + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
 	servers.CannotSilence = wire.CheckSilence() != nil
-	return sweep.New(target, o, servers, pool, start), parallel.All(len(pool.Jobs), func(i int) (err error) {
-		pool.Jobs[i], err = s.newJob(ctx, target, s.Stacks[i], login)
-		return err
+	r := sweep.New(target, o, servers, pool, start)
+	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
+		return s.newJob(ctx, target, s.Stacks[i], login, starts)
 	})
 }
 
-func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack, login *trial.LoginChoice) (*trial.Job, error) {
+func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack, login *trial.LoginChoice, starts *trial.StartMonitor) (*trial.Job, error) {
 	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
 	return trial.NewJob(ctx, trial.Config{
 		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
-		Ports: s.ports, Login: login, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
+		Ports: s.ports, Login: login, StartMonitor: starts, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
 		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log,
 	})
 }
@@ -63,14 +66,16 @@ func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) e
 		return sweep.InputErrorf("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",
 			target.Name, kind, given.Descriptor().DisplayName, given.Descriptor().Kind)
 	}
-	settings := target.Postgres.Settings
-	if err := s.Stacks[0].Postgres.CheckSettings(ctx, settings); err != nil {
+	if err := s.Stacks[0].Postgres.CheckSettings(ctx, target.Postgres.Settings); err != nil {
 		return sweep.InputErrorf("postgres.settings of %s: %v", target.Name, err)
 	}
-	return parallel.All(len(s.Stacks), func(i int) error {
-		if err := s.Stacks[i].UsePostgresSettings(ctx, settings); err != nil {
-			return err
-		}
-		return s.Stacks[i].UseBroker(ctx, kind)
-	})
+	return parallel.All(len(s.Stacks), func(i int) error { return fitStack(ctx, s.Stacks[i], target, kind) })
+}
+
+// fitStack replaces those of a job's servers that do not fit the target.
+func fitStack(ctx context.Context, st *stack.Stack, target targets.Target, brokerKind string) error {
+	if err := st.UsePostgresSettings(ctx, target.Postgres.Settings); err != nil {
+		return err
+	}
+	return st.UseBroker(ctx, brokerKind)
 }

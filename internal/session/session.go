@@ -29,7 +29,8 @@ import (
 // Options describes which servers a session starts. Most fields are documented in harness.Options.
 type Options struct {
 	// JobCount is the number of parallel jobs, each with its own PostgreSQL server and broker. If CanAddJobs is true,
-	// a run may start more jobs when the machine has spare capacity.
+	// the session starts only the first job's servers. A run starts the others when it needs them, and may start more
+	// than JobCount when the machine has spare capacity.
 	JobCount   int
 	CanAddJobs bool
 	// Stack holds the server settings that are the same for all jobs. The session fills in the settings that
@@ -58,7 +59,8 @@ func IsURL(option string) bool { return strings.Contains(option, "://") }
 // Session holds the servers that runs use: one PostgreSQL server and one broker for each job.
 type Session struct {
 	Options Options
-	Stacks  []*stack.Stack
+	// Stacks are the servers of the jobs with which each run starts.
+	Stacks []*stack.Stack
 	// Guard is a process that cleans up if this process is killed.
 	Guard *proc.Guard
 	// Dir holds the servers' data and the trials' logs.
@@ -71,6 +73,7 @@ type Session struct {
 	// tryReserveCapacity reserves the machine's capacity for one more job, and reports whether there was enough.
 	// The function is nil if the number of jobs is fixed.
 	tryReserveCapacity  func() bool
+	spares              *spareStacks
 	ports               *trial.Ports
 	containers          *trial.Containers
 	builds              *buildCache
@@ -84,7 +87,7 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 			return nil, fmt.Errorf("find our own binary: %w", err)
 		}
 	}
-	s = &Session{Options: o, Engine: &LazyEngine{}, ports: trial.NewPortPool(), builds: &buildCache{succeededBuildKeys: map[string]bool{}}}
+	s = &Session{Options: o, Engine: &LazyEngine{}, spares: &spareStacks{}, ports: trial.NewPortPool(), builds: &buildCache{succeededBuildKeys: map[string]bool{}}}
 	s.containers = trial.NewContainers(s.Engine.Connect)
 	defer func() {
 		if err != nil {
@@ -129,11 +132,21 @@ func (s *Session) startStacks(ctx context.Context) error {
 	if s.Options.CanAddJobs && runtime.GOOS == "linux" {
 		s.tryReserveCapacity = machine.NewLoadGauge(s.Dir).TryReserve
 	}
-	s.Stacks = make([]*stack.Stack, s.Options.JobCount)
-	return parallel.All(len(s.Stacks), func(i int) (err error) {
-		s.Stacks[i], err = s.startStack(ctx, "")
+	if s.Options.CanAddJobs {
+		return s.growTo(ctx, 1)
+	}
+	return s.growTo(ctx, s.Options.JobCount)
+}
+
+// growTo adds servers to the field Stacks until it has them for n jobs.
+func (s *Session) growTo(ctx context.Context, n int) error {
+	added := make([]*stack.Stack, max(0, n-len(s.Stacks)))
+	err := parallel.All(len(added), func(i int) (err error) {
+		added[i], err = s.takeStack(ctx, "")
 		return err
 	})
+	s.Stacks = append(s.Stacks, slices.DeleteFunc(added, func(st *stack.Stack) bool { return st == nil })...)
+	return err
 }
 
 func randomID() string { return strings.ToLower(rand.Text()[:8]) }
@@ -143,14 +156,9 @@ func (s *Session) Close() error {
 	if s.sharesParentServers {
 		return nil
 	}
-	stacksErr := parallel.All(len(s.Stacks), func(i int) error {
-		if s.Stacks[i] == nil {
-			return nil
-		}
-		return s.Stacks[i].Close()
-	})
-	errs := []error{stacksErr, s.Engine.close()}
-	clear(s.Stacks)
+	stacks := slices.Concat(s.Stacks, s.spares.stacks)
+	errs := []error{parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.Engine.close()}
+	s.Stacks, s.spares.stacks = nil, nil
 	if s.Guard != nil {
 		errs = append(errs, s.Guard.Close())
 	}
@@ -164,12 +172,17 @@ func (s *Session) Close() error {
 // Split divides the session's jobs and their servers among n smaller sessions. If there are fewer than n jobs,
 // Split returns one session for each job. Each returned session has its own folder. Closing a returned session
 // does nothing.
-func (s *Session) Split(n int) ([]*Session, error) {
-	n = min(n, len(s.Stacks))
+func (s *Session) Split(ctx context.Context, n int) ([]*Session, error) {
+	jobs := s.Options.JobCount
+	n = min(n, jobs)
+	if err := s.growTo(ctx, n); err != nil {
+		return nil, err
+	}
 	parts := make([]*Session, n)
 	for i := range parts {
 		from, to, part := i*len(s.Stacks)/n, (i+1)*len(s.Stacks)/n, *s
 		part.Stacks, part.Dir, part.sharesParentServers = s.Stacks[from:to:to], fmt.Sprintf("%s/part-%d", s.Dir, i), true
+		part.Options.JobCount = (i+1)*jobs/n - i*jobs/n
 		if err := os.MkdirAll(part.Dir, 0o755); err != nil {
 			return nil, fmt.Errorf("make a folder for a part of the run: %w", err)
 		}

@@ -22,6 +22,9 @@ const (
 	maxJobsPerCPU = 16
 	// pollInterval is how often a run checks for a free job, or for work.
 	pollInterval = 10 * time.Millisecond
+	// slowStartTime is the time from which a role's start counts as slow. Quicker starts are over before the load that
+	// they cause can be measured.
+	slowStartTime = time.Second
 )
 
 // Job executes one trial at a time on its own servers. Outside tests it is a *[trial.Job].
@@ -29,58 +32,169 @@ type Job interface {
 	Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o trial.Options) (trial.Outcome, error)
 }
 
-// Pool assigns the jobs of a run to its workers. The pool always allows len(Jobs) trials at the same time. It
-// allows more trials, and starts more jobs, only while the machine has free capacity.
+// CreateJobs fills Pool.Jobs by calling create for each of them, in parallel. The time budget ends these calls, because
+// the schema step may start the target. That is no error: the run then executes no trial, and its verdict is unknown.
+func (r *Run) CreateJobs(ctx context.Context, create func(ctx context.Context, i int) (Job, error)) error {
+	limited, jobs := ctx, r.Pool.Jobs
+	// Random scenarios have their own time, so they need the jobs in any case.
+	if o := r.Options; o.Budget > 0 && o.ExploreTime == 0 && o.ExploreTrials == 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithDeadline(ctx, r.startedAt.Add(o.Budget))
+		defer cancel()
+	}
+	err := parallel.All(len(jobs), func(i int) (err error) {
+		jobs[i], err = create(limited, i)
+		return err
+	})
+	if err == nil || limited.Err() == nil || ctx.Err() != nil {
+		return err
+	}
+	r.Pool = &Pool{Jobs: []Job{jobWithoutSchema{}}}
+	return nil
+}
+
+// jobWithoutSchema stands for the jobs whose schema step the time budget has ended.
+type jobWithoutSchema struct{}
+
+// Execute implements [Job].
+func (jobWithoutSchema) Execute(context.Context, scenario.Scenario, *properties.Baseline, trial.Options) (trial.Outcome, error) {
+	return trial.Outcome{}, trial.ErrGivenUp
+}
+
+// Pool assigns the jobs of a run to its workers. It allows a base number of trials at the same time, and more only
+// while the machine has free capacity. If the target is slow to start, a trial also needs free capacity while other
+// starts are under way. The pool decides only when a trial begins, so no verdict depends on it.
 type Pool struct {
 	// Jobs are the jobs that the run starts with.
 	Jobs []Job
-	// HasCapacity reports whether the machine can take one more busy job. If it is nil, no job is added.
+	// BaseJobCount is how many trials may run even on a busy machine, if that is more than len(Jobs). The pool starts
+	// the missing jobs in the background.
+	BaseJobCount int
+	// HasCapacity reports whether the machine can take one more busy job. If it is nil, the machine never can.
 	HasCapacity func() bool
-	// StartJob starts one more job. The returned function stop shuts down the job's servers. StartJob may return a
+	// Starts returns how many of the target's processes are starting, and how long the slowest role needs for a start,
+	// or 0 if that is not known yet. If it is nil, no trial waits for the starts of another.
+	Starts func() (underWay int, needed time.Duration)
+	// StartJob starts one more job. The returned function stop gives up the job's servers. StartJob may return a
 	// stop function together with an error.
 	StartJob func(ctx context.Context) (job Job, stop func() error, err error)
 	Log      *slog.Logger
 
-	pendingJobStarts  sync.WaitGroup
-	mu                sync.Mutex
-	busyJobsBitmask   uint64 // bit i is set while job i is busy
+	backgroundTasks sync.WaitGroup
+	mu              sync.Mutex
+	// background ends when the added jobs are stopped. A job that is being started thus outlasts the phase that asked for it.
+	background        context.Context
+	endBackground     context.CancelFunc
+	busyJobsBitmask   uint64    // bit i is set while job i is busy
+	lastBegunAt       time.Time // when the latest trial or the latest start of a job began
 	addedJobs         []Job
 	stopFuncs         []func() error
 	peakAddedJobCount int  // the highest number of added jobs so far
-	startingJobCount  int  // the number of jobs whose servers are still starting
+	startingJobCount  int  // the number of jobs whose servers or schema are not ready yet
 	hasJobStartFailed bool // if true, the pool starts no more jobs
 }
 
 // Acquire implements [parallel.Pool].
 func (p *Pool) Acquire(ctx context.Context) (worker int, ok bool) {
+	p.beginBackground(ctx)
 	for ; ctx.Err() == nil; time.Sleep(pollInterval) {
-		if worker, ok = p.tryAcquire(ctx); ok {
+		if worker, ok = p.tryAcquire(); ok {
 			break
 		}
 	}
 	return worker, ok
 }
 
-// tryAcquire takes an idle job if the machine has capacity for one more trial. If no job is idle, tryAcquire
-// starts a new job in the background.
-func (p *Pool) tryAcquire(ctx context.Context) (worker int, ok bool) {
+// beginBackground lets the pool start jobs, until [Pool.StopAddedJobs] is called.
+func (p *Pool) beginBackground(ctx context.Context) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	busy, cpus := bits.OnesCount64(p.busyJobsBitmask), runtime.GOMAXPROCS(0)
-	if busy >= len(p.Jobs) && (p.HasCapacity == nil || !p.HasCapacity()) {
+	if p.background != nil {
+		return
+	}
+	background, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	p.background, p.endBackground = background, cancel
+	if p.BaseJobCount > len(p.Jobs) {
+		p.backgroundTasks.Go(func() {
+			for background.Err() == nil && p.startBaseJobEarly() {
+				time.Sleep(pollInterval)
+			}
+		})
+	}
+}
+
+// startBaseJobEarly uses the time in which the first trial leaves processors idle, so that the next trials find their
+// jobs ready. It reports whether it should be called again. A slow target gets its jobs only when trials wait for
+// them, because the schema step may start that target too.
+func (p *Pool) startBaseJobEarly() (callAgain bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	underWay, needed := p.starts()
+	if p.jobCount()+p.startingJobCount >= p.BaseJobCount || needed >= slowStartTime || p.hasJobStartFailed {
+		return false
+	}
+	if underWay == 0 && needed > 0 && p.hasCapacity() {
+		p.startJob()
+	}
+	return true
+}
+
+// tryAcquire takes an idle job if one more trial may begin. If no job is idle, tryAcquire starts a new job in the
+// background.
+func (p *Pool) tryAcquire() (worker int, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	claimed := bits.OnesCount64(p.busyJobsBitmask)
+	if claimed == p.jobCount() {
+		claimed += p.startingJobCount
+	}
+	if !p.allowsOneMore(claimed) {
 		return 0, false
 	}
-	worker, ok = p.takeIdleJob(-1)
-	if !ok && !p.hasJobStartFailed && p.startingJobCount < cpus && busy+p.startingJobCount < min(MaxJobs, maxJobsPerCPU*cpus) {
-		p.startingJobCount++
-		p.pendingJobStarts.Go(func() { p.addJob(ctx) })
+	if worker, ok = p.takeIdleJob(-1); ok {
+		p.lastBegunAt = time.Now()
+	} else {
+		p.startJob()
 	}
 	return worker, ok
 }
 
+// allowsOneMore reports whether one more job may be put to work, if so many are already. The caller holds the lock.
+func (p *Pool) allowsOneMore(claimed int) bool {
+	// A JVM uses about two processors while it starts, because it compiles in the background.
+	const cpusPerSlowStart = 2
+	cpus := runtime.GOMAXPROCS(0)
+	underWay, needed := p.starts()
+	isSlow := needed >= slowStartTime
+	isCrowded := isSlow && cpusPerSlowStart*(underWay+p.startingJobCount) >= cpus
+	switch {
+	case claimed == 0:
+		return true
+	case isSlow && time.Since(p.lastBegunAt) < time.Second/time.Duration(cpus):
+		// The processes of the latest trial may not be running yet. So the capacity that is measured now is used up.
+		p.hasCapacity()
+		return false
+	case claimed < max(p.BaseJobCount, len(p.Jobs)) && !isCrowded:
+		return true
+	}
+	return p.hasCapacity()
+}
+
+func (p *Pool) hasCapacity() bool { return p.HasCapacity != nil && p.HasCapacity() }
+
+func (p *Pool) starts() (underWay int, needed time.Duration) {
+	if p.Starts == nil {
+		return 0, 0
+	}
+	return p.Starts()
+}
+
+// jobCount returns the number of jobs that are ready. The caller holds the lock.
+func (p *Pool) jobCount() int { return len(p.Jobs) + len(p.addedJobs) }
+
 // takeIdleJob marks an idle job as busy. The caller holds the lock.
 func (p *Pool) takeIdleJob(except int) (worker int, ok bool) {
-	for worker := range len(p.Jobs) + len(p.addedJobs) {
+	for worker := range p.jobCount() {
 		if worker != except && p.busyJobsBitmask&(1<<worker) == 0 {
 			p.busyJobsBitmask |= 1 << worker
 			return worker, true
@@ -124,6 +238,17 @@ func (p *Pool) borrowIdleWorkers(own, n int) (workers []int, release func()) {
 	}
 }
 
+// startJob starts one more job in the background, unless a limit is reached. The caller holds the lock.
+func (p *Pool) startJob() {
+	ctx, cpus := p.background, runtime.GOMAXPROCS(0)
+	if p.hasJobStartFailed || p.startingJobCount >= cpus || p.jobCount()+p.startingJobCount >= min(MaxJobs, maxJobsPerCPU*cpus) {
+		return
+	}
+	p.startingJobCount++
+	p.lastBegunAt = time.Now()
+	p.backgroundTasks.Go(func() { p.addJob(ctx) })
+}
+
 // addJob starts one more job. If that fails, the run goes on with the jobs that it has.
 func (p *Pool) addJob(ctx context.Context) {
 	job, stop, err := p.StartJob(ctx)
@@ -142,10 +267,14 @@ func (p *Pool) addJob(ctx context.Context) {
 	}
 }
 
-// StopAddedJobs stops the servers of the jobs that the pool has added during the run.
+// StopAddedJobs cancels the jobs that are being started, and gives up the servers of the jobs that the pool has added.
+// No trial may be running.
 func (p *Pool) StopAddedJobs() error {
-	p.pendingJobStarts.Wait()
+	if p.endBackground != nil {
+		p.endBackground()
+	}
+	p.backgroundTasks.Wait()
 	stops := p.stopFuncs
-	p.addedJobs, p.stopFuncs = nil, nil
+	p.background, p.addedJobs, p.stopFuncs = nil, nil, nil
 	return parallel.All(len(stops), func(i int) error { return stops[i]() })
 }

@@ -47,6 +47,11 @@ func Build(ctx context.Context, t targets.Target, guard *proc.Guard, dir string,
 	return target.Build(ctx, t, guard, dir, progress)
 }
 
+// BuildImages builds the images of the roles that run in containers. See [target.Launcher.PrepareImages].
+func BuildImages(ctx context.Context, t targets.Target, containers *Containers) error {
+	return (&target.Launcher{Target: t, Containers: containers}).PrepareImages(ctx)
+}
+
 // InstanceCountByRole returns how many instances of each role the scenario runs, by the role's name.
 func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 	return target.InstanceCountByRole(t, s)

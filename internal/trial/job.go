@@ -39,6 +39,8 @@ type Config struct {
 	Ports *Ports
 	// Login is shared by the jobs of a run. If the field is nil, the job makes its own choice.
 	Login *LoginChoice
+	// StartMonitor is shared by the jobs of a run. If the field is nil, the job has its own.
+	StartMonitor *StartMonitor
 	// Containers is shared by the jobs of a run. The field is needed only if a role runs in a container.
 	Containers *Containers
 	// CannotBeJudged is an optional function that reports whether the history so far already shows that the trial
@@ -62,6 +64,7 @@ type Job struct {
 	cannotConnect  func([]properties.Event, faults.Role) bool
 	commitStyle    *workload.CommitStyle
 	login          *LoginChoice
+	startMonitor   *StartMonitor
 
 	startedTrialCount int    // the number of trials that have begun
 	latestLogsDir     string // the log folder of the latest trial
@@ -83,7 +86,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	}
 	j := &Job{
 		launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,
-		commitStyle: workload.NewCommitStyle(), login: cmp.Or(c.Login, &LoginChoice{}),
+		commitStyle: workload.NewCommitStyle(), login: cmp.Or(c.Login, &LoginChoice{}), startMonitor: cmp.Or(c.StartMonitor, NewStartMonitor()),
 	}
 	if err := j.prepareTarget(ctx); err != nil {
 		return nil, err
@@ -101,8 +104,8 @@ func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *proper
 
 // execute gives the trial its log folder, database and stream, runs it, and cleans up.
 func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, t.cancel = context.WithCancelCause(ctx)
+	defer t.cancel(nil)
 	if j.Watch != nil {
 		t.watcher = j.Watch()
 		defer func() { t.watcher.Ended(out) }()
@@ -117,25 +120,46 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 		err = errors.Join(err, t.instances.Release())
 		out.OrdersFailedToOverlap = out.OrdersFailedToOverlap && err == nil
 	}()
-	servers := j.launcher.Stack
-	if t.db, err = servers.Postgres.NewDatabase(ctx); err != nil {
-		return out, fmt.Errorf("make the trial's database: %w", err)
-	}
-	defer func() { err = errors.Join(err, t.db.Drop(context.WithoutCancel(ctx))) }()
-	t.commitLog.DB = t.db
-	if err = t.commitLog.Start(ctx); err != nil {
+	defer func() { err = errors.Join(err, t.dropResources(context.WithoutCancel(ctx))) }()
+	create := func(context.Context) error { return t.createResources(ctx) } // the stream outlasts this step
+	if err := t.runUnlessGivenUp(ctx, func() bool { return false }, create); err != nil {
 		return out, err
 	}
-	if t.stream, err = servers.Broker.NewStream(ctx, j.launcher.BrokerLayout()); err != nil {
-		return out, fmt.Errorf("make the trial's stream: %w", err)
-	}
-	defer func() { err = errors.Join(err, t.stream.Drop(context.WithoutCancel(ctx))) }()
 	t.createRemainingComponents(j)
 	err = t.run(ctx, out.LogsDir)
 	out.OrdersFailedToOverlap = err == nil && t.workload.OrdersFailedToOverlap()
 	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
 	return out, err
+}
+
+// createResources creates the trial's database and stream.
+func (t *trial) createResources(ctx context.Context) (err error) {
+	servers := t.launcher.Stack
+	if t.db, err = servers.Postgres.NewDatabase(ctx); err != nil {
+		return fmt.Errorf("make the trial's database: %w", err)
+	}
+	t.commitLog.DB = t.db
+	if err := t.commitLog.Start(ctx); err != nil {
+		return err
+	}
+	stream, err := servers.Broker.NewStream(ctx, t.launcher.BrokerLayout())
+	if err != nil {
+		return fmt.Errorf("make the trial's stream: %w", err)
+	}
+	t.stream = stream
+	return nil
+}
+
+// dropResources drops what [trial.createResources] has created.
+func (t *trial) dropResources(ctx context.Context) (err error) {
+	if t.stream != nil {
+		err = t.stream.Drop(ctx)
+	}
+	if t.db != nil {
+		err = errors.Join(err, t.db.Drop(ctx))
+	}
+	return err
 }
 
 // createNextLogFolder removes the logs of the previous trial, and creates the folder for the next.
@@ -147,10 +171,6 @@ func (j *Job) createNextLogFolder() (_ string, err error) {
 	j.latestLogsDir, err = j.launcher.CreateEmptyLogFolder(fmt.Sprintf("trial-%d", j.startedTrialCount))
 	return j.latestLogsDir, err
 }
-
-// ErrGivenUp is the error of a trial that was cancelled because [Options.ShouldGiveUp] returned true. The history
-// of such a trial must not be judged.
-var ErrGivenUp = errors.New("the trial was given up")
 
 // Options holds the settings for one trial. With the zero value, a trial waits long enough to prove that a missing
 // event is lost.
@@ -176,7 +196,7 @@ type Options struct {
 	ShouldRunSegment func(segment int) bool
 	// ShouldGiveUp is an optional function that cancels the trial by returning true. A background goroutine calls
 	// the function regularly until the outbox has drained. The parameter overdue is true if an event or an effect
-	// has been missing for longer than the delivery deadline.
+	// has been missing for longer than the delivery deadline, and stays true after a probe that disturbs the target.
 	ShouldGiveUp func(overdue bool) bool
 	// TreatDeliveryAsOverdue makes the trial always pass overdue=true to ShouldGiveUp, even before the delivery deadline has
 	// passed. Use this option for a trial that checks a violation that an earlier trial suspected.

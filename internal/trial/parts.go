@@ -61,6 +61,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.proxyBoard = wire.New(wire.Options{
 		OnObservation: func(o wire.Observation) {
 			t.loginWatcher.observe(o)
+			j.startMonitor.observeWire(t, o)
 			t.notes.AddPublishedMessage(o)
 			t.recorder.Observe(o)
 		},
@@ -70,7 +71,11 @@ func (t *trial) createRemainingComponents(j *Job) {
 	})
 	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances
-	g.Board, g.RecordEvent, g.Health, g.HasFaults, g.Log = t.proxyBoard, t.recorder.Add, t.health, t.limits.HasFaults, l.Log
+	g.Board, g.Health, g.HasFaults, g.Log = t.proxyBoard, t.health, t.limits.HasFaults, l.Log
+	g.RecordEvent = func(e properties.Event) {
+		t.recorder.Add(e)
+		j.startMonitor.observeProcess(t, e.Process)
+	}
 	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Log: l.Log}
 	consumers, appliedQuery := l.Consumers()
 	t.ledgers = ledger.NewReader(ledger.Config{

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -22,7 +20,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/probe"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/trial/workload"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
@@ -38,6 +35,7 @@ type trial struct {
 	watcher     Watcher // may be nil
 	limits      outlook.Limits
 	orderFinder *manifest.OrderFinder
+	cancel      context.CancelCauseFunc // ends the context of the whole trial
 
 	cannotConnect func([]properties.Event, faults.Role) bool // nil in a trial with faults
 	loginWatcher  *loginWatcher                              // nil once the run has chosen its password method
@@ -153,28 +151,6 @@ func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) 
 // recordDrain records how the trial's last wait for the outbox ended.
 func (t *trial) recordDrain(result properties.Drain) {
 	t.recorder.Add(properties.Event{Kind: properties.KindDrain, Drain: &result})
-}
-
-// runUnlessGivenUp calls the function do, which may take minutes. It cancels that call if [Options.ShouldGiveUp]
-// returns true.
-func (t *trial) runUnlessGivenUp(ctx context.Context, do func(context.Context) error) error {
-	const interval = 250 * time.Millisecond
-	var asking sync.WaitGroup
-	ctx, cancel := context.WithCancelCause(ctx)
-	asking.Go(func() {
-		for t.options.ShouldGiveUp != nil && wait.Sleep(ctx, interval) == nil {
-			if t.options.ShouldGiveUp(t.options.TreatDeliveryAsOverdue || t.drain.IsDeliveryOverdue.Load()) {
-				cancel(ErrGivenUp)
-			}
-		}
-	})
-	err := do(ctx)
-	cancel(nil)
-	asking.Wait()
-	if errors.Is(context.Cause(ctx), ErrGivenUp) {
-		return ErrGivenUp
-	}
-	return err
 }
 
 // recordHistoryHeader records the first event of the history, which describes the trial.

@@ -31,10 +31,10 @@ func (j *Job) WithTarget(variant targets.Target) *Job {
 // playWatched calls play, and tells the trial's watcher before and after.
 func (t *trial) playWatched(ctx context.Context, play func(context.Context) error) error {
 	if t.watcher == nil {
-		return t.runUnlessGivenUp(ctx, play)
+		return t.runUnlessGivenUp(ctx, t.drain.IsDeliveryOverdue.Load, play)
 	}
 	t.watcher.Starting()
-	if err := t.runUnlessGivenUp(ctx, play); err != nil {
+	if err := t.runUnlessGivenUp(ctx, t.drain.IsDeliveryOverdue.Load, play); err != nil {
 		return err
 	}
 	pids := map[faults.Instance]int{}

@@ -36,13 +36,21 @@ type Launcher struct {
 
 // Prepare builds the target's images and creates its schema in the template database.
 func (l *Launcher) Prepare(ctx context.Context) error {
+	if err := l.PrepareImages(ctx); err != nil {
+		return err
+	}
+	if err := l.Stack.Postgres.SetTemplate(ctx, l.createSchema); err != nil {
+		return fmt.Errorf("prepare the template database: %w", err)
+	}
+	return nil
+}
+
+// PrepareImages builds the images that are not built yet. It needs only the fields Target and Containers.
+func (l *Launcher) PrepareImages(ctx context.Context) error {
 	for _, role := range l.TestedRoles() {
 		if err := l.prepareImage(ctx, role); err != nil {
 			return err
 		}
-	}
-	if err := l.Stack.Postgres.SetTemplate(ctx, l.createSchema); err != nil {
-		return fmt.Errorf("prepare the template database: %w", err)
 	}
 	return nil
 }

@@ -136,7 +136,7 @@ func runUntilReady(ctx context.Context, app *Instance) error {
 	defer stop()
 	ready := probe.awaitReady(waiting, process, app.ReadyTimeout, stop)
 	exited := process.State().Exited
-	err = terminate(process)
+	err = terminate(ctx, process)
 	if output != nil {
 		output.close()
 	}
@@ -154,8 +154,11 @@ func runUntilReady(ctx context.Context, app *Instance) error {
 	return notReady
 }
 
-// terminate asks the process to stop, and sends SIGKILL if it does not exit in time.
-func terminate(p Process) error {
+// terminate asks the process to stop. It sends SIGKILL if the process does not exit in time, or if the context ends.
+func terminate(ctx context.Context, p Process) error {
+	if ctx.Err() != nil {
+		return p.Kill()
+	}
 	if err := RequestStop(p); err != nil {
 		return err
 	}
@@ -163,8 +166,9 @@ func terminate(p Process) error {
 	case <-p.Done():
 		return nil
 	case <-time.After(terminateTimeout):
-		return p.Kill()
+	case <-ctx.Done():
 	}
+	return p.Kill()
 }
 
 // awaitOtherConnectionsClosed waits until conn is the only connection to its database. PostgreSQL cannot copy a
