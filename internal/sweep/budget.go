@@ -69,7 +69,9 @@ func (r *Run) reportBudget() {
 		return
 	}
 	why := "no trial with a fault had finished"
-	if len(r.Recorder.Recordings) == 0 {
+	if _, lacksSchema := r.Pool.Jobs[0].(jobWithoutSchema); lacksSchema {
+		why = "the target's schema was not created yet"
+	} else if len(r.Recorder.Recordings) == 0 {
 		why = "the first fault-free run had not finished, and the cells are planned from it"
 	}
 	r.Findings.AddUnknownReason(fmt.Sprintf("the budget of %v was spent before the first cell: %s; set a longer --budget", b.totalTime, why))

@@ -37,7 +37,7 @@ type Job interface {
 func (r *Run) CreateJobs(ctx context.Context, create func(ctx context.Context, i int) (Job, error)) error {
 	limited, jobs := ctx, r.Pool.Jobs
 	// Random scenarios have their own time, so they need the jobs in any case.
-	if o := r.Options; o.Budget > 0 && o.ExploreTime == 0 && o.ExploreTrials == 0 {
+	if o := r.Options; o.Budget > 0 && !o.explores() {
 		var cancel context.CancelFunc
 		limited, cancel = context.WithDeadline(ctx, r.startedAt.Add(o.Budget))
 		defer cancel()

@@ -156,3 +156,18 @@ func TestASchemaErrorWithinTheBudgetIsReturned(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// With known failures, the budget lets a trial prove a loss. The replays of that loss get no such exception.
+func TestTheBudgetEndsReplaysThatWaitForAnOverdueEvent(t *testing.T) {
+	r, job := newFakeRun(t, nil)
+	r.Options.FinishOverdueTrials = true
+	var givesUp []bool
+	job.answer = func(c call) answer {
+		budget := r.Budget
+		r.Budget = NewBudget(time.Second, time.Now().Add(-time.Hour))
+		givesUp, r.Budget = append(givesUp, c.options.ShouldGiveUp(true)), budget
+		return loss("o1")
+	}
+	visit(t, r, killCells(t, "a"))
+	wantEqual(t, "the trial and its first replay are given up", givesUp[:2], false, true)
+}

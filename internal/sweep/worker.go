@@ -106,6 +106,10 @@ func (w Worker) Triage(ctx context.Context, t triage.Trial, runName string) erro
 	if prefix == "" || strings.ContainsAny(prefix, `./\`) {
 		prefix = w.run.Target.Name
 	}
+	// The violation is already proven, so the budget ends its replays even while an event is overdue.
+	if shouldGiveUp := w.shouldGiveUp; shouldGiveUp != nil {
+		w.shouldGiveUp = func(bool) bool { return shouldGiveUp(false) }
+	}
 	triager := triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, Log: o.Log}
 	return triager.AddTrial(ctx, t, runName)
 }
