@@ -19,11 +19,7 @@ func main() {
 	// The harness runs its own roles, and the roles of the built-in targets, by starting this same binary as a
 	// child process. A child process must not run the rest of main, so this call comes first.
 	harness.Child(builtin.TargetsWithoutManifests()...)
-	if os.Getenv("GOGC") == "" {
-		// Collect garbage less often, because the heap is small and histories are short-lived. With the default
-		// GOGC, garbage collection took 7% of the harness's time.
-		debug.SetGCPercent(250)
-	}
+	tuneGarbageCollector()
 	os.Exit(newApp(os.Stdin, os.Stdout, os.Stderr).executeCommandLine(os.Args[1:]))
 }
 

@@ -1,0 +1,11 @@
+package main
+
+import "testing"
+
+func TestTheMemoryLimitLeavesRoomForALargeHeap(t *testing.T) {
+	for inUse, want := range map[int64]int64{0: usualMemoryLimit, 100 << 20: usualMemoryLimit, 2 << 30: 3 << 30} {
+		if got := memoryLimitFor(inUse); got != want {
+			t.Errorf("with %d bytes in use the limit is %d, want %d", inUse, got, want)
+		}
+	}
+}
