@@ -29,7 +29,8 @@ func withAppThatNeverStarts(t *testing.T, script string) targets.Target {
 func TestTheBudgetBeginsAfterTheBuildAndEndsTheSchemaStep(t *testing.T) {
 	s := borrowSession(t)
 	migration, byApp := reference(t), withAppThatNeverStarts(t, `trap 'touch asked-to-stop' TERM; while :; do sleep 1 & wait; done`)
-	migration.Dir, migration.Schema.Run, byApp.Schema.ByApp = t.TempDir(), []string{"sleep", "86400"}, true
+	migration.Dir, migration.Schema.Run = t.TempDir(), []string{"sleep", "86400"}
+	byApp.Schema, byApp.SchemaSQL = targets.Schema{ByApp: true}, nil
 	for name, target := range map[string]targets.Target{"a migration": migration, "by app": byApp} {
 		target.Build = []targets.Command{{Run: []string{"sh", "-c", "sleep 0.2; touch built"}}}
 		r, err := s.Run(t.Context(), target, Options{Out: t.TempDir(), Budget: time.Second})
