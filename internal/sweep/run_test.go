@@ -125,7 +125,7 @@ func TestTheRecoveryOfAFirstFaultGetsSecondFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	later := job.calls[1:]
-	if len(later) == 0 || len(later) > maxSecondFaults || slices.ContainsFunc(later, func(c call) bool { return len(c.scenario.Faults) != 2 }) {
+	if len(later) == 0 || len(later) > MaxSecondFaults || slices.ContainsFunc(later, func(c call) bool { return len(c.scenario.Faults) != 2 }) {
 		t.Errorf("the trials are %q", job.executed())
 	}
 }

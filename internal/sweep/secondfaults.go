@@ -18,8 +18,8 @@ const (
 )
 
 const (
-	// maxSecondFaults is how many second faults are tried after one first fault.
-	maxSecondFaults = 16
+	// MaxSecondFaults is how many second faults are tried after one first fault.
+	MaxSecondFaults = 16
 	// maxHazards is the maximum number of hazards that get extra cells in one run (see [scheduler.queueKillsIfHazard]). A
 	// relay with this problem shows it in most trials, so a few are enough.
 	maxHazards = 3
@@ -48,7 +48,7 @@ type SecondFaults struct {
 // Options.Quick.
 func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 	s := &SecondFaults{isFirstFaultCell: map[string]bool{}}
-	everyKind := func(rec plan.Recording) []plan.Cell { return plan.RecoveryCells(rec, maxSecondFaults) }
+	everyKind := func(rec plan.Recording) []plan.Cell { return plan.RecoveryCells(rec, MaxSecondFaults) }
 	switch o := r.Options; {
 	case o.Depth == DepthPairs:
 		s.selectFirstFaults, s.planRecovery = plan.OneCellPerFirstFaultKind, everyKind
