@@ -41,7 +41,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/triage", "harness/scenario properties internal/history internal/shrink internal/trial internal/story internal/report internal/parallel internal/whole", "triage is given an executor, and knows no server and no sweep"},
 	{"internal/session", "targets internal/sweep internal/trial internal/stack/... internal/engine internal/proc internal/roles internal/machine internal/wire internal/doctor/symptom internal/parallel", "a session owns servers and builds, and plans nothing"},
 	{"internal/doctor/symptom", "properties targets internal/history internal/trial internal/diagnosis", "it only converts what a trial reports into the input of a diagnosis"},
-	{"internal/doctor", "harness/scenario properties targets internal/plan internal/session internal/sweep internal/trial internal/diagnosis internal/doctor/symptom internal/report", "the doctor executes trials as a sweep does"},
+	{"internal/doctor", "harness/scenario properties targets internal/history internal/outlook internal/proc internal/plan internal/session internal/sweep internal/trial internal/diagnosis internal/doctor/symptom internal/report", "the doctor executes trials as a sweep does"},
 	{"internal/diagnosis", "properties targets internal/history internal/manifest", "a diagnosis follows from a history and the manifest alone"},
 	{"internal/story", "properties internal/history", "a story is read from a history, and judges nothing"},
 	{"internal/report", "properties internal/history internal/story", "a report shows results, wherever they come from"},

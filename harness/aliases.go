@@ -61,8 +61,14 @@ type (
 	Step  = diagnosis.Step  // one check of the target, and the problem that the check found, if any
 	State = diagnosis.State // the outcome of a step
 	Pace  = diagnosis.Pace  // the measured timings of the outbox
-	// Estimate is roughly how long a sweep will take.
+	// Estimate is roughly how long a quick run or a whole sweep will take.
 	Estimate = doctor.Estimate
+	// JVM says whether the usual flags for a quick start help a role that runs on a JVM.
+	JVM = doctor.JVM
+	// JVMState is the state of a [JVM].
+	JVMState = doctor.JVMState
+	// StartCost is what one start of a [JVM] takes.
+	StartCost = doctor.StartCost
 	// Transaction says whether an order and its outbox row commit together.
 	Transaction = diagnosis.Transaction
 	// Atomicity is the state of a [Transaction].

@@ -317,6 +317,12 @@ func TestDoctorPassesACorrectTarget(t *testing.T) {
 			if out.Estimate.Cells == 0 || out.Estimate.Least <= 0 || out.Estimate.Most < out.Estimate.Least {
 				t.Errorf("the estimate is %+v", *out.Estimate)
 			}
+			if quick := out.QuickEstimate; quick.Cells == 0 || quick.Cells >= out.Estimate.Cells || quick.Starts >= out.Estimate.Starts || quick.Processor <= 0 {
+				t.Errorf("the estimate of a quick run is %+v, and that of the whole sweep is %+v", *quick, *out.Estimate)
+			}
+			if len(out.JVMs) > 0 {
+				t.Errorf("the doctor has found a JVM: %+v", out.JVMs)
+			}
 		})
 	}
 }

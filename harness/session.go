@@ -109,14 +109,14 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 // returning an error. If all steps work, it executes and measures the fault-free runs of a sweep.
 //
 // If onStep is not nil, Examine calls it with the result of each step as soon as that result is known. The
-// estimate of the sweep's duration assumes Options.Jobs jobs. Examine returns the same errors as [Session.Run],
+// estimates assume a run with the same Options.Jobs. Examine returns the same errors as [Session.Run],
 // except for those that it reports as a failed step.
 func (s *Session) Examine(ctx context.Context, target targets.Target, o Options, onStep func(Step)) (Examination, error) {
 	o, err := o.withSeed().withDefaults()
 	if err != nil {
 		return Examination{}, err
 	}
-	return doctor.Examine(ctx, s.servers, target, o.sweepOptions(), o.Jobs, onStep)
+	return doctor.Examine(ctx, s.servers, target, o.sweepOptions(), doctor.Jobs{Count: o.Jobs, CanAdd: o.mayAddJobs}, onStep)
 }
 
 // SideBySide calls the function do n times in parallel, for example to test n targets. Each call gets a part of

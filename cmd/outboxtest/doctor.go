@@ -24,10 +24,12 @@ type doctorCommand struct {
 	serverFlags         serverFlags
 	outputFlags         output.Flags
 	onlyRemoveLeftovers bool
+	// printsNextCommand is false inside "init", which says itself what to do next.
+	printsNextCommand bool
 }
 
 func newDoctorCommand(a *cliApp) *cobra.Command {
-	c := &doctorCommand{app: a}
+	c := &doctorCommand{app: a, printsNextCommand: true}
 	cmd := &cobra.Command{
 		Use:   "doctor [TARGET]",
 		Short: "Check that the servers start and that a manifest works",
@@ -43,8 +45,9 @@ Then it tries TARGET step by step, without any fault. It checks that:
 It stops at the first step that fails, and says how to fix it.
 
 Next it does the fault-free runs. A sweep can only test what these runs show. Last,
-it prints how fast the target is, how long a sweep will take, and which settings to
-lower. Without TARGET, doctor uses a built-in reference.
+it prints how fast the target is, how long "run --quick" and a whole sweep will take,
+and which settings to lower. For a role on a JVM, it measures whether the usual flags
+for a quick start help. Without TARGET, doctor uses a built-in reference.
 
 With --clean, doctor only cleans up. If a run and its guard process are both killed,
 they leave processes, folders, containers, networks and images. --clean removes them.`,
@@ -115,6 +118,9 @@ func (c *doctorCommand) examineTarget(cmd *cobra.Command, targetName string) (fo
 		return found, err
 	}
 	notes.printSummary(target.Ref, found)
+	if c.printsNextCommand && found.Verdict() == properties.Pass {
+		notes.printLineToPaste("next", report.ShellCommand("run", found.Result.Target, "--quick"))
+	}
 	if err := out.WriteJSON(newDoctorJSON(target.Ref, found)); err != nil {
 		return found, err
 	}
@@ -139,19 +145,22 @@ func invalidManifestStep(problems targets.Problems) diagnosis.Step {
 // doctorJSON is the object that "doctor --json" writes. It holds the result of each step. If doctor ran the target
 // without faults, the object also holds the result of those runs.
 type doctorJSON struct {
-	Version     int                    `json:"version"`
-	Target      string                 `json:"target"`
-	Verdict     properties.Verdict     `json:"verdict"`
-	Steps       []diagnosis.Step       `json:"steps"`
-	Transaction *diagnosis.Transaction `json:"transaction,omitempty"`
-	Pace        *diagnosis.Pace        `json:"pace,omitempty"`
-	Estimate    *harness.Estimate      `json:"estimate,omitempty"`
-	Advice      []string               `json:"advice,omitempty"`
+	Version       int                    `json:"version"`
+	Target        string                 `json:"target"`
+	Verdict       properties.Verdict     `json:"verdict"`
+	Steps         []diagnosis.Step       `json:"steps"`
+	Transaction   *diagnosis.Transaction `json:"transaction,omitempty"`
+	Pace          *diagnosis.Pace        `json:"pace,omitempty"`
+	Estimate      *harness.Estimate      `json:"estimate,omitempty"`
+	QuickEstimate *harness.Estimate      `json:"quick_estimate,omitempty"`
+	JVMs          []harness.JVM          `json:"jvms,omitempty"`
+	Advice        []string               `json:"advice,omitempty"`
 	*harness.Result
 }
 
 func newDoctorJSON(target string, e harness.Examination) doctorJSON {
-	o := doctorJSON{Version: report.Version, Target: target, Verdict: e.Verdict(), Steps: e.Steps, Advice: e.Advice, Estimate: e.Estimate, Result: e.Result}
+	o := doctorJSON{Version: report.Version, Target: target, Verdict: e.Verdict(), Steps: e.Steps, Advice: e.Advice, Result: e.Result}
+	o.Estimate, o.QuickEstimate, o.JVMs = e.Estimate, e.QuickEstimate, e.JVMs
 	if e.Wrong() == nil {
 		o.Pace, o.Transaction = e.Pace, e.Transaction
 	}

@@ -27,6 +27,11 @@ func (n labeledLinePrinter) printLabeledLine(label, format string, args ...any) 
 	n.printWrapped(fmt.Sprintf("%-*s", labelColumnWidth, label), labelColumnWidth, fmt.Sprintf(format, args...))
 }
 
+// printLineToPaste prints a text that the user will copy, so it is never wrapped.
+func (n labeledLinePrinter) printLineToPaste(label, text string) {
+	fmt.Fprintf(n.out, "%-*s %s\n", labelColumnWidth, label, text)
+}
+
 // printStep prints one step of doctor, with its state ("ok" or "WRONG") in a separate column.
 func (n labeledLinePrinter) printStep(s diagnosis.Step) {
 	state, colored := "-", "-"
@@ -76,11 +81,11 @@ func (n labeledLinePrinter) printSummary(target string, e harness.Examination) {
 	n.printTimings(e)
 	switch passed := e.Result.Verdict == properties.Pass; {
 	case passed && e.Pace != nil && e.Pace.Stranded:
-		n.printLabeledLine("ready", "for a verdict, which will be fail: the run shows how and where events are lost: outboxtest run %s", e.Result.Target)
+		n.printLabeledLine("ready", "for a verdict, which will be fail: the run shows how and where events are lost")
 	case passed && e.Transaction != nil && e.Transaction.State == diagnosis.TwoTransactions:
-		n.printLabeledLine("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does: outboxtest run %s", e.Result.Target)
+		n.printLabeledLine("ready", "for a verdict, likely fail: the run shows what a crash between the two transactions does")
 	case passed:
-		n.printLabeledLine("ready", "the fault-free runs show everything that a verdict needs: outboxtest run %s", e.Result.Target)
+		n.printLabeledLine("ready", "the fault-free runs show everything that a verdict needs")
 	case e.Result.Verdict == properties.Fail:
 		n.printLabeledLine("not ready", "a property is violated without any fault: fix that first")
 	default:
@@ -113,7 +118,7 @@ func (n labeledLinePrinter) printVerdicts(r harness.Result) {
 	}
 }
 
-// printTimings prints how fast the target is, and how long a sweep will take.
+// printTimings prints how fast the target is, and how long a run will take.
 func (n labeledLinePrinter) printTimings(e harness.Examination) {
 	if e.Pace == nil {
 		return
@@ -143,20 +148,25 @@ func (n labeledLinePrinter) printTimings(e harness.Examination) {
 	} else if e.Pace.Return > 0 {
 		n.printLabeledLine("recovery", "if the relay is killed while it holds an event, the event is published %s later, including the restart", roundDurationForDisplay(e.Pace.Return))
 	}
-	if est := e.Estimate; est != nil {
-		n.printLabeledLine("sweep", "about %s: %d cells in %d trials, %d at a time; second faults add to that, and --orders 1 takes less time", formatEstimatedDurationRange(est.Least, est.Most), est.Cells, est.Trials, est.Jobs)
+	if e.QuickEstimate != nil && e.Estimate != nil {
+		n.printLabeledLine("quick", "%s", describeEstimate(*e.QuickEstimate))
+		n.printLabeledLine("sweep", "%s; a violation adds to both times", describeEstimate(*e.Estimate))
 	}
 	for _, text := range e.Advice {
 		n.printLabeledLine("lower", "%s", text)
 	}
+	for _, jvm := range e.JVMs {
+		n.printLabeledLine("jvm", "%s", jvm.What)
+		if jvm.Line != "" {
+			n.printLineToPaste("", jvm.Line)
+		}
+	}
 }
 
-func formatEstimatedDurationRange(shortest, longest time.Duration) string {
-	from, to := formatEstimatedDuration(shortest), formatEstimatedDuration(longest)
-	if from == to {
-		return from
-	}
-	return from + " to " + to
+// describeEstimate says how long a run will take on this machine, and where the time goes.
+func describeEstimate(e harness.Estimate) string {
+	return fmt.Sprintf("about %s: %d cells in %d trials, and about %d second faults. They start %d processes and need %s of processor time; the longest trial takes %s",
+		formatEstimatedDuration(e.Most), e.Cells, e.Trials, e.SecondFaults, e.Starts, formatEstimatedDuration(e.Processor), formatEstimatedDuration(e.Longest))
 }
 
 // formatEstimatedDuration formats an estimated duration. It rounds coarsely, so that the estimate does not look exact.

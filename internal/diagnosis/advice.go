@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"fmt"
-	"path/filepath"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -20,12 +19,12 @@ func (p Pace) Advice(m targets.Manifest) (list []string) {
 		// If the harness provides the role itself, a slow start only means that the machine is busy.
 		playedByHarness := role == faults.App && len(m.App.SQL) > 0 || role == faults.Consumer && m.Consumer == nil
 		if start := p.Starts[string(role)]; start > time.Second && !playedByHarness {
-			advise("the %s takes %s to start: cells share a trial where they can (--chain), and every other cell waits for a new start%s", role, roundDuration(start), jvmAdvice(m.Process(string(role)).Start))
+			advise("the %s takes %s to start: cells share a trial where they can (--chain), and every other cell waits for a new start", role, roundDuration(start))
 		}
 	}
 	deadline := m.Drain.Time()
-	if afterRestart := p.Return - p.Restart; afterRestart > deadline { // the restart does not count against the deadline
-		advise("a killed relay's event was published %s after the next relay had connected, but drain.seconds is %g: lower the lease for the tests, if there is one, or raise drain.seconds", roundDuration(afterRestart), m.Drain.Seconds)
+	if afterRestart := DelayAfterRestart(p, m); afterRestart > deadline { // the restart does not count against the deadline
+		advise("a killed relay's event was published %s after the next relay had started, but drain.seconds is %g: lower the lease for the tests, if there is one, or raise drain.seconds", roundDuration(afterRestart), m.Drain.Seconds)
 	}
 	switch {
 	case p.Slowest > deadline:
@@ -36,11 +35,12 @@ func (p Pace) Advice(m targets.Manifest) (list []string) {
 	return list
 }
 
-// jvmAdvice says how to start Java faster, if the command is java. A JVM's defaults suit
-// processes that run for days, but a trial kills the process after a second.
-func jvmAdvice(command []string) string {
-	if len(command) == 0 || filepath.Base(command[0]) != "java" {
-		return ""
+// DelayAfterRestart returns how long a killed publisher's event waited once the next process had started. A framework
+// may open its first connection long before it is ready, so the restart counts as at least one usual start.
+func DelayAfterRestart(p Pace, m targets.Manifest) time.Duration {
+	publisher := faults.Relay
+	if m.Relay.InApp {
+		publisher = faults.App
 	}
-	return "; a JVM starts sooner with -XX:TieredStopAtLevel=1, -XX:+UseSerialGC and an archive of its classes: docs/doctor.md shows how"
+	return max(0, p.Return-max(p.Restart, p.Starts[string(publisher)]))
 }

@@ -38,18 +38,6 @@ func TestPace(t *testing.T) {
 	}
 }
 
-// Who starts a JVM for each trial is told what makes that shorter, and nobody else is.
-func TestAdviceForJava(t *testing.T) {
-	p := Pace{Starts: map[string]time.Duration{targets.RoleRelay: 3 * time.Second}}
-	for command, want := range map[string]bool{"/usr/bin/java": true, "node": false} {
-		m := targets.Manifest{Drain: targets.Drain{Seconds: 2}}
-		m.Relay.Start = []string{command, "relay"}
-		if advice := strings.Join(p.Advice(m), "\n"); strings.Contains(advice, "TieredStopAtLevel") != want {
-			t.Errorf("%s: %s", command, advice)
-		}
-	}
-}
-
 // An event's time counts from the answer to its order, or from the relay's first
 // connection where that comes later.
 func TestPaceOfEvents(t *testing.T) {
@@ -125,8 +113,12 @@ func TestReturn(t *testing.T) {
 		t.Errorf("it is %v, and the restart %v, want 3s and 800ms", got, restart)
 	}
 	m := targets.Manifest{Drain: targets.Drain{Seconds: 2}}
-	if advice := strings.Join((Pace{Return: 3 * time.Second, Restart: 800 * time.Millisecond}).Advice(m), "\n"); !strings.Contains(advice, "was published 2.2s after the next relay had connected") {
+	if advice := strings.Join((Pace{Return: 3 * time.Second, Restart: 800 * time.Millisecond}).Advice(m), "\n"); !strings.Contains(advice, "was published 2.2s after the next relay had started") {
 		t.Errorf("the advice is %q", advice)
+	}
+	connectsEarly := Pace{Return: 8 * time.Second, Restart: time.Second, Starts: map[string]time.Duration{targets.RoleRelay: 7 * time.Second}}
+	if advice := strings.Join(connectsEarly.Advice(m), "\n"); strings.Contains(advice, "lease") {
+		t.Errorf("the rest of a slow start counts as a lease: %q", advice)
 	}
 	if advice := (Pace{Return: 8 * time.Second, Restart: 7 * time.Second}).Advice(m); len(advice) > 0 {
 		t.Errorf("a slow start is no lease, and the advice is %q", advice)

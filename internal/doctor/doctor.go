@@ -32,10 +32,13 @@ type Examination struct {
 	Result *report.Result
 	// Transaction says whether the order and its outbox row commit together. It is nil if a step has failed.
 	Transaction *diagnosis.Transaction
-	// Pace, Estimate and Advice are set after the fault-free runs.
-	Pace     *diagnosis.Pace
-	Estimate *Estimate
-	Advice   []string
+	// Pace and Advice are set after the fault-free runs.
+	Pace   *diagnosis.Pace
+	Advice []string
+	// Estimate is for the whole sweep, and QuickEstimate for a quick run. Both are nil unless the fault-free runs pass.
+	Estimate, QuickEstimate *Estimate
+	// JVMs has an entry for each role that runs on a JVM. It is nil if a step has failed.
+	JVMs []JVM
 	// Load is the machine's load average over the last minute, or 0 if it is not known. If it is
 	// higher than the number of processors, other programs have slowed the target down.
 	Load float64
@@ -60,15 +63,15 @@ func (e Examination) Verdict() properties.Verdict {
 	return e.Result.Verdict
 }
 
-// Examine checks a target step by step. A failed step is reported in the result, and not as an error. The estimate
-// of the sweep's duration assumes the given number of jobs. If onStep is not nil, Examine calls it with the result
+// Examine checks a target step by step. A failed step is reported in the result, and not as an error. The estimates
+// assume a run with the given jobs. If onStep is not nil, Examine calls it with the result
 // of each step as soon as that result is known.
-func Examine(ctx context.Context, s *session.Session, target targets.Target, o sweep.Options, jobs int, onStep func(diagnosis.Step)) (Examination, error) {
-	x := &examiner{target: target.WithDefaults(), jobCount: jobs, onStep: onStep}
+func Examine(ctx context.Context, s *session.Session, target targets.Target, o sweep.Options, jobs Jobs, onStep func(diagnosis.Step)) (Examination, error) {
+	x := &examiner{target: target.WithDefaults(), jobs: jobs, onStep: onStep}
 	if avg, err := load.AvgWithContext(ctx); err == nil {
 		x.examination.Load = avg.Load1
 	}
-	o.SkipSweep, o.Budget = true, 0
+	o.SkipSweep, o.Quick, o.Budget = true, false, 0
 	err := x.examine(ctx, s, o)
 	return x.examination, err
 }
@@ -76,9 +79,12 @@ func Examine(ctx context.Context, s *session.Session, target targets.Target, o s
 // examiner runs the doctor's checks and collects their results in an [Examination].
 type examiner struct {
 	target      targets.Target
-	jobCount    int
+	jobs        Jobs
 	onStep      func(diagnosis.Step)
 	examination Examination
+	meter       meter
+	// schemaTime is how long a job needs to create the target's schema.
+	schemaTime time.Duration
 }
 
 func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Options) error {
@@ -100,10 +106,13 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	if n := len(x.target.Build); n > 0 {
 		ok(diagnosis.Build, fmt.Sprintf("%d of %d commands succeeded", n, n))
 	}
+	built := time.Now()
 	r, err := s.NewRun(ctx, x.target, o, start)
 	if err != nil {
 		return x.endIfTargetError(err)
 	}
+	x.schemaTime = time.Since(built)
+	x.meter.watchJobs(r.Pool)
 	ok(diagnosis.Schema, describeSchema(x.target))
 
 	dry, err := DryRun(ctx, r, x.addSteps)
@@ -118,6 +127,9 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	x.examination.Pace, x.examination.Transaction = dry.Pace, dry.Transaction
 	if dry.Wrong() == nil {
 		x.addSteps(dry.Steps...)
+		if err := x.compareJVMFlags(ctx, r); err != nil {
+			return err
+		}
 		return x.measureFaultFreeRuns(ctx, r)
 	}
 	if x.addFinalSteps(dry.Steps...); x.examination.Wrong() != nil && x.examination.Wrong().Outbox {

@@ -26,8 +26,14 @@ func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) 
 	if !ok {
 		return Examination{}, errors.New("a dry run needs a job with real servers")
 	}
-	m := r.Target.Manifest
-	out, seen, err := job.DryRun(ctx, oneOrderScenario(r.Target), func(events []properties.Event) {
+	dry, _, err := dryRunOnJob(ctx, job, r.Target, onSteps)
+	return dry, err
+}
+
+// dryRunOnJob is [DryRun] on a given job. It also returns the errors of the target that the steps describe.
+func dryRunOnJob(ctx context.Context, job *trial.Job, target targets.Target, onSteps func(...diagnosis.Step)) (Examination, []*trial.TargetError, error) {
+	m := target.Manifest
+	out, seen, err := job.DryRun(ctx, oneOrderScenario(target), func(events []properties.Event) {
 		for _, step := range diagnosis.Steps(events, diagnosis.Facts{Manifest: m}) {
 			if step.State != diagnosis.OK {
 				break
@@ -38,7 +44,7 @@ func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) 
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok {
 		seen.Errors = append(seen.Errors, targetErr)
 	} else if err != nil || ctx.Err() != nil {
-		return Examination{}, errors.Join(ctx.Err(), err)
+		return Examination{}, nil, errors.Join(ctx.Err(), err)
 	}
 	facts := symptom.FactsOfFinishedTrial(m, seen, out.LogsDir)
 	for _, targetErr := range seen.Errors {
@@ -48,7 +54,7 @@ func DryRun(ctx context.Context, r *sweep.Run, onSteps func(...diagnosis.Step)) 
 	if _, wrong := diagnosis.FirstWrongStep(dry.Steps); !wrong {
 		dry.Transaction = new(diagnosis.CheckAtomicity(out.History, m))
 	}
-	return dry, nil
+	return dry, seen.Errors, nil
 }
 
 // confirmViolation places the same order again in a normal trial, which waits long enough to confirm a violation.

@@ -3,30 +3,17 @@ package doctor
 import (
 	"context"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/label"
-	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
-
-// Estimate is roughly how long a sweep will take.
-type Estimate struct {
-	// Cells is the number of cells of the recorded runs. Trials is the number of trials, which is lower because
-	// some cells share a trial. Neither number includes second faults, because those are planned during the sweep.
-	Cells  int `json:"cells"`
-	Trials int `json:"trials"`
-	// Jobs is how many trials run side by side.
-	Jobs int `json:"jobs"`
-	// Least is the sweep's duration if each job has its own CPU. Most is the duration with the CPUs of this
-	// machine.
-	Least time.Duration `json:"least_ns"`
-	Most  time.Duration `json:"most_ns"`
-}
 
 // measureFaultFreeRuns executes the fault-free runs and times them.
 func (x *examiner) measureFaultFreeRuns(ctx context.Context, r *sweep.Run) error {
@@ -47,43 +34,38 @@ func (x *examiner) measureFaultFreeRuns(ctx context.Context, r *sweep.Run) error
 	}
 	x.examination.Result, x.examination.Pace = &result, &pace
 	if result.Verdict == properties.Pass {
-		x.examination.Estimate = estimateSweep(r.PlannedTrials(), pace, x.jobCount)
-		err = measureDelayAfterRelayKill(ctx, r, &pace)
+		x.meter.measureIdleInNextTrial()
+		if err := measureDelayAfterRelayKill(ctx, r, &pace); err != nil {
+			return err
+		}
+		x.estimateBothDepths(r)
 	}
 	x.examination.Advice = pace.Advice(x.target.Manifest)
-	return err
+	return nil
 }
 
-// estimateSweep adds up the durations of a sweep's trials. It assumes that each trial takes as long as a recorded
-// run. For a trial with one cell, it adds the time to restart a killed process. For each cell of a chain, it adds
-// the time of one order and one restart.
-func estimateSweep(trials [][]plan.Cell, pace diagnosis.Pace, jobs int) *Estimate {
-	e := &Estimate{Trials: len(trials), Jobs: jobs}
-	var restart, total time.Duration
-	for _, d := range pace.Starts {
-		restart = max(restart, d)
+// estimateBothDepths plans a quick run and a whole sweep from the run's recordings, and estimates both.
+func (x *examiner) estimateBothDepths(r *sweep.Run) {
+	model := costModel{target: x.target, costs: measuredCosts(x.meter.trials(), *x.examination.Pace)}
+	model.schemaTime, model.leaseTime = x.schemaTime, leaseTime(*x.examination.Pace, x.target.Manifest)
+	jobs := x.jobs
+	jobs.CanAdd = jobs.CanAdd && runtime.GOOS == "linux"
+	estimate := func(quick bool) *Estimate {
+		r.Options.Quick = quick
+		planned := plannedRun{faultFreeRuns: r.FaultFreeRuns(), trials: r.PlannedTrials(), isQuick: quick, usesChains: r.Options.MaxChainLength > 1}
+		planned.getsSecondFaults = r.NewSecondFaults(slices.Concat(planned.trials...)).GetsSecondFaults
+		return model.estimate(planned, jobs, runtime.GOMAXPROCS(0))
 	}
-	for _, cells := range trials {
-		if e.Cells += len(cells); len(cells) == 1 {
-			total += pace.Trial + restart + cells[0].Fault.For + cells[0].Fault.Later
-		} else {
-			total += pace.Trial + time.Duration(len(cells))*(pace.Order*3/2+restart)
-		}
-	}
-	e.Least, e.Most = total/time.Duration(jobs), total/time.Duration(min(jobs, runtime.NumCPU()))
-	return e
+	x.examination.QuickEstimate = estimate(true)
+	x.examination.Estimate = estimate(false)
 }
 
 // measureDelayAfterRelayKill kills the relay once, just before a publish, and measures how long the event is delayed. A
 // fault-free run cannot show how long a dead relay keeps its rows locked. A violation in this trial is not
 // reported, because the sweep will find it.
 func measureDelayAfterRelayKill(ctx context.Context, r *sweep.Run, pace *diagnosis.Pace) error {
-	publisher := faults.Relay
-	if r.Target.Relay.InApp {
-		publisher = faults.App
-	}
 	s := oneOrderScenario(r.Target)
-	s.Faults = []faults.Fault{{Do: faults.Kill, At: &faults.Point{Link: publisher.Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: faults.Before}}}
+	s.Faults = []faults.Fault{{Do: faults.Kill, At: &faults.Point{Link: publisherRole(r.Target).Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: faults.Before}}}
 	r.ReportProgress("killing a relay", 0, 1)
 	t, err := r.Worker(0).Execute(ctx, s, trial.Options{})
 	if err != nil {
@@ -91,4 +73,12 @@ func measureDelayAfterRelayKill(ctx context.Context, r *sweep.Run, pace *diagnos
 	}
 	pace.AddRecovery(t.History, t.Judgement)
 	return nil
+}
+
+// publisherRole returns the role that takes events from the outbox to the broker.
+func publisherRole(t targets.Target) faults.Role {
+	if t.Relay.InApp {
+		return faults.App
+	}
+	return faults.Relay
 }
