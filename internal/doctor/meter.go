@@ -56,7 +56,7 @@ type meter struct {
 // watchJobs measures all later trials of the pool. The pool then adds no job, because the start of that job's servers
 // would count as the cost of a trial.
 func (m *meter) watchJobs(pool *sweep.Pool) {
-	pool.HasCapacity = nil
+	pool.BaseJobCount, pool.HasCapacity = 0, nil
 	for _, job := range pool.Jobs {
 		if job, ok := job.(*trial.Job); ok {
 			job.Watch = m.watchTrial

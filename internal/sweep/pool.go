@@ -27,6 +27,9 @@ const (
 	slowStartTime = time.Second
 )
 
+// JobLimit returns the most jobs that a pool grows to on a machine with so many CPUs.
+func JobLimit(cpus int) int { return min(MaxJobs, maxJobsPerCPU*cpus) }
+
 // Job executes one trial at a time on its own servers. Outside tests it is a *[trial.Job].
 type Job interface {
 	Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o trial.Options) (trial.Outcome, error)
@@ -241,7 +244,7 @@ func (p *Pool) borrowIdleWorkers(own, n int) (workers []int, release func()) {
 // startJob starts one more job in the background, unless a limit is reached. The caller holds the lock.
 func (p *Pool) startJob() {
 	ctx, cpus := p.background, runtime.GOMAXPROCS(0)
-	if p.hasJobStartFailed || p.startingJobCount >= cpus || p.jobCount()+p.startingJobCount >= min(MaxJobs, maxJobsPerCPU*cpus) {
+	if p.hasJobStartFailed || p.startingJobCount >= cpus || p.jobCount()+p.startingJobCount >= JobLimit(cpus) {
 		return
 	}
 	p.startingJobCount++

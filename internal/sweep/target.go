@@ -46,6 +46,3 @@ func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	}
 	return nil
 }
-
-// JobLimit returns the most jobs that a pool grows to on a machine with so many CPUs.
-func JobLimit(cpus int) int { return min(MaxJobs, maxJobsPerCPU*cpus) }
