@@ -22,8 +22,8 @@ const (
 	maxJobsPerCPU = 16
 	// pollInterval is how often a run checks for a free job, or for work.
 	pollInterval = 10 * time.Millisecond
-	// slowStartTime is the time from which a role's start counts as slow. Quicker starts are over before the load that
-	// they cause can be measured.
+	// slowStartTime is the processor time from which a role's start counts as slow. Cheaper starts are over before
+	// the load that they cause can be measured.
 	slowStartTime = time.Second
 )
 
@@ -75,8 +75,8 @@ type Pool struct {
 	BaseJobCount int
 	// HasCapacity reports whether the machine can take one more busy job. If it is nil, the machine never can.
 	HasCapacity func() bool
-	// Starts returns how many of the target's processes are starting, and how long the slowest role needs for a start,
-	// or 0 if that is not known yet. If it is nil, no trial waits for the starts of another.
+	// Starts returns how many of the target's processes are starting, and the processor time that the slowest role needs
+	// for a start, or 0 if that is not known yet. If it is nil, no trial waits for the starts of another.
 	Starts func() (underWay int, needed time.Duration)
 	// StartJob starts one more job. The returned function stop gives up the job's servers. StartJob may return a
 	// stop function together with an error.

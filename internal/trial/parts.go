@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/outlook"
@@ -72,6 +73,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances
 	g.Board, g.Health, g.HasFaults, g.Log = t.proxyBoard, t.health, t.limits.HasFaults, l.Log
+	g.OnLaunch = func(id faults.Instance, pid int) { j.startMonitor.observeLaunch(t, id, pid) }
 	g.RecordEvent = func(e properties.Event) {
 		t.recorder.Add(e)
 		j.startMonitor.observeProcess(t, e.Process)

@@ -1,10 +1,13 @@
 package trial
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -12,9 +15,11 @@ import (
 // StartMonitor follows the process starts in all trials of a run, restarts included. A start lasts until the process
 // is ready, or until its first connection if it has no readiness rule. A StartMonitor is safe for concurrent use.
 type StartMonitor struct {
-	mu             sync.Mutex
-	underWay       map[instanceOfTrial]processStart
-	quickestByRole map[string]time.Duration
+	processorTime func(pid int) time.Duration // [proc.ProcessorTime], except in tests
+
+	mu         sync.Mutex
+	underWay   map[instanceOfTrial]*processStart
+	costByRole map[faults.Role]time.Duration
 }
 
 type instanceOfTrial struct {
@@ -25,22 +30,33 @@ type instanceOfTrial struct {
 type processStart struct {
 	begunAt      time.Time
 	hasReadyRule bool
+	pid          int // 0 for a container
 }
 
 // NewStartMonitor returns a monitor that has seen no start.
 func NewStartMonitor() *StartMonitor {
-	return &StartMonitor{underWay: map[instanceOfTrial]processStart{}, quickestByRole: map[string]time.Duration{}}
+	return &StartMonitor{processorTime: proc.ProcessorTime, underWay: map[instanceOfTrial]*processStart{}, costByRole: map[faults.Role]time.Duration{}}
 }
 
-// Status returns how many processes are starting, and how long the slowest role needs for a start. That time is the
-// role's quickest start so far, because other starts may have slowed down the rest. It is 0 until a start has ended.
-func (m *StartMonitor) Status() (underWay int, needed time.Duration) {
+// Status returns how many processes are starting, and the cost of the most expensive role's start. The cost is the
+// processor time of the role's first start, which does not grow on a busy machine. Where that time cannot be read, as
+// for a container, the cost is the duration of that start. It is 0 until a start has ended.
+func (m *StartMonitor) Status() (underWay int, cost time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, d := range m.quickestByRole {
-		needed = max(needed, d)
+	for _, d := range m.costByRole {
+		cost = max(cost, d)
 	}
-	return len(m.underWay), needed
+	return len(m.underWay), cost
+}
+
+// observeLaunch takes note of the id of a process that is starting on this machine.
+func (m *StartMonitor) observeLaunch(t *trial, id faults.Instance, pid int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if start := m.underWay[instanceOfTrial{t, id.String()}]; start != nil {
+		start.pid = pid
+	}
 }
 
 // observeProcess takes note of a change in a process's life. A nil change is ignored.
@@ -52,7 +68,7 @@ func (m *StartMonitor) observeProcess(t *trial, p *properties.Process) {
 	defer m.mu.Unlock()
 	switch key := (instanceOfTrial{t, p.Instance}); {
 	case p.What == history.ProcessStarted:
-		m.underWay[key] = processStart{time.Now(), p.HasReadyRule}
+		m.underWay[key] = &processStart{begunAt: time.Now(), hasReadyRule: p.HasReadyRule}
 	case p.What == history.ProcessReady:
 		m.finishStart(key)
 	case p.Ended():
@@ -67,20 +83,22 @@ func (m *StartMonitor) observeWire(t *trial, o wire.Observation) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if key := (instanceOfTrial{t, o.Link.Instance.String()}); !m.underWay[key].hasReadyRule {
+	key := instanceOfTrial{t, o.Link.Instance.String()}
+	if start := m.underWay[key]; start != nil && !start.hasReadyRule {
 		m.finishStart(key)
 	}
 }
 
 // finishStart ends the instance's start, if one is under way. The caller holds the lock.
 func (m *StartMonitor) finishStart(key instanceOfTrial) {
-	start, isUnderWay := m.underWay[key]
-	if !isUnderWay {
+	start, role := m.underWay[key], history.RoleOf(key.instance)
+	delete(m.underWay, key)
+	if _, isKnown := m.costByRole[role]; isKnown || start == nil {
 		return
 	}
-	delete(m.underWay, key)
-	role, took := string(history.RoleOf(key.instance)), time.Since(start.begunAt)
-	if quickest, known := m.quickestByRole[role]; !known || took < quickest {
-		m.quickestByRole[role] = took
+	var used time.Duration
+	if start.pid != 0 {
+		used = m.processorTime(start.pid)
 	}
+	m.costByRole[role] = cmp.Or(used, time.Since(start.begunAt))
 }

@@ -46,3 +46,23 @@ func TestAStartLastsUntilTheProcessIsReadyOrConnected(t *testing.T) {
 		want("an app was killed during its start", 0, 10*time.Second)
 	})
 }
+
+func TestTheCostOfAStartIsItsProcessorTime(t *testing.T) {
+	for name, c := range map[string]struct{ used, want time.Duration }{
+		"it computes":         {35 * time.Second, 35 * time.Second},
+		"it sleeps":           {10 * time.Millisecond, 10 * time.Millisecond},
+		"its time is unknown": {0, 20 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m, in, app := NewStartMonitor(), &trial{}, faults.App.Instance(0)
+			m.processorTime = func(int) time.Duration { return c.used }
+			m.observeProcess(in, &properties.Process{Instance: app.String(), What: history.ProcessStarted, HasReadyRule: true})
+			m.observeLaunch(in, app, 4711)
+			time.Sleep(20 * time.Second)
+			m.observeProcess(in, &properties.Process{Instance: app.String(), What: history.ProcessReady})
+			if _, cost := m.Status(); cost != c.want {
+				t.Errorf("%s: the start costs %v, want %v", name, cost, c.want)
+			}
+		})
+	}
+}

@@ -31,7 +31,9 @@ type Group struct {
 	Board *wire.Board
 	// RecordEvent adds an event to the history.
 	RecordEvent func(properties.Event)
-	Health      Health
+	// OnLaunch is told the id of each process that starts outside a container. The function may be nil.
+	OnLaunch func(id faults.Instance, pid int)
+	Health   Health
 	// HasFaults is true if the scenario has a fault.
 	HasFaults bool
 	Log       *slog.Logger

@@ -117,6 +117,9 @@ func (in *Instance) launchProcess() (Process, *readinessProbe, error) {
 		in.recordProcessEvent(history.ProcessFailedToStart, err.Error())
 		return nil, nil, &startError{in.ID, err}
 	}
+	if local, ok := p.(*proc.Process); ok && in.group.OnLaunch != nil {
+		in.group.OnLaunch(in.ID, local.Pid())
+	}
 	return p, probe, nil
 }
 
