@@ -123,15 +123,19 @@ func makesLastingChange(e traffic.Exchange) bool {
 // exchangesOfSecondOrder returns the exchanges that a run of several orders makes for its second order. It counts
 // the exchanges of each kind instead of looking at their times, so that the result does not depend on the speed of
 // the machine. A kind with fewer exchanges than orders belongs to the start or to a timer, and is left out. So are
-// the confirmations on a replication stream, which most clients send on a timer.
+// the confirmations on a replication stream, which most clients send on a timer. A read that finds nothing counts,
+// such as a check for a duplicate, unless the role also makes it before the first order, as it does with a poll.
 //
 // The result has one exchange of each kind. The publisher has up to two, because a claim and a mark may be of one
 // kind, and an order may have two events.
 func (r *parsedRun) exchangesOfSecondOrder() (list traffic.List) {
-	ofKind := map[traffic.Series]traffic.List{}
+	ofKind, isPoll := map[traffic.Series]traffic.List{}, map[traffic.Series]bool{}
 	for i, e := range r.exchanges {
-		if len(r.steps) > 0 && e.DoneIndex > r.steps[0].startIndex && e.IsWork() && e.Label != label.Status {
-			kind := traffic.Series{Role: e.Role(), Server: e.Link.Server, Label: r.exchangeKindAt(i)}
+		kind := traffic.Series{Role: e.Role(), Server: e.Link.Server, Label: r.exchangeKindAt(i)}
+		switch {
+		case len(r.steps) == 0 || e.DoneIndex < r.steps[0].startIndex:
+			isPoll[kind] = e.Idle()
+		case e.IsWork() && e.Label != label.Status, e.Idle() && e.Label.Verb() == label.Select && !isPoll[kind]:
 			ofKind[kind] = append(ofKind[kind], e)
 		}
 	}

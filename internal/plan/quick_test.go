@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"math"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -35,29 +36,53 @@ func TestGoldenQuickCells(t *testing.T) {
 }
 
 // A timer's statement appears in a recording only if the machine is slow, so it must not get a cell. A statement that
-// comes with every order gets one.
+// comes with every order gets one, even if it finds nothing.
 func TestOnlyTheExchangesOfEveryOrderAreInTheQuickPlan(t *testing.T) {
 	t.Parallel()
 	target := recordedTargets[0]
-	for times, want := range map[int]bool{2: false, 3: true} {
+	for _, c := range []struct {
+		follows, label string
+		times          int
+		want           bool
+	}{
+		{"update outbox", "delete leases", 2, false},
+		{"update outbox", "delete leases", 3, true},
+		{"update outbox", "select outputs idle", 3, true},
+		{"select outbox idle", "select timers idle", math.MaxInt, false},
+	} {
 		recordings := target.recordings(t)[:1]
-		var h []history.Event
-		count := 0
-		for _, e := range recordings[0].History {
-			h = append(h, e)
-			if w := e.Wire; w != nil && w.Link == "relay.0/postgres" && w.Label == "update outbox" && w.N <= times {
-				extra := *w
-				extra.Label, extra.Conn = "delete leases", 99
-				e.Wire = &extra
-				h, count = append(h, e), count+1
-			}
+		h := withExtraStatement(recordings[0].History, c.follows, c.label, c.times)
+		if len(h) == len(recordings[0].History) {
+			t.Fatalf("the recording has no %q", c.follows)
 		}
 		recordings[0].History = h
-		got := slices.ContainsFunc(quickCells(t, target, recordings), func(c plan.Cell) bool { return c.Fault.At.Label == "delete leases" })
-		if count == 0 || got != want {
-			t.Errorf("a statement that runs %d times for three orders has a cell: %t", times, got)
+		got := slices.ContainsFunc(quickCells(t, target, recordings), func(cell plan.Cell) bool { return cell.Fault.At.Label == c.label })
+		if got != c.want {
+			t.Errorf("%q, up to %d times for three orders, has a cell: %t", c.label, c.times, got)
 		}
 	}
+}
+
+// withExtraStatement returns a history in which the relay sends one more statement, on another connection, with each
+// of its first statements that have the label follows.
+func withExtraStatement(h []history.Event, follows, label string, times int) (longer []history.Event) {
+	for i, e := range h {
+		longer = append(longer, e)
+		if w := e.Wire; w == nil || w.Link != "relay.0/postgres" || w.Label != follows || w.What != history.WireReply || w.N > times {
+			continue
+		}
+		request := i - 1
+		for h[request].Wire == nil || h[request].Wire.Conn != e.Wire.Conn || h[request].Wire.Link != e.Wire.Link {
+			request--
+		}
+		for _, original := range []history.Event{h[request], e} {
+			extra := *original.Wire
+			extra.Label, extra.Conn, extra.N = label, 99, e.Wire.N
+			original.Wire = &extra
+			longer = append(longer, original)
+		}
+	}
+	return longer
 }
 
 func TestTheQuickPlanHasOnlyTheFaultsThatAreAskedFor(t *testing.T) {
