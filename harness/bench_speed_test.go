@@ -117,15 +117,23 @@ func (f floor) compareSweep(b *testing.B, list []trialCells, after *sweep.Second
 	first := f.run.withoutFindings()
 	firsts := slices.DeleteFunc(slices.Clone(list), func(e trialCells) bool { return len(e) > 1 || !after.GetsSecondFaults(e[0]) })
 	var mu sync.Mutex
+	var chained trialCells
 	timeInParallel(b, first, firsts, func(ctx context.Context, worker int, e trialCells) error {
 		v, err := benchVisit(ctx, b, first, worker, e[0])
 		mu.Lock()
 		defer mu.Unlock()
 		for _, second := range after.CellsAfter(e[0], v) {
-			add(trialCells{second})
+			if second.Segment == nil {
+				add(trialCells{second})
+			} else {
+				chained = append(chained, second)
+			}
 		}
 		return err
 	})
+	for chain := range slices.Chunk(chained, first.Options.MaxChainLength) {
+		add(chain)
+	}
 	b.Logf("the floor of %d cells: %d databases, %d restarts", cells, len(scenarios), restarts)
 	f.compare(b, func() float64 {
 		return float64(cells) / timeInParallel(b, f.run, scenarios, f.play).Seconds()
