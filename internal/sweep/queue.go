@@ -17,6 +17,7 @@ const maxChainFailures = 2
 // come first. A queue is safe for concurrent use.
 type queue struct {
 	maxChainLength int
+	createdAt      time.Time
 
 	mu           sync.Mutex
 	waitingCells []plan.Cell
@@ -40,7 +41,7 @@ type workItem struct {
 }
 
 func newQueue(cells []plan.Cell, maxChainLength int) *queue {
-	return &queue{maxChainLength: maxChainLength, waitingCells: slices.Clone(cells), chainFailuresByKind: map[string]int{}}
+	return &queue{maxChainLength: maxChainLength, createdAt: time.Now(), waitingCells: slices.Clone(cells), chainFailuresByKind: map[string]int{}}
 }
 
 // insert puts cells at a position in the queue, or at its end if the queue is shorter.
@@ -140,9 +141,10 @@ func (q *queue) popCellsForChain() []plan.Cell {
 }
 
 // slowestChain returns the running chain that would gain the most time if a second worker took half of its cells.
-// It returns nil if starting another trial would cost more time than it saves.
+// Another trial starts every role again, so the result is nil unless that trial shortens the sweep noticeably.
 func (q *queue) slowestChain() (slowest *workItem) {
-	maxSaved := time.Second
+	const noticeablePartOfSweep = 10
+	maxSaved := max(time.Second, time.Since(q.createdAt)/noticeablePartOfSweep)
 	for _, item := range q.runningItems {
 		if item.nextIndex == 0 {
 			continue

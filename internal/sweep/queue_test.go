@@ -71,6 +71,20 @@ func TestAChainIsSplitWhereThatSavesMoreThanAStart(t *testing.T) {
 	}
 }
 
+func TestALongSweepIsNotSplitForAFewSeconds(t *testing.T) {
+	for age, wantSplit := range map[time.Duration]bool{time.Minute: true, 3 * time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			q := newQueue(chainable(9), 9)
+			time.Sleep(age)
+			q.advanceToCell(q.nextItem(), 0)
+			time.Sleep(3 * time.Second) // half of the other cells take 12 s
+			if isSplit := q.nextItem() != nil; isSplit != wantSplit {
+				t.Errorf("after %v the chain is split: %t", age, isSplit)
+			}
+		})
+	}
+}
+
 func TestKindsThatBreakChainsAreVisitedAlone(t *testing.T) {
 	cells := chainable(3)
 	cells[0].Fault.Do, cells[2].Fault.Do = faults.Cut, faults.Cut
