@@ -56,7 +56,7 @@ func unrecordedRunsLine(r Result) string {
 		label += " by every shard"
 	}
 	line := fmt.Sprintf("%s: %s (%s)", label, countWithNoun(len(r.RunsNotRecorded), "fault-free run"), strings.Join(r.RunsNotRecorded, ", "))
-	return replaceControlChars(appendReason(line, r.WhyNotRecorded))
+	return replaceControlChars(appendReason(line, r.WhyNotRecorded)) + "; the total may therefore lack cells"
 }
 
 // mergeUnrecordedRuns returns the runs that at least one shard did not record. The reason is the budget only if it is

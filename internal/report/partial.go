@@ -42,7 +42,7 @@ func PartialOKLine(r Result) string {
 		if n := len(r.RunsNotRecorded); n > 0 {
 			untried = append(untried, countWithNoun(n, "fault-free run"))
 		}
-		return "counts as a pass, by --partial-ok: the only gap is what the budget left untried: " + strings.Join(untried, ", and ")
+		return "counts as a pass, by --partial-ok: the only gap is what the budget left untried: " + strings.Join(untried, "; also ")
 	}
 	if r.Points.Exercised == 0 {
 		return "does not count as a pass in spite of --partial-ok: no cell was exercised"

@@ -56,7 +56,7 @@ func TestNothingIsSweptAfterAFirstRunWithAnUnknownVerdict(t *testing.T) {
 		}
 		return others(c)
 	}
-	if result := execute(t, r); result.Verdict != properties.UnknownResult || len(result.Matrix) > 0 {
+	if result := execute(t, r); result.Verdict != properties.UnknownResult || len(result.Matrix) > 0 || result.WhyNotRecorded != "" {
 		t.Errorf("the verdict is %s, and the matrix is %+v", result.Verdict, result.Matrix)
 	}
 }

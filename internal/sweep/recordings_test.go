@@ -98,6 +98,9 @@ func TestTheBudgetEndsTheRecordingsToo(t *testing.T) {
 		t.Errorf("%s after the trials %s: %q", result.Verdict, kinds, result.Why)
 	}
 	wantEqual(t, "runs that were not recorded", result.RunsNotRecorded, namesOf(r.FaultFreeRuns())[1:]...)
+	if result.WhyNotRecorded != report.ReasonBudget {
+		t.Errorf("the reason is %q", result.WhyNotRecorded)
+	}
 }
 
 func TestABudgetThatEndsBeforeTheFirstRecordingSaysSo(t *testing.T) {
