@@ -2,6 +2,7 @@ package known
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,14 +12,24 @@ import (
 
 // matchesViolation reports whether the entry describes the given violation. It compares causes instead of faults
 // where possible. One bug causes violations at dozens of fault points, and these points differ from run to run.
-func (e Entry) matchesViolation(property string, s report.Sighting) bool {
+func (e Entry) matchesViolation(property string, s report.Sighting, isQuick bool) bool {
 	if !e.coversOutcome(property, s.Outcome) {
 		return false
 	}
 	if e.Cause != "" && s.Cause != "" {
 		return e.Cause == s.Cause || e.hadEarlierCauseOf(s)
 	}
-	return slices.Contains(e.Faults, s.Fault)
+	// The long transaction is a cell with a hold in the whole sweep, and part of a fault-free run in the quick plan.
+	noFault := report.NewSighting("", "").Fault
+	return slices.Contains(e.Faults, s.Fault) ||
+		isLongTransaction(s.Fault) && slices.Contains(e.Faults, noFault) ||
+		isQuick && s.Fault == noFault && slices.ContainsFunc(e.Faults, isLongTransaction)
+}
+
+// isLongTransaction reports whether a fault only keeps one order's commit waiting until another order has committed.
+func isLongTransaction(fault string) bool {
+	exchanges := regexp.MustCompile(`^hold at (app/postgres ".*") before until (app/postgres ".*") after$`).FindStringSubmatch(fault)
+	return exchanges != nil && exchanges[1] == exchanges[2]
 }
 
 // hadEarlierCauseOf reports whether a release without outcomes gave the entry's cause to such a violation. These
@@ -67,7 +78,7 @@ func (l *List) Accept(r report.Result, reason string) int {
 	var added []Entry
 	for _, p := range r.Properties {
 		for _, s := range p.Seen {
-			if !p.Claimed || slices.ContainsFunc(l.Known, func(e Entry) bool { return e.matchesViolation(p.Name, s.Sighting) }) {
+			if !p.Claimed || slices.ContainsFunc(l.Known, func(e Entry) bool { return e.matchesViolation(p.Name, s.Sighting, r.Quick != nil) }) {
 				continue
 			}
 			i := slices.IndexFunc(added, func(e Entry) bool { return e.Property == p.Name && e.Cause == s.Cause && e.Outcome == s.Outcome })
@@ -89,7 +100,7 @@ func (l *List) Mark(r *report.Result) {
 		seen := false
 		for _, p := range r.Properties {
 			for i, s := range p.Seen {
-				if e.matchesViolation(p.Name, s.Sighting) {
+				if e.matchesViolation(p.Name, s.Sighting, r.Quick != nil) {
 					p.Seen[i].Known, seen = e.Reason, true
 				}
 			}

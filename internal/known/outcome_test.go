@@ -101,7 +101,7 @@ func TestAnEntryIsGoneOnlyIfItsFaultFired(t *testing.T) {
 func TestAnOldEntryAcceptsTheBetterCauseOfItsFault(t *testing.T) {
 	entry := Entry{Property: "applied-once", Cause: "repeat-applied", Faults: []string{"cut at consumer/broker ack"}}
 	for fault, want := range map[string]bool{entry.Faults[0]: true, "kill at relay/broker publish": false} {
-		if got := entry.matchesViolation("applied-once", report.Sighting{Fault: fault, Cause: "record-deleted"}); got != want {
+		if got := entry.matchesViolation("applied-once", report.Sighting{Fault: fault, Cause: "record-deleted"}, false); got != want {
 			t.Errorf("%s: accepted is %t", fault, got)
 		}
 	}
@@ -111,7 +111,7 @@ func TestAnOldEntryAcceptsTheBetterCauseOfItsFault(t *testing.T) {
 func TestAnOldEntryAcceptsItsLeaseAsLate(t *testing.T) {
 	late := report.Sighting{Fault: "kill at relay/broker publish", Cause: "due-too-late", Outcome: properties.Late}
 	for cause, want := range map[string]bool{"claim-never-ends": true, "marked-before-publish": false} {
-		if got := (Entry{Property: properties.NoLostEvent, Cause: cause}).matchesViolation(properties.NoStall, late); got != want {
+		if got := (Entry{Property: properties.NoLostEvent, Cause: cause}).matchesViolation(properties.NoStall, late, false); got != want {
 			t.Errorf("an entry with the cause %s: accepted is %t", cause, got)
 		}
 	}

@@ -15,6 +15,8 @@ func quick(seen ...report.Sighting) report.Result {
 
 func TestOneListServesBothDepths(t *testing.T) {
 	const atFirstOrder, cause = `kill at relay.0/postgres "commit" #1 unanswered`, "marked-before-publish"
+	const longTransaction = `hold at app.0/postgres "commit" #2 before until app.1/postgres "commit" #1 after`
+	const heldMark = `hold at app.0/postgres "update outbox" #1 before until app.0/postgres "commit" #2 after`
 	see := report.NewSighting
 	for name, c := range map[string]struct {
 		accepted, later report.Result
@@ -25,6 +27,10 @@ func TestOneListServesBothDepths(t *testing.T) {
 		"from a quick run, at more faults":       {quick(see(kill, cause)), swept(see(atFirstOrder, cause), see(cut, cause)), properties.Pass},
 		"from a quick run, without a cause":      {quick(see(kill, "")), swept(see(atFirstOrder, "")), properties.Pass},
 		"from another fault-free run":            {quick(see("", "")), swept(see("", "")), properties.Pass},
+		"a long transaction from the night":      {swept(see(longTransaction, "")), quick(see("", "")), properties.Pass},
+		"a long transaction from a quick run":    {quick(see("", "")), swept(see(longTransaction, "")), properties.Pass},
+		"another hold from the night":            {swept(see(heldMark, "")), quick(see("", "")), properties.Fail},
+		"at night, now also without the hold":    {swept(see(longTransaction, "")), swept(see(longTransaction, ""), see("", "")), properties.Fail},
 		"another bug at night":                   {quick(see(kill, cause)), swept(see(kill, cause), see(cut, "claim-never-ends")), properties.Fail},
 		"at night, nothing shows it is the same": {quick(see(kill, "")), swept(see(kill, ""), see(cut, "")), properties.Fail},
 	} {
