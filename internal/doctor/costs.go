@@ -75,8 +75,10 @@ func leaseTime(pace diagnosis.Pace, m targets.Manifest) time.Duration {
 type costModel struct {
 	costs
 	target targets.Target
-	// schemaTime is how long a job needs before its first trial. For leaseTime, see the function of that name.
-	schemaTime, leaseTime time.Duration
+	// schema is what each job needs before its first trial.
+	schema cost
+	// leaseTime is the result of the function [leaseTime].
+	leaseTime time.Duration
 }
 
 // predict returns the cost of a scenario's trial on a machine with enough processors, and how many processes of the

@@ -83,8 +83,8 @@ type examiner struct {
 	onStep      func(diagnosis.Step)
 	examination Examination
 	meter       meter
-	// schemaTime is how long a job needs to create the target's schema.
-	schemaTime time.Duration
+	// schemaCost is what a job needs to create the target's schema.
+	schemaCost cost
 }
 
 func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Options) error {
@@ -106,12 +106,13 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	if n := len(x.target.Build); n > 0 {
 		ok(diagnosis.Build, fmt.Sprintf("%d of %d commands succeeded", n, n))
 	}
-	built := time.Now()
+	costOfJobs := startCounting()
 	r, err := s.NewRun(ctx, x.target, o, start)
 	if err != nil {
 		return x.endIfTargetError(err)
 	}
-	x.schemaTime = time.Since(built)
+	x.schemaCost = costOfJobs()
+	x.schemaCost.processor /= time.Duration(len(r.Pool.Jobs))
 	x.meter.watchJobs(r.Pool)
 	ok(diagnosis.Schema, describeSchema(x.target))
 

@@ -82,6 +82,14 @@ func TestEstimateWaitsForTheFirstRecording(t *testing.T) {
 	}
 }
 
+func TestEstimateCreatesTheSchemaForEachJob(t *testing.T) {
+	m := slowStarter()
+	m.schema = cost{30 * time.Second, 3 * time.Second}
+	if e := m.estimate(planOf([]plan.Cell{cellWith(faults.Fault{Do: faults.Cut})}), Jobs{Count: 4}, 2); e.Least != 40*time.Second || e.Processor != 32*time.Second {
+		t.Errorf("got %+v, want one wait for a schema, and the processor time of four", *e)
+	}
+}
+
 func TestEstimateIncludesWaits(t *testing.T) {
 	m := slowStarter()
 	m.leaseTime, m.idleShare = 6*time.Second, 0.1

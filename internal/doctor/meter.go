@@ -1,7 +1,9 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +28,15 @@ type cost struct{ wall, processor time.Duration }
 
 func (c cost) plus(other cost) cost  { return cost{c.wall + other.wall, c.processor + other.processor} }
 func (c cost) minus(other cost) cost { return cost{c.wall - other.wall, c.processor - other.processor} }
+
+// startCounting returns a function that tells the cost of all that the harness and its child processes have done since.
+func startCounting() func() cost {
+	start, used := time.Now(), proc.ProcessorTime(os.Getpid())
+	return func() cost {
+		wall := time.Since(start)
+		return cost{wall, cmp.Or(max(0, proc.ProcessorTime(os.Getpid())-used), wall)}
+	}
+}
 
 // usage is what one trial has cost.
 type usage struct {
