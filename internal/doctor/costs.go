@@ -75,8 +75,8 @@ func leaseTime(pace diagnosis.Pace, m targets.Manifest) time.Duration {
 type costModel struct {
 	costs
 	target targets.Target
-	// schema is what each job needs before its first trial.
-	schema cost
+	// job is what each job needs before its first trial.
+	job cost
 	// leaseTime is the result of the function [leaseTime].
 	leaseTime time.Duration
 }

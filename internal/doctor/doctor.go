@@ -83,8 +83,8 @@ type examiner struct {
 	onStep      func(diagnosis.Step)
 	examination Examination
 	meter       meter
-	// schemaCost is what a job needs to create the target's schema.
-	schemaCost cost
+	// jobCost is what a job needs for the target's own kind of broker and for its schema.
+	jobCost cost
 }
 
 func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Options) error {
@@ -94,9 +94,11 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 		return nil
 	}
 	ok(diagnosis.Manifest, "the manifest can be read, and every key is valid")
+	costOfServers := startCounting()
 	if err := s.EnsureServersFor(ctx, x.target); err != nil {
 		return err
 	}
+	x.jobCost = costOfServers()
 	ok(diagnosis.Servers, describeServers(s))
 
 	start := time.Now()
@@ -106,13 +108,13 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	if n := len(x.target.Build); n > 0 {
 		ok(diagnosis.Build, fmt.Sprintf("%d of %d commands succeeded", n, n))
 	}
-	costOfJobs := startCounting()
+	costOfSchemas := startCounting()
 	r, err := s.NewRun(ctx, x.target, o, start)
 	if err != nil {
 		return x.endIfTargetError(err)
 	}
-	x.schemaCost = costOfJobs()
-	x.schemaCost.processor /= time.Duration(len(r.Pool.Jobs))
+	x.jobCost = x.jobCost.plus(costOfSchemas())
+	x.jobCost.processor /= time.Duration(len(r.Pool.Jobs))
 	x.meter.watchJobs(r.Pool)
 	ok(diagnosis.Schema, describeSchema(x.target))
 

@@ -86,9 +86,9 @@ func (m costModel) estimate(p plannedRun, jobs Jobs, processors int) *Estimate {
 	e.SecondFaults -= e.Cells
 	rest := total.minus(firstRecording)
 	e.Jobs = jobs.reached(rest, processors, len(trials))
-	rest.processor += time.Duration(e.Jobs-1) * m.schema.processor
-	before, busy := m.schema.wall+firstRecording.wall, rest.processor/time.Duration(min(processors, e.Jobs))
-	e.Processor = m.schema.processor + firstRecording.processor + rest.processor
+	rest.processor += time.Duration(e.Jobs-1) * m.job.processor
+	before, busy := m.job.wall+firstRecording.wall, rest.processor/time.Duration(min(processors, e.Jobs))
+	e.Processor = m.job.processor + firstRecording.processor + rest.processor
 	e.Least = before + max(rest.wall/time.Duration(e.Jobs), e.Longest)
 	// The plan begins its slow cells by the middle of the run.
 	e.Most = max(e.Least, before+busy, before+busy/2+e.Longest)

@@ -84,7 +84,7 @@ func TestEstimateWaitsForTheFirstRecording(t *testing.T) {
 
 func TestEstimateCreatesTheSchemaForEachJob(t *testing.T) {
 	m := slowStarter()
-	m.schema = cost{30 * time.Second, 3 * time.Second}
+	m.job = cost{30 * time.Second, 3 * time.Second}
 	if e := m.estimate(planOf([]plan.Cell{cellWith(faults.Fault{Do: faults.Cut})}), Jobs{Count: 4}, 2); e.Least != 40*time.Second || e.Processor != 32*time.Second {
 		t.Errorf("got %+v, want one wait for a schema, and the processor time of four", *e)
 	}

@@ -47,7 +47,7 @@ func (x *examiner) measureFaultFreeRuns(ctx context.Context, r *sweep.Run) error
 // estimateBothDepths plans a quick run and a whole sweep from the run's recordings, and estimates both.
 func (x *examiner) estimateBothDepths(r *sweep.Run) {
 	model := costModel{target: x.target, costs: measuredCosts(x.meter.trials(), *x.examination.Pace)}
-	model.schema, model.leaseTime = x.schemaCost, leaseTime(*x.examination.Pace, x.target.Manifest)
+	model.job, model.leaseTime = x.jobCost, leaseTime(*x.examination.Pace, x.target.Manifest)
 	jobs := x.jobs
 	jobs.CanAdd = jobs.CanAdd && runtime.GOOS == "linux"
 	estimate := func(quick bool) *Estimate {
