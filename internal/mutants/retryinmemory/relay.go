@@ -59,7 +59,7 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	var publishErr error
 	for _, row := range batch {
 		if err := r.broker.Publish(ctx, row.EventID, row.Payload); err != nil {
-			r.retries, r.retryAt = append(r.retries, row), time.Now().Add(5*time.Second)
+			r.retries, r.retryAt = append(r.retries, row), time.Now().Add(time.Second)
 		}
 		done = append(done, row.ID)
 		if time.Now().After(stopPublishingAt) {
