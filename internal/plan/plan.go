@@ -11,10 +11,10 @@ const (
 	// LikeliestCells is the number of top-ranked cells of the stepwise run that always get a separate trial. These
 	// cells fail often, and a violation in a chain must be confirmed again in a separate trial.
 	LikeliestCells = 5
-	// CellsBeforeSlowCells is how many cells are tested before the slow cells of the catalogue. Most bugs are
+	// cellsBeforeSlowCells is how many cells are tested before the slow cells of the catalogue. Most bugs are
 	// found within these first cells. While the slow cells run, enough quick cells remain to keep the other jobs
 	// busy.
-	CellsBeforeSlowCells = 32
+	cellsBeforeSlowCells = 32
 )
 
 // Plan lists the cells that a sweep tests and the cells that it omits.
@@ -57,6 +57,7 @@ func ForRun(rec Recording, o Options) RunPlan {
 		timed, omitted = omitSilences(timed, omitted)
 	}
 	if run.Name == RunStepwise {
+		promoteFailedPublish(cells)
 		copy(cells, WithoutChains(cells[:min(LikeliestCells, len(cells))]...))
 	}
 	whole := RunPlan{Recording: rec, Cells: slices.Concat(timed, cells), Omitted: omitted, ExtendedScenario: extended}
@@ -67,7 +68,7 @@ func ForRun(rec Recording, o Options) RunPlan {
 }
 
 // Order returns the cells of the runs in the order in which a sweep tests them. The cells at single exchanges are
-// sorted by rank. The slow cells of the catalogue are inserted after the first [CellsBeforeSlowCells] cells, and the
+// sorted by rank. The slow cells of the catalogue are inserted after the first [cellsBeforeSlowCells] cells, and the
 // postponed cells in the middle of the list. The quick plan begins with its slow cells, because the whole plan takes
 // little longer than the slowest of them.
 func Order(runs []RunPlan, o Options) []Cell {
@@ -91,8 +92,8 @@ func Order(runs []RunPlan, o Options) []Cell {
 	if o.UsesChains {
 		putLastChainsFirst(cells)
 	}
-	cells = slices.Insert(cells, min(max(CellsBeforeSlowCells, len(cells)/2), len(cells)), postponed...)
-	return slices.Insert(cells, min(CellsBeforeSlowCells, len(cells)), slow...)
+	cells = slices.Insert(cells, min(max(cellsBeforeSlowCells, len(cells)/2), len(cells)), postponed...)
+	return slices.Insert(cells, min(cellsBeforeSlowCells, len(cells)), slow...)
 }
 
 // omitSilences moves the cells of silence faults to the omitted cells.

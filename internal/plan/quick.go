@@ -154,11 +154,7 @@ func (r *parsedRun) exchangesOfSecondOrder() (list traffic.List) {
 
 // QuickFirstFaultCells returns the one cell of the quick plan that gets second faults: the cut at the first publish.
 func QuickFirstFaultCells(cells []Cell) []Cell {
-	return slices.DeleteFunc(slices.Clone(cells), func(c Cell) bool {
-		p := c.Fault.At
-		isCutAtFirstPublish := c.Fault.Do == faults.Cut && label.Of(p.Label) == label.Publish && p.N == 1
-		return !isCutAtFirstPublish || c.RunName != RunStepwise || c.CatalogueRowName != ""
-	})
+	return slices.DeleteFunc(slices.Clone(cells), func(c Cell) bool { return !isFailedFirstPublish(c) })
 }
 
 // QuickRecoveryCells returns the quick plan's second faults after a publish has failed. The retry fails too, and a kill

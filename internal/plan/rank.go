@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
 
@@ -37,6 +38,23 @@ func putLastChainsFirst(cells []Cell) {
 		return 0
 	}
 	slices.SortStableFunc(cells, func(a, b Cell) int { return group(a) - group(b) })
+}
+
+// promoteFailedPublish makes the cut before the first publish the last of the likeliest cells. Few cells show as many of
+// the known bugs, and its second faults can begin only after it. The cells must be sorted by rank, and stay so.
+func promoteFailedPublish(cells []Cell) {
+	if i := slices.IndexFunc(cells, isFailedFirstPublish); i >= LikeliestCells {
+		cut := cells[i]
+		cut.Rank = cells[LikeliestCells-2].Rank
+		copy(cells[LikeliestCells:i+1], cells[LikeliestCells-1:i])
+		cells[LikeliestCells-1] = cut
+	}
+}
+
+// isFailedFirstPublish reports whether the cell is a short cut before the first publish of the stepwise run.
+func isFailedFirstPublish(c Cell) bool {
+	p := c.Fault.At
+	return c.RunName == RunStepwise && c.CatalogueRowName == "" && c.Fault.Do == faults.Cut && label.Of(p.Label) == label.Publish && p.N == 1 && p.Moment == faults.Before
 }
 
 // rankOfKill returns the rank of a kill just after exchange e. The argument later holds the exchanges that follow

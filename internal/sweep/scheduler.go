@@ -136,7 +136,7 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 		return err
 	}
 	if !c.IsSecondFault {
-		s.withLock(func() { s.queueSecondFaults(2*plan.CellsBeforeSlowCells, s.secondFaults.CellsAfter(c, t)) })
+		s.withLock(func() { s.queueSecondFaults(plan.LikeliestCells, s.secondFaults.CellsAfter(c, t)) })
 	}
 	status, reason := cellStatusOf(t)
 	s.setCellStatus(c, status, reason)

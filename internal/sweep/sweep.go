@@ -78,7 +78,7 @@ func (s *scheduler) queueCellsOf(ctx context.Context, rec plan.Recording) error 
 		own := s.secondFaults.runFirstFaultsSeparately(r.selectShardCells(ofRun))
 		s.firstFaultProgress.Total += len(own)
 		s.queue.mergeCells(own, all)
-		s.queueSecondFaults(2*plan.CellsBeforeSlowCells, races)
+		s.queueSecondFaults(plan.LikeliestCells, races)
 	})
 	// One recording with a hazard is enough. The other hazards that a run follows come from trials with a fault.
 	if j, known := r.Baselines.storedJudgement(rec.Run.Scenario); known && !s.hasFollowedRecordedHazard.Load() && s.queueKillsIfHazard(rec, j) {
