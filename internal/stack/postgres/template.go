@@ -50,7 +50,7 @@ func (p *Server) SetTemplate(ctx context.Context, apply func(ctx context.Context
 
 func (t *template) create(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn) error) error {
 	p := t.server
-	if err := p.createConn.exec(ctx, "CREATE DATABASE "+t.quotedName()); err != nil {
+	if err := p.createConn.exec(ctx, "CREATE DATABASE "+t.quotedName()+p.copyStrategy()); err != nil {
 		return err
 	}
 	conn, err := pgx.ConnectConfig(ctx, p.connConfigForDatabase(t.Name))
@@ -94,13 +94,16 @@ func (t *template) keepCopiesReady(ctx context.Context) {
 func (t *template) createCopy(ctx context.Context) (*Database, error) {
 	ctx, cancel := context.WithTimeout(ctx, createDatabaseTimeout)
 	defer cancel()
-	options := "TEMPLATE " + t.quotedName()
-	if t.server.majorVersion >= 15 {
-		// Where copying files is cheap, FILE_COPY is many times faster than the default strategy. It also copies
-		// the catalog's cache files.
-		options += " STRATEGY FILE_COPY"
+	return t.server.createDatabase(ctx, "TEMPLATE "+t.quotedName()+t.server.copyStrategy())
+}
+
+// copyStrategy returns the end of a CREATE DATABASE statement. Where copying files is cheap, FILE_COPY is many times
+// faster than the default strategy. It also copies the catalog's cache files.
+func (p *Server) copyStrategy() string {
+	if p.majorVersion < 15 {
+		return ""
 	}
-	return t.server.createDatabase(ctx, options)
+	return " STRATEGY FILE_COPY"
 }
 
 // NewDatabase returns a fresh copy of the template, which is usually ready in advance. The caller drops it.
