@@ -36,6 +36,9 @@ func tuneGarbageCollector() {
 	}()
 }
 
-// memoryLimitFor returns the soft limit for a process that has so many bytes in use. The limit grows with a large
-// history, because the collector would run without a pause below a limit that it cannot keep.
-func memoryLimitFor(inUse int64) int64 { return max(usualMemoryLimit, inUse+inUse/2) }
+// memoryLimitFor returns the soft limit for a process that has so many bytes in use. The limit grows with the histories
+// in memory, because the collector would run without a pause below a limit that it cannot keep. The room for garbage
+// is tight at first, and approaches the size of the heap for a very large one.
+func memoryLimitFor(inUse int64) int64 {
+	return max(usualMemoryLimit, inUse+max(inUse/4, inUse-usualMemoryLimit))
+}
