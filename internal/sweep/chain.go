@@ -41,6 +41,11 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 	// A chain that a warning has ended early has the verdict pass, but it has not checked that every role still works.
 	passed := chain.Judgement.Verdict == properties.Pass && chain.AllFaultsFired() && len(unvisited) == 0
 	blamed, hasBlamed := BlamedCell(chain.Trial, chain.cellIndexBySegment)
+	if !passed && len(chain.wasCellExecuted) == 0 {
+		// The chain ended at its first order, perhaps on a busy machine. One separate trial shows as much as one for
+		// each cell would.
+		blamed, hasBlamed, unvisited = 0, true, unvisited[1:]
+	}
 	if !passed {
 		log.Debug("chain did not pass", "segments", chain.DrainedSegmentCount, "why", chain.WhyNotFired(), "reasons", chain.UnknownReasons())
 	}

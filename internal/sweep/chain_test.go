@@ -72,3 +72,18 @@ func TestAnUnknownChainOutlastsTheBudget(t *testing.T) {
 		}
 	}
 }
+
+// A slow start says nothing about the cells, so they stay in a chain. If that happens again, chains do not work here.
+func TestAChainThatEndsBeforeItsFirstCellIsTriedAgain(t *testing.T) {
+	for ends, want := range map[int][]string{1: {"", "a", "b c d"}, 9: {"", "a", "", "b", "c", "d"}} {
+		r, job := newFakeRun(t, func(c call) answer {
+			if len(c.scenario.AllFaults()) == 0 {
+				return unknown("the app did not answer")
+			}
+			return answer{}
+		})
+		job.chainsThatEndAtOnce = ends
+		wantEqual(t, "statuses", visit(t, r, killCells(t, "a", "b", "c", "d")), report.Exercised, report.Exercised, report.Exercised, report.Exercised)
+		wantEqual(t, "trials", job.executed(), want...)
+	}
+}

@@ -78,6 +78,8 @@ type fakeJob struct {
 	answer func(call) answer
 	// endsChainAt is the label of a fault after whose segment a chain ends.
 	endsChainAt string
+	// chainsThatEndAtOnce is the number of chains that are still to end before their first cell.
+	chainsThatEndAtOnce int
 
 	mu         sync.Mutex
 	calls      []call
@@ -87,6 +89,9 @@ type fakeJob struct {
 func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.Baseline, o trial.Options) (trial.Outcome, error) {
 	if offered := s.Segments; o.ShouldRunSegment != nil {
 		s.Segments = nil
+		if j.chainsThatEndAtOnce > 0 {
+			j.chainsThatEndAtOnce, offered = j.chainsThatEndAtOnce-1, nil
+		}
 		for i, segment := range offered {
 			if o.ShouldRunSegment(i) {
 				s.Segments = append(s.Segments, segment)
