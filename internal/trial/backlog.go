@@ -7,11 +7,22 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// The functions in this file keep the relays from the outbox while the orders of a segment pile up. No verdict depends
-// on the two durations: when one of them is over, the relays are killed, and the orders pile up all the same.
+// backlog keeps the relays from the outbox while the orders of a segment pile up.
+type backlog struct {
+	instances        *target.Group
+	proxyBoard       *wire.Board
+	recorder         *recorder.Recorder
+	deliveryDeadline time.Duration
+}
+
+// No verdict depends on these durations. When one of them is over, the relays are killed, and the orders pile up all
+// the same.
 const (
 	// timeToComeToRest is how long a relay may take to finish its poll before it is held.
 	timeToComeToRest = time.Second
@@ -23,44 +34,44 @@ const (
 
 // keepRelaysAway makes sure that no relay sees the orders of a segment with the given pace. The caller must call the
 // returned function after the last order, and then start the relays that are not running.
-func (t *trial) keepRelaysAway(ctx context.Context, pace scenario.Pace) (release func() error, err error) {
+func (b backlog) keepRelaysAway(ctx context.Context, pace scenario.Pace) (release func() error, err error) {
 	if pace == scenario.Held {
-		if held, err := t.holdRelays(ctx); held || err != nil {
-			return t.limitHold(), err
+		if held, err := b.holdRelays(ctx); held || err != nil {
+			return b.limitHold(), err
 		}
 	}
 	if pace.PilesUpOrders() {
-		err = t.stopRelays()
+		err = b.stopRelays()
 	}
 	return func() error { return nil }, err
 }
 
 // holdRelays holds the link between each relay and PostgreSQL. It reports whether all relays came to rest in time.
-func (t *trial) holdRelays(ctx context.Context) (held bool, err error) {
-	begin := t.recorder.Now()
-	err = t.recorder.PollUntil(ctx, func() (bool, error) {
+func (b backlog) holdRelays(ctx context.Context) (held bool, err error) {
+	begin := b.recorder.Now()
+	err = b.recorder.PollUntil(ctx, func() (bool, error) {
 		held = true
-		for _, in := range t.instances.WithRole(faults.Relay) {
-			held = t.proxyBoard.HoldLinkAtRest(in.ID.To(faults.Postgres)) && held
+		for _, in := range b.instances.WithRole(faults.Relay) {
+			held = b.proxyBoard.HoldLinkAtRest(in.ID.To(faults.Postgres)) && held
 		}
-		return held || t.recorder.Now().Sub(begin) >= timeToComeToRest, nil
+		return held || b.recorder.Now().Sub(begin) >= timeToComeToRest, nil
 	})
 	if held {
-		t.recorder.Add(properties.Event{Kind: properties.KindRelaysHeld})
+		b.recorder.Add(properties.Event{Kind: properties.KindRelaysHeld})
 	}
 	return held, err
 }
 
 // limitHold kills the held relays if the returned function, which releases them, is not called in time.
-func (t *trial) limitHold() (release func() error) {
+func (b backlog) limitHold() (release func() error) {
 	stopped := make(chan error, 1)
-	timer := time.AfterFunc(max(minHoldLimit, t.limits.Deadline.Time), func() { stopped <- t.stopRelays() })
+	timer := time.AfterFunc(max(minHoldLimit, b.deliveryDeadline), func() { stopped <- b.stopRelays() })
 	return func() error {
 		if !timer.Stop() {
 			return <-stopped
 		}
-		for _, in := range t.instances.WithRole(faults.Relay) {
-			t.proxyBoard.ReleaseLink(in.ID.To(faults.Postgres))
+		for _, in := range b.instances.WithRole(faults.Relay) {
+			b.proxyBoard.ReleaseLink(in.ID.To(faults.Postgres))
 		}
 		return nil
 	}
@@ -68,17 +79,17 @@ func (t *trial) limitHold() (release func() error) {
 
 // stopRelays kills the idle relays and waits until their connections are closed. After that, all traffic through
 // the relays' proxies comes from new processes.
-func (t *trial) stopRelays() (err error) {
-	relays := t.instances.WithRole(faults.Relay)
+func (b backlog) stopRelays() (err error) {
+	relays := b.instances.WithRole(faults.Relay)
 	for _, in := range relays {
 		err = errors.Join(err, in.Kill())
-		t.proxyBoard.DropHeldLink(in.ID.To(faults.Postgres))
+		b.proxyBoard.DropHeldLink(in.ID.To(faults.Postgres))
 	}
 	if err != nil {
 		return err
 	}
-	if err = t.instances.AwaitDisconnected(relays); err != nil {
-		t.recorder.AddProblem(err.Error())
+	if err = b.instances.AwaitDisconnected(relays); err != nil {
+		b.recorder.AddProblem(err.Error())
 	}
 	return err
 }
