@@ -24,8 +24,10 @@ type queue struct {
 	runningItems []*workItem
 	// waitingRuns are the fault-free runs that are still to be recorded. The next of them is due when itemsBeforeRun
 	// more items with cells have been handed out.
-	waitingRuns         []plan.Run
-	itemsBeforeRun      int
+	waitingRuns    []plan.Run
+	itemsBeforeRun int
+	// runsToRetryAlone are recorded again as soon as no other item runs. No other item begins until they have ended.
+	runsToRetryAlone    []plan.Run
 	chainFailuresByKind map[string]int // the key is [kindOfCell]
 }
 
@@ -34,6 +36,8 @@ type queue struct {
 type workItem struct {
 	faultFreeRun *plan.Run // if it is set, the item has no cells
 	cells        []plan.Cell
+	// mustRunAlone keeps other items from beginning. hasSharedMachine is true once another item has run beside this one.
+	mustRunAlone, hasSharedMachine bool
 	// The item still has to test cells[nextIndex:endIndex]. The cells from endIndex on were given to another item.
 	nextIndex, endIndex int
 	// startedAt is when the item was handed out. readyAt is when its processes were ready for the first cell.
@@ -57,6 +61,22 @@ func (q *queue) addRuns(runs []plan.Run, itemsBeforeFirstRun int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.waitingRuns, q.itemsBeforeRun = runs, itemsBeforeFirstRun
+}
+
+// retryAlone queues the item's fault-free run again, for a time when nothing else runs. It does nothing and returns
+// false if the item already had the machine to itself.
+func (q *queue) retryAlone(item *workItem) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if item.hasSharedMachine {
+		q.runsToRetryAlone = append(q.runsToRetryAlone, *item.faultFreeRun)
+	}
+	return item.hasSharedMachine
+}
+
+// isPaused reports whether no item may begin now, because one needs the machine to itself. The caller holds the lock.
+func (q *queue) isPaused() bool {
+	return len(q.runningItems) > 0 && (len(q.runsToRetryAlone) > 0 || q.runningItems[0].mustRunAlone)
 }
 
 // mergeCells puts new cells among the waiting cells, by their positions in order. A waiting cell that is not in that
@@ -94,8 +114,8 @@ func kindOfCell(c plan.Cell) string {
 func (q *queue) workStatus() (hasWork, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	waiting := len(q.waitingCells) + len(q.waitingRuns)
-	return waiting > 0 || q.slowestChain() != nil, waiting+len(q.runningItems) == 0
+	waiting := len(q.waitingCells) + len(q.waitingRuns) + len(q.runsToRetryAlone)
+	return !q.isPaused() && (waiting > 0 || q.slowestChain() != nil), waiting+len(q.runningItems) == 0
 }
 
 // nextItem returns a work item, or nil if none is available now. The caller must pass the item to
@@ -105,18 +125,26 @@ func (q *queue) nextItem() *workItem {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	item := &workItem{startedAt: time.Now()}
-	if len(q.waitingRuns) > 0 && (q.itemsBeforeRun <= 0 || len(q.waitingCells) == 0) {
+	switch slow := q.slowestChain(); {
+	case q.isPaused():
+		return nil
+	case len(q.runsToRetryAlone) > 0:
+		item.faultFreeRun, q.runsToRetryAlone, item.mustRunAlone = &q.runsToRetryAlone[0], q.runsToRetryAlone[1:], true
+	case len(q.waitingRuns) > 0 && (q.itemsBeforeRun <= 0 || len(q.waitingCells) == 0):
 		item.faultFreeRun, q.waitingRuns, q.itemsBeforeRun = &q.waitingRuns[0], q.waitingRuns[1:], 1
-	} else if len(q.waitingCells) > 0 {
+	case len(q.waitingCells) > 0:
 		item.cells = q.popCellsForChain()
 		q.itemsBeforeRun--
-	} else if slow := q.slowestChain(); slow != nil {
+	case slow != nil:
 		half := (slow.nextIndex + slow.endIndex) / 2
 		item.cells, slow.endIndex = slow.cells[half:slow.endIndex], half
-	} else {
+	default:
 		return nil
 	}
 	item.endIndex = len(item.cells)
+	for _, other := range q.runningItems {
+		item.hasSharedMachine, other.hasSharedMachine = true, true
+	}
 	q.runningItems = append(q.runningItems, item)
 	return item
 }

@@ -100,13 +100,16 @@ func (rec *Recorder) RecordRuns(ctx context.Context, names ...string) error {
 	done := len(names) - len(missing)
 	r.ReportProgress("recording", done, len(names))
 	return parallel.Times(ctx, r.Pool, len(missing), func(ctx context.Context, worker, i int) error {
-		if err := rec.record(ctx, worker, missing[i]); err != nil {
+		if err := rec.record(ctx, worker, missing[i], func() bool { return false }); err != nil {
 			return err
 		}
+		_, isRecorded := rec.recordingOfRun(missing[i].Name)
 		rec.mu.Lock()
 		defer rec.mu.Unlock()
-		done++
-		r.ReportProgress("recording", done, len(names))
+		if isRecorded {
+			done++
+			r.ReportProgress("recording", done, len(names))
+		}
 		if rec.hasWrongManifest {
 			return parallel.ErrStop
 		}
@@ -115,13 +118,18 @@ func (rec *Recorder) RecordRuns(ctx context.Context, names ...string) error {
 }
 
 // record executes one fault-free run and keeps its history. The run stays unrecorded if the time budget ends it.
-func (rec *Recorder) record(ctx context.Context, worker int, run plan.Run) error {
+// It also does if it has no verdict and retryLater returns true.
+func (rec *Recorder) record(ctx context.Context, worker int, run plan.Run, retryLater func() bool) error {
 	r := rec.run
 	w := r.recordingWorker(worker)
 	if w.shouldGiveUp != nil && r.Budget.isUsedUp() {
 		return nil
 	}
 	t, err := w.executeWithRetries(ctx, run.Scenario, purposeRecording, trial.Options{})
+	if mayComeFromOverload(t, err) && !r.Budget.isUsedUp() && retryLater() {
+		r.Options.Log.Debug("a fault-free run is retried alone", "run", run.Name, "why", t.UnknownReasons(), "error", err)
+		return nil
+	}
 	if err != nil {
 		return errUnlessGivenUp(fmt.Errorf("the fault-free %s run: %w", run.Name, err))
 	}

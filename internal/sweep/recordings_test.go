@@ -1,15 +1,20 @@
 package sweep
 
 import (
+	"context"
 	"reflect"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -160,5 +165,39 @@ func TestAConcurrentConsumerThatALaterRunShowsStillGetsItsRace(t *testing.T) {
 		if got := len(seconds.addRun(batch, nil)) + len(seconds.addRun(batch, nil)); got != want {
 			t.Errorf("the recording %q released %d cells, want %d", dir, got, want)
 		}
+	}
+}
+
+// crowdedJob is a fake job on which the batch run fails while another trial runs, or always.
+type crowdedJob struct {
+	*fakeJob
+	running, batchCount *atomic.Int32
+	failsAlone          bool
+}
+
+func (j crowdedJob) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, o trial.Options) (trial.Outcome, error) {
+	j.running.Add(1)
+	defer j.running.Add(-1)
+	time.Sleep(time.Second) // in virtual time, so that the trials of both jobs overlap
+	if s.Pace == scenario.Batch && len(s.AllFaults()) == 0 {
+		if j.batchCount.Add(1); j.failsAlone || j.running.Load() > 1 {
+			return trial.Outcome{}, &trial.TargetError{What: "did not answer"}
+		}
+	}
+	time.Sleep(time.Second)
+	return j.fakeJob.Execute(ctx, s, b, o)
+}
+
+func TestARecordingThatFailsOnABusyMachineIsRetriedAlone(t *testing.T) {
+	for _, failsAlone := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			r, fake := newThreeOrderRun(t, "polling", 2)
+			job := crowdedJob{fake, &atomic.Int32{}, &atomic.Int32{}, failsAlone}
+			r.Options.Quick, r.Pool.Jobs = true, []Job{job, job}
+			result, err := r.Execute(t.Context())
+			if (err != nil) != failsAlone || (result.Verdict == properties.Pass) == failsAlone || job.batchCount.Load() != 2 {
+				t.Errorf("the run also fails alone: %t; %s after %d tries: %v", failsAlone, result.Verdict, job.batchCount.Load(), err)
+			}
+		})
 	}
 }

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -35,7 +36,7 @@ const (
 func (p trialPurpose) testsOneCell() bool { return p == purposeSweep || p == purposeHazard }
 
 // executeWithRetries executes a scenario and judges it. It returns the last attempt.
-// No other function retries trials.
+// No other function retries trials, except for the one case of [mayComeFromOverload].
 //
 // A round of attempts ends with a judgement. Within a round, a trial is retried:
 //   - after the servers failed, MaxTries-1 times;
@@ -112,6 +113,14 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 		serverFailures = 0
 		r.Options.Log.Debug("trial retried", "faults", t.Describe("trial"), "verdict", verdict, "why", t.UnknownReasons())
 	}
+}
+
+// mayComeFromOverload reports whether a fault-free run may have ended as it did only because other trials kept the
+// machine busy: the target missed one of its timeouts, or the verdict is unknown. The sweep then records the run once
+// more while nothing else runs. The first recording has passed alone, so the target is known to work.
+func mayComeFromOverload(t triage.Trial, err error) bool {
+	_, isTargetErr := errors.AsType[*trial.TargetError](err)
+	return isTargetErr || err == nil && t.Judgement.Verdict == properties.UnknownResult
 }
 
 // checkServers handles a trial in which Postgres or the broker has failed in every attempt. It returns an error if

@@ -71,7 +71,7 @@ func (s *scheduler) runItem(ctx context.Context, w Worker, item *workItem) (exec
 	defer s.queue.finishItem(item)
 	switch {
 	case item.faultFreeRun != nil:
-		err = s.recordAndQueueCells(ctx, w.jobIndex, *item.faultFreeRun)
+		err = s.recordAndQueueCells(ctx, w.jobIndex, item)
 	case !s.needsTrial(item.cells[0]):
 		s.queue.insert(0, item.cells[1:]...)
 		return false, nil

@@ -47,12 +47,12 @@ func (r *Run) Sweep(ctx context.Context) error {
 }
 
 // recordAndQueueCells executes a fault-free run, and queues its cells if it passes.
-func (s *scheduler) recordAndQueueCells(ctx context.Context, worker int, run plan.Run) error {
-	r := s.run
+func (s *scheduler) recordAndQueueCells(ctx context.Context, worker int, item *workItem) error {
+	r, run := s.run, *item.faultFreeRun
 	if confirmed, _ := r.Findings.FirstConfirmedStatus(); confirmed && r.Options.StopAtFirst {
 		return nil
 	}
-	if err := r.Recorder.record(ctx, worker, run); err != nil {
+	if err := r.Recorder.record(ctx, worker, run, func() bool { return s.queue.retryAlone(item) }); err != nil {
 		return err
 	}
 	for _, rec := range r.Recorder.passedRecordings() {
