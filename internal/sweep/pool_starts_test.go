@@ -56,7 +56,8 @@ func TestSlowTrialsDoNotBeginAtTheSameMoment(t *testing.T) {
 	for needed, want := range map[time.Duration]bool{20 * time.Second: false, 50 * time.Millisecond: true} {
 		synctest.Test(t, func(t *testing.T) {
 			p := &Pool{Jobs: make([]Job, 2), HasCapacity: func() bool { return true }, Starts: func() (int, time.Duration) { return 0, needed }}
-			if got := acquiresWithin(t, p, time.Microsecond) && acquiresWithin(t, p, time.Microsecond); got != want {
+			first, second := acquiresWithin(t, p, time.Microsecond), acquiresWithin(t, p, time.Microsecond)
+			if got := first && second; got != want {
 				t.Errorf("with starts of %v, two trials begin at once: %t", needed, got)
 			}
 		})
