@@ -28,6 +28,8 @@ const (
 	Get          Label = "get" // RabbitMQ: a consumer fetches one message with basic.get
 	BasicConsume Label = "basic.consume"
 	TxCommit     Label = "tx.commit"
+	QueueBind    Label = "queue.bind"
+	StreamCreate Label = "api stream.create"
 )
 
 // These labels are used for PostgreSQL. In a full label, a table name follows verbs such as Select and Insert.

@@ -19,6 +19,8 @@ const (
 	FirstPublish Anchor = "first-publish"
 	// FirstAckedPublish is the moment before the first publish that the broker answers.
 	FirstAckedPublish Anchor = "first-acked-publish"
+	// FirstRoute is the moment before a consumer first binds a queue or creates a stream.
+	FirstRoute Anchor = "first-route"
 	// FirstEffect is the moment before a consumer first commits something after a delivery.
 	FirstEffect Anchor = "first-effect"
 	// FirstEffects consists of two points: the point of [FirstEffect], and the same consumer's first effect on a
@@ -74,6 +76,8 @@ func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 		return l.firstPublishSites(func(e traffic.Exchange) bool { return !e.LabelDependsOnReply })
 	case FirstAckedPublish:
 		return l.firstPublishSites(func(e traffic.Exchange) bool { return e.Shape == traffic.TwoWay })
+	case FirstRoute:
+		return l.firstRouteSites()
 	case FirstEffect:
 		sites := l.firstEffectSites()
 		return sites[:min(1, len(sites))]
@@ -116,6 +120,15 @@ func (l *anchorLocator) carriesEvent(e traffic.Exchange) bool {
 
 func (l *anchorLocator) firstPublishSites(match func(traffic.Exchange) bool) []anchorSite {
 	if e := l.run.exchanges.First(func(e traffic.Exchange) bool { return l.isPublish(e) && match(e) }); e != nil {
+		return []anchorSite{siteBefore(*e)}
+	}
+	return nil
+}
+
+func (l *anchorLocator) firstRouteSites() []anchorSite {
+	if e := l.run.exchanges.First(func(e traffic.Exchange) bool {
+		return e.Link.Is(faults.Consumer) && (e.Label == label.QueueBind || e.Label == label.StreamCreate)
+	}); e != nil {
 		return []anchorSite{siteBefore(*e)}
 	}
 	return nil

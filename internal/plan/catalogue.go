@@ -116,6 +116,12 @@ func Catalogue() []Row {
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, Delay: longerThanCommonTimeout}},
 		Mutant: "flush-cut-short", Twin: "polling", IsQuick: true,
 	}, {
+		Name:   "slow-route",
+		Reason: "The consumer creates the queue or the stream, and the first event comes before it. A relay that does not notice an unroutable message marks an event that the broker has dropped.",
+		Anchor: FirstRoute,
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, Delay: longerThanCommonTimeout}},
+		Mutant: "unroutable-as-sent", Twin: "polling-own-queue", IsQuick: true,
+	}, {
 		Name:   "slow-effect",
 		Reason: "A consumer that works on several messages at once, and acknowledges all up to a later one or commits its offset, loses the delayed message.",
 		Anchor: FirstEffects,

@@ -201,3 +201,32 @@ func TestARecordingThatFailsOnABusyMachineIsRetriedAlone(t *testing.T) {
 		})
 	}
 }
+
+func TestAQuickRunReplaysOneViolationOfARole(t *testing.T) {
+	for quick, want := range map[bool]int{true: 1, false: 3} {
+		base, job := newFakeRun(t, inOrder(loss("o1")))
+		base.Options.Quick = quick
+		r := New(base.Target, base.Options, base.Servers, base.Pool, time.Now())
+		r.judgeHistory = job.judge
+		wantEqual(t, "statuses", visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c")...)), report.Violated, report.Violated, report.Violated)
+		if p := r.Result().Properties[0]; len(p.Violations) != want || len(p.More) != 3-want {
+			t.Errorf("quick: %t; %d violations were replayed, and %d only listed", quick, len(p.Violations), len(p.More))
+		}
+	}
+}
+
+func TestACellIsViolatedEvenIfItsReplaysAreInterrupted(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	r, _ := newFakeRun(t, func(c call) answer {
+		if c.options.IsRecheck {
+			interrupt()
+			return answer{err: context.Canceled}
+		}
+		return loss("o1")
+	})
+	cells := killCells(t, "a")
+	if err := r.RunCells(ctx, phaseSweep, cells); err == nil || r.coverage.cellByName[cells[0].String()].Status != report.Violated {
+		t.Errorf("the cell is %s after the error %v", r.coverage.cellByName[cells[0].String()].Status, err)
+	}
+}

@@ -103,6 +103,9 @@ type Run struct {
 // New returns a run that has executed nothing yet. The run's duration and time budget are measured from start.
 func New(target targets.Target, o Options, servers Servers, pool *Pool, start time.Time) *Run {
 	r := &Run{Target: target, Options: o, Servers: servers, Pool: pool, Baselines: newBaselines(target), Findings: triage.NewFindings(), startedAt: start, judgeHistory: properties.Judge, coverage: newCoverage()}
+	if o.Quick {
+		r.Findings.TriagedPerRole = 1 // a pull request needs its verdict soon, and one scenario is enough to begin the fix
+	}
 	r.Recorder = &Recorder{run: r, extraRecordingsByRun: map[string][]plan.Recording{}}
 	r.notes = &closingNotes{isExitExpected: target.Limits.ExitsOnError}
 	r.progress = &progressMeter{options: &r.Options, findings: r.Findings, timeSpent: secondsByActivity{}}

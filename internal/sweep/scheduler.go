@@ -128,7 +128,13 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 			return nil
 		}
 	}
-	// A hazard goes to the other workers before the triage, which may take minutes.
+	// The triage may take minutes, and may be interrupted. So the cell gets its status first, and a hazard goes to the
+	// other workers first.
+	status, reason := cellStatusOf(t)
+	s.setCellStatus(c, status, reason)
+	s.withLock(func() {
+		r.coverage.cellByName[c.String()].Warning = status != report.NotApplicable && triage.HasWarning(t.Judgement)
+	})
 	if !c.FollowsHazard { // otherwise one scenario would get more and more kills
 		s.queueKillsIfHazard(recordingOf(c, t), t.Judgement)
 	}
@@ -138,11 +144,6 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 	if !c.IsSecondFault {
 		s.withLock(func() { s.queueSecondFaults(plan.LikeliestCells, s.secondFaults.CellsAfter(c, t)) })
 	}
-	status, reason := cellStatusOf(t)
-	s.setCellStatus(c, status, reason)
-	s.withLock(func() {
-		r.coverage.cellByName[c.String()].Warning = status != report.NotApplicable && triage.HasWarning(t.Judgement)
-	})
 	return r.errIfStopped()
 }
 

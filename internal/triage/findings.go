@@ -15,6 +15,9 @@ const noFault = "no fault"
 
 // Findings collects the verdicts and violations of all trials of a run. It is safe for concurrent use.
 type Findings struct {
+	// TriagedPerRole is how many violations are replayed and shrunk for one property and one faulted role.
+	TriagedPerRole int
+
 	mu                sync.Mutex
 	unknownTrialCount int
 	propertyNames     []string // in the order in which they were first judged
@@ -77,7 +80,7 @@ func (x *finding) compare(other *finding) int {
 
 // NewFindings returns an empty collection.
 func NewFindings() *Findings {
-	return &Findings{isPropertyClaimed: map[string]bool{}, isPropertyWarning: map[string]bool{}, verdictByProperty: map[string]properties.Verdict{}, reasonsByProperty: map[string]*Reasons{},
+	return &Findings{TriagedPerRole: maxTriagedPerRole, isPropertyClaimed: map[string]bool{}, isPropertyWarning: map[string]bool{}, verdictByProperty: map[string]properties.Verdict{}, reasonsByProperty: map[string]*Reasons{},
 		violationBySignature: map[string]*report.Violation{}, untriagedByProperty: map[string][]untriagedViolation{}, faultsAndCausesByProperty: map[string][]report.Seen{}}
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// maxTriagedPerRole is the maximum number of violations that are replayed and shrunk for one property and one
-// faulted role. Any further violations usually come from the same bug. Confirming each lost event would take ten
+// maxTriagedPerRole is the default of [Findings.TriagedPerRole].
+// Any further violations usually come from the same bug. Confirming each lost event would take ten
 // times the delivery deadline.
 const maxTriagedPerRole = 5
 
@@ -94,7 +94,7 @@ func (f *Findings) isWellKnown(property string, s scenario.Scenario, random bool
 	return hasStalled || f.hasEnoughFindings(property, s, random)
 }
 
-// hasEnoughFindings reports whether faults on one of the scenario's roles have caused [maxTriagedPerRole] reliable
+// hasEnoughFindings reports whether faults on one of the scenario's roles have caused [Findings.TriagedPerRole] reliable
 // violations of the property. Violations from cells and violations from random scenarios are counted separately.
 // Once the answer is true, it stays true. The caller holds the lock.
 func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, random bool) bool {
@@ -105,7 +105,7 @@ func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, rando
 				n++
 			}
 		}
-		return n >= maxTriagedPerRole
+		return n >= f.TriagedPerRole
 	})
 }
 
