@@ -46,7 +46,7 @@ type Outlook struct {
 	// IsComplete is true if the wait is over, nothing is missing, and no role needed an extra order or a restart.
 	IsComplete bool
 	// IsAnythingMissing is true if an event or an effect is missing. IsOverdue is true if it has been missing for longer
-	// than the delivery deadline.
+	// than the delivery deadline, not counting the start of the role that owes it.
 	IsAnythingMissing, IsOverdue bool
 	// Drain describes the wait for the history. It is set if the wait is over.
 	Drain history.Drain
@@ -168,11 +168,18 @@ func (f *Fold) Observe(e *history.Event) {
 	f.consumers.observe(e)
 }
 
+// isOverdue reports whether the role owes an event or an effect, and has had one delivery deadline for it. A role that
+// is still starting has not begun to use its time.
+func (f *Fold) isOverdue(role faults.Role, now time.Duration) bool {
+	since := max(f.calmSince(now), f.health.atWorkSince(role))
+	return len(f.ledgers.debtsOf(role).missing) > 0 && !f.health.isStarting(role) && now-since > f.Limits.Deadline.Time
+}
+
 // Ask returns the outlook of a wait.
 func (f *Fold) Ask(q Question) Outlook {
 	o := Outlook{Decided: history.Decision{Seq: f.seq, At: q.Now}, IsAnythingMissing: f.ledgers.isAnythingMissing()}
 	r := &reasons{now: q.Now}
-	o.IsOverdue = o.IsAnythingMissing && q.Now-f.calmSince(q.Now) > f.Limits.Deadline.Time
+	o.IsOverdue = f.isOverdue(f.publisher, q.Now) || f.isOverdue(faults.Consumer, q.Now)
 	switch {
 	case q.Purpose == ForVerdict:
 		f.decideVerdictWait(&o, r, q)
