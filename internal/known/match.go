@@ -21,9 +21,17 @@ func (e Entry) matchesViolation(property string, s report.Sighting, isQuick bool
 	}
 	// The long transaction is a cell with a hold in the whole sweep, and part of a fault-free run in the quick plan.
 	noFault := report.NewSighting("", "").Fault
-	return slices.Contains(e.Faults, s.Fault) ||
+	return e.listsFault(s.Fault) ||
 		isLongTransaction(s.Fault) && slices.Contains(e.Faults, noFault) ||
 		isQuick && s.Fault == noFault && slices.ContainsFunc(e.Faults, isLongTransaction)
+}
+
+// listsFault reports whether the entry has the fault, however long that lasts. The duration of an outage may change from
+// one release to the next, and that of a pause with the manifest.
+func (e Entry) listsFault(fault string) bool {
+	duration := regexp.MustCompile(`, for [0-9][0-9a-z.]*`)
+	withoutDuration := func(text string) string { return duration.ReplaceAllString(text, ", for") }
+	return slices.ContainsFunc(e.Faults, func(listed string) bool { return withoutDuration(listed) == withoutDuration(fault) })
 }
 
 // isLongTransaction reports whether a fault only keeps one order's commit waiting until another order has committed.
@@ -35,7 +43,7 @@ func isLongTransaction(fault string) bool {
 // hadEarlierCauseOf reports whether a release without outcomes gave the entry's cause to such a violation. These
 // releases took a late event for a lost one, and did not notice every deleted record.
 func (e Entry) hadEarlierCauseOf(s report.Sighting) bool {
-	isListed := slices.Contains(e.Faults, s.Fault)
+	isListed := e.listsFault(s.Fault)
 	if s.Outcome == properties.Late {
 		return e.Outcome == "" && (isListed || e.Cause == "claim-never-ends")
 	}

@@ -12,9 +12,9 @@ const (
 	// outageDuration is long enough to use up five retries that are one second apart. After the outage, a client
 	// with exponential backoff may wait up to the length of the outage before it retries.
 	outageDuration = 8 * time.Second
-	// streamingOutageDuration is longer than ten seconds. By default, a replication client confirms its WAL
-	// position to Postgres every ten seconds.
-	streamingOutageDuration = 11 * time.Second
+	// brokerOutageDuration also outlasts a first attempt that waits five seconds for the broker's answer. And it is
+	// longer than the ten seconds after which a replication client, by default, confirms its WAL position.
+	brokerOutageDuration = 11 * time.Second
 	// longerThanCommonTimeout is just over five seconds. Five seconds is a common timeout for a call, a flush or a
 	// lock. Many relays also look back five seconds for late commits.
 	longerThanCommonTimeout = 5500 * time.Millisecond
@@ -76,10 +76,7 @@ func Catalogue() []Row {
 		Name:   "broker-outage",
 		Reason: "A relay that counts its attempts runs out of retries. It then deletes the event, sets it aside, or skips it for ever.",
 		Anchor: FirstPublish,
-		Faults: []Injection{
-			{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration, OnlyIf: NotStreaming},
-			{Run: RunStepwise, FaultKind: faults.Cut, Duration: streamingOutageDuration, OnlyIf: Streaming},
-		},
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Cut, Duration: brokerOutageDuration}},
 		Mutant: "relay-counts-its-tries", Twin: "relay-doubles-its-pauses", IsQuick: true,
 	}, {
 		// This row skips an app that publishes its own events, because such an app could not accept any order
@@ -102,7 +99,7 @@ func Catalogue() []Row {
 			{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration},
 			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Broker, Duration: outageDuration},
 		},
-		Mutant: "consumer-has-five-deliveries", Twin: "consumer-acknowledges-each",
+		Mutant: "consumer-has-five-deliveries", Twin: "consumer-acknowledges-each", IsQuick: true,
 	}, {
 		Name:   "claim-outage",
 		Reason: "The event is claimed and not finished. It needs the loop that frees old claims, and that loop may have ended during the outage.",

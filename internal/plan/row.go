@@ -78,10 +78,9 @@ type Condition string
 
 // These are the possible values of [Injection.OnlyIf].
 const (
-	IsRelay      Condition = "only for a relay with a process of its own"
-	FirstOfRole  Condition = "only at the first point of each role"
-	Streaming    Condition = "only at the publish of a target that reads a replication stream"
-	NotStreaming Condition = "unless the target reads a replication stream"
+	IsRelay     Condition = "only for a relay with a process of its own"
+	FirstOfRole Condition = "only at the first point of each role"
+	Streaming   Condition = "only at the publish of a target that reads a replication stream"
 )
 
 // isTrueAt reports whether the condition is true at site s. The argument earlier holds the anchor's sites that
@@ -92,8 +91,8 @@ func (c Condition) isTrueAt(run *parsedRun, s anchorSite, earlier []anchorSite) 
 		return s.link.Is(faults.Relay)
 	case FirstOfRole:
 		return !slices.ContainsFunc(earlier, func(other anchorSite) bool { return other.link.Role == s.link.Role })
-	case Streaming, NotStreaming:
-		return (run.usesReplicationStream && s.link.Server == faults.Broker) == (c == Streaming)
+	case Streaming:
+		return run.usesReplicationStream && s.link.Server == faults.Broker
 	}
 	return true
 }

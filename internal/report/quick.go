@@ -4,7 +4,7 @@ import "cmp"
 
 // QuickLine says in one sentence what a quick run left to the whole sweep. It returns "" for any other run.
 func QuickLine(r Result) string {
-	const kinds = "silent connections, pauses, stops, Postgres outages, races with commits, faults during startup and most second faults"
+	const kinds = "silent connections, pauses, stops, most outages, races with commits, faults during startup and most second faults"
 	switch {
 	case r.Quick == nil:
 		return ""

@@ -110,7 +110,7 @@ func (w Worker) Triage(ctx context.Context, t triage.Trial, runName string) erro
 	if shouldGiveUp := w.shouldGiveUp; shouldGiveUp != nil {
 		w.shouldGiveUp = func(bool) bool { return shouldGiveUp(false) }
 	}
-	triager := triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, Log: o.Log}
+	triager := triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, IsQuick: o.Quick, Log: o.Log}
 	return triager.AddTrial(ctx, t, runName)
 }
 

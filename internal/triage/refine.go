@@ -73,9 +73,9 @@ func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (er
 // checkReliability replays a scenario that has always failed so far, until the scenario passes or has failed
 // [replaysForReliability] times. A fault controls the timing of only one connection, so the violation may be a
 // race that happened by chance. The check is skipped if the user has chosen the number of replays, or if the run
-// stops at its first violation.
+// is quick or stops at its first violation.
 func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.Scenario) error {
-	if tr.ReplayCount > 0 || tr.StopAtFirst {
+	if tr.ReplayCount > 0 || tr.StopAtFirst || tr.IsQuick {
 		return nil
 	}
 	runs := 0

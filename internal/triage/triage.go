@@ -30,7 +30,9 @@ type Triager struct {
 	ReplayCount int
 	// StopAtFirst is true if the run ends at the first violation that a replay reproduces.
 	StopAtFirst bool
-	Log         *slog.Logger
+	// IsQuick is true if the run has the quick plan, whose user waits for the verdict.
+	IsQuick bool
+	Log     *slog.Logger
 }
 
 // Executor executes trials for a [Triager]. It is the Triager's only access to the target, the servers and the
