@@ -53,17 +53,23 @@ func quickCatalogueCells(all []Cell) (cells []Cell) {
 	return cells
 }
 
+// quickPoint returns the point for a moment of an exchange. Timing decides which instance of a role gets an order, so
+// the point matches whichever does.
+func (d *cellBuilder) quickPoint(e traffic.Exchange, m faults.Moment) *faults.Point {
+	return e.Point(m, d.run.hasReplicas[e.Role()])
+}
+
 // addQuickCut adds a cut at a moment of an exchange, if the options select cuts.
 func (d *cellBuilder) addQuickCut(e traffic.Exchange, m faults.Moment) {
 	if d.options.wantsFaultKind(faults.Cut) {
-		d.addCell(faults.Fault{At: d.run.faultPoint(e, m), Do: faults.Cut}, rankOfConnectionBreak(e, m))
+		d.addCell(faults.Fault{At: d.quickPoint(e, m), Do: faults.Cut}, rankOfConnectionBreak(e, m))
 	}
 }
 
 // addQuickKill adds a kill just after the server has processed an exchange, if the options select kills.
 func (d *cellBuilder) addQuickKill(e traffic.Exchange) {
 	if d.options.wantsFaultKind(faults.Kill) {
-		at := d.run.faultPoint(e, e.ProcessedMoment())
+		at := d.quickPoint(e, e.ProcessedMoment())
 		d.addCell(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, d.run.exchanges[d.run.exchangeIndexOf(*at)+1:]))
 	}
 }

@@ -117,3 +117,21 @@ func TestTheRunOfRacesHasTheStepsOfEverySpecialRun(t *testing.T) {
 		t.Errorf("a target without races has the runs %v", runs)
 	}
 }
+
+// The second consumer takes the second order here. On another machine the first consumer would.
+func TestTheQuickPlanStrikesWhicheverConsumerGetsTheOrder(t *testing.T) {
+	t.Parallel()
+	target := recordedTargets[0]
+	for instance, want := range map[string]int{"consumer.0": 0, "consumer.1": faults.Any} {
+		recordings := target.recordings(t)[:1]
+		for _, e := range recordings[0].History {
+			if w := e.Wire; w != nil && w.Link == "consumer.0/broker" && w.Label == "ack" && w.N > 2 {
+				w.Link = instance + "/broker"
+			}
+		}
+		cells := slices.DeleteFunc(quickCells(t, target, recordings), func(c plan.Cell) bool { return c.Fault.At.Label != "ack" })
+		if len(cells) == 0 || slices.ContainsFunc(cells, func(c plan.Cell) bool { return c.Fault.At.Link.Index != want }) {
+			t.Errorf("with acknowledgements from %s, the cells are %v", instance, cells)
+		}
+	}
+}
