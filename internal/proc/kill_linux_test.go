@@ -19,7 +19,7 @@ func FuzzParseStatus(f *testing.F) {
 func TestParseStatus(t *testing.T) {
 	line := "12 (a) b) S 3 4 12 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 777 9 10"
 	got, ok := parseProcStat(12, []byte(line))
-	if want := (procStat{processIdentity: processIdentity{12, 777}, parentPID: 3, processGroupID: 4, hasNoEnvironment: true}); !ok || got != want {
+	if want := (procStat{processIdentity: processIdentity{12, 777}, parentPID: 3, processGroupID: 4, hasNoEnvironment: true, endedChildrenTicks: 7 + 8}); !ok || got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	for text, dead := range map[string]bool{
