@@ -71,7 +71,7 @@ target (outboxtest list).`,
 	set.StringVar(&o.Points, "points", "", "sweep only the points that contain `TEXT`, such as relay.0/broker; second faults are then injected only with --depth 2")
 	set.IntVar(&o.Depth, "depth", harness.DepthLikely, "inject faults to depth `N`: 1 is one fault per trial; 2 adds a second fault while the target recovers from any first fault; 0 adds a second fault only where it is most likely to find a bug")
 	set.IntVar(&o.Chain, "chain", 0, "run up to `N` cells in one trial, one after another on the same processes (default 32); 1 restarts everything for each cell")
-	set.DurationVar(&o.Budget, "budget", 0, "end the sweep `DURATION` after the build, such as 10m, unless an event is overdue; the cells most likely to find a bug run first, and untried cells make the verdict unknown")
+	set.DurationVar(&o.Budget, "budget", 0, "end the sweep after `DURATION`, such as 10m, counted from the end of the build, unless an event is overdue; the cells most likely to find a bug run first, and untried cells make the verdict unknown")
 	set.StringVar(&c.shardFlagValue, "shard", "", "run only part `I/N` of the cells, such as 1/4; outboxtest merge joins the parts")
 	set.DurationVar(&o.Explore, "explore", 0, "after the sweep, try random scenarios for `DURATION`, such as 5m")
 	set.IntVar(&o.ExploreTrials, "explore-trials", 0, "try at most `N` random scenarios; without --explore, try exactly N")
