@@ -21,6 +21,13 @@ func (w waitRules) awaitMissing(role faults.Role, n int) {
 	}
 }
 
+// isOverdue reports whether the role owes an event or an effect, and has had one delivery deadline for it. A role that
+// is still starting has not begun to use its time.
+func (w waitRules) isOverdue(role faults.Role) bool {
+	since := max(w.calmSince(w.now), w.health.atWorkSince(role))
+	return len(w.ledgers.debtsOf(role).missing) > 0 && !w.health.isStarting(role) && w.now-since > w.Limits.Deadline.Time
+}
+
 // awaitEvents adds the reasons why the relays may still publish a missing event.
 func (w waitRules) awaitEvents(since time.Duration, n int) {
 	if w.hasOutboxStayedEmpty(w.now, since, n) {

@@ -168,25 +168,19 @@ func (f *Fold) Observe(e *history.Event) {
 	f.consumers.observe(e)
 }
 
-// isOverdue reports whether the role owes an event or an effect, and has had one delivery deadline for it. A role that
-// is still starting has not begun to use its time.
-func (f *Fold) isOverdue(role faults.Role, now time.Duration) bool {
-	since := max(f.calmSince(now), f.health.atWorkSince(role))
-	return len(f.ledgers.debtsOf(role).missing) > 0 && !f.health.isStarting(role) && now-since > f.Limits.Deadline.Time
-}
-
 // Ask returns the outlook of a wait.
 func (f *Fold) Ask(q Question) Outlook {
 	o := Outlook{Decided: history.Decision{Seq: f.seq, At: q.Now}, IsAnythingMissing: f.ledgers.isAnythingMissing()}
 	r := &reasons{now: q.Now}
-	o.IsOverdue = f.isOverdue(f.publisher, q.Now) || f.isOverdue(faults.Consumer, q.Now)
+	w := waitRules{f, r}
+	o.IsOverdue = w.isOverdue(f.publisher) || w.isOverdue(faults.Consumer)
 	switch {
 	case q.Purpose == ForVerdict:
 		f.decideVerdictWait(&o, r, q)
 	case o.IsAnythingMissing:
 		r.while(true, "an event or an effect is missing")
 	default:
-		waitRules{f, r}.awaitRest(q)
+		w.awaitRest(q)
 	}
 	if o.Reasons = r.list; o.Step == Wait {
 		f.endWaitIfOver(&o, q)
