@@ -38,9 +38,13 @@ func (p Pace) Advice(m targets.Manifest) (list []string) {
 // DelayAfterRestart returns how long a killed publisher's event waited once the next process had started. A framework
 // may open its first connection long before it is ready, so the restart counts as at least one usual start.
 func DelayAfterRestart(p Pace, m targets.Manifest) time.Duration {
-	publisher := faults.Relay
+	return max(0, p.Return-max(p.Restart, p.Starts[string(PublisherRole(m))]))
+}
+
+// PublisherRole returns the role that takes events from the outbox to the broker.
+func PublisherRole(m targets.Manifest) faults.Role {
 	if m.Relay.InApp {
-		publisher = faults.App
+		return faults.App
 	}
-	return max(0, p.Return-max(p.Restart, p.Starts[string(publisher)]))
+	return faults.Relay
 }

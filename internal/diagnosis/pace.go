@@ -63,16 +63,17 @@ func MeasurePace(histories [][]history.Event) (p Pace) {
 		if p.Starts == nil {
 			p.Starts = map[string]time.Duration{}
 		}
-		p.Starts[string(role)] = median(list)
+		p.Starts[string(role)] = Median(list)
 	}
-	p.Poll, p.Event, p.Order = pollInterval(polls), median(events), median(orders)
+	p.Poll, p.Event, p.Order = pollInterval(polls), Median(events), Median(orders)
 	if len(events) > 0 {
 		p.Slowest = slices.Max(events)
 	}
 	return p
 }
 
-func median(list []time.Duration) time.Duration {
+// Median returns the middle duration, or 0 if there is none.
+func Median(list []time.Duration) time.Duration {
 	if len(list) == 0 {
 		return 0
 	}

@@ -129,7 +129,7 @@ func pollInterval(periods []idlePeriod) time.Duration {
 			}
 		}
 	}
-	return median(intervals)
+	return Median(intervals)
 }
 
 // typicalPause returns the length of the pauses between two requests in which the relays spent most of their idle

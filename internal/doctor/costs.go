@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -47,19 +46,12 @@ func measuredCosts(trials []usage, pace diagnosis.Pace) costs {
 			servings = append(servings, u.serving/time.Duration(max(1, len(v.Calls)+len(v.ProcessRuns))))
 		}
 	}
-	c.setup, c.serving = cost{median(setupWalls), cmp.Or(median(setupProcessors), median(setupWalls))}, median(servings)
+	c.setup, c.serving = cost{diagnosis.Median(setupWalls), cmp.Or(diagnosis.Median(setupProcessors), diagnosis.Median(setupWalls))}, diagnosis.Median(servings)
 	for _, role := range faults.Roles() {
 		wall := pace.Starts[string(role)]
-		c.startByRole[role] = cost{wall, cmp.Or(median(processorByRole[role]), wall)}
+		c.startByRole[role] = cost{wall, cmp.Or(diagnosis.Median(processorByRole[role]), wall)}
 	}
 	return c
-}
-
-func median(list []time.Duration) time.Duration {
-	if len(list) == 0 {
-		return 0
-	}
-	return slices.Sorted(slices.Values(list))[len(list)/2]
 }
 
 // leaseTime returns how long a trial waits, beyond the restart, for an event that a killed publisher was holding. If
@@ -119,7 +111,7 @@ func (m costModel) waitsOf(s scenario.Scenario, silenceTime time.Duration) time.
 		switch traits := f.Do.Traits(); {
 		case f.Do == faults.Silence:
 			waits += silenceTime
-		case f.Target().Is(publisherRole(m.target)) && (traits.EndsProcess || traits.BreaksConnections):
+		case f.Target().Is(diagnosis.PublisherRole(m.target.Manifest)) && (traits.EndsProcess || traits.BreaksConnections):
 			waits += m.leaseTime / 2 // the publisher holds an event at about half of its exchanges
 		}
 	}

@@ -35,7 +35,7 @@ func sampleOf(u usage) startSample {
 	s := startSample{costByRole: map[faults.Role]StartCost{}, jvmsByRole: u.jvmsByRole}
 	ready := diagnosis.MeasurePace([][]properties.Event{u.history}).Starts
 	for _, role := range faults.Roles() {
-		s.costByRole[role] = StartCost{Ready: ready[string(role)], Processor: median(u.processorByRole[role])}
+		s.costByRole[role] = StartCost{Ready: ready[string(role)], Processor: diagnosis.Median(u.processorByRole[role])}
 	}
 	return s
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // measureFaultFreeRuns executes the fault-free runs and times them.
@@ -65,7 +64,7 @@ func (x *examiner) estimateBothDepths(r *sweep.Run) {
 // reported, because the sweep will find it.
 func measureDelayAfterRelayKill(ctx context.Context, r *sweep.Run, pace *diagnosis.Pace) error {
 	s := oneOrderScenario(r.Target)
-	s.Faults = []faults.Fault{{Do: faults.Kill, At: &faults.Point{Link: publisherRole(r.Target).Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: faults.Before}}}
+	s.Faults = []faults.Fault{{Do: faults.Kill, At: &faults.Point{Link: diagnosis.PublisherRole(r.Target.Manifest).Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: faults.Before}}}
 	r.ReportProgress("killing a relay", 0, 1)
 	t, err := r.Worker(0).Execute(ctx, s, trial.Options{})
 	if err != nil {
@@ -73,12 +72,4 @@ func measureDelayAfterRelayKill(ctx context.Context, r *sweep.Run, pace *diagnos
 	}
 	pace.AddRecovery(t.History, t.Judgement)
 	return nil
-}
-
-// publisherRole returns the role that takes events from the outbox to the broker.
-func publisherRole(t targets.Target) faults.Role {
-	if t.Relay.InApp {
-		return faults.App
-	}
-	return faults.Relay
 }
