@@ -37,9 +37,11 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 	d.assignSegments()
 	SortByRank(d.cells)
 	cells := append(quickCatalogueCells(whole.Cells), d.cells...)
-	left := slices.DeleteFunc(slices.Clone(whole.Cells), func(c Cell) bool {
-		return slices.ContainsFunc(cells, func(quick Cell) bool { return quick.String() == c.String() })
-	})
+	isQuick := map[string]bool{}
+	for _, c := range cells {
+		isQuick[c.String()] = true
+	}
+	left := slices.DeleteFunc(slices.Clone(whole.Cells), func(c Cell) bool { return isQuick[c.String()] })
 	return RunPlan{Recording: whole.Recording, Cells: cells, ExtendedScenario: whole.ExtendedScenario, CellsLeft: len(left)}
 }
 

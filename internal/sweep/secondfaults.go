@@ -47,9 +47,18 @@ type SecondFaults struct {
 // NewSecondFaults chooses the cells whose fault is followed by second faults. The choice depends on Options.Depth and
 // Options.Quick.
 func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
+	s := newSecondFaults(r.Options)
+	for _, rec := range r.Recorder.passedRecordings() {
+		s.addRun(rec, cells)
+	}
+	return s
+}
+
+// newSecondFaults returns a planner that knows no recording yet.
+func newSecondFaults(o Options) *SecondFaults {
 	s := &SecondFaults{isFirstFaultCell: map[string]bool{}}
 	everyKind := func(rec plan.Recording) []plan.Cell { return plan.RecoveryCells(rec, MaxSecondFaults) }
-	switch o := r.Options; {
+	switch {
 	case o.Depth == DepthPairs:
 		s.selectFirstFaults, s.planRecovery = plan.OneCellPerFirstFaultKind, everyKind
 	case o.Depth == DepthSingle || o.PointFilter != "":
@@ -62,9 +71,6 @@ func (r *Run) NewSecondFaults(cells []plan.Cell) *SecondFaults {
 			}
 			return everyKind(rec)
 		}
-	}
-	for _, rec := range r.Recorder.passedRecordings() {
-		s.addRun(rec, cells)
 	}
 	return s
 }

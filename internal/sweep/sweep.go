@@ -22,7 +22,7 @@ import (
 // recovers from some of the first faults.
 func (r *Run) Sweep(ctx context.Context) error {
 	r.coverage, r.runPlans = newCoverage(), nil
-	s := newScheduler(r, phaseSweep, nil, r.NewSecondFaults(nil))
+	s := newScheduler(r, phaseSweep, nil, newSecondFaults(r.Options))
 	// The quick plan takes as long as its slowest trial, so its recordings and their cells must begin early.
 	cellsFirst := plan.LikeliestCells
 	if r.Options.Quick {
@@ -73,9 +73,8 @@ func (s *scheduler) queueCellsOf(ctx context.Context, rec plan.Recording) error 
 	s.withLock(func() {
 		r.addRunPlan(run)
 		all := plan.Order(r.runPlans, o)
-		ofRun := plan.Order([]plan.RunPlan{run}, o)
 		races := s.secondFaults.addRun(rec, all)
-		own := s.secondFaults.runFirstFaultsSeparately(r.selectShardCells(ofRun))
+		own := s.secondFaults.runFirstFaultsSeparately(r.selectShardCells(slices.Clone(run.Cells)))
 		s.firstFaultProgress.Total += len(own)
 		s.queue.mergeCells(own, all)
 		s.queueSecondFaults(plan.LikeliestCells, races)
