@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -89,17 +88,7 @@ func TestSQS(t *testing.T) {
 // sessionOnBroker opens a session of one job on a broker.
 func sessionOnBroker(t *testing.T, broker string) *Session {
 	t.Helper()
-	takeTurn(t)
-	s, err := openSession(context.Background(), Options{Jobs: 1, Broker: broker})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return s
+	return openOwnSession(t, Options{Jobs: 1, Broker: broker})
 }
 
 func runBrokerCases(t *testing.T, s *Session, list []brokerCase) {

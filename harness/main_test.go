@@ -112,6 +112,22 @@ func openSession(ctx context.Context, o Options, adjust ...func(*session.Options
 	return &Session{servers}, err
 }
 
+// openUntilCleanup opens a session that ends with the test.
+func openUntilCleanup(t *testing.T, o Options, adjust ...func(*session.Options)) *Session {
+	t.Helper()
+	// The context of the test ends before its cleanups run.
+	s, err := openSession(context.Background(), o, adjust...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return s
+}
+
 // borrowSession marks the test as parallel, and lends it a session until it ends.
 func borrowSession(t *testing.T) *Session {
 	t.Helper()

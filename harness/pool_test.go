@@ -61,14 +61,5 @@ func TestJobsAreAddedWhileTheMachineHasCapacity(t *testing.T) {
 func openOwnSession(t *testing.T, o Options) *Session {
 	t.Helper()
 	takeTurn(t)
-	s, err := openSession(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return s
+	return openUntilCleanup(t, o)
 }

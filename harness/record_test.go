@@ -28,17 +28,7 @@ func openLogged(t *testing.T) *Session {
 // openWith is a session of one stack whose Postgres has the settings.
 func openWith(t *testing.T, settings map[string]string) *Session {
 	t.Helper()
-	// The context of the test ends before its cleanups run.
-	s, err := openSession(context.Background(), Options{Jobs: 1}, func(o *session.Options) { o.Stack.MaxLogBytes, o.Stack.PostgresSettings = 64<<20, settings })
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return s
+	return openUntilCleanup(t, Options{Jobs: 1}, func(o *session.Options) { o.Stack.MaxLogBytes, o.Stack.PostgresSettings = 64<<20, settings })
 }
 
 // The history matches Postgres's statement log and the stream's sequence numbers. So the proxies see everything
