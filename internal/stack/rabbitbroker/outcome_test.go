@@ -90,9 +90,14 @@ func testRefusals(t *testing.T, r *RabbitMQ) {
 	wantLog(t, s, false, "taken", "behind")
 	attempt("amq.direct", "both", "half refused", false)()
 	wantLog(t, s, false, "taken", "behind")
-	messages := consume(t, client(t, s), "wide")
+	reader := client(t, s)
+	messages := consume(t, reader, "wide")
 	for range 2 {
 		next(t, messages)
+	}
+	// A channel traces a delivery after it has sent it. It answers a later call only when it has done both.
+	if _, err := reader.QueueDeclarePassive("wide", true, false, false, false, nil); err != nil {
+		t.Fatal(err)
 	}
 	wantLog(t, s, false, "taken", "behind", "half refused")
 }
