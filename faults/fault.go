@@ -62,6 +62,20 @@ type Fault struct {
 	// Drop lists messages on the instance's other connections that are lost when the fault fires. The proxy holds
 	// back each of these messages before it reaches its receiver, and the fault then discards it.
 	Drop []Point `json:"drop,omitempty"`
+	// Lasts is the duration of a fault that ends with a connection or with the workload. It excludes For.
+	Lasts Span `json:"lasts,omitempty"`
+	// With is the error of a refusal.
+	With Refusal `json:"with,omitempty"`
+	// Server is the server of a restart or a failover.
+	Server Server `json:"server,omitempty"`
+	// By says how a restart ends the server.
+	By Shutdown `json:"by,omitempty"`
+	// Lagging is an option of a failover. The standby lacks everything that was committed since the segment began.
+	Lagging bool `json:"lagging,omitempty"`
+	// LosesSlots is an option of a failover. The standby has none of the target's replication slots.
+	LosesSlots bool `json:"loses_slots,omitempty"`
+	// Elapse is the time that an elapse fault lets pass.
+	Elapse time.Duration `json:"elapse,omitempty"`
 }
 
 // Instance returns the instance that the fault acts on. Its index can be [Any].
@@ -88,13 +102,10 @@ func (f Fault) Target() Link {
 // String returns the fault on one line, such as: kill at relay.0/postgres "update outbox" #1 unanswered.
 func (f Fault) String() string {
 	var b strings.Builder
-	b.WriteString(string(f.Do))
-	if f.On.Role != "" {
-		b.WriteString(" " + f.targetText())
-	}
+	b.WriteString(f.Action())
 	if f.At != nil {
 		b.WriteString(" at " + f.At.String())
-	} else {
+	} else if !f.IsDuringPrevious() {
 		b.WriteString(" at clock " + f.Clock.String())
 	}
 	for i, p := range f.Drop {
@@ -111,8 +122,20 @@ func (f Fault) String() string {
 	if f.Later != 0 {
 		b.WriteString(", later by " + f.Later.String())
 	}
-	if f.For != 0 {
-		b.WriteString(", for " + f.For.String())
+	if f.With != "" {
+		b.WriteString(", with " + string(f.With))
+	}
+	if f.By != "" {
+		b.WriteString(", by " + string(f.By))
+	}
+	if f.Lagging {
+		b.WriteString(", lagging")
+	}
+	if f.LosesSlots {
+		b.WriteString(", losing slots")
+	}
+	if duration := f.DurationText(); duration != "" {
+		b.WriteString(", for " + duration)
 	}
 	if f.Then.Restart != "" && f.Then.Restart != Immediately {
 		b.WriteString(", restart " + string(f.Then.Restart))
@@ -142,7 +165,7 @@ func (f Fault) Validate() error {
 		if f.Clock < 0 {
 			bad("at: clock %v is before the workload begins", f.Clock)
 		}
-		if f.On.Role == "" {
+		if f.On.Role == "" && traits.ActsOn != AServer && f.Do != Refuse {
 			bad("%s at a time on the clock must name its target: kill relay.0, or cut relay.0/broker", f.Do)
 		}
 	}
@@ -193,5 +216,5 @@ func (f Fault) Validate() error {
 			bad("drop %s: only messages of the faulted instance %s can be dropped with it", p, f.Instance())
 		}
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, f.validateRefusal(), f.validateServerOptions(), f.validateSpan())...)
 }

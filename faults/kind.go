@@ -25,6 +25,14 @@ const (
 	Pause Kind = "pause"
 	// Stop ends an instance as a deployment does: with SIGTERM, and with SIGKILL if the instance does not exit in time.
 	Stop Kind = "stop"
+	// Refuse makes the server answer a request with the error in [Fault.With].
+	Refuse Kind = "refuse"
+	// RestartServer ends the server in [Fault.Server], and starts it again on the same data.
+	RestartServer Kind = "restart"
+	// Failover promotes a standby of PostgreSQL. Open connections stay on the old primary, which becomes read-only.
+	Failover Kind = "failover"
+	// Elapse lets the time in [Fault.Elapse] pass in the database.
+	Elapse Kind = "elapse"
 )
 
 // Traits are the properties of one kind of fault. Code should check a trait instead of listing kinds. A new kind
@@ -55,10 +63,11 @@ type Traits struct {
 // Subject is what a fault acts on.
 type Subject uint8
 
-// A fault acts on either a link or a process.
+// A fault acts on a link, a process or a server.
 const (
 	ALink    Subject = iota + 1 // the connections between one instance and one server
 	AProcess                    // the process of one instance
+	AServer                     // PostgreSQL or the broker, for all instances
 )
 
 // Ending says which event ends the effect of a fault.
@@ -99,6 +108,14 @@ func allTraits() []Traits {
 			About: "The instance gets SIGSTOP, and SIGCONT when its leases have expired"},
 		{Kind: Stop, ActsOn: AProcess, EndsProcess: true, Slow: true, Default: true,
 			About: "The instance gets SIGTERM, and SIGKILL if it does not exit in time"},
+		{Kind: Refuse, ActsOn: ALink, For: Optional,
+			About: "The server answers the request with an error of its own. The connection stays open"},
+		{Kind: RestartServer, ActsOn: AServer, For: Optional, Slow: true,
+			About: "PostgreSQL or the broker shuts down in order, or gets SIGKILL, and starts again on the same data"},
+		{Kind: Failover, ActsOn: AServer, Slow: true,
+			About: "A standby of PostgreSQL is promoted. Open connections stay on the old primary, which is read-only"},
+		{Kind: Elapse, ActsOn: AServer,
+			About: "Time passes in the database, at a point or during the fault before it"},
 	}
 }
 

@@ -11,7 +11,8 @@ func TestKindsByTrait(t *testing.T) {
 		want      []Kind
 	}{
 		"on a process": {func(t Traits) bool { return t.ActsOn == AProcess }, []Kind{Kill, Pause, Stop}},
-		"on a link":    {func(t Traits) bool { return t.ActsOn == ALink }, []Kind{Cut, Hang, Hold, Silence}},
+		"on a link":    {func(t Traits) bool { return t.ActsOn == ALink }, []Kind{Cut, Hang, Hold, Silence, Refuse}},
+		"on a server":  {func(t Traits) bool { return t.ActsOn == AServer }, []Kind{RestartServer, Failover, Elapse}},
 		"by default":   {func(t Traits) bool { return t.Default }, []Kind{Kill, Cut, Hold, Silence, Pause, Stop}},
 		"at random":    {func(t Traits) bool { return t.Random }, []Kind{Kill, Cut, Hang}},
 		"incomplete":   {func(t Traits) bool { return t.About == "" || t.ActsOn == 0 }, nil},
@@ -24,7 +25,7 @@ func TestKindsByTrait(t *testing.T) {
 
 // Histories of newer releases may name kinds that this one does not know.
 func TestAnUnknownKindHasNoTraits(t *testing.T) {
-	for _, k := range []Kind{"", "failover"} {
+	for _, k := range []Kind{"", "earthquake"} {
 		if k.Traits() != (Traits{}) || k.Validate() == nil {
 			t.Errorf("%q has the traits %+v and the error %v", k, k.Traits(), k.Validate())
 		}

@@ -22,7 +22,7 @@ func ParseFault(text string) (Fault, error) {
 		return Fault{}, err
 	}
 	if l.skipSpace(); l.unparsed != "" {
-		return Fault{}, fmt.Errorf("after the fault %s there is %q: it may go on with until POINT, or with a comma and dropping, later by, for, or restart", f, l.unparsed)
+		return Fault{}, fmt.Errorf("after the fault %s there is %q: it may go on with until POINT, or with a comma and dropping, later by, with, by, lagging, losing slots, for, or restart", f, l.unparsed)
 	}
 	return f, nil
 }
@@ -108,14 +108,17 @@ func (l *faultParser) parseFault() (f Fault, err error) {
 		return f, fmt.Errorf("%w; %s", err, faultSyntaxHint)
 	}
 	if !l.consume("at ") {
-		if f.On, err = parseInstanceOrLink(l.nextWord()); err != nil {
+		if err = f.setObject(l.nextWord()); err != nil {
 			return f, fmt.Errorf("the target of %s: %w; %s", f.Do, err, faultSyntaxHint)
 		}
 		if !l.consume("at ") {
+			if f.IsDuringPrevious() {
+				return f, nil
+			}
 			return f, fmt.Errorf("%s does not say when it fires: %s", f.Do, faultSyntaxHint)
 		}
 	}
-	if l.consume("clock ") {
+	if f.Do != Elapse && l.consume("clock ") {
 		clock := l.nextWord()
 		if f.Clock, err = time.ParseDuration(clock); err != nil {
 			return f, fmt.Errorf("clock %q is not a time: want clock 120ms", clock)
@@ -157,11 +160,21 @@ func (l *faultParser) parseOptions(f *Fault) error {
 			return fmt.Errorf("later by %q is not a time: want later by 5s", by)
 		}
 	}
+	if l.consumeBoth(",", "with ") {
+		f.With = Refusal(l.nextWord())
+	}
+	if l.consumeBoth(",", "by ") {
+		f.By = Shutdown(l.nextWord())
+	}
+	f.Lagging = l.consumeBoth(",", "lagging")
+	f.LosesSlots = l.consumeBoth(",", "losing slots")
 	if l.consumeBoth(",", "for ") {
-		long := l.nextWord()
-		var err error
-		if f.For, err = time.ParseDuration(long); err != nil {
-			return fmt.Errorf("for %q is not a time: want for 8s", long)
+		duration := l.nextWord()
+		if duration == "the" {
+			duration += " " + l.nextWord()
+		}
+		if err := f.SetDuration(duration); err != nil {
+			return fmt.Errorf("for %w", err)
 		}
 	}
 	if l.consumeBoth(",", "restart ") {

@@ -21,6 +21,15 @@ var oneOfEach = []string{
 	`kill at relay.0/broker "publish" #2 before, dropping relay.0/postgres "commit" #1, later by 5.5s, restart when backends are gone`,
 	`hold at relay.1/postgres "update outbox" #1 before until relay.0/postgres "select outbox" #1 after`,
 	`kill at relay.0/postgres "commit" #1 unanswered, dropping relay.0/broker "publish" #1 and relay.0/broker "ack" #2, restart when backends are gone`,
+	`refuse at consumer.0/postgres "commit" #1 before, with 40P01`,
+	`refuse at relay.0/postgres "update outbox" #1 before, with 25006, for the connection`,
+	`refuse at relay.0/broker "publish" #1 before, with nack, for 3s`,
+	`restart postgres at clock 1s`,
+	`restart broker at relay.0/broker "publish" #1 unanswered, by SIGKILL, for the workload`,
+	`failover postgres at app.0/postgres "commit" #2 after, lagging, losing slots`,
+	`kill consumer.0 at clock 0s, for the workload`,
+	`elapse 168h0m0s`,
+	`elapse 10m0s at relay.0/broker "publish" #1 before`,
 }
 
 func TestFaultRoundTrips(t *testing.T) {

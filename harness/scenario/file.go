@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/goccy/go-yaml"
 
@@ -25,29 +24,21 @@ const maxFileBytes = 1 << 20
 // A file has the same structure as a scenario's YAML file. This type is separate from [Scenario], so that the
 // exported types do not depend on the YAML layout.
 type file struct {
-	Version  int           `yaml:"version"`
-	Target   string        `yaml:"target,omitempty"`
-	Pace     Pace          `yaml:"pace,omitempty"`
-	Replicas int           `yaml:"replicas,omitempty"`
-	Workload []Step        `yaml:"workload"`
-	Faults   []fileFault   `yaml:"faults,omitempty"`
-	Segments []fileSegment `yaml:"segments,omitempty"`
+	Version   int           `yaml:"version"`
+	Target    string        `yaml:"target,omitempty"`
+	Pace      Pace          `yaml:"pace,omitempty"`
+	Replicas  int           `yaml:"replicas,omitempty"`
+	Pooler    []faults.Role `yaml:"pooler,omitempty"`
+	Sequences int64         `yaml:"sequences,omitempty"`
+	Workload  []Step        `yaml:"workload"`
+	Faults    []fileFault   `yaml:"faults,omitempty"`
+	Segments  []fileSegment `yaml:"segments,omitempty"`
 }
 
 type fileSegment struct {
 	Pace     Pace        `yaml:"pace,omitempty"`
 	Workload []Step      `yaml:"workload"`
 	Faults   []fileFault `yaml:"faults,omitempty"`
-}
-
-type fileFault struct {
-	At    string      `yaml:"at"`
-	Do    string      `yaml:"do"`
-	Later string      `yaml:"later,omitempty"`
-	For   string      `yaml:"for,omitempty"`
-	Until string      `yaml:"until,omitempty"`
-	Drop  []string    `yaml:"drop,omitempty"`
-	Then  faults.Then `yaml:"then,omitempty"`
 }
 
 // unquotedPointPattern matches a fault point such as relay.0/postgres "commit" #1, with or without single quotes
@@ -75,7 +66,7 @@ func Parse(data []byte) (Scenario, error) {
 	if f.Version != Version {
 		return Scenario{}, fmt.Errorf("version: this file has version %d, this harness reads version %d", f.Version, Version)
 	}
-	s := Scenario{Target: f.Target, Pace: f.Pace, Replicas: f.Replicas, Workload: f.Workload}
+	s := Scenario{Target: f.Target, Pace: f.Pace, Replicas: f.Replicas, Pooler: f.Pooler, Sequences: f.Sequences, Workload: f.Workload}
 	var err error
 	if s.Faults, err = parseFaults(f.Faults); err != nil {
 		return Scenario{}, err
@@ -159,7 +150,7 @@ func Save(path string, s Scenario, comment ...string) error {
 
 // Format returns the text of the scenario's file.
 func Format(s Scenario, comment ...string) ([]byte, error) {
-	f := file{Version: Version, Target: s.Target, Pace: s.Pace, Replicas: s.Replicas, Workload: s.Workload}
+	f := file{Version: Version, Target: s.Target, Pace: s.Pace, Replicas: s.Replicas, Pooler: s.Pooler, Sequences: s.Sequences, Workload: s.Workload}
 	f.Faults = toFileFaults(s.Faults)
 	for _, segment := range s.Segments {
 		f.Segments = append(f.Segments, fileSegment{Pace: segment.Pace, Workload: segment.Workload, Faults: toFileFaults(segment.Faults)})
@@ -174,88 +165,4 @@ func Format(s Scenario, comment ...string) ([]byte, error) {
 	}
 	b.Write(body)
 	return b.Bytes(), nil
-}
-
-func (ff fileFault) toFault() (f faults.Fault, err error) {
-	f.Then = ff.Then
-	if clock, ok := strings.CutPrefix(ff.At, "clock "); ok {
-		if f.Clock, err = time.ParseDuration(strings.TrimSpace(clock)); err != nil {
-			return f, fmt.Errorf("at: clock %q is not a time: want clock 120ms", clock)
-		}
-	} else if ff.At == "" {
-		return f, fmt.Errorf(`at: is missing: want a point, such as 'relay.0/postgres "update outbox" #1 unanswered', or clock 120ms`)
-	} else {
-		p, err := faults.ParsePoint(ff.At)
-		if err != nil {
-			return f, fmt.Errorf("at: %w", err)
-		}
-		f.At = &p
-	}
-	do, on, named := strings.Cut(ff.Do, " ")
-	f.Do = faults.Kind(do)
-	if on = strings.TrimSpace(on); strings.Contains(on, "/") {
-		f.On, err = faults.ParseLink(on)
-	} else if named {
-		f.On.Instance, err = faults.ParseInstance(on)
-	}
-	if err != nil {
-		return f, fmt.Errorf("do: %w", err)
-	}
-	if f.Later, err = time.ParseDuration(cmp.Or(ff.Later, "0")); err != nil {
-		return f, fmt.Errorf("later: %q is not a time: want 5s", ff.Later)
-	}
-	if f.For, err = time.ParseDuration(cmp.Or(ff.For, "0")); err != nil {
-		return f, fmt.Errorf("for: %q is not a time: want 8s", ff.For)
-	}
-	if ff.Until != "" {
-		p, err := faults.ParsePoint(ff.Until)
-		if err != nil {
-			return f, fmt.Errorf("until: %w", err)
-		}
-		f.Until = &p
-	}
-	for _, d := range ff.Drop {
-		p, err := faults.ParsePoint(d)
-		if err != nil {
-			return f, fmt.Errorf("drop: %w", err)
-		}
-		f.Drop = append(f.Drop, p)
-	}
-	return f, nil
-}
-
-func toFileFaults(from []faults.Fault) (list []fileFault) {
-	for _, f := range from {
-		list = append(list, toFileFault(f))
-	}
-	return list
-}
-
-func toFileFault(f faults.Fault) fileFault {
-	ff := fileFault{Do: string(f.Do), Then: f.Then}
-	if f.At != nil {
-		ff.At = f.At.String()
-	} else {
-		ff.At = "clock " + f.Clock.String()
-	}
-	switch {
-	case f.On.Role == "":
-	case f.On.Server == "":
-		ff.Do += " " + f.On.Instance.String()
-	default:
-		ff.Do += " " + f.On.String()
-	}
-	if f.Later != 0 {
-		ff.Later = f.Later.String()
-	}
-	if f.For != 0 {
-		ff.For = f.For.String()
-	}
-	if f.Until != nil {
-		ff.Until = f.Until.String()
-	}
-	for _, p := range f.Drop {
-		ff.Drop = append(ff.Drop, p.String())
-	}
-	return ff
 }

@@ -42,12 +42,16 @@ const maxRequestsBeforeSecondOrder = 100
 type Order struct {
 	Order    string `yaml:"order"`
 	Customer string `yaml:"customer,omitempty"`
+	// Padding is the length in bytes of the text that the app gets as {{.Padding}}.
+	Padding int `yaml:"padding,omitempty"`
+	// Poison means that the broker refuses the order's event for ever. That event is not due.
+	Poison bool `yaml:"poison,omitempty"`
 }
 
 // maxStepWait is the largest allowed value of [Step.Blocked] and of [Step.Open].
 const maxStepWait = time.Minute
 
-// Step is one step of a workload. Exactly one of Place, Abort, Overlap and Together is set.
+// Step is one step of a workload. Exactly one of Place, Abort, Overlap, Together and Bulk is set.
 type Step struct {
 	// Place is an order that the app is asked to commit.
 	Place *Order `yaml:"place,omitempty"`
@@ -74,13 +78,19 @@ type Step struct {
 	// requests of the first order. The proxy then delays no request. If After is 0, the proxy delays the first
 	// order's first write until the app has answered the second order.
 	After int `yaml:"after,omitempty"`
+	// Bulk places many orders.
+	Bulk *Bulk `yaml:"bulk,omitempty"`
 }
 
-// Apart splits a step with two orders into two steps that run one after another. It returns nil for a step with
+// Apart splits a step with several orders into steps that run one after another. It returns nil for a step with
 // one order.
 func (s Step) Apart() []Step {
 	var steps []Step
-	for _, o := range s.Overlap {
+	orders := s.Overlap
+	if s.Bulk != nil {
+		orders = s.Bulk.List()
+	}
+	for _, o := range orders {
 		steps = append(steps, Step{Place: &o})
 	}
 	return append(steps, s.Together...)
@@ -94,8 +104,13 @@ type Scenario struct {
 	Pace Pace
 	// Replicas is the number of relays. With 0, the manifest decides the number of relays.
 	Replicas int
-	Workload []Step
-	Faults   []faults.Fault
+	// Pooler lists the roles that reach PostgreSQL through PgBouncer in transaction mode, besides those that the
+	// manifest puts behind it.
+	Pooler []faults.Role
+	// Sequences is the next value of the database's sequences when the trial starts. With 0, they stay as they are.
+	Sequences int64
+	Workload  []Step
+	Faults    []faults.Fault
 	// Segments are further parts of the scenario, which run after Workload. Each segment starts when the events of
 	// all earlier parts have been delivered.
 	Segments []Segment
@@ -152,6 +167,14 @@ func (s Scenario) Validate() error {
 	if s.Replicas < 0 || s.Replicas > manifest.MaxReplicas {
 		return fmt.Errorf("replicas: %d is out of range; write 1 to %d", s.Replicas, manifest.MaxReplicas)
 	}
+	for _, role := range s.Pooler {
+		if !slices.Contains(faults.Roles(), role) {
+			return fmt.Errorf("pooler: %q is not a role: use app, relay or consumer", role)
+		}
+	}
+	if s.Sequences < 0 {
+		return fmt.Errorf("sequences: %d is negative; write the next value, such as 2147483645", s.Sequences)
+	}
 	seen := map[string]bool{}
 	for i, segment := range s.All() {
 		err := segment.validate(seen)
@@ -199,6 +222,12 @@ func (s Step) validateAndListOrders() ([]Order, error) {
 			orders = append(orders, part...)
 		}
 	}
+	if s.Bulk != nil {
+		if err := s.Bulk.validate(); err != nil {
+			return nil, err
+		}
+		kindCount, orders = kindCount+1, append(orders, s.Bulk.List()...)
+	}
 	if s.After != 0 && (s.Together == nil || s.After < 0 || s.After > maxRequestsBeforeSecondOrder) {
 		return nil, fmt.Errorf("after: %d belongs to together, and is a number of requests from 1 to %d", s.After, maxRequestsBeforeSecondOrder)
 	}
@@ -214,7 +243,7 @@ func (s Step) validateAndListOrders() ([]Order, error) {
 		return nil, errors.New("crossed and open are two ways to overlap: write one of them")
 	}
 	if kindCount != 1 {
-		return nil, fmt.Errorf("want one of place, abort, overlap and together, found %d of them", kindCount)
+		return nil, fmt.Errorf("want one of place, abort, overlap, together and bulk, found %d of them", kindCount)
 	}
 	return orders, nil
 }

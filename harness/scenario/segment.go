@@ -102,6 +102,9 @@ func (s Segment) validate(seen map[string]bool) error {
 			if !tokenPattern.MatchString(o.Order) || o.Customer != "" && !tokenPattern.MatchString(o.Customer) {
 				return fmt.Errorf("workload: step %d: order %q, customer %q: a token is 1 to 40 letters, digits and dashes", i+1, o.Order, o.Customer)
 			}
+			if o.Padding < 0 || o.Padding > maxPadding {
+				return fmt.Errorf("workload: step %d: padding: %d is out of range; write at most %d bytes", i+1, o.Padding, maxPadding)
+			}
 			if seen[o.Order] {
 				return fmt.Errorf("workload: step %d: order %s is placed twice: every order needs its own token", i+1, o.Order)
 			}
@@ -111,6 +114,9 @@ func (s Segment) validate(seen map[string]bool) error {
 	for i, f := range s.Faults {
 		if err := f.Validate(); err != nil {
 			return fmt.Errorf("faults: fault %d: %w", i+1, err)
+		}
+		if f.IsDuringPrevious() && (i == 0 || s.Faults[i-1].IsDuringPrevious()) {
+			return fmt.Errorf("faults: fault %d: %s says neither at which point it happens, nor does it follow an outage or a downtime", i+1, f)
 		}
 	}
 	return nil

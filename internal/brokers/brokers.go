@@ -9,6 +9,8 @@ package brokers
 import (
 	"slices"
 	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
 )
 
 // Kind is the name of a broker product, as written in the manifest key broker.kind.
@@ -66,6 +68,9 @@ type Descriptor struct {
 	AutoCommitInterval time.Duration
 	// ConnectsOnDemand means that clients connect only when they have a request to send.
 	ConnectsOnDemand bool
+	// DefaultRefusals are the passing errors with which outboxtest refuses a publish if the user names none. The
+	// likeliest one comes first.
+	DefaultRefusals []faults.Refusal
 }
 
 // Compose describes how a broker appears as a service in a Docker Compose file.

@@ -73,6 +73,8 @@ type Trial struct {
 	// app is asked to roll back.
 	Orders []string `json:"orders"`
 	Aborts []string `json:"aborts,omitempty"`
+	// Poison are the tokens of the orders whose events the broker refuses for ever.
+	Poison []string `json:"poison,omitempty"`
 	// Consumers lists the names of the consumers whose effects the rules check.
 	Consumers []string `json:"consumers"`
 	// Claims are the optional properties that the target says it has.

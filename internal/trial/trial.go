@@ -168,7 +168,7 @@ func (t *trial) recordHistoryHeader() {
 // writeScenarioToHeader writes the scenario's orders and faults into head, the first event of a history.
 func writeScenarioToHeader(head *properties.Trial, s scenario.Scenario) {
 	head.Orders, head.Aborts = s.Orders()
-	head.Faults = nil
+	head.Poison, head.Faults = s.PoisonOrders(), nil
 	for _, f := range s.AllFaults() {
 		head.Faults = append(head.Faults, f.String())
 	}

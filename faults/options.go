@@ -1,0 +1,158 @@
+package faults
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Span is a duration of a fault that the trial decides, and not the clock.
+type Span string
+
+// These constants are the values of [Fault.Lasts].
+const (
+	// TheConnection makes a refusal last until the client closes the refused connection. Other connections work.
+	TheConnection Span = "the connection"
+	// TheWorkload makes an outage or a downtime last until the app has answered the segment's last order.
+	TheWorkload Span = "the workload"
+)
+
+// Shutdown says how a server ends before it restarts. The zero value is an orderly shutdown.
+type Shutdown string
+
+// SIGKILL ends a server without any notice to its clients.
+const SIGKILL Shutdown = "SIGKILL"
+
+// MaxElapse is the maximum value of [Fault.Elapse].
+const MaxElapse = 10 * 365 * 24 * time.Hour
+
+// ActsOnServer returns the server that a restart, a failover or an elapse acts on. It is empty for other kinds.
+func (f Fault) ActsOnServer() Server {
+	if f.Do == Elapse {
+		return Postgres
+	}
+	return f.Server
+}
+
+// IsDuringPrevious reports whether the fault has no trigger of its own, and happens during the fault before it.
+// That fault does not end until this one is complete.
+func (f Fault) IsDuringPrevious() bool { return f.Do == Elapse && f.At == nil }
+
+// Action returns the fault's kind with its object, such as "kill relay.0", "restart broker" or "elapse 10m0s".
+func (f Fault) Action() string {
+	switch {
+	case f.Elapse != 0:
+		return fmt.Sprintf("%s %v", f.Do, f.Elapse)
+	case f.Server != "":
+		return fmt.Sprintf("%s %s", f.Do, f.Server)
+	case f.On.Role != "":
+		return fmt.Sprintf("%s %s", f.Do, f.targetText())
+	}
+	return string(f.Do)
+}
+
+// ParseAction reads what [Fault.Action] writes. The other fields of the result are empty.
+func ParseAction(text string) (Fault, error) {
+	do, object, _ := strings.Cut(strings.TrimSpace(text), " ")
+	f := Fault{Do: Kind(do)}
+	if object = strings.TrimSpace(object); object == "" {
+		return f, nil
+	}
+	return f, f.setObject(object)
+}
+
+func (f *Fault) setObject(object string) (err error) {
+	switch {
+	case f.Do == Elapse:
+		if f.Elapse, err = time.ParseDuration(object); err != nil {
+			return fmt.Errorf("%q is not a time: want elapse 10m, or elapse 168h for a week", object)
+		}
+	case f.Do.Traits().ActsOn == AServer:
+		if f.Server = Server(object); f.Server != Postgres && f.Server != Broker {
+			return fmt.Errorf("%q is not a server: use postgres or broker", object)
+		}
+	default:
+		f.On, err = parseInstanceOrLink(object)
+	}
+	return err
+}
+
+// SetDuration reads the value of the option "for": a time, "the connection" or "the workload".
+func (f *Fault) SetDuration(text string) (err error) {
+	if span := Span(text); span == TheConnection || span == TheWorkload {
+		f.Lasts = span
+	} else if f.For, err = time.ParseDuration(text); err != nil {
+		return fmt.Errorf("%q is not a time: want 8s, %s or %s", text, TheConnection, TheWorkload)
+	}
+	return nil
+}
+
+// DurationText returns what [Fault.SetDuration] reads. It is empty for a fault without a duration.
+func (f Fault) DurationText() string {
+	if f.For != 0 {
+		return f.For.String()
+	}
+	return string(f.Lasts)
+}
+
+// validateServerOptions checks the options of the faults that act on a server.
+func (f Fault) validateServerOptions() error {
+	var errs []error
+	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
+	switch {
+	case f.Do == RestartServer && f.Server != Postgres && f.Server != Broker:
+		bad("restart names no server: use restart postgres or restart broker")
+	case f.Do == Failover && f.Server != Postgres:
+		bad("only PostgreSQL can fail over: use failover postgres")
+	case f.Do != RestartServer && f.Do != Failover && f.Server != "":
+		bad("%s does not act on a server: leave %s out", f.Do, f.Server)
+	case f.Do.Traits().ActsOn == AServer && f.On.Role != "":
+		bad("%s acts on a server: leave %s out", f.Do, f.targetText())
+	}
+	if f.By != "" && (f.Do != RestartServer || f.By != SIGKILL) {
+		bad("by belongs to restart, and its only value is %s", SIGKILL)
+	}
+	if (f.Lagging || f.LosesSlots) && f.Do != Failover {
+		bad("a lagging standby and lost slots belong to failover, not to %s", f.Do)
+	}
+	switch {
+	case f.Do != Elapse && f.Elapse != 0:
+		bad("a time that passes belongs to elapse, not to %s", f.Do)
+	case f.Do == Elapse && (f.Elapse < time.Second || f.Elapse > MaxElapse):
+		bad("elapse needs a time from 1s to ten years, such as elapse 10m")
+	case f.Do == Elapse && f.Clock != 0:
+		bad("elapse happens at a point, or during the fault before it: leave the clock out")
+	}
+	return errors.Join(errs...)
+}
+
+func (f Fault) validateRefusal() error {
+	switch {
+	case f.Do != Refuse && f.With != "":
+		return fmt.Errorf("with belongs to refuse, not to %s", f.Do)
+	case f.Do != Refuse:
+	case f.On.Role != "" || f.At == nil || f.At.Moment != Before:
+		return errors.New("refuse answers the request of its own point, so it needs a point with the moment before, and names no other link")
+	case f.With == "":
+		return errors.New("refuse needs with: an SQLSTATE such as 40001, or a broker's error such as nack (on one line: \", with 40001\")")
+	case f.At.Link.Server == Postgres && !f.With.IsSQLState():
+		return fmt.Errorf("with: %q is not the SQLSTATE of an error: want five digits or capital letters, such as 40P01", f.With)
+	case !refusalNamePattern.MatchString(string(f.With)):
+		return fmt.Errorf("with: %q is not the name of a broker's error, such as nack", f.With)
+	}
+	return nil
+}
+
+func (f Fault) validateSpan() error {
+	switch {
+	case f.Lasts == "":
+	case f.For != 0:
+		return fmt.Errorf("for is either a time or %s", f.Lasts)
+	case f.Lasts == TheConnection && f.Do == Refuse:
+	case f.Lasts == TheWorkload && (f.Do == Cut || f.Do == RestartServer || f.Do == Kill && f.Then.Restart == ""):
+	default:
+		return fmt.Errorf("for: %q does not fit this %s: %s belongs to refuse, and %s to cut, restart, and a kill without then.restart", f.Lasts, f.Do, TheConnection, TheWorkload)
+	}
+	return nil
+}

@@ -1,0 +1,92 @@
+package scenario
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
+
+// fileFault is a fault as a scenario file has it.
+type fileFault struct {
+	At          string      `yaml:"at,omitempty"`
+	Do          string      `yaml:"do"`
+	With        string      `yaml:"with,omitempty"`
+	By          string      `yaml:"by,omitempty"`
+	Lagging     bool        `yaml:"lagging,omitempty"`
+	LosingSlots bool        `yaml:"losing_slots,omitempty"`
+	Later       string      `yaml:"later,omitempty"`
+	For         string      `yaml:"for,omitempty"`
+	Until       string      `yaml:"until,omitempty"`
+	Drop        []string    `yaml:"drop,omitempty"`
+	Then        faults.Then `yaml:"then,omitempty"`
+}
+
+func (ff fileFault) toFault() (f faults.Fault, err error) {
+	if f, err = faults.ParseAction(ff.Do); err != nil {
+		return f, fmt.Errorf("do: %w", err)
+	}
+	f.Then, f.With, f.By, f.Lagging, f.LosesSlots = ff.Then, faults.Refusal(ff.With), faults.Shutdown(ff.By), ff.Lagging, ff.LosingSlots
+	if clock, ok := strings.CutPrefix(ff.At, "clock "); ok && f.Do != faults.Elapse {
+		if f.Clock, err = time.ParseDuration(strings.TrimSpace(clock)); err != nil {
+			return f, fmt.Errorf("at: clock %q is not a time: want clock 120ms", clock)
+		}
+	} else if ff.At == "" && f.Do != faults.Elapse {
+		return f, fmt.Errorf(`at: is missing: want a point, such as 'relay.0/postgres "update outbox" #1 unanswered', or clock 120ms`)
+	} else if ff.At != "" {
+		p, err := faults.ParsePoint(ff.At)
+		if err != nil {
+			return f, fmt.Errorf("at: %w", err)
+		}
+		f.At = &p
+	}
+	if f.Later, err = time.ParseDuration(cmp.Or(ff.Later, "0")); err != nil {
+		return f, fmt.Errorf("later: %q is not a time: want 5s", ff.Later)
+	}
+	if err = f.SetDuration(cmp.Or(ff.For, "0")); err != nil {
+		return f, fmt.Errorf("for: %w", err)
+	}
+	if ff.Until != "" {
+		p, err := faults.ParsePoint(ff.Until)
+		if err != nil {
+			return f, fmt.Errorf("until: %w", err)
+		}
+		f.Until = &p
+	}
+	for _, d := range ff.Drop {
+		p, err := faults.ParsePoint(d)
+		if err != nil {
+			return f, fmt.Errorf("drop: %w", err)
+		}
+		f.Drop = append(f.Drop, p)
+	}
+	return f, nil
+}
+
+func toFileFaults(from []faults.Fault) (list []fileFault) {
+	for _, f := range from {
+		list = append(list, toFileFault(f))
+	}
+	return list
+}
+
+func toFileFault(f faults.Fault) fileFault {
+	ff := fileFault{Do: f.Action(), With: string(f.With), By: string(f.By), Lagging: f.Lagging, LosingSlots: f.LosesSlots, For: f.DurationText(), Then: f.Then}
+	if f.At != nil {
+		ff.At = f.At.String()
+	} else if !f.IsDuringPrevious() {
+		ff.At = "clock " + f.Clock.String()
+	}
+	if f.Later != 0 {
+		ff.Later = f.Later.String()
+	}
+	if f.Until != nil {
+		ff.Until = f.Until.String()
+	}
+	for _, p := range f.Drop {
+		ff.Drop = append(ff.Drop, p.String())
+	}
+	return ff
+}

@@ -1,0 +1,21 @@
+package trial
+
+import (
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+)
+
+// WhyNotApplicable says why the job cannot run the scenario with its target and its servers. The result is empty if
+// it can.
+func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
+	servers := j.launcher.Stack
+	for _, f := range s.AllFaults() {
+		isGiven := f.Server == faults.Postgres && !servers.Postgres.IsManaged() || f.Server == faults.Broker && !servers.Broker.IsManaged()
+		if isGiven {
+			return fmt.Sprintf("%s needs a server that outboxtest has started, and --%s gives one by its URL", f.Action(), f.Server)
+		}
+	}
+	return ""
+}
