@@ -104,6 +104,9 @@ type Event struct {
 	Rows int64
 	// Error is the server's error on a Reply, such as "23505: duplicate key ...".
 	Error string
+	// RefusedWith is the [Refusal.With] of an injected error. The proxy sets it on a refused request, and on its Reply if
+	// that has an error. A codec sets it on the replies to other requests that fail with the refused one.
+	RefusedWith string
 	// Message is set on a publish, a delivery and an ack.
 	Message *Message
 	// Batch is set on a publish that is part of a batch, and on the broker's answers about such publishes.
