@@ -40,6 +40,9 @@ type Wire struct {
 	Write bool   `json:"write,omitempty"`
 	Rows  int64  `json:"rows,omitempty"`
 	Error string `json:"error,omitempty"`
+	// RefusedWith marks an error that the harness injected, for a refuse fault or a poison order. It names the error as a
+	// scenario does. It is set on the refused request and on its reply, and on the replies that failed with that request.
+	RefusedWith string `json:"refused_with,omitempty"`
 	// Again is set on an idle reply that repeats rows which the relay has worked on since it last read them. The relay
 	// is then about to process these rows again.
 	Again bool `json:"again,omitempty"`

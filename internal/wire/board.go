@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 // Options holds the callbacks of a [Board]. The Board calls them one at a time while it holds its lock. A callback
@@ -23,6 +24,9 @@ type Options struct {
 	OnFaultFired func(FiredFault)
 	// OnHoldReleased is called when a hold fault releases its request.
 	OnHoldReleased func(FiredFault)
+	// PoisonRefusal returns the error with which the broker refuses a published message every time, or "" if the
+	// broker accepts the message. It may be nil.
+	PoisonRefusal func(faults.Link, *frame.Message) faults.Refusal
 	// Log receives debug messages. If Log is nil, nothing is logged.
 	Log *slog.Logger
 }

@@ -16,6 +16,7 @@ type conn struct {
 
 	codec           frame.Conversation // nil if the link's traffic is not decoded
 	rewriter        frame.Rewriter     // the same object as codec, if that codec also rewrites the traffic
+	editor          editor
 	isUndecodable   bool               // decoding has failed, so all further bytes pass without decoding
 	isCancelRequest bool               // the connection carries a cancel request, which is not traffic of the target
 	numbering
@@ -52,6 +53,7 @@ func (l *link) newConn() *conn {
 	if c.rewriter, _ = c.codec.(frame.Rewriter); c.rewriter != nil {
 		c.rewriter.SetProxyAddress(l.proxy.Listen)
 	}
+	c.editor.codec, _ = c.codec.(frame.Refuser)
 	c.toServer.init(c, frame.FromClient)
 	c.toClient.init(c, frame.FromServer)
 	return c
@@ -90,6 +92,7 @@ func (c *conn) whyClientLeftHandshake() string {
 // stopDecoding stops decoding the connection. All further bytes pass unchanged.
 func (c *conn) stopDecoding(why error) {
 	c.isUndecodable = true
+	c.editor = editor{}
 	c.withheldReplyCount = 0
 	c.link.undecodableConnCount++
 	clear(c.openRequestsByID)
@@ -117,6 +120,8 @@ type numberedEvent struct {
 	exchange *exchange // nil for one-way messages and pushes
 	label    string
 	number   requestSequenceNumbers
+	// whyPoisonPassed is the value of [Observation.WhyPoisonPassed].
+	whyPoisonPassed string
 }
 
 // assignRequestNumber assigns a label and a request number to an event, after the event's whole frame has reached the
@@ -145,6 +150,7 @@ func (c *conn) assignRequestNumber(e frame.Event) (m numberedEvent, moment fault
 			c.withheldReplyCount--
 		}
 		c.finalizeNumberOnReply(m.exchange, e)
+		m.exchange.markInjectedError(&m.event)
 	case frame.OneWay, frame.Push:
 		m.label = e.Label
 		if e.Idle {

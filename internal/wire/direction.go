@@ -33,6 +33,7 @@ type queuedFrame struct {
 	bytesLeftToForward int           // the number of bytes of the frame that have not been forwarded yet
 	events             []frame.Event // the decoded content of the frame
 	isFullyReceived    bool          // the whole frame is at the proxy, and numberedEvents is filled
+	isPartlyForwarded  bool          // the frame is long, and the receiver already has its start
 	numberedEvents     []numberedEvent
 	holdingFaults      []*armedFault // the faults that hold back the frame
 	wasReportedAsHeld  bool          // the observer was told that the frame is held
@@ -90,9 +91,9 @@ func (h *connDirection) markSenderClosed() {
 }
 
 // isBufferFull reports whether the proxy must stop reading from the sender because the buffer is full. While the proxy
-// withholds a reply, it keeps reading from the server, because it needs the end of that reply.
+// withholds a reply or collects a long request, it keeps reading, because it needs the end of that message.
 func (h *connDirection) isBufferFull() bool {
-	return len(h.buffer) > maxBufferedBytes && !h.conn.isBroken && (h.dir == frame.FromClient || h.conn.withheldReplyCount == 0)
+	return len(h.buffer) > maxBufferedBytes && !h.conn.isBroken && (h.dir == frame.FromClient || h.conn.withheldReplyCount == 0) && !h.isCollectingLongRequest()
 }
 
 // planNextWrite decides which buffered bytes the proxy forwards now.
@@ -138,30 +139,32 @@ func (h *connDirection) closeReceiverSide() {
 
 // takeForwardableBytes returns the bytes that may be forwarded now. It also returns the faults to report after
 // these bytes are written.
-func (h *connDirection) takeForwardableBytes() (out []byte, fires []*armedFault) {
-	c, start, n := h.conn, h.buffer, 0
-	for !c.isBroken && !c.isBlocked() && len(fires) == 0 {
-		var k int
-		var more bool
-		k, more, fires = h.takeNextFrame()
-		// Count the bytes and slice the original buffer at the end, because a fault may have cleared h.buffer.
-		n += k
-		if !more {
-			break
+func (h *connDirection) takeForwardableBytes() (bytes []byte, fires []*armedFault) {
+	c := h.conn
+	var out outgoingBytes
+	for more := true; more && !c.isBroken && !c.isBlocked() && len(fires) == 0; {
+		if h.dir == frame.FromClient && (len(h.frameQueue) == 0 || !h.frameQueue[0].isPartlyForwarded) {
+			out.add(c.editor.insertedFrames(h.dir))
 		}
+		var taken []byte
+		taken, more, fires = h.takeNextFrame()
+		if (more || len(taken) > 0) && c.editor.mayInsert() {
+			h.opposite().wakeForwarder()
+		}
+		out.add(taken)
 	}
-	if n > 0 {
+	if len(out.bytes) > 0 {
 		c.board.notifyChange()
 	}
-	return start[:n:n], fires
+	return slices.Clip(out.bytes), fires
 }
 
-// takeNextFrame takes at most one frame from the buffer for forwarding, and returns the number of bytes taken. The
-// result more is false when nothing else can be forwarded now.
-func (h *connDirection) takeNextFrame() (k int, more bool, fires []*armedFault) {
+// takeNextFrame takes at most one frame from the buffer, and returns the bytes to forward for it. The result more is
+// false when nothing else can be forwarded now.
+func (h *connDirection) takeNextFrame() (taken []byte, more bool, fires []*armedFault) {
 	c := h.conn
 	if len(h.frameQueue) > 0 && h.frameQueue[0].isHeldByFault() {
-		return 0, false, nil
+		return nil, false, nil
 	}
 	if c.isUndecodable {
 		return h.takeAllBufferedBytes()
@@ -172,8 +175,7 @@ func (h *connDirection) takeNextFrame() (k int, more bool, fires []*armedFault) 
 			return h.awaitMoreBytes()
 		}
 		if w.bytesLeftToForward <= len(h.buffer) && h.canForwardImmediately(w.events) {
-			h.buffer = h.buffer[w.bytesLeftToForward:]
-			return w.bytesLeftToForward, true, nil
+			return h.takeBytes(w.bytesLeftToForward), true, nil
 		}
 		h.enqueueFrame(w)
 	}
@@ -185,48 +187,64 @@ func (h *connDirection) takeNextFrame() (k int, more bool, fires []*armedFault) 
 		if h.senderClosed {
 			return h.takeAllBufferedBytes()
 		}
-		if !h.mustWithholdFrame(w) {
-			k = len(h.buffer)
-			h.buffer, w.bytesLeftToForward, h.queuedBytes = h.buffer[k:], w.bytesLeftToForward-k, h.queuedBytes-k
+		if k := len(h.buffer); k > 0 && !h.mustWithholdFrame(w) && !h.isCollectingLongRequest() {
+			w.bytesLeftToForward, w.isPartlyForwarded, h.queuedBytes = w.bytesLeftToForward-k, true, h.queuedBytes-k
+			taken = h.takeBytes(k)
 		}
-		return k, false, nil
+		return taken, false, nil
 	case !w.isFullyReceived:
 		h.fireFaultsForFrame(w)
-		return 0, true, nil
+		return nil, true, nil
 	case h.mustWithholdFrame(w):
 		// The frame is part of a withheld reply, so keep decoding until the whole reply has reached the proxy.
 		if !h.decodeNextFrameAhead() {
 			return h.awaitMoreBytes()
 		}
-		return 0, true, nil
+		return nil, true, nil
 	}
-	k = w.bytesLeftToForward
-	h.buffer, h.queuedBytes = h.buffer[k:], h.queuedBytes-k
+	h.queuedBytes -= w.bytesLeftToForward
+	taken = h.takeBytes(w.bytesLeftToForward)
 	fires = h.reportForwarded(w)
 	h.dequeueFrame()
-	return k, true, fires
+	return taken, true, fires
+}
+
+// takeBytes removes n decoded bytes from the buffer, and returns what the receiver gets for them.
+func (h *connDirection) takeBytes(n int) []byte {
+	taken := h.buffer[:n]
+	h.buffer = h.buffer[n:]
+	if h.dir == frame.FromClient {
+		return h.conn.editor.editRequest(taken)
+	}
+	return taken
+}
+
+// isCollectingLongRequest reports whether the proxy keeps a long frame of the client until all of it has arrived. A
+// request cannot be refused once the server has a part of it.
+func (h *connDirection) isCollectingLongRequest() bool {
+	return h.dir == frame.FromClient && h.queuedBytes > len(h.buffer) && !h.frameQueue[0].isPartlyForwarded && h.conn.link.mayRefuse()
 }
 
 // awaitMoreBytes decides what takeNextFrame returns when the buffer holds no further frame that can be decoded.
-func (h *connDirection) awaitMoreBytes() (k int, more bool, fires []*armedFault) {
+func (h *connDirection) awaitMoreBytes() (taken []byte, more bool, fires []*armedFault) {
 	if h.conn.isUndecodable {
-		return 0, true, nil
+		return nil, true, nil
 	}
 	if h.senderClosed {
 		return h.takeAllBufferedBytes()
 	}
-	return 0, false, nil
+	return nil, false, nil
 }
 
 // takeAllBufferedBytes takes all buffered bytes for forwarding, even an incomplete frame. It is used when a connection has ended
 // or can no longer be decoded.
-func (h *connDirection) takeAllBufferedBytes() (k int, more bool, fires []*armedFault) {
+func (h *connDirection) takeAllBufferedBytes() (taken []byte, more bool, fires []*armedFault) {
 	for i := range h.frameQueue {
 		fires = append(fires, h.reportForwarded(&h.frameQueue[i])...)
 	}
-	k = len(h.buffer)
+	taken = h.buffer
 	h.frameQueue, h.queuedBytes, h.buffer = nil, 0, nil
-	return k, false, fires
+	return taken, false, fires
 }
 
 // enqueueFrame appends a decoded frame to the queue. It copies the events, because a codec may reuse its slice.

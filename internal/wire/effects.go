@@ -9,7 +9,7 @@ import (
 
 // This file contains all code that depends on the kind of a fault. When a fault fires, it first blocks the traffic
 // of its instance or link. The rest of its effect follows when the fault is reported to [Options.OnFaultFired].
-// [Board.Heal] undoes the effect.
+// [Board.Heal] undoes the effect. A refusal blocks nothing, and has its effect in refuse.go.
 
 func (f *armedFault) affectedInstance() *instance {
 	return f.board.network.instance(f.firingReport.Instance)
@@ -98,6 +98,8 @@ func (f *armedFault) undoEffects() bool {
 		f.silencedConns.endSilence()
 	case do == faults.Pause:
 		f.affectedInstance().activePauseCount--
+	case do == faults.Refuse:
+		return f.endRefusal()
 	case f.fault.For > 0:
 		f.link.activeOutageCount--
 	default:

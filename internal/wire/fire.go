@@ -103,7 +103,7 @@ func (f *armedFault) fire(c *conn, m *numberedEvent) bool {
 	} else if f.link = f.board.network.linksByName[target]; f.link == nil {
 		f.notFiredReason = fmt.Sprintf("there is no link %s", target)
 		return false
-	} else if !f.blockLinkTraffic() {
+	} else if f.fault.Do == faults.Refuse && !f.beginRefusal(c, m) || !f.blockLinkTraffic() {
 		return false
 	}
 	f.state = stateFiring
@@ -155,7 +155,7 @@ func (f *armedFault) releaseHeldRequest() {
 
 // Heal ends the fault that has the given index. Held messages are forwarded in their original order, and a link in
 // an outage accepts connections again. A fault that has not fired yet is cancelled. Heal has no effect after a
-// kill, or after a cut without a duration.
+// kill, after a cut without a duration, or after a refusal that lasts for the connection.
 func (b *Board) Heal(index int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,10 +8,14 @@ import (
 // decodeFrameAt decodes the frame that starts at offset off in the buffer. It returns false if too little of the frame has
 // arrived, or if the codec cannot decode the frame.
 func (h *connDirection) decodeFrameAt(off int) (w queuedFrame, ok bool) {
+	c := h.conn
+	if h.dir == frame.FromServer {
+		h.buffer = c.editor.editReplyAt(h.buffer, off)
+	}
 	if off >= len(h.buffer) {
 		return w, false
 	}
-	c, p := h.conn, h.buffer[off:]
+	p := h.buffer[off:]
 	n, err := c.codec.Split(h.dir, p)
 	if err == nil {
 		need := min(n, frame.MaxRead)
@@ -20,6 +24,7 @@ func (h *connDirection) decodeFrameAt(off int) (w queuedFrame, ok bool) {
 		}
 		w.bytesLeftToForward = n
 		w.events, err = c.codec.Read(h.dir, p[:need])
+		c.editor.markDecoded(h.dir, n)
 	}
 	if err != nil {
 		c.board.options.Log.Debug("connection turned opaque", "link", c.link.name.String(), "conn", c.id, "error", err)
@@ -95,8 +100,14 @@ func (h *connDirection) fireFaultsForFrame(w *queuedFrame) {
 		if !ok {
 			continue
 		}
-		w.numberedEvents = append(w.numberedEvents, m)
+		if h.dir == frame.FromClient {
+			c.refusePoison(&m)
+		}
 		hits, holders := c.board.triggers.fireMatchingFaults(c, &m, moment)
+		if h.dir == frame.FromClient {
+			c.continueLastingRefusals(&m)
+		}
+		w.numberedEvents = append(w.numberedEvents, m)
 		fires = append(fires, hits...)
 		w.holdingFaults = append(w.holdingFaults, holders...)
 	}
@@ -160,7 +171,10 @@ func (h *connDirection) discardBuffer() {
 	if c.isUndecodable || h.dir == frame.FromClient || h.receiverClosed && len(c.openRequestsByID) == 0 {
 		return
 	}
-	for !h.cannotDecodeDiscardedBytes && len(rest) > 0 {
+	for !h.cannotDecodeDiscardedBytes {
+		if rest = c.editor.editReplyAt(rest, 0); len(rest) == 0 {
+			return
+		}
 		n, err := c.codec.Split(h.dir, rest)
 		if err != nil || n > frame.MaxRead {
 			h.cannotDecodeDiscardedBytes = true
@@ -171,6 +185,7 @@ func (h *connDirection) discardBuffer() {
 			return
 		}
 		events, err := c.codec.Read(h.dir, rest[:n])
+		c.editor.markDecoded(h.dir, n)
 		rest = rest[n:]
 		h.cannotDecodeDiscardedBytes = err != nil
 		for _, e := range events {
@@ -179,6 +194,7 @@ func (h *connDirection) discardBuffer() {
 			// later requests would depend on a race between the reply and the fault.
 			if x := c.openRequestsByID[e.Exchange]; x != nil && !x.isRequestHeld && e.Kind == frame.Reply {
 				m := numberedEvent{event: e, exchange: x, label: x.label, number: x.sequenceNumber}
+				x.markInjectedError(&m.event)
 				delete(c.openRequestsByID, e.Exchange)
 				c.notifyObserver(Answered, &m)
 				c.notifyObserver(Dropped, &m)

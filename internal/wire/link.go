@@ -43,6 +43,7 @@ type link struct {
 	activeOutageCount         int            // outages in progress, during which new connections are closed
 	undecodableConnCount      int            // the number of connections that the codec has failed to decode so far
 	isHeldAtRest              bool           // see [Board.HoldLinkAtRest]
+	lastingRefusals           []*armedFault  // the refusals that have fired and may hit further requests
 	backendIDs                []uint64
 }
 

@@ -3,6 +3,7 @@ package wire
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -94,6 +95,7 @@ type exchange struct {
 	// message from the server cannot be its reply. The server may still send a message during this time, for
 	// example when it aborts a transaction.
 	isRequestHeld bool
+	refusedWith   faults.Refusal // empty unless the request is refused
 }
 
 // numbering assigns labels and sequence numbers to the requests of one connection.

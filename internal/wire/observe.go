@@ -35,6 +35,8 @@ type Observation struct {
 	Label         string
 	RequestNumber int
 	Event         frame.Event
+	// WhyPoisonPassed is set on a publish that [Options.PoisonRefusal] names, if the codec could not refuse it.
+	WhyPoisonPassed string
 }
 
 // FiredFault describes a fault that has fired, or a hold that was released.
@@ -63,6 +65,7 @@ func (c *conn) notifyObserver(what string, m *numberedEvent) {
 	o := Observation{Link: c.link.name, ConnID: c.id, Kind: what}
 	if m != nil {
 		o.ExchangeID, o.Label, o.RequestNumber, o.Event = m.event.Exchange, m.label, m.number.onLink, m.event
+		o.WhyPoisonPassed = m.whyPoisonPassed
 	}
 	b.options.OnObservation(o)
 }

@@ -57,6 +57,13 @@ func (n *Nemesis) inject(ctx context.Context, f wire.FiredFault) {
 		})
 	case faults.Cut:
 		n.endLinkFaultAfter(ctx, f, f.Fault.For)
+	case faults.Refuse:
+		// A refusal for the connection ends here too, so that the deadlines run. The proxy goes on refusing that
+		// connection's requests, and the client has to get rid of it, as it has to get rid of a silent one.
+		if f.Fault.For == 0 {
+			n.Board.Heal(f.FaultIndex)
+		}
+		n.endLinkFaultAfter(ctx, f, f.Fault.For)
 	case faults.Hang:
 		n.endLinkFaultAfter(ctx, f, hangFaultDuration)
 	case faults.Silence:

@@ -26,19 +26,19 @@ type Refuser interface {
 	// message. If the codec cannot make the error true, it changes nothing and returns the reason.
 	Refuse(request Event, r Refusal) error
 	// Edit returns the bytes that take the place of the frame f: f itself, nothing, or any whole frames. It must not
-	// change f. To keep back the first frames of a request that may yet be refused, it copies them and returns them
-	// with the last frame.
+	// change f, and must not use the result again. To keep back the first frames of a request that may yet be refused,
+	// it copies them and returns them with the last frame.
 	//
-	// Edit does not get a frame of the server that is longer than [MaxRead]. It gets such a frame of the client in
-	// pieces, but only if no request on the link can be refused.
+	// Edit gets the server's frames only after the connection's first refusal, and never one that is longer than
+	// [MaxRead]. It gets such a frame of the client in pieces, but only if no request on the link can be refused.
 	Edit(dir Direction, f []byte) []byte
 }
 
 // Inserter is a [Refuser] that also sends frames which take the place of no frame.
 type Inserter interface {
-	// Insert returns the frames to send now as if they came from dir, or nil. The proxy asks between any two frames of
-	// that direction, also after each frame of the other direction and after a refusal has ended. Frames for the client
-	// are decoded by Split and Read, but are not passed to Edit or to [Rewriter.Rewrite].
+	// Insert returns the frames to send now as if they came from dir, or nil. After the connection's first refusal, the
+	// proxy asks between any two frames of that direction, after each frame of the other direction, and when a refusal
+	// has ended. Frames for the client are decoded by Split and Read, but are not passed to Edit or [Rewriter.Rewrite].
 	Insert(dir Direction) []byte
 }
 

@@ -15,6 +15,12 @@ const (
 	gssRequestCode    = 80877104
 )
 
+// These are the labels of the requests that have no SQL.
+const (
+	functionCallLabel = "function call"
+	syncLabel         = "sync"
+)
+
 // readStartup decodes a startup packet, which has no type byte.
 func (c *Conversation) readStartup(f []byte) ([]frame.Event, error) {
 	if len(f) < 8 {
@@ -80,7 +86,7 @@ func (c *Conversation) readClientMessage(tag byte, body []byte) []frame.Event {
 		}
 		return c.beginRequest(simpleQueryRequest, s, s.sqlHash, "")
 	case 'F':
-		return c.beginRequest(simpleQueryRequest, &Statement{Label: "function call", MayChangeData: true, traitsPerStatement: []statementTraits{mayChangeData}}, 0, "")
+		return c.beginRequest(simpleQueryRequest, &Statement{Label: functionCallLabel, MayChangeData: true, traitsPerStatement: []statementTraits{mayChangeData}}, 0, "")
 	case 'S':
 		if c.hasResultsBeforeSync && !c.isSkippingUntilSync && c.pendingRequests.len() == 0 {
 			return c.startSyncExchange()
@@ -215,7 +221,7 @@ func (c *Conversation) recordSync() uint64 {
 // driver that uses a fetch size sends such a Sync. The Sync commits the statements, and the server answers with
 // ReadyForQuery.
 func (c *Conversation) startSyncExchange() []frame.Event {
-	events := c.beginRequest(simpleQueryRequest, nil, 0, "sync")
+	events := c.beginRequest(simpleQueryRequest, nil, 0, syncLabel)
 	events[0].EndsTransaction, events[0].Idle = true, !c.didWorkBeforeSync
 	return events
 }

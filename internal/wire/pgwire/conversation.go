@@ -33,6 +33,8 @@ type Conversation struct {
 
 	// inTransactionBlock is true while the replies show an open transaction block.
 	inTransactionBlock bool
+	// hasTransactionFailed is true if the latest ReadyForQuery showed a transaction block that an error has aborted.
+	hasTransactionFailed bool
 	// implicitTxChangedRows is true when the implicit transaction has changed rows.
 	implicitTxChangedRows bool
 	// hasResultsBeforeSync is true if the server answered an Execute of the implicit transaction before the client sent Sync.
@@ -58,6 +60,7 @@ type Conversation struct {
 
 	idleReads idleReadDetector
 	library   libraryDetector
+	refusals  refusals
 	// isMessageTruncated is true when the current message is too long for the codec to see all of it.
 	isMessageTruncated bool
 
@@ -65,7 +68,7 @@ type Conversation struct {
 	reusableEvents [2][1]frame.Event
 }
 
-var _ frame.Conversation = (*Conversation)(nil)
+var _ frame.Refuser = (*Conversation)(nil)
 
 // New returns a decoder for a new connection.
 func New() *Conversation {

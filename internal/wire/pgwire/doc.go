@@ -1,6 +1,6 @@
 // Package pgwire decodes the PostgreSQL protocol. It splits the traffic of one connection into messages, and
-// matches each request with its reply. It does no I/O, and neither keeps nor changes the bytes. [New] returns a
-// [frame.Conversation].
+// matches each request with its reply. It does no I/O, and changes only the requests that it is told to refuse,
+// and their replies. [New] returns a [frame.Refuser].
 //
 // The codec relies on the following facts. Most come from the PostgreSQL manual, part VII "Frontend/Backend
 // Protocol" (chapters "Message Flow", "Message Formats" and "Streaming Replication Protocol"). The rest come from

@@ -35,6 +35,9 @@ type Statement struct {
 	// a table, or an advisory lock.
 	TouchesNoData bool
 
+	// asksWhetherReadOnly is true if the text may ask the server whether it is read-only or a standby.
+	asksWhetherReadOnly bool
+
 	deallocatesAll bool // DEALLOCATE ALL or DISCARD ALL
 	// traitsPerStatement holds the traits of each statement in the SQL text.
 	traitsPerStatement []statementTraits
@@ -54,7 +57,7 @@ type Statement struct {
 }
 
 // statementTraits is a set of flags that describe one statement.
-type statementTraits uint8
+type statementTraits uint16
 
 const (
 	beginsTransaction    statementTraits = 1 << iota // opens a transaction block
@@ -65,6 +68,8 @@ const (
 	changesUncountedRows                             // changes rows that the row count in its command tag does not include
 	touchesNoData                                    // neither reads nor changes data
 	readsData                                        // only reads, as far as the SQL text shows
+	locksRows                                        // has FOR UPDATE or a similar clause
+	rollsBack                                        // is a ROLLBACK, of the transaction or to a savepoint
 )
 
 // traitsAt returns the traits of the i-th statement, or 0 if they are not known.
@@ -133,6 +138,7 @@ func (r *labeller) parseUncached(sql string) Statement {
 		r.tokens = nil
 	}
 	all.BeginsTransaction = open
+	all.asksWhetherReadOnly = strings.Contains(lower, "transaction_read_only") || strings.Contains(lower, "pg_is_in_recovery") || strings.Contains(lower, "in_hot_standby")
 	if all.Label = labels.join("; "); all.Label == "" {
 		all.Label = "empty"
 		all.traitsPerStatement = []statementTraits{touchesNoData}

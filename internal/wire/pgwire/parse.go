@@ -125,13 +125,16 @@ func (p *parser) labelTransactionControl(i int, w string) (string, statementTrai
 		return label + " prepared", mayChangeData
 	}
 	j := p.skipWords(i+1, "work", "transaction")
-	if label == "rollback" && p.wordAt(j) == "to" {
-		return "rollback to", rollsBackToSavepoint | touchesNoData
+	t := touchesNoData
+	if label == "rollback" {
+		if t |= rollsBack; p.wordAt(j) == "to" {
+			return "rollback to", t | rollsBackToSavepoint
+		}
 	}
 	if p.wordAt(j) == "and" && p.wordAt(j+1) == "chain" {
-		return label, endsTransaction | chainsTransaction | touchesNoData
+		t |= chainsTransaction
 	}
-	return label, endsTransaction | touchesNoData
+	return label, t | endsTransaction
 }
 
 // labelCopy returns the label of a COPY statement.

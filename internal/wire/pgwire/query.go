@@ -56,12 +56,28 @@ func (p *parser) labelQuery(i int) (string, statementTraits) {
 	default:
 		t = readsData
 	}
+	if p.hasLockingClause(i) {
+		t |= locksRows
+	}
 	if q.verb == "" {
 		if q.verb = p.wordAt(i); q.verb == "" { // no statement follows the WITH list
 			q.verb = "statement"
 		}
 	}
 	return q.label(), t
+}
+
+// hasLockingClause reports whether FOR UPDATE, FOR SHARE, FOR NO KEY UPDATE or FOR KEY SHARE follows the token at i.
+func (p *parser) hasLockingClause(i int) bool {
+	for ; i < len(p.tokens); i++ {
+		if p.wordAt(i) != "for" {
+			continue
+		}
+		if strength := p.wordAt(p.skipWords(i+1, "no", "key")); strength == "update" || strength == "share" {
+			return true
+		}
+	}
+	return false
 }
 
 // readQuery parses the query in tokens[i:end]. The parameter outer lists the WITH entries of the enclosing

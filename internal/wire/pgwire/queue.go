@@ -35,6 +35,8 @@ type pendingRequest struct {
 	requestHash, replyHash uint64
 	// isReplyTruncated is true if a part of the reply was too long for the codec to see all of it.
 	isReplyTruncated bool
+
+	refusal *refusal // nil unless the request is refused
 }
 
 // unansweredExchangeID returns the number of the request e, for use in the events of its reply. It returns 0 for a Sync and

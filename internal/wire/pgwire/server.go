@@ -149,6 +149,9 @@ func (c *Conversation) replyEvent(e *pendingRequest) frame.Event {
 		Kind: frame.Reply, Exchange: e.exchangeID, Label: e.label, TransactionOutcome: e.transactionOutcome, InTransaction: c.inTransactionBlock,
 		Error: e.errorText, Rows: -1,
 	}
+	if e.errorText != "" {
+		event.RefusedWith = string(c.refusals.injectedState)
+	}
 	if e.statement != nil {
 		event.Fingerprint = e.statement.fingerprint
 	}
@@ -230,6 +233,7 @@ func (c *Conversation) readReadyForQuery(status byte) []frame.Event {
 	n := c.countAnsweredRequests()
 	wasBlock, wrote := c.inTransactionBlock, c.implicitTxChangedRows
 	c.inTransactionBlock, c.implicitTxChangedRows = status != 'I', false
+	c.hasTransactionFailed = status == 'E'
 	c.hasResultsBeforeSync, c.didWorkBeforeSync = false, false
 	events := c.reusableEvents[frame.FromServer][:0]
 	for i := range n {
@@ -243,7 +247,7 @@ func (c *Conversation) readReadyForQuery(status byte) []frame.Event {
 		events = append(events, c.replyEvent(e))
 	}
 	c.pendingRequests.dropFront(n)
-	c.isSkippingUntilSync, c.errorThatStartedSkipping = false, ""
+	c.isSkippingUntilSync, c.errorThatStartedSkipping, c.refusals.injectedState = false, "", ""
 	c.copyExchangeID, c.isReceivingCopyData, c.isReplicating, c.replication = 0, false, false, replication{}
 	if c.pendingRequests.len() == 0 {
 		c.clientOpenedTransaction = c.inTransactionBlock
