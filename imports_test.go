@@ -15,7 +15,7 @@ import (
 const module = "github.com/outboxtest/outboxtest"
 
 // sharedVocabulary lists the packages that every package may import. They import nothing of ours.
-const sharedVocabulary = "faults internal/label internal/brokers"
+const sharedVocabulary = "faults internal/label internal/brokers internal/loss"
 
 // importRules says which of our packages each package may import, and why. The first matching rule
 // counts, and a trailing /... matches a package and all below it. A package without a rule may
@@ -24,6 +24,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"faults", "", "faults are plain data that every package shares"},
 	{"internal/label", "", "labels are plain data that every package shares"},
 	{"internal/brokers", "", "the facts about a broker need no server and no client library"},
+	{"internal/loss", "", "a loss is plain data that the servers report and a history records"},
 	{"internal/history", "", "a history is plain data"},
 	{"internal/outlook", "internal/history", "the outlook follows from a history alone, without a clock or a server"},
 
@@ -48,10 +49,11 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/known", "properties internal/manifest/yamlfile internal/report internal/story internal/whole", "known failures are compared with a result after the run"},
 
 	{"internal/trial/ports", "", "free ports are found without knowing their use"},
+	{"internal/trial/uptime", "", "it knows when a server is away, and not what is asked of the server"},
 	{"internal/trial/wait", "", "a wait knows nothing of what it waits for"},
 	{"internal/trial/target", "harness/scenario properties targets internal/history internal/manifest internal/proc internal/engine internal/roles internal/stack/... internal/wire/... internal/trial/ports internal/trial/wait", "the target's processes know no other part of a trial"},
 	{"internal/trial/recorder", "properties internal/history internal/outlook internal/manifest internal/stack/broker internal/wire/... internal/trial/wait", "the recorder only writes down what the other parts report"},
-	{"internal/trial/nemesis", "properties internal/history internal/outlook internal/wire internal/trial/recorder internal/trial/target internal/trial/wait", "the nemesis injects faults, and reads no ledger"},
+	{"internal/trial/nemesis", "properties internal/history internal/outlook internal/wire internal/stack/... internal/trial/recorder internal/trial/target internal/trial/uptime internal/trial/wait", "the nemesis injects faults, and reads no ledger"},
 	{"internal/trial", "harness/scenario properties targets internal/history internal/outlook internal/manifest internal/proc internal/engine internal/stack/... internal/wire internal/trial/...", "a trial calls its parts in order, and judges nothing"},
 	{"internal/trial/...", "harness/scenario properties internal/history internal/outlook internal/manifest internal/stack/... internal/wire/... internal/trial/...", "the parts of a trial know no plan and no report"},
 

@@ -50,6 +50,8 @@ type Traits struct {
 	BreaksConnections bool
 	// EndsProcess is true when the instance's process exits because of the fault.
 	EndsProcess bool
+	// InterruptsServer is true if no instance can rely on its connections to the fault's server afterwards.
+	InterruptsServer bool
 	// OnlyReorders is true when the fault does no damage and only changes the order of messages.
 	OnlyReorders bool
 	// Slow is true if a trial with this kind of fault always takes seconds to run.
@@ -110,9 +112,9 @@ func allTraits() []Traits {
 			About: "The instance gets SIGTERM, and SIGKILL if it does not exit in time"},
 		{Kind: Refuse, ActsOn: ALink, For: Optional,
 			About: "The server answers the request with an error of its own. The connection stays open"},
-		{Kind: RestartServer, ActsOn: AServer, For: Optional, Slow: true,
+		{Kind: RestartServer, ActsOn: AServer, For: Optional, InterruptsServer: true, Slow: true,
 			About: "PostgreSQL or the broker shuts down in order, or gets SIGKILL, and starts again on the same data"},
-		{Kind: Failover, ActsOn: AServer, Slow: true,
+		{Kind: Failover, ActsOn: AServer, InterruptsServer: true, Slow: true,
 			About: "A standby of PostgreSQL is promoted. Open connections stay on the old primary, which is read-only"},
 		{Kind: Elapse, ActsOn: AServer,
 			About: "Time passes in the database, at a point or during the fault before it"},

@@ -4,6 +4,7 @@ import (
 	"io"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/loss"
 )
 
 // Version is the version of the history format. [Read] refuses a file of another version.
@@ -32,6 +33,9 @@ type (
 	Effect    = history.Effect    // how often a consumer applied an event
 	Backlog   = history.Backlog   // what the broker still holds for a consumer
 	Slot      = history.Slot      // a replication slot
+	Restart   = history.Restart   // what a server had lost when it came back from a restart
+	Loss      = loss.Loss         // one thing that a server has lost
+	LossKind  = loss.Kind         // the kind of thing that a server has lost
 	Holder    = history.Holder    // an open transaction that may force a slot to keep WAL
 	Commit    = history.Commit    // a transaction that committed
 	Changed   = history.Changed   // a row that a transaction changed
@@ -97,6 +101,7 @@ const (
 	LedgerSlots        = history.LedgerSlots
 	LedgerTransactions = history.LedgerTransactions
 	LedgerCommits      = history.LedgerCommits
+	LedgerRestart      = history.LedgerRestart
 )
 
 // These constants are the values of a [Wire]'s What field.

@@ -1,6 +1,7 @@
 package properties
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -77,8 +78,8 @@ type Judgement struct {
 	// Why lists the reasons for an unknown verdict that concern the whole trial. Either the history is invalid, or
 	// the trial did not test enough to pass.
 	Why []string `json:"why,omitempty"`
-	// Blame is set if the broker lost events that it had acknowledged. The target is not responsible for such a
-	// loss.
+	// Blame is set if a server lost what it had acknowledged. It names the server, or the setting that allowed the
+	// loss. Such a loss is no violation.
 	Blame string `json:"blame,omitempty"`
 	// Caveat is set if the Postgres WAL could not be read. It says which facts the harness took from the
 	// network traffic instead.
@@ -107,6 +108,10 @@ func Judge(h []Event) Judgement {
 			finding.UnknownReasons = []string{"nothing can be judged: " + invalid[0]}
 		} else {
 			finding = applyRule(rule, f)
+			if what := f.Restarts.DescribeSweepingLoss(); what != "" && len(finding.Violations) > 0 {
+				finding.UnknownReasons = append(finding.UnknownReasons, finding.Violations[0].Summary+", but a server lost data in its restart")
+				finding.Violations, j.Blame = nil, what
+			}
 		}
 		if claimed || !rule.MayNotApply || !finding.NotApplicable {
 			j.add(rule, claimed, finding)
@@ -121,7 +126,9 @@ func Judge(h []Event) Judgement {
 			j.add(rules.Rule{Name: claim}, true, rules.Finding{UnknownReasons: []string{"no rule judges this claim; `outboxtest list` names the properties that can be claimed"}})
 		}
 	}
-	crash := runCatchingPanic("checking whether the broker lost events", func() { j.Blame = check.DescribeBrokerLoss(f) })
+	crash := runCatchingPanic("checking whether a server lost data", func() {
+		j.Blame = cmp.Or(j.Blame, check.DescribeRestartLoss(f), check.DescribeBrokerLoss(f))
+	})
 	for _, note := range rules.LateNotes(f) {
 		j.Notes = append(j.Notes, Note{Text: note.Text, Outcome: Late, Fault: note.Fault})
 	}

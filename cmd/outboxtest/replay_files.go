@@ -28,7 +28,9 @@ type savedReplay struct {
 // saveReplay writes the histories of a replay into a folder under outDir. The new files replace those of the
 // previous replay of the same scenario. After an error, the result still names the files that were written.
 func saveReplay(outDir, source string, r harness.Replayed) (saved savedReplay, err error) {
-	saved.Replayed = r
+	if saved.Replayed = r; r.NotApplicable != "" {
+		return saved, nil // no trial has run
+	}
 	if saved.HistoryFile, err = saveHistory(replayOutputPath(outDir, source, ".jsonl"), r.History); err != nil {
 		return saved, err
 	}

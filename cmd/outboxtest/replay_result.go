@@ -21,6 +21,9 @@ import (
 
 // formatVerdictCounts says how many trials of a replay had each verdict, such as "failed 20 of 20 (lost)".
 func formatVerdictCounts(r harness.Replayed) string {
+	if r.NotApplicable != "" {
+		return "not applicable"
+	}
 	var parts []string
 	details := report.JudgementDetails(r.Judgement)
 	for _, n := range []struct {

@@ -63,6 +63,8 @@ type Descriptor struct {
 	// HasFIFOQueues means that the broker has FIFO queues. The manifest key broker.deduplication-scope applies
 	// only to brokers with FIFO queues.
 	HasFIFOQueues bool
+	// IsEmulatedInMemory means that the harness runs an emulator which would lose everything in a restart.
+	IsEmulatedInMemory bool
 
 	// AutoCommitInterval is how often clients commit their offsets by default.
 	AutoCommitInterval time.Duration

@@ -52,7 +52,7 @@ func sqsDescriptor() Descriptor {
 	return Descriptor{
 		Kind: SQS, DisplayName: "SQS", ServerURLScheme: "sqs", ClientURLScheme: "http", DefaultPort: "9324",
 		WordForTopic: "a queue", CheckTopic: checkSQSQueue,
-		HasFIFOQueues: true, ConnectsOnDemand: true,
+		HasFIFOQueues: true, IsEmulatedInMemory: true, ConnectsOnDemand: true,
 		DefaultRefusals: []faults.Refusal{"throttling", "batch-entry"},
 		Compose: Compose{
 			Images:     []string{"elasticmq", "elasticmq-native", "localstack", "localstack-pro"},

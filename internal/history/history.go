@@ -207,8 +207,8 @@ type Fault struct {
 	What  string `json:"what"` // fired, released, healed, not fired
 	Text  string `json:"text"` // the fault in one line
 	Why   string `json:"why,omitempty"`
-	// On is the link or the instance that the fault acted on, as exactly as it is known. It is set when the fault
-	// fires and when it is healed.
+	// On is the link, the instance or the server that the fault acted on, as exactly as it is known. It is set when
+	// the fault fires and when it is healed.
 	On string `json:"on,omitempty"`
 	Do string `json:"do,omitempty"`
 	// Unaware is the number of connections that a silence fault has broken without the client noticing. The client

@@ -13,6 +13,7 @@ const (
 	LedgerSlots        = "slots"        // the replication slots of the trial's database
 	LedgerTransactions = "transactions" // the open transactions that may still commit
 	LedgerCommits      = "commits"      // the committed transactions, read from the Postgres WAL
+	LedgerRestart      = "restart"      // what a server has lost in a restart
 )
 
 // Ledger is a snapshot of one source of facts, such as the committed orders or the broker's log. Final is true if
@@ -62,6 +63,8 @@ type Ledger struct {
 	// therefore advanced as far as the open transactions allow.
 	Holders      []Holder `json:"holders,omitempty"`
 	Checkpointed bool     `json:"checkpointed,omitempty"`
+	// Restart is set in the reading that follows the restart of a server.
+	Restart *Restart `json:"restart,omitempty"`
 	// Commits lists the committed transactions in the order in which they became visible.
 	Commits []Commit `json:"commits,omitempty"`
 }

@@ -35,6 +35,8 @@ type Wire struct {
 	// Client is the name of the client's library, such as libpq or Boto3. It is set on the exchange that showed the
 	// name. The last name on a connection counts. No verdict depends on this field.
 	Client string `json:"client,omitempty"`
+	// Notice is set on the end of a connection on which the client got the server's notice of an orderly shutdown.
+	Notice string `json:"notice,omitempty"`
 	// The next four fields are set on a reply, whether it was delivered or withheld.
 	Ended string `json:"ended,omitempty"` // commit or rollback: a transaction ended with it
 	Write bool   `json:"write,omitempty"`

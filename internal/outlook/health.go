@@ -13,6 +13,9 @@ import (
 type health struct {
 	firedAtByActiveFault map[int]time.Duration
 	processes            []*process // the latest process of each instance
+	// briefServerFaults holds the active restarts and failovers that end as soon as the server is back.
+	briefServerFaults    map[int]bool
+	wasServerInterrupted bool
 	// disturbedAt is when a fault last began or ended, or a process started, became ready or ended.
 	disturbedAt time.Duration
 	// lastFaultAt is when a fault last began or ended, and lastFiredAt is when one began.
@@ -47,8 +50,8 @@ type process struct {
 
 func newHealth() health {
 	return health{
-		firedAtByActiveFault: map[int]time.Duration{},
-		wasHitByFault:        map[faults.Role]bool{}, slowestStartByRole: map[faults.Role]time.Duration{},
+		firedAtByActiveFault: map[int]time.Duration{}, briefServerFaults: map[int]bool{},
+		wasHitByFault: map[faults.Role]bool{}, slowestStartByRole: map[faults.Role]time.Duration{},
 	}
 }
 
@@ -122,6 +125,9 @@ func (h *health) observeProcess(at time.Duration, change *history.Process) {
 func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 	h.disturbedAt, h.lastFaultAt = at, at
 	fired := fault.What == history.FaultFired
+	if fault.InterruptedServer() != "" {
+		h.observeServerInterruption(at, fault)
+	}
 	if fired {
 		h.lastFired = fault.Text
 		h.firedAtByActiveFault[fault.Index], h.lastFiredAt, h.wasHitByFault[history.RoleOf(fault.On)] = at, at, true
@@ -136,6 +142,21 @@ func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 			p.faultEndByBrokenLink[fault.On] = at
 		}
 		p.silentConns += fault.Unaware
+	}
+}
+
+// observeServerInterruption counts a restart or a failover as an outage of every link to its server.
+func (h *health) observeServerInterruption(at time.Duration, fault *history.Fault) {
+	h.wasServerInterrupted = true
+	if firedAt, active := h.firedAtByActiveFault[fault.Index]; active {
+		h.longestOutage = max(h.longestOutage, at-firedAt)
+		delete(h.briefServerFaults, fault.Index)
+	} else if planned, _ := faults.ParseFault(fault.Text); planned.DurationText() == "" {
+		h.briefServerFaults[fault.Index] = true
+	}
+	for _, p := range h.processes {
+		// A reply before the server has ended, or an error while it starts, does not show that the process is back.
+		h.wasHitByFault[p.role], p.faultEndByBrokenLink[p.instance+"/"+fault.On] = true, at
 	}
 }
 

@@ -74,6 +74,9 @@ func (w waitRules) awaitEffects(since time.Duration, n int) {
 	l, available := &w.ledgers, w.consumersAvailableSince(w.now)
 	wait := max(applyTime, w.Limits.deadlines(n))
 	w.until(available+wait, "a consumer has not been connected to the broker for long enough")
+	if w.health.wasServerInterrupted {
+		w.until(since+outageBackoffFactor*w.Limits.shorten(w.health.longestOutage), "a consumer may be backing off after the outage of a server")
+	}
 	if l.isBacklogEmpty() || n < deadlinesUntilProbe {
 		w.until(max(since, l.consumersChangedAt)+wait, "a consumer may apply an event after it has acknowledged it")
 		return

@@ -17,7 +17,8 @@ func (f *Fold) Pace() Pace { return Pace{f} }
 // isNextStepDue reports whether the workload goes on although the outbox has not drained.
 func (p Pace) isNextStepDue(now time.Duration) bool {
 	if p.fold.health.whyUnhealthy(now, p.fold.Limits.DryRun) != "" {
-		return now > max(p.fold.lastStepAt, p.fold.health.lastFiredAt)+stepTimeDuringFault
+		// If all orders came while a server restarts, none would show whether the target recovers.
+		return len(p.fold.health.briefServerFaults) == 0 && now > max(p.fold.lastStepAt, p.fold.health.lastFiredAt)+stepTimeDuringFault
 	}
 	since, deadline := p.fold.calmSince(now), p.fold.Limits.Deadline
 	if !p.fold.Limits.HasFaults {

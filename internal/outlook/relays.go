@@ -66,6 +66,13 @@ func (r *relays) observe(e *history.Event, publisher faults.Role, l *ledgers) {
 		r.duplicates.observeWire(e.At, e.Wire, l)
 	case e.Process != nil && history.RoleOf(e.Process.Instance) == publisher:
 		r.observeProcess(e.At, e.Process)
+	case e.Fault != nil && e.Fault.InterruptedServer() != "":
+		r.duplicates.forgetStreaks()
+		r.polls.interrupt("")
+		for instance, in := range r.byInstance {
+			in.interruptedAt = e.At
+			r.duplicates.interrupt(instance)
+		}
 	case e.Fault != nil && e.Fault.On != "":
 		r.duplicates.observeFault(e.Fault)
 		if instance := history.InstanceOf(e.Fault.On); history.RoleOf(instance) == publisher {

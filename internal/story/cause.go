@@ -22,6 +22,7 @@ type causeChecks struct {
 	consumer  consumerChecks
 	errors    errorChecks
 	recovery  recoveryChecks
+	restart   restartChecks
 	probes    probeResults
 }
 
@@ -29,6 +30,7 @@ func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) 
 	c := causeChecks{app: appChecks{t}, publisher: newPublisherChecks(t), consumer: newConsumerChecks(t, v), probes: probes}
 	c.errors = errorChecks{t, c.publisher, c.consumer, findServerError(t, c)}
 	c.recovery = recoveryChecks{c.publisher, probes}
+	c.restart = restartChecks{t, probes}
 	return c
 }
 
@@ -73,6 +75,8 @@ func causeRules(c causeChecks) []causeRule {
 	return []causeRule{
 		{lost, c.probes.cameWhenDue, late}, // an event that came is not explained by a cause of its loss
 		{lost, publisher.inCrashLoop, loop},
+		{lost, c.restart.hasNoQueueLeft, notMadeAgainCause()},
+		{lost, c.restart.stoppedWorking, stoppedAfterRestartCause()},
 		{lost, publisher.droppedAsDuplicate, Cause{"taken-for-a-repeat", "The broker treats the event as a duplicate of another message, so it acknowledges and drops it.", "Give each event its own deduplication id or sequence number. Do not share one within a batch or a customer."}},
 		{lost, app.omittedOutboxRow, Cause{rowLeftOut, "The order commits without the outbox row that other orders have.", "Fail the order if its row is not written, for example after a caught error, an inner rollback, or an insert that adds nothing."}},
 		{lost, app.hasNoOutbox, Cause{"no-outbox-row", "The order commits without an outbox row, so the unsent event exists only in the app's memory.", useOneTransaction}},
@@ -97,6 +101,8 @@ func causeRules(c causeChecks) []causeRule {
 		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
 		{once, c.probes.cameWhenDue, late},
 		{once, consumer.inCrashLoop, loop},
+		{once, func() bool { return consumer.lacksEffect() && c.restart.isSubscriptionMissing(consumer.hasBrokerName) }, notMadeAgainCause()},
+		{once, c.restart.stoppedWorking, stoppedAfterRestartCause()},
 		{once, func() bool { return consumer.name == "" && app.wroteRowTwice() }, Cause{"row-written-twice", "The app retries a transaction that had already committed, and adds a second outbox row for the order.", "Add the outbox row only if the order's row is new, or derive the event's id from the order."}},
 		{once, func() bool { return consumer.name == "" && publisher.republishedWithNewID() }, Cause{"new-id-for-a-repeat", "A republished event gets a new id, so no consumer can recognize it as a duplicate.", "Create the id when the row is written, and send the same id every time, even from a copy of the row."}},
 		{once, consumer.deletedDedupRecord, Cause{"record-deleted", "The consumer deletes its deduplication record, and then handles a duplicate of the event.", "Keep the record as long as the event can be redelivered, including at startup and after an error."}},
@@ -143,7 +149,7 @@ func findCause(t *orderTrace, c causeChecks) *Cause {
 	// The checks for a lost event have two limits. They cannot distinguish the events of one order. They also do
 	// not know what the broker did with an event after acknowledging it.
 	acknowledged := t.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction == "" })
-	if t.property == properties.NoLostEvent && (len(t.orderCommits) == 0 || acknowledged && !c.publisher.droppedAsDuplicate() || t.ledgers.hasEvent(t.order)) {
+	if t.property == properties.NoLostEvent && (len(t.orderCommits) == 0 || acknowledged && !c.publisher.droppedAsDuplicate() && !c.restart.hasNoQueueLeft() || t.ledgers.hasEvent(t.order)) {
 		return nil
 	}
 	return firstMatch(t, c, rules)
@@ -159,6 +165,8 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	switch cause.Name {
 	case noTimeout:
 		cause.Mend = strings.TrimSpace(cause.Mend + " " + t.silentClientAdvice())
+	case stoppedAfterRestart:
+		c.restart.addNoticeTo(cause)
 	case stoppedForGood: // a relay that the next order woke keeps this name, because lists of known failures have it
 		if c.recovery.onlyWaitsForNotifications() {
 			cause.What, cause.Mend = noFallbackPoll().What, noFallbackPoll().Mend

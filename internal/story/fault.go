@@ -28,6 +28,8 @@ func describeFault(f *history.Fault) string {
 		return "was cut off from " + server
 	case faults.Silence:
 		return "had its connections to " + server + " go silent"
+	case faults.RestartServer:
+		return describeRestart(plan)
 	case faults.Pause:
 		return "was paused"
 	case faults.Stop:

@@ -92,7 +92,7 @@ func (p publisherChecks) markedSentWithoutAck() bool {
 		}
 	}
 	// If the link to Postgres failed before any publish, an interrupted transaction may have removed the row.
-	return len(p.trace.publishes) > 0 || history.ServerOf(p.firstFault.Fault.On) != faults.Postgres
+	return len(p.trace.publishes) > 0 || history.ServerOf(p.firstFault.Fault.On) != faults.Postgres && p.firstFault.Fault.Server() != faults.Postgres
 }
 
 // rowLeaseNeverExpires reports whether a relay's lease on the row never expired. In that case the row was updated

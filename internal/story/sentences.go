@@ -48,7 +48,7 @@ func (n narrator) faultSentence(actions, processActions []action) string {
 		return n.noFaultSentence(processActions)
 	}
 	first, last, earliest := t.faults[0], t.faults[len(t.faults)-1], t.view.FiredFaults[0]
-	who, lastEffect := history.InstanceOf(first.Fault.On), ""
+	who, lastEffect := subjectOf(first.Fault), ""
 	for _, a := range actions {
 		if a.Who == who && a.serverChange != "" && a.At <= first.At {
 			if lastEffect = ", after it had " + a.serverChange; strings.HasSuffix(a.Text, replyLostSuffix) && faults.Kind(first.Fault.Do) != faults.Kill {
@@ -62,10 +62,10 @@ func (n narrator) faultSentence(actions, processActions []action) string {
 	}
 	text := fmt.Sprintf("%s %s %s %s%s", opening, timestamp(first.At), who, describeFault(first.Fault), lastEffect)
 	if last != first {
-		text += fmt.Sprintf("; at %s %s %s", timestamp(last.At), history.InstanceOf(last.Fault.On), describeFault(last.Fault))
+		text += fmt.Sprintf("; at %s %s %s", timestamp(last.At), subjectOf(last.Fault), describeFault(last.Fault))
 	}
 	if earliest.At < min(first.At, t.orderRequestedAt) {
-		text += fmt.Sprintf("; earlier, at %s, %s %s", timestamp(earliest.At), history.InstanceOf(earliest.Fault.On), describeFault(earliest.Fault))
+		text += fmt.Sprintf("; earlier, at %s, %s %s", timestamp(earliest.At), subjectOf(earliest.Fault), describeFault(earliest.Fault))
 	}
 	return text + "."
 }

@@ -95,10 +95,10 @@ func faultsAffectingOrder(v *history.View, order string) (list []*history.Event)
 	return list
 }
 
-// firstFault returns the first of t.faults on a role, or nil. If kinds are given, only those count.
+// firstFault returns the first of t.faults on a role or on one of its servers, or nil. If kinds are given, only those count.
 func (t *orderTrace) firstFault(role faults.Role, kinds ...faults.Kind) *history.Event {
 	for _, e := range t.faults {
-		if history.RoleOf(e.Fault.On) == role && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
+		if (history.RoleOf(e.Fault.On) == role || e.Fault.InterruptedServer() != "") && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
 			return e
 		}
 	}

@@ -100,6 +100,9 @@ func workloadKey(s scenario.Scenario) string {
 // take more than one transaction.
 func interruptsApp(s scenario.Scenario) bool {
 	return slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool {
+		if f.Do.Traits().ActsOn == faults.AServer {
+			return f.Server == faults.Postgres
+		}
 		link := f.Target()
 		return link.Is(faults.App) && (f.Do.OnProcess() || link.Server != faults.Broker)
 	})

@@ -74,6 +74,9 @@ type call struct {
 // fakeJob executes nothing. It makes up a history, and its method judge returns the judgement that
 // the test has chosen for that history.
 type fakeJob struct {
+	// notApplicable is the answer of WhyNotApplicable.
+	notApplicable string
+
 	logs   string
 	answer func(call) answer
 	// endsChainAt is the label of a fault after whose segment a chain ends.
@@ -201,3 +204,5 @@ func wantEqual[T comparable](t *testing.T, what string, got []T, want ...T) {
 		t.Errorf("%s: got %#v, want %#v", what, got, want)
 	}
 }
+
+func (j *fakeJob) WhyNotApplicable(scenario.Scenario) string { return j.notApplicable }

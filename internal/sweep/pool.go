@@ -33,6 +33,8 @@ func JobLimit(cpus int) int { return min(MaxJobs, maxJobsPerCPU*cpus) }
 // Job executes one trial at a time on its own servers. Outside tests it is a *[trial.Job].
 type Job interface {
 	Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o trial.Options) (trial.Outcome, error)
+	// WhyNotApplicable says why the scenario cannot run with the job's target and servers, or returns "".
+	WhyNotApplicable(s scenario.Scenario) string
 }
 
 // CreateJobs fills Pool.Jobs by calling create for each of them, in parallel. The time budget ends these calls, because
@@ -63,6 +65,9 @@ type jobWithoutSchema struct{}
 func (jobWithoutSchema) Execute(context.Context, scenario.Scenario, *properties.Baseline, trial.Options) (trial.Outcome, error) {
 	return trial.Outcome{}, trial.ErrGivenUp
 }
+
+// WhyNotApplicable implements [Job].
+func (jobWithoutSchema) WhyNotApplicable(scenario.Scenario) string { return "" }
 
 // Pool assigns the jobs of a run to its workers. It allows a base number of trials at the same time, and more only
 // while the machine has free capacity. If the target is slow to start, a trial also needs free capacity while other

@@ -51,6 +51,7 @@ func TestOnlyIdleJobsAreBorrowed(t *testing.T) {
 
 // meeting is a job whose replays wait for those of the others.
 type meeting struct {
+	Job
 	all *sync.WaitGroup
 }
 

@@ -27,6 +27,9 @@ type Replayed struct {
 	// Unclaimed is the number of executions that did not fail, but violated a property that the target does not
 	// claim.
 	Unclaimed int `json:"unclaimed,omitempty"`
+	// NotApplicable says why the scenario cannot run with this target and these servers. It was then not executed, and
+	// the verdict is unknown.
+	NotApplicable string `json:"not_applicable,omitempty"`
 	// Why lists the first few different reasons for unknown verdicts.
 	Why []string `json:"why,omitempty"`
 	// Judgement is the worst judgement, and History is the history of that trial.
@@ -81,6 +84,10 @@ func (r *Replayed) preferFailedBaseline(baseline triage.Trial) {
 // Replay executes a scenario once without its faults, as the baseline, and then the given number of
 // times with them.
 func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out Replayed, err error) {
+	if why := r.Pool.Jobs[0].WhyNotApplicable(s); why != "" {
+		reasons := []string{"the scenario is not applicable: " + why}
+		return Replayed{NotApplicable: why, Why: reasons, Judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: reasons}}, nil
+	}
 	var baseline triage.Trial
 	if len(s.AllFaults()) > 0 {
 		if baseline, err = r.Worker(0).Execute(ctx, s.Calm(), trial.Options{}); err != nil {

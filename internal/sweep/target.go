@@ -38,6 +38,7 @@ func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	}
 	for i, f := range s.AllFaults() {
 		switch in := f.Instance(); {
+		case in.Role == "": // a fault on a server names an instance only in its point
 		case instances[in.Role] == 0:
 			return InputErrorf("fault %d names %s, but the target %s has no process for the role %s (its manifest says relay: app)", i+1, in, target.Name, in.Role)
 		case in.Index >= instances[in.Role]:

@@ -78,15 +78,16 @@ func (t *trial) createRemainingComponents(j *Job) {
 		t.recorder.Add(e)
 		j.startMonitor.observeProcess(t, e.Process)
 	}
-	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Log: l.Log}
+	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime, Log: l.Log}
 	consumers, appliedQuery := l.Consumers()
 	t.ledgers = ledger.NewReader(ledger.Config{
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, AppliedQuery: appliedQuery, PendingQuery: l.Target.Pending,
-		Consumers: consumers, EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes,
+		Consumers: consumers, EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
 	})
 	t.nemesis = nemesis.New(nemesis.Config{
 		Limits: t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
 		Board: t.proxyBoard, Instances: g, Health: t.health, Recorder: t.recorder, BackendMonitor: t.connections, WorkloadProgress: progress,
+		Stack: l.Stack, DB: t.db, Stream: t.stream,
 	})
 	t.drain = drain.New(drain.Config{
 		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, OnWait: t.options.OnWait,

@@ -48,6 +48,7 @@ type Board struct {
 	stateChangeSignal  chan struct{}
 	network            linkRegistry
 	faults             []*armedFault
+	serverFaults       []*armedFault // the faults on a server that have fired and are not healed
 	triggers           triggerIndex
 	blackHoles         []*blackHole // they stay open until Close
 }

@@ -33,6 +33,10 @@ type conn struct {
 	keepServerSideOpen bool   // the server's side stays open although the connection is dead
 	keepClientSideOpen bool   // the client's side stays open although the connection is dead
 	runningForwarders  int    // the number of directions whose forwarding goroutine still runs
+
+	isReplicationStream bool   // the server has started to stream its WAL
+	hasLostServer       bool   // the server has exited, so no request may go out any more
+	shutdownNotice      string // the notice with which the server has announced its shutdown to the client
 }
 
 func (l *link) newConn() *conn {
@@ -76,7 +80,7 @@ func (c *conn) reportClose() {
 	if !c.closeReported {
 		c.closeReported = true
 		c.releaseBeginNumber()
-		c.notifyObserver(Close, &numberedEvent{event: frame.Event{Error: c.whyClientLeftHandshake()}})
+		c.notifyObserver(Close, &numberedEvent{event: frame.Event{Error: c.whyClientLeftHandshake(), ShutdownNotice: c.shutdownNotice}})
 	}
 }
 
@@ -197,5 +201,11 @@ func (c *conn) recordConnectionInfo(e *frame.Event) {
 	}
 	if e.IsCancelRequest {
 		c.isCancelRequest = true
+	}
+	if e.Replication != nil {
+		c.isReplicationStream = true
+	}
+	if e.ShutdownNotice != "" && c.isLive() {
+		c.shutdownNotice = e.ShutdownNotice
 	}
 }

@@ -24,6 +24,7 @@ type connDirection struct {
 	senderClosed               bool          // the sender has closed its side of the connection
 	receiverClosed             bool          // the proxy is closing the receiver's side of the connection
 	cannotDecodeDiscardedBytes bool          // discardBuffer can no longer decode the bytes that it drops
+	discardedShutdownNotice    []byte        // the frame with the server's notice, if discardBuffer has dropped one
 
 	currentWrite pendingWrite // the bytes to forward now; only the forwarding goroutine uses this field
 }
@@ -116,6 +117,10 @@ func (h *connDirection) planNextWrite() (d pendingWrite) {
 		// The receiver has closed its side, so nothing can be delivered.
 		h.discardBuffer()
 		h.closeReceiverSide()
+	case h.isHeldForServerFault():
+	case h.hasServerEndedBehindHeldFrame():
+		d.bytes = h.discardAllButShutdownNotice()
+		h.closeReceiverSide()
 	default:
 		d.bytes, d.faultsToReport = h.takeForwardableBytes()
 		if h.senderClosed && len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !c.isBroken && !c.isBlocked() {
@@ -142,7 +147,7 @@ func (h *connDirection) closeReceiverSide() {
 func (h *connDirection) takeForwardableBytes() (bytes []byte, fires []*armedFault) {
 	c := h.conn
 	var out outgoingBytes
-	for more := true; more && !c.isBroken && !c.isBlocked() && len(fires) == 0; {
+	for more := true; more && !c.isBroken && !c.isBlocked() && !h.isHeldForServerFault() && len(fires) == 0; {
 		if h.dir == frame.FromClient && (len(h.frameQueue) == 0 || !h.frameQueue[0].isPartlyForwarded) {
 			out.add(c.editor.insertedFrames(h.dir))
 		}

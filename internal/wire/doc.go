@@ -9,5 +9,6 @@
 // One lock covers all these steps, so all observations have one total order. That order shows exactly which
 // messages the proxy forwarded before a fault blocked the traffic.
 //
-// The file effects.go defines what each kind of fault does to the connections.
+// The file effects.go defines what each kind of fault does to the connections, and serverfault.go what the proxies hold
+// back while a fault acts on a server.
 package wire

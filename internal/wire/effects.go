@@ -92,6 +92,8 @@ func (h *connDirection) hasFrameHeldBy(f *armedFault) bool {
 // proxy.
 func (f *armedFault) undoEffects() bool {
 	switch do := f.fault.Do; {
+	case f.actsOnServer():
+		f.releaseServerTraffic()
 	case do == faults.Hang:
 		f.link.activeHangCount--
 	case do == faults.Silence:

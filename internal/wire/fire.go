@@ -19,6 +19,7 @@ type armedFault struct {
 	earlierRequestsToIgnore int    // the number of earlier requests with the same label that the fault ignores
 	link                    *link
 	silencedConns           silencedConns
+	serverPhase             serverPhase
 	firingReport            FiredFault
 	timer                   *time.Timer
 	// onFired, if set, is called instead of Options.OnFaultFired. Only [Board.HoldNextRequest] sets it, because that hold is not
@@ -73,6 +74,9 @@ func (b *Board) scheduleFault(f faults.Fault, skipped func(faults.Point) int) {
 
 // isHoldingFrames reports whether the fault still holds back the frames that it has matched.
 func (f *armedFault) isHoldingFrames() bool {
+	if f.actsOnServer() {
+		return f.holdsPointMessage()
+	}
 	if f.fault.Keeps() {
 		return (f.state == stateFiring || f.state == StateFired) && !f.releasePointReached
 	}
@@ -95,7 +99,9 @@ func (f *armedFault) fire(c *conn, m *numberedEvent) bool {
 		}
 	}
 	f.firingReport.Instance, f.firingReport.Link = target.Instance, target
-	if f.fault.Do.OnProcess() && !f.fault.Keeps() {
+	if f.actsOnServer() {
+		f.holdServerTraffic()
+	} else if f.fault.Do.OnProcess() && !f.fault.Keeps() {
 		if target.Server == "" {
 			f.firingReport.Link = pointLink
 		}

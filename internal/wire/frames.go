@@ -186,6 +186,9 @@ func (h *connDirection) discardBuffer() {
 		}
 		events, err := c.codec.Read(h.dir, rest[:n])
 		c.editor.markDecoded(h.dir, n)
+		if len(events) > 0 && events[0].ShutdownNotice != "" {
+			h.discardedShutdownNotice = rest[:n:n]
+		}
 		rest = rest[n:]
 		h.cannotDecodeDiscardedBytes = err != nil
 		for _, e := range events {

@@ -44,7 +44,7 @@ type FiredFault struct {
 	FaultIndex int
 	Fault      faults.Fault
 	// Instance and Link identify the process and the link that the fault acts on. For a kill, Link is the link
-	// whose request triggered the fault, if there is one.
+	// whose request triggered the fault, if there is one. For a fault on a server, both only say where its point was.
 	Instance faults.Instance
 	Link     faults.Link
 	// ConnID, Label and RequestNumber identify the request at which the fault fired. They are zero for a time-based fault.

@@ -60,7 +60,7 @@ func (f *armedFault) whyNotFired() string {
 		return f.notFiredReason
 	}
 	if f.fault.At == nil {
-		if f.board.network.linksByName[f.fault.On] == nil && !f.fault.Do.OnProcess() {
+		if f.board.network.linksByName[f.fault.On] == nil && f.fault.Do.Traits().ActsOn == faults.ALink {
 			return fmt.Sprintf("there is no link %s", f.fault.On)
 		}
 		return fmt.Sprintf("the clock did not come to %v", f.fault.Clock)

@@ -106,7 +106,7 @@ func (l triggerIndex) fireMatchingFaults(c *conn, m *numberedEvent, moment fault
 				continue
 			}
 			fires = append(fires, f)
-			if f.fault.Keeps() {
+			if f.fault.Keeps() || f.actsOnServer() {
 				holders = append(holders, f)
 			}
 		}

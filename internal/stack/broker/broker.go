@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/stack/server"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -35,6 +36,9 @@ type Broker interface {
 	// Kill sends SIGKILL to a managed server and waits until it is dead. For an external server the error wraps
 	// server.ErrNotManaged.
 	Kill() error
+	// RequestShutdown asks a managed server to shut down in order. The channel of Done is closed when it has exited.
+	RequestShutdown() error
+	Done() <-chan struct{}
 	// Restart kills a managed server if it is running, starts it on the same port and data, and waits until it
 	// accepts connections.
 	Restart(ctx context.Context) error
@@ -100,6 +104,12 @@ type PublishObserver interface {
 	// message until the client commits. The caller calls resolve when the connection shows whether a queue
 	// accepted the message. If a transaction never commits, resolve may never be called.
 	ObservePublish(m Message, inTransaction bool) (resolve func(accepted bool))
+}
+
+// Inventoried is a [Stream] that can tell what it loses in a restart of the broker, and by which setting.
+type Inventoried interface {
+	// TakeInventory is called just before the broker ends, while the proxies hold back the clients' requests.
+	TakeInventory(ctx context.Context) (server.LossFinder, error)
 }
 
 // NackObserver is a [Stream] that has to know when a client requeues a message without counting it as failed.

@@ -28,6 +28,7 @@ func (n *NATS) startChild(ctx context.Context, o server.Options) error {
 		return fmt.Errorf("make the broker's folder: %w", err)
 	}
 	c := &childProcess{config: newServerConfig(store)}
+	c.ShutdownSignal = lameDuckSignal
 	argv, env := o.RoleCommand(Role)
 	c.spec = proc.Spec{
 		Name: "nats", Argv: argv, Env: append(os.Environ(), env...), LogPath: filepath.Join(o.Dir, logFile), MaxLogBytes: o.MaxLogBytes, Guard: o.Guard,

@@ -10,6 +10,9 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/signal"
+	"syscall"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 
@@ -20,6 +23,14 @@ import (
 const (
 	maxMemoryStoreBytes = 1 << 30
 	maxFileStoreBytes   = 64 << 30
+)
+
+// In lame duck mode, a server tells its clients that it will end, waits for the grace period, and closes their
+// connections within the duration. The defaults are ten seconds and two minutes.
+const (
+	lameDuckSignal      = syscall.SIGUSR2
+	lameDuckGracePeriod = 100 * time.Millisecond
+	lameDuckDuration    = 150 * time.Millisecond
 )
 
 // serverConfig is the configuration that the harness sends to the broker's process, as one line on standard input.
@@ -52,7 +63,7 @@ type readyMessage struct {
 const Role = "harness/nats"
 
 // Main is the main function of the NATS server process. It runs the server with JetStream on file storage, until
-// the context ends or standard input is closed.
+// the context ends, standard input is closed, or a signal starts lame duck mode.
 func Main(ctx context.Context) error {
 	return serveNATS(ctx, os.Stdin, os.Stdout)
 }
@@ -73,6 +84,9 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	defer s.WaitForShutdown()
 	defer s.Shutdown()
+	lameDuck := make(chan os.Signal, 1)
+	signal.Notify(lameDuck, lameDuckSignal)
+	defer signal.Stop(lameDuck)
 	ready := readyMessage{Port: s.Addr().(*net.TCPAddr).Port, Version: server.VERSION}
 	if err := json.NewEncoder(out).Encode(ready); err != nil {
 		return fmt.Errorf("say that the broker is ready: %w", err)
@@ -85,6 +99,8 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 	}()
 	select {
 	case <-ended:
+	case <-lameDuck:
+		s.LameDuckShutdown()
 	case <-ctx.Done():
 	}
 	return nil
@@ -123,6 +139,7 @@ func startNATS(c serverConfig) (*server.Server, error) {
 		options.Port = server.RANDOM_PORT
 	}
 	options.NoSigs = true // only the harness stops this process
+	options.LameDuckGracePeriod, options.LameDuckDuration = lameDuckGracePeriod, lameDuckDuration
 	options.JetStream, options.StoreDir = true, c.StoreDir
 	options.JetStreamMaxMemory, options.JetStreamMaxStore = maxMemoryStoreBytes, maxFileStoreBytes
 	s, err := server.NewServer(options)

@@ -22,6 +22,8 @@ const (
 	stopTimeout = 5 * time.Second
 	// logFileName is the name of a managed server's log file.
 	logFileName = "postgres.log"
+	// fastShutdownSignal ends every session with the error 57P01. After SIGTERM, the server would wait for its clients.
+	fastShutdownSignal = syscall.SIGINT
 )
 
 // cluster is a managed PostgreSQL on this machine: its data folder and its process.
@@ -109,6 +111,7 @@ func serverEnvironment() []string {
 
 // start starts the server for the first time.
 func (c *cluster) start(ctx context.Context) error {
+	c.ShutdownSignal = fastShutdownSignal
 	return server.StartOnFreePorts(ctx, 1, func(ports []int) error {
 		c.port = ports[0]
 		return c.Restart(ctx)

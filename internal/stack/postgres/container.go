@@ -55,6 +55,6 @@ func (p *Server) startContainer(ctx context.Context, o Options, password string)
 	if err != nil {
 		return nil, err
 	}
-	p.image = image
+	p.image, c.ShutdownSignal = image, fastShutdownSignal
 	return c, nil
 }

@@ -116,6 +116,7 @@ type queue struct {
 	Type         string `json:"type"`
 	Durable      bool   `json:"durable"`
 	Exclusive    bool   `json:"exclusive"`
+	AutoDelete   bool   `json:"auto_delete"`
 	ReadyCount   *int   `json:"messages_ready"` // nil for a stream, and for a queue that is down
 	UnackedCount *int   `json:"messages_unacknowledged"`
 	// Arguments holds the arguments that the queue was declared with. Policy is the name of the policy that

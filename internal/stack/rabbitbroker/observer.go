@@ -100,8 +100,7 @@ func (o *observer) connect(ctx context.Context) (err error) {
 		for d := range copies {
 			o.ledger.handleObserverMessage(d)
 		}
-		// Some trace messages may have been lost with the connection.
-		o.ledger.recordPossibleTraceLoss()
+		o.ledger.recordDisconnect()
 	}()
 	o.conn, o.channel, o.disconnected = conn, ch, disconnected
 	return nil

@@ -123,8 +123,8 @@ func (s *Stream) Drop(ctx context.Context) error { return s.drop(ctx) }
 // RabbitMQ acknowledges a message even if no queue is bound for it. The result lists such messages in Unroutable.
 //
 // RabbitMQ does not store trace messages. So some may be lost whenever the observer's connection ends, for example
-// when the server is killed. The result lists one sequence number in Missing for each such interruption. A trace
-// message also keeps only 32 bits of a timestamp header.
+// when the server is killed. The result lists one sequence number in Missing for each such interruption, unless
+// [Stream.TakeInventory] has prepared it. A trace message also keeps only 32 bits of a timestamp header.
 func (s *Stream) Log(ctx context.Context, from uint64) (broker.Log, error) {
 	if err := s.observer.awaitPendingTraces(ctx); err != nil {
 		return broker.Log{}, fmt.Errorf("read the log of the virtual host %s: %w", s.name, err)

@@ -1,11 +1,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/proc"
@@ -14,6 +16,9 @@ import (
 // Child is the process of a managed server on this machine. To implement [Managed], embed Child and add a Restart
 // method.
 type Child struct {
+	// ShutdownSignal makes the server shut down in order. The default is SIGTERM.
+	ShutdownSignal syscall.Signal
+
 	process atomic.Pointer[proc.Process]
 }
 
@@ -72,6 +77,11 @@ func (c *Child) Process() *proc.Process { return c.process.Load() }
 
 // Kill implements [Managed].
 func (c *Child) Kill() error { return c.Process().Kill() }
+
+// RequestShutdown implements [Managed].
+func (c *Child) RequestShutdown() error {
+	return c.Process().Signal(cmp.Or(c.ShutdownSignal, syscall.SIGTERM))
+}
 
 // Done implements [Managed].
 func (c *Child) Done() <-chan struct{} { return c.Process().Done() }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/engine"
@@ -25,6 +26,9 @@ const (
 
 // Containerized is a managed server in a container.
 type Containerized struct {
+	// ShutdownSignal makes the server shut down in order. The default is SIGTERM.
+	ShutdownSignal syscall.Signal
+
 	container  *engine.Container
 	image      string
 	log        *slog.Logger
@@ -77,6 +81,11 @@ func (c *Containerized) Done() <-chan struct{} { return c.container.Done() }
 
 // Kill implements [Managed].
 func (c *Containerized) Kill() error { return c.container.Kill() }
+
+// RequestShutdown implements [Managed].
+func (c *Containerized) RequestShutdown() error {
+	return c.container.Signal(cmp.Or(c.ShutdownSignal, syscall.SIGTERM))
+}
 
 // Restart implements [Managed].
 func (c *Containerized) Restart(ctx context.Context) error {

@@ -11,7 +11,9 @@ import (
 type Managed interface {
 	// Kill sends SIGKILL and waits until the server is dead. It does nothing if the server is already dead.
 	Kill() error
-	// Restart starts the killed server on the same port and data, and waits until it accepts connections.
+	// RequestShutdown sends the signal for an orderly shutdown. It does not wait for the exit.
+	RequestShutdown() error
+	// Restart starts the ended server on the same port and data, and waits until it accepts connections.
 	Restart(ctx context.Context) error
 	// Check returns an error if the server is not running.
 	Check() error
@@ -62,6 +64,15 @@ func (l *Handle) Kill() error {
 		return ErrNotManaged
 	}
 	return l.Managed.Kill()
+}
+
+// RequestShutdown asks a managed server to shut down in order. [Handle.Done] tells when it has. For an external server
+// it returns [ErrNotManaged].
+func (l *Handle) RequestShutdown() error {
+	if !l.IsManaged() {
+		return ErrNotManaged
+	}
+	return l.Managed.RequestShutdown()
 }
 
 // Restart kills a managed server, starts it on the same ports and data, and waits until it accepts connections.

@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/uptime"
 	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
@@ -32,6 +33,7 @@ type Monitor struct {
 	Board     *wire.Board
 	Instances *target.Group
 	Recorder  *recorder.Recorder
+	Uptime    *uptime.Servers
 	Log       *slog.Logger
 }
 
@@ -101,8 +103,11 @@ func (m *Monitor) AwaitBackendsEnded(ctx context.Context, pids []uint64) error {
 // the timeout expires first, the method returns the number of backends that still meet the condition.
 func (m *Monitor) AwaitNoMatchingBackend(ctx context.Context, timeout time.Duration, matches func(postgres.Backend) bool) (left int, err error) {
 	for clock := m.Recorder.NewStopwatch(); ; clock.Tick() {
-		backends, err := m.DB.Backends(ctx)
-		if err != nil {
+		var backends []postgres.Backend // a server that is away has none
+		if _, err := m.Uptime.TryUse(ctx, func(ctx context.Context) (err error) {
+			backends, err = m.DB.Backends(ctx)
+			return err
+		}, faults.Postgres); err != nil {
 			return 0, err
 		}
 		left = len(slices.DeleteFunc(backends, func(b postgres.Backend) bool { return !matches(b) }))
@@ -144,7 +149,11 @@ func (m *Monitor) RecordUnproxiedConnections(ctx context.Context) error {
 	const handshakeTimeout = 3 * time.Second
 	begin := m.Recorder.Now()
 	return m.Recorder.PollUntil(ctx, func() (bool, error) {
-		bypasses, err := m.findUnproxiedConnections(ctx)
+		var bypasses []string
+		err := m.Uptime.Use(ctx, func(ctx context.Context) (err error) {
+			bypasses, err = m.findUnproxiedConnections(ctx)
+			return err
+		})
 		if err != nil {
 			return false, fmt.Errorf("look for connections that bypass the proxies: %w", err)
 		}

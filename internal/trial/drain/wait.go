@@ -28,7 +28,7 @@ func (d *Drain) wait(ctx context.Context, purpose outlook.Purpose) (outlook.Outl
 		case o.Step == outlook.Probe:
 			d.Log.Debug("probing", "probe", o.Probe.Kind, "role", o.Probe.Role)
 			d.isProvingViolation = d.isProvingViolation || o.Probe.Kind != history.ProbeTime
-			err = d.Probe(ctx, o)
+			_, err = d.Health.Uptime.TryUse(ctx, func(ctx context.Context) error { return d.Probe(ctx, o) })
 			stopwatch = d.Recorder.NewStopwatch() // the time that a probe takes is no stall
 		case o.Step != outlook.Wait:
 			return o, nil
@@ -44,15 +44,24 @@ func (d *Drain) wait(ctx context.Context, purpose outlook.Purpose) (outlook.Outl
 	}
 }
 
-// serveTarget reads the ledgers, and does for the broker what time would do in production. It returns the record of
-// the wait if the trial cannot go on.
-func (d *Drain) serveTarget(ctx context.Context) (*properties.Drain, error) {
+// serveTarget calls [Drain.serveOnServers] unless a server is away. It returns the record of the wait if the trial cannot
+// go on.
+func (d *Drain) serveTarget(ctx context.Context) (record *properties.Drain, err error) {
 	if err := d.Health.Err(); err != nil {
 		return nil, err
 	}
 	if loop := d.Health.CrashLoop(); loop.GiveUpReason != "" {
 		return &properties.Drain{Basis: properties.BasisNone, Why: loop.GiveUpReason, Looping: loop.Instance}, nil
 	}
+	_, err = d.Health.Uptime.TryUse(ctx, func(ctx context.Context) (err error) {
+		record, err = d.serveOnServers(ctx)
+		return err
+	})
+	return record, err
+}
+
+// serveOnServers reads the ledgers, and does for the broker what time would do in production.
+func (d *Drain) serveOnServers(ctx context.Context) (*properties.Drain, error) {
 	// In production the broker removes a dead member of a consumer group when the member's session times out. With
 	// default settings that takes almost a minute, in which a trial would see nothing new.
 	if dead := d.Recorder.Deliveries.TakeDeadGroupMembers(); len(dead) > 0 {
@@ -87,7 +96,11 @@ func (d *Drain) decide(ctx context.Context, purpose outlook.Purpose, stopwatch *
 			return o, fmt.Errorf("disarm the faults: %w", err)
 		}
 	}
-	if err := d.readLedgers(ctx, d.Limits.HasFaults || o.Step == outlook.Probe); err != nil {
+	read := func(ctx context.Context) error {
+		return d.readLedgers(ctx, d.Limits.HasFaults || o.Step == outlook.Probe)
+	}
+	if wasRead, err := d.Health.Uptime.TryUse(ctx, read); err != nil || !wasRead {
+		o.Step = outlook.Wait
 		return o, err
 	}
 	confirmed := d.ask(outlook.Question{Purpose: purpose, IdleAt: o.Decided.At}, stopwatch)

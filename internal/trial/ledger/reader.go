@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/outlook"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
@@ -18,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/uptime"
 	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -34,6 +36,7 @@ type Config struct {
 	OrderFinder *manifest.OrderFinder
 	Recorder    *recorder.Recorder
 	Notes       *notes.Collector
+	Uptime      *uptime.Servers
 }
 
 // Reader reads the ledgers. It adds a ledger's content to the history whenever that content is new. Only
@@ -54,6 +57,8 @@ type Reader struct {
 	lastReadAt                  time.Time
 	// lastChangeAt is when the recorder's count of ledger changes last increased.
 	lastChangeAt time.Time
+	// brokerAbsenceCount is how often the broker had been away when its log was last read.
+	brokerAbsenceCount int
 }
 
 // NewReader returns a reader that has read nothing yet.
@@ -91,14 +96,24 @@ func (r *Reader) AreLedgersLarge() bool {
 	return len(r.LastSnapshot.CommittedRows) > manyOrders
 }
 
-// ReadNow reads the ledgers even if the proxies saw no change, and records the ledgers that have new content.
-func (r *Reader) ReadNow(ctx context.Context) error { return r.readAndRecord(ctx, false) }
+// ReadNow reads the ledgers even if the proxies saw no change, and records the ledgers that have new content. It
+// reads nothing while a server is away.
+func (r *Reader) ReadNow(ctx context.Context) error {
+	_, err := r.Uptime.TryUse(ctx, func(ctx context.Context) error {
+		// A restarted broker may have lost messages, and may use their positions again.
+		if count := r.Uptime.CountAbsences(faults.Broker); count != r.brokerAbsenceCount {
+			r.brokerAbsenceCount = count
+			r.LastSnapshot.forgetBrokerLog()
+		}
+		return r.readAndRecord(ctx, false)
+	})
+	return err
+}
 
 // ReadFinal reads and records the ledgers for the last time in a trial. It reads the broker's log from the
 // beginning. Earlier reads only fetch new messages, so they do not notice when the broker loses an old message.
 func (r *Reader) ReadFinal(ctx context.Context) error {
-	l := &r.LastSnapshot
-	l.BrokerLog, l.unroutableEvents, l.lastBrokerLogPosition, l.messagesLostByBroker, l.nonEventMessageCount = nil, nil, 0, 0, 0
+	r.LastSnapshot.forgetBrokerLog()
 	return r.readAndRecord(ctx, true)
 }
 

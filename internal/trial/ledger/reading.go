@@ -38,6 +38,11 @@ type Snapshot struct {
 	unroutableEvents      []properties.Message // events for which the broker had no queue
 }
 
+// forgetBrokerLog makes the next read of the broker's log start at its beginning.
+func (r *Snapshot) forgetBrokerLog() {
+	r.BrokerLog, r.unroutableEvents, r.lastBrokerLogPosition, r.messagesLostByBroker, r.nonEventMessageCount = nil, nil, 0, 0, 0
+}
+
 // Rows are the result of the manifest's `committed` query.
 type Rows []properties.Row
 

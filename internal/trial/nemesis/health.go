@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/uptime"
 )
 
 // Health says which faults are active, and whether an instance keeps exiting.
@@ -19,6 +20,8 @@ type Health struct {
 	// IsAwaitingRedelivery is true while the harness waits for the broker to redeliver a message before it ends a
 	// fault.
 	IsAwaitingRedelivery atomic.Bool
+	// Uptime knows which servers a fault has taken down.
+	Uptime *uptime.Servers
 
 	recorder    *recorder.Recorder
 	instances   *target.Group
@@ -46,7 +49,7 @@ type CrashLoop struct {
 // and ignores the error if that function returns nil.
 func NewHealth(rec *recorder.Recorder, instances *target.Group, postpone func(error) error) *Health {
 	return &Health{
-		recorder: rec, instances: instances, filterError: postpone,
+		recorder: rec, instances: instances, filterError: postpone, Uptime: &uptime.Servers{},
 		activeFaultByIndex: map[int]faults.Fault{},
 	}
 }
@@ -102,9 +105,14 @@ func (h *Health) AnyFaultFired() bool {
 	return h.anyFaultFired
 }
 
-// HasActiveFault reports whether a fault is active on the instance.
+// HasActiveFault reports whether a fault is active on the instance, or interrupts one of its servers.
 func (h *Health) HasActiveFault(id faults.Instance) bool {
-	return h.anyActiveFault(func(_ int, f faults.Fault) bool { return f.Instance().Matches(id) })
+	return h.anyActiveFault(func(_ int, f faults.Fault) bool {
+		if traits := f.Do.Traits(); traits.ActsOn == faults.AServer {
+			return traits.InterruptsServer
+		}
+		return f.Instance().Matches(id)
+	})
 }
 
 func (h *Health) anyActiveFault(matches func(index int, f faults.Fault) bool) bool {

@@ -64,6 +64,8 @@ func (n *Nemesis) inject(ctx context.Context, f wire.FiredFault) {
 			n.Board.Heal(f.FaultIndex)
 		}
 		n.endLinkFaultAfter(ctx, f, f.Fault.For)
+	case faults.RestartServer:
+		n.injectOnServer(ctx, f, n.restartServer)
 	case faults.Hang:
 		n.endLinkFaultAfter(ctx, f, hangFaultDuration)
 	case faults.Silence:

@@ -1,5 +1,5 @@
-// Package nemesis carries out the faults that the proxies trigger: it kills, pauses and stops processes, and
-// restores broken links. It is also the only package that restarts an instance, as a process supervisor would.
+// Package nemesis carries out the faults that the proxies trigger: it kills, pauses and stops processes, restarts
+// servers, and restores broken links. It is also the only package that restarts an instance, as a process supervisor would.
 // [Health] tells the other parts of the trial what state the target is in.
 package nemesis
 
@@ -11,6 +11,9 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/outlook"
+	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/wait"
@@ -28,6 +31,9 @@ type Config struct {
 	// PublisherRole is the role that takes events from the outbox to the broker.
 	PublisherRole faults.Role
 
+	Stack            *stack.Stack
+	DB               *postgres.Database
+	Stream           broker.Stream
 	Board            *wire.Board
 	Instances        *target.Group
 	Health           *Health
@@ -57,6 +63,8 @@ type Nemesis struct {
 	Config
 	firedFaults     chan wire.FiredFault
 	backgroundTasks sync.WaitGroup // the goroutines that end faults and restart instances
+	// postgresTurn and brokerTurn let one fault at a time act on a server.
+	postgresTurn, brokerTurn sync.Mutex
 }
 
 // New returns a nemesis that does nothing until [Nemesis.Start].
@@ -119,11 +127,13 @@ func (n *Nemesis) recordFaultEnd(f wire.FiredFault, what, why string) {
 	}
 }
 
-// recordFaultEvent adds the event e to the history. It first fills in the fault, and the instance or link that the
-// fault hit.
+// recordFaultEvent adds the event e to the history. It first fills in the fault, and the instance, link or server
+// that the fault hit.
 func (n *Nemesis) recordFaultEvent(f wire.FiredFault, e properties.Fault) {
 	e.Index, e.Text, e.Do, e.On = f.FaultIndex, f.Fault.String(), string(f.Fault.Do), f.Link.String()
-	if f.Fault.Do.OnProcess() || f.Link.Server == "" {
+	if server := f.Fault.ActsOnServer(); server != "" {
+		e.On = string(server)
+	} else if f.Fault.Do.OnProcess() || f.Link.Server == "" {
 		e.On = f.Instance.String()
 	}
 	n.Recorder.Add(properties.Event{Kind: properties.KindFault, Fault: &e})

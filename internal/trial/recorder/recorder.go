@@ -220,6 +220,9 @@ func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 		SQL: o.Event.Fingerprint, Rows: max(o.Event.Rows, 0), Batch: (*properties.Batch)(o.Event.Batch), Client: o.Event.Client,
 		RefusedWith: o.Event.RefusedWith,
 	}
+	if o.Kind == wire.Close {
+		w.Notice = o.Event.ShutdownNotice
+	}
 	if m := o.Event.Message; m != nil {
 		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.DeliveryTag
 		if l := label.Of(o.Label); l == label.Publish || l == label.Deliver || l == label.Get {

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/outlook"
+	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/properties"
@@ -230,7 +231,11 @@ func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order 
 	begin, deadline := time.Now(), c.Limits.Deadline.Time
 	var faultSince time.Time
 	return c.Recorder.PollUntil(ctx, func() (bool, error) {
-		rows, err := c.Ledgers.CommittedRows(ctx)
+		var rows ledger.Rows
+		_, err := c.Health.Uptime.TryUse(ctx, func(ctx context.Context) (err error) {
+			rows, err = c.Ledgers.CommittedRows(ctx)
+			return err
+		}, faults.Postgres)
 		if err != nil {
 			if ctx.Err() == nil {
 				c.Health.Fail(err)

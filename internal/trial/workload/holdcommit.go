@@ -88,7 +88,7 @@ func (h *commitHolder) holdCommitInPostgres(ctx context.Context, app faults.Inst
 	if err != nil {
 		return nil, err
 	}
-	ctx, stop := context.WithCancel(ctx)
+	ctx, stop := context.WithCancel(context.WithoutCancel(ctx)) // the hold lasts until it is released
 	s := postgresCommitHold{make(chan struct{}), stop}
 	h.backgroundTasks.Go(func() {
 		defer gate.AllowAllCommits()

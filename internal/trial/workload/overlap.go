@@ -32,11 +32,20 @@ func (w *Workload) placeOverlappingOrders(ctx context.Context, pace scenario.Pac
 
 	// Setting up a hold inside PostgreSQL briefly locks a table. The hold must therefore be set up before either
 	// order locks that table.
-	commit, err := w.commitHolder.holdNextCommit(ctx, lateApp, late.order.Order, step.Crossed)
+	var commit requestHold
+	isSetUp, err := w.Health.Uptime.TryUse(ctx, func(setup context.Context) (err error) {
+		commit, err = w.commitHolder.holdNextCommit(setup, lateApp, late.order.Order, step.Crossed)
+		return err
+	}, faults.Postgres)
+	if commit != nil {
+		defer commit.Release()
+	}
 	if err != nil {
 		return err
 	}
-	defer commit.Release()
+	if !isSetUp { // no transaction can overlap while PostgreSQL is away
+		return awaitAllClosed(ctx, w.startCall(ctx, lateApp, late), w.startCall(ctx, earlyApp, early))
+	}
 	var lateAnswered, earlyAnswered <-chan struct{}
 	if _, secondWrite := firstTwoWriteLabels(w.Recorder.History(), lateApp); step.Crossed && secondWrite != "" {
 		write := w.Board.HoldNextRequest(earlyApp.To(faults.Postgres), secondWrite, 0)
@@ -94,8 +103,11 @@ func (w *Workload) awaitOrderOvertakesHeldOrder(ctx context.Context, h requestHo
 			return ctx.Err()
 		case <-poll.C:
 		}
-		blocked, err := w.DB.IsBlockedBy(ctx, w.Connections.BackendPIDs(passing), w.Connections.BackendPIDs(held))
-		if err != nil {
+		var blocked bool
+		if _, err := w.Health.Uptime.TryUse(ctx, func(ctx context.Context) (err error) {
+			blocked, err = w.DB.IsBlockedBy(ctx, w.Connections.BackendPIDs(passing), w.Connections.BackendPIDs(held))
+			return err
+		}, faults.Postgres); err != nil {
 			return err
 		}
 		if !blocked {
@@ -132,8 +144,11 @@ func (w *Workload) awaitEventWhileCommitHeld(ctx context.Context, order string, 
 // is ignored.
 func (w *Workload) releaseCommit(ctx context.Context, commit requestHold, app faults.Instance, answered <-chan struct{}) error {
 	const timeout = 5 * time.Second
-	before, err := w.DB.Backends(ctx)
-	if err != nil {
+	var before []postgres.Backend
+	if _, err := w.Health.Uptime.TryUse(ctx, func(ctx context.Context) (err error) {
+		before, err = w.DB.Backends(ctx)
+		return err
+	}, faults.Postgres); err != nil {
 		return err
 	}
 	commit.Release()

@@ -1,6 +1,10 @@
 package amqpwire
 
-import "github.com/outboxtest/outboxtest/internal/wire/frame"
+import (
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+)
 
 // PublishRejectedError is the error text for a published message that at least one destination queue rejected.
 const PublishRejectedError = "nack"
@@ -27,7 +31,9 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 		c.completePendingRequests(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.channel == ch.number && p.replyMethod != channelCloseOk })
 	case connectionClose:
 		c.closedByServer = true
-		c.completePendingRequests(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.replyMethod != connectionCloseOk })
+		text := readReplyCodeAndText(a)
+		c.completePendingRequests(text, 0, func(p *pendingRequest) bool { return p.replyMethod != connectionCloseOk })
+		c.markShutdownNotice(text)
 	case channelCloseOk:
 		c.completePendingRequests(closedBeforeReplyError, m, func(p *pendingRequest) bool { return p.channel == ch.number })
 		c.forgetChannel(ch)
@@ -43,6 +49,18 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 			c.events.Add(e)
 		}
 	}
+}
+
+// markShutdownNotice marks the current frame if the server closes the connection with the reply code of a shutdown.
+func (c *Conversation) markShutdownNotice(closeText string) {
+	const connectionForced = "320"
+	if !strings.HasPrefix(closeText, connectionForced) {
+		return
+	}
+	if len(c.events.Events) == 0 {
+		c.events.Add(frame.Event{Kind: frame.Part})
+	}
+	c.events.Events[0].ShutdownNotice = closeText
 }
 
 // beginServerMessage decodes the method that begins a message from the server.

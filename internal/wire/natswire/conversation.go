@@ -38,7 +38,11 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	case verbInfo:
 		var server serverInfo
 		_ = json.Unmarshal(l.textAfterVerb, &server) // if INFO cannot be parsed, the event just has no client id
-		return c.singleEvent(dir, frame.Event{Kind: frame.Part, BackendID: server.ClientID}), nil
+		event := frame.Event{Kind: frame.Part, BackendID: server.ClientID}
+		if server.IsLameDuck {
+			event.ShutdownNotice = "lame duck mode"
+		}
+		return c.singleEvent(dir, event), nil
 	case verbConnect:
 		event := c.beginExchange(frame.Request, "connect", nil)
 		c.pendingConnectID, c.usesClientLibrary = event.Exchange, optionsNameClientLibrary(l.textAfterVerb)

@@ -215,4 +215,5 @@ func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
 type serverInfo struct {
 	ClientID    uint64 `json:"client_id"`
 	TLSRequired bool   `json:"tls_required"`
+	IsLameDuck  bool   `json:"ldm"`
 }

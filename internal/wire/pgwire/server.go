@@ -2,9 +2,13 @@ package pgwire
 
 import (
 	"encoding/binary"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
+
+// adminShutdownCode is the SQLSTATE with which a fast shutdown ends a session.
+const adminShutdownCode = "57P01"
 
 // readServerMessage decodes a server message that has a type byte.
 func (c *Conversation) readServerMessage(tag byte, body []byte) []frame.Event {
@@ -171,7 +175,11 @@ func (c *Conversation) readError(body []byte) []frame.Event {
 	number := first.unansweredExchangeID()
 	switch {
 	case fatal || first != nil && first.kind == startupRequest:
-		return c.failAllPendingRequests(text)
+		events := c.failAllPendingRequests(text)
+		if strings.HasPrefix(text, adminShutdownCode) {
+			events[0].ShutdownNotice = text
+		}
+		return events
 	case first != nil && first.kind == alreadyAnswered:
 		return c.intermediateFrameEvent(frame.FromServer, 0)
 	case first != nil && first.kind == simpleQueryRequest:

@@ -3,8 +3,34 @@ package check
 import (
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
+
+// DescribeRestartLoss describes what a server has lost in a restart, if that loss has cost an order, an event or an
+// effect. Otherwise the result is "".
+func DescribeRestartLoss(f *facts.Facts) string {
+	if what := f.Restarts.DescribeDatabaseLoss(); what != "" && f.Orders.HasDisappearedRows {
+		return what
+	}
+	if what := f.Restarts.DescribeStreamLoss(); what != "" && DescribeBrokerLoss(f) != "" {
+		return what
+	}
+	if len(f.History.Readings(history.LedgerRestart)) == 0 {
+		return ""
+	}
+	for _, event := range f.Log.Events() {
+		for _, consumer := range f.Trial.Consumers {
+			if f.Effects.Count(event.EventID, consumer) > 0 || f.History.IsProbeOrder(event.OrderToken) {
+				continue
+			}
+			if what := f.Restarts.DescribeLossFromQueue(event.EventID, consumer); what != "" {
+				return what
+			}
+		}
+	}
+	return ""
+}
 
 // DescribeBrokerLoss describes the events that the broker has lost. The result is "" if the broker lost no event, or if the
 // target may have asked the broker to delete the events.

@@ -20,6 +20,9 @@ func ReasonsNotToPass(f *facts.Facts) []string {
 	if refusal := firstAppErrorClause(f); len(list) > 0 && len(f.Orders.Committed) == 0 && refusal != "" {
 		list.add("no order was committed" + refusal)
 	}
+	if f.Restarts.DescribeDatabaseLoss() != "" && f.Orders.HasDisappearedRows {
+		list.add("orders that had committed are gone, and PostgreSQL lost data in its crash")
+	}
 	return append(list, unfinishedWorkReasons(f)...)
 }
 

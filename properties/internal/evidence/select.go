@@ -83,12 +83,14 @@ func statementsAfterDelivery(f *facts.Facts, delivery *facts.Exchange) (list []*
 	return list
 }
 
-// exchangesAroundFault returns the exchanges of the affected instance just before and just after the fault.
+// exchangesAroundFault returns the exchanges of the affected instance or server just before and just after the fault.
 func exchangesAroundFault(f *facts.Facts, fault history.FaultRecord) []*facts.Exchange {
 	if fault.Fired == nil {
 		return nil
 	}
-	list := f.Traffic.Where(func(x *facts.Exchange) bool { return x.Instance() == history.InstanceOf(fault.On) })
+	list := f.Traffic.Where(func(x *facts.Exchange) bool {
+		return x.Instance() == history.InstanceOf(fault.On) || x.Server() == fault.Server()
+	})
 	return exchangesAround(list, fault.Fired.Seq)
 }
 

@@ -27,6 +27,7 @@ type Facts struct {
 	Deliveries     Deliveries
 	ExpectedEvents ExpectedEvents
 	Delays         Delays
+	Restarts       Restarts
 }
 
 // New derives the facts from a history. The result is meaningful only if the history is valid.
@@ -36,12 +37,14 @@ func New(events []history.Event) *Facts {
 	orders := newOrders(view, traffic, health)
 	commits := newCommits(view, traffic, orders)
 	log := newLog(view, traffic, orders)
+	deliveries := newDeliveries(view, traffic, health)
 	return &Facts{
 		History: view, Trial: view.Trial, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
 		Delays:         newDelays(view, orders),
 		Effects:        newEffects(view),
 		Publishes:      newPublishes(view, traffic, log, health),
-		Deliveries:     newDeliveries(view, traffic, health),
+		Deliveries:     deliveries,
+		Restarts:       Restarts{view, traffic, log, deliveries},
 		ExpectedEvents: newExpectedEvents(view, orders, commits, log, health),
 	}
 }

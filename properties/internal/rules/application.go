@@ -31,9 +31,11 @@ func (a expectedEffect) outcomeOfMissingEffect() (outcome history.Delivery, why 
 	f := a.facts
 	loop, isLooping := f.Health.CrashLoop(faults.Consumer)
 	isLooping = isLooping && a.event.FirstReading.At <= f.History.Drain.At-loop.Duration/2
-	switch {
+	switch lossFromQueue := f.Restarts.DescribeLossFromQueue(a.event.EventID, a.consumer); {
 	case !f.Log.HasAtEnd(a.event.EventID):
 		return "", "the event has disappeared from the broker's log: the broker lost it"
+	case lossFromQueue != "":
+		return "", "the broker lost the event before the consumer had it"
 	case f.Delays.AreProbed() && isLooping:
 		return history.Stuck, ""
 	case f.Delays.AreProbed():

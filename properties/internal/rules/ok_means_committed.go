@@ -64,7 +64,9 @@ func whyMissingOrdersProveNothing(f *facts.Facts) string {
 // before the trial did.
 func wasAppDisturbed(f *facts.Facts) bool {
 	return f.Health.AppDied() ||
-		slices.ContainsFunc(f.History.FiredFaults, func(e *history.Event) bool { return history.RoleOf(e.Fault.On) == faults.App }) ||
+		slices.ContainsFunc(f.History.FiredFaults, func(e *history.Event) bool {
+			return history.RoleOf(e.Fault.On) == faults.App || e.Fault.InterruptedServer() == faults.Postgres
+		}) ||
 		slices.ContainsFunc(f.Traffic.Exchanges, func(x *facts.Exchange) bool { return x.IsBetween(faults.App, faults.Postgres) && x.Refused() })
 }
 

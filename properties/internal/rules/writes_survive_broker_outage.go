@@ -16,7 +16,7 @@ func writesSurviveBrokerOutage() Rule {
 		Name: WritesSurviveBrokerOutages,
 		Description: "The app refuses no order because the broker is unreachable: that is the purpose of an outbox. The rule looks at orders that never " +
 			"committed, and whose call failed or has an unknown outcome. Such an order is a violation if the app's own link to the broker was cut, hung " +
-			"or silent while the order was placed, and no fault touched the app's process or its link to the database. On a silent link only a failed " +
+			"or silent, or the broker was down, while the order was placed, and no fault touched the app's process or its link to the database. On a silent link only a failed " +
 			"call counts, because an app that still waits may commit the order when its own timeout ends. An order that has no event without faults " +
 			"either does not count, because the business logic refuses it.",
 		Judge: judgeWritesDuringOutage,
@@ -71,7 +71,8 @@ func (o brokerOutage) explains(call, answer *history.Event) bool {
 func findBrokerOutages(f *facts.Facts) (list []brokerOutage) {
 	for _, fault := range f.History.Faults {
 		traits, isSilence := fault.Kind.Traits(), fault.Kind == faults.Silence
-		if traits.ActsOn != faults.ALink || traits.OnlyReorders || !history.IsLinkBetween(fault.On, faults.App, faults.Broker) {
+		isOnAppLink := traits.ActsOn == faults.ALink && !traits.OnlyReorders && history.IsLinkBetween(fault.On, faults.App, faults.Broker)
+		if !isOnAppLink && (fault.Server() != faults.Broker || !f.Traffic.HasMessageBetween(faults.App, faults.Broker)) {
 			continue
 		}
 		if isSilence && !f.Delays.AreProbed() { // earlier releases did not count a silence, and their histories keep their verdicts
@@ -97,6 +98,9 @@ func appHadOtherReasonToRefuseOrder(f *facts.Facts, call, answer *history.Event)
 		return true
 	}
 	return f.Health.ProcessEndSeqAfter(call.Call.Instance, 0) < answer.Seq || slices.ContainsFunc(f.History.Faults, func(fault history.FaultRecord) bool {
+		if fault.Server() == faults.Postgres {
+			return facts.HappenedAfter(answer, fault.Fired)
+		}
 		firedOnApp := facts.HappenedAfter(answer, fault.Fired) && history.RoleOf(fault.On) == faults.App
 		return firedOnApp && (fault.Kind == faults.Kill || history.ServerOf(fault.On) != faults.Broker)
 	})
