@@ -39,6 +39,7 @@ type (
 	Holder    = history.Holder    // an open transaction that may force a slot to keep WAL
 	Commit    = history.Commit    // a transaction that committed
 	Changed   = history.Changed   // a row that a transaction changed
+	Skip      = history.Skip      // planned orders that the harness gave up on
 	Stall     = history.Stall     // a period in which the harness did not run
 	Probe     = history.Probe     // an experiment that shows why an event or an effect is missing
 	ProbeKind = history.ProbeKind // time, order or restart
@@ -59,6 +60,7 @@ const (
 	KindLedger     = history.KindLedger
 	KindSegment    = history.KindSegment
 	KindRelaysHeld = history.KindRelaysHeld
+	KindSkip       = history.KindSkip
 	KindStall      = history.KindStall
 	KindRedelivery = history.KindRedelivery
 	KindProbe      = history.KindProbe

@@ -3,11 +3,17 @@ package scenario
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 )
 
-// maxPadding is the largest allowed value of [Order.Padding].
-const maxPadding = 4 << 20
+const (
+	// maxPadding is the largest allowed value of [Order.Padding].
+	maxPadding = 4 << 20
+	// maxTotalPadding limits the padding of all orders together, because a reading of the broker's log holds its messages.
+	maxTotalPadding = 64 << 20
+)
 
 // Bulk describes many orders that are alike. The harness places them without waiting for their events.
 type Bulk struct {
@@ -33,6 +39,13 @@ func (b Bulk) List() []Order {
 	return orders
 }
 
+// has reports whether one of the orders has the name.
+func (b Bulk) has(order string) bool {
+	number, hasPrefix := strings.CutPrefix(order, cmp.Or(b.Prefix, "b"))
+	n, err := strconv.Atoi(number)
+	return hasPrefix && err == nil && n >= 1 && n <= b.Orders && strconv.Itoa(n) == number
+}
+
 func (b Bulk) validate() error {
 	if b.Orders < 1 || b.Orders > maxOrders {
 		return fmt.Errorf("bulk: orders: %d is out of range; write 1 to %d", b.Orders, maxOrders)
@@ -53,4 +66,21 @@ func (s Scenario) PoisonOrders() (names []string) {
 		}
 	}
 	return names
+}
+
+// HasBulk reports whether any step of the scenario sets [Step.Bulk].
+func (s Scenario) HasBulk() bool {
+	return slices.ContainsFunc(s.allSteps(), func(step Step) bool { return step.Bulk != nil })
+}
+
+// TotalPadding returns the sum of [Order.Padding] over all orders.
+func (s Scenario) TotalPadding() (bytes int64) {
+	for _, step := range s.allSteps() {
+		for _, one := range append(step.Apart(), step) {
+			if o := cmp.Or(one.Place, one.Abort); o != nil {
+				bytes += int64(o.Padding)
+			}
+		}
+	}
+	return bytes
 }

@@ -188,6 +188,9 @@ func (s Scenario) Validate() error {
 	if len(seen) > maxOrders {
 		return fmt.Errorf("workload: has %d orders, and a trial takes at most %d: leave orders out, or split the scenario into several files", len(seen), maxOrders)
 	}
+	if total := s.TotalPadding(); total > maxTotalPadding {
+		return fmt.Errorf("workload: has %d bytes of padding in all, and a trial takes at most %d: use fewer orders, or less padding", total, maxTotalPadding)
+	}
 	return nil
 }
 

@@ -74,6 +74,9 @@ func (s Step) Has(order string) bool {
 	if order == "" {
 		return false
 	}
+	if s.Bulk != nil {
+		return s.Bulk.has(order)
+	}
 	for _, o := range []*Order{s.Place, s.Abort} {
 		if o != nil && o.Order == order {
 			return true

@@ -87,6 +87,7 @@ func CheckPayload(e Event) error {
 		{KindTrial, e.Trial != nil},
 		{KindCall, e.Call != nil},
 		{KindAnswer, e.Answer != nil},
+		{KindSkip, e.Skip != nil},
 		{KindWire, e.Wire != nil},
 		{KindProcess, e.Process != nil},
 		{KindFault, e.Fault != nil},

@@ -27,6 +27,7 @@ const (
 	KindTrial      Kind = "trial"      // the first event: what was planned
 	KindCall       Kind = "call"       // the app was asked for an order
 	KindAnswer     Kind = "answer"     // the app answered, or the harness stopped waiting for it
+	KindSkip       Kind = "skip"       // the harness gave up on placing some of the planned orders
 	KindWire       Kind = "wire"       // a proxy forwarded, held or dropped something
 	KindProcess    Kind = "process"    // a process started, became ready or ended
 	KindFault      Kind = "fault"      // a fault fired, was healed, or did not fire
@@ -53,6 +54,7 @@ type Event struct {
 	Trial   *Trial   `json:"trial,omitempty"`
 	Call    *Call    `json:"call,omitempty"`
 	Answer  *Answer  `json:"answer,omitempty"`
+	Skip    *Skip    `json:"skip,omitempty"`
 	Wire    *Wire    `json:"wire,omitempty"`
 	Process *Process `json:"process,omitempty"`
 	Fault   *Fault   `json:"fault,omitempty"`
@@ -122,6 +124,8 @@ type Waits struct {
 	ConnectsOnDemand bool `json:"connects_on_demand,omitempty"`
 	// DryRun means that the trial only checks the target's setup, and gets no verdict.
 	DryRun bool `json:"dry_run,omitempty"`
+	// HasBulk means that the scenario has a bulk step. The trial then waits for as long as a backlog shrinks.
+	HasBulk bool `json:"has_bulk,omitempty"`
 }
 
 // Promise is the delivery deadline. When everything is healthy, the target publishes an event within this many
@@ -165,6 +169,12 @@ type Answer struct {
 	// Accepted means that the app took the order to commit it later, as with HTTP status 202. The outcome is then
 	// ok only if the harness has seen the order committed.
 	Accepted bool `json:"accepted,omitempty"`
+}
+
+// Skip lists planned orders that the app was never asked for. Why is the reason, as a sentence without a full stop.
+type Skip struct {
+	Orders []string `json:"orders"`
+	Why    string   `json:"why"`
 }
 
 // These constants are the values of [Process.What].

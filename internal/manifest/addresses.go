@@ -21,6 +21,8 @@ type Addresses struct {
 	Files string
 	// Order and Customer are set only when the template belongs to an order's SQL statement or HTTP request.
 	Order, Customer string
+	// Padding is the order's filler text, see [Padding]. It is empty unless the scenario gives the order a padding.
+	Padding string
 	// Saved holds the values that earlier requests saved from their responses.
 	Saved map[string]string
 }

@@ -59,7 +59,7 @@ func (f *OrderFinder) Find(value string) (string, error) {
 	var found []string
 	// Remove all UUIDs before searching for tokens, because a token such as "ab12" could match a part of a UUID
 	// between two dashes.
-	rest := removeWholeWordMatches(value, uuidPattern, func(uuid string) {
+	rest := removeWholeWordMatches(ShortenPadding(value), uuidPattern, func(uuid string) {
 		if token, ours := f.tokenByUUID[normalizeUUID(uuid)]; ours {
 			found = append(found, token)
 		}

@@ -43,6 +43,7 @@ type sqlRequest struct {
 	Op       string `json:"op"`
 	Order    string `json:"order"`
 	Customer string `json:"customer"`
+	Padding  string `json:"padding"`
 }
 
 type sqlResponse struct {
@@ -52,7 +53,9 @@ type sqlResponse struct {
 }
 
 func (a *sqlApp) serve(ctx context.Context) error {
+	const maxLineBytes = 8 << 20 // a request may have megabytes of padding
 	lines := bufio.NewScanner(os.Stdin)
+	lines.Buffer(nil, maxLineBytes)
 	answers := json.NewEncoder(os.Stdout)
 	for lines.Scan() {
 		var r sqlRequest
@@ -78,7 +81,7 @@ func (a *sqlApp) runOrderTransaction(ctx context.Context, r sqlRequest) error {
 		return err
 	}
 	addresses := a.addresses
-	addresses.Order, addresses.Customer = r.Order, r.Customer
+	addresses.Order, addresses.Customer, addresses.Padding = r.Order, r.Customer, r.Padding
 	for i, statement := range a.statements {
 		sql, err := manifest.Expand(statement, addresses)
 		if err != nil {

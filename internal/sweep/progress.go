@@ -91,10 +91,19 @@ func (m *progressMeter) update(change func(*Progress)) {
 
 // reportWait tells the user why a trial waits, so that a run that stands still does not look broken.
 func (m *progressMeter) reportWait(why string, left time.Duration) {
+	m.reportIfQuiet(fmt.Sprintf("waiting up to %.0f s: %s", max(1, left.Seconds()), why))
+}
+
+// reportWork tells the user how long a trial with many orders will probably go on.
+func (m *progressMeter) reportWork(what string, left time.Duration) {
+	m.reportIfQuiet(fmt.Sprintf("about %.0f s left: %s", max(1, left.Seconds()), what))
+}
+
+func (m *progressMeter) reportIfQuiet(waiting string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if p := m.current; time.Since(m.changedAt) >= quietTimeBeforeWaits {
-		p.Waiting = fmt.Sprintf("waiting up to %.0f s: %s", max(1, left.Seconds()), why)
+		p.Waiting = waiting
 		m.report(p)
 	}
 }

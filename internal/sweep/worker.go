@@ -57,7 +57,7 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 	if o.ShouldGiveUp = w.shouldGiveUp; w.shouldGiveUp != nil && w.shouldGiveUp(o.TreatDeliveryAsOverdue) {
 		return trial.Outcome{}, trial.ErrGivenUp
 	}
-	o.OnWait = w.run.progress.reportWait
+	o.OnWait, o.OnWork = w.run.progress.reportWait, w.run.progress.reportWork
 	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
 	w.run.progress.countStarts(report.StartsOf(out.History))
 	return out, err

@@ -10,6 +10,9 @@ import (
 // WhyNotApplicable says why the job cannot run the scenario with its target and its servers. The result is empty if
 // it can.
 func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
+	if s.TotalPadding() > 0 && !j.launcher.Target.App.TakesPadding() {
+		return "the scenario's orders have a padding, and the manifest's app never uses {{.Padding}}: put it into a field that the event carries"
+	}
 	servers := j.launcher.Stack
 	for _, f := range s.AllFaults() {
 		isGiven := f.Server == faults.Postgres && !servers.Postgres.IsManaged() || f.Server == faults.Broker && !servers.Broker.IsManaged()

@@ -204,6 +204,9 @@ type Options struct {
 	// OnWait is an optional function that the trial calls once a second while an event or an effect is overdue. It is
 	// told why the trial still waits, and for how long at most.
 	OnWait func(why string, left time.Duration)
+	// OnWork is an optional function that the trial calls once a second while it places many orders, or while the target
+	// works through a backlog. It is told what remains, and how long that will probably take.
+	OnWork func(what string, left time.Duration)
 }
 
 // Outcome is the result of one trial.

@@ -36,7 +36,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	t.limits = outlook.Limits{HasFaults: len(t.scenario.AllFaults()) > 0, Waits: history.Waits{
 		Deadline: history.Promise{Polls: l.Target.Drain.Polls, Time: l.Target.Drain.Time()}, Stated: l.Target.Drain.IsStated(),
 		Recheck: t.options.IsRecheck, FullAckTimeout: t.options.UseFullAckTimeout, MoveTimeEarly: t.options.MoveTimeEarly,
-		ConnectsOnDemand: l.Stack.Broker.Descriptor().ConnectsOnDemand, DryRun: t.dryRun != nil,
+		ConnectsOnDemand: l.Stack.Broker.Descriptor().ConnectsOnDemand, DryRun: t.dryRun != nil, HasBulk: t.scenario.HasBulk(),
 	}}
 	if t.limits.DryRun || j.cannotBeJudged != nil && !t.limits.HasFaults {
 		t.notes = &notes.Collector{IsDryRun: t.limits.DryRun}
@@ -106,7 +106,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	}
 	t.workload = workload.New(workload.Config{
 		Scenario: t.scenario, Limits: t.limits, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.limits.HasFaults,
-		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, Progress: progress, Drain: t.drain, DB: t.db, Board: t.proxyBoard,
+		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, Progress: progress, Drain: t.drain, OnWork: t.options.OnWork, DB: t.db, Board: t.proxyBoard,
 		Instances: g, Health: t.health, Recorder: t.recorder, Ledgers: t.ledgers, Commits: t.commitLog, Connections: t.connections,
 	})
 	p := t.prober

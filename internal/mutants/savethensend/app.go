@@ -18,7 +18,7 @@ type app struct{ broker parts.Broker }
 
 // place commits the order, and then publishes the event directly.
 func (a *app) place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
-	event := parts.NewEvent(req.Order, req.Customer)
+	event := req.Event()
 
 	tx, err := conn.Begin(ctx)
 	if err != nil {

@@ -18,7 +18,7 @@ type app struct{ broker parts.Broker }
 
 // place writes the order, publishes the event directly, and then commits.
 func (a *app) place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
-	event := parts.NewEvent(req.Order, req.Customer)
+	event := req.Event()
 
 	tx, err := conn.Begin(ctx)
 	if err != nil {

@@ -18,7 +18,7 @@ type app struct{ broker parts.Broker }
 
 // place publishes the event directly, and then writes the order.
 func (a *app) place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
-	event := parts.NewEvent(req.Order, req.Customer)
+	event := req.Event()
 	if err := a.broker.Publish(ctx, event.ID, event.Payload); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ func App(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("write the event of the customer: %w", err)
 		}
-		placed := parts.NewEvent(req.Order, req.Customer)
+		placed := req.Event()
 		for _, event := range []parts.Event{{ID: "customer-of-" + placed.ID, Payload: seen}, placed} {
 			if _, err := tx.Exec(ctx, insertEvent, event.ID, event.Payload); err != nil {
 				return fmt.Errorf("insert an event: %w", err)

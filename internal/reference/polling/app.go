@@ -14,7 +14,7 @@ func App(ctx context.Context) error { return parts.ServeOrders(ctx, place) }
 
 // place writes the order and its event in one transaction. An abort request rolls both back.
 func place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
-	event := parts.NewEvent(req.Order, req.Customer)
+	event := req.Event()
 
 	tx, err := conn.Begin(ctx)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -75,6 +76,6 @@ var idOrTimestampPattern = regexp.MustCompile(`(?i)[0-9a-f]{8}-[0-9a-f]{4}-[0-9a
 
 // contentHash returns a hash of the message's topic and body. The hash ignores generated ids and timestamps.
 func contentHash(m broker.Message) string {
-	sum := sha256.Sum256(append([]byte(m.Topic+"\n"), idOrTimestampPattern.ReplaceAll(m.Data, []byte("*"))...))
+	sum := sha256.Sum256([]byte(m.Topic + "\n" + idOrTimestampPattern.ReplaceAllString(manifest.ShortenPadding(string(m.Data)), "*")))
 	return hex.EncodeToString(sum[:6])
 }

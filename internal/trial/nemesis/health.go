@@ -115,6 +115,11 @@ func (h *Health) HasActiveFault(id faults.Instance) bool {
 	})
 }
 
+// HasFaultForWorkload reports whether a fault is active that lasts until the segment's last order has ended.
+func (h *Health) HasFaultForWorkload() bool {
+	return h.anyActiveFault(func(_ int, f faults.Fault) bool { return f.Lasts == faults.TheWorkload })
+}
+
 func (h *Health) anyActiveFault(matches func(index int, f faults.Fault) bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

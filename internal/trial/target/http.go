@@ -126,7 +126,7 @@ func (c *httpCall) sendRequests(op string, o scenario.Order) Answer {
 	defer transport.CloseIdleConnections()
 	app := c.driver.app
 	addresses := c.driver.instance.Addresses
-	addresses.Order, addresses.Customer = o.Order, o.Customer
+	addresses.Order, addresses.Customer, addresses.Padding = o.Order, o.Customer, manifest.Padding(o.Order, o.Padding)
 	addresses.Saved = app.savedValuesOfCustomer(o.Customer)
 	requests := app.requestsForOperation(op)
 	a := Answer{Outcome: properties.OK}

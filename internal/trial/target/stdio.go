@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -16,6 +17,7 @@ type stdioRequest struct {
 	Op       string `json:"op"`
 	Order    string `json:"order"`
 	Customer string `json:"customer,omitempty"`
+	Padding  string `json:"padding,omitempty"`
 }
 
 // stdioResponse is one line that the app writes to its standard output to answer a request.
@@ -34,6 +36,7 @@ type stdioDriver struct {
 	pendingAnswerByID map[int]chan Answer
 	closed            bool
 	outputEnded       chan struct{}
+	lastWriteEnded    chan struct{} // nil before the first request
 }
 
 func newStdioDriver(p Process) *stdioDriver {
@@ -87,14 +90,28 @@ func (d *stdioDriver) Send(op string, o scenario.Order) <-chan Answer {
 	d.lastRequestID++
 	r := stdioRequest{ID: d.lastRequestID, Op: op, Order: o.Order, Customer: o.Customer}
 	d.pendingAnswerByID[r.ID] = ch
+	previous, ended := d.lastWriteEnded, make(chan struct{})
+	d.lastWriteEnded = ended
 	d.mu.Unlock()
+	// The write blocks while an app that hangs leaves the pipe full, and the caller must still be able to time out.
+	go func() {
+		defer close(ended)
+		if previous != nil {
+			<-previous
+		}
+		r.Padding = manifest.Padding(o.Order, o.Padding)
+		d.write(r)
+	}()
+	return ch
+}
+
+func (d *stdioDriver) write(r stdioRequest) {
 	text, err := json.Marshal(r)
 	if err != nil {
-		panic(err) // JSON encoding of three strings and a number cannot fail
+		panic(err) // JSON encoding of strings and a number cannot fail
 	}
 	// A failed write means that the process is dying, and readAnswers will then end the call.
 	_, _ = d.process.Stdin().Write(append(text, '\n'))
-	return ch
 }
 
 // Discard does nothing, because a call on standard input has no connection to close.

@@ -22,11 +22,21 @@ type client struct {
 	Config
 	// isAppRequestHeld reports whether the harness is holding one of the app's requests to PostgreSQL.
 	isAppRequestHeld func(app faults.Instance) bool
+	// minAnswerTimeDuringFault raises the time that the caller waits for an app that a fault blocks.
+	minAnswerTimeDuringFault time.Duration
 }
 
 // call sends the request to one instance of the app, and records the answer.
 func (c *client) call(ctx context.Context, app faults.Instance, r request) {
 	a := c.send(ctx, c.Instances.Get(app), r)
+	if a.WasOrderAccepted {
+		_, err := c.awaitCommitted(ctx, app, r.order.Order)
+		a = answerToAcceptedOrder(err)
+	}
+	c.recordAnswer(r, a)
+}
+
+func (c *client) recordAnswer(r request, a target.Answer) {
 	c.Recorder.Add(properties.Event{Kind: properties.KindAnswer, Answer: &properties.Answer{
 		Op: r.op, Order: r.order.Order, Outcome: a.Outcome, Error: a.Reason, Accepted: a.WasOrderAccepted}})
 }
@@ -48,13 +58,7 @@ func (c *client) send(ctx context.Context, in *target.Instance, r request) targe
 	}
 	a := c.awaitAnswer(ctx, in, driver, r.op+" "+o.Order, call.Send(r.op, o), timeout)
 	c.failOnUnexpectedError(ctx, o, a)
-	if !a.WasOrderAccepted {
-		return a
-	}
-	if err := c.awaitCommitted(ctx, in.ID, o.Order); err != nil {
-		return target.Answer{Outcome: properties.Unknown, Reason: err.Error(), WasOrderAccepted: true}
-	}
-	return target.Answer{Outcome: properties.OK, WasOrderAccepted: true}
+	return a
 }
 
 // registerCustomer registers the order's customer with the app, if the app requires registration and does not know the
@@ -201,9 +205,9 @@ func (c *client) awaitAnswer(ctx context.Context, in *target.Instance, driver ta
 func (c *client) timeoutUnderFault(app faults.Instance) time.Duration {
 	switch {
 	case recorder.Ask(c.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.HasSilentConn(faults.App) }):
-		return outlook.AnswerTimeOnSilentConn
+		return max(outlook.AnswerTimeOnSilentConn, c.minAnswerTimeDuringFault)
 	case c.Health.HasActiveFault(app):
-		return outlook.AnswerTimeDuringFault
+		return max(outlook.AnswerTimeDuringFault, c.minAnswerTimeDuringFault)
 	}
 	return 0
 }
@@ -224,13 +228,17 @@ func (c *client) addProblem(text string) {
 	}
 }
 
-// awaitCommitted waits until an order that the app has accepted is committed. The error gives the reason if the
-// wait ended without a commit. The timeout is normally ten delivery deadlines. It is one deadline in a dry run, or
-// if a fault may have made the app drop the order.
-func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order string) error {
-	begin, deadline := time.Now(), c.Limits.Deadline.Time
+// awaitCommitted waits until the orders that the app has accepted are committed. If some are missing at the end, the
+// error gives the reason. The timeout is normally ten delivery deadlines, and starts again with each commit. It is one
+// deadline in a dry run, or if a fault may have made the app drop the last order.
+func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, orders ...string) (missing map[string]bool, err error) {
+	begin, deadline, order := time.Now(), c.Limits.Deadline.Time, orders[len(orders)-1]
+	missing = map[string]bool{}
+	for _, o := range orders {
+		missing[o] = true
+	}
 	var faultSince time.Time
-	return c.Recorder.PollUntil(ctx, func() (bool, error) {
+	return missing, c.Recorder.PollUntil(ctx, func() (bool, error) {
 		var rows ledger.Rows
 		_, err := c.Health.Uptime.TryUse(ctx, func(ctx context.Context) (err error) {
 			rows, err = c.Ledgers.CommittedRows(ctx)
@@ -242,9 +250,14 @@ func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order 
 			}
 			return false, err
 		}
-		if rows.HasOrder(order) {
+		before := len(missing)
+		for _, row := range rows {
+			delete(missing, row.Order)
+		}
+		if len(missing) < before {
 			c.Recorder.AddLedger(properties.Ledger{Name: properties.LedgerCommitted, Committed: rows})
-			return true, nil
+			begin, faultSince = time.Now(), time.Time{}
+			return len(missing) == 0, nil
 		}
 		if !c.Health.HasActiveFault(app) {
 			faultSince = time.Time{}
@@ -254,7 +267,7 @@ func (c *client) awaitCommitted(ctx context.Context, app faults.Instance, order 
 		switch err := c.errorIfTrialEnded(); {
 		case err != nil:
 			return false, err
-		case !faultSince.IsZero() && time.Since(faultSince) >= outlook.AnswerTimeDuringFault:
+		case !faultSince.IsZero() && time.Since(faultSince) >= max(outlook.AnswerTimeDuringFault, c.minAnswerTimeDuringFault):
 			return false, fmt.Errorf("accepted, but the caller timed out while a fault was active on %s", app)
 		case time.Since(begin) > c.Limits.TenDeadlines():
 			return false, fmt.Errorf("accepted, and not committed within %v", c.Limits.TenDeadlines())

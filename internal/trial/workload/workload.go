@@ -1,5 +1,5 @@
 // Package workload places the orders of a scenario, and records each call and its answer. A step places one order,
-// two concurrent orders on one app instance, or two overlapping orders on two app instances.
+// two concurrent orders on one app instance, two overlapping orders on two app instances, or many orders in a row.
 package workload
 
 import (
@@ -37,6 +37,8 @@ type Config struct {
 	CommitStyle *CommitStyle
 	Progress    *Progress
 	Drain       DrainWaiter
+	// OnWork is told what remains of a long step, and how long that will probably take. The function may be nil.
+	OnWork func(what string, left time.Duration)
 
 	DB          *postgres.Database
 	Board       *wire.Board
@@ -107,6 +109,9 @@ func (w *Workload) runStep(ctx context.Context, pace scenario.Pace, step scenari
 	switch {
 	case len(step.Together) > 0:
 		return w.placeConcurrentOrders(ctx, app, step)
+	case step.Bulk != nil:
+		w.placeBulk(ctx, app, *step.Bulk)
+		return nil
 	case len(step.Overlap) > 0:
 		return w.placeOverlappingOrders(ctx, pace, step)
 	}

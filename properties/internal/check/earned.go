@@ -1,6 +1,7 @@
 package check
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -55,12 +56,26 @@ func unfinishedWorkReasons(f *facts.Facts) (list reasons) {
 	} else if drain.Drain.Looping != "" {
 		list = append(list, drain.Drain.Why) // report a crash loop even if its description is empty
 	}
+	list = append(list, unplacedOrderReasons(f)...)
+	list.add(f.Traffic.WhyBypassed())
+	return list
+}
+
+// unplacedOrderReasons names the planned orders that the app was never asked for.
+func unplacedOrderReasons(f *facts.Facts) (list reasons) {
+	isSkipped := map[string]bool{}
+	for _, e := range f.History.Events {
+		if e.Skip == nil {
+			continue
+		}
+		list.addf("the harness gave up on the last %d orders of a bulk step, because %s", len(e.Skip.Orders), e.Skip.Why)
+		maps.Copy(isSkipped, setOf(e.Skip.Orders))
+	}
 	for _, order := range slices.Concat(f.Trial.Orders, f.Trial.Aborts) {
-		if f.History.Call(order) == nil {
+		if f.History.Call(order) == nil && !isSkipped[order] {
 			list.add("the app was never asked for " + order)
 		}
 	}
-	list.add(f.Traffic.WhyBypassed())
 	return list
 }
 

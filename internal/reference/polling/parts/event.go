@@ -19,14 +19,18 @@ type Event struct {
 type eventPayload struct {
 	Order    string `json:"order"`
 	Customer string `json:"customer"`
+	Padding  string `json:"padding,omitempty"`
 }
 
 // NewEvent returns the event of an order. The event gets a new id, which stays the same each time the event is
 // published.
-func NewEvent(order, customer string) Event {
-	text, err := json.Marshal(eventPayload{Order: order, Customer: customer})
+func NewEvent(order, customer string) Event { return Request{Order: order, Customer: customer}.Event() }
+
+// Event is like [NewEvent], and the event also carries the request's padding.
+func (r Request) Event() Event {
+	text, err := json.Marshal(eventPayload{Order: r.Order, Customer: r.Customer, Padding: r.Padding})
 	if err != nil {
-		panic(err) // encoding two strings as JSON cannot fail
+		panic(err) // encoding strings as JSON cannot fail
 	}
 	return Event{ID: newEventID(), Payload: text}
 }

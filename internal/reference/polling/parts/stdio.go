@@ -15,8 +15,8 @@ const (
 	OpAbort = "abort"
 )
 
-// maxLineBytes limits the length of a request.
-const maxLineBytes = 1 << 20
+// maxLineBytes limits the length of a request, which may have megabytes of padding.
+const maxLineBytes = 8 << 20
 
 // Request is one line of the stdio protocol; see docs/stdio.md.
 type Request struct {
@@ -24,6 +24,7 @@ type Request struct {
 	Op       string `json:"op"`
 	Order    string `json:"order"`
 	Customer string `json:"customer"`
+	Padding  string `json:"padding"`
 }
 
 type stdioResponse struct {
