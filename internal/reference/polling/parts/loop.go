@@ -19,8 +19,8 @@ const (
 type LoopStep func(ctx context.Context, conn *pgx.Conn) (worked bool, err error)
 
 // Loop calls step repeatedly until ctx ends, and then returns nil. Loop keeps one PostgreSQL connection open, and
-// replaces that connection when it breaks. After a step that failed or found no work, Loop backs off
-// exponentially.
+// replaces that connection when it breaks or becomes read-only. After a step that failed or found no work, Loop backs
+// off exponentially.
 func Loop(ctx context.Context, step LoopStep) error {
 	var conn *pgx.Conn
 	defer func() {
@@ -39,7 +39,7 @@ func Loop(ctx context.Context, step LoopStep) error {
 			}
 		}
 		worked, err := step(ctx, conn)
-		if !isReusable(conn) {
+		if !isReusable(conn, err) {
 			closeConn(conn)
 			conn = nil
 		}

@@ -23,7 +23,7 @@ type ConnPool struct {
 }
 
 // WithConn calls the function work with a connection that no other caller uses at the same time. If the function
-// leaves the connection broken or inside a transaction, the connection is closed.
+// leaves the connection broken or inside a transaction, or finds it read-only, the connection is closed.
 func (p *ConnPool) WithConn(ctx context.Context, work func(context.Context, *pgx.Conn) error) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -35,7 +35,7 @@ func (p *ConnPool) WithConn(ctx context.Context, work func(context.Context, *pgx
 		}
 	}
 	err := work(ctx, conn)
-	if !isReusable(conn) || !p.putBack(conn) {
+	if !isReusable(conn, err) || !p.putBack(conn) {
 		closeConn(conn)
 	}
 	return err

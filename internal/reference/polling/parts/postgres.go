@@ -2,11 +2,13 @@ package parts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -43,8 +45,13 @@ func connect(ctx context.Context, locksRows bool) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-// isReusable reports whether a connection is open and outside a transaction.
-func isReusable(conn *pgx.Conn) bool {
+// isReusable reports whether a connection is open and outside a transaction, and whether its last error allows
+// more writes. After a failover, an open connection may lead to the former primary, which is read-only.
+func isReusable(conn *pgx.Conn, lastErr error) bool {
+	const readOnlyTransaction = "25006"
+	if refusal, ok := errors.AsType[*pgconn.PgError](lastErr); ok && refusal.Code == readOnlyTransaction {
+		return false
+	}
 	const idle = 'I' // the transaction status that PostgreSQL reports outside a transaction
 	return !conn.IsClosed() && conn.PgConn().TxStatus() == idle
 }
