@@ -19,7 +19,11 @@ func moveFixedTimeFaultsToPoints(s scenario.Scenario, v *history.View) (list []s
 	return list
 }
 
-func firesAtFixedTime(f faults.Fault) bool { return f.At == nil }
+// FiresAtFixedTime reports whether the clock decides which exchange a fault hits. A fault that lasts for the workload
+// hits all of them.
+func FiresAtFixedTime(f faults.Fault) bool {
+	return f.At == nil && !f.IsDuringPrevious() && f.Lasts != faults.TheWorkload
+}
 
 // faultCopiesAtNearestPoints takes a fault that fired at a fixed time, and returns copies that fire at nearby points instead.
 // It uses only the connections that the fault hit. The list starts with the nearest points, and repeats this
@@ -27,7 +31,7 @@ func firesAtFixedTime(f faults.Fault) bool { return f.At == nil }
 func faultCopiesAtNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
 	const maxBefore, maxAfter = 4, 2
 	fired := indexWhereFired(v, f)
-	if !firesAtFixedTime(f) || fired < 0 {
+	if !FiresAtFixedTime(f) || fired < 0 {
 		return nil
 	}
 	before, after := pointsReachedOnLink(v.Events[:fired], f.On), pointsReachedOnLink(v.Events[fired:], f.On)
@@ -41,7 +45,7 @@ func faultCopiesAtNearestPoints(v *history.View, f faults.Fault) (list []faults.
 		}
 	}
 	for _, p := range appendUnique(points, after...) {
-		list = append(list, faults.Fault{At: &p, Do: f.Do, Then: f.Then})
+		list = append(list, faults.Fault{At: &p, Do: f.Do, Then: f.Then, For: f.For})
 	}
 	return list
 }

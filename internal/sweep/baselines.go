@@ -86,10 +86,10 @@ func (b *Baselines) judgementKey(s scenario.Scenario) string {
 	return fmt.Sprint(b.target.Relays(s.Replicas), " ", workloadKey(s))
 }
 
-// workloadKey returns a map key for a scenario's workload and its Pace field. The key ignores the scenario's
-// faults.
+// workloadKey returns a map key for a scenario's workload, its pace, its pooler and its sequences. The key ignores
+// the scenario's faults.
 func workloadKey(s scenario.Scenario) string {
-	text, err := json.Marshal(scenario.Scenario{Pace: s.Pace, Workload: s.Workload, Segments: s.Calm().Segments})
+	text, err := json.Marshal(scenario.Scenario{Pace: s.Pace, Pooler: s.Pooler, Sequences: s.Sequences, Workload: s.Workload, Segments: s.Calm().Segments})
 	if err != nil {
 		panic(err) // a scenario has only plain data, so encoding it cannot fail
 	}
@@ -104,7 +104,7 @@ func interruptsApp(s scenario.Scenario) bool {
 			return f.Server == faults.Postgres
 		}
 		link := f.Target()
-		return link.Is(faults.App) && (f.Do.OnProcess() || link.Server != faults.Broker)
+		return f.Server == faults.Postgres || link.Is(faults.App) && (f.Do.OnProcess() || link.Server != faults.Broker)
 	})
 }
 

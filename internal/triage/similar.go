@@ -52,7 +52,25 @@ func faultSignature(s scenario.Scenario) string {
 		f.Drop = nil
 		kinds = append(kinds, shrink.AtFirstOccurrence(f).String())
 	}
-	return cmp.Or(strings.Join(kinds, " and "), noFault)
+	return cmp.Or(strings.Join(append(kinds, triggersBesideFaults(s)...), " and "), noFault)
+}
+
+// triggersBesideFaults describes what else in a scenario can cause a violation. A violation behind a pooler and one with
+// a backlog are different bugs, although neither scenario has a fault.
+func triggersBesideFaults(s scenario.Scenario) (list []string) {
+	if len(s.Pooler) > 0 {
+		list = append(list, fmt.Sprint("pooler ", s.Pooler))
+	}
+	if s.Sequences > 0 {
+		list = append(list, fmt.Sprint("sequences ", s.Sequences))
+	}
+	if len(s.PoisonOrders()) > 0 {
+		list = append(list, "poison")
+	}
+	if len(bulkSteps(s)) > 0 {
+		list = append(list, "bulk")
+	}
+	return list
 }
 
 // findViolationBySingleFault returns a known violation of the property that one of the scenario's faults reproduces on its
@@ -128,7 +146,7 @@ func faultedRoles(s scenario.Scenario) (roles []faults.Role) {
 		roles = append(roles, faults.Relay)
 	}
 	for _, f := range s.AllFaults() {
-		if !f.Do.Traits().OnlyReorders {
+		if traits := f.Do.Traits(); !traits.OnlyReorders && traits.ActsOn != faults.AServer {
 			roles = append(roles, faults.Role(f.Target().Role))
 		}
 	}
@@ -142,7 +160,7 @@ func faultKey(f faults.Fault) string {
 	if f.At == nil || f.Until != nil {
 		return ""
 	}
-	return fmt.Sprintf("%s at %s/%s %q %s", f.Do, f.At.Link.Role, f.At.Link.Server, f.At.Label, f.At.Moment)
+	return fmt.Sprintf("%s %s at %s/%s %q %s %s", f.Do, f.Server, f.At.Link.Role, f.At.Link.Server, f.At.Label, f.At.Moment, f.With)
 }
 
 // HasSeenChainViolations reports whether a chain's violations are already known. For each property, it takes the
