@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -17,7 +18,7 @@ func (e Entry) matchesViolation(property string, s report.Sighting, isQuick bool
 		return false
 	}
 	if e.Cause != "" && s.Cause != "" {
-		return e.Cause == s.Cause || e.hadEarlierCauseOf(s)
+		return e.Cause == s.Cause || e.hadEarlierCauseOf(s) || e.ignoresEveryError(s)
 	}
 	// The long transaction is a cell with a hold in the whole sweep, and part of a fault-free run in the quick plan.
 	noFault := report.NewSighting("", "").Fault
@@ -48,6 +49,13 @@ func (e Entry) hadEarlierCauseOf(s report.Sighting) bool {
 		return e.Outcome == "" && (isListed || e.Cause == "claim-never-ends")
 	}
 	return isListed && e.Cause == "repeat-applied" && s.Cause == "record-deleted"
+}
+
+// ignoresEveryError reports whether the entry's bug explains that a role gave up after a refusal. A role that marks or
+// acknowledges an event after a broken connection does the same after a server's error.
+func (e Entry) ignoresEveryError(s report.Sighting) bool {
+	isRefusal := strings.HasPrefix(s.Fault, string(faults.Refuse)+" ")
+	return isRefusal && s.Cause == "gave-up-after-error" && (e.Cause == "marked-without-ack" || e.Cause == "ack-before-effect")
 }
 
 // outcomesOf returns the outcomes that a violation of the property can have, the worst first.
@@ -122,15 +130,23 @@ func (l *List) Mark(r *report.Result) {
 // wasFullyTestedBy reports whether the run was a complete sweep that injected every kind of fault that the entry
 // names. A quick run never is one: it may have an entry's fault, but not in the run or at the order that shows the bug.
 func (e Entry) wasFullyTestedBy(r report.Result) bool {
-	kindOf := func(fault string) string { return fault[:strings.IndexAny(fault+" ", " ,")] }
-	swept := map[string]bool{kindOf(report.NewSighting("", "").Fault): true}
+	swept := map[string]bool{sweptKindOf(report.NewSighting("", "").Fault): true}
 	for _, row := range r.Matrix {
 		for _, c := range row.Cells {
 			if c.Status == report.Exercised || c.Status == report.Violated {
-				swept[kindOf(c.Fault)] = true
+				swept[sweptKindOf(c.Fault)] = true
 			}
 		}
 	}
 	complete := r.Quick == nil && r.Only == "" && r.Points.Exercised > 0 && len(r.RunsNotRecorded)+len(r.NotTried)+len(r.Unreached)+len(r.Doubts) == 0
-	return complete && !slices.ContainsFunc(e.Faults, func(fault string) bool { return !swept[kindOf(fault)] })
+	return complete && !slices.ContainsFunc(e.Faults, func(line string) bool {
+		return slices.ContainsFunc(strings.Split(line, "; then "), func(fault string) bool { return !swept[sweptKindOf(fault)] })
+	})
+}
+
+// sweptKindOf returns the kind of a fault, with the options that a sweep does not vary: the error and the duration of a
+// refusal, and a duration that ends with the workload.
+func sweptKindOf(fault string) string {
+	kind := fault[:strings.IndexAny(fault+" ", " ,")]
+	return kind + regexp.MustCompile(`, with [^,"]+(, for [^,"]+)?$|, for the workload$`).FindString(fault)
 }
