@@ -54,6 +54,8 @@ type Traits struct {
 	InterruptsServer bool
 	// OnlyReorders is true when the fault does no damage and only changes the order of messages.
 	OnlyReorders bool
+	// NeedsRefusal is true if the server answers the fault's own request, with the error in [Fault.With].
+	NeedsRefusal bool
 	// Slow is true if a trial with this kind of fault always takes seconds to run.
 	Slow bool
 	// Default is true if outboxtest injects this kind of fault when the user does not choose any kinds.
@@ -110,7 +112,7 @@ func allTraits() []Traits {
 			About: "The instance gets SIGSTOP, and SIGCONT when its leases have expired"},
 		{Kind: Stop, ActsOn: AProcess, EndsProcess: true, Slow: true, Default: true,
 			About: "The instance gets SIGTERM, and SIGKILL if it does not exit in time"},
-		{Kind: Refuse, ActsOn: ALink, For: Optional,
+		{Kind: Refuse, ActsOn: ALink, For: Optional, NeedsRefusal: true,
 			About: "The server answers the request with an error of its own. The connection stays open"},
 		{Kind: RestartServer, ActsOn: AServer, For: Optional, InterruptsServer: true, Slow: true,
 			About: "PostgreSQL or the broker shuts down in order, or gets SIGKILL, and starts again on the same data"},

@@ -46,6 +46,8 @@ const (
 	stoppedAfterError   = "stopped-after-error"
 	requestKeepsFailing = "request-keeps-failing"
 	okAfterError        = "ok-after-error"
+	noRollback          = "no-rollback-after-error"
+	idleAfterError      = "idle-after-error"
 )
 
 // causeRule says that a violation of the property has this cause if the function matches returns true.
@@ -68,10 +70,14 @@ func causeRules(c causeChecks) []causeRule {
 	loop := Cause{crashLoop, "Every restarted process exits because of the state that the fault left behind.", "Handle half-finished work at startup, and do not treat a duplicate as an error. The process's log shows where it exits."}
 	gaveUp := Cause{gaveUpAfterError, "The role gives up on the event after a server's error, and never tries it again.", "Retry after every error that can pass. Set aside only an event that can never succeed."}
 	keepsFailing := Cause{requestKeepsFailing, "The server refuses the same request again and again, so the role makes no progress.", "Change the request so that it can succeed in this state. Repeating it is not enough."}
+	readOnly := Cause{"read-only-connection-kept", "The role keeps a connection on which Postgres refuses every write with the error 25006, as a former primary does.", "Close the connection after the error 25006, and remove it from the pool. A new connection reaches the new primary."}
+	aborted := Cause{noRollback, "After an error the role goes on in the aborted transaction, in which Postgres refuses every statement with the error 25P02.", "Roll back after every error, or close the connection."}
+	idle := Cause{idleAfterError, "After a server's error the role keeps running, but does not take up its work until it is restarted.", "Do not let an error end the loop or the task. Try again, or exit the process when that task ends."}
 	late := Cause{"due-too-late", "A lease or a retry delay in a row ends long after the delivery deadline.", "Shorten the lease or the delay, or state a longer drain in the manifest."}
 	hangs := func() bool {
 		return c.probes.cameAfterRestart() && app.trace.neverRepeatsSilencedRequest()
 	}
+	idlesAfterRefusal := func() bool { return c.probes.cameAfterRestart() && c.errors.neverRepeatsRefusedRequest() }
 	return []causeRule{
 		{lost, c.probes.cameWhenDue, late}, // an event that came is not explained by a cause of its loss
 		{lost, publisher.inCrashLoop, loop},
@@ -82,6 +88,7 @@ func causeRules(c causeChecks) []causeRule {
 		{lost, app.hasNoOutbox, Cause{"no-outbox-row", "The order commits without an outbox row, so the unsent event exists only in the app's memory.", useOneTransaction}},
 		{lost, publisher.markedSentBeforePublish, Cause{"marked-before-publish", "The row is marked as sent before the broker has the event.", "Publish, wait for the acknowledgement, then mark the row. A claim on a row must expire."}},
 		{lost, publisher.markedSentBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked as sent while its event is still in an open broker transaction.", "Commit the broker transaction first, then mark the row."}},
+		{lost, c.errors.publisherGaveUpAfterRefusal, gaveUp}, // only an injected error matches, so no earlier violation changes its cause
 		{lost, publisher.markedSentWithoutAck, Cause{markedWithoutAck, "The row is marked as sent although the broker never acknowledged the event.", "Mark only the rows that the broker has acknowledged, and retry the others."}},
 		{lost, publisher.rowLeaseNeverExpires, Cause{"claim-never-ends", "A relay claimed the row before the fault, and no relay picks it up again.", "Expire claims within drain.seconds, in a loop that continues after errors. Do not let a crash use up the last attempt."}},
 		{lost, publisher.skippedLateCommit, Cause{"late-commit-skipped", "The relay skips a row that commits after a newer row.", "Select all rows that are not marked as sent. Ids and timestamps are not in commit order."}},
@@ -90,6 +97,8 @@ func causeRules(c causeChecks) []causeRule {
 		{lost, publisher.waitsOnSilentLink, timeout},
 		{lost, publisher.stoppedPolling, Cause{stoppedForGood, "After a broken connection the relay keeps running, but never queries Postgres again.", "Do not let an error end or block the polling loop. Release what the loop holds and poll again, or exit the process."}},
 		{lost, c.errors.publisherGaveUp, gaveUp},
+		{lost, c.errors.keepsReadOnlyConnection, readOnly},
+		{lost, c.errors.staysInAbortedTransaction, aborted},
 		{lost, c.errors.publisherKeepsFailing, keepsFailing},
 		{lost, c.errors.publisherStopped, Cause{stoppedAfterError, "After a server's error the relay keeps running, but never queries Postgres again.", "Do not let an error end the polling loop. Poll again, or exit the process."}},
 		{lost, hangs, timeout},
@@ -97,6 +106,7 @@ func causeRules(c causeChecks) []causeRule {
 		{lost, c.recovery.publishesOnlyAfterRestart, Cause{"publishing-stopped", "After a broken connection the relay keeps running, but publishes nothing until it is restarted.", "Do not let an error end the task that publishes. Connect again and go on, or exit the process when that task ends."}},
 		{lost, c.recovery.deletedPendingRow, Cause{"deleted-unpublished", "The relay deletes a row whose event was never published.", "Let a cleanup delete only rows that are marked as sent, however old the others are."}},
 		{lost, c.recovery.waitsForLockOfDeadProcess, Cause{"lock-never-released", "A killed relay leaves a lock in a table, and no relay can take that lock again.", "Let the lock expire, or use an advisory lock, which ends with its session."}},
+		{lost, idlesAfterRefusal, idle},
 		{ghost, app.committedRowBeforePublish, Cause{"row-without-order", "The outbox row commits, but its order does not.", "Write both on one connection, in one transaction, and under the same savepoint."}},
 		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
 		{once, c.probes.cameWhenDue, late},
@@ -109,12 +119,16 @@ func causeRules(c causeChecks) []causeRule {
 		{once, consumer.appliedAgainAfterRedelivery, Cause{"repeat-applied", "The consumer does not recognize a duplicate event, and applies it again.", "Deduplicate by the event's own id, not by the id that the broker gives each copy, and not in memory. Insert that id and the consumer's name under a unique key, in the same transaction as the effect."}},
 		{once, consumer.sharesDedupRecord, Cause{"record-shared", "The consumer mistakes another consumer's deduplication record for its own, and skips the event.", recordWithEffect}},
 		{once, consumer.wroteDedupRecordBeforeEffect, Cause{"recorded-before-effect", "The consumer records the event as seen in one transaction, and applies it in another.", recordWithEffect}},
+		{once, c.errors.consumerGaveUpAfterRefusal, gaveUp},
 		{once, consumer.ackedBeforeEffect, Cause{ackBeforeEffect, "The consumer acknowledges the message although its effect has not committed.", "Commit the effect first, then acknowledge. Never acknowledge after an error."}},
 		{once, consumer.waitsOnSilentLink, timeout},
 		{once, consumer.wasRemovedByBroker, Cause{"consumer-removed", "The broker has removed the consumer's subscription, and the running process does not subscribe again.", "Subscribe again when the broker no longer knows the consumer. Keep the subscription for longer than any outage; in JetStream, that is inactive_threshold."}},
 		{once, c.errors.consumerGaveUp, gaveUp},
+		{once, c.errors.keepsReadOnlyConnection, readOnly},
+		{once, c.errors.staysInAbortedTransaction, aborted},
 		{once, c.errors.consumerKeepsFailing, keepsFailing},
 		{once, hangs, timeout},
+		{once, idlesAfterRefusal, idle},
 		{properties.OKMeansCommitted, app.answeredAfterFailure, Cause{okAfterError, "The app answers ok although the order's transaction has failed.", "Check the result of every statement and of the commit, and answer with an error if one fails. A deferred commit must return its error too."}},
 		{properties.OKMeansCommitted, app.answeredBeforeCommit, Cause{"ok-before-commit", "The app answers ok before Postgres has confirmed the commit.", "Answer after the commit has returned. If the order is only accepted, answer with HTTP status 202."}},
 		{properties.PositionNeverPassesDelivery, func() bool { return true }, position}, // the rule checks exactly this bug
@@ -173,7 +187,7 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 		} else if c.probes.cameWithNextOrder() {
 			cause.What, cause.Mend = "After a broken connection the relay keeps running, but does not query Postgres until the next order.", "Poll again soon after every error."
 		}
-	case crashLoop, rowLeftOut, markedWithoutAck, ackBeforeEffect, gaveUpAfterError, stoppedAfterError, requestKeepsFailing, okAfterError:
+	case crashLoop, rowLeftOut, markedWithoutAck, ackBeforeEffect, gaveUpAfterError, stoppedAfterError, requestKeepsFailing, okAfterError, noRollback, idleAfterError:
 		c.errors.addTo(cause)
 	}
 	return cause

@@ -34,6 +34,15 @@ func describeFault(f *history.Fault) string {
 		return "was paused"
 	case faults.Stop:
 		return "was told to stop"
+	case faults.Refuse:
+		text := "had a request refused by " + server
+		if plan.At != nil {
+			text = fmt.Sprintf("had %q refused by %s with %s", plan.At.Label, server, plan.With)
+		}
+		if duration := plan.DurationText(); duration != "" {
+			text += " for " + duration
+		}
+		return text
 	case faults.Hang, faults.Hold, "":
 		return "was kept waiting for " + server
 	}

@@ -96,15 +96,15 @@ func (p publisherChecks) markedSentWithoutAck() bool {
 }
 
 // rowLeaseNeverExpires reports whether a relay's lease on the row never expired. In that case the row was updated
-// once before the connections broke, and is still pending although the polls find nothing.
+// once before the connections broke or a request was refused, and is still pending although the polls find nothing.
 func (p publisherChecks) rowLeaseNeverExpires() bool {
 	t := p.trace
-	e := t.firstFault(p.role, faults.KindsWhere(func(f faults.Traits) bool { return f.BreaksConnections })...)
+	e := t.firstFault(p.role, faults.KindsWhere(func(f faults.Traits) bool { return f.BreaksConnections || f.NeedsRefusal })...)
 	if len(p.outboxRowUpdates) != 1 || e == nil || p.lastUpdate.At > e.At {
 		return false
 	}
 	// A relay that has not reached the broker since the fault may still be working on the row.
-	stillRetrying := history.ServerOf(e.Fault.On) == faults.Broker && t.exchanges.noReplySince(e.Fault.On, e.At)
+	stillRetrying := history.ServerOf(e.Fault.On) == faults.Broker && !faults.Kind(e.Fault.Do).Traits().NeedsRefusal && t.exchanges.noReplySince(e.Fault.On, e.At)
 	return t.ledgers.pendingCount != nil && *t.ledgers.pendingCount > 0 && t.drain.Polls > 0 && !stillRetrying
 }
 

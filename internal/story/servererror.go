@@ -23,6 +23,8 @@ type serverError struct {
 	exchange
 	// count is how often the same request got the error.
 	count int
+	// hitOtherWork is true for an injected error that the role did not get while it worked on the order.
+	hitOtherWork bool
 }
 
 func (e serverError) exists() bool { return e.count > 0 }
@@ -46,7 +48,7 @@ func lastError(list exchangeList) (e serverError) {
 		switch {
 		case !isOwnError(x):
 		case !e.exists():
-			e = serverError{x, 1}
+			e = serverError{exchange: x, count: 1}
 		case x.sentLabel == e.sentLabel && errorCode(x) == errorCode(e.exchange):
 			e.count++
 		}
@@ -54,8 +56,21 @@ func lastError(list exchangeList) (e serverError) {
 	return e
 }
 
-// findServerError returns the error that is most likely to explain the violation.
+// findServerError returns the error that is most likely to explain the violation. An injected error counts even if it
+// hit the work for another order, because it may have ended the role's work for all later ones.
 func findServerError(t *orderTrace, c causeChecks) serverError {
+	isMissing := t.property == properties.NoLostEvent && !t.publishes.any(exchange.Succeeded) && !c.app.omittedOutboxRow() ||
+		t.property == properties.AppliedOnce && c.consumer.lacksEffect()
+	if e := findErrorOfOrder(t, c); e.exists() || !isMissing {
+		return e
+	}
+	e := lastError(t.injectedErrors())
+	e.hitOtherWork = true
+	return e
+}
+
+// findErrorOfOrder returns the last error that a role got while it worked on the order.
+func findErrorOfOrder(t *orderTrace, c causeChecks) serverError {
 	switch {
 	case t.property == properties.NoGhostEvent && !slices.Contains(t.view.Trial.Aborts, t.order), t.property == properties.OKMeansCommitted:
 		return lastError(c.app.statementsOfCall())
@@ -80,7 +95,15 @@ func (e serverError) sentence() string {
 	if e.count > 1 {
 		when = fmt.Sprintf("Until %s, %s in all, %s", timestamp(e.Answer.At), formatRepeatCount(e.count), e.server())
 	}
-	return fmt.Sprintf("%s refused %q of %s with the error %s.", when, e.sentLabel, e.Instance(), e.text())
+	return fmt.Sprintf("%s refused %q of %s with %s.", when, e.sentLabel, e.Instance(), e.description())
+}
+
+// description quotes the error, and says so if outboxtest has injected it.
+func (e serverError) description() string {
+	if e.isInjected() {
+		return "the injected error " + e.text()
+	}
+	return "the error " + e.text()
 }
 
 func (e serverError) server() string {
@@ -95,14 +118,20 @@ func (e serverError) addTo(c *Cause) {
 	if !e.exists() {
 		return
 	}
-	c.What += fmt.Sprintf(" Here %s answered with the error %s.", e.server(), e.text())
+	c.What += fmt.Sprintf(" Here %s answered with %s.", e.server(), e.description())
 	switch errorCode(e.exchange) {
 	case "40P01", "40001", "55P03":
 		c.Mend += " This error comes from a conflict with another transaction, so run the whole transaction again."
 	case "57014":
-		c.Mend += " This error means that the statement was cancelled, usually by statement_timeout. Its cost must not grow with the backlog."
+		if e.isInjected() {
+			c.Mend += " A timeout or an administrator can cancel any statement, so run the whole transaction again."
+		} else {
+			c.Mend += " This error means that the statement was cancelled, usually by statement_timeout. Its cost must not grow with the backlog."
+		}
 	case "21000":
-		c.Mend += " This error means that the statement met several rows where it allows only one."
+		if !e.isInjected() {
+			c.Mend += " This error means that the statement met several rows where it allows only one."
+		}
 	case "25006":
 		c.Mend += " This error means that the server or the session is read-only, so open a new connection."
 	case "nack":
@@ -130,8 +159,9 @@ func (c errorChecks) publisherKeepsFailing() bool {
 	return c.exists() && c.ArrivedFrom(c.publisher.role) && c.keepsFailing()
 }
 
+// keepsFailing ignores an injected error, because no change to the request would avoid it.
 func (c errorChecks) keepsFailing() bool {
-	return c.count >= minRepeatedErrors && c.sentAt > c.trace.secondHalfOfWait()
+	return !c.isInjected() && c.count >= minRepeatedErrors && c.sentAt > c.trace.secondHalfOfWait()
 }
 
 // publisherStopped reports whether the error was the end of the relay's work: in the second half of the wait it got no reply at all.
@@ -146,7 +176,7 @@ func (c errorChecks) publisherStopped() bool {
 
 // consumerGaveUp reports whether the consumer settled the last delivery for good after an error other than a duplicate key.
 func (c errorChecks) consumerGaveUp() bool {
-	return c.exists() && c.sentAt > c.consumer.lastDelivery().sentAt && !c.consumer.foundDedupRecord() &&
+	return c.exists() && !c.hitOtherWork && c.sentAt > c.consumer.lastDelivery().sentAt && !c.consumer.foundDedupRecord() &&
 		(c.consumer.ackedWithoutEffect() || c.consumer.discardedLastDelivery())
 }
 
