@@ -1,0 +1,51 @@
+//go:build whole
+
+package harness
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// testRestartsArePassed restarts a server under a reference: in order and by SIGKILL, at rest and at work.
+func testRestartsArePassed(t *testing.T, s *Session, name, server string) {
+	target := findBuiltin(t, name).Target
+	for _, when := range []string{"clock 0s", `relay.0/broker "publish" #2 unanswered`} {
+		for _, by := range []string{"", ", by SIGKILL"} {
+			v, err := prepareRun(t, s, target).try(t.Context(), 0, restartScenario(t, "restart "+server+" at "+when+by))
+			wantViolated(t, v, err)
+		}
+	}
+}
+
+func TestTheReferencesPassRestarts(t *testing.T) {
+	for _, name := range []string{"polling", "cdc"} {
+		for _, server := range []string{"postgres", "broker"} {
+			t.Run(name+" "+server, func(t *testing.T) { testRestartsArePassed(t, borrowSession(t), name, server) })
+		}
+	}
+	t.Run("kafka", func(t *testing.T) { testRestartsArePassed(t, sessionOnBroker(t, "kafka"), "polling", "broker") })
+	t.Run("rabbitmq", func(t *testing.T) { testRestartsArePassed(t, sessionOnBroker(t, "rabbitmq"), "polling", "broker") })
+}
+
+func TestWhatRabbitMQLosesInARestart(t *testing.T) {
+	s := sessionOnBroker(t, "rabbitmq")
+	const withQueuedMessage = `restart broker at consumer.0/broker "deliver" #1 before`
+	v, err := tryRestart(t, s, variation(t, "relay-publishes-transient-messages"), withQueuedMessage)
+	if j := v.Judgement; err != nil || j.Verdict != properties.UnknownResult || len(triage.ViolatedProperties(j)) > 0 || !strings.HasPrefix(j.Blame, "transient messages") {
+		t.Errorf("%v: the verdict is %s, and the blame %q\n%s", err, j.Verdict, j.Blame, judgementText(v))
+	}
+	v, err = tryRestart(t, s, reference(t), withQueuedMessage)
+	wantViolated(t, v, err)
+	wantNotice(t, v, "320")
+
+	const withEmptyQueue = `restart broker at consumer.0/broker "ack" #1 after`
+	v, err = tryRestart(t, s, variation(t, "consumer-declares-its-queue-once"), withEmptyQueue)
+	wantViolated(t, v, err, properties.NoLostEvent)
+	wantCauseOfFirstViolation(t, v, "not-made-again", "the broker was shut down in order")
+	v, err = tryRestart(t, s, variation(t, "consumer-declares-its-queue-again"), withEmptyQueue)
+	wantViolated(t, v, err)
+}
