@@ -217,6 +217,16 @@ func descendants(of ...int) []processIdentity {
 	return family
 }
 
+// killDescendants sends SIGKILL to the processes, except to a guard process. It does not wait for their exits.
+func killDescendants(family []processIdentity) {
+	var r procReader
+	for _, member := range family {
+		if guard, _ := r.hasEnvMarker(member.pid, guardEnvVar+"=1"); !guard {
+			r.kill(member)
+		}
+	}
+}
+
 // noEnvironmentTimeout is how long killMatching waits for a process that has no environment because it is in an
 // exec or an exit. The timeout expires only if the process hangs there.
 const noEnvironmentTimeout = time.Second

@@ -29,6 +29,9 @@ func findByEnvMarker(string) (map[int]uint64, error) {
 // descendants returns nil, because this system has no /proc.
 func descendants(...int) []processIdentity { return nil }
 
+// killDescendants does nothing, because no descendant is known.
+func killDescendants([]processIdentity) {}
+
 // killMatching kills only the selected process groups. Without /proc, it cannot find processes by their
 // environment or by their parent.
 func killMatching(h killSelector) []int {

@@ -232,6 +232,8 @@ func (p *Process) Kill() error {
 			// SIGSTOP prevents the process from forking while its descendants are being listed.
 			_ = syscall.Kill(-p.pid, syscall.SIGSTOP)
 			p.descendants = descendants(p.pid)
+			// They die first, because a backend of PostgreSQL that outlives its parent still says goodbye to its client.
+			killDescendants(p.descendants)
 		}
 		// The process is not reaped yet, so no other process group can have its id. An error does not mean that
 		// the kill failed, because some systems refuse to signal a group that contains only a zombie.
