@@ -94,6 +94,9 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	if err := sweep.CheckScenario(sc, target); err != nil {
 		return nil, err
 	}
+	if err := s.servers.CheckRefusals(target, sc.AllFaults()); err != nil {
+		return nil, err
+	}
 	// The budget begins after the build, so a broker that has to be downloaded or started comes before it.
 	if err := s.servers.EnsureServersFor(ctx, target); err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package properties
 import (
 	"io"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/loss"
 )
@@ -24,6 +25,7 @@ type (
 	Outcome   = history.Outcome   // ok, failed or unknown
 	Wire      = history.Wire      // what a proxy forwarded, held or dropped on a link
 	Carried   = history.Carried   // an outbox event that a proxy saw in a message
+	Answers   = brokers.Answers   // the ways in which a broker can answer a publish
 	Batch     = history.Batch     // messages that a broker confirms together
 	Process   = history.Process   // the start, readiness or end of a process
 	Fault     = history.Fault     // what happened to a planned fault

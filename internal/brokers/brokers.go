@@ -73,6 +73,10 @@ type Descriptor struct {
 	// DefaultRefusals are the passing errors with which outboxtest refuses a publish if the user names none. The
 	// likeliest one comes first.
 	DefaultRefusals []faults.Refusal
+	// PoisonRefusal is the error for a message that the broker will never accept.
+	PoisonRefusal faults.Refusal
+	// Refusals lists all errors with which the broker can answer a publish.
+	Refusals func() []Refusal
 }
 
 // Compose describes how a broker appears as a service in a Docker Compose file.

@@ -11,7 +11,7 @@ func natsDescriptor() Descriptor {
 		Kind: NATS, DisplayName: "NATS", ServerURLScheme: "nats", ClientURLScheme: "nats", DefaultPort: "4222", DefaultImage: "nats:2",
 		WordForTopic: "a subject", CheckTopic: checkNATSSubject,
 		HasStreams:      true,
-		DefaultRefusals: []faults.Refusal{"api-error", "no-responders"},
+		DefaultRefusals: []faults.Refusal{APIError, NoResponders}, PoisonRefusal: TooLarge, Refusals: natsRefusals,
 		Compose: Compose{
 			Images: []string{"nats"}, URLSchemes: []string{"nats"}, Port: "4222", EnvNameHints: []string{"NATS"},
 			User:     Setting{Flag: "user", EnvVariables: []string{"NATS_USER", "NATS_USERNAME"}},
@@ -25,7 +25,7 @@ func rabbitMQDescriptor() Descriptor {
 		Kind: RabbitMQ, DisplayName: "RabbitMQ", ServerURLScheme: "amqp", ClientURLScheme: "amqp", DefaultPort: "5672", DefaultImage: "rabbitmq:3.13",
 		WordForTopic: "the name of an exchange", CheckTopic: CheckAMQPName,
 		HasExchanges: true, HasVirtualHosts: true,
-		DefaultRefusals: []faults.Refusal{"nack", "channel-closed", "blocked"},
+		DefaultRefusals: []faults.Refusal{Nack, ChannelClosed, Return, Blocked}, PoisonRefusal: TooLarge, Refusals: rabbitMQRefusals,
 		Compose: Compose{
 			Images: []string{"rabbitmq"}, URLSchemes: []string{"amqp", "amqps"}, Port: "5672", EnvNameHints: []string{"RABBIT", "AMQP"},
 			User:        Setting{EnvVariables: []string{"RABBITMQ_DEFAULT_USER", "RABBITMQ_USERNAME"}, Default: "guest"},
@@ -42,6 +42,8 @@ func kafkaDescriptor() Descriptor {
 		HasConsumerGroups:  true,
 		AutoCommitInterval: 5 * time.Second, // auto.commit.interval.ms
 		DefaultRefusals:    []faults.Refusal{"NOT_ENOUGH_REPLICAS", "UNKNOWN_SERVER_ERROR"},
+		// Clients answer MESSAGE_TOO_LARGE by splitting the batch by its size, which never ends for small records.
+		PoisonRefusal: "INVALID_RECORD", Refusals: kafkaRefusals,
 		Compose: Compose{
 			Images: []string{"kafka", "kafka-native", "cp-kafka", "cp-server", "redpanda"}, Port: "9092", EnvNameHints: []string{"KAFKA"},
 		},
@@ -53,7 +55,7 @@ func sqsDescriptor() Descriptor {
 		Kind: SQS, DisplayName: "SQS", ServerURLScheme: "sqs", ClientURLScheme: "http", DefaultPort: "9324",
 		WordForTopic: "a queue", CheckTopic: checkSQSQueue,
 		HasFIFOQueues: true, IsEmulatedInMemory: true, ConnectsOnDemand: true,
-		DefaultRefusals: []faults.Refusal{"throttling", "batch-entry"},
+		DefaultRefusals: []faults.Refusal{Throttling, BatchEntry}, PoisonRefusal: TooLarge, Refusals: sqsRefusals,
 		Compose: Compose{
 			Images:     []string{"elasticmq", "elasticmq-native", "localstack", "localstack-pro"},
 			URLSchemes: []string{"http", "https"}, EnvNameHints: []string{"SQS"},

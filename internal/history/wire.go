@@ -1,5 +1,7 @@
 package history
 
+import "github.com/outboxtest/outboxtest/internal/brokers"
+
 // These constants are the values of [Wire.What].
 const (
 	WireOpen     = "open"     // a connection was accepted
@@ -53,6 +55,8 @@ type Wire struct {
 	SQL uint32 `json:"sql,omitempty"`
 	// Route is set on a publish. It is a digest of the message's topic and key.
 	Route string `json:"route,omitempty"`
+	// Answers is set on a publish. It says in which ways the broker could refuse the message.
+	Answers brokers.Answers `json:"answers,omitempty"`
 	// Order and EventID are the values that the manifest's rules read from a broker message. If the message holds
 	// several events, More lists the events after the first; see [Wire.Carried]. Position is the message's
 	// position in the broker's log, if the broker reports one.

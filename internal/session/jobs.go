@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/stack"
@@ -57,11 +59,26 @@ func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.S
 	})
 }
 
+// brokerKindFor returns the kind of broker that the target runs on. The session's option comes before the manifest.
+func (s *Session) brokerKindFor(target targets.Target) string {
+	_, kind := s.Options.brokerSourceAndKind()
+	return cmp.Or(kind, target.Broker.Kind)
+}
+
+// CheckRefusals returns an [sweep.InputError] if a fault names a refusal that the target's broker does not have.
+func (s *Session) CheckRefusals(target targets.Target, list []faults.Fault) error {
+	for i, f := range list {
+		if err := brokers.Of(s.brokerKindFor(target)).CheckFault(f); err != nil {
+			return sweep.InputErrorf("fault %d: %v", i+1, err)
+		}
+	}
+	return nil
+}
+
 // EnsureServersFor gives each job the kind of broker and the PostgreSQL settings that the target needs. A running
 // server that fits is reused.
 func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) error {
-	_, kind := s.Options.brokerSourceAndKind()
-	kind = cmp.Or(kind, target.Broker.Kind)
+	kind := s.brokerKindFor(target)
 	if given := s.Stacks[0].Broker; IsURL(s.Options.Broker) && given != nil && string(given.Descriptor().Kind) != kind {
 		return sweep.InputErrorf("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",
 			target.Name, kind, given.Descriptor().DisplayName, given.Descriptor().Kind)

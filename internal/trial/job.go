@@ -99,6 +99,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 // An error means that the trial could not be carried out. The error is a *[TargetError] if the target is the
 // cause. Execute removes everything that the trial created, except the folder with the logs.
 func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o Options) (Outcome, error) {
+	s = withDefaultRefusalTimes(s, j.launcher.Stack.Broker.Descriptor())
 	return j.executeWithAcceptedLogin(ctx, func() *trial { return &trial{scenario: s, baseline: baseline, options: o} })
 }
 

@@ -68,6 +68,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		},
 		OnFaultFired:   func(f wire.FiredFault) { t.nemesis.OnFaultFired(f) },
 		OnHoldReleased: func(f wire.FiredFault) { t.nemesis.OnHoldReleased(f) },
+		PoisonRefusal:  t.poisonRefusal(),
 		Log:            l.Log,
 	})
 	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)

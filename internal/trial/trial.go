@@ -92,6 +92,7 @@ func (t *trial) run(ctx context.Context, logs string) error {
 	if err := t.ledgers.ReadFinal(ctx); err != nil {
 		return err
 	}
+	t.recordUnrefusedPoison()
 	return t.commitLog.Record(ctx)
 }
 

@@ -55,6 +55,7 @@ func TestKafka(t *testing.T) {
 	t.Run("streams group", func(t *testing.T) { testStreamsGroup(t, k) })
 	t.Run("parked", func(t *testing.T) { testParked(t, k) })
 	t.Run("proxy", func(t *testing.T) { testProxy(t, k) })
+	t.Run("injected errors", func(t *testing.T) { testInjectedErrors(t, k) })
 	t.Run("given", func(t *testing.T) { testGiven(t, k) })
 	t.Run("crash", func(t *testing.T) { testCrash(t, k, 1) })
 	if err := k.Check(); err != nil {

@@ -79,6 +79,7 @@ func TestRabbitMQ(t *testing.T) {
 	t.Run("headers", func(t *testing.T) { testHeaders(t, r) })
 	t.Run("transactions", func(t *testing.T) { testTransactions(t, r) })
 	t.Run("refusals", func(t *testing.T) { testRefusals(t, r) })
+	t.Run("injected errors", func(t *testing.T) { testInjectedErrors(t, r) })
 	t.Run("tracing ends", func(t *testing.T) { testUntraced(t, r) })
 	t.Run("consumers", func(t *testing.T) { testConsumers(t, r) })
 	t.Run("numbers are live", func(t *testing.T) { testLive(t, r, 10) })

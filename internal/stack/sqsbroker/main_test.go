@@ -57,6 +57,7 @@ func TestSQS(t *testing.T) {
 	t.Run("refused", func(t *testing.T) { testRefused(t, s) })
 	t.Run("gone", func(t *testing.T) { testGone(t, s) })
 	t.Run("proxy", func(t *testing.T) { testProxy(t, s) })
+	t.Run("injected errors", func(t *testing.T) { testInjectedErrors(t, s) })
 	t.Run("strangers", func(t *testing.T) { testStrangers(t, s) })
 	t.Run("given", func(t *testing.T) { testGiven(t, s) })
 	t.Run("crash", func(t *testing.T) { testCrash(t, s) })

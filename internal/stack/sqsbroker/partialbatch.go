@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/xml"
 	"fmt"
+	"html"
 	"maps"
 	"net"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 )
 
@@ -85,86 +86,87 @@ func (t *batchFailureInjector) shouldRefuseEntry(ctx context.Context, c *apiCall
 	return true
 }
 
-// forwardPartialBatch forwards a batch without one entry, and reports that entry as failed.
-func (d *gateway) forwardPartialBatch(ctx context.Context, c *apiCall, r *http.Request, body []byte) (*httpResponse, error) {
-	rest, id, left := removeBatchEntry(body, isFIFO(c.queueName()))
-	if id == "" {
+// failureAfterBrokenConn returns the id of the entry that the gateway refuses after a broken connection, with its error.
+func failureAfterBrokenConn(c *apiCall) map[string]sqsError {
+	entries := c.entries()
+	if len(entries) == 0 {
+		return nil
+	}
+	refused := entries[0]
+	if isFIFO(c.queueName()) {
+		refused = entries[len(entries)-1]
+	}
+	return map[string]sqsError{refused.ID: {code: refusedEntryErrorCode, message: refusedEntryErrorMessage}}
+}
+
+// forwardPartialBatch forwards a batch without some entries, and reports those entries as failed.
+func (d *gateway) forwardPartialBatch(ctx context.Context, c *apiCall, r *http.Request, body []byte, errorsByID map[string]sqsError) (*httpResponse, error) {
+	rest, removed, left := removeBatchEntries(body, func(id string) bool { return errorsByID[id].code != "" })
+	if len(removed) == 0 {
 		return d.forward(ctx, r, body)
 	}
-	response := emptySuccessResponse(actionSend+"Batch", isJSON(body))
+	response, err := emptySuccessResponse(c.action+"Batch", isJSON(body)), error(nil)
 	if left > 0 {
-		var err error
 		if response, err = d.forward(ctx, r, rest); err != nil || response.status != http.StatusOK {
 			return response, err
 		}
 	}
-	var err error
-	response.body, err = addFailedEntry(response.body, id)
-	return response, err
+	for _, id := range removed {
+		if response.body, err = addFailedEntry(response.body, id, errorsByID[id]); err != nil {
+			return nil, err
+		}
+	}
+	return response, nil
 }
 
-// removeBatchEntry removes the first or the last entry from a batch. It returns the new body, the removed entry's id
-// and the number of remaining entries. The id is empty if the batch has no entries.
-func removeBatchEntry(body []byte, last bool) (rest []byte, id string, left int) {
+// removeBatchEntries removes entries from a batch. It returns the new body, the ids of the removed entries and the
+// number of remaining entries.
+func removeBatchEntries(body []byte, isRefused func(id string) bool) (rest []byte, removed []string, left int) {
+	remove := func(id string) bool {
+		if id != "" && isRefused(id) {
+			removed = append(removed, id)
+			return true
+		}
+		left++
+		return false
+	}
 	inJSON := func(decoded map[string]any) {
 		entries, _ := decoded["Entries"].([]any)
-		if len(entries) == 0 {
-			return
-		}
-		left = len(entries) - 1
-		out := 0
-		if last {
-			out = left
-		}
-		entry, _ := entries[out].(map[string]any)
-		id, _ = entry["Id"].(string)
-		decoded["Entries"] = slices.Delete(entries, out, out+1)
+		decoded["Entries"] = slices.DeleteFunc(entries, func(e any) bool {
+			entry, _ := e.(map[string]any)
+			id, _ := entry["Id"].(string)
+			return remove(id)
+		})
 	}
 	inForm := func(form url.Values) {
-		at := func(n int) string { return fmt.Sprintf("SendMessageBatchRequestEntry.%d.", n) }
-		all := 0
-		for form.Has(at(all+1) + "Id") {
-			all++
-		}
-		if all == 0 {
-			return
-		}
-		out := 1
-		if last {
-			out = all
-		}
-		id, left = form.Get(at(out)+"Id"), all-1
+		const prefix = "SendMessageBatchRequestEntry."
+		at := func(n int) string { return fmt.Sprintf("%s%d.", prefix, n) }
 		whole := maps.Clone(form)
-		clear(form)
-		for name, values := range whole {
-			n, part := 0, ""
-			if got, _ := fmt.Sscanf(name, "SendMessageBatchRequestEntry.%d.%s", &n, &part); got == 2 && n > out {
-				name = at(n-1) + part // entries must be numbered without a gap
-			} else if n == out {
+		maps.DeleteFunc(form, func(name string, _ []string) bool { return strings.HasPrefix(name, prefix) })
+		for n := 1; whole.Has(at(n) + "Id"); n++ {
+			if remove(whole.Get(at(n) + "Id")) {
 				continue
 			}
-			form[name] = values
+			for name, values := range whole {
+				if part, found := strings.CutPrefix(name, at(n)); found {
+					form[at(left)+part] = values // entries must be numbered without a gap
+				}
+			}
 		}
 	}
-	if rest = editRequest(body, inJSON, inForm); id == "" {
-		return body, "", 0
-	}
-	return rest, id, left
+	rest = editRequest(body, inJSON, inForm)
+	return rest, removed, left
 }
 
 // addFailedEntry adds a refused entry to the response to a batch.
-func addFailedEntry(body []byte, id string) ([]byte, error) {
+func addFailedEntry(body []byte, id string, e sqsError) ([]byte, error) {
 	if isJSON(body) {
 		return editJSON(body, func(decoded map[string]any) {
 			failed, _ := decoded["Failed"].([]any)
-			decoded["Failed"] = append(failed, map[string]any{"Id": id, "Code": refusedEntryErrorCode, "Message": refusedEntryErrorMessage, "SenderFault": false})
+			decoded["Failed"] = append(failed, map[string]any{"Id": id, "Code": e.code, "Message": e.message, "SenderFault": e.isSenderFault})
 		})
 	}
-	var name bytes.Buffer
-	if err := xml.EscapeText(&name, []byte(id)); err != nil {
-		return nil, err
-	}
 	const end = "</SendMessageBatchResult>"
-	entry := "<BatchResultErrorEntry><Id>" + name.String() + "</Id><Code>" + refusedEntryErrorCode + "</Code><Message>" + refusedEntryErrorMessage + "</Message><SenderFault>false</SenderFault></BatchResultErrorEntry>"
-	return bytes.Replace(body, []byte(end), []byte(entry+end), 1), nil
+	const form = "<BatchResultErrorEntry><Id>%s</Id><Code>%s</Code><Message>%s</Message><SenderFault>%t</SenderFault></BatchResultErrorEntry>" + end
+	return bytes.Replace(body, []byte(end), fmt.Appendf(nil, form, html.EscapeString(id), e.code, e.message, e.isSenderFault), 1), nil
 }

@@ -88,29 +88,31 @@ func testRefused(t *testing.T, s *SQS) {
 	}
 }
 
-// What is left of a batch, in both protocols.
-func TestWithoutOne(t *testing.T) {
+// What is left of a batch without the entries a and c, in both protocols.
+func TestRemoveBatchEntries(t *testing.T) {
 	const entry = "SendMessageBatchRequestEntry."
 	for body, want := range map[string]string{
-		`{"Entries":[{"Id":"a"},{"Id":"b"}],"QueueUrl":"q"}`: `{"Entries":[{"Id":"b"}],"QueueUrl":"q"} a 1`,
-		`{"Entries":[{"Id":"a"}]}`:                           `{"Entries":[]} a 0`,
-		`{"Entries":[]}`:                                     `{"Entries":[]}  0`,
-		`{"Entries":`:                                        `{"Entries":  0`,
-		entry + "1.Id=a&" + entry + "1.MessageBody=x&" + entry + "2.Id=b&" + entry + "2.MessageBody=y": entry + "1.Id=b&" + entry + "1.MessageBody=y a 1",
-		"Action=SendMessageBatch&" + entry + "1.Id=a":                                                  "Action=SendMessageBatch a 0",
-		"Action=SendMessageBatch": "Action=SendMessageBatch  0",
+		`{"Entries":[{"Id":"a"},{"Id":"b"},{"Id":"c"}],"QueueUrl":"q"}`: `{"Entries":[{"Id":"b"}],"QueueUrl":"q"} [a c] 1`,
+		`{"Entries":[{"Id":"a"}]}`:                                      `{"Entries":[]} [a] 0`,
+		`{"Entries":[]}`:                                                `{"Entries":[]} [] 0`,
+		`{"Entries":`:                                                   `{"Entries": [] 0`,
+		entry + "1.Id=a&" + entry + "1.MessageBody=x&" + entry + "2.Id=b&" + entry + "2.MessageBody=y": entry + "1.Id=b&" + entry + "1.MessageBody=y [a] 1",
+		entry + "1.Id=b&" + entry + "2.Id=c&" + entry + "2.DelaySeconds=1":                             entry + "1.Id=b [c] 1",
+		"Action=SendMessageBatch&" + entry + "1.Id=a":                                                  "Action=SendMessageBatch [a] 0",
+		"Action=SendMessageBatch": "Action=SendMessageBatch [] 0",
 	} {
-		rest, id, left := removeBatchEntry([]byte(body), false)
-		if got := fmt.Sprint(string(rest), " ", id, " ", left); got != want {
+		rest, removed, left := removeBatchEntries([]byte(body), func(id string) bool { return id != "b" })
+		if got := fmt.Sprint(string(rest), " ", removed, " ", left); got != want {
 			t.Errorf("%s: got %s, want %s", body, got, want)
 		}
 	}
-	for body, want := range map[string]string{
-		`{"Entries":[{"Id":"a"},{"Id":"b"}]}`:                              `{"Entries":[{"Id":"a"}]} b 1`,
-		entry + "1.Id=a&" + entry + "2.Id=b&" + entry + "2.DelaySeconds=1": entry + "1.Id=a b 1",
-	} {
-		if rest, id, left := removeBatchEntry([]byte(body), true); fmt.Sprint(string(rest), " ", id, " ", left) != want {
-			t.Errorf("%s without its last: got %s %s %d, want %s", body, rest, id, left, want)
+}
+
+func TestTheEntryThatFailsAfterABrokenConnection(t *testing.T) {
+	for queue, want := range map[string]string{"orders": "a", "orders.fifo": "b"} {
+		c := &apiCall{isBatch: true, QueueURL: "/0/" + queue, Entries: []requestEntry{{ID: "a"}, {ID: "b"}}}
+		if got := failureAfterBrokenConn(c); len(got) != 1 || got[want].code != refusedEntryErrorCode {
+			t.Errorf("in the queue %s, the failures are %v, want the entry %s", queue, got, want)
 		}
 	}
 }

@@ -67,7 +67,7 @@ func testExpiredReceipts(t *testing.T, s *SQS) {
 
 	q := newQueueUnderTest(t, s, "late.fifo", "0")
 	late := q.sendAndReceive("a")
-	if err := q.delete(late); err == nil || !strings.Contains(err.Error(), expiredReceiptErrorCode+": Value "+late) {
+	if err := q.delete(late); err == nil || !strings.Contains(err.Error(), invalidParameterErrorCode+": Value "+late) {
 		t.Errorf("a late delete: %v", err)
 	}
 	for _, form := range []string{"Action=DeleteMessage&", "Action=DeleteMessageBatch&DeleteMessageBatchRequestEntry.1.Id=a&DeleteMessageBatchRequestEntry.1."} {

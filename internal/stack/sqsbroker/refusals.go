@@ -2,10 +2,8 @@ package sqsbroker
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"html"
-	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -14,10 +12,10 @@ import (
 
 const (
 	// invalidReceiptErrorCode is the emulator's error code for a receipt handle that it does not accept. SQS has the
-	// same code for an expired handle in a batch, but expiredReceiptErrorCode for a single request.
-	invalidReceiptErrorCode = "ReceiptHandleIsInvalid"
-	expiredReceiptErrorCode = "InvalidParameterValue"
-	expiredReceiptMessage   = "The receipt handle has expired"
+	// same code for an expired handle in a batch, but invalidParameterErrorCode for a single request.
+	invalidReceiptErrorCode   = "ReceiptHandleIsInvalid"
+	invalidParameterErrorCode = "InvalidParameterValue"
+	expiredReceiptMessage     = "The receipt handle has expired"
 )
 
 // failedEntryPattern matches a failed batch entry in the query protocol, and captures its id.
@@ -26,17 +24,7 @@ var failedEntryPattern = regexp.MustCompile(`(?s)<BatchResultErrorEntry>.*?<Id>(
 // expiredReceiptResponse returns the response of SQS to a DeleteMessage request with an expired handle.
 func expiredReceiptResponse(handle string, inJSON bool) *httpResponse {
 	message := fmt.Sprintf("Value %s for parameter ReceiptHandle is invalid. Reason: %s.", handle, expiredReceiptMessage)
-	response := emptySuccessResponse(actionDelete, inJSON)
-	response.status = http.StatusBadRequest
-	if inJSON {
-		response.header.Set("X-Amzn-Query-Error", expiredReceiptErrorCode+";Sender")
-		response.body, _ = json.Marshal(map[string]string{"__type": "com.amazon.coral.service#InvalidParameterValueException", "message": message}) // strings always marshal
-		return response
-	}
-	const form = `<ErrorResponse xmlns="http://queue.amazonaws.com/doc/2012-11-05/"><Error><Type>Sender</Type><Code>%s</Code><Message>%s</Message></Error>` +
-		`<RequestId>00000000-0000-0000-0000-000000000000</RequestId></ErrorResponse>`
-	response.body = fmt.Appendf(nil, form, expiredReceiptErrorCode, html.EscapeString(message))
-	return response
+	return invalidParameter(message).response(inJSON)
 }
 
 // spoilHandles changes the given receipt handles in a batch, so that the emulator refuses their entries and carries

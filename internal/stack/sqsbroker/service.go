@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+
+	"github.com/outboxtest/outboxtest/internal/wire/sqswire"
 )
 
 // forwardWithSQSBehavior forwards a call to the emulator, and corrects the differences between the emulator and SQS.
@@ -24,8 +26,11 @@ func (d *gateway) forwardWithSQSBehavior(ctx context.Context, c *apiCall, r *htt
 		}
 		body = spoilHandles(body, expired)
 	}
+	if refusals := sqswire.RefusalsIn(r.Header); len(refusals) > 0 {
+		return d.forwardWithRefusals(ctx, c, r, body, refusals)
+	}
 	if d.batchFailures.shouldRefuseEntry(r.Context(), c) {
-		return d.forwardPartialBatch(ctx, c, r, body)
+		return d.forwardPartialBatch(ctx, c, r, body, failureAfterBrokenConn(c))
 	}
 	response, err := d.forward(ctx, r, body)
 	if err != nil {

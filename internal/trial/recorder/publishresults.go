@@ -1,6 +1,8 @@
 package recorder
 
 import (
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -57,6 +59,10 @@ func (p publishResults) observe(o wire.Observation) {
 }
 
 func (p publishResults) notePublish(o wire.Observation, m *frame.Message) {
+	// A refused message leaves no trace. If it waited for one, it could take the trace of an earlier copy.
+	if with := faults.Refusal(o.Event.RefusedWith); with != "" && with != brokers.Blocked {
+		return
+	}
 	name := o.Event.BrokerTransactionID
 	report := p.stream.ObservePublish(broker.Message{Topic: m.Subject, Key: m.Key, Header: m.Header, Data: m.Data}, name != "")
 	switch {

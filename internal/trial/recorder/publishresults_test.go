@@ -33,6 +33,11 @@ func TestPublishResults(t *testing.T) {
 	end := func(conn int, what, label string, n uint64, in, failure string) wire.Observation {
 		return onBrokerLink(conn, what, label, n, frame.Event{BrokerTransactionID: in, Error: failure})
 	}
+	refused := func(n uint64, data, with string) wire.Observation {
+		o := publish(1, wire.Request, n, "", data)
+		o.Event.RefusedWith = with
+		return o
+	}
 	over := func(conn int) wire.Observation { return onBrokerLink(conn, wire.Close, "", 0, frame.Event{}) }
 	for _, c := range []struct {
 		name string
@@ -44,6 +49,7 @@ func TestPublishResults(t *testing.T) {
 			end(1, wire.Reply, "publish", 2, "", "nack"), end(1, wire.Answered, "publish", 1, "", ""), end(1, wire.Reply, "publish", 1, "", ""),
 			end(1, wire.Reply, "publish", 3, "", "unroutable (312: NO_ROUTE)"), over(1),
 		}, []string{"b: false", "a: true", "c: true"}},
+		{"refused by the harness", []wire.Observation{refused(1, "a", "channel-closed"), refused(2, "b", "blocked"), over(1)}, []string{"b: true"}},
 		{"without confirms", []wire.Observation{publish(1, wire.OneWay, 1, "", "a")}, []string{"a: true"}},
 		{"never answered", []wire.Observation{publish(1, wire.Request, 1, "", "a"), over(2), publish(2, wire.Held, 1, "", "b"), over(1)}, []string{"a: true"}},
 		{"committed", []wire.Observation{

@@ -218,7 +218,7 @@ func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 		Link: o.Link.String(), Conn: o.ConnID, What: o.Kind, Exchange: o.ExchangeID, Label: o.Label, N: o.RequestNumber,
 		Ended: o.Event.TransactionOutcome, Write: o.Event.ChangedRows, Error: o.Event.Error, Transaction: o.Event.BrokerTransactionID, Stored: o.Event.StoredMessageID,
 		SQL: o.Event.Fingerprint, Rows: max(o.Event.Rows, 0), Batch: (*properties.Batch)(o.Event.Batch), Client: o.Event.Client,
-		RefusedWith: o.Event.RefusedWith,
+		RefusedWith: o.Event.RefusedWith, Answers: o.Event.Answers,
 	}
 	if o.Kind == wire.Close {
 		w.Notice = o.Event.ShutdownNotice

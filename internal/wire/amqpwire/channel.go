@@ -23,6 +23,7 @@ type channel struct {
 	transactionID         string
 	hasUncommittedPublish bool
 	deliveryTagRanges     []deliveryTagRange
+	refusals              channelRefusals
 }
 
 // filterByExpectedReply returns a filter that matches this channel's requests that wait for the reply method m.

@@ -1,6 +1,7 @@
 package amqpwire
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
@@ -17,6 +18,7 @@ func (c *Conversation) readClientMethod(ch *channel, m method, a *arguments) {
 			method:      m,
 			message:     newMessageForExchange(exchange, key),
 			isMandatory: a.ReadUint(1)&mandatory != 0,
+			publish:     refusablePublish{exchange: exchange, routingKey: key},
 		}
 		return
 	case basicAck:
@@ -32,7 +34,8 @@ func (c *Conversation) readClientMethod(ch *channel, m method, a *arguments) {
 		c.events.BeginExchange(frame.OneWay, "basic.recover-async", nil)
 		return
 	case connectionStartOk:
-		c.libraryName = readLibraryName(*a)
+		properties := readClientProperties(*a)
+		c.libraryName, c.refusals.wantsBlockedNotes = libraryName(properties), slices.Contains(properties["capabilities.connection.blocked"], "true")
 		return
 	case connectionTuneOk:
 		a.ReadBytes(6) // channel-max and frame-max

@@ -19,10 +19,11 @@ type incompleteMessage struct {
 	method          method // the AMQP method in the message's first frame
 	message         *frame.Message
 	isMandatory     bool
-	returnReason    string // why the broker sent the message back to the publisher
-	hasHeader       bool   // the header frame has been read
-	bodyBytesLeft   uint64 // the number of body bytes that have not been read yet
-	isBodyTruncated bool   // the rest of the body is not kept
+	publish         refusablePublish // set if the client publishes the message
+	returnReason    string           // why the broker sent the message back to the publisher
+	hasHeader       bool             // the header frame has been read
+	bodyBytesLeft   uint64           // the number of body bytes that have not been read yet
+	isBodyTruncated bool             // the rest of the body is not kept
 }
 
 // newMessageForExchange creates an empty message that is addressed to a RabbitMQ exchange. For the default exchange, the
@@ -42,7 +43,7 @@ func (c *Conversation) readContentHeader(ch *channel, dir frame.Direction, a *ar
 	if x.message == nil || x.hasHeader || a.IsTruncated {
 		return
 	}
-	x.hasHeader, x.bodyBytesLeft = true, size
+	x.hasHeader, x.bodyBytesLeft, x.publish.bodySize = true, size, size
 	x.message.Header = decodeHeaders(*a)
 	c.finishMessageIfComplete(ch, dir)
 }
@@ -91,6 +92,7 @@ func (c *Conversation) finishMessageIfComplete(ch *channel, dir frame.Direction)
 	switch x.method {
 	case basicPublish:
 		c.addPublishEvent(ch, x)
+		c.events.Events[0].Answers, c.refusals.latestPublish = ch.answersTo(x), x.publish
 	case basicReturn:
 		c.events.BeginExchange(frame.Push, "return", x.message)
 		c.matchReturnedMessageToPublish(ch, x)
@@ -124,9 +126,14 @@ func (c *Conversation) addIntermediateFrameEvent(ch *channel, m method) {
 // publishes are identical, the oldest one is chosen, because the broker sends messages back in order.
 func (c *Conversation) matchReturnedMessageToPublish(ch *channel, x incompleteMessage) {
 	mark := c.hashMessage(x.message)
-	p := c.pendingRequests.find(func(p *pendingRequest) bool {
+	fits := func(p *pendingRequest) bool {
 		return p.channel == ch.number && p.messageHash == mark && p.returnReason == ""
-	})
+	}
+	// The return of a refused publish overtakes the confirms of earlier ones.
+	p := c.pendingRequests.find(func(p *pendingRequest) bool { return fits(p) && ch.refusals.isGap(p.deliveryTag) })
+	if p == nil {
+		p = c.pendingRequests.find(fits)
+	}
 	if p != nil {
 		p.returnReason = x.returnReason
 	}

@@ -19,6 +19,7 @@ type Conversation struct {
 	transactionCount int
 	bufferedBytes    int          // buffered bytes of incomplete messages
 	messageHashSeed  maphash.Seed // the hash seed for [Conversation.hashMessage]
+	refusals         connectionRefusals
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
@@ -52,6 +53,12 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 		}
 		ch = &channel{number: p.channel}
 		c.channelsByNumber[p.channel] = ch
+	}
+	if dir == frame.FromClient {
+		c.refusals.latestChannel, c.refusals.latestPublish = ch, refusablePublish{}
+		if p.frameType == heartbeatFrame {
+			c.refusals.latestChannel = nil
+		}
 	}
 	a := &arguments{UnreadBytes: p.payload}
 	switch p.frameType {

@@ -11,27 +11,30 @@ type method uint32
 
 // The codec has special handling for these methods.
 const (
-	connectionStartOk method = 10<<16 | 11
-	connectionTuneOk  method = 10<<16 | 31
-	connectionOpenOk  method = 10<<16 | 41
-	connectionClose   method = 10<<16 | 50
-	connectionCloseOk method = 10<<16 | 51
-	channelClose      method = 20<<16 | 40
-	channelCloseOk    method = 20<<16 | 41
-	basicPublish      method = 60<<16 | 40
-	basicReturn       method = 60<<16 | 50
-	basicDeliver      method = 60<<16 | 60
-	basicGet          method = 60<<16 | 70
-	basicGetOk        method = 60<<16 | 71
-	basicGetEmpty     method = 60<<16 | 72
-	basicAck          method = 60<<16 | 80
-	basicReject       method = 60<<16 | 90
-	basicRecoverAsync method = 60<<16 | 100
-	basicNack         method = 60<<16 | 120
-	confirmSelect     method = 85<<16 | 10
-	txSelect          method = 90<<16 | 10
-	txCommit          method = 90<<16 | 20
-	txRollback        method = 90<<16 | 30
+	connectionStartOk   method = 10<<16 | 11
+	connectionTuneOk    method = 10<<16 | 31
+	connectionOpenOk    method = 10<<16 | 41
+	connectionClose     method = 10<<16 | 50
+	connectionCloseOk   method = 10<<16 | 51
+	connectionBlocked   method = 10<<16 | 60
+	connectionUnblocked method = 10<<16 | 61
+	channelClose        method = 20<<16 | 40
+	channelCloseOk      method = 20<<16 | 41
+	exchangeDeclare     method = 40<<16 | 10
+	basicPublish        method = 60<<16 | 40
+	basicReturn         method = 60<<16 | 50
+	basicDeliver        method = 60<<16 | 60
+	basicGet            method = 60<<16 | 70
+	basicGetOk          method = 60<<16 | 71
+	basicGetEmpty       method = 60<<16 | 72
+	basicAck            method = 60<<16 | 80
+	basicReject         method = 60<<16 | 90
+	basicRecoverAsync   method = 60<<16 | 100
+	basicNack           method = 60<<16 | 120
+	confirmSelect       method = 85<<16 | 10
+	txSelect            method = 90<<16 | 10
+	txCommit            method = 90<<16 | 20
+	txRollback          method = 90<<16 | 30
 )
 
 // CommitLabel is the label of the request that commits an AMQP transaction.
@@ -64,7 +67,7 @@ func specOfMethod(m method) methodSpec {
 		return methodSpec{label: "channel.close", replyMethod: ok}
 	case 30<<16 | 10:
 		return methodSpec{label: "access.request", replyMethod: ok}
-	case 40<<16 | 10:
+	case exchangeDeclare:
 		return methodSpec{"exchange.declare", ok, 1 << 4, ticket, 2}
 	case 40<<16 | 20:
 		return methodSpec{"exchange.delete", ok, 1 << 1, ticket, 1}

@@ -29,6 +29,9 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 	case channelClose:
 		ch.closedByServer = true
 		c.completePendingRequests(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.channel == ch.number && p.replyMethod != channelCloseOk })
+		for i := range c.events.Events {
+			c.events.Events[i].RefusedWith = string(ch.refusals.closedWith)
+		}
 	case connectionClose:
 		c.closedByServer = true
 		text := readReplyCodeAndText(a)

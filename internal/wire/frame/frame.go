@@ -2,7 +2,11 @@
 // what the frame means. The package does no I/O.
 package frame
 
-import "time"
+import (
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+)
 
 // Direction says whether the client or the server sent the bytes.
 type Direction uint8
@@ -109,6 +113,8 @@ type Event struct {
 	RefusedWith string
 	// Message is set on a publish, a delivery and an ack.
 	Message *Message
+	// Answers is set on a publish. It says in which ways the broker could refuse the message.
+	Answers brokers.Answers
 	// Batch is set on a publish that is part of a batch, and on the broker's answers about such publishes.
 	Batch *Batch
 	// Member is set on a message by which a client joins, or stays in, a consumer group.

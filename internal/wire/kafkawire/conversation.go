@@ -22,6 +22,8 @@ type Conversation struct {
 	pendingRequests  pendingList
 	committedOffsets map[topicPartition]int64 // the offsets that the client has committed
 	lastFetchOffsets map[topicPartition]int64 // the offsets that the client last fetched from
+	// isLatestRequestRefused is true from the refusal of a record until its request is edited.
+	isLatestRequestRefused bool
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -19,15 +20,16 @@ type topicPartition struct {
 type partitionBatch struct {
 	topicPartition
 	recordCount int
+	refusal     *batchRefusal // nil unless the batch is refused
 }
 
 // readProduceRequest adds one request event for each record of a produce request. If the records of a partition cannot be
 // decoded, it adds one event for that partition. The codec counts records and not requests, because the client's
 // batching depends on timing.
 func (c *Conversation) readProduceRequest(r *kmsg.ProduceRequest, p *pendingRequest) {
-	kind := frame.Request
+	kind, answers := frame.Request, brokers.Acknowledged
 	if r.Acks == 0 {
-		kind = frame.OneWay
+		kind, answers = frame.OneWay, 0
 	}
 	if r.TransactionID != nil {
 		p.transactionalID = *r.TransactionID
@@ -41,16 +43,16 @@ func (c *Conversation) readProduceRequest(r *kmsg.ProduceRequest, p *pendingRequ
 			messages := all.messages[before:]
 			for _, m := range messages {
 				m.DeliveryTag = 0 // the record has no offset yet
-				c.events.BeginExchange(kind, p.label, m)
+				c.events.BeginExchange(kind, p.label, m).Answers = answers
 			}
 			if len(messages) == 0 {
-				c.events.BeginExchange(kind, p.label, nil)
+				c.events.BeginExchange(kind, p.label, nil).Answers = answers
 			}
-			p.partitions = append(p.partitions, partitionBatch{topicPartition{t.Topic, t.TopicID, partition.Partition}, max(len(messages), 1)})
+			p.partitions = append(p.partitions, partitionBatch{topicPartition: topicPartition{t.Topic, t.TopicID, partition.Partition}, recordCount: max(len(messages), 1)})
 		}
 	}
 	if len(p.partitions) == 0 {
-		c.events.BeginExchange(kind, p.label, nil)
+		c.events.BeginExchange(kind, p.label, nil).Answers = answers
 	}
 }
 
@@ -65,9 +67,12 @@ func (c *Conversation) readProduceResponse(r *kmsg.ProduceResponse, p *pendingRe
 			}
 		}
 	}
-	end := func(text, stored string) {
+	end := func(text, stored string, refusal *batchRefusal) {
 		e := p.replyEvent(text)
 		e.ChangedRows, e.StoredMessageID = text == "", stored
+		if refusal != nil && text == errorText(refusal.code) {
+			e.RefusedWith = string(refusal.with)
+		}
 		c.events.Add(e)
 		p.exchangeID++
 	}
@@ -82,10 +87,10 @@ func (c *Conversation) readProduceResponse(r *kmsg.ProduceResponse, p *pendingRe
 			if text == "" && answer.BaseOffset >= 0 {
 				stored = fmt.Sprintf("%s-%d@%d", c.link.topicName(s.topic, s.topicID), s.partition, answer.BaseOffset+i)
 			}
-			end(text, stored)
+			end(text, stored, s.refusal)
 		}
 	}
 	if len(p.partitions) == 0 {
-		end(firstErrorText(r), "")
+		end(firstErrorText(r), "", p.refusalOfAllBatches)
 	}
 }

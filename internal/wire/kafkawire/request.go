@@ -44,15 +44,20 @@ func (q request) mustBeDecoded() bool {
 func (q request) decodeBody(f []byte) (kmsg.Request, error) {
 	r := q.apiKey.Request()
 	r.SetVersion(q.version)
+	if err := r.ReadFrom(skipRequestHeader(f, r)); err != nil {
+		return r, fmt.Errorf("kafka: a request %s v%d cannot be read: %w", q.apiKey.Name(), q.version, err)
+	}
+	return r, nil
+}
+
+// skipRequestHeader returns the body of the request f, which has the type and the version of r.
+func skipRequestHeader(f []byte, r kmsg.Request) []byte {
 	b := kbin.Reader{Src: f[minRequestBytes:]}
 	b.NullableString() // the client id has this format in every version
 	if r.IsFlexible() {
 		kmsg.SkipTags(&b)
 	}
-	if err := r.ReadFrom(b.Src); err != nil {
-		return r, fmt.Errorf("kafka: a request %s v%d cannot be read: %w", q.apiKey.Name(), q.version, err)
-	}
-	return r, nil
+	return b.Src
 }
 
 // decodeResponse decodes the response f to the request. The result head is the length of its header.
@@ -86,6 +91,10 @@ type pendingRequest struct {
 	createsNoTopics bool
 	// partitions are the partitions that a produce request writes to.
 	partitions []partitionBatch
+	// refusalOfAllBatches is set if a produce request is refused that was too long to decode its partitions.
+	refusalOfAllBatches *batchRefusal
+	// refusedBatches are the batches whose errors the response to a produce request must get.
+	refusedBatches []partitionBatch
 	// changedOffsets are the offsets that an offset commit changes.
 	changedOffsets []committedOffset
 }

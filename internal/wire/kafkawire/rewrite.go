@@ -156,7 +156,7 @@ func (r *addressRewriter) rewriteResponse(q request, f []byte) []byte {
 }
 
 // replaceBody returns the message f with its body replaced.
-func replaceBody(f []byte, head int, body kmsg.Response) []byte {
+func replaceBody(f []byte, head int, body interface{ AppendTo([]byte) []byte }) []byte {
 	out := body.AppendTo(append(make([]byte, 0, len(f)+64), f[:head]...))
 	binary.BigEndian.PutUint32(out, uint32(len(out)-sizeFieldLength))
 	return out

@@ -15,9 +15,12 @@ type Conversation struct {
 	// pendingConnectID is the request number of a CONNECT that the server has not confirmed yet.
 	pendingConnectID  uint64
 	usesClientLibrary bool
-	pendingRequests   pendingBySubject
-	addressHider      clusterAddressHider
-	reusableEvents    [2][1]frame.Event
+	wantsNoResponders bool
+	// refusedReplySubject is the reply subject of the latest publish, from its refusal until it is edited.
+	refusedReplySubject string
+	pendingRequests     pendingBySubject
+	addressHider        clusterAddressHider
+	reusableEvents      [2][1]frame.Event
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
@@ -46,6 +49,7 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	case verbConnect:
 		event := c.beginExchange(frame.Request, "connect", nil)
 		c.pendingConnectID, c.usesClientLibrary = event.Exchange, optionsNameClientLibrary(l.textAfterVerb)
+		c.wantsNoResponders = optionsAskForNoResponders(l.textAfterVerb)
 		return c.singleEvent(dir, event), nil
 	case verbPong, verbOK, verbErr:
 		if dir == frame.FromServer {
@@ -93,7 +97,7 @@ func (c *Conversation) readPublish(l controlLine, m *frame.Message) frame.Event 
 		awaits = setBatchOfPublish(&event)
 	}
 	if answered && awaits != "" {
-		event.Kind = frame.Request
+		event.Kind, event.Answers = frame.Request, c.answersTo(event)
 		c.pendingRequests.add(awaits, pendingRequest{exchangeID: event.Exchange, label: label, batch: event.Batch})
 	}
 	return event

@@ -1,6 +1,9 @@
 package natswire
 
-import "github.com/outboxtest/outboxtest/internal/wire/frame"
+import (
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+)
 
 // maxPendingRequests is the maximum number of requests that wait for a reply. Above this limit, the codec forgets the
 // oldest request and treats its reply as a delivery. The codec also ignores a reply subject longer than
@@ -12,9 +15,10 @@ const (
 
 // pendingRequest is a request that waits for a message on its reply subject.
 type pendingRequest struct {
-	exchangeID uint64
-	label      string
-	batch      *frame.Batch // set for a publish that is part of a batch
+	exchangeID  uint64
+	label       string
+	batch       *frame.Batch // set for a publish that is part of a batch
+	refusedWith faults.Refusal
 }
 
 // pendingBySubject holds the pending requests, indexed by reply subject. Requests that share a reply subject are
@@ -25,6 +29,7 @@ type pendingBySubject struct {
 	// oldest entry.
 	recentReplySubjects []replySubjectEntry
 	oldestIndex         int
+	hasRefusals         bool // a request of this connection has been refused
 }
 
 type replySubjectEntry struct {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -28,6 +29,8 @@ type Conversation struct {
 	events                    frame.EventBuffer
 	chunkedMessageByDirection [2]chunkedMessage
 	pendingRequests           []pendingRequest
+	latestRefusals            Refusals // the refusals of the latest request, until it is edited
+	heldChunks                []byte   // the first frames of a chunked request
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)
@@ -51,6 +54,8 @@ type pendingRequest struct {
 	// entry, and any other request has one empty id.
 	firstExchangeID uint64
 	batchEntryIDs   []string
+	messageGroups   []string // the message group of each entry
+	refusals        Refusals
 }
 
 // stopRewritingOnError stops the rewriting of responses if a request could not be decoded, and returns err. After such an
@@ -129,7 +134,7 @@ func (c *Conversation) readChunk(dir frame.Direction, f []byte) error {
 func (c *Conversation) readCompleteMessage(h httpHead, body []byte, whole bool) error {
 	if h.request != nil {
 		isFirst := c.events.LastExchangeID == 0
-		err := c.readRequest(parseRequest(h.request, body, whole))
+		err := c.readRequest(parseRequest(h.request, body, whole), !h.waitsForContinue())
 		if isFirst && len(c.events.Events) > 0 {
 			library, _, _ := strings.Cut(h.request.UserAgent(), "/")
 			c.events.Events[0].Client = frame.OneLine(library, frame.MaxClientNameBytes)
@@ -146,11 +151,15 @@ func (c *Conversation) readCompleteMessage(h httpHead, body []byte, whole bool) 
 	return nil
 }
 
-func (c *Conversation) readRequest(r request) error {
+func (c *Conversation) readRequest(r request, isRefusable bool) error {
 	if len(c.pendingRequests) >= maxPendingRequests {
 		return fmt.Errorf("sqs: %d requests wait for a response", len(c.pendingRequests))
 	}
 	p := pendingRequest{label: labelOf(r), queueName: r.queueName, firstExchangeID: c.events.LastExchangeID + 1}
+	var answers brokers.Answers
+	if p.label == publishLabel && isRefusable {
+		answers = brokers.Acknowledged
+	}
 	if p.label == pullLabel {
 		c.events.BeginExchange(frame.OneWay, p.label, nil)
 	} else {
@@ -163,12 +172,15 @@ func (c *Conversation) readRequest(r request) error {
 			case ackLabel, nackLabel:
 				m = &frame.Message{Subject: r.queueName, Consumer: r.queueName, DeliveryTag: hashReceiptHandle(e.ReceiptHandle)}
 			}
-			p.batchEntryIDs = append(p.batchEntryIDs, e.ID)
-			c.events.BeginExchange(frame.Request, p.label, m)
+			p.batchEntryIDs, p.messageGroups = append(p.batchEntryIDs, e.ID), append(p.messageGroups, e.MessageGroupID)
+			event := c.events.BeginExchange(frame.Request, p.label, m)
+			if event.Answers = answers; answers != 0 && e.ID != "" {
+				event.Answers |= brokers.AsBatchEntry
+			}
 		}
 		if len(r.entries) == 0 {
 			p.batchEntryIDs = []string{undecodedBatchID}
-			c.events.BeginExchange(frame.Request, p.label, nil)
+			c.events.BeginExchange(frame.Request, p.label, nil).Answers = answers
 		}
 	}
 	c.pendingRequests = append(c.pendingRequests, p)
@@ -185,7 +197,10 @@ func (c *Conversation) readResponse(h httpHead, body []byte, whole bool) {
 	case p.label != pullLabel:
 		for i, id := range p.batchEntryIDs {
 			text := a.errorForEntry(id)
-			c.events.Add(frame.Event{Kind: frame.Reply, Exchange: p.firstExchangeID + uint64(i), Label: p.label, Rows: -1, ChangedRows: p.label == publishLabel && text == "", Error: text, StoredMessageID: a.messageIDsByEntryID[id]})
+			e := c.events.Add(frame.Event{Kind: frame.Reply, Exchange: p.firstExchangeID + uint64(i), Label: p.label, Rows: -1, ChangedRows: p.label == publishLabel && text == "", Error: text, StoredMessageID: a.messageIDsByEntryID[id]})
+			if text != "" {
+				e.RefusedWith = string(p.refusals.of(id))
+			}
 		}
 	case a.isUndecodable && a.requestError == "":
 		c.events.BeginExchange(frame.Push, deliverLabel, nil)

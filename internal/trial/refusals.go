@@ -1,0 +1,80 @@
+package trial
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+)
+
+// withDefaultRefusalTimes returns a copy of the scenario in which each refusal that must end has a duration.
+func withDefaultRefusalTimes(s scenario.Scenario, broker brokers.Descriptor) scenario.Scenario {
+	complete := func(list []faults.Fault) []faults.Fault {
+		list = slices.Clone(list)
+		for i, f := range list {
+			list[i] = broker.WithDefaultTime(f)
+		}
+		return list
+	}
+	s.Faults, s.Segments = complete(s.Faults), slices.Clone(s.Segments)
+	for i := range s.Segments {
+		s.Segments[i].Faults = complete(s.Segments[i].Faults)
+	}
+	return s
+}
+
+func (t *trial) poisonOrders() map[string]bool {
+	isPoison := map[string]bool{}
+	for _, order := range t.scenario.PoisonOrders() {
+		isPoison[order] = true
+	}
+	return isPoison
+}
+
+// poisonRefusal returns the function that tells the proxies which messages to refuse for ever. The result is nil if
+// the scenario has no poison order.
+func (t *trial) poisonRefusal() func(faults.Link, *frame.Message) faults.Refusal {
+	isPoison := t.poisonOrders()
+	if len(isPoison) == 0 {
+		return nil
+	}
+	refusal := t.launcher.Stack.Broker.Descriptor().PoisonRefusal
+	return func(_ faults.Link, m *frame.Message) faults.Refusal {
+		if t.recorder.CarriesOneOf(m, isPoison) {
+			return refusal
+		}
+		return ""
+	}
+}
+
+// recordUnrefusedPoison records a problem if the event of a poison order went to the broker. Call it after the
+// ledgers have been read, because only then is the order of every event known.
+func (t *trial) recordUnrefusedPoison() {
+	isPoison, broker := t.poisonOrders(), t.launcher.Stack.Broker.Descriptor()
+	if len(isPoison) == 0 {
+		return
+	}
+	for _, e := range t.recorder.History() {
+		w := e.Wire
+		if w == nil || w.What != history.WireRequest && w.What != history.WireOneWay || label.Of(w.Label) != label.Publish || w.RefusedWith != "" {
+			continue
+		}
+		for _, event := range w.Carried() {
+			order := t.ledgers.OrderToken(event.Order)
+			if !isPoison[order] {
+				continue
+			}
+			why := "the message names the order only by the id of its row"
+			if err := broker.CheckRefusable(broker.PoisonRefusal, w.Answers); err != nil {
+				why = err.Error()
+			}
+			t.recorder.AddProblem(fmt.Sprintf("the event of the poison order %s could not be refused: %s", order, why))
+			return
+		}
+	}
+}
