@@ -12,6 +12,7 @@ import (
 // These are the types that a [Session] reports.
 type (
 	Result      = report.Result      // everything that a run has found
+	CatchUp     = story.CatchUp      // how fast the outbox published a backlog
 	Replayed    = sweep.Replayed     // the result of [Session.Replay]
 	Examination = doctor.Examination // the result of [Session.Examine]
 	Progress    = sweep.Progress     // how much of a run is done

@@ -55,6 +55,9 @@ func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 			fmt.Fprintf(w, "survived: %s\n", event.Fault.Text)
 		}
 	}
+	if r.CatchUp != nil {
+		fmt.Fprintln(w, r.CatchUp)
+	}
 	if r.Judgement.Verdict == properties.Fail && triage.Violates(r.Judgement, properties.SurvivesSilentConnections) {
 		fmt.Fprintln(w, "a replay asks for its silence by name, so the stall counts; with --allow-warnings it is a warning,\n  unless the manifest claims "+properties.SurvivesSilentConnections)
 	}
@@ -77,7 +80,7 @@ func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 }
 
 // toResult converts the outcome of a replay to a [report.Result], because the JUnit, HTML and GitHub reports need
-// that type. Each trial counts as one cell of the crash matrix. The result has the violations of the trial with
+// that type. Each trial counts as one cell of the crash matrix. The result has the first violations of the trial with
 // the worst verdict. The argument command is the shell command that replays these violations.
 func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elapsed time.Duration) report.Result {
 	out := report.FromJudgement(r.Judgement, r.History)
@@ -92,12 +95,12 @@ func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elap
 		reproduced.Failed = r.Unclaimed
 	}
 	for i, p := range r.Judgement.Results {
-		for n, judged := range p.Violations {
+		listed := p.Violations[:min(len(p.Violations), report.MaxViolationsOfTrial)]
+		out.Properties[i].Violations = out.Properties[i].Violations[:len(listed)]
+		for n, judged := range listed {
 			v := &out.Properties[i].Violations[n]
 			v.Fault, v.Command = faultLine, command
-			if n == 0 || len(judged.Evidence) > 0 { // a story walks the whole history, and a large trial may have thousands of violations
-				v.Story, v.ScenarioText = story.ExplainViolation(r.History, p.Property, judged), string(text)
-			}
+			v.Story, v.ScenarioText = story.ExplainViolation(r.History, p.Property, judged), string(text)
 			v.History, v.Logs, v.Reproduced, v.Cells = r.HistoryFile, r.Logs, reproduced, 1
 		}
 	}

@@ -1,6 +1,8 @@
 package outlook
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -19,5 +21,108 @@ func TestAHoldIsNotAPollInterval(t *testing.T) {
 		if got := w.fold.relays.polls.interval; got != want {
 			t.Errorf("held %t: the poll interval is %v, want %v", isHeld, got, want)
 		}
+	}
+}
+
+// owingABacklog returns a trial with a bulk step, in which the events of so many orders are missing.
+func owingABacklog(t *testing.T, count int) (w *world, orders []string) {
+	t.Helper()
+	waits := stated()
+	waits.HasBulk = true
+	w = newWorld(t, waits)
+	for i := range count {
+		orders = append(orders, fmt.Sprint("b", i+1))
+		w.place(orders[i])
+	}
+	w.pending(int64(count))
+	return w, orders
+}
+
+// oneByOne does the work for one order after another, with the given pause before each.
+func (w *world) oneByOne(pause time.Duration, orders []string, work func(order string)) {
+	for i, order := range orders {
+		w.after(time.Duration(i+1)*pause, func() { work(order) })
+	}
+}
+
+func TestABacklogIsAwaitedForAsLongAsItShrinks(t *testing.T) {
+	const pause = 5 * time.Second
+	for name, play := range map[string]func(w *world, orders []string){
+		"one event after another": func(w *world, orders []string) {
+			w.oneByOne(pause, orders, func(order string) { w.deliver(order) })
+		},
+		"the relay first repeats old events": func(w *world, orders []string) {
+			w.deliver(orders[1:]...)
+			w.cut(relayToBroker)
+			w.oneByOne(pause, orders[1:], w.publish)
+			w.after(time.Duration(len(orders))*pause, func() { w.deliver(orders[0]) })
+		},
+		"the consumer first skips duplicates": func(w *world, orders []string) {
+			w.deliver(orders[1:]...)
+			w.publish(orders[0])
+			held := int64(len(orders))
+			w.oneByOne(pause, orders, func(string) {
+				held--
+				if w.backlog(history.Backlog{Consumer: "billing", Pending: held}); held == 0 {
+					w.apply(orders[0])
+				}
+			})
+			w.backlog(history.Backlog{Consumer: "billing", Pending: held})
+		},
+		"one poll takes longer than ten deadlines": func(w *world, orders []string) {
+			w.pollEvery = 0
+			reply := w.request(history.Wire{Link: relayToPostgres, Label: "select outbox", Rows: 100})
+			w.after(28*time.Second, func() { w.add(reply) })
+			w.after(29*time.Second, func() { w.deliver(orders...) })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, orders := owingABacklog(t, 40)
+			play(w, orders)
+			if r := w.waitForVerdict(); !r.IsComplete || len(r.probeAt) > 0 {
+				t.Errorf("step %d (%s) after %v and the probes %v", r.Step, r.Why, r.took, r.probeAt)
+			}
+		})
+	}
+}
+
+func TestStallsDoNotEndTheWaitForAShrinkingBacklog(t *testing.T) {
+	w, orders := owingABacklog(t, 2*MaxStalls)
+	for _, order := range orders {
+		w.stall(3 * time.Second)
+		w.pass(tick)
+		w.deliver(order)
+		if o := w.fold.Ask(Question{Now: w.now}); o.Step == GiveUp {
+			t.Fatalf("at %s: %s", order, o.Why)
+		}
+	}
+}
+
+// The extra order's event may go out first, while the older ones are still on their way.
+func TestABacklogThatFollowsTheExtraOrderIsNotLost(t *testing.T) {
+	w, orders := owingABacklog(t, 20)
+	w.react[history.ProbeOrder] = func() {
+		w.deliver(extraEvent)
+		w.oneByOne(time.Second, orders, func(order string) { w.deliver(order) })
+	}
+	r := w.waitForVerdict()
+	if len(r.Delays) != len(orders) || slices.ContainsFunc(r.Delays, func(d Delay) bool { return d.Outcome != history.Stalled }) {
+		t.Errorf("the delays are %+v, want a stall of each order", r.Delays)
+	}
+}
+
+func TestABacklogWithoutProgressGetsItsVerdictAsSoonAsThreeOrders(t *testing.T) {
+	few := owingAnEvent(t, stated(), 1)
+	many, orders := owingABacklog(t, 300)
+	many.deliver(orders[0])
+	round := int64(0)
+	many.every(time.Second, func() { // it repeats one event, and claims and releases the other rows
+		round++
+		many.publishWithoutMark(orders[0])
+		many.pending(299 - 100*(round%2))
+	})
+	want := few.waitForVerdict().took
+	if r := many.waitForVerdict(); r.Step != Finish || r.took > want+5*time.Second {
+		t.Errorf("step %d after %v, want a verdict after %v", r.Step, r.took, want)
 	}
 }

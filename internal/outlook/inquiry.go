@@ -111,6 +111,9 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 	default:
 		next = probeRules{waitRules{f, r}, q}.afterExperiment()
 	}
+	if q != nil {
+		waitRules{f, r}.awaitProgress(role)
+	}
 	switch {
 	case !r.isEmpty() || next.Kind == "":
 	case next.Kind == history.ProbeOrder && f.movesTimeEarly(role):

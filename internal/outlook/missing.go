@@ -43,6 +43,7 @@ func (w waitRules) awaitEvents(since time.Duration, n int) {
 		why = "the " + string(w.publisher) + " may still be reconnecting after a fault"
 	}
 	w.until(max(since, atWork, reconnected)+wait, why)
+	w.awaitSlowPoll(max(since, atWork, reconnected) + wait)
 	w.until(since+outageBackoffFactor*w.Limits.shorten(w.health.longestOutage), "the "+string(w.publisher)+" may be backing off after an outage")
 	if opened := w.health.lastOpenAt(w.publisher); !w.Limits.Recheck && n > 1 && w.now < opened+wait {
 		w.until(since+connectTime, "the "+string(w.publisher)+" has just opened a connection")
@@ -74,8 +75,8 @@ func (w waitRules) awaitEffects(since time.Duration, n int) {
 	l, available := &w.ledgers, w.consumersAvailableSince(w.now)
 	wait := max(applyTime, w.Limits.deadlines(n))
 	w.until(available+wait, "a consumer has not been connected to the broker for long enough")
-	if w.health.wasServerInterrupted {
-		w.until(since+outageBackoffFactor*w.Limits.shorten(w.health.longestOutage), "a consumer may be backing off after the outage of a server")
+	if w.health.wasServerInterrupted || w.Limits.HasBulk { // an outage that lasts for a large workload may outlast the timeouts below
+		w.until(since+outageBackoffFactor*w.Limits.shorten(w.health.longestOutage), "a consumer may be backing off after an outage")
 	}
 	if l.isBacklogEmpty() || n < deadlinesUntilProbe {
 		w.until(max(since, l.consumersChangedAt)+wait, "a consumer may apply an event after it has acknowledged it")

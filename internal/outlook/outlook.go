@@ -133,6 +133,7 @@ type Fold struct {
 	relays    relays
 	ledgers   ledgers
 	consumers consumers
+	backlog   backlog
 	inquiries []*inquiry
 	// lastStepAt is when the workload last did something, or when a probe began.
 	lastStepAt time.Duration
@@ -164,6 +165,7 @@ func (f *Fold) Observe(e *history.Event) {
 	}
 	f.health.observe(e)
 	f.ledgers.observe(e)
+	f.backlog.observe(e, f)
 	f.relays.observe(e, f.publisher, &f.ledgers)
 	f.consumers.observe(e)
 }
@@ -213,7 +215,7 @@ func (f *Fold) endWaitIfOver(o *Outlook, q Question) {
 	// A stall that the probes have shown stands, even if the target does not come to rest afterwards.
 	case len(o.Reasons) == 0, !o.IsAnythingMissing && f.firstExperiment() != nil && f.hasTimedOut(q.Now):
 		o.Step, o.IsComplete = Finish, !o.IsAnythingMissing && f.firstExperiment() == nil
-	case len(f.health.stalls) > MaxStalls:
+	case waitRules{Fold: f}.hasStalledTooOften():
 		o.Step, o.Why = GiveUp, "the harness stalled many times for more than "+history.StallThreshold.String()+": the machine is too busy"
 	case q.Purpose == ForNextStep && f.Pace().isNextStepDue(q.Now):
 		o.Step, o.Why = GiveUp, "the next step of the workload is due"

@@ -1,6 +1,10 @@
 package outlook
 
-import "time"
+import (
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
 
 // awaitRest adds the reasons to wait although nothing is missing. A duplicate can arrive after all events are
 // complete, and a consumer may apply it.
@@ -94,6 +98,7 @@ func (w waitRules) awaitRedeliveries() {
 	if w.ledgers.isBacklogEmpty() {
 		return
 	}
+	w.awaitProgress(faults.Consumer)
 	timeout := 2 * w.ledgers.broker.AckTimeout
 	if !w.Limits.FullAckTimeout {
 		timeout = min(timeout, affordableRedeliveryTime)

@@ -9,6 +9,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
+// MaxViolationsOfTrial is how many violations of one property a report lists for one trial. A large workload may have
+// thousands that are all alike.
+const MaxViolationsOfTrial = 10
+
 // FromJudgement converts the judgement of one history to a result. Each violation has only what the judgement says.
 func FromJudgement(j properties.Judgement, h []properties.Event) Result {
 	out := Result{Version: Version, Verdict: j.Verdict, Why: j.Why, Blame: j.Blame, Caveat: j.Caveat, Notes: AddNotes(nil, j.Notes...)}
@@ -42,6 +46,10 @@ func JudgementLines(j properties.Judgement, h []properties.Event, brief bool) []
 		property := result.Properties[n]
 		lines = append(lines, property.showVerdict(result.NoFaultInjected, false).line(r.Property, width, false))
 		for i, v := range r.Violations {
+			if i == MaxViolationsOfTrial {
+				lines = append(lines, fmt.Sprintf("    and %d more: --json has them all", len(r.Violations)-i))
+				break
+			}
 			lines = append(lines, Wrap("    ", ViolationTitle(property.Violations[i]))...)
 			if i > 0 && (brief || len(v.Evidence) == 0) { // the other violations usually have the same explanation as the first
 				continue

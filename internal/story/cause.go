@@ -23,12 +23,14 @@ type causeChecks struct {
 	errors    errorChecks
 	recovery  recoveryChecks
 	restart   restartChecks
+	backlog   backlogChecks
 	probes    probeResults
 }
 
 func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) causeChecks {
 	c := causeChecks{app: appChecks{t}, publisher: newPublisherChecks(t), consumer: newConsumerChecks(t, v), probes: probes}
 	c.errors = errorChecks{t, c.publisher, c.consumer, findServerError(t, c)}
+	c.backlog = backlogChecks{c.errors}
 	c.recovery = recoveryChecks{c.publisher, probes}
 	c.restart = restartChecks{t, probes}
 	return c
@@ -96,6 +98,8 @@ func causeRules(c causeChecks) []causeRule {
 		{lost, publisher.readsSlotCreatedTooLate, Cause{"slot-made-too-late", "The replication slot is created after the order's commit, so it reads only later changes.", "Create one permanent slot before the first order, and never recreate it."}},
 		{lost, publisher.waitsOnSilentLink, timeout},
 		{lost, publisher.stoppedPolling, Cause{stoppedForGood, "After a broken connection the relay keeps running, but never queries Postgres again.", "Do not let an error end or block the polling loop. Release what the loop holds and poll again, or exit the process."}},
+		{lost, c.backlog.pollKeepsTimingOut, pollOutgrowsTimeout()},
+		{lost, c.backlog.bundleIsTooLarge, bundleTooLarge()},
 		{lost, c.errors.publisherGaveUp, gaveUp},
 		{lost, c.errors.keepsReadOnlyConnection, readOnly},
 		{lost, c.errors.staysInAbortedTransaction, aborted},
@@ -107,6 +111,7 @@ func causeRules(c causeChecks) []causeRule {
 		{lost, c.recovery.deletedPendingRow, Cause{"deleted-unpublished", "The relay deletes a row whose event was never published.", "Let a cleanup delete only rows that are marked as sent, however old the others are."}},
 		{lost, c.recovery.waitsForLockOfDeadProcess, Cause{"lock-never-released", "A killed relay leaves a lock in a table, and no relay can take that lock again.", "Let the lock expire, or use an advisory lock, which ends with its session."}},
 		{lost, idlesAfterRefusal, idle},
+		{lost, c.backlog.otherRoleDeletedRow, deletedByOtherRole()},
 		{ghost, app.committedRowBeforePublish, Cause{"row-without-order", "The outbox row commits, but its order does not.", "Write both on one connection, in one transaction, and under the same savepoint."}},
 		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
 		{once, c.probes.cameWhenDue, late},

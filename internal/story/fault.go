@@ -17,19 +17,23 @@ func describeFault(f *history.Fault) string {
 		switch {
 		case plan.Later > 0:
 			return fmt.Sprintf("was kept waiting, and killed %v later", plan.Later)
+		case plan.Lasts == faults.TheWorkload:
+			return "was killed, and stayed down for the rest of the workload"
 		case plan.Then.Restart == faults.BackendsLinger:
 			return "was killed (Postgres kept its sessions and locks for a while)"
 		}
 		return "was killed"
 	case faults.Cut:
-		if plan.For > 0 {
-			server += " for " + plan.For.String()
+		if duration := plan.DurationText(); duration != "" {
+			server += " for " + duration
 		}
 		return "was cut off from " + server
 	case faults.Silence:
 		return "had its connections to " + server + " go silent"
 	case faults.RestartServer:
 		return describeRestart(plan)
+	case faults.Elapse:
+		return "had its timestamps moved back, as if " + formatDuration(plan.Elapse) + " had passed"
 	case faults.Pause:
 		return "was paused"
 	case faults.Stop:

@@ -122,7 +122,7 @@ func (e serverError) addTo(c *Cause) {
 	switch errorCode(e.exchange) {
 	case "40P01", "40001", "55P03":
 		c.Mend += " This error comes from a conflict with another transaction, so run the whole transaction again."
-	case "57014":
+	case queryCanceledCode:
 		if e.isInjected() {
 			c.Mend += " A timeout or an administrator can cancel any statement, so run the whole transaction again."
 		} else {

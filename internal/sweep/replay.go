@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/parallel"
+	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/whole"
@@ -41,6 +42,8 @@ type Replayed struct {
 	// Logs is the folder with the process logs of the trial that has the worst judgement. Logs is empty if the
 	// caller did not ask for logs, or if they could not be written.
 	Logs string `json:"logs,omitempty"`
+	// CatchUp says how fast the outbox published a backlog in that trial. It is nil if there was none, or if the trial did not pass.
+	CatchUp *story.CatchUp `json:"catch_up,omitempty"`
 	// FirstUnknown is the history of the first trial with an unknown verdict, or nil.
 	FirstUnknown []properties.Event `json:"-"`
 
@@ -118,6 +121,9 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		return nil
 	})
 	out.preferFailedBaseline(baseline)
+	if out.Judgement.Verdict == properties.Pass {
+		out.CatchUp = story.CatchUpOf(out.History)
+	}
 	out.Judgement.Caveat = cmp.Or(out.Judgement.Caveat, r.Baselines.eventsPerOrder.uncheckedEventsWarning())
 	return out, cmp.Or(err, r.Pool.StopAddedJobs())
 }

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/report"
@@ -69,7 +70,7 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 	// this trial.
 	var added []*finding
 	for _, p := range t.Judgement.Results {
-		for i, violation := range p.Violations {
+		for i, violation := range violationsWorthExplaining(t, p.Violations) {
 			explained, err := explain(ctx, t, p.Property, violation)
 			if err != nil {
 				return err
@@ -79,7 +80,7 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 				f.faultsAndCausesByProperty[p.Property] = report.AddSighting(f.faultsAndCausesByProperty[p.Property], sighting)
 			})
 			if i > 0 {
-				// A cell counts once, even if it affects several orders. There may be thousands of them to explain.
+				// A cell counts once, even if it affects several orders.
 				if ctx.Err() != nil {
 					break
 				}
@@ -97,6 +98,23 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 		}
 	}
 	return nil
+}
+
+// violationsWorthExplaining returns the first violations, and each later one that has a new outcome, consumer or fault. An
+// explanation walks the whole history, and a large workload may have thousands of violations.
+func violationsWorthExplaining(t Trial, all []properties.Violation) (list []properties.Violation) {
+	type kind struct {
+		outcome          properties.Delivery
+		consumer, faults string
+	}
+	isSeen := map[kind]bool{}
+	for i, v := range all {
+		k := kind{v.Outcome, v.Consumer, faults.FormatFaults(t.Scenario.Near(v.Order))}
+		if i < report.MaxViolationsOfTrial || !isSeen[k] {
+			list, isSeen[k] = append(list, v), true
+		}
+	}
+	return list
 }
 
 // explainedViolation is a violation with its story, which may be nil.

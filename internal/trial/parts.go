@@ -91,7 +91,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		Stack: l.Stack, DB: t.db, Stream: t.stream,
 	})
 	t.drain = drain.New(drain.Config{
-		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, OnWait: t.options.OnWait,
+		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
 		ShouldSkipWaitBetweenSteps: progress.ShouldSkipNextWait, Board: t.proxyBoard, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.recorder,
 		Ledgers: t.ledgers, Connections: t.connections, Log: l.Log,
 	})

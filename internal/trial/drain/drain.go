@@ -35,6 +35,8 @@ type Config struct {
 	Probe func(context.Context, outlook.Outlook) error
 	// OnWait is told why an overdue event is still waited for, and for how long at most. The function may be nil.
 	OnWait func(why string, left time.Duration)
+	// OnWork is told what remains of a backlog that shrinks, and how long that will probably take. The function may be nil.
+	OnWork func(what string, left time.Duration)
 
 	Board       *wire.Board
 	Stream      broker.Stream
@@ -58,6 +60,7 @@ type Drain struct {
 	transactions     transactionWatch
 	lastVerdictCheck verdictCheck
 	lastReportAt     time.Duration
+	estimate         estimate
 	// isProvingViolation is true once a probe has placed an order or has restarted a role.
 	isProvingViolation bool
 }

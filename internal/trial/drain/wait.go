@@ -159,10 +159,28 @@ func (d *Drain) reportReasons(o outlook.Outlook) {
 	}
 	d.lastReportAt = now
 	d.Log.Debug("draining", "why", outlook.Describe(o.Reasons))
+	if d.reportWork(now) {
+		return
+	}
 	if longest := slices.MaxFunc(o.Reasons, func(a, b outlook.Reason) int { return cmp.Compare(a.Until, b.Until) }); d.OnWait != nil && o.IsOverdue && longest.Until != outlook.Indefinitely {
 		missing := recorder.Ask(d.Recorder, func(f *outlook.Fold, _ time.Duration) string { return f.DescribeMissing() })
 		d.OnWait(missing+", and "+longest.Why, longest.Until-now)
 	}
+}
+
+// reportWork tells the user how long a backlog will take. It returns false unless the backlog is shrinking.
+func (d *Drain) reportWork(now time.Duration) bool {
+	var events, effects int
+	work := recorder.Ask(d.Recorder, func(f *outlook.Fold, _ time.Duration) int {
+		events, effects = f.CountMissing()
+		return f.Pace().WorkLeft()
+	})
+	left, isShrinking := d.estimate.timeLeft(work, now)
+	if !isShrinking || !d.Limits.HasBulk || d.OnWork == nil {
+		return false
+	}
+	d.OnWork(fmt.Sprintf("%d events are still to be published, and %d to be applied", events, effects), left)
+	return true
 }
 
 // verdictCheck is the time and the result of the last call of [Config.CannotBeJudged].
@@ -173,8 +191,8 @@ type verdictCheck struct {
 
 // trialCannotBeJudged reports whether a fault-free trial has already shown that it cannot be judged.
 func (d *Drain) trialCannotBeJudged() bool {
-	if d.Ledgers.AreLedgersLarge() && len(d.Ledgers.LastSnapshot.AppliedEffects) > 0 {
-		return d.IsVerdictImpossible // the target works, and the check would cost more than the wait that it might save
+	if d.Ledgers.AreLedgersLarge() && (d.Limits.HasBulk || len(d.Ledgers.LastSnapshot.AppliedEffects) > 0) {
+		return d.IsVerdictImpossible // the check would cost more than the wait that it might save
 	}
 	check, now := &d.lastVerdictCheck, d.Recorder.Elapsed()
 	// Each check reads the whole history, so a long trial checks less often.

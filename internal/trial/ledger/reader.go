@@ -55,6 +55,8 @@ type Reader struct {
 	// is the time of that read.
 	ledgerChangeCountAtLastRead int
 	lastReadAt                  time.Time
+	// lastReadTook is how long that read took.
+	lastReadTook time.Duration
 	// lastChangeAt is when the recorder's count of ledger changes last increased.
 	lastChangeAt time.Time
 	// brokerAbsenceCount is how often the broker had been away when its log was last read.
@@ -83,11 +85,25 @@ func (r *Reader) Refresh(ctx context.Context) error {
 	} else if time.Since(r.lastReadAt) < min(max(minAge, time.Since(r.lastChangeAt)/4), maxAge) {
 		return nil
 	}
+	if err := r.restAfterLargeRead(ctx); err != nil {
+		return err
+	}
+	begin := time.Now()
 	if err := r.ReadNow(ctx); err != nil {
 		return err
 	}
-	r.ledgerChangeCountAtLastRead, r.lastReadAt = changes, time.Now()
+	r.ledgerChangeCountAtLastRead, r.lastReadAt, r.lastReadTook = changes, time.Now(), time.Since(begin)
 	return nil
+}
+
+// restAfterLargeRead keeps the reads of large ledgers to a small share of the time. Otherwise a relay that pauses after
+// each event would cause a read of all rows for each event.
+func (r *Reader) restAfterLargeRead(ctx context.Context) error {
+	const restFactor, maxRest = 10, 500 * time.Millisecond
+	if !r.AreLedgersLarge() {
+		return nil
+	}
+	return wait.Sleep(ctx, min(restFactor*r.lastReadTook, maxRest)-time.Since(r.lastReadAt))
 }
 
 // AreLedgersLarge reports whether so many orders have committed that reading the ledgers costs more than an order does.

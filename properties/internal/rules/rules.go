@@ -80,8 +80,12 @@ func (r *Finding) addViolation(v Violation, writeEvidence func() []string) {
 }
 
 // addUnknownReason adds a reason why the rule cannot decide. It ignores an empty reason and a reason that is already
-// listed.
+// listed. A large trial may have a reason for each order, so one sentence stands for all after the first few.
 func (r *Finding) addUnknownReason(why string) {
+	const maxReasons = 20
+	if why != "" && !r.isReasonListed[why] && len(r.UnknownReasons) >= maxReasons {
+		why = "there are more reasons, which are left out"
+	}
 	if why == "" || r.isReasonListed[why] {
 		return
 	}
