@@ -27,6 +27,15 @@ const SIGKILL Shutdown = "SIGKILL"
 // MaxElapse is the maximum value of [Fault.Elapse].
 const MaxElapse = 10 * 365 * 24 * time.Hour
 
+// MinOutageForWorkload is the least time for which a cut or a server's restart lasts if it lasts for [TheWorkload]. It is as
+// long as the broker's outage in a sweep.
+const MinOutageForWorkload = 11 * time.Second
+
+// HasDowntime reports whether the fault can last long enough for an elapse to happen during it.
+func (f Fault) HasDowntime() bool {
+	return f.For > 0 || f.Lasts == TheWorkload || f.Do == RestartServer || f.Do == Kill && f.Then.Restart == "" && f.Later == 0
+}
+
 // ActsOnServer returns the server that a restart, a failover or an elapse acts on. It is empty for other kinds.
 func (f Fault) ActsOnServer() Server {
 	if f.Do == Elapse {

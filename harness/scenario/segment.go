@@ -118,8 +118,11 @@ func (s Segment) validate(seen map[string]bool) error {
 		if err := f.Validate(); err != nil {
 			return fmt.Errorf("faults: fault %d: %w", i+1, err)
 		}
-		if f.IsDuringPrevious() && (i == 0 || s.Faults[i-1].IsDuringPrevious()) {
-			return fmt.Errorf("faults: fault %d: %s says neither at which point it happens, nor does it follow an outage or a downtime", i+1, f)
+		if f.IsDuringPrevious() && (i == 0 || !s.Faults[i-1].HasDowntime()) {
+			return fmt.Errorf("faults: fault %d: %s says neither at which point it happens, nor does it follow an outage or a downtime: put it after a kill, a restart, or a fault with for", i+1, f)
+		}
+		if s.Pace.PilesUpOrders() && f.Do == faults.Kill && f.Lasts == faults.TheWorkload && f.On.Is(faults.Relay) {
+			return fmt.Errorf("faults: fault %d: with pace %s, the relays are away for the workload anyway: use pace stepwise", i+1, s.Pace)
 		}
 	}
 	return nil

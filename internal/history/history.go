@@ -224,6 +224,9 @@ type Fault struct {
 	// Unaware is the number of connections that a silence fault has broken without the client noticing. The client
 	// does not notice when the fault is healed either.
 	Unaware int `json:"unaware,omitempty"`
+	// Impossible is set on a fault that did not fire and never can with this target, such as an elapse that would make a
+	// trigger fire.
+	Impossible bool `json:"impossible,omitempty"`
 }
 
 // Basis is the reason why the harness stopped waiting for the outbox to drain.

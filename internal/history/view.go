@@ -139,6 +139,9 @@ func (v *View) addFault(e *Event) {
 		f.Healed = e
 	case FaultNotFired:
 		f.NotFired, f.Why = e, e.Fault.Why
+		if f.Kind == faults.Elapse { // it has reached its point, and the time could not be moved
+			v.FiredFaults = slices.DeleteFunc(v.FiredFaults, func(fired *Event) bool { return fired == f.Fired })
+		}
 	}
 }
 

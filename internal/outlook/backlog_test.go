@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
@@ -124,5 +125,33 @@ func TestABacklogWithoutProgressGetsItsVerdictAsSoonAsThreeOrders(t *testing.T) 
 	want := few.waitForVerdict().took
 	if r := many.waitForVerdict(); r.Step != Finish || r.took > want+5*time.Second {
 		t.Errorf("step %d after %v, want a verdict after %v", r.Step, r.took, want)
+	}
+}
+
+// A relay that keeps a timestamp as its cursor skips the rows that an elapse has moved behind it. That is no bug.
+func TestARelayThatOutlivesAnElapseIsRestartedBeforeItIsAccused(t *testing.T) {
+	for name, c := range map[string]struct {
+		isNewProcess, restartHelps bool
+		want                       history.Delivery
+	}{
+		"the restart helps":         {false, true, history.Stalled},
+		"the restart does not help": {false, false, history.Lost},
+		"the process is newer":      {true, true, history.Lost},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := owingAnEvent(t, stated(), 1)
+			w.fault(history.FaultFired, faults.Elapse, "postgres", 0)
+			w.fault(history.FaultHealed, faults.Elapse, "postgres", 0)
+			if c.isNewProcess {
+				w.startRelay()
+			}
+			w.react[history.ProbeOrder] = func() { w.deliver(extraEvent) }
+			if c.restartHelps {
+				w.react[history.ProbeRestart] = func() { w.deliver("o1") }
+			}
+			if d := w.waitForVerdict().Delays; len(d) != 1 || d[0].Outcome != c.want || d[0].MayComeFromElapse != (c.want == history.Stalled) {
+				t.Errorf("the delays are %+v, want one that is %s", d, c.want)
+			}
+		})
 	}
 }

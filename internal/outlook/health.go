@@ -43,6 +43,7 @@ type process struct {
 	hasConnected         bool
 	connectedAt          time.Duration
 	lastOpenAt           time.Duration
+	hasOutlivedElapse    bool                     // time has passed in the database, and not in the process's memory
 	silentConns          int                      // the connections that a silence has ended without the process noticing
 	faultEndByBrokenLink map[string]time.Duration // the links on which no reply has come since a fault
 	answeredAgainAt      time.Duration            // when a reply last ended such a break
@@ -127,6 +128,9 @@ func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 	fired := fault.What == history.FaultFired
 	if fault.InterruptedServer() != "" {
 		h.observeServerInterruption(at, fault)
+	}
+	for _, p := range h.processes {
+		p.hasOutlivedElapse = p.hasOutlivedElapse || faults.Kind(fault.Do) == faults.Elapse
 	}
 	if fired {
 		h.lastFired = fault.Text

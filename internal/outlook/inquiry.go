@@ -22,6 +22,7 @@ type inquiry struct {
 	// The next fields describe the state just before the extra order.
 	wasSilent       bool // the role had a silent connection that it had not noticed
 	wasNothingOwing bool // the pending query returned 0, or the broker held nothing for the consumers
+	mayRememberTime bool // a process of the role had outlived an elapse
 	wait            history.Drain
 }
 
@@ -84,6 +85,7 @@ func (f *Fold) observeProbe(e *history.Event) {
 		if role == faults.Consumer {
 			q.wasNothingOwing = f.ledgers.isBacklogEmpty()
 		}
+		q.mayRememberTime = slices.ContainsFunc(f.health.running(role), func(p *process) bool { return p.hasOutlivedElapse })
 		q.wait = f.measureWait(q.beganAt, e.At)
 	}
 	q.probes = append(q.probes, probe{*e.Probe, e.At})
@@ -157,8 +159,9 @@ func (p probeRules) afterExperiment() (next history.Probe) {
 		next = history.Probe{Kind: history.ProbeRestart, Role: p.role}
 	default:
 		p.until(max(passedAt, p.health.lastStallEnd)+p.Limits.deadlines(1), "the missing event may follow the newer one")
-		// A worker that waits on a silent connection still has the event, while the other workers go on.
-		if p.wasSilent {
+		// A worker that waits on a silent connection still has the event, while the other workers go on. And an elapse
+		// may have moved the row behind a time that the process keeps in memory, which real time never does.
+		if p.wasSilent || p.mayRememberTime {
 			next = history.Probe{Kind: history.ProbeRestart, Role: p.role}
 		}
 	}

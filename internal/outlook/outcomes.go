@@ -23,7 +23,10 @@ type Delay struct {
 	WasSkipped bool
 	// WasSilent is true if the role had a silent connection that it had not noticed.
 	WasSilent bool
-	Lateness  Lateness
+	// MayComeFromElapse is true if a process that had outlived an elapse skipped the item, and its successor did not. The
+	// process may have compared the moved rows with a time in its memory.
+	MayComeFromElapse bool
+	Lateness          Lateness
 }
 
 // Lateness says how late a late item was.
@@ -138,6 +141,8 @@ func (v inquiryReview) delayOf(item Item) Delay {
 		}
 	case restart != nil && arrivedAt > restart.at:
 		d.Outcome, d.BroughtBy = history.Stalled, history.ProbeRestart
+		newerAt, hasNewer := v.fold.ledgers.newerArrivedAt(v.inquiry, item)
+		d.MayComeFromElapse = v.mayRememberTime && hasNewer && newerAt <= restart.at
 	// A relay that sleeps until a row is due has not noticed that the time has moved. The extra order only woke it.
 	case order != nil && arrivedAt > order.at && arrivedAt <= v.end.at && (!v.isDueAfterRealWait() || v.wasSilent):
 		d.Outcome, d.BroughtBy = history.Stalled, history.ProbeOrder

@@ -14,7 +14,7 @@ const (
 	outageDuration = 8 * time.Second
 	// brokerOutageDuration also outlasts a first attempt that waits five seconds for the broker's answer. And it is
 	// longer than the ten seconds after which a replication client, by default, confirms its WAL position.
-	brokerOutageDuration = 11 * time.Second
+	brokerOutageDuration = faults.MinOutageForWorkload
 	// longerThanCommonTimeout is just over five seconds. Five seconds is a common timeout for a call, a flush or a
 	// lock. Many relays also look back five seconds for late commits.
 	longerThanCommonTimeout = 5500 * time.Millisecond

@@ -15,6 +15,9 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 	}
 	servers := j.launcher.Stack
 	for _, f := range s.AllFaults() {
+		if f.Do == faults.Kill && f.Lasts == faults.TheWorkload && f.Instance().Is(faults.App) {
+			return "the app cannot be down for the workload, because it has to take the orders"
+		}
 		isGiven := f.Server == faults.Postgres && !servers.Postgres.IsManaged() || f.Server == faults.Broker && !servers.Broker.IsManaged()
 		if isGiven {
 			return fmt.Sprintf("%s needs a server that outboxtest has started, and --%s gives one by its URL", f.Action(), f.Server)

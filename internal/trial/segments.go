@@ -49,6 +49,7 @@ func (t *trial) playSegments(ctx context.Context) error {
 
 // playSegment places the orders of one segment.
 func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) error {
+	t.workload.Progress.ExpectSegment()
 	if index == 0 {
 		if err := t.startInstances(ctx, s.Pace); err != nil {
 			return err
@@ -131,14 +132,14 @@ func (t *trial) playedScenario() scenario.Scenario {
 func (t *trial) recordUnfiredFaults() {
 	armed := t.proxyBoard.FaultStatuses()
 	for i, f := range t.playedScenario().AllFaults() {
-		why := t.segmentSkipReason
+		why, isImpossible := t.segmentSkipReason, false
 		if i < len(armed) {
 			if armed[i].Fired() {
 				continue
 			}
-			why = armed[i].NotFiredReason
+			why, isImpossible = armed[i].NotFiredReason, armed[i].IsImpossible
 		}
-		t.recorder.Add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{Index: i, What: history.FaultNotFired, Text: f.String(), Why: why}})
+		t.recorder.Add(properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{Index: i, What: history.FaultNotFired, Text: f.String(), Why: why, Impossible: isImpossible}})
 	}
 	if t.segmentSkipReason != "" && !t.isDrainResultRecorded {
 		t.recorder.AddProblem(t.segmentSkipReason)

@@ -20,7 +20,7 @@ func (b *Board) startFaultTimers() {
 		return
 	}
 	for _, f := range b.faults {
-		if f.fault.At == nil && f.state == StateArmed && f.timer == nil {
+		if f.fault.At == nil && !f.fault.IsDuringPrevious() && f.state == StateArmed && f.timer == nil {
 			f.fireAfter(f.fault.Clock, nil, nil)
 		}
 	}

@@ -30,7 +30,7 @@ func (f *armedFault) blockLinkTraffic() bool {
 	switch f.fault.Do {
 	case faults.Cut:
 		f.link.pendingCutAndSilenceCount++
-		if f.fault.For > 0 {
+		if f.fault.DurationText() != "" {
 			f.link.activeOutageCount++
 		}
 	case faults.Silence:
@@ -102,7 +102,7 @@ func (f *armedFault) undoEffects() bool {
 		f.affectedInstance().activePauseCount--
 	case do == faults.Refuse:
 		return f.endRefusal()
-	case f.fault.For > 0:
+	case do == faults.Cut && f.fault.DurationText() != "":
 		f.link.activeOutageCount--
 	default:
 		return f.fault.Keeps()

@@ -16,6 +16,7 @@ type armedFault struct {
 	state                   State
 	releasePointReached     bool   // the trial has reached the point in Fault.Until, which releases a hold
 	notFiredReason          string // why the fault did not fire although the trial reached its point
+	isImpossible            bool   // see Status.IsImpossible
 	earlierRequestsToIgnore int    // the number of earlier requests with the same label that the fault ignores
 	link                    *link
 	silencedConns           silencedConns

@@ -18,7 +18,7 @@ func (b *Board) ScheduleNextSegmentFaults(fs []faults.Fault) error {
 		return err
 	}
 	for _, f := range b.faults {
-		if f.state == StateArmed {
+		if f.state == StateArmed && !f.isDueDuringPrevious() {
 			f.state = StateDisarmed
 		}
 	}

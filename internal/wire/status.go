@@ -31,6 +31,8 @@ type Status struct {
 	State State
 	// NotFiredReason is the reason why the fault did not fire, if the reason is known. It is empty if the fault fired.
 	NotFiredReason string
+	// IsImpossible is true if the fault can never fire with this target.
+	IsImpossible bool
 }
 
 // Fired reports whether the fault fired, even if it was healed afterwards.
@@ -42,7 +44,7 @@ func (b *Board) FaultStatuses() []Status {
 	defer b.mu.Unlock()
 	all := make([]Status, 0, len(b.faults))
 	for _, f := range b.faults {
-		s := Status{Fault: f.fault, State: f.state}
+		s := Status{Fault: f.fault, State: f.state, IsImpossible: f.isImpossible}
 		if s.State == stateFiring {
 			s.State = StateFired
 		}
@@ -58,6 +60,9 @@ func (b *Board) FaultStatuses() []Status {
 func (f *armedFault) whyNotFired() string {
 	if f.notFiredReason != "" {
 		return f.notFiredReason
+	}
+	if f.fault.IsDuringPrevious() {
+		return "the fault before it did not reach the end of its downtime"
 	}
 	if f.fault.At == nil {
 		if f.board.network.linksByName[f.fault.On] == nil && f.fault.Do.Traits().ActsOn == faults.ALink {

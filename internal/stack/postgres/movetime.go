@@ -54,14 +54,80 @@ const (
 // [Database.Commits] leaves the transaction out. A table for which that cannot be had is named in the result, and is
 // no error.
 func (d *Database) MoveTimeBack(ctx context.Context, shift TimeShift) (MovedTime, error) {
-	tables, err := d.moveTables(ctx, shift)
+	tables, err := d.moveTables(ctx, shift, nil)
 	if err != nil {
 		return MovedTime{}, fmt.Errorf("move the time of the database %s: %w", d.Name, err)
 	}
 	return summarizeMoves(tables), nil
 }
 
-func (d *Database) moveTables(ctx context.Context, shift TimeShift) ([]tableMove, error) {
+// These errors say why [Database.PassTime] has changed nothing.
+var (
+	// ErrTimeIsFixed means that the target would notice the change, or that its schema forbids it.
+	ErrTimeIsFixed = errors.New("the timestamps cannot be moved")
+	// ErrTablesLocked means that the target kept a transaction open.
+	ErrTablesLocked = errors.New("the timestamps cannot be moved while a transaction keeps its locks")
+)
+
+// PassTime is like [Database.MoveTimeBack], but it moves every row of every table, or none. Rows of different ages
+// could make a correct target reorder or skip events. It therefore waits for the transactions that have written or
+// locked rows, for about as long as patience says.
+func (d *Database) PassTime(ctx context.Context, by, patience time.Duration) error {
+	// The target's statements queue up behind a lock request, and an open transaction may be waiting for one of them.
+	// So the waits are short at first.
+	locks := tableLocks{timeout: 250 * time.Millisecond}
+	for deadline := time.Now().Add(patience); ; {
+		moves, err := d.moveTables(ctx, TimeShift{By: by}, &locks)
+		switch {
+		case hasErrorCode(err, lockNotAvailable) && time.Now().Before(deadline):
+			locks.timeout = min(locks.timeout, max(moveLockTimeout, time.Until(deadline)))
+		case hasErrorCode(err, lockNotAvailable):
+			return fmt.Errorf("%w: %s was locked for %v", ErrTablesLocked, locks.contested.Name, patience)
+		case hasErrorCode(err, codeInsufficientPrivilege):
+			return fmt.Errorf("%w: %w", ErrTimeIsFixed, err)
+		case err != nil:
+			return fmt.Errorf("let time pass in the database %s: %w", d.Name, err)
+		case summarizeMoves(moves).Refused != "":
+			return fmt.Errorf("%w, because %s", ErrTimeIsFixed, summarizeMoves(moves).Refused)
+		default:
+			return nil
+		}
+	}
+}
+
+// tableLocks keeps writers out of all tables. It waits only for one table, and holds no other lock meanwhile, so that it
+// cannot cause a deadlock.
+type tableLocks struct {
+	// contested is the table that the last attempt could not lock, and timeout is how long the next attempt waits for it.
+	contested timedTable
+	timeout   time.Duration
+}
+
+func (l *tableLocks) acquire(ctx context.Context, tx pgx.Tx, tables []timedTable) error {
+	lock := func(t timedTable, timeout time.Duration) error {
+		_, err := tx.Exec(ctx, fmt.Sprintf("SET LOCAL lock_timeout = %d; LOCK TABLE ONLY %s IN EXCLUSIVE MODE; SET LOCAL lock_timeout = %d",
+			timeout.Milliseconds(), pgx.Identifier{t.Schema, t.Name}.Sanitize(), moveLockTimeout.Milliseconds()))
+		if err != nil {
+			l.contested = t
+		}
+		return err
+	}
+	if i := slices.IndexFunc(tables, func(t timedTable) bool { return t.Schema == l.contested.Schema && t.Name == l.contested.Name }); i >= 0 {
+		if err := lock(tables[i], l.timeout); err != nil {
+			l.timeout *= 2
+			return err
+		}
+	}
+	for _, t := range tables {
+		if err := lock(t, moveLockTimeout); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// moveTables moves the tables in one transaction. If locks is not nil, it moves all of them or none.
+func (d *Database) moveTables(ctx context.Context, shift TimeShift, locks *tableLocks) ([]tableMove, error) {
 	clocks, err := d.readClocks(ctx)
 	if err != nil {
 		return nil, err
@@ -76,6 +142,9 @@ func (d *Database) moveTables(ctx context.Context, shift TimeShift) ([]tableMove
 		return nil, err
 	}
 	tables, err := listTimedTables(ctx, tx, commitSlotPrefix+d.Name)
+	if err == nil && locks != nil {
+		err = locks.acquire(ctx, tx, tables)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -89,6 +158,9 @@ func (d *Database) moveTables(ctx context.Context, shift TimeShift) ([]tableMove
 			return nil, err
 		}
 		moves = append(moves, move)
+	}
+	if locks != nil && summarizeMoves(moves).Refused != "" {
+		return moves, tx.Rollback(ctx)
 	}
 	// The id is noted before the commit, because another goroutine may read the commits at any time. A mark in the
 	// write-ahead log would reach the target's slots.

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +29,8 @@ func TestMoveTimeBack(t *testing.T) {
 		"slots":           testSlotsSeeNoMove,
 		"locks":           testMoveGivesWay,
 		"failing updates": testFailingUpdates,
+		"all or none":     testTimePassesForAllOrNone,
+		"open writers":    testTimePassesAfterOpenTransactions,
 		"commits":         testMoveIsNoCommit,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, freshDatabase(t, p)) })
@@ -248,4 +251,51 @@ func testMoveIsNoCommit(t *testing.T, db *Database) {
 	if list, err := db.Commits(t.Context()); err != nil || len(list) != 1 || len(list[0].Changes) != 1 {
 		t.Errorf("the commits are %v (%v), want only the target's update", list, err)
 	}
+}
+
+func testTimePassesForAllOrNone(t *testing.T, db *Database) {
+	write(t, db, leaseTables("a_first", "checked")+"ALTER TABLE checked ADD CONSTRAINT in_future CHECK (due > now())")
+	if err := db.PassTime(t.Context(), tenMinutes, time.Minute); !errors.Is(err, ErrTimeIsFixed) || !strings.Contains(err.Error(), "(checked)") {
+		t.Errorf("the error is %v", err)
+	}
+	wantTrue(t, db, "due > now() FROM a_first")
+	write(t, db, "ALTER TABLE checked DROP CONSTRAINT in_future")
+	if err := db.PassTime(t.Context(), tenMinutes, time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	wantTrue(t, db, "due < now() FROM a_first", "due < now() FROM checked")
+}
+
+// The transaction locks its tables in the opposite order, and must not be aborted for a deadlock.
+func testTimePassesAfterOpenTransactions(t *testing.T, db *Database) {
+	write(t, db, leaseTables("a_first", "jobs"))
+	target, err := db.Connect(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeConn(target)
+	passed := make(chan error, 1)
+	if err := pgx.BeginFunc(t.Context(), target, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(t.Context(), "SELECT FROM jobs FOR UPDATE; INSERT INTO jobs VALUES (2, now() + '5 min')"); err != nil {
+			return err
+		}
+		if err := db.PassTime(t.Context(), tenMinutes, 50*time.Millisecond); !errors.Is(err, ErrTablesLocked) {
+			t.Errorf("the error is %v", err)
+		}
+		wantTrue(t, db, "due > now() FROM a_first")
+		go func() { passed <- db.PassTime(t.Context(), tenMinutes, time.Minute) }()
+		for isWaiting := false; !isWaiting; time.Sleep(moveLockTimeout) {
+			if err := tx.QueryRow(t.Context(), "SELECT count(*) > 0 FROM pg_locks WHERE relation = 'jobs'::regclass AND NOT granted").Scan(&isWaiting); err != nil {
+				return err
+			}
+		}
+		_, err := tx.Exec(t.Context(), "INSERT INTO a_first VALUES (2, now() + '5 min')")
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-passed; err != nil {
+		t.Fatal(err)
+	}
+	wantTrue(t, db, "count(*) = 4 FROM (TABLE a_first UNION ALL TABLE jobs) rows WHERE due BETWEEN now() - interval '10 min' AND now()")
 }

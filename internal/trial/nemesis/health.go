@@ -132,15 +132,15 @@ func (h *Health) anyActiveFault(matches func(index int, f faults.Fault) bool) bo
 }
 
 // AwaitReady waits until each instance of the roles is ready or has missed its readiness timeout. Faults may fire
-// during this wait. AwaitReady skips a relay or a consumer that is blocked by a hold fault, because that fault may
-// end only after an order is placed. It also returns when the harness stops restarting an instance, which package
+// during this wait. AwaitReady skips a relay or a consumer that is blocked by a fault that may end only after an
+// order is placed, such as a hold. It also returns when the harness stops restarting an instance, which package
 // drain reports later.
 func (h *Health) AwaitReady(ctx context.Context, roles ...faults.Role) error {
 	awaited := func(in *target.Instance) bool {
-		isHold := func(_ int, f faults.Fault) bool {
-			return f.Do.Traits().Ends == faults.AtRelease && f.Instance().Matches(in.ID)
+		needsOrders := func(_ int, f faults.Fault) bool {
+			return f.Do.Traits().Ends == faults.AtRelease && f.Instance().Matches(in.ID) || f.Lasts == faults.TheWorkload
 		}
-		return !in.Status().IsStartupOver && (in.ID.Is(faults.App) || !h.anyActiveFault(isHold))
+		return !in.Status().IsStartupOver && (in.ID.Is(faults.App) || !h.anyActiveFault(needsOrders))
 	}
 	return h.recorder.PollUntil(ctx, func() (bool, error) {
 		return !slices.ContainsFunc(h.instances.WithRole(roles...), awaited) || h.CrashLoop().GiveUpReason != "", h.Err()

@@ -11,7 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
@@ -66,6 +65,8 @@ func (n *Nemesis) inject(ctx context.Context, f wire.FiredFault) {
 		n.endLinkFaultAfter(ctx, f, f.Fault.For)
 	case faults.RestartServer:
 		n.injectOnServer(ctx, f, n.restartServer)
+	case faults.Elapse:
+		n.backgroundTasks.Go(func() { n.elapseAtPoint(ctx, f) })
 	case faults.Hang:
 		n.endLinkFaultAfter(ctx, f, hangFaultDuration)
 	case faults.Silence:
@@ -80,16 +81,20 @@ func (n *Nemesis) inject(ctx context.Context, f wire.FiredFault) {
 	}
 }
 
-// endLinkFaultAfter ends a fault on a link after the delay.
+// endLinkFaultAfter ends a fault on a link after its own downtime, or else after the delay.
 func (n *Nemesis) endLinkFaultAfter(ctx context.Context, f wire.FiredFault, delay time.Duration) {
-	if delay == 0 {
-		n.recordFaultEnd(f, history.FaultHealed, "")
-		return
-	}
-	n.runAfterDelay(ctx, delay, func() {
+	heal := func() {
 		n.Board.Heal(f.FaultIndex)
 		n.recordFaultEnd(f, history.FaultHealed, "")
-	})
+	}
+	switch {
+	case f.Fault.HasDowntime():
+		n.afterDowntime(ctx, f, heal)
+	case delay == 0:
+		n.recordFaultEnd(f, history.FaultHealed, "")
+	default:
+		n.runAfterDelay(ctx, delay, heal)
+	}
 }
 
 // releaseHoldOnDeadlock ends a hold fault that causes a deadlock. The deadlock happens if the request that should end
@@ -125,6 +130,10 @@ func (n *Nemesis) killAndRestart(ctx context.Context, f wire.FiredFault, in *tar
 	restartAndHeal := func() {
 		n.Health.Fail(in.Start())
 		n.recordFaultEnd(f, history.FaultHealed, "")
+	}
+	if _, hasElapse := n.Board.ElapseDuring(f.FaultIndex); hasElapse || f.Fault.Lasts == faults.TheWorkload {
+		n.afterDowntime(ctx, f, restartAndHeal)
+		return
 	}
 	switch f.Fault.Then.Restart {
 	case faults.BackendsGone:
@@ -164,7 +173,7 @@ func (n *Nemesis) Restart(role faults.Role) error {
 func (n *Nemesis) pauseProcess(ctx context.Context, f wire.FiredFault, in *target.Instance) {
 	p, _ := in.Process(false)
 	n.signal(in, p, syscall.SIGSTOP)
-	_ = wait.Sleep(ctx, f.Fault.For) // the process must be resumed even if the trial ends meanwhile
+	_ = n.awaitDowntime(ctx, f) // the process must be resumed even if the trial ends meanwhile
 	n.Board.Heal(f.FaultIndex)
 	resumed := n.Recorder.Elapsed()
 	n.signal(in, p, syscall.SIGCONT)

@@ -6,6 +6,7 @@ package nemesis
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -56,13 +57,16 @@ type WorkloadProgress interface {
 	StepsBegun() int
 	FinishedStepAfter(begun int) bool
 	LastStepEnd() time.Duration
+	HasEnded() bool
 }
 
 // Nemesis injects and ends the faults of one trial, and restarts the instances that exit.
 type Nemesis struct {
 	Config
-	firedFaults     chan wire.FiredFault
-	backgroundTasks sync.WaitGroup // the goroutines that end faults and restart instances
+	// elapsesAfterWorkload counts the elapses that have yet to happen during a fault that lasts for the workload.
+	elapsesAfterWorkload atomic.Int32
+	firedFaults          chan wire.FiredFault
+	backgroundTasks      sync.WaitGroup // the goroutines that end faults and restart instances
 	// postgresTurn and brokerTurn let one fault at a time act on a server.
 	postgresTurn, brokerTurn sync.Mutex
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/loss"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
@@ -71,7 +70,7 @@ func (n *Nemesis) restartServer(ctx context.Context, f wire.FiredFault) error {
 	if err = n.endServer(ctx, f, s); err == nil {
 		n.Board.MarkServerEnded(f.FaultIndex)
 		releasePort := server.ReservePort(s.Addr())
-		err = wait.Sleep(ctx, f.Fault.For)
+		err = n.awaitDowntime(ctx, f)
 		releasePort()
 	}
 	if startErr := s.Restart(context.WithoutCancel(ctx)); startErr != nil {
@@ -81,6 +80,7 @@ func (n *Nemesis) restartServer(ctx context.Context, f wire.FiredFault) error {
 		return err
 	}
 	// The server is back, and the proxies still hold the clients' requests.
+	n.elapseAfterRestart(ctx, f)
 	losses, err := findLosses(ctx)
 	if err != nil {
 		return err

@@ -17,6 +17,23 @@ type Progress struct {
 	lastStepEndedAt time.Duration // since the trial began
 	// skipWaitAfterStep is the number of steps that had begun at the last call of [Progress.SkipNextWait], or -1.
 	skipWaitAfterStep int
+	hasEnded          bool
+}
+
+// ExpectSegment notes that another segment's orders are to come. It must be called before that segment's faults can fire.
+func (p *Progress) ExpectSegment() { p.setEnded(false) }
+
+func (p *Progress) setEnded(hasEnded bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.hasEnded = hasEnded
+}
+
+// HasEnded reports whether the segment's last order has ended.
+func (p *Progress) HasEnded() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.hasEnded
 }
 
 // BeginSegment resets the counts for a segment with these steps.

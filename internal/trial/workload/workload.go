@@ -76,13 +76,14 @@ func New(c Config) *Workload {
 // Run runs the steps of a segment in order.
 func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 	w.Progress.BeginSegment(s.Workload)
+	defer w.Progress.setEnded(true)
 	for i, step := range s.Workload {
 		if w.StepDelay > 0 {
 			if err := wait.Sleep(ctx, w.StepDelay); err != nil {
 				return err
 			}
 		}
-		if i == 0 && !s.Pace.PilesUpOrders() && w.WaitForFirstPoll {
+		if i == 0 && !s.Pace.PilesUpOrders() && w.WaitForFirstPoll && !w.Health.HasFaultForWorkload() {
 			if err := w.Drain.AwaitFirstPoll(ctx); err != nil {
 				return err
 			}
@@ -92,7 +93,7 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 			return err
 		}
 		w.Progress.endStep(step, w.Recorder.Elapsed())
-		if !s.Pace.PilesUpOrders() && i < len(s.Workload)-1 {
+		if !s.Pace.PilesUpOrders() && i < len(s.Workload)-1 && !w.Health.HasFaultForWorkload() {
 			if giveUp, err := w.Drain.WaitBetweenSteps(ctx); err != nil || giveUp {
 				return err
 			}

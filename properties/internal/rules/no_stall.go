@@ -56,6 +56,10 @@ func judgeStalls(f *facts.Facts, onSilentConn bool) (r Finding) {
 			r.addUnknownReason(v.Summary + ", but " + f.Delays.WhyTooEarly)
 			continue
 		}
+		if d.MayComeFromElapse {
+			r.addUnknownReason("the " + string(d.Role) + " skipped old rows until it was restarted, but it may have compared them with a time in its memory, which an elapse does not move")
+			continue
+		}
 		r.addViolation(v, func() []string {
 			notes := []string{evidence.FinalLogNote(f)}
 			if d.Outcome == history.Late {

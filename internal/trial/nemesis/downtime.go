@@ -1,0 +1,152 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// These durations are part of the fault.
+const (
+	// minCleanupTime is how long a fault goes on after time has passed, so that the periodic jobs of the running roles see
+	// the aged rows. maxCleanupTime is how long the downtime of a publisher waits for a cleanup that is known to exist.
+	minCleanupTime, maxCleanupTime = 6 * time.Second, 65 * time.Second
+	// lockPatience is how long an elapse waits for the target's open transactions. It outlasts a usual timeout of a publish.
+	lockPatience = 35 * time.Second
+	// lockPatienceAtPoint is how long an elapse holds back the message of its point while it waits for them.
+	lockPatienceAtPoint = time.Second
+)
+
+// afterDowntime calls end in a goroutine when the fault's downtime is over, unless the trial ends first.
+func (n *Nemesis) afterDowntime(ctx context.Context, f wire.FiredFault, end func()) {
+	n.backgroundTasks.Go(func() {
+		if n.awaitDowntime(ctx, f) == nil {
+			end()
+		}
+	})
+}
+
+// awaitDowntime waits for as long as the fault lasts, and then carries out the elapse that happens during the fault. If
+// the fault has taken PostgreSQL down, the caller has to do that with [Nemesis.elapseAfterRestart].
+func (n *Nemesis) awaitDowntime(ctx context.Context, f wire.FiredFault) error {
+	elapse, hasElapse := n.Board.ElapseDuring(f.FaultIndex)
+	hasElapse = hasElapse && f.Fault.Server != faults.Postgres
+	if hasElapse && f.Fault.Lasts == faults.TheWorkload {
+		n.elapsesAfterWorkload.Add(1)
+		defer n.elapsesAfterWorkload.Add(-1)
+	}
+	if err := wait.Sleep(ctx, leastDowntime(f.Fault)); err != nil {
+		return err
+	}
+	if f.Fault.Lasts == faults.TheWorkload {
+		// Several such faults make up one outage, so none of them ends before the time has passed.
+		waitsForOthers := !hasElapse && f.Fault.Server != faults.Postgres
+		if err := n.Recorder.PollUntil(ctx, func() (bool, error) {
+			return n.WorkloadProgress.HasEnded() && (!waitsForOthers || n.elapsesAfterWorkload.Load() == 0), nil
+		}); err != nil {
+			return err
+		}
+	}
+	if hasElapse && n.settleElapse(ctx, elapse, n.passTime(ctx, elapse, lockPatience)) {
+		n.awaitCleanups(ctx, f)
+	}
+	return ctx.Err()
+}
+
+// leastDowntime returns how long a fault lasts, however fast the orders are.
+func leastDowntime(f faults.Fault) time.Duration {
+	switch {
+	case f.Lasts != faults.TheWorkload:
+		return f.For
+	case f.Do.OnProcess():
+		return lateRestartDelay
+	}
+	return faults.MinOutageForWorkload
+}
+
+// elapseAfterRestart carries out the elapse that happens during a restart of PostgreSQL. The server must be back, while
+// the proxies still hold the clients' requests.
+func (n *Nemesis) elapseAfterRestart(ctx context.Context, f wire.FiredFault) {
+	if elapse, exists := n.Board.ElapseDuring(f.FaultIndex); exists && f.Fault.Server == faults.Postgres {
+		n.settleElapse(ctx, elapse, n.DB.PassTime(ctx, elapse.Fault.Elapse, lockPatience))
+	}
+}
+
+// elapseAtPoint carries out an elapse that has a point of its own. The client of that point may have a transaction open
+// that cannot end while the proxy holds its message. The time then passes right after that transaction.
+func (n *Nemesis) elapseAtPoint(ctx context.Context, f wire.FiredFault) {
+	err := n.passTime(ctx, f, lockPatienceAtPoint)
+	n.Board.Heal(f.FaultIndex)
+	if errors.Is(err, postgres.ErrTablesLocked) {
+		err = n.passTime(ctx, f, lockPatience)
+	}
+	n.settleElapse(ctx, f, err)
+	n.recordFaultEnd(f, history.FaultHealed, "")
+}
+
+func (n *Nemesis) passTime(ctx context.Context, elapse wire.FiredFault, patience time.Duration) error {
+	return n.Health.Uptime.Use(ctx, func(ctx context.Context) error { return n.DB.PassTime(ctx, elapse.Fault.Elapse, patience) }, faults.Postgres)
+}
+
+// settleElapse records the result of an elapse, and reports whether the time has passed.
+func (n *Nemesis) settleElapse(ctx context.Context, elapse wire.FiredFault, err error) (hasPassed bool) {
+	switch isImpossible := errors.Is(err, postgres.ErrTimeIsFixed); {
+	case isImpossible, errors.Is(err, postgres.ErrTablesLocked):
+		n.Board.MarkNotElapsed(elapse.FaultIndex, err.Error(), isImpossible)
+	case err != nil && ctx.Err() == nil:
+		n.Health.Fail(fmt.Errorf("%s: %w", elapse.Fault.Action(), err))
+	case err == nil && elapse.Fault.IsDuringPrevious():
+		n.recordFaultEvent(elapse, properties.Fault{What: history.FaultFired})
+		n.recordFaultEvent(elapse, properties.Fault{What: history.FaultHealed})
+		n.Board.MarkElapsed(elapse.FaultIndex)
+	}
+	return err == nil
+}
+
+// awaitCleanups gives the periodic jobs of the running roles time to see that the rows have aged. While a publisher is
+// down, it also waits for each DELETE of another role that has found nothing so far, because that is how a cleanup looks.
+func (n *Nemesis) awaitCleanups(ctx context.Context, f wire.FiredFault) {
+	events := n.Recorder.History()
+	due := map[cleanup]bool{}
+	for _, e := range events {
+		if c, isDelete := cleanupOf(e); isDelete && label.Of(e.Wire.Label).IsIdle() && history.RoleOf(c.link) != n.PublisherRole {
+			due[c] = true
+		}
+	}
+	if wait.Sleep(ctx, minCleanupTime) != nil || !f.Fault.Do.OnProcess() || !f.Instance.Is(n.PublisherRole) {
+		return
+	}
+	n.awaitCondition(ctx, maxCleanupTime-minCleanupTime, func() bool {
+		seen := len(events)
+		events = n.Recorder.History()
+		for _, e := range events[seen:] {
+			if c, isDelete := cleanupOf(e); isDelete {
+				delete(due, c)
+			}
+		}
+		return len(due) == 0
+	})
+}
+
+// cleanup identifies a DELETE statement of one instance.
+type cleanup struct {
+	link string
+	sql  uint32
+}
+
+// cleanupOf returns the statement that an event answers, if that is a DELETE.
+func cleanupOf(e properties.Event) (c cleanup, isDelete bool) {
+	if w := e.Wire; w != nil && w.What == history.WireReply && history.ServerOf(w.Link) == faults.Postgres && label.Of(w.Label).Verb() == label.Delete {
+		return cleanup{w.Link, w.SQL}, true
+	}
+	return cleanup{}, false
+}
