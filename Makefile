@@ -125,6 +125,8 @@ bench: ## print the speed benchmarks as ratios; docs/benchmarks.md explains them
 	go test -run '^$$' -bench Phases -benchtime 1x -timeout 1h ./harness
 	@echo '== The sweep against the number of orders'
 	go test -run '^$$' -bench Growth -benchtime 1x -timeout 1h ./harness
+	@echo '== A backlog ten times as large'
+	go test -run '^$$' -bench Backlog -benchtime 1x -timeout 1h ./harness
 	@echo '== The time of check against the number of orders'
 	go test -run '^$$' -bench Check/batch -benchtime 1x -timeout 1h ./harness
 	@echo '== Trials to the first violation: make bench-search, which takes longer than all of this'

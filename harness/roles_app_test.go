@@ -18,7 +18,7 @@ const directVariable = "ACCEPTANCE_DIRECT_URL"
 
 // writeOrderAndEvent writes an order and its event in the connection's transaction.
 func writeOrderAndEvent(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
-	event := parts.NewEvent(req.Order, req.Customer)
+	event := req.Event()
 	if _, err := conn.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer); err != nil {
 		return err
 	}

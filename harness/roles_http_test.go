@@ -186,6 +186,7 @@ func publishTogether(ctx context.Context, conn *pgx.Conn, broker *parts.Broker) 
 		Order  string `json:"order,omitempty"`
 		ID     string `json:"id,omitempty"`
 		Number int64  `json:"number,omitempty"`
+		Size   string `json:"size,omitempty"` // as long as the row's payload
 	}
 	message := struct {
 		Events []event `json:"events"`
@@ -197,7 +198,7 @@ func publishTogether(ctx context.Context, conn *pgx.Conn, broker *parts.Broker) 
 			return false, err
 		}
 		ids = append(ids, row.ID)
-		message.Events = append(message.Events, event{Kind: "placed", Order: strings.TrimPrefix(order, "web-"), ID: row.EventID, Number: row.ID})
+		message.Events = append(message.Events, event{Kind: "placed", Order: strings.TrimPrefix(order, "web-"), ID: row.EventID, Number: row.ID, Size: strings.Repeat("x", len(row.Payload))})
 	}
 	text, err := json.Marshal(message)
 	if err != nil {

@@ -22,8 +22,13 @@ const (
 
 func (f *armedFault) actsOnServer() bool { return f.fault.ActsOnServer() != "" }
 
-// holdServerTraffic starts to hold back what the clients send to the fault's server.
-func (f *armedFault) holdServerTraffic() { f.board.serverFaults = append(f.board.serverFaults, f) }
+// holdServerTraffic starts to hold back what the clients send to the fault's server. An elapse holds only the message of
+// its point, because it has to wait for the clients' open transactions.
+func (f *armedFault) holdServerTraffic() {
+	if f.fault.Do.Traits().InterruptsServer {
+		f.board.serverFaults = append(f.board.serverFaults, f)
+	}
+}
 
 func (f *armedFault) releaseServerTraffic() {
 	f.board.serverFaults = slices.DeleteFunc(f.board.serverFaults, func(other *armedFault) bool { return other == f })
