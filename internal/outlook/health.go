@@ -136,7 +136,9 @@ func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 		h.lastFired = fault.Text
 		h.firedAtByActiveFault[fault.Index], h.lastFiredAt, h.wasHitByFault[history.RoleOf(fault.On)] = at, at, true
 	} else {
-		if firedAt, active := h.firedAtByActiveFault[fault.Index]; active && faults.Kind(fault.Do) == faults.Cut {
+		// A client backs off for as long as its link fails, whether the link is cut or its requests are refused.
+		traits := faults.Kind(fault.Do).Traits()
+		if firedAt, active := h.firedAtByActiveFault[fault.Index]; active && traits.ActsOn == faults.ALink && traits.For != faults.Forbidden {
 			h.longestOutage = max(h.longestOutage, at-firedAt)
 		}
 		delete(h.firedAtByActiveFault, fault.Index)

@@ -51,6 +51,10 @@ func TestHowLongAMissingEventIsWaitedFor(t *testing.T) {
 			w.fault(history.FaultFired, faults.Cut, relayToPostgres, 0)
 			w.after(20*second, func() { w.fault(history.FaultHealed, faults.Cut, relayToPostgres, 0) })
 		}, 80 * second},
+		{"refusals for 20 seconds", func(w *world) {
+			w.fault(history.FaultFired, faults.Refuse, relayToPostgres, 0)
+			w.after(20*second, func() { w.fault(history.FaultHealed, faults.Refuse, relayToPostgres, 0) })
+		}, 80 * second},
 		{"one silent connection", func(w *world) { w.silence(relayToPostgres, 1) }, 70 * second},
 		{"three silent connections", func(w *world) { w.silence(relayToPostgres, 3) }, 105 * second},
 		{"ten silent connections", func(w *world) { w.silence(relayToPostgres, 10) }, 140 * second},
