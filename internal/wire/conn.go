@@ -17,8 +17,8 @@ type conn struct {
 	codec           frame.Conversation // nil if the link's traffic is not decoded
 	rewriter        frame.Rewriter     // the same object as codec, if that codec also rewrites the traffic
 	editor          editor
-	isUndecodable   bool               // decoding has failed, so all further bytes pass without decoding
-	isCancelRequest bool               // the connection carries a cancel request, which is not traffic of the target
+	isUndecodable   bool // decoding has failed, so all further bytes pass without decoding
+	isCancelRequest bool // the connection carries a cancel request, which is not traffic of the target
 	numbering
 	openRequestsByID   map[uint64]*exchange // requests whose reply has not been forwarded yet
 	withheldReplyCount int                  // the number of open requests whose reply the proxy withholds
@@ -124,8 +124,6 @@ type numberedEvent struct {
 	exchange *exchange // nil for one-way messages and pushes
 	label    string
 	number   requestSequenceNumbers
-	// whyPoisonPassed is the value of [Observation.WhyPoisonPassed].
-	whyPoisonPassed string
 }
 
 // assignRequestNumber assigns a label and a request number to an event, after the event's whole frame has reached the

@@ -35,8 +35,6 @@ type Observation struct {
 	Label         string
 	RequestNumber int
 	Event         frame.Event
-	// WhyPoisonPassed is set on a publish that [Options.PoisonRefusal] names, if the codec could not refuse it.
-	WhyPoisonPassed string
 }
 
 // FiredFault describes a fault that has fired, or a hold that was released.
@@ -65,7 +63,6 @@ func (c *conn) notifyObserver(what string, m *numberedEvent) {
 	o := Observation{Link: c.link.name, ConnID: c.id, Kind: what}
 	if m != nil {
 		o.ExchangeID, o.Label, o.RequestNumber, o.Event = m.event.Exchange, m.label, m.number.onLink, m.event
-		o.WhyPoisonPassed = m.whyPoisonPassed
 	}
 	b.options.OnObservation(o)
 }

@@ -40,16 +40,15 @@ func (f *armedFault) endRefusal() bool {
 	return true
 }
 
-// refusePoison refuses a publish whose message the broker never accepts.
+// refusePoison refuses a publish whose message the broker never accepts. A publish that the codec cannot refuse passes,
+// and the history shows it without the mark of an injected error.
 func (c *conn) refusePoison(m *numberedEvent) {
 	refusalOf := c.board.options.PoisonRefusal
 	if refusalOf == nil || m.event.Message == nil || label.Of(m.label) != label.Publish {
 		return
 	}
 	if with := refusalOf(c.link.name, m.event.Message); with != "" {
-		if err := c.refuse(m, frame.Refusal{With: string(with), IsLasting: true, IsPoison: true}); err != nil {
-			m.whyPoisonPassed = err.Error()
-		}
+		_ = c.refuse(m, frame.Refusal{With: string(with), IsLasting: true, IsPoison: true})
 	}
 }
 
