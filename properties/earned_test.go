@@ -80,11 +80,18 @@ func TestFaultsThatWereNotDone(t *testing.T) {
 		return beginWithFault(killMark, "o1").place("o1").relay("o1").apply("o1").drain(BasisComplete)
 	}
 	held := func() *builder { return beginWithFault("hold ...", "o1").place("o1").fault("fired", "hold", app) }
+	refused := func(answer Wire) []Event {
+		b := beginWithFault("refuse ...", "o1").fault("fired", "refuse", app)
+		b.next(app, "commit", Wire{What: WireRequest, RefusedWith: "40001"}, answer).fault("healed", "refuse", app)
+		return b.place("o1").relay("o1").apply("o1").drain(BasisComplete).end()
+	}
 	tests := []struct {
 		name string
 		h    []Event
 		why  string
 	}{
+		{"refused", refused(Wire{What: WireReply, Error: "40001: conflict", RefusedWith: "40001"}), ""},
+		{"failed before its refusal", refused(Wire{What: WireReply, Error: "skipped: 23505: duplicate"}), "never reached the client"},
 		{"not fired", base().fault("not fired", "kill", "", "its label never occurred").end(), "did not fire: its label never occurred"},
 		{"not told", base().end(), "1 faults were planned, but the history records 0"},
 		{"one of two", bend(done(), func(b *builder) { b.trial.Faults = append(b.trial.Faults, "cut") }).end(), "2 faults were planned, but the history records 1"},

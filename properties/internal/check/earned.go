@@ -38,6 +38,10 @@ func faultNotInjectedReasons(f *facts.Facts) (list reasons) {
 			continue
 		case fault.Kind.Traits().Ends == faults.AtRelease && (fault.Released == nil || fault.Why != ""):
 			list.add(facts.WithReason(fault.Text+" was not released at its release point", fault.Why))
+		case fault.Kind == faults.Refuse && history.ServerOf(fault.On) == faults.Postgres:
+			if own := errorInPlaceOfRefusal(f, fault); own != "" {
+				list.add(fault.Text + " never reached the client: the request failed first with the error " + own)
+			}
 		}
 		recorded++
 	}
@@ -45,6 +49,21 @@ func faultNotInjectedReasons(f *facts.Facts) (list reasons) {
 		list.addf("%d faults were planned, but the history records %d", len(f.Trial.Faults), recorded)
 	}
 	return list
+}
+
+// errorInPlaceOfRefusal returns the error that a refused statement got, if no reply had the injected error. That happens
+// when an earlier statement of the same pipeline fails.
+func errorInPlaceOfRefusal(f *facts.Facts, refusal history.FaultRecord) (own string) {
+	for _, x := range f.Traffic.Exchanges {
+		switch {
+		case x.Link != refusal.On || x.First.Wire.RefusedWith == "" || !x.Refused() || x.Answer.Seq < refusal.Fired.Seq:
+		case x.Answer.Wire.RefusedWith != "":
+			return ""
+		case own == "":
+			own = x.Answer.Wire.Error
+		}
+	}
+	return own
 }
 
 // unfinishedWorkReasons lists the work that is missing from a run with faults, where no fault explains the missing
