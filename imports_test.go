@@ -29,7 +29,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/outlook", "internal/history", "the outlook follows from a history alone, without a clock or a server"},
 
 	{"harness", "properties targets harness/... internal/...", "harness is the public API, and only hands work to the internal packages"},
-	{"harness/scenario", "internal/manifest/... internal/whole", "a scenario is plain data, and its file has the same limits as a manifest"},
+	{"harness/scenario", "internal/faultfile internal/manifest/... internal/whole", "a scenario is plain data, and its file has the same limits as a manifest"},
 	{"properties/...", "internal/history internal/outlook properties/internal/...", "a history can be judged without servers or targets"},
 	{"targets", "internal/manifest", "targets is the public part of the manifest"},
 	{"targets/reference/polling", "targets internal/reference/polling", "only the reference's target is public"},

@@ -8,12 +8,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/goccy/go-yaml"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/faultfile"
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/whole"
 )
@@ -24,41 +24,27 @@ const maxFileBytes = 1 << 20
 // A file has the same structure as a scenario's YAML file. This type is separate from [Scenario], so that the
 // exported types do not depend on the YAML layout.
 type file struct {
-	Version   int           `yaml:"version"`
-	Target    string        `yaml:"target,omitempty"`
-	Pace      Pace          `yaml:"pace,omitempty"`
-	Replicas  int           `yaml:"replicas,omitempty"`
-	Pooler    []faults.Role `yaml:"pooler,omitempty"`
-	Sequences int64         `yaml:"sequences,omitempty"`
-	Workload  []Step        `yaml:"workload"`
-	Faults    []fileFault   `yaml:"faults,omitempty"`
-	Segments  []fileSegment `yaml:"segments,omitempty"`
+	Version   int               `yaml:"version"`
+	Target    string            `yaml:"target,omitempty"`
+	Pace      Pace              `yaml:"pace,omitempty"`
+	Replicas  int               `yaml:"replicas,omitempty"`
+	Pooler    []faults.Role     `yaml:"pooler,omitempty"`
+	Sequences int64             `yaml:"sequences,omitempty"`
+	Workload  []Step            `yaml:"workload"`
+	Faults    []faultfile.Fault `yaml:"faults,omitempty"`
+	Segments  []fileSegment     `yaml:"segments,omitempty"`
 }
 
 type fileSegment struct {
-	Pace     Pace        `yaml:"pace,omitempty"`
-	Workload []Step      `yaml:"workload"`
-	Faults   []fileFault `yaml:"faults,omitempty"`
-}
-
-// unquotedPointPattern matches a fault point such as relay.0/postgres "commit" #1, with or without single quotes
-// around it. Without the quotes, YAML would read "#1" as a comment and silently drop the rest of the point. So
-// Parse adds the quotes before it decodes the file.
-var unquotedPointPattern = regexp.MustCompile(`'?(?:app|relay|consumer)\.(?:[0-9]+|\*)/(?:postgres|broker) "(?:[^"\\\n]|\\.)*"(?: +#[0-9]+)?(?: +[a-z]+)?'?`)
-
-func quoteFaultPoints(data []byte) []byte {
-	return unquotedPointPattern.ReplaceAllFunc(data, func(p []byte) []byte {
-		if p[0] == '\'' {
-			return p
-		}
-		return []byte("'" + strings.ReplaceAll(string(bytes.TrimSuffix(p, []byte("'"))), "'", "''") + "'")
-	})
+	Pace     Pace              `yaml:"pace,omitempty"`
+	Workload []Step            `yaml:"workload"`
+	Faults   []faultfile.Fault `yaml:"faults,omitempty"`
 }
 
 // Parse decodes and validates the text of a scenario file. An error says where the mistake is and how to fix it.
 func Parse(data []byte) (Scenario, error) {
 	var f file
-	if err := yamlfile.Unmarshal(quoteFaultPoints(yamlfile.ToUTF8(data)), &f); errors.Is(err, yamlfile.ErrSecondDocument) {
+	if err := yamlfile.Unmarshal(faultfile.QuotePoints(yamlfile.ToUTF8(data)), &f); errors.Is(err, yamlfile.ErrSecondDocument) {
 		return Scenario{}, fmt.Errorf("not a scenario: %w; write only one scenario in a file", err)
 	} else if err != nil {
 		return Scenario{}, fmt.Errorf("not a scenario: %w", err)
@@ -68,28 +54,17 @@ func Parse(data []byte) (Scenario, error) {
 	}
 	s := Scenario{Target: f.Target, Pace: f.Pace, Replicas: f.Replicas, Pooler: f.Pooler, Sequences: f.Sequences, Workload: f.Workload}
 	var err error
-	if s.Faults, err = parseFaults(f.Faults); err != nil {
+	if s.Faults, err = faultfile.ParseAll(f.Faults); err != nil {
 		return Scenario{}, err
 	}
 	for i, fs := range f.Segments {
 		segment := Segment{Pace: fs.Pace, Workload: fs.Workload}
-		if segment.Faults, err = parseFaults(fs.Faults); err != nil {
+		if segment.Faults, err = faultfile.ParseAll(fs.Faults); err != nil {
 			return Scenario{}, fmt.Errorf("segments: segment %d: %w", i+1, err)
 		}
 		s.Segments = append(s.Segments, segment)
 	}
 	return s, s.Validate()
-}
-
-func parseFaults(from []fileFault) (list []faults.Fault, err error) {
-	for i, ff := range from {
-		fault, err := ff.toFault()
-		if err != nil {
-			return nil, fmt.Errorf("faults: fault %d: %w", i+1, err)
-		}
-		list = append(list, fault)
-	}
-	return list, nil
 }
 
 // Load reads the scenario file at path. In the file, the manifest's path is relative to the scenario file. In the
@@ -151,9 +126,9 @@ func Save(path string, s Scenario, comment ...string) error {
 // Format returns the text of the scenario's file.
 func Format(s Scenario, comment ...string) ([]byte, error) {
 	f := file{Version: Version, Target: s.Target, Pace: s.Pace, Replicas: s.Replicas, Pooler: s.Pooler, Sequences: s.Sequences, Workload: s.Workload}
-	f.Faults = toFileFaults(s.Faults)
+	f.Faults = faultfile.FormatAll(s.Faults)
 	for _, segment := range s.Segments {
-		f.Segments = append(f.Segments, fileSegment{Pace: segment.Pace, Workload: segment.Workload, Faults: toFileFaults(segment.Faults)})
+		f.Segments = append(f.Segments, fileSegment{Pace: segment.Pace, Workload: segment.Workload, Faults: faultfile.FormatAll(segment.Faults)})
 	}
 	body, err := yaml.MarshalWithOptions(f, yaml.UseSingleQuote(true), yaml.IndentSequence(true), yaml.OmitEmpty())
 	if err != nil {

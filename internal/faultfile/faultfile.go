@@ -1,16 +1,33 @@
-package scenario
+// Package faultfile reads and writes a fault in the YAML form that scenario files and incident files share.
+package faultfile
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 )
 
-// fileFault is a fault as a scenario file has it.
-type fileFault struct {
+// unquotedPointPattern matches a fault point such as relay.0/postgres "commit" #1, with or without single quotes
+// around it. Without the quotes, YAML would read "#1" as a comment and silently drop the rest of the point.
+var unquotedPointPattern = regexp.MustCompile(`'?(?:app|relay|consumer)\.(?:[0-9]+|\*)/(?:postgres|broker) "(?:[^"\\\n]|\\.)*"(?: +#[0-9]+)?(?: +[a-z]+)?'?`)
+
+// QuotePoints puts the points in the text of a file in quotes. Call it before the file is decoded.
+func QuotePoints(data []byte) []byte {
+	return unquotedPointPattern.ReplaceAllFunc(data, func(p []byte) []byte {
+		if p[0] == '\'' {
+			return p
+		}
+		return []byte("'" + strings.ReplaceAll(string(bytes.TrimSuffix(p, []byte("'"))), "'", "''") + "'")
+	})
+}
+
+// Fault is a fault as a file has it.
+type Fault struct {
 	At          string      `yaml:"at,omitempty"`
 	Do          string      `yaml:"do"`
 	With        string      `yaml:"with,omitempty"`
@@ -24,7 +41,20 @@ type fileFault struct {
 	Then        faults.Then `yaml:"then,omitempty"`
 }
 
-func (ff fileFault) toFault() (f faults.Fault, err error) {
+// ParseAll parses a list of faults. An error names the fault by its number.
+func ParseAll(from []Fault) (list []faults.Fault, err error) {
+	for i, ff := range from {
+		fault, err := ff.Parse()
+		if err != nil {
+			return nil, fmt.Errorf("faults: fault %d: %w", i+1, err)
+		}
+		list = append(list, fault)
+	}
+	return list, nil
+}
+
+// Parse reads the fault's values. It does not check whether they fit together.
+func (ff Fault) Parse() (f faults.Fault, err error) {
 	if f, err = faults.ParseAction(ff.Do); err != nil {
 		return f, fmt.Errorf("do: %w", err)
 	}
@@ -65,15 +95,16 @@ func (ff fileFault) toFault() (f faults.Fault, err error) {
 	return f, nil
 }
 
-func toFileFaults(from []faults.Fault) (list []fileFault) {
+// FormatAll returns the faults in the form that [ParseAll] reads.
+func FormatAll(from []faults.Fault) (list []Fault) {
 	for _, f := range from {
-		list = append(list, toFileFault(f))
+		list = append(list, format(f))
 	}
 	return list
 }
 
-func toFileFault(f faults.Fault) fileFault {
-	ff := fileFault{Do: f.Action(), With: string(f.With), By: string(f.By), Lagging: f.Lagging, LosingSlots: f.LosesSlots, For: f.DurationText(), Then: f.Then}
+func format(f faults.Fault) Fault {
+	ff := Fault{Do: f.Action(), With: string(f.With), By: string(f.By), Lagging: f.Lagging, LosingSlots: f.LosesSlots, For: f.DurationText(), Then: f.Then}
 	if f.At != nil {
 		ff.At = f.At.String()
 	} else if !f.IsDuringPrevious() {
