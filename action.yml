@@ -8,6 +8,9 @@ inputs:
   quick:
     description: With true, the action runs the small fixed plan for a pull request in place of the whole sweep
     default: "false"
+  incidents:
+    description: With true, the action runs "outboxtest incidents", the stories from production, in place of the sweep
+    default: "false"
   budget:
     description: The time limit for the sweep. Untested cells are reported and do not fail the job. An empty value means no limit. The value auto means 10m, or no limit with the input quick
     default: auto
@@ -15,7 +18,7 @@ inputs:
     description: The part of the cells to run, such as 1/4
     default: ""
   flags:
-    description: More flags for "outboxtest run", separated by spaces
+    description: More flags for "outboxtest run" or "outboxtest incidents", separated by spaces
     default: ""
   known:
     description: The path of a list of known failures, which do not fail the job
@@ -36,14 +39,16 @@ runs:
         MANIFEST: ${{ inputs.manifest }}
         NAME: ${{ inputs.name }}
         QUICK: ${{ inputs.quick }}
+        INCIDENTS: ${{ inputs.incidents }}
         SHARD: ${{ inputs.shard }}
         SHARDS: ${{ inputs.merge }}
         MATRIX: ${{ toJSON(matrix) }}
       run: |
         [ "$QUICK" = true ] || QUICK=""
+        [ "$INCIDENTS" = true ] || INCIDENTS=""
         mkdir -p .outboxtest/found
         # A quick run has a cache of its own, so that a pull request does not fail for what the night found on the default branch.
-        part=$(printf %s "${NAME:-${MANIFEST#./}}${QUICK:+ quick}${SHARD:+ $SHARD}" | LC_ALL=C tr -c 'A-Za-z0-9_' -)
+        part=$(printf %s "${NAME:-${MANIFEST#./}}${QUICK:+ quick}${INCIDENTS:+ incidents}${SHARD:+ $SHARD}" | LC_ALL=C tr -c 'A-Za-z0-9_' -)
         # The legs of a matrix may have the same inputs, and each needs an artifact and a cache of its own.
         [ "$MATRIX" = null ] || part+=-$(git hash-object --stdin <<<"$MATRIX" | cut -c -8)
         # When a merging job is run again, it must not find its own artifact among those that match outboxtest-*.
@@ -109,6 +114,7 @@ runs:
       env:
         MANIFEST: ${{ inputs.manifest }}
         QUICK: ${{ inputs.quick }}
+        INCIDENTS: ${{ inputs.incidents }}
         BUDGET: ${{ inputs.budget }}
         SHARD: ${{ inputs.shard }}
         KNOWN: ${{ inputs.known }}
@@ -120,13 +126,18 @@ runs:
           false | "") ;;
           *) echo "::error title=outboxtest::the input quick must be true or false"; exit 3 ;;
         esac
+        case $INCIDENTS in
+          true) command=incidents ;;
+          false | "") command=run ;;
+          *) echo "::error title=outboxtest::the input incidents must be true or false"; exit 3 ;;
+        esac
         if [ "$BUDGET" = auto ]; then
           # A quick run is the same on every machine only if no clock ends it.
           if [ "$QUICK" = true ]; then BUDGET=""; else BUDGET=10m; fi
         fi
         [ -z "$BUDGET" ] || words+=(--budget "$BUDGET")
         [ -z "$SHARD" ] || words+=(--shard "$SHARD")
-        outboxtest run --partial-ok --known "$KNOWN" --junit .outboxtest/junit.xml --html .outboxtest/report.html "${words[@]}" -- "$MANIFEST"
+        outboxtest "$command" --partial-ok --known "$KNOWN" --junit .outboxtest/junit.xml --html .outboxtest/report.html "${words[@]}" -- "$MANIFEST"
 
     - name: Join the shards
       if: inputs.merge != ''

@@ -37,8 +37,9 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/cli/...", "harness properties targets internal/cli/... internal/report internal/known internal/whole internal/propose", "the parts of the command start no server themselves"},
 
 	{"internal/plan/...", "harness/scenario internal/history internal/plan/traffic", "cells follow from recorded histories alone"},
+	{"internal/incident", "harness/scenario internal/faultfile internal/manifest/... internal/plan", "an incident is fitted to a recording, and its caller executes it"},
 	{"internal/shrink", "harness/scenario properties internal/history internal/plan/traffic", "shrinking proposes scenarios, and its caller executes them"},
-	{"internal/sweep", "harness/scenario properties targets internal/history internal/plan internal/trial internal/triage internal/story internal/report internal/diagnosis internal/doctor/symptom internal/parallel internal/whole", "a sweep is given its jobs, and starts no server"},
+	{"internal/sweep", "harness/scenario properties targets internal/history internal/incident internal/plan internal/trial internal/triage internal/story internal/report internal/diagnosis internal/doctor/symptom internal/parallel internal/whole", "a sweep is given its jobs, and starts no server"},
 	{"internal/triage", "harness/scenario properties internal/history internal/shrink internal/trial internal/story internal/report internal/parallel internal/whole", "triage is given an executor, and knows no server and no sweep"},
 	{"internal/session", "targets internal/sweep internal/trial internal/stack/... internal/engine internal/proc internal/roles internal/machine internal/wire internal/doctor/symptom internal/parallel", "a session owns servers and builds, and plans nothing"},
 	{"internal/doctor/symptom", "properties targets internal/history internal/trial internal/diagnosis", "it only converts what a trial reports into the input of a diagnosis"},

@@ -49,6 +49,25 @@ type (
 	StartCause  = report.StartCause
 )
 
+// These are the parts of a [Result] with incidents.
+type (
+	Incident         = report.Incident
+	Variant          = report.Variant
+	VariantStatus    = report.VariantStatus
+	ViolatedProperty = report.ViolatedProperty
+	OrdersTaken      = report.OrdersTaken
+)
+
+// These constants are the values of [VariantStatus].
+const (
+	VariantSurvived      = report.VariantSurvived
+	VariantViolated      = report.VariantViolated
+	VariantWarning       = report.VariantWarning
+	VariantUnknown       = report.VariantUnknown
+	VariantNotApplicable = report.VariantNotApplicable
+	VariantNotTried      = report.VariantNotTried
+)
+
 // These types explain a [Violation] to a human reader.
 type (
 	Story     = story.Story

@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/incident"
 	"github.com/outboxtest/outboxtest/internal/session"
 	"github.com/outboxtest/outboxtest/internal/stack"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -46,6 +47,15 @@ type Options struct {
 	// says what the plan left to the whole sweep. The plan chooses its own orders, points and second faults, so
 	// Quick cannot be combined with Orders, Points or [DepthPairs]. Faults may list only kill and cut.
 	Quick bool
+	// Incidents replaces the sweep with stories from production, such as a failover or a backlog (docs/incidents.md).
+	// Each story has its own orders and faults, so Incidents cannot be combined with the options that choose cells or
+	// random scenarios.
+	Incidents bool
+	// IncidentsFrom is a folder of incident files, or one such file, to run in place of the built-in incidents.
+	IncidentsFrom string
+	// OnlyIncidents restricts the run to the incidents or variants with these names, such as "failover" or
+	// "failover/lagging". Their violations fail the run even if the target lacks the claim that they depend on.
+	OnlyIncidents []string
 	// Jobs is the number of trials that run in parallel, each on its own servers. With 0, a run starts with one job
 	// and grows to two jobs per processor, but no more than eight in total. On Linux the run then adds more jobs while
 	// processors are idle and memory is free. With 0, a target that is slow to start also gets no further trial while
@@ -120,9 +130,11 @@ type Options struct {
 	mayAddJobs bool // if true, the run may start more jobs than Jobs
 }
 
-// withSeed picks a seed if the options have none.
+// withSeed picks a seed if the options have none. Incidents need none.
 func (o Options) withSeed() Options {
-	o.Seed = cmp.Or(o.Seed, rand.Uint64()>>1|1)
+	if !o.Incidents {
+		o.Seed = cmp.Or(o.Seed, rand.Uint64()>>1|1)
+	}
 	return o
 }
 
@@ -138,6 +150,10 @@ func (o Options) withDefaults() (Options, error) {
 		return o, sweep.InputErrorf("--quick is a fixed plan, which --orders, --points and --depth 2 would change: leave these out, or leave out --quick")
 	case o.Quick && slices.ContainsFunc(o.Faults, func(k faults.Kind) bool { return k != faults.Kill && k != faults.Cut }):
 		return o, sweep.InputErrorf("--quick injects only kill and cut, and --faults asks for more: leave one of them out")
+	case !o.Incidents && (o.IncidentsFrom != "" || len(o.OnlyIncidents) > 0):
+		return o, sweep.InputErrorf("IncidentsFrom and OnlyIncidents choose among incidents: set Incidents too, or leave them out")
+	case o.Incidents && o.choosesCellsOrExplores():
+		return o, sweep.InputErrorf("each incident has its own orders and faults: leave out Quick, Orders, Faults, Points, Depth, Explore, ExploreTrials and SkipSweep, or leave out Incidents")
 	case o.Chain < 0:
 		return o, sweep.InputErrorf("--chain %d: give the largest number of cells that may share a trial, from 1", o.Chain)
 	case o.Budget < 0:
@@ -161,6 +177,23 @@ func (o Options) withDefaults() (Options, error) {
 		}
 	}
 	return o, nil
+}
+
+func (o Options) choosesCellsOrExplores() bool {
+	choosesCells := o.Quick || cmp.Or(o.Orders, defaultOrders) != defaultOrders || o.Faults != nil || o.Points != "" || o.Depth != DepthLikely
+	return choosesCells || o.SkipSweep || o.Explore > 0 || o.ExploreTrials > 0
+}
+
+// loadIncidents returns the incidents that the options select, or nil for a sweep.
+func (o Options) loadIncidents() ([]incident.Incident, error) {
+	if !o.Incidents {
+		return nil, nil
+	}
+	list, err := incident.LoadSelected(o.IncidentsFrom, o.OnlyIncidents)
+	if err != nil {
+		return nil, sweep.InputErrorf("%v", err)
+	}
+	return list, nil
 }
 
 // claimsFor returns the claims by which the trials of a run or a replay are judged. A user who asks for a silence by

@@ -48,17 +48,22 @@ func Run(ctx context.Context, target targets.Target, o Options) (Result, error) 
 }
 
 // Run records the fault-free runs of a target and tests their cells. It then executes random scenarios if the
-// options ask for them. It writes its files under Options.Out. It ignores the options that choose servers, because
-// the session has already started the servers.
+// options ask for them. With Options.Incidents, it executes the incidents instead. It writes its files under
+// Options.Out. It ignores the options that choose servers, because the session has already started the servers.
 //
 // An error means that the run did not finish. The error is a *[TargetError] if the target cannot be tested until
 // it is fixed. It is the context's error if the run was interrupted. Any other error means that the servers or the
 // machine have failed. After an error, the result holds what was found so far, and its verdict is fail or unknown.
 func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Result, error) {
+	incidents, err := o.loadIncidents()
+	if err != nil {
+		return Result{}, err
+	}
 	r, err := s.newRun(ctx, target, o.withSeed(), scenario.Scenario{})
 	if err != nil {
 		return Result{}, err
 	}
+	r.Options.Incidents = incidents
 	return r.Execute(ctx)
 }
 

@@ -16,6 +16,7 @@ import (
 // also fails the test, because something that was planned was not exercised. Warnings and notes are logged.
 //
 // Set Options.Quick for the tests of a pull request. The log then says what was left to the whole sweep.
+// Set Options.Incidents for the stories from production in place of the sweep.
 //
 // Keep the scenario files of earlier failures in that folder. Each is replayed Options.Replays times,
 // at least once. If t is a *testing.T, each file gets a subtest.
@@ -74,6 +75,9 @@ func Test(t testing.TB, target targets.Target, o Options) {
 func reportToTest(t testing.TB, result Result) {
 	t.Helper()
 	t.Log(report.Headline(result))
+	if lines := report.IncidentLines(result, false); lines != nil {
+		t.Log("incidents:\n" + strings.Join(lines, "\n"))
+	}
 	if line := report.QuickLine(result); line != "" {
 		t.Log(line)
 	}

@@ -109,6 +109,7 @@ docs/glossary.md explains words such as target, trial, cell and sweep.`,
   outboxtest init                         write a manifest for the service in this folder
   outboxtest run my-outbox.yaml --quick   test your own outbox, as for a pull request
   outboxtest run my-outbox.yaml           test it with the whole sweep
+  outboxtest incidents my-outbox.yaml     test it with stories from production
   outboxtest replay .outboxtest/failures/my-outbox-no-lost-event-1.yaml`,
 		Version:           version(),
 		SilenceErrors:     true,
@@ -119,7 +120,7 @@ docs/glossary.md explains words such as target, trial, cell and sweep.`,
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	root.SetFlagErrorFunc(usageError)
-	root.AddCommand(newDemoCommand(a), newRunCommand(a), newReplayCommand(a), newCheckCommand(a), newMergeCommand(a), newListCommand(a), newInitCommand(a), newDoctorCommand(a))
+	root.AddCommand(newDemoCommand(a), newRunCommand(a), newIncidentsCommand(a), newReplayCommand(a), newCheckCommand(a), newMergeCommand(a), newListCommand(a), newInitCommand(a), newDoctorCommand(a))
 	return root
 }
 

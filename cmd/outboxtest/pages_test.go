@@ -15,7 +15,7 @@ import (
 )
 
 // shownCommand matches a command on its own line, or a command with arguments between backticks.
-var shownCommand = regexp.MustCompile("(?m)^ *(?:[-$] |\\./)?((?:outboxtest (?:run|replay|merge|demo|doctor|init|check|list)\\b|make [a-z-]+(?:$|  )).*)|`(outboxtest [a-z]+ [^`]+|make [^`]+)`")
+var shownCommand = regexp.MustCompile("(?m)^ *(?:[-$] |\\./)?((?:outboxtest (?:run|incidents|replay|merge|demo|doctor|init|check|list)\\b|make [a-z-]+(?:$|  )).*)|`(outboxtest [a-z]+ [^`]+|make [^`]+)`")
 
 // This test only parses the commands. The test in pages_whole_test.go executes them.
 func TestTheCommandsOfThePagesParse(t *testing.T) {
@@ -70,6 +70,8 @@ func textOf(t *testing.T, path string) string {
 // refuses other orders and points.
 const narrowed = `outboxtest() {
 	case "$*" in
+	incidents*--list*|incidents*--from*|incidents*--only*) ;;
+	incidents*) set -- "$@" --only big-ids/32-bit ;;
 	run*--quick*) set -- "$@" --depth 1 --replays 1 --faults kill ;;
 	run*) set -- "$@" --orders 1 --depth 1 --jobs 1 --replays 1 --faults kill,cut --points 'broker "publish" #1 before' --explore-trials 1 ;;
 	esac

@@ -105,5 +105,8 @@ func usersFolder(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
+	if err := os.CopyFS(filepath.Join(dir, "post-mortems"), os.DirFS("../../docs/examples/postmortem/post-mortems")); err != nil {
+		t.Fatal(err)
+	}
 	return dir
 }

@@ -60,6 +60,12 @@ target (outboxtest list).`,
 		Args: withUsageInArgsError(cobra.ExactArgs(1)),
 		RunE: c.app.withVerdictRecording(c.run),
 	}
+	c.addFlags(cmd)
+	return cmd
+}
+
+// addFlags adds the flags of a run, which are stored in c.
+func (c *runCommand) addFlags(cmd *cobra.Command) {
 	c.serverFlags.addToCommand(cmd)
 	c.outputFlags.AddCIFlags(cmd)
 	set, o := cmd.Flags(), &c.serverFlags.unvalidatedOptions
@@ -79,7 +85,6 @@ target (outboxtest list).`,
 	set.BoolVar(&o.StopAtFirst, "stop-at-first", false, "end the run at the first violation that a replay reproduces; other violations found until then are not shrunk")
 	set.IntVar(&o.Replays, "replays", 0, "replay a violation `N` times before reporting it, at most 1000 (default: 3 times, or once for a warning or if another violation of the same property was reproduced every time)")
 	set.BoolVar(&c.isSweepEnabled, "sweep", true, "sweep the points; --sweep=false runs only the fault-free runs and random scenarios, and needs --explore or --explore-trials")
-	return cmd
 }
 
 // faultNamesWhere returns the name of each kind of fault for which matches returns true.

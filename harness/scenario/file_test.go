@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/faultfile"
 )
 
 const sample = `version: 1
@@ -163,7 +164,7 @@ func FuzzParse(f *testing.F) {
 func TestClockIsKept(t *testing.T) {
 	f := faults.Fault{Clock: 1500 * time.Microsecond, Do: faults.Kill}
 	f.On.Instance = faults.Instance{Role: "relay"}
-	if got := toFileFault(f); got.At != "clock 1.5ms" || got.Do != "kill relay.0" {
+	if got := faultfile.FormatAll([]faults.Fault{f})[0]; got.At != "clock 1.5ms" || got.Do != "kill relay.0" {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -129,7 +129,11 @@ func (l *List) Mark(r *report.Result) {
 
 // wasFullyTestedBy reports whether the run was a complete sweep that injected every kind of fault that the entry
 // names. A quick run never is one: it may have an entry's fault, but not in the run or at the order that shows the bug.
+// A run of incidents has tested an entry if it has survived all the variants that the entry names.
 func (e Entry) wasFullyTestedBy(r report.Result) bool {
+	if len(r.Incidents) > 0 {
+		return !slices.ContainsFunc(e.Faults, func(fault string) bool { return !r.HasSurvived(fault) })
+	}
 	swept := map[string]bool{sweptKindOf(report.NewSighting("", "").Fault): true}
 	for _, row := range r.Matrix {
 		for _, c := range row.Cells {

@@ -122,11 +122,11 @@ func checkDeliveryDeadlineAndClaims(m Manifest, f *problemList) {
 		switch {
 		case claim == perCustomerOrderClaim && m.Limits.Ordering == orderingNone:
 			f.add(key, "%s is claimed, and limits.ordering says that there is no order: leave one of them out", claim)
-		case slices.Contains(ClaimNames(), claim):
+		case slices.Contains(ClaimNames(), claim), slices.Contains(IncidentClaims(), claim):
 		case slices.Contains(mandatoryProperties(), claim):
 			f.add(key, "%s is judged for every target; leave it out", claim)
 		default:
-			f.add(key, "there is no claim %q; %s", claim, yamlfile.SuggestName(claim, ClaimNames()))
+			f.add(key, "there is no claim %q; %s", claim, yamlfile.SuggestName(claim, append(ClaimNames(), IncidentClaims()...)))
 		}
 	}
 }

@@ -178,7 +178,7 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 	case "Manifest.name":
 		value["pattern"] = targetNamePattern.String()
 	case "Manifest.claims":
-		value["items"] = map[string]any{"enum": ClaimNames()}
+		value["items"] = map[string]any{"enum": append(ClaimNames(), IncidentClaims()...)}
 	case "Postgres.settings":
 		value["propertyNames"] = map[string]any{"pattern": settingNamePattern.String()}
 	case "Broker.kind":

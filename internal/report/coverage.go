@@ -38,7 +38,14 @@ func WriteCoverage(w io.Writer, r Result) error {
 	if line := QuickLine(r); line != "" {
 		b.WriteString(line + "\n")
 	}
-	if len(r.Matrix) == 0 {
+	if len(r.Incidents) > 0 {
+		for _, v := range r.variants() {
+			writeLines(&b, Wrap("  ", v.Name+": "+v.statusText()))
+			if v.Fault != "" {
+				writeLines(&b, Wrap("    ", v.Fault))
+			}
+		}
+	} else if len(r.Matrix) == 0 {
 		b.WriteString("There are no cells: the fault-free runs were not swept.\n")
 	} else {
 		b.WriteString("\n")

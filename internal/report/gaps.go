@@ -39,6 +39,9 @@ func (r Result) gapLines(reason string) (lines []string) {
 // untriedCellsLine returns a line that says how many cells were not tried, and why. If the budget ran out, the line
 // also estimates how long those cells would take.
 func untriedCellsLine(r Result, n LeftOut) string {
+	if len(r.Incidents) > 0 { // their trials differ too much for an estimate
+		return fmt.Sprintf("not tried: %s: %s", countWithNoun(n.Cells, "variant"), n.Reason)
+	}
 	line := fmt.Sprintf("not tried: %s: %s", n, n.Reason)
 	if n.Reason != ReasonBudget || r.Trials == 0 {
 		return line

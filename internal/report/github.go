@@ -61,6 +61,9 @@ func escapeWorkflowCommandProperty(text string) string {
 func WriteMarkdown(w io.Writer, r Result) error {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "### %s: %s%s\n\n%s\n\n", r.commandName(), r.Verdict, r.verdictDetails(), markdownInlineCode(Headline(r)))
+	if lines := IncidentLines(r, false); lines != nil {
+		b.WriteString(markdownCodeBlock(strings.Join(lines, "\n")) + "\n")
+	}
 	for _, p := range r.Properties {
 		shown := p.showVerdict(r.NoFaultInjected, isPartialRun(r) && p.Claimed)
 		if p.Warning || p.Claimed && p.Verdict != properties.Pass {

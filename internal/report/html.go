@@ -34,6 +34,7 @@ type htmlPageData struct {
 	CoverageText, EnvironmentText, Policy string
 	CommandName, QuickLine                string
 	VerdictDetails                        VerdictDetails
+	ShownIncidents                        []shownIncident
 	Verdicts                              []htmlPageVerdict
 	Reasons, KnownLines, NoteTexts        []string
 	Violations                            []htmlPageViolation
@@ -70,12 +71,12 @@ func WriteHTML(w io.Writer, r Result) error {
 	}
 	p := htmlPageData{
 		Result: r, CoverageText: coverageText(r), VerdictDetails: r.verdictDetails(), NoteTexts: noteTexts(r.Notes),
-		CommandName: r.commandName(), QuickLine: QuickLine(r),
+		CommandName: r.commandName(), QuickLine: QuickLine(r), ShownIncidents: r.shownIncidents(),
 		Reasons: UnknownReasons(r), Violations: htmlPageViolations(r), TimeShares: activityTimeShares(r.Time),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
-	isPartial := isPartialRun(r) || len(r.Matrix) == 0
+	isPartial := isPartialRun(r) || len(r.Matrix)+len(r.Incidents) == 0
 	for _, property := range r.Properties {
 		p.Verdicts = append(p.Verdicts, htmlPageVerdict{property.Name, property.showVerdict(r.NoFaultInjected, isPartial && property.Claimed)})
 	}

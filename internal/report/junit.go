@@ -64,6 +64,9 @@ func WriteJUnit(w io.Writer, r Result) error {
 		}
 		out.addSuite(r.Target, p.Name, junitCasesForProperty(r, p))
 	}
+	if len(r.Incidents) > 0 {
+		out.addSuite(r.Target, "incidents", junitCasesForIncidents(r))
+	}
 	out.addSuite(r.Target, "coverage", junitCasesForCoverage(withoutKnown))
 	if len(r.Notes) > 0 {
 		out.addSuite(r.Target, "notes", junitCasesForNotes(r.Notes))
@@ -132,7 +135,7 @@ func junitCasesForViolations(p Property) (cases []junitCase) {
 	var lastFailure *junitMessage
 	for _, v := range p.Violations {
 		c := junitCase{Name: "without any fault"}
-		if v.Fault != "" || v.Others > 0 {
+		if v.Fault != "" || v.Others > 0 || v.Incident != "" {
 			c.Name = faultText(v)
 		}
 		switch {

@@ -134,8 +134,9 @@ func (u Unreached) reportLine() string {
 	return appendReason(fmt.Sprintf("%s (%s run)", u.Fault, u.Run), u.Why)
 }
 
-// Count sets the fields Points, Recovery, LeftOut, NotTried and Unreached by counting the cells in Matrix. It
-// also derives Outcomes, NoFaultInjected and [Property.Untested], so Properties and Explored must be complete.
+// Count sets the fields Points, Recovery, LeftOut, NotTried and Unreached by counting the cells in Matrix and
+// the variants in Incidents. It also derives [Incident.Status],
+// Outcomes, NoFaultInjected and [Property.Untested], so Properties and Explored must be complete.
 func (r *Result) Count() {
 	r.Points, r.Recovery, r.Unreached = Points{}, nil, nil
 	leftOut, notTried := map[string]LeftOut{}, map[string]LeftOut{}
@@ -158,6 +159,14 @@ func (r *Result) Count() {
 			case NotTried:
 				notTried[c.Reason] = LeftOut{c.Reason, notTried[c.Reason].Cells + 1, notTried[c.Reason].Recovery + second}
 			}
+		}
+	}
+	for i, in := range r.Incidents {
+		r.Incidents[i].Status = in.worstStatus()
+	}
+	for _, v := range r.variants() {
+		if r.Points.countCell(v.cellStatus()); v.Status == VariantNotTried {
+			notTried[v.Reason] = LeftOut{Reason: v.Reason, Cells: notTried[v.Reason].Cells + 1}
 		}
 	}
 	r.LeftOut, r.NotTried = sortByCellCountDescending(leftOut), sortByCellCountDescending(notTried)

@@ -32,7 +32,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 		}
 	}
 	out.Notes, out.Crashes = mergeNotes(parts)
-	out.Quick = mergeQuick(parts)
+	out.Quick, out.Incidents = mergeQuick(parts), mergeIncidents(parts)
 	out.RunsNotRecorded, out.WhyNotRecorded = mergeUnrecordedRuns(parts)
 	u := newMatrixMerger()
 	for _, p := range parts {
@@ -86,6 +86,9 @@ func Merge(parts []Result, from []string) (Result, error) {
 	}
 	out.Matrix = u.sortedRows()
 	out.Count()
+	if none := out.WhyNoIncidentWasJudged(); none != "" {
+		why = append(why, none)
+	}
 	out.Why, out.Doubts = append(out.Why, why...), append(out.Doubts, why...)
 	if len(out.Why) > 0 || !out.Complete() {
 		out.Verdict = out.Verdict.Worse(properties.UnknownResult)
@@ -232,7 +235,7 @@ func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 func addOrMergeViolation(list []Violation, v Violation) []Violation {
 	kind := generalizeFault(v.Fault)
 	i := slices.IndexFunc(list, func(joined Violation) bool {
-		return generalizeFault(joined.Fault) == kind && joined.Outcome == v.Outcome
+		return generalizeFault(joined.Fault) == kind && joined.Outcome == v.Outcome && joined.Incident == v.Incident
 	})
 	if i < 0 {
 		return append(list, v)

@@ -36,7 +36,9 @@ func EndedByBudget(r Result) bool {
 func PartialOKLine(r Result) string {
 	if EndedByBudget(r) {
 		var untried []string
-		if n := cellsWithReason(r.NotTried, ReasonBudget); n.Cells > 0 {
+		if n := cellsWithReason(r.NotTried, ReasonBudget); n.Cells > 0 && len(r.Incidents) > 0 {
+			untried = append(untried, countWithNoun(n.Cells, "variant"))
+		} else if n.Cells > 0 {
 			untried = append(untried, n.String())
 		}
 		if n := len(r.RunsNotRecorded); n > 0 {

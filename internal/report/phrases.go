@@ -54,6 +54,9 @@ func exercisedCellsText(r Result) string {
 	if r.Only != "" {
 		scope += ", all at points with " + shellQuote(r.Only)
 	}
+	if len(r.Incidents) > 0 {
+		return fmt.Sprintf("%d of %s judged%s", r.Points.Exercised, countWithNoun(planned, "variant"), scope)
+	}
 	if planned == 0 {
 		return "no cells swept" + scope
 	}
@@ -126,6 +129,10 @@ func ShellCommand(words ...string) string {
 // faultText describes a violation's fault and where it was injected, or says that the violation occurred without a
 // fault.
 func faultText(v Violation) string {
+	if incident := v.Incident; incident != "" {
+		v.Incident = ""
+		return fmt.Sprintf("%s (incident %s)", faultText(v), incident)
+	}
 	text := v.Fault
 	switch {
 	case text == "" && v.Others == 0:

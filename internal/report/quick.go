@@ -14,8 +14,11 @@ func QuickLine(r Result) string {
 	return "This quick run left at least " + countWithNoun(r.Quick.CellsLeft, "cell") + " to the whole sweep, among them " + kinds + "."
 }
 
-// commandName returns the name of the program for a title, with the flag --quick if the run had it.
+// commandName returns the name of the program for a title, with the command incidents or the flag --quick.
 func (r Result) commandName() string {
+	if len(r.Incidents) > 0 {
+		return "outboxtest incidents"
+	}
 	if r.Quick != nil {
 		return "outboxtest --quick"
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -48,7 +49,7 @@ func (r Result) validate() error {
 	if s := r.Shard; s != nil && (s.Index < 1 || s.Index > s.Of || s.Of > MaxShards) {
 		return fmt.Errorf("its shard is %s: want one from 1/N to N/N, of at most %d", s, MaxShards)
 	}
-	if len(r.Matrix) == 0 && r.Points.Total > 0 {
+	if len(r.Matrix)+len(r.Incidents) == 0 && r.Points.Total > 0 {
 		return errors.New("it counts cells and lists none: it was written by an outboxtest that kept no matrix")
 	}
 	for _, row := range r.Matrix {
@@ -58,7 +59,7 @@ func (r Result) validate() error {
 			}
 		}
 	}
-	return r.checkConsistency()
+	return cmp.Or(r.checkIncidents(), r.checkConsistency())
 }
 
 func isValidVerdict(v properties.Verdict) bool {

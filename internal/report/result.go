@@ -25,6 +25,8 @@ type Result struct {
 	Points          Points             `json:"points"`
 	// Quick is set if the run had the small plan of --quick. Points and Matrix then have only the cells of that plan.
 	Quick *Quick `json:"quick,omitempty"`
+	// Incidents is set if the run had incidents in place of a sweep. There is no Matrix then, and Points counts variants.
+	Incidents []Incident `json:"incidents,omitempty"`
 	// RunsNotRecorded names the fault-free runs that the run ended before. Their cells are unknown, so Points and
 	// Matrix lack them.
 	RunsNotRecorded []string `json:"runs_not_recorded,omitempty"`
@@ -165,6 +167,8 @@ type Violation struct {
 	// Point is where the fault fired, or "no fault" if the violation needed none.
 	Point string `json:"point"`
 	Fault string `json:"fault"`
+	// Incident is the name of the incident's variant that showed the violation. It is empty in a sweep.
+	Incident string `json:"incident,omitempty"`
 	// Others is the number of faults in the scenario's other segments, which affected other orders.
 	Others int `json:"others,omitempty"`
 	// Scenario and History are paths relative to the working directory. A path is empty if its file could not be

@@ -21,6 +21,7 @@ const maxDetailedViolations = 2
 func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	var b bytes.Buffer
 	b.WriteString(firstLine(r, applyTerminalStyle(ansiBold, replaceControlChars(r.Target), color), ColorByVerdict(r.Verdict, string(r.Verdict), color)) + "\n")
+	writeLines(&b, IncidentLines(r, color))
 	width := 0
 	for _, property := range r.Properties {
 		width = max(width, len(property.Name))

@@ -37,6 +37,11 @@ func (r Result) mayHaveInjected(kind faults.Kind) bool {
 	if r.Explored != nil && r.Explored.Struck > 0 && kind.Traits().Random {
 		return true
 	}
+	if slices.ContainsFunc(r.variants(), func(v Variant) bool {
+		return v.cellStatus() == Exercised && strings.Contains("; then "+v.Fault, "; then "+string(kind)+" ")
+	}) {
+		return true
+	}
 	return slices.ContainsFunc(r.Matrix, func(row Row) bool {
 		return slices.ContainsFunc(row.Cells, func(c Cell) bool {
 			return (c.Status == Exercised || c.Status == Violated) && strings.HasPrefix(c.Fault, string(kind))

@@ -31,12 +31,14 @@ func (r Result) verdictDetails() (d VerdictDetails) {
 	}
 	var warnings []string
 	for _, p := range r.Properties {
-		if p.Warning {
+		if p.Warning && r.isIncidentClaim(p.Name) {
+			warnings = append(warnings, "did not survive an unclaimed incident")
+		} else if p.Warning {
 			warnings = append(warnings, warningPhrase(p.Name))
 		}
 	}
 	if len(warnings) > 0 {
-		remarks = append(remarks, countWithNoun(len(warnings), "warning")+": "+strings.Join(warnings, ", "))
+		remarks = append(remarks, countWithNoun(len(warnings), "warning")+": "+strings.Join(slices.Compact(warnings), ", "))
 	}
 	if len(remarks) > 0 {
 		d.Remarks = ", with " + strings.Join(remarks, " and ")

@@ -43,7 +43,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 		return job, func() error { return s.spares.keep(st) }, err
 	}
 	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: descriptor.DisplayName + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
-	servers.CannotSilence = wire.CheckSilence() != nil
+	servers.Broker, servers.CannotSilence = descriptor.Kind, wire.CheckSilence() != nil
 	r := sweep.New(target, o, servers, pool, start)
 	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
 		return s.newJob(ctx, target, s.Stacks[i], login, starts)

@@ -59,12 +59,17 @@ func errUnlessGivenUp(err error) error {
 	return err
 }
 
-// reportBudget tells the user if the time budget was too short for any cell, or if the run has exceeded it.
-func (r *Run) reportBudget() {
-	b := r.Budget
-	if r.hasOverrunBudget.Load() {
+// reportBudgetOverrun tells the user if the run has exceeded its time budget.
+func (r *Run) reportBudgetOverrun() {
+	if b := r.Budget; r.hasOverrunBudget.Load() {
 		r.notes.add(properties.Note{Text: fmt.Sprintf("The run went %.0f s beyond its budget of %v, to find out what became of an overdue event or effect.", time.Since(b.deadline).Seconds(), b.totalTime)})
 	}
+}
+
+// reportBudget tells the user if the time budget was too short for any cell, or if the run has exceeded it.
+func (r *Run) reportBudget() {
+	r.reportBudgetOverrun()
+	b := r.Budget
 	if !b.isUsedUp() || r.Options.SkipSweep || r.coverage.hasTestedCell() {
 		return
 	}

@@ -48,6 +48,9 @@ type Recorder struct {
 
 // FaultFreeRuns returns the workloads that the run records.
 func (r *Run) FaultFreeRuns() []plan.Run {
+	if len(r.Options.Incidents) > 0 { // the stepwise run shows all anchors
+		return plan.Runs(TargetShape(r.Target, r.Options.Orders))[:1]
+	}
 	if r.Options.Quick {
 		return plan.QuickRuns(TargetShape(r.Target, r.Options.Orders))
 	}

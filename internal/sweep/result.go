@@ -42,8 +42,11 @@ func (r *Run) Result() report.Result {
 		out.Shard = new(r.Options.Shard)
 	}
 	out.Notes, out.Crashes = r.notes.result()
+	out.Incidents = r.incidentResults()
 	out.Count()
-	if out.Idle() {
+	if why := out.WhyNoIncidentWasJudged(); why != "" {
+		out.Why = append(out.Why, why)
+	} else if out.Idle() {
 		out.Why = append(out.Why, "no fault has fired, so the run shows no more than a fault-free run")
 	}
 	if out.Seconds > 0 {

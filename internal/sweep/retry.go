@@ -30,6 +30,7 @@ const (
 	purposeChain                           // the trial tests several cells, and the caller splits it if it does not pass
 	purposeExplore                         // the trial executes a random scenario, whose faults need not fire
 	purposeReplay                          // the trial executes a scenario that the user has given
+	purposeIncident                        // the trial executes a variant of an incident, whose faults must fire
 	purposeHealthCheck                     // the trial has no faults and checks whether the servers still work
 )
 
@@ -47,7 +48,8 @@ func (p trialPurpose) testsOneCell() bool { return p == purposeSweep || p == pur
 //   - after a trial with shortened waits gave a result that must be confirmed with full waits, once;
 //   - after a cell's fault did not fire or its verdict was unknown, MaxTries-1 times;
 //   - after a recording's verdict was unknown, once, or a client gave up a request, MaxTries-1 times;
-//   - after a replay's fault did not fire, once.
+//   - after a replay's fault did not fire, once;
+//   - after an incident's verdict was unknown, once, unless the target rules its fault out.
 //
 // So there are at most 4 rounds, each with at most 5 attempts and one health check. If two
 // transactions did not overlap as planned, the attempt is repeated once, and the two count as one attempt.
@@ -58,7 +60,7 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 	shortWaits := (p == purposeSweep || p == purposeExplore) && r.Findings.ExpectsViolation(s, p == purposeExplore)
 	o.IsRecheck = o.IsRecheck || shortWaits
 	// A target with a lease would otherwise spend ten deadlines in each trial that interrupts its work.
-	o.MoveTimeEarly = (p.testsOneCell() || p == purposeChain) && !shortWaits && r.hasSeenLateDelivery.Load()
+	o.MoveTimeEarly = (p.testsOneCell() || p == purposeChain || p == purposeIncident) && !shortWaits && r.hasSeenLateDelivery.Load()
 	overlapRetried, serverFailures, rounds, retries := false, 0, 0, 0
 	for {
 		out, err := w.executeOnce(ctx, s, o)
@@ -106,8 +108,10 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 			o, retries = trial.Options{}, retries+1
 		case p == purposeReplay && rounds == 1 && unknown && t.InfraErr == nil && !t.AllFaultsFired():
 			o = trial.Options{WaitForFirstPoll: true}
+		case p == purposeIncident && rounds == 1 && unknown && t.InfraErr == nil && whyFaultIsImpossible(t) == "":
+			o = trial.Options{WaitForFirstPoll: !t.AllFaultsFired(), TreatDeliveryAsOverdue: t.AllFaultsFired()}
 		default:
-			r.learnFrom(t)
+			r.learnFrom(t, p)
 			return t, nil
 		}
 		serverFailures = 0
@@ -140,12 +144,15 @@ func (w Worker) checkServers(ctx context.Context, failed triage.Trial) (err erro
 }
 
 // learnFrom keeps what the last attempt at a trial shows about the target, apart from its verdicts.
-func (r *Run) learnFrom(t triage.Trial) {
+func (r *Run) learnFrom(t triage.Trial, p trialPurpose) {
 	if t.IsShortened || t.InfraErr != nil {
 		return // with a fifth of the deadline, an event that is on time may seem late
 	}
-	r.notes.addTrial(t)
 	isLate := func(n properties.Note) bool { return n.Outcome == properties.Late }
+	if p == purposeIncident { // the other notes hold only for the variant, and are shown beside it
+		t.Judgement.Notes = slices.DeleteFunc(slices.Clone(t.Judgement.Notes), func(n properties.Note) bool { return !isLate(n) })
+	}
+	r.notes.addTrial(t)
 	if t.Judgement.Verdict == properties.Pass && slices.ContainsFunc(t.Judgement.Notes, isLate) {
 		r.hasSeenLateDelivery.Store(true)
 	}

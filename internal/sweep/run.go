@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/incident"
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
@@ -38,6 +40,8 @@ type Options struct {
 	Seed                                                  uint64
 	Progress                                              func(Progress)
 	Log                                                   *slog.Logger
+	// Incidents take the place of the sweep, if there are any.
+	Incidents []incident.Incident
 }
 
 // faultKinds returns the kinds of fault that the sweep injects.
@@ -63,6 +67,8 @@ func InputErrorf(format string, args ...any) error { return &InputError{fmt.Spri
 type Servers struct {
 	// These are the versions of the two servers, as the result shows them.
 	PostgresVersion, BrokerVersion string
+	// Broker is the kind of the broker, which may differ from the manifest's.
+	Broker brokers.Kind
 	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically. It is 0 if they
 	// never do.
 	AutoCommitInterval time.Duration
@@ -92,6 +98,7 @@ type Run struct {
 	explorationStats *report.Explored
 	runPlans         []plan.RunPlan // the plans of the recordings so far
 	runsNotRecorded  []string
+	incidentCases    []*incidentCase // nil until the incidents are fitted to the target
 	wasInterrupted   bool
 	notes            *closingNotes
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
@@ -132,6 +139,9 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 	}
 	if err := r.recordBeforeFaults(ctx); err != nil || r.HasStoppedAtViolation() {
 		return err
+	}
+	if len(r.Options.Incidents) > 0 {
+		return r.playIncidents(ctx)
 	}
 	allowsFaults := r.Recorder.allowsFaults()
 	if allowsFaults && !r.Options.SkipSweep {

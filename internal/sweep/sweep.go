@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/incident"
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
@@ -172,14 +173,15 @@ func (r *Run) selectShardCells(all []plan.Cell) []plan.Cell {
 // exist. Shards with different hashes do not belong to the same run.
 func planDigest(t targets.Target, o Options) (string, error) {
 	text, err := json.Marshal(struct {
-		Manifest targets.Manifest
-		Schema   []string
-		Orders   int
-		Faults   []faults.Kind
-		Points   string
-		Depth    int
-		Quick    bool `json:",omitempty"` // a whole sweep keeps the digest that older releases gave it
-	}{t.Manifest, t.SchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth, o.Quick})
+		Manifest  targets.Manifest
+		Schema    []string
+		Orders    int
+		Faults    []faults.Kind
+		Points    string
+		Depth     int
+		Quick     bool                `json:",omitempty"` // a whole sweep keeps the digest that older releases gave it
+		Incidents []incident.Incident `json:",omitempty"`
+	}{t.Manifest, t.SchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth, o.Quick, o.Incidents})
 	if err != nil {
 		return "", fmt.Errorf("compute the digest of the plan: %w", err)
 	}

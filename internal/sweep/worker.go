@@ -86,7 +86,8 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	targetErr, isTargetErr := errors.AsType[*trial.TargetError](err)
 	switch {
 	case err == nil:
-	case ctx.Err() != nil || isTargetErr && len(s.AllFaults()) == 0:
+	// An incident may have no fault, but the target is known to work by then.
+	case ctx.Err() != nil || isTargetErr && len(s.AllFaults()) == 0 && w.run.incidentCases == nil:
 		if isTargetErr {
 			targetErr.Mend = symptom.Failure(targetErr, out.History).Fix // the same advice that the doctor gives
 		}

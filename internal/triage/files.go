@@ -24,8 +24,8 @@ const (
 
 // addFinding adds a finding, and saves the scenario, the history and the logs of its trial. If a file cannot be
 // written, the finding is still added and mentions the error. A full disk must not hide a violation.
-func (tr *Triager) addFinding(t Trial, property string, violation explainedViolation, record *report.Violation) *finding {
-	x := &finding{property: property, faultSignature: faultSignature(t.Scenario), faultedRoles: faultedRoles(t.Scenario), isFromRandomScenario: t.IsRandom, followsHazard: t.FollowsHazard, reportEntry: record}
+func (tr *Triager) addFinding(t Trial, p properties.Result, violation explainedViolation, record *report.Violation) *finding {
+	x := &finding{property: t.reportedName(p), judgedProperty: p.Property, faultSignature: t.signature(), faultedRoles: faultedRoles(t.Scenario), isFromRandomScenario: t.IsRandom, followsHazard: t.FollowsHazard, reportEntry: record}
 	tr.updateReportEntry(x, t, violation, tr.saveFiles(x, t, violation))
 	tr.Findings.withLock(func() { tr.Findings.allFindings = append(tr.Findings.allFindings, x) })
 	return x
@@ -166,7 +166,7 @@ func (tr *Triager) updateReportEntry(x *finding, t Trial, violation explainedVio
 	text, _ := scenario.Format(t.Scenario) // saved.err already contains any error from formatting this scenario
 	tr.Findings.withLock(func() {
 		record := x.reportEntry
-		record.Story, record.ScenarioText = violation.story, string(text)
+		record.Story, record.ScenarioText, record.Incident = violation.story, string(text), t.Variant
 		record.Summary, record.Order, record.Outcome, record.Evidence = violation.Summary, violation.Order, violation.Outcome, violation.Evidence
 		record.Point, record.Fault, record.Others = point, faults.FormatFaults(near), len(all)-len(near)
 		record.Scenario, record.History, record.Logs = pathIf(saved.hasScenario, scenarioExt), pathIf(saved.hasHistory, historyExt), pathIf(saved.hasLogs, logsExt)

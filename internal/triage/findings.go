@@ -49,6 +49,7 @@ type Findings struct {
 // finding is a violation that is saved, replayed and shrunk.
 type finding struct {
 	property             string
+	judgedProperty       string        // the property that the rules found violated; see [Trial.reportedName]
 	faultSignature       string        // see [faultSignature]
 	faultedRoles         []faults.Role // the roles that the faults hit
 	isFromRandomScenario bool          // true if a random scenario showed the violation

@@ -36,10 +36,10 @@ const (
 // improveScenario looks for a scenario that shows a violation better than the original scenario does. It first
 // looks for a scenario that fails every time, and then for the smallest such scenario. The better scenario
 // replaces the saved one. A warning keeps its scenario, because one trial on a silent connection takes minutes.
-// So does a slow incident.
+// So does an incident, whose scenario is the story that the user asked for.
 func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (err error) {
 	f := tr.Findings
-	if f.isWarning(x.property) || t.isSlowIncident() {
+	if f.isWarning(x.property) || t.Variant != "" || t.isSlowIncident() {
 		return nil
 	}
 	reliable := f.isAlwaysReproduced(x)

@@ -57,10 +57,10 @@ type Executor interface {
 // AddTrial adds a judged trial of the named run to the findings. A violation of a new kind is saved,
 // replayed and shrunk before this method returns.
 func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
-	f := tr.Findings
+	f, reported := tr.Findings, t.reportedJudgement()
 	f.withLock(func() {
-		f.addVerdicts(t.Judgement, t.Describe(run), len(t.Scenario.AllFaults()) == 0)
-		if t.Judgement.Verdict == properties.UnknownResult {
+		f.addVerdicts(reported, t.Describe(run), len(t.Scenario.AllFaults()) == 0 && t.Variant == "")
+		if reported.Verdict == properties.UnknownResult {
 			f.unknownTrialCount++
 			f.allUnknownReasons.Add(t.Describe(run), t.WhyUnknown())
 			f.debugCommand = cmp.Or(f.debugCommand, tr.Executor.ReplayCommand(t.Scenario))
@@ -77,7 +77,8 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 			}
 			sighting := explained.sightingIn(t)
 			f.withLock(func() {
-				f.faultsAndCausesByProperty[p.Property] = report.AddSighting(f.faultsAndCausesByProperty[p.Property], sighting)
+				name := t.reportedName(p)
+				f.faultsAndCausesByProperty[name] = report.AddSighting(f.faultsAndCausesByProperty[name], sighting)
 			})
 			if i > 0 {
 				// A cell counts once, even if it affects several orders.
@@ -86,9 +87,9 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 				}
 				continue
 			}
-			if record := tr.reportEntryIfNewViolation(p.Property, t); record != nil {
+			if record := tr.reportEntryIfNewViolation(t.reportedName(p), t); record != nil {
 				record.Sighting = sighting
-				added = append(added, tr.addFinding(t, p.Property, explained, record))
+				added = append(added, tr.addFinding(t, p, explained, record))
 			}
 		}
 	}
@@ -144,7 +145,7 @@ func (v explainedViolation) sightingIn(t Trial) report.Sighting {
 // reportEntryIfNewViolation returns an empty report entry for a violation that must be replayed and shrunk. If similar
 // violations are already known, it only counts the violation and returns nil.
 func (tr *Triager) reportEntryIfNewViolation(property string, t Trial) *report.Violation {
-	f, key := tr.Findings, property+" "+faultSignature(t.Scenario)
+	f, key := tr.Findings, property+" "+t.signature()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	known := f.violationBySignature[key]
@@ -156,13 +157,15 @@ func (tr *Triager) reportEntryIfNewViolation(property string, t Trial) *report.V
 	}
 	// The first loss that comes from a hazard is always examined. Other bugs of the relay must not crowd it out.
 	isFirstHazardLoss := t.FollowsHazard && property == properties.NoLostEvent && !f.hasLossFromHazard()
+	// Each variant that fails a run gets its own file, because no command line can replay it.
+	isFailedVariant := t.Variant != "" && f.isPropertyClaimed[property]
 	if known == nil && t.IsRandom {
 		known = f.findViolationBySingleFault(property, t.Scenario)
 	}
 	switch {
 	case known != nil:
 		known.Cells++
-	case f.hasEnoughFindings(property, t.Scenario, t.IsRandom) && !isFirstHazardLoss:
+	case f.hasEnoughFindings(property, t.Scenario, t.IsRandom) && !isFirstHazardLoss && !isFailedVariant:
 		f.addUntriagedViolation(property, t.Scenario, tr.Executor.ReplayCommand(t.Scenario))
 	default:
 		f.violationBySignature[key] = &report.Violation{Cells: 1}
@@ -173,7 +176,7 @@ func (tr *Triager) reportEntryIfNewViolation(property string, t Trial) *report.V
 
 // replayAndShrink replays a saved finding, and then looks for a better scenario for it.
 func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) error {
-	if err := tr.replayAndCountFailures(ctx, x, t.Scenario, tr.replayCountFor(x.property)); err != nil {
+	if err := tr.replayAndCountFailures(ctx, x, t.Scenario, tr.replayCountFor(x.property, t)); err != nil {
 		return fmt.Errorf("replay a violation of %s: %w", x.property, err)
 	}
 	if ctx.Err() != nil {
@@ -200,7 +203,7 @@ func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) err
 func (tr *Triager) replayAndCountFailures(ctx context.Context, x *finding, s scenario.Scenario, times int) error {
 	return tr.Executor.RunInParallel(ctx, times, func(ctx context.Context, e Executor) error {
 		t, err := e.Execute(ctx, s, trial.Options{IsRecheck: true})
-		failed := Violates(t.Judgement, x.property)
+		failed := Violates(t.Judgement, x.judgedProperty)
 		if err == nil && t.InfraErr == nil && (failed || !t.TargetMisbehaved) {
 			tr.Findings.withLock(func() { x.reportEntry.Reproduced.Count(failed) })
 		}
@@ -208,12 +211,13 @@ func (tr *Triager) replayAndCountFailures(ctx context.Context, x *finding, s sce
 	})
 }
 
-// replayCountFor returns how often the next violation of the property is replayed.
-func (tr *Triager) replayCountFor(property string) int {
+// replayCountFor returns how often the next violation of the property is replayed. The trial of an incident
+// is slow.
+func (tr *Triager) replayCountFor(property string, t Trial) int {
 	if tr.ReplayCount > 0 {
 		return tr.ReplayCount
 	}
-	if tr.Findings.isWarning(property) || tr.Findings.hasReliableFinding(property) {
+	if t.Variant != "" || tr.Findings.isWarning(property) || tr.Findings.hasReliableFinding(property) {
 		return 1
 	}
 	return 3

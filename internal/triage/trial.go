@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -24,6 +25,9 @@ type Trial struct {
 	IsShortened bool
 	// FollowsHazard is true if the scenario was planned to turn a hazard into a loss.
 	FollowsHazard bool
+	// Variant is the name of the incident's variant that the trial executes, or "". If WarnsUnless is set, the variant
+	// needs that claim and the target lacks it.
+	Variant, WarnsUnless string
 	// InfraErr is the failure of a server or of the machine that kept the trial from finishing. It is usually nil.
 	InfraErr error
 	// TargetMisbehaved is true if the trial ended with a [trial.TargetError]. The judgement has the details.
@@ -92,6 +96,9 @@ func (t Trial) UnknownReasons() []string {
 // fault.
 func (t Trial) Describe(run string) string {
 	all := t.Scenario.AllFaults()
+	if t.Variant != "" {
+		return run
+	}
 	if len(all) == 0 {
 		return run + ", no fault"
 	}
@@ -100,6 +107,9 @@ func (t Trial) Describe(run string) string {
 
 // describeFaultsNearOrder returns, on one line, the faults that probably caused a violation for the order.
 func (t Trial) describeFaultsNearOrder(order string) string {
+	if t.Variant != "" {
+		return report.FaultOfVariant(t.Variant)
+	}
 	if t.FiredFaultCount() == 0 { // a list of known failures must not match a fault that never fired
 		return ""
 	}

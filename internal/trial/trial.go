@@ -158,7 +158,7 @@ func (t *trial) recordDrain(result properties.Drain) {
 func (t *trial) recordHistoryHeader() {
 	m := t.launcher.Target
 	head := &properties.Trial{
-		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: m.Claims, Promise: t.limits.DeadlineForProof(),
+		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: manifest.PropertyClaims(m.Claims), Promise: t.limits.DeadlineForProof(),
 		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Roles: t.launcher.TestedRoles(), Baseline: t.baseline,
 		Waits: &t.limits.Waits,
 	}

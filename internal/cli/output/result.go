@@ -40,6 +40,9 @@ func (o Output) WriteResult(dir string, result report.Result) (properties.Verdic
 	if len(result.Matrix) > 0 && dir != "" && coverageErr == nil {
 		fileLines = append(fileLines, "cell by cell: "+report.DisplayPath(filepath.Join(dir, report.CoverageFile)))
 	}
+	if len(result.Incidents) > 0 && dir != "" && coverageErr == nil {
+		fileLines = append(fileLines, "variant by variant: "+report.DisplayPath(filepath.Join(dir, report.CoverageFile)))
+	}
 	withoutKnown := report.WithoutKnownFailures(result)
 	if o.flags.allowPartialRun && withoutKnown.Verdict == properties.UnknownResult {
 		lastLines = append(lastLines, report.PartialOKLine(withoutKnown))

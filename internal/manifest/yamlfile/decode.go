@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -20,6 +21,9 @@ import (
 
 // MaxFileBytes is the size of the largest file that is decoded.
 const MaxFileBytes = 1 << 20
+
+// maxValues limits the values that are decoded. With aliases of aliases, a small file could otherwise have billions.
+const maxValues = MaxFileBytes / 4
 
 // Position is a place in a file. Line and Column count from 1.
 type Position struct{ Line, Column int }
@@ -49,6 +53,7 @@ type Decoder struct {
 	PositionByKey map[string]Position
 
 	nodeByAnchor map[string]ast.Node
+	valueCount   int
 }
 
 // Decode fills a struct from a YAML text. The argument into must point to the struct. Decode continues after a
@@ -101,6 +106,12 @@ func (d *Decoder) errorHintForStruct(structType reflect.Type) string {
 }
 
 func (d *Decoder) decodeValue(key string, node ast.Node, into reflect.Value) {
+	if d.valueCount++; d.valueCount == maxValues {
+		d.ReportMistake(Position{1, 1}, "", "the file has more than %d values when its aliases are written out; use fewer of them", maxValues)
+	}
+	if d.valueCount >= maxValues {
+		return
+	}
 	node, ok := d.resolveAlias(key, node)
 	if !ok {
 		return
@@ -271,6 +282,14 @@ func (d *Decoder) decodeList(key string, node ast.Node, into reflect.Value) {
 
 func (d *Decoder) decodeScalar(key string, node ast.Node, into reflect.Value) {
 	word, isScalar := scalarText(node)
+	if into.Type() == reflect.TypeFor[time.Duration]() {
+		duration, err := time.ParseDuration(word)
+		if err != nil {
+			d.reportWrongValueType(key, node, "write a time, such as 5s")
+		}
+		into.SetInt(int64(duration))
+		return
+	}
 	switch into.Kind() {
 	case reflect.Bool:
 		if node.Type() != ast.BoolType {
@@ -278,8 +297,12 @@ func (d *Decoder) decodeScalar(key string, node ast.Node, into reflect.Value) {
 			return
 		}
 		into.SetBool(word == "true" || word == "True" || word == "TRUE")
-	case reflect.Int:
-		n, err := strconv.ParseInt(word, 10, 32)
+	case reflect.Int, reflect.Int64:
+		bits := 32
+		if into.Kind() == reflect.Int64 {
+			bits = 64
+		}
+		n, err := strconv.ParseInt(word, 10, bits)
 		if node.Type() != ast.IntegerType || err != nil {
 			d.reportWrongValueType(key, node, "write a whole number")
 			return

@@ -1,0 +1,14 @@
+version: 1
+name: long-outage
+story: The broker is away for ten minutes while 1,400 orders come.
+symptoms:
+  - rows are marked as failed or expired after an outage of the broker
+  - checkout fails or hangs while the broker is down
+  - the relay needs hours to catch up
+variants:
+  - workload: [{place: {order: o1, customer: c1}}]
+    segments:
+      - workload: [{bulk: {orders: 1400, customers: 100}}]
+        faults:
+          - {at: at-rest, do: cut all/broker, for: the workload}
+          - {do: elapse 10m}

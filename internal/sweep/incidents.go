@@ -1,0 +1,250 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/incident"
+	"github.com/outboxtest/outboxtest/internal/parallel"
+	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const phaseIncidents = "incidents"
+
+// reasonNoRecording is why no variant is tried if the stepwise run has no verdict or a violation.
+const reasonNoRecording = "the target does not pass without a fault, so a violation would not show what the incident did"
+
+// incidentCase is one trial of an incident's variant, with its entry in the result. Only the worker that executes the
+// case writes the entry.
+type incidentCase struct {
+	incident.Case
+	incident incident.Incident
+	entry    report.Variant
+}
+
+// playIncidents takes the place of the sweep. It fits the incidents to the stepwise recording, and executes each case in
+// a trial of its own.
+func (r *Run) playIncidents(ctx context.Context) error {
+	defer r.reportBudgetOverrun()
+	if !r.Recorder.allowsFaults() {
+		return nil
+	}
+	recording := r.Recorder.passedRecordings()[0]
+	cases, err := parallel.Compute(ctx, func() []*incidentCase { return r.fitIncidents(recording) })
+	if err != nil {
+		return err
+	}
+	r.incidentCases = cases
+	queue := r.casesToExecute()
+	r.ReportProgress(phaseIncidents, 0, len(queue))
+	var mu sync.Mutex
+	done := 0
+	return parallel.Times(ctx, r.Pool, len(queue), func(ctx context.Context, worker, i int) error {
+		if confirmed, _ := r.Findings.FirstConfirmedStatus(); r.Budget.isUsedUp() || confirmed && r.Options.StopAtFirst {
+			return nil
+		}
+		if err := r.playCase(ctx, Worker{r, worker, r.ShouldGiveUp}, queue[i], recording.Run.Scenario); err != nil {
+			return errUnlessGivenUp(fmt.Errorf("the incident %s: %w", queue[i].Name, err))
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		done++
+		r.ReportProgress(phaseIncidents, done, len(queue))
+		return r.errIfStopped()
+	})
+}
+
+// fitIncidents returns the cases of all incidents. Each is not applicable, or not tried yet.
+func (r *Run) fitIncidents(recording plan.Recording) (cases []*incidentCase) {
+	target := incident.Target{
+		Locator: plan.NewLocator(recording, r.planOptions()), Broker: brokers.Of(r.Servers.Broker), IsPartitioned: r.Target.Limits.Partitioned,
+		InstanceCounts: func(s scenario.Scenario) map[string]int { return trial.InstanceCountByRole(r.Target, s) },
+	}
+	for _, in := range r.Options.Incidents {
+		for _, v := range in.Variants {
+			for _, c := range in.Fit(v, target) {
+				entry := report.Variant{Name: c.Name, Status: report.VariantNotTried, Fault: faults.FormatFaults(c.Scenario.AllFaults())}
+				if claim := in.ClaimFor(v); !slices.Contains(r.Target.Claims, claim) {
+					entry.WarnsUnless = claim
+				}
+				if entry.Reason = r.whyCaseIsNotApplicable(c); entry.Reason != "" {
+					entry.Status = report.VariantNotApplicable
+				}
+				cases = append(cases, &incidentCase{c, in, entry})
+			}
+		}
+	}
+	return cases
+}
+
+func (r *Run) whyCaseIsNotApplicable(c incident.Case) string {
+	if c.WhyNotApplicable != "" {
+		return c.WhyNotApplicable
+	}
+	if err := CheckScenario(c.Scenario, r.Target); err != nil {
+		return err.Error()
+	}
+	return r.Pool.Jobs[0].WhyNotApplicable(c.Scenario)
+}
+
+// casesToExecute returns the applicable cases of this shard, the slowest first, and marks those of other shards.
+func (r *Run) casesToExecute() (own []*incidentCase) {
+	all := slices.DeleteFunc(slices.Clone(r.incidentCases), func(c *incidentCase) bool { return c.entry.Status == report.VariantNotApplicable })
+	slices.SortStableFunc(all, func(a, b *incidentCase) int { return cmp.Compare(b.RoughDuration(), a.RoughDuration()) })
+	for i, c := range all {
+		if shard := r.Options.Shard; shard.Of > 0 && i%shard.Of != shard.Index-1 {
+			c.entry.Reason = report.ReasonShard
+		} else {
+			own = append(own, c)
+		}
+	}
+	return own
+}
+
+// playCase executes a case, fills in its entry, and passes the trial to triage.
+func (r *Run) playCase(ctx context.Context, w Worker, c *incidentCase, recorded scenario.Scenario) error {
+	if len(c.Scenario.AllFaults()) > 0 && !r.Baselines.tryBorrow(c.Scenario, recorded) {
+		calm, err := w.Execute(ctx, c.Scenario.Calm(), trial.Options{})
+		if err != nil {
+			return err
+		}
+		r.Baselines.AddFaultFreeTrial(calm)
+	}
+	t, err := w.executeWithRetries(ctx, c.Scenario, purposeIncident, trial.Options{})
+	if err != nil {
+		return err
+	}
+	if why := whyFaultIsImpossible(t); why != "" && t.Judgement.Verdict != properties.Fail {
+		c.entry.Status, c.entry.Reason = report.VariantNotApplicable, why
+		return nil
+	}
+	if t.Judgement.Verdict == properties.Pass && (t.TargetMisbehaved || !t.AllFaultsFired()) {
+		t.Judgement.Verdict, t.Judgement.Why = properties.UnknownResult, []string{cmp.Or(t.WhyNotFired(), "the trial did not go as planned")}
+	}
+	t.Variant, t.WarnsUnless = c.Name, c.entry.WarnsUnless
+	// The triage may be interrupted, so the entry is filled in first.
+	describeTrial(&c.entry, t)
+	return w.Triage(ctx, t, "incident "+c.Name)
+}
+
+// whyFaultIsImpossible returns the reason why the target rules out one of the trial's faults, or "".
+func whyFaultIsImpossible(t triage.Trial) string {
+	for _, e := range t.History {
+		if e.Fault != nil && e.Fault.Impossible {
+			return e.Fault.Why
+		}
+	}
+	return ""
+}
+
+// describeTrial writes what a variant's trial has shown into the variant's entry.
+func describeTrial(entry *report.Variant, t triage.Trial) {
+	switch verdict := t.Judgement.Verdict; {
+	case verdict == properties.Fail && t.WarnsUnless == "":
+		entry.Status = report.VariantViolated
+	case verdict == properties.Fail:
+		entry.Status = report.VariantWarning
+	case verdict == properties.UnknownResult:
+		entry.Status, entry.Reason = report.VariantUnknown, cmp.Or(t.Judgement.Blame, triage.FirstReasons(t))
+	default:
+		entry.Status = report.VariantSurvived
+	}
+	for _, p := range t.Judgement.Results {
+		if p.Claimed && len(p.Violations) > 0 {
+			entry.Violated = append(entry.Violated, report.ViolatedProperty{Property: p.Property, Outcome: p.Violations[0].Outcome})
+		}
+	}
+	if t.InfraErr != nil {
+		return
+	}
+	if entry.Orders = ordersDuringDowntime(t); t.Judgement.Verdict == properties.Pass {
+		entry.CatchUp = story.CatchUpOf(t.History)
+	}
+	for _, note := range t.Judgement.Notes {
+		if note.Outcome != properties.Late { // the run's closing notes have those
+			entry.Notes = append(entry.Notes, note.Text)
+		}
+	}
+}
+
+// ordersDuringDowntime counts the orders of the segments in which a link is cut or a server is down until the last order.
+// The result is nil if there is no such segment.
+func ordersDuringDowntime(t triage.Trial) (count *report.OrdersTaken) {
+	view := history.NewView(t.History)
+	for _, segment := range t.Scenario.All() {
+		if !slices.ContainsFunc(segment.Faults, func(f faults.Fault) bool { return f.Lasts == faults.TheWorkload && !f.Do.OnProcess() }) {
+			continue
+		}
+		placed, _ := scenario.Scenario{Workload: segment.Workload}.Orders()
+		for _, order := range placed {
+			if view.Call(order) == nil {
+				continue
+			}
+			count = cmp.Or(count, &report.OrdersTaken{})
+			count.Sent++
+			if e := view.Answer(order); e != nil && e.Answer.Outcome == history.OK {
+				count.Taken++
+			}
+		}
+	}
+	return count
+}
+
+// incidentResults returns the entry of each incident, or nil for a sweep.
+func (r *Run) incidentResults() (list []report.Incident) {
+	whyNotTried := r.endReason()
+	if len(r.Recorder.Recordings) > 0 && !r.Recorder.AllPassed {
+		whyNotTried = reasonNoRecording
+	}
+	for _, in := range r.Options.Incidents {
+		out := report.Incident{Name: in.Name, Story: in.Story}
+		for _, c := range r.incidentCases {
+			if c.incident.Name == in.Name {
+				out.Variants = append(out.Variants, c.entry)
+			}
+		}
+		if r.incidentCases == nil { // the run has ended before it could fit the variants to the target
+			for _, v := range in.Variants {
+				out.Variants = append(out.Variants, report.Variant{Name: in.FullName(v), Status: report.VariantNotTried})
+			}
+		}
+		for i, v := range out.Variants {
+			if v.Status == report.VariantNotTried {
+				out.Variants[i].Reason = cmp.Or(v.Reason, whyNotTried)
+			}
+		}
+		list = append(list, out)
+	}
+	return list
+}
+
+// tryBorrow gives a scenario the baseline of a recorded one, with the same number of events for each order. That saves a
+// fault-free trial of its workload. It does nothing and returns false unless all recorded orders had that number.
+func (b *Baselines) tryBorrow(s, recorded scenario.Scenario) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	lent, events := b.baselineByWorkload[workloadKey(recorded)], b.eventsPerOrder
+	if lent == nil || events.minEvents != events.maxEvents {
+		return false
+	}
+	baseline := *lent
+	baseline.Events = map[string]int{}
+	placed, _ := s.Orders()
+	for _, order := range placed {
+		baseline.Events[order] = events.maxEvents
+	}
+	b.baselineByWorkload[workloadKey(s)] = &baseline
+	return true
+}
