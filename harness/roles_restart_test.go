@@ -31,7 +31,9 @@ func restartVariations() (list []targets.Target) {
 	} {
 		t := polling.Target()
 		t.Name, t.Relay.Replicas, t.Go = v.name, 1, maps.Clone(t.Go)
-		t.Go[v.role] = v.run
+		if t.Go[v.role] = v.run; v.role == targets.RoleConsumer {
+			t.Broker.Queues = nil // the consumer's own queue is the only one
+		}
 		list = append(list, t)
 	}
 	return list

@@ -15,8 +15,10 @@ func (b *builder) restart(r Restart) *builder {
 }
 
 func TestWhatAServerLosesInARestartIsNoViolation(t *testing.T) {
-	database := func(l ...Loss) Restart { return Restart{Server: faults.Postgres, Losses: l} }
-	queues := func(l ...Loss) Restart { return Restart{Server: faults.Broker, HasOnlyQueues: true, Losses: l} }
+	database := func(l ...Loss) Restart { return Restart{Server: faults.Postgres, Report: loss.Report{Losses: l}} }
+	queues := func(l ...Loss) Restart {
+		return Restart{Server: faults.Broker, Report: loss.Report{FilledQueues: []string{"kitchen", "billing"}, Losses: l}}
+	}
 	// In each of these trials, o2 or its event or its effects are missing in the end.
 	eventMissing := func(r Restart) *builder {
 		return begin("o1", "o2").place("o1", "o2").relay("o1").apply("o1").restart(r)
@@ -42,7 +44,7 @@ func TestWhatAServerLosesInARestartIsNoViolation(t *testing.T) {
 		{"an asynchronous commit", eventMissing(database(Loss{Kind: loss.Commits, IsBySetting: true})), UnknownResult, "synchronous_commit"},
 		{"an unlogged table", eventMissing(database(Loss{Kind: loss.Rows, Name: "outbox", IsBySetting: true})), UnknownResult, "the unlogged table outbox"},
 		{"a lost commit without consequences", publishedAfter(database(Loss{Kind: loss.Commits, IsBySetting: true})).apply("o2"), Pass, ""},
-		{"a broker that has a log", queuedBefore(Restart{Server: faults.Broker}), Fail, ""},
+		{"no queue held a message", queuedBefore(Restart{Server: faults.Broker}), Fail, ""},
 		{"a transient message", queuedBefore(queues(transient)), UnknownResult, "transient messages"},
 		{"a persistent message", queuedBefore(queues()), UnknownResult, "the broker: it lost queued messages"},
 		{"a message that was delivered after the restart", queuedBefore(queues(transient)).deliver("o2").effect("billing", "o2", 1), Fail, ""},

@@ -37,8 +37,5 @@ func (f *Fault) Interrupts(link string) bool {
 // Restart says what a server had lost when it came back from a restart, before any client could use it.
 type Restart struct {
 	Server faults.Server `json:"server"`
-	// HasOnlyQueues means that the broker keeps no log. The harness's own log then still shows the messages that the
-	// broker's queues have lost.
-	HasOnlyQueues bool        `json:"has_only_queues,omitempty"`
-	Losses        []loss.Loss `json:"losses,omitempty"`
+	loss.Report
 }

@@ -21,3 +21,11 @@ type Loss struct {
 	// IsBySetting means that the target had not asked the server to keep it.
 	IsBySetting bool `json:"by_setting,omitempty"`
 }
+
+// Report is the result of comparing a server before and after a restart.
+type Report struct {
+	Losses []Loss `json:"losses,omitempty"`
+	// FilledQueues lists the queues that may have held messages when the server ended. It is set only for a broker that
+	// keeps no log. The harness's own log then still shows the messages that a queue has lost.
+	FilledQueues []string `json:"filled_queues,omitempty"`
+}

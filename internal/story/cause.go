@@ -116,7 +116,7 @@ func causeRules(c causeChecks) []causeRule {
 		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
 		{once, c.probes.cameWhenDue, late},
 		{once, consumer.inCrashLoop, loop},
-		{once, func() bool { return consumer.lacksEffect() && c.restart.isSubscriptionMissing(consumer.hasBrokerName) }, notMadeAgainCause()},
+		{once, func() bool { return c.restart.hasNoSubscriptionLeft(consumer) }, notMadeAgainCause()},
 		{once, c.restart.stoppedWorking, stoppedAfterRestartCause()},
 		{once, func() bool { return consumer.name == "" && app.wroteRowTwice() }, Cause{"row-written-twice", "The app retries a transaction that had already committed, and adds a second outbox row for the order.", "Add the outbox row only if the order's row is new, or derive the event's id from the order."}},
 		{once, func() bool { return consumer.name == "" && publisher.republishedWithNewID() }, Cause{"new-id-for-a-repeat", "A republished event gets a new id, so no consumer can recognize it as a duplicate.", "Create the id when the row is written, and send the same id every time, even from a copy of the row."}},

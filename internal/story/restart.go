@@ -110,6 +110,11 @@ func (r restartChecks) isSubscriptionMissing(isOwn func(name string) bool) bool 
 	return after >= 0 && after < before || after <= 0 && hasLostQueue
 }
 
+// hasNoSubscriptionLeft reports whether the consumer lacks its effect, and the broker no longer knows the consumer.
+func (r restartChecks) hasNoSubscriptionLeft(c consumerChecks) bool {
+	return c.lacksEffect() && r.isSubscriptionMissing(func(name string) bool { return name == c.name || !slices.Contains(r.trace.view.Trial.Consumers, name) })
+}
+
 // hasNoQueueLeft reports whether the order's event was published after the broker's restart, and found no queue.
 func (r restartChecks) hasNoQueueLeft() bool {
 	t := r.trace

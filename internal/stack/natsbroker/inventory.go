@@ -17,11 +17,11 @@ func (s *Stream) TakeInventory(ctx context.Context) (server.LossFinder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context) ([]loss.Loss, error) {
+	return func(ctx context.Context) (loss.Report, error) {
 		if after, err := s.currentConfig(ctx); err != nil || before == nil || after != nil {
-			return nil, err
+			return loss.Report{}, err
 		}
-		return []loss.Loss{{Kind: loss.Stream, Name: s.name, IsBySetting: before.Storage == jetstream.MemoryStorage}}, nil
+		return loss.Report{Losses: []loss.Loss{{Kind: loss.Stream, Name: s.name, IsBySetting: before.Storage == jetstream.MemoryStorage}}}, nil
 	}, nil
 }
 

@@ -32,17 +32,17 @@ func (d *Database) TakeInventory(ctx context.Context) (server.LossFinder, error)
 	if err := d.Conn().QueryRow(ctx, "SELECT ("+usedUnloggedTablesSQL+"), ("+recentCommitsSQL+")").Scan(&tables, &commits); err != nil {
 		return nil, fmt.Errorf("list the last commits of the database %s: %w", d.Name, err)
 	}
-	return func(ctx context.Context) (losses []loss.Loss, err error) {
+	return func(ctx context.Context) (r loss.Report, err error) {
 		var isAnyUndone bool
 		if err := d.Conn().QueryRow(ctx, isAnyCommitUndoneSQL, commits).Scan(&isAnyUndone); err != nil {
-			return nil, fmt.Errorf("look for lost commits in the database %s: %w", d.Name, err)
+			return r, fmt.Errorf("look for lost commits in the database %s: %w", d.Name, err)
 		}
 		if isAnyUndone {
-			losses = append(losses, loss.Loss{Kind: loss.Commits, IsBySetting: true})
+			r.Losses = append(r.Losses, loss.Loss{Kind: loss.Commits, IsBySetting: true})
 		}
 		for _, table := range tables {
-			losses = append(losses, loss.Loss{Kind: loss.Rows, Name: table, IsBySetting: true})
+			r.Losses = append(r.Losses, loss.Loss{Kind: loss.Rows, Name: table, IsBySetting: true})
 		}
-		return losses, nil
+		return r, nil
 	}, nil
 }

@@ -57,7 +57,7 @@ func TestWhatARestartLoses(t *testing.T) {
 		losses, err := findLosses(t.Context())
 		var isNew bool
 		err = errors.Join(err, db.Conn().QueryRow(t.Context(), "SELECT count(*), pg_postmaster_start_time() > $1 FROM orders", startedAt).Scan(&rows, &isNew))
-		if err != nil || !isNew || rows != c.rows || !slices.Equal(losses, c.want) {
+		if err != nil || !isNew || rows != c.rows || !slices.Equal(losses.Losses, c.want) {
 			t.Errorf("%s: the server is new: %t, has %d rows, and lost %v: %v", c.name, isNew, rows, losses, err)
 		}
 	}

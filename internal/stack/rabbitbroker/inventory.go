@@ -18,17 +18,17 @@ func (s *Stream) TakeInventory(ctx context.Context) (server.LossFinder, error) {
 	if err := s.observer.awaitPendingTraces(ctx); err != nil {
 		return nil, err
 	}
+	s.observer.ledger.expectDisconnect()
 	before, err := s.broker.api.listQueues(ctx, s.name)
 	if err != nil {
 		return nil, err
 	}
-	s.observer.ledger.expectDisconnect()
-	return func(ctx context.Context) ([]loss.Loss, error) {
+	return func(ctx context.Context) (loss.Report, error) {
 		after, err := s.awaitRecoveredQueues(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("wait for the queues of the virtual host %s: %w", s.name, err)
+			return loss.Report{}, fmt.Errorf("wait for the queues of the virtual host %s: %w", s.name, err)
 		}
-		return findLosses(before, after, s.observer.ledger.gotTransientMessage), nil
+		return s.observer.ledger.compareQueues(before, after), nil
 	}, nil
 }
 
@@ -47,21 +47,27 @@ func (s *Stream) awaitRecoveredQueues(ctx context.Context) ([]queue, error) {
 	}
 }
 
-// findLosses compares the queues before and after a restart. The counts alone can hide a loss, because a crash may
+// compareQueues compares the queues before and after a restart. The counts alone can hide a loss, because a crash may
 // bring acknowledged messages back.
-func findLosses(before, after []queue, gotTransientMessage func(queue string) bool) (losses []loss.Loss) {
-	for _, q := range before {
+func (l *ledger) compareQueues(before, after []queue) (r loss.Report) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, q := range slices.DeleteFunc(before, func(q queue) bool { return q.Name == observerQueue }) {
+		// Only a classic queue has exact counts. The other types write every message to disk.
+		isClassic, isTransient := q.Type == queueTypeClassic, l.gotTransientMessage[q.Name]
+		isFilled := q.countMessages() > 0 || l.gotLateMessage[q.Name] || !isClassic
+		if isFilled {
+			r.FilledQueues = append(r.FilledQueues, q.Name)
+		}
 		switch i := slices.IndexFunc(after, func(other queue) bool { return other.Name == q.Name }); {
-		case q.Name == observerQueue:
 		case i < 0:
 			isTemporary := !q.Durable || q.Exclusive || q.AutoDelete || q.Arguments["x-expires"] != nil
-			losses = append(losses, loss.Loss{Kind: loss.Queue, Name: q.Name, IsBySetting: isTemporary})
-		case q.Type != queueTypeClassic || q.countMessages() == 0: // the other types write every message to disk
-		case gotTransientMessage(q.Name) || after[i].countMessages() < q.countMessages():
-			losses = append(losses, loss.Loss{Kind: loss.Messages, Name: q.Name, IsBySetting: gotTransientMessage(q.Name)})
+			r.Losses = append(r.Losses, loss.Loss{Kind: loss.Queue, Name: q.Name, IsBySetting: isTemporary})
+		case isClassic && isFilled && (isTransient || after[i].countMessages() < q.countMessages()):
+			r.Losses = append(r.Losses, loss.Loss{Kind: loss.Messages, Name: q.Name, IsBySetting: isTransient})
 		}
 	}
-	return losses
+	return r
 }
 
 func (q queue) countMessages() int {
@@ -71,30 +77,36 @@ func (q queue) countMessages() int {
 	return *q.ReadyCount + *q.UnackedCount
 }
 
-// recordDeliveryMode notes the queues that got a transient message, from the trace of a publish. The caller holds the lock.
-func (l *ledger) recordDeliveryMode(trace amqp.Delivery, queues []any) {
-	properties, _ := trace.Headers["properties"].(amqp.Table)
-	if mode, _ := properties["delivery_mode"].(int32); mode == int32(amqp.Persistent) {
-		return
-	}
-	for _, q := range queues {
-		if name, ok := q.(string); ok && !slices.Contains(l.queuesWithTransientMessages, name) {
-			l.queuesWithTransientMessages = append(l.queuesWithTransientMessages, name)
-		}
-	}
+// restartRisks is what the traces of publishes say about the messages that a restart may destroy.
+type restartRisks struct {
+	isDisconnectExpected bool
+	// The keys of these maps are queues. A late message is one that was routed while the disconnect was expected, so the
+	// inventory may not have counted it.
+	gotTransientMessage, gotLateMessage map[string]bool
 }
 
-func (l *ledger) gotTransientMessage(queue string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.Contains(l.queuesWithTransientMessages, queue)
+func (r *restartRisks) recordRouting(trace amqp.Delivery, queues []any) {
+	if r.gotTransientMessage == nil {
+		r.gotTransientMessage = map[string]bool{}
+	}
+	properties, _ := trace.Headers["properties"].(amqp.Table)
+	mode, _ := properties["delivery_mode"].(int32)
+	for _, q := range queues {
+		name, _ := q.(string)
+		if mode != int32(amqp.Persistent) {
+			r.gotTransientMessage[name] = true
+		}
+		if r.isDisconnectExpected {
+			r.gotLateMessage[name] = true
+		}
+	}
 }
 
 // expectDisconnect tells the ledger that the server is about to end, and that the proxies let no more publishes through.
 func (l *ledger) expectDisconnect() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.isDisconnectExpected = true
+	l.isDisconnectExpected, l.gotLateMessage = true, map[string]bool{}
 }
 
 // recordDisconnect adds a gap for the trace messages that may have been lost with the observer's connection. An expected

@@ -29,9 +29,7 @@ type ledger struct {
 	sentMarkerCount     int
 	lastTracedMarkerID  string // the last marker message whose trace has arrived
 	waiterByMarkerID    map[string]chan bool
-
-	queuesWithTransientMessages []string
-	isDisconnectExpected        bool
+	restartRisks
 }
 
 // ledgerEntry is one entry of a ledger: a published message or a gap.
@@ -65,7 +63,7 @@ func (l *ledger) handleObserverMessage(d amqp.Delivery) {
 		return
 	}
 	l.routingHistory.record(m, queues)
-	l.recordDeliveryMode(d, queues)
+	l.recordRouting(d, queues)
 	l.recordPublish(ledgerEntry{message: m, isUnroutable: len(queues) == 0})
 }
 

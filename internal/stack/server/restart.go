@@ -10,7 +10,7 @@ import (
 
 // LossFinder compares a restarted server with an inventory from before the restart. No client may have used the
 // server in between.
-type LossFinder func(context.Context) ([]loss.Loss, error)
+type LossFinder func(context.Context) (loss.Report, error)
 
 // ReservePort keeps the system from giving the port of an ended server to another socket. The port still refuses
 // connections. If the port cannot be reserved, the server merely takes its chance.

@@ -85,9 +85,7 @@ func (n *Nemesis) restartServer(ctx context.Context, f wire.FiredFault) error {
 	if err != nil {
 		return err
 	}
-	_, hasOnlyQueues := n.Stream.(broker.PublishObserver)
-	restart := history.Restart{Server: f.Fault.Server, HasOnlyQueues: hasOnlyQueues && f.Fault.Server == faults.Broker, Losses: losses}
-	n.Recorder.AddLedger(history.Ledger{Name: history.LedgerRestart, Restart: &restart})
+	n.Recorder.AddLedger(history.Ledger{Name: history.LedgerRestart, Restart: &history.Restart{Server: f.Fault.Server, Report: losses}})
 	return nil
 }
 
@@ -99,7 +97,7 @@ func (n *Nemesis) takeInventory(ctx context.Context, f faults.Fault) (server.Los
 	if f.Server == faults.Postgres && f.By == faults.SIGKILL {
 		return n.DB.TakeInventory(ctx)
 	}
-	return func(context.Context) ([]loss.Loss, error) { return nil, nil }, nil
+	return func(context.Context) (loss.Report, error) { return loss.Report{}, nil }, nil
 }
 
 // endServer ends the server as the fault says, and waits for its exit.

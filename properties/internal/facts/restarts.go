@@ -55,26 +55,30 @@ func (r Restarts) DescribeStreamLoss() string {
 // without a log, whose queue can lose a message that the harness's own log still shows.
 func (r Restarts) DescribeLossFromQueue(eventID, consumer string) string {
 	entries := r.log.EntriesWithID(eventID)
+	if len(entries) == 0 {
+		return ""
+	}
+	publishedSeq := entries[0].FirstReading.Seq
+	if publishes := filter(r.traffic.CarriersOfEvent(eventID), (*Exchange).IsPublish); len(publishes) > 0 {
+		publishedSeq = min(publishedSeq, publishes[0].First.Seq)
+	}
+	mayBeOwn := func(queue string) bool { return r.deliveries.mayBeBrokerNameOfConsumer(queue, consumer) }
 	for _, reading := range r.readings() {
-		restart := reading.Ledger.Restart
-		if !restart.HasOnlyQueues || len(entries) == 0 || r.hasReachedConsumer(eventID, consumer, reading.Seq) {
+		restart, wasPublished := reading.Ledger.Restart, publishedSeq < reading.Seq
+		if len(restart.FilledQueues)+len(restart.Losses) == 0 || r.hasReachedConsumer(eventID, consumer, reading.Seq) {
 			continue
 		}
-		publishedSeq := entries[0].FirstReading.Seq
-		if publishes := filter(r.traffic.CarriersOfEvent(eventID), (*Exchange).IsPublish); len(publishes) > 0 {
-			publishedSeq = min(publishedSeq, publishes[0].First.Seq)
-		}
 		for _, l := range restart.Losses {
+			wasQueued := wasPublished && slices.Contains(restart.FilledQueues, l.Name)
 			// A queue that is gone also misses what is published until its consumer is back. If the consumer does not come
 			// back, that is its own fault.
-			isMissed := publishedSeq < reading.Seq || l.Kind == loss.Queue && publishedSeq < r.resubscriptionSeq(reading.Seq, l.Name)
-			if isMissed && r.deliveries.mayBeBrokerNameOfConsumer(l.Name, consumer) {
+			wasMissed := !wasPublished && l.Kind == loss.Queue && publishedSeq < r.resubscriptionSeq(reading.Seq, l.Name)
+			if (wasQueued || wasMissed) && mayBeOwn(l.Name) {
 				return describeLoss(l)
 			}
 		}
-		if publishedSeq < reading.Seq && !slices.ContainsFunc(r.view.LatestReading(history.LedgerBroker).Broker, func(b history.Backlog) bool {
-			return b.Holds() && r.deliveries.mayBeBrokerNameOfConsumer(b.Consumer, consumer)
-		}) {
+		mayStillWait := slices.ContainsFunc(r.view.LatestReading(history.LedgerBroker).Broker, func(b history.Backlog) bool { return b.Holds() && mayBeOwn(b.Consumer) })
+		if wasPublished && slices.ContainsFunc(restart.FilledQueues, mayBeOwn) && !mayStillWait {
 			return describeLoss(loss.Loss{Kind: loss.Messages})
 		}
 	}
