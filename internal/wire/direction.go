@@ -94,7 +94,8 @@ func (h *connDirection) markSenderClosed() {
 // isBufferFull reports whether the proxy must stop reading from the sender because the buffer is full. While the proxy
 // withholds a reply or collects a long request, it keeps reading, because it needs the end of that message.
 func (h *connDirection) isBufferFull() bool {
-	return len(h.buffer) > maxBufferedBytes && !h.conn.isBroken && (h.dir == frame.FromClient || h.conn.withheldReplyCount == 0) && !h.isCollectingLongRequest()
+	c := h.conn
+	return len(h.buffer) > maxBufferedBytes && !c.isBroken && (h.dir == frame.FromClient || c.withheldReplyCount == 0) && !c.isCollectingLongRequest(h.dir)
 }
 
 // planNextWrite decides which buffered bytes the proxy forwards now.
@@ -192,7 +193,7 @@ func (h *connDirection) takeNextFrame() (taken []byte, more bool, fires []*armed
 		if h.senderClosed {
 			return h.takeAllBufferedBytes()
 		}
-		if k := len(h.buffer); k > 0 && !h.mustWithholdFrame(w) && !h.isCollectingLongRequest() {
+		if k := len(h.buffer); k > 0 && !h.mustWithholdFrame(w) && !c.isCollectingLongRequest(h.dir) {
 			w.bytesLeftToForward, w.isPartlyForwarded, h.queuedBytes = w.bytesLeftToForward-k, true, h.queuedBytes-k
 			taken = h.takeBytes(k)
 		}
@@ -222,12 +223,6 @@ func (h *connDirection) takeBytes(n int) []byte {
 		return h.conn.editor.editRequest(taken)
 	}
 	return taken
-}
-
-// isCollectingLongRequest reports whether the proxy keeps a long frame of the client until all of it has arrived. A
-// request cannot be refused once the server has a part of it.
-func (h *connDirection) isCollectingLongRequest() bool {
-	return h.dir == frame.FromClient && h.queuedBytes > len(h.buffer) && !h.frameQueue[0].isPartlyForwarded && h.conn.link.mayRefuse()
 }
 
 // awaitMoreBytes decides what takeNextFrame returns when the buffer holds no further frame that can be decoded.

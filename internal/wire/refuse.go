@@ -106,6 +106,13 @@ func (x *exchange) markInjectedError(reply *frame.Event) {
 	}
 }
 
+// isCollectingLongRequest reports whether the proxy keeps a long frame of the direction until all of it has arrived. A
+// request cannot be refused once the server has a part of it.
+func (c *conn) isCollectingLongRequest(dir frame.Direction) bool {
+	h := &c.toServer
+	return dir == frame.FromClient && h.queuedBytes > len(h.buffer) && !h.frameQueue[0].isPartlyForwarded && c.link.mayRefuse()
+}
+
 // mayRefuse reports whether a request on the link may be refused from now on, as far as the faults are scheduled.
 func (l *link) mayRefuse() bool {
 	if len(l.lastingRefusals) > 0 || l.board.options.PoisonRefusal != nil && l.name.Server == faults.Broker {
