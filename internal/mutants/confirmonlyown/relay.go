@@ -55,7 +55,7 @@ func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 			return err
 		}
 		for _, row := range rows {
-			if err := r.publish(ctx, s, r.source.EventFromRow(row)); err != nil {
+			if err := r.publish(ctx, conn, s, r.source.EventFromRow(row)); err != nil {
 				return err
 			}
 		}
@@ -69,13 +69,13 @@ func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 	}
 }
 
-// publish retries until the broker acknowledges the event. Between attempts it sends keepalives, which do not
-// advance the confirmed WAL position.
-func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) error {
+// publish retries until the broker acknowledges the event, or the event is set aside. Between attempts it sends
+// keepalives, which do not advance the confirmed WAL position.
+func (r *relay) publish(ctx context.Context, conn *pgx.Conn, s *capture.Stream, e parts.Event) error {
 	for {
-		err := r.broker.Publish(ctx, e.ID, e.Payload)
-		if err == nil {
-			return nil
+		err := r.broker.PublishOrSetAside(ctx, conn, e)
+		if err == nil || conn.IsClosed() {
+			return err
 		}
 		slog.Warn("not published, trying again", "error", err)
 		if err := s.KeepAlive(ctx); err != nil {

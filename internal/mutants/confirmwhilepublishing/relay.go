@@ -58,7 +58,7 @@ func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 			return err
 		}
 		for _, row := range rows {
-			if err := r.publish(ctx, s, r.source.EventFromRow(row)); err != nil {
+			if err := r.publish(ctx, conn, s, r.source.EventFromRow(row)); err != nil {
 				return err
 			}
 		}
@@ -73,14 +73,14 @@ func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
 
 // publish retries until the broker acknowledges the event. Before each attempt it confirms the WAL position that
 // it has received, to keep the connection alive.
-func (r *relay) publish(ctx context.Context, s *capture.Stream, e parts.Event) error {
+func (r *relay) publish(ctx context.Context, conn *pgx.Conn, s *capture.Stream, e parts.Event) error {
 	for {
 		if err := s.Confirm(ctx); err != nil {
 			return err
 		}
-		err := r.broker.Publish(ctx, e.ID, e.Payload)
-		if err == nil {
-			return nil
+		err := r.broker.PublishOrSetAside(ctx, conn, e)
+		if err == nil || conn.IsClosed() {
+			return err
 		}
 		slog.Warn("not published, trying again", "error", err)
 		select {

@@ -16,7 +16,7 @@ import (
 // PostgreSQL or to the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{broker: parts.Broker{BuffersEvents: true}}
-	return parts.RunRelay(ctx, &r.broker, r.poll)
+	return parts.RunRelay(ctx, &r.broker, parts.MovingRejectedRowsBack(r.poll))
 }
 
 type relay struct {
@@ -41,7 +41,7 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	defer func() { _ = tx.Rollback(ctx) }()
 
 	const claim = `SELECT id, event_id, payload FROM outbox
-		WHERE published_at IS NULL ORDER BY id LIMIT 100 FOR UPDATE SKIP LOCKED`
+		WHERE published_at IS NULL ORDER BY rejections, id LIMIT 100 FOR UPDATE SKIP LOCKED`
 	batch, err := parts.ClaimRows[parts.OutboxRow](ctx, tx, claim)
 	if err != nil {
 		return false, err

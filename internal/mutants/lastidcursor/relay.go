@@ -17,7 +17,7 @@ import (
 // PostgreSQL or to the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
-	return parts.RunRelay(ctx, &r.broker, r.poll)
+	return parts.RunRelay(ctx, &r.broker, parts.MovingRejectedRowsBack(r.poll))
 }
 
 type relay struct {

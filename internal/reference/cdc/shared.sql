@@ -9,6 +9,13 @@ CREATE TABLE relay_slots (
     slot_name text PRIMARY KEY
 );
 
+-- The events that the broker will never take, for example for their size. They wait here for a person.
+CREATE TABLE rejected_events (
+    event_id text  PRIMARY KEY,
+    payload  bytea NOT NULL,
+    error    text  NOT NULL
+);
+
 CREATE TABLE deduplication (
     event_id text NOT NULL,
     consumer text NOT NULL,

@@ -40,7 +40,8 @@ func InOrderRoles() map[string]targets.RoleFunc {
 }
 
 // InOrderRelay is like [Relay], but waits for locked rows instead of skipping them. PostgreSQL may still hold the
-// locks of a dead relay, and later events must not overtake those rows.
+// locks of a dead relay, and later events must not overtake those rows. For the same reason it never moves a rejected
+// row back, so an event that the broker never takes blocks all later ones.
 func InOrderRelay(ctx context.Context) error {
 	r := &relay{}
 	return parts.RunRelay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {

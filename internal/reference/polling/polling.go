@@ -2,7 +2,7 @@
 //
 // The app writes the order and its event in one transaction. The relay polls the outbox and claims unpublished
 // rows with FOR UPDATE SKIP LOCKED. It publishes each row, waits for the broker's acknowledgement, marks the rows,
-// and commits. Any number of relays may run.
+// and commits. Any number of relays may run. A row whose event the broker rejects goes behind the other rows.
 //
 // After a crash, an event is either unpublished, or published but not marked. In both cases a later poll publishes
 // it. The consumer records the event's id in the same transaction as the effect, so a duplicate changes nothing.

@@ -9,12 +9,14 @@ CREATE TABLE outbox (
     event_id     text        NOT NULL UNIQUE,
     payload      json        NOT NULL,
     created_at   timestamptz NOT NULL DEFAULT now(),
-    published_at timestamptz
+    published_at timestamptz,
+    -- How often the broker has rejected the event itself, for example for its size.
+    rejections   integer     NOT NULL DEFAULT 0
 );
 
 -- The relay looks for unpublished rows many times a second. The index holds
 -- only those, so that the search stays as cheap as the backlog is short.
-CREATE INDEX outbox_unpublished ON outbox (id) WHERE published_at IS NULL;
+CREATE INDEX outbox_unpublished ON outbox (rejections, id) WHERE published_at IS NULL;
 
 -- The cleanup looks for old published rows.
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at IS NOT NULL;

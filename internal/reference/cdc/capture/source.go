@@ -46,8 +46,7 @@ func (s Source) PublishAll(ctx context.Context, conn *pgx.Conn, broker *parts.Br
 	defer cancel()
 	rows, err := s.Rows(ctx, conn)
 	for _, row := range rows {
-		e := s.EventFromRow(row)
-		err = errors.Join(err, broker.Publish(ctx, e.ID, e.Payload))
+		err = errors.Join(err, broker.PublishOrSetAside(ctx, conn, s.EventFromRow(row)))
 	}
 	return err
 }

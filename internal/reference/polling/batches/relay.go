@@ -6,6 +6,7 @@ package batches
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -18,7 +19,7 @@ import (
 // PostgreSQL or to the broker.
 func Relay(ctx context.Context) error {
 	r := &relay{}
-	return parts.RunRelay(ctx, &r.broker, r.poll)
+	return parts.RunRelay(ctx, &r.broker, parts.MovingRejectedRowsBack(r.poll))
 }
 
 type relay struct {
@@ -42,7 +43,7 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	defer func() { _ = tx.Rollback(ctx) }()
 
 	const claim = `SELECT event_id, payload FROM outbox
-		WHERE published_at IS NULL ORDER BY id LIMIT 10 FOR UPDATE SKIP LOCKED`
+		WHERE published_at IS NULL ORDER BY rejections, id LIMIT 10 FOR UPDATE SKIP LOCKED`
 	batch, err := parts.ClaimRows[parts.Event](ctx, tx, claim)
 	if err != nil {
 		return false, err
@@ -61,8 +62,8 @@ func (r *relay) poll(ctx context.Context, conn *pgx.Conn) (bool, error) {
 			done = append(done, event.ID)
 		}
 	}
-	if len(done) == 0 {
-		return false, fmt.Errorf("the broker refused all of %d events", len(batch))
+	if len(done) == 0 { // the first event may have made the others fail
+		return false, &parts.RejectedError{EventID: batch[0].ID, Err: errors.New("it took no event of the batch")}
 	}
 
 	const mark = `UPDATE outbox SET published_at = now() WHERE event_id = ANY($1)`

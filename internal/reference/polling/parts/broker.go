@@ -94,7 +94,9 @@ func (b *Broker) Publish(ctx context.Context, eventID string, data []byte) error
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.publishTimeout())
 	defer cancel()
-	if err := p.publish(ctx, eventID, data); err != nil {
+	if err := p.publish(ctx, eventID, data); isAboutMessage(err) {
+		return &RejectedError{eventID, err}
+	} else if err != nil {
 		return fmt.Errorf("publish event %s: %w", eventID, err)
 	}
 	return nil

@@ -55,6 +55,7 @@ type rabbitClient struct {
 	mu                 sync.Mutex
 	session            *rabbitSession
 	unroutableMessages chan amqp.Return
+	channelErrors      chan *amqp.Error
 }
 
 // openRabbit returns a client and tries to connect it. If connecting fails, the first publish tries again.
@@ -82,6 +83,7 @@ func (c *rabbitClient) connect(ctx context.Context) error {
 	// If no queue receives a message, RabbitMQ sends the message back to the publisher. The client library puts
 	// such a message on this Go channel before it reports the publisher confirm for the message.
 	c.unroutableMessages = s.channel.NotifyReturn(make(chan amqp.Return, maxUnconfirmedEvents))
+	c.channelErrors = s.channel.NotifyClose(make(chan *amqp.Error, 1))
 	c.session = s
 	return ctx.Err()
 }
@@ -100,11 +102,25 @@ func (c *rabbitClient) publish(ctx context.Context, eventID string, data []byte)
 	}
 	confirmed, err := confirm.WaitContext(ctx)
 	if err != nil || !confirmed {
+		err = errors.Join(err, c.whyChannelClosed(), errors.New("the broker did not confirm it"))
 		c.dropSession()
-		return errors.Join(err, errors.New("the broker did not confirm it"))
+		return err
 	}
 	if len(c.unroutableEventIDs()) > 0 {
 		return ErrUnroutable
+	}
+	return nil
+}
+
+// whyChannelClosed returns the error with which the broker has closed the channel, or nil. The client library reports
+// that error before it ends the waits for confirms.
+func (c *rabbitClient) whyChannelClosed() error {
+	select {
+	case err := <-c.channelErrors:
+		if err != nil {
+			return err
+		}
+	default:
 	}
 	return nil
 }
