@@ -27,6 +27,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/loss", "", "a loss is plain data that the servers report and a history records"},
 	{"internal/history", "", "a history is plain data"},
 	{"internal/outlook", "internal/history", "the outlook follows from a history alone, without a clock or a server"},
+	{"internal/outboxrow", "internal/history", "a row is compared with its event without a server"},
 
 	{"harness", "properties targets harness/... internal/...", "harness is the public API, and only hands work to the internal packages"},
 	{"harness/scenario", "internal/faultfile internal/manifest/... internal/whole", "a scenario is plain data, and its file has the same limits as a manifest"},
@@ -56,7 +57,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/trial/recorder", "properties internal/history internal/outlook internal/manifest internal/stack/broker internal/wire/... internal/trial/wait", "the recorder only writes down what the other parts report"},
 	{"internal/trial/nemesis", "properties internal/history internal/outlook internal/wire internal/stack/... internal/trial/recorder internal/trial/target internal/trial/uptime internal/trial/wait", "the nemesis injects faults, and reads no ledger"},
 	{"internal/trial", "harness/scenario properties targets internal/history internal/outlook internal/manifest internal/proc internal/engine internal/stack/... internal/wire internal/trial/...", "a trial calls its parts in order, and judges nothing"},
-	{"internal/trial/...", "harness/scenario properties internal/history internal/outlook internal/manifest internal/stack/... internal/wire/... internal/trial/...", "the parts of a trial know no plan and no report"},
+	{"internal/trial/...", "harness/scenario properties internal/history internal/outlook internal/outboxrow internal/manifest internal/stack/... internal/wire/... internal/trial/...", "the parts of a trial know no plan and no report"},
 
 	{"internal/wire/frame", "", "the codecs and the proxy meet here without knowing each other"},
 	{"internal/wire", "internal/wire/frame", "the proxy injects faults, and knows no target, no history and no protocol"},

@@ -876,7 +876,7 @@ func cases() []judgedCase {
 		{name: "claim that no rule judges", history: func() []Event {
 			return bend(complete("o1"), func(b *builder) { b.trial.Claims = []string{"drains-quickly"} }).end()
 		}, verdict: u, why: "no rule judges this claim"},
-	}, slices.Concat(okAnswers(), several(), customers(), positions(), slots())...)
+	}, slices.Concat(okAnswers(), several(), customers(), positions(), slots(), rowCases(), poisonCases())...)
 }
 
 // secondEvent lets the relay publish another event of o1, which the broker answers with the position of the first.

@@ -52,6 +52,13 @@ type (
 	Basis      = history.Basis     // the reason why the wait for the outbox ended
 )
 
+// These types describe the outbox rows in the reading of the commits.
+type (
+	Mismatch   = history.Mismatch   // a key under which an event and its outbox row differ
+	Alteration = history.Alteration // rounded, shifted or other
+	RowEnd     = history.RowEnd     // what had become of an outbox row by the end
+)
+
 // These constants are the kinds of events in a history.
 const (
 	KindTrial      = history.KindTrial

@@ -132,6 +132,9 @@ func Judge(h []Event) Judgement {
 	for _, note := range rules.LateNotes(f) {
 		j.Notes = append(j.Notes, Note{Text: note.Text, Outcome: Late, Fault: note.Fault})
 	}
+	for _, text := range rules.PoisonNotes(f) {
+		j.Notes = append(j.Notes, Note{Text: text})
+	}
 	if j.Why = append(reasonsNotToPass(f), crash...); len(j.Why) > 0 {
 		j.Verdict = j.Verdict.Worse(UnknownResult)
 	}

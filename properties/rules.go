@@ -15,6 +15,8 @@ const (
 	PerCustomerOrder            = rules.PerCustomerOrder            // "per-customer-order"
 	PositionNeverPassesDelivery = rules.PositionNeverPassesDelivery // "position-never-passes-delivery"
 	WALIsBounded                = rules.WALIsBounded                // "wal-is-bounded"
+	OneOwner                    = rules.OneOwner                    // "one-owner"
+	EventMatchesRow             = rules.EventMatchesRow             // "event-matches-row"
 )
 
 // Rule describes one property that [Judge] checks.

@@ -27,4 +27,6 @@ type Baseline struct {
 	Later time.Duration `json:"later_ns,omitempty"`
 	// Told means that the Postgres WAL showed every committed order as a row of the orders table.
 	Told bool `json:"told,omitempty"`
+	// Altered means that an event had another value than its outbox row.
+	Altered bool `json:"altered,omitempty"`
 }

@@ -92,6 +92,9 @@ type Trial struct {
 	Faults []string `json:"faults,omitempty"`
 	// Roles are the roles that the target runs as processes of its own, behind proxies.
 	Roles []string `json:"roles"`
+	// Contest means that the trial has no fault, and that several relays compete for the rows. Only such a trial shows
+	// whether each row has one owner.
+	Contest bool `json:"contest,omitempty"`
 	// Baseline holds the results of a fault-free run of the same workload. It is nil if there was no such run, or
 	// if that run did not pass.
 	Baseline *Baseline `json:"baseline,omitempty"`

@@ -33,6 +33,8 @@ type View struct {
 	Probes []*Event
 	// Drain tells how the last wait for the outbox ended. It is nil if no wait has ended.
 	Drain *Event
+	// Excuses tells which events are not due because of poison.
+	Excuses Excuses
 
 	callByOrder, answerByOrder map[string]*Event
 	readingsByLedger           map[string][]*Event
@@ -67,6 +69,7 @@ func NewView(events []Event) *View {
 	v := &View{Events: events, callByOrder: map[string]*Event{}, answerByOrder: map[string]*Event{}, readingsByLedger: map[string][]*Event{}}
 	for i := range events {
 		v.add(&events[i])
+		v.Excuses.Observe(&events[i])
 	}
 	v.Trial = cmp.Or(v.Trial, &Trial{})
 	v.cachedExchanges = sync.OnceValue(func() []Exchange { return groupExchanges(events) })

@@ -23,11 +23,17 @@ const (
 
 // ClaimNames returns the properties that a manifest can claim.
 func ClaimNames() []string {
-	return []string{"writes-survive-broker-outage", "survives-silent-connections", perCustomerOrderClaim, "position-never-passes-delivery", "wal-is-bounded"}
+	return []string{
+		"writes-survive-broker-outage", "survives-silent-connections", perCustomerOrderClaim, "position-never-passes-delivery", "wal-is-bounded",
+		oneOwnerClaim, "event-matches-row",
+	}
 }
 
 // perCustomerOrderClaim is the only claim that conflicts with "ordering: none".
 const perCustomerOrderClaim = "per-customer-order"
+
+// oneOwnerClaim is the only claim that needs several relays.
+const oneOwnerClaim = "one-owner"
 
 // mandatoryProperties returns the properties that every outbox must have. A manifest does not need to claim them.
 func mandatoryProperties() []string {
@@ -122,6 +128,10 @@ func checkDeliveryDeadlineAndClaims(m Manifest, f *problemList) {
 		switch {
 		case claim == perCustomerOrderClaim && m.Limits.Ordering == orderingNone:
 			f.add(key, "%s is claimed, and limits.ordering says that there is no order: leave one of them out", claim)
+		case claim == oneOwnerClaim && m.Relay.InApp:
+			f.add(key, "%s is about relays that have processes of their own, and the manifest says relay: app; leave the claim out", claim)
+		case claim == oneOwnerClaim && (m.Limits.Replicas == 1 || m.Limits.Partitioned && m.Relay.Replicas < 2):
+			f.add(key, "%s is claimed, and limits allows only one relay: leave one of them out", claim)
 		case slices.Contains(ClaimNames(), claim), slices.Contains(IncidentClaims(), claim):
 		case slices.Contains(mandatoryProperties(), claim):
 			f.add(key, "%s is judged for every target; leave it out", claim)

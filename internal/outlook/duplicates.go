@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -67,13 +68,19 @@ func (d *duplicates) observeWire(at time.Duration, w *history.Wire, l *ledgers) 
 }
 
 func (d *duplicates) observePublish(at time.Duration, w *history.Wire, l *ledgers) {
+	// A poison event is never marked as sent, and its retries are no duplicates.
+	events := slices.DeleteFunc(w.Carried(), func(event history.Carried) bool { return l.observePoisonAttempt(at, event) })
+	isOnlyPoison := len(events) == 0 && w.Order != ""
+	if l.poison.isOnlyRetrying = isOnlyPoison && len(d.unmarkedByRelay) == 0; isOnlyPoison {
+		return
+	}
 	relay, message := history.InstanceOf(w.Link), history.Carried{Order: w.Order, EventID: w.EventID}
 	if d.unmarkedByRelay[relay] == nil {
 		d.unmarkedByRelay[relay] = map[history.Carried]bool{}
 	}
 	d.unmarkedByRelay[relay][message] = true
 	delete(d.interrupted, message)
-	for _, event := range w.Carried() {
+	for _, event := range events {
 		to, isInLog := destination{event.EventID, w.Route}, len(l.ordersByEventID[event.EventID]) > 0
 		if s := d.streaks[to]; s != nil && isInLog {
 			s.duplicates, s.lastGap, s.lastAt = s.duplicates+1, at-s.lastAt, at
@@ -139,8 +146,8 @@ func (d *duplicates) lastClaimBeforeFirstPublish() (last time.Duration, found bo
 func (f *Fold) streakEnd(s *streak) time.Duration {
 	// A row that is not marked as sent is published again when its lease ends, within the delivery deadline.
 	isDue := s.wasInLogBefore && len(f.relays.duplicates.unmarkedByRelay) > 0
-	if f.ledgers.pending != nil {
-		isDue = f.ledgers.isSomethingPending()
+	if pending := f.ledgers.pendingBesidePoison(); pending != nil {
+		isDue = *pending > 0
 	}
 	if s.duplicates == 0 && !isDue {
 		return 0

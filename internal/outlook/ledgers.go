@@ -71,6 +71,7 @@ type ledgers struct {
 	effectCounts    map[Item]int
 
 	events, effects debts
+	poison          poison
 	// pending is the last result of the manifest's pending query, or nil.
 	pending          *int64
 	pendingChangedAt time.Duration
@@ -91,7 +92,7 @@ func newLedgers(findOrder func(string) string) ledgers {
 		findOrder: findOrder, eventsPerOrder: 1, customerByOrder: map[string]string{}, probeOrders: map[string]bool{}, committed: map[string]bool{},
 		orderByRowID: map[string]string{}, unmatched: map[history.Carried]bool{}, idsByOrder: map[string]map[string]bool{},
 		ordersByEventID: map[string]map[string]bool{}, copiesByOrder: map[string]int{}, seenMessages: map[history.Message]bool{},
-		effectCounts: map[Item]int{}, events: newDebts(), effects: newDebts(),
+		effectCounts: map[Item]int{}, events: newDebts(), effects: newDebts(), poison: newPoison(),
 	}
 }
 
@@ -102,6 +103,7 @@ func (l *ledgers) observeHeader(t *history.Trial) {
 }
 
 func (l *ledgers) observe(e *history.Event) {
+	l.poison.Observe(e)
 	switch {
 	case e.Call != nil:
 		l.customerByOrder[e.Call.Order], l.lastCall = e.Call.Customer, e
@@ -122,7 +124,7 @@ func (l *ledgers) observeReading(at time.Duration, reading *history.Ledger) {
 	case history.LedgerApplied:
 		l.observeEffects(at, reading)
 	case history.LedgerPending:
-		l.pending, l.pendingChangedAt = reading.Pending, at
+		l.observePending(at, reading.Pending)
 	case history.LedgerBroker:
 		if !slices.Equal(l.broker.Broker, reading.Broker) {
 			l.consumersChangedAt = at
@@ -220,7 +222,10 @@ func (l *ledgers) observeEffects(at time.Duration, reading *history.Ledger) {
 }
 
 func (l *ledgers) updateEvent(at time.Duration, order string) {
-	l.events.update(at, Item{Order: order}, len(l.idsByOrder[order]) < l.eventsPerOrder, l.probeOrders[order])
+	isMissing := len(l.idsByOrder[order]) < l.eventsPerOrder
+	if l.probeOrders[order] || !l.poison.excuse(order, isMissing) {
+		l.events.update(at, Item{Order: order}, isMissing, l.probeOrders[order])
+	}
 }
 
 // updateEffects updates what the consumers owe for one event id. If several orders share the id, each needs its own

@@ -102,13 +102,14 @@ const MaxStalls = 30
 // Limits holds the settings of one trial that decide how long it waits.
 type Limits struct {
 	history.Waits
-	// HasFaults is true if the scenario has a fault. In a fault-free trial, any misbehaviour is an error of the target.
+	// HasFaults is true if the scenario has a fault or a poison order. In any other trial, any misbehaviour is an error
+	// of the target.
 	HasFaults bool
 }
 
 // LimitsOf returns the limits that a history's first event records.
 func LimitsOf(t *history.Trial) Limits {
-	l := Limits{Waits: history.Waits{Deadline: t.Promise}, HasFaults: len(t.Faults) > 0}
+	l := Limits{Waits: history.Waits{Deadline: t.Promise}, HasFaults: t.IsDisturbed()}
 	if t.Waits != nil {
 		l.Waits = *t.Waits
 	}

@@ -18,6 +18,7 @@ func (w waitRules) awaitRest(q Question) {
 	}
 	w.awaitPreparedTransactions()
 	w.awaitDuplicates(q.Purpose)
+	w.awaitPoison()
 	if q.HasUnfiredFault {
 		w.until(w.restDeadlineEnd(w.now), "a fault may be set to fire at a later poll")
 	}
@@ -49,14 +50,14 @@ func (w waitRules) awaitIdleRelays(q Question) {
 		since := max(w.calmSince(w.now), w.health.atWorkSince(w.publisher))
 		w.until(since+max(quietTime, w.Limits.Deadline.Time), "a relay has not begun or resumed its work")
 	}
-	hasStayedIdle := q.IdleAt > relays.lastWorkAt
+	hasStayedIdle, pending := q.IdleAt > relays.lastWorkAt || w.ledgers.poison.isOnlyRetrying, w.ledgers.pendingBesidePoison()
 	if relays.hasOpenRequest() && !hasStayedIdle {
 		w.until(deadlineEnd, "a relay waits for a reply")
 	}
 	switch {
-	case w.ledgers.isSomethingPending():
+	case pending != nil && *pending > 0:
 		w.until(deadlineEnd, "a row is still pending")
-	case w.ledgers.pending == nil && !relays.hasIdlePollSinceWork && !hasStayedIdle:
+	case pending == nil && !relays.hasIdlePollSinceWork && !hasStayedIdle:
 		w.until(min(deadlineEnd, max(relays.lastExchangeAt, w.health.lastStallEnd)+idleTime), "a relay is still at work")
 	}
 }
@@ -76,7 +77,7 @@ func (w waitRules) restDeadlineEnd(now time.Duration) time.Duration {
 // awaitDuplicates waits for the duplicates that the relays' traffic announces.
 func (w waitRules) awaitDuplicates(purpose Purpose) {
 	d, deadline := &w.relays.duplicates, w.Limits.Deadline.Time
-	if isUnmarked := len(d.interrupted) > 0 || !w.Limits.HasFaults && len(d.unmarkedByRelay) > 0; isUnmarked && w.ledgers.pending == nil {
+	if isUnmarked := len(d.interrupted) > 0 || !w.Limits.HasFaults && len(d.unmarkedByRelay) > 0; isUnmarked && w.ledgers.pendingBesidePoison() == nil {
 		w.until(w.calmSince(w.now)+deadline, "an event is published and not marked as sent, so it may be published again")
 	}
 	if at, found := d.lastClaimBeforeFirstPublish(); found {

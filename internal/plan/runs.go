@@ -57,6 +57,18 @@ func Runs(s TargetShape) []Run {
 	return runs
 }
 
+// RunContest is the name of the run that [Contest] returns.
+const RunContest = "contest"
+
+// Contest returns the fault-free run in which several relays compete for the same rows. Its first order lets all relays
+// start. The other orders pile up while the relays are held, so that all relays find them at the same moment. The run
+// gets no cells, so it is not one of [Runs].
+func Contest(target string, relays int) Run {
+	const orders = 9
+	steps := basicWorkload(orders, false)
+	return Run{RunContest, scenario.Scenario{Target: target, Replicas: relays, Workload: steps[:1], Segments: []scenario.Segment{{Pace: scenario.Held, Workload: steps[1:]}}}}
+}
+
 // RunRaces is the one run in which the quick plan joins all special runs of the [Catalogue].
 const RunRaces = "races"
 

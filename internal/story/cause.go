@@ -25,6 +25,8 @@ type causeChecks struct {
 	restart   restartChecks
 	backlog   backlogChecks
 	probes    probeResults
+	poison    poisonChecks
+	rows      rowChecks
 }
 
 func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) causeChecks {
@@ -33,6 +35,7 @@ func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) 
 	c.backlog = backlogChecks{c.errors}
 	c.recovery = recoveryChecks{c.publisher, probes}
 	c.restart = restartChecks{t, probes}
+	c.poison, c.rows = poisonChecks{t}, rowChecks{c.publisher}
 	return c
 }
 
@@ -80,7 +83,7 @@ func causeRules(c causeChecks) []causeRule {
 		return c.probes.cameAfterRestart() && app.trace.neverRepeatsSilencedRequest()
 	}
 	idlesAfterRefusal := func() bool { return c.probes.cameAfterRestart() && c.errors.neverRepeatsRefusedRequest() }
-	return []causeRule{
+	rules := []causeRule{
 		{lost, c.probes.cameWhenDue, late}, // an event that came is not explained by a cause of its loss
 		{lost, publisher.inCrashLoop, loop},
 		{lost, c.restart.hasNoQueueLeft, notMadeAgainCause()},
@@ -139,6 +142,9 @@ func causeRules(c causeChecks) []causeRule {
 		{properties.PositionNeverPassesDelivery, func() bool { return true }, position}, // the rule checks exactly this bug
 		{properties.PerCustomerOrder, publisher.publishedOutOfOrder, Cause{"published-out-of-turn", "The relay publishes an event while an earlier event of the same customer is still unpublished.", "Take only a customer's oldest unpublished row, even if that row is locked or has failed."}},
 	}
+	// Poison explains more than the server's error that it brings about. No earlier release had poison orders.
+	firstAboutErrors := slices.IndexFunc(rules, func(r causeRule) bool { return r.Name == gaveUpAfterError })
+	return append(slices.Insert(rules, firstAboutErrors, c.poison.causeRules()...), c.rows.causeRules()...)
 }
 
 func noFallbackPoll() Cause {

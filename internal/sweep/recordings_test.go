@@ -51,7 +51,7 @@ func trialKinds(job *fakeJob) string {
 func TestFaultsBeginAfterTheFirstRecording(t *testing.T) {
 	r, job := newThreeOrderRun(t, "polling", 2)
 	result := execute(t, r)
-	if kinds := trialKinds(job); !strings.HasPrefix(kinds, "rfffffrfrfrfrfrfrfrff") || strings.Count(kinds, "r") != len(r.FaultFreeRuns()) {
+	if kinds := trialKinds(job); !strings.HasPrefix(kinds, "rfffffrfrfrfrfrfrfrff") || strings.Count(kinds, "r") != len(r.FaultFreeRuns())+1 { // the last is the contest
 		t.Errorf("the trials are %s", kinds)
 	}
 	if p := result.Points; result.Verdict != properties.Pass || p.Exercised+p.NotApplicable != p.Total || result.Quick != nil || result.RunsNotRecorded != nil {

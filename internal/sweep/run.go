@@ -144,11 +144,22 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 		return r.playIncidents(ctx)
 	}
 	allowsFaults := r.Recorder.allowsFaults()
+	// A claim is tested at either depth, and early. A mere warning must delay neither the first fault nor a quick run.
+	if allowsFaults && r.claimsOneOwner() {
+		if err := r.runContest(ctx); err != nil || r.HasStoppedAtViolation() {
+			return err
+		}
+	}
 	if allowsFaults && !r.Options.SkipSweep {
 		if err := r.Sweep(ctx); err != nil || r.HasStoppedAtViolation() {
 			return err
 		}
 		r.Recorder.reportUnsweptRuns()
+		if !r.claimsOneOwner() && !r.Options.Quick && !r.Budget.isUsedUp() {
+			if err := r.runContest(ctx); err != nil || r.HasStoppedAtViolation() {
+				return err
+			}
+		}
 	}
 	r.reportBudget()
 	if allowsFaults && r.Options.explores() {

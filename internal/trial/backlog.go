@@ -3,6 +3,7 @@ package trial
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -19,6 +20,19 @@ type backlog struct {
 	proxyBoard       *wire.Board
 	recorder         *recorder.Recorder
 	deliveryDeadline time.Duration
+	// isContest makes all held relays poll at the same moment.
+	isContest bool
+}
+
+// ContestRelays is the number of relays that compete in a test of the property one-owner, if the manifest allows so many.
+const ContestRelays = 3
+
+// isContest reports whether the trial tests the property one-owner. If fewer relays run, it is a matter of chance whether
+// they meet, so such a trial counts only for a target that claims the property.
+func (t *trial) isContest() bool {
+	m := t.launcher.Target
+	relays := m.Relays(t.scenario.Replicas)
+	return !t.limits.HasFaults && relays > 1 && (relays >= m.Relays(ContestRelays) || slices.Contains(m.Claims, properties.OneOwner))
 }
 
 // No verdict depends on these durations. When one of them is over, the relays are killed, and the orders pile up all
@@ -37,7 +51,7 @@ const (
 func (b backlog) keepRelaysAway(ctx context.Context, pace scenario.Pace) (release func() error, err error) {
 	if pace == scenario.Held {
 		if held, err := b.holdRelays(ctx); held || err != nil {
-			return b.limitHold(), err
+			return b.limitHold(ctx), err
 		}
 	}
 	if pace.PilesUpOrders() {
@@ -63,18 +77,30 @@ func (b backlog) holdRelays(ctx context.Context) (held bool, err error) {
 }
 
 // limitHold kills the held relays if the returned function, which releases them, is not called in time.
-func (b backlog) limitHold() (release func() error) {
-	stopped := make(chan error, 1)
-	timer := time.AfterFunc(max(minHoldLimit, b.deliveryDeadline), func() { stopped <- b.stopRelays() })
+func (b backlog) limitHold(ctx context.Context) (release func() error) {
+	stopped, limit := make(chan error, 1), max(minHoldLimit, b.deliveryDeadline)
+	timer, end := time.AfterFunc(limit, func() { stopped <- b.stopRelays() }), b.recorder.Now().Add(limit)
 	return func() error {
 		if !timer.Stop() {
 			return <-stopped
+		}
+		if err := b.awaitAllPolls(ctx, end); err != nil {
+			return err
 		}
 		for _, in := range b.instances.WithRole(faults.Relay) {
 			b.proxyBoard.ReleaseLink(in.ID.To(faults.Postgres))
 		}
 		return nil
 	}
+}
+
+// awaitAllPolls waits until every relay of a contest has sent its next poll, or until the hold has to end. Otherwise the
+// relay that wakes first would publish all events before another one looks.
+func (b backlog) awaitAllPolls(ctx context.Context, end time.Time) error {
+	isAsleep := func(in *target.Instance) bool { return !b.proxyBoard.HasHeldBytes(in.ID.To(faults.Postgres)) }
+	return b.recorder.PollUntil(ctx, func() (bool, error) {
+		return !b.isContest || !slices.ContainsFunc(b.instances.WithRole(faults.Relay), isAsleep) || b.recorder.Now().After(end), nil
+	})
 }
 
 // stopRelays kills the idle relays and waits until their connections are closed. After that, all traffic through

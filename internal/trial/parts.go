@@ -33,7 +33,7 @@ const recheckStepDelay = 150 * time.Millisecond
 func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err error) {
 	l := j.launcher
 	t.launcher = l
-	t.limits = outlook.Limits{HasFaults: len(t.scenario.AllFaults()) > 0, Waits: history.Waits{
+	t.limits = outlook.Limits{HasFaults: len(t.scenario.AllFaults())+len(t.scenario.PoisonOrders()) > 0, Waits: history.Waits{
 		Deadline: history.Promise{Polls: l.Target.Drain.Polls, Time: l.Target.Drain.Time()}, Stated: l.Target.Drain.IsStated(),
 		Recheck: t.options.IsRecheck, FullAckTimeout: t.options.UseFullAckTimeout, MoveTimeEarly: t.options.MoveTimeEarly,
 		ConnectsOnDemand: l.Stack.Broker.Descriptor().ConnectsOnDemand, DryRun: t.dryRun != nil, HasBulk: t.scenario.HasBulk(),

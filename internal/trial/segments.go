@@ -55,7 +55,7 @@ func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) 
 			return err
 		}
 	}
-	releaseRelays, err := backlog{t.instances, t.proxyBoard, t.recorder, t.limits.Deadline.Time}.keepRelaysAway(ctx, s.Pace)
+	releaseRelays, err := backlog{t.instances, t.proxyBoard, t.recorder, t.limits.Deadline.Time, t.isContest()}.keepRelaysAway(ctx, s.Pace)
 	if err == nil && index > 0 {
 		err = t.beginLaterSegment(index, s)
 	}

@@ -93,7 +93,7 @@ func (t *trial) run(ctx context.Context, logs string) error {
 		return err
 	}
 	t.recordUnrefusedPoison()
-	return t.commitLog.Record(ctx)
+	return t.commitLog.Record(ctx, t.ledgers)
 }
 
 // runWithTargetProcesses prepares the target's processes, arms the faults, and calls play. It then stops the processes, even after a panic.
@@ -160,7 +160,7 @@ func (t *trial) recordHistoryHeader() {
 	head := &properties.Trial{
 		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: manifest.PropertyClaims(m.Claims), Promise: t.limits.DeadlineForProof(),
 		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Roles: t.launcher.TestedRoles(), Baseline: t.baseline,
-		Waits: &t.limits.Waits,
+		Waits: &t.limits.Waits, Contest: t.isContest(),
 	}
 	writeScenarioToHeader(head, t.scenario)
 	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})

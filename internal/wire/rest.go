@@ -1,6 +1,10 @@
 package wire
 
-import "github.com/outboxtest/outboxtest/faults"
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
 
 // HoldLinkAtRest holds back all traffic of a link, including that of new connections, until [Board.ReleaseLink]. The
 // hold is not a fault of the trial. It begins only if the client has no open request and no open transaction, because
@@ -25,6 +29,14 @@ func (b *Board) ReleaseLink(name faults.Link) {
 		l.isHeldAtRest = false
 		l.wakeForwarders()
 	}
+}
+
+// HasHeldBytes reports whether a held link has something to forward, such as a request or a notification.
+func (b *Board) HasHeldBytes(name faults.Link) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	l := b.network.linksByName[name]
+	return l != nil && slices.ContainsFunc(l.liveConns(), func(c *conn) bool { return len(c.toServer.buffer)+len(c.toClient.buffer) > 0 })
 }
 
 // DropHeldLink ends the hold of a link whose client has been killed. The dead client's requests never reach the

@@ -167,7 +167,7 @@ func parseChange(text string) (c Change, ok bool) {
 		// Decode the bytea value only if it is valid UTF-8. Otherwise the random bytes of a hash or a ciphertext
 		// could, by chance, contain the short token that identifies a test order.
 		if plain, err := hex.DecodeString(digits[2:]); err == nil && utf8.Valid(plain) {
-			return string(plain)
+			return strings.ReplaceAll(string(plain), "'", "''") // the value stands between quotes
 		}
 		return digits
 	})

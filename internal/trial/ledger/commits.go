@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/properties"
@@ -35,26 +36,33 @@ func (c *CommitLog) Start(ctx context.Context) error {
 // Read returns the transactions so far that changed rows. A row in a partition of the order table is
 // reported as a row of that table.
 func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
+	commits, _, err := c.readWithValues(ctx)
+	return commits, err
+}
+
+// readWithValues also returns the changes of each transaction with their values.
+func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, printed [][]printedChange, _ error) {
 	if !c.IsAvailable {
-		return nil, nil
+		return nil, nil, nil
 	}
 	decoded, err := c.DB.Commits(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	partitions, err := c.DB.TableAndChildTables(ctx, c.OrderTable)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	list := make([]properties.Commit, 0, len(decoded))
 	for _, tx := range decoded {
 		commit := properties.Commit{Position: uint64(tx.WALPosition), At: c.Recorder.TimeSinceTrialStart(tx.CommittedAt)}
+		changes := make([]printedChange, 0, len(tx.Changes))
 		for _, change := range tx.Changes {
 			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: c.Recorder.OrdersIn(change.RowText), Consumer: consumerNameInRow(change.RowText, c.Consumers)}
 			if slices.Contains(partitions, row.Table) {
 				row.Table = c.OrderTable
 			}
-			switch {
+			switch changes = append(changes, printedChange{row, change.RowText}); {
 			case len(row.Orders) > 0:
 				commit.Rows = append(commit.Rows, row)
 			case !slices.ContainsFunc(commit.Others, func(r properties.Changed) bool {
@@ -63,9 +71,9 @@ func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
 				commit.Others = append(commit.Others, row)
 			}
 		}
-		list = append(list, commit)
+		list, printed = append(list, commit), append(printed, changes)
 	}
-	return list, nil
+	return list, printed, nil
 }
 
 // consumerNameInRow returns the consumer whose name is a value in the row. It returns an empty string unless the
@@ -78,16 +86,23 @@ func consumerNameInRow(row string, consumers []string) string {
 	return named[0]
 }
 
-// Record adds all commits to the history, or the reason why they are unknown.
-func (c *CommitLog) Record(ctx context.Context) (err error) {
+// Record adds all commits to the history, or the reason why they are unknown. It compares the outbox rows with the events
+// that ledgers has found in its final reading.
+func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 	reading := properties.Ledger{Name: properties.LedgerCommits, Final: true}
 	if !c.IsAvailable {
 		reading.Unread = fmt.Sprintf("this PostgreSQL gave the harness no logical slot (%v)", c.startErr)
 	} else if err := c.DB.FlushCommits(ctx); err != nil {
 		return err
 	}
-	if reading.Commits, err = c.Read(ctx); err != nil {
+	var printed [][]printedChange
+	if reading.Commits, printed, err = c.readWithValues(ctx); err != nil {
 		return err
+	}
+	view := history.NewView(c.Recorder.History())
+	rows := findOutboxRows(printed, view, ledgers.PendingQuery)
+	if rows.compareWith(ledgers.finalEvents, ledgers.OrderToken, view, &reading); view.Excuses.HasPoison() {
+		reading.RowEnds = rows.ends(view)
 	}
 	c.Recorder.AddLedger(reading)
 	return nil

@@ -61,6 +61,8 @@ type Reader struct {
 	lastChangeAt time.Time
 	// brokerAbsenceCount is how often the broker had been away when its log was last read.
 	brokerAbsenceCount int
+	// finalEvents holds the readable events of the final reading with their bodies. It is nil before that reading.
+	finalEvents []storedEvent
 }
 
 // NewReader returns a reader that has read nothing yet.
@@ -130,6 +132,7 @@ func (r *Reader) ReadNow(ctx context.Context) error {
 // beginning. Earlier reads only fetch new messages, so they do not notice when the broker loses an old message.
 func (r *Reader) ReadFinal(ctx context.Context) error {
 	r.LastSnapshot.forgetBrokerLog()
+	r.finalEvents = []storedEvent{}
 	return r.readAndRecord(ctx, true)
 }
 
@@ -242,6 +245,11 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 			l.nonEventMessageCount++
 		} else if len(events) == 1 && events[0].Unread == "" {
 			events[0].Content = contentHash(m)
+		}
+		for _, e := range events {
+			if r.finalEvents != nil && e.Order != "" {
+				r.finalEvents = append(r.finalEvents, storedEvent{e, m.Data})
+			}
 		}
 		if l.BrokerLog = append(l.BrokerLog, events...); len(l.BrokerLog) > maxRows {
 			return &target.TargetError{Stage: target.StageLog, What: fmt.Sprintf("the broker's log holds more than %d events of one trial", maxRows)}

@@ -14,7 +14,7 @@ import (
 // produced all the data that the rules read. A run with faults must have injected every planned fault.
 func ReasonsNotToPass(f *facts.Facts) []string {
 	list := faultNotInjectedReasons(f)
-	list.add(f.Log.WhyIncomplete())
+	list.add(f.Log.WhyIncomplete(), whyPoisonWasNotRefused(f))
 	if len(f.Trial.Faults) == 0 {
 		return slices.Concat(list, emptyLedgerReasons(f), missingOrderReasons(f), unobservedLinkReasons(f), bypassedProxyReasons(f))
 	}
@@ -66,6 +66,21 @@ func errorInPlaceOfRefusal(f *facts.Facts, refusal history.FaultRecord) (own str
 	return own
 }
 
+// whyPoisonWasNotRefused returns a reason if the trial has poison orders, and the broker did not refuse them as planned.
+func whyPoisonWasNotRefused(f *facts.Facts) string {
+	wasTried := false
+	for _, order := range f.Trial.Poison {
+		if len(f.Log.EntriesByOrder[order]) > 0 {
+			return "the broker was to refuse the event of " + order + " for ever, but its log holds that event"
+		}
+		wasTried = wasTried || len(f.Traffic.PublishesOf(order)) > 0
+	}
+	if len(f.Trial.Poison) > 0 && !wasTried {
+		return "no poison event was published, so the broker refused none"
+	}
+	return ""
+}
+
 // unfinishedWorkReasons lists the work that is missing from a run with faults, where no fault explains the missing
 // work. Empty ledgers are accepted here, because a fault can leave a ledger empty. The fault-free run has already
 // shown that the ledgers can be read.
@@ -105,6 +120,8 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	hasEvents := len(f.History.FinalReading(history.LedgerLog).Log) > 0
 	switch {
 	case hasEvents:
+	case len(f.Trial.Poison) > 0 && !slices.ContainsFunc(f.Trial.Orders, func(order string) bool { return !f.History.Excuses.Cover(order) }):
+		list.add("the broker's log is empty, and no event was due: add an ordinary order of a customer who has no poison order")
 	case f.Log.IgnoredMessageCount > 0:
 		list.addf("event.when in the manifest excludes all %d messages of the broker's log: no event was read", f.Log.IgnoredMessageCount)
 	default:
@@ -156,7 +173,7 @@ func missingOrderReasons(f *facts.Facts) (list reasons) {
 		case !f.Orders.AnsweredOK(order), f.History.IsProbeOrder(order):
 		case !f.Orders.IsCommitted(order):
 			list.add(order + " was answered ok, but the committed query never found it: the query is wrong, the app answers before it commits, or the row was deleted before it could be read")
-		case len(f.Log.EntriesByOrder[order]) == 0 && !isLost[order]:
+		case len(f.Log.EntriesByOrder[order]) == 0 && !isLost[order] && !f.History.Excuses.Cover(order):
 			list.add(order + " was answered ok, but no event of it could be read from the broker's log")
 		}
 	}

@@ -135,6 +135,7 @@ func (f *Facts) Baseline() *history.Baseline {
 		Events:      events,
 		OrderWrites: f.Orders.AreWrittenByDirectSQL(),
 		Told:        f.Commits.ContainAllOrderRows(),
+		Altered:     len(f.History.LatestReading(history.LedgerCommits).Mismatches) > 0,
 		Later:       f.Deliveries.longestWriteAfterAck(),
 		Whole:       hasSeveralEvents && f.Commits.ContainAllOrderRows() && oneCommitPerOrder(f.History.Commits(), f.Trial.OrderTable, f.History.Publisher(), orders),
 		Apart:       len(events) > 1 && !slices.ContainsFunc(f.Log.Events(), func(e LoggedEvent) bool { return len(e.Orders) > 1 }),

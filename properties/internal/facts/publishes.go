@@ -50,6 +50,9 @@ const SameDeduplicationKeyReason = "both messages had the same deduplication id 
 // the publisher made the event look like a duplicate. The second kind is for a message that no queue accepts. The
 // broker confirms such a message too, and sends it back to the publisher if the publisher asked for that.
 func (p Publishes) LostByBroker(order string) bool {
+	if p.view.Excuses.IsPoison(order) { // a request may succeed although the broker refuses one of its events
+		return false
+	}
 	confirmed := filter(p.traffic.PublishesOf(order), func(x *Exchange) bool {
 		return (x.Acknowledged() || x.batch.confirmation() != nil) && !p.log.hasEventsOf(x, order) && p.duplicateNote(x, order) == ""
 	})
@@ -134,7 +137,7 @@ func (p Publishes) otherOrderAtPosition(x *Exchange, order string) string {
 // only need to use the same connection, because these clients close a connection that gets no reply. Two events in
 // the same batch also only need to use the same connection.
 func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *Exchange) {
-	if len(p.view.Trial.Faults) > 0 {
+	if p.view.Trial.IsDisturbed() {
 		return nil, nil
 	}
 	for _, x := range p.traffic.CarriersOf(order) {

@@ -89,7 +89,7 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	event, n, forced := describeEvent(a.event.OrderToken), a.countEffectsOf(a.consumer), whyRedeliveryWasEarly(a.facts)
 	v := a.violation(fmt.Sprintf("%s applied %s more than once", a.consumer, event), a.event.OrderToken)
 	switch {
-	case n == 1:
+	case n == 1, n == 0 && wasReleasedTooLate(a.facts, a.event):
 		return
 	case n > 1:
 		if why := cmp.Or(forced, a.whyProbeMayHaveCausedDuplicate()); why != "" {

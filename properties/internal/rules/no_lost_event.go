@@ -22,7 +22,8 @@ func noLostEvent() Rule {
 			"times the delivery deadline, with every fault healed, is lost if a newer event passes it, or if nothing is pending and no probe " +
 			"brings it. It is stuck if it is still pending and no probe brings it, or if the relay is in a crash loop. If the broker acknowledged " +
 			"an event and no longer holds it, the broker lost it, and the verdict is unknown. If the broker dropped an event as a duplicate " +
-			"because two events had the same id or sequence number, the target lost it.",
+			"because two events had the same id or sequence number, the target lost it. The event of a poison order is not due, and " +
+			"neither is a later event of the same customer.",
 		Judge: JudgeLostEvents,
 	}
 }
@@ -31,7 +32,7 @@ func noLostEvent() Rule {
 func JudgeLostEvents(f *facts.Facts) (r Finding) {
 	whyEventsMayCome := sync.OnceValue(func() string { return whyEventMayStillCome(f) }) // it walks the history
 	for _, order := range f.Orders.All {
-		if !f.Orders.IsCommitted(order) || f.History.IsProbeOrder(order) {
+		if !f.Orders.IsCommitted(order) || f.History.IsProbeOrder(order) || f.History.Excuses.Cover(order) {
 			continue
 		}
 		missing, expected := f.ExpectedEvents.CountMissing(order)

@@ -48,7 +48,7 @@ func survivesSilentConnections() Rule {
 // judgeStalls judges either the stalls of the roles that had a silent connection, or the other stalls.
 func judgeStalls(f *facts.Facts, onSilentConn bool) (r Finding) {
 	for _, d := range f.Delays.Delays {
-		if d.WasSilent != onSilentConn || !isStall(f, d) {
+		if d.WasSilent != onSilentConn || !isStall(f, d) || f.History.Excuses.Cover(d.Order) {
 			continue
 		}
 		v := Violation{Order: orderOf(f, d), EventID: d.EventID, Consumer: d.Consumer, Outcome: d.Outcome}

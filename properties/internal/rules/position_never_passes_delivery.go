@@ -30,7 +30,7 @@ func positionNeverPassesDelivery() Rule {
 }
 
 func judgeSlotPositions(f *facts.Facts) (r Finding) {
-	replication, faultFree := f.Traffic.Replication(), len(f.Trial.Faults) == 0
+	replication, faultFree := f.Traffic.Replication(), !f.Trial.IsDisturbed()
 	if replication.StreamCount == 0 && replication.FirstSlotAdvanceBySQL == nil {
 		if r.NotApplicable = true; faultFree {
 			r.addUnknownReason("no stream of a replication slot was seen: a relay shows no positions if it reads its slot with SQL functions, or uses no slot")
@@ -57,7 +57,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	isSeen, isReported := map[history.Carried]bool{}, map[string]bool{}
 	for _, publish := range f.Traffic.Where((*facts.Exchange).IsPublish) {
 		for _, event := range publish.CarriedEvents {
-			if !isSeen[event] && !isReported[event.Order] && event.Order != "" && f.History.Call(event.Order) != nil {
+			if !isSeen[event] && !isReported[event.Order] && event.Order != "" && f.History.Call(event.Order) != nil && !f.History.Excuses.Cover(event.Order) {
 				isReported[event.Order] = j.judgeFirstPublish(&r, publish, event)
 			}
 			isSeen[event] = true

@@ -22,6 +22,8 @@ const (
 	PerCustomerOrder            = "per-customer-order"
 	PositionNeverPassesDelivery = "position-never-passes-delivery"
 	WALIsBounded                = "wal-is-bounded"
+	OneOwner                    = "one-owner"
+	EventMatchesRow             = "event-matches-row"
 )
 
 // Rule is a property and the function that judges it.
@@ -44,6 +46,7 @@ func All() []Rule {
 	return []Rule{
 		noLostEvent(), noGhostEvent(), appliedOnce(), noStall(), okMeansCommitted(), comesToRest(),
 		survivesSilentConnections(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded(),
+		oneOwner(), eventMatchesRow(),
 	}
 }
 

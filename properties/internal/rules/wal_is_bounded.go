@@ -40,6 +40,8 @@ func judgeWALIsBounded(f *facts.Facts) (r Finding) {
 		return unknownFinding("the trial's database has no replication slot")
 	case len(unconfirmed) == 0:
 		return judgeOpenTransactions(f, first, last)
+	case isRetryingPoison(f): // the relay must not confirm an event that it still has to publish
+		return Finding{NotApplicable: true}
 	case why != "":
 		return unknownFinding("a slot did not confirm the WAL that was written for another database, but " + why)
 	}

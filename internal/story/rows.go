@@ -1,0 +1,82 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// rowChecks holds the checks for bugs in how relays share an outbox row, and in how they turn it into an event.
+type rowChecks struct{ publisher publisherChecks }
+
+func (c rowChecks) causeRules() []causeRule {
+	const owner, matches = properties.OneOwner, properties.EventMatchesRow
+	isAltered := func(how history.Alteration) func() bool {
+		return func() bool { return c.mismatch().How == how }
+	}
+	return []causeRule{
+		{owner, func() bool { return c.haveRivalsClaimed(false) }, Cause{"row-not-claimed", "Several relays read the same row, because reading it does not keep the others away until it is marked.",
+			"Select the rows with FOR UPDATE SKIP LOCKED, and mark them in the same transaction. If only one relay may ever run, write limits: {replicas: 1} in the manifest."}},
+		{owner, func() bool { return c.haveRivalsClaimed(true) }, Cause{"claim-not-exclusive", "Several relays write their claim to the outbox, and each of them then publishes the same row.",
+			"Claim in one UPDATE whose sub-select has FOR UPDATE SKIP LOCKED, and publish only the rows that this UPDATE returns."}},
+		{matches, isAltered(history.AlterationRounded), Cause{"number-rounded", "A number loses digits between the row and the event, as it does in a floating-point variable.",
+			"Publish the payload as the text that was stored, without parsing it. Or write large integers and decimals as strings."}},
+		{matches, isAltered(history.AlterationShifted), Cause{"time-zone-lost", "A time is off by the offset of a time zone, so its zone was dropped or replaced between the row and the event.",
+			"Publish the payload as the text that was stored. Or keep the offset with every time, and convert to UTC before you format it."}},
+		{matches, isAltered(history.AlterationOther), Cause{"value-changed", "A value of the row is replaced or damaged before the event is published.",
+			"Publish the payload as the text that was stored. If the relay changes the value on purpose, give the new value another key."}},
+	}
+}
+
+// mismatch returns the zero value if the order's event matches its row.
+func (c rowChecks) mismatch() history.Mismatch {
+	t := c.publisher.trace
+	mismatches := history.NewView(t.wholeHistory).LatestReading(history.LedgerCommits).Mismatches
+	if i := slices.IndexFunc(mismatches, func(m history.Mismatch) bool { return m.Order == t.order }); i >= 0 {
+		return mismatches[i]
+	}
+	return history.Mismatch{}
+}
+
+// rivals returns the relays that published the order's event.
+func (c rowChecks) rivals() (instances []string) {
+	for _, x := range c.publisher.trace.publishes {
+		if x.ArrivedFrom(faults.Relay) && !x.Refused() && !slices.Contains(instances, x.Instance()) {
+			instances = append(instances, x.Instance())
+		}
+	}
+	return instances
+}
+
+// haveRivalsClaimed reports whether all rivals wrote to the outbox between the call for the order and their next publish.
+// If want is false, it reports whether they all only read it.
+func (c rowChecks) haveRivalsClaimed(want bool) bool {
+	t := c.publisher.trace
+	return !slices.ContainsFunc(c.rivals(), func(instance string) bool {
+		hasRead, hasWritten := false, false
+		for _, x := range t.exchanges {
+			if x.Instance() != instance || x.sentAt < t.orderRequestedAt {
+				continue
+			}
+			if isPublish(x) {
+				break
+			}
+			if x.Succeeded() && c.publisher.usesOutboxTable(x) {
+				hasRead, hasWritten = true, hasWritten || x.Answer.Wire.Write
+			}
+		}
+		return !hasRead || hasWritten != want
+	})
+}
+
+// sentence gives the two values of a mismatch. It returns "" for a violation of another property.
+func (c rowChecks) sentence() string {
+	if c.publisher.trace.property != properties.EventMatchesRow {
+		return ""
+	}
+	m := c.mismatch()
+	return fmt.Sprintf("The row has %s, and the event has %s.", m.InRow, m.InEvent)
+}

@@ -1,0 +1,171 @@
+package ledger
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/outboxrow"
+)
+
+// maxMismatches limits the mismatches of one history. A relay that alters one event usually alters all.
+const maxMismatches = 20
+
+// printedChange is a changed row with its values, which the history does not keep.
+type printedChange struct {
+	history.Changed
+	text string
+}
+
+func (c printedChange) row() outboxrow.Row {
+	if c.Kind == history.ChangeMessage {
+		return outboxrow.ParseMessage(c.text)
+	}
+	return outboxrow.Parse(c.text)
+}
+
+// storedEvent is an event of the broker's log with the body of its message.
+type storedEvent struct {
+	history.Message
+	body []byte
+}
+
+// outboxRows holds the changes to the outbox's tables, in the order of the commits.
+type outboxRows struct {
+	transactions [][]printedChange
+	// writtenWithOrder holds, for each order, the rows that the order's own commit added to the outbox.
+	writtenWithOrder map[string][]printedChange
+	// isOrdersTable means that there is no outbox table, and that the events are made from the orders' own rows.
+	isOrdersTable bool
+}
+
+// findOutboxRows takes from the transactions the changes to the outbox.
+func findOutboxRows(transactions [][]printedChange, view *history.View, pendingQuery string) outboxRows {
+	added := rowsAddedWithOrders(transactions)
+	isOutbox := chooseOutboxTables(added, view, pendingQuery)
+	isForeign := func(c printedChange) bool { return !isOutbox[c.Table] }
+	for order := range added {
+		added[order] = slices.DeleteFunc(added[order], isForeign)
+	}
+	for i := range transactions {
+		transactions[i] = slices.DeleteFunc(transactions[i], isForeign)
+	}
+	return outboxRows{transactions, added, view.Trial.OrderTable != "" && isOutbox[view.Trial.OrderTable]}
+}
+
+// rowsAddedWithOrders returns the rows of each order's first commit. A row that names no order belongs to the order only if
+// the commit has no other.
+func rowsAddedWithOrders(transactions [][]printedChange) map[string][]printedChange {
+	added := map[string][]printedChange{}
+	for _, changes := range transactions {
+		named := map[string]bool{}
+		for _, c := range changes {
+			for _, order := range c.Orders {
+				named[order] = added[order] == nil
+			}
+		}
+		for _, c := range changes {
+			owners := c.Orders
+			if len(owners) == 0 && len(named) == 1 {
+				owners = slices.Collect(maps.Keys(named))
+			}
+			for _, order := range owners {
+				if named[order] && c.Adds() {
+					added[order] = append(added[order], c)
+				}
+			}
+		}
+	}
+	return added
+}
+
+// chooseOutboxTables tells the outbox from the other tables that an app writes with an order, such as its lines or an audit
+// trail. It takes the first sign that some table shows.
+func chooseOutboxTables(added map[string][]printedChange, view *history.View, pendingQuery string) map[string]bool {
+	sampleByTable := map[string]printedChange{}
+	for _, call := range view.Calls {
+		for _, c := range added[call.Call.Order] {
+			sampleByTable[c.Table] = c
+		}
+	}
+	counted, used := history.Tables{PublisherText: pendingQuery}, view.Tables(view.Trial.OrderTable, "")
+	for _, isSign := range []func(printedChange) bool{
+		func(c printedChange) bool {
+			return !used.InOrdersTable(c.Changed) && counted.UsedByPublisher(c.Changed)
+		},
+		func(c printedChange) bool { return !used.InOrdersTable(c.Changed) && used.UsedByPublisher(c.Changed) },
+		func(c printedChange) bool { return !used.InOrdersTable(c.Changed) && c.row().HasDocument() },
+		func(printedChange) bool { return len(sampleByTable) == 1 },
+	} {
+		isOutbox := map[string]bool{}
+		for table, sample := range sampleByTable {
+			if isSign(sample) {
+				isOutbox[table] = true
+			}
+		}
+		if len(isOutbox) > 0 {
+			return isOutbox
+		}
+	}
+	return nil
+}
+
+// compareWith compares each event with its order's rows, and adds the result to the reading.
+func (o outboxRows) compareWith(events []storedEvent, tokenOf func(string) string, view *history.View, reading *history.Ledger) {
+	versionsByOrder, idsByOrder := o.versionsByOrder(), map[string]map[string]bool{}
+	for _, e := range events {
+		if order := tokenOf(e.Order); idsByOrder[order] == nil {
+			idsByOrder[order] = map[string]bool{e.EventID: true}
+		} else {
+			idsByOrder[order][e.EventID] = true
+		}
+	}
+	hasTimeMoved := slices.ContainsFunc(view.Probes, func(e *history.Event) bool { return len(e.Probe.Columns) > 0 }) ||
+		slices.ContainsFunc(view.Faults, func(f history.FaultRecord) bool { return f.Kind == faults.Elapse })
+	for _, e := range events {
+		order := tokenOf(e.Order)
+		versions := versionsByOrder[order]
+		if len(versions) == 0 || view.IsProbeOrder(order) || len(reading.Mismatches) == maxMismatches {
+			continue
+		}
+		rows := make([]outboxrow.Row, len(versions))
+		for i, c := range versions {
+			rows[i] = c.row()
+		}
+		// A later event of the order may come from a row that does not name the order. And code that makes an event from
+		// the order's own row is free to convert its values.
+		isFromRows := len(idsByOrder[order]) == 1 && len(versions[len(versions)-1].Orders) > 0 && !o.isOrdersTable
+		mismatch, hasCommonKey := outboxrow.Compare(rows, outboxrow.Event{
+			Body: string(e.body), ID: e.EventID, OrderNames: []string{order, e.Order}, IsFromRows: isFromRows, HasTimeMoved: hasTimeMoved,
+		})
+		if hasCommonKey {
+			reading.Compared++
+		}
+		if mismatch != nil {
+			mismatch.Order, mismatch.EventID, mismatch.Table = order, e.EventID, versions[0].Table
+			reading.Mismatches = append(reading.Mismatches, *mismatch)
+			delete(versionsByOrder, order) // one is enough for an order
+		}
+	}
+}
+
+// versionsByOrder returns the rows that were written with each order, and then all later rows that name it. A trigger or
+// the relay may change a row before it is published.
+func (o outboxRows) versionsByOrder() map[string][]printedChange {
+	versions := map[string][]printedChange{}
+	for order, rows := range o.writtenWithOrder {
+		versions[order] = slices.DeleteFunc(slices.Clone(rows), func(c printedChange) bool { return len(c.Orders) > 0 })
+	}
+	const maxVersions = 50 // a relay may update a row at each of its attempts
+	for _, changes := range o.transactions {
+		for _, c := range changes {
+			for _, order := range c.Orders {
+				if c.Adds() || c.Kind == history.ChangeUpdate && len(versions[order]) < maxVersions {
+					versions[order] = append(versions[order], c)
+				}
+			}
+		}
+	}
+	return versions
+}
