@@ -113,7 +113,7 @@ func Judge(h []Event) Judgement {
 				finding.Violations, j.Blame = nil, what
 			}
 		}
-		if claimed || !rule.MayNotApply || !finding.NotApplicable {
+		if slices.Contains(claims, rule.Name) || !rule.MayNotApply || !finding.NotApplicable {
 			j.add(rule, claimed, finding)
 		}
 	}

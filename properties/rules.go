@@ -9,6 +9,7 @@ const (
 	AppliedOnce                 = rules.AppliedOnce                 // "applied-once"
 	NoStall                     = rules.NoStall                     // "no-stall"
 	OKMeansCommitted            = rules.OKMeansCommitted            // "ok-means-committed"
+	TakesOrders                 = rules.TakesOrders                 // "takes-orders"
 	SurvivesSilentConnections   = rules.SurvivesSilentConnections   // "survives-silent-connections"
 	ComesToRest                 = rules.ComesToRest                 // "comes-to-rest"
 	WritesSurviveBrokerOutages  = rules.WritesSurviveBrokerOutages  // "writes-survive-broker-outage"

@@ -77,6 +77,11 @@ type Trial struct {
 	Aborts []string `json:"aborts,omitempty"`
 	// Poison are the tokens of the orders whose events the broker refuses for ever.
 	Poison []string `json:"poison,omitempty"`
+	// Sequences is the value at which the database's sequences continued when the trial began, or 0. In JSON it is a
+	// string, because many readers round a number above 2^53.
+	Sequences int64 `json:"sequences,omitempty,string"`
+	// Pooled are the roles that reached PostgreSQL through PgBouncer in transaction mode.
+	Pooled []faults.Role `json:"pooled,omitempty"`
 	// Consumers lists the names of the consumers whose effects the rules check.
 	Consumers []string `json:"consumers"`
 	// Claims are the optional properties that the target says it has.

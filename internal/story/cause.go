@@ -24,6 +24,7 @@ type causeChecks struct {
 	recovery  recoveryChecks
 	restart   restartChecks
 	backlog   backlogChecks
+	setup     setupChecks
 	probes    probeResults
 	poison    poisonChecks
 	rows      rowChecks
@@ -36,6 +37,7 @@ func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) 
 	c.recovery = recoveryChecks{c.publisher, probes}
 	c.restart = restartChecks{t, probes}
 	c.poison, c.rows = poisonChecks{t}, rowChecks{c.publisher}
+	c.setup = setupChecks{t, c.publisher}
 	return c
 }
 
@@ -62,10 +64,15 @@ type causeRule struct {
 	Cause
 }
 
-// causeRules returns the rules in the order in which they are tried. Each check requires complete evidence,
+// causeRules returns all rules, in the order in which they are tried.
+func causeRules(c causeChecks) []causeRule {
+	return slices.Concat(c.setup.rulesFirst(), generalRules(c), c.setup.rulesLast())
+}
+
+// generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
 // because reporting a wrong cause wastes more of the user's time than reporting no cause. A new rule goes after the
 // others of its property, because lists of known failures rely on a violation keeping its cause.
-func causeRules(c causeChecks) []causeRule {
+func generalRules(c causeChecks) []causeRule {
 	app, publisher, consumer := c.app, c.publisher, c.consumer
 	const lost, ghost, once = properties.NoLostEvent, properties.NoGhostEvent, properties.AppliedOnce
 	const useOneTransaction = "Write the order and its outbox row in one transaction, and publish from that row."

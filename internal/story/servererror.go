@@ -72,7 +72,7 @@ func findServerError(t *orderTrace, c causeChecks) serverError {
 // findErrorOfOrder returns the last error that a role got while it worked on the order.
 func findErrorOfOrder(t *orderTrace, c causeChecks) serverError {
 	switch {
-	case t.property == properties.NoGhostEvent && !slices.Contains(t.view.Trial.Aborts, t.order), t.property == properties.OKMeansCommitted:
+	case t.property == properties.NoGhostEvent && !slices.Contains(t.view.Trial.Aborts, t.order), t.property == properties.OKMeansCommitted, t.property == properties.TakesOrders:
 		return lastError(c.app.statementsOfCall())
 	case t.property == properties.AppliedOnce && c.consumer.lacksEffect():
 		return lastError(c.consumer.statementsForDeliveries())

@@ -14,6 +14,9 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 		return "the scenario's orders have a padding, and the manifest's app never uses {{.Padding}}: put it into a field that the event carries"
 	}
 	servers := j.launcher.Stack
+	if s.Sequences != 0 && !servers.Postgres.HasSequenceFor(s.Sequences) {
+		return noSequenceReason(s.Sequences)
+	}
 	for _, f := range s.AllFaults() {
 		if f.Do == faults.Kill && f.Lasts == faults.TheWorkload && f.Instance().Is(faults.App) {
 			return "the app cannot be down for the workload, because it has to take the orders"

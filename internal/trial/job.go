@@ -140,6 +140,9 @@ func (t *trial) createResources(ctx context.Context) (err error) {
 	if t.db, err = servers.Postgres.NewDatabase(ctx); err != nil {
 		return fmt.Errorf("make the trial's database: %w", err)
 	}
+	if err := t.moveSequences(ctx); err != nil {
+		return err
+	}
 	t.commitLog.DB = t.db
 	if err := t.commitLog.Start(ctx); err != nil {
 		return err

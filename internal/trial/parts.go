@@ -98,7 +98,9 @@ func (t *trial) createRemainingComponents(j *Job) {
 	if !t.limits.HasFaults {
 		t.cannotConnect = j.cannotConnect
 	}
-	if j.cannotBeJudged != nil && !t.limits.HasFaults {
+	if !t.hasPlainSetup() {
+		t.health.TolerateTargetErrors()
+	} else if j.cannotBeJudged != nil && !t.limits.HasFaults {
 		t.drain.CannotBeJudged = func(events []properties.Event, relaysAreIdle bool) bool {
 			seen := t.notes.Observations()
 			seen.RelaysAreIdle = relaysAreIdle

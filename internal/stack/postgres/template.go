@@ -20,6 +20,7 @@ type template struct {
 	readyCopies   chan copyResult
 	stopCopying   context.CancelFunc
 	copyGoroutine sync.WaitGroup
+	sequences     []sequence
 }
 
 type copyResult struct {
@@ -57,7 +58,9 @@ func (t *template) create(ctx context.Context, apply func(ctx context.Context, c
 	if err != nil {
 		return err
 	}
-	err = apply(ctx, conn)
+	if err = apply(ctx, conn); err == nil {
+		t.sequences, err = listSequences(ctx, conn)
+	}
 	closeConn(conn)
 	if err != nil {
 		// The cleanup needs a fresh context, because the end of ctx may have caused the error.

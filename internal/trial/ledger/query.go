@@ -99,7 +99,20 @@ func (q query) valuesOf(rows pgx.Rows) ([]any, error) {
 	case len(values) < q.minColumns || len(values) > q.maxColumns:
 		return nil, q.errorThat(fmt.Sprintf(" returns %d columns", len(values)), "it returns "+q.expectedColumns)
 	}
+	for i, field := range rows.FieldDescriptions() {
+		if field.DataTypeOID == pgtype.JSONOID || field.DataTypeOID == pgtype.JSONBOID {
+			values[i] = exactJSONValue(values[i], rows.RawValues()[i])
+		}
+	}
 	return values, nil
+}
+
+// exactJSONValue returns a JSON number as its text. The driver decodes it as a float, which rounds a large id.
+func exactJSONValue(decoded any, text []byte) any {
+	if _, isNumber := decoded.(float64); isNumber {
+		return strings.TrimSpace(string(text))
+	}
+	return decoded
 }
 
 func (q query) errorThat(what, fix string) error {
@@ -115,6 +128,8 @@ func columnValueAsText(v any) string {
 		return v
 	case []byte:
 		return string(v)
+	case float64: // fmt would write a large id with an exponent
+		return strconv.FormatFloat(v, 'f', -1, 64)
 	case [16]byte: // a UUID
 		h := hex.EncodeToString(v[:])
 		return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]

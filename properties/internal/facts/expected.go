@@ -118,7 +118,7 @@ func countOutboxRows(commits []history.Transaction, tables history.Tables, publi
 // order's own row.
 func (e ExpectedEvents) wroteRowForEachEvent(order string) bool {
 	var written int64
-	for _, x := range e.orders.appRequestsDuring(order) {
+	for _, x := range e.orders.AppRequestsDuring(order) {
 		if x.Answer != nil && x.Answer.Wire.Write {
 			written += x.Answer.Wire.Rows
 		}

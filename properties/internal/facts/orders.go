@@ -162,9 +162,9 @@ func (o *Orders) countConcurrentOrders(order string) int {
 	return max(0, begunBeforeEnd-endedBeforeStart-1)
 }
 
-// appRequestsDuring returns the app's requests to Postgres in the order's [CommitWindow], in the order of
+// AppRequestsDuring returns the app's requests to Postgres in the order's [CommitWindow], in the order of
 // [Traffic.Exchanges].
-func (o *Orders) appRequestsDuring(order string) []*Exchange {
+func (o *Orders) AppRequestsDuring(order string) []*Exchange {
 	firstFrom := func(seq int) int {
 		return sort.Search(len(o.appRequests), func(i int) bool { return o.appRequests[i].Request.Seq >= seq })
 	}
@@ -191,7 +191,7 @@ type WireCommits struct {
 // outside that window, because the app may time out and answer its caller first.
 func (o *Orders) WireCommits(order string) WireCommits {
 	commits := WireCommits{IsAmbiguous: o.view.Publisher() == faults.App || o.countConcurrentOrders(order) > 0}
-	for _, x := range o.appRequestsDuring(order) {
+	for _, x := range o.AppRequestsDuring(order) {
 		switch {
 		case x.Committed():
 			commits.Confirmed = append(commits.Confirmed, x)

@@ -16,6 +16,7 @@ const (
 	AppliedOnce                 = "applied-once"
 	NoStall                     = "no-stall"
 	OKMeansCommitted            = "ok-means-committed"
+	TakesOrders                 = "takes-orders"
 	SurvivesSilentConnections   = "survives-silent-connections"
 	ComesToRest                 = "comes-to-rest"
 	WritesSurviveBrokerOutages  = "writes-survive-broker-outage"
@@ -32,7 +33,7 @@ type Rule struct {
 	// IsAlwaysRequired means that every outbox must have the property, whether it claims it or not.
 	IsAlwaysRequired bool
 	// MayNotApply means that the property is about a feature that only some outboxes have, such as a replication
-	// slot.
+	// slot. If it does not apply, it is reported only if the manifest claims it.
 	MayNotApply bool
 	// Warns means that a violation is a warning if the target does not claim the property.
 	Warns bool
@@ -44,7 +45,7 @@ type Rule struct {
 // All returns the rules, in the order in which they are reported.
 func All() []Rule {
 	return []Rule{
-		noLostEvent(), noGhostEvent(), appliedOnce(), noStall(), okMeansCommitted(), comesToRest(),
+		noLostEvent(), noGhostEvent(), appliedOnce(), noStall(), okMeansCommitted(), comesToRest(), takesOrders(),
 		survivesSilentConnections(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded(),
 		oneOwner(), eventMatchesRow(),
 	}
