@@ -16,7 +16,7 @@ type machine struct{ path, hidden, root string }
 
 // requiredPrograms maps each program that the tests need to a stub, which prints what the script reads.
 var requiredPrograms = map[string]string{
-	"go": "echo cc", "make": "", "git": "", "cc": "", "initdb": "", "rabbitmq-server": "",
+	"go": "echo cc", "make": "", "git": "", "cc": "", "initdb": "", "rabbitmq-server": "", "pgbouncer": "",
 	"java": `echo 'openjdk version "17.0.15" 2025-04-15' >&2`, "mvn": "", "python3": "",
 }
 
@@ -82,7 +82,7 @@ func (m machine) needs(t *testing.T, env ...string) (status int, said string) {
 
 func TestTheNeedsScriptInstallsOrNamesMissingPrograms(t *testing.T) {
 	everything := slices.DeleteFunc(slices.Sorted(maps.Keys(requiredPrograms)), func(name string) bool { return name == "go" })
-	const debian = "make git gcc libc6-dev postgresql rabbitmq-server openjdk-17-jre-headless maven python3"
+	const debian = "make git gcc libc6-dev postgresql rabbitmq-server pgbouncer openjdk-17-jre-headless maven python3"
 	for name, c := range map[string]struct {
 		programs map[string]string
 		lacks    []string
@@ -123,7 +123,7 @@ func TestTheNeedsScriptInstallsOrNamesMissingPrograms(t *testing.T) {
 		},
 		"Homebrew": {
 			programs: map[string]string{"id": someone, "brew": installs}, lacks: everything,
-			says: "brew install make git gcc postgresql rabbitmq openjdk maven python3\n",
+			says: "brew install make git gcc postgresql rabbitmq pgbouncer openjdk maven python3\n",
 		},
 		"another system": {
 			programs: map[string]string{"id": root}, lacks: []string{"java"},
@@ -147,32 +147,41 @@ func TestTheNeedsScriptInstallsOrNamesMissingPrograms(t *testing.T) {
 	}
 }
 
-// Packages do not put PostgreSQL's server on the PATH, and put RabbitMQ's there only for some users.
+// Packages do not put PostgreSQL's server on the PATH, and put RabbitMQ's and PgBouncer there only for some users.
 func TestServersThatAreNotOnThePath(t *testing.T) {
-	m := newMachine(t, map[string]string{"id": root}, []string{"initdb", "rabbitmq-server"})
+	m := newMachine(t, map[string]string{"id": root}, []string{"initdb", "rabbitmq-server", "pgbouncer"})
 	if status, said := m.needs(t); status != 4 {
 		t.Fatalf("without the servers: exit status %d, want 4:\n%s", status, said)
 	}
 	writeStub(t, filepath.Join(m.root, "usr/lib/postgresql/15/bin/initdb"), "")
 	writeStub(t, filepath.Join(m.root, "usr/lib/rabbitmq/bin/rabbitmq-server"), "")
+	writeStub(t, filepath.Join(m.root, "usr/sbin/pgbouncer"), "")
 	if status, said := m.needs(t); status != 0 {
-		t.Errorf("with both in their packages' folders: exit status %d, want 0:\n%s", status, said)
+		t.Errorf("with all in their packages' folders: exit status %d, want 0:\n%s", status, said)
 	}
 }
 
 // Installing a package must not start its server, which would listen on every network. The tests start their own
 // servers.
 func TestPackagesRunNoServers(t *testing.T) {
-	m := newMachine(t, map[string]string{"id": root, "apt-get": installs, "systemctl": `echo "systemctl $*"`}, []string{"initdb", "rabbitmq-server"})
+	m := newMachine(t, map[string]string{"id": root, "apt-get": installs, "systemctl": `echo "systemctl $*"`}, []string{"initdb", "rabbitmq-server", "pgbouncer"})
 	if err := os.MkdirAll(filepath.Join(m.root, "run/systemd/system"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	const want = "systemctl disable --now rabbitmq-server.service"
+	const want = "systemctl disable --now rabbitmq-server.service epmd.socket epmd.service\nsystemctl disable --now pgbouncer.service"
 	if status, said := m.needs(t); status != 0 || !strings.Contains(said, want) {
 		t.Errorf("exit status %d, want 0; it has to say %q:\n%s", status, want, said)
 	}
 	settings, err := os.ReadFile(filepath.Join(m.root, "etc/postgresql-common/createcluster.conf"))
 	if err != nil || string(settings) != "create_main_cluster = false\n" {
 		t.Errorf("the settings for PostgreSQL's package: %q, %v", settings, err)
+	}
+}
+
+func TestPgBouncerIsStoppedWithoutSystemd(t *testing.T) {
+	m := newMachine(t, map[string]string{"id": root, "apt-get": installs}, []string{"pgbouncer"})
+	writeStub(t, filepath.Join(m.root, "etc/init.d/pgbouncer"), `echo "service $*"`)
+	if status, said := m.needs(t); status != 0 || !strings.Contains(said, "service stop") {
+		t.Errorf("exit status %d, want 0; it has to stop the service:\n%s", status, said)
 	}
 }

@@ -37,7 +37,7 @@ const oneOwnerClaim = "one-owner"
 
 // mandatoryProperties returns the properties that every outbox must have. A manifest does not need to claim them.
 func mandatoryProperties() []string {
-	return []string{"no-lost-event", "no-ghost-event", "applied-once", "no-stall", "ok-means-committed", "comes-to-rest"}
+	return []string{"no-lost-event", "no-ghost-event", "applied-once", "no-stall", "ok-means-committed", "comes-to-rest", "takes-orders"}
 }
 
 var targetNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)

@@ -42,8 +42,15 @@ func checkProcess(t Target, role string, p Process, f *problemList) {
 	checkEnv(role, p.Env, &known, f)
 	checkInstanceFiles(role+".files", p.Files, known, f)
 	checkReadinessProbe(role, p, f)
+	checkPooler(role, p, f)
 	if p.Replicas < 0 || p.Replicas > MaxReplicas {
 		f.add(role+".replicas", "%d is out of range; write 1 to %d", p.Replicas, MaxReplicas)
+	}
+}
+
+func checkPooler(role string, p Process, f *problemList) {
+	if p.Pooler != "" && p.Pooler != PoolerTransaction {
+		f.add(role+".pooler", "%q is not a mode that outboxtest tests; write %s, or leave the key out for a pooler in session mode", p.Pooler, PoolerTransaction)
 	}
 }
 

@@ -49,6 +49,7 @@ func checkSQL(t Target, f *problemList) {
 	if len(a.Files) > 0 || a.Ready != (Ready{}) || a.ReadyWithin != 0 {
 		f.add("app", "sql is run by the harness's own process; leave out files, ready and ready-within")
 	}
+	checkPooler(RoleApp, a.Process, f)
 	if a.Abort || len(a.AbortBy) > 0 {
 		f.add("app.abort", "the harness can roll sql back without it; leave it out")
 	}
@@ -73,6 +74,9 @@ func checkRelay(t Target, f *problemList) {
 	}
 	if t.Limits.Partitioned {
 		f.add("limits.partitioned", "the app's process is the relay, and the harness chooses whether one or two apps run; leave the key out")
+	}
+	if t.Relay.Pooler != "" {
+		f.add("relay.pooler", "the app's process is the relay; write app.pooler instead")
 	}
 	if len(t.Relay.Start) > 0 || t.Relay.Replicas > 1 || t.Go[RoleRelay] != nil {
 		f.add("relay", "the app's process is the relay; leave out start and replicas, or give the relay its own process")

@@ -84,6 +84,9 @@ func (m Manifest) Process(role string) Process {
 	return Process{}
 }
 
+// PoolerTransaction is the value of [Process.Pooler] for PgBouncer in transaction mode.
+const PoolerTransaction = "transaction"
+
 // Process describes how a role is started.
 type Process struct {
 	// Start is the command and its arguments, which may contain templates. A role that is a Go function has no
@@ -104,6 +107,8 @@ type Process struct {
 	// ReadyWithin is how many seconds an instance may take to become ready. For the default, see
 	// [Process.StartBudget].
 	ReadyWithin float64 `yaml:"ready-within,omitempty"`
+	// Pooler puts PgBouncer between the role and PostgreSQL. Its only value is [PoolerTransaction].
+	Pooler string `yaml:"pooler,omitempty"`
 	// Container is set if the role runs in a container. Start is then an optional command in the container, and
 	// Dir is a path in the container.
 	Container `yaml:",inline"`

@@ -26,10 +26,10 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	}
 	broker := s.Stacks[0].Broker
 	descriptor := broker.Descriptor()
-	login, starts := &trial.LoginChoice{}, trial.NewStartMonitor()
+	shared := trial.Config{Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}}
 	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
 	if s.Options.CanAddJobs {
-		pool.Starts = starts.Status
+		pool.Starts = shared.StartMonitor.Status
 	}
 	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
 		st, err := s.takeStack(ctx, string(descriptor.Kind))
@@ -39,22 +39,24 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 		if err := fitStack(ctx, st, target, string(descriptor.Kind)); err != nil {
 			return nil, st.Close, err
 		}
-		job, err := s.newJob(ctx, target, st, login, starts)
+		job, err := s.newJob(ctx, target, st, shared)
 		return job, func() error { return s.spares.keep(st) }, err
 	}
 	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: descriptor.DisplayName + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
 	servers.Broker, servers.CannotSilence = descriptor.Kind, wire.CheckSilence() != nil
 	r := sweep.New(target, o, servers, pool, start)
 	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
-		return s.newJob(ctx, target, s.Stacks[i], login, starts)
+		return s.newJob(ctx, target, s.Stacks[i], shared)
 	})
 }
 
-func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack, login *trial.LoginChoice, starts *trial.StartMonitor) (*trial.Job, error) {
+// newJob creates a job on the stack. The parameter shared holds what the jobs of a run learn together.
+func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack, shared trial.Config) (*trial.Job, error) {
 	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
 	return trial.NewJob(ctx, trial.Config{
 		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
-		Ports: s.ports, Login: login, StartMonitor: starts, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
+		Ports: s.ports, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles,
+		Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
 		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log,
 	})
 }

@@ -17,6 +17,9 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 	if s.Sequences != 0 && !servers.Postgres.HasSequenceFor(s.Sequences) {
 		return noSequenceReason(s.Sequences)
 	}
+	if why := j.whyPoolerNotApplicable(s); why != "" {
+		return why
+	}
 	for _, f := range s.AllFaults() {
 		if f.Do == faults.Kill && f.Lasts == faults.TheWorkload && f.Instance().Is(faults.App) {
 			return "the app cannot be down for the workload, because it has to take the orders"

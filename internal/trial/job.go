@@ -39,6 +39,8 @@ type Config struct {
 	Ports *Ports
 	// Login is shared by the jobs of a run. If the field is nil, the job makes its own choice.
 	Login *LoginChoice
+	// PoolerObstacles is shared by the jobs of a run. If the field is nil, the job has its own.
+	PoolerObstacles *PoolerObstacles
 	// StartMonitor is shared by the jobs of a run. If the field is nil, the job has its own.
 	StartMonitor *StartMonitor
 	// Containers is shared by the jobs of a run. The field is needed only if a role runs in a container.
@@ -58,13 +60,14 @@ type Job struct {
 	// Watch is an optional function that the job calls at the start of each trial. It returns that trial's watcher.
 	Watch func() Watcher
 
-	launcher       *target.Launcher
-	eventReader    *manifest.EventReader
-	cannotBeJudged func([]properties.Event, Observations) bool
-	cannotConnect  func([]properties.Event, faults.Role) bool
-	commitStyle    *workload.CommitStyle
-	login          *LoginChoice
-	startMonitor   *StartMonitor
+	launcher        *target.Launcher
+	eventReader     *manifest.EventReader
+	cannotBeJudged  func([]properties.Event, Observations) bool
+	cannotConnect   func([]properties.Event, faults.Role) bool
+	commitStyle     *workload.CommitStyle
+	login           *LoginChoice
+	startMonitor    *StartMonitor
+	poolerObstacles *PoolerObstacles
 
 	startedTrialCount int    // the number of trials that have begun
 	latestLogsDir     string // the log folder of the latest trial
@@ -87,6 +90,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	j := &Job{
 		launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,
 		commitStyle: workload.NewCommitStyle(), login: cmp.Or(c.Login, &LoginChoice{}), startMonitor: cmp.Or(c.StartMonitor, NewStartMonitor()),
+		poolerObstacles: cmp.Or(c.PoolerObstacles, &PoolerObstacles{}),
 	}
 	if err := j.prepareTarget(ctx); err != nil {
 		return nil, err

@@ -65,6 +65,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 			j.startMonitor.observeWire(t, o)
 			t.notes.AddPublishedMessage(o)
 			t.recorder.Observe(o)
+			t.observePooler(j.poolerObstacles, o)
 		},
 		OnFaultFired:   func(f wire.FiredFault) { t.nemesis.OnFaultFired(f) },
 		OnHoldReleased: func(f wire.FiredFault) { t.nemesis.OnHoldReleased(f) },
@@ -100,6 +101,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	}
 	if !t.hasPlainSetup() {
 		t.health.TolerateTargetErrors()
+		t.drain.CannotBeJudged = func([]properties.Event, bool) bool { return t.isTurnedAway.Load() }
 	} else if j.cannotBeJudged != nil && !t.limits.HasFaults {
 		t.drain.CannotBeJudged = func(events []properties.Event, relaysAreIdle bool) bool {
 			seen := t.notes.Observations()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -39,6 +40,7 @@ type trial struct {
 
 	cannotConnect func([]properties.Event, faults.Role) bool // nil in a trial with faults
 	loginWatcher  *loginWatcher                              // nil once the run has chosen its password method
+	isTurnedAway  atomic.Bool                                // PgBouncer has refused a role's connection for good
 
 	launcher    *target.Launcher
 	db          *postgres.Database
@@ -160,7 +162,7 @@ func (t *trial) recordHistoryHeader() {
 	head := &properties.Trial{
 		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: manifest.PropertyClaims(m.Claims), Promise: t.limits.DeadlineForProof(),
 		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Roles: t.launcher.TestedRoles(), Baseline: t.baseline,
-		Waits: &t.limits.Waits, Contest: t.isContest(), Sequences: t.scenario.Sequences,
+		Waits: &t.limits.Waits, Contest: t.isContest(), Sequences: t.scenario.Sequences, Pooled: t.launcher.PooledRoles(t.scenario),
 	}
 	writeScenarioToHeader(head, t.scenario)
 	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})

@@ -80,13 +80,8 @@ func settingFlags(settings, overrides map[string]string) (flags []string) {
 // createDataDir creates the cluster's data folder, after which the cluster can start.
 func (c *cluster) createDataDir(ctx context.Context) (err error) {
 	c.cancelCleanup = func() {}
-	if c.osUser, err = serverOSUser(); err != nil {
+	if c.osUser, err = server.UnprivilegedUser(c.Dir); err != nil {
 		return err
-	}
-	if c.osUser != nil {
-		if err := checkOthersCanEnterDir(c.Dir); err != nil {
-			return err
-		}
 	}
 	c.dataDir = filepath.Join(c.Dir, "postgres")
 	if err := c.makeFolder(c.dataDir); err != nil {

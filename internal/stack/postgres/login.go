@@ -34,6 +34,9 @@ func (p *Server) SetPasswordMethod(ctx context.Context, method PasswordMethod) e
 	return nil
 }
 
+// MayRequireSCRAM reports whether the target's clients may have been asked for SCRAM, as any external server may do.
+func (p *Server) MayRequireSCRAM() bool { return !p.IsManaged() || p.usesSCRAM.Load() }
+
 // checkLoginWithoutTLS returns an error if the server refuses the login that the target will use. The harness's own
 // connections to an external server may use TLS, but the proxies could not read the target's.
 func (p *Server) checkLoginWithoutTLS(ctx context.Context) error {

@@ -47,18 +47,7 @@ func (c *cluster) makeFolder(path string) error {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return fmt.Errorf("make the data folder: %w", err)
 	}
-	return c.chownToServerUser(path)
-}
-
-// chownToServerUser makes the server's user the owner of a path.
-func (c *cluster) chownToServerUser(path string) error {
-	if c.osUser == nil {
-		return nil
-	}
-	if err := os.Chown(path, int(c.osUser.UID), int(c.osUser.GID)); err != nil {
-		return fmt.Errorf("give %s to the server's user: %w", path, err)
-	}
-	return nil
+	return server.GiveToUser(c.osUser, path)
 }
 
 // initdb creates the data of a cluster in an empty folder.
@@ -72,7 +61,7 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 			err = errors.Join(err, fmt.Errorf("remove the password for initdb: %w", removeErr))
 		}
 	}()
-	if err := c.chownToServerUser(secret); err != nil {
+	if err := server.GiveToUser(c.osUser, secret); err != nil {
 		return err
 	}
 	// An interrupted initdb leaves its backend's shared memory behind.

@@ -37,11 +37,6 @@ type Monitor struct {
 	Log       *slog.Logger
 }
 
-// BackendPIDs returns the process ids of the PostgreSQL backends that have served the instance so far.
-func (m *Monitor) BackendPIDs(id faults.Instance) []uint64 {
-	return m.Board.LinkState(id.To(faults.Postgres)).BackendIDs
-}
-
 // AwaitNoOpenTransactions waits until no backend of the trial's database is in a transaction, and then adds a `quiesced` event to
 // the history. The wait is needed because a backend can commit seconds after its client has died.
 func (m *Monitor) AwaitNoOpenTransactions(ctx context.Context) error {
@@ -80,16 +75,27 @@ func (m *Monitor) CountOrphanTransactions(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("look for transactions of dead processes: %w", err)
 	}
-	connected := m.Board.LiveBackendIDs()[faults.Postgres]
+	// The pooler closes the server connection of a client that leaves in a transaction.
+	connected, err := m.poolBackendPIDs(ctx)
+	if err != nil {
+		return 0, err
+	}
+	connected = append(connected, m.Board.LiveBackendIDs()[faults.Postgres]...)
 	return len(slices.DeleteFunc(backends, func(b postgres.Backend) bool {
 		return b.TransactionStart == nil || slices.Contains(connected, uint64(b.PID))
 	})), nil
 }
 
-// AwaitBackendsEnded waits until the backends with these process ids have ended.
+// AwaitBackendsEnded waits until the backends with these process ids have ended, or are back in the pooler's pool.
 func (m *Monitor) AwaitBackendsEnded(ctx context.Context, pids []uint64) error {
 	const timeout = 30 * time.Second
-	left, err := m.AwaitNoMatchingBackend(ctx, timeout, func(b postgres.Backend) bool { return slices.Contains(pids, uint64(b.PID)) })
+	pool, err := m.poolBackendPIDs(ctx)
+	if err != nil {
+		return err
+	}
+	left, err := m.AwaitNoMatchingBackend(ctx, timeout, func(b postgres.Backend) bool {
+		return slices.Contains(pids, uint64(b.PID)) && (b.TransactionStart != nil || !slices.Contains(pool, uint64(b.PID)))
+	})
 	if err != nil {
 		return fmt.Errorf("wait until the dead process's backends are gone: %w", err)
 	}
@@ -170,9 +176,15 @@ func (m *Monitor) findUnproxiedConnections(ctx context.Context) (list []string, 
 	if err != nil {
 		return nil, err
 	}
+	pool, err := m.poolBackendPIDs(ctx)
+	if err != nil {
+		return nil, err
+	}
 	proxied := m.Board.AllBackendIDs()
 	for _, b := range backends {
-		if !slices.Contains(proxied[faults.Postgres], uint64(b.PID)) {
+		// The pooler forgets a backend whose client has left, but the backend first finishes its statement.
+		mayBePooled := slices.Contains(pool, uint64(b.PID)) || m.Instances.Pooler != nil && b.State == "active"
+		if !slices.Contains(proxied[faults.Postgres], uint64(b.PID)) && !mayBePooled {
 			list = append(list, fmt.Sprintf("a connection to Postgres by %q", b.ApplicationName))
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/pgbouncer"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -29,6 +30,8 @@ type Health interface {
 type Group struct {
 	// Board is the object that manages the proxies of all instances.
 	Board *wire.Board
+	// Pooler is nil unless an instance is behind PgBouncer. [Launcher.AddInstancesToGroup] starts it.
+	Pooler *pgbouncer.Pooler
 	// RecordEvent adds an event to the history.
 	RecordEvent func(properties.Event)
 	// OnLaunch is told the id of each process that starts outside a container. The function may be nil.
@@ -67,12 +70,15 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 	return n
 }
 
-// AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts nothing.
+// AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts no instance.
 func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database string, stream broker.Stream, logsDir string) (err error) {
 	g.filesDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir))
+	if g.Pooler, err = l.startPooler(g.ctx, s, database, logsDir); err != nil {
+		return err
+	}
 	for _, role := range []faults.Role{faults.App, faults.Consumer, faults.Relay} {
 		for i := range InstanceCountByRole(l.Target, s)[string(role)] {
-			in := &Instance{ID: role.Instance(i)}
+			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(l.PooledRoles(s), role)}
 			g.Add(in) // add it now, so that Release can free its container and its port after an error
 			if in.container, err = l.newContainer(g.ctx, in.ID.Role); err != nil {
 				return err
@@ -82,6 +88,11 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database s
 				return err
 			}
 			in.Addresses = l.instanceAddresses(in.ID, database, postgresAddr, brokerAddr, stream)
+			if in.IsPooled {
+				if in.Addresses.Postgres, err = withUser(in.Addresses.Postgres, PoolerUser(in.ID)); err != nil {
+					return err
+				}
+			}
 			if err := l.configureInstance(in, filepath.Join(g.filesDir, in.ID.String()), logsDir); err != nil {
 				return err
 			}
@@ -183,7 +194,7 @@ func (g *Group) AwaitDisconnected(dead []*Instance) error {
 	return nil
 }
 
-// Stop kills all instances, closes the proxies, and waits for the goroutines that watch the instances.
+// Stop kills all instances, closes the proxies and the pooler, and waits for the goroutines that watch the instances.
 func (g *Group) Stop() (err error) {
 	for _, in := range g.instances {
 		err = errors.Join(err, in.Kill())
@@ -192,6 +203,9 @@ func (g *Group) Stop() (err error) {
 		err = g.AwaitDisconnected(g.instances)
 	}
 	err = errors.Join(err, g.Board.Close())
+	if g.Pooler != nil {
+		err = errors.Join(err, g.Pooler.Check(), g.Pooler.Close())
+	}
 	g.watcherGoroutines.Wait()
 	return err
 }

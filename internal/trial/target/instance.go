@@ -20,6 +20,8 @@ import (
 // Instance is one replica of a role during one trial, across restarts. It runs as a process or as a container.
 // The exported fields do not change after [Group.Add].
 type Instance struct {
+	// IsPooled is true if the instance's proxy leads to PgBouncer, and not straight to PostgreSQL.
+	IsPooled  bool
 	ID        faults.Instance
 	Spec      proc.Spec
 	Addresses manifest.Addresses

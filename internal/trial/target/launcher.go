@@ -36,6 +36,9 @@ type Launcher struct {
 
 // Prepare builds the target's images and creates its schema in the template database.
 func (l *Launcher) Prepare(ctx context.Context) error {
+	if err := l.checkPoolerIsInstalled(); err != nil {
+		return err
+	}
 	if err := l.PrepareImages(ctx); err != nil {
 		return err
 	}

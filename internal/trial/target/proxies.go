@@ -25,7 +25,11 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, br
 		}
 		return in.container.addProxy(board, in.ID.To(server), usualPort, upstream, protocol)
 	}
-	if postgresAddr, err = add(faults.Postgres, "5432", l.Stack.Postgres.Addr(), func() frame.Conversation { return pgwire.New() }); err != nil {
+	upstream := l.Stack.Postgres.Addr()
+	if in.IsPooled {
+		upstream = in.group.Pooler.Addr()
+	}
+	if postgresAddr, err = add(faults.Postgres, "5432", upstream, func() frame.Conversation { return pgwire.New() }); err != nil {
 		return "", "", fmt.Errorf("make the proxy of %s to Postgres: %w", in.ID, err)
 	}
 	if brokerAddr, err = add(faults.Broker, brokers.Of(l.Target.Broker.Kind).DefaultPort, l.Stack.Broker.Addr(), l.Stack.Broker.Codec()); err != nil {

@@ -35,7 +35,7 @@ type commitHolder struct {
 // isHoldingAppRequest reports whether a request of the app to PostgreSQL is being held, at its proxy or in the server.
 func (h *commitHolder) isHoldingAppRequest(app faults.Instance) bool {
 	link := h.Board.LinkState(app.To(faults.Postgres))
-	return link.HeldFrameCount > 0 || slices.Contains(link.BackendIDs, h.heldBackendPID.Load())
+	return link.HeldFrameCount > 0 || slices.Contains(h.Connections.BackendPIDs(app), h.heldBackendPID.Load())
 }
 
 // holdNextCommit delays the commit of the app's next order. Earlier orders, in this trial or in an earlier trial

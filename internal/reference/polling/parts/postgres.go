@@ -34,6 +34,8 @@ func connect(ctx context.Context, locksRows bool) (*pgx.Conn, error) {
 		return nil, fmt.Errorf("read %s: %w", targets.EnvPostgresURL, err)
 	}
 	config.ConnectTimeout = BatchTimeout
+	// Behind a pooler in transaction mode, a named prepared statement would stay on another server connection.
+	config.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
 	config.RuntimeParams["application_name"] = instanceName()
 	if locksRows {
 		config.RuntimeParams["idle_in_transaction_session_timeout"] = strconv.FormatInt(idleTransactionTimeout.Milliseconds(), 10)

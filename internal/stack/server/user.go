@@ -1,4 +1,4 @@
-package postgres
+package server
 
 import (
 	"errors"
@@ -11,9 +11,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/proc"
 )
 
-// serverOSUser returns the unprivileged user for the server if the harness runs as root, and nil otherwise.
-// PostgreSQL refuses to run as root.
-func serverOSUser() (*proc.Credential, error) {
+// UnprivilegedUser returns the user for a server if the harness runs as root, and nil otherwise. PostgreSQL and
+// PgBouncer refuse to run as root. The user must be able to enter dir.
+func UnprivilegedUser(dir string) (*proc.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil
 	}
@@ -30,9 +30,9 @@ func serverOSUser() (*proc.Credential, error) {
 		if err != nil {
 			continue
 		}
-		return &proc.Credential{UID: uint32(uid), GID: uint32(gid)}, nil
+		return &proc.Credential{UID: uint32(uid), GID: uint32(gid)}, checkOthersCanEnterDir(dir)
 	}
-	return nil, errors.New("PostgreSQL does not run as root, and this machine has neither the user postgres nor the user nobody")
+	return nil, errors.New("PostgreSQL and PgBouncer do not run as root, and this machine has neither the user postgres nor the user nobody")
 }
 
 // checkOthersCanEnterDir returns an error unless other users may enter dir and all folders above it.
@@ -49,4 +49,15 @@ func checkOthersCanEnterDir(dir string) error {
 			return nil
 		}
 	}
+}
+
+// GiveToUser makes the user the owner of a path. It does nothing if the user is nil.
+func GiveToUser(owner *proc.Credential, path string) error {
+	if owner == nil {
+		return nil
+	}
+	if err := os.Chown(path, int(owner.UID), int(owner.GID)); err != nil {
+		return fmt.Errorf("give %s to the server's user: %w", path, err)
+	}
+	return nil
 }
