@@ -187,6 +187,8 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 		among(ExchangeTypes()...)
 	case "Broker.deduplication-scope":
 		among(deduplicationScopes()...)
+	case "Process.pooler":
+		among(PoolerTransaction)
 	case "Queue.type":
 		among(QueueTypes()...)
 	case "Queue.delivery-limit":

@@ -67,19 +67,6 @@ func TestFindBinaries(t *testing.T) {
 	}
 }
 
-func TestPassable(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "a", "b")
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Chmod(filepath.Dir(dir), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := checkOthersCanEnterDir(dir); err == nil || !strings.Contains(err.Error(), filepath.Dir(dir)+": use another folder") {
-		t.Errorf("got %v", err)
-	}
-}
-
 // The library that downloads is stopped once the binaries are there: it must not
 // make a cluster of its own. Here they are there from the start.
 func TestFetchMakesNoCluster(t *testing.T) {

@@ -1,0 +1,104 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+const unpublishedRowsSQL = `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id`
+
+// markByID keeps each row's id in a variable of the type ID, between its poll and its mark.
+func markByID[ID int32 | int64 | float64](ctx context.Context) error {
+	var broker parts.Broker
+	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		batch, err := rowsOf(ctx, conn, unpublishedRowsSQL)
+		for i := range batch {
+			batch[i].ID = int64(ID(batch[i].ID))
+		}
+		_, publishErr := publishBatch(ctx, conn, &broker, batch, new(int64))
+		return false, errors.Join(err, publishErr)
+	})
+}
+
+func publishRowsOf(ctx context.Context, conn *pgx.Conn, broker *parts.Broker, query string) (bool, error) {
+	rows, err := conn.Query(ctx, query)
+	if err != nil {
+		return false, err
+	}
+	return publishAndMark(ctx, conn, broker, rows)
+}
+
+// notifySchema adds the trigger that [listenAndPoll] needs.
+const notifySchema = `CREATE FUNCTION announce() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NOTIFY new_row; RETURN NULL; END';
+	CREATE TRIGGER announce AFTER INSERT ON outbox EXECUTE FUNCTION announce()`
+
+// listenAndPoll looks into the outbox when it connects, when it is notified, and after each interval.
+func listenAndPoll(interval time.Duration) targets.RoleFunc {
+	return func(ctx context.Context) error {
+		var broker parts.Broker
+		return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+			_, err := conn.Exec(ctx, "LISTEN new_row")
+			for err == nil {
+				if _, err = publishRowsOf(ctx, conn, &broker, unpublishedRowsSQL); err != nil {
+					break
+				}
+				waiting, cancel := context.WithTimeout(ctx, interval)
+				if _, err = conn.WaitForNotification(waiting); pgconn.Timeout(err) {
+					err = nil
+				}
+				cancel()
+			}
+			return false, err
+		})
+	}
+}
+
+// publishUnderSessionLock takes an advisory lock before each poll, and releases it afterwards.
+func publishUnderSessionLock(ctx context.Context) error {
+	var broker parts.Broker
+	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		if _, err := conn.Exec(ctx, "SELECT pg_advisory_lock(7)"); err != nil {
+			return false, err
+		}
+		worked, err := publishRowsOf(ctx, conn, &broker, unpublishedRowsSQL)
+		_, unlockErr := conn.Exec(ctx, "SELECT pg_advisory_unlock(7)")
+		return worked, errors.Join(err, unlockErr)
+	})
+}
+
+// publishUnderTransactionLock takes an advisory lock that ends with the poll's transaction.
+func publishUnderTransactionLock(ctx context.Context) error {
+	var broker parts.Broker
+	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (worked bool, err error) {
+		err = pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) (err error) {
+			if _, err = tx.Exec(ctx, "SELECT pg_advisory_xact_lock(7)"); err == nil {
+				worked, err = publishRowsOf(ctx, conn, &broker, unpublishedRowsSQL)
+			}
+			return err
+		})
+		return worked, err
+	})
+}
+
+// pollByNamedStatement prepares its poll under a new name for each connection, and gets a new connection after an error.
+func pollByNamedStatement(ctx context.Context) error {
+	var broker parts.Broker
+	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (worked bool, err error) {
+		name := fmt.Sprint("poll_", conn.PgConn().PID())
+		if _, err = conn.Prepare(ctx, name, unpublishedRowsSQL); err == nil {
+			worked, err = publishRowsOf(ctx, conn, &broker, name)
+		}
+		if err != nil {
+			_ = conn.Close(ctx)
+		}
+		return worked, err
+	})
+}
