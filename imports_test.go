@@ -65,6 +65,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/wire/...", "internal/wire/frame", "a codec is pure, and knows no proxy"},
 	{"internal/stack", "internal/proc internal/engine internal/stack/...", "servers know no target"},
 	{"internal/stack/driver", "internal/stack/...", "this is the one table that binds each kind of broker to its package"},
+	{"internal/stack/postgres", "internal/proc internal/engine internal/stack/server internal/stack/demoted", "PostgreSQL knows no target and no other server"},
 	{"internal/stack/...", "internal/proc internal/engine internal/wire/... internal/stack/server internal/stack/broker internal/stack/java internal/stack/amqpheader", "a server knows no target and no other server"},
 	{"internal/engine", "internal/proc", "a container is run without knowing what is in it"},
 	{"internal/roles", "targets internal/manifest internal/stack/broker internal/stack/driver", "the built-in app and consumer play the roles that a manifest leaves out"},

@@ -112,6 +112,7 @@ const (
 	LedgerBackends     = history.LedgerBackends
 	LedgerSlots        = history.LedgerSlots
 	LedgerTransactions = history.LedgerTransactions
+	LedgerUndone       = history.LedgerUndone
 	LedgerCommits      = history.LedgerCommits
 	LedgerRestart      = history.LedgerRestart
 )

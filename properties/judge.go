@@ -127,7 +127,7 @@ func Judge(h []Event) Judgement {
 		}
 	}
 	crash := runCatchingPanic("checking whether a server lost data", func() {
-		j.Blame = cmp.Or(j.Blame, check.DescribeRestartLoss(f), check.DescribeBrokerLoss(f))
+		j.Blame = cmp.Or(j.Blame, check.DescribeUndoneOrders(f), check.DescribeRestartLoss(f), check.DescribeBrokerLoss(f))
 	})
 	for _, note := range rules.LateNotes(f) {
 		j.Notes = append(j.Notes, Note{Text: note.Text, Outcome: Late, Fault: note.Fault})

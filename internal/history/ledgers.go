@@ -12,6 +12,7 @@ const (
 	LedgerBackends     = "backends"     // connections to the servers that bypass the proxies
 	LedgerSlots        = "slots"        // the replication slots of the trial's database
 	LedgerTransactions = "transactions" // the open transactions that may still commit
+	LedgerUndone       = "undone"       // the orders and the transactions that a lagging standby lacked when it was promoted
 	LedgerCommits      = "commits"      // the committed transactions, read from the Postgres WAL
 	LedgerRestart      = "restart"      // what a server has lost in a restart
 )

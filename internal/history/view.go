@@ -38,6 +38,7 @@ type View struct {
 
 	callByOrder, answerByOrder map[string]*Event
 	readingsByLedger           map[string][]*Event
+	undoneSeqByOrder           map[string]int
 	// The exchanges and the commits are expensive to compute, so the View computes them on first use.
 	cachedExchanges func() []Exchange
 	cachedCommits   func() []Transaction
@@ -95,6 +96,7 @@ func (v *View) add(e *Event) {
 		v.addFault(e)
 	case e.Ledger != nil:
 		v.readingsByLedger[e.Ledger.Name] = append(v.readingsByLedger[e.Ledger.Name], e)
+		v.addUndone(e)
 	case e.Stall != nil:
 		v.Stalls = append(v.Stalls, *e.Stall)
 	case e.Probe != nil:

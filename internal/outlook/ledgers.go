@@ -60,6 +60,7 @@ type ledgers struct {
 	// ordersAtLastReading is the number of calls before the last reading of the committed orders.
 	ordersAtLastReading int
 	probeOrders         map[string]bool
+	undoneOrders        map[string]bool // a failover has taken them away, with their effects
 	committed           map[string]bool
 	orderByRowID        map[string]string
 	// unmatched holds the log's events that name no known order. They may name the id of a row that is read later.
@@ -92,7 +93,7 @@ func newLedgers(findOrder func(string) string) ledgers {
 		findOrder: findOrder, eventsPerOrder: 1, customerByOrder: map[string]string{}, probeOrders: map[string]bool{}, committed: map[string]bool{},
 		orderByRowID: map[string]string{}, unmatched: map[history.Carried]bool{}, idsByOrder: map[string]map[string]bool{},
 		ordersByEventID: map[string]map[string]bool{}, copiesByOrder: map[string]int{}, seenMessages: map[history.Message]bool{},
-		effectCounts: map[Item]int{}, events: newDebts(), effects: newDebts(), poison: newPoison(),
+		effectCounts: map[Item]int{}, undoneOrders: map[string]bool{}, events: newDebts(), effects: newDebts(), poison: newPoison(),
 	}
 }
 
@@ -119,6 +120,8 @@ func (l *ledgers) observeReading(at time.Duration, reading *history.Ledger) {
 	case history.LedgerCommitted:
 		l.observeRows(at, reading.Committed)
 		l.ordersAtLastReading = len(l.customerByOrder)
+	case history.LedgerUndone:
+		l.forgetUndoneOrders(at, reading.Committed)
 	case history.LedgerLog:
 		l.observeLog(at, reading)
 	case history.LedgerApplied:
@@ -158,6 +161,21 @@ func (l *ledgers) observeRows(at time.Duration, rows []history.Row) {
 			delete(l.unmatched, event)
 			delete(l.ordersByEventID[event.EventID], event.Order)
 			l.addEvent(at, order, event.EventID)
+		}
+	}
+}
+
+// forgetUndoneOrders ends all debts for the orders that a failover has taken away.
+func (l *ledgers) forgetUndoneOrders(at time.Duration, rows []history.Row) {
+	for _, row := range rows {
+		l.undoneOrders[row.Order] = true
+		delete(l.committed, row.Order)
+		delete(l.events.missing, Item{Order: row.Order})
+		for id := range l.idsByOrder[row.Order] {
+			for _, consumer := range l.consumers {
+				delete(l.effects.missing, Item{EventID: id, Consumer: consumer})
+			}
+			l.updateEffects(at, id) // another order may have the same event id
 		}
 	}
 }
@@ -233,7 +251,7 @@ func (l *ledgers) updateEvent(at time.Duration, order string) {
 func (l *ledgers) updateEffects(at time.Duration, eventID string) {
 	orders, needed := l.ordersByEventID[eventID], 0
 	for order := range orders {
-		if !l.probeOrders[order] {
+		if !l.probeOrders[order] && !l.undoneOrders[order] {
 			needed++
 		}
 	}

@@ -66,7 +66,7 @@ type causeRule struct {
 
 // causeRules returns all rules, in the order in which they are tried.
 func causeRules(c causeChecks) []causeRule {
-	return slices.Concat(c.setup.rulesFirst(), generalRules(c), c.setup.rulesLast())
+	return slices.Concat(failoverChecks{c.app.trace}.rules(), c.setup.rulesFirst(), generalRules(c), c.setup.rulesLast())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
@@ -146,6 +146,7 @@ func generalRules(c causeChecks) []causeRule {
 		{once, idlesAfterRefusal, idle},
 		{properties.OKMeansCommitted, app.answeredAfterFailure, Cause{okAfterError, "The app answers ok although the order's transaction has failed.", "Check the result of every statement and of the commit, and answer with an error if one fails. A deferred commit must return its error too."}},
 		{properties.OKMeansCommitted, app.answeredBeforeCommit, Cause{"ok-before-commit", "The app answers ok before Postgres has confirmed the commit.", "Answer after the commit has returned. If the order is only accepted, answer with HTTP status 202."}},
+		{properties.TakesOrders, c.errors.isReadOnlyError, readOnly},                    // the rule has checked that the app kept the connection
 		{properties.PositionNeverPassesDelivery, func() bool { return true }, position}, // the rule checks exactly this bug
 		{properties.PerCustomerOrder, publisher.publishedOutOfOrder, Cause{"published-out-of-turn", "The relay publishes an event while an earlier event of the same customer is still unpublished.", "Take only a customer's oldest unpublished row, even if that row is locked or has failed."}},
 	}

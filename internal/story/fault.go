@@ -34,6 +34,8 @@ func describeFault(f *history.Fault) string {
 		return describeRestart(plan)
 	case faults.Elapse:
 		return "had its timestamps moved back, as if " + formatDuration(plan.Elapse) + " had passed"
+	case faults.Failover:
+		return describeFailover(plan)
 	case faults.Pause:
 		return "was paused"
 	case faults.Stop:

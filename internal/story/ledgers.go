@@ -35,7 +35,9 @@ func readLedgers(v *history.View) ledgers {
 	committed := map[string]bool{}
 	for _, e := range v.Readings(history.LedgerCommitted) {
 		for _, row := range e.Ledger.Committed {
-			committed[row.Order] = true
+			if !v.WasUndoneAfter(row.Order, e) {
+				committed[row.Order] = true
+			}
 		}
 	}
 	return ledgers{v.Trial, committed, v.LatestReading(history.LedgerLog).Log, v.LatestReading(history.LedgerApplied).Applied, v.LatestReading(history.LedgerPending).Pending}

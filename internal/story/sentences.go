@@ -27,6 +27,8 @@ func (n narrator) orderSentence() string {
 	switch {
 	case t.order == "":
 		return ""
+	case !committed && t.view.IsUndone(t.order):
+		return t.order + " was committed on the old primary, and never reached the standby."
 	case t.property == properties.NoGhostEvent && n.checks.app.committedRowBeforePublish():
 		c := t.orderCommits[0]
 		return fmt.Sprintf("%s was never committed, but %s committed %s for it at %s.", t.order, c.CommittedBy.Instance(), history.DescribeChanges(c.Commit), timestamp(c.At))
@@ -76,6 +78,7 @@ func (n narrator) noFaultSentence(processActions []action) string {
 	if i := slices.IndexFunc(processActions, func(a action) bool { return a.Text == restartText || a.Text == stoppedForBacklogText }); i >= 0 {
 		text = "No fault fired, but " + processActions[i].Who + " " + processActions[i].Text
 	}
+	text += describeSetup(t.view.Trial)
 	if other := t.otherOrderCommittedEarlier(); other != "" {
 		text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.order)
 	}

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -10,6 +11,17 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/properties"
 )
+
+// describeSetup returns a clause for each pooled role and for large ids. Each clause begins with a semicolon.
+func describeSetup(t *history.Trial) (text string) {
+	for _, role := range t.Pooled {
+		text += fmt.Sprintf("; the %s was behind PgBouncer in transaction mode", role)
+	}
+	if t.Sequences != 0 {
+		text += fmt.Sprintf("; the ids began at %d", t.Sequences)
+	}
+	return text
+}
 
 // setupChecks holds the checks for bugs that only large ids or a pooler bring out.
 type setupChecks struct {

@@ -2,9 +2,11 @@ package trial
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/trial/failover"
 )
 
 // WhyNotApplicable says why the job cannot run the scenario with its target and its servers. The result is empty if
@@ -31,6 +33,22 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 		if broker := servers.Broker.Descriptor(); f.Server == faults.Broker && broker.IsEmulatedInMemory {
 			return fmt.Sprintf("%s needs a broker that keeps its data, and the emulator of %s has its messages only in memory; cut the links to it instead", f.Action(), broker.DisplayName)
 		}
+	}
+	return j.whyFailoverNotApplicable(s)
+}
+
+func (j *Job) whyFailoverNotApplicable(s scenario.Scenario) string {
+	if len(failover.In(s.AllFaults())) == 0 {
+		return ""
+	}
+	if why := j.launcher.Stack.Postgres.WhyNoStandby(); why != "" {
+		return "failover postgres needs a standby, but " + why
+	}
+	if slices.ContainsFunc(s.All(), func(segment scenario.Segment) bool { return len(failover.In(segment.Faults)) > 1 }) {
+		return "a segment has only one standby: put each failover into a segment of its own"
+	}
+	if slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Do == faults.RestartServer && f.Server == faults.Postgres }) {
+		return "an old primary does not stay read-only over a restart: put failover postgres and restart postgres into separate scenarios"
 	}
 	return ""
 }

@@ -144,7 +144,7 @@ func (t *trial) createResources(ctx context.Context) (err error) {
 	if t.db, err = servers.Postgres.NewDatabase(ctx); err != nil {
 		return fmt.Errorf("make the trial's database: %w", err)
 	}
-	if err := t.moveSequences(ctx); err != nil {
+	if err := moveSequences(ctx, t.db, t.scenario.Sequences); err != nil {
 		return err
 	}
 	t.commitLog.DB = t.db
@@ -163,6 +163,9 @@ func (t *trial) createResources(ctx context.Context) (err error) {
 func (t *trial) dropResources(ctx context.Context) (err error) {
 	if t.stream != nil {
 		err = t.stream.Drop(ctx)
+	}
+	if t.cluster != nil {
+		err = errors.Join(err, t.cluster.Close(ctx))
 	}
 	if t.db != nil {
 		err = errors.Join(err, t.db.Drop(ctx))

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/outlook"
 	"github.com/outboxtest/outboxtest/internal/trial/connections"
 	"github.com/outboxtest/outboxtest/internal/trial/drain"
+	"github.com/outboxtest/outboxtest/internal/trial/failover"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
@@ -65,6 +66,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 			j.startMonitor.observeWire(t, o)
 			t.notes.AddPublishedMessage(o)
 			t.recorder.Observe(o)
+			t.cluster.Observe(o)
 			t.observePooler(j.poolerObstacles, o)
 		},
 		OnFaultFired:   func(f wire.FiredFault) { t.nemesis.OnFaultFired(f) },
@@ -86,8 +88,10 @@ func (t *trial) createRemainingComponents(j *Job) {
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, AppliedQuery: appliedQuery, PendingQuery: l.Target.Pending,
 		Consumers: consumers, EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
 	})
+	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	t.nemesis = nemesis.New(nemesis.Config{
-		Limits: t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
+		FailOver: t.cluster.FailOver,
+		Limits:   t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
 		Board: t.proxyBoard, Instances: g, Health: t.health, Recorder: t.recorder, BackendMonitor: t.connections, WorkloadProgress: progress,
 		Stack: l.Stack, DB: t.db, Stream: t.stream,
 	})
@@ -99,7 +103,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	if !t.limits.HasFaults {
 		t.cannotConnect = j.cannotConnect
 	}
-	if !t.hasPlainSetup() {
+	if !hasPlainSetup(t.scenario) {
 		t.health.TolerateTargetErrors()
 		t.drain.CannotBeJudged = func([]properties.Event, bool) bool { return t.isTurnedAway.Load() }
 	} else if j.cannotBeJudged != nil && !t.limits.HasFaults {
@@ -110,7 +114,8 @@ func (t *trial) createRemainingComponents(j *Job) {
 		}
 	}
 	t.workload = workload.New(workload.Config{
-		Scenario: t.scenario, Limits: t.limits, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.limits.HasFaults,
+		AwaitAppRecovery: t.cluster.AwaitAppRecovery,
+		Scenario:         t.scenario, Limits: t.limits, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.limits.HasFaults,
 		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, Progress: progress, Drain: t.drain, OnWork: t.options.OnWork, DB: t.db, Board: t.proxyBoard,
 		Instances: g, Health: t.health, Recorder: t.recorder, Ledgers: t.ledgers, Commits: t.commitLog, Connections: t.connections,
 	})

@@ -72,7 +72,7 @@ func (t *trial) observePooler(obstacles *PoolerObstacles, o wire.Observation) {
 	if refusal == "" || t.isTurnedAway.Swap(true) {
 		return
 	}
-	if role := o.Link.Role; t.hasPlainSetup() && t.launcher.Target.Process(role).Pooler != "" {
+	if role := o.Link.Role; hasPlainSetup(t.scenario) && t.launcher.Target.Process(role).Pooler != "" {
 		t.health.Fail(&TargetError{Stage: target.StageManifest, What: refusal, Mend: "leave " + role + ".pooler out, or change how the role connects"})
 		return
 	}

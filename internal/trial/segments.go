@@ -54,6 +54,8 @@ func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) 
 		if err := t.startInstances(ctx, s.Pace); err != nil {
 			return err
 		}
+	} else if err := t.cluster.BeginLaterSegment(ctx, s.Faults); err != nil {
+		return err
 	}
 	releaseRelays, err := backlog{t.instances, t.proxyBoard, t.recorder, t.limits.Deadline.Time, t.isContest()}.keepRelaysAway(ctx, s.Pace)
 	if err == nil && index > 0 {
@@ -79,6 +81,9 @@ func (t *trial) startInstances(ctx context.Context, pace scenario.Pace) error {
 		return err
 	}
 	if err := t.awaitReady(ctx, roles...); err != nil {
+		return err
+	}
+	if err := t.cluster.BeginLag(ctx); err != nil {
 		return err
 	}
 	t.proxyBoard.StartTimedFaults()

@@ -2,21 +2,25 @@ package trial
 
 import (
 	"context"
+	"errors"
 	"fmt"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 )
 
-// hasPlainSetup reports whether the trial runs the target as its manifest describes it. Only then does a failure
+// hasPlainSetup reports whether the scenario runs the target as its manifest describes it. Only then does a failure
 // without a fault point to a mistake in the manifest.
-func (t *trial) hasPlainSetup() bool { return t.scenario.Sequences == 0 && len(t.scenario.Pooler) == 0 }
+func hasPlainSetup(s scenario.Scenario) bool { return s.Sequences == 0 && len(s.Pooler) == 0 }
 
-// moveSequences makes the database's sequences continue at the scenario's value.
-func (t *trial) moveSequences(ctx context.Context) error {
-	if t.scenario.Sequences == 0 {
+// moveSequences makes the database's sequences continue at n, unless n is 0.
+func moveSequences(ctx context.Context, db *postgres.Database, n int64) error {
+	if n == 0 {
 		return nil
 	}
-	changed, err := t.db.ContinueSequencesAt(ctx, t.scenario.Sequences)
+	changed, err := db.ContinueSequencesAt(ctx, n)
 	if err == nil && changed == 0 {
-		t.recorder.AddProblem(noSequenceReason(t.scenario.Sequences))
+		return errors.New(noSequenceReason(n))
 	}
 	return err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial/connections"
 	"github.com/outboxtest/outboxtest/internal/trial/drain"
+	"github.com/outboxtest/outboxtest/internal/trial/failover"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
@@ -54,6 +55,7 @@ type trial struct {
 	workload    *workload.Workload
 	drain       *drain.Drain
 	prober      *probe.Prober
+	cluster     *failover.Cluster
 	ledgers     *ledger.Reader
 	commitLog   *ledger.CommitLog
 	connections *connections.Monitor
@@ -105,8 +107,15 @@ func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play fu
 		stopNemesis() // the nemesis stops first, or it would restart the processes that are killed now
 		err = errors.Join(err, t.instances.Stop())
 		t.workload.Wait()
+		t.cluster.StopFollowing()
 	}()
 	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, t.db.Name, t.stream, logs); err != nil {
+		return err
+	}
+	if err := t.cluster.PrepareDatabase(ctx, t.scenario.AllFaults()); err != nil {
+		return err
+	}
+	if err := t.cluster.StartStandby(ctx, t.scenario.Faults); err != nil {
 		return err
 	}
 	if err := t.proxyBoard.ScheduleFaults(t.scenario.Faults); err != nil {
@@ -128,7 +137,7 @@ func (t *trial) awaitReplicationSlotEvidence(ctx context.Context) error {
 		}
 	}
 	if slices.Contains(claims, properties.WALIsBounded) {
-		return t.drain.AwaitReplicationSlots(ctx, t.db, t.launcher.Stack.Postgres.AdvanceWAL)
+		return t.drain.AwaitReplicationSlots(ctx, t.db, postgres.PrimaryOf(t.db).AdvanceWAL)
 	}
 	return nil
 }

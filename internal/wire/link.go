@@ -32,6 +32,8 @@ type link struct {
 	name            faults.Link
 	proxy           *toxiproxy.Proxy
 	newCodec        Protocol
+	upstream        string        // the address to which new connections go
+	redirected      chan struct{} // not nil while [Board.HoldNewConnections] holds them
 	instance        *instance
 	requestCounters linkAndRoleCounters
 
@@ -62,7 +64,7 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 	}
 	b.setupMu.Lock()
 	defer b.setupMu.Unlock()
-	l := &link{board: b, name: name, newCodec: protocol, conns: make(map[*conn]struct{})}
+	l := &link{board: b, name: name, newCodec: protocol, upstream: upstream, conns: make(map[*conn]struct{})}
 	l.proxy = toxiproxy.NewProxy(b.toxiproxyServer, name.String(), listen, upstream)
 	l.proxy.Logger = new(zerolog.New(acceptLog{l}).Level(zerolog.InfoLevel))
 	for _, dir := range []stream.Direction{stream.Upstream, stream.Downstream} {

@@ -85,7 +85,7 @@ func (s silencedConns) endSilence() {
 }
 
 // acceptLog is the destination of a proxy's log, in which alone Toxiproxy reveals the address of a client. Toxiproxy
-// logs that address before it starts the connection's toxics, and accepts no other client in between.
+// logs that address before it connects to the server, and accepts no other client in between.
 type acceptLog struct{ link *link }
 
 func (a acceptLog) Write(entry []byte) (int, error) {
@@ -96,6 +96,7 @@ func (a acceptLog) Write(entry []byte) (int, error) {
 		a.link.board.mu.Lock()
 		defer a.link.board.mu.Unlock()
 		a.link.latestClientAddr = fields.Client
+		a.link.chooseUpstream()
 	}
 	return len(entry), nil
 }

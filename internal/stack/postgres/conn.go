@@ -28,6 +28,10 @@ func (c *Conn) acquire(ctx context.Context) (conn *pgx.Conn, used bool, err erro
 		conn, c.idleConns, used = c.idleConns[last], c.idleConns[:last], true
 	}
 	c.mu.Unlock()
+	if promoted := c.database.promoted.Load(); used && promoted != nil && conn.Config().Port != promoted.config.Port {
+		closeConn(conn) // it leads to an old primary
+		used = false
+	}
 	if err == nil && !used {
 		conn, err = c.connect(ctx)
 	}
@@ -35,7 +39,7 @@ func (c *Conn) acquire(ctx context.Context) (conn *pgx.Conn, used bool, err erro
 }
 
 func (c *Conn) connect(ctx context.Context) (*pgx.Conn, error) {
-	config := c.database.server.connConfigForDatabase(c.database.Name)
+	config := c.database.primary().connConfigForDatabase(c.database.Name)
 	// Prepared statements would break when a target alters its tables during the trial.
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	// A manifest's query must not change the data that it reports on.

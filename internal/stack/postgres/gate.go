@@ -75,7 +75,7 @@ func (d *Database) PauseCommits(ctx context.Context, kind, table string) (*Commi
 // HasDeferredTriggers reports whether the target has a trigger that may write during a commit.
 func (d *Database) HasDeferredTriggers(ctx context.Context) (defers bool, err error) {
 	if err := d.Conn().QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_trigger
-		WHERE tgdeferrable AND NOT tgisinternal AND tgname <> 'outboxtest_gate')`).Scan(&defers); err != nil {
+		WHERE tgdeferrable AND NOT tgisinternal AND tgname NOT IN ('outboxtest_gate', 'outboxtest_failover'))`).Scan(&defers); err != nil {
 		return false, fmt.Errorf("look for deferred triggers: %w", err)
 	}
 	return defers, nil

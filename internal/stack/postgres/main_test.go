@@ -87,6 +87,8 @@ func TestServer(t *testing.T) {
 	t.Run("last free slot", func(t *testing.T) { testLastFreeSlot(t, p) })
 	t.Run("names of settings", func(t *testing.T) { testCheckSettings(t, p) })
 	t.Run("output plugins", func(t *testing.T) { testOutputPlugins(t, p) })
+	t.Run("failover", func(t *testing.T) { testFailover(t, p) })
+	t.Run("lagging failover", func(t *testing.T) { testLaggingFailover(t, p) })
 	t.Run("sequences", func(t *testing.T) { testSequences(t, p) })
 	t.Run("template anew", func(t *testing.T) { testTemplateAnew(t, p) })
 	t.Run("port taken", func(t *testing.T) { testTaken(t, p) })

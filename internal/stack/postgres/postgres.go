@@ -82,6 +82,7 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	}
 	if p.IsManaged() {
 		shieldFromSettings(p.config, o.Settings)
+		p.config.RuntimeParams["default_transaction_read_only"] = "off" // the job goes on using a server that a trial has demoted
 	}
 	p.monitorConn, p.createConn, p.dropConn = &adminConn{config: p.config}, &adminConn{config: p.configForCreatingDatabases()}, &adminConn{config: p.config}
 	if err = p.checkVersion(ctx); err == nil && p.IsManaged() {

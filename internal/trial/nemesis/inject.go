@@ -54,6 +54,8 @@ func (n *Nemesis) inject(ctx context.Context, f wire.FiredFault) {
 			n.killAndRestart(ctx, f, in)
 			n.Board.Heal(f.FaultIndex) // drops the bytes that the proxy held
 		})
+	case faults.Failover:
+		n.injectOnServer(ctx, f, n.FailOver)
 	case faults.Cut:
 		n.endLinkFaultAfter(ctx, f, f.Fault.For)
 	case faults.Refuse:

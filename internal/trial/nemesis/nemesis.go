@@ -31,6 +31,8 @@ type Config struct {
 	TargetExitsOnError bool
 	// PublisherRole is the role that takes events from the outbox to the broker.
 	PublisherRole faults.Role
+	// FailOver promotes the standby of PostgreSQL.
+	FailOver func(context.Context, wire.FiredFault) error
 
 	Stack            *stack.Stack
 	DB               *postgres.Database

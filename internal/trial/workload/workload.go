@@ -30,6 +30,8 @@ type Config struct {
 	WaitForFirstPoll bool
 	// StepDelay is an extra wait before each step.
 	StepDelay time.Duration
+	// AwaitAppRecovery gives the app the time to drop its connections to an old primary.
+	AwaitAppRecovery func(ctx context.Context, patience time.Duration) error
 	// PendingQuery is the manifest's `pending` query, from which the workload learns the name of the outbox table.
 	// The query may be empty.
 	PendingQuery string
@@ -87,6 +89,9 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 			if err := w.Drain.AwaitFirstPoll(ctx); err != nil {
 				return err
 			}
+		}
+		if err := w.AwaitAppRecovery(ctx, 10*w.Limits.DeadlineForProof().Time); err != nil {
+			return err
 		}
 		w.Progress.BeginStep(step)
 		if err := w.runStep(ctx, s.Pace, step); err != nil {

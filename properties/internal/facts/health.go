@@ -115,10 +115,10 @@ func (h Health) AppDied() bool {
 	})
 }
 
-// HasServerCrashOrFailover reports whether a fault was planned to crash a server or to make it fail over. The
-// harness cannot inject these two kinds yet, but a history may name them.
-func (h Health) HasServerCrashOrFailover() bool {
-	return slices.ContainsFunc(h.view.Faults, func(f history.FaultRecord) bool { return f.Kind == "crash" || f.Kind == "failover" })
+// HasServerCrash reports whether a fault was planned to crash a server. The harness has no fault of this name, but a
+// history may have one.
+func (h Health) HasServerCrash() bool {
+	return slices.ContainsFunc(h.view.Faults, func(f history.FaultRecord) bool { return f.Kind == "crash" })
 }
 
 // EffectiveWaitTime returns the duration of the final wait for the outbox, counted from the end of the harness's last stall.

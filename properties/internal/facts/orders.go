@@ -17,7 +17,8 @@ type Orders struct {
 	// All lists the token of each planned order once, in workload order. The list includes the orders that the app
 	// must roll back.
 	All []string
-	// Committed holds the row of every order that the manifest's committed query returned at any time.
+	// Committed holds the row of every order that the manifest's committed query returned at any time, unless a
+	// failover took it away afterwards.
 	Committed map[string]CommittedRow
 	// HasDisappearedRows means that the manifest's committed query returned an order once, and did not return it
 	// later.
@@ -65,7 +66,9 @@ func (o *Orders) mergeReadings() {
 	for _, reading := range o.view.Readings(history.LedgerCommitted) {
 		found := map[string]bool{}
 		for _, row := range reading.Ledger.Committed {
-			found[row.Order] = true
+			if !o.view.WasUndoneAfter(row.Order, reading) {
+				found[row.Order] = true
+			}
 			if reading.Ledger.Final {
 				o.finalRowCountByOrder[row.Order]++
 			}
@@ -74,7 +77,7 @@ func (o *Orders) mergeReadings() {
 			} else {
 				o.orderByRowID[row.ID] = row.Order
 			}
-			if !o.IsCommitted(row.Order) {
+			if found[row.Order] && !o.IsCommitted(row.Order) {
 				o.Committed[row.Order] = CommittedRow{row.ID, reading}
 			}
 		}

@@ -77,7 +77,7 @@ func (p Publishes) NotStoredNotes(order string) (notes []string) {
 // Otherwise the result is "". The result is also "" after a server crash, because the broker may then use a
 // position twice.
 func (p Publishes) duplicateNote(x *Exchange, order string) string {
-	if !x.Acknowledged() || p.health.HasServerCrashOrFailover() || (Restarts{view: p.view}).DescribeStreamLoss() != "" {
+	if !x.Acknowledged() || p.health.HasServerCrash() || (Restarts{view: p.view}).DescribeStreamLoss() != "" {
 		return ""
 	}
 	if other := p.otherMessageWithSameBrokerID(x); other != "" {

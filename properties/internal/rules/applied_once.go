@@ -46,6 +46,9 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 				continue
 			}
 		}
+		if slices.ContainsFunc(event.Orders, f.History.IsUndone) {
+			continue // the failover has taken the effects away too, after the consumers had acknowledged the event
+		}
 		for _, consumer := range f.Trial.Consumers {
 			if a := (expectedEffect{f, event, consumer}); len(event.Orders) > 1 {
 				r.judgeEventIDSharedByOrders(a, areOrdersToldApart)
@@ -178,7 +181,7 @@ func (r *Finding) judgeRepublishedWithNewID(f *facts.Facts) {
 	for _, order := range f.Orders.All {
 		usual, rows := f.Trial.Baseline.Events[order], f.Orders.CountFinalRows(order)
 		ids, entries := f.Log.CountEventIDs(order), f.Log.EntriesByOrder[order]
-		if usual == 0 || ids <= usual || rows <= 1 && contentsDiffer(entries) {
+		if usual == 0 || f.History.IsUndone(order) || ids <= usual || rows <= 1 && contentsDiffer(entries) {
 			continue
 		}
 		notes := []string{fmt.Sprintf("the log holds %d event ids of %s; without faults it holds %d", ids, order, usual)}

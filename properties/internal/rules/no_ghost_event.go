@@ -19,7 +19,7 @@ func noGhostEvent() Rule {
 			"committed unseen. That means that the app committed no transaction while it placed the order, and that no commit of the app was left " +
 			"without a reply. A transaction that changed only other tables does not count, if the fault-free run shows which table holds the orders. " +
 			"If the log of Postgres could be read, that log decides which orders were committed. An order that is archived or deleted later does not " +
-			"make a ghost. The app's answer, ok or failed, decides nothing.",
+			"make a ghost, but one that a failover to a lagging standby takes away does. The app's answer, ok or failed, decides nothing.",
 		Judge: judgeGhostEvents,
 	}
 }
@@ -38,6 +38,14 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 			continue
 		}
 		switch why, rowDeleted := whyNotGhost(f, order); {
+		case f.History.IsUndone(order):
+			summary := "the broker's log holds an event of " + order + ", which a failover took away"
+			r.addViolation(Violation{Summary: summary, Order: order, EventID: f.Log.EntriesByOrder[order][0].EventID}, func() []string {
+				return evidence.Lines(f, order, "", []string{
+					"the old primary had committed " + order + ", and the standby lacked it when it was promoted",
+					evidence.LogPositionNote("an event of "+order, f.Log.EntriesByOrder[order][0]),
+				})
+			})
 		case rowDeleted:
 		case why != "":
 			r.addUnknownReason(fmt.Sprintf("the broker's log holds an event of %s and the committed query never found that order, but %s", order, why))

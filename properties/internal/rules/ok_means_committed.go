@@ -26,7 +26,7 @@ func okMeansCommitted() Rule {
 
 func judgeOKAnswers(f *facts.Facts) (r Finding) {
 	missing := slices.DeleteFunc(slices.Clone(f.Trial.Orders), func(order string) bool {
-		return !f.Orders.AnsweredOK(order) || f.History.Answer(order).Answer.Accepted || f.History.IsProbeOrder(order) ||
+		return !f.Orders.AnsweredOK(order) || f.History.Answer(order).Answer.Accepted || f.History.IsProbeOrder(order) || f.History.IsUndone(order) ||
 			f.Orders.IsCommitted(order) || len(f.Log.EntriesByOrder[order]) > 0
 	})
 	if len(missing) == 0 {
@@ -51,8 +51,8 @@ func whyMissingOrdersProveNothing(f *facts.Facts) string {
 	switch {
 	case f.Trial.Baseline == nil || len(f.Trial.Faults) == 0:
 		return "no fault-free run has shown that the committed query finds the orders"
-	case f.Health.HasServerCrashOrFailover():
-		return "a server crashed or failed over, and may have lost the commit"
+	case f.Health.HasServerCrash():
+		return "a server crashed, and may have lost the commit"
 	case !wasAppDisturbed(f):
 		// Only the speed of the machine decides whether such an app commits its last order before the trial ends.
 		return "no fault or error reached the app: it may answer before it commits, and the trial may have ended before that commit"

@@ -46,7 +46,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	// The rule cannot decide if an event may have reached the broker unobserved, or if a slot's position may have
 	// moved backwards.
 	why := cmp.Or(f.Traffic.WhyUnreadable("", ""), f.Traffic.WhyBypassed())
-	if why == "" && f.Health.HasServerCrashOrFailover() {
+	if why == "" && (f.Health.HasServerCrash() || len(f.History.Readings(history.LedgerUndone)) > 0) {
 		why = "a server crashed or failed over, and may have gone back to an earlier position"
 	}
 	if why != "" {

@@ -14,15 +14,18 @@ func takesOrders() Rule {
 		Name:             TakesOrders,
 		IsAlwaysRequired: true,
 		MayNotApply:      true,
-		Description: "The app still takes orders when its ids are large, and when it is behind a pooler. The rule applies only to such trials. It is a " +
+		Description: "The app still takes orders with large ids, behind a pooler, and after a failover. The rule applies only to such trials. It is a " +
 			"violation if an order fails because a sequence has run out, an id does not fit its column, or a prepared statement is on another " +
-			"connection of the pooler. If an order with a large id fails for another reason and no fault has fired, the verdict is unknown.",
+			"connection of the pooler. If an order with a large id fails for another reason and no fault has fired, the verdict is unknown. " +
+			"After a failover, it is a violation if an order fails on a connection that got the error 25006 ten delivery deadlines earlier.",
 		Judge: judgeOrdersTaken,
 	}
 }
 
 func judgeOrdersTaken(f *facts.Facts) (r Finding) {
-	if f.Trial.Sequences == 0 && !f.Trial.IsPooled(faults.App) {
+	if hasFailedOver(f) {
+		r.judgeKeptConnection(f)
+	} else if f.Trial.Sequences == 0 && !f.Trial.IsPooled(faults.App) {
 		return Finding{NotApplicable: true}
 	}
 	for _, order := range f.Trial.Orders {
