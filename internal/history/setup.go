@@ -12,13 +12,13 @@ func (t *Trial) IsPooled(role faults.Role) bool { return slices.Contains(t.Poole
 
 // IsIDOutOfRange reports whether the trial moved the sequences, and PostgreSQL answered the exchange with the error
 // of a sequence that has run out, or of a number that does not fit its column.
-func (t *Trial) IsIDOutOfRange(x Exchange) bool {
+func IsIDOutOfRange(t *Trial, x Exchange) bool {
 	return t.Sequences != 0 && x.hasSQLState("2200H", "22003")
 }
 
 // IsStatementLostInPool reports whether the exchange went through the pooler, and met a server connection that lacks
 // its prepared statement or already has one of that name.
-func (t *Trial) IsStatementLostInPool(x Exchange) bool {
+func IsStatementLostInPool(t *Trial, x Exchange) bool {
 	return t.IsPooled(x.Role()) && x.hasSQLState("26000", "42P05")
 }
 

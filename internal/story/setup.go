@@ -60,10 +60,10 @@ func (s setupChecks) rulesLast() (rules []causeRule) {
 
 // endedWithError reports whether the role's work on the order ended with an error of the given kind. An error that a
 // later success of the same statement follows explains nothing.
-func (s setupChecks) endedWithError(isOfKind func(history.Exchange) bool) bool {
+func (s setupChecks) endedWithError(isOfKind func(*history.Trial, history.Exchange) bool) bool {
 	t := s.trace
 	if t.property == properties.TakesOrders {
-		return appChecks{t}.statementsOfCall().any(func(x exchange) bool { return isOfKind(x.Exchange) })
+		return appChecks{t}.statementsOfCall().any(func(x exchange) bool { return isOfKind(t.view.Trial, x.Exchange) })
 	}
 	hasSucceededLater := map[label.Label]bool{}
 	for _, x := range slices.Backward(t.exchanges) {
@@ -71,7 +71,7 @@ func (s setupChecks) endedWithError(isOfKind func(history.Exchange) bool) bool {
 		case x.Role() != t.owingRole || x.sentAt < t.orderRequestedAt:
 		case x.Succeeded():
 			hasSucceededLater[x.sentLabel] = true
-		case isOfKind(x.Exchange) && (!hasSucceededLater[x.sentLabel] || x.sentAt > t.secondHalfOfWait()):
+		case isOfKind(t.view.Trial, x.Exchange) && (!hasSucceededLater[x.sentLabel] || x.sentAt > t.secondHalfOfWait()):
 			return true
 		}
 	}
@@ -79,11 +79,11 @@ func (s setupChecks) endedWithError(isOfKind func(history.Exchange) bool) bool {
 }
 
 func (s setupChecks) ranOutOfIDs() bool {
-	return s.trace.view.Trial.Sequences != 0 && s.endedWithError(s.trace.view.Trial.IsIDOutOfRange)
+	return s.endedWithError(history.IsIDOutOfRange)
 }
 
 func (s setupChecks) lostStatementInPool() bool {
-	return len(s.trace.view.Trial.Pooled) > 0 && s.endedWithError(s.trace.view.Trial.IsStatementLostInPool)
+	return s.endedWithError(history.IsStatementLostInPool)
 }
 
 // isPooledAndIgnoresOutbox reports whether the publisher is behind the pooler, and did not look into the outbox in the
