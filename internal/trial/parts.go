@@ -67,7 +67,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 			t.notes.AddPublishedMessage(o)
 			t.recorder.Observe(o)
 			t.cluster.Observe(o)
-			t.observePooler(j.poolerObstacles, o)
+			j.poolerObstacles.watch(t, o)
 		},
 		OnFaultFired:   func(f wire.FiredFault) { t.nemesis.OnFaultFired(f) },
 		OnHoldReleased: func(f wire.FiredFault) { t.nemesis.OnHoldReleased(f) },

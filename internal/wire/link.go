@@ -33,7 +33,7 @@ type link struct {
 	proxy           *toxiproxy.Proxy
 	newCodec        Protocol
 	upstream        string        // the address to which new connections go
-	redirected      chan struct{} // not nil while [Board.HoldNewConnections] holds them
+	redirected      chan struct{} // not nil while a [Redirection] holds them
 	instance        *instance
 	requestCounters linkAndRoleCounters
 

@@ -2,26 +2,48 @@ package wire
 
 import "slices"
 
-// HoldNewConnections makes each new connection to the server at upstream wait in its proxy. Open connections stay where
-// they are. The caller must call redirect once, and before [Board.Close]. The waiting connections and all later ones then
-// go to the given address.
-func (b *Board) HoldNewConnections(upstream string) (redirect func(to string)) {
+// Redirection moves the new connections from one server to another. Open connections stay where they are.
+type Redirection struct {
+	board      *Board
+	from       string
+	links      []*link
+	redirected chan struct{}
+}
+
+// BeginRedirection makes each new connection to the server at the address wait in its proxy. The caller must call
+// [Redirection.Finish] once, and before [Board.Close].
+func BeginRedirection(b *Board, from string) *Redirection {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	redirected := make(chan struct{})
-	var held []*link
+	r := &Redirection{board: b, from: from, redirected: make(chan struct{})}
 	for _, l := range b.network.linksByName {
-		if l.upstream == upstream {
-			l.redirected, held = redirected, append(held, l)
+		if l.upstream == from {
+			l.redirected, r.links = r.redirected, append(r.links, l)
 		}
 	}
-	return func(to string) {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		for _, l := range held {
-			l.upstream, l.redirected = to, nil
+	return r
+}
+
+// Finish sends the waiting connections, and all later ones, to the address.
+func (r *Redirection) Finish(to string) {
+	r.board.mu.Lock()
+	defer r.board.mu.Unlock()
+	for _, l := range r.links {
+		l.upstream, l.redirected = to, nil
+	}
+	close(r.redirected)
+}
+
+// CloseOldConns closes those of the connections with the given ids that still lead to the old server.
+func (r *Redirection) CloseOldConns(ids []int) {
+	r.board.mu.Lock()
+	defer r.board.mu.Unlock()
+	for _, l := range r.links {
+		for c := range l.conns {
+			if c.upstream == r.from && slices.Contains(ids, c.id) {
+				c.breakConnection()
+			}
 		}
-		close(redirected)
 	}
 }
 
@@ -36,18 +58,5 @@ func (l *link) chooseUpstream() {
 	}
 	if l.proxy.Upstream != l.upstream {
 		l.proxy.Upstream = l.upstream
-	}
-}
-
-// CloseConnsTo closes those of the connections with the given ids that lead to the server at upstream.
-func (b *Board) CloseConnsTo(upstream string, ids []int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, l := range b.network.linksByName {
-		for c := range l.conns {
-			if c.upstream == upstream && slices.Contains(ids, c.id) {
-				c.breakConnection()
-			}
-		}
 	}
 }

@@ -115,13 +115,14 @@ func (c *Cluster) FailOver(ctx context.Context, f wire.FiredFault) error {
 	if c.next = nil; standby == nil {
 		return errors.New("the failover has no standby")
 	}
-	defer c.Board.HoldNewConnections(standby.PrimaryAddr())(standby.Addr())
+	redirection := wire.BeginRedirection(c.Board, standby.PrimaryAddr())
+	defer redirection.Finish(standby.Addr())
 	if err := standby.DemotePrimary(ctx); err != nil {
 		return err
 	}
 	// The open connections go on now. If they had to wait for the promotion, the speed of the machine would decide
 	// whether a client times out, and so gets a new connection by luck.
-	c.Board.CloseConnsTo(standby.PrimaryAddr(), c.listeners.connIDs())
+	redirection.CloseOldConns(c.listeners.connIDs())
 	c.Board.Heal(f.FaultIndex)
 	before, err := c.readPrimary(ctx)
 	if err != nil {
@@ -139,7 +140,7 @@ func (c *Cluster) FailOver(ctx context.Context, f wire.FiredFault) error {
 	} else if len(undone.Commits) > 0 {
 		c.Recorder.AddProblem(fmt.Sprintf("the standby should have had every commit, and lacked %d", len(undone.Commits)))
 	}
-	c.stopFollowing = append(c.stopFollowing, c.startFollowing(ctx, standby))
+	c.stopFollowing = append(c.stopFollowing, c.startFollowing(ctx, standby, redirection))
 	if pooler := c.Instances.Pooler; pooler != nil {
 		return pooler.Redirect(standby.Addr())
 	}

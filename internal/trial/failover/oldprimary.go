@@ -45,12 +45,12 @@ func (l *listeners) connIDs() []int {
 }
 
 // startFollowing keeps the old primary in step with the promoted standby, until stop is called.
-func (c *Cluster) startFollowing(ctx context.Context, standby *postgres.Standby) (stop func()) {
+func (c *Cluster) startFollowing(ctx context.Context, standby *postgres.Standby, redirection *wire.Redirection) (stop func()) {
 	// The old primary's connection holds its read-only mark, so nothing but stop may cancel a statement on it.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var following sync.WaitGroup
 	following.Go(func() {
-		if err := c.follow(ctx, standby); ctx.Err() == nil {
+		if err := c.follow(ctx, standby, redirection); ctx.Err() == nil {
 			c.Recorder.AddProblem(err.Error()) // a client of the old primary might wait in vain
 		}
 	})
@@ -61,7 +61,7 @@ func (c *Cluster) startFollowing(ctx context.Context, standby *postgres.Standby)
 }
 
 // follow returns only with an error.
-func (c *Cluster) follow(ctx context.Context, standby *postgres.Standby) error {
+func (c *Cluster) follow(ctx context.Context, standby *postgres.Standby, redirection *wire.Redirection) error {
 	// After a second failover this server is an old primary too, and passes on the rows of the third.
 	newPrimary, err := standby.Connect(ctx)
 	if err != nil {
@@ -70,7 +70,7 @@ func (c *Cluster) follow(ctx context.Context, standby *postgres.Standby) error {
 	defer func() { _ = newPrimary.Close(context.WithoutCancel(ctx)) }()
 	for failures := 0; ; {
 		begin := time.Now()
-		c.Board.CloseConnsTo(standby.PrimaryAddr(), c.listeners.connIDs())
+		redirection.CloseOldConns(c.listeners.connIDs())
 		if err = standby.OldPrimary.EndReplication(ctx); err == nil {
 			err = standby.OldPrimary.CatchUpWith(ctx, newPrimary)
 		}
