@@ -143,10 +143,11 @@ func (tr *Triager) updateReportEntry(x *finding, t Trial, violation explainedVio
 		singleFault = faultKey(all[0])
 	}
 	point, near := noFault, t.Scenario.Near(violation.Order)
-	if len(near) > 0 {
-		last := near[len(near)-1]
-		if point = "clock " + last.Clock.String(); last.At != nil {
-			point = last.At.String()
+	for _, f := range near { // the last fault with a trigger of its own gives the point
+		if f.At != nil {
+			point = f.At.String()
+		} else if !f.IsDuringPrevious() {
+			point = "clock " + f.Clock.String()
 		}
 	}
 	whyNotSaved, command := "", ""
