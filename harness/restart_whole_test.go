@@ -31,13 +31,24 @@ func TestTheReferencesPassRestarts(t *testing.T) {
 	t.Run("rabbitmq", func(t *testing.T) { testRestartsArePassed(t, sessionOnBroker(t, "rabbitmq"), "polling", "broker") })
 }
 
+// wantBlame checks that a trial accuses the target of nothing, and blames the setting.
+func wantBlame(t *testing.T, v triage.Trial, err error, setting string) {
+	t.Helper()
+	if j := v.Judgement; err != nil || j.Verdict != properties.UnknownResult || len(triage.ViolatedProperties(j)) > 0 || !strings.Contains(j.Blame, setting) {
+		t.Errorf("%v: the verdict is %s, and the blame %q\n%s", err, j.Verdict, j.Blame, judgementText(v))
+	}
+}
+
+func TestAMemoryStreamIsLostInARestart(t *testing.T) {
+	v, err := tryRestart(t, borrowSession(t), variation(t, "relay-has-a-memory-stream"), `restart broker at relay.0/postgres "update outbox" #2 after`)
+	wantBlame(t, v, err, "memory storage")
+}
+
 func TestWhatRabbitMQLosesInARestart(t *testing.T) {
 	s := sessionOnBroker(t, "rabbitmq")
 	const withQueuedMessage = `restart broker at consumer.0/broker "deliver" #1 before`
 	v, err := tryRestart(t, s, variation(t, "relay-publishes-transient-messages"), withQueuedMessage)
-	if j := v.Judgement; err != nil || j.Verdict != properties.UnknownResult || len(triage.ViolatedProperties(j)) > 0 || !strings.HasPrefix(j.Blame, "transient messages") {
-		t.Errorf("%v: the verdict is %s, and the blame %q\n%s", err, j.Verdict, j.Blame, judgementText(v))
-	}
+	wantBlame(t, v, err, "transient messages")
 	v, err = tryRestart(t, s, reference(t), withQueuedMessage)
 	wantViolated(t, v, err)
 	wantNotice(t, v, "320")

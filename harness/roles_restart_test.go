@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
@@ -36,7 +37,26 @@ func restartVariations() (list []targets.Target) {
 		}
 		list = append(list, t)
 	}
-	return list
+	inMemory := polling.Target()
+	inMemory.Name, inMemory.Relay.Replicas, inMemory.Go = "relay-has-a-memory-stream", 1, maps.Clone(inMemory.Go)
+	inMemory.Broker.Stream, inMemory.Broker.Topics, inMemory.Go[targets.RoleRelay] = "MEMORY", []string{"memory.events"}, publishToMemoryStream
+	return append(list, inMemory)
+}
+
+// publishToMemoryStream creates its stream whenever it is missing, but does not ask NATS to write the stream to disk.
+func publishToMemoryStream(ctx context.Context) error {
+	_, js, err := dialJetStream()
+	if err != nil {
+		return err
+	}
+	var broker parts.Broker
+	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		config := jetstream.StreamConfig{Name: os.Getenv(targets.EnvStream), Subjects: []string{os.Getenv(targets.EnvTopic)}, Storage: jetstream.MemoryStorage}
+		if _, err := js.CreateStream(ctx, config); err != nil {
+			return false, err
+		}
+		return false, publishPending(ctx, conn, broker.Publish)
+	})
 }
 
 // publishPending publishes and marks the pending rows one by one.
