@@ -41,7 +41,11 @@ func wantBlame(t *testing.T, v triage.Trial, err error, setting string) {
 
 func TestAMemoryStreamIsLostInARestart(t *testing.T) {
 	v, err := tryRestart(t, borrowSession(t), variation(t, "relay-has-a-memory-stream"), `restart broker at relay.0/postgres "update outbox" #2 after`)
-	wantBlame(t, v, err, "memory storage")
+	// The consumers may stall too, because their subscriptions are gone with the stream.
+	if j := v.Judgement; err != nil || j.Verdict == properties.Pass || triage.Violates(j, properties.NoLostEvent) || !strings.Contains(j.Blame, "memory storage") {
+		t.Errorf("%v: the verdict is %s, and the blame %q\n%s", err, j.Verdict, j.Blame, judgementText(v))
+	}
+	wantCauseOfFirstViolation(t, v, "not-made-again", "")
 }
 
 func TestWhatRabbitMQLosesInARestart(t *testing.T) {

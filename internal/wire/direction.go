@@ -120,7 +120,8 @@ func (h *connDirection) planNextWrite() (d pendingWrite) {
 		h.closeReceiverSide()
 	case h.isHeldForServerFault():
 	case h.hasServerEndedBehindHeldFrame():
-		d.bytes = h.discardAllButShutdownNotice()
+		h.discardBuffer()
+		d.bytes = h.discardedShutdownNotice // the client gets it in place of the held frame
 		h.closeReceiverSide()
 	default:
 		d.bytes, d.faultsToReport = h.takeForwardableBytes()

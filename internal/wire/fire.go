@@ -20,7 +20,7 @@ type armedFault struct {
 	earlierRequestsToIgnore int    // the number of earlier requests with the same label that the fault ignores
 	link                    *link
 	silencedConns           silencedConns
-	serverPhase             serverPhase
+	serverPhase             ShutdownPhase
 	firingReport            FiredFault
 	timer                   *time.Timer
 	// onFired, if set, is called instead of Options.OnFaultFired. Only [Board.HoldNextRequest] sets it, because that hold is not

@@ -11,13 +11,20 @@ import (
 // fault fires until [Board.Heal], the proxies therefore hold back the point's own message and everything that any
 // client sends to that server. What the server sends still flows, so the clients get its notices.
 
-// serverPhase says how far the shutdown of a fault's server has come.
-type serverPhase uint8
+// ShutdownPhase says how far the shutdown of a fault's server has come.
+type ShutdownPhase uint8
 
+// These constants are the values of [ShutdownPhase].
 const (
-	serverRuns serverPhase = iota
-	serverIsEnding
-	serverHasEnded
+	serverRuns ShutdownPhase = iota
+	// ServerIsEnding means that the server has been asked to shut down. The proxies let through what it needs to finish.
+	ServerIsEnding
+	// ServerIsHeldUp means that the shutdown takes long, so the proxies close the replication streams. PostgreSQL would
+	// wait for ever for a client that answers its keepalives and does not confirm the end of the WAL.
+	ServerIsHeldUp
+	// ServerHasEnded means that the server has exited. What the proxies hold for its connections never arrives. The
+	// requests on new connections wait until [Board.Heal].
+	ServerHasEnded
 )
 
 func (f *armedFault) actsOnServer() bool { return f.fault.ActsOnServer() != "" }
@@ -42,7 +49,7 @@ func (f *armedFault) dropsPointMessage() bool {
 // holdsPointMessage reports whether a fault on a server still holds back the message of its point. A message on a link
 // to the other server goes on when the fault's server has ended, so that the client meets the downtime.
 func (f *armedFault) holdsPointMessage() bool {
-	return f.dropsPointMessage() || (f.state == stateFiring || f.state == StateFired) && f.serverPhase != serverHasEnded
+	return f.dropsPointMessage() || (f.state == stateFiring || f.state == StateFired) && f.serverPhase != ServerHasEnded
 }
 
 // isHeldForServerFault reports whether a fault on the connection's server holds back this direction.
@@ -59,39 +66,8 @@ func (c *conn) isAwaitedAtShutdown() bool {
 	return c.link.name.Server == faults.Postgres && (c.backendID == 0 || c.isReplicationStream)
 }
 
-// MarkServerEnding tells the proxies that the server of a fault has been asked to shut down. They then let through
-// what the server needs to finish its shutdown.
-func (b *Board) MarkServerEnding(index int) {
-	b.advanceServerPhase(index, serverIsEnding, func(f *armedFault, c *conn) {
-		switch {
-		case !c.isAwaitedAtShutdown():
-		case c.toClient.hasFrameHeldBy(f): // the client cannot answer what it must not get
-			c.breakConnection()
-		case c.toServer.hasFrameHeldBy(f):
-			held := &c.toServer.frameQueue[0]
-			held.holdingFaults = slices.DeleteFunc(held.holdingFaults, func(other *armedFault) bool { return other == f })
-		}
-	})
-}
-
-// CloseReplicationStreams closes the replication streams of a server that is ending. PostgreSQL would wait for ever
-// for a client that answers its keepalives and does not confirm the end of the WAL.
-func (b *Board) CloseReplicationStreams(index int) {
-	b.advanceServerPhase(index, serverIsEnding, func(_ *armedFault, c *conn) {
-		if c.isReplicationStream {
-			c.breakConnection()
-		}
-	})
-}
-
-// MarkServerEnded tells the proxies that the server of a fault has exited. What they hold for its connections never
-// arrives. The requests on new connections wait until [Board.Heal].
-func (b *Board) MarkServerEnded(index int) {
-	b.advanceServerPhase(index, serverHasEnded, func(_ *armedFault, c *conn) { c.hasLostServer = true })
-}
-
-// advanceServerPhase sets the phase of a fault, and calls visit for each connection to the fault's server.
-func (b *Board) advanceServerPhase(index int, phase serverPhase, visit func(*armedFault, *conn)) {
+// AdvanceShutdown tells the proxies how far the shutdown of a fault's server has come.
+func (b *Board) AdvanceShutdown(index int, phase ShutdownPhase) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	f := b.faults[index]
@@ -101,21 +77,30 @@ func (b *Board) advanceServerPhase(index int, phase serverPhase, visit func(*arm
 			continue
 		}
 		for c := range l.conns {
-			visit(f, c)
+			f.applyShutdownPhase(c)
 		}
 	}
 	b.notifyChange()
 	b.network.wakeForwarders()
 }
 
+func (f *armedFault) applyShutdownPhase(c *conn) {
+	switch {
+	case f.serverPhase == ServerHasEnded:
+		c.hasLostServer = true
+	case !c.isAwaitedAtShutdown():
+	case f.serverPhase == ServerIsHeldUp && c.isReplicationStream:
+		c.breakConnection()
+	case c.toClient.hasFrameHeldBy(f): // the client cannot answer what it must not get
+		c.breakConnection()
+	case c.toServer.hasFrameHeldBy(f):
+		held := &c.toServer.frameQueue[0]
+		held.holdingFaults = slices.DeleteFunc(held.holdingFaults, func(other *armedFault) bool { return other == f })
+	}
+}
+
 // hasServerEndedBehindHeldFrame reports whether the server has closed the connection while the proxy holds a reply or
 // a push that the client must never get.
 func (h *connDirection) hasServerEndedBehindHeldFrame() bool {
 	return h.dir == frame.FromServer && h.senderClosed && len(h.frameQueue) > 0 && slices.ContainsFunc(h.frameQueue[0].holdingFaults, (*armedFault).dropsPointMessage)
-}
-
-// discardAllButShutdownNotice drops the buffered bytes, and returns the frame with the server's notice if they have one.
-func (h *connDirection) discardAllButShutdownNotice() []byte {
-	h.discardBuffer()
-	return h.discardedShutdownNotice
 }

@@ -35,7 +35,7 @@ func TestARestartDropsTheMessageOfItsPoint(t *testing.T) {
 		tr.wait()
 		s.until("the connection", func() bool { return s.open == 1 })
 		// The server may be back before the proxy has noticed the end of the old connection.
-		tr.MarkServerEnded(0)
+		tr.AdvanceShutdown(0, ServerHasEnded)
 		tr.Heal(0)
 		dial(t, addr).ask("select")
 		s.change(func() { s.all[0].Close() })
@@ -51,8 +51,8 @@ func TestAPointOnTheOtherServerGoesOnDuringTheDowntime(t *testing.T) {
 	c := dial(t, tr.link(relay0, serve(t)))
 	c.send("insert")
 	tr.wait()
-	tr.MarkServerEnding(0)
+	tr.AdvanceShutdown(0, ServerIsEnding)
 	tr.kept(relay0, len(pack("insert")))
-	tr.MarkServerEnded(0)
+	tr.AdvanceShutdown(0, ServerHasEnded)
 	c.want("+")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/loss"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
@@ -63,12 +64,12 @@ func (n *Nemesis) restartServer(ctx context.Context, f wire.FiredFault) error {
 	if f.Fault.Server == faults.Postgres {
 		s = n.Stack.Postgres
 	}
-	findLosses, err := n.takeInventory(ctx, f.Fault)
+	findLosses, err := takeInventory(ctx, f.Fault, n.DB, n.Stream)
 	if err != nil {
 		return err
 	}
-	if err = n.endServer(ctx, f, s); err == nil {
-		n.Board.MarkServerEnded(f.FaultIndex)
+	if err = endServer(ctx, f, s, n.Board); err == nil {
+		n.Board.AdvanceShutdown(f.FaultIndex, wire.ServerHasEnded)
 		releasePort := server.ReservePort(s.Addr())
 		err = n.awaitDowntime(ctx, f)
 		releasePort()
@@ -90,32 +91,32 @@ func (n *Nemesis) restartServer(ctx context.Context, f wire.FiredFault) error {
 }
 
 // takeInventory notes what the fault's server holds, where the ledgers would not show its loss or the reason.
-func (n *Nemesis) takeInventory(ctx context.Context, f faults.Fault) (server.LossFinder, error) {
-	if stream, ok := n.Stream.(broker.Inventoried); ok && f.Server == faults.Broker {
+func takeInventory(ctx context.Context, f faults.Fault, db *postgres.Database, s broker.Stream) (server.LossFinder, error) {
+	if stream, ok := s.(broker.Inventoried); ok && f.Server == faults.Broker {
 		return stream.TakeInventory(ctx)
 	}
 	if f.Server == faults.Postgres && f.By == faults.SIGKILL {
-		return n.DB.TakeInventory(ctx)
+		return db.TakeInventory(ctx)
 	}
 	return func(context.Context) (loss.Report, error) { return loss.Report{}, nil }, nil
 }
 
 // endServer ends the server as the fault says, and waits for its exit.
-func (n *Nemesis) endServer(ctx context.Context, f wire.FiredFault, s restartable) error {
+func endServer(ctx context.Context, f wire.FiredFault, s restartable, board *wire.Board) error {
 	if f.Fault.By == faults.SIGKILL {
 		return s.Kill()
 	}
 	if err := s.RequestShutdown(); err != nil {
 		return err
 	}
-	n.Board.MarkServerEnding(f.FaultIndex)
+	board.AdvanceShutdown(f.FaultIndex, wire.ServerIsEnding)
 	timeout := time.After(server.StartTimeout)
 	for {
 		select {
 		case <-s.Done():
 			return nil
 		case <-time.After(lastConfirmationTime):
-			n.Board.CloseReplicationStreams(f.FaultIndex)
+			board.AdvanceShutdown(f.FaultIndex, wire.ServerIsHeldUp)
 		case <-timeout:
 			return fmt.Errorf("the server has not shut down within %v", server.StartTimeout)
 		case <-ctx.Done():

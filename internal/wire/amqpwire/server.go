@@ -36,7 +36,7 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 		c.closedByServer = true
 		text := readReplyCodeAndText(a)
 		c.completePendingRequests(text, 0, func(p *pendingRequest) bool { return p.replyMethod != connectionCloseOk })
-		c.markShutdownNotice(text)
+		markShutdownNotice(&c.events, text)
 	case channelCloseOk:
 		c.completePendingRequests(closedBeforeReplyError, m, func(p *pendingRequest) bool { return p.channel == ch.number })
 		c.forgetChannel(ch)
@@ -55,15 +55,15 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 }
 
 // markShutdownNotice marks the current frame if the server closes the connection with the reply code of a shutdown.
-func (c *Conversation) markShutdownNotice(closeText string) {
+func markShutdownNotice(current *frame.EventBuffer, closeText string) {
 	const connectionForced = "320"
 	if !strings.HasPrefix(closeText, connectionForced) {
 		return
 	}
-	if len(c.events.Events) == 0 {
-		c.events.Add(frame.Event{Kind: frame.Part})
+	if len(current.Events) == 0 {
+		current.Add(frame.Event{Kind: frame.Part})
 	}
-	c.events.Events[0].ShutdownNotice = closeText
+	current.Events[0].ShutdownNotice = closeText
 }
 
 // beginServerMessage decodes the method that begins a message from the server.
