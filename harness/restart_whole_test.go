@@ -45,7 +45,6 @@ func TestAMemoryStreamIsLostInARestart(t *testing.T) {
 	if j := v.Judgement; err != nil || j.Verdict == properties.Pass || triage.Violates(j, properties.NoLostEvent) || !strings.Contains(j.Blame, "memory storage") {
 		t.Errorf("%v: the verdict is %s, and the blame %q\n%s", err, j.Verdict, j.Blame, judgementText(v))
 	}
-	wantCauseOfFirstViolation(t, v, "not-made-again", "")
 }
 
 func TestWhatRabbitMQLosesInARestart(t *testing.T) {

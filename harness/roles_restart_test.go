@@ -51,6 +51,8 @@ func publishToMemoryStream(ctx context.Context) error {
 	}
 	var broker parts.Broker
 	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
+		defer cancel()
 		config := jetstream.StreamConfig{Name: os.Getenv(targets.EnvStream), Subjects: []string{os.Getenv(targets.EnvTopic)}, Storage: jetstream.MemoryStorage}
 		if _, err := js.CreateStream(ctx, config); err != nil {
 			return false, err
