@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/reference/polling"
+	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
 // BenchmarkBacklog measures how a trial grows with its backlog. The growth is linear if both ratios stay near 10.
 func BenchmarkBacklog(b *testing.B) {
-	r := prepareRun(b, benchSession(b), polling.Target())
+	polling, _ := builtin.Find("polling")
+	r := prepareRun(b, benchSession(b), polling.Target)
 	drain := func(orders int) (seconds, processorSeconds float64) {
 		begin, used := time.Now(), userTime(b)
 		v, err := r.try(b.Context(), 0, scenario.Scenario{Pace: scenario.Batch, Workload: []scenario.Step{{Bulk: &scenario.Bulk{Orders: orders}}}})

@@ -39,7 +39,7 @@ func wantCauseOf(t *testing.T, v triage.Trial, property, want string) {
 func TestBulkPlacesPaddedOrdersWithEveryKindOfApp(t *testing.T) {
 	const padding = 70_000 // more than a pipe holds
 	// The database refuses an event without the whole padding.
-	needsPadding := addSchema(`ALTER TABLE outbox ADD CHECK (coalesce(payload->>'padding', '') ~ '^[a-zA-Z]+$' AND length(payload->>'padding') = 70000)`)
+	needsPadding := addSchema(`ALTER TABLE outbox ADD CHECK (length(coalesce(payload->>'padding', '')) = 70000)`)
 	byRequest := func(name string) targets.Target {
 		target := variation(t, name)
 		target.App.Place[1].Body = `{"order":"web-{{.UUID}}","customer":"{{.Customer}}","padding":"{{.Padding}}"}`

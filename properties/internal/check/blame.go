@@ -1,6 +1,7 @@
 package check
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -49,13 +50,22 @@ func DescribeBrokerLoss(f *facts.Facts) string {
 	switch {
 	case f.Traffic.FirstDeleteRequest() != "":
 	case len(acknowledged) > 0:
-		return "the broker: it acknowledged the event of " + strings.Join(acknowledged, ", ") + " and does not hold it"
+		return "the broker: it acknowledged the event of " + listOrders(acknowledged) + " and does not hold it"
 	case len(vanished) > 0:
-		return "the broker: it held the event of " + strings.Join(facts.Unique(vanished), ", ") + " and no longer does"
+		return "the broker: it held the event of " + listOrders(facts.Unique(vanished)) + " and no longer does"
 	case len(f.Log.VanishedMessages) > 0:
 		return "the broker: it held messages and no longer does"
 	case f.Log.HasLostMessages:
 		return "the broker: its log lacks messages that it had accepted"
 	}
 	return ""
+}
+
+// listOrders names the first few orders, and counts the others.
+func listOrders(orders []string) string {
+	const maxNamed = 10
+	if len(orders) <= maxNamed {
+		return strings.Join(orders, ", ")
+	}
+	return fmt.Sprintf("%s and %d more orders", strings.Join(orders[:maxNamed], ", "), len(orders)-maxNamed)
 }
