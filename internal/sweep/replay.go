@@ -97,6 +97,9 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 			return out, fmt.Errorf("the scenario without its faults: %w", err)
 		}
 		r.Baselines.AddFaultFreeTrial(baseline)
+		if baseline.Judgement.Verdict != properties.Fail {
+			baseline = triage.Trial{} // it will not be reported, and the history of a large workload would double the memory
+		}
 		if err := r.Recorder.ensureBatchBaseline(ctx); err != nil {
 			return out, err
 		}
