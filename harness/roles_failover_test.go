@@ -20,7 +20,7 @@ func pollOnOneConnection(query string, dropsAfterError bool) targets.RoleFunc {
 		for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 			conn, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL))
 			for ; err == nil && !conn.IsClosed(); time.Sleep(20 * time.Millisecond) {
-				if _, err := publishRowsOf(ctx, conn, &broker, query); err != nil && dropsAfterError {
+				if _, err := publishQueriedRows(ctx, conn, &broker, query); err != nil && dropsAfterError {
 					_ = conn.Close(ctx)
 				}
 			}

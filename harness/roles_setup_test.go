@@ -28,7 +28,7 @@ func markByID[ID int32 | int64 | float64](ctx context.Context) error {
 	})
 }
 
-func publishRowsOf(ctx context.Context, conn *pgx.Conn, broker *parts.Broker, query string) (bool, error) {
+func publishQueriedRows(ctx context.Context, conn *pgx.Conn, broker *parts.Broker, query string) (bool, error) {
 	rows, err := conn.Query(ctx, query)
 	if err != nil {
 		return false, err
@@ -47,7 +47,7 @@ func listenAndPoll(interval time.Duration) targets.RoleFunc {
 		return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
 			_, err := conn.Exec(ctx, "LISTEN new_row")
 			for err == nil {
-				if _, err = publishRowsOf(ctx, conn, &broker, unpublishedRowsSQL); err != nil {
+				if _, err = publishQueriedRows(ctx, conn, &broker, unpublishedRowsSQL); err != nil {
 					break
 				}
 				waiting, cancel := context.WithTimeout(ctx, interval)
@@ -68,7 +68,7 @@ func publishUnderSessionLock(ctx context.Context) error {
 		if _, err := conn.Exec(ctx, "SELECT pg_advisory_lock(7)"); err != nil {
 			return false, err
 		}
-		worked, err := publishRowsOf(ctx, conn, &broker, unpublishedRowsSQL)
+		worked, err := publishQueriedRows(ctx, conn, &broker, unpublishedRowsSQL)
 		_, unlockErr := conn.Exec(ctx, "SELECT pg_advisory_unlock(7)")
 		return worked, errors.Join(err, unlockErr)
 	})
@@ -80,7 +80,7 @@ func publishUnderTransactionLock(ctx context.Context) error {
 	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (worked bool, err error) {
 		err = pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) (err error) {
 			if _, err = tx.Exec(ctx, "SELECT pg_advisory_xact_lock(7)"); err == nil {
-				worked, err = publishRowsOf(ctx, conn, &broker, unpublishedRowsSQL)
+				worked, err = publishQueriedRows(ctx, conn, &broker, unpublishedRowsSQL)
 			}
 			return err
 		})
@@ -94,7 +94,7 @@ func pollByNamedStatement(ctx context.Context) error {
 	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (worked bool, err error) {
 		name := fmt.Sprint("poll_", conn.PgConn().PID())
 		if _, err = conn.Prepare(ctx, name, unpublishedRowsSQL); err == nil {
-			worked, err = publishRowsOf(ctx, conn, &broker, name)
+			worked, err = publishQueriedRows(ctx, conn, &broker, name)
 		}
 		if err != nil {
 			_ = conn.Close(ctx)

@@ -44,6 +44,7 @@ func (s setupChecks) rulesFirst() (rules []causeRule) {
 	return append(rules,
 		causeRule{properties.NoLostEvent, s.waitsForSessionLock, sessionLock},
 		causeRule{properties.PerCustomerOrder, s.sharesSessionLock, sessionLock},
+		causeRule{properties.OneOwner, s.sharesSessionLock, sessionLock},
 		causeRule{properties.NoLostEvent, s.listensBehindPooler, Cause{"listen-behind-pooler", "The relay waits for a notification. Behind a pooler in transaction mode, LISTEN succeeds and no notification arrives.",
 			"Listen on a direct connection, and also poll on a timer."}})
 }
