@@ -1,9 +1,6 @@
 package check
 
 import (
-	"fmt"
-	"strings"
-
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
 
@@ -27,13 +24,4 @@ func DescribeUndoneOrders(f *facts.Facts) string {
 		events = "the broker holds the event of " + listOrders(published)
 	}
 	return "PostgreSQL's asynchronous replication: the standby lacked " + listOrders(undone) + ", which the old primary had committed; " + events
-}
-
-// listOrders names the first few orders. The history has them all.
-func listOrders(orders []string) string {
-	const maxNamed = 20
-	if len(orders) <= maxNamed {
-		return strings.Join(orders, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(orders[:maxNamed], ", "), len(orders)-maxNamed)
 }
