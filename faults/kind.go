@@ -112,7 +112,7 @@ func allTraits() []Traits {
 			About: "The instance gets SIGSTOP, and SIGCONT when its leases have expired"},
 		{Kind: Stop, ActsOn: AProcess, EndsProcess: true, Slow: true, Default: true,
 			About: "The instance gets SIGTERM, and SIGKILL if it does not exit in time"},
-		{Kind: Refuse, ActsOn: ALink, For: Optional, NeedsRefusal: true,
+		{Kind: Refuse, ActsOn: ALink, For: Optional, NeedsRefusal: true, Default: true, Random: true,
 			About: "The server answers the request with an error of its own: once, for a time, or for the life of the connection"},
 		{Kind: RestartServer, ActsOn: AServer, For: Optional, InterruptsServer: true, Slow: true,
 			About: "PostgreSQL or the broker shuts down in order, or gets SIGKILL, and starts again on the same data"},

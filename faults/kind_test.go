@@ -13,8 +13,8 @@ func TestKindsByTrait(t *testing.T) {
 		"on a process": {func(t Traits) bool { return t.ActsOn == AProcess }, []Kind{Kill, Pause, Stop}},
 		"on a link":    {func(t Traits) bool { return t.ActsOn == ALink }, []Kind{Cut, Hang, Hold, Silence, Refuse}},
 		"on a server":  {func(t Traits) bool { return t.ActsOn == AServer }, []Kind{RestartServer, Failover, Elapse}},
-		"by default":   {func(t Traits) bool { return t.Default }, []Kind{Kill, Cut, Hold, Silence, Pause, Stop}},
-		"at random":    {func(t Traits) bool { return t.Random }, []Kind{Kill, Cut, Hang}},
+		"by default":   {func(t Traits) bool { return t.Default }, []Kind{Kill, Cut, Hold, Silence, Pause, Stop, Refuse}},
+		"at random":    {func(t Traits) bool { return t.Random }, []Kind{Kill, Cut, Hang, Refuse}},
 		"incomplete":   {func(t Traits) bool { return t.About == "" || t.ActsOn == 0 }, nil},
 	} {
 		if got := KindsWhere(c.condition); !slices.Equal(got, c.want) {

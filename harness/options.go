@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/incident"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/session"
 	"github.com/outboxtest/outboxtest/internal/stack"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -45,7 +46,7 @@ const (
 type Options struct {
 	// Quick replaces the whole sweep with a small fixed plan, which is meant for every pull request. The result
 	// says what the plan left to the whole sweep. The plan chooses its own orders, points and second faults, so
-	// Quick cannot be combined with Orders, Points or [DepthPairs]. Faults may list only kill and cut.
+	// Quick cannot be combined with Orders, Points or [DepthPairs]. Faults may list only kill, cut and refuse.
 	Quick bool
 	// Incidents replaces the sweep with stories from production, such as a failover or a backlog (docs/incidents.md).
 	// Each story has its own orders and faults, so Incidents cannot be combined with the options that choose cells or
@@ -63,8 +64,9 @@ type Options struct {
 	Jobs int
 	// Orders is the number of orders in a recorded run; 0 means 3.
 	Orders int
-	// Faults lists the kinds of fault that the sweep injects. Nil means all kinds except hang. If the list
-	// has silence, a stall on a silent connection fails the run, and is not only a warning.
+	// Faults lists the kinds of fault that the sweep injects. Nil means the default kinds: all except hang and the
+	// kinds that act on a server, which belong to incidents. If the list has silence, a stall on a silent connection
+	// fails the run, and is not only a warning.
 	Faults []faults.Kind
 	// Points restricts the sweep to the cells whose point contains this text, such as "relay.0/broker".
 	Points string
@@ -141,15 +143,18 @@ func (o Options) withSeed() Options {
 // withDefaults checks the options and fills in their defaults.
 func (o Options) withDefaults() (Options, error) {
 	byURL := session.IsURL(o.Postgres) || session.IsURL(o.Broker)
+	onServer := slices.IndexFunc(o.Faults, func(k faults.Kind) bool { return k.Traits().ActsOn == faults.AServer })
 	switch {
+	case onServer >= 0:
+		return o, sweep.InputErrorf("--faults %s: this fault acts on a whole server, so a sweep has no cells for it: run outboxtest incidents, or replay a scenario that has it", o.Faults[onServer])
 	case o.Jobs < 0 || o.Orders < 0 || o.Replays < 0 || o.Explore < 0 || o.ExploreTrials < 0:
 		return o, sweep.InputErrorf("jobs, orders, replays and explore must not be negative")
 	case o.Depth < DepthLikely || o.Depth > DepthPairs:
 		return o, sweep.InputErrorf("--depth %d: 1 injects one fault in a trial, 2 adds second faults during the recovery from every kind of fault, 0 adds them only where a bug is likeliest", o.Depth)
 	case o.Quick && (cmp.Or(o.Orders, defaultOrders) != defaultOrders || o.Points != "" || o.Depth == DepthPairs):
 		return o, sweep.InputErrorf("--quick is a fixed plan, which --orders, --points and --depth 2 would change: leave these out, or leave out --quick")
-	case o.Quick && slices.ContainsFunc(o.Faults, func(k faults.Kind) bool { return k != faults.Kill && k != faults.Cut }):
-		return o, sweep.InputErrorf("--quick injects only kill and cut, and --faults asks for more: leave one of them out")
+	case o.Quick && slices.ContainsFunc(o.Faults, func(k faults.Kind) bool { return !slices.Contains(plan.QuickFaults(), k) }):
+		return o, sweep.InputErrorf("--quick injects only kill, cut and refuse, and --faults asks for more: leave one of them out")
 	case !o.Incidents && (o.IncidentsFrom != "" || len(o.OnlyIncidents) > 0):
 		return o, sweep.InputErrorf("IncidentsFrom and OnlyIncidents choose among incidents: set Incidents too, or leave them out")
 	case o.Incidents && o.choosesCellsOrExplores():

@@ -116,6 +116,8 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"consumer-has-dead-letters", targets.RoleConsumer, parkIn("dead")},
 		{"consumer-protocol", targets.RoleConsumer, consumeByConsumerProtocol(false)},
 		{"consumer-protocol-commits-first", targets.RoleConsumer, consumeByConsumerProtocol(true)},
+		{"relay-sets-aside-what-is-refused", targets.RoleRelay, setAsideWhatIsRefused},
+		{"consumer-drops-after-a-conflict", targets.RoleConsumer, dropAfterConflict},
 		{"consumer-looks-first", targets.RoleConsumer, checkThenApply("ON CONFLICT DO NOTHING")},
 		{"consumer-looks-and-is-told", targets.RoleConsumer, checkThenApply("")},
 		{"consumer-empties-its-inbox", targets.RoleConsumer, applyFromInbox},

@@ -111,7 +111,7 @@ func (m costModel) waitsOf(s scenario.Scenario, silenceTime time.Duration) time.
 		switch traits := f.Do.Traits(); {
 		case f.Do == faults.Silence:
 			waits += silenceTime
-		case f.Target().Is(diagnosis.PublisherRole(m.target.Manifest)) && (traits.EndsProcess || traits.BreaksConnections):
+		case f.Target().Is(diagnosis.PublisherRole(m.target.Manifest)) && (traits.EndsProcess || traits.BreaksConnections || traits.NeedsRefusal):
 			waits += m.leaseTime / 2 // the publisher holds an event at about half of its exchanges
 		}
 	}

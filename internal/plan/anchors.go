@@ -113,6 +113,11 @@ func (l *anchorLocator) isPublish(e traffic.Exchange) bool {
 	return e.Link.Is(l.run.publisherRole) && e.Label == label.Publish && (len(calls) == 0 || e.ReceivedIndex > l.run.traffic.HistoryIndexOf(calls[0]))
 }
 
+// publishes returns the publishes that may belong to an order, in the order in which they were sent.
+func (l *anchorLocator) publishes() traffic.List {
+	return slices.DeleteFunc(slices.Clone(l.exchangesBySendTime), func(e traffic.Exchange) bool { return !l.isPublish(e) })
+}
+
 // carriesEvent reports whether the request or the reply contains an event.
 func (l *anchorLocator) carriesEvent(e traffic.Exchange) bool {
 	return len(l.run.traffic.WireEventAt(e.SentIndex).Carried())+len(l.run.traffic.WireEventAt(e.DoneIndex).Carried()) > 0

@@ -21,8 +21,8 @@ type CellChain struct {
 }
 
 // NewChain joins cells of one run into one scenario. Every cell must have a segment. The chain begins and ends
-// with a fault-free order. A fault-free order also follows each broken connection, because the client may notice
-// the break only at its next order. Without that order, the next fault could restart a stuck role and hide the
+// with a fault-free order. A fault-free order also follows each fault that leaves the processes alone, because
+// the damage may show only at the next order. Without that order, the next fault could restart a stuck role and hide the
 // bug.
 func NewChain(cells []Cell) CellChain {
 	run := cells[0].Scenario
@@ -40,17 +40,17 @@ func NewChain(cells []Cell) CellChain {
 		chain.Scenario.Segments, chain.CellIndexBySegment = append(chain.Scenario.Segments, s), append(chain.CellIndexBySegment, cell)
 	}
 	faultFree := []scenario.Step{stepPlacingFirstOrder(run)}
-	chain.Scenario = scenario.Scenario{Target: run.Target, Replicas: run.Replicas, Workload: renameOrders(faultFree, rename)}
+	chain.Scenario = run.Made([]scenario.Segment{{Workload: renameOrders(faultFree, rename)}})
 	for i, c := range cells {
 		add(*c.Segment, i)
-		if i == len(cells)-1 || slices.ContainsFunc(c.Segment.Faults, actsOnLink) {
+		if i == len(cells)-1 || slices.ContainsFunc(c.Segment.Faults, leavesProcessAlone) {
 			add(scenario.Segment{Workload: faultFree}, -1)
 		}
 	}
 	return chain
 }
 
-func actsOnLink(f faults.Fault) bool { return f.Do.Traits().ActsOn == faults.ALink }
+func leavesProcessAlone(f faults.Fault) bool { return !f.Do.OnProcess() }
 
 // CellsOfSegments returns the cell index for each segment of a chain that was actually executed. The index is -1
 // for a segment without a fault. The result complete lists the cells whose segments have kept all their faults.

@@ -175,7 +175,7 @@ func (d *cellBuilder) findSameStateExchanges() map[int]bool {
 // breaksLink reports whether a kind of fault makes a link fail and is quick enough to try at every exchange.
 // A kind that needs a duration gets its cells from the catalogue, which has all durations.
 func breaksLink(t faults.Traits) bool {
-	return t.ActsOn == faults.ALink && !t.OnlyReorders && !t.Slow && t.For != faults.Required
+	return t.ActsOn == faults.ALink && !t.OnlyReorders && !t.NeedsRefusal && !t.Slow && t.For != faults.Required
 }
 
 // addConnectionBreaks adds the cells in which the connection of exchange i breaks. The client process survives, so

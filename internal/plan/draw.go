@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
 // scenarioGenerator returns a generator of random scenarios. If the argument first is not nil, it is the template
@@ -37,6 +38,9 @@ func (s ScenarioSpace) scenarioGenerator(first *faultTemplate) *rapid.Generator[
 				out.Faults = append(out.Faults, s.randomFault(t, out))
 			}
 		}
+		for i, f := range out.Faults {
+			out.Faults[i] = brokers.Of(s.targetShape.Broker).WithDefaultTime(f)
+		}
 		return out
 	})
 }
@@ -55,6 +59,10 @@ func (s ScenarioSpace) randomWorkloadStep(t *rapid.T, newOrder func() scenario.O
 // randomFault returns a random fault, which fires either at a random exchange or at a random time.
 func (s ScenarioSpace) randomFault(t *rapid.T, of scenario.Scenario) faults.Fault {
 	do := rapid.SampledFrom(s.faultKinds).Draw(t, "do")
+	if do.Traits().NeedsRefusal {
+		e := rapid.SampledFrom(s.refusable).Draw(t, "exchange")
+		return randomFaultFromTemplate(t, faultTemplate{exchange: e, moment: faults.Before, faultKind: do, with: rapid.SampledFrom(e.refusals).Draw(t, "with")}, of)
+	}
 	e := rapid.SampledFrom(s.exchanges).Draw(t, "exchange")
 	if rapid.IntRange(0, 3).Draw(t, "trigger") > 0 {
 		return randomFaultFromTemplate(t, faultTemplate{exchange: e, moment: rapid.SampledFrom(e.moments).Draw(t, "moment"), faultKind: do}, of)
@@ -75,7 +83,7 @@ func (s ScenarioSpace) randomFault(t *rapid.T, of scenario.Scenario) faults.Faul
 func randomFaultFromTemplate(t *rapid.T, g faultTemplate, of scenario.Scenario) faults.Fault {
 	placed, _ := of.Orders()
 	n := rapid.IntRange(1, max(1, g.exchange.occurrencesPerOrder*len(placed))).Draw(t, "occurrence")
-	f := faults.Fault{At: &faults.Point{Link: g.exchange.link, Label: string(g.exchange.label), N: n, Moment: g.moment}, Do: g.faultKind}
+	f := faults.Fault{At: &faults.Point{Link: g.exchange.link, Label: string(g.exchange.label), N: n, Moment: g.moment}, Do: g.faultKind, With: g.with}
 	if f.At.Link.Is(faults.Relay) && of.Replicas > 1 {
 		f.At.Link.Index = faults.Any
 	}

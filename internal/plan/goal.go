@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
@@ -14,25 +15,34 @@ type faultTemplate struct {
 	exchange  exchangeKind
 	moment    faults.Moment
 	faultKind faults.Kind
+	with      faults.Refusal
 	name      string
 }
 
 // templateName returns the name of the [faultTemplate] that matches a fault at a point. The hash of this name
 // decides the order in which the templates are used.
-func templateName(p faults.Point, do faults.Kind) string {
+func templateName(p faults.Point, do faults.Kind, with faults.Refusal) string {
 	s := traffic.SeriesOf(p)
-	return fmt.Sprintf("%s at %s/%s %q %s", do, s.Role, s.Server, s.Label, p.Moment)
+	return strings.TrimSpace(fmt.Sprintf("%s at %s/%s %q %s %s", do, s.Role, s.Server, s.Label, p.Moment, with))
 }
 
 func (s ScenarioSpace) listTemplates() (list []faultTemplate) {
 	seen := map[string]bool{}
+	add := func(e exchangeKind, m faults.Moment, do faults.Kind, with faults.Refusal) {
+		if name := templateName(faults.Point{Link: e.link, Label: string(e.label), Moment: m}, do, with); !seen[name] {
+			seen[name] = true
+			list = append(list, faultTemplate{e, m, do, with, name})
+		}
+	}
 	for _, e := range s.exchanges {
 		for _, m := range e.moments {
-			for _, do := range s.faultKinds {
-				if name := templateName(faults.Point{Link: e.link, Label: string(e.label), Moment: m}, do); !seen[name] {
-					seen[name] = true
-					list = append(list, faultTemplate{e, m, do, name})
-				}
+			for _, do := range withoutRefusals(s.faultKinds) {
+				add(e, m, do, "")
+			}
+		}
+		for _, with := range e.refusals {
+			if slices.Contains(s.faultKinds, faults.Refuse) {
+				add(e, faults.Before, faults.Refuse, with)
 			}
 		}
 	}
@@ -45,7 +55,7 @@ func (s ScenarioSpace) PreferUntested(list []faults.Fault) ScenarioSpace {
 	visited := map[string]bool{}
 	for _, f := range list {
 		if f.At != nil {
-			visited[templateName(*f.At, f.Do)] = true
+			visited[templateName(*f.At, f.Do, f.With)] = true
 		}
 	}
 	s.untestedTemplates = slices.DeleteFunc(slices.Clone(s.templates), func(g faultTemplate) bool { return visited[g.name] })

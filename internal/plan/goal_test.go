@@ -17,7 +17,7 @@ func firstFaultKinds(space ScenarioSpace, draws int) map[string]bool {
 	found := map[string]bool{}
 	for i := range draws {
 		if f := space.Draw(5, i).Faults[0]; f.At != nil {
-			found[templateName(*f.At, f.Do)] = true
+			found[templateName(*f.At, f.Do, f.With)] = true
 		}
 	}
 	return found
@@ -57,7 +57,7 @@ func TestDrawsPreferWhatWasNotVisited(t *testing.T) {
 	draws, first := len(s.untestedTemplates)*4/3, 0
 	for i := range draws {
 		f := s.Draw(9, i).Faults[0]
-		if f.At != nil && unvisited[templateName(*f.At, f.Do)] {
+		if f.At != nil && unvisited[templateName(*f.At, f.Do, f.With)] {
 			first++
 		}
 	}

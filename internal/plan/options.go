@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
 // Options say which cells the user wants, and what the planner must know about the target.
@@ -22,6 +23,8 @@ type Options struct {
 	// app's memory, which only the next order reveals. If the stepwise run has no second order, only the other
 	// recorded runs can reveal that state.
 	HasSingleOrder bool
+	// Broker is the kind of the run's broker, which decides how a publish can be refused.
+	Broker brokers.Kind
 	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically; 0 if they never do.
 	AutoCommitInterval time.Duration
 	// LeaseByRole is a map from a role to its lease time. The lease time is how long one instance may block the

@@ -70,7 +70,8 @@ func ForRun(rec Recording, o Options) RunPlan {
 		promoteFailedPublish(cells)
 		copy(cells, WithoutChains(cells[:min(LikeliestCells, len(cells))]...))
 	}
-	whole := RunPlan{Recording: rec, Cells: slices.Concat(timed, cells), Omitted: omitted, ExtendedScenario: extended}
+	refusals, omittedRefusals := refusalCells(run, o)
+	whole := RunPlan{Recording: rec, Cells: slices.Concat(timed, cells, refusals), Omitted: append(omitted, omittedRefusals...), ExtendedScenario: extended}
 	if o.Quick {
 		return quickPlan(run, whole, o)
 	}

@@ -21,15 +21,18 @@ const (
 	maxQuickSecondFaults = 5
 )
 
+// QuickFaults returns the kinds of fault that the quick plan has.
+func QuickFaults() []faults.Kind { return []faults.Kind{faults.Kill, faults.Cut, faults.Refuse} }
+
 // quickPlan returns the quick plan's cells for one run. The argument whole is the whole sweep's plan for that run.
 func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
-	d, locator := newCellBuilder(run, o), newAnchorLocator(run, o)
-	publishes := slices.DeleteFunc(slices.Clone(locator.exchangesBySendTime), func(e traffic.Exchange) bool { return !locator.isPublish(e) })
+	d, publishes := newCellBuilder(run, o), newAnchorLocator(run, o).publishes()
 	switch run.Name {
 	case RunStepwise:
 		d.addQuickCellsAtPublish(publishes, 0)
 		d.addQuickCutAtSubscription()
 		d.addQuickCellsOfEachOrder()
+		d.addQuickRefusals()
 	case RunBatch:
 		// In the middle of a batch, one event is out before the fault, and one more is waiting.
 		d.addQuickCellsAtPublish(publishes, len(publishes)/2)
@@ -55,23 +58,23 @@ func quickCatalogueCells(all []Cell) (cells []Cell) {
 	return cells
 }
 
-// quickPoint returns the point for a moment of an exchange. Timing decides which instance of a role gets an order, so
-// the point matches whichever does.
-func (d *cellBuilder) quickPoint(e traffic.Exchange, m faults.Moment) *faults.Point {
+// pointOnAnyReplica returns the point for a moment of an exchange. Timing decides which instance of a role gets an
+// order, so the point matches whichever does.
+func (d *cellBuilder) pointOnAnyReplica(e traffic.Exchange, m faults.Moment) *faults.Point {
 	return e.Point(m, d.run.hasReplicas[e.Role()])
 }
 
 // addQuickCut adds a cut at a moment of an exchange, if the options select cuts.
 func (d *cellBuilder) addQuickCut(e traffic.Exchange, m faults.Moment) {
 	if d.options.wantsFaultKind(faults.Cut) {
-		d.addCell(faults.Fault{At: d.quickPoint(e, m), Do: faults.Cut}, rankOfConnectionBreak(e, m))
+		d.addCell(faults.Fault{At: d.pointOnAnyReplica(e, m), Do: faults.Cut}, rankOfConnectionBreak(e, m))
 	}
 }
 
 // addQuickKill adds a kill just after the server has processed an exchange, if the options select kills.
 func (d *cellBuilder) addQuickKill(e traffic.Exchange) {
 	if d.options.wantsFaultKind(faults.Kill) {
-		at := d.quickPoint(e, e.ProcessedMoment())
+		at := d.pointOnAnyReplica(e, e.ProcessedMoment())
 		d.addCell(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, d.run.exchanges[d.run.exchangeIndexOf(*at)+1:]))
 	}
 }
@@ -96,7 +99,7 @@ func (d *cellBuilder) addQuickCutAtSubscription() {
 
 // addQuickCellsOfEachOrder adds cuts and kills at the exchanges that every order causes.
 func (d *cellBuilder) addQuickCellsOfEachOrder() {
-	exchanges := d.run.exchangesOfSecondOrder()
+	exchanges := d.run.exchangesOfOneOrder()
 	// The limits must not drop the lasting changes, so these come first.
 	lasting := slices.DeleteFunc(slices.Clone(exchanges), func(e traffic.Exchange) bool { return !makesLastingChange(e) })
 	others := slices.DeleteFunc(exchanges, makesLastingChange)
@@ -128,15 +131,17 @@ func makesLastingChange(e traffic.Exchange) bool {
 	return e.Committed || e.HasVisibleEffect() && !e.InTx && e.Label != label.Rollback
 }
 
-// exchangesOfSecondOrder returns the exchanges that a run of several orders makes for its second order. It counts
-// the exchanges of each kind instead of looking at their times, so that the result does not depend on the speed of
-// the machine. A kind with fewer exchanges than orders belongs to the start or to a timer, and is left out. So are
+// exchangesOfOneOrder returns the exchanges that a run makes for its second order. With fewer than three orders it
+// takes the first, because the order that is rolled back comes next. It counts the exchanges of each kind instead
+// of looking at their times, so that the result does not depend on the speed of the machine.
+//
+// A kind with fewer exchanges than orders belongs to the start or to a timer, and is left out. So are
 // the confirmations on a replication stream, which most clients send on a timer. A read that finds nothing counts,
 // such as a check for a duplicate, unless the role also makes it before the first order, as it does with a poll.
 //
 // The result has one exchange of each kind. The publisher has up to two, because a claim and a mark may be of one
 // kind, and an order may have two events.
-func (r *parsedRun) exchangesOfSecondOrder() (list traffic.List) {
+func (r *parsedRun) exchangesOfOneOrder() (list traffic.List) {
 	ofKind, isPoll := map[traffic.Series]traffic.List{}, map[traffic.Series]bool{}
 	for i, e := range r.exchanges {
 		kind := traffic.Series{Role: e.Role(), Server: e.Link.Server, Label: r.exchangeKindAt(i)}
@@ -153,8 +158,11 @@ func (r *parsedRun) exchangesOfSecondOrder() (list traffic.List) {
 		if kind.Role == r.publisherRole {
 			limit = 2
 		}
-		later := all[perOrder:]
-		list = append(list, later[:min(perOrder, limit, len(later))]...)
+		slices.SortFunc(all, traffic.CompareBySendTime) // timing decides which of two connections gets its reply first
+		if len(placed) >= 3 {
+			all = all[perOrder:]
+		}
+		list = append(list, all[:min(perOrder, limit)]...)
 	}
 	slices.SortFunc(list, traffic.CompareBySendTime)
 	return list

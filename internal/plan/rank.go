@@ -22,6 +22,9 @@ const (
 	rankOmitted       // a cell that exists only with [Options.IncludeOmitted]
 )
 
+// rankRefusal is the rank of a refusal. Like a connection that breaks during a change, it tests how a role handles an error.
+const rankRefusal = rankUnknownOutcome
+
 // SortByRank sorts cells by rank, and keeps the order of cells with the same rank.
 func SortByRank(cells []Cell) {
 	slices.SortStableFunc(cells, func(a, b Cell) int { return a.Rank - b.Rank })

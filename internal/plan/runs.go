@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
 // Run is a fault-free workload whose exchanges are recorded.
@@ -30,6 +31,8 @@ type TargetShape struct {
 	Relays int
 	// IsPartitioned is true if each relay has its own part of the events, so that all relays must run.
 	IsPartitioned bool
+	// Broker is the kind of the run's broker. Only random scenarios depend on it.
+	Broker brokers.Kind
 }
 
 // These are the names of the basic runs. The [Catalogue] adds the special runs.

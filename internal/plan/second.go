@@ -36,7 +36,7 @@ func OneCellPerFirstFaultKind(cells []Cell) (list []Cell) {
 	indexOfKind := map[kind]int{}
 	for _, c := range cells {
 		f := c.Fault
-		if f.At == nil || len(c.Scenario.Faults) > 1 || f.Keeps() || f.For > 0 || f.Do.Traits().Slow {
+		if f.At == nil || len(c.Scenario.Faults) > 1 || f.Keeps() || f.DurationText() != "" || f.Do.Traits().Slow {
 			continue // the fault leaves nothing to recover from, or it takes too long
 		}
 		k := kind{f.Do, traffic.SeriesOf(*f.At), f.At.Moment, f.Then.Restart}
@@ -76,6 +76,7 @@ func CellsRepeatingFirstKill(seconds []Cell, first faults.Fault) []Cell {
 // cell's scenario has both faults. The second fault hits whichever instance of the role does the recovery:
 //   - If the first fault broke a link, the same fault hits the link's next reconnect and its next
 //     exchange with the same label.
+//   - If the first fault was a refusal, the retry is refused too.
 //   - A kill hits the next exchange of each kind. It also hits each write before the retry, because
 //     postponing a row and claiming it may have the same label.
 //   - After a cut publish, a cut hits each write to Postgres before the retry. Code that records a
@@ -91,6 +92,9 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 		d.addRepeatedConnectionBreaks(first, on, firedAt)
 	}
 	seen, retry := map[label.Label]bool{}, run.indexOfRetry(first.At, firedAt)
+	if first.Do.Traits().NeedsRefusal && retry >= 0 {
+		d.addRefusal(refusedRequest{run.exchanges[retry], first.With})
+	}
 	for i, e := range run.exchanges {
 		if e.Link.Role != on.Role || e.SentIndex <= firedAt || !e.IsWork() || len(d.cells) >= limit {
 			continue

@@ -94,6 +94,10 @@ func (d *cellBuilder) needsEmptyTables(i int, f faults.Fault) bool {
 	if f.Until != nil {
 		return true // no other cell has the same race
 	}
+	if f.Do.Traits().NeedsRefusal { // a request that no later order repeats would not come in a chain
+		placed, _ := d.run.Scenario.Orders()
+		return len(placed) > 1 && d.run.exchanges[i+1:].First(func(x traffic.Exchange) bool { return x.Series() == d.run.exchanges[i].Series() }) == nil
+	}
 	if e := d.run.exchanges[i]; d.run.Name == RunBatch || d.run.Name == RunReplicas {
 		if e.Label != label.Publish || f.At.N > 1 || f.Do != faults.Kill && f.At.Moment != e.Moments()[0] {
 			return false

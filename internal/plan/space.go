@@ -19,6 +19,8 @@ type ScenarioSpace struct {
 	exchanges        []exchangeKind
 	workloadDuration time.Duration // from the first order to the last network message
 	faultKinds       []faults.Kind
+	// refusable lists the exchanges that have refusals.
+	refusable []exchangeKind
 	// templates lists every fault template once. untestedTemplates lists the templates that the sweep has not
 	// tested.
 	templates, untestedTemplates []faultTemplate
@@ -30,6 +32,8 @@ type exchangeKind struct {
 	link    faults.Link
 	label   label.Label
 	moments []faults.Moment
+	// refusals are the errors with which a server may answer the request.
+	refusals []faults.Refusal
 	// occurrencesPerOrder is how often the exchange happens per placed order, rounded up. It is the maximum over
 	// all recorded runs.
 	occurrencesPerOrder int
@@ -66,15 +70,23 @@ func NewSpace(shape TargetShape, recordings []Recording, maxRelays int, kinds []
 			key := fmt.Sprint(e.Link, e.Label, e.Moments())
 			if _, known := indexOfKind[key]; !known {
 				indexOfKind[key] = len(s.exchanges)
-				s.exchanges = append(s.exchanges, exchangeKind{link: e.Link, label: e.Label, moments: e.Moments()})
+				s.exchanges = append(s.exchanges, exchangeKind{link: e.Link, label: e.Label, moments: e.Moments(), refusals: refusalsOf(t, e, shape.Broker)})
 			}
 			kind := &s.exchanges[indexOfKind[key]]
 			kind.occurrencesPerOrder = max(kind.occurrencesPerOrder, (occurrence+orders-1)/orders)
 		}
 	}
+	s.refusable = slices.DeleteFunc(slices.Clone(s.exchanges), func(e exchangeKind) bool { return len(e.refusals) == 0 })
+	if len(s.refusable) == 0 {
+		s.faultKinds = withoutRefusals(kinds)
+	}
 	s.templates = s.listTemplates()
 	s.untestedTemplates = s.templates
 	return s
+}
+
+func withoutRefusals(kinds []faults.Kind) []faults.Kind {
+	return slices.DeleteFunc(slices.Clone(kinds), func(k faults.Kind) bool { return k.Traits().NeedsRefusal })
 }
 
 // workloadStart returns the time of the first call to the app. A fault that fires at a fixed time measures its

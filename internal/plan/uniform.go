@@ -44,15 +44,16 @@ func newUniformSpace(recordings []Recording) (u uniformSpace) {
 }
 
 // DrawAtRandomPoint returns random scenario number i for a seed. The scenario has one fault at a random point of
-// the stepwise run. All occurrences, moments and kinds of fault are equally likely.
+// the stepwise run. All occurrences, moments and kinds of fault are equally likely. A refusal fits few of these
+// points, and is left out.
 func (s ScenarioSpace) DrawAtRandomPoint(seed uint64, i int) scenario.Scenario {
-	out := s.unrankedFaultPlaces.scenario
-	if len(s.unrankedFaultPlaces.points) == 0 || len(s.faultKinds) == 0 {
+	out, kinds := s.unrankedFaultPlaces.scenario, withoutRefusals(s.faultKinds)
+	if len(s.unrankedFaultPlaces.points) == 0 || len(kinds) == 0 {
 		return out
 	}
 	r := newRandForScenario(seed, i)
 	p := pickRandom(r, s.unrankedFaultPlaces.points)
-	out.Faults = []faults.Fault{{At: &p, Do: pickRandom(r, s.faultKinds)}}
+	out.Faults = []faults.Fault{{At: &p, Do: pickRandom(r, kinds)}}
 	return out
 }
 
@@ -60,12 +61,12 @@ func (s ScenarioSpace) DrawAtRandomPoint(seed uint64, i int) scenario.Scenario {
 // testing tools. The fault hits any instance or link. It fires after the workload has begun, between the first and
 // the last exchange of the stepwise run.
 func (s ScenarioSpace) DrawAtRandomTime(seed uint64, i int) scenario.Scenario {
-	u, out := s.unrankedFaultPlaces, s.unrankedFaultPlaces.scenario
-	if len(u.links) == 0 || len(s.faultKinds) == 0 {
+	u, out, kinds := s.unrankedFaultPlaces, s.unrankedFaultPlaces.scenario, withoutRefusals(s.faultKinds)
+	if len(u.links) == 0 || len(kinds) == 0 {
 		return out
 	}
 	r := newRandForScenario(seed, i)
-	f := faults.Fault{Do: pickRandom(r, s.faultKinds)}
+	f := faults.Fault{Do: pickRandom(r, kinds)}
 	if f.Do.Traits().ActsOn == faults.AProcess {
 		f.On.Instance = pickRandom(r, u.instances)
 	} else {

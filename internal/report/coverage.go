@@ -107,7 +107,7 @@ func (t *matrixTable) columnForCell(c Cell) *faultColumn {
 		kind = "outage"
 	case strings.HasSuffix(variant, " linger"):
 		kind += " lingers"
-	case varies && word != "for":
+	case varies && word != "for" && word != "with":
 		kind += " " + word
 	}
 	for _, col := range t.columns {

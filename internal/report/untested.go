@@ -15,7 +15,7 @@ func faultsThatTest(property string) (kinds []faults.Kind, noneFired string) {
 	case properties.SurvivesSilentConnections:
 		return []faults.Kind{faults.Silence}, "no connection went silent"
 	case properties.WritesSurviveBrokerOutages:
-		return faults.KindsWhere(func(t faults.Traits) bool { return t.ActsOn == faults.ALink && !t.OnlyReorders }), "no link was broken"
+		return faults.KindsWhere(func(t faults.Traits) bool { return t.ActsOn == faults.ALink && !t.OnlyReorders && !t.NeedsRefusal }), "no link was broken"
 	}
 	return nil, ""
 }

@@ -23,9 +23,10 @@ const MaxExploredRelays = 3
 // out of time or could not reach a cell. With a time limit, the number of scenarios may vary.
 func (r *Run) explore(ctx context.Context) error {
 	o := r.Options
-	recordings := r.Recorder.passedRecordings()
+	recordings, shape := r.Recorder.passedRecordings(), TargetShape(r.Target, o.Orders)
+	shape.Broker = r.Servers.Broker
 	space, err := parallel.Compute(ctx, func() plan.ScenarioSpace {
-		return plan.NewSpace(TargetShape(r.Target, o.Orders), recordings, max(1, r.Target.Relays(MaxExploredRelays)), o.Faults)
+		return plan.NewSpace(shape, recordings, max(1, r.Target.Relays(MaxExploredRelays)), o.Faults)
 	})
 	if err != nil {
 		return err

@@ -1,0 +1,160 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan/traffic"
+)
+
+// A role sorts errors by their codes in one place, and cleans up after them in many. So each kind of request is refused
+// once, and each role meets each error once. Two of PostgreSQL's default refusals get no cell. The error 25006 never
+// comes alone: a read-only server also refuses the write with which a role sets a message aside. The error 53300 comes
+// only when a client connects, so its cell would need a process start.
+
+// maxRefusedKinds is the largest number of kinds of request that a sweep refuses for one role.
+const maxRefusedKinds = 16
+
+// refusedRequest is a request, and the error with which a cell refuses it.
+type refusedRequest struct {
+	traffic.Exchange
+	with faults.Refusal
+}
+
+// refusalsOf returns the errors with which a server in production may refuse a correct request a single time. The
+// likeliest error comes first.
+func refusalsOf(t *traffic.Traffic, e traffic.Exchange, broker brokers.Kind) []faults.Refusal {
+	verb := e.Label.Verb()
+	switch {
+	case !e.IsWork() || e.Shape == traffic.Push:
+		return nil
+	case e.Link.Server == faults.Broker:
+		d, request := brokers.Of(broker), t.WireEventAt(e.ReceivedIndex)
+		return slices.DeleteFunc(d.DefaultRefusals, func(with faults.Refusal) bool {
+			return e.Label != label.Publish || !d.CanRefuse(with, request.Answers)
+		})
+	case e.Label == label.Commit:
+		return []faults.Refusal{faults.SerializationFailure, faults.DeadlockDetected}
+	case e.Writes, e.Committed && verb == label.Select: // a function may write
+		return []faults.Refusal{faults.DeadlockDetected, faults.QueryCanceled, faults.SerializationFailure}
+	case verb == label.Select && e.Label != label.Select && !e.TakesNoLock():
+		return []faults.Refusal{faults.QueryCanceled}
+	}
+	return nil
+}
+
+// refusalCells returns the cells in which a server refuses one request of the run.
+func refusalCells(run *parsedRun, o Options) ([]Cell, []OmittedCell) {
+	d := newCellBuilder(run, o)
+	if !o.wantsFaultKind(faults.Refuse) {
+		return nil, nil
+	}
+	for _, r := range d.requestsToRefuse() {
+		d.addRefusal(r)
+	}
+	d.assignSegments()
+	return d.cells, d.omittedCells
+}
+
+// addRefusal adds a cell at the moment Before, even if the request is a poll, whose number is certain only after its
+// reply. The error may then hit an earlier poll that would have found nothing, which the client cannot tell apart.
+func (d *cellBuilder) addRefusal(r refusedRequest) {
+	f := faults.Fault{At: d.pointOnAnyReplica(r.Exchange, faults.Before), Do: faults.Refuse, With: r.with}
+	d.addCell(brokers.Of(d.options.Broker).WithDefaultTime(f), rankRefusal)
+}
+
+// refusalsOf returns the errors that a request of the target's own code can get.
+func (d *cellBuilder) refusalsOf(e traffic.Exchange) []faults.Refusal {
+	if e.Link.Is(faults.App) && d.options.HarnessWritesOrders {
+		return nil
+	}
+	return refusalsOf(d.run.traffic, e, d.options.Broker)
+}
+
+// requestsToRefuse chooses the refusals of the whole sweep.
+func (d *cellBuilder) requestsToRefuse() (list []refusedRequest) {
+	switch {
+	case d.run.Name == RunBatch && d.options.PointFilter == "":
+		// A publisher may mark a whole batch although one of its events was refused. A broker may also refuse one entry
+		// of a request only if the request has several.
+		if publishes := newAnchorLocator(d.run, d.options).publishes(); len(publishes) > 1 {
+			return d.withEveryRefusal(publishes[len(publishes)/2])
+		}
+	case d.run.Name != RunStepwise:
+	case d.options.PointFilter != "": // the user may name any request
+		for _, e := range d.run.exchanges {
+			list = append(list, d.withEveryRefusal(e)...)
+		}
+	default:
+		for _, role := range faults.Roles() {
+			list = append(list, d.spreadRefusals(d.refusableRequestsOf(role))...)
+		}
+	}
+	return list
+}
+
+func (d *cellBuilder) withEveryRefusal(e traffic.Exchange) (list []refusedRequest) {
+	for _, with := range d.refusalsOf(e) {
+		list = append(list, refusedRequest{e, with})
+	}
+	return list
+}
+
+// refusableRequestsOf returns one request of each kind that a role sends for an order and that a server may refuse. The
+// whole sweep adds the first of each write that only some orders cause, such as the insert of a new customer.
+func (d *cellBuilder) refusableRequestsOf(role faults.Role) traffic.List {
+	list := d.run.exchangesOfOneOrder()
+	for _, e := range d.run.exchanges {
+		isListed := slices.ContainsFunc(list, func(x traffic.Exchange) bool { return x.Series() == e.Series() })
+		if !d.options.Quick && !isListed && e.Writes && d.run.stepOf(e) >= 0 {
+			list = append(list, e)
+		}
+	}
+	list = slices.DeleteFunc(list, func(e traffic.Exchange) bool { return e.Role() != role || len(d.refusalsOf(e)) == 0 })
+	return list[:min(len(list), maxRefusedKinds)]
+}
+
+// spreadRefusals gives each of a role's requests its likeliest error. Each error that the role has not met then goes
+// to the first request that can have it.
+func (d *cellBuilder) spreadRefusals(requests traffic.List) (list []refusedRequest) {
+	for _, e := range requests {
+		list = append(list, d.withEveryRefusal(e)[0])
+	}
+	for _, e := range requests {
+		for _, r := range d.withEveryRefusal(e) {
+			if !slices.ContainsFunc(list, func(met refusedRequest) bool { return met.with == r.with }) {
+				list = append(list, r)
+			}
+		}
+	}
+	return list
+}
+
+// addQuickRefusals adds the likeliest refusals: at the publisher's first publish and last write, at the app's commit,
+// and at the consumer's last write and last commit. An app that sends no COMMIT has its last write refused.
+func (d *cellBuilder) addQuickRefusals() {
+	if !d.options.wantsFaultKind(faults.Refuse) {
+		return
+	}
+	for _, role := range faults.Roles() {
+		requests := d.refusableRequestsOf(role)
+		publish := requests.First(func(e traffic.Exchange) bool { return e.Label == label.Publish })
+		commit := requests.Last(func(e traffic.Exchange) bool { return e.Label == label.Commit })
+		write := requests.Last(func(e traffic.Exchange) bool { return d.refusalsOf(e)[0] == faults.DeadlockDetected })
+		switch {
+		case role == faults.Relay:
+			commit = nil
+		case role == faults.App && role == d.run.publisherRole: // its last commit may be that of the mark
+			commit = requests.First(func(e traffic.Exchange) bool { return e.Label == label.Commit })
+		case role == faults.App && commit != nil:
+			write = nil
+		}
+		for _, e := range []*traffic.Exchange{publish, write, commit} {
+			if e != nil {
+				d.addRefusal(d.withEveryRefusal(*e)[0])
+			}
+		}
+	}
+}
