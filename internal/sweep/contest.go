@@ -11,18 +11,19 @@ import (
 	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
-func (r *Run) claimsOneOwner() bool { return slices.Contains(r.Target.Claims, properties.OneOwner) }
+func claimsOneOwner(t targets.Target) bool { return slices.Contains(t.Claims, properties.OneOwner) }
 
 // runContest executes the fault-free run in which three relays compete for the same rows. The run gets no cells.
 //
 // If the manifest has never asked for so many relays and claims nothing about them, they may be unable to run side by side,
 // for example because they need one port. The run is then only a try, of which nothing counts but a warning of one-owner.
-func (r *Run) runContest(ctx context.Context) error {
+func runContest(ctx context.Context, r *Run) error {
 	run := plan.Contest(r.Target.Ref, r.Target.Relays(trial.ContestRelays))
-	isOnlyTry := run.Scenario.Replicas > r.Target.Relays(0) && !r.claimsOneOwner()
-	if run.Scenario.Replicas < 2 || isOnlyTry && r.readsReplicationSlot() {
+	isOnlyTry := run.Scenario.Replicas > r.Target.Relays(0) && !claimsOneOwner(r.Target)
+	if run.Scenario.Replicas < 2 || isOnlyTry && readsReplicationSlot(r.Recorder.passedRecordings()) {
 		return nil
 	}
 	w, purpose := r.recordingWorker(0), purposeRecording
@@ -32,7 +33,7 @@ func (r *Run) runContest(ctx context.Context) error {
 	t, err := w.executeWithRetries(ctx, run.Scenario, purpose, trial.Options{})
 	_, isTargetErr := errors.AsType[*trial.TargetError](err)
 	switch {
-	case errors.Is(err, trial.ErrGivenUp) && r.claimsOneOwner():
+	case errors.Is(err, trial.ErrGivenUp) && claimsOneOwner(r.Target):
 		r.Findings.AddUnknownReason("the time budget ended before three relays had competed, so one-owner was not tested")
 	case err == nil && !isOnlyTry:
 		err = w.Triage(ctx, t, run.Name)
@@ -54,8 +55,8 @@ func (r *Run) runContest(ctx context.Context) error {
 }
 
 // readsReplicationSlot reports whether the target streams from a slot. PostgreSQL lets only one client do so at a time.
-func (r *Run) readsReplicationSlot() bool {
-	return slices.ContainsFunc(r.Recorder.passedRecordings(), func(rec plan.Recording) bool {
+func readsReplicationSlot(recordings []plan.Recording) bool {
+	return slices.ContainsFunc(recordings, func(rec plan.Recording) bool {
 		return slices.ContainsFunc(rec.History, func(e properties.Event) bool { return e.Wire != nil && label.Of(e.Wire.Label) == label.XLogData })
 	})
 }

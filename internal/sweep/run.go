@@ -145,8 +145,8 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 	}
 	allowsFaults := r.Recorder.allowsFaults()
 	// A claim is tested at either depth, and early. A mere warning must delay neither the first fault nor a quick run.
-	if allowsFaults && r.claimsOneOwner() {
-		if err := r.runContest(ctx); err != nil || r.HasStoppedAtViolation() {
+	if allowsFaults && claimsOneOwner(r.Target) {
+		if err := runContest(ctx, r); err != nil || r.HasStoppedAtViolation() {
 			return err
 		}
 	}
@@ -155,8 +155,8 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 			return err
 		}
 		r.Recorder.reportUnsweptRuns()
-		if !r.claimsOneOwner() && !r.Options.Quick && !r.Budget.isUsedUp() {
-			if err := r.runContest(ctx); err != nil || r.HasStoppedAtViolation() {
+		if !claimsOneOwner(r.Target) && !r.Options.Quick && !r.Budget.isUsedUp() {
+			if err := runContest(ctx, r); err != nil || r.HasStoppedAtViolation() {
 				return err
 			}
 		}

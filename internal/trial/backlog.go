@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // backlog keeps the relays from the outbox while the orders of a segment pile up.
@@ -29,10 +30,9 @@ const ContestRelays = 3
 
 // isContest reports whether the trial tests the property one-owner. If fewer relays run, it is a matter of chance whether
 // they meet, so such a trial counts only for a target that claims the property.
-func (t *trial) isContest() bool {
-	m := t.launcher.Target
-	relays := m.Relays(t.scenario.Replicas)
-	return !t.limits.HasFaults && relays > 1 && (relays >= m.Relays(ContestRelays) || slices.Contains(m.Claims, properties.OneOwner))
+func isContest(m targets.Target, s scenario.Scenario) bool {
+	relays := m.Relays(s.Replicas)
+	return len(s.AllFaults())+len(s.PoisonOrders()) == 0 && relays > 1 && (relays >= m.Relays(ContestRelays) || slices.Contains(m.Claims, properties.OneOwner))
 }
 
 // No verdict depends on these durations. When one of them is over, the relays are killed, and the orders pile up all

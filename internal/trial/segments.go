@@ -57,7 +57,7 @@ func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) 
 	} else if err := t.cluster.BeginLaterSegment(ctx, s.Faults); err != nil {
 		return err
 	}
-	releaseRelays, err := backlog{t.instances, t.proxyBoard, t.recorder, t.limits.Deadline.Time, t.isContest()}.keepRelaysAway(ctx, s.Pace)
+	releaseRelays, err := backlog{t.instances, t.proxyBoard, t.recorder, t.limits.Deadline.Time, isContest(t.launcher.Target, t.scenario)}.keepRelaysAway(ctx, s.Pace)
 	if err == nil && index > 0 {
 		err = t.beginLaterSegment(index, s)
 	}

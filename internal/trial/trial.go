@@ -171,7 +171,7 @@ func (t *trial) recordHistoryHeader() {
 	head := &properties.Trial{
 		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: manifest.PropertyClaims(m.Claims), Promise: t.limits.DeadlineForProof(),
 		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Roles: t.launcher.TestedRoles(), Baseline: t.baseline,
-		Waits: &t.limits.Waits, Contest: t.isContest(), Sequences: t.scenario.Sequences, Pooled: t.launcher.PooledRoles(t.scenario),
+		Waits: &t.limits.Waits, Contest: isContest(m, t.scenario), Sequences: t.scenario.Sequences, Pooled: t.launcher.PooledRoles(t.scenario),
 	}
 	writeScenarioToHeader(head, t.scenario)
 	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})

@@ -120,7 +120,9 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	hasEvents := len(f.History.FinalReading(history.LedgerLog).Log) > 0
 	switch {
 	case hasEvents:
-	case len(f.Trial.Poison) > 0 && !slices.ContainsFunc(f.Trial.Orders, func(order string) bool { return !f.History.Excuses.Cover(order) }):
+	case len(f.Trial.Poison) > 0 && slices.ContainsFunc(f.Trial.Orders, func(order string) bool { return !f.History.Excuses.Cover(order) }):
+		// The poison may have blocked the other events, which no-lost-event reports.
+	case len(f.Trial.Poison) > 0:
 		list.add("the broker's log is empty, and no event was due: add an ordinary order of a customer who has no poison order")
 	case f.Log.IgnoredMessageCount > 0:
 		list.addf("event.when in the manifest excludes all %d messages of the broker's log: no event was read", f.Log.IgnoredMessageCount)
