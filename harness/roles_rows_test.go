@@ -12,9 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-const selectUnpublished = `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id`
-
-// publishRowsOf returns a relay that publishes and marks the rows of a query.
+// publishRowsOf is a relay that publishes and marks the rows of a query.
 func publishRowsOf(ctx context.Context, query string) error {
 	var broker parts.Broker
 	return parts.RunRelay(ctx, &broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) {

@@ -4,20 +4,9 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/plan"
-	"github.com/outboxtest/outboxtest/internal/story"
-	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
-
-// wantCauseOf checks the cause of the trial's first violation of the property.
-func wantCauseOf(t *testing.T, v triage.Trial, property, want string) {
-	t.Helper()
-	violation, _ := triage.ViolationOf(v.Judgement, property, "")
-	if got := story.ExplainViolation(v.History, property, violation); got == nil || got.Cause == nil || got.Cause.Name != want {
-		t.Errorf("the cause is not %s: %+v\n%s", want, got, judgementText(v))
-	}
-}
 
 func TestThreeRelaysCompeteForTheSameRows(t *testing.T) {
 	t.Parallel()
