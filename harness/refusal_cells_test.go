@@ -26,7 +26,6 @@ func refusalCells(t *testing.T, name string) (*run, []plan.Cell) {
 }
 
 func TestTheReferencePassesEveryRefusalInOneChain(t *testing.T) {
-	t.Parallel()
 	r, cells := refusalCells(t, "polling")
 	// A slow machine may record a timer's statement, which a chain does not repeat.
 	cells = slices.DeleteFunc(cells, func(c plan.Cell) bool { return strings.HasPrefix(c.Fault.At.Label, "delete") })
