@@ -14,7 +14,7 @@ import (
 
 const module = "github.com/outboxtest/outboxtest"
 
-// sharedVocabulary lists the packages that every package may import. They import nothing of ours.
+// sharedVocabulary lists the packages that every package may import. They import only what their own rule lists.
 const sharedVocabulary = "faults internal/label internal/brokers internal/loss"
 
 // importRules says which of our packages each package may import, and why. The first matching rule
@@ -23,7 +23,7 @@ const sharedVocabulary = "faults internal/label internal/brokers internal/loss"
 var importRules = []struct{ importer, allowed, reason string }{
 	{"faults", "", "faults are plain data that every package shares"},
 	{"internal/label", "", "labels are plain data that every package shares"},
-	{"internal/brokers", "", "the facts about a broker need no server and no client library"},
+	{"internal/brokers", "faults", "the facts about a broker need no server and no client library"},
 	{"internal/loss", "", "a loss is plain data that the servers report and a history records"},
 	{"internal/history", "", "a history is plain data"},
 	{"internal/outlook", "internal/history", "the outlook follows from a history alone, without a clock or a server"},

@@ -11,6 +11,7 @@ import (
 
 var (
 	markdownLink = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	codeBlock    = regexp.MustCompile("(?ms)^```.*?^```")
 	heading      = regexp.MustCompile("(?m)^#+ (.*)$")
 	notInAnchor  = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
@@ -27,7 +28,7 @@ func TestMarkdownLinksResolve(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		for _, link := range markdownLink.FindAllStringSubmatch(string(text), -1) {
+		for _, link := range markdownLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(string(text), ""), -1) {
 			if strings.Contains(link[1], "://") {
 				continue
 			}

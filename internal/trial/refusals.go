@@ -9,7 +9,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/label"
-	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 // withDefaultRefusalTimes returns a copy of the scenario in which each refusal that must end has a duration.
@@ -34,22 +33,6 @@ func (t *trial) poisonOrders() map[string]bool {
 		isPoison[order] = true
 	}
 	return isPoison
-}
-
-// poisonRefusal returns the function that tells the proxies which messages to refuse for ever. The result is nil if
-// the scenario has no poison order.
-func (t *trial) poisonRefusal() func(faults.Link, *frame.Message) faults.Refusal {
-	isPoison := t.poisonOrders()
-	if len(isPoison) == 0 {
-		return nil
-	}
-	refusal := t.launcher.Stack.Broker.Descriptor().PoisonRefusal
-	return func(_ faults.Link, m *frame.Message) faults.Refusal {
-		if t.recorder.CarriesOneOf(m, isPoison) {
-			return refusal
-		}
-		return ""
-	}
 }
 
 // recordUnrefusedPoison records a problem if the event of a poison order went to the broker. Call it after the

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"testing"
 
+	toxiproxy "github.com/Shopify/toxiproxy/v2"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
@@ -24,7 +26,7 @@ func socketless(tb testing.TB) (do func()) {
 	}
 	l := &link{
 		board: b, name: never.Link, newCodec: func() frame.Conversation { return pgwire.New() },
-		conns: make(map[*conn]struct{}),
+		conns: make(map[*conn]struct{}), proxy: &toxiproxy.Proxy{},
 	}
 	if err := b.registerLink(l); err != nil {
 		tb.Fatal(err)

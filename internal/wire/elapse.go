@@ -7,7 +7,7 @@ package wire
 func (b *Board) ElapseDuring(index int) (elapse FiredFault, exists bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if index+1 == len(b.faults) || !b.faults[index+1].isDueDuringPrevious() {
+	if index+1 >= len(b.faults) || !b.faults[index+1].isDueDuringPrevious() {
 		return FiredFault{}, false
 	}
 	return FiredFault{FaultIndex: index + 1, Fault: b.faults[index+1].fault}, true

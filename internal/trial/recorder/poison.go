@@ -3,12 +3,27 @@ package recorder
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
-// CarriesOneOf reports whether the message holds an event of one of the orders. An event may name its order by the id
+// RefusalOfPoison returns the function that tells the proxies which messages to refuse for ever. The result is nil if
+// no order is poison.
+func (r *Recorder) RefusalOfPoison(isPoison map[string]bool, refusal faults.Refusal) func(faults.Link, *frame.Message) faults.Refusal {
+	if len(isPoison) == 0 {
+		return nil
+	}
+	return func(_ faults.Link, m *frame.Message) faults.Refusal {
+		if r.carriesOneOf(m, isPoison) {
+			return refusal
+		}
+		return ""
+	}
+}
+
+// carriesOneOf reports whether the message holds an event of one of the orders. An event may name its order by the id
 // of a row, which is not known yet. Then every order counts that the message mentions anywhere.
-func (r *Recorder) CarriesOneOf(m *frame.Message, isAmong map[string]bool) bool {
+func (r *Recorder) carriesOneOf(m *frame.Message, isAmong map[string]bool) bool {
 	for _, e := range r.eventsIn(m) {
 		orders := r.OrdersIn(e.Order)
 		if len(orders) == 0 {
