@@ -32,7 +32,7 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 		d.addQuickCellsAtPublish(publishes, 0)
 		d.addQuickCutAtSubscription()
 		d.addQuickCellsOfEachOrder()
-		d.addQuickRefusals()
+		d.addRefusals(refusalChooser{run, o}.forQuickPlan()...)
 	case RunBatch:
 		// In the middle of a batch, one event is out before the fault, and one more is waiting.
 		d.addQuickCellsAtPublish(publishes, len(publishes)/2)

@@ -48,55 +48,61 @@ func refusalsOf(t *traffic.Traffic, e traffic.Exchange, broker brokers.Kind) []f
 // refusalCells returns the cells in which a server refuses one request of the run.
 func refusalCells(run *parsedRun, o Options) ([]Cell, []OmittedCell) {
 	d := newCellBuilder(run, o)
-	if !o.wantsFaultKind(faults.Refuse) {
-		return nil, nil
-	}
-	for _, r := range d.requestsToRefuse() {
-		d.addRefusal(r)
-	}
+	d.addRefusals(refusalChooser{run, o}.forWholeSweep()...)
 	d.assignSegments()
 	return d.cells, d.omittedCells
 }
 
-// addRefusal adds a cell at the moment Before, even if the request is a poll, whose number is certain only after its
+// addRefusals adds each cell at the moment Before, even if the request is a poll, whose number is certain only after its
 // reply. The error may then hit an earlier poll that would have found nothing, which the client cannot tell apart.
-func (d *cellBuilder) addRefusal(r refusedRequest) {
-	f := faults.Fault{At: d.pointOnAnyReplica(r.Exchange, faults.Before), Do: faults.Refuse, With: r.with}
-	d.addCell(brokers.Of(d.options.Broker).WithDefaultTime(f), rankRefusal)
+func (d *cellBuilder) addRefusals(requests ...refusedRequest) {
+	if !d.options.wantsFaultKind(faults.Refuse) {
+		return
+	}
+	for _, r := range requests {
+		f := faults.Fault{At: d.pointOnAnyReplica(r.Exchange, faults.Before), Do: faults.Refuse, With: r.with}
+		d.addCell(brokers.Of(d.options.Broker).WithDefaultTime(f), rankRefusal)
+	}
+}
+
+// refusalChooser decides which requests of a run are refused, and with which errors.
+type refusalChooser struct {
+	run     *parsedRun
+	options Options
 }
 
 // refusalsOf returns the errors that a request of the target's own code can get.
-func (d *cellBuilder) refusalsOf(e traffic.Exchange) []faults.Refusal {
-	if e.Link.Is(faults.App) && d.options.HarnessWritesOrders {
+func (c refusalChooser) refusalsOf(e traffic.Exchange) []faults.Refusal {
+	if e.Link.Is(faults.App) && c.options.HarnessWritesOrders {
 		return nil
 	}
-	return refusalsOf(d.run.traffic, e, d.options.Broker)
+	return refusalsOf(c.run.traffic, e, c.options.Broker)
 }
 
-// requestsToRefuse chooses the refusals of the whole sweep.
-func (d *cellBuilder) requestsToRefuse() (list []refusedRequest) {
+// forWholeSweep chooses the refusals of the whole sweep.
+func (c refusalChooser) forWholeSweep() (list []refusedRequest) {
 	switch {
-	case d.run.Name == RunBatch && d.options.PointFilter == "":
+	case c.run.Name == RunBatch && c.options.PointFilter == "":
 		// A publisher may mark a whole batch although one of its events was refused. A broker may also refuse one entry
 		// of a request only if the request has several.
-		if publishes := newAnchorLocator(d.run, d.options).publishes(); len(publishes) > 1 {
-			return d.withEveryRefusal(publishes[len(publishes)/2])
+		if publishes := newAnchorLocator(c.run, c.options).publishes(); len(publishes) > 1 {
+			return c.withEveryRefusal(publishes[len(publishes)/2])
 		}
-	case d.run.Name != RunStepwise:
-	case d.options.PointFilter != "": // the user may name any request
-		for _, e := range d.run.exchanges {
-			list = append(list, d.withEveryRefusal(e)...)
+	case c.run.Name != RunStepwise:
+	case c.options.PointFilter != "": // the user may name any request
+		for _, e := range c.run.exchanges {
+			list = append(list, c.withEveryRefusal(e)...)
 		}
 	default:
 		for _, role := range faults.Roles() {
-			list = append(list, d.spreadRefusals(d.refusableRequestsOf(role))...)
+			list = append(list, c.spreadRefusals(c.refusableRequestsOf(role))...)
 		}
 	}
 	return list
 }
 
-func (d *cellBuilder) withEveryRefusal(e traffic.Exchange) (list []refusedRequest) {
-	for _, with := range d.refusalsOf(e) {
+func (c refusalChooser) withEveryRefusal(e traffic.Exchange) (list []refusedRequest) {
+	for _, with := range c.refusalsOf(e) {
 		list = append(list, refusedRequest{e, with})
 	}
 	return list
@@ -104,26 +110,26 @@ func (d *cellBuilder) withEveryRefusal(e traffic.Exchange) (list []refusedReques
 
 // refusableRequestsOf returns one request of each kind that a role sends for an order and that a server may refuse. The
 // whole sweep adds the first of each write that only some orders cause, such as the insert of a new customer.
-func (d *cellBuilder) refusableRequestsOf(role faults.Role) traffic.List {
-	list := d.run.exchangesOfOneOrder()
-	for _, e := range d.run.exchanges {
+func (c refusalChooser) refusableRequestsOf(role faults.Role) traffic.List {
+	list := c.run.exchangesOfOneOrder()
+	for _, e := range c.run.exchanges {
 		isListed := slices.ContainsFunc(list, func(x traffic.Exchange) bool { return x.Series() == e.Series() })
-		if !d.options.Quick && !isListed && e.Writes && d.run.stepOf(e) >= 0 {
+		if !c.options.Quick && !isListed && e.Writes && c.run.stepOf(e) >= 0 {
 			list = append(list, e)
 		}
 	}
-	list = slices.DeleteFunc(list, func(e traffic.Exchange) bool { return e.Role() != role || len(d.refusalsOf(e)) == 0 })
+	list = slices.DeleteFunc(list, func(e traffic.Exchange) bool { return e.Role() != role || len(c.refusalsOf(e)) == 0 })
 	return list[:min(len(list), maxRefusedKinds)]
 }
 
 // spreadRefusals gives each of a role's requests its likeliest error. Each error that the role has not met then goes
 // to the first request that can have it.
-func (d *cellBuilder) spreadRefusals(requests traffic.List) (list []refusedRequest) {
+func (c refusalChooser) spreadRefusals(requests traffic.List) (list []refusedRequest) {
 	for _, e := range requests {
-		list = append(list, d.withEveryRefusal(e)[0])
+		list = append(list, c.withEveryRefusal(e)[0])
 	}
 	for _, e := range requests {
-		for _, r := range d.withEveryRefusal(e) {
+		for _, r := range c.withEveryRefusal(e) {
 			if !slices.ContainsFunc(list, func(met refusedRequest) bool { return met.with == r.with }) {
 				list = append(list, r)
 			}
@@ -132,29 +138,27 @@ func (d *cellBuilder) spreadRefusals(requests traffic.List) (list []refusedReque
 	return list
 }
 
-// addQuickRefusals adds the likeliest refusals: at the publisher's first publish and last write, at the app's commit,
+// forQuickPlan chooses the likeliest refusals: at the publisher's first publish and last write, at the app's commit,
 // and at the consumer's last write and last commit. An app that sends no COMMIT has its last write refused.
-func (d *cellBuilder) addQuickRefusals() {
-	if !d.options.wantsFaultKind(faults.Refuse) {
-		return
-	}
+func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
 	for _, role := range faults.Roles() {
-		requests := d.refusableRequestsOf(role)
+		requests := c.refusableRequestsOf(role)
 		publish := requests.First(func(e traffic.Exchange) bool { return e.Label == label.Publish })
 		commit := requests.Last(func(e traffic.Exchange) bool { return e.Label == label.Commit })
-		write := requests.Last(func(e traffic.Exchange) bool { return d.refusalsOf(e)[0] == faults.DeadlockDetected })
+		write := requests.Last(func(e traffic.Exchange) bool { return c.refusalsOf(e)[0] == faults.DeadlockDetected })
 		switch {
 		case role == faults.Relay:
 			commit = nil
-		case role == faults.App && role == d.run.publisherRole: // its last commit may be that of the mark
+		case role == faults.App && role == c.run.publisherRole: // its last commit may be that of the mark
 			commit = requests.First(func(e traffic.Exchange) bool { return e.Label == label.Commit })
 		case role == faults.App && commit != nil:
 			write = nil
 		}
 		for _, e := range []*traffic.Exchange{publish, write, commit} {
 			if e != nil {
-				d.addRefusal(d.withEveryRefusal(*e)[0])
+				list = append(list, c.withEveryRefusal(*e)[0])
 			}
 		}
 	}
+	return list
 }

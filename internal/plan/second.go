@@ -93,7 +93,7 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 	}
 	seen, retry := map[label.Label]bool{}, run.indexOfRetry(first.At, firedAt)
 	if first.Do.Traits().NeedsRefusal && retry >= 0 {
-		d.addRefusal(refusedRequest{run.exchanges[retry], first.With})
+		d.addRefusals(refusedRequest{run.exchanges[retry], first.With})
 	}
 	for i, e := range run.exchanges {
 		if e.Link.Role != on.Role || e.SentIndex <= firedAt || !e.IsWork() || len(d.cells) >= limit {
