@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -26,23 +27,31 @@ const (
 	lockPatienceAtPoint = time.Second
 )
 
+// timekeeper waits out the downtimes of a trial's faults, and lets time pass in the database.
+type timekeeper struct {
+	nemesis *Nemesis
+	// elapsesAfterWorkload counts the elapses that have yet to happen during a fault that lasts for the workload.
+	elapsesAfterWorkload atomic.Int32
+}
+
 // afterDowntime calls end in a goroutine when the fault's downtime is over, unless the trial ends first.
-func (n *Nemesis) afterDowntime(ctx context.Context, f wire.FiredFault, end func()) {
-	n.backgroundTasks.Go(func() {
-		if n.awaitDowntime(ctx, f) == nil {
+func (k *timekeeper) afterDowntime(ctx context.Context, f wire.FiredFault, end func()) {
+	k.nemesis.backgroundTasks.Go(func() {
+		if k.awaitDowntime(ctx, f) == nil {
 			end()
 		}
 	})
 }
 
 // awaitDowntime waits for as long as the fault lasts, and then carries out the elapse that happens during the fault. If
-// the fault has taken PostgreSQL down, the caller has to do that with [Nemesis.elapseAfterRestart].
-func (n *Nemesis) awaitDowntime(ctx context.Context, f wire.FiredFault) error {
+// the fault has taken PostgreSQL down, the caller has to do that with [timekeeper.elapseAfterRestart].
+func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error {
+	n := k.nemesis
 	elapse, hasElapse := n.Board.ElapseDuring(f.FaultIndex)
 	hasElapse = hasElapse && f.Fault.Server != faults.Postgres
 	if hasElapse && f.Fault.Lasts == faults.TheWorkload {
-		n.elapsesAfterWorkload.Add(1)
-		defer n.elapsesAfterWorkload.Add(-1)
+		k.elapsesAfterWorkload.Add(1)
+		defer k.elapsesAfterWorkload.Add(-1)
 	}
 	if err := wait.Sleep(ctx, leastDowntime(f.Fault)); err != nil {
 		return err
@@ -51,13 +60,13 @@ func (n *Nemesis) awaitDowntime(ctx context.Context, f wire.FiredFault) error {
 		// Several such faults make up one outage, so none of them ends before the time has passed.
 		waitsForOthers := !hasElapse && f.Fault.Server != faults.Postgres
 		if err := n.Recorder.PollUntil(ctx, func() (bool, error) {
-			return n.WorkloadProgress.HasEnded() && (!waitsForOthers || n.elapsesAfterWorkload.Load() == 0), nil
+			return n.WorkloadProgress.HasEnded() && (!waitsForOthers || k.elapsesAfterWorkload.Load() == 0), nil
 		}); err != nil {
 			return err
 		}
 	}
-	if hasElapse && n.settleElapse(ctx, elapse, n.passTime(ctx, elapse, lockPatience)) {
-		n.awaitCleanups(ctx, f)
+	if hasElapse && k.settleElapse(ctx, elapse, k.passTime(ctx, elapse, lockPatience)) {
+		k.awaitCleanups(ctx, f)
 	}
 	return ctx.Err()
 }
@@ -75,30 +84,31 @@ func leastDowntime(f faults.Fault) time.Duration {
 
 // elapseAfterRestart carries out the elapse that happens during a restart of PostgreSQL. The server must be back, while
 // the proxies still hold the clients' requests.
-func (n *Nemesis) elapseAfterRestart(ctx context.Context, f wire.FiredFault) {
-	if elapse, exists := n.Board.ElapseDuring(f.FaultIndex); exists && f.Fault.Server == faults.Postgres {
-		n.settleElapse(ctx, elapse, n.DB.PassTime(ctx, elapse.Fault.Elapse, lockPatience))
+func (k *timekeeper) elapseAfterRestart(ctx context.Context, f wire.FiredFault) {
+	if elapse, exists := k.nemesis.Board.ElapseDuring(f.FaultIndex); exists && f.Fault.Server == faults.Postgres {
+		k.settleElapse(ctx, elapse, k.nemesis.DB.PassTime(ctx, elapse.Fault.Elapse, lockPatience))
 	}
 }
 
 // elapseAtPoint carries out an elapse that has a point of its own. The client of that point may have a transaction open
 // that cannot end while the proxy holds its message. The time then passes right after that transaction.
-func (n *Nemesis) elapseAtPoint(ctx context.Context, f wire.FiredFault) {
-	err := n.passTime(ctx, f, lockPatienceAtPoint)
-	n.Board.Heal(f.FaultIndex)
+func (k *timekeeper) elapseAtPoint(ctx context.Context, f wire.FiredFault) {
+	err := k.passTime(ctx, f, lockPatienceAtPoint)
+	k.nemesis.Board.Heal(f.FaultIndex)
 	if errors.Is(err, postgres.ErrTablesLocked) {
-		err = n.passTime(ctx, f, lockPatience)
+		err = k.passTime(ctx, f, lockPatience)
 	}
-	n.settleElapse(ctx, f, err)
-	n.recordFaultEnd(f, history.FaultHealed, "")
+	k.settleElapse(ctx, f, err)
+	k.nemesis.recordFaultEnd(f, history.FaultHealed, "")
 }
 
-func (n *Nemesis) passTime(ctx context.Context, elapse wire.FiredFault, patience time.Duration) error {
-	return n.Health.Uptime.Use(ctx, func(ctx context.Context) error { return n.DB.PassTime(ctx, elapse.Fault.Elapse, patience) }, faults.Postgres)
+func (k *timekeeper) passTime(ctx context.Context, elapse wire.FiredFault, patience time.Duration) error {
+	return k.nemesis.Health.Uptime.Use(ctx, func(ctx context.Context) error { return k.nemesis.DB.PassTime(ctx, elapse.Fault.Elapse, patience) }, faults.Postgres)
 }
 
 // settleElapse records the result of an elapse, and reports whether the time has passed.
-func (n *Nemesis) settleElapse(ctx context.Context, elapse wire.FiredFault, err error) (hasPassed bool) {
+func (k *timekeeper) settleElapse(ctx context.Context, elapse wire.FiredFault, err error) (hasPassed bool) {
+	n := k.nemesis
 	switch isImpossible := errors.Is(err, postgres.ErrTimeIsFixed); {
 	case isImpossible, errors.Is(err, postgres.ErrTablesLocked):
 		n.Board.MarkNotElapsed(elapse.FaultIndex, err.Error(), isImpossible)
@@ -114,7 +124,8 @@ func (n *Nemesis) settleElapse(ctx context.Context, elapse wire.FiredFault, err 
 
 // awaitCleanups gives the periodic jobs of the running roles time to see that the rows have aged. While a publisher is
 // down, it also waits for each DELETE of another role that has found nothing so far, because that is how a cleanup looks.
-func (n *Nemesis) awaitCleanups(ctx context.Context, f wire.FiredFault) {
+func (k *timekeeper) awaitCleanups(ctx context.Context, f wire.FiredFault) {
+	n := k.nemesis
 	events := n.Recorder.History()
 	due := map[cleanup]bool{}
 	for _, e := range events {

@@ -68,7 +68,7 @@ func (n *Nemesis) inject(ctx context.Context, f wire.FiredFault) {
 	case faults.RestartServer:
 		n.injectOnServer(ctx, f, n.restartServer)
 	case faults.Elapse:
-		n.backgroundTasks.Go(func() { n.elapseAtPoint(ctx, f) })
+		n.backgroundTasks.Go(func() { n.timekeeper.elapseAtPoint(ctx, f) })
 	case faults.Hang:
 		n.endLinkFaultAfter(ctx, f, hangFaultDuration)
 	case faults.Silence:
@@ -91,7 +91,7 @@ func (n *Nemesis) endLinkFaultAfter(ctx context.Context, f wire.FiredFault, dela
 	}
 	switch {
 	case f.Fault.HasDowntime():
-		n.afterDowntime(ctx, f, heal)
+		n.timekeeper.afterDowntime(ctx, f, heal)
 	case delay == 0:
 		n.recordFaultEnd(f, history.FaultHealed, "")
 	default:
@@ -134,7 +134,7 @@ func (n *Nemesis) killAndRestart(ctx context.Context, f wire.FiredFault, in *tar
 		n.recordFaultEnd(f, history.FaultHealed, "")
 	}
 	if _, hasElapse := n.Board.ElapseDuring(f.FaultIndex); hasElapse || f.Fault.Lasts == faults.TheWorkload {
-		n.afterDowntime(ctx, f, restartAndHeal)
+		n.timekeeper.afterDowntime(ctx, f, restartAndHeal)
 		return
 	}
 	switch f.Fault.Then.Restart {
@@ -175,7 +175,7 @@ func (n *Nemesis) Restart(role faults.Role) error {
 func (n *Nemesis) pauseProcess(ctx context.Context, f wire.FiredFault, in *target.Instance) {
 	p, _ := in.Process(false)
 	n.signal(in, p, syscall.SIGSTOP)
-	_ = n.awaitDowntime(ctx, f) // the process must be resumed even if the trial ends meanwhile
+	_ = n.timekeeper.awaitDowntime(ctx, f) // the process must be resumed even if the trial ends meanwhile
 	n.Board.Heal(f.FaultIndex)
 	resumed := n.Recorder.Elapsed()
 	n.signal(in, p, syscall.SIGCONT)

@@ -6,7 +6,6 @@ package nemesis
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -65,16 +64,19 @@ type WorkloadProgress interface {
 // Nemesis injects and ends the faults of one trial, and restarts the instances that exit.
 type Nemesis struct {
 	Config
-	// elapsesAfterWorkload counts the elapses that have yet to happen during a fault that lasts for the workload.
-	elapsesAfterWorkload atomic.Int32
-	firedFaults          chan wire.FiredFault
-	backgroundTasks      sync.WaitGroup // the goroutines that end faults and restart instances
+	timekeeper      timekeeper
+	firedFaults     chan wire.FiredFault
+	backgroundTasks sync.WaitGroup // the goroutines that end faults and restart instances
 	// postgresTurn and brokerTurn let one fault at a time act on a server.
 	postgresTurn, brokerTurn sync.Mutex
 }
 
 // New returns a nemesis that does nothing until [Nemesis.Start].
-func New(c Config) *Nemesis { return &Nemesis{Config: c, firedFaults: make(chan wire.FiredFault, 64)} }
+func New(c Config) *Nemesis {
+	n := &Nemesis{Config: c, firedFaults: make(chan wire.FiredFault, 64)}
+	n.timekeeper.nemesis = n
+	return n
+}
 
 // Start runs the nemesis in the background. The returned function stops it and waits for its goroutines.
 func (n *Nemesis) Start(ctx context.Context) (stop func()) {

@@ -71,7 +71,7 @@ func (n *Nemesis) restartServer(ctx context.Context, f wire.FiredFault) error {
 	if err = endServer(ctx, f, s, n.Board); err == nil {
 		n.Board.AdvanceShutdown(f.FaultIndex, wire.ServerHasEnded)
 		releasePort := server.ReservePort(s.Addr())
-		err = n.awaitDowntime(ctx, f)
+		err = n.timekeeper.awaitDowntime(ctx, f)
 		releasePort()
 	}
 	if startErr := s.Restart(context.WithoutCancel(ctx)); startErr != nil {
@@ -81,7 +81,7 @@ func (n *Nemesis) restartServer(ctx context.Context, f wire.FiredFault) error {
 		return err
 	}
 	// The server is back, and the proxies still hold the clients' requests.
-	n.elapseAfterRestart(ctx, f)
+	n.timekeeper.elapseAfterRestart(ctx, f)
 	losses, err := findLosses(ctx)
 	if err != nil {
 		return err
