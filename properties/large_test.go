@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/compact"
 )
 
 // manyOrders places the orders one by one and reads the ledgers after each. The function handle does the work of the
@@ -27,7 +28,7 @@ func manyOrders(n int, handle func(b *builder, order string)) *builder {
 }
 
 func compacted(h []Event) []Event {
-	var compactor history.Compactor
+	var compactor compact.Compactor
 	h = slices.Clone(h)
 	for i, e := range h {
 		if e.Ledger != nil {

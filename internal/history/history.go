@@ -279,7 +279,7 @@ type Drain struct {
 	// Restless is the id of an event that was already in the log, and that the relays were still publishing again
 	// and again when the wait ended.
 	Restless string `json:"restless,omitempty"`
-	// Looping is the instance whose [CrashLoop] ended the wait.
+	// Looping is the instance whose crash loop ended the wait.
 	Looping string `json:"looping,omitempty"`
 	// Decided is the point of the history at which the harness stopped waiting. It is nil after a crash loop, and in
 	// the history of a release that had no probes.

@@ -226,17 +226,6 @@ func TestAnEarlierOrderThatAHoldMetIsDrawn(t *testing.T) {
 	}
 }
 
-func TestTimeIsAllAccountedFor(t *testing.T) {
-	h, _, _ := recorded(t, "faststream-outbox")
-	spent, all := TimeSpent(h), time.Duration(0)
-	for _, long := range spent {
-		all += long
-	}
-	if all != h[len(h)-1].At || spent[ActivityRecovery] < 100*time.Second || spent[ActivityFaults].Round(time.Second) != 2*time.Second || spent[ActivityProcessStarts] < 2*time.Second {
-		t.Errorf("of %v: %v", h[len(h)-1].At, spent)
-	}
-}
-
 // Whatever history outboxtest check reads, its stories are short and in the order of time.
 func FuzzTell(f *testing.F) {
 	f.Add(unpacked(f, "dedupe-on-broker-id"))

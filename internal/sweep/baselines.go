@@ -66,6 +66,25 @@ func (b *Baselines) DeriveForChain(chain plan.CellChain, cell plan.Cell) *proper
 	return baseline
 }
 
+// tryBorrow gives a scenario the baseline of a recorded one, with the same number of events for each order. That saves a
+// fault-free trial of its workload. It does nothing and returns false unless all recorded orders had that number.
+func (b *Baselines) tryBorrow(s, recorded scenario.Scenario) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	lent, events := b.baselineByWorkload[workloadKey(recorded)], b.eventsPerOrder
+	if lent == nil || events.minEvents != events.maxEvents {
+		return false
+	}
+	baseline := *lent
+	baseline.Events = map[string]int{}
+	placed, _ := s.Orders()
+	for _, order := range placed {
+		baseline.Events[order] = events.maxEvents
+	}
+	b.baselineByWorkload[workloadKey(s)] = &baseline
+	return true
+}
+
 // setBaseline stores a baseline for a scenario's workload.
 func (b *Baselines) setBaseline(s scenario.Scenario, baseline *properties.Baseline) {
 	b.mu.Lock()

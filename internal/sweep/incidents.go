@@ -34,20 +34,30 @@ type incidentCase struct {
 	entry    report.Variant
 }
 
-// playIncidents takes the place of the sweep. It fits the incidents to the stepwise recording, and executes each case in
+// incidentPlayer executes the incidents of a run, and keeps their results.
+type incidentPlayer struct {
+	run   *Run
+	cases []*incidentCase // nil until the incidents are fitted to the target
+}
+
+// hasBegun reports whether the incidents are fitted to the target, which has then passed a trial without faults.
+func (p *incidentPlayer) hasBegun() bool { return p.cases != nil }
+
+// play takes the place of the sweep. It fits the incidents to the stepwise recording, and executes each case in
 // a trial of its own.
-func (r *Run) playIncidents(ctx context.Context) error {
+func (p *incidentPlayer) play(ctx context.Context) error {
+	r := p.run
 	defer r.reportBudgetOverrun()
 	if !r.Recorder.allowsFaults() {
 		return nil
 	}
 	recording := r.Recorder.passedRecordings()[0]
-	cases, err := parallel.Compute(ctx, func() []*incidentCase { return r.fitIncidents(recording) })
+	cases, err := parallel.Compute(ctx, func() []*incidentCase { return p.fit(recording) })
 	if err != nil {
 		return err
 	}
-	r.incidentCases = cases
-	queue := r.casesToExecute()
+	p.cases = cases
+	queue := p.casesToExecute()
 	r.ReportProgress(phaseIncidents, 0, len(queue))
 	var mu sync.Mutex
 	done := 0
@@ -55,7 +65,7 @@ func (r *Run) playIncidents(ctx context.Context) error {
 		if confirmed, _ := r.Findings.FirstConfirmedStatus(); r.Budget.isUsedUp() || confirmed && r.Options.StopAtFirst {
 			return nil
 		}
-		if err := r.playCase(ctx, Worker{r, worker, r.ShouldGiveUp}, queue[i], recording.Run.Scenario); err != nil {
+		if err := p.playCase(ctx, Worker{r, worker, r.ShouldGiveUp}, queue[i], recording.Run.Scenario); err != nil {
 			return errUnlessGivenUp(fmt.Errorf("the incident %s: %w", queue[i].Name, err))
 		}
 		mu.Lock()
@@ -66,8 +76,9 @@ func (r *Run) playIncidents(ctx context.Context) error {
 	})
 }
 
-// fitIncidents returns the cases of all incidents. Each is not applicable, or not tried yet.
-func (r *Run) fitIncidents(recording plan.Recording) (cases []*incidentCase) {
+// fit returns the cases of all incidents. Each is not applicable, or not tried yet.
+func (p *incidentPlayer) fit(recording plan.Recording) (cases []*incidentCase) {
+	r := p.run
 	target := incident.Target{
 		Locator: plan.NewLocator(recording, r.planOptions()), Broker: brokers.Of(r.Servers.Broker), IsPartitioned: r.Target.Limits.Partitioned,
 		InstanceCounts: func(s scenario.Scenario) map[string]int { return trial.InstanceCountByRole(r.Target, s) },
@@ -79,7 +90,7 @@ func (r *Run) fitIncidents(recording plan.Recording) (cases []*incidentCase) {
 				if claim := in.ClaimFor(v); !slices.Contains(r.Target.Claims, claim) {
 					entry.WarnsUnless = claim
 				}
-				if entry.Reason = r.whyCaseIsNotApplicable(c); entry.Reason != "" {
+				if entry.Reason = p.whyNotApplicable(c); entry.Reason != "" {
 					entry.Status = report.VariantNotApplicable
 				}
 				cases = append(cases, &incidentCase{c, in, entry})
@@ -89,22 +100,22 @@ func (r *Run) fitIncidents(recording plan.Recording) (cases []*incidentCase) {
 	return cases
 }
 
-func (r *Run) whyCaseIsNotApplicable(c incident.Case) string {
+func (p *incidentPlayer) whyNotApplicable(c incident.Case) string {
 	if c.WhyNotApplicable != "" {
 		return c.WhyNotApplicable
 	}
-	if err := CheckScenario(c.Scenario, r.Target); err != nil {
+	if err := CheckScenario(c.Scenario, p.run.Target); err != nil {
 		return err.Error()
 	}
-	return r.Pool.Jobs[0].WhyNotApplicable(c.Scenario)
+	return p.run.Pool.Jobs[0].WhyNotApplicable(c.Scenario)
 }
 
 // casesToExecute returns the applicable cases of this shard, the slowest first, and marks those of other shards.
-func (r *Run) casesToExecute() (own []*incidentCase) {
-	all := slices.DeleteFunc(slices.Clone(r.incidentCases), func(c *incidentCase) bool { return c.entry.Status == report.VariantNotApplicable })
+func (p *incidentPlayer) casesToExecute() (own []*incidentCase) {
+	all := slices.DeleteFunc(slices.Clone(p.cases), func(c *incidentCase) bool { return c.entry.Status == report.VariantNotApplicable })
 	slices.SortStableFunc(all, func(a, b *incidentCase) int { return cmp.Compare(b.RoughDuration(), a.RoughDuration()) })
 	for i, c := range all {
-		if shard := r.Options.Shard; shard.Of > 0 && i%shard.Of != shard.Index-1 {
+		if shard := p.run.Options.Shard; shard.Of > 0 && i%shard.Of != shard.Index-1 {
 			c.entry.Reason = report.ReasonShard
 		} else {
 			own = append(own, c)
@@ -114,13 +125,13 @@ func (r *Run) casesToExecute() (own []*incidentCase) {
 }
 
 // playCase executes a case, fills in its entry, and passes the trial to triage.
-func (r *Run) playCase(ctx context.Context, w Worker, c *incidentCase, recorded scenario.Scenario) error {
-	if len(c.Scenario.AllFaults()) > 0 && !r.Baselines.tryBorrow(c.Scenario, recorded) {
+func (p *incidentPlayer) playCase(ctx context.Context, w Worker, c *incidentCase, recorded scenario.Scenario) error {
+	if len(c.Scenario.AllFaults()) > 0 && !p.run.Baselines.tryBorrow(c.Scenario, recorded) {
 		calm, err := w.Execute(ctx, c.Scenario.Calm(), trial.Options{})
 		if err != nil {
 			return err
 		}
-		r.Baselines.AddFaultFreeTrial(calm)
+		p.run.Baselines.AddFaultFreeTrial(calm)
 	}
 	t, err := w.executeWithRetries(ctx, c.Scenario, purposeIncident, trial.Options{})
 	if err != nil {
@@ -202,20 +213,21 @@ func ordersDuringDowntime(t triage.Trial) (count *report.OrdersTaken) {
 	return count
 }
 
-// incidentResults returns the entry of each incident, or nil for a sweep.
-func (r *Run) incidentResults() (list []report.Incident) {
+// results returns the entry of each incident, or nil for a sweep.
+func (p *incidentPlayer) results() (list []report.Incident) {
+	r := p.run
 	whyNotTried := r.endReason()
 	if len(r.Recorder.Recordings) > 0 && !r.Recorder.AllPassed {
 		whyNotTried = reasonNoRecording
 	}
 	for _, in := range r.Options.Incidents {
 		out := report.Incident{Name: in.Name, Story: in.Story}
-		for _, c := range r.incidentCases {
+		for _, c := range p.cases {
 			if c.incident.Name == in.Name {
 				out.Variants = append(out.Variants, c.entry)
 			}
 		}
-		if r.incidentCases == nil { // the run has ended before it could fit the variants to the target
+		if !p.hasBegun() { // the run has ended before it could fit the variants to the target
 			for _, v := range in.Variants {
 				out.Variants = append(out.Variants, report.Variant{Name: in.FullName(v), Status: report.VariantNotTried})
 			}
@@ -228,23 +240,4 @@ func (r *Run) incidentResults() (list []report.Incident) {
 		list = append(list, out)
 	}
 	return list
-}
-
-// tryBorrow gives a scenario the baseline of a recorded one, with the same number of events for each order. That saves a
-// fault-free trial of its workload. It does nothing and returns false unless all recorded orders had that number.
-func (b *Baselines) tryBorrow(s, recorded scenario.Scenario) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	lent, events := b.baselineByWorkload[workloadKey(recorded)], b.eventsPerOrder
-	if lent == nil || events.minEvents != events.maxEvents {
-		return false
-	}
-	baseline := *lent
-	baseline.Events = map[string]int{}
-	placed, _ := s.Orders()
-	for _, order := range placed {
-		baseline.Events[order] = events.maxEvents
-	}
-	b.baselineByWorkload[workloadKey(s)] = &baseline
-	return true
 }

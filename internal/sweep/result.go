@@ -42,7 +42,7 @@ func (r *Run) Result() report.Result {
 		out.Shard = new(r.Options.Shard)
 	}
 	out.Notes, out.Crashes = r.notes.result()
-	out.Incidents = r.incidentResults()
+	out.Incidents = r.incidents.results()
 	out.Count()
 	if why := out.WhyNoIncidentWasJudged(); why != "" {
 		out.Why = append(out.Why, why)

@@ -98,7 +98,7 @@ type Run struct {
 	explorationStats *report.Explored
 	runPlans         []plan.RunPlan // the plans of the recordings so far
 	runsNotRecorded  []string
-	incidentCases    []*incidentCase // nil until the incidents are fitted to the target
+	incidents        *incidentPlayer
 	wasInterrupted   bool
 	notes            *closingNotes
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
@@ -114,6 +114,7 @@ func New(target targets.Target, o Options, servers Servers, pool *Pool, start ti
 		r.Findings.TriagedPerRole = 1 // a pull request needs its verdict soon, and one scenario is enough to begin the fix
 	}
 	r.Recorder = &Recorder{run: r, extraRecordingsByRun: map[string][]plan.Recording{}}
+	r.incidents = &incidentPlayer{run: r}
 	r.notes = &closingNotes{isExitExpected: target.Limits.ExitsOnError}
 	r.progress = &progressMeter{options: &r.Options, findings: r.Findings, timeSpent: secondsByActivity{}}
 	return r
@@ -141,7 +142,7 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 		return err
 	}
 	if len(r.Options.Incidents) > 0 {
-		return r.playIncidents(ctx)
+		return r.incidents.play(ctx)
 	}
 	allowsFaults := r.Recorder.allowsFaults()
 	// A claim is tested at either depth, and early. A mere warning must delay neither the first fault nor a quick run.

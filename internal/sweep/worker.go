@@ -15,7 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/timespent"
 	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -73,7 +73,7 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	if interruption != nil {
 		return triage.Trial{}, interruption
 	}
-	w.run.progress.countTrial(story.TimeSpent(out.History), o.IsRecheck)
+	w.run.progress.countTrial(timespent.ByActivity(out.History), o.IsRecheck)
 	t := triage.Trial{Outcome: out, Scenario: s, Judgement: judgement, IsShortened: o.IsRecheck}
 	if o.ShouldRunSegment != nil && out.History != nil {
 		t.Scenario = out.PlayedScenario
@@ -87,7 +87,7 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	switch {
 	case err == nil:
 	// An incident may have no fault, but the target is known to work by then.
-	case ctx.Err() != nil || isTargetErr && len(s.AllFaults()) == 0 && w.run.incidentCases == nil:
+	case ctx.Err() != nil || isTargetErr && len(s.AllFaults()) == 0 && !w.run.incidents.hasBegun():
 		if isTargetErr {
 			targetErr.Mend = symptom.Failure(targetErr, out.History).Fix // the same advice that the doctor gives
 		}

@@ -27,9 +27,9 @@ func withDefaultRefusalTimes(s scenario.Scenario, broker brokers.Descriptor) sce
 	return s
 }
 
-func (t *trial) poisonOrders() map[string]bool {
+func poisonOrderSet(s scenario.Scenario) map[string]bool {
 	isPoison := map[string]bool{}
-	for _, order := range t.scenario.PoisonOrders() {
+	for _, order := range s.PoisonOrders() {
 		isPoison[order] = true
 	}
 	return isPoison
@@ -38,7 +38,7 @@ func (t *trial) poisonOrders() map[string]bool {
 // recordUnrefusedPoison records a problem if the event of a poison order went to the broker. Call it after the
 // ledgers have been read, because only then is the order of every event known.
 func (t *trial) recordUnrefusedPoison() {
-	isPoison, broker := t.poisonOrders(), t.launcher.Stack.Broker.Descriptor()
+	isPoison, broker := poisonOrderSet(t.scenario), t.launcher.Stack.Broker.Descriptor()
 	if len(isPoison) == 0 {
 		return
 	}

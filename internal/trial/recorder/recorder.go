@@ -13,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/compact"
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/outlook"
@@ -36,7 +37,7 @@ type Recorder struct {
 
 	// The compactor has a mutex of its own, so that the proxies do not wait while it compares large ledgers.
 	compactorMu sync.Mutex
-	compactor   history.Compactor
+	compactor   compact.Compactor
 
 	mu             sync.Mutex
 	events         []properties.Event

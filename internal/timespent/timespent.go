@@ -1,4 +1,5 @@
-package story
+// Package timespent divides the duration of a trial among its activities, so that a report can say where the time went.
+package timespent
 
 import (
 	"maps"
@@ -11,16 +12,16 @@ import (
 // These constants name the activities on which a trial spends its time. The texts are keys in the JSON result, so
 // they must not change.
 const (
-	ActivityProcessStarts = "processes that start"
-	ActivityFaults        = "faults that last"
-	ActivityRecovery      = "waits after a fault (leases, retries, drain.seconds)"
-	ActivityOrders        = "orders and their events"
-	ActivityFinalReadings = "the last reading of the ledgers"
+	ProcessStarts = "processes that start"
+	Faults        = "faults that last"
+	Recovery      = "waits after a fault (leases, retries, drain.seconds)"
+	Orders        = "orders and their events"
+	FinalReadings = "the last reading of the ledgers"
 )
 
-// TimeSpent returns how long a trial spent on each activity.
-func TimeSpent(h []history.Event) map[string]time.Duration {
-	spent, phase := map[string]time.Duration{}, ActivityOrders
+// ByActivity returns how long a trial spent on each activity.
+func ByActivity(h []history.Event) map[string]time.Duration {
+	spent, phase := map[string]time.Duration{}, Orders
 	starting, activeFaults := map[string]bool{}, map[int]bool{}
 	reportsReady := map[string]bool{} // an instance that never reports ready counts as started at its first connection
 	for _, e := range h {
@@ -32,9 +33,9 @@ func TimeSpent(h []history.Event) map[string]time.Duration {
 	for _, e := range h {
 		activity := phase
 		if len(starting) > 0 {
-			activity = ActivityProcessStarts
+			activity = ProcessStarts
 		} else if len(activeFaults) > 0 {
-			activity = ActivityFaults
+			activity = Faults
 		}
 		spent[activity], last = spent[activity]+max(0, e.At-last), max(last, e.At)
 		switch {
@@ -47,14 +48,14 @@ func TimeSpent(h []history.Event) map[string]time.Duration {
 		case e.Wire != nil && !reportsReady[history.InstanceOf(e.Wire.Link)]:
 			delete(starting, history.InstanceOf(e.Wire.Link))
 		case e.Fault != nil && e.Fault.What == history.FaultFired:
-			activeFaults[e.Fault.Index], phase = true, ActivityRecovery
+			activeFaults[e.Fault.Index], phase = true, Recovery
 		case e.Fault != nil:
 			delete(activeFaults, e.Fault.Index)
 		case e.Kind == history.KindSegment:
-			phase = ActivityOrders
+			phase = Orders
 			clear(starting)
 		case e.Drain != nil:
-			phase = ActivityFinalReadings
+			phase = FinalReadings
 			clear(starting)
 		}
 	}
