@@ -19,11 +19,7 @@ func moveFixedTimeFaultsToPoints(s scenario.Scenario, v *history.View) (list []s
 	return list
 }
 
-// FiresAtFixedTime reports whether the clock decides which exchange a fault hits. A fault that lasts for the workload
-// hits all of them.
-func FiresAtFixedTime(f faults.Fault) bool {
-	return f.At == nil && !f.IsDuringPrevious() && f.Lasts != faults.TheWorkload
-}
+func firesAtFixedTime(f faults.Fault) bool { return f.At == nil }
 
 // faultCopiesAtNearestPoints takes a fault that fired at a fixed time, and returns copies that fire at nearby points instead.
 // It uses only the connections that the fault hit. The list starts with the nearest points, and repeats this
@@ -31,7 +27,7 @@ func FiresAtFixedTime(f faults.Fault) bool {
 func faultCopiesAtNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
 	const maxBefore, maxAfter = 4, 2
 	fired := indexWhereFired(v, f)
-	if !FiresAtFixedTime(f) || fired < 0 {
+	if !firesAtFixedTime(f) || fired < 0 {
 		return nil
 	}
 	before, after := pointsReachedOnLink(v.Events[:fired], f.On), pointsReachedOnLink(v.Events[fired:], f.On)

@@ -30,7 +30,7 @@ func proposeEarlierOccurrences(s scenario.Scenario) (list []scenario.Scenario) {
 	return list
 }
 
-// proposeFewerOrders proposes scenarios without one step of the workload, or with a smaller step in its place. It
+// proposeFewerOrders proposes scenarios without one step of the workload, or without one of two concurrent orders. It
 // starts with the last step. Removing an order also removes its exchanges, so a fault may need a lower occurrence
 // number. Each scenario is therefore proposed in several variants. In these variants, the occurrence numbers are
 // unchanged, lowered by 1 to 3, lowered by the average number of occurrences per order, or set to 1.
@@ -39,7 +39,7 @@ func proposeFewerOrders(s scenario.Scenario) (list []scenario.Scenario) {
 	orders, highest := len(placed)+len(aborted), maxOccurrence(s.Faults...)
 	for i, step := range slices.Backward(s.Workload) {
 		var shorter []scenario.Scenario
-		for _, one := range smallerSteps(step) {
+		for _, one := range step.Apart() {
 			shorter = append(shorter, replaceStep(s, i, one))
 		}
 		if len(s.Workload) > 1 {
@@ -49,21 +49,6 @@ func proposeFewerOrders(s scenario.Scenario) (list []scenario.Scenario) {
 			for _, by := range []int{0, 1, 2, 3, (highest + orders - 1) / orders, highest} {
 				list = append(list, lowerAllOccurrences(candidate, by))
 			}
-		}
-	}
-	return list
-}
-
-// smallerSteps returns each of two concurrent orders alone. A bulk step stays one step, and keeps one order, a tenth of
-// its orders, or half of them.
-func smallerSteps(step scenario.Step) (list []scenario.Step) {
-	if step.Bulk == nil {
-		return step.Apart()
-	}
-	for _, orders := range []int{1, step.Bulk.Orders / 10, step.Bulk.Orders / 2} {
-		if fewer := *step.Bulk; orders > 0 && orders < fewer.Orders {
-			fewer.Orders, fewer.Customers = orders, min(fewer.Customers, orders)
-			list = append(list, scenario.Step{Bulk: &fewer})
 		}
 	}
 	return list

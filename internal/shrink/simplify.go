@@ -74,11 +74,11 @@ func proposeFewerSegments(s scenario.Scenario) (list []scenario.Scenario) {
 // times in a row.
 func proposeFewerFaults(s scenario.Scenario) (list []scenario.Scenario) {
 	var groups [][]faults.Fault
-	for _, next := range FaultsWithElapses(s.Faults) {
-		if i := slices.IndexFunc(groups, func(g []faults.Fault) bool { return areHoldsWithSwappedInstances(g[0], next[0]) }); i >= 0 {
-			groups[i] = append(groups[i], next...)
+	for _, f := range s.Faults {
+		if i := slices.IndexFunc(groups, func(g []faults.Fault) bool { return areHoldsWithSwappedInstances(g[0], f) }); i >= 0 {
+			groups[i] = append(groups[i], f)
 		} else {
-			groups = append(groups, next)
+			groups = append(groups, []faults.Fault{f})
 		}
 	}
 	if len(groups) > 1 {
@@ -89,25 +89,7 @@ func proposeFewerFaults(s scenario.Scenario) (list []scenario.Scenario) {
 	for i := range groups {
 		list = append(list, withFaults(s, withoutElement(groups, i)...))
 	}
-	for i, f := range s.Faults {
-		if f.IsDuringPrevious() {
-			list = append(list, withFaults(s, withoutElement(s.Faults, i)))
-		}
-	}
 	return list
-}
-
-// FaultsWithElapses returns each fault together with the elapse that happens during it, if there is one. Without that
-// fault, the elapse would happen during another one.
-func FaultsWithElapses(list []faults.Fault) (groups [][]faults.Fault) {
-	for _, f := range list {
-		if last := len(groups) - 1; last >= 0 && f.IsDuringPrevious() {
-			groups[last] = append(groups[last], f)
-		} else {
-			groups = append(groups, []faults.Fault{f})
-		}
-	}
-	return groups
 }
 
 // areHoldsWithSwappedInstances reports whether two holds are the same except that their instances are swapped.
@@ -126,7 +108,7 @@ func areHoldsWithSwappedInstances(a, b faults.Fault) bool {
 // overlapping orders without the settings Crossed, Blocked and Open.
 func proposeSequentialOrders(s scenario.Scenario) (list []scenario.Scenario) {
 	for i, step := range s.Workload {
-		if two := step.Apart(); len(two) > 0 && step.Bulk == nil {
+		if two := step.Apart(); len(two) > 0 {
 			list = append(list, replaceStep(s, i, two...))
 		}
 		if plain := step; step.Crossed {
@@ -218,8 +200,8 @@ func proposeFewerDelays(s scenario.Scenario) (list []scenario.Scenario) {
 			now.Later = 0
 			list = append(list, replaceFault(s, i, now))
 		}
-		if now := f; f.For != 0 && f.Do.Traits().For == faults.Optional || f.Lasts == faults.TheConnection {
-			now.For, now.Lasts = 0, ""
+		if now := f; f.For != 0 && f.Do.Traits().For == faults.Optional {
+			now.For = 0
 			list = append(list, replaceFault(s, i, now))
 		}
 		if f.Then.Restart != "" {

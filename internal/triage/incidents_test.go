@@ -3,46 +3,33 @@ package triage
 import (
 	"context"
 	"testing"
-	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
-func TestScenariosWithOtherTriggersAreNotSimilar(t *testing.T) {
-	const commit = `relay.0/postgres "commit" #1 before`
+func TestFaultsWithOtherErrorsOrServersAreNotSimilar(t *testing.T) {
 	signatures, keys := map[string]bool{}, map[string]bool{}
-	for _, text := range []string{
-		oneOrder, "pooler: [relay]\n" + oneOrder, "pooler: [app]\n" + oneOrder, "sequences: 2147483645\n" + oneOrder,
-		"workload: [{bulk: {orders: 9}}]\n", "workload: [{bulk: {orders: 9, poison: true}}]\n",
-		faulted(oneOrder, at(commit, `refuse, with: "40001"`)), faulted(oneOrder, at(commit, "refuse, with: 40P01")),
-		faulted(oneOrder, at(commit, "restart postgres")), faulted(oneOrder, at(commit, "restart broker")),
-	} {
-		s := parse(t, text)
-		if signatures[faultSignature(s)] || len(s.Faults) > 0 && keys[faultKey(s.Faults[0])] {
-			t.Errorf("this is taken for an earlier scenario:\n%s", text)
+	for _, do := range []string{`refuse, with: "40001"`, "refuse, with: 40P01", "restart postgres", "restart broker"} {
+		s := parse(t, faulted(oneOrder, at(`relay.0/postgres "commit" #1 before`, do)))
+		if signatures[faultSignature(s)] || keys[faultKey(s.Faults[0])] {
+			t.Errorf("%s is taken for an earlier fault", do)
 		}
-		if signatures[faultSignature(s)] = true; len(s.Faults) > 0 {
-			keys[faultKey(s.Faults[0])] = true
-		}
+		signatures[faultSignature(s)], keys[faultKey(s.Faults[0])] = true, true
 	}
 }
 
-func TestASlowIncidentIsReplayedAndNotShrunk(t *testing.T) {
-	for took, wantOrders := range map[time.Duration]int{time.Second: 1, time.Minute: 0} {
+func TestAnIncidentIsReplayedAndNotShrunk(t *testing.T) {
+	for variant, wantShrunk := range map[string]bool{"": true, "errors/mark": false} {
 		tr, v := newTestTriager(t), lost(t, `relay.0/postgres "commit" #1 after`)
-		v.Scenario.Workload, v.History[0].At = parse(t, "workload: [{bulk: {orders: 5000}}]\n").Workload, took
+		v.Variant, v.Scenario.Workload = variant, parse(t, "workload: [{place: {order: o1}}, {place: {order: o2}}, {place: {order: o3}}]\n").Workload
 		tr.Executor = firesAndLoses{logsDir: t.TempDir()}
-		if err := tr.AddTrial(t.Context(), v, "backlog"); err != nil {
+		if err := tr.AddTrial(t.Context(), v, "stepwise"); err != nil {
 			t.Fatal(err)
 		}
-		entry, orders := tr.Findings.allFindings[0].reportEntry, 0
-		if entry.Shrunk != nil {
-			orders = entry.Shrunk.To.Orders
-		}
-		if entry.Reproduced.Failed == 0 || orders != wantOrders {
-			t.Errorf("after a trial of %v: replayed %+v, shrunk %+v", took, entry.Reproduced, entry.Shrunk)
+		if entry := tr.Findings.allFindings[0].reportEntry; entry.Reproduced.Failed == 0 || (entry.Shrunk != nil) != wantShrunk {
+			t.Errorf("the variant %q: replayed %+v, shrunk %+v", variant, entry.Reproduced, entry.Shrunk)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/report"
@@ -39,7 +40,7 @@ const (
 // So does an incident, whose scenario is the story that the user asked for.
 func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (err error) {
 	f := tr.Findings
-	if f.isWarning(x.property) || t.Variant != "" || t.isSlowIncident() {
+	if f.isWarning(x.property) || t.Variant != "" {
 		return nil
 	}
 	reliable := f.isAlwaysReproduced(x)
@@ -58,7 +59,7 @@ func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (er
 	originalSize := scenarioSize(t.Scenario)
 	// A fault that fires at a fixed time hits a different exchange in each trial. Shrinking tries to move such a
 	// fault to a fixed exchange, even if the search for holds has failed.
-	byClock := slices.ContainsFunc(t.Scenario.AllFaults(), shrink.FiresAtFixedTime)
+	byClock := slices.ContainsFunc(t.Scenario.AllFaults(), func(f faults.Fault) bool { return f.At == nil })
 	if !reliable {
 		if t, reliable, err = tr.findHoldsToReproduceRace(ctx, x, t); err != nil {
 			return err
@@ -92,6 +93,7 @@ func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.
 // whyStopImproving returns the reason to stop looking for a better scenario, or "". One reason is that the time
 // budget is used up. With StopAtFirst, the search also stops if another finding was confirmed first. With
 // StopAtFirst, it stops for a race as well, because making a race repeatable takes minutes.
+// So does an incident, whose scenario is the story that the user asked for.
 func (tr *Triager) whyStopImproving(x *finding) string {
 	var first *finding
 	tr.Findings.withLock(func() { first = tr.Findings.firstConfirmedFinding })

@@ -19,7 +19,7 @@ func muchSmallerScenarios(s scenario.Scenario, order string) (list []scenario.Sc
 	if len(s.Segments) > 0 {
 		return chainsEndingAtOrder(s, order)
 	}
-	severalFaults := len(shrink.FaultsWithElapses(s.Faults)) > 1 && countHoldsAndDrops(s) == 0
+	severalFaults := len(s.Faults) > 1 && countHoldsAndDrops(s) == 0
 	manyOrders := scenarioSize(s).Orders > fewOrders
 	if len(s.Workload) == 1 || !severalFaults && !manyOrders {
 		return nil
@@ -44,8 +44,8 @@ func muchSmallerScenarios(s scenario.Scenario, order string) (list []scenario.Sc
 	}
 	if severalFaults {
 		for _, step := range steps {
-			for _, group := range shrink.FaultsWithElapses(atFirstOccurrence) {
-				add(step, group...)
+			for _, f := range atFirstOccurrence {
+				add(step, f)
 			}
 		}
 	}

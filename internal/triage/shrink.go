@@ -3,7 +3,6 @@ package triage
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -54,28 +53,6 @@ type shrinker struct {
 // out of time.
 var errLimitReached = errors.New("shrinking has reached its limit")
 
-// isSlowIncident reports whether the trial has a bulk step or a fault on a server, and took so long that a search for a
-// better scenario would take minutes. Somebody has written such a scenario, so it has few parts that do not matter.
-func (t Trial) isSlowIncident() bool {
-	onServer := slices.ContainsFunc(t.Scenario.AllFaults(), func(f faults.Fault) bool { return f.Do.Traits().ActsOn == faults.AServer })
-	return (onServer || len(bulkSteps(t.Scenario)) > 0) && t.tookLongerThan(cellShrinkTimeout)
-}
-
-func (t Trial) tookLongerThan(d time.Duration) bool {
-	return len(t.History) > 0 && t.History[len(t.History)-1].At > d
-}
-
-func bulkSteps(s scenario.Scenario) (list []scenario.Bulk) {
-	for _, segment := range s.All() {
-		for _, step := range segment.Workload {
-			if step.Bulk != nil {
-				list = append(list, *step.Bulk)
-			}
-		}
-	}
-	return list
-}
-
 // newShrinker decides how a violation is shrunk. It returns nil if shrinking is not worth the time.
 func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 	s := t.Scenario
@@ -85,7 +62,7 @@ func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 	if realFaults := scenarioSize(s).Faults - countHolds(s); !t.IsRandom && len(s.Segments) == 0 && realFaults <= 1 && sh.holdAndDropCount <= fewPins {
 		// Do not shrink a slow trial. Each smaller scenario would take minutes to confirm, and would have only one
 		// order fewer.
-		slow := t.tookLongerThan(scenarioShrinkTimeout)
+		slow := len(t.History) > 0 && t.History[len(t.History)-1].At > scenarioShrinkTimeout
 		// If the scenario has no fault, it is a recorded run. A user who stops at the first violation needs
 		// nothing smaller.
 		if scenarioSize(s).Orders <= fewOrders || slow || realFaults == 0 && tr.StopAtFirst {

@@ -52,25 +52,7 @@ func faultSignature(s scenario.Scenario) string {
 		f.Drop = nil
 		kinds = append(kinds, shrink.AtFirstOccurrence(f).String())
 	}
-	return cmp.Or(strings.Join(append(kinds, triggersBesideFaults(s)...), " and "), noFault)
-}
-
-// triggersBesideFaults describes what else in a scenario can cause a violation. A violation behind a pooler and one with
-// a backlog are different bugs, although neither scenario has a fault.
-func triggersBesideFaults(s scenario.Scenario) (list []string) {
-	if len(s.Pooler) > 0 {
-		list = append(list, fmt.Sprint("pooler ", s.Pooler))
-	}
-	if s.Sequences > 0 {
-		list = append(list, fmt.Sprint("sequences ", s.Sequences))
-	}
-	if len(s.PoisonOrders()) > 0 {
-		list = append(list, "poison")
-	}
-	if len(bulkSteps(s)) > 0 {
-		list = append(list, "bulk")
-	}
-	return list
+	return cmp.Or(strings.Join(kinds, " and "), noFault)
 }
 
 // findViolationBySingleFault returns a known violation of the property that one of the scenario's faults reproduces on its
@@ -128,10 +110,10 @@ func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, rando
 }
 
 // addUntriagedViolation lists a violation that will not be replayed or shrunk. It lists only one violation per
-// [faultSignature]. The caller holds the lock.
-func (f *Findings) addUntriagedViolation(property string, s scenario.Scenario, command string) {
-	if kind := faultSignature(s); !f.hasUntriagedViolation(property, kind) {
-		f.untriagedByProperty[property] = append(f.untriagedByProperty[property], untriagedViolation{kind, report.More{Fault: faults.FormatFaults(s.AllFaults()), Command: command}})
+// [Trial.signature]. The caller holds the lock.
+func (f *Findings) addUntriagedViolation(property string, t Trial, command string) {
+	if kind := t.signature(); !f.hasUntriagedViolation(property, kind) {
+		f.untriagedByProperty[property] = append(f.untriagedByProperty[property], untriagedViolation{kind, report.More{Fault: faults.FormatFaults(t.Scenario.AllFaults()), Command: command}})
 	}
 }
 

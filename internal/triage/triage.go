@@ -166,7 +166,7 @@ func (tr *Triager) reportEntryIfNewViolation(property string, t Trial) *report.V
 	case known != nil:
 		known.Cells++
 	case f.hasEnoughFindings(property, t.Scenario, t.IsRandom) && !isFirstHazardLoss && !isFailedVariant:
-		f.addUntriagedViolation(property, t.Scenario, tr.Executor.ReplayCommand(t.Scenario))
+		f.addUntriagedViolation(property, t, tr.Executor.ReplayCommand(t.Scenario))
 	default:
 		f.violationBySignature[key] = &report.Violation{Cells: 1}
 		return f.violationBySignature[key]
