@@ -142,6 +142,11 @@ func (t Target) scenario(v Variant, c choice) (scenario.Scenario, error) {
 	if err != nil {
 		return s, err
 	}
+	for _, f := range s.AllFaults() { // a fault with a point of its own has not been compared with the broker yet
+		if err := t.Broker.CheckFault(f); err != nil {
+			return s, notApplicable(err.Error())
+		}
+	}
 	for _, word := range v.Pooler {
 		roles, err := t.roles(word)
 		if err != nil {

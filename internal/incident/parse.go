@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/faultfile"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
@@ -140,6 +141,8 @@ func (v Variant) check() error {
 			return nil, errors.New("with: only one fault of a variant can have each; name this fault's error")
 		case f.With == eachRefusal && !a.isInTraffic():
 			return nil, errors.New("with: each needs an anchor that names a request, such as first-publish")
+		case f.With == eachRefusal && a.server == faults.Broker:
+			f.With = string(brokers.Of(brokers.Default).DefaultRefusals[0])
 		case f.With == eachRefusal:
 			f.With = string(faults.SerializationFailure)
 		}
@@ -147,7 +150,7 @@ func (v Variant) check() error {
 		if kind, role, server := splitAction(f.Do); isRoleWord(role) {
 			f.Do = joinAction(kind, faults.Relay.Instance(0), server)
 		}
-		return []faultfile.Fault{f}, nil
+		return []faultfile.Fault{f}, checkBrokerRefusal(f)
 	}
 	s, err := v.scenario(example)
 	if err != nil {
@@ -159,6 +162,25 @@ func (v Variant) check() error {
 		}
 	}
 	return s.Validate()
+}
+
+// checkBrokerRefusal returns an error if the fault asks a broker for a refusal that no broker can give. An incident fits
+// any target, so a refusal of another broker than the target's only makes its variant not applicable.
+func checkBrokerRefusal(written faultfile.Fault) error {
+	f, err := written.Parse()
+	if err != nil || f.With == "" || f.At == nil || f.At.Link.Server != faults.Broker {
+		return err
+	}
+	var names []string
+	for _, broker := range brokers.All() {
+		for _, refusal := range broker.Refusals() {
+			if refusal.Name == f.With {
+				return broker.CheckFault(f)
+			}
+			names = append(names, string(refusal.Name))
+		}
+	}
+	return fmt.Errorf("with: no broker refuses a publish with %q; %s", f.With, yamlfile.SuggestName(string(f.With), names))
 }
 
 // scenario builds the variant's scenario, without its pooler. The function resolve turns a fault of the segment with the
