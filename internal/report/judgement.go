@@ -23,8 +23,13 @@ func FromJudgement(j properties.Judgement, h []properties.Event) Result {
 		}
 		out.Properties = append(out.Properties, p)
 	}
-	out.Outcomes, out.NoFaultInjected = out.claimedOutcomes(), !slices.ContainsFunc(h, func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == history.FaultFired })
+	out.Outcomes, out.NoFaultInjected = out.claimedOutcomes(), !slices.ContainsFunc(h, isInjection)
 	return out
+}
+
+// isInjection reports whether the event shows a fault that has fired, or a poison event that the broker has refused.
+func isInjection(e properties.Event) bool {
+	return e.Fault != nil && e.Fault.What == history.FaultFired || e.Wire != nil && e.Wire.RefusedWith != ""
 }
 
 // JudgementDetails returns what the first line of a report adds to the verdict of one history.

@@ -35,8 +35,8 @@ type Result struct {
 	WhyNotRecorded string `json:"why_not_recorded,omitempty"`
 	// Outcomes says what became of the missing events and effects that fail the run, the worst outcome first.
 	Outcomes []properties.Delivery `json:"outcomes,omitempty"`
-	// NoFaultInjected means that no fault fired. The verdict pass of a property then says only that the property held
-	// without faults.
+	// NoFaultInjected means that no fault fired, and no poison event was refused. The verdict pass of a property then
+	// says only that the property held without faults.
 	NoFaultInjected bool `json:"no_fault_injected,omitempty"`
 	// Only is the value of the flag --points. If that flag is set, the field Points counts only the cells whose
 	// fault point contains this text.
