@@ -150,6 +150,7 @@ func TestAnchorsAndRoles(t *testing.T) {
 		{whole, "pooler: [all]", `pooler [app consumer relay]`},
 		{withoutConsumer, "faults: [{at: first-effect, do: refuse, with: each}]", `not applicable: the manifest has no consumer`},
 		{whole, "faults: [{at: first-ack, do: refuse, with: api-error}]", `not applicable: the broker refuses only a publish, and not "ack"`},
+		{whole, `faults: [{at: relay.0/broker "publish" #1 before, do: refuse, with: throttling}]`, "not applicable: " + whole.Broker.CheckRefusable("throttling", 0).Error()},
 		{unconfirmed, "faults: [{at: first-publish, do: refuse, with: nack}]", "not applicable: " + unconfirmed.Broker.CheckRefusable("nack", 0).Error()},
 		{withoutConsumer, "pooler: [consumer]", `not applicable: the manifest has no consumer`},
 		{withoutConsumer, "replicas: 1, faults: [{at: at-rest, do: cut all/broker}]", `cut relay.0/broker at clock 0s`},
