@@ -148,9 +148,12 @@ func (e Entry) wasFullyTestedBy(r report.Result) bool {
 	})
 }
 
+// unsweptOptionsPattern matches the options at the end of a fault that a sweep does not vary.
+var unsweptOptionsPattern = regexp.MustCompile(`, with [^,"]+(, for [^,"]+)?$|, for the workload$`)
+
 // sweptKindOf returns the kind of a fault, with the options that a sweep does not vary: the error and the duration of a
 // refusal, and a duration that ends with the workload.
 func sweptKindOf(fault string) string {
 	kind := fault[:strings.IndexAny(fault+" ", " ,")]
-	return kind + regexp.MustCompile(`, with [^,"]+(, for [^,"]+)?$|, for the workload$`).FindString(fault)
+	return kind + unsweptOptionsPattern.FindString(fault)
 }

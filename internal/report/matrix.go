@@ -135,8 +135,8 @@ func (u Unreached) reportLine() string {
 }
 
 // Count sets the fields Points, Recovery, LeftOut, NotTried and Unreached by counting the cells in Matrix and
-// the variants in Incidents. It also derives [Incident.Status],
-// Outcomes, NoFaultInjected and [Property.Untested], so Properties and Explored must be complete.
+// the variants in Incidents. It also derives [Incident.Status], Outcomes, NoFaultInjected and [Property.Untested], so
+// Properties and Explored must be complete.
 func (r *Result) Count() {
 	r.Points, r.Recovery, r.Unreached = Points{}, nil, nil
 	leftOut, notTried := map[string]LeftOut{}, map[string]LeftOut{}

@@ -66,7 +66,7 @@ type causeRule struct {
 
 // causeRules returns all rules, in the order in which they are tried.
 func causeRules(c causeChecks) []causeRule {
-	return slices.Concat(failoverChecks{c.app.trace}.rules(), c.setup.rulesFirst(), generalRules(c), c.setup.rulesLast())
+	return slices.Concat(failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), generalRules(c), c.setup.rulesLast())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,

@@ -26,7 +26,7 @@ func describeFailover(plan faults.Fault) string {
 // failoverChecks holds the checks for what a standby lacked when it was promoted.
 type failoverChecks struct{ trace *orderTrace }
 
-func (c failoverChecks) rules() []causeRule {
+func (c failoverChecks) causeRules() []causeRule {
 	return []causeRule{
 		{properties.NoGhostEvent, c.tookOrderAway, Cause{"asynchronous-standby", "The event goes out before the standby has its order, and the failover takes the order away.",
 			"Set synchronous_standby_names, so that a commit becomes visible only when a standby has it. A relay that reads a slot also needs synchronized_standby_slots (PostgreSQL 17)."}},

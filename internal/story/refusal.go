@@ -46,7 +46,7 @@ func (c errorChecks) keepsReadOnlyConnection() bool {
 	hasFault := slices.ContainsFunc(c.trace.view.Faults, func(f history.FaultRecord) bool {
 		return f.Fired != nil && (f.Kind == faults.Refuse || f.Kind == faults.Failover)
 	})
-	return hasFault && c.exists() && errorCode(c.exchange) == string(faults.ReadOnlyTransaction) && c.connectionKeepsFailingWith(errorCode(c.exchange))
+	return hasFault && c.isReadOnlyError() && c.connectionKeepsFailingWith(errorCode(c.exchange))
 }
 
 // staysInAbortedTransaction reports whether the connection of the injected error still had its aborted transaction

@@ -123,7 +123,7 @@ func interruptsApp(s scenario.Scenario) bool {
 			return f.Server == faults.Postgres
 		}
 		link := f.Target()
-		return f.Server == faults.Postgres || link.Is(faults.App) && (f.Do.OnProcess() || link.Server != faults.Broker)
+		return link.Is(faults.App) && (f.Do.OnProcess() || link.Server != faults.Broker)
 	})
 }
 

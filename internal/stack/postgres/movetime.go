@@ -45,8 +45,6 @@ const (
 	moveLockTimeout = 10 * time.Millisecond
 	// moveAttempts is how often a table is tried while some of it is locked. A poll holds its locks only for a moment.
 	moveAttempts = 4
-	// lockNotAvailable is the SQLSTATE of a lock timeout.
-	lockNotAvailable = "55P03"
 )
 
 // MoveTimeBack moves the timestamps in the database's rows back in one transaction, so that the target's leases and
@@ -79,9 +77,9 @@ func (d *Database) PassTime(ctx context.Context, by, patience time.Duration) err
 	for deadline := time.Now().Add(patience); ; {
 		moves, err := d.moveTables(ctx, TimeShift{By: by}, &locks)
 		switch {
-		case hasErrorCode(err, lockNotAvailable) && time.Now().Before(deadline):
+		case hasErrorCode(err, codeLockNotAvailable) && time.Now().Before(deadline):
 			locks.timeout = min(locks.timeout, max(moveLockTimeout, time.Until(deadline)))
-		case hasErrorCode(err, lockNotAvailable):
+		case hasErrorCode(err, codeLockNotAvailable):
 			return fmt.Errorf("%w: %s was locked for %v", ErrTablesLocked, locks.contested.Name, patience)
 		case hasErrorCode(err, codeInsufficientPrivilege):
 			return fmt.Errorf("%w: %w", ErrTimeIsFixed, err)
@@ -202,7 +200,7 @@ func moveTable(ctx context.Context, tx pgx.Tx, table timedTable, statements time
 		move, isLast := tableMove{table: table}, attempt == moveAttempts
 		err := pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error { return move.attempt(ctx, tx, statements, isLast) })
 		refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
-		isLocked := errors.Is(err, errRowsLocked) || isRefusal && refusal.Code == lockNotAvailable
+		isLocked := errors.Is(err, errRowsLocked) || isRefusal && refusal.Code == codeLockNotAvailable
 		switch {
 		case isLocked && !isLast:
 			time.Sleep(moveLockTimeout)

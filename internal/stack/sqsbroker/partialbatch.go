@@ -105,7 +105,8 @@ func (d *gateway) forwardPartialBatch(ctx context.Context, c *apiCall, r *http.R
 	if len(removed) == 0 {
 		return d.forward(ctx, r, body)
 	}
-	response, err := emptySuccessResponse(c.action+"Batch", isJSON(body)), error(nil)
+	var err error
+	response := emptySuccessResponse(c.action+"Batch", isJSON(body))
 	if left > 0 {
 		if response, err = d.forward(ctx, r, rest); err != nil || response.status != http.StatusOK {
 			return response, err
