@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"time"
 
 	toxiproxy "github.com/Shopify/toxiproxy/v2"
 	"github.com/rs/zerolog"
@@ -27,6 +28,9 @@ type Options struct {
 	// PoisonRefusal returns the error with which the broker refuses a published message every time, or "" if the
 	// broker accepts the message. It may be nil.
 	PoisonRefusal func(faults.Link, *frame.Message) faults.Refusal
+	// ClientDelay returns how long to keep the bytes that have just arrived from a client, as a slow network would. It
+	// is called without the Board's lock, and may be nil.
+	ClientDelay func() time.Duration
 	// Log receives debug messages. If Log is nil, nothing is logged.
 	Log *slog.Logger
 }

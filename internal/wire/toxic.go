@@ -110,6 +110,9 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 				continue
 			}
 		}
+		if delay := h.conn.board.options.ClientDelay; arrived != nil && h.dir == frame.FromClient && delay != nil {
+			time.Sleep(delay())
+		}
 		mu.Lock()
 		if ended {
 			in = nil

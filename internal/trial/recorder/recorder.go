@@ -51,6 +51,7 @@ type Recorder struct {
 	callCount         int
 	// reachedLimit is the limit at which the recorder began to drop events, or 0. It then drops all later ones too.
 	reachedLimit int
+	throttle     throttle
 
 	// The fold has a mutex of its own, so that the proxies do not wait for the rules.
 	foldMu      sync.Mutex
@@ -98,7 +99,8 @@ func (r *Recorder) append(e properties.Event) {
 	if e.Call != nil {
 		r.callCount++
 	}
-	if limit := history.MaxEventsWith(r.callCount); e.Kind == properties.KindWire && (r.reachedLimit > 0 || len(r.events) >= limit) {
+	limit := history.MaxEventsWith(r.callCount)
+	if e.Kind == properties.KindWire && (r.reachedLimit > 0 || len(r.events) >= limit) {
 		r.reachedLimit = cmp.Or(r.reachedLimit, limit)
 		return
 	}
@@ -106,6 +108,7 @@ func (r *Recorder) append(e properties.Event) {
 	e.Seq, e.At = len(r.events)+1, now.Sub(r.StartTime)
 	r.wallClock.sampleIfDrifted(now, e.At)
 	r.events = append(r.events, e)
+	r.throttle.charge(e.At, limit-len(r.events))
 }
 
 // ReachedLimit returns the number of events above which the recorder has dropped events, or 0 if it has dropped none.
