@@ -49,7 +49,7 @@ func TestAReplayedChainNamesTheFaultThatMissed(t *testing.T) {
 	if replayed.Unknown != 1 {
 		t.Fatalf("%+v", replayed)
 	}
-	const want = `segment 1 did not drain with its faults fired: cut at relay.0/broker "publish" #7 before did not fire: "publish" was seen once`
+	const want = `segment 1 ended, but cut at relay.0/broker "publish" #7 before did not fire: "publish" was seen once`
 	reported := strings.Join(replayed.Judgement.Why, "\n")
 	if !strings.Contains(reported, want) {
 		t.Errorf("the reasons are %q, want %q", reported, want)

@@ -156,7 +156,7 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 		}
 	}
 	if sc, err = scenario.Load(source); err != nil {
-		return target, sc, exit.BadInput("%v", err)
+		return target, sc, cmp.Or(errIfIncidentFile(source), exit.BadInput("%v", err))
 	}
 	name := cmp.Or(c.targetOverride, sc.Target)
 	if name == "" {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/incident"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -33,9 +34,20 @@ func findTarget(name string) (targets.Target, error) {
 
 func looksLikePath(name string) bool { return strings.ContainsAny(name, `./\`) }
 
+// errIfIncidentFile returns an error if a file that was given as a manifest or a scenario is an incident.
+func errIfIncidentFile(path string) error {
+	if _, err := incident.Load(path); err == nil {
+		return exit.BadInput("%s is an incident file: run it with outboxtest incidents MANIFEST --from %s", path, path)
+	}
+	return nil
+}
+
 func loadManifest(path string) (targets.Target, error) {
 	t, err := targets.Load(path)
 	if errors.As(err, new(targets.Problems)) {
+		if err := errIfIncidentFile(path); err != nil {
+			return t, err
+		}
 		return t, fmt.Errorf("the manifest is not valid:\n%w", err)
 	}
 	if err != nil {

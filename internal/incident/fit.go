@@ -146,6 +146,9 @@ func (t Target) scenario(v Variant, c choice) (scenario.Scenario, error) {
 		if err := t.Broker.CheckFault(f); err != nil {
 			return s, notApplicable(err.Error())
 		}
+		if f.LosesSlots && !f.Lagging && !t.Locator.UsesReplicationSlot() {
+			return s, notApplicable("the fault-free run shows no use of a replication slot")
+		}
 	}
 	for _, word := range v.Pooler {
 		roles, err := t.roles(word)

@@ -50,6 +50,7 @@ func TestAMistakeNamesItsLineAndItsFix(t *testing.T) {
 		{"  - name: one", "  - name: one\n    workload: [{place: {order: a}}]\n  - name: one", `:7:11: variants\[1\].name: an earlier variant`},
 		{"  - name: one", "  - workload: [{place: {order: a}}]\n  - name: one", `:5:\d+: variants\[0\].name: "" is not a name`},
 		{"  - name: one", "  - pooler: [relais]", `:5:\d+: variants\[0\]: pooler: "relais" .*did you mean "relay"`},
+		{"kill publisher", "kill consumers", `:9:\d+: .*do: "consumers" is neither a role nor an instance; did you mean "consumer"`},
 		{"  - name: one", "  - sequences: many", `:5:16: .*write a whole number`},
 		{"{order: o1}", "{order: o 1}", `:7:\d+: variants\[0\].workload\[0\]: .*letters, digits and dashes`},
 		{"first-publish", "first-publsh", `:9:\d+: variants\[0\].faults\[0\]: at: .*did you mean "first-publish"`},

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/plan/traffic"
 )
@@ -43,6 +45,13 @@ func (l *Locator) HasRole(role faults.Role) bool { return l.anchors.run.traffic.
 // HasTraffic reports whether the role has talked to the server.
 func (l *Locator) HasTraffic(role faults.Role, server faults.Server) bool {
 	return slices.ContainsFunc(l.anchors.run.exchanges, func(e traffic.Exchange) bool { return e.Link.Is(role) && e.Link.Server == server })
+}
+
+// UsesReplicationSlot reports whether a role has streamed from a replication slot, or has called a function that reads one.
+func (l *Locator) UsesReplicationSlot() bool {
+	return slices.ContainsFunc(l.anchors.run.traffic.View.Events, func(e history.Event) bool {
+		return e.Wire != nil && (e.Wire.Slot != "" || strings.Contains(e.Wire.Label, "pg_logical_slot"))
+	})
 }
 
 // Sites returns the places that match an anchor, in the order in which they occur in the run.

@@ -54,6 +54,8 @@ type Variant struct {
 	// WarnsUnless names a claim that the manifest lacks. The variant then does not change the run's verdict.
 	WarnsUnless string             `json:"warns_unless,omitempty"`
 	Violated    []ViolatedProperty `json:"violated,omitempty"`
+	// Scenario is the path of an unknown variant's scenario file. Its history and its logs are beside that file.
+	Scenario string `json:"scenario,omitempty"`
 	// Orders is set if a link or a server was down while the orders came.
 	Orders *OrdersTaken `json:"orders,omitempty"`
 	// CatchUp is set if the outbox has worked off a backlog.
@@ -209,6 +211,9 @@ func (v Variant) facts() (sentences []string) {
 	}
 	if v.CatchUp != nil {
 		sentences = append(sentences, v.CatchUp.String())
+	}
+	if v.Scenario != "" {
+		sentences = append(sentences, "The history and the logs are beside its scenario: "+v.Scenario)
 	}
 	return append(sentences, v.Notes...)
 }

@@ -91,6 +91,10 @@ func generalRules(c causeChecks) []causeRule {
 	}
 	idlesAfterRefusal := func() bool { return c.probes.cameAfterRestart() && c.errors.neverRepeatsRefusedRequest() }
 	rules := []causeRule{
+		// A pool may replace such a connection by chance while the time is moved, which would look like the end of a lease.
+		{lost, c.errors.keepsReadOnlyConnection, readOnly},
+		{once, c.errors.keepsReadOnlyConnection, readOnly},
+		{properties.ComesToRest, c.errors.keepsReadOnlyConnection, readOnly},
 		{lost, c.probes.cameWhenDue, late}, // an event that came is not explained by a cause of its loss
 		{lost, publisher.inCrashLoop, loop},
 		{lost, c.restart.hasNoQueueLeft, notMadeAgainCause()},
@@ -111,7 +115,6 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, c.backlog.pollKeepsTimingOut, pollOutgrowsTimeout()},
 		{lost, c.backlog.bundleIsTooLarge, bundleTooLarge()},
 		{lost, c.errors.publisherGaveUp, gaveUp},
-		{lost, c.errors.keepsReadOnlyConnection, readOnly},
 		{lost, c.errors.staysInAbortedTransaction, aborted},
 		{lost, c.errors.publisherKeepsFailing, keepsFailing},
 		{lost, c.errors.publisherStopped, Cause{stoppedAfterError, "After a server's error the relay keeps running, but never queries Postgres again.", "Do not let an error end the polling loop. Poll again, or exit the process."}},
@@ -139,7 +142,6 @@ func generalRules(c causeChecks) []causeRule {
 		{once, consumer.waitsOnSilentLink, timeout},
 		{once, consumer.wasRemovedByBroker, Cause{"consumer-removed", "The broker has removed the consumer's subscription, and the running process does not subscribe again.", "Subscribe again when the broker no longer knows the consumer. Keep the subscription for longer than any outage; in JetStream, that is inactive_threshold."}},
 		{once, c.errors.consumerGaveUp, gaveUp},
-		{once, c.errors.keepsReadOnlyConnection, readOnly},
 		{once, c.errors.staysInAbortedTransaction, aborted},
 		{once, c.errors.consumerKeepsFailing, keepsFailing},
 		{once, hangs, timeout},

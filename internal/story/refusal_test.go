@@ -67,6 +67,16 @@ func TestAConnectionThatIsKeptAfterItBecameReadOnly(t *testing.T) {
 		"read-only-connection-kept", "25006")
 	failedOver := func() *script { return newScript().place("o1").fault(faults.Failover, string(faults.Postgres)) }
 	expect(t, "a failover", tell(failedOver().repeat(fails)), "read-only-connection-kept")
+	late := func(s *script) *Story {
+		return s.moveTime(faults.Relay).publish("o1", "").tell(properties.NoStall, "", history.Late)
+	}
+	expect(t, "the pool replaces it while the time is moved", late(failedOver().repeat(fails)), "read-only-connection-kept")
+	expect(t, "a lease ends while the time is moved", late(failedOver().ask(relayDB, "update outbox", readOnly).wait(time.Minute)), "due-too-late")
+	republishes := func(failure string) *Story {
+		return failedOver().repeat(func(s *script) { s.publish("o1", "").ask(relayDB, "update outbox", failure) }).tell(properties.ComesToRest, "", "")
+	}
+	expect(t, "every mark fails", republishes(readOnly), "read-only-connection-kept", "25006")
+	expect(t, "every mark succeeds", republishes(""), "")
 	expect(t, "no fault", tell(newScript().place("o1").repeat(fails)), "request-keeps-failing")
 	expect(t, "new connections fail too", tell(failedOver().repeat(func(s *script) {
 		s.links[len(s.links)-1] = "closed"

@@ -76,6 +76,8 @@ func findErrorOfOrder(t *orderTrace, c causeChecks) serverError {
 		return lastError(c.app.statementsOfCall())
 	case t.property == properties.AppliedOnce && c.consumer.lacksEffect():
 		return lastError(c.consumer.statementsForDeliveries())
+	case t.property == properties.ComesToRest: // the mark may be what fails
+		return lastError(c.publisher.statementsThatNeverSucceeded())
 	case t.property != properties.NoLostEvent:
 		return serverError{}
 	case c.app.committedOnlyOrderRow() && len(t.publishes) == 0 && lastError(c.app.statementsOfCall()).exists():

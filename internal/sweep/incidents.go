@@ -32,6 +32,7 @@ type incidentCase struct {
 	incident.Case
 	incident incident.Incident
 	entry    report.Variant
+	hasBegun bool
 }
 
 // incidentPlayer executes the incidents of a run, and keeps their results.
@@ -93,7 +94,7 @@ func (p *incidentPlayer) fit(recording plan.Recording) (cases []*incidentCase) {
 				if entry.Reason = p.whyNotApplicable(c); entry.Reason != "" {
 					entry.Status = report.VariantNotApplicable
 				}
-				cases = append(cases, &incidentCase{c, in, entry})
+				cases = append(cases, &incidentCase{Case: c, incident: in, entry: entry})
 			}
 		}
 	}
@@ -126,6 +127,7 @@ func (p *incidentPlayer) casesToExecute() (own []*incidentCase) {
 
 // playCase executes a case, fills in its entry, and passes the trial to triage.
 func (p *incidentPlayer) playCase(ctx context.Context, w Worker, c *incidentCase, recorded scenario.Scenario) error {
+	c.hasBegun = true
 	if len(c.Scenario.AllFaults()) > 0 && !p.run.Baselines.tryBorrow(c.Scenario, recorded) {
 		calm, err := w.Execute(ctx, c.Scenario.Calm(), trial.Options{})
 		if err != nil {
@@ -147,6 +149,11 @@ func (p *incidentPlayer) playCase(ctx context.Context, w Worker, c *incidentCase
 	t.Variant, t.WarnsUnless = c.Name, c.entry.WarnsUnless
 	// The triage may be interrupted, so the entry is filled in first.
 	describeTrial(&c.entry, t)
+	if c.entry.Status == report.VariantUnknown && t.InfraErr == nil {
+		if c.entry.Scenario, err = w.newTriager().SaveUnknownTrial(t); err != nil {
+			p.run.Options.Log.Warn("the files of a trial without a verdict could not be saved", "incident", c.Name, "error", err)
+		}
+	}
 	return w.Triage(ctx, t, "incident "+c.Name)
 }
 
@@ -223,9 +230,14 @@ func (p *incidentPlayer) results() (list []report.Incident) {
 	for _, in := range r.Options.Incidents {
 		out := report.Incident{Name: in.Name, Story: in.Story}
 		for _, c := range p.cases {
-			if c.incident.Name == in.Name {
-				out.Variants = append(out.Variants, c.entry)
+			if c.incident.Name != in.Name {
+				continue
 			}
+			entry := c.entry
+			if c.hasBegun && entry.Status == report.VariantNotTried {
+				entry.Notes = []string{"Its trial had begun, and was ended without a verdict."}
+			}
+			out.Variants = append(out.Variants, entry)
 		}
 		if !p.hasBegun() { // the run has ended before it could fit the variants to the target
 			for _, v := range in.Variants {

@@ -103,6 +103,10 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 
 // Triage adds a trial of the named run to the findings. This worker replays and shrinks any new violation.
 func (w Worker) Triage(ctx context.Context, t triage.Trial, runName string) error {
+	return w.newTriager().AddTrial(ctx, t, runName)
+}
+
+func (w Worker) newTriager() *triage.Triager {
 	o, prefix := w.run.Options, w.run.Target.Ref
 	if prefix == "" || strings.ContainsAny(prefix, `./\`) {
 		prefix = w.run.Target.Name
@@ -111,8 +115,7 @@ func (w Worker) Triage(ctx context.Context, t triage.Trial, runName string) erro
 	if shouldGiveUp := w.shouldGiveUp; shouldGiveUp != nil {
 		w.shouldGiveUp = func(bool) bool { return shouldGiveUp(false) }
 	}
-	triager := triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, IsQuick: o.Quick, Log: o.Log}
-	return triager.AddTrial(ctx, t, runName)
+	return &triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, IsQuick: o.Quick, Log: o.Log}
 }
 
 // RunInParallel implements [triage.Executor].

@@ -31,6 +31,20 @@ func (tr *Triager) addFinding(t Trial, p properties.Result, violation explainedV
 	return x
 }
 
+// SaveUnknownTrial saves the scenario, the history and the logs of a trial without a verdict, and returns the path of
+// the scenario. No command line can replay the variant of an incident, so these files are the only way to look into it.
+func (tr *Triager) SaveUnknownTrial(t Trial) (scenarioPath string, err error) {
+	base, err := tr.reserveFindingPath(string(properties.UnknownResult))
+	if err != nil {
+		return "", err
+	}
+	scenarioPath = report.DisplayPath(base + scenarioExt)
+	if saved := writeFiles(base, t, []string{t.Variant + " had no verdict", "replay it: outboxtest replay " + scenarioPath}); saved.err != nil {
+		return "", errors.Join(saved.err, removeFiles(base))
+	}
+	return scenarioPath, nil
+}
+
 // rewriteFinding replaces the saved trial of a finding with another trial. It replaces all existing files of the
 // finding. If that is not possible, it keeps the old files and returns the error.
 func (tr *Triager) rewriteFinding(x *finding, t Trial, violation explainedViolation) error {

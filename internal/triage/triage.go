@@ -59,7 +59,7 @@ type Executor interface {
 func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 	f, reported := tr.Findings, t.reportedJudgement()
 	f.withLock(func() {
-		f.addVerdicts(reported, t.Describe(run), len(t.Scenario.AllFaults()) == 0)
+		f.addVerdicts(reported, t.Describe(run), len(t.Scenario.AllFaults()) == 0 || t.Variant != "" && reported.Verdict == properties.Fail)
 		if reported.Verdict == properties.UnknownResult {
 			f.unknownTrialCount++
 			f.allUnknownReasons.Add(t.Describe(run), t.WhyUnknown())

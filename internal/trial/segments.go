@@ -107,8 +107,8 @@ func (t *trial) beginLaterSegment(index int, s scenario.Segment) error {
 // explainIncompleteSegment says why a segment did not end as planned.
 func (t *trial) explainIncompleteSegment(result properties.Drain) string {
 	for _, s := range t.proxyBoard.FaultStatuses() {
-		if !s.Fired() {
-			return fmt.Sprintf("did not drain with its faults fired: %s did not fire: %s", s.Fault, s.NotFiredReason)
+		if !s.Fired() && result.Why == "" { // a wait that gave up knows better why the fault's point was not reached
+			return fmt.Sprintf("ended, but %s did not fire: %s", s.Fault, s.NotFiredReason)
 		}
 	}
 	text := recorder.Ask(t.recorder, func(f *outlook.Fold, _ time.Duration) string {

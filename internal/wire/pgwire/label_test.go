@@ -21,6 +21,7 @@ func TestLabel(t *testing.T) {
 		{"SELECT id, payload FROM outbox WHERE sent_at IS NULL FOR UPDATE SKIP LOCKED", "select outbox"},
 		{"select * from outbox o join orders r on r.id = o.order_id", "select outbox"},
 		{"select * from orders, outbox", "select orders"},
+		{"select data from pg_logical_slot_get_changes($1, null, null)", "select pg_logical_slot_get_changes()"},
 		{"select * from (outbox join orders using (id))", "select outbox"},
 		{"select * from ((outbox o join a on true) join b on true)", "select outbox"},
 		{"select * from only outbox", "select outbox"},
