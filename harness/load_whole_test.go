@@ -53,6 +53,18 @@ func TestALongOutage(t *testing.T) {
 	}
 }
 
+// No elapse can count up a relay's attempts, so a part of the outage has to pass in real time.
+func TestALongOutageUsesUpALimitOnAttempts(t *testing.T) {
+	sc := parseScenario(t, withFaults(oneOrder, brokerIsAway, tenMinutesPass))
+	for condition, want := range map[string][]string{"o.rejections < 25": {properties.NoLostEvent}, "true": nil} {
+		t.Run(condition, func(t *testing.T) {
+			target := claimingTarget(t, "relay-counts-its-attempts", `CREATE FUNCTION is_wanted(o outbox) RETURNS boolean LANGUAGE sql AS $$ SELECT `+condition+` $$`)
+			v, err := prepareRun(t, borrowSession(t), target).recheck(t.Context(), 0, sc)
+			wantViolated(t, v, err, want...)
+		})
+	}
+}
+
 // The relay reaches the fault's point only after the last order.
 func TestALateOutageStillHasItsDowntime(t *testing.T) {
 	sc := parseScenario(t, "pace: batch\n"+withFaults(oneOrder, `{at: 'relay.0/broker "publish" #1 before', do: cut, for: the workload}`))

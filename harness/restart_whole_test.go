@@ -63,3 +63,14 @@ func TestWhatRabbitMQLosesInARestart(t *testing.T) {
 	v, err = tryRestart(t, s, variation(t, "consumer-declares-its-queue-again"), withEmptyQueue)
 	wantViolated(t, v, err)
 }
+
+// Only an orderly shutdown answers the waiting pulls, so the mutant is its own twin under SIGKILL.
+func TestAWaitingPullIsToldOfTheShutdown(t *testing.T) {
+	const restart = `restart broker at relay.0/broker "publish" #2 before`
+	for fault, want := range map[string][]string{restart: {properties.NoStall}, restart + ", by SIGKILL": nil} {
+		t.Run(fault, func(t *testing.T) {
+			v, err := tryRestart(t, borrowSession(t), variation(t, "consumer-stops-at-server-shutdown"), fault)
+			wantViolated(t, v, err, want...)
+		})
+	}
+}

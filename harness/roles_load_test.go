@@ -28,6 +28,26 @@ func publishWanted(ctx context.Context) error {
 	})
 }
 
+// countAttempts publishes the rows for which the schema's function is_wanted is true. After a failure it counts the
+// attempt in the row, and pauses for a second.
+func countAttempts(ctx context.Context) error {
+	var broker parts.Broker
+	defer broker.Close()
+	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		batch, err := rowsOf(ctx, conn, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL AND is_wanted(outbox) ORDER BY id LIMIT 1`)
+		if err != nil || len(batch) == 0 {
+			return false, err
+		}
+		if broker.Publish(ctx, batch[0].EventID, batch[0].Payload) == nil {
+			_, err = conn.Exec(ctx, `UPDATE outbox SET published_at = now() WHERE id = $1`, batch[0].ID)
+			return true, err
+		}
+		_, err = conn.Exec(ctx, `UPDATE outbox SET rejections = rejections + 1 WHERE id = $1`, batch[0].ID)
+		time.Sleep(time.Second)
+		return false, err
+	})
+}
+
 // tidyAndConsume is the reference's consumer, and calls the schema's function tidy when it starts and then periodically.
 func tidyAndConsume(ctx context.Context) error {
 	conn, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL))

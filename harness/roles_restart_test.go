@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"sync/atomic"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -26,6 +27,7 @@ func restartVariations() (list []targets.Target) {
 	}{
 		{"relay-stops-when-postgres-shuts-down", targets.RoleRelay, stopAtPostgresShutdown},
 		{"relay-stops-in-lame-duck-mode", targets.RoleRelay, stopInLameDuckMode},
+		{"consumer-stops-at-server-shutdown", targets.RoleConsumer, stopAtShutdownStatus},
 		{"relay-publishes-transient-messages", targets.RoleRelay, publishTransient},
 		{"consumer-declares-its-queue-once", targets.RoleConsumer, consumeTemporaryQueue(false)},
 		{"consumer-declares-its-queue-again", targets.RoleConsumer, consumeTemporaryQueue(true)},
@@ -104,6 +106,38 @@ func stopInLameDuckMode(ctx context.Context) error {
 			return broker.Publish(ctx, eventID, data)
 		})
 	})
+}
+
+// stopAtShutdownStatus has a bug: it consumes nothing more once a waiting pull has got the status 409 Server Shutdown.
+func stopAtShutdownStatus(ctx context.Context) error {
+	_, js, err := dialJetStream()
+	if err != nil {
+		return err
+	}
+	watcher, err := js.CreateConsumer(ctx, os.Getenv(targets.EnvStream), jetstream.ConsumerConfig{
+		AckPolicy: jetstream.AckNonePolicy, DeliverPolicy: jetstream.DeliverNewPolicy,
+	})
+	if err != nil {
+		return err
+	}
+	batch, err := watcher.Fetch(100, jetstream.FetchMaxWait(time.Hour))
+	if err != nil {
+		return err
+	}
+	consuming, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() {
+		for range batch.Messages() {
+			continue
+		}
+		if errors.Is(batch.Error(), jetstream.ErrServerShutdown) {
+			stop()
+		}
+	}()
+	if err := polling.Consumer(consuming); consuming.Err() == nil {
+		return err
+	}
+	return sleepForever(ctx)
 }
 
 // withRabbitChannel calls use with a channel on a new connection.

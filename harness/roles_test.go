@@ -79,6 +79,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"relay-marks-the-rest-when-it-is-stopped", targets.RoleRelay, finishCall(true)},
 		{"relay-leaves-the-rest-when-it-is-stopped", targets.RoleRelay, finishCall(false)},
 		{"relay-publishes-what-is-wanted", targets.RoleRelay, publishWanted},
+		{"relay-counts-its-attempts", targets.RoleRelay, countAttempts},
 		{"consumer-tidies", targets.RoleConsumer, tidyAndConsume},
 		{"app-waits-for-the-broker", targets.RoleApp, publishBeforeAnswering},
 		{"relay-claims-nothing", targets.RoleRelay, claimNothing},

@@ -43,6 +43,7 @@ func checkPostgres(p Postgres, f *problemList) {
 		switch why := whySettingIsReserved(name); {
 		case !settingNamePattern.MatchString(written):
 			f.add(key, "%q cannot be the name of a setting; write it as in postgresql.conf, such as statement_timeout", written)
+		case name == "wal_level" && p.Settings[written] == "logical": // the harness sets the same
 		case why != "":
 			f.add(key, "the harness depends on this setting, because %s; leave it out", why)
 		case spellingByName[name] != "":

@@ -10,8 +10,8 @@ func TestPostgresSettings(t *testing.T) {
 	load := func(settings string) (Target, error) {
 		return Load(written(t, strings.Replace(sound, "committed:", "postgres: {settings: "+settings+"}\ncommitted:", 1)))
 	}
-	target, err := load("{max_connections: 50, jit: off, cron.timezone: UTC, output_plugin_libraries: 'test_decoding, mine'}")
-	want := map[string]string{"max_connections": "50", "jit": "off", "cron.timezone": "UTC", "output_plugin_libraries": "test_decoding, mine"}
+	target, err := load("{max_connections: 50, wal_level: logical, jit: off, cron.timezone: UTC, output_plugin_libraries: 'test_decoding, mine'}")
+	want := map[string]string{"max_connections": "50", "wal_level": "logical", "jit": "off", "cron.timezone": "UTC", "output_plugin_libraries": "test_decoding, mine"}
 	if err != nil || !maps.Equal(target.Postgres.Settings, want) {
 		t.Errorf("got %v, %v", target.Postgres.Settings, err)
 	}

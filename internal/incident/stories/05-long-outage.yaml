@@ -1,6 +1,6 @@
 version: 1
 name: long-outage
-story: The broker is away for ten minutes while 1,400 orders come.
+story: The broker is away for ten minutes while 1,400 orders come. One minute passes for real, and the rest only in the database.
 symptoms:
   - rows are marked as failed or expired after an outage of the broker
   - checkout fails or hangs while the broker is down

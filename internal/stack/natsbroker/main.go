@@ -25,12 +25,11 @@ const (
 	maxFileStoreBytes   = 64 << 30
 )
 
-// In lame duck mode, a server tells its clients that it will end, waits for the grace period, and closes their
-// connections within the duration. The defaults are ten seconds and two minutes.
+// An orderly shutdown gives both notices that NATS has. In lame duck mode, the server tells its clients that it will
+// end. It then shuts down before that mode closes their connections, so each waiting pull gets the status 409 too.
 const (
-	lameDuckSignal      = syscall.SIGUSR2
-	lameDuckGracePeriod = 100 * time.Millisecond
-	lameDuckDuration    = 150 * time.Millisecond
+	lameDuckSignal = syscall.SIGUSR2
+	lameDuckTime   = 100 * time.Millisecond
 )
 
 // serverConfig is the configuration that the harness sends to the broker's process, as one line on standard input.
@@ -100,7 +99,8 @@ func serveNATS(ctx context.Context, in io.Reader, out io.Writer) error {
 	select {
 	case <-ended:
 	case <-lameDuck:
-		s.LameDuckShutdown()
+		go s.LameDuckShutdown() // it returns when the server shuts down
+		time.Sleep(lameDuckTime)
 	case <-ctx.Done():
 	}
 	return nil
@@ -139,7 +139,6 @@ func startNATS(c serverConfig) (*server.Server, error) {
 		options.Port = server.RANDOM_PORT
 	}
 	options.NoSigs = true // only the harness stops this process
-	options.LameDuckGracePeriod, options.LameDuckDuration = lameDuckGracePeriod, lameDuckDuration
 	options.JetStream, options.StoreDir = true, c.StoreDir
 	options.JetStreamMaxMemory, options.JetStreamMaxStore = maxMemoryStoreBytes, maxFileStoreBytes
 	s, err := server.NewServer(options)

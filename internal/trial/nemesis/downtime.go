@@ -21,6 +21,9 @@ const (
 	// minCleanupTime is how long a fault goes on after time has passed, so that the periodic jobs of the running roles see
 	// the aged rows. maxCleanupTime is how long the downtime of a publisher waits for a cleanup that is known to exist.
 	minCleanupTime, maxCleanupTime = 6 * time.Second, 65 * time.Second
+	// realPartOfLongOutage is how much of an outage with an elapse passes in real time. The roles run meanwhile, and no
+	// elapse can count up their attempts or end their timers.
+	realPartOfLongOutage = time.Minute
 	// lockPatience is how long an elapse waits for the target's open transactions. It outlasts a usual timeout of a publish.
 	lockPatience = 35 * time.Second
 	// lockPatienceAtPoint is how long an elapse holds back the message of its point while it waits for them.
@@ -53,7 +56,7 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 		k.elapsesAfterWorkload.Add(1)
 		defer k.elapsesAfterWorkload.Add(-1)
 	}
-	if err := wait.Sleep(ctx, leastDowntime(f.Fault)); err != nil {
+	if err := wait.Sleep(ctx, leastDowntime(f.Fault, elapse.Fault.Elapse)); err != nil {
 		return err
 	}
 	if f.Fault.Lasts == faults.TheWorkload {
@@ -71,15 +74,16 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 	return ctx.Err()
 }
 
-// leastDowntime returns how long a fault lasts, however fast the orders are.
-func leastDowntime(f faults.Fault) time.Duration {
+// leastDowntime returns how long a fault lasts, however fast the orders are. The parameter elapse is the time that
+// passes in the database during the fault, or 0.
+func leastDowntime(f faults.Fault, elapse time.Duration) time.Duration {
 	switch {
 	case f.Lasts != faults.TheWorkload:
 		return f.For
 	case f.Do.OnProcess():
 		return lateRestartDelay
 	}
-	return faults.MinOutageForWorkload
+	return max(faults.MinOutageForWorkload, min(elapse, realPartOfLongOutage))
 }
 
 // elapseAfterRestart carries out the elapse that happens during a restart of PostgreSQL. The server must be back, while
