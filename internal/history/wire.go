@@ -1,6 +1,10 @@
 package history
 
-import "github.com/outboxtest/outboxtest/internal/brokers"
+import (
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+)
 
 // These constants are the values of [Wire.What].
 const (
@@ -123,3 +127,7 @@ func (w *Wire) Carry(events []Carried) {
 		w.More = events[1:]
 	}
 }
+
+// ReadsSlot reports whether the event belongs to a request that starts a replication stream, or that calls a function
+// which reads a slot.
+func (w *Wire) ReadsSlot() bool { return w.Slot != "" || strings.Contains(w.Label, "pg_logical_slot") }

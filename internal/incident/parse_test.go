@@ -122,7 +122,7 @@ func TestANameMakesOnlyItsOwnChoiceCount(t *testing.T) {
 	for names, want := range map[string][]string{
 		"pooler/app":                {"pooler/app"},
 		"poison":                    {"poison"},
-		"failover":                  {"failover/at-rest", "failover/at-work", "failover/losing-slots survives-lost-slots", "failover/lagging survives-lagging-standby"},
+		"failover":                  {"failover/at-rest", "failover/at-work", "failover/losing-slots survives-lost-slots", "failover/losing-unread-slots survives-lost-slots", "failover/lagging survives-lagging-standby"},
 		"failover/lagging,downtime": {"failover/lagging", "downtime/consumer", "downtime/relay"},
 	} {
 		selected, err := LoadSelected("", strings.Split(names, ","))

@@ -74,7 +74,7 @@ func (w waitRules) hasOutboxStayedEmpty(now, since time.Duration, n int) bool {
 func (w waitRules) awaitEffects(since time.Duration, n int) {
 	l, available := &w.ledgers, w.consumersAvailableSince(w.now)
 	wait := max(applyTime, w.Limits.deadlines(n))
-	w.until(available+wait, "a consumer has not been connected to the broker for long enough")
+	w.until(available+wait, "the consumer gets several delivery deadlines while it is connected")
 	if w.health.wasServerInterrupted || w.Limits.HasBulk { // an outage that lasts for a large workload may outlast the timeouts below
 		w.until(since+outageBackoffFactor*w.Limits.shorten(w.health.longestOutage), "a consumer may be backing off after an outage")
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -50,7 +49,7 @@ func (l *Locator) HasTraffic(role faults.Role, server faults.Server) bool {
 // UsesReplicationSlot reports whether a role has streamed from a replication slot, or has called a function that reads one.
 func (l *Locator) UsesReplicationSlot() bool {
 	return slices.ContainsFunc(l.anchors.run.traffic.View.Events, func(e history.Event) bool {
-		return e.Wire != nil && (e.Wire.Slot != "" || strings.Contains(e.Wire.Label, "pg_logical_slot"))
+		return e.Wire != nil && e.Wire.ReadsSlot()
 	})
 }
 

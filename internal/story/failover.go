@@ -37,7 +37,7 @@ func (c failoverChecks) causeRules() []causeRule {
 
 func (c failoverChecks) tookOrderAway() bool { return c.trace.view.IsUndone(c.trace.order) }
 
-// lostSlotOfRelay reports whether the publisher streamed before a failover that lost the slots, and was not sent the
+// lostSlotOfRelay reports whether the publisher read a slot before a failover that lost the slots, and was not sent the
 // order afterwards.
 func (c failoverChecks) lostSlotOfRelay() bool {
 	t := c.trace
@@ -47,9 +47,9 @@ func (c failoverChecks) lostSlotOfRelay() bool {
 	}
 	firedAt := t.view.FiredFaults[i].At
 	return t.exchanges.any(func(x exchange) bool {
-		return x.Role() == t.owingRole && x.sentAt < firedAt && x.Answer != nil && x.Answer.Wire.Slot != ""
+		return x.Role() == t.owingRole && x.sentAt < firedAt && x.Answer != nil && x.Answer.Wire.ReadsSlot()
 	}) && !t.exchanges.any(func(x exchange) bool {
-		return x.sentLabel == label.XLogData && x.sentAt > firedAt && x.mentionsOrder(t.order)
+		return (x.sentLabel == label.XLogData || x.sentLabel == label.Publish) && x.sentAt > firedAt && x.mentionsOrder(t.order)
 	})
 }
 

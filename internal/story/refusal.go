@@ -29,7 +29,9 @@ func (c errorChecks) publisherGaveUpAfterRefusal() bool {
 		return false
 	}
 	concernsOrder := c.sentLabel == label.Publish && c.mentionsOrder(t.order) || len(t.publishes) == 0 && c.sentAt > t.orderCommit.At
-	return concernsOrder && len(p.outboxRowUpdates) > 0 && p.lastUpdate.CommittedBy.Request.Seq > c.Reply.Seq && t.ledgers.nothingPending()
+	// The pending query may still count a row that is marked as failed, but the relay has then passed it over.
+	hasLeftOutbox := t.ledgers.nothingPending() || t.outcome == history.Lost && c.sentAt < t.secondHalfOfWait()
+	return concernsOrder && len(p.outboxRowUpdates) > 0 && p.lastUpdate.CommittedBy.Request.Seq > c.Reply.Seq && hasLeftOutbox
 }
 
 // consumerGaveUpAfterRefusal reports whether the consumer settled the message for good, and only after it had got the

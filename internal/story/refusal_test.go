@@ -45,6 +45,9 @@ func TestARefusalExplainsAMissingEvent(t *testing.T) {
 
 	expect(t, "set aside after a nack", tell(nack(placed()).commit(relayDB, "o1", "update outbox").pending(0)),
 		"gave-up-after-error", `relay.0 had "publish" refused by the broker with nack`, "Here the broker answered with the injected error nack")
+	markedFailed := func() *script { return nack(placed()).commit(relayDB, "o1", "update outbox").repeat(polls) }
+	expect(t, "marked as failed and passed over", markedFailed().tell(properties.NoLostEvent, "", history.Lost), "gave-up-after-error")
+	expect(t, "marked as failed while nothing goes out", tell(markedFailed()), "")
 	expect(t, "marked before the nack", tell(nack(placed().commit(relayDB, "o1", "update outbox").pending(0))), "marked-before-publish")
 	expect(t, "set aside after a deadlock", tell(placed().refuse(relayDB, "update outbox", deadlock).commit(relayDB, "o1", "update outbox").pending(0)),
 		"gave-up-after-error", deadlock)

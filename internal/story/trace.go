@@ -22,6 +22,7 @@ type orderTrace struct {
 	property string
 	// cameInTheEnd is true if the event or the effect was stalled or late.
 	cameInTheEnd bool
+	outcome      history.Delivery
 	order        string
 	// owingRole is the role that should have published the event, or applied it.
 	owingRole faults.Role
@@ -43,7 +44,7 @@ type orderTrace struct {
 
 func newTrace(v *history.View, property string, violation properties.Violation) *orderTrace {
 	order := violation.Order
-	t := &orderTrace{view: v, property: property, order: order, ledgers: readLedgers(v), faults: faultsAffectingOrder(v, order), drainEndedAt: v.Events[len(v.Events)-1].At}
+	t := &orderTrace{view: v, property: property, outcome: violation.Outcome, order: order, ledgers: readLedgers(v), faults: faultsAffectingOrder(v, order), drainEndedAt: v.Events[len(v.Events)-1].At}
 	missingProperty := properties.NoLostEvent
 	if t.owingRole = v.Publisher(); violation.Consumer != "" {
 		t.owingRole, missingProperty = faults.Consumer, properties.AppliedOnce

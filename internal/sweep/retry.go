@@ -36,6 +36,12 @@ const (
 
 func (p trialPurpose) testsOneCell() bool { return p == purposeSweep || p == purposeHazard }
 
+// isChain reports whether the scenario's segments can be tried again one by one. The segments of an incident, or of the
+// user's own scenario, make up one story.
+func (p trialPurpose) isChain(s scenario.Scenario) bool {
+	return len(s.Segments) > 0 && p != purposeIncident && p != purposeReplay
+}
+
 // executeWithRetries executes a scenario and judges it. It returns the last attempt.
 // No other function retries trials, except for the one case of [mayComeFromOverload].
 //
@@ -82,11 +88,11 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 			if err := w.checkServers(ctx, t); err != nil {
 				return t, err
 			}
-		case o.MoveTimeEarly && needsRetryWithFullWait(t):
+		case o.MoveTimeEarly && needsRetryWithFullWait(t, p):
 			o.MoveTimeEarly, o.TreatDeliveryAsOverdue = false, true
 			r.Options.Log.Debug("trial retried with the full wait before the time is moved", "why", t.UnknownReasons())
 			continue
-		case !o.UseFullAckTimeout && needsRetryWithFullAckTimeout(t):
+		case !o.UseFullAckTimeout && needsRetryWithFullAckTimeout(t, p):
 			o.UseFullAckTimeout, o.TreatDeliveryAsOverdue = true, true
 			r.Options.Log.Debug("trial retried with the consumers' full ack wait", "why", t.UnknownReasons())
 			continue
@@ -160,22 +166,22 @@ func (r *Run) learnFrom(t triage.Trial, p trialPurpose) {
 
 // needsRetryWithFullWait reports whether a trial that moved the database's time early must not be the last attempt.
 // Only its pass counts. A chain that has nothing to report needs no retry, because its cells are executed again anyway.
-func needsRetryWithFullWait(t triage.Trial) bool {
+func needsRetryWithFullWait(t triage.Trial, p trialPurpose) bool {
 	moved := slices.ContainsFunc(t.History, func(e properties.Event) bool { return e.Probe != nil && e.Probe.Kind == history.ProbeTime })
 	passed := t.Judgement.Verdict == properties.Pass && !triage.HasWarning(t.Judgement)
-	isOnlySplit := len(t.Scenario.Segments) > 0 && !t.TargetMisbehaved && len(triage.ViolatedProperties(t.Judgement)) == 0
+	isOnlySplit := p.isChain(t.Scenario) && !t.TargetMisbehaved && len(triage.ViolatedProperties(t.Judgement)) == 0
 	return moved && !passed && !isOnlySplit
 }
 
 // needsRetryWithFullAckTimeout reports whether a consumer's verdict is unknown only because the harness forced an early
 // redelivery. It returns false for a chain, because a chain would wait for many acknowledgement timeouts. The
 // cells of a chain that does not pass get separate trials anyway.
-func needsRetryWithFullAckTimeout(t triage.Trial) bool {
+func needsRetryWithFullAckTimeout(t triage.Trial, p trialPurpose) bool {
 	open := slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) bool {
 		judgesEffects := p.Property == properties.AppliedOnce || p.Property == properties.NoStall || p.Property == properties.SurvivesSilentConnections
 		return judgesEffects && p.Verdict == properties.UnknownResult
 	})
-	return open && len(t.Scenario.Segments) == 0 && slices.ContainsFunc(t.History, func(e properties.Event) bool {
+	return open && !p.isChain(t.Scenario) && slices.ContainsFunc(t.History, func(e properties.Event) bool {
 		return e.Drain != nil && e.Drain.Hastened > 0 && e.Drain.Hastened <= history.MaxRedeliveryWait
 	})
 }

@@ -11,7 +11,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -90,6 +92,17 @@ func TestRetryPolicy(t *testing.T) {
 				t.Errorf("got %q and the error %v, want %q", got.Judgement.Verdict, err, c.verdict)
 			}
 		})
+	}
+}
+
+func TestOnlyAChainIsNotRetriedWithTheFullAckTimeout(t *testing.T) {
+	a := earlyRedelivery()
+	withSegments := triage.Trial{Outcome: trial.Outcome{History: a.events}, Judgement: a.judgement}
+	withSegments.Scenario.Segments = []scenario.Segment{{}}
+	for purpose, want := range map[trialPurpose]bool{purposeChain: false, purposeIncident: true, purposeReplay: true} {
+		if got := needsRetryWithFullAckTimeout(withSegments, purpose); got != want {
+			t.Errorf("the purpose %d: the retry is %t, want %t", purpose, got, want)
+		}
 	}
 }
 
