@@ -37,6 +37,8 @@ type probe struct {
 	// broughtMissing is true if the missing event or effect came. broughtOwn is true if that of the probe's own order
 	// came.
 	broughtMissing, broughtOwn bool
+	// wasNotTaken is true if the app answered the probe's own order with an error.
+	wasNotTaken bool
 	// restarted names the instances that were restarted.
 	restarted []string
 }
@@ -70,6 +72,8 @@ func readProbes(h []history.Event, t *orderTrace, v properties.Violation) probeR
 		case current < 0:
 		case e.Process != nil && e.Process.What == history.ProcessStarted && history.RoleOf(e.Process.Instance) == t.owingRole:
 			r.list[current].restarted = append(r.list[current].restarted, e.Process.Instance)
+		case e.Answer != nil && e.Answer.Order == r.list[current].Order:
+			r.list[current].wasNotTaken = e.Answer.Outcome == history.Failed
 		case e.Ledger != nil:
 			r.list[current].noteArrivals(e.Ledger, v, earlierIDs, orderByEventID)
 		}
@@ -218,6 +222,8 @@ func (r probeResults) result(p probe) string {
 		return r.came(r.subject())
 	case p.broughtOwn:
 		return r.came(p.Order) + ", but " + r.didNotCome(r.subject())
+	case p.wasNotTaken:
+		return "the app did not take it, and " + r.didNotCome(r.subject())
 	case p.Kind == history.ProbeOrder:
 		return r.didNotCome(p.Order) + ", and " + r.didNotCome(r.subject())
 	}
@@ -263,6 +269,8 @@ func (r probeResults) sentence(role faults.Role) string {
 // event describes the probe as a clause that can follow the word "after".
 func (p probe) event() string {
 	switch {
+	case p.wasNotTaken:
+		return "the app had refused the extra order " + p.Order
 	case p.Kind == history.ProbeOrder:
 		return p.Order + " was placed"
 	case p.Kind == history.ProbeRestart && strings.Contains(p.instances(), " and "):

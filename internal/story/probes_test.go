@@ -97,3 +97,12 @@ func TestTheFixNamesTheSettingsOfTheClient(t *testing.T) {
 	s := silenced(consumerDB, "asyncpg").publish("o1", "").restart(faults.Consumer).applied("o1", 1)
 	expect(t, "a consumer", s.tell(properties.SurvivesSilentConnections, "billing", history.Stalled), "no-timeout", "command_timeout")
 }
+
+func TestAnExtraOrderThatTheAppRefusedShowsNothingAboutTheRelay(t *testing.T) {
+	tell := func(outcome history.Outcome) *Story {
+		s := newScript().place("o1").probe(history.Probe{Kind: history.ProbeOrder, Role: faults.Relay, Order: "o2"})
+		return s.call("o2").answer("o2", outcome).tell(properties.NoLostEvent, "", history.Stuck)
+	}
+	expect(t, "refused", tell(history.Failed), "", "the app had refused the extra order o2", "!o2 did not go out")
+	expect(t, "taken", tell(history.OK), "", "o2 was placed", "o2 did not go out")
+}

@@ -36,10 +36,11 @@ func (t *trial) playSegments(ctx context.Context) error {
 		}
 		if drained := complete && result.Restless == ""; !drained || t.drain.HasUnfiredFault() {
 			t.segmentSkipReason = fmt.Sprintf("segment %d %s, and the later segments were left out", at, t.explainIncompleteSegment(result))
-			if !drained && (result.Basis != properties.BasisNone || result.Looping != "") {
-				t.recordDrain(result)
-				t.isDrainResultRecorded = true
+			t.isDrainResultRecorded = !drained && (result.Basis != properties.BasisNone || result.Looping != "")
+			if !t.isDrainResultRecorded { // a forced redelivery is kept, because the trial is then retried without one
+				result = properties.Drain{Basis: properties.BasisNone, Why: t.segmentSkipReason, Hastened: result.Hastened}
 			}
+			t.recordDrain(result)
 			return nil
 		}
 		t.drainedSegmentCount++

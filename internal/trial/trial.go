@@ -77,7 +77,7 @@ func (t *trial) run(ctx context.Context, logs string) error {
 			return t.playDryRun(ctx)
 		}
 		// The roles start and the orders are placed. Meanwhile the proxies and the nemesis inject the faults.
-		if err := t.playSegments(ctx); err != nil || t.isDrainResultRecorded {
+		if err := t.playSegments(ctx); err != nil || t.segmentSkipReason != "" {
 			return err
 		}
 		if complete, err := t.awaitFinalDrain(ctx); err != nil || !complete {
@@ -142,13 +142,8 @@ func (t *trial) awaitReplicationSlotEvidence(ctx context.Context) error {
 	return nil
 }
 
-// awaitFinalDrain waits for the outbox to drain after the last segment, and records the result. The method does
-// not wait if segments were skipped.
+// awaitFinalDrain waits for the outbox to drain after the last segment, and records the result.
 func (t *trial) awaitFinalDrain(ctx context.Context) (complete bool, err error) {
-	if t.segmentSkipReason != "" {
-		t.recordDrain(properties.Drain{Basis: properties.BasisNone, Why: t.segmentSkipReason})
-		return false, nil
-	}
 	result, complete, err := t.drain.WaitAtEnd(ctx)
 	if err != nil {
 		return false, err

@@ -26,11 +26,10 @@ variants:
     warns_unless: survives-lost-slots
     workload: [{place: {order: o1, customer: c1}}]
     segments:
-      - workload: [{place: {order: o2, customer: c1}}]
+      - workload: [{place: {order: o2, customer: c1}}, {place: {order: o3, customer: c1}}, {place: {order: o4, customer: c2}}]
         faults:
           - {at: at-rest, do: kill relay, for: the workload}
           - {at: order-commit unanswered, do: failover postgres, losing_slots: true}
-      - *afterwards
   - name: lagging
     warns_unless: survives-lagging-standby
     workload: [{place: {order: o1, customer: c1}}]
