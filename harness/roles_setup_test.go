@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -101,4 +103,22 @@ func pollByNamedStatement(ctx context.Context) error {
 		}
 		return worked, err
 	})
+}
+
+// lookForDatabaseAndRelay is the reference's relay. It first connects to the database "postgres", as libraries do that
+// create their own database if it is missing.
+func lookForDatabaseAndRelay(ctx context.Context) error {
+	config, err := pgx.ParseConfig(os.Getenv(targets.EnvPostgresURL))
+	if err != nil {
+		return err
+	}
+	config.Database = "postgres"
+	conn, err := pgx.ConnectConfig(ctx, config)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(conn.Ping(ctx), conn.Close(ctx)); err != nil {
+		return err
+	}
+	return polling.Relay(ctx)
 }

@@ -96,6 +96,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"relay-listens-and-polls", targets.RoleRelay, listenAndPoll(50 * time.Millisecond)},
 		{"relay-locks-its-session", targets.RoleRelay, publishUnderSessionLock},
 		{"relay-locks-its-transaction", targets.RoleRelay, publishUnderTransactionLock},
+		{"relay-looks-for-its-database", targets.RoleRelay, lookForDatabaseAndRelay},
 		{"relay-names-its-statements", targets.RoleRelay, pollByNamedStatement},
 		{"relay-keeps-its-connection", targets.RoleRelay, pollOnOneConnection(unpublishedRowsSQL+" FOR UPDATE", false)},
 		{"relay-drops-its-connection", targets.RoleRelay, pollOnOneConnection(unpublishedRowsSQL, true)},

@@ -126,9 +126,8 @@ func (n narrator) lossSentence() string {
 		text = "Not all of " + t.order + "'s events arrived"
 	}
 	text += fmt.Sprintf(" within %v, with everything running", t.drain.Time.Round(100*time.Millisecond))
-	// A poll that finds poison or fails is not empty.
-	if t.drain.Polls > 1 && !t.exchanges.usesReplication() && !t.view.Excuses.HasPoison() && !n.checks.backlog.pollKeepsTimingOut() && !n.checks.errors.publisherKeepsFailing() {
-		text += fmt.Sprintf(" and %d empty polls", t.drain.Polls)
+	if t.drain.Polls > 1 && !t.exchanges.usesReplication() {
+		text += fmt.Sprintf(" and %d polls", t.drain.Polls)
 	}
 	if t.ledgers.nothingPending() {
 		text += "; nothing is pending"

@@ -158,7 +158,7 @@ func TestAStory(t *testing.T) {
 		Sentences: []string{
 			"o1 was committed at +127 ms (insert orders, insert outbox).",
 			"At +278 ms relay.0 was killed, after it had committed update outbox (o1).",
-			"o1's event did not arrive within 2s, with everything running and 153 empty polls; nothing is pending.",
+			"o1's event did not arrive within 2s, with everything running and 153 polls; nothing is pending.",
 		},
 		Cause: got.Cause,
 		Steps: []Step{

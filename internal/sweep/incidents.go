@@ -111,7 +111,7 @@ func (p *incidentPlayer) whyNotApplicable(c incident.Case) string {
 	return p.run.Pool.Jobs[0].WhyNotApplicable(c.Scenario)
 }
 
-// casesToExecute returns the applicable cases of this shard, the slowest first, and marks those of other shards.
+// casesToExecute returns the applicable cases of this shard in their order, and marks those of other shards.
 func (p *incidentPlayer) casesToExecute() (own []*incidentCase) {
 	all := slices.DeleteFunc(slices.Clone(p.cases), func(c *incidentCase) bool { return c.entry.Status == report.VariantNotApplicable })
 	slices.SortStableFunc(all, func(a, b *incidentCase) int { return cmp.Compare(b.RoughDuration(), a.RoughDuration()) })
@@ -121,6 +121,10 @@ func (p *incidentPlayer) casesToExecute() (own []*incidentCase) {
 		} else {
 			own = append(own, c)
 		}
+	}
+	// The slowest first gives the shortest run. A run that may end early gets more verdicts from the fastest first.
+	if p.run.Budget.totalTime > 0 || p.run.Options.StopAtFirst {
+		slices.Reverse(own)
 	}
 	return own
 }

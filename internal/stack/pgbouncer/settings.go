@@ -40,16 +40,17 @@ func (p *Pooler) writeFiles() error {
 func (p *Pooler) settings() string {
 	o := p.options
 	host, port, _ := net.SplitHostPort(o.ServerAddr)
-	database := fmt.Sprintf("%s = host=%s port=%s user=%s", o.Database, host, port, quote(o.User, "'"))
+	route := fmt.Sprintf("host=%s port=%s user=%s", host, port, quote(o.User, "'"))
 	login := "trust"
 	if o.Password != "" {
-		database += " password=" + quote(o.Password, "'")
+		route += " password=" + quote(o.Password, "'")
 		if login = "md5"; o.UsesSCRAM {
 			login = "scram-sha-256"
 		}
 	}
 	lines := []string{
-		"[databases]", database,
+		// Some libraries first connect to the database "postgres", to see whether their own exists.
+		"[databases]", o.Database + " = " + route, "* = " + route,
 		"[pgbouncer]", "listen_addr = 127.0.0.1", fmt.Sprint("listen_port = ", p.port), "unix_socket_dir =",
 		"auth_type = " + login, "auth_file = " + usersFileName, "stats_users = " + server.ClientName,
 		"pool_mode = transaction", "server_round_robin = 1", "max_client_conn = 500",
