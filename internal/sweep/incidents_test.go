@@ -186,5 +186,5 @@ func TestIncidentsThatJudgeNothingDoNotPass(t *testing.T) {
 func TestIncidentsStopAtTheFirstViolationIfAsked(t *testing.T) {
 	r, _ := newIncidentRun(t, map[string]answer{"kill": loss("kill")})
 	r.Options.StopAtFirst = true
-	wantEqual(t, "statuses", []string{statusesOf(execute(t, r))}, "fail, violated: violated not_tried not_tried survived not_tried not_applicable")
+	wantEqual(t, "statuses", []string{statusesOf(execute(t, r))}, "fail, violated: violated survived survived not_tried survived not_applicable")
 }

@@ -21,14 +21,14 @@ variants:
     workload: [{place: {order: o1, customer: c1}}]
     faults: [{at: first-publish, do: failover postgres, losing_slots: true}]
     segments: [*afterwards]
-  # The relay is down, so the lost slot still holds an order that nobody has read.
+  # The relay is cut off, so the lost slot still holds an order that nobody has read.
   - name: losing-unread-slots
     warns_unless: survives-lost-slots
     workload: [{place: {order: o1, customer: c1}}]
     segments:
       - workload: [{place: {order: o2, customer: c1}}, {place: {order: o3, customer: c1}}, {place: {order: o4, customer: c2}}]
         faults:
-          - {at: at-rest, do: kill relay, for: the workload}
+          - {at: at-rest, do: cut relay/postgres, for: the workload}
           - {at: order-commit unanswered, do: failover postgres, losing_slots: true}
   - name: lagging
     warns_unless: survives-lagging-standby
