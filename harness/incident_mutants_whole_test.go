@@ -19,8 +19,7 @@ type incidentPair struct {
 	cause        string
 }
 
-// incidentPairs has a pair for most built-in incidents. The pair for errors is in package incident. The mutants for
-// long-outage and backlog are in load_whole_test.go, with scenarios of their own.
+// incidentPairs has a pair for each built-in incident. The pair for errors is in package incident. An empty cause is not checked.
 func incidentPairs(t *testing.T) []incidentPair {
 	remembering := func(retention string) targets.Target {
 		return tidying(t, "DELETE FROM deduplication WHERE seen_at < now() - interval '"+retention+"'")
@@ -29,6 +28,8 @@ func incidentPairs(t *testing.T) []incidentPair {
 		{"postgres-restart/at-work", variation(t, "relay-stops-when-postgres-shuts-down"), reference(t), "stopped-after-restart"},
 		{"broker-restart/at-work", variation(t, "relay-stops-in-lame-duck-mode"), reference(t), "stopped-after-restart"},
 		{"failover/at-work", variation(t, "relay-keeps-its-connection"), variation(t, "relay-drops-its-connection"), "read-only-connection-kept"},
+		{"long-outage", countingAttempts(t, "o.rejections < 25"), countingAttempts(t, "true"), ""},
+		{"backlog", wanting(t, "o.id > (SELECT max(id) - 4900 FROM outbox)"), wanting(t, "true"), ""},
 		{"poison", variation(t, "relay-skips-what-fails"), variation(t, "relay-marks-what-fails"), "poison-fills-the-poll"},
 		{"downtime/consumer", remembering("6 days"), remembering("8 days"), "record-deleted"},
 		{"pooler/relay", claimingTarget(t, "relay-waits-for-notifications", notifySchema), claimingTarget(t, "relay-listens-and-polls", notifySchema), "listen-behind-pooler"},
@@ -48,7 +49,7 @@ func TestEachIncidentCatchesItsMutant(t *testing.T) {
 			t.Run("twin", func(t *testing.T) { wantVerdictOfRun(t, pair.twin, incident, properties.Pass) })
 			t.Run("mutant", func(t *testing.T) {
 				causes := causesIn(wantVerdictOfRun(t, pair.mutant, incident, properties.Fail))
-				if !slices.Contains(causes, pair.cause) {
+				if pair.cause != "" && !slices.Contains(causes, pair.cause) {
 					t.Errorf("the causes are %q, want %s", causes, pair.cause)
 				}
 			})

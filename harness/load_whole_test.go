@@ -53,13 +53,18 @@ func TestALongOutage(t *testing.T) {
 	}
 }
 
+// countingAttempts returns a target whose relay counts its failures, and publishes the rows that meet the condition.
+func countingAttempts(t *testing.T, condition string) targets.Target {
+	t.Helper()
+	return claimingTarget(t, "relay-counts-its-attempts", `CREATE FUNCTION is_wanted(o outbox) RETURNS boolean LANGUAGE sql AS $$ SELECT `+condition+` $$`)
+}
+
 // No elapse can count up a relay's attempts, so a part of the outage has to pass in real time.
 func TestALongOutageUsesUpALimitOnAttempts(t *testing.T) {
 	sc := parseScenario(t, withFaults(oneOrder, brokerIsAway, tenMinutesPass))
 	for condition, want := range map[string][]string{"o.rejections < 25": {properties.NoLostEvent}, "true": nil} {
 		t.Run(condition, func(t *testing.T) {
-			target := claimingTarget(t, "relay-counts-its-attempts", `CREATE FUNCTION is_wanted(o outbox) RETURNS boolean LANGUAGE sql AS $$ SELECT `+condition+` $$`)
-			v, err := prepareRun(t, borrowSession(t), target).recheck(t.Context(), 0, sc)
+			v, err := prepareRun(t, borrowSession(t), countingAttempts(t, condition)).recheck(t.Context(), 0, sc)
 			wantViolated(t, v, err, want...)
 		})
 	}

@@ -18,7 +18,7 @@ func TestWhatARoleDoesWithAnErrorOfPostgres(t *testing.T) {
 	for _, c := range []struct{ target, fault, violated string }{
 		{"app-ignores-a-conflict", conflict, properties.OKMeansCommitted},
 		{"app-retries-a-conflict", conflict, ""},
-		{"relay-keeps-its-connection", readOnly, properties.NoStall},
+		{"relay-polls-on-after-an-error", readOnly, properties.NoStall},
 		{"relay-exits-on-an-error", readOnly, ""},
 		{"relay-postpones-a-failed-row", `refuse at relay.0/postgres "delete outbox" #1 before, with 40P01, for 3s`, ""},
 	} {

@@ -42,7 +42,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"app-watches-its-commit", targets.RoleApp, watchCommit},
 		{"app-ignores-a-conflict", targets.RoleApp, placeDespiteConflicts(false)},
 		{"app-retries-a-conflict", targets.RoleApp, placeDespiteConflicts(true)},
-		{"relay-keeps-its-connection", targets.RoleRelay, pollUntil(func(error) bool { return false })},
+		{"relay-polls-on-after-an-error", targets.RoleRelay, pollUntil(func(error) bool { return false })},
 		{"relay-exits-on-an-error", targets.RoleRelay, pollUntil(func(err error) bool { return err != nil })},
 		{"relay-postpones-a-failed-row", targets.RoleRelay, postponeFailedRows},
 		{"app-by-script", targets.RoleApp, followScript},
