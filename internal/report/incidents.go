@@ -74,6 +74,8 @@ type ViolatedProperty struct {
 type OrdersTaken struct {
 	Sent  int `json:"sent"`
 	Taken int `json:"taken"`
+	// Seconds is how long the outage lasted in real time, without the time that passed only in the database.
+	Seconds float64 `json:"seconds"`
 }
 
 // variants returns the variants of all incidents.
@@ -207,7 +209,7 @@ func (v Variant) statusText() string {
 // facts returns the sentences that say what the variant's trial has shown besides its verdict.
 func (v Variant) facts() (sentences []string) {
 	if o := v.Orders; o != nil {
-		sentences = append(sentences, fmt.Sprintf("The app took %d of %s during the outage.", o.Taken, countWithNoun(o.Sent, "order")))
+		sentences = append(sentences, fmt.Sprintf("The app took %d of %s during the outage, which lasted %.0f s in real time.", o.Taken, countWithNoun(o.Sent, "order"), o.Seconds))
 	}
 	if v.CatchUp != nil {
 		sentences = append(sentences, v.CatchUp.String())

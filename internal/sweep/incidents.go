@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -219,6 +220,11 @@ func ordersDuringDowntime(t triage.Trial) (count *report.OrdersTaken) {
 			if e := view.Answer(order); e != nil && e.Answer.Outcome == history.OK {
 				count.Taken++
 			}
+		}
+	}
+	for _, f := range view.Faults {
+		if count != nil && f.Fired != nil && f.Healed != nil && !f.Kind.OnProcess() {
+			count.Seconds = max(count.Seconds, (f.Healed.At - f.Fired.At).Round(time.Second).Seconds())
 		}
 	}
 	return count

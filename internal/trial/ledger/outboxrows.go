@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 
@@ -123,7 +124,7 @@ func (o outboxRows) compareWith(events []storedEvent, tokenOf func(string) strin
 	}
 	hasTimeMoved := slices.ContainsFunc(view.Probes, func(e *history.Event) bool { return len(e.Probe.Columns) > 0 }) ||
 		slices.ContainsFunc(view.Faults, func(f history.FaultRecord) bool { return f.Kind == faults.Elapse })
-	for _, e := range events {
+	for _, e := range firstOfEachMessage(events) {
 		order := tokenOf(e.Order)
 		versions := versionsByOrder[order]
 		if len(versions) == 0 || view.IsProbeOrder(order) || len(reading.Mismatches) == maxMismatches {
@@ -148,6 +149,22 @@ func (o outboxRows) compareWith(events []storedEvent, tokenOf func(string) strin
 			delete(versionsByOrder, order) // one is enough for an order
 		}
 	}
+}
+
+// firstOfEachMessage returns the first few events of each message. A comparison parses the whole message, so comparing
+// all events of a bundle would take time in proportion to the square of its size.
+func firstOfEachMessage(events []storedEvent) (first []storedEvent) {
+	const perMessage = 5
+	count := 0
+	for i, e := range events {
+		if i == 0 || !bytes.Equal(e.body, events[i-1].body) {
+			count = 0
+		}
+		if count++; count <= perMessage {
+			first = append(first, e)
+		}
+	}
+	return first
 }
 
 // versionsByOrder returns the rows that were written with each order, and then all later rows that name it. A trigger or
