@@ -209,7 +209,7 @@ func (v Variant) statusText() string {
 // facts returns the sentences that say what the variant's trial has shown besides its verdict.
 func (v Variant) facts() (sentences []string) {
 	if o := v.Orders; o != nil {
-		sentences = append(sentences, fmt.Sprintf("The app took %d of %s during the outage, which lasted %.0f s in real time.", o.Taken, countWithNoun(o.Sent, "order"), o.Seconds))
+		sentences = append(sentences, fmt.Sprintf("The app answered %d of %s with ok during the outage, which lasted %.0f s in real time.", o.Taken, countWithNoun(o.Sent, "order"), o.Seconds))
 	}
 	if v.CatchUp != nil {
 		sentences = append(sentences, v.CatchUp.String())
