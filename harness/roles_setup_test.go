@@ -122,3 +122,24 @@ func lookForDatabaseAndRelay(ctx context.Context) error {
 	}
 	return polling.Relay(ctx)
 }
+
+// exitOnLostStatement is the reference's relay. It first uses a named statement several times, and exits if that fails.
+func exitOnLostStatement(ctx context.Context) error {
+	conn, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL))
+	if err != nil {
+		return err
+	}
+	name := fmt.Sprint("count_", os.Getpid()) // no earlier process has left this name in the pool
+	if _, err := conn.Prepare(ctx, name, `SELECT count(*) FROM outbox`); err != nil {
+		return err
+	}
+	for range 3 {
+		if _, err := conn.Exec(ctx, name); err != nil {
+			return err
+		}
+	}
+	if err := conn.Close(ctx); err != nil {
+		return err
+	}
+	return polling.Relay(ctx)
+}

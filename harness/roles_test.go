@@ -97,6 +97,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"relay-locks-its-session", targets.RoleRelay, publishUnderSessionLock},
 		{"relay-locks-its-transaction", targets.RoleRelay, publishUnderTransactionLock},
 		{"relay-looks-for-its-database", targets.RoleRelay, lookForDatabaseAndRelay},
+		{"relay-exits-on-a-lost-statement", targets.RoleRelay, exitOnLostStatement},
 		{"relay-names-its-statements", targets.RoleRelay, pollByNamedStatement},
 		{"relay-keeps-its-connection", targets.RoleRelay, pollOnOneConnection(unpublishedRowsSQL+" FOR UPDATE", false)},
 		{"relay-drops-its-connection", targets.RoleRelay, pollOnOneConnection(unpublishedRowsSQL, true)},

@@ -148,6 +148,8 @@ func TestRolesBehindAPooler(t *testing.T) {
 		{name: "a session's lock, without a pooler", target: "relay-locks-its-session", scenario: twoOrders},
 		{name: "a transaction's lock", target: "relay-locks-its-transaction", scenario: relay},
 		{name: "another database", target: "relay-looks-for-its-database", scenario: relay},
+		{name: "an exit at every start", target: "relay-exits-on-a-lost-statement", scenario: relay, violated: properties.NoLostEvent, cause: "prepared-behind-pooler"},
+		{name: "no exit without a pooler", target: "relay-exits-on-a-lost-statement", scenario: twoOrders},
 		{name: "a named statement", target: "relay-names-its-statements", scenario: relay, violated: properties.NoLostEvent, cause: "prepared-behind-pooler"},
 		{name: "a named statement, without a pooler", target: "relay-names-its-statements", scenario: twoOrders},
 	})

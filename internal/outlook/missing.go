@@ -24,6 +24,10 @@ func (w waitRules) awaitMissing(role faults.Role, n int) {
 // isOverdue reports whether the role owes an event or an effect, and has had one delivery deadline for it. A role that
 // is still starting has not begun to use its time.
 func (w waitRules) isOverdue(role faults.Role) bool {
+	// A relay may need many deadlines for a large workload. Only a probe shows that it has stopped making progress.
+	if w.Limits.HasBulk {
+		return w.openInquiry(role) != nil
+	}
 	since := max(w.calmSince(w.now), w.health.atWorkSince(role))
 	return len(w.ledgers.debtsOf(role).missing) > 0 && !w.health.isStarting(role) && w.now-since > w.Limits.Deadline.Time
 }

@@ -23,3 +23,16 @@ func TestAnEventIsNotOverdueWhileItsRelayStarts(t *testing.T) {
 		t.Errorf("overdue within the deadline: %t, and after it: %t", early, late)
 	}
 }
+
+func TestAnEventOfALargeWorkloadIsNotOverdueBeforeItsProbe(t *testing.T) {
+	for _, hasBulk := range []bool{true, false} {
+		waits := stated()
+		waits.HasBulk = hasBulk
+		w := newWorld(t, waits)
+		w.place("o1")
+		w.pass(5 * second)
+		if got := w.fold.Ask(Question{Now: w.now}).IsOverdue; got == hasBulk {
+			t.Errorf("with a bulk step: %t; overdue: %t", hasBulk, got)
+		}
+	}
+}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
@@ -85,14 +87,31 @@ func (c *consumer) writeEffects(ctx context.Context, m manifest.Message) error {
 	if err != nil {
 		return err
 	}
-	for _, event := range events {
-		tag, err := tx.Exec(ctx, `INSERT INTO outboxtest_consumer.deduplication VALUES ($1, $2) ON CONFLICT DO NOTHING`, event.ID, ConsumerName)
-		if err == nil && tag.RowsAffected() == 1 {
-			_, err = tx.Exec(ctx, `INSERT INTO outboxtest_consumer.effects VALUES ($1, $2, $3)`, event.ID, ConsumerName, event.Order)
-		}
-		if err != nil {
-			return errors.Join(fmt.Errorf("apply: %w", err), tx.Rollback(ctx))
-		}
+	if err := applyNewEvents(ctx, tx, events); err != nil {
+		return errors.Join(fmt.Errorf("apply: %w", err), tx.Rollback(ctx))
 	}
 	return tx.Commit(ctx)
+}
+
+// applyNewEvents needs two statements however many events a message has. With two for each event, a large bundle
+// would be redelivered again and again while it is applied.
+func applyNewEvents(ctx context.Context, tx pgx.Tx, events []manifest.EventReading) error {
+	var ids, orders []string
+	orderByID := map[string]string{}
+	for _, event := range slices.Backward(events) { // the first event with an id counts
+		ids, orderByID[event.ID] = append(ids, event.ID), event.Order
+	}
+	rows, err := tx.Query(ctx, `INSERT INTO outboxtest_consumer.deduplication SELECT unnest($1::text[]), $2 ON CONFLICT DO NOTHING RETURNING event_id`, ids, ConsumerName)
+	if err != nil {
+		return err
+	}
+	newIDs, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	if err != nil || len(newIDs) == 0 {
+		return err
+	}
+	for _, id := range newIDs {
+		orders = append(orders, orderByID[id])
+	}
+	_, err = tx.Exec(ctx, `INSERT INTO outboxtest_consumer.effects SELECT unnest($1::text[]), $2, unnest($3::text[])`, newIDs, ConsumerName, orders)
+	return err
 }

@@ -60,7 +60,7 @@ func (s setupChecks) rulesLast() (rules []causeRule) {
 }
 
 // endedWithError reports whether the role's work on the order ended with an error of the given kind. An error that a
-// later success of the same statement follows explains nothing.
+// later success of the same statement follows explains nothing, unless the role keeps exiting.
 func (s setupChecks) endedWithError(isOfKind func(*history.Trial, history.Exchange) bool) bool {
 	t := s.trace
 	if t.property == properties.TakesOrders {
@@ -72,7 +72,7 @@ func (s setupChecks) endedWithError(isOfKind func(*history.Trial, history.Exchan
 		case x.Role() != t.owingRole || x.sentAt < t.orderRequestedAt:
 		case x.Succeeded():
 			hasSucceededLater[x.sentLabel] = true
-		case isOfKind(t.view.Trial, x.Exchange) && (!hasSucceededLater[x.sentLabel] || x.sentAt > t.secondHalfOfWait()):
+		case isOfKind(t.view.Trial, x.Exchange) && (!hasSucceededLater[x.sentLabel] || x.sentAt > t.secondHalfOfWait() || t.inCrashLoop(t.owingRole)):
 			return true
 		}
 	}

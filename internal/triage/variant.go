@@ -44,12 +44,12 @@ func (t Trial) reportedJudgement() properties.Judgement {
 func FirstReasons(t Trial) string {
 	const shown = 3
 	var reasons Reasons
-	reasons.Add("", t.Judgement.Why...)
 	for _, p := range t.Judgement.Results {
 		if p.Claimed {
 			reasons.Add("", p.Why...)
 		}
 	}
+	reasons.Add("", t.Judgement.Why...) // these come last, because an empty ledger only follows from the others
 	lines := reasons.Lines()
 	return strings.Join(lines[:min(shown, len(lines))], "; ")
 }

@@ -136,11 +136,13 @@ func (h Health) HarnessStalledNearEndOfWait() bool {
 }
 
 // CrashLoop returns the crash loop that ended the final wait for the outbox. If proven is true, the role will
-// never do its work. That conclusion requires that a fault fired or an order was poison, and that all faults were
-// healed. It also requires that the process kept exiting for ten times the delivery deadline.
+// never do its work. That conclusion requires that the trial differed from a plain fault-free run, and that all
+// faults were healed. It also requires that the process kept exiting for ten times the delivery deadline.
 func (h Health) CrashLoop(role faults.Role) (loop crashloop.Loop, proven bool) {
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
-	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.describeUnhealedFault() != "" || len(h.view.FiredFaults)+len(h.view.Trial.Poison) == 0 {
+	trial := h.view.Trial
+	isPlain := len(h.view.FiredFaults)+len(trial.Poison) == 0 && !trial.IsPooled(role) && trial.Sequences == 0
+	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.describeUnhealedFault() != "" || isPlain {
 		return loop, false
 	}
 	loop = h.lastCrashLoop
