@@ -3,12 +3,10 @@ package nemesis
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/crashloop"
 	"github.com/outboxtest/outboxtest/internal/outlook"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -35,18 +33,13 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		return
 	}
 	loop := crashloop.Of(n.Recorder.History(), in.ID.String())
-	endless := recorder.Ask(n.Recorder, func(f *outlook.Fold, _ time.Duration) bool {
-		// A loop that ended before the first order would prove nothing about any event.
-		return f.IsEndless(loop, faults.Role(in.ID.Role)) && (in.ID.Is(faults.App) || slices.ContainsFunc(n.Recorder.History(), isCall))
-	})
+	endless := recorder.Ask(n.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.IsEndless(loop, faults.Role(in.ID.Role)) })
 	if !h.recordInstanceExit(in, loop, endless) {
 		return
 	}
 	backoff := min(time.Duration(status.UnexpectedExitCount)*20*time.Millisecond, time.Second)
 	n.runAfterDelay(ctx, backoff, func() { h.Fail(in.Start()) })
 }
-
-func isCall(e history.Event) bool { return e.Call != nil }
 
 // recordInstanceExit notes an endless crash loop, and reports whether the instance should be restarted.
 func (h *Health) recordInstanceExit(in *target.Instance, loop crashloop.Loop, endless bool) (restart bool) {
