@@ -8,6 +8,10 @@ FUZZTIME ?= 20s
 # take the images from OUTBOXTEST_TEST_POSTGRES_IMAGES (two, with a space between them),
 # OUTBOXTEST_TEST_NATS_IMAGE, ..._RABBITMQ_IMAGE and ..._KAFKA_IMAGE. The default is the official images.
 CONTAINERS := ./harness ./internal/engine ./internal/stack/...
+# The packages that start no goroutine, and whose tests take many times as long with the race detector. Only `make whole` uses it on them.
+SEQUENTIAL := . ./internal/plan/... ./internal/propose ./internal/outlook ./internal/story ./properties/...
+# Flags of outboxtest run for `make sweep-reference`.
+REFERENCE ?=
 # The check that runs before the tests. CI leaves it out, because its linters include go vet.
 VET ?= go vet ./...
 # More flags for go test: make test TESTFLAGS=-v
@@ -61,8 +65,9 @@ test-short: ## the tests that need no server, in less than a minute
 test: ## vet, and the tests on real servers with the race detector; installs what they need
 	@.ci/needs
 	$(VET)
+	go test -vet=off $(TESTFLAGS) $(SEQUENTIAL)
 	@# ./harness comes first because it takes as long as all other packages together.
-	$(race_test) -timeout 40m $(TESTFLAGS) ./harness ./...
+	$(race_test) -timeout 40m $(TESTFLAGS) ./harness $$(go list ./... | grep -vxF "$$(go list $(SEQUENTIAL))")
 
 .PHONY: whole
 whole: ## make test, plus the slow tests with the build tag "whole"; runs every night
@@ -71,7 +76,7 @@ whole: ## make test, plus the slow tests with the build tag "whole"; runs every 
 
 .PHONY: sweep-reference
 sweep-reference: build ## a full sweep of the reference outbox, which must pass: it catches new false alarms
-	./outboxtest run polling
+	./outboxtest run polling $(REFERENCE)
 
 .PHONY: test-containers
 test-containers: ## the tests that need a container engine: servers and roles in containers

@@ -105,7 +105,7 @@ func TestAChainThatMissesAFaultIsUnknown(t *testing.T) {
 	if v.Judgement.Verdict != properties.UnknownResult || v.DrainedSegmentCount != 1 {
 		t.Errorf("the verdict is %s after %d segments", v.Judgement.Verdict, v.DrainedSegmentCount)
 	}
-	if why := v.WhyNotFired(); !strings.Contains(why, `#7 never came`) || !strings.Contains(why, "segment 1 did not drain") {
+	if why := v.WhyNotFired(); !strings.Contains(why, `#7 never came`) || !strings.Contains(why, "segment 1 ended, but") {
 		t.Errorf("why: %s", why)
 	}
 }
