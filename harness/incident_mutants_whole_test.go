@@ -28,7 +28,7 @@ func incidentPairs(t *testing.T) []incidentPair {
 		{"postgres-restart/at-work", variation(t, "relay-stops-when-postgres-shuts-down"), reference(t), "stopped-after-restart"},
 		{"broker-restart/at-work", variation(t, "relay-stops-in-lame-duck-mode"), reference(t), "stopped-after-restart"},
 		{"failover/at-work", variation(t, "relay-keeps-its-connection"), variation(t, "relay-drops-its-connection"), "read-only-connection-kept"},
-		{"long-outage", countingAttempts(t, "o.rejections < 25"), countingAttempts(t, "true"), ""},
+		{"long-outage/one-order", countingAttempts(t, "o.rejections < 25"), countingAttempts(t, "true"), ""},
 		{"backlog", wanting(t, "o.id > (SELECT max(id) - 4900 FROM outbox)"), wanting(t, "true"), ""},
 		{"poison", variation(t, "relay-skips-what-fails"), variation(t, "relay-marks-what-fails"), "poison-fills-the-poll"},
 		{"downtime/consumer", remembering("6 days"), remembering("8 days"), "record-deleted"},
