@@ -39,7 +39,7 @@ func ProposeHolds(h []history.Event, s scenario.Scenario) []scenario.Scenario {
 	pinned := pinnedScenarios(t, s)
 	first := min(len(pinned), leadingPinnedProposals)
 	list := slices.Concat(proposeLateRelayStarts(t, s), pinned[:first], proposeLateReplies(t, s, focus), pinned[first:min(len(pinned), maxPinnedProposals)])
-	if !slices.ContainsFunc(s.Faults, firesAtFixedTime) {
+	if !slices.ContainsFunc(s.Faults, FiresAtFixedTime) {
 		list = append(list, forceOrderings(s, findOrderings(nearestExchanges(work, focus, maxSearchedExchanges), focus))...)
 	}
 	return validProposedScenarios(list, s)

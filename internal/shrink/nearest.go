@@ -19,7 +19,8 @@ func moveFixedTimeFaultsToPoints(s scenario.Scenario, v *history.View) (list []s
 	return list
 }
 
-func firesAtFixedTime(f faults.Fault) bool { return f.At == nil }
+// FiresAtFixedTime reports whether the clock decides which exchange a fault hits.
+func FiresAtFixedTime(f faults.Fault) bool { return f.At == nil }
 
 // faultCopiesAtNearestPoints takes a fault that fired at a fixed time, and returns copies that fire at nearby points instead.
 // It uses only the connections that the fault hit. The list starts with the nearest points, and repeats this
@@ -27,7 +28,7 @@ func firesAtFixedTime(f faults.Fault) bool { return f.At == nil }
 func faultCopiesAtNearestPoints(v *history.View, f faults.Fault) (list []faults.Fault) {
 	const maxBefore, maxAfter = 4, 2
 	fired := indexWhereFired(v, f)
-	if !firesAtFixedTime(f) || fired < 0 {
+	if !FiresAtFixedTime(f) || fired < 0 {
 		return nil
 	}
 	before, after := pointsReachedOnLink(v.Events[:fired], f.On), pointsReachedOnLink(v.Events[fired:], f.On)

@@ -68,11 +68,11 @@ func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.S
 // each trial. It returns one scenario without those faults, and one scenario with each such fault moved to its
 // nearest point.
 func withoutFixedTimeFaults(t *traffic.Traffic, s scenario.Scenario) []scenario.Scenario {
-	if !slices.ContainsFunc(s.Faults, firesAtFixedTime) {
+	if !slices.ContainsFunc(s.Faults, FiresAtFixedTime) {
 		return []scenario.Scenario{s}
 	}
 	removed, moved := s, s
-	removed.Faults = slices.DeleteFunc(slices.Clone(s.Faults), firesAtFixedTime)
+	removed.Faults = slices.DeleteFunc(slices.Clone(s.Faults), FiresAtFixedTime)
 	for i, f := range s.Faults {
 		if near := faultCopiesAtNearestPoints(t.View, f); len(near) > 0 {
 			moved = replaceFault(moved, i, near[0])
@@ -96,7 +96,7 @@ func withTimingPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 // exchange is nil if the fault did not fire. A fault that is not in the trial's scenario is the replacement for a
 // fixed-time fault. For such a fault, the result is the moment when the trial reached the fault's point.
 func exchangeWhereFaultFired(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) (own *traffic.Exchange, index int) {
-	if firesAtFixedTime(f) || f.Do.Traits().OnlyReorders {
+	if FiresAtFixedTime(f) || f.Do.Traits().OnlyReorders {
 		return nil, 0
 	}
 	own = t.All.First(func(e traffic.Exchange) bool {

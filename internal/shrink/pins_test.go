@@ -96,7 +96,7 @@ func TestPinsLeaveTheClockOut(t *testing.T) {
 		t.Fatalf("%d proposals", len(list))
 	}
 	for _, p := range list {
-		if slices.ContainsFunc(p.Faults, firesAtFixedTime) {
+		if slices.ContainsFunc(p.Faults, FiresAtFixedTime) {
 			t.Errorf("a time on the clock is left: %s", faults.FormatFaults(p.Faults))
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/report"
@@ -37,7 +36,6 @@ const (
 // improveScenario looks for a scenario that shows a violation better than the original scenario does. It first
 // looks for a scenario that fails every time, and then for the smallest such scenario. The better scenario
 // replaces the saved one. A warning keeps its scenario, because one trial on a silent connection takes minutes.
-// So does an incident, whose scenario is the story that the user asked for.
 func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (err error) {
 	f := tr.Findings
 	if f.isWarning(x.property) || t.Variant != "" {
@@ -59,7 +57,7 @@ func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (er
 	originalSize := scenarioSize(t.Scenario)
 	// A fault that fires at a fixed time hits a different exchange in each trial. Shrinking tries to move such a
 	// fault to a fixed exchange, even if the search for holds has failed.
-	byClock := slices.ContainsFunc(t.Scenario.AllFaults(), func(f faults.Fault) bool { return f.At == nil })
+	byClock := slices.ContainsFunc(t.Scenario.AllFaults(), shrink.FiresAtFixedTime)
 	if !reliable {
 		if t, reliable, err = tr.findHoldsToReproduceRace(ctx, x, t); err != nil {
 			return err
