@@ -5,12 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
 )
+
+const retryPause = 20 * time.Millisecond
 
 // Source describes a table in which each inserted row is an event.
 type Source struct {
@@ -42,17 +47,39 @@ func OrdersSource() Source {
 // PublishAll publishes every row of the table. A row that was inserted after the replication slot was created also
 // arrives through the slot. That row is then published twice, with the same event id.
 func (s Source) PublishAll(ctx context.Context, conn *pgx.Conn, broker *parts.Broker) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*parts.BatchTimeout)
-	defer cancel()
 	rows, err := s.Rows(ctx, conn)
-	for _, row := range rows {
-		err = errors.Join(err, broker.PublishOrSetAside(ctx, conn, s.EventFromRow(row)))
+	if err != nil {
+		return err
 	}
-	return err
+	for _, row := range rows {
+		if err := publishWithRetries(ctx, conn, broker, s.EventFromRow(row)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// publishWithRetries retries until the broker has acknowledged the event, or the event is set aside. It gives up only
+// if PostgreSQL fails. A backfill that started again after each failed publish would never get through a large table.
+func publishWithRetries(ctx context.Context, conn *pgx.Conn, broker *parts.Broker, e parts.Event) error {
+	for {
+		err := broker.PublishOrSetAside(ctx, conn, e)
+		if _, isFromPostgres := errors.AsType[*pgconn.PgError](err); err == nil || isFromPostgres || conn.IsClosed() {
+			return err
+		}
+		slog.Warn("not published, trying again", "error", err)
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(retryPause):
+		}
+	}
 }
 
 // Rows reads every row of the table.
 func (s Source) Rows(ctx context.Context, conn *pgx.Conn) ([]map[string]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, 10*parts.BatchTimeout)
+	defer cancel()
 	var columns []string
 	for _, c := range s.Columns {
 		columns = append(columns, c+"::text")
