@@ -57,6 +57,8 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"relay-loses-after-many-starts", targets.RoleRelay, loseAfterManyStarts},
 		{"relay-begins-at-the-end", targets.RoleRelay, beginAtTheEnd},
 		{"relay-begins-with-a-snapshot", targets.RoleRelay, snapshotFirst},
+		{"relay-is-ready-after-its-backlog", targets.RoleRelay, publishBacklogBeforeReady(true)},
+		{"relay-repeats-its-backlog", targets.RoleRelay, publishBacklogBeforeReady(false)},
 		{"relay-loses-its-reaper", targets.RoleRelay, claimAndReap(true)},
 		{"relay-keeps-its-reaper", targets.RoleRelay, claimAndReap(false)},
 		{"relay-looks-back", targets.RoleRelay, lookBack},

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -77,4 +78,22 @@ func TestTheProofOfAStallIsNotGivenUpWhenTheEventComes(t *testing.T) {
 	if err != nil || !triage.Violates(properties.Judge(out.History), properties.NoStall) {
 		t.Errorf("the trial shows no stall: %v", err)
 	}
+}
+
+func TestProgressOnABacklogExtendsTheReadinessTimeout(t *testing.T) {
+	const timeout = 3 * time.Second
+	play := func(t *testing.T, relay string, orders int) (triage.Trial, error) {
+		t.Helper()
+		target := cloneTarget(variation(t, relay))
+		target.Relay.Ready, target.Relay.ReadyWithin = targets.Ready{Log: "caught up"}, timeout.Seconds()
+		return prepareRun(t, borrowSession(t), target).try(t.Context(), 0, parseScenario(t, fmt.Sprintf("pace: batch\nworkload: [{bulk: {orders: %d}}]", orders)))
+	}
+	t.Run("a backlog that takes longer than the timeout", func(t *testing.T) {
+		v, err := play(t, "relay-is-ready-after-its-backlog", int((timeout+timeout/2)/backlogPause))
+		wantViolated(t, v, err)
+	})
+	t.Run("one event again and again", func(t *testing.T) {
+		_, err := play(t, "relay-repeats-its-backlog", 2)
+		wantTargetError(t, err, "relay.0 was not ready within 3s of its last progress on the backlog", "relay.ready-within")
+	})
 }

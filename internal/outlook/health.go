@@ -39,6 +39,7 @@ type process struct {
 	startedAt            time.Duration
 	readyAt              time.Duration
 	startTimeout         time.Duration
+	progress             startProgress
 	isStarting, hasEnded bool // isStarting is true until a process with a readiness rule is ready
 	hasConnected         bool
 	connectedAt          time.Duration
@@ -176,7 +177,7 @@ func (h *health) whyUnhealthy(now time.Duration, isDryRun bool) string {
 		switch {
 		case p.hasEnded && (!isDryRun || p.role != faults.Consumer):
 			return p.instance + " is not running"
-		case !p.hasEnded && p.isStarting && now < p.startedAt+p.startTimeout:
+		case !p.hasEnded && p.isStarting && now < p.readyDeadline():
 			return p.instance + " is not ready yet"
 		}
 	}
@@ -192,7 +193,7 @@ func (h *health) healthySince(now time.Duration, isDryRun bool) time.Duration {
 	since := max(h.disturbedAt, h.lastStallEnd)
 	for _, p := range h.processes {
 		if p.isStarting && !p.hasEnded {
-			since = max(since, p.startedAt+p.startTimeout)
+			since = max(since, p.readyDeadline())
 		}
 	}
 	return since

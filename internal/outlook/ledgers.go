@@ -26,13 +26,15 @@ type debts struct {
 	arrivedAt map[Item]time.Duration
 	// changedAt is when an item last arrived or became due. A role that is still making progress gets more time.
 	changedAt time.Duration
+	// lastArrivalAt is the latest time in arrivedAt.
+	lastArrivalAt time.Duration
 }
 
 func (d *debts) update(at time.Duration, item Item, isMissing, isFromProbe bool) {
 	_, hadArrived := d.arrivedAt[item]
 	switch {
 	case !isMissing && !hadArrived:
-		d.arrivedAt[item] = at
+		d.arrivedAt[item], d.lastArrivalAt = at, at
 	case isMissing:
 		delete(d.arrivedAt, item)
 	}

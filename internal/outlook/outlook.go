@@ -165,6 +165,7 @@ func (f *Fold) Observe(e *history.Event) {
 	}
 	f.health.observe(e)
 	f.ledgers.observe(e)
+	f.health.observeStartProgress(e, &f.ledgers)
 	f.backlog.observe(e, f)
 	f.relays.observe(e, f.publisher, &f.ledgers)
 	f.consumers.observe(e)

@@ -79,6 +79,9 @@ func (t *trial) createRemainingComponents(j *Job) {
 	g := t.instances
 	g.Board, g.Health, g.HasFaults, g.Log = t.proxyBoard, t.health, t.limits.HasFaults, l.Log
 	g.OnLaunch = func(id faults.Instance, pid int) { j.startMonitor.observeLaunch(t, id, pid) }
+	g.LastStartProgress = func(id faults.Instance) time.Duration {
+		return recorder.Ask(t.recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastStartProgress(id) })
+	}
 	g.RecordEvent = func(e properties.Event) {
 		t.recorder.Add(e)
 		j.startMonitor.observeProcess(t, e.Process)

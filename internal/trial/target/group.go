@@ -36,7 +36,10 @@ type Group struct {
 	RecordEvent func(properties.Event)
 	// OnLaunch is told the id of each process that starts outside a container. The function may be nil.
 	OnLaunch func(id faults.Instance, pid int)
-	Health   Health
+	// LastStartProgress returns when an instance that is not ready last made progress on a backlog, or 0. The instance's
+	// readiness timeout starts again whenever the result changes. The function may be nil.
+	LastStartProgress func(faults.Instance) time.Duration
+	Health            Health
 	// HasFaults is true if the scenario has a fault.
 	HasFaults bool
 	Log       *slog.Logger

@@ -29,7 +29,8 @@ type Instance struct {
 	Port *ports.Port
 	// IsBuiltin is true if the harness implements the role.
 	IsBuiltin bool
-	// ReadyRule is the rule that says when the process is ready. ReadyTimeout limits how long each start may take.
+	// ReadyRule is the rule that says when the process is ready. ReadyTimeout limits how long each start may take
+	// without progress on a backlog.
 	ReadyRule    targets.Ready
 	ReadyTimeout time.Duration
 
@@ -317,7 +318,11 @@ func (in *Instance) reportMissedReadyTimeout(p Process, probe *readinessProbe) {
 }
 
 func (in *Instance) notReadyError(p *readinessProbe) *TargetError {
-	return in.NewError(StageReady, fmt.Sprintf("was not ready within %v: waited for %s", in.ReadyTimeout, in.describeProbe(p)),
+	within := in.ReadyTimeout.String()
+	if p.lastProgress() > 0 {
+		within += " of its last progress on the backlog"
+	}
+	return in.NewError(StageReady, fmt.Sprintf("was not ready within %s: waited for %s", within, in.describeProbe(p)),
 		fmt.Sprintf("check that it starts and that %[1]s.ready in the manifest describes when it is ready, or raise %[1]s.ready-within", in.ID.Role))
 }
 

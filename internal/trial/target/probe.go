@@ -43,6 +43,8 @@ type readinessProbe struct {
 	connect                 func(ctx context.Context) (net.Conn, error)
 	logLineMatched          chan struct{} // closed by the first line that matches
 	closeLogLineMatchedOnce sync.Once
+	// lastProgress is [Group.LastStartProgress] for the probe's instance.
+	lastProgress func() time.Duration
 
 	mu         sync.Mutex
 	lastResult string
@@ -54,6 +56,12 @@ func newProbe(in *Instance) (*readinessProbe, error) {
 		return nil, nil
 	}
 	p := &readinessProbe{rule: in.ReadyRule, port: in.Addresses.Port, connect: in.dial, logLineMatched: make(chan struct{})}
+	p.lastProgress = func() time.Duration {
+		if in.group == nil || in.group.LastStartProgress == nil {
+			return 0
+		}
+		return in.group.LastStartProgress(in.ID)
+	}
 	if in.ReadyRule.Log != "" {
 		pattern, err := regexp.Compile(in.ReadyRule.Log)
 		if err != nil {
@@ -178,7 +186,8 @@ func probeFailureReason(err error) string {
 // When the timeout expires, awaitReady calls onLate once (unless onLate is nil) and keeps waiting.
 //
 // Time in which the harness got no CPU does not count toward the timeout, because the process may have got none
-// either. Time in which the process waited for a CPU is also excluded, up to a limit.
+// either. Time in which the process waited for a CPU is also excluded, up to a limit. The timeout starts again
+// whenever the process makes progress on a backlog.
 func (p *readinessProbe) awaitReady(ctx context.Context, process Process, timeout time.Duration, onLate func()) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	up := make(chan struct{})
@@ -194,7 +203,7 @@ func (p *readinessProbe) awaitReady(ctx context.Context, process Process, timeou
 	defer ticker.Stop()
 	begin := time.Now()
 	var turns history.StallDetector
-	var counted, previous time.Duration
+	var counted, previous, progressAt time.Duration
 	nextCheck := timeout
 	for {
 		select {
@@ -211,6 +220,9 @@ func (p *readinessProbe) awaitReady(ctx context.Context, process Process, timeou
 			counted += now - previous
 		}
 		previous = now
+		if at := p.lastProgress(); at != progressAt {
+			progressAt, counted, nextCheck = at, 0, timeout
+		}
 		if onLate == nil || counted <= nextCheck {
 			continue
 		}
