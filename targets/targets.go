@@ -29,6 +29,8 @@ type (
 	Request    = manifest.Request    // an HTTP request for an order
 	Relay      = manifest.Relay      // the role that publishes events
 	Consumer   = manifest.Consumer   // the target's own consumer
+	Service    = manifest.Service    // a side service that the roles need
+	SetupStep  = manifest.SetupStep  // a step that runs before the first order
 	EventRules = manifest.EventRules // how to read an event of the broker's log
 	Drain      = manifest.Drain      // the delivery deadline
 	Limits     = manifest.Limits     // the restrictions that the target documents

@@ -10,6 +10,8 @@ import (
 type Addresses struct {
 	Postgres PostgresAddress
 	Broker   BrokerAddress
+	// Services holds the address of each side service, by its name.
+	Services map[string]ServiceAddress
 	// Topic is the name of the trial's own topic. Stream is the name of the JetStream stream that stores this
 	// topic.
 	Topic, Stream string

@@ -87,7 +87,7 @@ func checkDockerfilesExist(t Target, dir fs.FS, f *problemList) {
 	if len(t.Build) > 0 {
 		return
 	}
-	forEachRole(t, func(role string, p Process) {
+	forEachProcess(t, func(role string, p Process) {
 		c := p.Container
 		key := role + ".dockerfile"
 		if c.Dockerfile == "" || f.hasProblem(key) {

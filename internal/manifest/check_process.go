@@ -20,6 +20,11 @@ const maxReadyWithinSeconds = 600
 // checkProcess checks that a role has a start command, a Go function or a container. A role may have both a
 // command and a container. A role that is a Go function must not have a command or a container.
 func checkProcess(t Target, role string, p Process, f *problemList) {
+	checkProcessInScope(t, role, p, processTemplateScope(p), f)
+}
+
+// checkProcessInScope checks a role or a side service, whose templates may use the known names.
+func checkProcessInScope(t Target, role string, p Process, known templateScope, f *problemList) {
 	isFunction := t.Go[role] != nil
 	start := role + ".start"
 	switch {
@@ -35,7 +40,6 @@ func checkProcess(t Target, role string, p Process, f *problemList) {
 		f.add(start, "the command is empty; write the program first and then its arguments")
 	}
 	checkContainer(t, role, p, f)
-	known := processTemplateScope(p)
 	for i, word := range p.Start {
 		checkTemplate(f, fmt.Sprintf("%s[%d]", start, i), word, known)
 	}
@@ -128,6 +132,10 @@ func rejectAddressTemplate(key, text string, f *problemList) {
 		a.Postgres = PostgresAddress{w, w, w, w, w, w}
 		a.Broker = BrokerAddress{w, w, w, w, w, w}
 		a.Topic, a.Stream, a.Instance, a.Port, a.Files = w, w, w, w, w
+		a.Services = map[string]ServiceAddress{}
+		for _, name := range f.serviceNames {
+			a.Services[name] = ServiceAddress{w, w, w}
+		}
 	})
 	if usesAddress {
 		f.add(key, "a build runs before any server has an address; leave the template out, or move the command to schema or to a role")
@@ -176,8 +184,8 @@ func checkSchema(t Target, f *problemList) {
 // ready.
 func checkAppCanCreateSchema(t Target, f *problemList) {
 	a := t.App
-	if len(t.Schema.Files) > 0 || len(t.Schema.Run) > 0 {
-		f.add("schema", "the app creates the schema, but files or a command are set too; keep one of them")
+	if len(t.Schema.Run) > 0 || t.Schema.Dir != "" || len(t.Schema.Env) > 0 {
+		f.add("schema", "the app creates the schema, but a migration command is set too; keep one of them")
 	}
 	switch {
 	case len(a.SQL) > 0:

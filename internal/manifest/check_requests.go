@@ -23,8 +23,8 @@ var (
 	headerNamePattern = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
 )
 
-func checkPlaceOrderRequests(a App, f *problemList) {
-	saved, savedPerCustomer := checkRequests("app.place", a.Place, nil, f)
+func checkPlaceOrderRequests(a App, savedBySetup []string, f *problemList) {
+	saved, savedPerCustomer := checkRequests("app.place", a.Place, savedBySetup, f)
 	if last := len(a.Place) - 1; a.Place[last].ForCustomer() {
 		f.add(f.listElementKey("app.place", last)+".once", "the last request places the order, and every order has one; put this request before it")
 	}
@@ -62,9 +62,9 @@ func requireOrderNameInRequests(key string, requests []Request, saved []string, 
 }
 
 // checkRequests validates a list of HTTP requests. The first result lists the names of all saved response values,
-// including those in savedBefore. The second result lists only the names that once-per-customer requests save.
+// including those in savedBefore. The second result omits the names that are saved anew for each order.
 func checkRequests(list string, requests []Request, savedBefore []string, f *problemList) (saved, savedPerCustomer []string) {
-	saved = slices.Clone(savedBefore)
+	saved, savedPerCustomer = slices.Clone(savedBefore), slices.Clone(savedBefore)
 	for i, r := range requests {
 		at := f.listElementKey(list, i)
 		known := requestTemplateScope(saved)
@@ -72,21 +72,10 @@ func checkRequests(list string, requests []Request, savedBefore []string, f *pro
 			known = requestTemplateScope(savedPerCustomer)
 		}
 		checkRequest(at, r, known, f)
-		for _, name := range slices.Sorted(maps.Keys(r.Save)) {
-			key := yamlfile.JoinKey(at+".save", name)
-			if !variableNamePattern.MatchString(name) {
-				f.add(key, "%q cannot be named in a template; use letters, digits and underscores", name)
-				continue
-			}
-			if requireNonBlank(f, key, r.Save[name], "where the response has the value, such as body:$.token") {
-				if _, err := fieldrule.CompileForResponse(r.Save[name]); err != nil {
-					f.add(key, "%v", err)
-				}
-			}
-			saved = append(saved, name)
-			if r.ForCustomer() {
-				savedPerCustomer = append(savedPerCustomer, name)
-			}
+		names := checkSavedValues(at, r.Save, f)
+		saved = append(saved, names...)
+		if r.ForCustomer() {
+			savedPerCustomer = append(savedPerCustomer, names...)
 		}
 	}
 	return saved, savedPerCustomer

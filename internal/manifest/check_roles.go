@@ -24,7 +24,7 @@ func checkApp(t Target, f *problemList) {
 		}
 	case len(a.Place) > 0:
 		checkProcess(t, RoleApp, a.Process, f)
-		checkPlaceOrderRequests(a, f)
+		checkPlaceOrderRequests(a, t.namesSavedBySetup(), f)
 	default:
 		checkSQL(t, f)
 	}
@@ -105,8 +105,11 @@ func checkConsumer(t Target, f *problemList) {
 		"the query for the effects: event id, consumer, and their number, such as SELECT event_id, consumer, count(*) FROM effects GROUP BY 1, 2")
 }
 
-// forEachRole visits each role that has its own process.
-func forEachRole(t Target, visit func(role string, p Process)) {
+// forEachProcess visits each side service, and each role that has its own process, with its manifest key.
+func forEachProcess(t Target, visit func(key string, p Process)) {
+	for _, name := range t.ServiceNames() {
+		visit(ServiceKey(name), t.Services[name].Process)
+	}
 	visit(RoleApp, t.App.Process)
 	if !t.Relay.InApp {
 		visit(RoleRelay, t.Relay.Process)

@@ -24,8 +24,8 @@ type Schema struct {
 	// Env is added to the command's environment. Its values may contain the same templates as Run.
 	Env map[string]string `yaml:"env,omitempty"`
 	// ByApp means that the app creates the tables. The harness starts the app once on the template database, waits
-	// until it is ready, and stops it.
-	ByApp bool `yaml:"-"`
+	// until it is ready, and stops it. The files are applied before that.
+	ByApp bool `yaml:"by-app,omitempty"`
 }
 
 // Command returns the migration command. If there is none, the result's Run is empty.

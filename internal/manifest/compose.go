@@ -19,35 +19,44 @@ func fillRolesFromComposeFiles(t *Target, f *problemList) {
 		fillRoleFromComposeFile(t, RoleConsumer, &t.Consumer.Process, f)
 	}
 	fillRoleFromComposeFile(t, RoleRelay, &t.Relay.Process, f)
+	fillServicesFromComposeFiles(t, f)
 }
 
 func fillRoleFromComposeFile(t *Target, role string, p *Process, f *problemList) {
+	needsPort := role == RoleApp && len(t.App.Place) > 0 || p.Ready.Port || p.Ready.Get != ""
+	if fillProcessFromComposeFile(t, role, p, needsPort, f) {
+		checkProcess(*t, role, *p, f) // the values from the compose file can be invalid too
+	}
+}
+
+// fillProcessFromComposeFile fills a role or a side service that names a compose service. It reports whether it did so
+// without a problem.
+func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bool, f *problemList) bool {
 	if p.Compose == "" || f.hasProblem(role) {
-		return
+		return false
 	}
 	key := role + ".compose"
 	if t.Dir == "" {
 		f.add(key, "compose works only in a manifest that is loaded from a file; write image or dockerfile")
-		return
+		return false
 	}
 	file, err := compose.Read(yamlfile.ResolvePath(t.Dir, p.Compose))
 	if errors.Is(err, fs.ErrNotExist) {
 		f.add(key, "there is no file %s; paths start at the manifest's folder", p.Compose)
-		return
+		return false
 	} else if err != nil {
 		f.add(key, "%s cannot be read: %s", p.Compose, strings.Join(strings.Fields(err.Error()), " "))
-		return
+		return false
 	}
 	s, ok := file.Service(p.Service, t.Broker.Kind, keysThatAreSet([]manifestKeyPresence{{"command", p.Start != nil}, {"working_dir", p.Dir != ""}})...)
 	if !ok {
 		f.add(role+".service", "%s has no service %q; %s", p.Compose, p.Service, yamlfile.SuggestName(p.Service, file.ServiceNames()))
-		return
+		return false
 	}
 	name := fmt.Sprintf("service %s of %s", p.Service, p.Compose)
 	if s.Image == "" && s.Dockerfile == "" {
 		f.add(role+".service", "the %s has neither image nor build", name)
 	}
-	needsPort := role == RoleApp && len(t.App.Place) > 0 || p.Ready.Port || p.Ready.Get != ""
 	if p.Port == 0 && len(s.Ports) > 1 && needsPort {
 		f.add(role+".port", "the key is missing, and the %s has several ports: %s; write the port that the harness should connect to", name, strings.Trim(fmt.Sprint(s.Ports), "[]"))
 	}
@@ -55,9 +64,7 @@ func fillRoleFromComposeFile(t *Target, role string, p *Process, f *problemList)
 		f.add(role+".service", "the harness does not understand %s in the %s; leave it out there, or describe the container here, with image or dockerfile", strings.Join(s.UnsupportedKeys, " and "), name)
 	}
 	p.fillFromComposeService(s)
-	if !f.hasProblem(role) {
-		checkProcess(*t, role, *p, f) // the values from the compose file can be invalid too
-	}
+	return !f.hasProblem(role)
 }
 
 // fillFromComposeService copies the settings of a compose service into the process. Settings in the manifest take

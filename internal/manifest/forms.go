@@ -47,6 +47,8 @@ func shorthandFormOf(pointer any) (form yamlfile.ShorthandForm) {
 			}
 			return v.Port || v.Get != ""
 		}
+	case *SetupStep:
+		form.Hint = setupStepHint
 	case *Request:
 		form.Hint = `write a request: {http: POST /orders, body: '{"ref": "{{.Order}}"}'}`
 	}

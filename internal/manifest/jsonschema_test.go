@@ -44,11 +44,11 @@ func headings(t reflect.Type) string {
 	switch t {
 	case reflect.TypeFor[Manifest]():
 		return "## The keys"
-	case reflect.TypeFor[Process](), reflect.TypeFor[App](), reflect.TypeFor[Relay](), reflect.TypeFor[Consumer]():
+	case reflect.TypeFor[Process](), reflect.TypeFor[App](), reflect.TypeFor[Relay](), reflect.TypeFor[Consumer](), reflect.TypeFor[Service]():
 		return "### Roles: `app`, `relay`, `consumer`"
 	case reflect.TypeFor[Command]():
 		return "### `build`"
-	case reflect.TypeFor[Request]():
+	case reflect.TypeFor[Request](), reflect.TypeFor[SetupStep]():
 		return "### Requests: `place`, `abort`"
 	case reflect.TypeFor[EventRules]():
 		return "### `event`"

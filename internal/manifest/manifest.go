@@ -26,6 +26,10 @@ type Manifest struct {
 	App      App       `yaml:"app"`
 	Relay    Relay     `yaml:"relay"`
 	Consumer *Consumer `yaml:"consumer,omitempty"`
+	// Services is a map from a name to a side service that the roles need, such as Redis.
+	Services map[string]Service `yaml:"services,omitempty"`
+	// Setup lists the steps that run once in each trial, before the first order.
+	Setup []SetupStep `yaml:"setup,omitempty"`
 	// Committed is an SQL query that returns the committed orders. The query selects the order's name, such as o1,
 	// and optionally the row's own id.
 	Committed string `yaml:"committed"`

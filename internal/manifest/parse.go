@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -100,7 +101,7 @@ func checkFoldersExist(t Target, dir fs.FS, f *problemList) {
 		return
 	}
 	requireFolder("schema.dir", t.Schema.Dir, dir, f)
-	forEachRole(t, func(role string, p Process) {
+	forEachProcess(t, func(role string, p Process) {
 		if !p.InContainer() {
 			requireFolder(role+".dir", p.Dir, dir, f)
 		}
@@ -150,6 +151,10 @@ func (t Target) WithDefaults() Target {
 		consumer := *t.Consumer
 		consumer.Replicas = max(consumer.Replicas, 1)
 		t.Consumer = &consumer
+	}
+	t.Services = maps.Clone(t.Services)
+	for name, s := range t.Services {
+		t.Services[name] = s.withDefaults()
 	}
 	return t
 }

@@ -52,6 +52,7 @@ type problemList struct {
 	manifestName  string
 	positionByKey map[string]yamlfile.Position
 	problems      Problems
+	serviceNames  []string // the side services that templates may name
 }
 
 func newProblemList(source string) *problemList {

@@ -87,7 +87,7 @@ func TestNamesAreThere(t *testing.T) {
 			if _, err := Expand("{{"+name+"}}", a); err != nil {
 				t.Error(err)
 			}
-			if _, err := expandTemplate("{{"+name+"}}", n.sampleData); err != nil {
+			if _, err := expandTemplate("{{"+name+"}}", n.sampleData, "missingkey=error"); err != nil {
 				t.Error(err)
 			}
 		}

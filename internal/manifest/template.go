@@ -14,13 +14,15 @@ import (
 // Expand replaces the templates in a text, such as {{.Postgres.URL}}. A template can use the fields of
 // [Addresses], and an unknown name is an error. The syntax is that of text/template, plus the function json, which
 // quotes a string for JSON.
-func Expand(text string, a Addresses) (string, error) { return expandTemplate(text, a) }
+func Expand(text string, a Addresses) (string, error) {
+	return expandTemplate(text, a, "missingkey=error")
+}
 
-func expandTemplate(text string, names any) (string, error) {
+func expandTemplate(text string, names any, option string) (string, error) {
 	if !strings.Contains(text, "{{") {
 		return text, nil
 	}
-	parsed, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{"json": quoteJSON}).Parse(text)
+	parsed, err := template.New("").Option(option).Funcs(template.FuncMap{"json": quoteJSON}).Parse(text)
 	if err != nil {
 		return "", fmt.Errorf("read the template %s: %s", fieldrule.QuoteTruncated(text), simplifyTemplateError(err))
 	}
@@ -56,9 +58,12 @@ type templateScope struct {
 }
 
 // migrationTemplateScope returns the names that the templates of a migration command may use. A migration command can only
-// use the address of the template database.
+// use the addresses of the template database and of the side services.
 func migrationTemplateScope() templateScope {
-	return newTemplateScope(struct{ Postgres PostgresAddress }{}, nil)
+	return newTemplateScope(struct {
+		Postgres PostgresAddress
+		serviceTemplateFields
+	}{}, nil)
 }
 
 // commonTemplateFields holds the fields that the templates of every process can use.
@@ -73,6 +78,7 @@ type commonTemplateFields struct {
 func processTemplateScope(p Process) templateScope {
 	type process struct {
 		commonTemplateFields
+		serviceTemplateFields
 		Port string
 	}
 	if len(p.Files) == 0 {
@@ -100,6 +106,7 @@ func sqlStatementTemplateScope() templateScope {
 func requestTemplateScope(saved []string) templateScope {
 	type request struct {
 		commonTemplateFields
+		serviceTemplateFields
 		Port string
 		orderTemplateFields
 		Saved map[string]string
@@ -122,6 +129,7 @@ func newTemplateScope(sample any, saved []string) templateScope {
 	walk = func(prefix string, t reflect.Type) {
 		for field := range t.Fields() {
 			switch {
+			case field.Type == reflect.TypeFor[serviceTemplateFields](): // see withServices
 			case field.Anonymous:
 				walk(prefix, field.Type)
 			case field.Type.Kind() == reflect.Struct:
@@ -146,7 +154,7 @@ func templateDependsOn(text string, saved []string, vary func(a *Addresses, word
 	expanded := func(word string) string {
 		a := Addresses{Saved: placeholdersForSavedNames(saved)}
 		vary(&a, word)
-		out, _ := Expand(text, a) // an invalid template gives "" for both values, so it counts as not using the fields
+		out, _ := expandTemplate(text, a, "missingkey=zero") // an invalid template gives "" for both values, so it counts as not using the fields
 		return out
 	}
 	return expanded("one") != expanded("two")
@@ -155,7 +163,8 @@ func templateDependsOn(text string, saved []string, vary func(a *Addresses, word
 // checkTemplate expands a text with the scope's sample values. If that fails, it records a problem and returns
 // false.
 func checkTemplate(f *problemList, key, text string, n templateScope) (string, bool) {
-	out, err := expandTemplate(text, n.sampleData)
+	n = n.withServices(f.serviceNames)
+	out, err := expandTemplate(text, n.sampleData, "missingkey=error")
 	if err != nil {
 		f.add(key, "%v; known: %s", err, strings.Join(n.allowedNames, ", "))
 	}
