@@ -25,7 +25,13 @@ const containerKeysHint = "image for an existing image, dockerfile for one to bu
 func checkContainer(t Target, role string, p Process, f *problemList) {
 	c := p.Container
 	forms := keysThatAreSet([]manifestKeyPresence{{"image", c.Image != ""}, {"dockerfile", c.Dockerfile != ""}, {"compose", c.Compose != ""}})
+	if c.Port < 0 || c.Port > maxPort {
+		f.add(role+".port", "%d is not a port; write 1 to %d", c.Port, maxPort)
+	}
 	if len(forms) == 0 {
+		if t.Isolate && slices.Contains([]string{RoleApp, RoleRelay, RoleConsumer}, role) {
+			c.Port = 0 // an isolated role has a network of its own, as a container has
+		}
 		checkNoContainerKeys(role, c, f)
 		return
 	}
@@ -49,9 +55,6 @@ func checkContainer(t Target, role string, p Process, f *problemList) {
 	}
 	if p.Dir != "" && !strings.HasPrefix(p.Dir, "/") {
 		f.add(role+".dir", "the role runs in a container: write an absolute path in the container, such as /app, or leave the key out for the image's default")
-	}
-	if c.Port < 0 || c.Port > maxPort {
-		f.add(role+".port", "%d is not a port; write 1 to %d", c.Port, maxPort)
 	}
 	checkContainerHostNames(role+".hosts", c.Hosts, f)
 }

@@ -23,7 +23,8 @@ type Container struct {
 	// Service.
 	Compose string `yaml:"compose,omitempty"`
 	Service string `yaml:"service,omitempty"`
-	// Port is the port that the role listens on in its container. For the default, see [Container.Listens].
+	// Port is the port that the role listens on in its container, or in its own network if the manifest has
+	// isolate. For the default in a container, see [Container.Listens].
 	Port int `yaml:"port,omitempty"`
 	// Hosts is a map from each host name that the program uses to a server: "postgres" or "broker".
 	Hosts map[string]string `yaml:"hosts,omitempty"`

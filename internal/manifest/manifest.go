@@ -15,6 +15,9 @@ import (
 type Manifest struct {
 	// Name is the name of the target in reports.
 	Name string `yaml:"name"`
+	// Isolate runs each of the target's processes in a network of its own, in which the addresses and logins that
+	// the program uses by itself lead to the trial's servers. See docs/isolate.md.
+	Isolate bool `yaml:"isolate,omitempty"`
 	// Build is a list of commands that run once, in order, before anything else.
 	Build []Command `yaml:"build,omitempty"`
 	// Schema says how to create the template database. Each trial gets a copy of that database.

@@ -108,8 +108,12 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 	if err != nil {
 		return nil, errors.Join(err, p.log.Close())
 	}
+	launch := s.Launch
+	if launch == nil {
+		launch = (*exec.Cmd).Start
+	}
 	p.forkCountAtStart = forkCount()
-	if err := p.cmd.Start(); err != nil {
+	if err := launch(p.cmd); err != nil {
 		pipes.close()
 		return nil, errors.Join(err, p.log.Close())
 	}

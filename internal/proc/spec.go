@@ -69,6 +69,9 @@ type Spec struct {
 	// whose children call setsid and clear their environment variables. Listing the descendants costs one scan of
 	// /proc.
 	KillsTree bool
+	// Launch, if set, is called in place of the command's Start method. It must set the command's Process to a child
+	// of the harness that leads its own process group. The command's standard streams are files or nil.
+	Launch func(*exec.Cmd) error
 }
 
 // findProgram returns the path of the program to start. An error tells the user what to fix.

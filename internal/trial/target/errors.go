@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/isolate"
 )
 
 // TargetError says that the target or its manifest has a problem that prevents a trial. Such an error means bad
@@ -20,6 +22,8 @@ type TargetError struct {
 	Mend string
 	// Log is the end of the output of the instance or the command. It may be empty.
 	Log string
+	// Attempts lists where an isolated instance or command has tried to connect.
+	Attempts []isolate.Attempt
 }
 
 func (e *TargetError) Error() string {
