@@ -26,7 +26,7 @@ type (
 	Container  = manifest.Container  // the optional container that a role runs in
 	Ready      = manifest.Ready      // how the harness detects that a role is ready
 	App        = manifest.App        // the role that writes orders
-	Request    = manifest.Request    // an HTTP request for an order
+	Request    = manifest.Request    // an HTTP request, a gRPC call or a command
 	Relay      = manifest.Relay      // the role that publishes events
 	Consumer   = manifest.Consumer   // the target's own consumer
 	Service    = manifest.Service    // a side service that the roles need

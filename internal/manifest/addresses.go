@@ -3,6 +3,8 @@ package manifest
 import (
 	"crypto/sha1"
 	"fmt"
+	"hash/crc32"
+	"strconv"
 	"strings"
 )
 
@@ -49,6 +51,27 @@ func (a Addresses) UUID() string { return UUID(a.Order) }
 
 // CustomerUUID returns the UUID of the customer. Templates use it as {{.CustomerUUID}}.
 func (a Addresses) CustomerUUID() string { return UUID(a.Customer) }
+
+// Number returns the number of the order. Templates use it as {{.Number}}.
+func (a Addresses) Number() string { return Number(a.Order) }
+
+// Number derives a whole number from an order's name, for a numeric field. The number has ten digits and fits a
+// 32-bit integer. It is far from the ids that a sequence gives, and below today's Unix time, so that no other value
+// of a row looks like it. Names that differ only in the number at their end, such as o1 and o2, never share a
+// result, and neither do names of one letter and a number.
+func Number(token string) string {
+	const first, blockSize, blocks, letters = 1_000_000_000, 1_000_000, 600, 26
+	prefix := strings.TrimRight(token, "0123456789")
+	n, err := strconv.Atoi(token[len(prefix):])
+	if err != nil || n >= blockSize || prefix+strconv.Itoa(n) != token {
+		prefix, n = token+"\x00", int(crc32.ChecksumIEEE([]byte(token))%blockSize)
+	}
+	block := letters + int(crc32.ChecksumIEEE([]byte(prefix))%(blocks-letters))
+	if len(prefix) == 1 && prefix[0] >= 'a' && prefix[0] <= 'z' {
+		block = int(prefix[0] - 'a')
+	}
+	return strconv.Itoa(first + block*blockSize + n)
+}
 
 // UUID derives a UUID from an order or customer name, for services that accept only UUIDs as ids. The same name
 // always gives the same UUID, in lower case with dashes. The result is a version 5 UUID (RFC 9562, section 5.5) in

@@ -21,14 +21,25 @@ var (
 	variableNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 	// headerNamePattern matches a valid HTTP header name (a "token" in RFC 9110, section 5.6.2).
 	headerNamePattern = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
+	// grpcMethodPattern matches the full name of a service, a slash, and the name of a method.
+	grpcMethodPattern = regexp.MustCompile(`^\w+(\.\w+)*/\w+$`)
 )
 
-func checkPlaceOrderRequests(a App, savedBySetup []string, f *problemList) {
-	saved, savedPerCustomer := checkRequests("app.place", a.Place, savedBySetup, f)
-	if last := len(a.Place) - 1; a.Place[last].ForCustomer() {
+// checkPlaceOrderRequests checks the requests of place and abort, which may use the values named in savedBefore.
+func checkPlaceOrderRequests(a App, savedBefore []string, f *problemList) {
+	saved, savedPerCustomer := checkRequests("app.place", a.Place, savedBefore, f)
+	last := len(a.Place) - 1
+	if a.Place[last].ForCustomer() {
 		f.add(f.listElementKey("app.place", last)+".once", "the last request places the order, and every order has one; put this request before it")
 	}
-	requireOrderNameInRequests("app.place", a.Place, saved, f)
+	for i, r := range a.Place[:last] {
+		if r.ID != "" {
+			f.add(f.listElementKey("app.place", i)+".id", "only the answer to the last request names the order; move id there, or write save")
+		}
+	}
+	if !a.NamesOrders() {
+		requireOrderNameInRequests("app.place", a.Place, saved, f)
+	}
 	if a.Abort {
 		f.add("app.abort", "an HTTP app needs the request that makes it roll back: {http: POST /orders, body: '...'}; leave it out if there is none")
 	}
@@ -40,51 +51,53 @@ func checkPlaceOrderRequests(a App, savedBySetup []string, f *problemList) {
 		if r.Once != "" {
 			f.add(f.listElementKey("app.abort", i)+".once", "once belongs in place, whose once-per-customer requests also run before an abort; leave it out here")
 		}
+		if r.ID != "" {
+			f.add(f.listElementKey("app.abort", i)+".id", "an order that is rolled back has no row to name; leave id out here")
+		}
 	}
-	requireOrderNameInRequests("app.abort", a.AbortBy, saved, f)
+	if !a.NamesOrders() {
+		requireOrderNameInRequests("app.abort", a.AbortBy, saved, f)
+	}
 }
 
-// requireOrderNameInRequests checks that at least one HTTP request sends the order's name to the service. Without that
+// requireOrderNameInRequests checks that at least one request sends the order's name to the service. Without that
 // name, the harness cannot find the order's row in the database.
 func requireOrderNameInRequests(key string, requests []Request, saved []string, f *problemList) {
 	if f.hasProblem(key) {
 		return
 	}
 	sendsOrder := slices.ContainsFunc(requests, func(r Request) bool {
-		texts := append(slices.Collect(maps.Values(r.Headers)), r.HTTP, r.Body)
-		return !r.ForCustomer() && slices.ContainsFunc(texts, func(text string) bool {
+		return !r.ForCustomer() && slices.ContainsFunc(r.templates(), func(text string) bool {
 			return templateDependsOn(text, saved, func(a *Addresses, word string) { a.Order = word })
 		})
 	})
 	if !sendsOrder {
-		f.add(key, "no request tells the service which order it is; put {{.Order}}, or {{.UUID}} if it wants a UUID, into a field that the order's row stores")
+		f.add(key, "no request tells the service which order it is; put {{.Order}}, or {{.UUID}} if it wants a UUID, into a field that the order's row stores; "+
+			"if there is no such field, say where the answer has the order's id: id: body:$.id")
 	}
 }
 
-// checkRequests validates a list of HTTP requests. The first result lists the names of all saved response values,
-// including those in savedBefore. The second result omits the names that are saved anew for each order.
+// checkRequests validates a list of requests. The first result lists the names of all saved response values. The
+// second result leaves out those that are saved anew for each order. Both include savedBefore.
 func checkRequests(list string, requests []Request, savedBefore []string, f *problemList) (saved, savedPerCustomer []string) {
 	saved, savedPerCustomer = slices.Clone(savedBefore), slices.Clone(savedBefore)
 	for i, r := range requests {
-		at := f.listElementKey(list, i)
 		known := requestTemplateScope(saved)
 		if r.ForCustomer() {
 			known = requestTemplateScope(savedPerCustomer)
 		}
-		checkRequest(at, r, known, f)
-		names := checkSavedValues(at, r.Save, f)
-		saved = append(saved, names...)
-		if r.ForCustomer() {
+		checkRequest(f.listElementKey(list, i), r, known, f)
+		names := checkSavedValues(f.listElementKey(list, i), r.Save, f)
+		if saved = append(saved, names...); r.ForCustomer() {
 			savedPerCustomer = append(savedPerCustomer, names...)
 		}
 	}
 	return saved, savedPerCustomer
 }
 
+// checkRequest checks a request of any kind.
 func checkRequest(at string, r Request, known templateScope, f *problemList) {
-	if requireNonBlank(f, at+".http", r.HTTP, "the method and the path: POST /orders") {
-		checkRequestLine(at+".http", r.HTTP, known, f)
-	}
+	checkRequestKind(at, r, known, f)
 	checkTemplate(f, at+".body", r.Body, known)
 	for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
 		key := yamlfile.JoinKey(at+".headers", name)
@@ -97,13 +110,50 @@ func checkRequest(at string, r Request, known templateScope, f *problemList) {
 		}
 		checkTemplate(f, key, value, known)
 	}
+	what, lowest, highest := "HTTP status", 200, 599
+	switch r.Kind() {
+	case RequestGRPC:
+		what, lowest, highest = "gRPC code", 0, 16
+	case RequestCommand:
+		what, lowest, highest = "exit status", 0, 255
+	}
 	for i, status := range r.Accepted {
-		if status < 200 || status > 599 {
-			f.add(fmt.Sprintf("%s.accepted[%d]", at, i), "%d is not a valid HTTP status; write 200 to 599", status)
+		if status < lowest || status > highest {
+			f.add(fmt.Sprintf("%s.accepted[%d]", at, i), "%d is not a valid %s; write %d to %d", status, what, lowest, highest)
 		}
 	}
 	if r.Once != "" && r.Once != oncePerCustomer {
 		f.add(at+".once", "%q is not a valid value; write %s to send the request only for the first order of each customer, or leave it out", r.Once, oncePerCustomer)
+	}
+	if _, err := fieldrule.CompileForResponse(r.ID); r.ID != "" && err != nil {
+		f.add(at+".id", "%v", err)
+	}
+}
+
+// checkRequestKind checks that the request has one kind, and only the keys of that kind.
+func checkRequestKind(at string, r Request, known templateScope, f *problemList) {
+	kinds := keysThatAreSet([]manifestKeyPresence{{"http", r.HTTP != ""}, {"grpc", r.GRPC != ""}, {"run", len(r.Run) > 0}})
+	switch {
+	case len(kinds) > 1:
+		f.add(at, "%s are set; keep one of them", strings.Join(kinds, " and "))
+	case r.Kind() == RequestGRPC:
+		if !grpcMethodPattern.MatchString(r.GRPC) {
+			f.add(at+".grpc", "%s is not a method; write the service's full name, a slash and the method: shop.v1.Orders/Create", fieldrule.QuoteTruncated(r.GRPC))
+		}
+	case r.Kind() == RequestCommand:
+		requireNonBlank(f, at+".run[0]", r.Run[0], "the program")
+		for i, word := range r.Run {
+			checkTemplate(f, fmt.Sprintf("%s.run[%d]", at, i), word, known)
+		}
+		if len(r.Headers) > 0 {
+			f.add(at+".headers", "a command has no headers; put the values into its arguments")
+		}
+	case f.hasProblem(at+".grpc") || f.hasProblem(at+".run"):
+	case requireNonBlank(f, at+".http", r.HTTP, "the method and the path: POST /orders; or write grpc or run instead"):
+		checkRequestLine(at+".http", r.HTTP, known, f)
+	}
+	if r.Proto != "" && r.GRPC == "" {
+		f.add(at+".proto", "only a request with grpc needs a .proto file; leave it out")
 	}
 }
 

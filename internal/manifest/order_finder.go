@@ -10,21 +10,23 @@ import (
 // OrderFinder finds the order that a value from a database column or from an event's field refers to. It is safe
 // for concurrent use.
 type OrderFinder struct {
-	isToken map[string]bool
-	// tokenLengths lists the different lengths of the tokens. A search then costs the same for any number of orders.
-	tokenLengths []int
-	tokenByUUID  map[string]string // each UUID is written as 32 hex digits
+	tokenByWord map[string]string // the words are the tokens and their numbers
+	// wordLengths lists the different lengths of the words. A search then costs the same for any number of orders.
+	wordLengths []int
+	tokenByUUID map[string]string // each UUID is written as 32 hex digits
 }
 
 // NewOrderFinder returns a finder for the orders with the given tokens. A token is an order's name, such as o1.
 func NewOrderFinder(tokens []string) *OrderFinder {
-	f := &OrderFinder{isToken: map[string]bool{}, tokenByUUID: map[string]string{}}
+	f := &OrderFinder{tokenByWord: map[string]string{}, tokenByUUID: map[string]string{}}
 	for _, token := range tokens {
 		if token == "" {
 			continue
 		}
-		if f.isToken[token] = true; !slices.Contains(f.tokenLengths, len(token)) {
-			f.tokenLengths = append(f.tokenLengths, len(token))
+		for _, word := range []string{Number(token), token} {
+			if f.tokenByWord[word] = token; !slices.Contains(f.wordLengths, len(word)) {
+				f.wordLengths = append(f.wordLengths, len(word))
+			}
 		}
 		f.tokenByUUID[normalizeUUID(UUID(token))] = token
 	}
@@ -48,13 +50,13 @@ var uuidPattern = regexp.MustCompile(`(?i)[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-
 
 func normalizeUUID(uuid string) string { return strings.ToLower(strings.ReplaceAll(uuid, "-", "")) }
 
-// Find returns the token of the order that a value refers to. The value may be the token itself or the token's
-// [UUID]. A UUID may be in upper or lower case, with or without dashes. The value may also be a longer text that
-// contains the token or the UUID as a whole word. Find returns "" if the value refers to no order, and an
+// Find returns the token of the order that a value refers to. The value may be the token itself, its [Number]
+// or its [UUID]. A UUID may be in upper or lower case, with or without dashes. The value may also be a longer text
+// that contains one of them as a whole word. Find returns "" if the value refers to no order, and an
 // [AmbiguousError] if it refers to several.
 func (f *OrderFinder) Find(value string) (string, error) {
-	if f.isToken[value] {
-		return value, nil
+	if token := f.tokenByWord[value]; token != "" {
+		return token, nil
 	}
 	var found []string
 	// Remove all UUIDs before searching for tokens, because a token such as "ab12" could match a part of a UUID
@@ -65,9 +67,9 @@ func (f *OrderFinder) Find(value string) (string, error) {
 		}
 	})
 	for from := range len(rest) {
-		for _, length := range f.tokenLengths {
-			if to := from + length; to <= len(rest) && isWholeWord(rest, from, to) && f.isToken[rest[from:to]] {
-				found = append(found, strings.Clone(rest[from:to])) // a copy, so that a history does not keep the text alive
+		for _, length := range f.wordLengths {
+			if to := from + length; to <= len(rest) && isWholeWord(rest, from, to) && f.tokenByWord[rest[from:to]] != "" {
+				found = append(found, f.tokenByWord[rest[from:to]])
 			}
 		}
 	}

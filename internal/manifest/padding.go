@@ -2,9 +2,7 @@ package manifest
 
 import (
 	"crypto/sha256"
-	"maps"
 	"math/rand/v2"
-	"slices"
 	"strings"
 )
 
@@ -53,12 +51,5 @@ func isPaddingLetter(b byte) bool { return (b|0x20)-'g' <= 'v'-'g' }
 
 // TakesPadding reports whether the app gets an order's padding. An app with stdio always does.
 func (a App) TakesPadding() bool {
-	texts, saved := slices.Clone(a.SQL), []string(nil)
-	for _, r := range a.Place {
-		texts = slices.AppendSeq(append(texts, r.HTTP, r.Body), maps.Values(r.Headers))
-		saved = slices.AppendSeq(saved, maps.Keys(r.Save))
-	}
-	return a.Stdio || slices.ContainsFunc(texts, func(text string) bool {
-		return templateDependsOn(text, saved, func(a *Addresses, word string) { a.Padding = word })
-	})
+	return a.Stdio || a.usesInOrders(func(a *Addresses, word string) { a.Padding = word })
 }

@@ -91,7 +91,7 @@ func processTemplateScope(p Process) templateScope {
 }
 
 // orderTemplateFields holds the fields that the templates in an order's SQL statements and HTTP requests can use.
-type orderTemplateFields struct{ Order, Customer, UUID, CustomerUUID, Padding string }
+type orderTemplateFields struct{ Order, Customer, UUID, CustomerUUID, Number, Padding string }
 
 // sqlStatementTemplateScope returns the names that the templates in an order's SQL statements may use.
 func sqlStatementTemplateScope() templateScope {

@@ -41,6 +41,20 @@ type Answer struct {
 	// TargetError is the error to report if the trial has no fault that could explain this answer. The field may
 	// be nil.
 	TargetError *TargetError
+	// Response is what the app answered to the last request that was sent, also after a failure. It is the zero
+	// value if that request got no answer, or if the app takes its orders on its standard input.
+	Response Response
+	// OrderID is the id that the response gives the order. It is empty unless the manifest's request has `id`.
+	OrderID string
+}
+
+// Response is the app's answer to one request.
+type Response struct {
+	// Status is the HTTP status, the gRPC code or the command's exit status.
+	Status int
+	Header map[string][]string
+	// Body is the HTTP body, the gRPC message as JSON, or the command's standard output.
+	Body []byte
 }
 
 // UnknownAnswer returns the answer for an order that the app may or may not have received.
@@ -51,8 +65,8 @@ func (in *Instance) newDriver(p Process) Driver {
 	switch {
 	case in.Spec.PipeStdin:
 		return newStdioDriver(p)
-	case in.ID.Is(faults.App) && in.group.httpApp != nil:
-		return newHTTPDriver(in.group.ctx, in.group.httpApp, in)
+	case in.ID.Is(faults.App) && in.group.requests.placesOrders():
+		return newRequestDriver(in.group.ctx, in.group.requests, in)
 	}
 	return nil
 }
@@ -84,14 +98,14 @@ func (in *Instance) RecordCall(d Driver, call properties.Event) bool {
 // NeedsCustomerRegistration reports whether the app needs [OpRegisterCustomer] before it can take an order of the
 // customer.
 func (g *Group) NeedsCustomerRegistration(customer string) bool {
-	return g.httpApp != nil && g.httpApp.needsCustomerRegistration(customer)
+	return g.requests.needsCustomerRegistration(customer)
 }
 
 // NoAnswerError returns the error for an app that does not answer its calls.
 func (in *Instance) NoAnswerError(what string) *TargetError {
 	fix := "the app must answer each JSON line with one JSON line, see docs/stdio.md"
 	switch {
-	case in.group.httpApp != nil:
+	case in.group.requests.placesOrders():
 		fix = "the harness places an order with the requests in app.place"
 	case !in.HasReadyRule():
 		fix += "; if the app starts slowly, set app.ready, see docs/manifest.md"

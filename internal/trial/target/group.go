@@ -48,7 +48,7 @@ type Group struct {
 	ExitedInstances chan *Instance
 
 	ctx               context.Context // this context lasts for the whole trial
-	httpApp           *httpApp        // nil if the app does not take orders by HTTP
+	requests          *appRequests
 	filesDir          string
 	instances         []*Instance // in the order in which they start
 	watcherGoroutines sync.WaitGroup
@@ -57,8 +57,8 @@ type Group struct {
 // NewGroup returns a group without instances, for a target with the given app. The context must last for the
 // whole trial. The caller must call [Group.Release].
 func NewGroup(ctx context.Context, app targets.App) (*Group, error) {
-	http, err := newHTTPApp(app)
-	return &Group{ctx: ctx, httpApp: http, ExitedInstances: make(chan *Instance, 64)}, err
+	requests, err := newAppRequests(app)
+	return &Group{ctx: ctx, requests: requests, ExitedInstances: make(chan *Instance, 64)}, err
 }
 
 // InstanceCountByRole returns how many instances of each role a scenario runs, by the role's name.
@@ -75,6 +75,7 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 
 // AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts no instance.
 func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database string, stream broker.Stream, logsDir string) (err error) {
+	g.requests.manifestDir = l.Target.Dir
 	g.filesDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir))
 	if g.Pooler, err = l.startPooler(g.ctx, s, database, logsDir); err != nil {
 		return err

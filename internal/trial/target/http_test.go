@@ -58,11 +58,11 @@ func raw(text string) func(http.ResponseWriter, *http.Request, string) {
 }
 
 // driverFor returns a driver that sends orders to the shop.
-func driverFor(t *testing.T, s *shop, app targets.App) *httpDriver {
+func driverFor(t *testing.T, s *shop, app targets.App) *requestDriver {
 	t.Helper()
 	service := httptest.NewServer(s)
 	t.Cleanup(service.Close)
-	w, err := newHTTPApp(app)
+	w, err := newAppRequests(app)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func driverFor(t *testing.T, s *shop, app targets.App) *httpDriver {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := newHTTPDriver(t.Context(), w, &Instance{
+	c := newRequestDriver(t.Context(), w, &Instance{
 		ID: faults.Instance{Role: "app"}, Spec: proc.Spec{Secrets: []string{"s3cret"}},
 		Addresses: manifest.Addresses{Port: port, Instance: "app.0"},
 	})
@@ -78,7 +78,7 @@ func driverFor(t *testing.T, s *shop, app targets.App) *httpDriver {
 	return c
 }
 
-func (d *httpDriver) must(t *testing.T, op, order string) Answer {
+func (d *requestDriver) must(t *testing.T, op, order string) Answer {
 	t.Helper()
 	l, err := d.Open(t.Context())
 	if err != nil {
@@ -160,7 +160,7 @@ func TestHTTPOutcomes(t *testing.T) {
 // The error shows the user what was sent and what came back.
 func TestRefusalTellsTheRequest(t *testing.T) {
 	a := driverFor(t, &shop{answer: status(422, "quantity is missing")}, targets.App{Place: []targets.Request{plain}}).must(t, history.OpPlace, "o1")
-	const want = "app.0 answered POST /orders/{{.Order}} with HTTP 422: quantity is missing; correct what POST /orders/{{.Order}} sends; if this status says that it worked, write it into accepted"
+	const want = "app.0 answered POST /orders/{{.Order}} with HTTP 422: quantity is missing; the app refuses what the request sends: correct its body and headers, or create what it refers to in setup"
 	if a.TargetError == nil || !strings.HasPrefix(a.TargetError.Error(), want) {
 		t.Errorf("got  %v\nwant %s...", a.TargetError, want)
 	}
@@ -186,13 +186,13 @@ func TestCustomersAreIntroducedOnce(t *testing.T) {
 	c := driverFor(t, s, app)
 	introduce := func(want properties.Outcome, stranger bool) {
 		t.Helper()
-		if !c.app.needsCustomerRegistration("c1") {
+		if !c.requests.needsCustomerRegistration("c1") {
 			t.Error("the customer is known already")
 		}
 		if a := c.must(t, OpRegisterCustomer, "o1"); a.Outcome != want || a.WasOrderAccepted {
 			t.Errorf("the introduction is %s: %s", a.Outcome, a.Reason)
 		}
-		if c.app.needsCustomerRegistration("c1") != stranger {
+		if c.requests.needsCustomerRegistration("c1") != stranger {
 			t.Errorf("after it the customer is a stranger: %v", !stranger)
 		}
 	}

@@ -1,0 +1,150 @@
+package target
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const (
+	// maxBodyBytes limits how much of a response is read.
+	maxBodyBytes = 1 << 20
+	// responseTimeoutAfterExit is how long a response may still arrive after the app's process has died. The limit is
+	// needed because a child process may keep the app's connections open.
+	responseTimeoutAfterExit = time.Second
+)
+
+// requestDriver sends the requests of orders to one process of the app, without a proxy. The driver keeps a connection open
+// even after the caller has timed out. The app's behaviour therefore does not depend on the caller's timeout.
+type requestDriver struct {
+	requests *appRequests
+	instance *Instance
+
+	ctx    context.Context // the context of all requests; it is cancelled when the process exits
+	cancel context.CancelFunc
+
+	mu           sync.Mutex
+	closed       bool
+	runningCalls sync.WaitGroup
+}
+
+func newRequestDriver(ctx context.Context, requests *appRequests, in *Instance) *requestDriver {
+	d := &requestDriver{requests: requests, instance: in}
+	d.ctx, d.cancel = context.WithCancel(ctx)
+	return d
+}
+
+// Open connects to the app. If that fails, nothing was sent, so the caller may safely retry.
+func (d *requestDriver) Open(ctx context.Context) (Call, error) {
+	const timeout = 5 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := d.instance.dial(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("port %s: %s", d.instance.Addresses.Port, connectionFailureReason(err))
+	}
+	return &requestCall{driver: d, conn: conn}, nil
+}
+
+func (d *requestDriver) OutputClosed() bool { return false }
+
+func (d *requestDriver) close() {
+	d.mu.Lock()
+	d.closed = true
+	d.mu.Unlock()
+	timer := time.AfterFunc(responseTimeoutAfterExit, d.cancel)
+	defer timer.Stop()
+	d.runningCalls.Wait()
+	d.cancel()
+}
+
+// requestCall sends the requests of one order. The first request uses the connection that Open made.
+type requestCall struct {
+	driver *requestDriver
+
+	mu   sync.Mutex
+	conn net.Conn // nil after the first request has taken the connection
+}
+
+func (c *requestCall) takeConn() net.Conn {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	conn := c.conn
+	c.conn = nil
+	return conn
+}
+
+func (c *requestCall) Discard() {
+	if conn := c.takeConn(); conn != nil {
+		_ = conn.Close() // nothing was sent on it
+	}
+}
+
+func (c *requestCall) Send(op string, o scenario.Order) <-chan Answer {
+	ch := make(chan Answer, 1)
+	d := c.driver
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.closed {
+		c.Discard()
+		close(ch)
+		return ch
+	}
+	d.runningCalls.Go(func() {
+		defer c.Discard()
+		ch <- c.sendRequests(op, o)
+	})
+	return ch
+}
+
+// dial returns the connection that Open made, and after that a new one each time.
+func (c *requestCall) dial(ctx context.Context) (net.Conn, error) {
+	if conn := c.takeConn(); conn != nil {
+		return conn, nil
+	}
+	return c.driver.instance.dial(ctx)
+}
+
+// sendRequests sends the requests of an operation, and stops at the first one that fails.
+func (c *requestCall) sendRequests(op string, o scenario.Order) (a Answer) {
+	app, in := c.driver.requests, c.driver.instance
+	addresses := in.Addresses
+	addresses.Order, addresses.Customer, addresses.Padding = o.Order, o.Customer, manifest.Padding(o.Order, o.Padding)
+	addresses.Saved = app.savedValuesFor(o.Customer)
+	requests := app.requestsForOperation(op)
+	a.Outcome = properties.OK
+	for i, r := range requests {
+		if r.Kind() == manifest.RequestCommand {
+			c.Discard() // an app that serves one connection at a time would wait on this one, and never hear the command
+		}
+		e := exchange{request: r, app: app, instance: in, addresses: addresses, dial: c.dial}
+		if a = e.send(c.driver.ctx); a.Outcome != properties.OK {
+			if r.wantsLogin(a.Response.Status) {
+				app.forgetCustomer(o.Customer)
+			}
+			if op == OpRegisterCustomer {
+				a.Outcome = properties.Failed // the order itself was never sent
+			}
+			return a
+		}
+		if i == len(requests)-1 && op != OpRegisterCustomer {
+			a.WasOrderAccepted = op == history.OpPlace && r.isAcceptedForLater(a.Response.Status)
+			return e.withOrderID(a)
+		}
+		saved, failed := e.readSaved(a.Response)
+		if failed != nil {
+			return *failed
+		}
+		maps.Copy(addresses.Saved, saved)
+	}
+	app.saveValuesOfCustomer(o.Customer, addresses.Saved)
+	return a
+}

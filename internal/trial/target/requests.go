@@ -1,0 +1,159 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// appRequests holds the requests that place an order. It also holds the values, such as a login token, that the
+// app has returned during the setup and for each customer.
+type appRequests struct {
+	manifestDir string
+
+	mu                    sync.Mutex
+	place, abort          []request // both are empty if the app takes its orders on its standard input
+	savedBySetup          map[string]string
+	savedValuesByCustomer map[string]map[string]string // the values saved from the responses to each customer's registration requests
+}
+
+// request is a request that the manifest defines, together with the reader that extracts values from the response.
+type request struct {
+	targets.Request
+	responseReader *manifest.ResponseReader
+	// isSuccessStatus reports whether a status means success.
+	isSuccessStatus func(status int) bool
+}
+
+// wantsLogin reports whether the status says that the app does not know the caller, or does not let the caller in.
+func (r request) wantsLogin(status int) bool {
+	return r.Kind() == manifest.RequestHTTP && (status == http.StatusUnauthorized || status == http.StatusForbidden)
+}
+
+// isAcceptedForLater reports whether the status says that the app may commit the order after its answer.
+func (r request) isAcceptedForLater(status int) bool {
+	return r.Kind() == manifest.RequestHTTP && status == http.StatusAccepted
+}
+
+// newAppRequests compiles the app's requests from the manifest.
+func newAppRequests(app targets.App) (*appRequests, error) {
+	place, placeErr := compileRequests("app.place", app.Place, func(i, status int) bool { return app.Place[i].Accepts(status) })
+	abort, abortErr := compileRequests("app.abort", app.AbortBy, app.AbortAccepts)
+	return &appRequests{place: place, abort: abort, savedBySetup: map[string]string{}, savedValuesByCustomer: map[string]map[string]string{}}, errors.Join(placeErr, abortErr)
+}
+
+func compileRequests(key string, list []targets.Request, accepts func(i, status int) bool) (out []request, err error) {
+	for i, r := range list {
+		reader, err := manifest.CompileSave(r)
+		if err != nil {
+			return nil, &TargetError{Stage: StageManifest, What: fmt.Sprintf("%s[%d].%v", key, i, err)}
+		}
+		out = append(out, request{Request: r, responseReader: reader, isSuccessStatus: func(status int) bool { return accepts(i, status) }})
+	}
+	return out, nil
+}
+
+// UsePlace replaces the manifest's app.place for all later calls, also for those to an app that is running. The
+// customers are registered again.
+func (g *Group) UsePlace(requests []targets.Request) error {
+	h := g.requests
+	if len(requests) == 0 || !h.placesOrders() {
+		return errors.New("app.place can only be replaced if both the manifest and the new list have a request")
+	}
+	next, err := newAppRequests(targets.App{Place: slices.Clone(requests)})
+	if err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.place = next.place
+	clear(h.savedValuesByCustomer)
+	return nil
+}
+
+// SendSetupRequest sends one request that belongs to no order. The values that it saves are available to all later
+// requests. If the request fails, the answer has a TargetError.
+func (g *Group) SendSetupRequest(ctx context.Context, app *Instance, r targets.Request) Answer {
+	reader, err := manifest.CompileSave(r)
+	if err != nil {
+		return Answer{Outcome: properties.Failed, Reason: err.Error(), TargetError: &TargetError{Stage: StageManifest, What: err.Error()}}
+	}
+	h := g.requests
+	e := exchange{request: request{r, reader, r.Accepts}, app: h, instance: app, addresses: app.Addresses, dial: app.dial}
+	e.addresses.Saved = g.SetupValues()
+	a := e.send(ctx)
+	if a.Outcome != properties.OK {
+		return a
+	}
+	saved, failed := e.readSaved(a.Response)
+	if failed != nil {
+		return *failed
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	maps.Copy(h.savedBySetup, saved)
+	return a
+}
+
+// SetupValues returns a copy of the values that [Group.SendSetupRequest] has saved.
+func (g *Group) SetupValues() map[string]string {
+	g.requests.mu.Lock()
+	defer g.requests.mu.Unlock()
+	return maps.Clone(g.requests.savedBySetup)
+}
+
+// placesOrders reports whether the app takes its orders by requests.
+func (h *appRequests) placesOrders() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return len(h.place) > 0
+}
+
+// requestsForOperation returns the requests of an operation, in order.
+func (h *appRequests) requestsForOperation(op string) []request {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	list := h.place
+	if op == history.OpAbort {
+		list = h.abort
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(r request) bool { return r.ForCustomer() != (op == OpRegisterCustomer) })
+}
+
+func (h *appRequests) needsCustomerRegistration(customer string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.ContainsFunc(h.place, request.ForCustomer) && h.savedValuesByCustomer[customer] == nil
+}
+
+// savedValuesFor returns a copy of the values that were saved during the setup and for the customer.
+func (h *appRequests) savedValuesFor(customer string) map[string]string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	values := maps.Clone(h.savedBySetup)
+	maps.Copy(values, h.savedValuesByCustomer[customer])
+	return values
+}
+
+func (h *appRequests) saveValuesOfCustomer(customer string, values map[string]string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.savedValuesByCustomer[customer] = values
+}
+
+// forgetCustomer deletes the customer's saved values. The customer is then registered with the app again before
+// the next order.
+func (h *appRequests) forgetCustomer(customer string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	delete(h.savedValuesByCustomer, customer)
+}
