@@ -48,6 +48,8 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/doctor/symptom", "properties targets internal/history internal/trial internal/diagnosis", "it only converts what a trial reports into the input of a diagnosis"},
 	{"internal/doctor", "harness/scenario properties targets internal/history internal/outlook internal/proc internal/plan internal/session internal/sweep internal/trial internal/diagnosis internal/doctor/symptom internal/report", "the doctor executes trials as a sweep does"},
 	{"internal/diagnosis", "properties targets internal/history internal/manifest", "a diagnosis follows from a history and the manifest alone"},
+	{"internal/brokerkey", "internal/manifest internal/wire internal/wire/frame", "the key broker follows from what the proxies saw"},
+	{"internal/watch/destination", "internal/brokerkey internal/manifest internal/wire", "init finds the key broker as the doctor does"},
 	{"internal/story", "properties internal/history", "a story is read from a history, and judges nothing"},
 	{"internal/report", "properties internal/history internal/story", "a report shows results, wherever they come from"},
 	{"internal/known", "properties internal/manifest/yamlfile internal/report internal/story internal/whole", "known failures are compared with a result after the run"},

@@ -2,7 +2,9 @@ package brokers
 
 import (
 	"fmt"
+	"path"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -55,4 +57,36 @@ func checkSQSQueue(queue string) error {
 		return fmt.Errorf(`%q is not an SQS queue; write up to 80 letters, digits, dashes and underscores, "*" for any number of them, and .fifo at the end of a FIFO queue`, queue)
 	}
 	return nil
+}
+
+// DefaultExchange is the RabbitMQ exchange that a trial has if its manifest names no topics.
+const DefaultExchange = "events"
+
+// MatchesName reports whether a name is in the list, or matches a pattern in it. In a pattern, * stands for any text.
+func MatchesName(patterns []string, name string) bool {
+	// The name of an exchange may have the other characters that path.Match treats specially.
+	escape := strings.NewReplacer(`\`, `\\`, "?", `\?`, "[", `\[`, "/", "\x00")
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		if !strings.Contains(pattern, "*") {
+			return pattern == name
+		}
+		matches, err := path.Match(escape.Replace(pattern), strings.ReplaceAll(name, "/", "\x00"))
+		return err == nil && matches
+	})
+}
+
+// MatchesSubject reports whether a subject matches one of the patterns, which may have NATS wildcards.
+func MatchesSubject(patterns []string, subject string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		want, got := strings.Split(pattern, "."), strings.Split(subject, ".")
+		for i, token := range want {
+			switch {
+			case token == ">":
+				return len(got) > i
+			case i >= len(got), got[i] == ">", token != "*" && token != got[i]:
+				return false
+			}
+		}
+		return len(want) == len(got)
+	})
 }

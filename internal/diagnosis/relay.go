@@ -128,7 +128,7 @@ func (e missingEvent) explainPublishedButNotStored() Step {
 	fixTopics := func(noun, names string) string {
 		return fmt.Sprintf("publish to {{.Topic}} (the variable %s), or name the %s in the manifest: broker: {topics: [%s]}", targets.EnvTopic, noun, names)
 	}
-	misrouted := slices.DeleteFunc(slices.Clone(f.PublishedMessages), func(m Message) bool { return len(f.Subjects) == 0 || matchesSubject(f.Subjects, m.Subject) })
+	misrouted := slices.DeleteFunc(slices.Clone(f.PublishedMessages), func(m Message) bool { return len(f.Subjects) == 0 || brokers.MatchesSubject(f.Subjects, m.Subject) })
 	if len(misrouted) > 0 {
 		subjects, from := quoteAll(subjectsOf(misrouted)), history.InstanceOf(misrouted[0].Link)
 		// The routing mistake is certain if the misrouted messages name the order. In addition, the relays must be
@@ -188,22 +188,6 @@ func (e missingEvent) keepsFindingRows() bool {
 		}
 	}
 	return false
-}
-
-// matchesSubject reports whether a subject matches one of the patterns, which may have NATS wildcards.
-func matchesSubject(patterns []string, subject string) bool {
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		want, got := strings.Split(pattern, "."), strings.Split(subject, ".")
-		for i, token := range want {
-			switch {
-			case token == ">":
-				return len(got) > i
-			case i >= len(got), token != "*" && token != got[i]:
-				return false
-			}
-		}
-		return len(want) == len(got)
-	})
 }
 
 const streamConflictAdvice = "your service creates its own stream, but the harness had already created one for these subjects: name your stream in the manifest, and the harness creates none: broker: {stream: ORDERS, topics: ['orders.>']}"

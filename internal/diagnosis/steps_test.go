@@ -333,7 +333,7 @@ func TestMatchesSubject(t *testing.T) {
 		{"a.b", "a.b", true}, {"a.b", "a.b.c", false}, {"a.*", "a.b", true}, {"a.*", "a", false}, {"a.*.c", "a.b.c", true},
 		{"a.>", "a.b.c", true}, {"a.>", "a", false}, {">", "a", true}, {"a.b.c", "a.b", false},
 	} {
-		if got := matchesSubject([]string{c.pattern}, c.subject); got != c.want {
+		if got := brokers.MatchesSubject([]string{c.pattern}, c.subject); got != c.want {
 			t.Errorf("%s takes %s: %v", c.pattern, c.subject, got)
 		}
 	}

@@ -20,9 +20,8 @@ const maxStreamNameLength = 255
 // BrokerKinds returns the kinds of broker that a manifest can name.
 func BrokerKinds() []string { return brokers.Kinds() }
 
-// ExchangeTypes returns the RabbitMQ exchange types that a manifest can name. With these types, a queue needs only
-// one binding to receive all messages. A direct exchange would need one binding for each routing key.
-func ExchangeTypes() []string { return []string{"topic", "fanout", "headers"} }
+// ExchangeTypes returns the RabbitMQ exchange types that a manifest can name.
+func ExchangeTypes() []string { return []string{"topic", "fanout", "headers", "direct"} }
 
 // deduplicationScopes returns the valid values of the attribute DeduplicationScope of an SQS FIFO queue.
 func deduplicationScopes() []string { return []string{"queue", "messageGroup"} }
@@ -39,6 +38,16 @@ func checkDeduplicationScope(b Broker, f *problemList) {
 	}
 }
 
+func checkStreamName(key, name string, broker brokers.Descriptor, f *problemList) {
+	switch {
+	case name == "":
+	case !broker.HasStreams:
+		f.add(key, "%s has no streams; leave it out", broker.Kind)
+	case len(name) > maxStreamNameLength || !streamNamePattern.MatchString(name):
+		f.add(key, "%q is not a valid stream name; write the name that your service uses, without spaces, dots, wildcards and slashes", name)
+	}
+}
+
 func checkBroker(b Broker, f *problemList) {
 	checkDeduplicationScope(b, f)
 	if b.ExchangeType != "" && !slices.Contains(ExchangeTypes(), b.ExchangeType) {
@@ -49,12 +58,10 @@ func checkBroker(b Broker, f *problemList) {
 		return
 	}
 	broker := brokers.Of(b.Kind)
-	switch {
-	case b.Stream == "":
-	case !broker.HasStreams:
-		f.add("broker.stream", "%s has no streams; leave it out", b.Kind)
-	case len(b.Stream) > maxStreamNameLength || !streamNamePattern.MatchString(b.Stream):
-		f.add("broker.stream", "%q is not a valid stream name; write the name that your service uses, without spaces, dots, wildcards and slashes", b.Stream)
+	checkStreamName("broker.stream", b.Stream, broker, f)
+	checkStreamName("broker.existing-stream", b.ExistingStream, broker, f)
+	if b.Stream != "" && b.ExistingStream != "" {
+		f.add("broker.existing-stream", "a trial has one stream; write stream if your service creates it, and existing-stream if it expects it")
 	}
 	for i, topic := range b.Topics {
 		checkTopicOrQueueName(fmt.Sprintf("broker.topics[%d]", i), topic, broker.WordForTopic, broker.CheckTopic, f)

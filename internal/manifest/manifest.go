@@ -56,6 +56,8 @@ type Broker struct {
 	// Stream is the name of the NATS stream that the target creates itself. It is empty if the target uses an
 	// existing stream.
 	Stream string `yaml:"stream,omitempty"`
+	// ExistingStream is the name of a NATS stream that the target expects to exist. The harness creates it for Topics.
+	ExistingStream string `yaml:"existing-stream,omitempty"`
 	// ExchangeType is the type of the RabbitMQ exchanges in Topics. It is one of [ExchangeTypes], by default
 	// topic.
 	ExchangeType string `yaml:"exchange-type,omitempty"`

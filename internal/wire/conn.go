@@ -198,6 +198,9 @@ func (c *conn) recordConnectionInfo(e *frame.Event) {
 		c.backendID = e.BackendID
 		c.link.backendIDs = append(c.link.backendIDs, e.BackendID)
 	}
+	if len(e.Destinations) > 0 {
+		c.notifyObserver(Named, &numberedEvent{event: frame.Event{Destinations: e.Destinations}})
+	}
 	if e.IsCancelRequest {
 		c.isCancelRequest = true
 	}

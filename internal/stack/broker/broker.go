@@ -58,6 +58,8 @@ type Layout struct {
 	// TargetStreamName is the name of a NATS stream that the target creates itself. That stream does not exist before the
 	// target's processes start.
 	TargetStreamName string
+	// ExistingStreamName is the name of the NATS stream that the harness creates. The default is a generated name.
+	ExistingStreamName string
 	// ExchangeType is the type of the RabbitMQ exchanges. The default is "topic".
 	ExchangeType string
 	// DeduplicationScope is the value of the SQS attribute DeduplicationScope for FIFO queues. The default is
@@ -65,9 +67,16 @@ type Layout struct {
 	DeduplicationScope string
 	// Queues are RabbitMQ queues that receive everything published to the topics. Other brokers ignore them.
 	Queues []string
+	// BuiltinConsumerQueue is the queue in Queues that the built-in consumer has to itself, if there is that consumer.
+	BuiltinConsumerQueue string
 	// DeliveryLimitByQuorumQueue is a map from the name of each quorum queue to its delivery limit. A limit of 0 means the default
 	// limit of RabbitMQ 4.
 	DeliveryLimitByQuorumQueue map[string]int
+}
+
+// BuiltinConsumerReads reports whether the built-in consumer is to get the messages that are published to a topic.
+func (l Layout) BuiltinConsumerReads(topic string) bool {
+	return l.BuiltinConsumerQueue != "" && (len(l.Topics) == 0 || Names(l.Topics).Matches(topic))
 }
 
 // Stream holds the topics and queues to which the events of one trial are published.
@@ -117,6 +126,12 @@ type NackObserver interface {
 	// ObserveNack is called for each basic.nack with requeue. The client must get no further delivery before the
 	// call has returned.
 	ObserveNack()
+}
+
+// DeclarationObserver is a [Stream] that has to know what its clients declare.
+type DeclarationObserver interface {
+	// ObserveDeclaration is called before the request goes to the broker.
+	ObserveDeclaration(frame.Destination)
 }
 
 // RetryTopicObserver is a [Stream] whose consumers postpone a message by publishing it to a retry topic. Such a

@@ -1,12 +1,13 @@
 package broker
 
 import (
-	"path"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
-// Names is the list of the Kafka topics or SQS queues of a [Stream]. A name that contains * is a pattern, and
+// Names is the list of the Kafka topics, RabbitMQ exchanges or SQS queues of a [Stream]. A name that contains * is a pattern, and
 // stands for every matching topic.
 type Names []string
 
@@ -31,10 +32,4 @@ func (n Names) Topic() string {
 }
 
 // Matches reports whether the topic equals a name in the list or matches a pattern in the list.
-func (n Names) Matches(topic string) bool {
-	return slices.ContainsFunc(n, func(name string) bool {
-		// A topic name cannot contain ?, [ or \, so * is the only character that path.Match treats specially here.
-		matches, err := path.Match(name, topic)
-		return err == nil && matches
-	})
-}
+func (n Names) Matches(topic string) bool { return brokers.MatchesName(n, topic) }

@@ -26,7 +26,8 @@ type Stream struct {
 // not allowed, because the harness would have to delete the stream from the user's server.
 var errTargetStreamOnExternal = errors.New("the target creates its own stream, which works only on a server that the harness starts: leave out --broker")
 
-// NewStream creates a stream with file storage and a generated name. If the layout names no subjects, the stream
+// NewStream creates a stream with file storage, by default with a generated name.
+// If the layout names no subjects, the stream
 // gets one generated subject. Two streams cannot share a subject, so the previous trial's stream must be dropped
 // first. The caller must drop the new stream.
 func (n *NATS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
@@ -36,7 +37,7 @@ func (n *NATS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, e
 		}
 		return &Stream{name: l.TargetStreamName, subjects: l.Topics, broker: n, cancelCleanup: func() {}, isCreatedByTarget: true}, nil
 	}
-	name, release, err := n.ReserveStreamName(n.URL())
+	name, release, err := n.streamName(l)
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +57,18 @@ func (n *NATS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, e
 		return nil, fmt.Errorf("make the stream %s for %s: %w", s.name, strings.Join(s.subjects, ", "), err)
 	}
 	return s, nil
+}
+
+// streamName returns the name for the stream that the harness creates. On an external server, a name that the
+// harness has not generated may be that of somebody else's stream.
+func (n *NATS) streamName(l broker.Layout) (name string, release func(), err error) {
+	switch {
+	case l.ExistingStreamName == "":
+		return n.ReserveStreamName(n.URL())
+	case !n.IsManaged():
+		return "", nil, fmt.Errorf("the stream %s: existing-stream works only on a server that the harness starts: leave out --broker", l.ExistingStreamName)
+	}
+	return l.ExistingStreamName, func() {}, nil
 }
 
 // Name implements [broker.Stream].

@@ -2,7 +2,6 @@ package rabbitbroker
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -112,7 +111,7 @@ func (s *Stream) inspectQueue(q queue) (ready, readers int, exists bool, err err
 		ready, readers = now.Messages, now.Consumers
 		return err
 	})
-	if amqpErr, ok := errors.AsType[*amqp.Error](err); ok && amqpErr.Code == amqp.NotFound {
+	if isNotFound(err) {
 		return 0, 0, false, nil // the queue was just deleted
 	}
 	return ready, readers, err == nil, err

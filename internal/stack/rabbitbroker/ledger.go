@@ -25,10 +25,11 @@ type ledger struct {
 	traceMatcher   traceMatcher
 	routingHistory routingHistory
 	// lastDeliveryByQueue holds the time of the latest delivery for each queue that has ever had a reader.
-	lastDeliveryByQueue map[string]time.Time
-	sentMarkerCount     int
-	lastTracedMarkerID  string // the last marker message whose trace has arrived
-	waiterByMarkerID    map[string]chan bool
+	lastDeliveryByQueue     map[string]time.Time
+	sentMarkerCount         int
+	lastTracedMarkerID      string // the last marker message whose trace has arrived
+	waiterByMarkerID        map[string]chan bool
+	unboundQueuesByExchange map[string][]string // the bindings that have failed
 	restartRisks
 }
 
@@ -61,6 +62,9 @@ func (l *ledger) handleObserverMessage(d amqp.Delivery) {
 	if m.Topic == observerQueue {
 		l.lastTracedMarkerID = firstValue(m.Header["message-id"])
 		return
+	}
+	if l.missedUnboundQueue(m.Topic, queues) {
+		l.entries = append(l.entries, ledgerEntry{isGap: true})
 	}
 	l.routingHistory.record(m, queues)
 	l.recordRouting(d, queues)

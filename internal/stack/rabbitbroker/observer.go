@@ -205,11 +205,16 @@ func (r *RabbitMQ) vhostURL(vhost, addr string) *url.URL {
 	return &u
 }
 
+// connection returns the current connection, or nil.
+func (o *observer) connection() *amqp.Connection {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.conn
+}
+
 // withChannel calls do on a new channel, because the server closes a channel when it refuses a request.
 func (o *observer) withChannel(do func(*amqp.Channel) error) error {
-	o.mu.Lock()
-	conn := o.conn
-	o.mu.Unlock()
+	conn := o.connection()
 	if conn == nil {
 		return amqp.ErrClosed
 	}

@@ -81,8 +81,9 @@ func isHeaderChangedByBroker(name string) bool {
 	return slices.ContainsFunc([]string{"x-death", "x-first-death-", "x-last-death-"}, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// ObservePublish implements [broker.PublishObserver].
+// ObservePublish implements [broker.PublishObserver]. It first binds the queues that are to get the message.
 func (s *Stream) ObservePublish(m broker.Message, inTransaction bool) (resolve func(queued bool)) {
+	s.bindQueuesFor(m)
 	return s.observer.ledger.observePublish(m, inTransaction)
 }
 

@@ -12,16 +12,15 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 )
-
-// defaultExchange is the exchange of a trial whose manifest names none.
-const defaultExchange = "events"
 
 // Stream is the virtual host of one trial, with its exchanges and queues.
 type Stream struct {
 	*vhost
-	topics                     []string
+	topics                     broker.Names
+	routes                     routes
 	exchangeType               string
 	queues                     []string
 	deliveryLimitByQuorumQueue map[string]int
@@ -29,9 +28,10 @@ type Stream struct {
 }
 
 // NewStream returns a virtual host that contains only the layout's exchanges and queues. Each topic becomes a
-// durable exchange, and a layout without topics gets [defaultExchange]. Exchanges whose names begin with "amq."
-// are not created, because they exist already. Each queue is durable and is bound to all the exchanges with the
-// key #. The caller must drop the stream.
+// durable exchange, and a layout without topics gets [brokers.DefaultExchange]. Exchanges whose names begin with "amq."
+// are not created, because they exist already, and neither are patterns. Each queue is durable and is bound to all
+// these exchanges with the key #. [Stream.ObservePublish] adds the bindings that this leaves out.
+// The caller must drop the stream.
 func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
 	v, err := r.takeSpareVhost(ctx)
 	if err != nil {
@@ -39,8 +39,9 @@ func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Strea
 	}
 	s := &Stream{vhost: v, topics: slices.Clone(l.Topics), exchangeType: cmp.Or(l.ExchangeType, amqp.ExchangeTopic), queues: slices.Clone(l.Queues), deliveryLimitByQuorumQueue: l.DeliveryLimitByQuorumQueue}
 	if len(s.topics) == 0 {
-		s.topics = []string{defaultExchange}
+		s.topics = []string{brokers.DefaultExchange}
 	}
+	s.routes.layout = l
 	if err := errors.Join(s.applyDeliveryLimit(ctx), s.declareLayout()); err != nil {
 		return nil, errors.Join(fmt.Errorf("set up the virtual host %s: %w", v.name, err), v.drop(context.WithoutCancel(ctx)))
 	}
@@ -52,7 +53,7 @@ func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Strea
 // declareLayout declares the exchanges, queues and bindings.
 func (s *Stream) declareLayout() error {
 	return s.observer.withChannel(func(ch *amqp.Channel) error {
-		for _, name := range s.topics {
+		for _, name := range s.topics.Literals() {
 			if strings.HasPrefix(name, "amq.") {
 				continue
 			}
@@ -64,7 +65,7 @@ func (s *Stream) declareLayout() error {
 			if _, err := ch.QueueDeclare(queue, true, false, false, false, s.queueArguments(queue)); err != nil {
 				return fmt.Errorf("make the queue %s: %w", queue, err)
 			}
-			for _, name := range s.topics {
+			for _, name := range s.topics.Literals() {
 				if err := ch.QueueBind(queue, "#", name, false, nil); err != nil {
 					return fmt.Errorf("bind the queue %s to the exchange %s: %w", queue, name, err)
 				}
@@ -94,7 +95,7 @@ func (s *Stream) Name() string { return s.name }
 func (s *Stream) Topics() []string { return s.topics }
 
 // Topic returns the exchange to publish to.
-func (s *Stream) Topic() string { return s.topics[0] }
+func (s *Stream) Topic() string { return s.topics.Topic() }
 
 // Address implements [broker.Stream]. The URL includes the virtual host.
 func (s *Stream) Address(addr string) broker.Address {

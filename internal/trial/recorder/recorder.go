@@ -39,13 +39,14 @@ type Recorder struct {
 	compactorMu sync.Mutex
 	compactor   compact.Compactor
 
-	mu             sync.Mutex
-	events         []properties.Event
-	wallClock      wallClock
-	changed        chan struct{}
-	publishResults publishResults
-	nackObserver   broker.NackObserver // nil unless the stream has to know of nacks
-	rereads        rereadTracker
+	mu                  sync.Mutex
+	events              []properties.Event
+	wallClock           wallClock
+	changed             chan struct{}
+	publishResults      publishResults
+	nackObserver        broker.NackObserver        // nil unless the stream has to know of nacks
+	declarationObserver broker.DeclarationObserver // nil unless the stream has to know of declarations
+	rereads             rereadTracker
 	// ledgerChangeCount is the number of events that may have changed a ledger.
 	ledgerChangeCount int
 	callCount         int
@@ -69,11 +70,20 @@ func New(reader *manifest.EventReader, orders *manifest.OrderFinder, now func() 
 }
 
 // ReportPublishesTo makes the recorder tell the stream the result of each publish, if the stream implements
-// [broker.PublishObserver], and each nack, if it implements [broker.NackObserver]. Call this method before the
-// first [Recorder.Observe].
+// [broker.PublishObserver], each nack, if it implements [broker.NackObserver], and each declaration, if it implements
+// [broker.DeclarationObserver]. Call this method before the first [Recorder.Observe].
 func (r *Recorder) ReportPublishesTo(stream broker.Stream) {
 	r.publishResults = newPublishResults(stream)
 	r.nackObserver, _ = stream.(broker.NackObserver)
+	r.declarationObserver, _ = stream.(broker.DeclarationObserver)
+}
+
+func (r *Recorder) reportDeclarations(list []frame.Destination) {
+	for _, d := range list {
+		if r.declarationObserver != nil && d.Use == frame.Declared {
+			r.declarationObserver.ObserveDeclaration(d)
+		}
+	}
 }
 
 // Add appends an event to the history.
@@ -198,6 +208,10 @@ func (r *Recorder) TimeSinceTrialStart(wall time.Time) time.Duration {
 // Observe records what a proxy saw. It runs while [wire.Board] holds its mutex, so it must not call any method of
 // wire.Board.
 func (r *Recorder) Observe(o wire.Observation) {
+	if o.Kind == wire.Named {
+		r.reportDeclarations(o.Event.Destinations)
+		return
+	}
 	w := r.toWireEvent(o)
 	// The proxies forward nothing until Observe returns, so the stream learns of a nack before its redelivery.
 	// The stream asks its server at most once in a trial, on a connection that passes no proxy.

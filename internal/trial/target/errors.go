@@ -20,6 +20,9 @@ type TargetError struct {
 	What     string
 	// Mend is a text that tells the user how to fix the problem. The text may be empty.
 	Mend string
+	// Cause is the line of the log that most likely says why the process failed, without colour codes and passwords. It
+	// may be empty.
+	Cause string
 	// Log is the end of the output of the instance or the command. It may be empty.
 	Log string
 	// Attempts lists where an isolated instance or command has tried to connect.

@@ -18,6 +18,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/trial/ports"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -91,9 +93,12 @@ func (l *Launcher) Consumers() (names []string, appliedQuery string) {
 // and a queue for the built-in consumer.
 func (l *Launcher) BrokerLayout() broker.Layout {
 	b := l.Target.Broker
-	layout := broker.Layout{Topics: b.Topics, TargetStreamName: b.Stream, ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope}
+	layout := broker.Layout{
+		Topics: b.Topics, TargetStreamName: b.Stream, ExistingStreamName: b.ExistingStream,
+		ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope,
+	}
 	if l.Target.Consumer == nil {
-		layout.Queues = append(layout.Queues, roles.ConsumerName)
+		layout.Queues, layout.BuiltinConsumerQueue = append(layout.Queues, roles.ConsumerName), roles.ConsumerName
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.QueuesAs)) {
 		layout.Queues = append(layout.Queues, name)
@@ -105,6 +110,18 @@ func (l *Launcher) BrokerLayout() broker.Layout {
 		}
 	}
 	return layout
+}
+
+// brokerCodec returns the protocol for one proxy to the broker.
+func (l *Launcher) brokerCodec() wire.Protocol {
+	newCodec, layout := l.Stack.Broker.Codec(), l.BrokerLayout()
+	return func() frame.Conversation {
+		codec := newCodec()
+		if feeder, ok := codec.(frame.Feeder); ok && layout.BuiltinConsumerQueue != "" {
+			feeder.Feed(frame.BuiltinConsumer{Queue: layout.BuiltinConsumerQueue, Reads: layout.BuiltinConsumerReads})
+		}
+		return codec
+	}
 }
 
 // CreateEmptyLogFolder creates an empty folder for logs inside LogsDir. It first removes any folder of that name,

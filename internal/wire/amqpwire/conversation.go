@@ -20,6 +20,9 @@ type Conversation struct {
 	bufferedBytes    int          // buffered bytes of incomplete messages
 	messageHashSeed  maphash.Seed // the hash seed for [Conversation.hashMessage]
 	refusals         connectionRefusals
+	builtinConsumer  frame.BuiltinConsumer
+	// latestHeaderNeedsCopy is true from the header frame of a message that needs a blind copy until that frame is edited.
+	latestHeaderNeedsCopy bool
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
@@ -66,11 +69,16 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 		m := method(a.ReadUint(4))
 		c.dropIncompleteMessage(&ch.incompleteMessages[dir]) // a new method ends an incomplete message
 		if dir == frame.FromClient {
+			declared := declaredBy(m, *a)
 			c.readClientMethod(ch, m, a)
+			c.events.AddDestinations(declared)
 		} else {
 			c.readServerMethod(ch, m, a)
 		}
 	case headerFrame:
+		if dir == frame.FromClient {
+			c.latestHeaderNeedsCopy = c.needsBlindCopy(&ch.incompleteMessages[dir])
+		}
 		c.readContentHeader(ch, dir, a)
 	case bodyFrame:
 		c.readContentBody(ch, dir, p)

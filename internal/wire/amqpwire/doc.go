@@ -1,6 +1,6 @@
 // Package amqpwire decodes AMQP 0-9-1, the protocol of RabbitMQ's clients. It splits the traffic of one connection
 // into frames, and matches each request with its reply. It does no I/O, and changes bytes only to refuse a
-// publish. [New] returns a [frame.Refuser].
+// publish or to copy it to the built-in consumer. [New] returns a [frame.Refuser].
 //
 // The codec creates the event for a message when it reads the message's last frame. It uses these labels:
 //

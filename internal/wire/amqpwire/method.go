@@ -21,6 +21,7 @@ const (
 	channelClose        method = 20<<16 | 40
 	channelCloseOk      method = 20<<16 | 41
 	exchangeDeclare     method = 40<<16 | 10
+	queueDeclare        method = 50<<16 | 10
 	basicPublish        method = 60<<16 | 40
 	basicReturn         method = 60<<16 | 50
 	basicDeliver        method = 60<<16 | 60
@@ -75,7 +76,7 @@ func specOfMethod(m method) methodSpec {
 		return methodSpec{"exchange.bind", ok, 1, ticket, 3}
 	case 40<<16 | 40:
 		return methodSpec{"exchange.unbind", 40<<16 | 51, 1, ticket, 3}
-	case 50<<16 | 10:
+	case queueDeclare:
 		return methodSpec{"queue.declare", ok, 1 << 4, ticket, 1}
 	case 50<<16 | 20:
 		return methodSpec{"queue.bind", ok, 1, ticket, 3}

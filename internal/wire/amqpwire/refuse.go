@@ -126,6 +126,9 @@ func (c *Conversation) Edit(dir frame.Direction, f []byte) []byte {
 		// A broker expects no heartbeats on a connection that it has blocked. This one does not know of the block.
 		return f
 	}
+	if c.latestHeaderNeedsCopy {
+		f, c.latestHeaderNeedsCopy = withBlindCopy(f, c.builtinConsumer.Queue), false
+	}
 	f = c.editClientFrame(s.latestChannel, f)
 	if !s.isBlocked && s.blockedFrames == nil {
 		return f

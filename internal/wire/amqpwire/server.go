@@ -28,10 +28,12 @@ func (c *Conversation) readServerMethod(ch *channel, m method, a *arguments) {
 		c.readConfirm(ch, m == basicAck, tag, multiple)
 	case channelClose:
 		ch.closedByServer = true
-		c.completePendingRequests(readReplyCodeAndText(a), 0, func(p *pendingRequest) bool { return p.channel == ch.number && p.replyMethod != channelCloseOk })
+		text := readReplyCodeAndText(a)
+		c.completePendingRequests(text, 0, func(p *pendingRequest) bool { return p.channel == ch.number && p.replyMethod != channelCloseOk })
 		for i := range c.events.Events {
 			c.events.Events[i].RefusedWith = string(ch.refusals.closedWith)
 		}
+		c.events.AddDestinations(refusedIn(text))
 	case connectionClose:
 		c.closedByServer = true
 		text := readReplyCodeAndText(a)

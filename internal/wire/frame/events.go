@@ -37,3 +37,14 @@ func (t *EventBuffer) BeginExchange(k Kind, label string, m *Message) *Event {
 	t.LastExchangeID++
 	return t.Add(Event{Kind: k, Exchange: t.LastExchangeID, Label: label, Message: m})
 }
+
+// AddDestinations sets the destinations of the current frame's first event. If there is no event, it adds a [Part].
+func (t *EventBuffer) AddDestinations(list []Destination) {
+	if len(list) == 0 {
+		return
+	}
+	if len(t.Events) == 0 {
+		t.Add(Event{Kind: Part})
+	}
+	t.Events[0].Destinations = list
+}

@@ -123,6 +123,9 @@ type Event struct {
 	Fetch *Fetch
 	// MissingTopics is set on every fetch. It lists the topics that the client asked for before they existed.
 	MissingTopics []string
+	// Destinations says what the frame shows about the exchanges, queues, topics and streams of a broker. It may be set
+	// on an event of any kind.
+	Destinations []Destination
 	// Replication is set on the messages of a replication stream: the reply that starts it, WAL data, and a status
 	// update.
 	Replication *Replication

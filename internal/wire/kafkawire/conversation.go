@@ -96,6 +96,7 @@ func (c *Conversation) readRequest(f []byte, size int) error {
 		} else {
 			c.events.BeginExchange(frame.Request, p.label, nil).Member = groupMemberOf(body)
 		}
+		c.events.AddDestinations(declaredBy(body))
 	}
 	for i := range c.events.Events {
 		c.events.Events[i].BrokerTransactionID = p.transactionalID
@@ -123,10 +124,12 @@ func (c *Conversation) readResponse(f []byte, size int) error {
 			return err
 		}
 	}
+	var missed []frame.Destination
 	if decoded, ok := r.(*kmsg.MetadataResponse); ok {
 		c.link.recordTopicNames(decoded)
 		if p.createsNoTopics {
 			c.link.recordMissingTopics(decoded)
+			missed = missedIn(decoded)
 		}
 	}
 	switch p.apiKey {
@@ -150,6 +153,7 @@ func (c *Conversation) readResponse(f []byte, size int) error {
 		if p.exchangeID != 0 {
 			c.events.Add(p.replyEvent(firstErrorText(r)))
 		}
+		c.events.AddDestinations(missed)
 	}
 	return nil
 }

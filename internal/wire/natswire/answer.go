@@ -22,7 +22,9 @@ type jetStreamReply struct {
 	// the first missing message.
 	Type        string `json:"type"`
 	ExpectedSeq uint64 `json:"last_seq"`
-	Error       *struct {
+	// Total is the number of streams in an answer that lists streams.
+	Total int `json:"total"`
+	Error *struct {
 		Code        int    `json:"code"`
 		ErrCode     int    `json:"err_code"`
 		Description string `json:"description"`
@@ -50,7 +52,7 @@ func parseJetStreamReply(body []byte, status string) (a jetStreamReply) {
 // replyEvent returns the reply event for the pending request p. The parameter m is the server's message, and a is its
 // parsed body.
 func replyEvent(p pendingRequest, m *frame.Message, a jetStreamReply) frame.Event {
-	event := frame.Event{Kind: frame.Reply, Exchange: p.exchangeID, Label: p.label, Rows: -1, Message: m, Error: a.errorText}
+	event := frame.Event{Kind: frame.Reply, Exchange: p.exchangeID, Label: p.label, Rows: -1, Message: m, Error: a.errorText, Destinations: destinationsIn(p, a)}
 	stored := p.label == "publish" && a.Stream != "" && a.errorText == ""
 	if stored {
 		m.Sequence, event.ChangedRows = a.Seq, !a.Duplicate

@@ -18,9 +18,12 @@ type Conversation struct {
 	wantsNoResponders bool
 	// refusedReplySubject is the reply subject of the latest publish, from its refusal until it is edited.
 	refusedReplySubject string
-	pendingRequests     pendingBySubject
-	addressHider        clusterAddressHider
-	reusableEvents      [2][1]frame.Event
+	// changedRequest takes the place of the latest request, until that is edited.
+	changedRequest     []byte
+	hasBuiltinConsumer bool
+	pendingRequests    pendingBySubject
+	addressHider       clusterAddressHider
+	reusableEvents     [2][1]frame.Event
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
@@ -98,8 +101,9 @@ func (c *Conversation) readPublish(l controlLine, m *frame.Message) frame.Event 
 	}
 	if answered && awaits != "" {
 		event.Kind, event.Answers = frame.Request, c.answersTo(event)
-		c.pendingRequests.add(awaits, pendingRequest{exchangeID: event.Exchange, label: label, batch: event.Batch})
+		c.pendingRequests.add(awaits, pendingRequest{exchangeID: event.Exchange, label: label, batch: event.Batch, target: targetOf(label, m)})
 	}
+	c.changedRequest = c.keepingMessages(label, m)
 	return event
 }
 

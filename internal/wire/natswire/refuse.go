@@ -50,10 +50,15 @@ func (c *Conversation) Refuse(request frame.Event, r frame.Refusal) error {
 	return nil
 }
 
-// Edit replaces a refused publish with its stand-in, and the answer to the stand-in with the error.
+// Edit replaces a refused publish with its stand-in, and the answer to the stand-in with the error. It also
+// replaces a request for a stream that would delete its messages.
 func (c *Conversation) Edit(dir frame.Direction, f []byte) []byte {
 	if dir == frame.FromServer {
 		return c.editAnswer(f)
+	}
+	if changed := c.changedRequest; changed != nil {
+		c.changedRequest = nil
+		return changed
 	}
 	reply := c.refusedReplySubject
 	if reply == "" {

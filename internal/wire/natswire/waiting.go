@@ -19,6 +19,7 @@ type pendingRequest struct {
 	label       string
 	batch       *frame.Batch // set for a publish that is part of a batch
 	refusedWith faults.Refusal
+	target      requestTarget
 }
 
 // pendingBySubject holds the pending requests, indexed by reply subject. Requests that share a reply subject are

@@ -216,6 +216,7 @@ func (c *Conversation) readResponse(h httpHead, body []byte, whole bool) {
 	if len(c.events.Events) == 0 {
 		c.events.Add(frame.Event{Kind: frame.Part})
 	}
+	c.events.AddDestinations(destinationsIn(p, a))
 	c.pendingRequests = append(c.pendingRequests[:0], c.pendingRequests[1:]...)
 }
 

@@ -1,0 +1,29 @@
+package kafkawire
+
+import (
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+)
+
+// missedIn returns the topics that a response to a metadata request calls unknown. The request must not have allowed
+// the broker to create them.
+func missedIn(r *kmsg.MetadataResponse) (list []frame.Destination) {
+	for _, t := range r.Topics {
+		if t.Topic != nil && t.ErrorCode == kerr.UnknownTopicOrPartition.Code && len(list) < maxMissingTopics {
+			list = append(list, frame.Destination{Kind: frame.Topic, Name: *t.Topic, Use: frame.Missed})
+		}
+	}
+	return list
+}
+
+// declaredBy returns the topics that a request creates.
+func declaredBy(r kmsg.Request) (list []frame.Destination) {
+	if create, ok := r.(*kmsg.CreateTopicsRequest); ok && !create.ValidateOnly {
+		for _, t := range create.Topics {
+			list = append(list, frame.Destination{Kind: frame.Topic, Name: t.Topic, Use: frame.Declared})
+		}
+	}
+	return list
+}
