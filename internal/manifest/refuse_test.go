@@ -89,7 +89,7 @@ m.yaml:9:1: consumer.names: the key is missing; list the consumers as the applie
 		`m.yaml:13:31: broker.deduplication-scope: there is no scope "all"; known: queue, messageGroup`},
 	{"a scope without a FIFO queue", "committed:", "broker: {deduplication-scope: queue, kind: sqs}\ncommitted:",
 		`m.yaml:13:31: broker.deduplication-scope: only an SQS FIFO queue has a deduplication scope; name such a queue in topics, for example orders.fifo, or leave this key out`},
-	{"a type of exchange that takes no all", "committed:", "broker: {kind: rabbitmq, exchange-type: direct}\ncommitted:",
+	{"a type of exchange that does not exist", "committed:", "broker: {kind: rabbitmq, exchange-type: random}\ncommitted:",
 		`m.yaml:13:41: broker.exchange-type: there is no exchange type "direct" here; known: topic, fanout, headers`},
 	{"a queue without a name", "committed:", "broker: {kind: rabbitmq, queues: ['']}\ncommitted:",
 		`m.yaml:13:35: broker.queues[0]: the key is missing; write the name of a queue`},
