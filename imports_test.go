@@ -77,6 +77,9 @@ var importRules = []struct{ importer, allowed, reason string }{
 
 	{"internal/manifest/...", "internal/manifest/...", "a manifest can be read without the harness"},
 	{"internal/propose", "targets internal/manifest", "a proposed manifest comes from the source files alone"},
+	{"internal/watch/draft", "internal/manifest/...", "a draft is written from a manifest and its notes alone"},
+	{"internal/watch/request", "internal/manifest", "a request is read from its text alone"},
+	{"internal/watch/hints", "internal/manifest/...", "hints come from the files of a folder alone"},
 	{"internal/reference/...", "targets internal/reference/...", "a reference is an ordinary target"},
 	{"internal/mutants/...", "targets internal/reference/...", "a mutant is a reference with one bug"},
 	{"internal/builtin", "targets internal/reference/... internal/mutants/...", "it only lists the built-in targets"},

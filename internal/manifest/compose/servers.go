@@ -138,6 +138,17 @@ func (s composeServer) rewriteURLToHarnessServer(value string) (string, bool) {
 	return Escape(scheme) + "://" + user + "{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}" + rewriteURLQueryForHarnessServer(query), true
 }
 
+// PostgresURLTemplate rewrites a PostgreSQL URL so that it points to the harness's server, and keeps its scheme and
+// its options. It returns "" if the value is no such URL.
+func PostgresURLTemplate(value string) string {
+	m := urlPattern.FindStringSubmatch(value)
+	if m == nil {
+		return ""
+	}
+	template, _ := composeServer{kind: HostPostgres, hostNames: []string{m[3]}}.rewriteURLToHarnessServer(value)
+	return template
+}
+
 // rewriteURLQueryForHarnessServer replaces the credentials in a URL's query. It also turns TLS off, because the
 // harness's servers have none.
 func rewriteURLQueryForHarnessServer(query string) string {
