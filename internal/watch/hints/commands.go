@@ -1,0 +1,190 @@
+package hints
+
+import (
+	"cmp"
+	"encoding/json"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/manifest"
+)
+
+// propose files a command by its name as a start of the service or of its relay, or as neither.
+func (r *reader) propose(name, text, source string) {
+	switch p := (Proposal{text, source}); {
+	case r.matches(`(?i)migrat|seed|consumer|release|test|lint|build|debug|admin|cron`, name):
+	case r.matches(`(?i)relay|publisher|dispatch|worker|poller|outbox$`, name):
+		r.Relays = append(r.Relays, p)
+	default:
+		r.Starts = append(r.Starts, p)
+	}
+}
+
+// shellWord quotes a word that a shell would split or expand.
+func (r *reader) shellWord(word string) string {
+	if r.matches(`^[\w./:=@+-]+$`, word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+func (r *reader) scripts() map[string]string {
+	var file struct{ Scripts map[string]string }
+	_ = json.Unmarshal([]byte(r.text("package.json")), &file) // a broken file has no scripts
+	return file.Scripts
+}
+
+// installed returns the folder's own copy of a program if it has one, and otherwise the program's name.
+func (r *reader) installed(program string) string {
+	copies := []string{".venv/bin/" + program, "venv/bin/" + program, "node_modules/.bin/" + program, program}
+	return copies[slices.IndexFunc(copies, func(name string) bool { return name == program || r.exists(name) })]
+}
+
+func (r *reader) findCommands() {
+	for _, m := range r.compiled(`(?m)^([\w-]+):[ \t]*(\S.*)`).FindAllStringSubmatch(r.text("Procfile"), 20) {
+		r.propose(m[1], strings.TrimSpace(m[2]), r.source("Procfile", m[0]))
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.scripts())) {
+		if r.matches(`^(start|serve|relay|worker|outbox|publisher)`, name) && !r.matches(`watch|nodemon|docker`, r.scripts()[name]) {
+			r.propose(name, "npm run "+r.shellWord(name), r.source("package.json", `"scripts"`, `"`+name+`"`))
+		}
+	}
+	for _, file := range r.files(`(^|/)(pom\.xml|build\.gradle(\.kts)?)$`) {
+		jars, _ := fs.Glob(r.folder, path.Join(path.Dir(file), map[bool]string{true: "target", false: "build/libs"}[path.Ext(file) == ".xml"], "*.jar"))
+		for _, jar := range jars {
+			if !r.matches(`-(plain|sources|javadoc|tests)\.jar$|/original-`, jar) {
+				r.propose(path.Dir(file), "java -jar "+r.shellWord(jar), file+":1")
+			}
+		}
+	}
+	for _, file := range r.files(`(^|/)main\.go$|^(cmd/[^/]+/)?[^/]+\.go$`) {
+		if r.exists("go.mod") && !strings.HasSuffix(file, "_test.go") && r.matches(`(?ms)^package main\b.*^func main\(`, r.text(file)) {
+			r.propose(path.Dir(file), "go run "+r.shellWord(strings.TrimSuffix("./"+path.Dir(file), "/.")), r.source(file, "func main("))
+		}
+	}
+	section := r.compiled(`(?m)^\[(?:project|tool\.poetry)\.scripts\][^\[]*`).FindString(r.text("pyproject.toml"))
+	for _, m := range r.compiled(`(?m)^"?([\w-]+)"? *=`).FindAllStringSubmatch(section, 20) {
+		r.propose(m[1], r.installed(m[1]), r.source("pyproject.toml", ".scripts]", m[0]))
+	}
+	if r.exists("manage.py") {
+		r.propose("", r.installed("python3")+" manage.py runserver --noreload 127.0.0.1:{{.Port}}", "manage.py:1")
+	}
+	for _, m := range r.compiled(`(?m)^\[(?:package|\[bin\])\][^\[]*?^name *= *"([\w-]+)"`).FindAllStringSubmatch(r.text("Cargo.toml"), 20) {
+		if r.exists("src/main.rs") || strings.HasPrefix(m[0], "[[") {
+			r.propose(m[1], "cargo run --release --bin "+m[1], r.source("Cargo.toml", m[0]))
+		}
+	}
+	for _, s := range r.services { // a compose file comes last, because its commands are written for a container
+		words := slices.Clone(s.values["command"])
+		for i := 0; i < len(words) && len(words) > 1; i++ {
+			words[i] = r.shellWord(words[i])
+		}
+		if text := strings.TrimSpace(strings.Join(words, " ")); s.isBuilt() && r.matches(`^[\w.]`, text) {
+			r.propose(s.name, text, r.source(s.file, s.name+":", "command:"))
+		}
+	}
+}
+
+func (r *reader) findSchemas() {
+	for _, s := range r.services {
+		fileByTarget := map[string]string{}
+		for _, volume := range s.values["volumes"] {
+			from, to, _ := strings.Cut(volume, ":/docker-entrypoint-initdb.d")
+			for _, file := range r.files(`\.sql$`) {
+				if rest, ok := strings.CutPrefix(file, path.Join(path.Dir(s.file), from)); ok && from != volume && r.matches(`^(/[^/]+)?$`, rest) && r.matches(`postg|timescale|pgvector`, s.image) {
+					fileByTarget[strings.TrimSuffix(to, ":ro")+rest] = file
+				}
+			}
+		}
+		var files []string
+		for _, target := range slices.SortedFunc(maps.Keys(fileByTarget), r.compareNaturally) {
+			files = append(files, fileByTarget[target])
+		}
+		r.addFiles(files, r.source(s.file, s.name+":", "/docker-entrypoint-initdb.d"))
+	}
+	// Flyway and Liquibase refuse tables that they did not make, and Spring Boot runs them when it starts.
+	if files := r.files(`src/main/resources/(db/(migration|changelog)|schema\.sql)`); len(files) > 0 {
+		r.Schemas = append(r.Schemas, Schema{manifest.Schema{ByApp: true}, files[0] + ":1"})
+	}
+	var folders []string
+	filesByFolder := map[string][]string{}
+	for _, file := range r.files(`\.sql$`) {
+		if folder := r.compiled(`(?i)^(.*?/)??[\w-]*(migrat\w+|changelog|drizzle)/|^((db|database)/)?(sql|schema)/`).FindString(file); folder != "" {
+			folders, filesByFolder[folder] = append(folders, folder), append(filesByFolder[folder], file)
+		}
+	}
+	for _, folder := range folders {
+		slices.SortFunc(filesByFolder[folder], r.compareNaturally)
+		r.addFiles(filesByFolder[folder], "")
+		delete(filesByFolder, folder)
+	}
+	for _, file := range r.files(`(^|[/_.-])(schema|init|structure)[\w-]*\.sql$`) {
+		r.addFiles([]string{file}, "")
+	}
+	r.findMigrationCommands()
+}
+
+// compareNaturally orders V2 before V10. Among files without a number, those that create come before those that alter.
+func (r *reader) compareNaturally(a, b string) int {
+	key := func(name string) string {
+		name = r.compiled(`/(create|init|schema)([^/]*)$`).ReplaceAllString(strings.ReplaceAll(name, "__", " "), "/:$1$2")
+		return r.compiled(`\d+`).ReplaceAllStringFunc(name, func(n string) string { return strings.Repeat("0", max(0, 20-len(n))) + n })
+	}
+	return strings.Compare(key(a), key(b))
+}
+
+// addFiles proposes SQL files that create a table. A file that also holds its own undoing needs its tool.
+func (r *reader) addFiles(files []string, source string) {
+	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool { return r.matches(`(?i)[/._-](down|undo|rollback)(\.sql$|/)|/U\d+__`, file) })
+	has := func(pattern string) bool {
+		return slices.ContainsFunc(files, func(file string) bool { return r.matches(pattern, r.text(file)) })
+	}
+	isKnown := slices.ContainsFunc(r.Schemas, func(s Schema) bool {
+		return len(files) > 0 && slices.Contains(s.Schema.Files, files[0]) && len(files) <= len(s.Schema.Files)
+	})
+	switch {
+	case isKnown || !has(`(?i)create\s+(\w+\s+)?table`):
+	case has(`(?i)-- *\+goose down`):
+		r.addCommand(files[0]+":1", "goose", "-dir", path.Dir(files[0]), "postgres", "{{.Postgres.URL}}", "up")
+	case has(`(?i)-- *migrate:down`):
+		r.addCommand(files[0]+":1", "dbmate", "--url", "{{.Postgres.URL}}", "--migrations-dir", path.Dir(files[0]), "--no-dump-schema", "up")
+	case !has(`(?im)^-- *(\+migrate down|down migration)`):
+		r.Schemas = append(r.Schemas, Schema{manifest.Schema{Files: files}, cmp.Or(source, files[0]+":1")})
+	}
+}
+
+// addCommand proposes a migration command, with the variables that lead it to the database.
+func (r *reader) addCommand(source, program string, args ...string) {
+	env := map[string]string{"DATABASE_URL": "{{.Postgres.URL}}"}
+	for _, s := range r.Settings {
+		if strings.Contains(s.Template, ".Postgres.") {
+			env[s.Name] = s.Template
+		}
+	}
+	r.Schemas = append(r.Schemas, Schema{manifest.Schema{Run: append([]string{r.installed(program)}, args...), Env: env}, source})
+}
+
+func (r *reader) findMigrationCommands() {
+	for _, file := range r.files(`^([^/]+/)?alembic\.ini$|(^|/)schema\.prisma$|^manage\.py$`) {
+		switch source := file + ":1"; {
+		case path.Ext(file) == ".prisma" && r.exists(path.Join(path.Dir(file), "migrations")):
+			r.addCommand(source, "prisma", "migrate", "deploy", "--schema", manifest.Escape(file))
+		case path.Ext(file) == ".prisma":
+			r.addCommand(source, "prisma", "db", "push", "--schema", manifest.Escape(file))
+		case file == "manage.py":
+			r.addCommand(source, "python3", "manage.py", "migrate")
+		case strings.Contains(r.text(path.Join(path.Dir(file), "env.py")), "flask"):
+			r.addCommand(source, "flask", "db", "upgrade")
+		default:
+			r.addCommand(source, "alembic", "-c", manifest.Escape(file), "upgrade", "head")
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.scripts())) {
+		if r.matches(`^(\w+:)?migrat\w+(:(run|up|deploy|latest))?$`, name) {
+			r.addCommand(r.source("package.json", `"scripts"`, `"`+name+`"`), "npm", "run", name)
+		}
+	}
+}

@@ -1,0 +1,224 @@
+// Package hints reads the configuration and build files of a service's folder, and proposes what init would otherwise
+// have to ask. It reads no program's logic. A hint may be wrong, so init tries it or shows it before it relies on it.
+package hints
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
+)
+
+// These limits bound the work in a folder that holds much more than a service.
+const maxEntries, maxDepth, maxFileBytes, maxTotalBytes, maxValues = 20000, 10, 256 << 10, 8 << 20, 2000
+
+// Folder holds the hints of one folder. Each list has its likeliest entry first, and each source is "file:line".
+type Folder struct {
+	Starts, Relays []Proposal
+	Schemas        []Schema
+	Broker         brokers.Kind // empty if the files name no broker, or several
+	BrokerSource   string
+	Settings       []Setting // each name appears once
+}
+
+// Proposal is a command as a user would type it.
+type Proposal struct{ Text, Source string }
+
+// Schema is one way to create the service's tables.
+type Schema struct {
+	Schema manifest.Schema
+	Source string
+}
+
+// Read returns the hints of a folder. It passes over a file that it cannot read or understand.
+func Read(ctx context.Context, folder fs.FS) (Folder, error) {
+	r, entries := &reader{folder: folder, textByName: map[string]string{}, patterns: patterns{}}, 0
+	// The walk takes one level after the other, so that a large subfolder cannot hide the files at the top.
+	for queue := []string{"."}; len(queue) > 0 && entries < maxEntries && ctx.Err() == nil; queue = queue[1:] {
+		list, err := fs.ReadDir(folder, queue[0])
+		if err != nil && queue[0] == "." {
+			return Folder{}, fmt.Errorf("read the service's folder: %w", err)
+		}
+		for _, entry := range list[:min(len(list), maxEntries-entries)] {
+			if name := path.Join(queue[0], entry.Name()); !entry.IsDir() {
+				r.names = append(r.names, name)
+			} else if strings.Count(name, "/") < maxDepth && !r.matches(skippedFolders, entry.Name()) {
+				queue = append(queue, name)
+			}
+			entries++
+		}
+	}
+	r.readComposeFiles()
+	r.findSettings()
+	r.findCommands()
+	r.findSchemas()
+	return r.Folder, ctx.Err()
+}
+
+const skippedFolders = `^(\..*|node_modules|vendor|venv|site-packages|__\w+__|(.*[-_])?tests?|testdata|e2e|target|build|dist|mysql|sqlite3?|oracle|mssql)$`
+
+// patterns compiles each regular expression at its first use, because every child process of the harness would pay
+// for one that is compiled at the start.
+type patterns map[string]*regexp.Regexp
+
+func (p patterns) compiled(pattern string) *regexp.Regexp {
+	if p[pattern] == nil {
+		p[pattern] = regexp.MustCompile(pattern)
+	}
+	return p[pattern]
+}
+
+func (p patterns) matches(pattern, text string) bool { return p.compiled(pattern).MatchString(text) }
+
+type reader struct {
+	Folder
+	patterns
+	folder     fs.FS
+	names      []string // the files, those nearest to the top first
+	textByName map[string]string
+	totalBytes int64
+	services   []service
+}
+
+func (r *reader) files(pattern string) []string {
+	return slices.DeleteFunc(slices.Clone(r.names), func(name string) bool { return !r.matches(pattern, name) })
+}
+
+func (r *reader) exists(name string) bool {
+	_, err := fs.Stat(r.folder, name)
+	return err == nil
+}
+
+// text returns a file's content with plain line ends, or "" if the file is missing, too large, or a pipe.
+func (r *reader) text(name string) string {
+	if _, isRead := r.textByName[name]; !isRead {
+		var raw []byte
+		if info, err := fs.Stat(r.folder, name); err == nil && info.Mode().IsRegular() && info.Size() <= min(maxFileBytes, maxTotalBytes-r.totalBytes) {
+			raw, _ = fs.ReadFile(r.folder, name) // an unreadable file gives no hints
+			r.totalBytes += info.Size()
+		}
+		r.textByName[name] = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(yamlfile.ToUTF8(raw)))
+	}
+	return r.textByName[name]
+}
+
+// source returns the file and the line that is reached by finding the words one after the other.
+func (r *reader) source(name string, words ...string) string {
+	text, at := r.text(name), 0
+	for _, word := range words {
+		at += max(0, strings.Index(text[at:], word))
+	}
+	return fmt.Sprintf("%s:%d", name, 1+strings.Count(text[:at], "\n"))
+}
+
+// leaf is a scalar of a YAML file, with the keys that lead to it. The items of a list have the keys of the list.
+type leaf struct {
+	keys  []string
+	value string
+}
+
+func (r *reader) yamlLeaves(name string) (leaves []leaf) {
+	visits := 0
+	var walk func(keys []string, value any)
+	walk = func(keys []string, value any) {
+		if visits++; visits > maxValues {
+			return
+		}
+		switch v := value.(type) {
+		case map[string]any:
+			for _, key := range slices.Sorted(maps.Keys(v)) {
+				walk(append(slices.Clip(keys), key), v[key])
+			}
+		case []any:
+			for _, item := range v {
+				walk(keys, item)
+			}
+		default:
+			leaves = append(leaves, leaf{keys, fmt.Sprint(cmp.Or(value, any("")))})
+		}
+	}
+	// Maven replaces @name@ when it builds. Until then, the file is not YAML.
+	for document := range strings.SplitSeq(r.compiled(`: @[\w.-]+@`).ReplaceAllString(r.text(name), ": x"), "\n---") {
+		if root := map[string]any{}; yamlfile.Unmarshal([]byte(document), &root) == nil {
+			walk(nil, root)
+		}
+	}
+	return leaves
+}
+
+// service is a service of a compose file. Its values are listed by their dotted keys.
+type service struct {
+	file, name, image string
+	values            map[string][]string
+}
+
+func (r *reader) readComposeFiles() {
+	for _, file := range r.files(`(^|/)(docker-)?compose[\w.-]*\.ya?ml$`) {
+		variables := map[string]string{}
+		for _, s := range slices.Concat(r.dotenvSettings(path.Join(path.Dir(file), ".env.example")), r.dotenvSettings(path.Join(path.Dir(file), ".env"))) {
+			variables[s.Name] = s.Value
+		}
+		for _, l := range r.yamlLeaves(file) {
+			if len(l.keys) < 3 || l.keys[0] != "services" {
+				continue
+			}
+			if last := len(r.services) - 1; last < 0 || r.services[last].file != file || r.services[last].name != l.keys[1] {
+				r.services = append(r.services, service{file: file, name: l.keys[1], values: map[string][]string{}})
+			}
+			s, key, value := &r.services[len(r.services)-1], strings.Join(l.keys[2:], "."), substitute(l.value, variables)
+			if name, ok := strings.CutPrefix(key, "environment."); ok {
+				key, value = "environment", name+"="+value
+			} else if key == "image" {
+				s.image = r.compiled(`^[^@]*/|[:@].*`).ReplaceAllString(value, "")
+			}
+			s.values[key] = append(s.values[key], value)
+		}
+	}
+}
+
+func (s service) isBuilt() bool {
+	return s.values["build"] != nil || s.values["build.context"] != nil || s.values["build.dockerfile"] != nil
+}
+
+// findBroker asks the compose files, the settings and the dependencies in turn. If one of them names several brokers,
+// the next chooses among those.
+func (r *reader) findBroker(settings []Setting) {
+	byImage, byURL, byLibrary := map[brokers.Kind]string{}, map[brokers.Kind]string{}, map[brokers.Kind]string{}
+	libraries := map[brokers.Kind]string{brokers.NATS: `\bj?nats\b`, brokers.RabbitMQ: `amqp|rabbit|\b(pika|lapin|bunny)\b`, brokers.Kafka: `kafka|sarama|franz-go`, brokers.SQS: `sqs\b`}
+	for _, d := range brokers.All() {
+		for _, s := range r.services {
+			if slices.Contains(d.Compose.Images, s.image) {
+				byImage[d.Kind] = cmp.Or(byImage[d.Kind], r.source(s.file, s.name+":", "image:"))
+			}
+		}
+		for _, s := range settings {
+			if s.Value != "" && r.serverOf(s.Name, s.Value, "") == server(d.Kind) && !strings.Contains(s.Name, "AWS") {
+				byURL[d.Kind] = cmp.Or(byURL[d.Kind], s.Source)
+			}
+		}
+		for _, file := range r.files(`(^|/)(go\.mod|package\.json|pom\.xml|build\.gradle(\.kts)?|requirements.*\.txt|pyproject\.toml|Cargo\.toml|Gemfile|.*\.csproj)$`) {
+			if word := r.compiled("(?i)" + libraries[d.Kind]).FindString(r.text(file)); word != "" {
+				byLibrary[d.Kind] = cmp.Or(byLibrary[d.Kind], r.source(file, word))
+			}
+		}
+	}
+	var earlier map[brokers.Kind]string
+	for _, found := range []map[brokers.Kind]string{byImage, byURL, byLibrary} {
+		maps.DeleteFunc(found, func(kind brokers.Kind, _ string) bool { return earlier != nil && earlier[kind] == "" })
+		for kind, source := range found {
+			if earlier = found; len(found) == 1 {
+				r.Broker, r.BrokerSource = kind, source
+				return
+			}
+		}
+	}
+}
