@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,20 +16,13 @@ import (
 // propose files a command by its name as a start of the service or of its relay, or as neither.
 func (r *reader) propose(name, text, source string) {
 	switch p := (Proposal{text, source}); {
+	case !r.matches(`^[\w./:-]*$`, name): // the name is part of the text, where it would need quotes
 	case r.matches(`(?i)migrat|seed|consumer|release|test|lint|build|debug|admin|cron`, name):
-	case r.matches(`(?i)relay|publisher|dispatch|worker|poller|outbox$`, name):
+	case r.matches(`(?i)relay|publish|dispatch|worker|poller|outbox$`, name):
 		r.Relays = append(r.Relays, p)
 	default:
 		r.Starts = append(r.Starts, p)
 	}
-}
-
-// shellWord quotes a word that a shell would split or expand.
-func (r *reader) shellWord(word string) string {
-	if r.matches(`^[\w./:=@+-]+$`, word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 func (r *reader) scripts() map[string]string {
@@ -49,20 +43,20 @@ func (r *reader) findCommands() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.scripts())) {
 		if r.matches(`^(start|serve|relay|worker|outbox|publisher)`, name) && !r.matches(`watch|nodemon|docker`, r.scripts()[name]) {
-			r.propose(name, "npm run "+r.shellWord(name), r.source("package.json", `"scripts"`, `"`+name+`"`))
+			r.propose(name, "npm run "+name, r.source("package.json", `"scripts"`, `"`+name+`"`))
 		}
 	}
 	for _, file := range r.files(`(^|/)(pom\.xml|build\.gradle(\.kts)?)$`) {
 		jars, _ := fs.Glob(r.folder, path.Join(path.Dir(file), map[bool]string{true: "target", false: "build/libs"}[path.Ext(file) == ".xml"], "*.jar"))
 		for _, jar := range jars {
-			if !r.matches(`-(plain|sources|javadoc|tests)\.jar$|/original-`, jar) {
-				r.propose(path.Dir(file), "java -jar "+r.shellWord(jar), file+":1")
+			if !r.matches(`[^\w./+-]|-(plain|sources|javadoc|tests)\.jar$|/original-`, jar) {
+				r.propose(path.Dir(file), "java -jar "+jar, file+":1")
 			}
 		}
 	}
 	for _, file := range r.files(`(^|/)main\.go$|^(cmd/[^/]+/)?[^/]+\.go$`) {
 		if r.exists("go.mod") && !strings.HasSuffix(file, "_test.go") && r.matches(`(?ms)^package main\b.*^func main\(`, r.text(file)) {
-			r.propose(path.Dir(file), "go run "+r.shellWord(strings.TrimSuffix("./"+path.Dir(file), "/.")), r.source(file, "func main("))
+			r.propose(path.Dir(file), "go run "+strings.TrimSuffix("./"+path.Dir(file), "/."), r.source(file, "func main("))
 		}
 	}
 	section := r.compiled(`(?m)^\[(?:project|tool\.poetry)\.scripts\][^\[]*`).FindString(r.text("pyproject.toml"))
@@ -78,53 +72,42 @@ func (r *reader) findCommands() {
 		}
 	}
 	for _, s := range r.services { // a compose file comes last, because its commands are written for a container
-		words := slices.Clone(s.values["command"])
-		for i := 0; i < len(words) && len(words) > 1; i++ {
-			words[i] = r.shellWord(words[i])
-		}
-		if text := strings.TrimSpace(strings.Join(words, " ")); s.isBuilt() && r.matches(`^[\w.]`, text) {
+		// The words of a list are proposed only if they need no quotes.
+		words := s.values["command"]
+		if text := strings.TrimSpace(strings.Join(words, " ")); s.values["build"] != nil && r.matches(`^[\w.]`, text) && (len(words) == 1 || r.matches(`^[\w./:=-]+$`, strings.Join(words, ""))) {
 			r.propose(s.name, text, r.source(s.file, s.name+":", "command:"))
 		}
 	}
 }
 
-func (r *reader) findSchemas() {
+func (r *reader) findSchemaFiles() {
+	isRead := map[string]bool{}
 	for _, s := range r.services {
-		fileByTarget := map[string]string{}
+		var files []string
+		targets := map[string]string{} // the server runs the files in the order of their names in the container
 		for _, volume := range s.values["volumes"] {
-			from, to, _ := strings.Cut(volume, ":/docker-entrypoint-initdb.d")
-			for _, file := range r.files(`\.sql$`) {
-				if rest, ok := strings.CutPrefix(file, path.Join(path.Dir(s.file), from)); ok && from != volume && r.matches(`^(/[^/]+)?$`, rest) && r.matches(`postg|timescale|pgvector`, s.image) {
-					fileByTarget[strings.TrimSuffix(to, ":ro")+rest] = file
+			if from, to, ok := strings.Cut(volume, ":/docker-entrypoint-initdb.d"); ok && r.matches(`postg|timescale|pgvector`, s.image) {
+				for _, file := range r.files(`^` + regexp.QuoteMeta(strings.ToValidUTF8(path.Join(path.Dir(s.file), from), "?")) + `(/[^/]+)?$`) {
+					files, targets[file] = append(files, file), to+"/"+path.Base(file)
 				}
 			}
 		}
-		var files []string
-		for _, target := range slices.SortedFunc(maps.Keys(fileByTarget), r.compareNaturally) {
-			files = append(files, fileByTarget[target])
-		}
+		slices.SortFunc(files, func(a, b string) int { return r.compareNaturally(targets[a], targets[b]) })
 		r.addFiles(files, r.source(s.file, s.name+":", "/docker-entrypoint-initdb.d"))
 	}
 	// Flyway and Liquibase refuse tables that they did not make, and Spring Boot runs them when it starts.
 	if files := r.files(`src/main/resources/(db/(migration|changelog)|schema\.sql)`); len(files) > 0 {
 		r.Schemas = append(r.Schemas, Schema{manifest.Schema{ByApp: true}, files[0] + ":1"})
 	}
-	var folders []string
-	filesByFolder := map[string][]string{}
 	for _, file := range r.files(`\.sql$`) {
-		if folder := r.compiled(`(?i)^(.*?/)??[\w-]*(migrat\w+|changelog|drizzle)/|^((db|database)/)?(sql|schema)/`).FindString(file); folder != "" {
-			folders, filesByFolder[folder] = append(folders, folder), append(filesByFolder[folder], file)
+		if folder := r.compiled(`(?i)^(.*?/)??[\w-]*(migrat\w+|changelog|drizzle)/|^((db|database)/)?(sql|schema)/`).FindString(file); folder != "" && !isRead[folder] {
+			isRead[folder] = true
+			r.addFiles(slices.SortedFunc(slices.Values(r.files(`^`+regexp.QuoteMeta(strings.ToValidUTF8(folder, "?"))+`.*\.sql$`)), r.compareNaturally), "")
 		}
-	}
-	for _, folder := range folders {
-		slices.SortFunc(filesByFolder[folder], r.compareNaturally)
-		r.addFiles(filesByFolder[folder], "")
-		delete(filesByFolder, folder)
 	}
 	for _, file := range r.files(`(^|[/_.-])(schema|init|structure)[\w-]*\.sql$`) {
 		r.addFiles([]string{file}, "")
 	}
-	r.findMigrationCommands()
 }
 
 // compareNaturally orders V2 before V10. Among files without a number, those that create come before those that alter.
@@ -138,20 +121,20 @@ func (r *reader) compareNaturally(a, b string) int {
 
 // addFiles proposes SQL files that create a table. A file that also holds its own undoing needs its tool.
 func (r *reader) addFiles(files []string, source string) {
-	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool { return r.matches(`(?i)[/._-](down|undo|rollback)(\.sql$|/)|/U\d+__`, file) })
+	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool {
+		return path.Ext(file) != ".sql" || r.matches(`(?i)[/._-](down|undo|rollback)(\.sql$|/)|/U\d+__`, file)
+	})
 	has := func(pattern string) bool {
 		return slices.ContainsFunc(files, func(file string) bool { return r.matches(pattern, r.text(file)) })
 	}
-	isKnown := slices.ContainsFunc(r.Schemas, func(s Schema) bool {
-		return len(files) > 0 && slices.Contains(s.Schema.Files, files[0]) && len(files) <= len(s.Schema.Files)
-	})
+	isKnown := func(s Schema) bool {
+		return len(files) <= len(s.Schema.Files) && slices.Contains(s.Schema.Files, files[0])
+	}
 	switch {
-	case isKnown || !has(`(?i)create\s+(\w+\s+)?table`):
+	case !has(`(?i)create\s+(\w+\s+)?table`) || slices.ContainsFunc(r.Schemas, isKnown):
 	case has(`(?i)-- *\+goose down`):
 		r.addCommand(files[0]+":1", "goose", "-dir", path.Dir(files[0]), "postgres", "{{.Postgres.URL}}", "up")
-	case has(`(?i)-- *migrate:down`):
-		r.addCommand(files[0]+":1", "dbmate", "--url", "{{.Postgres.URL}}", "--migrations-dir", path.Dir(files[0]), "--no-dump-schema", "up")
-	case !has(`(?im)^-- *(\+migrate down|down migration)`):
+	case !has(`(?im)^-- *(\+?migrate[ :]down|down migration)`):
 		r.Schemas = append(r.Schemas, Schema{manifest.Schema{Files: files}, cmp.Or(source, files[0]+":1")})
 	}
 }

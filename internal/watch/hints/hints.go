@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/compose-spec/compose-go/v2/template"
+
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
@@ -60,7 +62,8 @@ func Read(ctx context.Context, folder fs.FS) (Folder, error) {
 	r.readComposeFiles()
 	r.findSettings()
 	r.findCommands()
-	r.findSchemas()
+	r.findSchemaFiles()
+	r.findMigrationCommands()
 	return r.Folder, ctx.Err()
 }
 
@@ -93,10 +96,7 @@ func (r *reader) files(pattern string) []string {
 	return slices.DeleteFunc(slices.Clone(r.names), func(name string) bool { return !r.matches(pattern, name) })
 }
 
-func (r *reader) exists(name string) bool {
-	_, err := fs.Stat(r.folder, name)
-	return err == nil
-}
+func (r *reader) exists(name string) bool { _, err := fs.Stat(r.folder, name); return err == nil }
 
 // text returns a file's content with plain line ends, or "" if the file is missing, too large, or a pipe.
 func (r *reader) text(name string) string {
@@ -155,7 +155,7 @@ func (r *reader) yamlLeaves(name string) (leaves []leaf) {
 	return leaves
 }
 
-// service is a service of a compose file. Its values are listed by their dotted keys.
+// service is a service of a compose file. Its values are listed by their first key.
 type service struct {
 	file, name, image string
 	values            map[string][]string
@@ -167,6 +167,7 @@ func (r *reader) readComposeFiles() {
 		for _, s := range slices.Concat(r.dotenvSettings(path.Join(path.Dir(file), ".env.example")), r.dotenvSettings(path.Join(path.Dir(file), ".env"))) {
 			variables[s.Name] = s.Value
 		}
+		lookup := func(name string) (string, bool) { return variables[name], variables[name] != "" }
 		for _, l := range r.yamlLeaves(file) {
 			if len(l.keys) < 3 || l.keys[0] != "services" {
 				continue
@@ -174,9 +175,10 @@ func (r *reader) readComposeFiles() {
 			if last := len(r.services) - 1; last < 0 || r.services[last].file != file || r.services[last].name != l.keys[1] {
 				r.services = append(r.services, service{file: file, name: l.keys[1], values: map[string][]string{}})
 			}
-			s, key, value := &r.services[len(r.services)-1], strings.Join(l.keys[2:], "."), substitute(l.value, variables)
-			if name, ok := strings.CutPrefix(key, "environment."); ok {
-				key, value = "environment", name+"="+value
+			s, key := &r.services[len(r.services)-1], l.keys[2]
+			value, _ := template.SubstituteWithOptions(l.value, lookup, template.WithoutLogging) // a missing variable leaves nothing
+			if key == "environment" && len(l.keys) > 3 {
+				value = l.keys[3] + "=" + value
 			} else if key == "image" {
 				s.image = r.compiled(`^[^@]*/|[:@].*`).ReplaceAllString(value, "")
 			}
@@ -185,12 +187,7 @@ func (r *reader) readComposeFiles() {
 	}
 }
 
-func (s service) isBuilt() bool {
-	return s.values["build"] != nil || s.values["build.context"] != nil || s.values["build.dockerfile"] != nil
-}
-
-// findBroker asks the compose files, the settings and the dependencies in turn. If one of them names several brokers,
-// the next chooses among those.
+// findBroker asks the compose files, the settings and the dependencies in turn, until one of them names a broker.
 func (r *reader) findBroker(settings []Setting) {
 	byImage, byURL, byLibrary := map[brokers.Kind]string{}, map[brokers.Kind]string{}, map[brokers.Kind]string{}
 	libraries := map[brokers.Kind]string{brokers.NATS: `\bj?nats\b`, brokers.RabbitMQ: `amqp|rabbit|\b(pika|lapin|bunny)\b`, brokers.Kafka: `kafka|sarama|franz-go`, brokers.SQS: `sqs\b`}
@@ -201,7 +198,7 @@ func (r *reader) findBroker(settings []Setting) {
 			}
 		}
 		for _, s := range settings {
-			if s.Value != "" && r.serverOf(s.Name, s.Value, "") == server(d.Kind) && !strings.Contains(s.Name, "AWS") {
+			if s.Value != "" && r.serverOf(s.Name, s.Value, "") == d.Kind && !strings.Contains(s.Name, "AWS") {
 				byURL[d.Kind] = cmp.Or(byURL[d.Kind], s.Source)
 			}
 		}
@@ -211,14 +208,12 @@ func (r *reader) findBroker(settings []Setting) {
 			}
 		}
 	}
-	var earlier map[brokers.Kind]string
 	for _, found := range []map[brokers.Kind]string{byImage, byURL, byLibrary} {
-		maps.DeleteFunc(found, func(kind brokers.Kind, _ string) bool { return earlier != nil && earlier[kind] == "" })
-		for kind, source := range found {
-			if earlier = found; len(found) == 1 {
-				r.Broker, r.BrokerSource = kind, source
-				return
-			}
+		if kinds := slices.Collect(maps.Keys(found)); len(kinds) == 1 {
+			r.Broker, r.BrokerSource = kinds[0], found[kinds[0]]
+		}
+		if len(found) > 0 {
+			return
 		}
 	}
 }

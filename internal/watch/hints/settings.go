@@ -1,7 +1,6 @@
 package hints
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -9,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/dotenv"
-	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/magiconair/properties"
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
@@ -20,12 +18,9 @@ import (
 // Setting is an environment variable that the service may read. Its Value may be a secret.
 type Setting struct {
 	Name, Value, Source string
-	// Template leads the variable to the trial's PostgreSQL or broker. It is empty for any other variable.
-	Template string
-	// IsLoaded means that the service probably reads the file by itself.
-	IsLoaded bool
-	// PointsOutside means that Value names another machine, or a server on this one that no Template replaces.
-	PointsOutside bool
+	Template            string // leads the variable to the trial's PostgreSQL or broker; empty for any other variable
+	IsLoaded            bool   // the service probably reads the file by itself
+	PointsOutside       bool   // Value names another machine, or a server on this one that no Template replaces
 }
 
 // TemplateFor returns the template for a variable that is known only by its name, or "" if the name says too little.
@@ -49,14 +44,12 @@ func (r *reader) findSettings() {
 	for _, file := range r.files(`(^|/)(\.env[\w.-]*|[\w-]+\.env)$`) {
 		all = append(all, r.dotenvSettings(file)...)
 	}
-	for _, profile := range []string{"", `-\w+`} {
-		for _, file := range r.files(`(^|/)application` + profile + `\.(properties|ya?ml)$`) {
-			all = append(all, r.propertySettings(file)...)
-		}
+	for _, file := range append(r.files(`(^|/)application\.(properties|ya?ml)$`), r.files(`(^|/)application-\w+\.(properties|ya?ml)$`)...) {
+		all = append(all, r.propertySettings(file)...)
 	}
 	for _, s := range r.services {
 		for _, line := range s.values["environment"] {
-			if name, value, _ := strings.Cut(line, "="); s.isBuilt() || !r.matches(serverImages, s.image) {
+			if name, value, _ := strings.Cut(line, "="); s.values["build"] != nil || !r.matches(serverImages, s.image) {
 				all = append(all, Setting{Name: name, Value: value, Source: r.source(s.file, s.name+":", name)})
 			}
 		}
@@ -65,7 +58,7 @@ func (r *reader) findSettings() {
 	all, indexByName := append(all, r.impliedSettings()...), map[string]int{}
 	isNode := r.Broker == brokers.NATS && r.matches(`"(nats|@nats-io/.*)"`, r.text("package.json"))
 	for _, s := range all {
-		if s.Template = cmp.Or(s.Template, r.template(s.Name, s.Value, r.Broker)); isNode && s.Template == brokerURL {
+		if s.Template = r.template(s.Name, s.Value, r.Broker); isNode && s.Template == brokerURL {
 			s.Template = "nats://" + brokerAddr // nats.js cannot read a login in a URL
 		}
 		s.PointsOutside = r.pointsOutside(s)
@@ -77,8 +70,6 @@ func (r *reader) findSettings() {
 	}
 }
 
-const serverImages = `postg|timescale|pg|kafka|^cp-|redpanda|zookeeper|debezium|connect|console|rabbit|nats|elastic|localstack|redis|mongo|mysql|grafana|keycloak|kong|exporter|flyway|liquibase`
-
 // weight chooses among the settings of one name. One that would lead the service outside must not be hidden.
 func (s Setting) weight() int {
 	return -slices.Index([]bool{s.IsLoaded && s.PointsOutside, s.IsLoaded && s.Value != "", s.Template != "" && s.Value != "", true}, true)
@@ -86,19 +77,18 @@ func (s Setting) weight() int {
 
 // impliedSettings returns the variables that Spring Boot and the clients of AWS read although no file names them.
 func (r *reader) impliedSettings() (implied []Setting) {
-	add := func(source string, names ...string) {
-		for _, name := range names {
-			name, value, _ := strings.Cut(name, "=")
-			implied = append(implied, Setting{Name: name, Value: value, Source: source})
+	add := func(source, names string) {
+		for name := range strings.FieldsSeq(names) {
+			implied = append(implied, Setting{Name: name, Value: map[string]string{"SERVER_PORT": "8080"}[name], Source: source})
 		}
 	}
 	if r.Broker == brokers.SQS {
-		add(r.BrokerSource, "AWS_ENDPOINT_URL_SQS", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
+		add(r.BrokerSource, "AWS_ENDPOINT_URL_SQS AWS_REGION AWS_DEFAULT_REGION AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY")
 	}
 	for _, file := range r.files(`^(pom\.xml|build\.gradle(\.kts)?)$`) {
 		if source := r.source(file, "springframework"); strings.Contains(r.text(file), "springframework") {
-			add(source, "SERVER_PORT=8080", "SPRING_DATASOURCE_URL", "SPRING_DATASOURCE_USERNAME", "SPRING_DATASOURCE_PASSWORD")
-			add(source, map[brokers.Kind][]string{brokers.RabbitMQ: {"SPRING_RABBITMQ_ADDRESSES"}, brokers.Kafka: {"SPRING_KAFKA_BOOTSTRAPSERVERS"}, brokers.SQS: {"SPRING_CLOUD_AWS_SQS_ENDPOINT"}}[r.Broker]...)
+			add(source, "SERVER_PORT SPRING_DATASOURCE_URL SPRING_DATASOURCE_USERNAME SPRING_DATASOURCE_PASSWORD")
+			add(source, map[brokers.Kind]string{brokers.RabbitMQ: "SPRING_RABBITMQ_ADDRESSES", brokers.Kafka: "SPRING_KAFKA_BOOTSTRAPSERVERS"}[r.Broker])
 		}
 	}
 	return implied
@@ -119,11 +109,6 @@ func (r *reader) dotenvSettings(file string) (settings []Setting) {
 	return settings
 }
 
-func substitute(text string, variables map[string]string) string {
-	result, _ := template.SubstituteWithOptions(text, func(name string) (string, bool) { v, ok := variables[name]; return v, ok }, template.WithoutLogging)
-	return result // a required variable without a value leaves nothing
-}
-
 // propertySettings returns the variable that overrides each property, and the variables in ${NAME:default}.
 func (r *reader) propertySettings(file string) (settings []Setting) {
 	var leaves []leaf
@@ -141,43 +126,38 @@ func (r *reader) propertySettings(file string) (settings []Setting) {
 		settings = append(settings, s)
 		for _, m := range placeholder.FindAllStringSubmatch(l.value, 10) {
 			settings = append(settings, Setting{Name: m[1], Value: m[2], Source: s.Source, IsLoaded: true})
-			if m[0] == l.value && r.serverOf(s.Name, value, "") == postgres { // the property says more than a name such as DB_URL
-				settings[len(settings)-1].Template = r.template(s.Name, value, "")
-			}
 		}
 	}
 	return settings
 }
 
-// server is PostgreSQL, a kind of broker, or "" for anything else.
-type server string
-
 const (
-	postgres              server = "postgres"
-	brokerURL, brokerAddr        = "{{.Broker.URL}}", "{{.Broker.Addr}}"
-	addressName                  = `(URLS?|URIS?|DSN|CONNECTION_?(STRING)?|ADDR(ESS)?(ES|S)?|SERVERS|BROKERS?|BOOTSTRAP|HOSTS|ENDPOINTS?|LIST|SEEDS)$`
+	postgres              brokers.Kind = "postgres" // only [patterns.serverOf] returns it
+	brokerURL, brokerAddr              = "{{.Broker.URL}}", "{{.Broker.Addr}}"
+	serverImages                       = `postg|timescale|pg|kafka|^cp-|redpanda|zookeeper|debezium|connect|console|rabbit|nats|elastic|localstack|redis|mongo|mysql|grafana|keycloak|kong|exporter|flyway|liquibase`
+	addressName                        = `(URLS?|URIS?|DSN|CONNECTION_?(STRING)?|ADDR(ESS)?(ES|S)?|SERVERS|BROKERS?|BOOTSTRAP|HOSTS|ENDPOINTS?|LIST|SEEDS)$`
 )
 
-// serverOf returns the server that a variable is about. A name such as BROKER_URL is about the given kind.
-func (p patterns) serverOf(name, value string, kind brokers.Kind) server {
+// serverOf returns the server that a variable is about, or "" for another. A name such as BROKER_URL is about the given kind.
+func (p patterns) serverOf(name, value string, kind brokers.Kind) brokers.Kind {
 	name, isOther := strings.ToUpper(name), p.matches(`^(jdbc:|[\w+:]+://)`, value)
 	switch {
 	case p.matches(`(^|_)TEST|MGMT|MANAGEMENT|PROMETHEUS|METRICS|MONITOR|EXPORTER|REGISTRY|ZOOKEEPER|_UI_|PGADMIN|REDIS|MONGO|MYSQL|INFLUX|CLICKHOUSE|DYNAMO|S3|SNS|JPA|PROXY`, name):
-	case p.matches(`^((jdbc|r2dbc):(\w+:)?)?postgres(ql)?(\+\w+)?://|\bdbname=|(?i)^host=.*;database=`, value):
+	case p.matches(`^((jdbc|r2dbc):(\w+:)?)?postgres(ql)?(\+\w+)?://|\bdbname=`, value):
 		return postgres
 	case p.matches(`^amqps?://`, value) || !isOther && p.matches(`RABBIT|AMQP|RMQ`, name):
-		return server(brokers.RabbitMQ)
+		return brokers.RabbitMQ
 	case strings.HasPrefix(value, "nats://") || !isOther && p.matches(`(^|_)NATS`, name):
-		return server(brokers.NATS)
+		return brokers.NATS
 	case p.matches(`^(?i:kafka|plaintext)://|^[\w.-]+:[12]?909[2-4]\b`, value) || !isOther && p.matches(`KAFKA|BOOTSTRAP_?SERVER`, name):
-		return server(brokers.Kafka)
+		return brokers.Kafka
 	case strings.Contains(name, "SQS") || p.matches(`^https?://(sqs\.|[^/]*/\d{12}/)`, value) || kind == brokers.SQS && p.matches(`AWS|LOCALSTACK|QUEUE_?URL`, name):
-		return server(brokers.SQS)
+		return brokers.SQS
 	case isOther:
 	case p.matches(`POSTGRES|(^|_)(PG|DB|DATABASE|DATASOURCE|JDBC|PSQL)`, name):
 		return postgres
 	case p.matches(`(^|_)(BROKERS?|MQ)(_|$)`, name):
-		return server(kind)
+		return kind
 	}
 	return ""
 }
@@ -186,35 +166,33 @@ func (p patterns) serverOf(name, value string, kind brokers.Kind) server {
 func (p patterns) template(name, value string, kind brokers.Kind) string {
 	owner, name := p.serverOf(name, value, kind), strings.ToUpper(name)
 	is := func(pattern string) bool { return p.matches(pattern, name) }
-	field := func(field string) string {
-		return map[bool]string{true: "{{.Postgres.", false: "{{.Broker."}[owner == postgres] + field + "}}"
-	}
+	of := map[bool]string{true: "{{.Postgres.", false: "{{.Broker."}[owner == postgres]
 	isURL, hasPort := strings.Contains(value, "://"), p.matches(`^[\w.-]+:\d+(,|$)`, value)
 	switch {
-	case owner == "" || owner != postgres && kind != "" && owner != server(kind) || p.matches(`^(true|false)$`, value):
-	case owner == server(brokers.SQS):
+	case owner == "" || owner != postgres && kind != "" && owner != kind || p.matches(`^(true|false)$`, value):
+	case owner == brokers.SQS:
 		return p.sqsTemplate(name, value)
-	case owner == postgres && (isURL || strings.Contains(value, "=") && !is(`PASS|PWD`) || value == "" && is(`(URL|URI|DSN|STRING)$`)):
+	case owner == postgres && (isURL || strings.Contains(value, "=") && !is(`PASS|PWD`) || value == "" && is(`(URL|URI|DSN|CONNECTION_STRING)$`)):
 		return p.postgresTemplate(name, value)
-	case owner == server(brokers.RabbitMQ) && is(`(VHOST|VIRTUAL_?HOST)$`):
+	case owner == brokers.RabbitMQ && is(`(VHOST|VIRTUAL_?HOST)$`):
 		return "{{.Stream}}"
-	case owner == server(brokers.Kafka) && isURL:
+	case owner == brokers.Kafka && isURL:
 		return manifest.Escape(value[:strings.Index(value, "://")]) + "://" + brokerAddr
-	case isURL || owner != postgres && owner != server(brokers.Kafka) && is(addressName) && (value == "" || is(`^SPRING_RABBITMQ`)):
+	case isURL || owner != postgres && owner != brokers.Kafka && is(addressName) && (value == "" || is(`^SPRING_RABBITMQ`)):
 		return brokerURL
-	case hasPort && !is(`PASS|PWD`) || owner == server(brokers.Kafka) && is(addressName):
-		return field("Host") + ":" + field("Port")
+	case hasPort && !is(`PASS|PWD`) || owner == brokers.Kafka && is(addressName):
+		return of + "Host}}:" + of + "Port}}"
 	case is(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`):
-		return field("Host")
+		return of + "Host}}"
 	case is(`(^|_|PG|DB)PORT$`):
-		return field("Port")
-	case owner == server(brokers.Kafka): // the trial's Kafka has no login
+		return of + "Port}}"
+	case owner == brokers.Kafka: // the trial's Kafka has no login
 	case is(`(USER|USER_?NAME|LOGIN)$`):
-		return field("User")
+		return of + "User}}"
 	case is(`(PASS|PASSWORD|PASSWD|PWD)$`):
-		return field("Password")
+		return of + "Password}}"
 	case owner == postgres && is(`(DB|DATABASE|(DB|DATABASE|POSTGRES|PG)_?NAME)$`):
-		return field("Database")
+		return of + "Database}}"
 	case owner == postgres && is(`SSL_?MODE$`):
 		return "disable"
 	}
@@ -227,8 +205,6 @@ func (p patterns) postgresTemplate(name, value string) string {
 		value = "jdbc:postgresql://host"
 	case value == "" || p.matches(`^postgres(ql)?://[^?]*(\?sslmode=[\w-]+)?$`, value):
 		return "{{.Postgres.URL}}"
-	case p.matches(`(?i)^host=.*;`, value):
-		return "Host={{.Postgres.Host}};Port={{.Postgres.Port}};Database={{.Postgres.Database}};Username={{.Postgres.User}};Password={{.Postgres.Password}}"
 	case p.matches(`(^| )dbname=`, value):
 		return "host={{.Postgres.Host}} port={{.Postgres.Port}} dbname={{.Postgres.Database}} user={{.Postgres.User}} password={{.Postgres.Password}} sslmode=disable"
 	}
@@ -258,8 +234,6 @@ func (p patterns) pointsOutside(s Setting) bool {
 	if hosts == nil && p.matches(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`, name) && !p.matches(`V(IRTUAL_?)?HOST$`, name) && p.matches(`^[\w.-]*[a-z.][\w.-]*$`, s.Value) {
 		hosts = []string{"", s.Value, ""}
 	}
-	if hosts == nil || p.matches(`CORS|ORIGIN|ALLOWED|LISTEN|BIND|PASSWORD$|^((APP|HTTP|GRPC|SERVER|API)_)?(HOST|ADDR|ADDRESS)$`, name) && !strings.Contains(s.Value, "://") || p.matches(`CORS|ORIGIN`, name) {
-		return false
-	}
-	return s.Template == "" || !p.matches(`^((localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1\])(:\d*)?(, *|$))+$`, hosts[1]+hosts[2])
+	isOwn := p.matches(`CORS|ORIGIN|ALLOWED|LISTEN|BIND|PASSWORD$|^((APP|HTTP|GRPC|SERVER|API)_)?(HOST|ADDR|ADDRESS)$`, name)
+	return hosts != nil && !isOwn && (s.Template == "" || !p.matches(`^((localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1\])(:\d*)?(, *|$))+$`, hosts[1]+hosts[2]))
 }
