@@ -72,8 +72,7 @@ func (r *reader) findCommands() {
 		}
 	}
 	for _, s := range r.services { // a compose file comes last, because its commands are written for a container
-		// The words of a list are proposed only if they need no quotes.
-		words := s.values["command"]
+		words := s.values["command"] // a list is proposed only if its words need no quotes
 		if text := strings.TrimSpace(strings.Join(words, " ")); s.values["build"] != nil && r.matches(`^[\w.]`, text) && (len(words) == 1 || r.matches(`^[\w./:=-]+$`, strings.Join(words, ""))) {
 			r.propose(s.name, text, r.source(s.file, s.name+":", "command:"))
 		}
@@ -153,10 +152,9 @@ func (r *reader) addCommand(source, program string, args ...string) {
 func (r *reader) findMigrationCommands() {
 	for _, file := range r.files(`^([^/]+/)?alembic\.ini$|(^|/)schema\.prisma$|^manage\.py$`) {
 		switch source := file + ":1"; {
-		case path.Ext(file) == ".prisma" && r.exists(path.Join(path.Dir(file), "migrations")):
-			r.addCommand(source, "prisma", "migrate", "deploy", "--schema", manifest.Escape(file))
 		case path.Ext(file) == ".prisma":
-			r.addCommand(source, "prisma", "db", "push", "--schema", manifest.Escape(file))
+			verb := map[bool][]string{true: {"migrate", "deploy"}, false: {"db", "push"}}[r.exists(path.Join(path.Dir(file), "migrations"))]
+			r.addCommand(source, "prisma", append(verb, "--schema", manifest.Escape(file))...)
 		case file == "manage.py":
 			r.addCommand(source, "python3", "manage.py", "migrate")
 		case strings.Contains(r.text(path.Join(path.Dir(file), "env.py")), "flask"):

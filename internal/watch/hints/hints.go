@@ -69,8 +69,7 @@ func Read(ctx context.Context, folder fs.FS) (Folder, error) {
 
 const skippedFolders = `^(\..*|node_modules|vendor|venv|site-packages|__\w+__|(.*[-_])?tests?|testdata|e2e|target|build|dist|mysql|sqlite3?|oracle|mssql)$`
 
-// patterns compiles each regular expression at its first use, because every child process of the harness would pay
-// for one that is compiled at the start.
+// patterns compiles each regular expression at its first use, so that the harness's child processes do not pay for it.
 type patterns map[string]*regexp.Regexp
 
 func (p patterns) compiled(pattern string) *regexp.Regexp {
@@ -188,7 +187,7 @@ func (r *reader) readComposeFiles() {
 }
 
 // findBroker asks the compose files, the settings and the dependencies in turn, until one of them names a broker.
-func (r *reader) findBroker(settings []Setting) {
+func (r *reader) findBroker(settings []Setting) (kind brokers.Kind, source string) {
 	byImage, byURL, byLibrary := map[brokers.Kind]string{}, map[brokers.Kind]string{}, map[brokers.Kind]string{}
 	libraries := map[brokers.Kind]string{brokers.NATS: `\bj?nats\b`, brokers.RabbitMQ: `amqp|rabbit|\b(pika|lapin|bunny)\b`, brokers.Kafka: `kafka|sarama|franz-go`, brokers.SQS: `sqs\b`}
 	for _, d := range brokers.All() {
@@ -209,11 +208,11 @@ func (r *reader) findBroker(settings []Setting) {
 		}
 	}
 	for _, found := range []map[brokers.Kind]string{byImage, byURL, byLibrary} {
-		if kinds := slices.Collect(maps.Keys(found)); len(kinds) == 1 {
-			r.Broker, r.BrokerSource = kinds[0], found[kinds[0]]
-		}
-		if len(found) > 0 {
-			return
+		if kinds := slices.Collect(maps.Keys(found)); len(kinds) > 1 {
+			return "", ""
+		} else if len(kinds) == 1 {
+			return kinds[0], found[kinds[0]]
 		}
 	}
+	return "", ""
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/magiconair/properties"
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
-	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/manifest/compose"
 )
 
@@ -54,7 +53,7 @@ func (r *reader) findSettings() {
 			}
 		}
 	}
-	r.findBroker(all)
+	r.Broker, r.BrokerSource = r.findBroker(all)
 	all, indexByName := append(all, r.impliedSettings()...), map[string]int{}
 	isNode := r.Broker == brokers.NATS && r.matches(`"(nats|@nats-io/.*)"`, r.text("package.json"))
 	for _, s := range all {
@@ -153,10 +152,9 @@ func (p patterns) serverOf(name, value string, kind brokers.Kind) brokers.Kind {
 		return brokers.Kafka
 	case strings.Contains(name, "SQS") || p.matches(`^https?://(sqs\.|[^/]*/\d{12}/)`, value) || kind == brokers.SQS && p.matches(`AWS|LOCALSTACK|QUEUE_?URL`, name):
 		return brokers.SQS
-	case isOther:
-	case p.matches(`POSTGRES|(^|_)(PG|DB|DATABASE|DATASOURCE|JDBC|PSQL)`, name):
+	case !isOther && p.matches(`POSTGRES|(^|_)(PG|DB|DATABASE|DATASOURCE|JDBC|PSQL)`, name):
 		return postgres
-	case p.matches(`(^|_)(BROKERS?|MQ)(_|$)`, name):
+	case !isOther && p.matches(`(^|_)(BROKERS?|MQ)(_|$)`, name):
 		return kind
 	}
 	return ""
@@ -167,17 +165,24 @@ func (p patterns) template(name, value string, kind brokers.Kind) string {
 	owner, name := p.serverOf(name, value, kind), strings.ToUpper(name)
 	is := func(pattern string) bool { return p.matches(pattern, name) }
 	of := map[bool]string{true: "{{.Postgres.", false: "{{.Broker."}[owner == postgres]
+	queue := p.compiled(`^https?://[^/]*/(?:\d+|queue)/([\w.-]+)$`).FindStringSubmatch(value)
 	isURL, hasPort := strings.Contains(value, "://"), p.matches(`^[\w.-]+:\d+(,|$)`, value)
 	switch {
 	case owner == "" || owner != postgres && kind != "" && owner != kind || p.matches(`^(true|false)$`, value):
-	case owner == brokers.SQS:
-		return p.sqsTemplate(name, value)
+	case owner == brokers.SQS && (queue != nil || is(`QUEUE_?URL$`)):
+		return brokerURL + "/000000000000/" + append(queue, "", "{{.Topic}}")[1]
+	case owner == brokers.SQS && is(`(ENDPOINT|URL|URL_SQS)$`):
+		return brokerURL
+	case owner == brokers.SQS && is(`REGION(_STATIC)?$`):
+		return "us-east-1"
+	case owner == brokers.SQS && is(`(ACCESS|SECRET)_?KEY(_?ID)?$`):
+		return "any"
 	case owner == postgres && (isURL || strings.Contains(value, "=") && !is(`PASS|PWD`) || value == "" && is(`(URL|URI|DSN|CONNECTION_STRING)$`)):
 		return p.postgresTemplate(name, value)
 	case owner == brokers.RabbitMQ && is(`(VHOST|VIRTUAL_?HOST)$`):
 		return "{{.Stream}}"
-	case owner == brokers.Kafka && isURL:
-		return manifest.Escape(value[:strings.Index(value, "://")]) + "://" + brokerAddr
+	case owner == brokers.Kafka && p.matches(`^\w+://`, value):
+		return value[:strings.Index(value, "://")] + "://" + brokerAddr
 	case isURL || owner != postgres && owner != brokers.Kafka && is(addressName) && (value == "" || is(`^SPRING_RABBITMQ`)):
 		return brokerURL
 	case hasPort && !is(`PASS|PWD`) || owner == brokers.Kafka && is(addressName):
@@ -186,7 +191,7 @@ func (p patterns) template(name, value string, kind brokers.Kind) string {
 		return of + "Host}}"
 	case is(`(^|_|PG|DB)PORT$`):
 		return of + "Port}}"
-	case owner == brokers.Kafka: // the trial's Kafka has no login
+	case owner == brokers.Kafka || owner == brokers.SQS: // these two have no login in a trial
 	case is(`(USER|USER_?NAME|LOGIN)$`):
 		return of + "User}}"
 	case is(`(PASS|PASSWORD|PASSWD|PWD)$`):
@@ -211,22 +216,6 @@ func (p patterns) postgresTemplate(name, value string) string {
 	// JDBC takes no login before the host. Any other client needs ours, also if the user's server wanted none.
 	login := map[bool]string{false: "user@"}[strings.HasPrefix(value, "jdbc:")]
 	return compose.PostgresURLTemplate(p.compiled(`^([\w+:]+://)[^/?]*`).ReplaceAllString(value, "${1}"+login+"host"))
-}
-
-func (p patterns) sqsTemplate(name, value string) string {
-	switch queue := p.compiled(`^https?://[^/]*/(?:\d+|queue)/([\w.-]+)$`).FindStringSubmatch(value); {
-	case queue != nil:
-		return brokerURL + "/000000000000/" + queue[1]
-	case p.matches(`QUEUE_?URL$`, name):
-		return brokerURL + "/000000000000/{{.Topic}}"
-	case p.matches(`(ENDPOINT|URL|URL_SQS)$`, name):
-		return brokerURL
-	case p.matches(`REGION(_STATIC)?$`, name):
-		return "us-east-1"
-	case p.matches(`(ACCESS|SECRET)_?KEY(_?ID)?$`, name):
-		return "any"
-	}
-	return ""
 }
 
 func (p patterns) pointsOutside(s Setting) bool {

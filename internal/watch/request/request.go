@@ -38,8 +38,7 @@ var (
 	localURL    = regexp.MustCompile(`http://(?:localhost|127\.0\.0\.1):(\d{1,5})\b`)
 )
 
-// Parse reads a curl command, a grpcurl command, or a line such as POST /orders {"ref":"x"}. Any other text is a
-// command that places an order. No error repeats a value of the request, which may be a secret.
+// Parse reads a curl or grpcurl command, a line such as POST /orders {}, or any other command. No error shows a secret.
 func Parse(text string) (p Parsed, err error) {
 	text = replaceVariables(strings.TrimPrefix(strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")), "$ "))
 	c, err := parseCommand(text)
