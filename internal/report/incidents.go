@@ -74,6 +74,8 @@ type ViolatedProperty struct {
 type OrdersTaken struct {
 	Sent  int `json:"sent"`
 	Taken int `json:"taken"`
+	// Unknown is the number of orders whose call had no known outcome, for example because the caller stopped waiting.
+	Unknown int `json:"unknown,omitempty"`
 	// Seconds is how long the outage lasted in real time, without the time that passed only in the database.
 	Seconds float64 `json:"seconds"`
 }
@@ -210,6 +212,9 @@ func (v Variant) statusText() string {
 func (v Variant) facts() (sentences []string) {
 	if o := v.Orders; o != nil {
 		sentences = append(sentences, fmt.Sprintf("The app answered %d of %s with ok during the outage, which lasted %.0f s in real time.", o.Taken, countWithNoun(o.Sent, "order"), o.Seconds))
+		if o.Unknown > 0 {
+			sentences = append(sentences, fmt.Sprintf("For %s the caller got no definite answer in time, which is not a refusal.", countWithNoun(o.Unknown, "order")))
+		}
 	}
 	if v.CatchUp != nil {
 		sentences = append(sentences, v.CatchUp.String())

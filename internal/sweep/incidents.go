@@ -217,7 +217,10 @@ func ordersDuringDowntime(t triage.Trial) (count *report.OrdersTaken) {
 			}
 			count = cmp.Or(count, &report.OrdersTaken{})
 			count.Sent++
-			if e := view.Answer(order); e != nil && e.Answer.Outcome == history.OK {
+			switch e := view.Answer(order); {
+			case e == nil || e.Answer.Outcome == history.Unknown:
+				count.Unknown++
+			case e.Answer.Outcome == history.OK:
 				count.Taken++
 			}
 		}
