@@ -1,8 +1,11 @@
 package isolate
 
 import (
+	"fmt"
 	"net"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
 )
@@ -49,4 +52,46 @@ type Service struct {
 	Addr string
 	// Ports lists further ports that lead to the service, on any host.
 	Ports []int
+}
+
+// maxListedAttempts is how many addresses one sentence names.
+const maxListedAttempts = 5
+
+// DescribeRefused says which of the attempts led nowhere, and what to do about them. The first text follows the name of
+// an instance. Both are empty if every attempt led somewhere. The parameter broker is the trial's kind of broker.
+func DescribeRefused(attempts []Attempt, broker brokers.Kind) (what, fix string) {
+	var addrs, fixes []string
+	for _, a := range attempts {
+		if a.LedTo != "" {
+			continue
+		}
+		if !slices.Contains(addrs, a.Addr()) {
+			addrs = append(addrs, a.Addr())
+		}
+		if fix := a.fix(broker); len(addrs) <= maxListedAttempts && !slices.Contains(fixes, fix) {
+			fixes = append(fixes, fix)
+		}
+	}
+	if len(addrs) == 0 {
+		return "", ""
+	}
+	if more := len(addrs) - maxListedAttempts; more > 0 {
+		addrs = append(addrs[:maxListedAttempts], fmt.Sprintf("%d more", more))
+	}
+	return "tried to reach " + strings.Join(addrs, ", ") + ", and with isolate nothing outside is reachable", strings.Join(fixes, "; ")
+}
+
+func (a Attempt) fix(broker brokers.Kind) string {
+	spoken, isBroker := brokers.Find(func(d brokers.Descriptor) bool { return Protocol(d.Kind) == a.Protocol })
+	switch {
+	case isBroker && spoken.Kind != broker:
+		return fmt.Sprintf("it expects %s at %s, so write broker: {kind: %s} if its events go there", spoken.DisplayName, a.Addr(), spoken.Kind)
+	case a.Protocol == ProtocolRedis:
+		return fmt.Sprintf("it expects Redis at %s, so start one under services, with replaces: [%d]", a.Addr(), a.Port)
+	case a.Protocol == ProtocolTLS && (a.Port != 443 || strings.HasPrefix(a.Host, "sqs.")):
+		return fmt.Sprintf("it uses TLS at %s, so turn TLS off with env if that is its database or its broker", a.Addr())
+	case a.Protocol == ProtocolUnknown && broker == brokers.NATS && !isPortOfOtherGreetingServer(a.Port):
+		return fmt.Sprintf("if %s is its NATS server, hand it {{.Broker.URL}} with env", a.Addr())
+	}
+	return "turn that off with env, or give it a stub under services"
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 
+	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
 	"github.com/outboxtest/outboxtest/internal/stack"
@@ -16,7 +17,7 @@ import (
 func (s *Session) RoleCommand(role string) (argv, env []string) {
 	// With the default GOGC, just loading the harness's packages would trigger a garbage collection at each start.
 	env = []string{roles.RoleEnvVar + "=" + role, roles.SkipProcessListEnv, "GOGC=400"}
-	if role == roles.Consumer || role == roles.SQLApp || stack.IsBrokerRole(role) {
+	if role == roles.Consumer || role == roles.SQLApp || role == isolate.KeeperRole || stack.IsBrokerRole(role) {
 		// Dozens of these processes run at the same time and are mostly idle, so additional threads would only
 		// waste CPU time. The target's own roles keep the default GOMAXPROCS.
 		env = append(env, "GOMAXPROCS=1")
@@ -34,6 +35,8 @@ func RunRole(ctx context.Context, role string, list []targets.Target) error {
 	switch role {
 	case roles.Guard:
 		return proc.GuardMain(os.Stdin, os.Stdout, stack.CleanupFuncs())
+	case isolate.KeeperRole:
+		return isolate.KeeperMain()
 	case roles.SQLApp:
 		return roles.RunSQLApp(ctx)
 	case roles.Consumer:

@@ -32,8 +32,29 @@ func openBlackHole(proxy, client netip.AddrPort) (*blackHole, error) {
 	if !isFound {
 		return nil, err
 	}
-	h := &blackHole{fd, client.Addr()}
-	err = errors.Join(
+	return newBlackHole(fd, client.Addr())
+}
+
+// openBlackHoleOn opens a black hole on the proxy's end of a connection. It returns nil if that end is closed.
+func openBlackHoleOn(socket *net.TCPConn) (*blackHole, error) {
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		return nil, err
+	}
+	var fd int
+	if isClosed := raw.Control(func(original uintptr) { fd, err = unix.FcntlInt(original, unix.F_DUPFD_CLOEXEC, 0) }) != nil; isClosed {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("duplicate a socket: %w", err)
+	}
+	return newBlackHole(fd, addrPortOf(socket.RemoteAddr()).Addr())
+}
+
+// newBlackHole takes over the descriptor.
+func newBlackHole(fd int, client netip.Addr) (*blackHole, error) {
+	h := &blackHole{fd, client}
+	err := errors.Join(
 		// The kernel may still be delaying its acknowledgement of a request that has arrived. Without that
 		// acknowledgement the client would retransmit for a quarter of an hour, and send no keepalive meanwhile.
 		unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_QUICKACK, 1),
@@ -52,8 +73,11 @@ func openBlackHole(proxy, client netip.AddrPort) (*blackHole, error) {
 // setKey sets the socket's key. An empty key removes it.
 func (h *blackHole) setKey(key string) error {
 	signature := unix.TCPMD5Sig{Addr: unix.SockaddrStorage{Family: unix.AF_INET}}
-	const portBytes = 2 // the port comes before the address, and the kernel ignores it
-	copy(signature.Addr.Data[portBytes:], h.client.AsSlice())
+	addressOffset := 2 // the port comes before the address, and the kernel ignores it
+	if h.client.Is6() {
+		signature.Addr.Family, addressOffset = unix.AF_INET6, 6 // so does the flow label
+	}
+	copy(signature.Addr.Data[addressOffset:], h.client.AsSlice())
 	signature.Keylen = uint16(copy(signature.Key[:], key))
 	if err := unix.SetsockoptTCPMD5Sig(h.fd, unix.IPPROTO_TCP, unix.TCP_MD5SIG, &signature); err != nil {
 		return fmt.Errorf("the kernel refuses the socket option TCP_MD5SIG: %w", err)

@@ -4,6 +4,7 @@ package wire
 
 import (
 	"errors"
+	"net"
 	"net/netip"
 )
 
@@ -11,6 +12,8 @@ import (
 type blackHole struct{}
 
 func openBlackHole(_, _ netip.AddrPort) (*blackHole, error) { return nil, tryBlackHole() }
+
+func openBlackHoleOn(*net.TCPConn) (*blackHole, error) { return nil, tryBlackHole() }
 
 func (*blackHole) close() error { return nil }
 

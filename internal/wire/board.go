@@ -103,12 +103,16 @@ func (b *Board) Close() error {
 	err := closeBlackHoles(b.blackHoles)
 	b.blackHoles = nil
 	var links []*link
+	var handed []*handedConn
 	for _, l := range b.network.linksByName {
 		links = append(links, l)
 		for c := range l.conns {
 			c.keepServerSideOpen, c.keepClientSideOpen = false, false
 			c.breakConnection()
 			c.wakeForwarders() // wake dead connections too, so that they stop writing
+			if c.handed != nil {
+				handed = append(handed, c.handed)
+			}
 		}
 	}
 	for _, f := range b.faults {
@@ -123,6 +127,9 @@ func (b *Board) Close() error {
 	b.faultTimers.Wait()
 	for _, l := range links {
 		l.proxy.Stop()
+	}
+	for _, h := range handed {
+		h.close()
 	}
 	b.forwardingGoroutines.Wait()
 	return err

@@ -13,7 +13,8 @@ type conn struct {
 	link       *link
 	id         int
 	clientAddr netip.AddrPort
-	upstream   string // the address of the server
+	handed     *handedConn // nil unless the connection came through an [Entrance]
+	upstream   string      // the address of the server
 
 	codec           frame.Conversation // nil if the link's traffic is not decoded
 	rewriter        frame.Rewriter     // the same object as codec, if that codec also rewrites the traffic
@@ -44,7 +45,7 @@ func (l *link) newConn() *conn {
 	b := l.board
 	b.connCount++
 	c := &conn{
-		board: b, link: l, id: b.connCount, clientAddr: l.latestClientAddr, upstream: l.proxy.Upstream,
+		board: b, link: l, id: b.connCount, clientAddr: l.latestClientAddr, handed: l.latestHanded, upstream: l.proxy.Upstream,
 		openRequestsByID:  make(map[uint64]*exchange),
 		numbering:         numbering{linkAndRoleCounters: l.requestCounters},
 		runningForwarders: 2,

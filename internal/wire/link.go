@@ -1,7 +1,10 @@
 package wire
 
 import (
+	"bytes"
 	"fmt"
+	"io"
+	"net"
 	"net/netip"
 	"strings"
 
@@ -40,6 +43,7 @@ type link struct {
 	conns                     map[*conn]struct{}
 	connBeingAccepted         *conn          // a new connection for which Toxiproxy has started only one direction so far
 	latestClientAddr          netip.AddrPort // the address of the client that Toxiproxy accepted last
+	latestHanded              *handedConn    // the connection that an [Entrance] admitted last
 	activeHangCount           int            // the number of hang faults in effect
 	pendingCutAndSilenceCount int            // the number of cut and silence faults that have fired but not yet taken full effect
 	activeOutageCount         int            // outages in progress, during which new connections are closed
@@ -59,27 +63,10 @@ func (b *Board) Link(name faults.Link, upstream string, protocol Protocol) (addr
 // LinkAt is like [Board.Link], but the proxy listens on the given host:port. Use it for instances that cannot
 // reach this machine's loopback address. Port 0 selects a free port.
 func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Protocol) (addr string, err error) {
-	if name.Index == faults.Any || name.Role == "" || name.Server == "" {
-		return "", fmt.Errorf("link %s: a proxy belongs to one instance and one server", name)
-	}
 	b.setupMu.Lock()
 	defer b.setupMu.Unlock()
-	l := &link{board: b, name: name, newCodec: protocol, upstream: upstream, conns: make(map[*conn]struct{})}
-	l.proxy = toxiproxy.NewProxy(b.toxiproxyServer, name.String(), listen, upstream)
-	l.proxy.Logger = new(zerolog.New(acceptLog{l}).Level(zerolog.InfoLevel))
-	for _, dir := range []stream.Direction{stream.Upstream, stream.Downstream} {
-		w, err := l.proxy.Toxics.AddToxicJson(strings.NewReader(
-			fmt.Sprintf(`{"type": %q, "stream": %q}`, toxicType, dir)))
-		if err != nil {
-			return "", fmt.Errorf("link %s: add the toxic: %w", name, err)
-		}
-		t := w.Toxic.(*toxic)
-		t.link = l
-		if t.dir = frame.FromClient; dir == stream.Downstream {
-			t.dir = frame.FromServer
-		}
-	}
-	if err := b.registerLink(l); err != nil {
+	l, err := addLink(b, name, listen, upstream, protocol)
+	if err != nil {
 		return "", err
 	}
 	if err := l.proxy.Start(); err != nil {
@@ -91,14 +78,82 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 	return l.proxy.Listen, nil
 }
 
-// registerLink adds the link to the Board before the link gets its first connection.
-func (b *Board) registerLink(l *link) error {
+// addLink creates a link whose proxy does not listen yet, and adds it to the Board.
+func addLink(b *Board, name faults.Link, listen, upstream string, protocol Protocol) (*link, error) {
+	if name.Index == faults.Any || name.Role == "" || name.Server == "" {
+		return nil, fmt.Errorf("link %s: a proxy belongs to one instance and one server", name)
+	}
+	l := &link{board: b, name: name, newCodec: protocol, upstream: upstream, conns: make(map[*conn]struct{})}
+	l.proxy = toxiproxy.NewProxy(b.toxiproxyServer, name.String(), listen, upstream)
+	l.proxy.Logger = new(zerolog.New(acceptLog{l}).Level(zerolog.InfoLevel))
+	for _, dir := range []stream.Direction{stream.Upstream, stream.Downstream} {
+		w, err := l.proxy.Toxics.AddToxicJson(strings.NewReader(
+			fmt.Sprintf(`{"type": %q, "stream": %q}`, toxicType, dir)))
+		if err != nil {
+			return nil, fmt.Errorf("link %s: add the toxic: %w", name, err)
+		}
+		t := w.Toxic.(*toxic)
+		t.link = l
+		if t.dir = frame.FromClient; dir == stream.Downstream {
+			t.dir = frame.FromServer
+		}
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
-		return fmt.Errorf("link %s: the board is closed", l.name)
+		return nil, fmt.Errorf("link %s: the board is closed", l.name)
 	}
-	return b.network.add(l)
+	return l, b.network.add(l)
+}
+
+// Entrance is a proxy without a listener. It serves an instance in a network namespace, whose connections are accepted
+// there. The proxy gets the instance's own sockets, so every fault acts on them as it does behind a listener.
+type Entrance struct{ link *link }
+
+// NewEntrance adds a link to the Board. The parameter addr is the host:port at which the instance reaches the proxy.
+func NewEntrance(b *Board, name faults.Link, addr, upstream string, protocol Protocol) (Entrance, error) {
+	l, err := addLink(b, name, addr, upstream, protocol)
+	return Entrance{l}, err
+}
+
+// handedConn holds the two ends of a connection that came through an [Entrance].
+type handedConn struct {
+	client *net.TCPConn
+	server io.Closer
+}
+
+func (h handedConn) close() { _, _ = h.client.Close(), h.server.Close() }
+
+// Admit connects a client to the server, and closes it in the end. The parameter firstBytes holds what has been read from
+// the client already. If wrap is not nil, the proxy talks to the server through its result.
+func (e Entrance) Admit(client *net.TCPConn, firstBytes []byte, wrap func(server net.Conn) io.ReadWriteCloser) {
+	l, b := e.link, e.link.board
+	b.mu.Lock()
+	upstream := l.awaitUpstream()
+	b.mu.Unlock()
+	socket, err := net.Dial("tcp", upstream)
+	if err != nil {
+		_ = client.Close() // as Toxiproxy does while the server is down
+		return
+	}
+	var server io.ReadWriteCloser = socket
+	if wrap != nil {
+		server = wrap(socket)
+	}
+	handed := &handedConn{client, server}
+	b.setupMu.Lock() // the two directions of a connection must start one after the other, and not during Close
+	defer b.setupMu.Unlock()
+	b.mu.Lock()
+	l.latestHanded, l.proxy.Upstream = handed, upstream
+	isClosed := b.closed
+	b.mu.Unlock()
+	if isClosed {
+		handed.close()
+		return
+	}
+	name := client.RemoteAddr().String() + client.LocalAddr().String()
+	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"upstream", io.MultiReader(bytes.NewReader(firstBytes), client), server, stream.Upstream)
+	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"downstream", server, client, stream.Downstream)
 }
 
 // attachConnDirection returns the state of one direction of a connection. The call for the first direction creates the

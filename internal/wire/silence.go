@@ -53,8 +53,7 @@ func (l *link) silenceOpenConns() (silencedConns, error) {
 		if h, ok := c.codec.(frame.Heartbeater); ok && h.Heartbeats() {
 			continue
 		}
-		proxy, _ := netip.ParseAddrPort(l.proxy.Listen) // openBlackHole refuses an invalid address
-		hole, err := openBlackHole(proxy, c.clientAddr)
+		hole, err := c.openBlackHole()
 		if err != nil {
 			return silencedConns{}, fmt.Errorf("a connection of %s could not be made silent: %w", l.name, errors.Join(err, closeBlackHoles(holes)))
 		}
@@ -68,6 +67,15 @@ func (l *link) silenceOpenConns() (silencedConns, error) {
 		c.breakConnection()
 	}
 	return s, nil
+}
+
+// openBlackHole returns nil if the connection has ended.
+func (c *conn) openBlackHole() (*blackHole, error) {
+	if c.handed != nil { // its addresses would not identify it, because another namespace may have the same
+		return openBlackHoleOn(c.handed.client)
+	}
+	proxy, _ := netip.ParseAddrPort(c.link.proxy.Listen) // openBlackHole refuses an invalid address
+	return openBlackHole(proxy, c.clientAddr)
 }
 
 func closeBlackHoles(holes []*blackHole) (err error) {

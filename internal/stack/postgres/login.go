@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/internal/stack/server"
@@ -36,6 +38,37 @@ func (p *Server) SetPasswordMethod(ctx context.Context, method PasswordMethod) e
 
 // MayRequireSCRAM reports whether the target's clients may have been asked for SCRAM, as any external server may do.
 func (p *Server) MayRequireSCRAM() bool { return !p.IsManaged() || p.usesSCRAM.Load() }
+
+// loginNames remembers what [Server.CreateLoginNames] has created.
+type loginNames struct {
+	mu      sync.Mutex
+	created map[string]bool // by statement
+}
+
+// CreateLoginNames creates a role and an empty database with the names that an isolated program logs in with. Its login
+// leads to the trial's database instead, but its migrations may say OWNER TO the role, or GRANT ON the database. An
+// external server is not changed.
+func (p *Server) CreateLoginNames(ctx context.Context, user, database string) error {
+	const duplicateRole, duplicateDatabase = "42710", "42P04"
+	names := &p.loginNames
+	names.mu.Lock()
+	defer names.mu.Unlock()
+	for _, wanted := range []struct{ name, statement string }{{user, "CREATE ROLE %s SUPERUSER NOLOGIN"}, {database, "CREATE DATABASE %s TEMPLATE template0"}} {
+		statement := fmt.Sprintf(wanted.statement, pgx.Identifier{wanted.name}.Sanitize())
+		if !p.IsManaged() || wanted.name == "" || strings.HasPrefix(wanted.name, server.NamePrefix) || names.created[statement] {
+			continue
+		}
+		err := p.createConn.exec(ctx, statement)
+		if refusal, ok := errors.AsType[*pgconn.PgError](err); err != nil && (!ok || refusal.Code != duplicateRole && refusal.Code != duplicateDatabase) {
+			return fmt.Errorf("%s: %w", statement, err)
+		}
+		if names.created == nil {
+			names.created = map[string]bool{}
+		}
+		names.created[statement] = true
+	}
+	return nil
+}
 
 // checkLoginWithoutTLS returns an error if the server refuses the login that the target will use. The harness's own
 // connections to an external server may use TLS, but the proxies could not read the target's.

@@ -48,8 +48,9 @@ type Server struct {
 	url          string          // the same as config, in the form that the guard process needs
 	version      string
 	majorVersion int
-	image        string      // empty unless the server runs in a container
-	logFile      string      // empty for an external server
+	image        string // empty unless the server runs in a container
+	logFile      string // empty for an external server
+	loginNames   loginNames
 	usesSCRAM    atomic.Bool // see [Server.SetPasswordMethod]
 
 	monitorConn *adminConn // queries the server's activity

@@ -100,6 +100,9 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database s
 			if err := l.configureInstance(in, filepath.Join(g.filesDir, in.ID.String()), logsDir); err != nil {
 				return err
 			}
+			if err := in.isolation.open(g.ctx, in.Addresses, &in.Spec); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -214,12 +217,12 @@ func (g *Group) Stop() (err error) {
 	return err
 }
 
-// Release releases the instances' ports, and removes their containers and their files.
+// Release releases the instances' ports and namespaces, and removes their containers and their files.
 func (g *Group) Release() error {
 	var errs []error
 	var containers []*container
 	for _, in := range g.instances {
-		errs = append(errs, in.releasePort())
+		errs = append(errs, in.releasePort(), in.isolation.close())
 		if in.container != nil {
 			containers = append(containers, in.container)
 		}

@@ -25,7 +25,7 @@ type Instance struct {
 	ID        faults.Instance
 	Spec      proc.Spec
 	Addresses manifest.Addresses
-	// Port is nil for a built-in role and for a container.
+	// Port is nil for a built-in role, for a container and for an isolated instance.
 	Port *ports.Port
 	// IsBuiltin is true if the harness implements the role.
 	IsBuiltin bool
@@ -36,6 +36,7 @@ type Instance struct {
 
 	files     instanceFiles
 	container *container // nil for a local process
+	isolation *isolation // nil unless the instance has a network namespace
 	group     *Group
 
 	mu             sync.Mutex
@@ -247,7 +248,7 @@ func (in *Instance) LogTail() string {
 
 // NewError returns an error about this instance, with the end of its log.
 func (in *Instance) NewError(stage Stage, what, fix string) *TargetError {
-	return &TargetError{Stage: stage, Instance: in.ID.String(), What: what, Mend: fix, Log: in.LogTail()}
+	return in.isolation.explain(&TargetError{Stage: stage, Instance: in.ID.String(), What: what, Mend: fix, Log: in.LogTail()})
 }
 
 // CheckPortFree returns a [*ports.TakenError] if the instance is not running and another program listens on its
@@ -263,6 +264,9 @@ func (in *Instance) CheckPortFree() error {
 func (in *Instance) dial(ctx context.Context) (net.Conn, error) {
 	if in.container != nil {
 		return in.container.dial(ctx)
+	}
+	if in.isolation != nil {
+		return in.isolation.namespace.Dial(ctx)
 	}
 	return (&net.Dialer{}).DialContext(ctx, "tcp", net.JoinHostPort("127.0.0.1", in.Addresses.Port))
 }

@@ -41,6 +41,9 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if err := l.checkPoolerIsInstalled(); err != nil {
 		return err
 	}
+	if err := checkIsolation(ctx, l); err != nil {
+		return err
+	}
 	if err := l.PrepareImages(ctx); err != nil {
 		return err
 	}

@@ -18,8 +18,13 @@ import (
 
 // addProxies creates the instance's proxies and returns their addresses. For a local process, the proxies listen
 // on the loopback address. For a container, they listen on this machine's address in the container's network.
+// Those of an isolated instance exist only in its namespace.
 func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, brokerAddr string, err error) {
+	in.isolation = newIsolation(l, in)
 	add := func(server faults.Server, usualPort, upstream string, protocol wire.Protocol) (string, error) {
+		if in.isolation != nil {
+			return in.isolation.addProxy(board, in.ID.To(server), upstream, protocol)
+		}
 		if in.container == nil {
 			return board.Link(in.ID.To(server), upstream, protocol)
 		}

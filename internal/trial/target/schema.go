@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
@@ -71,11 +72,15 @@ func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) error {
 	return awaitOtherConnectionsClosed(ctx, conn)
 }
 
-// migrate runs the migration command. The command connects to PostgreSQL without a proxy, because no trial has
-// begun.
+// migrate runs the migration command. Unless it is isolated, the command connects to PostgreSQL without a proxy,
+// because no trial has begun.
 func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
 	c := l.Target.Schema.Command()
-	a := manifest.Addresses{Postgres: l.databaseAddress(database, l.Stack.Postgres.Addr())}
+	addr := l.Stack.Postgres.Addr()
+	if l.Target.Isolate {
+		addr = isolate.PostgresAddr
+	}
+	a := manifest.Addresses{Postgres: l.databaseAddress(database, addr)}
 	s := proc.Spec{
 		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: passwordsIn(a),
 		Env:     append(environmentWithoutHarnessVars(), targets.EnvPostgresURL+"="+a.Postgres.URL),
@@ -83,6 +88,9 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
 	}
 	if err := expandCommand(&s, "schema.run", c.Run, "schema.env", c.Env, a); err != nil {
 		return err
+	}
+	if l.Target.Isolate {
+		return migrateInIsolation(ctx, l, a, s)
 	}
 	return runCommand(ctx, StageSchema, s, migrationTimeout)
 }
@@ -100,8 +108,10 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string)
 		return err
 	}
 	postgresAddr, brokerAddr := l.Stack.Postgres.Addr(), l.Stack.Broker.Addr()
-	if app.container != nil { // a container reaches the servers only through proxies
+	if app.container != nil {
 		defer func() { err = errors.Join(err, app.container.remove()) }()
+	}
+	if app.container != nil || l.Target.Isolate { // such an app reaches the servers only through proxies
 		board := wire.New(wire.Options{Log: l.Log})
 		defer func() { err = errors.Join(err, board.Close()) }()
 		if postgresAddr, brokerAddr, err = l.addProxies(board, app); err != nil {
@@ -110,8 +120,11 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string)
 	}
 	app.Addresses = l.instanceAddresses(app.ID, database, postgresAddr, brokerAddr, stream)
 	files := filepath.Join(l.ConfigFilesDir, "template")
-	defer func() { err = errors.Join(err, app.releasePort(), os.RemoveAll(files)) }()
+	defer func() { err = errors.Join(err, app.releasePort(), app.isolation.close(), os.RemoveAll(files)) }()
 	if err := l.configureInstance(app, files, logs); err != nil {
+		return err
+	}
+	if err := app.isolation.open(ctx, app.Addresses, &app.Spec); err != nil {
 		return err
 	}
 	return runUntilReady(ctx, app)
@@ -147,7 +160,7 @@ func runUntilReady(ctx context.Context, app *Instance) error {
 		return nil
 	case exited:
 		what := fmt.Sprintf("%s before it was ready: the harness waited for %s", process.State(), app.describeProbe(probe))
-		return cmp.Or[error](app.CheckPortFree(), &TargetError{Stage: StageSchema, Instance: name, What: what, Log: logTail(s.LogPath)})
+		return cmp.Or[error](app.CheckPortFree(), app.isolation.explain(&TargetError{Stage: StageSchema, Instance: name, What: what, Log: logTail(s.LogPath)}))
 	}
 	notReady := app.notReadyError(probe)
 	notReady.Stage, notReady.Instance = StageSchema, name

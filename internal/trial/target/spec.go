@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -98,6 +99,8 @@ func (l *Launcher) assignPortAndFiles(in *Instance, templates map[string]string,
 	files := &in.files
 	if c := in.container; c != nil {
 		in.Addresses.Port, dir, files = c.config.Listens(), c.config.FilesInside(), &c.files
+	} else if in.isolation != nil {
+		in.Addresses.Port = strconv.Itoa(in.isolation.port)
 	} else if in.Port, err = l.Ports.Take(in.ID.String()); err != nil {
 		return fmt.Errorf("prepare %s: %w", in.ID, err)
 	} else {

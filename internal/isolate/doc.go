@@ -1,0 +1,21 @@
+// Package isolate gives a program a network of its own, in which every address leads to the harness. It needs Linux,
+// and no privilege.
+//
+// [Open] starts a keeper: the harness's own binary in new user, network and mount namespaces. The keeper prepares them,
+// and then does the two things that a Go program cannot do from outside. It creates sockets and hands them to the
+// harness, and it forks the programs, which become children of the harness. The namespaces therefore outlive the
+// kills of a program, and a restart costs no more than it does outside.
+//
+// Three things make every address lead to the harness:
+//
+//   - Every IP address is local, and the harness answers the DNS queries. Each name gets an address of its own, so a
+//     connection shows which name the program looked up.
+//   - An nftables rule (tproxy) gives each new TCP connection to one listener of the harness, unless the program itself
+//     listens there. The connection keeps its addresses, and the harness holds the other end of the program's socket.
+//   - The harness reads the client's first bytes, and passes the socket on according to their protocol.
+//
+// No time limit takes part in that decision. A client that waits for its server to speak first is known by its port
+// or its host's name.
+//
+// This is no sandbox against a hostile program: the program shares the user's files and processes.
+package isolate

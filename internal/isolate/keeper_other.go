@@ -1,0 +1,27 @@
+//go:build !linux
+
+package isolate
+
+import (
+	"context"
+	"errors"
+	"os/exec"
+	"syscall"
+)
+
+// keeper exists only on Linux.
+type keeper struct{ hasIPv6 bool }
+
+// KeeperMain always fails on this system.
+func KeeperMain() error {
+	return errors.New("this machine cannot isolate a process, because only Linux has network namespaces: use Linux, or hand over the addresses with env")
+}
+
+func startKeeper(context.Context, Options) (*keeper, error)        { return nil, KeeperMain() }
+func (*keeper) launch(*exec.Cmd) error                             { return KeeperMain() }
+func (*keeper) replaceSocket(_, _ string, _ syscall.RawConn) error { return KeeperMain() }
+func (*keeper) replaceWithTransparentSocket(_, _ string, _ syscall.RawConn) error {
+	return KeeperMain()
+}
+func (*keeper) listeningPorts() []int { return nil }
+func (*keeper) close() error          { return nil }

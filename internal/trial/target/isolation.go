@@ -1,0 +1,195 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/isolate"
+	"github.com/outboxtest/outboxtest/internal/isolate/login"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// defaultIsolatedPort is the port of an isolated role whose manifest names none. It is not 8080, at which the program may
+// expect another service.
+const defaultIsolatedPort = 14431
+
+// isolation is the network namespace of one instance or command, with the proxies to which it leads. The methods open,
+// close, attempts and explain do nothing on a nil isolation.
+type isolation struct {
+	launcher  *Launcher
+	role      string
+	port      int
+	entrances map[faults.Server]wire.Entrance
+	namespace *isolate.Namespace // nil until open
+}
+
+// checkIsolation returns an error if the manifest has isolate, and this machine or its PostgreSQL does not allow that.
+func checkIsolation(ctx context.Context, l *Launcher) error {
+	if !l.Target.Isolate {
+		return nil
+	}
+	if !l.Stack.Postgres.IsManaged() {
+		return &TargetError{Stage: StageManifest, Mend: "leave out the URL of --postgres, so that outboxtest starts a server of its own",
+			What: "isolate does not work with an external PostgreSQL, where a migration that drops or alters its usual database or user would hit the real one"}
+	}
+	return isolate.Check(ctx, l.SelfCommand)
+}
+
+// newIsolation returns nil unless the instance is to be isolated.
+func newIsolation(l *Launcher, in *Instance) *isolation {
+	if builtin, _ := l.builtinRole(in.ID); !l.Target.Isolate || builtin != "" || in.container != nil {
+		return nil
+	}
+	return &isolation{launcher: l, role: in.ID.Role, port: cmp.Or(l.Target.Process(in.ID.Role).Port, defaultIsolatedPort), entrances: map[faults.Server]wire.Entrance{}}
+}
+
+// addProxy returns the address of the new proxy in the namespace.
+func (s *isolation) addProxy(board *wire.Board, name faults.Link, upstream string, protocol wire.Protocol) (addr string, err error) {
+	if addr = isolate.BrokerAddr; name.Server == faults.Postgres {
+		addr = isolate.PostgresAddr
+	}
+	s.entrances[name.Server], err = wire.NewEntrance(board, name, addr, upstream, protocol)
+	return addr, err
+}
+
+// open creates the namespace, in which every login leads to those of the addresses. It changes spec so that the process
+// starts there.
+func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.Spec) (err error) {
+	if s == nil {
+		return nil
+	}
+	l := s.launcher
+	toPostgres := login.Postgres(login.Account{User: a.Postgres.User, Password: a.Postgres.Password, Database: a.Postgres.Database}, func(user, database string) {
+		if err := l.Stack.Postgres.CreateLoginNames(ctx, user, database); err != nil {
+			l.Log.Debug("the names of a login were not created", "err", err) // only a statement that uses them will fail
+		}
+	})
+	toBroker := brokerLogin(s.brokerKind(), a.Broker)
+	routes := isolate.Routes{HandOver: func(ledTo string, client *net.TCPConn, firstBytes []byte) {
+		if ledTo == isolate.LedToPostgres {
+			s.entrances[faults.Postgres].Admit(client, firstBytes, toPostgres.Wrap)
+		} else {
+			s.entrances[faults.Broker].Admit(client, firstBytes, toBroker)
+		}
+	}}
+	if _, hasBroker := s.entrances[faults.Broker]; hasBroker {
+		routes.Broker = isolate.Protocol(s.brokerKind())
+	}
+	for _, name := range slices.Sorted(maps.Keys(a.Services)) {
+		routes.Services = append(routes.Services, isolate.Service{Name: name, Addr: a.Services[name].Addr, Ports: l.Target.Services[name].Replaces})
+	}
+	if s.namespace, err = isolate.Open(ctx, isolate.Options{SelfCommand: l.SelfCommand, Guard: l.Guard, Port: s.port, Routes: routes}); err != nil {
+		return fmt.Errorf("isolate %s: %w", spec.Name, err)
+	}
+	spec.Launch, spec.Env = s.namespace.Launch, slices.DeleteFunc(spec.Env, isInheritedProxySetting)
+	return nil
+}
+
+func (s *isolation) brokerKind() brokers.Kind { return s.launcher.Stack.Broker.Descriptor().Kind }
+
+// brokerLogin returns what replaces a client's login to the broker. It returns nil for a broker that takes any client.
+func brokerLogin(kind brokers.Kind, a manifest.BrokerAddress) func(server net.Conn) io.ReadWriteCloser {
+	account := login.Account{User: a.User, Password: a.Password}
+	if u, err := url.Parse(a.URL); err == nil {
+		account.Database = strings.TrimPrefix(u.Path, "/")
+	}
+	if handshake := login.ForBroker(kind, account); handshake != nil {
+		return handshake.Wrap
+	}
+	return nil
+}
+
+// isInheritedProxySetting recognizes this machine's HTTP_PROXY and the like. Such a proxy is not reachable, and would
+// hide which hosts the program wants.
+func isInheritedProxySetting(entry string) bool {
+	name, value, _ := strings.Cut(entry, "=")
+	return slices.Contains([]string{"http_proxy", "https_proxy", "all_proxy"}, strings.ToLower(name)) && value == os.Getenv(name)
+}
+
+func (s *isolation) close() error {
+	if s == nil || s.namespace == nil {
+		return nil
+	}
+	return s.namespace.Close()
+}
+
+func (s *isolation) attempts() []isolate.Attempt {
+	if s == nil || s.namespace == nil {
+		return nil
+	}
+	return s.namespace.Attempts()
+}
+
+// explain adds to an error what the namespace has seen: connections that led nowhere, and a port that is not the
+// manifest's.
+func (s *isolation) explain(e *TargetError) *TargetError {
+	if s == nil || s.namespace == nil {
+		return e
+	}
+	e.Attempts = s.attempts()
+	add := func(what, fix string) {
+		if e.Mend != "" {
+			fix += "; otherwise " + e.Mend
+		}
+		e.What, e.Mend = e.What+"; it "+what, fix
+	}
+	if what, fix := isolate.DescribeRefused(e.Attempts, s.brokerKind()); what != "" {
+		add(what, fix)
+	}
+	ready := s.launcher.Target.Process(s.role).Ready
+	if ports := s.namespace.ListeningPorts(); e.Stage == StageReady && (ready.Port || ready.Get != "") && len(ports) > 0 && !slices.Contains(ports, s.port) {
+		list := strings.ReplaceAll(strings.Trim(fmt.Sprint(ports), "[]"), " ", " and ")
+		add("listens on port "+list, fmt.Sprintf("write the port that it serves as %s.port", s.role))
+	}
+	return e
+}
+
+// migrateInIsolation runs the migration command in a namespace that leads to PostgreSQL and to the side services.
+func migrateInIsolation(ctx context.Context, l *Launcher, a manifest.Addresses, spec proc.Spec) (err error) {
+	board := wire.New(wire.Options{Log: l.Log})
+	s := &isolation{launcher: l, entrances: map[faults.Server]wire.Entrance{}}
+	defer func() { err = errors.Join(err, board.Close(), s.close()) }()
+	if _, err := s.addProxy(board, faults.App.Instance(0).To(faults.Postgres), l.Stack.Postgres.Addr(), nil); err != nil {
+		return err
+	}
+	if err := s.open(ctx, a, &spec); err != nil {
+		return err
+	}
+	err = runCommand(ctx, StageSchema, spec, migrationTimeout)
+	if failed, ok := errors.AsType[*TargetError](err); ok {
+		s.explain(failed)
+	}
+	return err
+}
+
+// Attempts returns where each isolated instance has connected, or tried to. It also works after [Group.Release].
+func (g *Group) Attempts() map[faults.Instance][]isolate.Attempt {
+	all := map[faults.Instance][]isolate.Attempt{}
+	for _, in := range g.instances {
+		if attempts := in.isolation.attempts(); len(attempts) > 0 {
+			all[in.ID] = attempts
+		}
+	}
+	return all
+}
+
+// ListeningPorts returns the TCP ports on which an isolated instance listens now. It returns nil for any other instance.
+func (in *Instance) ListeningPorts() []int {
+	if in.isolation == nil || in.isolation.namespace == nil {
+		return nil
+	}
+	return in.isolation.namespace.ListeningPorts()
+}
