@@ -43,8 +43,11 @@ func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 	}
 	for _, in := range result.Incidents {
 		want := VariantSurvived
-		if in.Name == "poison" && blocksBehindPoison {
+		switch {
+		case in.Name == "poison" && blocksBehindPoison:
 			want = VariantWarning
+		case in.Name == "broker-restart" && broker == string(brokers.SQS): // the emulator keeps its messages in memory
+			want = VariantNotApplicable
 		}
 		if in.Status != want {
 			t.Errorf("%s is %s, want %s: %+v", in.Name, in.Status, want, in.Variants)
