@@ -125,6 +125,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, c.recovery.waitsForLockOfDeadProcess, Cause{"lock-never-released", "A killed relay leaves a lock in a table, and no relay can take that lock again.", "Let the lock expire, or use an advisory lock, which ends with its session."}},
 		{lost, idlesAfterRefusal, idle},
 		{lost, c.backlog.otherRoleDeletedRow, deletedByOtherRole()},
+		{lost, c.recovery.staysBlocked, blockedForGood()},
 		{ghost, app.committedRowBeforePublish, Cause{"row-without-order", "The outbox row commits, but its order does not.", "Write both on one connection, in one transaction, and under the same savepoint."}},
 		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
 		{once, c.probes.cameWhenDue, late},

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/label"
 )
@@ -41,6 +42,20 @@ func (r recoveryChecks) publishesOnlyAfterRestart() bool {
 	p, t := r.publisher, r.publisher.trace
 	cut := t.firstFault(faults.Relay, faults.Cut)
 	return cut != nil && r.probes.cameAfterRestart() && len(p.outboxRowUpdates) == 0 && !t.exchanges.usesReplication() && !r.anyAfter(cut, isPublish)
+}
+
+func blockedForGood() Cause {
+	return Cause{"blocked-for-good", "After the broker has blocked its connection for a time, the role keeps running, but publishes nothing until it is restarted.",
+		"Publish again after connection.unblocked, and also on a new connection, which never gets that notice. Do not let a timeout end the task that publishes."}
+}
+
+// staysBlocked reports whether the publisher sent no event between the end of a block and the restart that brought the
+// event. A block has no error, so the checks of errors cannot see it.
+func (r recoveryChecks) staysBlocked() bool {
+	return r.probes.cameAfterRestart() && slices.ContainsFunc(r.publisher.trace.view.Faults, func(f history.FaultRecord) bool {
+		return f.Fired != nil && f.Healed != nil && history.RoleOf(f.On) == r.publisher.role && parseFault(f.Fired.Fault).With == brokers.Blocked &&
+			!r.anyAfter(f.Healed, isPublish)
+	})
 }
 
 // deletedPendingRow reports whether the publisher deleted the order's row while it was pending. The WAL does not say

@@ -22,6 +22,20 @@ func TestARelayThatOnlyListensNeedsAPoll(t *testing.T) {
 	expect(t, "a cut and no listen", woken(after("set").fault(faults.Cut, relayBroker)), "stopped-for-good", "until the next order", "!never queries")
 }
 
+func TestARelayThatStaysBlocked(t *testing.T) {
+	polls := func(s *script) { s.ask(relayDB, "select outbox", "") }
+	publishes := func(s *script) { s.send(relayBroker, history.WireRequest, history.Wire{Label: "publish"}) }
+	tell := func(with string, round func(*script)) *Story {
+		s := newScript().place("o1").fireRefusal(relayBroker, "publish", with)
+		publishes(s)
+		s.add(history.Event{Fault: &history.Fault{What: history.FaultHealed, On: relayBroker}})
+		return s.repeat(round).restart(faults.Relay).publish("o1", "").tell(properties.NoStall, "", history.Stalled)
+	}
+	expect(t, "it only polls", tell("blocked", polls), "blocked-for-good")
+	expect(t, "it publishes after the block", tell("blocked", publishes), "")
+	expect(t, "another refusal", tell("nack", polls), "")
+}
+
 func TestALoopThatEndsBesideOtherWork(t *testing.T) {
 	for cause, round := range map[string]func(*script){
 		"publishing-stopped": func(s *script) { s.ask(relayDB, "select outbox", "") },
