@@ -1,10 +1,11 @@
 version: 1
 name: postgres-restart
-story: PostgreSQL restarts, in order or after SIGKILL, while the outbox is at rest or while it publishes an event.
+story: PostgreSQL restarts, in order or after SIGKILL, while the outbox is at rest, while it publishes an event, or just after an order's commit.
 symptoms:
   - terminating connection due to administrator command (57P01), and no event since
   - the database system is starting up (57P03), and the relay never came back
   - the outbox table grows after a maintenance window, and the process looks healthy
+  - the outbox table is empty after a crash, and events are missing
 variants:
   - name: at-rest
     workload: [{place: {order: o1, customer: c1}}]
@@ -25,4 +26,9 @@ variants:
   - name: killed-at-work
     workload: [{place: {order: o1, customer: c1}}]
     faults: [{at: first-publish, do: restart postgres, by: SIGKILL}]
+    segments: [*afterwards]
+  # In the other variants the publisher has read every row before the crash, so they miss an outbox that is not durable.
+  - name: killed-after-commit
+    workload: [{place: {order: o1, customer: c1}}]
+    faults: [{at: order-commit after, do: restart postgres, by: SIGKILL}]
     segments: [*afterwards]
