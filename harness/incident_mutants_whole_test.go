@@ -19,7 +19,8 @@ type incidentPair struct {
 	cause        string
 }
 
-// incidentPairs has a pair for each built-in incident. The pair for errors is in package incident. An empty cause is not checked.
+// incidentPairs has a pair for each built-in incident. The pairs for errors are in package incident and in
+// [TestOnlyItsOwnFaultCatchesAMutant]. An empty cause is not checked.
 func incidentPairs(t *testing.T) []incidentPair {
 	remembering := func(retention string) targets.Target {
 		return tidying(t, "DELETE FROM deduplication WHERE seen_at < now() - interval '"+retention+"'")
@@ -63,11 +64,16 @@ func wantVerdictOfRun(t *testing.T, target targets.Target, o Options, want prope
 	t.Helper()
 	o.Out = t.TempDir()
 	result, err := Run(t.Context(), target, o)
+	wantVerdictOfResult(t, result, err, want)
+	return result
+}
+
+func wantVerdictOfResult(t *testing.T, result Result, err error, want properties.Verdict) {
+	t.Helper()
 	var text strings.Builder
 	if err != nil || report.Write(&text, result, false) != nil || result.Verdict != want {
 		t.Errorf("the verdict is %s, want %s: %v\n%s", result.Verdict, want, err, &text)
 	}
-	return result
 }
 
 func causesIn(result Result) (names []string) {

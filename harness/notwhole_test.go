@@ -2,5 +2,10 @@
 
 package harness
 
+import "github.com/outboxtest/outboxtest/targets"
+
 // whole is false in "make test", which runs one row of a table for each mechanism.
 const whole = false
+
+// wholeVariations returns no target, because only "make whole" compiles their roles.
+func wholeVariations() []targets.Target { return nil }
