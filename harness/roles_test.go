@@ -33,6 +33,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"app-connects-past-the-proxy-for-a-moment", targets.RoleApp, connectForAMoment},
 		{"app-makes-its-tables", targets.RoleApp, makeTables},
 		{"relay-leases", targets.RoleRelay, leaseRows},
+		{"relay-locks-in-redis", targets.RoleRelay, lockInRedis},
 		{"relay-claims-by-function", targets.RoleRelay, claimByFunction(false)},
 		{"relay-stops-after-an-error", targets.RoleRelay, claimByFunction(true)},
 		{"relay-takes-over", targets.RoleRelay, takeOver},

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -50,6 +51,16 @@ func (f Facts) failedStepIfTrialEnded(what, fix string, evidence ...string) Step
 		return Step{State: NotTried}
 	}
 	return Step{State: Wrong, What: what, Mend: fix, Evidence: evidence, Seen: true}
+}
+
+// describeServices and describeSetup return steps that can only fail with an error of the trial.
+func (f Facts) describeServices() Step {
+	return okStep(strings.Join(f.Manifest.ServiceNames(), ", ") + " started; each trial starts the side services afresh, and no fault is injected into them")
+}
+
+func (f Facts) describeSetup() Step {
+	n := len(f.Manifest.Setup)
+	return okStep(fmt.Sprintf("%d of %d steps succeeded; the roles start anew after them, and the rows and events of these steps are not judged", n, n))
 }
 
 // failureOf returns the named step as failed, if the trial reported an error for that step.

@@ -16,7 +16,9 @@ const (
 	Servers    = "servers"    // the servers are available
 	Build      = "build"      // the build commands succeed
 	Schema     = "schema"     // the template database is created
+	Services   = "services"   // the side services start, if the manifest has any
 	App        = "app"        // the app starts and is ready
+	Setup      = "setup"      // the setup steps succeed, if the manifest has any
 	Order      = "order"      // the app accepts one order
 	Committed  = "committed"  // the committed query returns that order
 	Pending    = "pending"    // the pending query runs, if the manifest has one
@@ -29,9 +31,10 @@ const (
 
 // StepNames lists the steps that apply to a target, in their order.
 func StepNames(m targets.Manifest) []string {
-	all := []string{Manifest, Servers, Build, Schema, App, Order, Committed, Pending, Relay, Event, Understood, Applied, Links}
+	all := []string{Manifest, Servers, Build, Schema, Services, App, Setup, Order, Committed, Pending, Relay, Event, Understood, Applied, Links}
 	return slices.DeleteFunc(all, func(name string) bool {
-		return name == Build && len(m.Build) == 0 || name == Pending && m.Pending == ""
+		return name == Build && len(m.Build) == 0 || name == Pending && m.Pending == "" ||
+			name == Services && len(m.Services) == 0 || name == Setup && len(m.Setup) == 0
 	})
 }
 
@@ -83,6 +86,7 @@ func Steps(h []history.Event, f Facts) (steps []Step) {
 	checks := map[string]func() Step{
 		App: o.checkApp, Order: o.checkOrderAccepted, Committed: o.checkCommittedQuery, Pending: o.checkPendingQuery, Relay: o.checkRelay,
 		Event: o.checkEventReachedBroker, Understood: o.checkEventIsReadable, Applied: o.checkEventApplied, Links: o.checkLinks,
+		Services: f.describeServices, Setup: f.describeSetup,
 	}
 	stopped := false
 	for _, name := range StepNames(f.Manifest) {

@@ -50,6 +50,12 @@ func dryRunOnJob(ctx context.Context, job *trial.Job, target targets.Target, onS
 	for _, targetErr := range seen.Errors {
 		facts.Failures = append(facts.Failures, symptom.Failure(targetErr, out.History))
 	}
+	if _, isEarly := errors.AsType[*trial.PreparationError](err); isEarly {
+		// The setup also starts the relay and the consumer, whose own steps have not been tried yet.
+		if last := &facts.Failures[len(facts.Failures)-1]; last.Step != diagnosis.Services && last.Step != diagnosis.App {
+			last.Step = diagnosis.Setup
+		}
+	}
 	dry := Examination{Steps: diagnosis.Steps(out.History, facts), Pace: &diagnosis.Pace{AckWait: seen.AckWait}}
 	if _, wrong := diagnosis.FirstWrongStep(dry.Steps); !wrong {
 		dry.Transaction = new(diagnosis.CheckAtomicity(out.History, m))

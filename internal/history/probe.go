@@ -37,7 +37,22 @@ type Probe struct {
 	Due time.Duration `json:"due_ns,omitempty"`
 	// Refused says why a [ProbeTime] could not move the timestamps.
 	Refused string `json:"refused,omitempty"`
+	// Services says what could still run out in each side service at a [ProbeTime], which does not move their time.
+	Services []ServiceTimers `json:"services,omitempty"`
 }
+
+// ServiceTimers says when the keys of a side service expire. Such a key may be a lease or a lock.
+type ServiceTimers struct {
+	Service string `json:"service"`
+	// WasRead is false if the harness cannot see into the service.
+	WasRead bool `json:"read,omitempty"`
+	// Expiries are the distinct times that the keys still had to live, the shortest first. They are rounded up to
+	// [ExpiryPrecision].
+	Expiries []time.Duration `json:"expiries_ns,omitempty"`
+}
+
+// ExpiryPrecision keeps the list of expiries short if a side service has many keys.
+const ExpiryPrecision = 5 * time.Second
 
 // Decision is the point of a history at which the harness decided something: after the event Seq, at the time At.
 // The proxies go on recording while the harness acts, so the event that records the action comes later.

@@ -7,6 +7,7 @@ package manifest
 
 import (
 	"context"
+	"strings"
 	"time"
 )
 
@@ -80,8 +81,12 @@ type Queue struct {
 	DeliveryLimit int `yaml:"delivery-limit,omitempty"`
 }
 
-// Process returns the process of a role. It returns the zero Process if the target does not have that role.
+// Process returns the process of a role, or of a side service by its [ServiceKey]. It returns the zero Process if the
+// target has none of that name.
 func (m Manifest) Process(role string) Process {
+	if name, isService := strings.CutPrefix(role, ServiceKey("")); isService {
+		return m.Services[name].Process
+	}
 	switch {
 	case role == RoleApp:
 		return m.App.Process

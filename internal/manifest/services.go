@@ -168,18 +168,20 @@ func checkSetup(t Target, f *problemList) {
 	var saved []string
 	for i, step := range t.Setup {
 		at, known := f.listElementKey("setup", i), setupTemplateScope(saved)
-		switch isRequest := step.HTTP != ""; {
+		switch isRequest := step.Kind() != ""; {
 		case f.hasProblem(at):
 		case step.Once != "":
 			f.add(at+".once", "a setup step runs once in each trial; leave the key out, or move the request to app.place")
-		case step.SQL != "" && (isRequest || step.Body != "" || len(step.Headers)+len(step.Accepted) > 0):
+		case step.ID != "":
+			f.add(at+".id", "a setup step places no order; leave the key out, or keep the value with save")
+		case step.SQL != "" && (isRequest || step.Body != "" || step.Proto != "" || len(step.Headers)+len(step.Accepted) > 0):
 			f.add(at, "the step has sql and the keys of a request; write them as two steps")
 		case step.SQL != "":
 			requireNonBlank(f, at+".sql", step.SQL, "a statement")
 			checkTemplate(f, at+".sql", step.SQL, known)
 		case !isRequest:
 			f.add(at, "the step does nothing; %s", setupStepHint)
-		case len(t.App.Place) == 0:
+		case len(t.App.Place) == 0 && step.Kind() != RequestCommand:
 			f.add(at, "the app takes no requests, because it has no place; write the step as sql or as run")
 		default:
 			checkRequest(at, step.Request, known, f)

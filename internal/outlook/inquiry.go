@@ -116,7 +116,14 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 	if q != nil {
 		waitRules{f, r}.awaitProgress(role)
 	}
+	var leaseInService string
+	// The rows must not grow much older while a lease in a side service keeps the role from them: they might expire.
+	if q != nil && len(q.lastRound()) > 0 && (next.Kind != history.ProbeTime || q.movedInLastRound() >= LongestLease) {
+		leaseInService = probeRules{waitRules{f, r}, q}.awaitSideServices()
+	}
 	switch {
+	case r.isEmpty() && leaseInService != "" && next.Kind != history.ProbeTime:
+		o.Step, o.Why = GiveUp, leaseInService
 	case !r.isEmpty() || next.Kind == "":
 	case next.Kind == history.ProbeOrder && f.movesTimeEarly(role):
 		o.Step, o.Why = GiveUp, "the harness moved the database's time before the delivery deadline had passed ten times"

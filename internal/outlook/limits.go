@@ -52,11 +52,11 @@ const (
 const (
 	// deadlinesAfterProbe is how many delivery deadlines a role gets after an extra order or a restart.
 	deadlinesAfterProbe = 3
-	// firstTimeStep is how far the first probe moves the time. The steps double up to longestLease, so that a lease ends
+	// firstTimeStep is how far the first probe moves the time. The steps double up to LongestLease, so that a lease ends
 	// before a cleanup or an expiry would drop its row.
 	firstTimeStep = time.Minute
-	// longestLease covers the usual leases and retry delays. The role's timers get to run before the time moves further.
-	longestLease = 65 * time.Minute
+	// LongestLease covers the usual leases and retry delays. The role's timers get to run before the time moves further.
+	LongestLease = 65 * time.Minute
 	// longestDelay covers the leases of a few job queues, and the offset of a time zone.
 	longestDelay = 25 * time.Hour
 )

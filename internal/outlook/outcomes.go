@@ -38,6 +38,8 @@ type Lateness struct {
 	// Due is set if the item came just when a time in DueColumns passed. It is how late it would have come without probes.
 	Due        time.Duration
 	DueColumns []string
+	// Service is the side service in which a key expired just before the item came, or "".
+	Service string
 }
 
 // Conclusion is what the waits and the probes of a finished history have shown.
@@ -175,6 +177,13 @@ func (v inquiryReview) latenessOf(arrivedAt time.Duration) Lateness {
 			l.Due, l.DueColumns = p.at+p.Due-v.beganAt, p.Future
 			if passedAt == p.at {
 				l.Due += l.Moved
+			}
+		}
+		for _, s := range p.Services {
+			if slices.ContainsFunc(s.Expiries, func(e time.Duration) bool {
+				return (arrivedAt - p.at - e).Abs() <= history.ExpiryPrecision+v.fold.Limits.Deadline.Time
+			}) {
+				l.Service = s.Service
 			}
 		}
 		if len(p.Columns) > 0 {

@@ -70,6 +70,26 @@ func (p Pace) AreRelaysIdle(now time.Duration) bool {
 	return p.fold.relays.hasAnyExchange && !p.fold.relays.hasOpenRequest() && p.hasDeadlinePassed(now, since, 0)
 }
 
+// StepAfterSetup says whether the events of the setup steps, which ended at the time since, are out. The answer [GiveUp]
+// means that they stay pending. An event that comes after [Finish] names no order, so it can only make a verdict unknown.
+func (p Pace) StepAfterSetup(since, now time.Duration) Step {
+	f, l := p.fold, &p.fold.ledgers
+	since = max(since, f.relays.lastPublishAt, f.health.atWorkSince(f.publisher), f.health.lastStallEnd)
+	switch {
+	case l.isSomethingPending():
+		if since = max(since, l.pendingChangedAt); p.hasDeadlinePassed(now, since, minStepTime) && (f.Limits.DryRun || now > since+max(slowTimerTime, f.Limits.TenDeadlines())) {
+			return GiveUp
+		}
+		return Wait
+	// The pending query may overlook some rows, so a relay must also have found none.
+	case !(l.isNothingPending() && f.relays.polls.countSince(since) > 0) && !p.hasDeadlinePassed(now, since, 0):
+		return Wait
+	case f.relays.lastPublishAt > 0 && !l.isBacklogEmpty() && now < max(since, l.consumersChangedAt)+max(minStepTime, f.Limits.Deadline.Time):
+		return Wait
+	}
+	return Finish
+}
+
 // HasFirstPollPassed reports whether the first order may be placed, in a wait that began at the time since. Every
 // recorded run then shows the relays starting before the first order, on a fast machine and on a slow one.
 func (p Pace) HasFirstPollPassed(since, now time.Duration) bool {

@@ -1,6 +1,7 @@
 package outlook
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -31,10 +32,10 @@ func (p probeRules) nextTimeStep() time.Duration {
 	case polls.lastLookAt <= p.beganAt:
 		p.awaitTimers()
 		if p.isDueAfterRealWait() && !isSilent {
-			return longestLease - moved // a relay that sleeps until then will look when the extra order wakes it
+			return LongestLease - moved // a relay that sleeps until then will look when the extra order wakes it
 		}
 		return 0
-	case moved != longestLease && moved < longestDelay:
+	case moved != LongestLease && moved < longestDelay:
 		p.until(since+p.Limits.deadlines(1)/4, why)
 		if p.role != faults.Consumer {
 			p.until(min(p.pollsDoneAt(since, 1), since+p.Limits.shorten(quietTime)), why)
@@ -51,9 +52,9 @@ func (p probeRules) nextTimeStep() time.Duration {
 // timeAfter returns how far the time has moved in all after the next step. A recheck takes the two long steps only.
 func (l Limits) timeAfter(moved time.Duration) time.Duration {
 	switch {
-	case moved < longestLease && (l.Recheck || 3*moved > longestLease): // no small step is left before longestLease
-		return longestLease
-	case moved < longestLease:
+	case moved < LongestLease && (l.Recheck || 3*moved > LongestLease): // no small step is left before LongestLease
+		return LongestLease
+	case moved < LongestLease:
 		return 2 * moved
 	case l.Recheck:
 		return longestDelay
@@ -71,7 +72,7 @@ func (p probeRules) awaitRound(since time.Duration, why string) {
 	} else {
 		p.until(p.pollsDoneAt(end, 1), why)
 	}
-	if p.movedInLastRound() != longestLease {
+	if p.movedInLastRound() != LongestLease {
 		return
 	}
 	// A consumer looks at its row when it gets the message again.
@@ -117,6 +118,30 @@ func (p probeRules) awaitTimers() {
 	}
 }
 
+// awaitSideServices waits for the keys that expire in a side service, whose time no probe moves. Any of them may be a lease
+// that keeps the role from the missing item. The result is a reason to give up if a key outlasts the longest real wait.
+func (p probeRules) awaitSideServices() (whyUnknown string) {
+	first := p.lastRound()[0]
+	// A role that owes nothing by its own account may still have a job under a short lock, as job queues in Redis do.
+	mayBeOwing := p.role != faults.Consumer && !p.ledgers.isNothingPending() || p.role == faults.Consumer && !p.ledgers.isBacklogEmpty()
+	for _, s := range first.Services {
+		if !s.WasRead && mayBeOwing {
+			p.until(first.at+p.Limits.shorten(slowTimerTime), "a lease in the side service "+s.Service+" may still end")
+		}
+		for _, expiry := range s.Expiries {
+			switch {
+			case !mayBeOwing && expiry > slowTimerTime:
+			case expiry <= p.Limits.shorten(LongestRealWait):
+				p.until(first.at+expiry+p.Limits.deadlines(deadlinesAfterProbe), "a key in the side service "+s.Service+" has yet to expire")
+			case whyUnknown == "" && !p.Limits.Recheck:
+				whyUnknown = fmt.Sprintf("a key in the side service %s expires only in %v, and may be a lease that the %s waits for: "+
+					"give the target's keys at most %v to live in the test", s.Service, expiry, p.role, LongestRealWait)
+			}
+		}
+	}
+	return whyUnknown
+}
+
 func (f *Fold) pollsOf(role faults.Role) *polls {
 	if role == faults.Consumer {
 		return &f.consumers.statements
@@ -143,5 +168,5 @@ func (q *inquiry) movedInLastRound() (moved time.Duration) {
 // isDueAfterRealWait reports whether a row had a time in the future that looks like the end of a lease, and that was
 // too far away to wait for.
 func (q *inquiry) isDueAfterRealWait() bool {
-	return q.probes[0].Due > LongestRealWait && q.probes[0].Due <= longestLease
+	return q.probes[0].Due > LongestRealWait && q.probes[0].Due <= LongestLease
 }

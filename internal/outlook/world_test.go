@@ -241,7 +241,7 @@ func (w *world) waitForVerdict() result {
 func (w *world) probe(p history.Probe) {
 	switch p.Kind {
 	case history.ProbeTime:
-		p.Columns, p.Refused = w.timeProbe.Columns, w.timeProbe.Refused
+		p.Columns, p.Refused, p.Services = w.timeProbe.Columns, w.timeProbe.Refused, w.timeProbe.Services
 		if w.timeProbe.Due > w.moved {
 			p.Future, p.Due = w.timeProbe.Future, w.timeProbe.Due-w.moved
 		}

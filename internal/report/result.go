@@ -50,6 +50,8 @@ type Result struct {
 	// Caveat describes a limitation of the verdict. For example, some facts may come from the proxies' traffic
 	// because a server could not be queried.
 	Caveat string `json:"caveat,omitempty"`
+	// Services names the target's side services. Each trial started them afresh, and no fault was injected into them.
+	Services []string `json:"services,omitempty"`
 	// Notes say what the user should know although it breaks no rule. Each note occurs once.
 	Notes []properties.Note `json:"notes,omitempty"`
 	// Crashes holds the counts behind the notes about instances that exit after a broken connection.

@@ -63,6 +63,9 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	if r.Caveat != "" {
 		writeLines(&b, Wrap("", "note: "+r.Caveat))
 	}
+	if len(r.Services) > 0 {
+		writeLines(&b, Wrap("", ServicesLine(r.Services)))
+	}
 	if r.Verdict == properties.Pass {
 		writeLines(&b, Wrap("", "A pass is no proof: no event was lost, invented or applied twice at the points that were exercised."))
 		if r.Events > 1 {
@@ -162,6 +165,14 @@ func environmentText(r Result) string {
 		parts = append(parts, fmt.Sprintf("%s with %s", e.OS, countWithNoun(e.CPUs, "processor")))
 	}
 	return strings.Join(append(parts, countWithNoun(e.Jobs, "job")), ", ")
+}
+
+// ServicesLine says what the tests do not show about the named side services. It is empty if there are none.
+func ServicesLine(names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return "Side services: " + replaceControlChars(strings.Join(names, ", ")) + ". Each trial starts them afresh, and no fault is injected into them or their connections."
 }
 
 func writeLines(b *bytes.Buffer, lines []string) {

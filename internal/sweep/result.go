@@ -30,6 +30,7 @@ func (r *Run) Result() report.Result {
 	r.coverage.sortRows(namesOf(r.FaultFreeRuns()))
 	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
 	out.Starts = r.progress.starts
+	out.Services = r.Target.ServiceNames()
 	out.Environment = report.Environment{
 		Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(),
 		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobCount, Postgres: r.Servers.PostgresVersion, Broker: r.Servers.BrokerVersion,

@@ -84,6 +84,7 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	}
 	w.run.Options.Log.Debug("trial", "job", w.jobIndex, "took", took, "segments", len(t.Scenario.Segments), "verdict", t.Judgement.Verdict, "last", t.Describe(string(s.Pace)))
 	targetErr, isTargetErr := errors.AsType[*trial.TargetError](err)
+	_, isPreparationErr := errors.AsType[*trial.PreparationError](err)
 	switch {
 	case err == nil:
 	// An incident may have no fault, but the target is known to work by then.
@@ -92,9 +93,9 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 			targetErr.Mend = symptom.Failure(targetErr, out.History).Fix // the same advice that the doctor gives
 		}
 		return triage.Trial{}, err
-	case isTargetErr:
+	case isTargetErr && !isPreparationErr:
 		t.TargetMisbehaved = true
-	case t.Judgement.Verdict != properties.Fail: // a violation counts even if the cleanup after the trial failed
+	case isPreparationErr || t.Judgement.Verdict != properties.Fail: // a violation counts even if the cleanup after the trial failed
 		why := fmt.Sprintf("the trial could not be carried out, in %d tries: %s", MaxTries, strings.ReplaceAll(err.Error(), "\n", "; "))
 		t.InfraErr, t.Judgement = err, properties.Judgement{Verdict: properties.UnknownResult, Why: []string{why}}
 	}

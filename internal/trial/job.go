@@ -126,11 +126,15 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 		out.OrdersFailedToOverlap = out.OrdersFailedToOverlap && err == nil
 	}()
 	defer func() { err = errors.Join(err, t.dropResources(context.WithoutCancel(ctx))) }()
-	create := func(context.Context) error { return t.createResources(ctx) } // the stream outlasts this step
-	if err := t.runUnlessGivenUp(ctx, func() bool { return false }, create); err != nil {
+	defer func() {
+		if exit := t.instances.ServiceError(); exit != nil { // any other error may only follow from this one
+			err = &PreparationError{exit}
+		}
+	}()
+	prepare := func(context.Context) error { return t.prepare(ctx, j, &out) } // the stream outlasts this step
+	if err := t.runUnlessGivenUp(ctx, func() bool { return false }, prepare); err != nil {
 		return out, err
 	}
-	t.createRemainingComponents(j)
 	err = t.run(ctx, out.LogsDir)
 	out.OrdersFailedToOverlap = err == nil && t.workload.OrdersFailedToOverlap()
 	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
@@ -144,13 +148,7 @@ func (t *trial) createResources(ctx context.Context) (err error) {
 	if t.db, err = servers.Postgres.NewDatabase(ctx); err != nil {
 		return fmt.Errorf("make the trial's database: %w", err)
 	}
-	if err := moveSequences(ctx, t.db, t.scenario.Sequences); err != nil {
-		return err
-	}
 	t.commitLog.DB = t.db
-	if err := t.commitLog.Start(ctx); err != nil {
-		return err
-	}
 	stream, err := servers.Broker.NewStream(ctx, t.launcher.BrokerLayout())
 	if err != nil {
 		return fmt.Errorf("make the trial's stream: %w", err)

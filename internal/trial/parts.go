@@ -49,6 +49,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	consumers, _ := l.Consumers()
 	t.commitLog = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed), Consumers: consumers, Recorder: t.recorder}
 	t.instances, err = target.NewGroup(ctx, l.Target.App)
+	t.instances.OnServiceExit = t.cancel
 	return err
 }
 
@@ -125,6 +126,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	})
 	p := t.prober
 	p.PlaceOrder, p.DB, p.Commits, p.Nemesis, p.Recorder = t.workload.PlaceExtraOrder, t.db, t.commitLog, t.nemesis, t.recorder
+	p.ServiceTimers = g.ServiceTimers
 	if t.options.IsRecheck && j.startedTrialCount%2 == 1 {
 		t.workload.StepDelay = recheckStepDelay
 	}

@@ -11,7 +11,9 @@ import (
 func PlannedStarts(t targets.Target, s scenario.Scenario) map[faults.Role]int {
 	instances, starts := InstanceCountByRole(t, s), map[faults.Role]int{}
 	for role, n := range instances {
-		starts[faults.Role(role)] = n
+		if starts[faults.Role(role)] = n; setupNeedsProcesses(t) {
+			starts[faults.Role(role)] += InstanceCountByRole(t, scenario.Scenario{Replicas: s.Replicas})[role]
+		}
 	}
 	for _, segment := range s.Segments {
 		if segment.Pace == scenario.Batch {

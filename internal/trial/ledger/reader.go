@@ -46,6 +46,7 @@ type Reader struct {
 	// LastSnapshot is the content of the ledgers when they were last read.
 	LastSnapshot Snapshot
 
+	setup              setupTraces
 	orders             *orderIndex
 	orderByRowID       orderByRowID // includes the rows from all earlier reads
 	lastRecordedByName map[string]properties.Ledger
@@ -218,7 +219,7 @@ func (r *Reader) readCommittedOrders(ctx context.Context) error {
 // token, such as "o1".
 func (r *Reader) CommittedRows(ctx context.Context) (Rows, error) {
 	q := query{target.StageCommitted, r.CommittedQuery, 1, 2, "the order's token and optionally the row's own id"}
-	return r.rowCache.read(ctx, r.DB.Conn(), q, func(values []any) (row properties.Row, err error) {
+	rows, err := r.rowCache.read(ctx, r.DB.Conn(), q, func(values []any) (row properties.Row, err error) {
 		token, err := r.orders.findOrderToken(columnValueAsText(values[0]))
 		if err != nil {
 			return row, &target.TargetError{Stage: target.StageCommitted, What: "the first column of the committed query: " + err.Error()}
@@ -228,6 +229,7 @@ func (r *Reader) CommittedRows(ctx context.Context) (Rows, error) {
 		}
 		return row, nil
 	})
+	return r.setup.withoutRows(rows), err
 }
 
 func (r *Reader) readBrokerLog(ctx context.Context) error {
@@ -239,6 +241,9 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.LastSequence, log.IsIncomplete
 	l.messagesLostByBroker += len(log.MissingSequences)
 	for _, m := range log.Messages {
+		if r.isFromSetup(messageOf(m)) {
+			continue
+		}
 		r.Notes.AddStoredMessage(m)
 		events := r.eventsIn(m)
 		if len(events) == 0 {
@@ -256,13 +261,15 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		}
 	}
 	for _, m := range log.Unroutable {
-		l.unroutableEvents = append(l.unroutableEvents, r.eventsIn(m)...)
+		if !r.isFromSetup(messageOf(m)) {
+			l.unroutableEvents = append(l.unroutableEvents, r.eventsIn(m)...)
+		}
 	}
 	return nil
 }
 
 func (r *Reader) eventsIn(m broker.Message) (events []properties.Message) {
-	for part, e := range r.EventReader.Events(manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data}) {
+	for part, e := range r.EventReader.Events(messageOf(m)) {
 		events = append(events, r.toLogEntry(m, part, e))
 	}
 	return events
@@ -277,7 +284,7 @@ func (r *Reader) readAppliedEffects(ctx context.Context) error {
 		}
 		return properties.Effect{EventID: columnValueAsText(values[0]), Consumer: columnValueAsText(values[1]), Count: int(n)}, nil
 	})
-	r.LastSnapshot.AppliedEffects = effects
+	r.LastSnapshot.AppliedEffects = r.setup.withoutEffects(effects, r.LastSnapshot.BrokerLog)
 	return r.Notes.CollectErrorInDryRun(err)
 }
 
@@ -308,7 +315,8 @@ func (r *Reader) readBacklog(ctx context.Context) error {
 	l.Backlog, l.RedeliveredMessageCount, l.LongestDeliveryDelay = nil, 0, max(l.LongestDeliveryDelay, deliveries.LongestRetryDelay())
 	for _, c := range consumers {
 		skipped := int64(deliveries.CountSkippedMessages(c))
-		b := properties.Backlog{Consumer: c.Name, Pending: int64(c.Pending) - skipped, Unacked: int64(c.AckPending), PassedOver: skipped, Abandoned: deliveries.IsConsumerAbandoned(c, consumers)}
+		b := properties.Backlog{Consumer: c.Name, Pending: int64(c.Pending) - skipped, Unacked: int64(c.AckPending), PassedOver: skipped}
+		b.Abandoned = deliveries.IsConsumerAbandoned(c, consumers) || r.setup.hasAbandoned(c, consumers)
 		l.Backlog = append(l.Backlog, b)
 		if !b.Abandoned {
 			l.RedeliveredMessageCount += c.Redelivered

@@ -28,6 +28,8 @@ type Prober struct {
 	PlacedOrders []string
 	// PlaceOrder places an order and waits for the app's answer.
 	PlaceOrder func(context.Context, scenario.Order)
+	// ServiceTimers returns what may still run out in the side services within the given time.
+	ServiceTimers func(context.Context, time.Duration) []history.ServiceTimers
 
 	DB       *postgres.Database
 	Commits  *ledger.CommitLog
@@ -91,6 +93,7 @@ func (p *Prober) moveTime(ctx context.Context, probe history.Probe) error {
 		return fmt.Errorf("move the database's time: %w", err)
 	}
 	probe.Columns, probe.Future, probe.Due, probe.Refused = moved.Columns, moved.Future, moved.Due, moved.Refused
+	probe.Services = p.ServiceTimers(ctx, outlook.LongestLease)
 	p.record(probe)
 	return nil
 }

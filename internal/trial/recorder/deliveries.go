@@ -1,6 +1,7 @@
 package recorder
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -99,6 +100,13 @@ func (d *Deliveries) TakeDeadGroupMembers() (dead []broker.Member) {
 		}
 	}
 	return dead
+}
+
+// GroupMembers returns the members of consumer groups that [Deliveries.TakeDeadGroupMembers] has not returned.
+func (d *Deliveries) GroupMembers() []broker.Member {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Collect(maps.Keys(d.processByGroupMember))
 }
 
 // CountSkippedMessages returns the number of messages that the broker holds for the consumer c and that c will never

@@ -31,6 +31,9 @@ type Recorder struct {
 	StartTime time.Time
 	// Deliveries shares the recorder's mutex, so it always agrees with the history.
 	Deliveries *Deliveries
+	// IsFromSetup reports whether the setup steps have caused a message, which then carries no event of the trial. The
+	// function may be nil. Set it before the first [Recorder.Observe].
+	IsFromSetup func(manifest.Message) bool
 
 	eventReader *manifest.EventReader
 	orderFinder *manifest.OrderFinder
@@ -261,7 +264,11 @@ func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 }
 
 func (r *Recorder) eventsIn(m *frame.Message) (events []properties.Carried) {
-	for _, e := range r.eventReader.Events(manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}) {
+	message := manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}
+	if r.IsFromSetup != nil && r.IsFromSetup(message) {
+		return nil
+	}
+	for _, e := range r.eventReader.Events(message) {
 		if e.Err == nil && e.Event {
 			events = append(events, properties.Carried{Order: e.Order, EventID: e.ID})
 		}

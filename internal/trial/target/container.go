@@ -67,6 +67,7 @@ type container struct {
 	files           instanceFiles     // the path is inside the container
 	ipByHostName    map[string]string // a map from host name to IP address
 
+	forwarders      forwarders        // they lead from the container to side services, or to the side service in it
 	engineContainer *engine.Container // nil before the first start
 	logLineWatcher  atomic.Pointer[func(line string)]
 	ip              atomic.Pointer[string]
@@ -144,6 +145,7 @@ func (c *container) dial(ctx context.Context) (net.Conn, error) {
 
 // remove removes the container and releases its network.
 func (c *container) remove() error {
+	c.forwarders.close()
 	if c.engineContainer != nil {
 		if err := c.engineContainer.Remove(); err != nil {
 			return fmt.Errorf("remove a container: %w", err)

@@ -56,10 +56,12 @@ type Stage string
 const (
 	StageManifest  Stage = "manifest"  // a part of the manifest does not compile
 	StageBuild     Stage = "build"     // a build command fails
+	StageServices  Stage = "services"  // a side service does not start, or exits
 	StageSchema    Stage = "schema"    // the template database cannot be created
 	StageStart     Stage = "start"     // a program cannot be started
 	StageReady     Stage = "ready"     // an instance is not ready in time
 	StageExit      Stage = "exit"      // an instance exited by itself
+	StageSetup     Stage = "setup"     // a setup step fails
 	StageOrder     Stage = "order"     // the app does not accept an order
 	StageCommitted Stage = "committed" // the manifest's `committed` query fails
 	StagePending   Stage = "pending"   // the manifest's `pending` query fails

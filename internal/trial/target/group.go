@@ -39,7 +39,9 @@ type Group struct {
 	// LastStartProgress returns when an instance that is not ready last made progress on a backlog, or 0. The instance's
 	// readiness timeout starts again whenever the result changes. The function may be nil.
 	LastStartProgress func(faults.Instance) time.Duration
-	Health            Health
+	// OnServiceExit is told when a side service exits by itself. The function may be nil.
+	OnServiceExit func(error)
+	Health        Health
 	// HasFaults is true if the scenario has a fault.
 	HasFaults bool
 	Log       *slog.Logger
@@ -47,11 +49,14 @@ type Group struct {
 	// harness. [NewGroup] creates the channel.
 	ExitedInstances chan *Instance
 
-	ctx               context.Context // this context lasts for the whole trial
-	requests          *appRequests
-	filesDir          string
-	instances         []*Instance // in the order in which they start
-	watcherGoroutines sync.WaitGroup
+	ctx                 context.Context // this context lasts for the whole trial
+	requests            *appRequests
+	filesDir            string
+	services            *sideServices
+	hasBorrowedServices bool
+	setupResponses      []Response
+	instances           []*Instance // in the order in which they start
+	watcherGoroutines   sync.WaitGroup
 }
 
 // NewGroup returns a group without instances, for a target with the given app. The context must last for the
@@ -73,10 +78,14 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 	return n
 }
 
-// AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts no instance.
+// AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts the side
+// services, but no instance.
 func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database string, stream broker.Stream, logsDir string) (err error) {
 	g.requests.manifestDir = l.Target.Dir
 	g.filesDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir))
+	if err := l.StartServices(g, logsDir); err != nil {
+		return err
+	}
 	if g.Pooler, err = l.startPooler(g.ctx, s, database, logsDir); err != nil {
 		return err
 	}
@@ -92,6 +101,9 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database s
 				return err
 			}
 			in.Addresses = l.instanceAddresses(in.ID, database, postgresAddr, brokerAddr, stream)
+			if in.Addresses.Services, err = g.services.addressesFor(in.container); err != nil {
+				return err
+			}
 			if in.IsPooled {
 				if in.Addresses.Postgres, err = withUser(in.Addresses.Postgres, PoolerUser(in.ID)); err != nil {
 					return err
@@ -217,7 +229,8 @@ func (g *Group) Stop() (err error) {
 	return err
 }
 
-// Release releases the instances' ports and namespaces, and removes their containers and their files.
+// Release releases the instances' ports and namespaces, and removes their containers and their files. It also stops
+// the side services.
 func (g *Group) Release() error {
 	var errs []error
 	var containers []*container
@@ -228,6 +241,9 @@ func (g *Group) Release() error {
 		}
 	}
 	errs = append(errs, removeContainers(containers))
+	if !g.hasBorrowedServices {
+		errs = append(errs, g.services.stop())
+	}
 	if err := os.RemoveAll(g.filesDir); err != nil {
 		errs = append(errs, fmt.Errorf("remove the files of the trial's instances: %w", err))
 	}

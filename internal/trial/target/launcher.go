@@ -55,7 +55,11 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 
 // PrepareImages builds the images that are not built yet. It needs only the fields Target and Containers.
 func (l *Launcher) PrepareImages(ctx context.Context) error {
-	for _, role := range l.TestedRoles() {
+	keys := l.TestedRoles()
+	for _, name := range l.Target.ServiceNames() {
+		keys = append(keys, manifest.ServiceKey(name))
+	}
+	for _, role := range keys {
 		if err := l.prepareImage(ctx, role); err != nil {
 			return err
 		}

@@ -56,9 +56,14 @@ func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
 }
 
 // runSchemaProgram runs the migration command, or the app if there is no such command. It then waits until that
-// program's connections to PostgreSQL are closed.
-func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) error {
+// program's connections to PostgreSQL are closed. The program gets side services of its own.
+func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) (err error) {
 	logs, err := l.CreateEmptyLogFolder("template")
+	if err != nil {
+		return err
+	}
+	services, err := l.startServices(ctx, logs, nil)
+	defer func() { err = errors.Join(cmp.Or(services.exitError(), err), services.stop()) }()
 	if err != nil {
 		return err
 	}
@@ -66,7 +71,7 @@ func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) error {
 	if len(l.Target.Schema.Run) > 0 {
 		run = l.migrate
 	}
-	if err := run(ctx, conn.Config().Database, logs); err != nil {
+	if err := run(ctx, conn.Config().Database, logs, services); err != nil {
 		return err
 	}
 	return awaitOtherConnectionsClosed(ctx, conn)
@@ -74,13 +79,16 @@ func (l *Launcher) runSchemaProgram(ctx context.Context, conn *pgx.Conn) error {
 
 // migrate runs the migration command. Unless it is isolated, the command connects to PostgreSQL without a proxy,
 // because no trial has begun.
-func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
+func (l *Launcher) migrate(ctx context.Context, database, logs string, services *sideServices) (err error) {
 	c := l.Target.Schema.Command()
 	addr := l.Stack.Postgres.Addr()
 	if l.Target.Isolate {
 		addr = isolate.PostgresAddr
 	}
 	a := manifest.Addresses{Postgres: l.databaseAddress(database, addr)}
+	if a.Services, err = services.addressesFor(nil); err != nil {
+		return err
+	}
 	s := proc.Spec{
 		Name: "schema.run", Dir: l.Target.CommandDir(c), Guard: l.Guard, Secrets: passwordsIn(a),
 		Env:     append(environmentWithoutHarnessVars(), targets.EnvPostgresURL+"="+a.Postgres.URL),
@@ -97,7 +105,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string) error {
 
 // createSchemaByApp starts the app, waits until it is ready, and stops it. Anything that the app publishes
 // meanwhile goes to a stream that no trial reads.
-func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string) (err error) {
+func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string, services *sideServices) (err error) {
 	stream, err := l.Stack.Broker.NewStream(ctx, l.BrokerLayout())
 	if err != nil {
 		return fmt.Errorf("make a stream for the app that makes the schema: %w", err)
@@ -119,6 +127,9 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string)
 		}
 	}
 	app.Addresses = l.instanceAddresses(app.ID, database, postgresAddr, brokerAddr, stream)
+	if app.Addresses.Services, err = services.addressesFor(app.container); err != nil {
+		return err
+	}
 	files := filepath.Join(l.ConfigFilesDir, "template")
 	defer func() { err = errors.Join(err, app.releasePort(), app.isolation.close(), os.RemoveAll(files)) }()
 	if err := l.configureInstance(app, files, logs); err != nil {

@@ -1,0 +1,154 @@
+package trial
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/outlook"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// PreparationError says that a side service or the setup has failed. No fault is injected into either, so the trial shows
+// nothing about the outbox, and its history must not be judged.
+type PreparationError struct{ Err error }
+
+func (e *PreparationError) Error() string { return e.Err.Error() }
+func (e *PreparationError) Unwrap() error { return e.Err }
+
+// prepare does everything that comes before the history: it creates the database and the stream, starts the side
+// services, runs the setup, and creates the remaining components. If the setup fails, out gets the setup's history.
+func (t *trial) prepare(ctx context.Context, j *Job, out *Outcome) error {
+	if err := t.createResources(ctx); err != nil {
+		return err
+	}
+	if err := t.launcher.StartServices(t.instances, out.LogsDir); err != nil {
+		return &PreparationError{err}
+	}
+	hasSetup := len(t.launcher.Target.Setup) > 0
+	if hasSetup {
+		if err := t.runSetup(ctx, j, out); err != nil {
+			return &PreparationError{err}
+		}
+	}
+	if err := moveSequences(ctx, t.db, t.scenario.Sequences); err != nil {
+		return err
+	}
+	if err := t.commitLog.Start(ctx); err != nil {
+		return err
+	}
+	// The history is still empty. The time so far must not count as the time that a role needs to start.
+	t.recorder.StartTime = t.recorder.Now()
+	t.createRemainingComponents(j)
+	if hasSetup {
+		return t.ledgers.IgnoreSetup(ctx)
+	}
+	return nil
+}
+
+// runSetup runs the setup steps in a fault-free trial of their own, on the same database, stream and side services. Its
+// processes end before those of the trial itself start. So no fault meets a step, no request of a step is numbered, and a
+// scenario can still strike a role while it starts, or start the relays late.
+func (t *trial) runSetup(ctx context.Context, j *Job, out *Outcome) (err error) {
+	logs := filepath.Join(out.LogsDir, "setup")
+	if err := os.MkdirAll(logs, 0o755); err != nil {
+		return fmt.Errorf("make a folder for the logs of the setup: %w", err)
+	}
+	s := &trial{scenario: scenario.Scenario{Replicas: t.scenario.Replicas}, dryRun: t.dryRun, cancel: t.cancel, loginWatcher: t.loginWatcher, db: t.db, stream: t.stream}
+	if err := s.createComponentsWithoutServers(ctx, j); err != nil {
+		return err
+	}
+	s.instances.BorrowServices(t.instances)
+	defer func() {
+		if err = errors.Join(err, s.instances.Release()); err != nil {
+			out.History = s.recorder.History()
+		}
+	}()
+	s.createRemainingComponents(j)
+	s.recordHistoryHeader()
+	if err := s.runWithTargetProcesses(ctx, logs, s.playSetup); err != nil {
+		return err
+	}
+	t.instances.AdoptSetup(s.instances)
+	// The broker would keep a partition for a dead member of a consumer group until its session times out.
+	if members := s.recorder.Deliveries.GroupMembers(); len(members) > 0 {
+		if err := t.stream.RemoveMembers(ctx, members); err != nil {
+			return err
+		}
+	}
+	return s.connections.AwaitNoOpenTransactions(ctx)
+}
+
+// setupNeedsProcesses reports whether a setup step is a request or a command. SQL needs the roles only afterwards, if it may
+// have put something into the outbox.
+func setupNeedsProcesses(t targets.Target) bool {
+	return slices.ContainsFunc(t.Setup, func(s targets.SetupStep) bool { return s.SQL == "" })
+}
+
+// playSetup starts the roles, runs the steps, waits until their events are out, and shuts the roles down.
+func (t *trial) playSetup(ctx context.Context) error {
+	steps := t.launcher.Target.Setup
+	if !setupNeedsProcesses(t.launcher.Target) {
+		if err := t.instances.RunSetup(ctx, steps, t.db.Connect); err != nil {
+			return err
+		}
+		if err := t.ledgers.ReadNow(ctx); err != nil {
+			return err
+		}
+		if pending := t.ledgers.LastSnapshot.PendingCount; pending != nil && *pending == 0 {
+			return nil
+		}
+	}
+	for _, role := range []faults.Role{faults.App, faults.Consumer, faults.Relay} {
+		if err := t.notes.CollectErrorInDryRun(t.instances.Start(role)); err != nil {
+			return err
+		}
+	}
+	for _, role := range faults.Roles() {
+		if err := t.notes.CollectErrorInDryRun(t.awaitStartup(ctx, role)); err != nil {
+			return err
+		}
+	}
+	if err := t.health.Err(); err != nil {
+		return err
+	}
+	if err := t.instances.RunSetup(ctx, steps, t.db.Connect); err != nil {
+		return err
+	}
+	if err := t.awaitSetupDrained(ctx); err != nil {
+		return err
+	}
+	return t.instances.ShutDown(ctx)
+}
+
+// awaitSetupDrained waits until the events that the steps have caused are published and consumed. If they stay in the
+// outbox, a dry run goes on, because its order will show the reason.
+func (t *trial) awaitSetupDrained(ctx context.Context) error {
+	since, step := t.recorder.Elapsed(), outlook.Wait
+	err := t.recorder.PollUntil(ctx, func() (bool, error) {
+		read := t.ledgers.Refresh
+		if step != outlook.Wait {
+			read = t.ledgers.ReadNow // the last answer may rest on a reading that was already old
+		}
+		if err := read(ctx); err != nil {
+			return false, err
+		}
+		before := step
+		step = recorder.Ask(t.recorder, func(f *outlook.Fold, now time.Duration) outlook.Step { return f.Pace().StepAfterSetup(since, now) })
+		return step != outlook.Wait && step == before, t.health.Err()
+	})
+	if err != nil || step == outlook.Finish || t.dryRun != nil {
+		return err
+	}
+	return t.instances.WithRole(t.launcher.PublisherRole())[0].NewError(target.StageSetup,
+		fmt.Sprintf("does not publish the events of the setup: the pending query still returns %d", *t.ledgers.LastSnapshot.PendingCount),
+		"run outboxtest doctor to check the relay, or make the pending query count only the rows that the relay publishes")
+}

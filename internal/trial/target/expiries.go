@@ -1,0 +1,84 @@
+package target
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+)
+
+// redisNamePattern matches the name, the command or the image of a server that speaks the protocol of Redis.
+var redisNamePattern = regexp.MustCompile(`(?i)redis|valkey|keydb|dragonfly`)
+
+const redisPort = 6379
+
+// expiriesScript lists the distinct times to live of all keys in all databases, in seconds. Its arguments are the
+// longest time and the precision. It answers with one line of status, so that the protocol needs no decoder.
+const expiriesScript = `local seen, list, db = {}, {}, 0
+while not redis.pcall('SELECT', db).err do
+	for _, key in ipairs(redis.call('KEYS', '*')) do
+		local seconds = ARGV[2] * math.ceil(redis.call('PTTL', key) / 1000 / ARGV[2])
+		if seconds > 0 and seconds <= tonumber(ARGV[1]) and not seen[seconds] then
+			seen[seconds], list[#list + 1] = true, seconds
+		end
+	end
+	db = db + 1
+end
+return redis.status_reply('expiries ' .. table.concat(list, ' '))`
+
+// ServiceTimers returns what may still run out in each side service within the given time. Only a Redis is asked,
+// because another server could misread the request.
+func (g *Group) ServiceTimers(ctx context.Context, within time.Duration) (list []history.ServiceTimers) {
+	for _, s := range g.services.services() {
+		timers := history.ServiceTimers{Service: s.name}
+		if s.isRedis() {
+			timers.Expiries, timers.WasRead = readRedisExpiries(ctx, s.addr, within)
+		}
+		list = append(list, timers)
+	}
+	return list
+}
+
+func (s *sideService) isRedis() bool {
+	words := slices.Concat([]string{s.name, s.config.Image}, s.config.Start[:min(1, len(s.config.Start))])
+	return slices.ContainsFunc(words, redisNamePattern.MatchString) || slices.Contains(s.config.Replaces, redisPort)
+}
+
+// readRedisExpiries returns the sorted expiries of a Redis. It returns false if the server does not tell them, as when it
+// wants a password.
+func readRedisExpiries(ctx context.Context, addr string, within time.Duration) (expiries []time.Duration, wasRead bool) {
+	const timeout, maxReplyBytes = 10 * time.Second, 1 << 20
+	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return nil, false
+	}
+	defer func() { _ = conn.Close() }()
+	_ = conn.SetDeadline(time.Now().Add(timeout)) // if the connection is broken, the read fails
+	request := "*5\r\n"
+	for _, word := range []string{"EVAL", expiriesScript, "0", fmt.Sprint(within.Seconds()), fmt.Sprint(history.ExpiryPrecision.Seconds())} {
+		request += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
+	}
+	_, _ = io.WriteString(conn, request)
+	line, err := bufio.NewReader(io.LimitReader(conn, maxReplyBytes)).ReadString('\n')
+	numbers, isAnswer := strings.CutPrefix(line, "+expiries")
+	if err != nil || !isAnswer {
+		return nil, false
+	}
+	for word := range strings.FieldsSeq(numbers) {
+		seconds, err := strconv.Atoi(word)
+		if err != nil {
+			return nil, false
+		}
+		expiries = append(expiries, time.Duration(seconds)*time.Second)
+	}
+	slices.Sort(expiries)
+	return expiries, true
+}

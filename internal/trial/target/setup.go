@@ -1,0 +1,143 @@
+package target
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// setupStepTimeout limits one setup step, which may be a command that starts a JVM on a busy machine.
+const setupStepTimeout = 2 * time.Minute
+
+// RunSetup runs the steps in order, and stops at the first one that fails. The first app must be ready, unless all steps
+// are SQL. The function connect opens a connection to the trial's database. Steps that have succeeded in this trial are
+// not run again.
+func (g *Group) RunSetup(ctx context.Context, steps []targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) error {
+	app := g.Get(faults.App.Instance(0))
+	for i := len(g.setupResponses); i < len(steps); i++ {
+		response, err := g.runSetupStep(ctx, app, steps[i], connect)
+		if failed, ok := errors.AsType[*TargetError](err); ok && ctx.Err() == nil {
+			if failed.Instance != "" {
+				failed.What = failed.Instance + " " + failed.What
+			}
+			failed.Stage, failed.Instance, failed.What = StageSetup, "", fmt.Sprintf("setup step %d of %d failed: %s", i+1, len(steps), failed.What)
+			return failed
+		} else if err != nil {
+			return errors.Join(ctx.Err(), err)
+		}
+		g.setupResponses = append(g.setupResponses, response)
+	}
+	return nil
+}
+
+// SetupResponses returns the response to each setup step that has succeeded.
+func (g *Group) SetupResponses() []Response { return g.setupResponses }
+
+func (g *Group) runSetupStep(ctx context.Context, app *Instance, step targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) (Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, setupStepTimeout)
+	defer cancel()
+	if step.SQL != "" {
+		return g.runSetupSQL(ctx, app, step, connect)
+	}
+	switch a := g.SendSetupRequest(ctx, app, step.Request); {
+	case a.TargetError == nil:
+		return a.Response, nil
+	case ctx.Err() != nil:
+		return Response{}, app.NewError(StageSetup, fmt.Sprintf("did not finish %s within %v", step.Name(), setupStepTimeout), "")
+	default:
+		return Response{}, a.TargetError
+	}
+}
+
+// runSetupSQL runs a step on a connection of its own, so that its settings and its open transaction end with it.
+func (g *Group) runSetupSQL(ctx context.Context, app *Instance, step targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) (Response, error) {
+	addresses := app.Addresses
+	addresses.Saved = g.SetupValues()
+	sql, expandErr := manifest.Expand(step.SQL, addresses)
+	reader, compileErr := manifest.CompileSave(step.Request)
+	if err := errors.Join(expandErr, compileErr); err != nil {
+		return Response{}, &TargetError{What: err.Error()}
+	}
+	conn, err := connect(ctx)
+	if err != nil {
+		return Response{}, fmt.Errorf("connect to the database for a setup step: %w", err)
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // the step's result is known by then
+	results, err := conn.PgConn().Exec(ctx, sql).ReadAll()
+	switch _, isRefused := errors.AsType[*pgconn.PgError](err); {
+	case isRefused || err != nil && ctx.Err() != nil:
+		return Response{}, &TargetError{What: maskSecrets(err.Error(), app.Spec.Secrets), Mend: "correct its sql: psql must be able to run it after the schema"}
+	case err != nil:
+		return Response{}, fmt.Errorf("run the SQL of a setup step: %w", err)
+	case conn.PgConn().TxStatus() != 'I':
+		return Response{}, &TargetError{What: "its sql leaves a transaction open", Mend: "end it with COMMIT"}
+	}
+	response := Response{Body: firstRowAsJSON(results)}
+	saved, err := reader.Read(nil, response.Body)
+	if err != nil {
+		return Response{}, &TargetError{What: "the first row of its result has " + err.Error(), Mend: "return that column, for example with RETURNING, or correct the step's save"}
+	}
+	g.requests.mu.Lock()
+	defer g.requests.mu.Unlock()
+	maps.Copy(g.requests.savedBySetup, saved)
+	return response, nil
+}
+
+// firstRowAsJSON returns the first row of the last result that has one, as an object of strings. It leaves NULL out.
+func firstRowAsJSON(results []*pgconn.Result) []byte {
+	row := map[string]string{}
+	for _, result := range results {
+		if len(result.Rows) == 0 {
+			continue
+		}
+		clear(row)
+		for i, value := range result.Rows[0] {
+			if value != nil {
+				row[result.FieldDescriptions[i].Name] = string(value)
+			}
+		}
+	}
+	body, _ := json.Marshal(row) // a map of strings is always valid
+	return body
+}
+
+// BorrowServices lets the group use the side services of the owner, which stops them.
+func (g *Group) BorrowServices(owner *Group) {
+	g.services, g.hasBorrowedServices = owner.services, true
+}
+
+// AdoptSetup takes over the responses and the saved values of the group that has run the setup steps.
+func (g *Group) AdoptSetup(from *Group) {
+	g.requests.mu.Lock()
+	defer g.requests.mu.Unlock()
+	g.setupResponses, g.requests.savedBySetup = from.setupResponses, from.SetupValues()
+}
+
+// ShutDown asks all instances to stop, as a deployment does, so that they can give up their leases. It kills those that
+// take too long.
+func (g *Group) ShutDown(ctx context.Context) error {
+	errs := make([]error, len(g.instances))
+	var stopping sync.WaitGroup
+	for i, in := range g.instances {
+		if p, exitRecorded := in.Process(true); p != nil {
+			stopping.Go(func() {
+				if errs[i] = errors.Join(terminate(ctx, p), p.Kill()); errs[i] == nil { // the kill ends its children
+					<-exitRecorded
+				}
+			})
+		}
+	}
+	stopping.Wait()
+	return errors.Join(errs...)
+}
