@@ -56,8 +56,9 @@ var importRules = []struct{ importer, allowed, reason string }{
 
 	{"internal/trial/ports", "", "free ports are found without knowing their use"},
 	{"internal/trial/uptime", "", "it knows when a server is away, and not what is asked of the server"},
+	{"internal/trial/sqlfile", "", "a schema file is read without a server"},
 	{"internal/trial/wait", "", "a wait knows nothing of what it waits for"},
-	{"internal/trial/target", "harness/scenario properties targets internal/history internal/manifest internal/proc internal/engine internal/roles internal/isolate/... internal/stack/... internal/wire/... internal/trial/ports internal/trial/wait", "the target's processes know no other part of a trial"},
+	{"internal/trial/target", "harness/scenario properties targets internal/history internal/manifest internal/proc internal/engine internal/roles internal/isolate/... internal/stack/... internal/wire/... internal/trial/ports internal/trial/sqlfile internal/trial/wait", "the target's processes know no other part of a trial"},
 	{"internal/trial/recorder", "properties internal/history/... internal/outlook internal/manifest internal/stack/broker internal/wire/... internal/trial/wait", "the recorder only writes down what the other parts report"},
 	{"internal/trial/nemesis", "properties internal/history/... internal/outlook internal/wire internal/stack/... internal/trial/recorder internal/trial/target internal/trial/uptime internal/trial/wait", "the nemesis injects faults, and reads no ledger"},
 	{"internal/trial", "harness/scenario properties targets internal/history internal/outlook internal/manifest internal/proc internal/engine internal/stack/... internal/wire internal/trial/...", "a trial calls its parts in order, and judges nothing"},

@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/isolate"
@@ -36,9 +34,9 @@ const (
 
 // createSchema creates the schema in the template database, of which each trial gets a copy.
 func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
-	for i, sql := range l.Target.SchemaSQL {
-		if _, err := conn.Exec(ctx, sql); err != nil {
-			return l.schemaError(i, err)
+	for i := range l.Target.SchemaSQL {
+		if err := applySchemaFile(ctx, conn, l.Target, i); err != nil {
+			return err
 		}
 	}
 	if schema := l.Target.Schema; len(schema.Run) > 0 || schema.ByApp {
@@ -216,46 +214,4 @@ func awaitOtherConnectionsClosed(ctx context.Context, conn *pgx.Conn) error {
 			return err
 		}
 	}
-}
-
-// schemaError returns the error for schema file i, which PostgreSQL has rejected. It includes the line and column
-// if PostgreSQL gave a position.
-func (l *Launcher) schemaError(i int, err error) *TargetError {
-	where := ""
-	if names := l.Target.Schema.Files; len(names) == len(l.Target.SchemaSQL) {
-		where = names[i]
-	}
-	message := err.Error()
-	if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok {
-		if pgErr.Position > 0 {
-			line, column := lineAndColumn(l.Target.SchemaSQL[i], int(pgErr.Position))
-			where += fmt.Sprintf(":%d:%d", line, column)
-		}
-		message = fmt.Sprintf("%s (SQLSTATE %s)", pgErr.Message, pgErr.Code)
-		for _, detail := range []string{pgErr.Detail, pgErr.Hint} {
-			if detail != "" {
-				message += ": " + detail
-			}
-		}
-	}
-	if where != "" {
-		where = " (" + strings.TrimPrefix(where, ":") + ")"
-	}
-	return &TargetError{Stage: StageSchema, What: fmt.Sprintf("schema file %d of %d%s cannot be applied: %s", i+1, len(l.Target.SchemaSQL), where, message),
-		Mend: "correct the SQL: psql must be able to apply the files, in this order, to an empty database"}
-}
-
-// lineAndColumn returns the position of the n-th character of the text. The parameter n, the line and the column
-// all count from 1.
-func lineAndColumn(text string, n int) (line, column int) {
-	line, column = 1, 1
-	for _, r := range text {
-		if n--; n == 0 {
-			break
-		}
-		if column++; r == '\n' {
-			line, column = line+1, 1
-		}
-	}
-	return line, column
 }

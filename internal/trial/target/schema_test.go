@@ -25,7 +25,7 @@ func TestBadSchema(t *testing.T) {
 		{"not from Postgres", named, errors.New("broken pipe"), "(b.sql) cannot be applied: broken pipe"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := (&Launcher{Target: c.target}).schemaError(1, c.err)
+			got := schemaFileError(c.target, 1, problemOfRejectedSQL(c.err, 0))
 			if got.Stage != StageSchema || !strings.Contains(got.Error(), c.want) {
 				t.Errorf("got %s: %v, want %q", got.Stage, got, c.want)
 			}
