@@ -131,7 +131,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 			err = &PreparationError{exit}
 		}
 	}()
-	prepare := func(context.Context) error { return t.prepare(ctx, j, &out) } // the stream outlasts this step
+	prepare := func(context.Context) error { return j.prepare(ctx, t, &out) } // the stream outlasts this step
 	if err := t.runUnlessGivenUp(ctx, func() bool { return false }, prepare); err != nil {
 		return out, err
 	}

@@ -26,7 +26,7 @@ func (e *PreparationError) Unwrap() error { return e.Err }
 
 // prepare does everything that comes before the history: it creates the database and the stream, starts the side
 // services, runs the setup, and creates the remaining components. If the setup fails, out gets the setup's history.
-func (t *trial) prepare(ctx context.Context, j *Job, out *Outcome) error {
+func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	if err := t.createResources(ctx); err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (t *trial) prepare(ctx context.Context, j *Job, out *Outcome) error {
 	}
 	hasSetup := len(t.launcher.Target.Setup) > 0
 	if hasSetup {
-		if err := t.runSetup(ctx, j, out); err != nil {
+		if err := j.runSetup(ctx, t, out); err != nil {
 			return &PreparationError{err}
 		}
 	}
@@ -57,7 +57,7 @@ func (t *trial) prepare(ctx context.Context, j *Job, out *Outcome) error {
 // runSetup runs the setup steps in a fault-free trial of their own, on the same database, stream and side services. Its
 // processes end before those of the trial itself start. So no fault meets a step, no request of a step is numbered, and a
 // scenario can still strike a role while it starts, or start the relays late.
-func (t *trial) runSetup(ctx context.Context, j *Job, out *Outcome) (err error) {
+func (j *Job) runSetup(ctx context.Context, t *trial, out *Outcome) (err error) {
 	logs := filepath.Join(out.LogsDir, "setup")
 	if err := os.MkdirAll(logs, 0o755); err != nil {
 		return fmt.Errorf("make a folder for the logs of the setup: %w", err)
@@ -74,7 +74,7 @@ func (t *trial) runSetup(ctx context.Context, j *Job, out *Outcome) (err error) 
 	}()
 	s.createRemainingComponents(j)
 	s.recordHistoryHeader()
-	if err := s.runWithTargetProcesses(ctx, logs, s.playSetup); err != nil {
+	if err := s.runWithTargetProcesses(ctx, logs, setupTrial{s}.play); err != nil {
 		return err
 	}
 	t.instances.AdoptSetup(s.instances)
@@ -93,8 +93,11 @@ func setupNeedsProcesses(t targets.Target) bool {
 	return slices.ContainsFunc(t.Setup, func(s targets.SetupStep) bool { return s.SQL == "" })
 }
 
-// playSetup starts the roles, runs the steps, waits until their events are out, and shuts the roles down.
-func (t *trial) playSetup(ctx context.Context) error {
+// setupTrial is the trial that runs the setup steps.
+type setupTrial struct{ *trial }
+
+// play starts the roles, runs the steps, waits until their events are out, and shuts the roles down.
+func (t setupTrial) play(ctx context.Context) error {
 	steps := t.launcher.Target.Setup
 	if !setupNeedsProcesses(t.launcher.Target) {
 		if err := t.instances.RunSetup(ctx, steps, t.db.Connect); err != nil {
@@ -131,7 +134,7 @@ func (t *trial) playSetup(ctx context.Context) error {
 
 // awaitSetupDrained waits until the events that the steps have caused are published and consumed. If they stay in the
 // outbox, a dry run goes on, because its order will show the reason.
-func (t *trial) awaitSetupDrained(ctx context.Context) error {
+func (t setupTrial) awaitSetupDrained(ctx context.Context) error {
 	since, step := t.recorder.Elapsed(), outlook.Wait
 	err := t.recorder.PollUntil(ctx, func() (bool, error) {
 		read := t.ledgers.Refresh
