@@ -3,6 +3,7 @@ package harness
 import (
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/doctor"
+	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/story"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -100,4 +101,10 @@ type (
 type (
 	TargetError = trial.TargetError
 	Stage       = trial.Stage
+)
+
+// These are the parts of a [TargetError] about a process that runs with isolate.
+type (
+	Attempt  = isolate.Attempt  // a connection that the process has opened
+	Protocol = isolate.Protocol // what the process spoke on that connection
 )

@@ -23,6 +23,7 @@ jobs:
         with:
           go-version-file: go.mod
       # The tests run without root, as they do for users. The script installs missing programs with sudo.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0 # the tests of isolate need user namespaces
       - run: .ci/run
 
   # Servers and roles in containers, of the official images.

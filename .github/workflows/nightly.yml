@@ -55,6 +55,7 @@ jobs:
         with:
           go-version-file: go.mod
       - run: .ci/needs
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0 # the tests of isolate need user namespaces
       - run: make -k run whole
 
   third-party-names:
