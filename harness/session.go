@@ -16,7 +16,9 @@ import (
 // Session owns the servers of a run. It also owns a guard process, which cleans up if the current process is
 // killed. One session can test several targets, one after another or in parallel with [Session.SideBySide]. Close
 // stops everything that the session has started.
-type Session struct{ servers *session.Session }
+type Session session.Handle
+
+func (s *Session) servers() *session.Session { return session.Of(session.Handle(*s)) }
 
 // Open starts a session with one PostgreSQL server and one broker for each job. If Options.Jobs is 0, it starts only
 // those of the first job, and runs add the others. Open also starts the guard process that cleans up if the current
@@ -30,12 +32,12 @@ func Open(ctx context.Context, o Options) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Session{servers}, nil
+	return new(Session(servers.Handle())), nil
 }
 
 // Close stops the session's processes and removes everything that the session has created. It is safe to call
 // Close more than once.
-func (s *Session) Close() error { return s.servers.Close() }
+func (s *Session) Close() error { return s.servers().Close() }
 
 // Run tests one target in a session of its own. See [Session.Run].
 func Run(ctx context.Context, target targets.Target, o Options) (Result, error) {
@@ -99,17 +101,17 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	if err := sweep.CheckScenario(sc, target); err != nil {
 		return nil, err
 	}
-	if err := s.servers.CheckRefusals(target, sc.AllFaults()); err != nil {
+	if err := s.servers().CheckRefusals(target, sc.AllFaults()); err != nil {
 		return nil, err
 	}
 	// The budget begins after the build, so a broker that has to be downloaded or started comes before it.
-	if err := s.servers.EnsureServersFor(ctx, target); err != nil {
+	if err := s.servers().EnsureServersFor(ctx, target); err != nil {
 		return nil, err
 	}
-	if err := s.servers.Build(ctx, target, o.Progress); err != nil {
+	if err := s.servers().Build(ctx, target, o.Progress); err != nil {
 		return nil, err
 	}
-	return s.servers.NewRun(ctx, target, o.sweepOptions(), time.Now())
+	return s.servers().NewRun(ctx, target, o.sweepOptions(), time.Now())
 }
 
 // Examine checks a target step by step: it builds the target, creates the schema, and observes one fault-free
@@ -124,7 +126,7 @@ func (s *Session) Examine(ctx context.Context, target targets.Target, o Options,
 	if err != nil {
 		return Examination{}, err
 	}
-	return doctor.Examine(ctx, s.servers, target, o.sweepOptions(), doctor.Jobs{Count: o.Jobs, CanAdd: o.mayAddJobs}, onStep)
+	return doctor.Examine(ctx, s.servers(), target, o.sweepOptions(), doctor.Jobs{Count: o.Jobs, CanAdd: o.mayAddJobs}, onStep)
 }
 
 // SideBySide calls the function do n times in parallel, for example to test n targets. Each call gets a part of
@@ -134,9 +136,9 @@ func (s *Session) Examine(ctx context.Context, target targets.Target, o Options,
 // If a call returns an error, SideBySide cancels the running calls, starts no more calls, and returns that error.
 // Closing a part does nothing: the parts are closed together with the session.
 func (s *Session) SideBySide(ctx context.Context, n int, do func(ctx context.Context, part *Session, i int) error) error {
-	parts, err := s.servers.Split(ctx, n)
+	parts, err := s.servers().Split(ctx, n)
 	if err != nil {
 		return err
 	}
-	return parallel.Times(ctx, parallel.FixedPool(len(parts)), n, func(ctx context.Context, part, i int) error { return do(ctx, &Session{parts[part]}, i) })
+	return parallel.Times(ctx, parallel.FixedPool(len(parts)), n, func(ctx context.Context, part, i int) error { return do(ctx, new(Session(parts[part].Handle())), i) })
 }

@@ -1,60 +1,64 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/outboxtest/outboxtest/docs"
-	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/cli/dialogue"
 	"github.com/outboxtest/outboxtest/internal/cli/exit"
 	"github.com/outboxtest/outboxtest/internal/cli/output"
-	"github.com/outboxtest/outboxtest/internal/manifest"
-	"github.com/outboxtest/outboxtest/internal/propose"
+	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/internal/session"
+	"github.com/outboxtest/outboxtest/internal/watch"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
 // initCommand implements the subcommand "outboxtest init".
 type initCommand struct {
-	app                                                       *cliApp
-	linePrinter                                               labeledLinePrinter
-	serverFlags                                               serverFlags
-	manifestFileName, targetName                              string
-	overwriteManifest, acceptAllProposals, skipTryingManifest bool
-	envAssignments                                            []string
-	flagValueByManifestPart                                   map[propose.Part]*string
+	app                                          *cliApp
+	linePrinter                                  labeledLinePrinter
+	serverFlags                                  serverFlags
+	manifestFileName, targetName                 string
+	overwriteManifest, acceptAllProposals        bool
+	startsNothing, skipsQuickRun, skipsIsolation bool
+	envAssignments                               []string
+	textsByPart                                  map[watch.Part]*[]string
+
+	service  *watch.Init
+	terminal *dialogue.Terminal // nil if nobody can answer questions
 }
 
 func newInitCommand(a *cliApp) *cobra.Command {
-	c := &initCommand{app: a, linePrinter: labeledLinePrinter{a.stdout}, flagValueByManifestPart: map[propose.Part]*string{}}
+	c := &initCommand{app: a, linePrinter: labeledLinePrinter{a.stdout}, textsByPart: map[watch.Part]*[]string{}}
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
-		Short: "Write a manifest for a service, and try it",
-		Long: `init reads the folder of a service in Go, Python, JavaScript or Java, including its
-SQL files, compose files and environment variables. Then it proposes a manifest: how
-an order is placed, how the tables are created, what publishes the events, which
-orders are committed, and how an event is read.
+		Short: "Watch a service, write its manifest, and test it",
+		Long: `init needs the command that starts your service, and one request that places an
+order. It starts the service against its own PostgreSQL and broker, places a few
+orders, and watches: which row holds an order, which row is written with it, which
+message names it, and which value stays the same in a duplicate.
 
-On a terminal, init asks about each part, and Enter accepts the proposal. Without a
-terminal, or with --yes, it uses the proposals and the flags. If a part is neither
-found nor given by a flag, init writes nothing.
+It writes what it saw into a manifest, marks what it could not see, and then does
+what outboxtest run --quick does. On Linux the service runs in a network of its own,
+so it keeps its usual addresses and can reach nothing else.
 
-Comments in the manifest say where each value was found. Last, init tries the manifest
-step by step, as outboxtest doctor does. docs/init.md lists what init looks for.`,
+On a terminal, init asks for what it lacks. The other flags replace what it would
+see. docs/init.md has the details.`,
 		Example: `  outboxtest init
-  outboxtest init services/orders --yes
-  outboxtest init --yes --order 'POST /orders {"ref":"{{.Order}}"}' --start 'python3 app.py' --relay app`,
+  outboxtest init --start ./service --request "curl localhost:8080/orders -d '{\"sku\":\"a\"}'"
+  outboxtest init services/orders --start 'node dist/main.js' --relay 'node dist/relay.js' \
+    --setup "curl localhost:3000/login -d '{\"name\":\"ann\"}'" \
+    --request "curl localhost:3000/orders -H 'Authorization: Bearer \$TOKEN' -d '{\"sku\":\"a\"}'"`,
 		Args: withUsageInArgsError(cobra.MaximumNArgs(1)),
 		RunE: a.withVerdictRecording(c.run),
 	}
@@ -63,211 +67,160 @@ step by step, as outboxtest doctor does. docs/init.md lists what init looks for.
 	set.StringVar(&c.manifestFileName, "file", "outbox.yaml", "write the manifest to the file `NAME` in the folder")
 	set.StringVar(&c.targetName, "name", "", "call the target `NAME` (default: the name of the folder)")
 	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest")
-	set.BoolVar(&c.acceptAllProposals, "yes", false, "accept all proposals without asking")
-	set.BoolVar(&c.skipTryingManifest, "no-trial", false, "do not try the manifest")
+	set.BoolVar(&c.acceptAllProposals, "yes", false, "ask nothing, and accept the proposed start command")
+	set.BoolVar(&c.startsNothing, "no-trial", false, "start nothing, and write only what the flags say")
+	set.BoolVar(&c.skipsQuickRun, "no-quick", false, "stop when the manifest is written")
+	set.BoolVar(&c.skipsIsolation, "no-isolate", false, "give the service its addresses by variables, so that the manifest also works on macOS")
 	set.StringArrayVar(&c.envAssignments, "env", nil, "set the variable `NAME=VALUE` for the processes; VALUE may contain templates, and the flag may be repeated")
-	for _, part := range propose.Parts() {
-		c.flagValueByManifestPart[part] = set.String(string(part), "", flagHelpForManifestPart(part).usage)
+	for _, part := range initParts() {
+		c.textsByPart[part.Part] = set.StringArray(string(part.Part), nil, part.usage)
 	}
 	return cmd
 }
 
-// manifestPartFlagHelp describes the flag for one part of the manifest, and gives an example value.
-type manifestPartFlagHelp struct{ usage, example string }
+var notInNamePattern = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 
-func flagHelpForManifestPart(part propose.Part) manifestPartFlagHelp {
-	kinds := brokers.Kinds()
-	return map[propose.Part]manifestPartFlagHelp{
-		propose.Order: {"how to place an order, as `TEXT`: an HTTP request with its body, or sql followed by statements, or stdio",
-			`'POST /orders {"ref":"{{.Order}}"}'   or 'sql INSERT ...; INSERT ...', or stdio`},
-		propose.Start: {"the `COMMAND` that starts the service",
-			`'python3 service.py'`},
-		propose.Ready: {"`WHEN` the service is ready: GET /path, port, or log followed by a regular expression",
-			`'GET /healthz'`},
-		propose.Schema: {"`HOW` the tables are created: SQL files, a migration command, by app, or none",
-			`schema.sql   or 'npm run migrate', or 'by app', or none`},
-		propose.Relay: {"the `COMMAND` that starts the relay, or app if the service publishes the events itself",
-			`'./relay'   or app, if the service itself publishes`},
-		propose.Broker: {"the `KIND` of broker that the events go to, if nothing in the folder shows it: " + strings.Join(kinds, ", "),
-			strings.Join(kinds, "   or ")},
-		propose.Topic: {"the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues, if they are hard-coded in the service",
-			`orders.placed`},
-		propose.Committed: {"the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id",
-			`'SELECT ref, id FROM orders'`},
-		propose.Pending: {"the `QUERY` that counts the events that are not published yet",
-			`'SELECT count(*) FROM outbox WHERE published_at IS NULL'`},
-		propose.EventOrder: {"the `RULE` that finds the order in an event, such as body:$.order",
-			`'body:$.order'`},
-		propose.EventID: {"the `RULE` that finds the id of an event, such as header:Event-Id",
-			`header:Event-Id`},
-	}[part]
-}
-
-func (c *initCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {
-	folder := "."
-	if len(args) == 1 {
-		folder = args[0]
-	}
+func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties.Verdict, err error) {
+	ctx, folder := cmd.Context(), cmp.Or(cmd.Flags().Arg(0), ".")
 	path, err := c.manifestPath(folder)
 	if err != nil {
 		return "", err
 	}
-	if _, err := c.serverFlags.harnessOptions(c.app, cmd); err != nil {
+	o, err := c.serverFlags.harnessOptions(c.app, cmd)
+	if err != nil {
 		return "", err
 	}
-	p, err := propose.Look(cmd.Context(), manifest.Folder(folder), cmp.Or(c.targetName, folderName(folder)))
-	if err != nil {
+	name := cmp.Or(c.targetName, strings.Trim(notInNamePattern.ReplaceAllString(folderName(folder), "-"), "-._"), "service")
+	if c.service, err = watch.NewInit(ctx, folder, name); err != nil {
 		return "", exit.BadInput("%v", err)
 	}
-	if err := c.overrideProposalWithFlags(cmd, p); err != nil {
+	c.service.Ask, c.service.Tell = c.ask, func(label, text string) { c.linePrinter.printLabeledLine(label, "%s", text) }
+	if c.app.isInteractive && !c.acceptAllProposals {
+		c.terminal = dialogue.NewTerminal(c.app.stdin, c.app.stderr)
+	}
+	if err := c.setPartsFromFlags(cmd); err != nil {
 		return "", err
 	}
-	c.linePrinter.printLabeledLine("looked at", "%s", p.Looked())
-	if err := c.askForOrCheckManifestParts(cmd, folder, p); err != nil {
+	if err := c.askForMissing(ctx, watch.Start, watch.Request); err != nil {
 		return "", err
 	}
-	text, err := p.Write(c.manifestFileName)
-	if err != nil {
-		return "", addFlagNamesToManifestErrors(err)
+	missing := c.service.Finish()
+	canStart := !slices.Contains(missing, watch.Start.Key()) && !slices.Contains(missing, watch.Request.Key())
+	if canStart {
+		if _, err := c.service.Target(); err != nil {
+			return "", addFlagNamesToManifestErrors(err)
+		}
 	}
-	if err := c.saveManifest(path, text); err != nil {
-		return "", err
-	}
-	if c.skipTryingManifest {
-		c.linePrinter.printLabeledLine("next", "outboxtest doctor %s", path)
+	if c.startsNothing || !canStart {
+		c.service.Prepare(false)
+		if _, err := c.writeManifest(path); err != nil {
+			return "", err
+		}
+		c.linePrinter.printLineToPaste("next", report.ShellCommand("doctor", path))
 		return properties.Pass, nil
 	}
-	return c.runDoctorOnManifest(cmd, path, text)
+	err = c.app.withHarnessSession(ctx, o, func(s *harness.Session) (err error) {
+		verdict, err = c.watchAndTest(ctx, s, o, path)
+		return err
+	})
+	return verdict, err
 }
 
-// manifestPath returns the path where init will write the manifest. It returns an error if that file exists and
-// --force is not set.
-func (c *initCommand) manifestPath(folder string) (string, error) {
-	info, err := os.Stat(folder)
-	switch ext := filepath.Ext(c.manifestFileName); {
-	case errors.Is(err, fs.ErrNotExist):
-		return "", exit.BadInput("there is no folder %s", folder)
-	case err != nil:
-		return "", exit.BadInput("read the folder: %v", err)
-	case !info.IsDir():
-		return "", exit.BadInput("%s is a file: name the service's folder", folder)
-	case c.manifestFileName != filepath.Base(c.manifestFileName) || c.manifestFileName == "." || c.manifestFileName == "..":
-		return "", exit.BadInput("--file %s: give a name without a folder: the manifest must be in the service's folder, because its paths are relative", c.manifestFileName)
-	case ext != ".yaml" && ext != ".yml":
-		return "", exit.BadInput("--file %s: the name must end with .yaml", c.manifestFileName)
-	}
-	path := filepath.Join(folder, c.manifestFileName)
-	info, err = os.Stat(path)
-	switch {
-	case err == nil && info.IsDir():
-		return "", exit.BadInput("--file %s: %s is a folder; give another name", c.manifestFileName, path)
-	case err == nil && !c.overwriteManifest:
-		return "", exit.BadInput("%s already exists: give --force to overwrite it, or --file with another name", path)
-	}
-	return path, nil
-}
-
-func folderName(folder string) string {
-	if absolute, err := filepath.Abs(folder); err == nil {
-		return filepath.Base(absolute)
-	}
-	return folder
-}
-
-// overrideProposalWithFlags replaces values in the proposed manifest with the values that the user gave in flags.
-func (c *initCommand) overrideProposalWithFlags(cmd *cobra.Command, p *propose.Proposal) error {
-	for _, part := range propose.Parts() {
-		if !cmd.Flags().Changed(string(part)) {
-			continue
-		}
-		if err := p.Set(part, *c.flagValueByManifestPart[part]); err != nil {
-			return exit.BadInput("--%v", err)
-		}
-	}
-	for _, variable := range c.envAssignments {
-		name, value, ok := strings.Cut(variable, "=")
-		if !ok {
-			return exit.BadInput("--env %s: give NAME=VALUE", variable)
-		}
-		if err := p.SetEnv(name, value); err != nil {
-			return exit.BadInput("--env %s: %v", variable, err)
-		}
-	}
-	return nil
-}
-
-// askForOrCheckManifestParts asks the user about each part of the proposed manifest. Without a terminal, or with --yes, it
-// only checks that no part is missing and prints the proposed values.
-func (c *initCommand) askForOrCheckManifestParts(cmd *cobra.Command, folder string, p *propose.Proposal) error {
-	unsupported, supported := strings.Join(p.OtherBrokers(), ", "), propose.Brokers("and")
-	if unsupported != "" {
-		c.linePrinter.printLabeledLine("broker", "%s: init does not know its clients, only those of %s", unsupported, supported)
-	}
-	setByFlag := func(part propose.Part) bool { return cmd.Flags().Changed(string(part)) }
-	if c.app.isInteractive && !c.acceptAllProposals {
-		return dialogue.Ask(cmd.Context(), c.app.stdin, c.app.stderr, p, setByFlag)
-	}
-	if unsupported != "" && !setByFlag(propose.Relay) {
-		return exit.BadInput("nothing was written: the service publishes to %s, and init knows only the clients of %s; if the service also publishes to one of those, name its relay: --relay %s",
-			unsupported, supported, flagHelpForManifestPart(propose.Relay).example)
-	}
-	var missing []string
-	for _, lack := range p.Missing() {
-		missing = append(missing, fmt.Sprintf("  %s\n      --%s %s", lack.Text, lack.Part, flagHelpForManifestPart(lack.Part).example))
-	}
-	if len(missing) > 0 {
-		return exit.BadInput("nothing was written, because these parts were neither found in %s nor given by a flag:\n%s", folder, strings.Join(missing, "\n"))
-	}
-	for _, part := range propose.Parts() {
-		// Print the topic even if none was found, as a warning: the service may publish to a topic that the
-		// harness does not read.
-		if value := p.Value(part); value != "" || part == propose.Topic && !p.Seen(part) {
-			c.linePrinter.printLabeledLine(string(part), "%s", cmp.Or(value, "-"))
-			for _, line := range p.Why(part) {
-				output.PrintLines(c.app.stdout, report.Wrap("              ", line))
+// askForMissing asks for each of the parts that the manifest still lacks.
+func (c *initCommand) askForMissing(ctx context.Context, parts ...watch.Part) error {
+	for _, part := range parts {
+		if slices.Contains(c.service.Finish(), part.Key()) {
+			if err := c.ask(ctx, part); err != nil {
+				return err
 			}
 		}
 	}
 	return nil
 }
 
-// addFlagNamesToManifestErrors rewrites a manifest's validation errors, so that each error names the flag that caused
-// it.
-func addFlagNamesToManifestErrors(err error) error {
-	problems, ok := errors.AsType[targets.Problems](err)
-	if !ok {
-		return err
+// watchAndTest watches the service and writes the manifest, however far it got. It then runs the quick plan.
+func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o harness.Options, path string) (properties.Verdict, error) {
+	found, err := c.watchService(ctx, session.Of(session.Handle(*s)))
+	target, writeErr := c.writeManifest(path)
+	if err != nil {
+		return "", addFlagNamesToManifestErrors(err)
 	}
-	var lines []string
-	for _, problem := range problems {
-		source := problem.Key
-		if part := propose.PartOf(problem.Key); part != "" {
-			source = "--" + string(part)
-		} else if problem.Key == "name" {
-			source = "--name"
+	if f := found.Failure; f != nil && writeErr != nil {
+		for _, line := range f.Evidence {
+			output.PrintLines(c.app.stdout, report.Wrap("  ", line))
 		}
-		lines = append(lines, "  "+source+": "+problem.Text)
+		return "", exit.BadInput("%s; %s\n  Then run init again with --force, or complete %s by hand.", f.What, f.Fix, path)
 	}
-	return exit.BadInput("the manifest would not be valid, so nothing was written:\n%s", strings.Join(lines, "\n"))
+	if writeErr != nil || c.skipsQuickRun {
+		if writeErr == nil {
+			c.linePrinter.printLineToPaste("next", report.ShellCommand("run", path, "--quick"))
+		}
+		return properties.Pass, writeErr
+	}
+	c.linePrinter.printLineToPaste("test", report.ShellCommand("run", path, "--quick"))
+	o.Quick = true
+	run := runCommand{app: c.app}
+	verdict, err := run.runAndReport(ctx, target, o, func(use func(*harness.Session) error) error { return use(s) })
+	if err == nil {
+		c.linePrinter.printLineToPaste("next", "for every pull request: "+report.ShellCommand("run", path, "--quick"))
+		c.linePrinter.printLineToPaste("", "every night: "+report.ShellCommand("run", path)+", and "+report.ShellCommand("incidents", path))
+	}
+	return verdict, err
 }
 
-// saveManifest writes the manifest, and the JSON schema that the manifest's first line refers to.
-func (c *initCommand) saveManifest(path string, text []byte) error {
-	schemaPath := filepath.Join(filepath.Dir(path), propose.SchemaFile)
-	schemaNote := ", and " + propose.SchemaFile + " beside it for editors"
-	old, err := os.ReadFile(schemaPath)
-	switch {
-	case err == nil && bytes.Equal(old, docs.ManifestSchema()):
-	case err == nil && !c.overwriteManifest:
-		schemaNote = "; " + propose.SchemaFile + " exists in another version: --force overwrites it"
-	default:
-		if err := whole.WriteBytes(schemaPath, docs.ManifestSchema()); err != nil {
-			return exit.BadInput("write the schema for editors: %v", err)
+func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*watch.Findings, error) {
+	var obstacle error
+	if session.IsURL(s.Options.Stack.PostgresSource) {
+		obstacle = errors.New("a service cannot be isolated on a PostgreSQL that is given by URL")
+	} else if !c.skipsIsolation {
+		obstacle = isolate.Check(ctx, s.RoleCommand)
+	}
+	if obstacle != nil {
+		c.linePrinter.printLabeledLine("isolate", "%v; the service gets its addresses by variables instead", obstacle)
+	}
+	c.service.Prepare(obstacle == nil && !c.skipsIsolation)
+	if err := c.confirmRisks(ctx, c.service.RisksWithoutIsolation()); err != nil {
+		return nil, err
+	}
+	found, err := c.service.Watch(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	if refused := found.RefusedAddresses(); len(refused) > 0 {
+		c.linePrinter.printLabeledLine("refused", "the service tried to reach %s, and an isolated service cannot", strings.Join(refused, ", "))
+	}
+	for _, d := range found.Differences(targets.Manifest{Consumer: &targets.Consumer{}}) {
+		c.linePrinter.printLineToPaste(string(d.Key), d.Value)
+	}
+	if found.Finding != "" {
+		c.linePrinter.printLabeledLine("finding", "%s", found.Finding)
+	}
+	if found.Committed.Why == "" { // no order got in, so an answer about events would be of no use
+		return found, nil
+	}
+	return found, c.askForMissing(ctx, watch.Committed, watch.EventOrder, watch.EventID)
+}
+
+// writeManifest writes the manifest so far. It returns a bad-input error if that manifest cannot be run yet.
+func (c *initCommand) writeManifest(path string) (targets.Target, error) {
+	missing := c.service.Finish()
+	if err := c.saveManifest(path, c.service.Draft.Render(c.manifestFileName)); err != nil {
+		return targets.Target{}, err
+	}
+	var lines []string
+	for _, key := range missing {
+		line := fmt.Sprintf("  %s: %s", key, c.service.Draft.Missing[key])
+		if part, ok := findInitPart(func(p initPart) bool { return p.Key() == key }); ok {
+			line = fmt.Sprintf("  %s: give --%s, for example: %s", key, part.Part, part.example)
 		}
+		lines = append(lines, line)
 	}
-	if err := whole.WriteBytes(path, text); err != nil {
-		return exit.BadInput("write the manifest: %v", err)
+	if len(lines) > 0 {
+		return targets.Target{}, exit.BadInput("%s is not complete; fill in what it marks as NOT SEEN, or run init again with --force:\n%s", path, strings.Join(lines, "\n"))
 	}
-	c.linePrinter.printLabeledLine("wrote", "%s", path+schemaNote)
-	return nil
+	target, err := loadManifest(path)
+	if errors.As(err, new(targets.Problems)) {
+		err = addFlagNamesToManifestErrors(err)
+	}
+	return target, err
 }

@@ -69,7 +69,7 @@ func (x *terminal) answer(t *testing.T, question, text string) {
 	x.said.text.Reset()
 	x.said.text.WriteString(after)
 	x.said.mu.Unlock()
-	x.said.waitFor(t, "     > ")
+	x.said.waitFor(t, "  > ")
 	if _, err := x.master.WriteString(text); err != nil {
 		t.Fatal(err)
 	}
@@ -97,71 +97,33 @@ func shop(t *testing.T) string {
 	return dir
 }
 
-func TestInitAsksFiveQuestions(t *testing.T) {
+func TestInitAsksForTheStartCommandAndTheRequest(t *testing.T) {
 	dir := shop(t)
-	x := onTerminal(t, dir, "init", "--no-trial", "--pending", "SELECT 0")
-	x.answer(t, "1/5  How does an order get in?", "\n")
-	x.answer(t, "Which command starts the service?", "python3 -u service.py\n")
-	x.answer(t, "2/5  How are the tables made?", "missing.sql\n")
-	x.answer(t, "there is no file missing.sql", "schema.sql\n")
-	x.answer(t, "3/5  What publishes the events?", "\n")
-	x.answer(t, "4/5  Which query shows the committed orders?", "\n")
-	x.answer(t, "5/5  How is an event read?", "bdy:$.order\n")
-	x.answer(t, "bdy", "body:$.order\n")
-	x.answer(t, "Where is the event's own id?", "header:Event-Id\r\n")
+	if err := os.WriteFile(filepath.Join(dir, "Procfile"), []byte("web: python3 service.py\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	x := onTerminal(t, dir, "init", "--no-trial", "--committed", "SELECT reference FROM orders", "--event-order", "body:$.order", "--event-id", "header:Event-Id")
+	x.answer(t, "Press Enter for: python3 service.py", "\n")
+	x.answer(t, "Which request places one order?", "curl localhost:8080/orders \\\n -d '{\"reference\":\"{{.Order}}\"}'\r\n")
 	if status := x.ends(t); status != 0 {
 		t.Fatalf("it ends with %d:\n%s", status, x.said.get())
 	}
-	text, err := os.ReadFile(filepath.Join(dir, "outbox.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []string{"start: [python3, -u, service.py]\n", "schema: [schema.sql]\n", "relay: app\n", "\npending: SELECT 0\n", "order: 'body:$.order'\n", "NATS_URL: '{{.Broker.URL}}'"} {
-		if !strings.Contains(string(text), want) {
+	text := textOf(t, filepath.Join(dir, "outbox.yaml"))
+	for _, want := range []string{"start: [python3, service.py]\n", "http: POST /orders\n", `{"reference":"{{.Order}}"}`} {
+		if !strings.Contains(text, want) {
 			t.Errorf("there is no %q in\n%s", want, text)
 		}
 	}
 }
 
-// TestInitAsksForTheBroker: only where the folder does not show it.
-func TestInitAsksForTheBroker(t *testing.T) {
+func TestCtrlCAtAQuestionWritesNothing(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "compose.yml"), []byte("services: {a: {image: nats}, b: {image: rabbitmq}}\n"), 0o644); err != nil {
-		t.Fatal(err)
+	x := onTerminal(t, dir, "init")
+	x.answer(t, "Which command starts the service?", "\x03")
+	if status := x.ends(t); status != exit.StatusInterrupted {
+		t.Errorf("it ends with %d:\n%s", status, x.said.get())
 	}
-	x := onTerminal(t, dir, "init", "--no-trial", "--order", `POST /orders {"ref":"{{.Order}}"}`, "--start", "./service", "--schema", "none", "--relay", "./relay",
-		"--committed", "SELECT ref FROM orders", "--pending", "", "--event-order", "body:$.ref", "--event-id", "header:message-id")
-	x.answer(t, "Which broker do the events go to?", "\n")
-	x.answer(t, "There is nothing to propose here", "mqtt\n")
-	x.answer(t, "no kind of broker that is supported", "rabbitmq\n")
-	if status := x.ends(t); status != 0 {
-		t.Fatalf("it ends with %d:\n%s", status, x.said.get())
-	}
-	if text, err := os.ReadFile(filepath.Join(dir, "outbox.yaml")); err != nil || !strings.Contains(string(text), "\n  kind: rabbitmq\n") {
-		t.Errorf("the manifest (%v) is\n%s", err, text)
-	}
-}
-
-// TestCtrlCAtAQuestion: nothing is written.
-func TestCtrlCAtAQuestion(t *testing.T) {
-	for _, c := range []struct {
-		key    string
-		status int
-		says   string
-	}{{"\x03", exit.StatusInterrupted, "outboxtest: interrupted"}, {"\x04", exit.StatusBadInput, "the input ended before the last question: nothing was written"}} {
-		dir := shop(t)
-		before, err := os.ReadDir(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		x := onTerminal(t, dir, "init")
-		x.answer(t, "1/5  How does an order get in?", "\n")
-		x.answer(t, "Which command starts the service?", c.key)
-		if status := x.ends(t); status != c.status || !strings.Contains(x.said.get(), c.says) {
-			t.Errorf("it ends with %d, want %d:\n%s", status, c.status, x.said.get())
-		}
-		if after, err := os.ReadDir(dir); err != nil || len(after) != len(before) {
-			t.Errorf("it left %v (%v)", after, err)
-		}
+	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+		t.Errorf("it left %v (%v)", left, err)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"math"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // runCommand implements the subcommand "outboxtest run".
@@ -104,6 +106,11 @@ func (c *runCommand) run(cmd *cobra.Command, args []string) (properties.Verdict,
 	if err != nil {
 		return "", err
 	}
+	return c.runAndReport(cmd.Context(), target, o, func(use func(*harness.Session) error) error { return c.app.withHarnessSession(cmd.Context(), o, use) })
+}
+
+// runAndReport tests the target in the session that withSession provides, and writes the result.
+func (c *runCommand) runAndReport(ctx context.Context, target targets.Target, o harness.Options, withSession func(use func(*harness.Session) error) error) (properties.Verdict, error) {
 	out, err := c.outputFlags.Open(c.app.stdout, c.app.stderr)
 	if err != nil {
 		return "", err
@@ -113,15 +120,15 @@ func (c *runCommand) run(cmd *cobra.Command, args []string) (properties.Verdict,
 	}
 	o.Progress, o.ProveOverdue = c.app.progressMeter.CallbackForTarget(target.Ref), c.outputFlags.KnownFailures.File != ""
 	var result harness.Result
-	err = c.app.withHarnessSession(cmd.Context(), o, func(s *harness.Session) error {
-		result, err = s.Run(cmd.Context(), target, o)
+	err = withSession(func(s *harness.Session) error {
+		result, err = s.Run(ctx, target, o)
 		return err
 	})
 	if err != nil && !hasPartialResult(result, err) {
 		return "", err
 	}
 	// Report the partial result even if the run was interrupted or ended with an error.
-	verdict, writeErr := parallel.AbandonAfter(cmd.Context(), reportGrace, func() (properties.Verdict, error) { return out.WriteResult(o.Out, result) })
+	verdict, writeErr := parallel.AbandonAfter(ctx, reportGrace, func() (properties.Verdict, error) { return out.WriteResult(o.Out, result) })
 	if err == nil {
 		return verdict, writeErr
 	}

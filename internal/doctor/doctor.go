@@ -138,7 +138,7 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	if x.addFinalSteps(dry.Steps...); x.examination.Wrong() != nil && x.examination.Wrong().Outbox {
 		return x.confirmViolation(ctx, r)
 	}
-	return nil
+	return x.suggestWatchedKeys(ctx, s)
 }
 
 // addSteps adds each step to the examination once. A step that has passed is replaced if it fails later, for

@@ -50,6 +50,14 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	})
 }
 
+// NewJob returns one job for the target, on the session's first servers. The target must already be built.
+func (s *Session) NewJob(ctx context.Context, target targets.Target) (*trial.Job, error) {
+	if err := s.EnsureServersFor(ctx, target); err != nil {
+		return nil, err
+	}
+	return s.newJob(ctx, target, s.Stacks[0], trial.Config{})
+}
+
 // newJob creates a job on the stack. The parameter shared holds what the jobs of a run learn together.
 func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack, shared trial.Config) (*trial.Job, error) {
 	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")

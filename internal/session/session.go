@@ -80,6 +80,16 @@ type Session struct {
 	sharesParentServers bool // true for a result of Split, whose servers belong to the original session
 }
 
+// Handle refers to a session and has no exported fields. The public type harness.Session is a Handle, so the command
+// can reach the session behind it, and other modules cannot.
+type Handle struct{ session *Session }
+
+// Handle returns the handle of the session.
+func (s *Session) Handle() Handle { return Handle{s} }
+
+// Of returns the session of a handle.
+func Of(h Handle) *Session { return h.session }
+
 // Open starts the guard process that cleans up after a kill, and the servers of each job.
 func Open(ctx context.Context, o Options) (s *Session, err error) {
 	if o.HarnessBinary == "" {

@@ -64,6 +64,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.proxyBoard = wire.New(wire.Options{
 		OnObservation: func(o wire.Observation) {
 			t.loginWatcher.observe(o)
+			t.live.observe(o)
 			j.startMonitor.observeWire(t, o)
 			t.notes.AddPublishedMessage(o)
 			t.recorder.Observe(o)

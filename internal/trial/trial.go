@@ -34,6 +34,7 @@ type trial struct {
 	baseline    *properties.Baseline // may be nil
 	options     Options
 	dryRun      *dryRun // nil in a trial that will be judged
+	live        *Live   // nil unless the caller operates the trial
 	watcher     Watcher // may be nil
 	limits      outlook.Limits
 	orderFinder *manifest.OrderFinder
@@ -73,6 +74,9 @@ type trial struct {
 func (t *trial) run(ctx context.Context, logs string) error {
 	t.recordHistoryHeader()
 	err := t.runWithTargetProcesses(ctx, logs, func(ctx context.Context) error {
+		if t.live != nil {
+			return t.live.play(ctx, t)
+		}
 		if t.dryRun != nil {
 			return t.playDryRun(ctx)
 		}
@@ -85,7 +89,7 @@ func (t *trial) run(ctx context.Context, logs string) error {
 		}
 		return t.awaitReplicationSlotEvidence(ctx)
 	})
-	if err != nil {
+	if err != nil || t.live != nil {
 		return err
 	}
 	t.recordUnfiredFaults()

@@ -33,6 +33,8 @@ type Change struct {
 	// Table is the table's name without the schema. Kind is INSERT, UPDATE, DELETE or TRUNCATE. For
 	// pg_logical_emit_message, Kind is MESSAGE and Table is empty.
 	Table, Kind string
+	// SQLName is the table's name with its schema, quoted where SQL needs that.
+	SQLName string
 	// RowText has the columns and values as the server prints them. A bytea value that holds text is decoded.
 	RowText string
 }
@@ -171,7 +173,7 @@ func parseChange(text string) (c Change, ok bool) {
 		}
 		return digits
 	})
-	return Change{Table: withoutSchema(parts[1]), Kind: parts[2], RowText: row}, true
+	return Change{Table: withoutSchema(parts[1]), SQLName: parts[1], Kind: parts[2], RowText: row}, true
 }
 
 // withoutSchema returns the table part of schema.table. Either part may be quoted.

@@ -1,0 +1,146 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/cli/dialogue"
+	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/watch"
+	"github.com/outboxtest/outboxtest/internal/watch/hints"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// initPart describes one thing that the user can tell init, by a flag or in answer to a question.
+type initPart struct {
+	watch.Part
+	usage, question, example string
+}
+
+func initParts() []initPart {
+	return []initPart{
+		{watch.Start, "the `COMMAND` that starts the service", "Which command starts the service?", "./service"},
+		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command", "Which request places one order?",
+			`curl -X POST localhost:8080/orders -d '{"sku":"a","note":"x"}'`},
+		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
+		{watch.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
+		{watch.Service, "a side service such as a cache, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
+		{watch.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},
+		{watch.Schema, "`HOW` the tables are created: SQL files, a migration command, by app, or none", "How are the tables created? Name SQL files, or a command.", "npm run migrate"},
+		{watch.Relay, "the `COMMAND` that starts the relay, or app if the service publishes the events itself", "Which command starts the process that publishes the events?", "./relay"},
+		{watch.Consumer, "the `COMMAND` that starts your consumer, if it is to be tested too", "", ""},
+		{watch.Broker, "the `KIND` of broker that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},
+		{watch.Topic, "the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues", "", ""},
+		{watch.Committed, "the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id", "Which query returns the committed orders?", "SELECT ref, id FROM orders"},
+		{watch.Pending, "the `QUERY` that counts the events that are not published yet", "", ""},
+		{watch.EventOrder, "the `RULE` that finds the order in an event, such as body:$.order", "Where does an event name its order?", "body:$.order"},
+		{watch.EventID, "the `RULE` that finds the id of an event, such as header:Event-Id", "Where does an event have its id?", "header:Event-Id"},
+	}
+}
+
+func findInitPart(matches func(initPart) bool) (initPart, bool) {
+	parts := initParts()
+	if i := slices.IndexFunc(parts, matches); i >= 0 {
+		return parts[i], true
+	}
+	return initPart{}, false
+}
+
+// setPartsFromFlags gives init what the flags say.
+func (c *initCommand) setPartsFromFlags(cmd *cobra.Command) error {
+	if cmd.Flags().Changed(string(watch.Request)) && cmd.Flags().Changed(string(watch.Order)) {
+		return exit.BadInput("--request and --order both say how to place an order: leave one of them out")
+	}
+	// The flag --broker replaces the manifest's broker, so the service can be watched only with that kind.
+	if given, ok := brokers.Find(func(d brokers.Descriptor) bool {
+		source := strings.TrimPrefix(c.serverFlags.unvalidatedOptions.Broker, serverSourceContainer+":")
+		return source == string(d.Kind) || strings.HasPrefix(source, d.ServerURLScheme+"://")
+	}); ok && len(*c.textsByPart[watch.Broker]) == 0 {
+		*c.textsByPart[watch.Broker] = []string{string(given.Kind)}
+	}
+	for _, part := range initParts() {
+		for _, text := range *c.textsByPart[part.Part] {
+			if err := c.service.Set(part.Part, text); err != nil {
+				return exit.BadInput("--%s: %v", part.Part, err)
+			}
+		}
+	}
+	for _, variable := range c.envAssignments {
+		name, value, ok := strings.Cut(variable, "=")
+		if !ok {
+			return exit.BadInput("--env %s: give NAME=VALUE", variable)
+		}
+		if err := c.service.SetEnv(name, value); err != nil {
+			return exit.BadInput("--env: %v", err)
+		}
+	}
+	return nil
+}
+
+// ask asks for a part on a terminal. Elsewhere, or with --yes, it takes the folder's proposal for the start command.
+func (c *initCommand) ask(ctx context.Context, part watch.Part) error {
+	described, _ := findInitPart(func(p initPart) bool { return p.Part == part })
+	q := dialogue.Question{Text: described.question, Help: []string{"For example: " + described.example}}
+	var proposals []hints.Proposal
+	if part == watch.Start {
+		proposals = c.service.Folder.Starts
+	}
+	for i, p := range proposals {
+		if q.Help = append(q.Help, p.Source+" has: "+p.Text); i == 0 {
+			q.Proposal = p.Text
+		}
+	}
+	switch {
+	case c.terminal != nil:
+		return c.terminal.Ask(ctx, q, func(answer string) error { return c.service.Set(part, answer) })
+	case q.Proposal != "" && c.service.Set(part, q.Proposal) == nil:
+		c.service.Draft.Note(part.Key(), "This comes from %s.", proposals[0].Source)
+		c.linePrinter.printLabeledLine(string(part), "%s, from %s", q.Proposal, proposals[0].Source)
+	}
+	return nil
+}
+
+// confirmRisks asks before a service is started that might reach something outside the trial.
+func (c *initCommand) confirmRisks(ctx context.Context, risks []string) error {
+	isConfirmed := len(risks) == 0
+	if !isConfirmed && c.terminal != nil {
+		q := dialogue.Question{Text: "The service is not isolated. Start it anyway? (yes or no)", Help: risks, Proposal: "no"}
+		if err := c.terminal.Ask(ctx, q, func(answer string) error {
+			isConfirmed = strings.EqualFold(answer, "yes") || strings.EqualFold(answer, "y")
+			return nil
+		}); err != nil {
+			return err
+		}
+	}
+	if !isConfirmed {
+		return exit.BadInput("nothing was started, because the service is not isolated, and\n  %s", strings.Join(risks, "\n  "))
+	}
+	return nil
+}
+
+// addFlagNamesToManifestErrors rewrites a manifest's validation errors, so that each error names the flag that caused it.
+func addFlagNamesToManifestErrors(err error) error {
+	problems, ok := errors.AsType[targets.Problems](err)
+	if !ok {
+		return err
+	}
+	var lines []string
+	for _, problem := range problems {
+		source := problem.Key
+		switch part, ok := findInitPart(func(p initPart) bool { return strings.HasPrefix(problem.Key, string(p.Key())) }); {
+		case strings.Contains(problem.Key, ".env."):
+			source = "--env " + problem.Key[strings.LastIndex(problem.Key, ".")+1:]
+		case ok:
+			source = "--" + string(part.Part)
+		case problem.Key == "name":
+			source = "--name"
+		}
+		lines = append(lines, "  "+source+": "+problem.Text)
+	}
+	return exit.BadInput("the manifest is not valid:\n%s", strings.Join(slices.Compact(lines), "\n"))
+}

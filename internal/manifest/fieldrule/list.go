@@ -1,0 +1,62 @@
+package fieldrule
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Field is a value in a message, with the rule that selects it.
+type Field struct {
+	Rule string
+	// Name is the header's name or the last key of the path. For any other field it is the rule itself.
+	Name  string
+	Value string
+}
+
+// maxListedDepth limits how deeply [List] searches nested JSON.
+const maxListedDepth = 8
+
+// List returns every value of the message that a rule can select: those in the body, the headers, the key and the topic.
+// A body that is no JSON object or array counts as one value.
+func List(m Message) (list []Field) {
+	document, err := parseJSON(m.Body)
+	if list = listJSON(nil, "", document); err != nil || len(list) == 0 {
+		list = []Field{{sourceWholeBody, sourceWholeBody, string(m.Body)}}
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.Header)) {
+		if values := m.Header[name]; len(values) > 0 && name != "" && !strings.ContainsAny(name, " \t\r\n:") {
+			list = append(list, Field{"header:" + name, name, values[0]})
+		}
+	}
+	list = append(list, Field{"key", "key", m.Key}, Field{"topic", "topic", m.Topic})
+	return slices.DeleteFunc(list, func(f Field) bool { return f.Value == "" })
+}
+
+func listJSON(path jsonPath, name string, value any) (list []Field) {
+	if len(path) > maxListedDepth {
+		return nil
+	}
+	text := ""
+	switch v := parseEmbeddedJSON(value).(type) {
+	case map[string]any:
+		for _, key := range slices.Sorted(maps.Keys(v)) {
+			list = append(list, listJSON(append(path, pathStep{key: key}), key, v[key])...)
+		}
+		return list
+	case []any:
+		for i, element := range v {
+			list = append(list, listJSON(append(path, pathStep{index: i, isIndex: true}), name, element)...)
+		}
+		return list
+	case json.Number:
+		text = v.String()
+	case bool:
+		text = strconv.FormatBool(v)
+	case string:
+		text = v
+	}
+	return []Field{{"body:" + path.String(), name, text}}
+}

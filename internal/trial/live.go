@@ -1,0 +1,113 @@
+package trial
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/outlook"
+	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Live is a trial that its caller operates step by step, in order to learn how a target behaves. It is never judged, and
+// it uses none of the manifest's queries.
+type Live struct {
+	DB        *postgres.Database
+	Instances *target.Group
+	// Publisher is the role that takes events from the outbox to the broker.
+	Publisher faults.Role
+
+	trial  *trial
+	onWire func(wire.Observation)
+	use    func(context.Context, *Live) error
+}
+
+// RunLive prepares a trial in which no process runs yet, calls use, and cleans up. The proxies call onWire under their lock.
+func (j *Job) RunLive(ctx context.Context, onWire func(wire.Observation), use func(context.Context, *Live) error) (Outcome, error) {
+	return j.executeWithAcceptedLogin(ctx, func() *trial {
+		return &trial{scenario: scenario.Scenario{Replicas: 1}, live: &Live{onWire: onWire, use: use}}
+	})
+}
+
+func (l *Live) play(ctx context.Context, t *trial) error {
+	if !t.commitLog.IsAvailable {
+		return errors.New("outboxtest watches a service by logical decoding, which this PostgreSQL does not allow: set wal_level to logical, or leave out --postgres")
+	}
+	l.trial, l.DB, l.Instances, l.Publisher = t, t.db, t.instances, t.launcher.PublisherRole()
+	return l.use(ctx, l)
+}
+
+// observe does nothing in a trial that is not live.
+func (l *Live) observe(o wire.Observation) {
+	if l != nil {
+		l.onWire(o)
+	}
+}
+
+// Start starts the instances of the roles, and waits until they are ready.
+func (l *Live) Start(ctx context.Context, roles ...faults.Role) error {
+	if err := l.Instances.Start(roles...); err != nil {
+		return err
+	}
+	return l.trial.awaitReady(ctx, roles...)
+}
+
+// Err returns the error of a role that has exited or was not ready in time, or nil.
+func (l *Live) Err() error { return l.trial.health.Err() }
+
+// History returns what was recorded so far.
+func (l *Live) History() []properties.Event { return l.trial.recorder.History() }
+
+// Place asks the app for an order, and returns the answer. An order that the app refuses does not end the trial.
+func (l *Live) Place(ctx context.Context, o scenario.Order) target.Answer {
+	if l.Instances.NeedsCustomerRegistration(o.Customer) {
+		if a := l.send(ctx, target.OpRegisterCustomer, o); a.Outcome != properties.OK {
+			return a
+		}
+	}
+	l.trial.recorder.Add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: history.OpPlace, Order: o.Order, Instance: faults.App.Instance(0).String()}})
+	a := l.send(ctx, history.OpPlace, o)
+	l.trial.recorder.Add(properties.Event{Kind: properties.KindAnswer, Answer: &properties.Answer{Op: history.OpPlace, Order: o.Order, Outcome: a.Outcome}})
+	return a
+}
+
+func (l *Live) send(ctx context.Context, op string, o scenario.Order) target.Answer {
+	app := l.Instances.Get(faults.App.Instance(0))
+	noAnswer := func(what string) target.Answer {
+		return target.Answer{Outcome: properties.Unknown, TargetError: app.NoAnswerError(what)}
+	}
+	driver, _ := app.Driver()
+	if driver == nil {
+		return noAnswer("is not running")
+	}
+	call, err := driver.Open(ctx)
+	if err != nil {
+		return noAnswer("takes no order: " + err.Error())
+	}
+	select {
+	case a, isAnswered := <-call.Send(op, o):
+		if isAnswered {
+			return a
+		}
+		return noAnswer("ended before it answered")
+	case <-time.After(outlook.AnswerTime):
+		return noAnswer(fmt.Sprintf("did not answer within %v", outlook.AnswerTime))
+	case <-ctx.Done():
+		return noAnswer("was interrupted")
+	}
+}
+
+// KillAtNextPublish kills the publisher at a moment of its next publish, and restarts it.
+func (l *Live) KillAtNextPublish(moment faults.Moment) error {
+	l.trial.health.TolerateTargetErrors()
+	at := faults.Point{Link: l.Publisher.Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: moment}
+	return l.trial.proxyBoard.ScheduleNextSegmentFaults([]faults.Fault{{Do: faults.Kill, At: &at}})
+}

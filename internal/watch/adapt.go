@@ -1,0 +1,135 @@
+package watch
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/isolate"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/watch/destination"
+)
+
+// adapt gives the service one thing that it lacked in its last start. It returns why the service is started again, or an
+// empty string if there is nothing more to try.
+func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) {
+	m := &in.Draft.Manifest
+	if a, ok := in.otherBroker(f.Attempts); ok {
+		m.Broker, in.hasSeenBroker = manifest.Broker{Kind: string(a.Protocol), Topics: m.Broker.Topics}, true
+		why = fmt.Sprintf("The service spoke to %s at %s:%d.", brokers.Of(m.Broker.Kind).DisplayName, a.Host, a.Port)
+		in.Draft.Note(Broker.Key(), "%s", why)
+		return why, nil
+	}
+	if a, program, ok := in.missingRedis(f.Attempts); ok {
+		why = fmt.Sprintf("The service spoke to Redis at %s:%d, so each trial starts one.", a.Host, a.Port)
+		in.Draft.Note(Service.Key(), "%s", why)
+		return why, in.parseService(fmt.Sprintf("%d=%s --bind 127.0.0.1 --port {{.Port}} --dir {{.Files}}", a.Port, program))
+	}
+	if in.needsOtherTopics(&f.Destination) {
+		return in.takeBroker(f), nil
+	}
+	if f.Failure == nil {
+		return "", nil
+	}
+	step := f.Failure.Step
+	if step == diagnosis.App && len(f.ListeningPorts) > 0 && in.port == 0 && !slices.Contains(f.ListeningPorts, m.App.Port) {
+		m.App.Port = f.ListeningPorts[0]
+		in.Draft.Note("app.port", "The service listened on this port.")
+		return fmt.Sprintf("The service listens on port %d.", m.App.Port), nil
+	}
+	if slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) && (!f.LacksTables || len(in.untriedSchemas) == 0) {
+		names := in.addAddressVariables()
+		if names = append(names, in.addVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"))...); len(names) > 0 {
+			return "It may need the variables " + strings.Join(names, ", ") + ".", nil
+		}
+	}
+	switch {
+	case (f.LacksTables || step == diagnosis.Schema) && !in.isGiven[Schema.Key()]:
+		return in.tryNextSchema(ctx, f)
+	case f.IsUnpolled && !in.isGiven[Relay.Key()]:
+		return in.tryNextRelay(ctx)
+	}
+	return "", nil
+}
+
+// shouldRestart reports whether [Init.adapt] would change something even if the service has not failed yet.
+func (in *Init) shouldRestart(attempts []isolate.Attempt, seen *destination.Seen) bool {
+	_, isOtherBroker := in.otherBroker(attempts)
+	_, _, lacksRedis := in.missingRedis(attempts)
+	return isOtherBroker || lacksRedis || in.needsOtherTopics(seen)
+}
+
+// otherBroker returns a refused connection to another kind of broker. The kind changes only once, and not if the service
+// also uses the present one.
+func (in *Init) otherBroker(attempts []isolate.Attempt) (isolate.Attempt, bool) {
+	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
+		return a.LedTo == "" && slices.Contains(brokers.Kinds(), string(a.Protocol))
+	})
+	if i < 0 || in.hasSeenBroker || in.isGiven[Broker.Key()] || slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker }) {
+		return isolate.Attempt{}, false
+	}
+	return attempts[i], true
+}
+
+// missingRedis returns a refused connection to Redis, if this machine has a server that can stand in.
+func (in *Init) missingRedis(attempts []isolate.Attempt) (_ isolate.Attempt, program string, ok bool) {
+	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == "" && a.Protocol == isolate.ProtocolRedis })
+	for _, program := range []string{"redis-server", "valkey-server"} {
+		if i >= 0 && in.Draft.Manifest.Services[fmt.Sprint("port", attempts[i].Port)].Start == nil {
+			if _, err := exec.LookPath(program); err == nil {
+				return attempts[i], program, true
+			}
+		}
+	}
+	return isolate.Attempt{}, "", false
+}
+
+func (in *Init) needsOtherTopics(seen *destination.Seen) bool {
+	return !in.isGiven[Topic.Key()] && seen.NeedsRestart(in.Draft.Manifest.Broker)
+}
+
+// takeBroker sets the topics, exchanges or queues that the service has used, and returns what was seen.
+func (in *Init) takeBroker(f *Findings) string {
+	next, why := f.Destination.Broker(in.Draft.Manifest.Broker)
+	if len(why) > 0 && !in.isGiven[Topic.Key()] {
+		in.Draft.Manifest.Broker = next
+		in.Draft.Notes["broker"] = append(in.Draft.Notes["broker"], why...)
+	}
+	return strings.Join(why, " ")
+}
+
+// tryNextSchema takes the next way to create the tables that the folder suggests, or asks the user. Without isolation
+// it runs no command that the user has not named, because that command might migrate the user's own database.
+func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err error) {
+	for len(in.untriedSchemas) > 0 {
+		next := in.untriedSchemas[0]
+		if in.untriedSchemas = in.untriedSchemas[1:]; len(next.Schema.Run) == 0 || in.Draft.Manifest.Isolate {
+			in.Draft.Manifest.Schema, in.ownEnvByRole[string(Schema)] = next.Schema, next.Schema.Env
+			in.Draft.Note(Schema.Key(), "The service did not create its tables. This comes from %s.", next.Source)
+			return fmt.Sprintf("The service lacks its tables, which %s may create.", next.Source), nil
+		}
+	}
+	f.Failure.Fix = "the service lacks its tables: give its SQL files or its migration command with --schema"
+	return in.ask(ctx, Schema)
+}
+
+func (in *Init) tryNextRelay(ctx context.Context) (why string, err error) {
+	if len(in.untriedRelays) == 0 {
+		return in.ask(ctx, Relay)
+	}
+	next := in.untriedRelays[0]
+	in.untriedRelays = in.untriedRelays[1:]
+	in.Draft.Note(Relay.Key(), "The service's own process published nothing. This command comes from %s.", next.Source)
+	return "Another process may publish the events: " + next.Text, in.parse(Relay, next.Text)
+}
+
+func (in *Init) ask(ctx context.Context, part Part) (why string, err error) {
+	if err := in.Ask(ctx, part); err != nil || !in.isGiven[part.Key()] {
+		return "", err
+	}
+	return "You have given --" + string(part) + ".", nil
+}

@@ -1,0 +1,132 @@
+package watch
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/watch/hints"
+)
+
+// variable is an environment variable of the service's processes.
+type variable struct{ value, why string }
+
+// roleOnlyPattern matches the templates that a migration command cannot use.
+var roleOnlyPattern = regexp.MustCompile(`\{\{\s*\.(Broker|Port|Topic|Stream|Instance|Index|Files)\b`)
+
+// applyEnv writes the variables into each process of the manifest.
+func (in *Init) applyEnv() {
+	m := &in.Draft.Manifest
+	envByKey := map[string]*map[string]string{}
+	if len(m.App.Start) > 0 {
+		envByKey[manifest.RoleApp] = &m.App.Env
+	}
+	if len(m.Relay.Start) > 0 {
+		envByKey[manifest.RoleRelay] = &m.Relay.Env
+	}
+	if m.Consumer != nil {
+		envByKey[manifest.RoleConsumer] = &m.Consumer.Env
+	}
+	if len(m.Schema.Run) > 0 {
+		envByKey[string(Schema)] = &m.Schema.Env
+	}
+	for key, target := range envByKey {
+		env := map[string]string{}
+		for name, v := range in.env() {
+			if key == string(Schema) && roleOnlyPattern.MatchString(v.value) {
+				continue
+			}
+			env[name] = v.value
+			in.Draft.Note(draft.Key(key+".env."+name), "%s", v.why)
+		}
+		maps.Copy(env, in.ownEnvByRole[key])
+		*target = env
+	}
+}
+
+// addVariable sets a variable unless it is set already, and reports whether it did.
+func (in *Init) addVariable(name string, v variable) bool {
+	if _, isSet := in.env()[name]; isSet {
+		return false
+	}
+	in.foundEnv[name] = v
+	return true
+}
+
+// addAddressVariables leads the addresses in the folder's settings to the trial's servers. It returns the new names.
+func (in *Init) addAddressVariables() (names []string) {
+	for _, s := range slices.Concat(in.Folder.PortVariables(in.port), in.Folder.Settings) {
+		v := variable{value: s.Template, why: s.Source + " has this variable."}
+		// In a network of its own, the address in the file leads to the trial's server, and has the form that the service expects.
+		if m := in.Draft.Manifest; m.Isolate && s.Value != "" && !strings.Contains(s.Value, "$") && !strings.Contains(s.Template, "{{.Port}}") && m.Broker.Kind != string(brokers.SQS) {
+			v.value = exampleValue(s)
+		} else if s.Template == "{{.Postgres.URL}}" && strings.HasPrefix(s.Value, "postgresql://") { // SQLAlchemy refuses the short scheme
+			v.value = "postgresql://{{.Postgres.User}}:{{urlquery .Postgres.Password}}@{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}"
+		}
+		if s.Template != "" && in.addVariable(s.Name, v) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+var (
+	wordPattern       = regexp.MustCompile(`[A-Za-z][A-Za-z0-9_]+`)
+	secretNamePattern = regexp.MustCompile(`(?i)secret|pass|token|key|credential`)
+	loginInURLPattern = regexp.MustCompile(`://[^/@]*@`)
+)
+
+// exampleValue returns a setting's value for the manifest. A secret is replaced, because the manifest will be committed.
+func exampleValue(s hints.Setting) string {
+	if secretNamePattern.MatchString(s.Name) {
+		return "not-a-secret-only-for-outboxtest"
+	}
+	return strings.ReplaceAll(loginInURLPattern.ReplaceAllString(s.Value, "://outboxtest:outboxtest@"), "{{", `{{"{{"}}`)
+}
+
+// addVariablesThatLogNames sets the variables that a failed process has named in its log. It returns the new names.
+// Without isolation it sets only addresses, because another setting may make the service call the outside.
+func (in *Init) addVariablesThatLogNames(log string) (names []string) {
+	m := in.Draft.Manifest
+	for _, word := range wordPattern.FindAllString(log, -1) {
+		name := strings.ToUpper(word)
+		if word != name && !strings.Contains(word, "_") {
+			continue
+		}
+		v := variable{why: "The service did not start without this variable, and its log named it."}
+		if i := slices.IndexFunc(in.Folder.Settings, func(s hints.Setting) bool { return s.Name == name }); i >= 0 && m.Isolate {
+			v.value, v.why = exampleValue(in.Folder.Settings[i]), fmt.Sprintf("%s It is in %s.", v.why, in.Folder.Settings[i].Source)
+		} else if strings.Contains(name, "_") {
+			v.value = hints.TemplateFor(name, brokers.Of(m.Broker.Kind).Kind)
+		}
+		if v.value != "" && in.addVariable(name, v) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// RisksWithoutIsolation lists why the service might reach something that outboxtest has not started.
+func (in *Init) RisksWithoutIsolation() (risks []string) {
+	m := in.Draft.Manifest
+	if m.Isolate {
+		return nil
+	}
+	texts := slices.Concat(m.App.Start, m.Relay.Start, slices.Collect(maps.Values(m.App.Env)), slices.Collect(maps.Values(m.Relay.Env)))
+	for _, server := range []string{"Postgres", "Broker"} {
+		if !strings.Contains(strings.Join(texts, " "), "."+server+".") {
+			risks = append(risks, fmt.Sprintf("no variable gives the service {{.%s.URL}}, so it may use an address of its own: add --env 'NAME={{.%[1]s.URL}}'", server))
+		}
+	}
+	for _, s := range in.Folder.Settings {
+		if _, isSet := in.env()[s.Name]; s.IsLoaded && s.PointsOutside && !isSet {
+			risks = append(risks, fmt.Sprintf("%s in %s points to a server that outboxtest does not start: replace it with --env %[1]s=VALUE", s.Name, s.Source))
+		}
+	}
+	return risks
+}

@@ -1,0 +1,304 @@
+// Package watch learns a service's manifest by running the service. [Observe] starts it once, places a few orders, and
+// looks at its rows, its answers and its messages. [Init] repeats that until the service has what it needs to run.
+package watch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/isolate"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/session"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/watch/destination"
+	"github.com/outboxtest/outboxtest/internal/watch/infer"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// These durations limit how long a service is watched. They decide no verdict: what is not seen in time is marked.
+const (
+	// eventPatience covers a job that runs once a minute.
+	eventPatience = 65 * time.Second
+	// quietTime is how long nothing must happen before the rows count as final.
+	quietTime    = time.Second
+	pollInterval = 100 * time.Millisecond
+)
+
+// Options says what to watch.
+type Options struct {
+	// Target needs no queries and no event rules. Its request need not name the order.
+	Target targets.Target
+	// Setup are requests that come before the first order. They may use values of earlier answers that no rule saves yet.
+	Setup []manifest.Request
+	// EndsAtRows ends the watching when the orders' rows are known.
+	EndsAtRows bool
+	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
+	UnpolledPatience time.Duration
+	// ShouldStop is asked regularly whether the service needs something that only a new start can give it. It may be nil.
+	ShouldStop func([]isolate.Attempt, *destination.Seen) bool
+	// OnProgress is told what happens next. It may be nil.
+	OnProgress func(text string)
+}
+
+// Findings is what one start of a service has shown.
+type Findings struct {
+	infer.Keys
+	// Place is the request with which the service takes one order after another, and PlaceWhy says how it was found.
+	Place    manifest.Request
+	PlaceWhy string
+	// Setup is [Options.Setup] with the rules that save values.
+	Setup []manifest.Request
+	// Poll is the time from poll to poll, or 0. Delay is the time from the last order until the events were out.
+	Poll, Delay time.Duration
+	// HasCreatedTables means that the app created tables when it started. LacksTables means that the app has reached
+	// PostgreSQL, and that the database has no tables or not those that the app asked for.
+	HasCreatedTables, LacksTables bool
+	// IsUnpolled means that the orders were committed, no event came, and nothing polled a table.
+	IsUnpolled  bool
+	Attempts    []isolate.Attempt
+	Destination destination.Seen
+	// ListeningPorts are the ports of an isolated app.
+	ListeningPorts []int
+	// Failure is why the watching ended early, or nil. It is also nil if [Options.ShouldStop] ended it.
+	Failure *diagnosis.Failure
+}
+
+// RefusedAddresses lists what an isolated service tried to reach in vain.
+func (f *Findings) RefusedAddresses() (addresses []string) {
+	for _, a := range f.Attempts {
+		if a.LedTo == "" {
+			addresses = append(addresses, fmt.Sprintf("%s:%d", a.Host, a.Port))
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(addresses)))
+}
+
+var errStopped = errors.New("the service has to start again")
+
+// Observe starts the target once and watches it. What the target does wrong is a [Findings.Failure], and no error.
+func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, error) {
+	if o.OnProgress == nil {
+		o.OnProgress = func(string) {}
+	}
+	w := &watcher{Options: o, found: &Findings{}}
+	var out trial.Outcome
+	job, err := s.NewJob(ctx, o.Target)
+	if err == nil {
+		out, err = job.RunLive(ctx, w.traffic.observer(&w.found.Destination), w.watchUnlessStopped)
+	}
+	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
+		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
+		return w.found, nil
+	}
+	if errors.Is(err, errStopped) {
+		err = nil
+	}
+	return w.found, cmp.Or(ctx.Err(), err)
+}
+
+// watcher holds the state of one call of [Observe].
+type watcher struct {
+	Options
+	found   *Findings
+	live    *trial.Live
+	traffic traffic
+	// savedValues are the values from the answers to [Options.Setup], by the names that later requests use.
+	savedValues map[string]string
+	orderCount  int
+	// commitDelay is how long after its answer the service commits an order.
+	commitDelay time.Duration
+}
+
+func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) error {
+	w.live = live
+	attempts := func() (list []isolate.Attempt) {
+		for _, in := range live.Instances.All() {
+			list = append(list, live.Instances.Attempts()[in.ID]...)
+		}
+		return list
+	}
+	watching, stop := context.WithCancelCause(ctx)
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		for sleep(watching) == nil {
+			if w.ShouldStop != nil && w.ShouldStop(attempts(), &w.found.Destination) {
+				stop(errStopped)
+			}
+		}
+	}()
+	err := w.watch(watching)
+	err = cmp.Or(context.Cause(watching), err)
+	stop(nil)
+	<-stopped
+	w.found.Attempts, w.found.ListeningPorts = attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
+	if tables, readErr := w.readTables(ctx); readErr == nil {
+		w.found.LacksTables = w.traffic.lacksTables(len(tables) > 0)
+	}
+	return err
+}
+
+func (w *watcher) watch(ctx context.Context) error {
+	if err := w.startRoles(ctx); err != nil {
+		return err
+	}
+	w.OnProgress("placing orders, to see which row holds them")
+	orders, err := w.placeOrders(ctx)
+	if err != nil || w.EndsAtRows {
+		return err
+	}
+	w.OnProgress(fmt.Sprintf("waiting for the orders' events, for at most %v", eventPatience))
+	seen, err := w.awaitEvents(ctx, orders)
+	if err != nil {
+		return err
+	}
+	w.found.Poll = diagnosis.MeasurePace([][]properties.Event{w.live.History()}).Poll
+	if w.found.OrdersWithEvent == 0 {
+		w.explainMissingEvents(seen)
+		return nil
+	}
+	w.OnProgress(fmt.Sprintf("killing the %s after a publish, to see which value stays the same in the duplicate", w.live.Publisher))
+	if seen.Repeat, err = w.provokeDuplicate(ctx); err != nil {
+		return err
+	}
+	w.found.Keys = seen.Infer(w.found.Place.ID != "")
+	return nil
+}
+
+// startRoles starts the app before the other roles, which may need the tables that it creates.
+func (w *watcher) startRoles(ctx context.Context) error {
+	before, err := w.readTables(ctx)
+	if err != nil {
+		return err
+	}
+	if err := w.live.Start(ctx, faults.App); err != nil {
+		return err
+	}
+	after, err := w.readTables(ctx)
+	if err != nil {
+		return err
+	}
+	w.traffic.forgetPolls()
+	w.found.HasCreatedTables = len(after) > len(before)
+	roles := []faults.Role{faults.Relay}
+	if w.Target.Consumer != nil {
+		roles = append(roles, faults.Consumer)
+	}
+	if err := w.live.Start(ctx, roles...); err != nil {
+		return err
+	}
+	if err := w.runSetup(ctx); err != nil {
+		return err
+	}
+	return w.separateSequences(ctx)
+}
+
+// await calls isDone until it returns true, until the time is up, or until a role fails.
+func (w *watcher) await(ctx context.Context, limit time.Duration, isDone func() (bool, error)) error {
+	for begin := time.Now(); ; {
+		if done, err := isDone(); done || err != nil || time.Since(begin) >= limit {
+			return err
+		}
+		if err := cmp.Or(sleep(ctx), w.live.Err()); err != nil {
+			return err
+		}
+	}
+}
+
+func sleep(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(pollInterval):
+		return nil
+	}
+}
+
+// awaitEvents waits until each order has an event, and the relay and the consumer have done their work on the rows.
+func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen infer.Seen, err error) {
+	const maxSettlingTime = 10 * time.Second // a service may write a heartbeat all the time
+	begin, changedAt, count := time.Now(), time.Now(), 0
+	look := func() (isQuiet bool, err error) {
+		if seen, err = w.read(ctx, orders); err != nil {
+			return false, err
+		}
+		if n := len(seen.Changes) + len(seen.Messages); n != count {
+			changedAt, count, w.found.Keys = time.Now(), n, seen.Infer(w.found.Place.ID != "")
+		}
+		return time.Since(changedAt) >= quietTime, nil
+	}
+	err = w.await(ctx, eventPatience, func() (bool, error) {
+		isQuiet, err := look()
+		isUnpolled := len(seen.Messages) == 0 && !isAnyTablePolled(seen)
+		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
+		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isUnpolled && w.UnpolledPatience > 0 && time.Since(begin) > w.UnpolledPatience, err
+	})
+	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {
+		return seen, err
+	}
+	err = w.await(ctx, maxSettlingTime, func() (bool, error) {
+		isQuiet, err := look()
+		return isQuiet && (w.Target.Consumer == nil || w.found.Applied.Value != ""), err
+	})
+	return seen, err
+}
+
+func (w *watcher) explainMissingEvents(seen infer.Seen) {
+	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
+	f := symptom.Failure(publisher.NewError(trial.StageLog, fmt.Sprintf("published no message within %v of the orders", w.found.Delay.Round(time.Second)), ""), nil)
+	switch w.found.IsUnpolled = len(seen.Messages) == 0 && !isAnyTablePolled(seen); {
+	case len(seen.Messages) > 0:
+		last := seen.Messages[len(seen.Messages)-1]
+		f = diagnosis.Failure{Step: diagnosis.Understood, What: w.found.Order.Why, Fix: "give --event-order and --event-id, or put the order's id into a header or the key",
+			Evidence: []string{fmt.Sprintf("the last message went to %q, and begins with %.200q", last.Topic, last.Body)}}
+	case w.found.IsUnpolled:
+		f.What, f.Fix = f.What+", and polled no table", "if another process publishes the events, give its command with --relay"
+	case !publisher.IsConnected(faults.Broker):
+		f.What, f.Fix = f.What+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
+	default:
+		f.Fix = "look for the reason in its log"
+	}
+	w.found.Failure = &f
+}
+
+// provokeDuplicate places one more order, and kills the publisher when the broker has the event. It returns that
+// message and the later ones.
+func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Message, err error) {
+	earlier, publisher := w.traffic.published(), w.live.Instances.Get(w.live.Publisher.Instance(0))
+	moment := faults.After
+	if earlier[len(earlier)-1].expectsReply {
+		moment = faults.Unanswered
+	}
+	if err := w.live.KillAtNextPublish(moment); err != nil {
+		return nil, err
+	}
+	w.placeOrder(ctx) // the kill may come before the answer
+	patience := 2*max(w.found.Poll, w.found.Delay) + 3*quietTime
+	if err := w.await(ctx, patience+publisher.ReadyTimeout, func() (bool, error) {
+		isBack := slices.ContainsFunc(w.live.History(), func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == history.FaultHealed })
+		return isBack && publisher.Status().IsStartupOver && publisher.IsConnected(faults.Postgres), nil
+	}); err != nil {
+		return nil, err
+	}
+	if err := w.endLeases(ctx); err != nil {
+		return nil, err
+	}
+	var later []publish
+	err = w.await(ctx, patience, func() (bool, error) {
+		later = slices.DeleteFunc(w.traffic.published()[len(earlier):], func(p publish) bool { return p.role != w.live.Publisher })
+		return len(later) > 0 && later[len(later)-1].connection != later[0].connection, nil
+	})
+	for _, p := range later {
+		messages = append(messages, p.Message)
+	}
+	return messages, err
+}

@@ -1,0 +1,93 @@
+package watch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/watch/destination"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// maxMessages limits the memory and the work for a service that publishes without a pause.
+const maxMessages = 200
+
+// traffic keeps what the proxies show of a service. It is safe for concurrent use.
+type traffic struct {
+	mu       sync.Mutex
+	messages []publish
+	// uses holds the tables that each role has polled or added rows to.
+	uses map[tableUse]bool
+	// isPlacing is true while the app answers a request. What the app reads then is no poll.
+	isPlacing                      bool
+	hasAppLoggedIn, isTableMissing bool
+}
+
+type publish struct {
+	manifest.Message
+	role         faults.Role
+	connection   int
+	expectsReply bool
+}
+
+type tableUse struct {
+	role   faults.Role
+	table  string
+	isPoll bool
+}
+
+func (t *traffic) observer(destinations *destination.Seen) func(wire.Observation) {
+	t.uses = map[tableUse]bool{}
+	return func(o wire.Observation) {
+		destinations.Observe(o)
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		role, l := faults.Role(o.Link.Role), label.Of(o.Label)
+		switch m := o.Event.Message; {
+		case m != nil && l == label.Publish && (o.Kind == wire.Request || o.Kind == wire.OneWay) && len(t.messages) < maxMessages:
+			t.messages = append(t.messages, publish{manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}, role, o.ConnID, o.Kind == wire.Request})
+		case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
+			const undefinedTable, undefinedSchema = "42P01", "3F000"
+			t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
+			t.isTableMissing = t.isTableMissing || strings.HasPrefix(o.Event.Error, undefinedTable) || strings.HasPrefix(o.Event.Error, undefinedSchema)
+			for _, s := range l.Statements() {
+				if isPoll := s.Verb() != label.Insert; !isPoll || l.IsIdle() && !(t.isPlacing && role == faults.App) {
+					t.uses[tableUse{role, s.WordsAfterVerb(), isPoll}] = true
+				}
+			}
+		}
+	}
+}
+
+func (t *traffic) withLock(do func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	do()
+}
+
+func (t *traffic) hasUse(role faults.Role, table string, isPoll bool) (has bool) {
+	t.withLock(func() { has = t.uses[tableUse{role, strings.ToLower(table), isPoll}] })
+	return has
+}
+
+// forgetPolls forgets what the roles have read so far. A migration reads tables that nobody polls.
+func (t *traffic) forgetPolls() {
+	t.withLock(func() {
+		maps.DeleteFunc(t.uses, func(u tableUse, _ bool) bool { return u.isPoll && u.role == faults.App })
+	})
+}
+
+func (t *traffic) lacksTables(hasTables bool) (lacks bool) {
+	t.withLock(func() { lacks = t.isTableMissing || t.hasAppLoggedIn && !hasTables })
+	return lacks
+}
+
+func (t *traffic) published() (list []publish) {
+	t.withLock(func() { list = slices.Clone(t.messages) })
+	return list
+}
