@@ -14,7 +14,6 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/cli/dialogue"
 	"github.com/outboxtest/outboxtest/internal/cli/exit"
-	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/report"
 	"github.com/outboxtest/outboxtest/internal/session"
@@ -147,9 +146,9 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 	}
 	if f := found.Failure; f != nil && writeErr != nil {
 		for _, line := range f.Evidence {
-			output.PrintLines(c.app.stdout, report.Wrap("  ", line))
+			fmt.Fprintln(c.app.stdout, "  "+line)
 		}
-		return "", exit.BadInput("%s; %s\n  Then run init again with --force, or complete %s by hand.", f.What, f.Fix, path)
+		return "", exit.BadInput("%s; %s\n  Then run init again with --force, or complete %s by hand.", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path)
 	}
 	if writeErr != nil || c.skipsQuickRun {
 		if writeErr == nil {

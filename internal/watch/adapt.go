@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os/exec"
 	"slices"
 	"strings"
@@ -41,7 +42,10 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		in.Draft.Note("app.port", "The service listened on this port.")
 		return fmt.Sprintf("The service listens on port %d.", m.App.Port), nil
 	}
-	if slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) && (!f.LacksTables || len(in.untriedSchemas) == 0) {
+	// A process that connects only when it has work fails later than at its start.
+	mayLackVariables := slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase ||
+		step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)
+	if mayLackVariables && (!f.LacksTables || len(in.untriedSchemas) == 0) {
 		names := in.addAddressVariables()
 		if names = append(names, in.addVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"))...); len(names) > 0 {
 			return "It may need the variables " + strings.Join(names, ", ") + ".", nil
@@ -108,12 +112,13 @@ func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err
 	for len(in.untriedSchemas) > 0 {
 		next := in.untriedSchemas[0]
 		if in.untriedSchemas = in.untriedSchemas[1:]; len(next.Schema.Run) == 0 || in.Draft.Manifest.Isolate {
+			maps.DeleteFunc(next.Schema.Env, func(name, _ string) bool { return in.env()[name].value != "" }) // the service's own value has worked
 			in.Draft.Manifest.Schema, in.ownEnvByRole[string(Schema)] = next.Schema, next.Schema.Env
 			in.Draft.Note(Schema.Key(), "The service did not create its tables. This comes from %s.", next.Source)
 			return fmt.Sprintf("The service lacks its tables, which %s may create.", next.Source), nil
 		}
 	}
-	f.Failure.Fix = "the service lacks its tables: give its SQL files or its migration command with --schema"
+	f.Failure.Fix = "the service needs its tables: give its SQL files in their order, or its migration command, with --schema"
 	return in.ask(ctx, Schema)
 }
 

@@ -62,6 +62,7 @@ type Findings struct {
 	// HasCreatedTables means that the app created tables when it started. LacksTables means that the app has reached
 	// PostgreSQL, and that the database has no tables or not those that the app asked for.
 	HasCreatedTables, LacksTables bool
+	HasReachedDatabase            bool
 	// IsUnpolled means that the orders were committed, no event came, and nothing polled a table.
 	IsUnpolled  bool
 	Attempts    []isolate.Attempt
@@ -142,7 +143,10 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	<-stopped
 	w.found.Attempts, w.found.ListeningPorts = attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
 	if tables, readErr := w.readTables(ctx); readErr == nil {
-		w.found.LacksTables = w.traffic.lacksTables(len(tables) > 0)
+		w.traffic.withLock(func() {
+			w.found.HasReachedDatabase = w.traffic.hasAppLoggedIn
+			w.found.LacksTables = w.traffic.isTableMissing || w.traffic.hasAppLoggedIn && len(tables) == 0
+		})
 	}
 	return err
 }

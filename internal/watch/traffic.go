@@ -82,11 +82,6 @@ func (t *traffic) forgetPolls() {
 	})
 }
 
-func (t *traffic) lacksTables(hasTables bool) (lacks bool) {
-	t.withLock(func() { lacks = t.isTableMissing || t.hasAppLoggedIn && !hasTables })
-	return lacks
-}
-
 func (t *traffic) published() (list []publish) {
 	t.withLock(func() { list = slices.Clone(t.messages) })
 	return list
