@@ -99,6 +99,9 @@ func (in *Init) needsOtherTopics(seen *destination.Seen) bool {
 // takeBroker sets the topics, exchanges or queues that the service has used, and returns what was seen.
 func (in *Init) takeBroker(f *Findings) string {
 	next, why := f.Destination.Broker(in.Draft.Manifest.Broker)
+	for i, text := range why {
+		why[i] = strings.ToUpper(text[:1]) + text[1:] + "."
+	}
 	if len(why) > 0 && !in.isGiven[Topic.Key()] {
 		in.Draft.Manifest.Broker = next
 		in.Draft.Notes["broker"] = append(in.Draft.Notes["broker"], why...)

@@ -78,7 +78,8 @@ func (in *Init) addAddressVariables() (names []string) {
 var (
 	wordPattern       = regexp.MustCompile(`[A-Za-z][A-Za-z0-9_]+`)
 	secretNamePattern = regexp.MustCompile(`(?i)secret|pass|token|key|credential`)
-	loginInURLPattern = regexp.MustCompile(`://[^/@]*@`)
+	loginInURLPattern = regexp.MustCompile(`://[^/]*@`)
+	passwordPattern   = regexp.MustCompile(`(?i)\b(password|pwd)=[^&; ]*`)
 )
 
 // exampleValue returns a setting's value for the manifest. A secret is replaced, because the manifest will be committed.
@@ -86,7 +87,8 @@ func exampleValue(s hints.Setting) string {
 	if secretNamePattern.MatchString(s.Name) {
 		return "not-a-secret-only-for-outboxtest"
 	}
-	return strings.ReplaceAll(loginInURLPattern.ReplaceAllString(s.Value, "://outboxtest:outboxtest@"), "{{", `{{"{{"}}`)
+	value := passwordPattern.ReplaceAllString(loginInURLPattern.ReplaceAllString(s.Value, "://outboxtest:outboxtest@"), "$1=outboxtest")
+	return strings.ReplaceAll(value, "{{", `{{"{{"}}`)
 }
 
 // addVariablesThatLogNames sets the variables that a failed process has named in its log. It returns the new names.
