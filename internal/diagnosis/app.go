@@ -134,6 +134,9 @@ func (o *observation) whyNotCommitted() (why, fix string) {
 		return "the app talked to Postgres and wrote nothing", commitFirst
 	case !db.hasCommit:
 		return "the app wrote, but its transaction was not committed", commitFirst
+	case len(o.ledgers.committedRows) > 0 && o.answer != nil && o.answer.Answer.ID != "":
+		return fmt.Sprintf("it returns %s, and none has the id %s that the answer gave", plural(len(o.ledgers.committedRows), "row"), truncate(o.answer.Answer.ID)),
+			"the first column must hold the value that id in app.place selects"
 	case len(o.ledgers.committedRows) > 0:
 		return fmt.Sprintf("it returns %s, and none names %s", plural(len(o.ledgers.committedRows), "row"), o.order),
 			fmt.Sprintf("the first column must hold the order that app.place or app.sql sent: %s, or its UUID %s, or a text that contains one of them", o.order, manifest.UUID(o.order))

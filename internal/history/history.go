@@ -177,6 +177,8 @@ type Answer struct {
 	// Accepted means that the app took the order to commit it later, as with HTTP status 202. The outcome is then
 	// ok only if the harness has seen the order committed.
 	Accepted bool `json:"accepted,omitempty"`
+	// ID is the id that the answer gave the order, if the manifest says where to find it.
+	ID string `json:"id,omitempty"`
 }
 
 // Skip lists planned orders that the app was never asked for. Why is the reason, as a sentence without a full stop.

@@ -105,6 +105,8 @@ type Holder struct {
 type Row struct {
 	Order string `json:"order"`
 	ID    string `json:"id,omitempty"`
+	// IsGuess means that neither a token nor an answer names the row, and that it may be another order's.
+	IsGuess bool `json:"guess,omitempty"`
 }
 
 // Message is one event in the broker's log. If the manifest's rule found no order in the message, Order is empty

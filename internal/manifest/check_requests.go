@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"fmt"
+	"io/fs"
 	"maps"
 	"regexp"
 	"slices"
@@ -174,5 +175,25 @@ func checkRequestLine(key, line string, known templateScope, f *problemList) {
 		if out, ok := checkTemplate(f, key, path, known); ok && (!strings.HasPrefix(path, "{{") && !strings.HasPrefix(out, "/") || hasSpaceOrControlChar(out)) {
 			f.add(key, `%s is not a path; begin it with "/", and write %%20 for a space`, fieldrule.QuoteTruncated(path))
 		}
+	}
+}
+
+// checkProtoFilesExist checks the .proto files of the requests, unless a build may still create them.
+func checkProtoFilesExist(t Target, dir fs.FS, f *problemList) {
+	check := func(list string, i int, r Request) {
+		if key := f.listElementKey(list, i) + ".proto"; r.Proto != "" && len(t.Build) == 0 && !f.hasProblem(key) {
+			if info, err := fs.Stat(dir, r.Proto); err != nil || info.IsDir() {
+				f.add(key, "there is no file %s; paths start at the manifest's folder", r.Proto)
+			}
+		}
+	}
+	for i, r := range t.App.Place {
+		check("app.place", i, r)
+	}
+	for i, r := range t.App.AbortBy {
+		check("app.abort", i, r)
+	}
+	for i, step := range t.Setup {
+		check("setup", i, step.Request)
 	}
 }

@@ -199,13 +199,28 @@ func (r *ResponseReader) Read(header map[string][]string, body []byte) (map[stri
 // NamesOrders reports whether the app's answers name the orders. See [Request.ID].
 func (a App) NamesOrders() bool { return len(a.Place) > 0 && a.Place[len(a.Place)-1].ID != "" }
 
-// usesInOrders reports whether a statement or a request of an order uses the fields that vary sets.
-func (a App) usesInOrders(vary func(a *Addresses, word string)) bool {
+// TakesToken reports whether the app is told which order it places, by its token, its UUID or its number.
+func (a App) TakesToken() bool {
+	return !a.NamesOrders() || a.usesInOrders(func(a *Addresses, word string) { a.Order = word })
+}
+
+// TakesNumber reports whether a statement or a request of an order uses {{.Number}}.
+func (a App) TakesNumber() bool {
+	return slices.ContainsFunc(a.orderTemplates(), func(text string) bool { return strings.Contains(text, ".Number") })
+}
+
+// orderTemplates returns the texts of the statements and the requests that place an order.
+func (a App) orderTemplates() []string {
 	texts := slices.Clone(a.SQL)
 	for _, r := range a.Place {
 		texts = append(texts, r.templates()...)
 	}
-	return slices.ContainsFunc(texts, func(text string) bool { return templateDependsOn(text, savedNamesIn(text), vary) })
+	return texts
+}
+
+// usesInOrders reports whether a statement or a request of an order uses the fields that vary sets.
+func (a App) usesInOrders(vary func(a *Addresses, word string)) bool {
+	return slices.ContainsFunc(a.orderTemplates(), func(text string) bool { return templateDependsOn(text, savedNamesIn(text), vary) })
 }
 
 // savedNamePattern matches the use of a saved value in a template.

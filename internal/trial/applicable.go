@@ -6,7 +6,9 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/failover"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // WhyNotApplicable says why the job cannot run the scenario with its target and its servers. The result is empty if
@@ -14,6 +16,9 @@ import (
 func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 	if s.TotalPadding() > 0 && !j.launcher.Target.App.TakesPadding() {
 		return "the scenario's orders have a padding, and the manifest's app never uses {{.Padding}}: put it into a field that the event carries"
+	}
+	if why := whyOrdersCannotBeNamed(j.launcher.Target.App, s); why != "" {
+		return why
 	}
 	servers := j.launcher.Stack
 	if s.Sequences != 0 && !servers.Postgres.HasSequenceFor(s.Sequences) {
@@ -49,6 +54,26 @@ func (j *Job) whyFailoverNotApplicable(s scenario.Scenario) string {
 	}
 	if slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Do == faults.RestartServer && f.Server == faults.Postgres }) {
 		return "an old primary does not stay read-only over a restart: put failover postgres and restart postgres into separate scenarios"
+	}
+	return ""
+}
+
+// whyOrdersCannotBeNamed says why the app's way to name its orders does not serve the scenario, or returns "".
+func whyOrdersCannotBeNamed(app targets.App, s scenario.Scenario) string {
+	if len(s.PoisonOrders()) > 0 && !app.TakesToken() {
+		return "a poison order must be known before its event is published, and only the app's answer names it: put {{.Order}} into a field that the event carries"
+	}
+	if !app.TakesNumber() {
+		return ""
+	}
+	placed, aborted := s.Orders()
+	orderByNumber := map[string]string{}
+	for _, order := range slices.Concat(placed, aborted) {
+		number := manifest.Number(order)
+		if other := orderByNumber[number]; other != "" {
+			return fmt.Sprintf("the orders %s and %s have the same {{.Number}}: rename one of them", other, order)
+		}
+		orderByNumber[number] = order
 	}
 	return ""
 }

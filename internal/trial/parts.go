@@ -48,6 +48,9 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	t.recorder = recorder.New(j.eventReader, t.orderFinder, time.Now)
 	consumers, _ := l.Consumers()
 	t.commitLog = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed), Consumers: consumers, Recorder: t.recorder}
+	if l.Target.App.NamesOrders() {
+		t.commitLog.Names = ledger.NewRowNames(l.Target.Committed, t.limits.HasFaults)
+	}
 	t.instances, err = target.NewGroup(ctx, l.Target.App)
 	t.instances.OnServiceExit = t.cancel
 	return err
@@ -93,6 +96,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.ledgers = ledger.NewReader(ledger.Config{
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, AppliedQuery: appliedQuery, PendingQuery: l.Target.Pending,
 		Consumers: consumers, EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
+		Names: t.commitLog.Names, Commits: t.commitLog,
 	})
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	t.nemesis = nemesis.New(nemesis.Config{

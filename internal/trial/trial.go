@@ -73,6 +73,7 @@ type trial struct {
 // returns, every process of the target is dead and every connection is closed.
 func (t *trial) run(ctx context.Context, logs string) error {
 	t.recordHistoryHeader()
+	t.ledgers.IgnoreInitialRows(ctx)
 	err := t.runWithTargetProcesses(ctx, logs, func(ctx context.Context) error {
 		if t.live != nil {
 			return t.live.play(ctx, t)

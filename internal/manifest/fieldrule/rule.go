@@ -36,6 +36,8 @@ type Rule struct {
 	path         jsonPath
 	// pattern is an optional regular expression. Its single capture group selects a part of the field's value.
 	pattern *regexp.Regexp
+	// parts holds the rules whose values are joined. If it is set, the other fields are not.
+	parts []Rule
 }
 
 // errFieldMissing means that a field is missing. A body that cannot be parsed is a different error.
@@ -183,6 +185,9 @@ func (r Rule) ArrayElements(m *Input) ([]*Input, error) {
 
 // FindValue returns the value that the rule selects. The value is never empty.
 func (r Rule) FindValue(m *Input) (string, error) {
+	if r.parts != nil {
+		return r.findJoinedValue(m)
+	}
 	values, err := r.fieldValues(m)
 	if err != nil {
 		return "", fmt.Errorf("looked for %s, %w", r.originalText, err)

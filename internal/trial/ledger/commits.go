@@ -19,6 +19,8 @@ type CommitLog struct {
 	OrderTable string
 	Consumers  []string
 	Recorder   *recorder.Recorder
+	// Names is nil unless the app's answers name the orders.
+	Names *RowNames
 	// IsAvailable is set by Start. It is false if the server does not allow logical decoding, which can happen
 	// on a user's own server. The commits are then known only from the proxies.
 	IsAvailable bool
@@ -62,6 +64,9 @@ func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, 
 			if slices.Contains(partitions, row.Table) {
 				row.Table = c.OrderTable
 			}
+			if c.Names != nil && row.Table == c.OrderTable {
+				c.Names.addOrderOfChange(&row, change.RowText, commit)
+			}
 			switch changes = append(changes, printedChange{row, change.RowText}); {
 			case len(row.Orders) > 0:
 				commit.Rows = append(commit.Rows, row)
@@ -99,6 +104,7 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 	if reading.Commits, printed, err = c.readWithValues(ctx); err != nil {
 		return err
 	}
+	ledgers.addIDsWithoutRows()
 	view := history.NewView(c.Recorder.History())
 	rows := findOutboxRows(printed, view, ledgers.PendingQuery)
 	if rows.compareWith(ledgers.finalEvents, ledgers.OrderToken, view, &reading); view.Excuses.HasPoison() {

@@ -34,9 +34,12 @@ type Config struct {
 	Consumers   []string
 	EventReader *manifest.EventReader
 	OrderFinder *manifest.OrderFinder
-	Recorder    *recorder.Recorder
-	Notes       *notes.Collector
-	Uptime      *uptime.Servers
+	// Names is nil unless the app's answers name the orders. Commits is needed only with Names.
+	Names    *RowNames
+	Commits  *CommitLog
+	Recorder *recorder.Recorder
+	Notes    *notes.Collector
+	Uptime   *uptime.Servers
 }
 
 // Reader reads the ledgers. It adds a ledger's content to the history whenever that content is new. Only
@@ -218,6 +221,14 @@ func (r *Reader) readCommittedOrders(ctx context.Context) error {
 // CommittedRows runs the manifest's `committed` query. In the result, each order of the trial is identified by its
 // token, such as "o1".
 func (r *Reader) CommittedRows(ctx context.Context) (Rows, error) {
+	rows, err := r.queryCommittedRows(ctx)
+	if err != nil || r.Names == nil {
+		return rows, err
+	}
+	return r.nameRows(ctx, rows)
+}
+
+func (r *Reader) queryCommittedRows(ctx context.Context) (Rows, error) {
 	q := query{target.StageCommitted, r.CommittedQuery, 1, 2, "the order's token and optionally the row's own id"}
 	rows, err := r.rowCache.read(ctx, r.DB.Conn(), q, func(values []any) (row properties.Row, err error) {
 		token, err := r.orders.findOrderToken(columnValueAsText(values[0]))

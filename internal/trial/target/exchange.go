@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/grpccall"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -28,11 +30,9 @@ type notSentError struct{ why, fix string }
 
 func (e *notSentError) Error() string { return e.why }
 
-const fixRequest = "correct the request"
-
 // send sends the request and judges the status of its response.
 func (e exchange) send(ctx context.Context) Answer {
-	response, err := e.roundTrip(ctx)
+	response, stderr, err := e.roundTrip(ctx)
 	var a Answer
 	switch notSent, isNotSent := errors.AsType[*notSentError](err); {
 	case isNotSent:
@@ -45,7 +45,7 @@ func (e exchange) send(ctx context.Context) Answer {
 		a.Outcome = properties.OK
 	default:
 		text := e.describeStatus(response)
-		if body := e.excerpt(response.Body); body != "" {
+		if body := cmp.Or(e.excerpt([]byte(lastLineOf(stderr))), e.excerpt(response.Body)); body != "" {
 			text += ": " + body
 		}
 		a = e.fail(properties.Failed, text, fmt.Sprintf("answered %s with %s", e.Name(), text), e.fixForStatus(response))
@@ -54,20 +54,76 @@ func (e exchange) send(ctx context.Context) Answer {
 	return a
 }
 
-func (e exchange) roundTrip(ctx context.Context) (Response, error) {
+// roundTrip sends the request. The result stderr is the end of a command's standard error.
+func (e exchange) roundTrip(ctx context.Context) (response Response, stderr string, err error) {
+	if e.Kind() == manifest.RequestCommand && e.instance.container != nil {
+		var stop func()
+		if e.addresses.Port, stop, err = forwardLoopbackPort(ctx, e.dial); err != nil {
+			return Response{}, "", &notSentError{why: err.Error()}
+		}
+		defer stop()
+	}
 	call, err := manifest.NewCall(e.Request, e.addresses)
 	if err != nil {
-		return Response{}, &notSentError{err.Error(), fixRequest}
+		return Response{}, "", &notSentError{err.Error(), fixRequest}
 	}
-	if e.Kind() != manifest.RequestHTTP {
-		return Response{}, &notSentError{"this kind of request is not supported", fixRequest}
+	for name, value := range call.Headers {
+		if strings.ContainsAny(value, "\r\n\x00") {
+			return Response{}, "", &notSentError{fmt.Sprintf("the value of its header %s is not one line", name), fixRequest}
+		}
 	}
-	return e.sendHTTP(ctx, call)
+	switch e.Kind() {
+	case manifest.RequestCommand:
+		return e.runRequestCommand(ctx, call)
+	case manifest.RequestGRPC:
+		response, err = e.sendGRPC(ctx, call)
+	default:
+		response, err = e.sendHTTP(ctx, call)
+	}
+	return response, "", err
 }
 
-func (e exchange) describeStatus(response Response) string { return e.describeHTTPStatus(response) }
+func (e exchange) describeStatus(response Response) string {
+	switch e.Kind() {
+	case manifest.RequestCommand:
+		return fmt.Sprintf("exit status %d", response.Status)
+	case manifest.RequestGRPC:
+		return fmt.Sprintf("gRPC code %d (%s)", response.Status, grpccall.CodeName(response.Status))
+	}
+	return e.describeHTTPStatus(response)
+}
 
-func (e exchange) fixForStatus(response Response) string { return e.fixForHTTPStatus(response) }
+// fixForStatus returns one sentence that says what to do about a status that does not mean success.
+func (e exchange) fixForStatus(response Response) string {
+	switch e.Kind() {
+	case manifest.RequestCommand:
+		return "correct the command, which reaches the app at 127.0.0.1:{{.Port}}; " + fixAccept
+	case manifest.RequestGRPC:
+		return e.fixForGRPCCode(response.Status)
+	}
+	return e.fixForHTTPStatus(response)
+}
+
+// These fixes are the same for several kinds of request.
+const (
+	fixRequest        = "correct the request"
+	fixAccept         = "if this status says that the request has worked, write it into accepted"
+	fixConflict       = "the app may want a new value in a field each time: put {{.Order}}, {{.UUID}} or {{.Number}} there, or write the status into accepted if it does no harm"
+	fixRefusedContent = "the app refuses what the request sends: correct its body and headers, or create what it refers to in setup"
+)
+
+func (e exchange) fixForLogin() string {
+	for name := range e.Headers {
+		if strings.EqualFold(name, "Authorization") || strings.EqualFold(name, "Cookie") {
+			return "the app does not accept the login in the header " + name + ": each trial has a new database, so log in with a request in setup or with once: customer, and save its token"
+		}
+	}
+	return "the app wants a login first: add the request that logs in to setup, or to place with once: customer, save its token, and send {{.Saved.token}} in a header"
+}
+
+func (e exchange) fixForAppError() string {
+	return fmt.Sprintf("read the app's own error, and check that the schema and the request %s are what the app expects", e.Name())
+}
 
 // readSaved returns the values that the request saves. If one is missing, it returns the answer for the whole call.
 func (e exchange) readSaved(response Response) (map[string]string, *Answer) {
@@ -111,6 +167,12 @@ func (e exchange) excerpt(body []byte) string {
 		text = strings.ToValidUTF8(text[:maxBodyExcerptBytes], "") + "..."
 	}
 	return text
+}
+
+// lastLineOf returns the last line that is not blank. A program usually ends with the reason for its failure.
+func lastLineOf(text string) string {
+	text = strings.TrimSpace(text)
+	return text[strings.LastIndexByte(text, '\n')+1:]
 }
 
 // connectionFailureReason says why a connection failed, without its addresses.

@@ -30,9 +30,6 @@ func (e exchange) sendHTTP(ctx context.Context, call manifest.Call) (Response, e
 		if strings.EqualFold(name, "Host") {
 			request.Host = value
 		}
-		if strings.ContainsAny(value, "\r\n\x00") {
-			return Response{}, &notSentError{fmt.Sprintf("the value of its header %s is not one line", name), fixRequest}
-		}
 	}
 	response, err := transport.RoundTrip(request)
 	if err != nil {
@@ -61,7 +58,6 @@ func (e exchange) describeHTTPStatus(response Response) string {
 	return fmt.Sprintf("HTTP %d", response.Status)
 }
 
-// fixForHTTPStatus returns one sentence that says what to do about a status that does not mean success.
 func (e exchange) fixForHTTPStatus(response Response) string {
 	switch status := response.Status; {
 	case redirectTarget(response) != "":
@@ -86,24 +82,5 @@ func (e exchange) fixForHTTPStatus(response Response) string {
 	case status/100 == 5:
 		return e.fixForAppError()
 	}
-	return "if this status says that the request has worked, write it into accepted"
-}
-
-// These fixes are the same for HTTP and gRPC.
-const (
-	fixConflict       = "the app may want a new value in a field each time: put {{.Order}}, {{.UUID}} or {{.Number}} there, or write the status into accepted if it does no harm"
-	fixRefusedContent = "the app refuses what the request sends: correct its body and headers, or create what it refers to in setup"
-)
-
-func (e exchange) fixForLogin() string {
-	for name := range e.Headers {
-		if strings.EqualFold(name, "Authorization") || strings.EqualFold(name, "Cookie") {
-			return "the app does not accept the login in the header " + name + ": each trial has a new database, so log in with a request in setup or with once: customer, and save its token"
-		}
-	}
-	return "the app wants a login first: add the request that logs in to setup, or to place with once: customer, save its token, and send {{.Saved.token}} in a header"
-}
-
-func (e exchange) fixForAppError() string {
-	return fmt.Sprintf("read the app's own error, and check that the schema and the request %s are what the app expects", e.Name())
+	return fixAccept
 }

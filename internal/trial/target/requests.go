@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/internal/grpccall"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/properties"
@@ -19,6 +20,7 @@ import (
 // app has returned during the setup and for each customer.
 type appRequests struct {
 	manifestDir string
+	grpc        grpccall.Caller
 
 	mu                    sync.Mutex
 	place, abort          []request // both are empty if the app takes its orders on its standard input
@@ -36,6 +38,9 @@ type request struct {
 
 // wantsLogin reports whether the status says that the app does not know the caller, or does not let the caller in.
 func (r request) wantsLogin(status int) bool {
+	if r.Kind() == manifest.RequestGRPC {
+		return isGRPCLoginCode(status)
+	}
 	return r.Kind() == manifest.RequestHTTP && (status == http.StatusUnauthorized || status == http.StatusForbidden)
 }
 

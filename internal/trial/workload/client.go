@@ -31,14 +31,16 @@ func (c *client) call(ctx context.Context, app faults.Instance, r request) {
 	a := c.send(ctx, c.Instances.Get(app), r)
 	if a.WasOrderAccepted {
 		_, err := c.awaitCommitted(ctx, app, r.order.Order)
+		id := a.OrderID
 		a = answerToAcceptedOrder(err)
+		a.OrderID = id
 	}
 	c.recordAnswer(r, a)
 }
 
 func (c *client) recordAnswer(r request, a target.Answer) {
 	c.Recorder.Add(properties.Event{Kind: properties.KindAnswer, Answer: &properties.Answer{
-		Op: r.op, Order: r.order.Order, Outcome: a.Outcome, Error: a.Reason, Accepted: a.WasOrderAccepted}})
+		Op: r.op, Order: r.order.Order, Outcome: a.Outcome, Error: a.Reason, Accepted: a.WasOrderAccepted, ID: a.OrderID}})
 }
 
 func (c *client) send(ctx context.Context, in *target.Instance, r request) target.Answer {
@@ -56,9 +58,30 @@ func (c *client) send(ctx context.Context, in *target.Instance, r request) targe
 		c.Recorder.Add(event)
 		return target.UnknownAnswer(err.Error())
 	}
+	nameOrder := c.beginNaming(in, r)
 	a := c.awaitAnswer(ctx, in, driver, r.op+" "+o.Order, call.Send(r.op, o), timeout)
+	nameOrder(a.OrderID)
 	c.failOnUnexpectedError(ctx, o, a)
 	return a
+}
+
+// beginNaming announces a call that may write a row, if the app's answers name the orders. The caller passes the id
+// of the answer, or "", to the function that beginNaming returns.
+func (c *client) beginNaming(in *target.Instance, r request) func(id string) {
+	if c.Ledgers.Names == nil {
+		return func(string) {}
+	}
+	end := c.Ledgers.Names.BeginCall(r.order.Order, r.op == history.OpAbort, c.Recorder.Elapsed())
+	return func(id string) {
+		switch err := end(id, c.Recorder.Elapsed()); {
+		case err == nil:
+		case c.Limits.HasFaults: // a server that has lost a commit may give out its id again
+			c.Recorder.AddProblem(fmt.Sprintf("%s %v", in.ID, err))
+		default:
+			c.Health.Fail(in.NewError(target.StageOrder, err.Error(),
+				"id in app.place must select a value that is new for each order; if the app takes equal requests for repeats, put {{.UUID}} into its idempotency key"))
+		}
+	}
 }
 
 // registerCustomer registers the order's customer with the app, if the app requires registration and does not know the

@@ -40,6 +40,8 @@ type Orders struct {
 type CommittedRow struct {
 	ID           string
 	FirstReading *history.Event
+	// IsGuess is [history.Row.IsGuess].
+	IsGuess bool
 }
 
 func newOrders(view *history.View, traffic *Traffic, health Health) *Orders {
@@ -78,7 +80,7 @@ func (o *Orders) mergeReadings() {
 				o.orderByRowID[row.ID] = row.Order
 			}
 			if found[row.Order] && !o.IsCommitted(row.Order) {
-				o.Committed[row.Order] = CommittedRow{row.ID, reading}
+				o.Committed[row.Order] = CommittedRow{row.ID, reading, row.IsGuess}
 			}
 		}
 		o.HasDisappearedRows = o.HasDisappearedRows || !reading.Ledger.Partial && len(found) < len(o.Committed)

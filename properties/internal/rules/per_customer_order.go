@@ -96,7 +96,7 @@ func committedOrders(f *facts.Facts) (list []*committedOrder) {
 	ordersByCustomer := map[string][]*committedOrder{}
 	for _, call := range f.History.Calls {
 		token, customer := call.Call.Order, call.Call.Customer
-		if !f.Orders.IsCommitted(token) {
+		if !f.Orders.IsCommitted(token) || f.Orders.Committed[token].IsGuess { // a guessed row may be another customer's
 			continue
 		}
 		o := &committedOrder{token: token, call: call, commits: f.Commits.PossibleCommitsOf(token), proof: firstProofOfCommit(f, token), earlier: ordersByCustomer[customer]}

@@ -1,0 +1,45 @@
+package fieldrule
+
+import (
+	"regexp"
+	"strings"
+)
+
+// ruleStartPattern matches the beginning of a rule.
+var ruleStartPattern = regexp.MustCompile(`^ *(header:|body:|(body|key|subject|topic)( |$))`)
+
+// CompileJoined parses one rule, or several with " + " between them. The value of several rules is their values with
+// a "+" between them.
+func CompileJoined(text string) (Rule, error) {
+	const separator = " + "
+	var joined Rule
+	for part, rest, hasMore := "", text, true; hasMore; {
+		var next string
+		next, rest, hasMore = cutOutsideQuotes(rest, separator)
+		// In a regular expression, the separator may also mean several spaces.
+		if part += next; hasMore && strings.Contains(part, " ~ ") && !ruleStartPattern.MatchString(rest) {
+			part += separator
+			continue
+		}
+		rule, err := Compile(part)
+		if err != nil {
+			return Rule{}, err
+		}
+		joined.parts, part = append(joined.parts, rule), ""
+	}
+	if len(joined.parts) == 1 {
+		return joined.parts[0], nil
+	}
+	return joined, nil
+}
+
+func (r Rule) findJoinedValue(m *Input) (string, error) {
+	values := make([]string, len(r.parts))
+	for i, part := range r.parts {
+		var err error
+		if values[i], err = part.FindValue(m); err != nil {
+			return "", err
+		}
+	}
+	return strings.Join(values, "+"), nil
+}

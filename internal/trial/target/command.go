@@ -1,0 +1,123 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/proc"
+)
+
+// runRequestCommand runs a request's command to its end, where it reaches the app's port. It also returns the end of
+// the command's standard error.
+func (e exchange) runRequestCommand(ctx context.Context, call manifest.Call) (_ Response, stderr string, _ error) {
+	app := e.instance.Spec
+	spec := proc.Spec{
+		Name: call.Argv[0], Argv: call.Argv, Dir: cmp.Or(app.Dir, e.app.manifestDir), Env: app.Env,
+		PipeStdin: call.Body != "", PipeStdout: true, Secrets: app.Secrets, Guard: app.Guard, Launch: app.Launch,
+	}
+	if e.instance.container != nil { // the app's folder and environment are those of its container
+		spec.Dir, spec.Env = e.app.manifestDir, append(environmentWithoutHarnessVars(), manifest.Environment(e.addresses)...)
+	}
+	appProcess := e.instance.Status().process
+	p, err := proc.Start(ctx, spec)
+	if err != nil {
+		return Response{}, "", &notSentError{err.Error(), "check the request's run in the manifest"}
+	}
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	defer func() { _ = p.Kill() }() // a command that has ended ignores this
+	if spec.PipeStdin {
+		writer.Go(func() {
+			_, _ = io.WriteString(p.Stdin(), call.Body) // a command need not read its input
+			_ = p.Stdin().Close()
+		})
+	}
+	output, err := readOutputUntilExit(ctx, p)
+	if err != nil {
+		return Response{}, "", err
+	}
+	// A client reports a broken connection and a refusal in the same way, so only a living app has refused anything.
+	switch state := p.State(); {
+	case state.Code < 0:
+		return Response{}, "", fmt.Errorf("it %s", state)
+	case state.Code != 0 && e.instance.hasLost(appProcess):
+		return Response{}, "", fmt.Errorf("the app's process died, and the command %s", state)
+	default:
+		return Response{Status: state.Code, Body: output}, p.Tail(), nil
+	}
+}
+
+// readOutputUntilExit returns the start of the standard output, without the last line's end.
+func readOutputUntilExit(ctx context.Context, p *proc.Process) ([]byte, error) {
+	var output strings.Builder
+	for {
+		line, err := p.ReadLine(ctx)
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err = cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		if output.Len() < maxBodyBytes {
+			output.WriteString(line.Text + "\n")
+		}
+	}
+	select {
+	case <-p.Done():
+		return []byte(strings.TrimSuffix(output.String()[:min(output.Len(), maxBodyBytes)], "\n")), nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// hasLost reports whether p, a process of the instance, has died or is being ended by the harness.
+func (in *Instance) hasLost(p Process) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return p == nil || in.process != p || in.isExitExpected || p.State().Exited
+}
+
+// forwardLoopbackPort opens a port on this machine whose connections lead to those of dial. A command needs that to
+// reach an app in a container. The function stop closes the port and all connections.
+func forwardLoopbackPort(ctx context.Context, dial func(context.Context) (net.Conn, error)) (port string, stop func(), err error) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return "", nil, fmt.Errorf("open a port for the command: %w", err)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var copiers sync.WaitGroup
+	copiers.Go(func() {
+		for {
+			client, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			server, err := dial(ctx)
+			if err != nil {
+				_ = client.Close()
+				continue
+			}
+			for _, ends := range [][2]net.Conn{{client, server}, {server, client}} {
+				context.AfterFunc(ctx, func() { _ = ends[0].Close() })
+				copiers.Go(func() {
+					_, _ = io.Copy(ends[0], ends[1]) // the other end learns of an error by the end of its input
+					if conn, ok := ends[0].(*net.TCPConn); ok {
+						_ = conn.CloseWrite()
+					}
+				})
+			}
+		}
+	})
+	_, port, _ = net.SplitHostPort(listener.Addr().String())
+	return port, func() {
+		_ = listener.Close()
+		cancel()
+		copiers.Wait()
+	}, nil
+}
