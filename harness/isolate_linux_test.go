@@ -66,3 +66,11 @@ func TestSilenceActsOnTheSocketOfAnIsolatedRole(t *testing.T) {
 		})
 	}
 }
+
+// Only a command inside the app's namespace finds the app at this port.
+func TestACommandPlacesOrdersInTheAppsNamespace(t *testing.T) {
+	target := isolatedOnNATS(variation(t, "named-by-answer"))
+	curl := []string{"curl", "--disable", "--silent", "--show-error", "--fail", "--noproxy", "*", "--data", "@-", "http://127.0.0.1:{{.Port}}/orders"}
+	target.App.Place = []targets.Request{{Run: curl, Body: `{"quantity": 2}`, ID: "body:$.id"}}
+	wantUnansweredOrderIsFound(t, target)
+}

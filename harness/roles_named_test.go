@@ -11,6 +11,8 @@ import (
 	"slices"
 
 	"github.com/jackc/pgx/v5"
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/internal/reference/polling/parts"
@@ -20,9 +22,12 @@ import (
 // eventStep is what an app does with the event of an order.
 type eventStep func(ctx context.Context, conn *pgx.Conn, e parts.Event) error
 
+// placeFunc writes one order, or rolls it back, and returns the id of its row.
+type placeFunc func(req parts.Request) (id string, err error)
+
 // namedByAnswer returns the polling target with an app whose request has no field for a token. The app takes one step
 // before its commit and one after it. Either may be nil.
-func namedByAnswer(name string, beforeCommit, afterCommit eventStep) targets.Target {
+func namedByAnswer(name string, serve func(net.Listener, placeFunc) error, beforeCommit, afterCommit eventStep) targets.Target {
 	t := polling.Target()
 	t.Name, t.Relay.Replicas, t.Go = name, 1, maps.Clone(t.Go)
 	t.App = targets.App{
@@ -38,13 +43,8 @@ func namedByAnswer(name string, beforeCommit, afterCommit eventStep) targets.Tar
 		if err != nil {
 			return err
 		}
-		return http.Serve(listener, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			var req parts.Request
-			if r.URL.Query().Has("fail") {
-				req.Op = parts.OpAbort
-			}
-			var id string
-			respond(w, req, db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+		return serve(listener, func(req parts.Request) (id string, err error) {
+			err = db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 				err := inTransaction(ctx, conn, req, func() error {
 					err := conn.QueryRow(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, '') RETURNING id::text`, rand.Text()).Scan(&id)
 					if err != nil || beforeCommit == nil {
@@ -56,11 +56,44 @@ func namedByAnswer(name string, beforeCommit, afterCommit eventStep) targets.Tar
 					return err
 				}
 				return afterCommit(ctx, conn, parts.NewEvent(id, ""))
-			}))
-			_, _ = fmt.Fprintf(w, `{"id": %s}`, id)
-		}))
+			})
+			return id, err
+		})
 	}
 	return t
+}
+
+func serveIDsByHTTP(listener net.Listener, place placeFunc) error {
+	return http.Serve(listener, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var req parts.Request
+		if r.URL.Query().Has("fail") {
+			req.Op = parts.OpAbort
+		}
+		id, err := place(req)
+		respond(w, req, err)
+		_, _ = fmt.Fprintf(w, `{"id": %s}`, id)
+	}))
+}
+
+// ordersProto declares the method of serveIDsByGRPC. Its messages are encoded like the well-known types that the server uses.
+const ordersProto = `syntax = "proto3";
+package shop;
+service Orders { rpc Create(NewOrder) returns (Order); }
+message NewOrder { int32 quantity = 1; }
+message Order { string id = 1; }
+`
+
+func serveIDsByGRPC(listener net.Listener, place placeFunc) error {
+	create := func(_ any, _ context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
+		if err := decode(&wrapperspb.Int32Value{}); err != nil {
+			return nil, err
+		}
+		id, err := place(parts.Request{})
+		return wrapperspb.String(id), err
+	}
+	server := grpc.NewServer()
+	server.RegisterService(&grpc.ServiceDesc{ServiceName: "shop.Orders", Methods: []grpc.MethodDesc{{MethodName: "Create", Handler: create}}}, nil)
+	return server.Serve(listener)
 }
 
 // namedVariations are targets whose answers name the orders.
@@ -74,8 +107,9 @@ func namedVariations() []targets.Target {
 		return err
 	}
 	return []targets.Target{
-		namedByAnswer("named-by-answer", store, nil),
-		namedByAnswer("named-by-answer-saves-then-sends", nil, publish),
-		namedByAnswer("named-by-answer-sends-then-saves", publish, nil),
+		namedByAnswer("named-by-answer", serveIDsByHTTP, store, nil),
+		namedByAnswer("named-by-answer-saves-then-sends", serveIDsByHTTP, nil, publish),
+		namedByAnswer("named-by-answer-sends-then-saves", serveIDsByHTTP, publish, nil),
+		namedByAnswer("named-by-grpc-answer", serveIDsByGRPC, store, nil),
 	}
 }

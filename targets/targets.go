@@ -39,6 +39,16 @@ type (
 	Problems   = manifest.Problems   // the error of Load and Parse for a manifest with mistakes
 )
 
+// RequestKind says how a request reaches the app.
+type RequestKind = manifest.RequestKind
+
+// These constants are the kinds of request.
+const (
+	RequestHTTP    = manifest.RequestHTTP
+	RequestGRPC    = manifest.RequestGRPC
+	RequestCommand = manifest.RequestCommand
+)
+
 // These constants are the names of the roles. They are the keys of Target.Go, and the first part of an instance's
 // name.
 const (

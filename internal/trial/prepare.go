@@ -66,6 +66,7 @@ func (j *Job) runSetup(ctx context.Context, t *trial, out *Outcome) (err error) 
 	if err := s.createComponentsWithoutServers(ctx, j); err != nil {
 		return err
 	}
+	s.commitLog.Names = nil // the rows of the setup belong to no order
 	s.instances.BorrowServices(t.instances)
 	defer func() {
 		if err = errors.Join(err, s.instances.Release()); err != nil {

@@ -30,7 +30,7 @@ func (r *Reader) IgnoreSetup(ctx context.Context) error {
 		rows: map[properties.Row]bool{}, messages: map[string]bool{}, messageShapes: map[string]bool{}, eventIDs: map[string]bool{},
 		effectCounts: map[properties.Effect]int{}, transientConsumers: map[string]bool{},
 	}
-	rows, err := r.CommittedRows(ctx)
+	rows, err := r.queryCommittedRows(ctx)
 	if err != nil {
 		return err
 	}
