@@ -47,7 +47,7 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)
 	if mayLackVariables && (!f.LacksTables || len(in.untriedSchemas) == 0) {
 		names := in.addAddressVariables()
-		if names = append(names, in.addVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"))...); len(names) > 0 {
+		if names = append(names, in.addVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
 			return "It may need the variables " + strings.Join(names, ", ") + ".", nil
 		}
 	}

@@ -93,17 +93,18 @@ func exampleValue(s hints.Setting) string {
 
 // addVariablesThatLogNames sets the variables that a failed process has named in its log. It returns the new names.
 // Without isolation it sets only addresses, because another setting may make the service call the outside.
-func (in *Init) addVariablesThatLogNames(log string) (names []string) {
+// A variable that no file has is judged by its name alone, and only if mayGuess is true.
+func (in *Init) addVariablesThatLogNames(log string, mayGuess bool) (names []string) {
 	m := in.Draft.Manifest
 	for _, word := range wordPattern.FindAllString(log, -1) {
 		name := strings.ToUpper(word)
 		if word != name && !strings.Contains(word, "_") {
 			continue
 		}
-		v := variable{why: "The service did not start without this variable, and its log named it."}
+		v := variable{why: "The log of a failed start named this variable."}
 		if i := slices.IndexFunc(in.Folder.Settings, func(s hints.Setting) bool { return s.Name == name }); i >= 0 && m.Isolate {
 			v.value, v.why = exampleValue(in.Folder.Settings[i]), fmt.Sprintf("%s It is in %s.", v.why, in.Folder.Settings[i].Source)
-		} else if strings.Contains(name, "_") {
+		} else if mayGuess && strings.Contains(name, "_") {
 			v.value = hints.TemplateFor(name, brokers.Of(m.Broker.Kind).Kind)
 		}
 		if v.value != "" && in.addVariable(name, v) {
