@@ -156,8 +156,8 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		}
 		return properties.Pass, writeErr
 	}
-	c.linePrinter.printLineToPaste("test", report.ShellCommand("run", path, "--quick"))
-	o.Quick = true
+	c.linePrinter.printLineToPaste("test", report.ShellCommand("run", path, "--quick", "--stop-at-first"))
+	o.Quick, o.StopAtFirst = true, true // the proof of each further violation may take minutes, and the verdict is known
 	run := runCommand{app: c.app}
 	verdict, err := run.runAndReport(ctx, target, o, func(use func(*harness.Session) error) error { return use(s) })
 	if err == nil {
