@@ -33,6 +33,10 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	if in.needsOtherTopics(&f.Destination) {
 		return in.takeBroker(f), nil
 	}
+	if f.WasStopped {
+		in.createsTopicsLate = true
+		return "The service was stopped for a missing topic, which it then created.", nil
+	}
 	if f.Failure == nil {
 		return "", nil
 	}
@@ -64,7 +68,7 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 func (in *Init) shouldRestart(attempts []isolate.Attempt, seen *destination.Seen) bool {
 	_, isOtherBroker := in.otherBroker(attempts)
 	_, _, lacksRedis := in.missingRedis(attempts)
-	return isOtherBroker || lacksRedis || in.needsOtherTopics(seen)
+	return isOtherBroker || lacksRedis || !in.createsTopicsLate && in.needsOtherTopics(seen)
 }
 
 // otherBroker returns a refused connection to another kind of broker. The kind changes only once, and not if the service

@@ -35,12 +35,12 @@ type Init struct {
 	isGiven            map[draft.Key]bool
 	givenEnv, foundEnv map[string]variable
 	// ownEnvByRole holds the variables that stand before a role's command.
-	ownEnvByRole   map[string]map[string]string
-	setup          []manifest.Request
-	port           int // the port in the user's request, or 0
-	hasSeenBroker  bool
-	untriedSchemas []hints.Schema
-	untriedRelays  []hints.Proposal
+	ownEnvByRole                     map[string]map[string]string
+	setup                            []manifest.Request
+	port                             int // the port in the user's request, or 0
+	hasSeenBroker, createsTopicsLate bool
+	untriedSchemas                   []hints.Schema
+	untriedRelays                    []hints.Proposal
 }
 
 // NewInit reads the hints in the service's folder. It starts nothing.

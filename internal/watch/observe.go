@@ -69,8 +69,9 @@ type Findings struct {
 	Destination destination.Seen
 	// ListeningPorts are the ports of an isolated app.
 	ListeningPorts []int
-	// Failure is why the watching ended early, or nil. It is also nil if [Options.ShouldStop] ended it.
-	Failure *diagnosis.Failure
+	// Failure is why the watching ended early, or nil. WasStopped means that [Options.ShouldStop] ended it.
+	Failure    *diagnosis.Failure
+	WasStopped bool
 }
 
 // RefusedAddresses lists what an isolated service tried to reach in vain.
@@ -100,7 +101,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
 		return w.found, nil
 	}
-	if errors.Is(err, errStopped) {
+	if w.found.WasStopped = errors.Is(err, errStopped); w.found.WasStopped {
 		err = nil
 	}
 	return w.found, cmp.Or(ctx.Err(), err)
@@ -131,8 +132,11 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
-		for sleep(watching) == nil {
-			if w.ShouldStop != nil && w.ShouldStop(attempts(), &w.found.Destination) {
+		const patience = 2 * time.Second // a topic that is missing now may be about to be created
+		for content := time.Now(); w.ShouldStop != nil && sleep(watching) == nil; {
+			if !w.ShouldStop(attempts(), &w.found.Destination) {
+				content = time.Now()
+			} else if time.Since(content) > patience {
 				stop(errStopped)
 			}
 		}
