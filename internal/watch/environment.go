@@ -102,7 +102,11 @@ func (in *Init) addVariablesThatLogNames(log string, mayGuess bool) (names []str
 			continue
 		}
 		v := variable{why: "The log of a failed start named this variable."}
-		if i := slices.IndexFunc(in.Folder.Settings, func(s hints.Setting) bool { return s.Name == name }); i >= 0 && m.Isolate {
+		isNamed := func(s hints.Setting) bool {
+			return s.Name == name || strings.Contains(name, "_") && strings.HasSuffix(s.Name, "_"+name)
+		} // a log omits the prefix
+		if i := slices.IndexFunc(in.Folder.Settings, isNamed); i >= 0 && m.Isolate {
+			name = in.Folder.Settings[i].Name
 			v.value, v.why = exampleValue(in.Folder.Settings[i]), fmt.Sprintf("%s It is in %s.", v.why, in.Folder.Settings[i].Source)
 		} else if mayGuess && strings.Contains(name, "_") {
 			v.value = hints.TemplateFor(name, brokers.Of(m.Broker.Kind).Kind)
