@@ -47,7 +47,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/session", "targets internal/sweep internal/trial internal/stack/... internal/engine internal/isolate internal/proc internal/roles internal/machine internal/wire internal/doctor/symptom internal/parallel", "a session owns servers and builds, and plans nothing"},
 	{"internal/doctor/symptom", "properties targets internal/history internal/trial internal/diagnosis", "it only converts what a trial reports into the input of a diagnosis"},
 	{"internal/doctor", "harness/scenario properties targets internal/history internal/outlook internal/proc internal/plan internal/session internal/sweep internal/trial internal/diagnosis internal/doctor/symptom internal/report internal/watch", "the doctor executes trials as a sweep does"},
-	{"internal/diagnosis", "properties targets internal/history internal/manifest", "a diagnosis follows from a history and the manifest alone"},
+	{"internal/diagnosis", "properties targets internal/history internal/manifest/...", "a diagnosis follows from a history and the manifest alone"},
 	{"internal/brokerkey", "internal/manifest internal/wire internal/wire/frame", "the key broker follows from what the proxies saw"},
 	{"internal/watch/destination", "internal/brokerkey internal/manifest internal/wire", "init finds the key broker as the doctor does"},
 	{"internal/story", "properties internal/history", "a story is read from a history, and judges nothing"},

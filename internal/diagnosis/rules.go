@@ -1,16 +1,13 @@
 package diagnosis
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/manifest/fieldrule"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -66,11 +63,11 @@ func (a ruleAdvisor) rulesThatFindOrder(m Message) []string {
 	finder := manifest.NewOrderFinder([]string{a.order})
 	var byToken, byID []string
 	for _, f := range fieldsOf(m, a.rules.Each) {
-		switch token, err := finder.Find(f.value); {
+		switch token, err := finder.Find(f.Value); {
 		case err == nil && token == a.order:
-			byToken = appendUnique(byToken, f.rule)
-		case a.ledgers.isRowID(a.order, f.value):
-			byID = appendUnique(byID, f.rule)
+			byToken = appendUnique(byToken, f.Rule)
+		case a.ledgers.isRowID(a.order, f.Value):
+			byID = appendUnique(byID, f.Rule)
 		}
 	}
 	all := append(byToken, byID...)
@@ -83,86 +80,22 @@ var uuidPattern = regexp.MustCompile(`(?i)^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}
 func (a ruleAdvisor) rulesThatMayFindID(m Message) []string {
 	var byName, byValue []string
 	for _, f := range fieldsOf(m, a.rules.Each) {
-		switch name := strings.Trim(strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(f.name)), " "); {
-		case f.rule == a.rules.Order:
+		switch name := strings.Trim(strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(f.Name)), " "); {
+		case f.Rule == a.rules.Order:
 		case strings.Contains(name, "eventid"), strings.Contains(name, "messageid"), strings.Contains(name, "msgid"), name == "id":
-			byName = appendUnique(byName, f.rule)
-		case uuidPattern.MatchString(f.value):
-			byValue = appendUnique(byValue, f.rule)
+			byName = appendUnique(byName, f.Rule)
+		case uuidPattern.MatchString(f.Value):
+			byValue = appendUnique(byValue, f.Rule)
 		}
 	}
 	all := append(byName, byValue...)
 	return all[:min(len(all), maxExamples)]
 }
 
-// messageField is a value in a message, with the manifest rule that finds it.
-type messageField struct{ rule, name, value string }
-
-// maxJSONDepth limits how deeply nested JSON is searched.
-const maxJSONDepth = 8
-
-// fieldsOf lists the headers, the values in the body, and the subject of a message.
-// It skips the body if the manifest's event.each splits a message into several events.
-func fieldsOf(m Message, eventEachRule string) (list []messageField) {
-	for _, name := range slices.Sorted(maps.Keys(m.Header)) {
-		for _, value := range m.Header[name] {
-			list = append(list, messageField{"header:" + name, name, value})
-		}
+// fieldsOf lists the values of a message. It skips the body if the manifest's event.each splits a message into several events.
+func fieldsOf(m Message, eventEachRule string) []fieldrule.Field {
+	if eventEachRule != "" {
+		m.Body = nil
 	}
-	if eventEachRule == "" {
-		body := jsonFields("body:$", "", m.Body, 0)
-		if len(body) == 0 && len(m.Body) > 0 {
-			body = []messageField{{"body", "body", string(m.Body)}}
-		}
-		list = append(list, body...)
-	}
-	return append(list, messageField{"subject", "subject", m.Subject})
-}
-
-// jsonFields lists the strings and numbers in a JSON text. It returns nil for any other text.
-func jsonFields(rule, name string, text []byte, depth int) []messageField {
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	var document any
-	if decoder.Decode(&document) != nil || decoder.More() {
-		return nil
-	}
-	return jsonValueFields(rule, name, document, depth)
-}
-
-func jsonValueFields(rule, name string, value any, depth int) (list []messageField) {
-	if depth > maxJSONDepth {
-		return nil
-	}
-	switch v := value.(type) {
-	case map[string]any:
-		for _, key := range slices.Sorted(maps.Keys(v)) {
-			list = append(list, jsonValueFields(rule+pathSegment(key), key, v[key], depth+1)...)
-		}
-	case []any:
-		for i, element := range v {
-			list = append(list, jsonValueFields(fmt.Sprintf("%s[%d]", rule, i), name, element, depth+1)...)
-		}
-	case json.Number:
-		return []messageField{{rule, name, v.String()}}
-	case string:
-		// The manifest's rules also look into a string that holds JSON.
-		if text := strings.TrimSpace(v); strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") {
-			list = jsonFields(rule, name, []byte(text), depth+1)
-		}
-		if len(list) == 0 {
-			return []messageField{{rule, name, v}}
-		}
-	}
-	return list
-}
-
-var simpleJSONKeyPattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
-
-// pathSegment returns the part of a JSON path that selects a key.
-func pathSegment(key string) string {
-	if simpleJSONKeyPattern.MatchString(key) {
-		return "." + key
-	}
-	return fmt.Sprintf("[%q]", key)
+	return fieldrule.List(fieldrule.Message{Topic: m.Subject, Header: m.Header, Body: m.Body})
 }
