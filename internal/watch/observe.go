@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -261,21 +262,21 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 }
 
 func (w *watcher) explainMissingEvents(seen infer.Seen) {
-	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
-	f := symptom.Failure(publisher.NewError(trial.StageLog, fmt.Sprintf("published no message within %v of the orders", w.found.Delay.Round(time.Second)), ""), nil)
-	switch w.found.IsUnpolled = len(seen.Messages) == 0 && !isAnyTablePolled(seen); {
-	case len(seen.Messages) > 0:
+	if len(seen.Messages) > 0 {
 		last := seen.Messages[len(seen.Messages)-1]
-		f = diagnosis.Failure{Step: diagnosis.Understood, What: w.found.Order.Why, Fix: "give --event-order and --event-id, or put the order's id into a header or the key",
+		w.found.Failure = &diagnosis.Failure{Step: diagnosis.Understood, What: strings.TrimSuffix(w.found.Order.Why, "."),
+			Fix:      "give --event-order and --event-id, or put the order's id into a header or the key",
 			Evidence: []string{fmt.Sprintf("the last message went to %q, and begins with %.200q", last.Topic, last.Body)}}
-	case w.found.IsUnpolled:
-		f.What, f.Fix = f.What+", and polled no table", "if another process publishes the events, give its command with --relay"
-	case !publisher.IsConnected(faults.Broker):
-		f.What, f.Fix = f.What+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
-	default:
-		f.Fix = "look for the reason in its log"
+		return
 	}
-	w.found.Failure = &f
+	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
+	what, fix := fmt.Sprintf("published no message within %v of the orders", w.found.Delay.Round(time.Second)), "look for the reason in its log"
+	if w.found.IsUnpolled = !isAnyTablePolled(seen); w.found.IsUnpolled {
+		what, fix = what+", and polled no table", "if another process publishes the events, give its command with --relay"
+	} else if !publisher.IsConnected(faults.Broker) {
+		what, fix = what+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
+	}
+	w.found.Failure = new(symptom.Failure(publisher.NewError(trial.StageLog, what, fix), nil))
 }
 
 // provokeDuplicate places one more order, and kills the publisher when the broker has the event. It returns that

@@ -1,0 +1,91 @@
+package watch
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/isolate"
+)
+
+// preparedInit returns an Init for a folder with the files, after the user has given a start command and a request.
+func preparedInit(t *testing.T, isolates bool, files map[string]string) *Init {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in, err := NewInit(t.Context(), dir, "shop")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for part, text := range map[Part]string{Start: "./service --listen :8080", Request: "curl localhost:8080/orders -d sku=a"} {
+		if err := in.Set(part, text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in.Prepare(isolates)
+	return in
+}
+
+func adapted(t *testing.T, in *Init, f *Findings) (why string) {
+	t.Helper()
+	why, err := in.adapt(t.Context(), f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in.Finish()
+	return why
+}
+
+const exampleSettings = "DATABASE_URL=postgresql://shop:hunter2@db:5432/shop\nNATS_URL=nats://localhost:4222\nAPP_JWT_SECRET=hunter2\nPAYMENTS_ENABLED=true\n"
+
+func TestAFailedStartGetsOnlyTheVariablesThatItMayNeed(t *testing.T) {
+	for _, isolates := range []bool{true, false} {
+		in := preparedInit(t, isolates, map[string]string{".env.example": exampleSettings})
+		failed := &Findings{Failure: &diagnosis.Failure{Step: diagnosis.App, Evidence: []string{"jwt_secret: field required"}}}
+		adapted(t, in, failed)
+		env, text := in.Draft.Manifest.App.Env, string(in.Draft.Render("outbox.yaml"))
+		if !strings.HasPrefix(env["DATABASE_URL"], "postgresql://") || (env["APP_JWT_SECRET"] != "") != isolates || strings.Contains(text, "hunter2") || strings.Contains(text, "PAYMENTS") {
+			t.Errorf("with isolation %v, the manifest is\n%s", isolates, text)
+		}
+		if why := adapted(t, in, failed); why != "" {
+			t.Errorf("the same failure leads to another start: %s", why)
+		}
+	}
+}
+
+func TestWithoutIsolationAServiceMustNotReachItsOwnServers(t *testing.T) {
+	for name, c := range map[string]struct {
+		files map[string]string
+		risks int
+	}{
+		"both addresses are variables": {map[string]string{".env.example": exampleSettings + "PAY_URL=https://pay.example\n"}, 0},
+		"no variables":                 {nil, 2},
+		"a loaded outside address":     {map[string]string{".env": exampleSettings + "PAY_URL=https://pay.example\n"}, 1},
+	} {
+		in := preparedInit(t, false, c.files)
+		if risks := in.RisksWithoutIsolation(); len(risks) != c.risks || !slices.Contains(in.Draft.Manifest.App.Start, ":{{.Port}}") {
+			t.Errorf("%s: the risks are %q, want %d; the command is %q", name, risks, c.risks, in.Draft.Manifest.App.Start)
+		}
+		if risks := preparedInit(t, true, c.files).RisksWithoutIsolation(); len(risks) > 0 {
+			t.Errorf("%s: an isolated service has the risks %q", name, risks)
+		}
+	}
+}
+
+func TestTheBrokerFollowsTheProtocolThatTheServiceSpeaks(t *testing.T) {
+	kafka := isolate.Attempt{Host: "localhost", Port: 29092, Protocol: isolate.ProtocolKafka}
+	nats := isolate.Attempt{Host: "localhost", Port: 4222, Protocol: isolate.ProtocolNATS, LedTo: isolate.LedToBroker}
+	for want, attempts := range map[string][]isolate.Attempt{"kafka": {kafka}, "": {nats, kafka}} {
+		in := preparedInit(t, true, nil)
+		if adapted(t, in, &Findings{Attempts: attempts}); in.Draft.Manifest.Broker.Kind != want {
+			t.Errorf("after %v the broker is %q, want %q", attempts, in.Draft.Manifest.Broker.Kind, want)
+		}
+	}
+}
