@@ -1,0 +1,83 @@
+package isolate
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"testing/iotest"
+)
+
+// firstBytesOfClients maps what a client sends first to its protocol.
+func firstBytesOfClients() map[string]Protocol {
+	return map[string]Protocol{
+		"\x00\x00\x00\x08\x04\xd2\x16\x2f":                                                   ProtocolPostgres, // a request for TLS
+		"\x00\x00\x00\x13\x00\x03\x00\x00user\x00shop\x00\x00":                               ProtocolPostgres,
+		"\x00\x00\x00\x13\x00\x03\x00\x02user\x00shop\x00\x00":                               ProtocolPostgres,
+		"\x00\x00\x00\x0d\x00\x12\x00\x03\x00\x00\x00\x00\x00\x03kgo":                        ProtocolKafka, // ApiVersions
+		"\x00\x00\x00\x0e\x00\x03\x00\x00\x00\x00\x00\x01\xff\xff\x00\x00":                   ProtocolKafka, // Metadata, whose key is PostgreSQL's version
+		"AMQP\x00\x00\x09\x01":                                                               ProtocolRabbitMQ,
+		"CONNECT {\"verbose\":false}\r\n":                                                    ProtocolNATS,
+		"*1\r\n$4\r\nPING\r\n":                                                               ProtocolRedis,
+		"\x16\x03\x01\x02\x00":                                                               ProtocolTLS,
+		"GET / HTTP/1.1\r\nHost: a.test\r\n\r\n":                                             ProtocolHTTP,
+		"POST / HTTP/1.1\r\nX-Amz-Target: AmazonSQS.SendMessage\r\n\r\n":                     ProtocolSQS,
+		"POST / HTTP/1.1\r\nAuthorization: Credential=k/20260101/r/sqs/aws4_request\r\n\r\n": ProtocolSQS,
+		"POST / HTTP/1.1\r\nHost: a.test\r\n\r\nAmazonSQS.SendMessage":                       ProtocolHTTP,
+		"CONNECT a.test:443 HTTP/1.1\r\n\r\n":                                                ProtocolUnknown,
+		"\x00\x00\x00\x20\xff\xff\xff\xff":                                                   ProtocolUnknown,
+		"hello\n":                                                                            ProtocolUnknown,
+	}
+}
+
+func TestTheFirstBytesTellTheProtocol(t *testing.T) {
+	for sent, want := range firstBytesOfClients() {
+		if got, isDecided := sniff([]byte(sent)); got != want || !isDecided {
+			t.Errorf("%q is %q (decided: %t), want %q", sent, got, isDecided, want)
+		}
+	}
+}
+
+// How the network splits the bytes must not change where a connection leads, and no byte may get lost.
+func FuzzReadProtocol(f *testing.F) {
+	for sent := range firstBytesOfClients() {
+		f.Add([]byte(sent))
+	}
+	f.Fuzz(func(t *testing.T, sent []byte) {
+		atOnce, _ := readProtocol(bytes.NewReader(sent))
+		rest := bytes.NewReader(sent)
+		oneByOne, read := readProtocol(iotest.OneByteReader(rest))
+		if atOnce != oneByOne {
+			t.Errorf("the bytes are %q at once, and %q one by one", atOnce, oneByOne)
+		}
+		if !bytes.Equal(read, sent[:len(sent)-rest.Len()]) {
+			t.Errorf("%q was kept of %d bytes that were read", read, len(sent)-rest.Len())
+		}
+	})
+}
+
+func TestAnEndlessHeaderIsNotReadToItsEnd(t *testing.T) {
+	if got, read := readProtocol(strings.NewReader("GET /" + strings.Repeat("a", 2*maxSniffedBytes))); got != ProtocolHTTP || len(read) != maxSniffedBytes {
+		t.Errorf("got %q after %d bytes", got, len(read))
+	}
+}
+
+func TestASilentClientIsKnownByItsAddress(t *testing.T) {
+	for _, c := range []struct {
+		host     string
+		port     int
+		want     Protocol
+		isSilent bool
+	}{
+		{"localhost", 4222, ProtocolNATS, true},
+		{"events.test", 14229, ProtocolNATS, true},
+		{"my-nats-1.test", 7000, ProtocolNATS, true},
+		{"nats.test", 8222, ProtocolUnknown, false},
+		{"gnats.test", 7000, ProtocolUnknown, false},
+		{"events.test", 4230, ProtocolUnknown, false},
+		{"mail.test", 25, ProtocolUnknown, true},
+	} {
+		if got, isSilent := protocolOfSilentClient(c.host, c.port); got != c.want || isSilent != c.isSilent {
+			t.Errorf("%s:%d is %q (silent: %t), want %q (%t)", c.host, c.port, got, isSilent, c.want, c.isSilent)
+		}
+	}
+}
