@@ -106,6 +106,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"relay-keeps-its-connection", targets.RoleRelay, pollOnOneConnection(unpublishedRowsSQL+" FOR UPDATE", false)},
 		{"relay-drops-its-connection", targets.RoleRelay, pollOnOneConnection(unpublishedRowsSQL, true)},
 		{"app-keeps-its-connection", targets.RoleApp, placeOnOneConnection},
+		{"relay-sends-telemetry", targets.RoleRelay, sendTelemetryAndRelay},
 		{"relay-takes-turns", targets.RoleRelay, takeTurns},
 		{"consumer-has-no-fence", targets.RoleConsumer, applyUnderLease("")},
 		{"consumer-has-a-fence", targets.RoleConsumer, applyUnderLease("AND NOT done")},

@@ -155,11 +155,12 @@ type doctorJSON struct {
 	QuickEstimate *harness.Estimate      `json:"quick_estimate,omitempty"`
 	JVMs          []harness.JVM          `json:"jvms,omitempty"`
 	Advice        []string               `json:"advice,omitempty"`
+	Refused       []string               `json:"refused,omitempty"`
 	*harness.Result
 }
 
 func newDoctorJSON(target string, e harness.Examination) doctorJSON {
-	o := doctorJSON{Version: report.Version, Target: target, Verdict: e.Verdict(), Steps: e.Steps, Advice: e.Advice, Result: e.Result}
+	o := doctorJSON{Version: report.Version, Target: target, Verdict: e.Verdict(), Steps: e.Steps, Advice: e.Advice, Refused: e.Refused, Result: e.Result}
 	o.Estimate, o.QuickEstimate, o.JVMs = e.Estimate, e.QuickEstimate, e.JVMs
 	if e.Wrong() == nil {
 		o.Pace, o.Transaction = e.Pace, e.Transaction

@@ -57,6 +57,9 @@ func (n labeledLinePrinter) printWrapped(heading string, headingWidth int, text 
 // printSummary prints the last part of doctor's output, which says whether the target is ready for a sweep, and
 // why.
 func (n labeledLinePrinter) printSummary(target string, e harness.Examination) {
+	for _, text := range e.Refused {
+		n.printLabeledLine("refused", "%s", text)
+	}
 	if wrong := e.Wrong(); wrong != nil {
 		n.printFailedStep(target, *wrong)
 		if e.Result != nil && e.Result.Verdict == properties.Fail {

@@ -32,6 +32,8 @@ type Examination struct {
 	Result *report.Result
 	// Transaction says whether the order and its outbox row commit together. It is nil if a step has failed.
 	Transaction *diagnosis.Transaction
+	// Refused says what the isolated processes have tried to reach in vain, whether or not a step has failed.
+	Refused []string
 	// Pace and Advice are set after the fault-free runs.
 	Pace   *diagnosis.Pace
 	Advice []string
@@ -127,7 +129,7 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	if err != nil {
 		return err
 	}
-	x.examination.Pace, x.examination.Transaction = dry.Pace, dry.Transaction
+	x.examination.Pace, x.examination.Transaction, x.examination.Refused = dry.Pace, dry.Transaction, dry.Refused
 	if dry.Wrong() == nil {
 		x.addSteps(dry.Steps...)
 		if err := x.compareJVMFlags(ctx, r); err != nil {
@@ -172,6 +174,9 @@ func (x *examiner) endIfTargetError(err error) error {
 	targetErr, ok := errors.AsType[*trial.TargetError](err)
 	if !ok {
 		return err
+	}
+	if targetErr.Refused != "" {
+		x.examination.Refused = []string{targetErr.Refused}
 	}
 	f := symptom.Failure(targetErr, nil)
 	x.addFinalSteps(diagnosis.Step{Name: f.Step, State: diagnosis.Wrong, What: f.What, Mend: f.Fix, Evidence: f.Evidence})

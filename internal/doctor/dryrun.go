@@ -49,6 +49,9 @@ func dryRunOnJob(ctx context.Context, job *trial.Job, target targets.Target, onS
 	facts := symptom.FactsOfFinishedTrial(m, seen, out.LogsDir)
 	for _, targetErr := range seen.Errors {
 		facts.Failures = append(facts.Failures, symptom.Failure(targetErr, out.History))
+		if len(seen.Refused) == 0 && targetErr.Refused != "" { // the trial may have ended in its setup
+			seen.Refused = []string{targetErr.Refused}
+		}
 	}
 	if _, isEarly := errors.AsType[*trial.PreparationError](err); isEarly {
 		// The setup also starts the relay and the consumer, whose own steps have not been tried yet.
@@ -56,7 +59,7 @@ func dryRunOnJob(ctx context.Context, job *trial.Job, target targets.Target, onS
 			last.Step = diagnosis.Setup
 		}
 	}
-	dry := Examination{Steps: diagnosis.Steps(out.History, facts), Pace: &diagnosis.Pace{AckWait: seen.AckWait}}
+	dry := Examination{Steps: diagnosis.Steps(out.History, facts), Pace: &diagnosis.Pace{AckWait: seen.AckWait}, Refused: seen.Refused}
 	if _, wrong := diagnosis.FirstWrongStep(dry.Steps); !wrong {
 		dry.Transaction = new(diagnosis.CheckAtomicity(out.History, m))
 	}

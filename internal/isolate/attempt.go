@@ -57,9 +57,10 @@ type Service struct {
 // maxListedAttempts is how many addresses one sentence names.
 const maxListedAttempts = 5
 
-// DescribeRefused says which of the attempts led nowhere, and what to do about them. The first text follows the name of
-// an instance. Both are empty if every attempt led somewhere. The parameter broker is the trial's kind of broker.
-func DescribeRefused(attempts []Attempt, broker brokers.Kind) (what, fix string) {
+// DescribeRefused says which attempts of the named program led nowhere, and what to do if it needs them. It names no
+// cause, because many programs work without their telemetry or their cache. The text is empty if every attempt led
+// somewhere. The parameter broker is the trial's kind of broker.
+func DescribeRefused(program string, attempts []Attempt, broker brokers.Kind) string {
 	var addrs, fixes []string
 	for _, a := range attempts {
 		if a.LedTo != "" {
@@ -73,12 +74,12 @@ func DescribeRefused(attempts []Attempt, broker brokers.Kind) (what, fix string)
 		}
 	}
 	if len(addrs) == 0 {
-		return "", ""
+		return ""
 	}
 	if more := len(addrs) - maxListedAttempts; more > 0 {
 		addrs = append(addrs[:maxListedAttempts], fmt.Sprintf("%d more", more))
 	}
-	return "tried to reach " + strings.Join(addrs, ", ") + ", and with isolate nothing outside is reachable", strings.Join(fixes, "; ")
+	return fmt.Sprintf("%s tried to reach %s, which isolate refuses. That may be harmless. If it is not: %s", program, strings.Join(addrs, ", "), strings.Join(fixes, "; "))
 }
 
 func (a Attempt) fix(broker brokers.Kind) string {
@@ -93,5 +94,5 @@ func (a Attempt) fix(broker brokers.Kind) string {
 	case a.Protocol == ProtocolUnknown && broker == brokers.NATS && !isPortOfOtherGreetingServer(a.Port):
 		return fmt.Sprintf("if %s is its NATS server, hand it {{.Broker.URL}} with env", a.Addr())
 	}
-	return "turn that off with env, or give it a stub under services"
+	return "turn the call off with env, or give it a stub under services"
 }

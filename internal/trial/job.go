@@ -139,6 +139,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	out.OrdersFailedToOverlap = err == nil && t.workload.OrdersFailedToOverlap()
 	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
+	out.Observations.Refused = t.instances.DescribeRefused()
 	return out, err
 }
 

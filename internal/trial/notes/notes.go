@@ -39,6 +39,8 @@ type Observations struct {
 	Errors []*target.TargetError
 	// RelaysAreIdle is true if the relays have found nothing more to do for a whole delivery deadline.
 	RelaysAreIdle bool
+	// Refused says what the isolated instances have tried to reach in vain. The field is set when the trial has ended.
+	Refused []string
 }
 
 // Collector gathers [Observations]. It is safe for concurrent use. A nil Collector collects nothing.

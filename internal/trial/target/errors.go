@@ -27,6 +27,8 @@ type TargetError struct {
 	Log string
 	// Attempts lists where an isolated instance or command has tried to connect.
 	Attempts []isolate.Attempt
+	// Refused describes those of the attempts that led nowhere. They need not be the cause. It may be empty.
+	Refused string
 }
 
 func (e *TargetError) Error() string {
@@ -36,6 +38,9 @@ func (e *TargetError) Error() string {
 	}
 	if e.Mend != "" {
 		text += "; " + e.Mend
+	}
+	if e.Refused != "" {
+		text += "; " + e.Refused
 	}
 	if e.Log != "" {
 		text += "; " + e.Log

@@ -30,6 +30,7 @@ const defaultIsolatedPort = 14431
 // close, attempts and explain do nothing on a nil isolation.
 type isolation struct {
 	launcher  *Launcher
+	name      string // of the instance or the command
 	role      string
 	port      int
 	entrances map[faults.Server]wire.Entrance
@@ -53,7 +54,7 @@ func newIsolation(l *Launcher, in *Instance) *isolation {
 	if builtin, _ := l.builtinRole(in.ID); !l.Target.Isolate || builtin != "" || in.container != nil {
 		return nil
 	}
-	return &isolation{launcher: l, role: in.ID.Role, port: cmp.Or(l.Target.Process(in.ID.Role).Port, defaultIsolatedPort), entrances: map[faults.Server]wire.Entrance{}}
+	return &isolation{launcher: l, name: in.ID.String(), role: in.ID.Role, port: cmp.Or(l.Target.Process(in.ID.Role).Port, defaultIsolatedPort), entrances: map[faults.Server]wire.Entrance{}}
 }
 
 // addProxy returns the address of the new proxy in the namespace.
@@ -140,19 +141,15 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 		return e
 	}
 	e.Attempts = s.attempts()
-	add := func(what, fix string) {
-		if e.Mend != "" {
-			fix += "; otherwise " + e.Mend
-		}
-		e.What, e.Mend = e.What+"; it "+what, fix
-	}
-	if what, fix := isolate.DescribeRefused(e.Attempts, s.brokerKind()); what != "" {
-		add(what, fix)
-	}
+	e.Refused = isolate.DescribeRefused(s.name, e.Attempts, s.brokerKind())
 	ready := s.launcher.Target.Process(s.role).Ready
 	if ports := s.namespace.ListeningPorts(); e.Stage == StageReady && (ready.Port || ready.Get != "") && len(ports) > 0 && !slices.Contains(ports, s.port) {
 		list := strings.ReplaceAll(strings.Trim(fmt.Sprint(ports), "[]"), " ", " and ")
-		add("listens on port "+list, fmt.Sprintf("write the port that it serves as %s.port", s.role))
+		fix := fmt.Sprintf("write the port that it serves as %s.port", s.role)
+		if e.Mend != "" {
+			fix += "; otherwise " + e.Mend
+		}
+		e.What, e.Mend = e.What+"; it listens on port "+list, fix
 	}
 	return e
 }
@@ -160,7 +157,7 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 // migrateInIsolation runs the migration command in a namespace that leads to PostgreSQL and to the side services.
 func migrateInIsolation(ctx context.Context, l *Launcher, a manifest.Addresses, spec proc.Spec) (err error) {
 	board := wire.New(wire.Options{Log: l.Log})
-	s := &isolation{launcher: l, entrances: map[faults.Server]wire.Entrance{}}
+	s := &isolation{launcher: l, name: spec.Name, entrances: map[faults.Server]wire.Entrance{}}
 	defer func() { err = errors.Join(err, board.Close(), s.close()) }()
 	if _, err := s.addProxy(board, faults.App.Instance(0).To(faults.Postgres), l.Stack.Postgres.Addr(), nil); err != nil {
 		return err
@@ -184,6 +181,18 @@ func (g *Group) Attempts() map[faults.Instance][]isolate.Attempt {
 		}
 	}
 	return all
+}
+
+// DescribeRefused returns a text for each isolated instance that has tried to reach something in vain.
+func (g *Group) DescribeRefused() (texts []string) {
+	for _, in := range g.instances {
+		if s := in.isolation; s != nil {
+			if text := isolate.DescribeRefused(s.name, s.attempts(), s.brokerKind()); text != "" {
+				texts = append(texts, text)
+			}
+		}
+	}
+	return texts
 }
 
 // ListeningPorts returns the TCP ports on which an isolated instance listens now. It returns nil for any other instance.
