@@ -257,6 +257,7 @@ func findFailedDoctorStep(target targets.Target, t triage.Trial) *diagnosis.Step
 		return nil
 	}
 	step.Certain = step.Certain || t.IsVerdictImpossible
+	step.Evidence = append(step.Evidence, t.Observations.Refused...)
 	return &step
 }
 

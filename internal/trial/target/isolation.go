@@ -74,6 +74,9 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	}
 	l := s.launcher
 	toPostgres := login.Postgres(login.Account{User: a.Postgres.User, Password: a.Postgres.Password, Database: a.Postgres.Database}, func(user, database string) {
+		if schema := l.Target.Schema; len(l.Target.SchemaSQL) > 0 && len(schema.Run) == 0 && !schema.ByApp {
+			database = "" // no migration needs it, and creating it may outlast the timeout of a trial's first login
+		}
 		if err := l.Stack.Postgres.CreateLoginNames(ctx, user, database); err != nil {
 			l.Log.Debug("the names of a login were not created", "err", err) // only a statement that uses them will fail
 		}
