@@ -148,7 +148,7 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		for _, line := range f.Evidence {
 			fmt.Fprintln(c.app.stdout, "  "+line)
 		}
-		return "", exit.BadInput("%s; %s\n  Then run init again with --force, or complete %s by hand.", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path)
+		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or run init again with --force.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForStep(f.Step))
 	}
 	if writeErr != nil || c.skipsQuickRun {
 		if writeErr == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/cli/dialogue"
 	"github.com/outboxtest/outboxtest/internal/cli/exit"
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/watch"
 	"github.com/outboxtest/outboxtest/internal/watch/hints"
 	"github.com/outboxtest/outboxtest/targets"
@@ -121,6 +122,14 @@ func (c *initCommand) confirmRisks(ctx context.Context, risks []string) error {
 		return exit.BadInput("nothing was started, because the service is not isolated, and\n  %s", strings.Join(risks, "\n  "))
 	}
 	return nil
+}
+
+// flagsForStep names the flags of init that stand for the manifest's keys in the advice for a failed step.
+func flagsForStep(step string) string {
+	return map[string]string{
+		diagnosis.App:   " There, app.start is --start, app.env is --env, and app.port is the port in --request.",
+		diagnosis.Order: " There, --setup sends a login first, and --request can use its token as $TOKEN.",
+	}[step]
 }
 
 // addFlagNamesToManifestErrors rewrites a manifest's validation errors, so that each error names the flag that caused it.

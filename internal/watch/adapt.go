@@ -49,14 +49,14 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	// A process that connects only when it has work fails later than at its start.
 	mayLackVariables := slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase ||
 		step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)
-	if mayLackVariables && (!f.LacksTables || len(in.untriedSchemas) == 0) {
+	if mayLackVariables && f.MissingTableError == "" && (!f.LacksTables || len(in.untriedSchemas) == 0) {
 		names := in.addAddressVariables()
 		if names = append(names, in.addVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
 			return "It may need the variables " + strings.Join(names, ", ") + ".", nil
 		}
 	}
 	switch {
-	case (f.LacksTables || step == diagnosis.Schema) && !in.isGiven[Schema.Key()]:
+	case f.LacksTables || step == diagnosis.Schema && !in.isGiven[Schema.Key()]:
 		return in.tryNextSchema(ctx, f)
 	case f.IsUnpolled && !in.isGiven[Relay.Key()]:
 		return in.tryNextRelay(ctx)
@@ -116,16 +116,22 @@ func (in *Init) takeBroker(f *Findings) string {
 // tryNextSchema takes the next way to create the tables that the folder suggests, or asks the user. Without isolation
 // it runs no command that the user has not named, because that command might migrate the user's own database.
 func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err error) {
-	for len(in.untriedSchemas) > 0 {
+	for len(in.untriedSchemas) > 0 && !in.isGiven[Schema.Key()] {
 		next := in.untriedSchemas[0]
 		if in.untriedSchemas = in.untriedSchemas[1:]; len(next.Schema.Run) == 0 || in.Draft.Manifest.Isolate {
 			maps.DeleteFunc(next.Schema.Env, func(name, _ string) bool { return in.env()[name].value != "" }) // the service's own value has worked
 			in.Draft.Manifest.Schema, in.ownEnvByRole[string(Schema)] = next.Schema, next.Schema.Env
 			in.Draft.Note(Schema.Key(), "The service did not create its tables. This comes from %s.", next.Source)
-			return fmt.Sprintf("The service lacks its tables, which %s may create.", next.Source), nil
+			return fmt.Sprintf("The service lacks its tables, which %s may create.", strings.TrimSuffix(next.Source, ":1")), nil
 		}
 	}
 	f.Failure.Fix = "the service needs its tables: give its SQL files in their order, or its migration command, with --schema"
+	if f.MissingTableError != "" {
+		f.Failure.Fix = fmt.Sprintf("PostgreSQL answered %s, so %s", f.MissingTableError, f.Failure.Fix)
+	}
+	if in.isGiven[Schema.Key()] {
+		return "", nil
+	}
 	return in.ask(ctx, Schema)
 }
 

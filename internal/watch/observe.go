@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/session"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/watch/destination"
 	"github.com/outboxtest/outboxtest/internal/watch/infer"
 	"github.com/outboxtest/outboxtest/properties"
@@ -60,10 +61,11 @@ type Findings struct {
 	Setup []manifest.Request
 	// Poll is the time from poll to poll, or 0. Delay is the time from the last order until the events were out.
 	Poll, Delay time.Duration
-	// HasCreatedTables means that the app created tables when it started. LacksTables means that the app has reached
-	// PostgreSQL, and that the database has no tables or not those that the app asked for.
+	// HasCreatedTables means that the app created tables when it started. LacksTables means that PostgreSQL gave a
+	// role the MissingTableError, or that the app did not start on a database without tables.
 	HasCreatedTables, LacksTables bool
 	HasReachedDatabase            bool
+	MissingTableError             string
 	// IsUnpolled means that the orders were committed, no event came, and nothing polled a table.
 	IsUnpolled  bool
 	Attempts    []isolate.Attempt
@@ -150,7 +152,9 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	if tables, readErr := w.readTables(ctx); readErr == nil {
 		w.traffic.withLock(func() {
 			w.found.HasReachedDatabase = w.traffic.hasAppLoggedIn
-			w.found.LacksTables = w.traffic.isTableMissing || w.traffic.hasAppLoggedIn && len(tables) == 0
+			// An app that checks its schema at the start asks the catalog, and gets no error from PostgreSQL.
+			hasEndedWithoutTables := w.traffic.hasAppLoggedIn && len(tables) == 0 && w.orderCount == 0 && len(w.found.ListeningPorts) == 0
+			w.found.LacksTables, w.found.MissingTableError = w.traffic.missingTableError != "" || hasEndedWithoutTables, w.traffic.missingTableError
 		})
 	}
 	return err
@@ -179,7 +183,10 @@ func (w *watcher) watch(ctx context.Context) error {
 	if seen.Repeat, err = w.provokeDuplicate(ctx); err != nil {
 		return err
 	}
-	w.found.Keys = seen.Infer(w.found.Place.ID != "")
+	if w.found.Keys = seen.Infer(w.found.Place.ID != ""); w.Target.Consumer != nil && w.found.Applied.Value == "" {
+		return w.live.Instances.Get(faults.Consumer.Instance(0)).NewError(target.StageApplied, "added no row that names an event",
+			"look for an error in its log; if its effect is no such row, write consumer.applied by hand, or leave out --consumer")
+	}
 	return nil
 }
 

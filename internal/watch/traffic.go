@@ -24,8 +24,9 @@ type traffic struct {
 	// uses holds the tables that each role has polled or added rows to.
 	uses map[tableUse]bool
 	// isPlacing is true while the app answers a request. What the app reads then is no poll.
-	isPlacing                      bool
-	hasAppLoggedIn, isTableMissing bool
+	isPlacing         bool
+	hasAppLoggedIn    bool
+	missingTableError string
 }
 
 type publish struct {
@@ -54,7 +55,9 @@ func (t *traffic) observer(destinations *destination.Seen) func(wire.Observation
 		case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
 			const undefinedTable, undefinedSchema = "42P01", "3F000"
 			t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
-			t.isTableMissing = t.isTableMissing || strings.HasPrefix(o.Event.Error, undefinedTable) || strings.HasPrefix(o.Event.Error, undefinedSchema)
+			if strings.HasPrefix(o.Event.Error, undefinedTable) || strings.HasPrefix(o.Event.Error, undefinedSchema) {
+				t.missingTableError = o.Event.Error
+			}
 			for _, s := range l.Statements() {
 				if isPoll := s.Verb() != label.Insert; !isPoll || l.IsIdle() && !(t.isPlacing && role == faults.App) {
 					t.uses[tableUse{role, s.WordsAfterVerb(), isPoll}] = true
