@@ -152,6 +152,11 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	if tables, readErr := w.readTables(ctx); readErr == nil {
 		w.traffic.withLock(func() {
 			w.found.HasReachedDatabase = w.traffic.hasAppLoggedIn
+			for name := range tables { // a migration tool asks for its own table before it creates that table
+				if strings.Contains(w.traffic.missingTableError, strings.Trim(name[strings.LastIndex(name, ".")+1:], `"`)+`" does not`) {
+					w.traffic.missingTableError = ""
+				}
+			}
 			// An app that checks its schema at the start asks the catalog, and gets no error from PostgreSQL.
 			hasEndedWithoutTables := w.traffic.hasAppLoggedIn && len(tables) == 0 && w.orderCount == 0 && len(w.found.ListeningPorts) == 0
 			w.found.LacksTables, w.found.MissingTableError = w.traffic.missingTableError != "" || hasEndedWithoutTables, w.traffic.missingTableError
