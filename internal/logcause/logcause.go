@@ -30,7 +30,7 @@ func lazily(pattern string) func() *regexp.Regexp {
 var (
 	escapePattern      = lazily(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*(\x07|\x1b\\)|\([0-~])`)
 	urlPasswordPattern = lazily(`(://[^\s:/@]*:)[^\s/]+@`)
-	passwordPattern    = lazily(`(?i)((?:password|passwd|pwd|secret|secret_?(?:access_?)?key|api_?key)\\?["']?(?:=|: ?))(?:\\?"[^"\n]*"|'[^'\n]*'|[^\s,;&"')]+)`)
+	passwordPattern    = lazily(`(?i)((?:password|passwd|pwd|secret|secret_?(?:access_?)?key|api_?key)\\?["']?(?:=|: ?))(?:\\?"[^"\n]*"|'[^'\n]*'|\*\*\*|[^\s,;&"')]+)`)
 
 	// fatalPattern matches an exception, a panic, a fatal log level, or the complaint of a shell or of PostgreSQL.
 	fatalPattern = lazily(`^(Caused by: |panic: |fatal error: |Exception in thread |Unhandled exception|ERROR: |error: |FAILED: |psql:.*ERROR: )` +

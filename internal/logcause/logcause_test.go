@@ -30,7 +30,7 @@ var logs = map[string]struct{ log, want string }{
 	"Alembic": {"INFO  [alembic.runtime.migration] Running upgrade\nTraceback (most recent call last):\n  File \"env.py\", line 9\n" +
 		"sqlalchemy.exc.ProgrammingError: relation \"orders\" does not exist\n\n[SQL: ALTER TABLE orders ADD note text]\n(Background on this error at: see the manual)\n",
 		`sqlalchemy.exc.ProgrammingError: relation "orders" does not exist`},
-	"Prisma": {"Error: P3018\n\nA migration failed to apply.\n\nDatabase error:\nERROR: column \"x\" does not exist\n\n", `ERROR: column "x" does not exist`},
+	"Prisma":                     {"Error: P3018\n\nA migration failed to apply.\n\nDatabase error:\nERROR: column \"x\" does not exist\n\n", `ERROR: column "x" does not exist`},
 	"a message on the next line": {"PrismaClientInitializationError: \nThe server at db:5432 is out of reach\n", "PrismaClientInitializationError: The server at db:5432 is out of reach"},
 	"a panic":                    {"panic: assignment to entry in nil map\n\ngoroutine 1 [running]:\nmain.main()\n\t/app/main.go:9 +0x1d\nexit status 2\n", "panic: assignment to entry in nil map"},
 	"log.Fatal":                  {"2024/05/01 starting\n2024/05/01 RABBIT_URL is required\nexit status 1\n", "2024/05/01 RABBIT_URL is required"},

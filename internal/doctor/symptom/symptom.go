@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/logcause"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -49,10 +50,7 @@ func CannotConnect(events []properties.Event, role faults.Role) bool {
 // Failure converts an error of the target into the failure of one of the doctor's steps. It adds a suggested fix
 // if the error has none.
 func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure {
-	f := diagnosis.Failure{Step: string(e.Stage), What: e.What, Fix: e.Mend} // most stages have the name of their step
-	if e.Instance != "" {
-		f.What = e.Instance + " " + e.What
-	}
+	f := diagnosis.Failure{Step: string(e.Stage), What: e.Summary(), Fix: e.Mend} // most stages have the name of their step
 	if e.Log != "" {
 		f.Evidence = strings.Split(strings.TrimRight(e.Log, "\n"), "\n")
 	}
@@ -106,7 +104,7 @@ func logTails(dir string) map[string]string {
 		if _, wholeLines, found := strings.Cut(tail, "\n"); found && len(text) > maxLogBytes {
 			tail = wholeLines
 		}
-		logs[strings.TrimSuffix(filepath.Base(path), ".log")] = tail
+		logs[strings.TrimSuffix(filepath.Base(path), ".log")] = logcause.Clean(tail)
 	}
 	return logs
 }

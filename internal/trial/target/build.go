@@ -70,10 +70,12 @@ func runCommand(ctx context.Context, stage Stage, s proc.Spec, timeout time.Dura
 		if err := p.Kill(); err != nil {
 			return err
 		}
-		return &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) did not end within %v", s.Name, commandLine, timeout), s.Secrets), Log: logTail(s.LogPath)}
+		e := &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) did not end within %v", s.Name, commandLine, timeout), s.Secrets)}
+		return e.withLog(readProcessLog(s.LogPath))
 	}
 	if state := p.State(); state.Code != 0 || state.Err != nil {
-		return &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) %s", s.Name, commandLine, state), s.Secrets), Log: logTail(s.LogPath)}
+		e := &TargetError{Stage: stage, What: maskSecrets(fmt.Sprintf("%s (%s) %s", s.Name, commandLine, state), s.Secrets)}
+		return e.withLog(readProcessLog(s.LogPath))
 	}
 	return nil
 }

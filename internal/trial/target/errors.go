@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/isolate"
+	"github.com/outboxtest/outboxtest/internal/logcause"
 )
 
 // TargetError says that the target or its manifest has a problem that prevents a trial. Such an error means bad
@@ -32,10 +33,7 @@ type TargetError struct {
 }
 
 func (e *TargetError) Error() string {
-	text := e.What
-	if e.Instance != "" {
-		text = e.Instance + " " + text
-	}
+	text := e.Summary()
 	if e.Mend != "" {
 		text += "; " + e.Mend
 	}
@@ -46,6 +44,24 @@ func (e *TargetError) Error() string {
 		text += "; " + e.Log
 	}
 	return text
+}
+
+// Summary says what failed and quotes the cause. It has neither the fix nor the end of the log.
+func (e *TargetError) Summary() string {
+	text := e.What
+	if e.Instance != "" {
+		text = e.Instance + " " + text
+	}
+	if e.Cause != "" {
+		text += "; its log says: " + e.Cause
+	}
+	return text
+}
+
+// withLog adds the end of a log, and the cause that the log names.
+func (e *TargetError) withLog(l processLog) *TargetError {
+	e.Log, e.Cause = l.tail(), logcause.Find(l.text).Text
+	return e
 }
 
 // Role returns the role of the instance, or an empty string if the error is not about an instance.
@@ -85,10 +101,22 @@ const maxLogTailBytes = 2000
 // push the error message out of the part of the log that is shown.
 var extraStackFramesPattern = regexp.MustCompile(`(?m)^((?:[ \t]+at .*\n){3})(?:[ \t]+at .*\n)+`)
 
-func logTail(path string) string {
-	text, _ := os.ReadFile(path) // a missing log counts as empty
-	return formatLogTail(filepath.Base(path), text)
+// processLog is the output of a process, without colour codes and passwords.
+type processLog struct{ name, text string }
+
+// maxSearchedLogBytes limits the search for a cause. It is enough for the longest stack traces of a JVM.
+const maxSearchedLogBytes = 256 << 10
+
+func newProcessLog(path, text string) processLog {
+	return processLog{filepath.Base(path), logcause.Clean(text[max(0, len(text)-maxSearchedLogBytes):])}
 }
+
+func readProcessLog(path string) processLog {
+	text, _ := os.ReadFile(path) // a missing log counts as empty
+	return newProcessLog(path, string(text))
+}
+
+func (l processLog) tail() string { return formatLogTail(l.name, []byte(l.text)) }
 
 func formatLogTail(name string, text []byte) string {
 	if len(text) == 0 {

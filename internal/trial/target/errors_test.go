@@ -19,3 +19,11 @@ func TestALineOfEveryLifeIsShownOnce(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAnErrorQuotesACauseThatTheEndOfTheLogLacks(t *testing.T) {
+	log := "\x1b[31mKeyError: 'JWT_KEY'\x1b[0m\n" + strings.Repeat("\x1b[32mINFO\x1b[0m closing a pool\nINFO closed\n", 200)
+	e := (&TargetError{Instance: "app.0", What: "exited"}).withLog(newProcessLog("app.0.log", log))
+	if got := e.Error(); !strings.HasPrefix(got, "app.0 exited; its log says: KeyError: 'JWT_KEY'; the end of") || strings.Contains(got, "\x1b") || strings.Contains(e.Log, "JWT") {
+		t.Errorf("the error is %q", got)
+	}
+}

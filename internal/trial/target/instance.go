@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -238,17 +237,20 @@ func (in *Instance) ResetExitCount() {
 }
 
 // LogTail returns the end of the instance's log, formatted for an error message.
-func (in *Instance) LogTail() string {
+func (in *Instance) LogTail() string { return in.readLog().tail() }
+
+func (in *Instance) readLog() processLog {
 	if p := in.Status().process; p != nil {
 		// The end of a long log reaches the file only when the process exits.
-		return formatLogTail(filepath.Base(in.Spec.LogPath), []byte(p.Tail()))
+		return newProcessLog(in.Spec.LogPath, p.Tail())
 	}
-	return logTail(in.Spec.LogPath)
+	return readProcessLog(in.Spec.LogPath)
 }
 
 // NewError returns an error about this instance, with the end of its log.
 func (in *Instance) NewError(stage Stage, what, fix string) *TargetError {
-	return in.isolation.explain(&TargetError{Stage: stage, Instance: in.ID.String(), What: what, Mend: fix, Log: in.LogTail()})
+	e := &TargetError{Stage: stage, Instance: in.ID.String(), What: what, Mend: fix}
+	return in.isolation.explain(e.withLog(in.readLog()))
 }
 
 // CheckPortFree returns a [*ports.TakenError] if the instance is not running and another program listens on its

@@ -169,7 +169,8 @@ func runUntilReady(ctx context.Context, app *Instance) error {
 		return nil
 	case exited:
 		what := fmt.Sprintf("%s before it was ready: the harness waited for %s", process.State(), app.describeProbe(probe))
-		return cmp.Or[error](app.CheckPortFree(), app.isolation.explain(&TargetError{Stage: StageSchema, Instance: name, What: what, Log: logTail(s.LogPath)}))
+		e := &TargetError{Stage: StageSchema, Instance: name, What: what}
+		return cmp.Or[error](app.CheckPortFree(), app.isolation.explain(e.withLog(readProcessLog(s.LogPath))))
 	}
 	notReady := app.notReadyError(probe)
 	notReady.Stage, notReady.Instance = StageSchema, name

@@ -176,8 +176,8 @@ func (s *sideService) exitError(when string) error {
 }
 
 func (s *sideService) newError(what, fix string) error {
-	log := formatLogTail(filepath.Base(s.instance.Spec.LogPath), []byte(s.process.Tail()))
-	return &TargetError{Stage: StageServices, What: "the side service " + s.name + " " + what, Mend: fix, Log: log}
+	e := &TargetError{Stage: StageServices, What: "the side service " + s.name + " " + what, Mend: fix}
+	return e.withLog(newProcessLog(s.instance.Spec.LogPath, s.process.Tail()))
 }
 
 // exitError returns the error for the first service that was ready and has exited by itself, or nil.
