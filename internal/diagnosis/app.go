@@ -60,7 +60,9 @@ func (o *observation) checkOrderAccepted() Step {
 	if o.call == nil || o.answer == nil {
 		return Step{State: NotTried}
 	}
-	a, took, log := o.answer.Answer, roundDuration(o.answer.At-o.call.At), o.facts.logEvidence(faults.App)
+	a, took := o.answer.Answer, roundDuration(o.answer.At-o.call.At)
+	sinceCall := o.trafficSinceCall()
+	log := slices.Concat(sinceCall.errorEvidence(faults.App, faults.Postgres), sinceCall.errorEvidence(faults.App, faults.Broker), o.facts.logEvidence(faults.App))
 	switch {
 	case a.Outcome == history.OK && a.Accepted:
 		return okStep(fmt.Sprintf("the app accepted %s (HTTP 202), and it was committed after %s", o.order, took))
@@ -75,12 +77,19 @@ func (o *observation) checkOrderAccepted() Step {
 		cmp.Or(AdviceForFailedHandshake(o.view.Events, faults.App), "read the app's log to see why it does not answer"), log...)
 }
 
+// trafficSinceCall leaves out what the roles did before the order, such as the migrations at the app's start.
+func (o *observation) trafficSinceCall() traffic {
+	return newTraffic(o.view.Events[max(0, slices.IndexFunc(o.view.Events, func(e history.Event) bool { return o.call != nil && e.Seq == o.call.Seq })):])
+}
+
 func (o *observation) fixForRefusedOrder(appError string) string {
 	switch handshakeAdvice := AdviceForFailedHandshake(o.view.Events, faults.App); {
 	case handshakeAdvice != "":
 		return handshakeAdvice
 	case o.traffic.summarizeBetween(faults.App, faults.Postgres).isSilent() && strings.Contains(strings.ToLower(appError), "connect"):
 		return proxyAddressAdvice(faults.App, faults.Postgres)
+	case o.facts.BrokerKey.AdviceForFailure(faults.App) != "":
+		return o.facts.BrokerKey.AdviceForFailure(faults.App) + "; otherwise correct the request in app.place"
 	case len(o.manifest.App.SQL) > 0:
 		return "correct that statement of app.sql: all statements run in one transaction, in the database that the schema created"
 	case o.manifest.App.Stdio:
@@ -123,15 +132,16 @@ func (o *observation) whyNotCommitted() (why, fix string) {
 	const commitFirst = "commit before the app answers; an app that commits later must answer with HTTP 202"
 	const readOrders = "make committed read the table that holds the orders"
 	failedLogin, hasFailedLogin := findFailedLogin(o.traffic.eventsBetween(faults.App, faults.Postgres))
-	switch db, table := o.traffic.summarizeBetween(faults.App, faults.Postgres), o.view.Trial.OrderTable; {
-	case db.isUnreadable:
-		return "the app's connection to Postgres cannot be read (" + db.whyUnreadable + ")", unreadableTrafficAdvice(db.whyUnreadable)
+	sinceStart := o.traffic.summarizeBetween(faults.App, faults.Postgres)
+	switch db, table := o.trafficSinceCall().summarizeBetween(faults.App, faults.Postgres), o.view.Trial.OrderTable; {
+	case sinceStart.isUnreadable:
+		return "the app's connection to Postgres cannot be read (" + sinceStart.whyUnreadable + ")", unreadableTrafficAdvice(sinceStart.whyUnreadable)
 	case hasFailedLogin:
 		return "the app " + failedLogin.what, failedLogin.fix
-	case !db.hasTraffic:
+	case !sinceStart.hasTraffic:
 		return "nothing passed between the app and its proxy to Postgres, so the app writes to another database or to none", proxyAddressAdvice(faults.App, faults.Postgres)
 	case !db.hasCommit && !db.hasWrite:
-		return "the app talked to Postgres and wrote nothing", commitFirst
+		return "the app talked to Postgres and wrote nothing after the request", commitFirst
 	case !db.hasCommit:
 		return "the app wrote, but its transaction was not committed", commitFirst
 	case len(o.ledgers.committedRows) > 0 && o.answer != nil && o.answer.Answer.ID != "":

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,13 +45,16 @@ func (e missingEffect) wrongStep(why, fix string) Step {
 func (e missingEffect) explain() Step {
 	o := e.observation
 	if o.manifest.Consumer == nil {
-		return e.wrongStep("this is the harness's own consumer, and it did not finish in time", "try again when the machine is less busy; the consumer's log says what delayed it")
+		return e.explainBuiltinConsumer()
 	}
 	if step, found := e.explainUnknownConsumerOrEventID(); found {
 		return step.markCertainIf(o.allEventsPublished() || !o.facts.isTrialRunning)
 	}
 	if failed, found := o.traffic.findFailedHandshake(faults.Consumer); found {
 		return e.wrongStep("the consumer "+failed.what, failed.fix).markCertainIf(failed.isPermanent || !o.facts.isTrialRunning)
+	}
+	if advice := o.facts.BrokerKey.AdviceForFailure(faults.Consumer); advice != "" {
+		return e.wrongStep("the broker refused a request of the consumer", advice)
 	}
 	const readLog = "read the consumer's log to see what happened to the message"
 	db, broker := o.traffic.summarizeBetween(faults.Consumer, faults.Postgres), o.traffic.summarizeBetween(faults.Consumer, faults.Broker)
@@ -75,6 +79,23 @@ func (e missingEffect) explain() Step {
 	}
 	return e.wrongStep(fmt.Sprintf("a message was delivered and the consumer wrote into %s, but the applied query does not find the effect", db.describeWrittenTables()),
 		"make the applied query return event id, consumer and the number of effects from the table that the consumer writes: "+query)
+}
+
+// explainBuiltinConsumer blames the machine only if the traffic shows no other reason.
+func (e missingEffect) explainBuiltinConsumer() Step {
+	const subject, readLog = "this is the harness's own consumer, and ", "read the consumer's log and the server's errors"
+	o := e.observation
+	db, broker := o.traffic.summarizeBetween(faults.Consumer, faults.Postgres), o.traffic.summarizeBetween(faults.Consumer, faults.Broker)
+	backlog := o.view.LatestReading(history.LedgerBroker).Broker
+	hasNoBacklog := len(backlog) > 0 && !slices.ContainsFunc(backlog, func(b history.Backlog) bool { return b.Pending > 0 || b.Unacked > 0 })
+	switch {
+	case len(db.errors) > 0:
+		return e.wrongStep(subject+"Postgres answered it with an error", readLog)
+	case broker.countByLabel[label.Deliver] == 0 && hasNoBacklog:
+		_, fix := o.facts.BrokerKey.Advice(o.view.Publisher())
+		return e.wrongStep(subject+"the broker has no message for it", cmp.Or(fix, "check that broker.topics names the destination of the events"))
+	}
+	return e.wrongStep(subject+"it did not finish in time", readLog+"; if they show nothing wrong, try again when the machine is less busy")
 }
 
 // explainUnknownConsumerOrEventID looks for effects whose consumer is not in the manifest, or whose event id is not in the broker's log.

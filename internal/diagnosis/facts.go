@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -33,6 +34,8 @@ type Facts struct {
 	PublishedMessages, StoredMessages []Message
 	// Subjects are the subjects that the trial's stream accepts.
 	Subjects []string
+	// BrokerKey is the manifest's key broker that fits what the roles asked of the broker.
+	BrokerKey brokerkey.Proposal
 	// LogTailByInstance holds the end of each instance's log, by the instance's name.
 	LogTailByInstance map[string]string
 	// HasTrialEnded means that the trial has ended, so whatever the history lacks did not happen.

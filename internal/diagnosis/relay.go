@@ -67,12 +67,15 @@ func (e missingEvent) explain() Step {
 	if failed, found := o.traffic.findFailedHandshake(e.publisher); found {
 		return e.wrongStep(relay+" "+failed.what, failed.fix).markCertainIf(failed.isPermanent || o.facts.AreRelaysIdle)
 	}
+	if what, fix := o.facts.BrokerKey.Advice(e.publisher); what != "" {
+		return e.wrongStep(what, fix)
+	}
 	// A relay that has not connected may still be starting. Only a connection past the proxies shows that it is not.
 	bypassed := o.ledgers.bypassNote()
 	switch {
 	case slices.ContainsFunc(e.brokerTraffic.errors, isSubjectsOverlapError):
 		return e.wrongStep(relay+" could not create its stream", streamConflictAdvice)
-	case len(e.brokerTraffic.errors) > 0 && e.brokerTraffic.countByLabel[label.Publish] == 0: // checked first, because the relay may connect to Postgres only afterwards
+	case slices.ContainsFunc(e.brokerTraffic.errors, isBrokerLoginError) && e.brokerTraffic.countByLabel[label.Publish] == 0: // checked first, because the relay may connect to Postgres only afterwards
 		return e.wrongStep(relay+" connected to the broker, but the broker did not accept it", brokerLoginAdvice(brokers.Of(o.manifest.Broker.Kind)))
 	case e.brokerTraffic.wasConnected && !e.brokerTraffic.hasTraffic:
 		return e.wrongStep(relay+" "+sentNoRequest, sentNoRequestAdvice).markCertainIf(e.keepsFindingRows())
@@ -92,7 +95,20 @@ func (e missingEvent) explain() Step {
 		return e.wrongStep(relay+" talked to Postgres and published nothing through its proxy",
 			e.adviceForUnreadEvent()+"; if it did find the event, "+proxyAddressAdvice(e.publisher, faults.Broker))
 	}
-	return e.wrongStep(relay+" talked to both servers and published nothing", e.adviceForUnreadEvent()).markPossibleOutboxBug()
+	fix := e.adviceForUnreadEvent()
+	if len(e.brokerTraffic.errors) > 0 {
+		fix = "check whether an error of the broker stopped it; otherwise " + fix
+	}
+	return e.wrongStep(relay+" talked to both servers and published nothing", fix).markPossibleOutboxBug()
+}
+
+// isBrokerLoginError reports whether an error, which begins with its label, refuses the client itself. Other errors
+// may be a part of the protocol, such as Kafka's MEMBER_ID_REQUIRED.
+func isBrokerLoginError(err string) bool {
+	err = strings.ToLower(err)
+	return strings.HasPrefix(err, string(label.Connect)+":") || slices.ContainsFunc(
+		[]string{"sasl", "authenticat", "authoriz", "access_refused", "accessdenied", "permissions violation", "invalidclienttokenid"},
+		func(word string) bool { return strings.Contains(err, word) })
 }
 
 // These texts describe a client that hangs up at the broker's greeting. A NATS client does so if it requires TLS.
@@ -115,7 +131,7 @@ func brokerLoginAdvice(broker brokers.Descriptor) string {
 func (e missingEvent) adviceForUnreadEvent() string {
 	m := e.observation.manifest
 	fix := fmt.Sprintf("check that it reads what the app writes (%s), and often enough: an event must be published within drain.seconds (%g s)",
-		e.observation.traffic.summarizeBetween(faults.App, faults.Postgres).describeWrittenTables(), m.Drain.Seconds)
+		e.observation.trafficSinceCall().summarizeBetween(faults.App, faults.Postgres).describeWrittenTables(), m.Drain.Seconds)
 	if m.Relay.Replicas > 1 && !m.Limits.Partitioned {
 		fix += fmt.Sprintf("; only one of its %d replicas was started: if each has its own part of the events, write limits: {partitioned: true}", m.Relay.Replicas)
 	}
@@ -131,31 +147,42 @@ func (e missingEvent) explainPublishedButNotStored() Step {
 	misrouted := slices.DeleteFunc(slices.Clone(f.PublishedMessages), func(m Message) bool { return len(f.Subjects) == 0 || brokers.MatchesSubject(f.Subjects, m.Subject) })
 	if len(misrouted) > 0 {
 		subjects, from := quoteAll(subjectsOf(misrouted)), history.InstanceOf(misrouted[0].Link)
-		// The routing mistake is certain if the misrouted messages name the order. In addition, the relays must be
-		// idle, or must keep sending these messages.
-		ofOrder := len(slices.DeleteFunc(misrouted, func(m Message) bool { return len(e.observation.ruleAdvisor().rulesThatFindOrder(m)) == 0 }))
 		return e.wrongStep(fmt.Sprintf("a message of %s was published to the subject %s, and the trial's stream takes %s", from, subjects, quoteAll(f.Subjects)),
-			fixTopics("subjects", subjects)).markCertainIf(ofOrder >= minFailuresToGiveUp || ofOrder > 0 && f.AreRelaysIdle)
+			fixTopics("subjects", subjects)).markCertainIf(e.isRoutingMistakeCertain(misrouted))
 	}
 	subjects, fix := quoteAll(subjectsOf(f.PublishedMessages)), "check what the broker answered"
 	// On RabbitMQ, the exchange or the queue may be missing only because the consumer could not declare it.
 	if failed, found := e.observation.traffic.findFailedHandshake(faults.Consumer); found && brokers.Of(f.Manifest.Broker.Kind).HasExchanges {
 		return e.wrongStep("a message was published to "+subjects+", but the consumer "+failed.what, failed.fix).markCertainIf(failed.isPermanent)
 	}
-	if n := e.countMissingExchangeErrors(); n > 0 {
-		return e.wrongStep("a message was published to "+subjects+", and there is no such exchange", fixTopics("exchanges", subjects)).markCertainIf(n >= minFailuresToGiveUp)
+	hasExchanges := brokers.Of(f.Manifest.Broker.Kind).HasExchanges
+	refusals, haveConsumersSubscribed := e.countMissingExchangeErrors()
+	if what, fix := f.BrokerKey.Advice(e.publisher); what != "" {
+		// Without confirms, no publish gets an answer. A consumer that has not subscribed may still declare the exchange.
+		return e.wrongStep(what, fix).markCertainIf(refusals >= minFailuresToGiveUp ||
+			(haveConsumersSubscribed || !hasExchanges) && e.isRoutingMistakeCertain(f.PublishedMessages))
 	}
-	if brokers.Of(f.Manifest.Broker.Kind).HasExchanges {
+	if refusals > 0 {
+		return e.wrongStep("a message was published to "+subjects+", and there is no such exchange", fixTopics("exchanges", subjects)).markCertainIf(refusals >= minFailuresToGiveUp)
+	}
+	if hasExchanges {
 		fix = "bind a queue to the exchange, because RabbitMQ drops a message that no queue takes: name the queues that exist in production, broker: {queues: [...]}, or let the consumer declare and bind its own before the relay starts"
 	}
 	return e.wrongStep("a message was published to "+subjects+", and the broker did not keep it", fix)
 }
 
+// isRoutingMistakeCertain reports whether the misrouted messages name the order. In addition, the relays must be idle,
+// or must keep sending these messages.
+func (e missingEvent) isRoutingMistakeCertain(misrouted []Message) bool {
+	ofOrder := len(slices.DeleteFunc(slices.Clone(misrouted), func(m Message) bool { return len(e.observation.ruleAdvisor().rulesThatFindOrder(m)) == 0 }))
+	return ofOrder >= minFailuresToGiveUp || ofOrder > 0 && e.observation.facts.AreRelaysIdle
+}
+
 // countMissingExchangeErrors returns the number of publishes that RabbitMQ refused because their exchange does not
 // exist. A consumer may create the exchange, so a publish counts only after all consumers have subscribed. The
-// result is 0 if any publish got another answer.
-func (e missingEvent) countMissingExchangeErrors() (n int) {
-	subscribed := 0
+// number is 0 if any publish got another answer.
+func (e missingEvent) countMissingExchangeErrors() (n int, haveConsumersSubscribed bool) {
+	subscribed, hasOtherAnswer := 0, false
 	for _, event := range e.observation.view.Events {
 		switch w := event.Wire; {
 		case w == nil || w.What != history.WireReply && w.What != history.WireAnswered:
@@ -163,19 +190,22 @@ func (e missingEvent) countMissingExchangeErrors() (n int) {
 			subscribed++
 		case label.Of(w.Label) != label.Publish || !history.IsLinkBetween(w.Link, e.publisher, faults.Broker):
 		case !strings.HasPrefix(w.Error, "404: NOT_FOUND - no exchange"):
-			return 0
+			hasOtherAnswer = true
 		case subscribed >= len(e.observation.view.Trial.Consumers):
 			n++
 		}
 	}
-	return n
+	if hasOtherAnswer {
+		n = 0
+	}
+	return n, subscribed >= len(e.observation.view.Trial.Consumers)
 }
 
 // keepsFindingRows reports whether one statement of a relay has returned rows of a table that the app wrote, again and
 // again for longer than the delivery deadline. Such a relay has had both a reason and the time to publish.
 func (e missingEvent) keepsFindingRows() bool {
 	o := e.observation
-	tables, deadline := o.traffic.summarizeBetween(faults.App, faults.Postgres).writtenTables, o.manifest.Drain
+	tables, deadline := o.trafficSinceCall().summarizeBetween(faults.App, faults.Postgres).writtenTables, o.manifest.Drain
 	timesByStatement := map[string][]time.Duration{}
 	for _, x := range relayStatements(o.view) {
 		if l := label.Of(x.Label); x.Reply.Wire.Rows != 0 && slices.Contains(tables, l.WordsAfterVerb()) {

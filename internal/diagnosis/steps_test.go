@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -243,6 +245,41 @@ var cases = []struct {
 		f.Manifest.Consumer = nil
 		return withLedger(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied = nil })(h, f)
 	}, Applied, []string{"this is the harness's own consumer", "when the machine is less busy"}},
+	{"the harness's own consumer gets no message", func(h []properties.Event, f *Facts) []properties.Event {
+		f.Manifest.Consumer = nil
+		b := &builder{events: without(withLedger(properties.LedgerApplied, func(l *properties.Ledger) { l.Applied = nil })(h, f), onLink("consumer.0/broker"))}
+		return b.ledger(properties.Ledger{Name: properties.LedgerBroker, Broker: []properties.Backlog{{Consumer: "kitchen"}}}).events
+	}, Applied, []string{"the broker has no message for it", "broker.topics"}},
+	{"an error of the broker that refuses no login", func(h []properties.Event, f *Facts) []properties.Event {
+		for _, e := range noLog(h, f) {
+			if e.Wire != nil && e.Wire.Label == "publish" {
+				e.Wire.Label, e.Wire.Error = "join", "MEMBER_ID_REQUIRED"
+			}
+		}
+		return h
+	}, Event, []string{"talked to both servers and published nothing", "MEMBER_ID_REQUIRED"}},
+	{"a Kafka topic that the trial does not read", func(h []properties.Event, f *Facts) []properties.Event {
+		f.Manifest.Broker.Kind, f.Manifest.Broker.Topics = "kafka", []string{"orders"}
+		f.Subjects, f.PublishedMessages = nil, []Message{{Link: "relay.0/broker", Subject: "shop"}}
+		f.BrokerKey = brokerkey.Uses{{Role: "relay", Destination: frame.Destination{Name: "shop", Use: frame.Published}}}.Fit(f.Manifest.Broker)
+		return noLog(h, f)
+	}, Event, []string{`published to "shop", and the trial reads only "orders"`, "broker: {kind: kafka, topics: [orders, shop]}"}},
+	{"an order that Postgres refuses", func(h []properties.Event, _ *Facts) []properties.Event {
+		for _, e := range h {
+			if e.Answer != nil {
+				e.Answer.Outcome, e.Answer.Error = properties.Failed, "HTTP 500"
+			} else if e.Wire != nil && e.Wire.Label == "insert orders" {
+				e.Wire.Error = "23503: no such customer"
+			}
+		}
+		return h
+	}, Order, []string{"answered the app with an error: insert orders: 23503"}},
+	{"an app that writes only at its start", func(h []properties.Event, f *Facts) []properties.Event {
+		call := slices.IndexFunc(h, func(e properties.Event) bool { return e.Call != nil })
+		answer := slices.IndexFunc(h, func(e properties.Event) bool { return e.Answer != nil })
+		h = slices.Concat(h[:call], h[call+1:answer], h[call:call+1], h[answer:])
+		return without(withLedger(properties.LedgerCommitted, func(l *properties.Ledger) { l.Committed = nil })(h, f), onLink(""))
+	}, Committed, []string{"wrote nothing after the request"}},
 	{"a link that cannot be read", func(h []properties.Event, _ *Facts) []properties.Event {
 		for _, e := range h {
 			if e.Wire != nil && e.Wire.Link == "consumer.0/postgres" && e.Wire.What == properties.WireRequest {

@@ -64,7 +64,13 @@ func (t traffic) evidence(role faults.Role, server faults.Server) []string {
 	if len(texts) > maxLabels {
 		texts = append(texts[:maxLabels], "...")
 	}
-	lines := []string{fmt.Sprintf("the %s's link to %s carried: %s", role, serverName(server), strings.Join(texts, ", "))}
+	carried := fmt.Sprintf("the %s's link to %s carried: %s", role, serverName(server), strings.Join(texts, ", "))
+	return append([]string{carried}, t.errorEvidence(role, server)...)
+}
+
+// errorEvidence lists the first errors with which a server answered a role.
+func (t traffic) errorEvidence(role faults.Role, server faults.Server) (lines []string) {
+	s := t.summarizeBetween(role, server)
 	for _, e := range s.errors[:min(len(s.errors), maxExamples)] {
 		lines = append(lines, fmt.Sprintf("%s answered the %s with an error: %s", serverName(server), role, truncate(e)))
 	}

@@ -48,7 +48,7 @@ func dryRunOnJob(ctx context.Context, job *trial.Job, target targets.Target, onS
 	}
 	facts := symptom.FactsOfFinishedTrial(m, seen, out.LogsDir)
 	for _, targetErr := range seen.Errors {
-		facts.Failures = append(facts.Failures, symptom.Failure(targetErr, out.History))
+		facts.Failures = append(facts.Failures, symptom.FailureOfTrial(targetErr, m, out))
 		if len(seen.Refused) == 0 && targetErr.Refused != "" { // the trial may have ended in its setup
 			seen.Refused = []string{targetErr.Refused}
 		}

@@ -90,7 +90,7 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	// An incident may have no fault, but the target is known to work by then.
 	case ctx.Err() != nil || isTargetErr && len(s.AllFaults()) == 0 && !w.run.incidents.hasBegun():
 		if isTargetErr {
-			targetErr.Mend = symptom.Failure(targetErr, out.History).Fix // the same advice that the doctor gives
+			targetErr.Mend = symptom.FailureOfTrial(targetErr, w.run.Target.Manifest, out).Fix // the same advice that the doctor gives
 		}
 		return triage.Trial{}, err
 	case isTargetErr && !isPreparationErr:

@@ -69,7 +69,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 			t.loginWatcher.observe(o)
 			t.live.observe(o)
 			j.startMonitor.observeWire(t, o)
-			t.notes.AddPublishedMessage(o)
+			t.notes.ObserveWire(o)
 			t.recorder.Observe(o)
 			t.cluster.Observe(o)
 			j.poolerObstacles.watch(t, o)

@@ -70,7 +70,7 @@ func (j *Job) runSetup(ctx context.Context, t *trial, out *Outcome) (err error) 
 	s.instances.BorrowServices(t.instances)
 	defer func() {
 		if err = errors.Join(err, s.instances.Release()); err != nil {
-			out.History = s.recorder.History()
+			out.History, out.Observations = s.recorder.History(), s.notes.Observations()
 		}
 	}()
 	s.createRemainingComponents(j)

@@ -22,7 +22,10 @@ import (
 const maxLogBytes = 2000
 
 func diagnosisFacts(m targets.Manifest, seen trial.Observations) diagnosis.Facts {
-	return diagnosis.Facts{Manifest: m, PublishedMessages: seen.PublishedMessages, StoredMessages: seen.StoredMessages, Subjects: seen.Subjects, AreRelaysIdle: seen.RelaysAreIdle}
+	return diagnosis.Facts{
+		Manifest: m, PublishedMessages: seen.PublishedMessages, StoredMessages: seen.StoredMessages, Subjects: seen.Subjects,
+		BrokerKey: seen.Destinations.Fit(m.Broker), AreRelaysIdle: seen.RelaysAreIdle,
+	}
 }
 
 // FactsOfFinishedTrial collects the input for a diagnosis from a finished fault-free trial: the manifest, the observations
@@ -50,15 +53,21 @@ func CannotConnect(events []properties.Event, role faults.Role) bool {
 // Failure converts an error of the target into the failure of one of the doctor's steps. It adds a suggested fix
 // if the error has none.
 func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure {
+	return FailureOfTrial(e, targets.Manifest{}, trial.Outcome{History: events})
+}
+
+// FailureOfTrial is like [Failure], but the fix also names a destination that the broker has refused the failed role.
+func FailureOfTrial(e *trial.TargetError, m targets.Manifest, out trial.Outcome) diagnosis.Failure {
 	f := diagnosis.Failure{Step: string(e.Stage), What: e.Summary(), Fix: e.Mend} // most stages have the name of their step
 	if e.Log != "" {
 		f.Evidence = strings.Split(strings.TrimRight(e.Log, "\n"), "\n")
 	}
 	switch e.Stage {
 	case trial.StageStart, trial.StageReady, trial.StageExit:
+		events, role := out.History, faults.Role(e.Role())
 		f.Step = failedStepForProcessError(e, history.NewView(events))
-		f.Fix = cmp.Or(diagnosis.AdviceForFailedHandshake(events, faults.Role(e.Role())), f.Fix, diagnosis.AdviceForStreamConflict(events),
-			"check the process's log for why it ended; a role must run until it is killed")
+		f.Fix = cmp.Or(diagnosis.AdviceForFailedHandshake(events, role), withAlternative(out.Observations.Destinations.Fit(m.Broker).AdviceForFailure(role), f.Fix),
+			diagnosis.AdviceForStreamConflict(events), "check the process's log for why it ended; a role must run until it is killed")
 	case trial.StageLog:
 		f.Step = diagnosis.Event
 	}
@@ -70,6 +79,14 @@ func Failure(e *trial.TargetError, events []properties.Event) diagnosis.Failure 
 		diagnosis.Applied:   "run the applied query by hand: it must return event id, consumer and the number of effects",
 	}[f.Step])
 	return f
+}
+
+// withAlternative joins two fixes, of which each may be empty. A role may survive a refusal and fail for another reason.
+func withAlternative(likely, other string) string {
+	if likely == "" || other == "" {
+		return likely + other
+	}
+	return likely + "; otherwise " + other
 }
 
 // failedStepForProcessError returns the doctor's step that counts as failed when a process does not start or exits early.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -33,6 +34,8 @@ type Observations struct {
 	// Subjects are the NATS subjects that the trial's stream stores. The field is set only if the broker stores no
 	// messages with other subjects.
 	Subjects []string
+	// Destinations are the topics, exchanges, queues and streams that the roles declared, missed or published to.
+	Destinations brokerkey.Uses
 	// AckWait is the longest acknowledgement timeout of the target's consumers, or 0 if no such timeout was seen.
 	AckWait time.Duration
 	// Errors are the target's errors after which the dry run continued.
@@ -50,6 +53,7 @@ type Collector struct {
 
 	mu           sync.Mutex
 	observations Observations
+	destinations brokerkey.Collector
 }
 
 func (c *Collector) withLock(do func()) {
@@ -62,7 +66,10 @@ func (c *Collector) withLock(do func()) {
 
 // Observations returns what was collected so far.
 func (c *Collector) Observations() (seen Observations) {
-	c.withLock(func() { seen = c.observations })
+	c.withLock(func() {
+		seen = c.observations
+		seen.Destinations = c.destinations.Uses()
+	})
 	return seen
 }
 
@@ -76,9 +83,10 @@ func (c *Collector) AddAckWait(timeout time.Duration) {
 	c.withLock(func() { c.observations.AckWait = max(c.observations.AckWait, timeout) })
 }
 
-// AddPublishedMessage notes a message that passed a proxy on its way to the broker.
-func (c *Collector) AddPublishedMessage(o wire.Observation) {
+// ObserveWire notes the destinations that an observation names, and a message on its way to the broker.
+func (c *Collector) ObserveWire(o wire.Observation) {
 	c.withLock(func() {
+		c.destinations.Observe(o)
 		if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(c.observations.PublishedMessages) < maxSamples {
 			c.observations.PublishedMessages = append(c.observations.PublishedMessages, history.RawMessage{
 				Link: o.Link.String(), Conn: o.ConnID, Exchange: o.ExchangeID, Subject: m.Subject, Header: m.Header, Body: truncateBody(m.Data),
