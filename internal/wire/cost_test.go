@@ -28,7 +28,7 @@ func socketless(tb testing.TB) (do func()) {
 		board: b, name: never.Link, newCodec: func() frame.Conversation { return pgwire.New() },
 		conns: make(map[*conn]struct{}), proxy: &toxiproxy.Proxy{},
 	}
-	if err := b.registerLink(l); err != nil {
+	if err := b.network.add(l); err != nil {
 		tb.Fatal(err)
 	}
 	up, down := l.attachConnDirection(frame.FromClient), l.attachConnDirection(frame.FromServer)
