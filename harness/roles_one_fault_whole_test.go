@@ -53,7 +53,7 @@ func wholeVariations() (list []targets.Target) {
 		t.Go[v.role] = v.run
 		list = append(list, t)
 	}
-	return list
+	return append(list, destinationVariations()...)
 }
 
 // relayUntil connects again after every error, except one that isFatal selects. That error ends the polling, but not
