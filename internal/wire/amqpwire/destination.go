@@ -53,8 +53,8 @@ func refusedIn(closeText string) []frame.Destination {
 func (c *Conversation) Feed(consumer frame.BuiltinConsumer) { c.builtinConsumer = consumer }
 
 // needsBlindCopy reports whether only a BCC header can bring a message to the built-in consumer.
-func (c *Conversation) needsBlindCopy(x *incompleteMessage) bool {
-	return c.builtinConsumer.Reads != nil && x.method == basicPublish && x.publish.exchange == "" && c.builtinConsumer.Reads(x.publish.routingKey)
+func (x *incompleteMessage) needsBlindCopy(consumer frame.BuiltinConsumer) bool {
+	return consumer.Reads != nil && x.method == basicPublish && x.publish.exchange == "" && consumer.Reads(x.publish.routingKey)
 }
 
 // withBlindCopy returns a content header frame whose BCC header also names the queue. RabbitMQ routes the message to
