@@ -35,7 +35,7 @@ type floor struct {
 
 // play executes a scenario on the servers of a job, and cleans up before it returns.
 func (f floor) play(ctx context.Context, worker int, s scenario.Scenario) (err error) {
-	st := f.run.session.servers.Stacks[worker]
+	st := f.run.session.servers().Stacks[worker]
 	db, err := st.Postgres.NewDatabase(ctx)
 	if err != nil {
 		return err
@@ -192,10 +192,10 @@ func (p *floorPlay) start(ctx context.Context, list []faults.Instance, match fun
 		if err != nil {
 			return err
 		}
-		argv, env := p.run.session.servers.RoleCommand(roles.RoleEnvValue(p.run.Target.Name, in.Role))
+		argv, env := p.run.session.servers().RoleCommand(roles.RoleEnvValue(p.run.Target.Name, in.Role))
 		ours := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "OUTBOXTEST_") })
 		process, err := proc.Start(ctx, proc.Spec{
-			Name: in.String(), Argv: argv, Env: slices.Concat(ours, manifest.Environment(a), env), Guard: p.run.session.servers.Guard,
+			Name: in.String(), Argv: argv, Env: slices.Concat(ours, manifest.Environment(a), env), Guard: p.run.session.servers().Guard,
 			LogPath: filepath.Join(p.logs, in.String()+".log"), PipeStdin: in.Role == targets.RoleApp, PipeStdout: in.Role == targets.RoleApp,
 		})
 		if err != nil {

@@ -50,7 +50,7 @@ func wantNoLeftovers(t *testing.T, s *Session) {
 			t.Error(err)
 		}
 		for _, l := range left {
-			if l.RunID == s.servers.Engine.Options.RunID {
+			if l.RunID == s.servers().Engine.Options.RunID {
 				t.Errorf("the %s %s is left", l.Kind, l.Name)
 			}
 		}
@@ -96,7 +96,7 @@ func TestAKilledContainerIsStartedAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantNoLeftovers(t, s)
-	e, err := s.servers.Engine.Connect(t.Context())
+	e, err := s.servers().Engine.Connect(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,10 +128,10 @@ func TestAKilledContainerIsStartedAgain(t *testing.T) {
 	}
 	networks := 0
 	for _, l := range left {
-		if l.RunID == s.servers.Engine.Options.RunID && l.Kind == "network" {
+		if l.RunID == s.servers().Engine.Options.RunID && l.Kind == "network" {
 			networks++
 		}
-		if l.RunID == s.servers.Engine.Options.RunID && l.Kind == "container" {
+		if l.RunID == s.servers().Engine.Options.RunID && l.Kind == "container" {
 			t.Errorf("the container %s is left when its trial is over", l.Name)
 		}
 	}

@@ -92,7 +92,7 @@ type sampler struct {
 func newSampler(t *testing.T, s *Session) *sampler {
 	t.Helper()
 	l := &sampler{t: t, session: s}
-	for _, st := range s.servers.Stacks {
+	for _, st := range s.servers().Stacks {
 		user, password := st.Postgres.Credentials()
 		db, err := pgx.Connect(t.Context(), fmt.Sprintf("postgres://%s:%s@%s/postgres?sslmode=disable", user, password, st.Postgres.Addr()))
 		if err != nil {
@@ -137,11 +137,11 @@ func (l *sampler) sample() ([]float64, error) {
 		if err != nil {
 			return nil, err
 		}
-		connections, err := l.session.servers.Stacks[i].Broker.UnproxiedConnections(l.t.Context(), nil)
+		connections, err := l.session.servers().Stacks[i].Broker.UnproxiedConnections(l.t.Context(), nil)
 		if err != nil {
 			return nil, err
 		}
-		folders, err := os.ReadDir(fmt.Sprintf("%s/logs-%d", l.session.servers.Dir, i))
+		folders, err := os.ReadDir(fmt.Sprintf("%s/logs-%d", l.session.servers().Dir, i))
 		if err != nil {
 			return nil, err
 		}

@@ -31,7 +31,7 @@ func TestALongRunIsFlat(t *testing.T) {
 		}
 	})
 	look := newSampler(t, s)
-	o := Options{Out: t.TempDir(), SkipSweep: true, ExploreTrials: 2 * len(s.servers.Stacks), Seed: 2}
+	o := Options{Out: t.TempDir(), SkipSweep: true, ExploreTrials: 2 * len(s.servers().Stacks), Seed: 2}
 	if _, err := s.Run(t.Context(), findBuiltin(t, "polling").Target, o); err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func TestALongRunIsFlat(t *testing.T) {
 	}
 	wantNoGrowth(t, samples, jobs == 1)
 	for i, after := range look.idleSample() {
-		g, jobs := gauges[i], float64(len(s.servers.Stacks))
+		g, jobs := gauges[i], float64(len(s.servers().Stacks))
 		t.Logf("%-35s %6.0f %6.0f", g.name+" at rest", before[i], after)
 		if after > before[i]+g.alone*jobs {
 			t.Errorf("%s at rest: %.0f before the run, %.0f after it; want at most %.0f more", g.name, before[i], after, g.alone*jobs)

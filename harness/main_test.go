@@ -109,7 +109,7 @@ func openSession(ctx context.Context, o Options, adjust ...func(*session.Options
 		change(&forSession)
 	}
 	servers, err := session.Open(ctx, forSession)
-	return &Session{servers}, err
+	return new(Session(servers.Handle())), err
 }
 
 // openUntilCleanup opens a session that ends with the test.
@@ -242,7 +242,7 @@ func newRun(t testing.TB, s *Session, o Options, target targets.Target) (*run, e
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := s.servers.NewRun(t.Context(), target, o.sweepOptions(), time.Now())
+	r, err := s.servers().NewRun(t.Context(), target, o.sweepOptions(), time.Now())
 	return &run{r, s}, err
 }
 

@@ -44,12 +44,12 @@ func TestJobsAreAddedWhileTheMachineHasCapacity(t *testing.T) {
 		t.Fatal(err)
 	}
 	jobs := r.Result().Environment.Jobs
-	before, _ := filepath.Glob(s.servers.Dir + "/job-*")
+	before, _ := filepath.Glob(s.servers().Dir + "/job-*")
 	_, stop, err := prepareRun(t, s, reference(t)).Pool.StartJob(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if after, _ := filepath.Glob(s.servers.Dir + "/job-*"); jobs < 3 || len(after) != len(before) {
+	if after, _ := filepath.Glob(s.servers().Dir + "/job-*"); jobs < 3 || len(after) != len(before) {
 		t.Errorf("the first run had %d jobs in %v, and the next one has added a job to get %v", jobs, before, after)
 	}
 	if err := stop(); err != nil {

@@ -69,10 +69,10 @@ func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
 	if err != nil || !strings.Contains(string(log), "the database is postgres://") {
 		t.Errorf("the relay's log is %q: %v", log, err)
 	}
-	if _, password := s.servers.Stacks[0].Postgres.Credentials(); strings.Contains(string(log), password) {
+	if _, password := s.servers().Stacks[0].Postgres.Credentials(); strings.Contains(string(log), password) {
 		t.Error("the relay's log contains the password")
 	}
-	left, err := filepath.Glob(filepath.Join(s.servers.Dir, "files-*", "*"))
+	left, err := filepath.Glob(filepath.Join(s.servers().Dir, "files-*", "*"))
 	if err != nil || len(left) > 0 {
 		t.Errorf("left behind: %q, %v", left, err)
 	}
@@ -128,7 +128,7 @@ func TestMigrationCommand(t *testing.T) {
 	target := variation(t, "app-makes-its-schema")
 	target.SchemaSQL = []string{"CREATE TABLE before (id int)"}
 	target.Committed = startedTwice + ` AND (SELECT count(*) FROM before) = 0`
-	target.Schema.Run = []string{s.servers.Options.HarnessBinary}
+	target.Schema.Run = []string{s.servers().Options.HarnessBinary}
 	target.Schema.Env = map[string]string{
 		roles.RoleEnvVar: roles.RoleEnvValue(target.Name, targets.RoleApp), schemaVariable: "{{.Postgres.Database}}",
 	}
@@ -136,7 +136,7 @@ func TestMigrationCommand(t *testing.T) {
 
 	target.Schema.Run = []string{"sh", "-c", `echo "at {{.Postgres.URL}}"; echo no such column >&2; exit 4`}
 	_, err := newRun(t, s, Options{}, target.WithDefaults())
-	_, password := s.servers.Stacks[0].Postgres.Credentials()
+	_, password := s.servers().Stacks[0].Postgres.Credentials()
 	wantTargetError(t, err, "schema.run (sh -c ", "exited with status 4", "no such column", "at postgres://")
 	if err != nil && strings.Contains(err.Error(), password) {
 		t.Errorf("the message contains the password: %v", err)

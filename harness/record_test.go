@@ -49,7 +49,7 @@ func TestTheRecordAgreesWithTheServers(t *testing.T) {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
-			postgres := s.servers.Stacks[0].Postgres
+			postgres := s.servers().Stacks[0].Postgres
 			from := markLog(t, postgres, c.name+", begin")
 			v := runTrials(t, s, reference(t), parseScenario(t, c.scenario), 1)[0]
 			if v.Judgement.Verdict != properties.Pass {

@@ -113,7 +113,7 @@ func TestARestartKeepsTheMomentOfItsPoint(t *testing.T) {
 
 func TestATrialThatIsCancelledDuringADowntimeLeavesTheServersRunning(t *testing.T) {
 	s := borrowSession(t)
-	r, stack := prepareRun(t, s, reference(t)), s.servers.Stacks[0]
+	r, stack := prepareRun(t, s, reference(t)), s.servers().Stacks[0]
 	for name, addr := range map[string]string{"postgres": stack.Postgres.Addr(), "broker": stack.Broker.Addr()} {
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() {

@@ -68,7 +68,7 @@ func TestADeadBrokerEndsTheRun(t *testing.T) {
 		Progress: func(p Progress) {
 			if p.Phase == "sweep" && p.Done > 0 && !killed {
 				killed = true
-				if err := s.servers.Stacks[0].Broker.Kill(); err != nil {
+				if err := s.servers().Stacks[0].Broker.Kill(); err != nil {
 					t.Error(err)
 				}
 			}

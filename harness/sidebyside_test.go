@@ -13,9 +13,9 @@ import (
 
 // fakeSession returns a session with the given number of jobs, and starts no servers.
 func fakeSession(t *testing.T, jobs int) *Session {
-	s := &Session{&session.Session{Dir: t.TempDir(), Options: session.Options{JobCount: jobs}}}
+	s := new(Session((&session.Session{Dir: t.TempDir(), Options: session.Options{JobCount: jobs}}).Handle()))
 	for range jobs {
-		s.servers.Stacks = append(s.servers.Stacks, &stack.Stack{})
+		s.servers().Stacks = append(s.servers().Stacks, &stack.Stack{})
 	}
 	return s
 }
@@ -33,14 +33,14 @@ func TestSideBySideSharesOutAllJobs(t *testing.T) {
 		{4, 0, nil},
 	} {
 		s := fakeSession(t, c.jobs)
-		all := slices.Clone(s.servers.Stacks)
+		all := slices.Clone(s.servers().Stacks)
 		var mu sync.Mutex
 		shares := map[*Session][]*stack.Stack{}
 		done := make([]int, c.things)
 		err := s.SideBySide(t.Context(), c.things, func(_ context.Context, part *Session, i int) error {
 			mu.Lock()
 			defer mu.Unlock()
-			shares[part] = slices.Clone(part.servers.Stacks)
+			shares[part] = slices.Clone(part.servers().Stacks)
 			done[i]++
 			return part.Close()
 		})
@@ -50,7 +50,7 @@ func TestSideBySideSharesOutAllJobs(t *testing.T) {
 		if slices.ContainsFunc(done, func(n int) bool { return n != 1 }) {
 			t.Errorf("%d jobs: each thing is done once, got %v", c.jobs, done)
 		}
-		parts, err := s.servers.Split(t.Context(), c.things)
+		parts, err := s.servers().Split(t.Context(), c.things)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,12 +64,12 @@ func TestSideBySideSharesOutAllJobs(t *testing.T) {
 		if c.things > 0 && !slices.Equal(lent, all) {
 			t.Errorf("%d jobs for %d things: the parts have %d of the jobs", c.jobs, c.things, len(lent))
 		}
-		if !slices.Equal(s.servers.Stacks, all) {
+		if !slices.Equal(s.servers().Stacks, all) {
 			t.Error("closing a part removed its servers from the session")
 		}
 		for part, stacks := range shares {
-			if len(stacks) == 0 || part.servers.Dir == s.servers.Dir {
-				t.Errorf("a part has %d jobs and the folder %s", len(stacks), part.servers.Dir)
+			if len(stacks) == 0 || part.servers().Dir == s.servers().Dir {
+				t.Errorf("a part has %d jobs and the folder %s", len(stacks), part.servers().Dir)
 			}
 		}
 	}

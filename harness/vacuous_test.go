@@ -69,11 +69,11 @@ var vacuousTargets = []struct {
 
 // directPostgres returns a Postgres URL that bypasses the proxies.
 func directPostgres(s *Session) string {
-	user, password := s.servers.Stacks[0].Postgres.Credentials()
-	return fmt.Sprintf("postgres://%s:%s@%s/{{.Postgres.Database}}?sslmode=disable", user, password, s.servers.Stacks[0].Postgres.Addr())
+	user, password := s.servers().Stacks[0].Postgres.Credentials()
+	return fmt.Sprintf("postgres://%s:%s@%s/{{.Postgres.Database}}?sslmode=disable", user, password, s.servers().Stacks[0].Postgres.Addr())
 }
 
-func directBroker(s *Session) string { return s.servers.Stacks[0].Broker.URL() }
+func directBroker(s *Session) string { return s.servers().Stacks[0].Broker.URL() }
 
 func TestVacuousPassesAreUnknown(t *testing.T) {
 	t.Parallel()
