@@ -12,7 +12,7 @@ import (
 
 const threeNamedOrders = "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n  - place: {order: o3, customer: c1}\n"
 
-const afterSecondCommit, beforeSecondCommit = `"commit" #2 after`, `"commit" #2 before`
+const afterSecondCommit, beforeSecondCommit = `"commit" #2 unanswered`, `"commit" #2 before`
 
 func threeOrdersWithKillAt(point string) string {
 	return withFaults(threeNamedOrders, killAt("app.0/postgres "+point, "immediately"))
