@@ -45,7 +45,7 @@ var manifestMistakes = []struct {
 	{"a path that the app does not serve", "app-by-http", func(t *targets.Target, _ *Session) {
 		t.App.Place = slices.Clone(t.App.Place)
 		t.App.Place[1].HTTP = "POST /order"
-	}, diagnosis.Order, []string{"POST /order", "HTTP 404", "accepted"}},
+	}, diagnosis.Order, []string{"POST /order", "HTTP 404", "the app has no such path"}},
 	{"a statement that fails", "", func(t *targets.Target, _ *Session) {
 		useSQLApp(t, `INSERT INTO order (ref) VALUES ('{{.Order}}')`)
 	}, diagnosis.Order, []string{"the app refused o1", `syntax error at or near "order"`, "app.sql"}},
