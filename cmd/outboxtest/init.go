@@ -189,9 +189,11 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 		c.linePrinter.printLabeledLine("refused", "the service tried to reach %s, and an isolated service cannot", strings.Join(refused, ", "))
 	}
 	for _, d := range found.Differences(targets.Manifest{Consumer: &targets.Consumer{}}) {
-		c.linePrinter.printLineToPaste(string(d.Key), d.Value)
+		if !c.service.IsGiven(d.Key) {
+			c.linePrinter.printLineToPaste(string(d.Key), d.Value)
+		}
 	}
-	if found.Finding != "" {
+	if found.Finding != "" && !c.service.IsGiven(watch.EventID.Key()) {
 		c.linePrinter.printLabeledLine("finding", "%s", found.Finding)
 	}
 	if found.Committed.Why == "" { // no order got in, so an answer about events would be of no use

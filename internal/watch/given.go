@@ -64,6 +64,9 @@ func (in *Init) Set(part Part, text string) error {
 	return nil
 }
 
+// IsGiven reports whether the user has given the key.
+func (in *Init) IsGiven(key draft.Key) bool { return in.isGiven[key] }
+
 func (in *Init) parse(part Part, text string) (err error) {
 	m := &in.Draft.Manifest
 	switch part {

@@ -54,8 +54,9 @@ func (s idSearch) isStable(f fieldrule.Field) bool {
 	if original, again, ok := s.duplicate(); ok {
 		return find(f.Rule, original) == find(f.Rule, again)
 	}
+	values := strings.Join(s.values(f.Rule), " ")
 	return slices.ContainsFunc(s.outbox, func(c Change) bool {
-		return slices.ContainsFunc(valuesIn(c.Row), func(stored string) bool { return len(stored) > 5 && strings.Contains(f.Value, stored) })
+		return slices.ContainsFunc(valuesIn(c.Row), func(stored string) bool { return len(stored) > 5 && strings.Contains(values, stored) })
 	})
 }
 
@@ -82,7 +83,10 @@ func (s idSearch) choose() (id Key, finding string) {
 	}); ok {
 		return Key{f.Rule, "This value differed between events, and " + stayed}, ""
 	}
-	if changed := keep(s.uniqueFields(), isNamedLikeID); hasDuplicate && len(changed) > 0 {
+	if changed := keep(s.uniqueFields(), isNamedLikeID); len(changed) > 0 {
+		if !hasDuplicate {
+			return Key{changed[0].Rule, "This value differed between events, and is named like an id. No duplicate was seen that could confirm it."}, ""
+		}
 		finding = fmt.Sprintf("An event has no id that stays the same: %s changed when the publisher was killed and published the event again. "+
 			"A consumer cannot recognize that duplicate by its id.", changed[0].Rule)
 		return Key{changed[0].Rule, finding + " If your consumers go by the order instead, write " + s.field.Rule + " here."}, finding
@@ -148,7 +152,7 @@ func (s Seen) findEffects(k *Keys, n naming) {
 				k.Applied.Why += " A unique index allows no second row, so this query cannot show an event that was applied twice. Count the real effect if there is one."
 			}
 			if rule != k.ID.Value {
-				k.ID = Key{rule, "The consumer's rows name their event by this value, and each order had one event."}
+				k.ID = Key{rule, "The consumer's rows name their event by this value, and each order had one event. " + k.Finding}
 			}
 			return
 		}

@@ -180,7 +180,7 @@ func (s Seen) findCondition(rows OrderRows, n naming, events []event, messages [
 	f, ok := best(keep(constantFields(events), func(f fieldrule.Field) bool {
 		return all(others, func(m fieldrule.Message) bool { return find(f.Rule, m) != f.Value })
 	}), func(f fieldrule.Field) []bool {
-		return []bool{f.Rule == "topic", f.Rule == "key", kindNamePattern.MatchString(f.Name)}
+		return []bool{f.Rule == "topic", f.Rule == "key", kindNamePattern.MatchString(f.Name), strings.HasPrefix(f.Rule, "body:")}
 	})
 	if !ok {
 		return Key{Why: fmt.Sprintf("%d messages were no events of orders, and no field told them apart.", len(others))}

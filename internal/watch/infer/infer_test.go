@@ -132,6 +132,7 @@ func TestTheEventIDIsTheValueThatStaysTheSame(t *testing.T) {
 		"a header":                            {[]string{plainEvent}, false, "header:Event-Id", ""},
 		"the stable one of two":               {[]string{`shop||message-id=FRESH|{"order":"TOKEN","n":EVENT}`}, false, "body:$.n", ""},
 		"the stored one, without a duplicate": {[]string{`shop||message-id=FRESH|{"order":"TOKEN","n":EVENT}`}, true, "body:$.n", ""},
+		"beside an event that has no row":     {[]string{`shop|||{"order":"TOKEN","type":"Mailed","event_id":"FRESH"}`, `shop|||{"order":"TOKEN","type":"Placed","event_id":"EVENT"}`}, true, "body:$.event_id", ""},
 		"the key":                             {[]string{`shop|EVENT||{"order":"TOKEN"}`}, false, "key", ""},
 		"the order's id as the key":           {[]string{`shop|TOKEN|id=FRESH|{"order":"TOKEN"}`}, false, "key", ""},
 		"a new id for each publish":           {[]string{`shop|TOKEN|eventId=FRESH|{"order":"TOKEN"}`}, false, "header:eventId", "header:eventId changed"},
