@@ -73,6 +73,7 @@ def relay() -> None:
     while True:
         try:
             db, broker = pg.Connection(DATABASE), nats.Client(BROKER)
+            broker.publish("$JS.API.STREAM.CREATE.CAFE", json.dumps({"name": "CAFE", "subjects": ["cafe.>"]}).encode(), headers={})
             while True:
                 for row_id, subject, body in db.run("SELECT id, subject, body FROM cafe.messages WHERE state = 'NEW' ORDER BY id"):
                     event_id = str(uuid.uuid4()) if os.environ.get("NEW_IDS") else row_id
