@@ -32,7 +32,7 @@ func testLogicalMessages(t *testing.T, p *Server) {
 		got = append(got, c.Changes)
 	}
 	want := [][]Change{
-		{{Kind: "MESSAGE", RowText: "out, sz: 2 content:o1"}, {Table: "orders", Kind: "INSERT", RowText: "id[bigint]:1 ref[text]:'o1'"}},
+		{{Kind: "MESSAGE", RowText: "out, sz: 2 content:o1"}, {Table: "orders", SQLName: "public.orders", Kind: "INSERT", RowText: "id[bigint]:1 ref[text]:'o1'"}},
 		{{Kind: "MESSAGE", RowText: "out, sz: 2 content:o2"}},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
