@@ -137,10 +137,13 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 		}
 		return x.measureFaultFreeRuns(ctx, r)
 	}
+	if err := x.suggestWatchedKeys(ctx, s, dry.Wrong()); err != nil {
+		return err
+	}
 	if x.addFinalSteps(dry.Steps...); x.examination.Wrong() != nil && x.examination.Wrong().Outbox {
 		return x.confirmViolation(ctx, r)
 	}
-	return x.suggestWatchedKeys(ctx, s)
+	return nil
 }
 
 // addSteps adds each step to the examination once. A step that has passed is replaced if it fails later, for

@@ -11,15 +11,11 @@ import (
 
 // suggestWatchedKeys watches the service as init does, if a query or a rule of the manifest has failed. It adds the values
 // that it saw to the evidence of the failed step.
-func (x *examiner) suggestWatchedKeys(ctx context.Context, s *session.Session) error {
-	wrong := x.examination.Wrong()
-	if wrong == nil {
-		return nil
-	}
+func (x *examiner) suggestWatchedKeys(ctx context.Context, s *session.Session, wrong *diagnosis.Step) error {
 	parts := map[string][]watch.Part{
 		diagnosis.Committed: {watch.Committed}, diagnosis.Pending: {watch.Pending}, diagnosis.Understood: {watch.Committed, watch.EventOrder, watch.EventID},
 	}[wrong.Name]
-	if len(parts) == 0 {
+	if len(parts) == 0 || wrong.Outbox {
 		return nil
 	}
 	found, err := watch.Observe(ctx, s, watch.Options{Target: x.target, EndsAtRows: wrong.Name == diagnosis.Committed})
