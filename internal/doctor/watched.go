@@ -19,8 +19,12 @@ func (x *examiner) suggestWatchedKeys(ctx context.Context, s *session.Session, w
 		return nil
 	}
 	found, err := watch.Observe(ctx, s, watch.Options{Target: x.target, EndsAtRows: wrong.Name == diagnosis.Committed})
-	if err != nil {
-		return ctx.Err() // the step has its diagnosis already, and an error here must not replace it
+	if err != nil { // the step has its diagnosis already, and an error here must not replace it
+		wrong.Evidence = append(wrong.Evidence, "three more orders could not be watched: "+err.Error())
+		return ctx.Err()
+	}
+	if found.Failure != nil && found.Committed.Value == "" {
+		wrong.Evidence = append(wrong.Evidence, "three more orders could not be watched: "+found.Failure.What)
 	}
 	for _, d := range found.Differences(x.target.Manifest) {
 		if slices.ContainsFunc(parts, func(p watch.Part) bool { return p.Key() == d.Key }) {
