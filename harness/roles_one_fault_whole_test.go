@@ -271,7 +271,7 @@ func placeInMode(mode pgx.QueryExecMode) targets.RoleFunc {
 }
 
 // applyByStatement records and applies each event with one statement. If isNamed is true, it prepares that statement once
-// for each connection. It drops an event after an error in the SQL itself, which no retry should be able to mend.
+// for each connection. It drops an event after an error in the SQL itself, which no retry should be able to fix.
 func applyByStatement(isNamed bool) targets.RoleFunc {
 	const apply = `WITH fresh AS (INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING *)
 		INSERT INTO effects (event_id, consumer, order_ref) SELECT event_id, consumer, $3 FROM fresh`

@@ -150,11 +150,12 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		}
 		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or run init again with --force.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForStep(f.Step))
 	}
-	if writeErr != nil || c.skipsQuickRun {
-		if writeErr == nil {
-			c.linePrinter.printLineToPaste("next", report.ShellCommand("run", path, "--quick"))
-		}
+	if writeErr != nil {
 		return properties.Pass, writeErr
+	}
+	if c.skipsQuickRun {
+		c.linePrinter.printLineToPaste("next", report.ShellCommand("run", path, "--quick"))
+		return properties.Pass, nil
 	}
 	c.linePrinter.printLineToPaste("test", report.ShellCommand("run", path, "--quick", "--stop-at-first"))
 	o.Quick, o.StopAtFirst = true, true // the proof of each further violation may take minutes, and the verdict is known

@@ -56,7 +56,7 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 
 // runSetup runs the setup steps in a fault-free trial of their own, on the same database, stream and side services. Its
 // processes end before those of the trial itself start. So no fault meets a step, no request of a step is numbered, and a
-// scenario can still strike a role while it starts, or start the relays late.
+// scenario can still inject a fault into a role while it starts, or start the relays late.
 func (j *Job) runSetup(ctx context.Context, t *trial, out *Outcome) (err error) {
 	logs := filepath.Join(out.LogsDir, "setup")
 	if err := os.MkdirAll(logs, 0o755); err != nil {

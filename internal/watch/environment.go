@@ -88,7 +88,7 @@ func exampleValue(s hints.Setting) string {
 		return "not-a-secret-only-for-outboxtest"
 	}
 	value := passwordPattern.ReplaceAllString(loginInURLPattern.ReplaceAllString(s.Value, "://outboxtest:outboxtest@"), "$1=outboxtest")
-	return strings.ReplaceAll(value, "{{", `{{"{{"}}`)
+	return manifest.Escape(value)
 }
 
 // addVariablesThatLogNames sets the variables that a failed process has named in its log. It returns the new names.

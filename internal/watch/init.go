@@ -186,15 +186,15 @@ func (f *Findings) keysOf(m *manifest.Manifest) []foundKey {
 
 // Difference is a key for which the service showed another value than a manifest has.
 type Difference struct {
-	Key        draft.Key
-	Value, Why string
+	Key   draft.Key
+	Value string
 }
 
 // Differences lists the keys that were seen with another value than the manifest has.
 func (f *Findings) Differences(m manifest.Manifest) (list []Difference) {
 	for _, k := range f.keysOf(&m) {
 		if k.found.Value != "" && k.found.Value != *k.value {
-			list = append(list, Difference{k.name, k.found.Value, k.found.Why})
+			list = append(list, Difference{k.name, k.found.Value})
 		}
 	}
 	return list

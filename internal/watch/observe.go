@@ -20,6 +20,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/session"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/watch/destination"
 	"github.com/outboxtest/outboxtest/internal/watch/infer"
 	"github.com/outboxtest/outboxtest/properties"
@@ -131,19 +132,13 @@ type watcher struct {
 
 func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) error {
 	w.live = live
-	attempts := func() (list []isolate.Attempt) {
-		for _, in := range live.Instances.All() {
-			list = append(list, live.Instances.Attempts()[in.ID]...)
-		}
-		return list
-	}
 	watching, stop := context.WithCancelCause(ctx)
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
 		const patience = 2 * time.Second // a topic that is missing now may be about to be created
-		for content := time.Now(); w.ShouldStop != nil && sleep(watching) == nil; {
-			if !w.ShouldStop(attempts(), &w.found.Destination) {
+		for content := time.Now(); w.ShouldStop != nil && wait.Sleep(watching, pollInterval) == nil; {
+			if !w.ShouldStop(live.Instances.Attempts(), &w.found.Destination) {
 				content = time.Now()
 			} else if time.Since(content) > patience {
 				stop(errStopped)
@@ -154,7 +149,7 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	err = cmp.Or(context.Cause(watching), err)
 	stop(nil)
 	<-stopped
-	w.found.Attempts, w.found.ListeningPorts = attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
+	w.found.Attempts, w.found.ListeningPorts = live.Instances.Attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
 	if tables, readErr := w.readTables(ctx); readErr == nil {
 		w.traffic.withLock(func() {
 			w.found.HasReachedDatabase = w.traffic.hasAppLoggedIn
@@ -235,18 +230,9 @@ func (w *watcher) await(ctx context.Context, limit time.Duration, isDone func() 
 		if done, err := isDone(); done || err != nil || time.Since(begin) >= limit {
 			return err
 		}
-		if err := cmp.Or(sleep(ctx), w.live.Err()); err != nil {
+		if err := cmp.Or(wait.Sleep(ctx, pollInterval), w.live.Err()); err != nil {
 			return err
 		}
-	}
-}
-
-func sleep(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(pollInterval):
-		return nil
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/watch/destination"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
@@ -50,7 +51,7 @@ func (t *traffic) observer(destinations *destination.Seen) func(wire.Observation
 		defer t.mu.Unlock()
 		role, l := faults.Role(o.Link.Role), label.Of(o.Label)
 		switch m := o.Event.Message; {
-		case m != nil && l == label.Publish && (o.Kind == wire.Request || o.Kind == wire.OneWay) && len(t.messages) < maxMessages:
+		case m != nil && recorder.IsPublish(o) && len(t.messages) < maxMessages:
 			t.messages = append(t.messages, publish{manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}, role, o.ConnID, o.Kind == wire.Request})
 		case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
 			const undefinedTable, undefinedSchema = "42P01", "3F000"

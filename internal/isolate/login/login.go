@@ -1,5 +1,5 @@
 // Package login replaces the login that a client sends with the trial's. It works between a proxy and its server, so
-// the proxy sees the handshake as the client does, and a fault strikes it as it strikes any other.
+// the proxy sees the handshake as the client does, and a fault is injected into it as into any other.
 package login
 
 import (

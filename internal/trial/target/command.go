@@ -85,39 +85,12 @@ func (in *Instance) hasLost(p Process) bool {
 
 // forwardLoopbackPort opens a port on this machine whose connections lead to those of dial. A command needs that to
 // reach an app in a container. The function stop closes the port and all connections.
-func forwardLoopbackPort(ctx context.Context, dial func(context.Context) (net.Conn, error)) (port string, stop func(), err error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+func forwardLoopbackPort(dial func(context.Context) (net.Conn, error)) (port string, stop func(), err error) {
+	var f forwarders
+	addr, err := f.add("127.0.0.1:0", dial)
 	if err != nil {
 		return "", nil, fmt.Errorf("open a port for the command: %w", err)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	var copiers sync.WaitGroup
-	copiers.Go(func() {
-		for {
-			client, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			server, err := dial(ctx)
-			if err != nil {
-				_ = client.Close()
-				continue
-			}
-			for _, ends := range [][2]net.Conn{{client, server}, {server, client}} {
-				context.AfterFunc(ctx, func() { _ = ends[0].Close() })
-				copiers.Go(func() {
-					_, _ = io.Copy(ends[0], ends[1]) // the other end learns of an error by the end of its input
-					if conn, ok := ends[0].(*net.TCPConn); ok {
-						_ = conn.CloseWrite()
-					}
-				})
-			}
-		}
-	})
-	_, port, _ = net.SplitHostPort(listener.Addr().String())
-	return port, func() {
-		_ = listener.Close()
-		cancel()
-		copiers.Wait()
-	}, nil
+	_, port, _ = net.SplitHostPort(addr) // a listener's address has a port
+	return port, f.close, nil
 }

@@ -61,7 +61,7 @@ func (e exchange) send(ctx context.Context) Answer {
 func (e exchange) roundTrip(ctx context.Context) (response Response, stderr string, err error) {
 	if e.Kind() == manifest.RequestCommand && e.instance.container != nil {
 		var stop func()
-		if e.addresses.Port, stop, err = forwardLoopbackPort(ctx, e.dial); err != nil {
+		if e.addresses.Port, stop, err = forwardLoopbackPort(e.dial); err != nil {
 			return Response{}, "", &notSentError{why: err.Error()}
 		}
 		defer stop()

@@ -110,7 +110,7 @@ func TestAMissingProgramSendsNothing(t *testing.T) {
 
 func TestAForwardedPortLeadsToTheApp(t *testing.T) {
 	d := driverFor(t, &shop{answer: status(200, "here")}, targets.App{Place: []targets.Request{plain}})
-	port, stop, err := forwardLoopbackPort(t.Context(), d.instance.dial)
+	port, stop, err := forwardLoopbackPort(d.instance.dial)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ type Group struct {
 	filesDir            string
 	services            *sideServices
 	hasBorrowedServices bool
-	setupResponses      []Response
+	setupStepsDone      int
 	instances           []*Instance // in the order in which they start
 	watcherGoroutines   sync.WaitGroup
 }

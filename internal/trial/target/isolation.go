@@ -175,13 +175,10 @@ func migrateInIsolation(ctx context.Context, l *Launcher, a manifest.Addresses, 
 	return err
 }
 
-// Attempts returns where each isolated instance has connected, or tried to. It also works after [Group.Release].
-func (g *Group) Attempts() map[faults.Instance][]isolate.Attempt {
-	all := map[faults.Instance][]isolate.Attempt{}
+// Attempts returns where the isolated instances have connected, or tried to. It also works after [Group.Release].
+func (g *Group) Attempts() (all []isolate.Attempt) {
 	for _, in := range g.instances {
-		if attempts := in.isolation.attempts(); len(attempts) > 0 {
-			all[in.ID] = attempts
-		}
+		all = append(all, in.isolation.attempts()...)
 	}
 	return all
 }

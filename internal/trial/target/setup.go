@@ -25,8 +25,8 @@ const setupStepTimeout = 2 * time.Minute
 // not run again.
 func (g *Group) RunSetup(ctx context.Context, steps []targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) error {
 	app := g.Get(faults.App.Instance(0))
-	for i := len(g.setupResponses); i < len(steps); i++ {
-		response, err := g.runSetupStep(ctx, app, steps[i], connect)
+	for i := g.setupStepsDone; i < len(steps); i++ {
+		err := g.runSetupStep(ctx, app, steps[i], connect)
 		if failed, ok := errors.AsType[*TargetError](err); ok && ctx.Err() == nil {
 			if failed.Instance != "" {
 				failed.What = failed.Instance + " " + failed.What
@@ -36,15 +36,12 @@ func (g *Group) RunSetup(ctx context.Context, steps []targets.SetupStep, connect
 		} else if err != nil {
 			return errors.Join(ctx.Err(), err)
 		}
-		g.setupResponses = append(g.setupResponses, response)
+		g.setupStepsDone++
 	}
 	return nil
 }
 
-// SetupResponses returns the response to each setup step that has succeeded.
-func (g *Group) SetupResponses() []Response { return g.setupResponses }
-
-func (g *Group) runSetupStep(ctx context.Context, app *Instance, step targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) (Response, error) {
+func (g *Group) runSetupStep(ctx context.Context, app *Instance, step targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, setupStepTimeout)
 	defer cancel()
 	if step.SQL != "" {
@@ -52,46 +49,45 @@ func (g *Group) runSetupStep(ctx context.Context, app *Instance, step targets.Se
 	}
 	switch a := g.SendSetupRequest(ctx, app, step.Request); {
 	case a.TargetError == nil:
-		return a.Response, nil
+		return nil
 	case ctx.Err() != nil:
-		return Response{}, app.NewError(StageSetup, fmt.Sprintf("did not finish %s within %v", step.Name(), setupStepTimeout), "")
+		return app.NewError(StageSetup, fmt.Sprintf("did not finish %s within %v", step.Name(), setupStepTimeout), "")
 	default:
-		return Response{}, a.TargetError
+		return a.TargetError
 	}
 }
 
 // runSetupSQL runs a step on a connection of its own, so that its settings and its open transaction end with it.
-func (g *Group) runSetupSQL(ctx context.Context, app *Instance, step targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) (Response, error) {
+func (g *Group) runSetupSQL(ctx context.Context, app *Instance, step targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) error {
 	addresses := app.Addresses
 	addresses.Saved = g.SetupValues()
 	sql, expandErr := manifest.Expand(step.SQL, addresses)
 	reader, compileErr := manifest.CompileSave(step.Request)
 	if err := errors.Join(expandErr, compileErr); err != nil {
-		return Response{}, &TargetError{What: err.Error()}
+		return &TargetError{What: err.Error()}
 	}
 	conn, err := connect(ctx)
 	if err != nil {
-		return Response{}, fmt.Errorf("connect to the database for a setup step: %w", err)
+		return fmt.Errorf("connect to the database for a setup step: %w", err)
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // the step's result is known by then
 	results, err := conn.PgConn().Exec(ctx, sql).ReadAll()
 	switch _, isRefused := errors.AsType[*pgconn.PgError](err); {
 	case isRefused || err != nil && ctx.Err() != nil:
-		return Response{}, &TargetError{What: maskSecrets(err.Error(), app.Spec.Secrets), Mend: "correct its sql: psql must be able to run it after the schema"}
+		return &TargetError{What: maskSecrets(err.Error(), app.Spec.Secrets), Mend: "correct its sql: psql must be able to run it after the schema"}
 	case err != nil:
-		return Response{}, fmt.Errorf("run the SQL of a setup step: %w", err)
+		return fmt.Errorf("run the SQL of a setup step: %w", err)
 	case conn.PgConn().TxStatus() != 'I':
-		return Response{}, &TargetError{What: "its sql leaves a transaction open", Mend: "end it with COMMIT"}
+		return &TargetError{What: "its sql leaves a transaction open", Mend: "end it with COMMIT"}
 	}
-	response := Response{Body: firstRowAsJSON(results)}
-	saved, err := reader.Read(nil, response.Body)
+	saved, err := reader.Read(nil, firstRowAsJSON(results))
 	if err != nil {
-		return Response{}, &TargetError{What: "the first row of its result has " + err.Error(), Mend: "return that column, for example with RETURNING, or correct the step's save"}
+		return &TargetError{What: "the first row of its result has " + err.Error(), Mend: "return that column, for example with RETURNING, or correct the step's save"}
 	}
 	g.requests.mu.Lock()
 	defer g.requests.mu.Unlock()
 	maps.Copy(g.requests.savedBySetup, saved)
-	return response, nil
+	return nil
 }
 
 // firstRowAsJSON returns the first row of the last result that has one, as an object of strings. It leaves NULL out.
@@ -117,11 +113,11 @@ func (g *Group) BorrowServices(owner *Group) {
 	g.services, g.hasBorrowedServices = owner.services, true
 }
 
-// AdoptSetup takes over the responses and the saved values of the group that has run the setup steps.
+// AdoptSetup takes over the progress and the saved values of the group that has run the setup steps.
 func (g *Group) AdoptSetup(from *Group) {
 	g.requests.mu.Lock()
 	defer g.requests.mu.Unlock()
-	g.setupResponses, g.requests.savedBySetup = from.setupResponses, from.SetupValues()
+	g.setupStepsDone, g.requests.savedBySetup = from.setupStepsDone, from.SetupValues()
 }
 
 // ShutDown asks all instances to stop, as a deployment does, so that they can give up their leases. It kills those that
