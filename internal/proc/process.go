@@ -63,6 +63,7 @@ type Process struct {
 	killsTree        bool
 	cmd              *exec.Cmd
 	log              *boundedLog
+	logPipe          *logPipe
 	stdin            *os.File
 	stdoutLines      *lineQueue
 	onLine           func(line string) // may be nil
@@ -108,6 +109,10 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 	if err != nil {
 		return nil, errors.Join(err, p.log.Close())
 	}
+	if p.logPipe, err = newLogPipe(pipes.logReader, p.log); err != nil {
+		pipes.close()
+		return nil, errors.Join(err, p.log.Close())
+	}
 	launch := s.Launch
 	if launch == nil {
 		launch = (*exec.Cmd).Start
@@ -136,7 +141,7 @@ func start(ctx context.Context, s Spec) (*Process, error) {
 // so that the kernel cannot reuse the pid while the descendants are being killed.
 func (p *Process) monitor(pipes *pipes) {
 	var readers sync.WaitGroup
-	readers.Go(func() { p.copyToLog(pipes.logReader) })
+	readers.Go(p.copyToLog)
 	if p.stdoutLines != nil {
 		readers.Go(func() { p.stdoutLines.readLinesFrom(pipes.stdoutReader, p.onLine) })
 	}
@@ -183,14 +188,14 @@ func (p *Process) monitor(pipes *pipes) {
 }
 
 // copyToLog copies the process's output to the log until the output ends.
-func (p *Process) copyToLog(output io.Reader) {
+func (p *Process) copyToLog() {
 	if p.onLine == nil {
-		_, _ = io.Copy(p.log, output)
+		p.logPipe.copyAll(io.Discard)
 		return
 	}
 	w := &LineSplitter{OnLine: func(line Line) { p.onLine(line.Text) }}
 	// The log is written first, so each line is already in the log when Spec.OnLine receives it.
-	_, _ = io.Copy(io.MultiWriter(p.log, w), output)
+	p.logPipe.copyAll(w)
 	w.Flush()
 }
 
@@ -223,7 +228,10 @@ func (p *Process) State() State {
 
 // Tail returns the end of the output so far, with secrets masked. The result has at most half of
 // [Spec.MaxLogBytes] bytes.
-func (p *Process) Tail() string { return p.log.Tail() }
+func (p *Process) Tail() string {
+	p.logPipe.awaitWrittenOutput(p.done)
+	return p.log.Tail()
+}
 
 // Kill sends SIGKILL to the process group. Kill returns when the whole group and all other descendants are dead,
 // and the process is reaped. Kill does nothing if the process is already dead. An error means that the process did

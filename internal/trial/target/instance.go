@@ -242,7 +242,10 @@ func (in *Instance) LogTail() string { return in.readLog().tail() }
 func (in *Instance) readLog() processLog {
 	if p := in.Status().process; p != nil {
 		// The end of a long log reaches the file only when the process exits.
-		return newProcessLog(in.Spec.LogPath, p.Tail())
+		// If a restarted process has written nothing yet, the file has what its predecessors wrote.
+		if tail := p.Tail(); tail != "" {
+			return newProcessLog(in.Spec.LogPath, tail)
+		}
 	}
 	return readProcessLog(in.Spec.LogPath)
 }
