@@ -130,7 +130,7 @@ type NackObserver interface {
 
 // DeclarationObserver is a [Stream] that has to know what its clients declare.
 type DeclarationObserver interface {
-	// ObserveDeclaration is called before the request goes to the broker.
+	// ObserveDeclaration is called before the request goes to the broker. On NATS, it is called with the broker's reply.
 	ObserveDeclaration(frame.Destination)
 }
 

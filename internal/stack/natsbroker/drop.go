@@ -11,7 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
 
-// Drop deletes the stream with its consumers. A second call does nothing.
+// Drop deletes the stream with its consumers, and the streams that the target has created. A second call does nothing.
 func (s *Stream) Drop(ctx context.Context) error {
 	_, js, _ := s.broker.currentConnections()
 	if js == nil {
@@ -21,7 +21,14 @@ func (s *Stream) Drop(ctx context.Context) error {
 		return err
 	}
 	s.cancelCleanup()
-	return nil
+	if s.isDropped { // a stream that is new by now belongs to a later trial
+		return nil
+	}
+	s.isDropped = true
+	if s.broker.IsManaged() {
+		return s.targetStreams.dropNewStreams(ctx, js)
+	}
+	return s.targetStreams.dropSeenStreams(ctx, js)
 }
 
 // Drop deletes a stream that a killed harness has left on an external server.

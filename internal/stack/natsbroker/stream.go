@@ -20,6 +20,8 @@ type Stream struct {
 	cancelCleanup func()
 	// isCreatedByTarget means that the target creates the stream, with its own configuration.
 	isCreatedByTarget bool
+	targetStreams     targetStreams
+	isDropped         bool
 }
 
 // errTargetStreamOnExternal is returned if a target wants to create its own stream on an external server. That is
@@ -31,22 +33,27 @@ var errTargetStreamOnExternal = errors.New("the target creates its own stream, w
 // gets one generated subject. Two streams cannot share a subject, so the previous trial's stream must be dropped
 // first. The caller must drop the new stream.
 func (n *NATS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, error) {
-	if l.TargetStreamName != "" {
+	_, js, _ := n.currentConnections()
+	s := &Stream{name: l.TargetStreamName, subjects: l.Topics, broker: n, cancelCleanup: func() {}, isCreatedByTarget: l.TargetStreamName != ""}
+	var err error
+	if n.IsManaged() {
+		if s.targetStreams.earlierNames, err = listStreams(ctx, js); err != nil {
+			return nil, err
+		}
+	}
+	if s.isCreatedByTarget {
 		if !n.IsManaged() {
 			return nil, fmt.Errorf("the stream %s: %w", l.TargetStreamName, errTargetStreamOnExternal)
 		}
-		return &Stream{name: l.TargetStreamName, subjects: l.Topics, broker: n, cancelCleanup: func() {}, isCreatedByTarget: true}, nil
+		return s, nil
 	}
-	name, release, err := n.streamName(l)
-	if err != nil {
+	if s.name, s.cancelCleanup, err = n.streamName(l); err != nil {
 		return nil, err
 	}
-	s := &Stream{name: name, subjects: l.Topics, broker: n, cancelCleanup: release}
 	if len(l.Topics) == 0 {
 		s.subjects = []string{s.name + ".events"}
 	}
-	_, js, _ := n.currentConnections()
-	_, err = js.CreateStream(ctx, jetstream.StreamConfig{
+	created, err := js.CreateStream(ctx, jetstream.StreamConfig{
 		Name: s.name, Subjects: s.subjects, Storage: jetstream.FileStorage, Replicas: 1,
 		// Direct gets let the harness read the log without a consumer.
 		AllowDirect: true,
@@ -56,6 +63,7 @@ func (n *NATS) NewStream(ctx context.Context, l broker.Layout) (broker.Stream, e
 	if err != nil {
 		return nil, fmt.Errorf("make the stream %s for %s: %w", s.name, strings.Join(s.subjects, ", "), err)
 	}
+	s.targetStreams.trialBeganAt = created.CachedInfo().Created
 	return s, nil
 }
 

@@ -1,5 +1,7 @@
 package frame
 
+import "time"
+
 // Destination says what a client did with one exchange, queue, topic, stream or subject of a broker.
 type Destination struct {
 	Kind DestinationKind
@@ -10,6 +12,8 @@ type Destination struct {
 	IsDurable, IsAutoDeleted, HasArguments bool
 	// Subjects are the subjects with which a client creates a stream.
 	Subjects []string
+	// CreatedAt is set if this declaration has created a stream. It is a time on the server's clock.
+	CreatedAt time.Time
 }
 
 // DestinationKind is the broker's word for a [Destination].

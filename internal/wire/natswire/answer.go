@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -24,7 +25,10 @@ type jetStreamReply struct {
 	ExpectedSeq uint64 `json:"last_seq"`
 	// Total is the number of streams in an answer that lists streams.
 	Total int `json:"total"`
-	Error *struct {
+	// Created and Now are times on the server's clock, in an answer that describes a stream.
+	Created time.Time `json:"created"`
+	Now     time.Time `json:"ts"`
+	Error   *struct {
 		Code        int    `json:"code"`
 		ErrCode     int    `json:"err_code"`
 		Description string `json:"description"`

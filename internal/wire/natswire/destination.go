@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -28,6 +29,7 @@ var _ frame.Feeder = (*Conversation)(nil)
 type requestTarget struct {
 	stream   string
 	subjects []string
+	askedAt  time.Time // set for a request to create the stream
 }
 
 func targetOf(label string, m *frame.Message) (t requestTarget) {
@@ -44,6 +46,9 @@ func targetOf(label string, m *frame.Message) (t requestTarget) {
 	}
 	if words := strings.Split(api, "."); len(words) > countFixedAPIWords(words) {
 		t.stream = words[countFixedAPIWords(words)]
+	}
+	if label == createStreamLabel {
+		t.askedAt = time.Now()
 	}
 	var body struct {
 		Subject  string   `json:"subject"`
@@ -71,6 +76,10 @@ func destinationsIn(p pendingRequest, a jetStreamReply) (list []frame.Destinatio
 		stream.Use = frame.Conflicted
 	case p.label == createStreamLabel && (a.errorText == "" || code == errSubjectsOverlap):
 		stream.Use, stream.Subjects = frame.Declared, p.target.subjects
+		// The server also reports success if the stream existed with the same settings. Only its age tells the two apart.
+		if !a.Now.IsZero() && a.Now.Sub(a.Created) <= time.Since(p.target.askedAt) {
+			stream.CreatedAt = a.Created
+		}
 	case code == errStreamNotFound, code == errOtherStream, p.label == "publish" && hasNoResponders:
 		stream.Use = frame.Missed
 	}
