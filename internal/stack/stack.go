@@ -166,11 +166,6 @@ func (s *Stack) UseBroker(ctx context.Context, kind string) error {
 	if s.Broker != nil && s.Broker.Descriptor().Kind == brokers.Kind(kind) {
 		return nil
 	}
-	return s.ReplaceBroker(ctx, kind)
-}
-
-// ReplaceBroker closes the running broker, whose data is then lost, and starts one of the given kind.
-func (s *Stack) ReplaceBroker(ctx context.Context, kind string) error {
 	if s.Broker != nil {
 		if err := s.Broker.Close(); err != nil {
 			return fmt.Errorf("end %s: %w", s.Broker.Descriptor().DisplayName, err)

@@ -101,12 +101,6 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if err == nil {
 		out, err = job.RunLive(ctx, w.traffic.observer(&w.found.Destination), w.watchUnlessStopped)
 	}
-	// A trial drops only the stream that its manifest names. Another one would bring its messages into the next trial.
-	if b := s.Stacks[0].Broker; b != nil && b.Descriptor().HasStreams && b.IsManaged() && ctx.Err() == nil {
-		if err := s.Stacks[0].ReplaceBroker(ctx, string(b.Descriptor().Kind)); err != nil {
-			return nil, err
-		}
-	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
 		return w.found, nil
