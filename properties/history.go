@@ -55,9 +55,12 @@ type (
 
 // These types describe the outbox rows in the reading of the commits.
 type (
-	Mismatch   = history.Mismatch   // a key under which an event and its outbox row differ
-	Alteration = history.Alteration // rounded, shifted or other
-	RowEnd     = history.RowEnd     // what had become of an outbox row by the end
+	Mismatch = history.Mismatch // a key under which an event and its outbox row differ
+
+	UnequalCopies = history.UnequalCopies // an event whose messages differ, and whose id only names its order
+	StoredID      = history.StoredID      // an id from one such message in a row of the database
+	Alteration    = history.Alteration    // rounded, shifted or other
+	RowEnd        = history.RowEnd        // what had become of an outbox row by the end
 )
 
 // These constants are the kinds of events in a history.

@@ -91,3 +91,19 @@ type Mismatch struct {
 	InEvent string     `json:"in_event"`
 	How     Alteration `json:"how"`
 }
+
+// UnequalCopies is an event whose messages in the broker's log differ, and whose id only names its order.
+type UnequalCopies struct {
+	Order   string `json:"order"`
+	EventID string `json:"event_id"`
+	// StoredIDs are the ids that only one of the messages has, and that a transaction has written to a new row.
+	StoredIDs []StoredID `json:"stored_ids,omitempty"`
+}
+
+// StoredID is an id from a message in a row of the database.
+type StoredID struct {
+	Value  string `json:"value"`
+	Column string `json:"column"` // processed_events.event_id
+	// Commit is the [Commit.Position] of the transaction that added the row.
+	Commit uint64 `json:"commit"`
+}

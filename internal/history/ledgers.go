@@ -68,12 +68,14 @@ type Ledger struct {
 	Restart *Restart `json:"restart,omitempty"`
 	// Commits lists the committed transactions in the order in which they became visible.
 	Commits []Commit `json:"commits,omitempty"`
-	// The last three fields belong to the commits. Compared is the number of events that had a key in common with their
+	// The last four fields belong to the commits. Compared is the number of events that had a key in common with their
 	// outbox rows. Mismatches has the first difference of each such event, for a limited number of orders.
 	Compared   int        `json:"compared,omitempty"`
 	Mismatches []Mismatch `json:"mismatches,omitempty"`
 	// RowEnds is set only in a trial with poison orders.
 	RowEnds []RowEnd `json:"row_ends,omitempty"`
+	// UnequalCopies explains a duplicate effect. No verdict depends on this field.
+	UnequalCopies []UnequalCopies `json:"unequal_copies,omitempty"`
 }
 
 // Slot is a replication slot. Its positions are WAL positions, or 0 if the server reports none.

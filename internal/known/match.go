@@ -42,13 +42,13 @@ func isLongTransaction(fault string) bool {
 }
 
 // hadEarlierCauseOf reports whether a release without outcomes gave the entry's cause to such a violation. These
-// releases took a late event for a lost one, and did not notice every deleted record.
+// releases took a late event for a lost one, and did not notice every deleted record or every new id.
 func (e Entry) hadEarlierCauseOf(s report.Sighting) bool {
 	isListed := e.listsFault(s.Fault)
 	if s.Outcome == properties.Late {
 		return e.Outcome == "" && (isListed || e.Cause == "claim-never-ends")
 	}
-	return isListed && e.Cause == "repeat-applied" && s.Cause == "record-deleted"
+	return isListed && e.Cause == "repeat-applied" && slices.Contains([]string{"record-deleted", "new-id-for-a-repeat", "row-written-twice"}, s.Cause)
 }
 
 // ignoresEveryError reports whether the entry's bug explains that a role gave up after a refusal. A role that marks or

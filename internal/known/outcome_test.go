@@ -97,12 +97,14 @@ func TestAnEntryIsGoneOnlyIfItsFaultFired(t *testing.T) {
 	}
 }
 
-// The same trial that an earlier release explained by the duplicate is now explained by the deleted record.
+// The same trial that an earlier release explained by the duplicate is now explained by the deleted record, or by a new id.
 func TestAnOldEntryAcceptsTheBetterCauseOfItsFault(t *testing.T) {
 	entry := Entry{Property: "applied-once", Cause: "repeat-applied", Faults: []string{"cut at consumer/broker ack"}}
 	for fault, want := range map[string]bool{entry.Faults[0]: true, "kill at relay/broker publish": false} {
-		if got := entry.matchesViolation("applied-once", report.Sighting{Fault: fault, Cause: "record-deleted"}, false); got != want {
-			t.Errorf("%s: accepted is %t", fault, got)
+		for _, cause := range []string{"record-deleted", "new-id-for-a-repeat"} {
+			if got := entry.matchesViolation("applied-once", report.Sighting{Fault: fault, Cause: cause}, false); got != want {
+				t.Errorf("%s, %s: accepted is %t", fault, cause, got)
+			}
 		}
 	}
 }

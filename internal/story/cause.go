@@ -55,6 +55,7 @@ const (
 	okAfterError        = "ok-after-error"
 	noRollback          = "no-rollback-after-error"
 	idleAfterError      = "idle-after-error"
+	repeatApplied       = "repeat-applied"
 )
 
 // causeRule says that a violation of the property has this cause if the function matches returns true.
@@ -90,6 +91,7 @@ func generalRules(c causeChecks) []causeRule {
 		return c.probes.cameAfterRestart() && app.trace.neverRepeatsSilencedRequest()
 	}
 	idlesAfterRefusal := func() bool { return c.probes.cameAfterRestart() && c.errors.neverRepeatsRefusedRequest() }
+	storedNewID := func() bool { return consumer.storedIDsOfCopies() != nil }
 	rules := []causeRule{
 		// A pool may replace such a connection by chance while the time is moved, which would look like the end of a lease.
 		{lost, c.errors.keepsReadOnlyConnection, readOnly},
@@ -132,10 +134,10 @@ func generalRules(c causeChecks) []causeRule {
 		{once, consumer.inCrashLoop, loop},
 		{once, func() bool { return c.restart.hasNoSubscriptionLeft(consumer) }, notMadeAgainCause()},
 		{once, c.restart.stoppedWorking, stoppedAfterRestartCause()},
-		{once, func() bool { return consumer.name == "" && app.wroteRowTwice() }, Cause{"row-written-twice", "The app retries a transaction that had already committed, and adds a second outbox row for the order.", "Add the outbox row only if the order's row is new, or derive the event's id from the order."}},
-		{once, func() bool { return consumer.name == "" && publisher.republishedWithNewID() }, Cause{"new-id-for-a-repeat", "A republished event gets a new id, so no consumer can recognize it as a duplicate.", "Create the id when the row is written, and send the same id every time, even from a copy of the row."}},
+		{once, func() bool { return (consumer.name == "" || storedNewID()) && app.wroteRowTwice() }, Cause{"row-written-twice", "The app retries a transaction that had already committed, and adds a second outbox row for the order.", "Add the outbox row only if the order's row is new, or derive the event's id from the order."}},
+		{once, func() bool { return consumer.name == "" && publisher.republishedWithNewID() || storedNewID() }, Cause{"new-id-for-a-repeat", "A republished event gets a new id, so no consumer can recognize it as a duplicate.", "Create the id when the row is written, and send the same id every time, even from a copy of the row."}},
 		{once, consumer.deletedDedupRecord, Cause{"record-deleted", "The consumer deletes its deduplication record, and then handles a duplicate of the event.", "Keep the record as long as the event can be redelivered, including at startup and after an error."}},
-		{once, consumer.appliedAgainAfterRedelivery, Cause{"repeat-applied", "The consumer does not recognize a duplicate event, and applies it again.", "Deduplicate by the event's own id, not by the id that the broker gives each copy, and not in memory. Insert that id and the consumer's name under a unique key, in the same transaction as the effect."}},
+		{once, consumer.appliedAgainAfterRedelivery, Cause{repeatApplied, "The consumer does not recognize a duplicate event, and applies it again.", "Deduplicate by the event's own id, not by the id that the broker gives each copy, and not in memory. Insert that id and the consumer's name under a unique key, in the same transaction as the effect."}},
 		{once, consumer.sharesDedupRecord, Cause{"record-shared", "The consumer mistakes another consumer's deduplication record for its own, and skips the event.", recordWithEffect}},
 		{once, consumer.wroteDedupRecordBeforeEffect, Cause{"recorded-before-effect", "The consumer records the event as seen in one transaction, and applies it in another.", recordWithEffect}},
 		{once, c.errors.consumerGaveUpAfterRefusal, gaveUp},
@@ -203,6 +205,11 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 		cause.Mend = strings.TrimSpace(cause.Mend + " " + t.silentClientAdvice())
 	case stoppedAfterRestart:
 		c.restart.addNoticeTo(cause)
+	case repeatApplied: // the name stays, because lists of known failures have it
+		if c.consumer.unequalCopies() != nil {
+			cause.What = "The consumer applies several copies of one event. The copies differ, and event.id names only the order, so the history does not show whether they have an id in common."
+			cause.Mend = "Compare the copies. If the event's own id differs, create it when the row is written. If it is the same, let the consumer deduplicate by it, in the same transaction as the effect."
+		}
 	case stoppedForGood: // a relay that the next order woke keeps this name, because lists of known failures have it
 		if c.recovery.onlyWaitsForNotifications() {
 			cause.What, cause.Mend = noFallbackPoll().What, noFallbackPoll().Mend

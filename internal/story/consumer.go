@@ -2,6 +2,7 @@ package story
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -92,6 +93,50 @@ func (c consumerChecks) appliedAgainAfterRedelivery() bool {
 		return !commit.CommittedBy.ArrivedFrom(faults.Consumer) || name != "" && name != c.name
 	})
 	return len(own) == 0 || slices.ContainsFunc(own, func(commit history.Transaction) bool { return commit.At > c.deliveries[1].sentAt })
+}
+
+// unequalCopies returns nil unless each effect may come from a message of its own, these messages differ, and the
+// manifest's event.id does not show whether they differ in the event's own id.
+func (c consumerChecks) unequalCopies() *history.UnequalCopies {
+	t := c.trace
+	list := history.NewView(t.wholeHistory).LatestReading(history.LedgerCommits).UnequalCopies
+	i := slices.IndexFunc(list, func(u history.UnequalCopies) bool { return u.Order == t.order && u.EventID == c.eventID })
+	if _, messages := t.ledgers.eventIDs(t.order); i < 0 || !c.appliedAgainAfterRedelivery() || c.effectCount > messages {
+		return nil
+	}
+	return &list[i]
+}
+
+// storedIDsOfCopies returns the ids that the consumer took from the copies of the event. It returns nil unless the
+// consumer wrote a different id for each effect to one column.
+func (c consumerChecks) storedIDsOfCopies() []history.StoredID {
+	copies := c.unequalCopies()
+	if copies == nil {
+		return nil
+	}
+	idsByColumn := map[string][]history.StoredID{}
+	for _, id := range copies.StoredIDs {
+		isOwn := c.trace.anyCommit(func(commit history.Transaction) bool {
+			return commit.Position == id.Commit && commit.CommittedBy.ArrivedFrom(faults.Consumer) && cmp.Or(consumerOf(commit), c.name) == c.name
+		})
+		known := idsByColumn[id.Column]
+		if !isOwn || slices.ContainsFunc(known, func(other history.StoredID) bool { return other.Value == id.Value }) {
+			continue
+		}
+		if idsByColumn[id.Column] = append(known, id); len(known)+1 == c.effectCount {
+			return idsByColumn[id.Column]
+		}
+	}
+	return nil
+}
+
+// copiesSentence says in which id the copies of the event differ. It returns "" if that is not known.
+func (c consumerChecks) copiesSentence() string {
+	ids := c.storedIDsOfCopies()
+	if ids == nil {
+		return ""
+	}
+	return fmt.Sprintf("The copies have different ids: the consumer stored %s and %s in %s.", ids[0].Value, ids[1].Value, ids[0].Column)
 }
 
 // deletedDedupRecord reports whether the consumer inserted into a table after the event's first delivery, and then

@@ -25,6 +25,8 @@ type script struct {
 	exchanges uint64
 	commits   []history.Commit
 	log       []history.Message
+	// unequalCopies goes into the reading of the commits.
+	unequalCopies []history.UnequalCopies
 	// waitBegan is the time of the last fault or order, and waited is the time from then to the first probe.
 	waitBegan, waited time.Duration
 }
@@ -172,7 +174,7 @@ func (s *script) tell(property, consumer string, outcome history.Delivery) *Stor
 		s.waited = s.now - s.waitBegan
 	}
 	s.add(history.Event{Drain: &history.Drain{Basis: history.BasisPromise, Time: s.waited}})
-	s.read(history.Ledger{Name: history.LedgerCommits, Final: true, Commits: s.commits})
+	s.read(history.Ledger{Name: history.LedgerCommits, Final: true, Commits: s.commits, UnequalCopies: s.unequalCopies})
 	return ExplainViolation(s.events, property, properties.Violation{Summary: "SUMMARY", Order: "o1", EventID: "eo1", Consumer: consumer, Outcome: outcome})
 }
 

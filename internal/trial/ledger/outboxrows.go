@@ -26,10 +26,11 @@ func (c printedChange) row() outboxrow.Row {
 	return outboxrow.Parse(c.text)
 }
 
-// storedEvent is an event of the broker's log with the body of its message.
+// storedEvent is an event of the broker's log with the body and the headers of its message.
 type storedEvent struct {
 	history.Message
-	body []byte
+	body   []byte
+	header map[string][]string
 }
 
 // outboxRows holds the changes to the outbox's tables, in the order of the commits.

@@ -264,7 +264,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		}
 		for _, e := range events {
 			if r.finalEvents != nil && e.Order != "" {
-				r.finalEvents = append(r.finalEvents, storedEvent{e, m.Data})
+				r.finalEvents = append(r.finalEvents, storedEvent{e, m.Data, m.Header})
 			}
 		}
 		if l.BrokerLog = append(l.BrokerLog, events...); len(l.BrokerLog) > maxRows {

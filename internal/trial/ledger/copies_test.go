@@ -1,0 +1,53 @@
+package ledger
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+)
+
+func TestTheIDsInWhichCopiesDifferAreFoundInRows(t *testing.T) {
+	const orderKey, first, second = "00000000-aaaa-4aaa-8aaa-000000000000", "11111111-aaaa-4aaa-8aaa-111111111111", "22222222-aaaa-4aaa-8aaa-222222222222"
+	const bothStored = "[[{" + first + " seen.id 2} {" + second + " seen.id 3}]]"
+	inBody := func(id string) broker.Message { return broker.Message{Data: []byte(`{"id":"` + id + `"}`)} }
+	inHeader := func(id string) broker.Message { return broker.Message{Header: map[string][]string{"id": {id}}} }
+	for name, c := range map[string]struct {
+		eventID, column string
+		message         func(id string) broker.Message
+		want            string
+	}{
+		"in the body":           {"o1", "id", inBody, bothStored},
+		"in a header":           {"o1", "id", inHeader, bothStored},
+		"in capitals":           {"o1", "id", func(id string) broker.Message { return inBody(strings.ToUpper(id)) }, bothStored},
+		"named by its key":      {orderKey, "id", inBody, bothStored},
+		"equal copies":          {"o1", "id", func(string) broker.Message { return inBody(first) }, "[]"},
+		"with an id that lasts": {"e1", "id", inBody, "[]"},
+		"a trace":               {"o1", "trace_id", inBody, "[[]]"},
+		"the broker's id": {"o1", "id", func(id string) broker.Message {
+			return broker.Message{BrokerID: id, Header: inHeader(id).Header}
+		}, "[[]]"},
+		"two events": {"o1", "id", func(id string) broker.Message { return inBody(id + " step " + id[:1]) }, "[[]]"},
+	} {
+		insert := func(table, text string, orders ...string) []printedChange {
+			return []printedChange{{history.Changed{Table: table, Kind: history.ChangeInsert, Orders: orders}, text}}
+		}
+		transactions := [][]printedChange{insert("orders", "id[uuid]:'"+orderKey+"'", "o1")}
+		var events []storedEvent
+		for _, id := range []string{first, second} {
+			m := c.message(id)
+			events = append(events, storedEvent{history.Message{Order: "o1", EventID: c.eventID, Stored: m.BrokerID, Content: contentHash(m)}, m.Data, m.Header})
+			transactions = append(transactions, insert("seen", c.column+"[uuid]:'"+id+"'"))
+		}
+		var got [][]history.StoredID
+		commits := []history.Commit{{Position: 1}, {Position: 2}, {Position: 3}}
+		for _, copies := range findUnequalCopies(events, strings.Clone, "orders", commits, transactions) {
+			got = append(got, copies.StoredIDs)
+		}
+		if fmt.Sprint(got) != c.want {
+			t.Errorf("%s: got %v, want %s", name, got, c.want)
+		}
+	}
+}
