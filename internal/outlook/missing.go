@@ -32,12 +32,21 @@ func (w waitRules) isOverdue(role faults.Role) bool {
 	return len(w.ledgers.debtsOf(role).missing) > 0 && !w.health.isStarting(role) && w.now-since > w.Limits.Deadline.Time
 }
 
+// isPassedOver reports whether the publisher has owed an event for ten deadlines, and has polled more than once in that time.
+func (w waitRules) isPassedOver() bool {
+	since := max(w.calmSince(w.now), w.health.atWorkSince(w.publisher), w.ledgers.events.changedAt)
+	return w.isOverdue(w.publisher) && !w.HasSilentConn(w.publisher) && w.now-since > w.Limits.TenDeadlines() && w.relays.polls.countSince(since) > 1
+}
+
 // awaitEvents adds the reasons why the relays may still publish a missing event.
 func (w waitRules) awaitEvents(since time.Duration, n int) {
 	if w.hasOutboxStayedEmpty(w.now, since, n) {
 		return
 	}
 	wait, polls := w.Limits.deadlines(n), w.Limits.Deadline.Polls
+	if n < deadlinesUntilProbe { // such a wait proves nothing, and one poll shows that the relay passes over the row
+		polls = 1
+	}
 	// A role that is starting or reconnecting has not begun to use its time.
 	atWork, reconnected := w.health.atWorkSince(w.publisher), w.health.reconnectedSince(w.publisher, w.Limits.shorten(reconnectTime))
 	why := "the " + string(w.publisher) + " gets several delivery deadlines"

@@ -48,6 +48,8 @@ type Outlook struct {
 	// IsAnythingMissing is true if an event or an effect is missing. IsOverdue is true if it has been missing for longer
 	// than the delivery deadline, not counting the start of the role that owes it.
 	IsAnythingMissing, IsOverdue bool
+	// IsPassedOver is true if the publisher has polled past a missing event for ten deadlines, as it does while a lease lasts.
+	IsPassedOver bool
 	// Drain describes the wait for the history. It is set if the wait is over.
 	Drain history.Drain
 }
@@ -176,7 +178,7 @@ func (f *Fold) Ask(q Question) Outlook {
 	o := Outlook{Decided: history.Decision{Seq: f.seq, At: q.Now}, IsAnythingMissing: f.ledgers.isAnythingMissing()}
 	r := &reasons{now: q.Now}
 	w := waitRules{f, r}
-	o.IsOverdue = w.isOverdue(f.publisher) || w.isOverdue(faults.Consumer)
+	o.IsOverdue, o.IsPassedOver = w.isOverdue(f.publisher) || w.isOverdue(faults.Consumer), w.isPassedOver()
 	switch {
 	case q.Purpose == ForVerdict:
 		f.decideVerdictWait(&o, r, q)

@@ -3,6 +3,8 @@ package outlook
 import (
 	"testing"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // An overdue event lets a trial go on beyond the time budget, so a slow start must not make an event overdue.
@@ -34,5 +36,30 @@ func TestAnEventOfALargeWorkloadIsNotOverdueBeforeItsProbe(t *testing.T) {
 		if got := w.fold.Ask(Question{Now: w.now}).IsOverdue; got == hasBulk {
 			t.Errorf("with a bulk step: %t; overdue: %t", hasBulk, got)
 		}
+	}
+}
+
+func TestAnEventIsPassedOverOnlyByARelayThatPolls(t *testing.T) {
+	for pollEvery, want := range map[time.Duration]bool{10 * second: true, 0: false} {
+		w := owingAnEvent(t, unstated(), 1)
+		w.pollEvery = pollEvery
+		isPassedOverAfter := func(d time.Duration) bool {
+			w.pass(d)
+			return w.fold.Ask(Question{Now: w.now}).IsPassedOver
+		}
+		if early, late := isPassedOverAfter(15*second), isPassedOverAfter(15*second); early || late != want {
+			t.Errorf("with a poll every %v, passed over after 15 s: %t, and after 30 s: %t", pollEvery, early, late)
+		}
+	}
+}
+
+func TestASlowPollerPollsOnceBeforeTheTimeIsMovedEarly(t *testing.T) {
+	early := unstated()
+	early.MoveTimeEarly = true
+	w := owingAnEvent(t, early, 1)
+	w.pollEvery = 10 * second
+	w.leaseEndsAfter(time.Minute)
+	if at := w.waitForVerdict().probeAt[history.ProbeTime]; at > 11*second {
+		t.Errorf("the time was moved after %v", at)
 	}
 }

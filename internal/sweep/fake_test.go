@@ -43,6 +43,7 @@ type answer struct {
 	judgement     properties.Judgement
 	notFired      bool
 	missedOverlap bool
+	passedOver    bool
 	events        []properties.Event // more events for the history
 	recorded      []properties.Event // a real history, which replaces the made-up one and is really judged
 	err           error
@@ -119,7 +120,7 @@ func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.
 		}
 	}
 	events = append(events, properties.Event{Segment: len(j.judgements)}) // tells judge which trial this is
-	return trial.Outcome{History: events, PlayedScenario: s, LogsDir: j.logs, DrainedSegmentCount: len(s.Segments) + 1, OrdersFailedToOverlap: a.missedOverlap}, nil
+	return trial.Outcome{History: events, PlayedScenario: s, LogsDir: j.logs, DrainedSegmentCount: len(s.Segments) + 1, OrdersFailedToOverlap: a.missedOverlap, WasEventPassedOver: a.passedOver}, nil
 }
 
 func (j *fakeJob) judge(events []properties.Event) properties.Judgement {

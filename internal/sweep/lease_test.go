@@ -27,6 +27,7 @@ func TestALeaseIsLearnedFromATrialThatPassed(t *testing.T) {
 		early   bool
 	}{
 		"a late event":            {late("An event was late."), trial.Options{}, true},
+		"a lease that ended":      {answer{passedOver: true}, trial.Options{}, true},
 		"an event in time":        {answer{}, trial.Options{}, false},
 		"an unknown verdict":      {lateAndUnknown, trial.Options{}, false},
 		"a trial that waits less": {late("An event was late."), trial.Options{IsRecheck: true}, false},
@@ -64,6 +65,19 @@ func TestOnlyAPassCountsIfTheTimeWasMovedEarly(t *testing.T) {
 		}
 		if got := describeCalls(job.calls); got != c.want {
 			t.Errorf("%s: the attempts are %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyAFullWaitShowsThatAnEventIsLate(t *testing.T) {
+	for _, hasWaitedOutLease := range []bool{true, false} {
+		r, _ := newFakeRun(t, inOrder(late("An event was late.")))
+		r.hasWaitedOutLease.Store(hasWaitedOutLease)
+		if _, err := r.Worker(0).executeWithRetries(t.Context(), killCells(t, "a")[0].Scenario, purposeSweep, trial.Options{}); err != nil {
+			t.Fatal(err)
+		}
+		if notes, _ := r.notes.result(); (len(notes) == 0) != hasWaitedOutLease {
+			t.Errorf("the time was moved early: %t; the notes are %v", hasWaitedOutLease, notes)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 	shortWaits := (p == purposeSweep || p == purposeExplore) && r.Findings.ExpectsViolation(s, p == purposeExplore)
 	o.IsRecheck = o.IsRecheck || shortWaits
 	// A target with a lease would otherwise spend ten deadlines in each trial that interrupts its work.
-	o.MoveTimeEarly = (p.testsOneCell() || p == purposeChain || p == purposeIncident) && !shortWaits && r.hasSeenLateDelivery.Load()
+	o.MoveTimeEarly = (p.testsOneCell() || p == purposeChain || p == purposeIncident) && !shortWaits && (r.hasSeenLateDelivery.Load() || r.hasWaitedOutLease.Load())
 	overlapRetried, serverFailures, rounds, retries := false, 0, 0, 0
 	for {
 		out, err := w.executeOnce(ctx, s, o)
@@ -117,7 +117,7 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 		case p == purposeIncident && rounds == 1 && unknown && t.InfraErr == nil && whyFaultIsImpossible(t) == "":
 			o = trial.Options{WaitForFirstPoll: !t.AllFaultsFired(), TreatDeliveryAsOverdue: t.AllFaultsFired()}
 		default:
-			r.learnFrom(t, p)
+			r.learnFrom(t, p, o)
 			return t, nil
 		}
 		serverFailures = 0
@@ -150,7 +150,7 @@ func (w Worker) checkServers(ctx context.Context, failed triage.Trial) (err erro
 }
 
 // learnFrom keeps what the last attempt at a trial shows about the target, apart from its verdicts.
-func (r *Run) learnFrom(t triage.Trial, p trialPurpose) {
+func (r *Run) learnFrom(t triage.Trial, p trialPurpose, o trial.Options) {
 	if t.IsShortened || t.InfraErr != nil {
 		return // with a fifth of the deadline, an event that is on time may seem late
 	}
@@ -158,7 +158,13 @@ func (r *Run) learnFrom(t triage.Trial, p trialPurpose) {
 	if p == purposeIncident { // the other notes hold only for the variant, and are shown beside it
 		t.Judgement.Notes = slices.DeleteFunc(slices.Clone(t.Judgement.Notes), func(n properties.Note) bool { return !isLate(n) })
 	}
+	if o.MoveTimeEarly && !r.hasSeenLateDelivery.Load() { // with the full wait, the event might have come in time
+		t.Judgement.Notes = slices.DeleteFunc(slices.Clone(t.Judgement.Notes), isLate)
+	}
 	r.notes.addTrial(t)
+	if t.Judgement.Verdict == properties.Pass && t.WasEventPassedOver {
+		r.hasWaitedOutLease.Store(true)
+	}
 	if t.Judgement.Verdict == properties.Pass && slices.ContainsFunc(t.Judgement.Notes, isLate) {
 		r.hasSeenLateDelivery.Store(true)
 	}

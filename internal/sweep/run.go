@@ -103,6 +103,9 @@ type Run struct {
 	notes            *closingNotes
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
 	hasSeenLateDelivery atomic.Bool
+	// hasWaitedOutLease is true once a trial has passed after its publisher had polled past an event for a long time. A
+	// slow poller is probed so late that a lease of half a minute ends first, and no event is ever late.
+	hasWaitedOutLease atomic.Bool
 	// hasOverrunBudget is true once a trial has gone on beyond the time budget, because an event or effect was overdue.
 	hasOverrunBudget atomic.Bool
 }

@@ -139,6 +139,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	out.OrdersFailedToOverlap = err == nil && t.workload.OrdersFailedToOverlap()
 	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
+	out.WasEventPassedOver = t.drain.WasEventPassedOver
 	out.Observations.Refused = t.instances.DescribeRefused()
 	return out, err
 }
@@ -234,6 +235,9 @@ type Outcome struct {
 	Observations Observations
 	// IsVerdictImpossible is true if the trial stopped waiting because [Config.CannotBeJudged] returned true.
 	IsVerdictImpossible bool
+	// WasEventPassedOver is true if the publisher polled past a missing event for ten deadlines. If the trial has passed
+	// all the same, the event's row probably had a lease.
+	WasEventPassedOver bool
 	// OrdersFailedToOverlap is true if the transactions of two orders did not overlap as planned. This happens if the app
 	// commits with a different request than the job expected. The job has now learned the right request, so the
 	// caller should execute the scenario once more on the same job. The field is always false if Execute returns

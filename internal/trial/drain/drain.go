@@ -56,6 +56,8 @@ type Drain struct {
 	IsDeliveryOverdue atomic.Bool
 	// IsVerdictImpossible is true once it is clear that the trial cannot get a verdict. Every wait then ends immediately.
 	IsVerdictImpossible bool
+	// WasEventPassedOver is true once an outlook has had [outlook.Outlook.IsPassedOver].
+	WasEventPassedOver bool
 
 	transactions     transactionWatch
 	lastVerdictCheck verdictCheck

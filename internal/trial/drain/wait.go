@@ -118,6 +118,7 @@ func (d *Drain) ask(q outlook.Question, stopwatch *recorder.Stopwatch) outlook.O
 	// An event stays overdue, although a restart of its role starts a new deadline. If a probe brings the event along,
 	// the trial still has to end in order, or the stall would not be reported.
 	d.IsDeliveryOverdue.Store(o.IsOverdue || d.isProvingViolation || o.IsAnythingMissing && d.IsDeliveryOverdue.Load())
+	d.WasEventPassedOver = d.WasEventPassedOver || o.IsPassedOver
 	return o
 }
 
