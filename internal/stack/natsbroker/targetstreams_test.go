@@ -1,8 +1,10 @@
 package natsbroker
 
 import (
+	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -43,7 +45,7 @@ func testTargetStreams(t *testing.T, managed *NATS) {
 
 	s = freshStream(t, external)
 	s.ObserveDeclaration(earlier)
-	s.ObserveDeclaration(create("NEW"))
+	s.ObserveDeclaration(createThroughCodec(t, external, "NEW"))
 	create("OTHERS")
 	s.ObserveDeclaration(frame.Destination{Kind: frame.Stream, Name: "OTHERS", Use: frame.Declared})
 	s.ObserveDeclaration(create("REPLACED"))
@@ -53,4 +55,23 @@ func testTargetStreams(t *testing.T, managed *NATS) {
 	create("REPLACED")
 	expectAfterDrop(s, "EARLIER", "OTHERS", "REPLACED", whole.name)
 	expectAfterDrop(whole)
+}
+
+// createThroughCodec returns what a proxy learns from the server's own reply.
+func createThroughCodec(t *testing.T, n *NATS, name string) frame.Destination {
+	t.Helper()
+	codec, subject, body := n.Codec()(), "$JS.API.STREAM.CREATE."+name, `{"name":"`+name+`","storage":"memory"}`
+	if _, err := codec.Read(frame.FromClient, fmt.Appendf(nil, "PUB %s _INBOX.1 %d\r\n%s\r\n", subject, len(body), body)); err != nil {
+		t.Fatal(err)
+	}
+	conn, _, _ := n.currentConnections()
+	reply, err := conn.Request(subject, []byte(body), time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	events, err := codec.Read(frame.FromServer, fmt.Appendf(nil, "MSG _INBOX.1 1 %d\r\n%s\r\n", len(reply.Data), reply.Data))
+	if err != nil || len(events) != 1 || len(events[0].Destinations) != 1 {
+		t.Fatalf("the reply gives %+v, %v", events, err)
+	}
+	return events[0].Destinations[0]
 }
