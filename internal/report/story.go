@@ -25,7 +25,10 @@ func violationExplanationLines(indent string, s *story.Story, replay ...string) 
 		lines = append(lines, indent+strings.Repeat(" ", timeWidth+2)+"app Postgres relay broker consumer")
 	}
 	for _, step := range s.Steps {
-		lines = append(lines, fmt.Sprintf("%s%*dms %s %s", indent, timeWidth, step.At.Milliseconds(), drawArrow(step), replaceControlChars(step.Who+" "+step.Text)))
+		lines = append(lines, fmt.Sprintf("%s%*dms %s %s", indent, timeWidth, step.At.Milliseconds(), drawArrow(step), replaceControlChars(step.Caption())))
+	}
+	if s.OmittedSteps > 0 {
+		lines = append(lines, fmt.Sprintf("%sThe timeline has no room for %d more.", indent, s.OmittedSteps))
 	}
 	return lines
 }

@@ -22,6 +22,16 @@ type Step struct {
 	Text string `json:"text"`
 	// Mark is [Fault], [Lost] or empty.
 	Mark string `json:"mark,omitempty"`
+	// Repeats counts the steps with the same text that followed this one at once, and that it stands for.
+	Repeats int `json:"repeats,omitempty"`
+}
+
+// Caption returns the step's line of text.
+func (s Step) Caption() string {
+	if s.Repeats == 0 {
+		return s.Who + " " + s.Text
+	}
+	return fmt.Sprintf("%s %s (%s)", s.Who, s.Text, formatRepeatCount(s.Repeats+1))
 }
 
 // These constants are the values of [Step.Mark].
@@ -69,9 +79,10 @@ type diagram struct {
 
 // selectSteps picks the actions that fit into the diagram. It prefers relevant actions, and then those
 // that are closest in time to the order's call, to a fault or to the last delivery. The probes are always shown.
-func (d diagram) selectSteps(actions []action, probes []Step) []Step {
-	steps := slices.Clone(probes)
-	actions = slices.CompactFunc(slices.Clone(actions), func(a, b action) bool { return a.Who == b.Who && a.Text == b.Text && a.isQuoted == b.isQuoted })
+// The result omitted counts the actions for which no step stands.
+func (d diagram) selectSteps(actions []action, probes []Step) (steps []Step, omitted int) {
+	steps = slices.Clone(probes)
+	actions = mergeRepeats(actions)
 	anchors := []time.Duration{d.trace.orderRequestedAt}
 	for _, e := range d.trace.faults {
 		anchors = append(anchors, e.At)
@@ -93,11 +104,27 @@ func (d diagram) selectSteps(actions []action, probes []Step) []Step {
 		return nearest
 	}
 	slices.SortStableFunc(actions, func(a, b action) int { return cmp.Compare(distance(a), distance(b)) })
-	for _, a := range actions[:min(len(actions), maxSteps-len(probes))] {
-		steps = append(steps, a.Step)
+	for _, a := range actions {
+		if len(steps) < maxSteps {
+			steps = append(steps, a.Step)
+		} else {
+			omitted += 1 + a.Repeats
+		}
 	}
 	slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
-	return steps
+	return steps, omitted
+}
+
+// mergeRepeats replaces each run of equal actions by its first one.
+func mergeRepeats(actions []action) (merged []action) {
+	for _, a := range actions {
+		if last := len(merged) - 1; last >= 0 && merged[last].Who == a.Who && merged[last].Text == a.Text && merged[last].isQuoted == a.isQuoted {
+			merged[last].Repeats++
+		} else {
+			merged = append(merged, a)
+		}
+	}
+	return merged
 }
 
 // actions lists, by time, everything that changed something on a server, went wrong, or happened to a process.
@@ -134,7 +161,7 @@ func (d diagram) processActions() (list []action) {
 	for i, e := range d.trace.view.Events {
 		add := func(who, text, mark string, relevant bool) {
 			lane := string(history.RoleOf(who))
-			list = append(list, action{Step: Step{e.At, history.InstanceOf(who), lane, lane, text, mark}, isRelevant: relevant})
+			list = append(list, action{Step: Step{At: e.At, Who: history.InstanceOf(who), From: lane, To: lane, Text: text, Mark: mark}, isRelevant: relevant})
 		}
 		switch p := e.Process; {
 		case e.Call != nil && (e.Call.Op == history.OpPlace || d.trace.property == properties.NoGhostEvent):

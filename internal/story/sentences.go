@@ -3,6 +3,7 @@ package story
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -133,6 +134,36 @@ func (n narrator) lossSentence() string {
 		text += "; nothing is pending"
 	} else if t.ledgers.pendingCount != nil {
 		text += fmt.Sprintf("; the pending query still returns %d", *t.ledgers.pendingCount)
+	}
+	return text + "."
+}
+
+// missingEventSentence tells the events of an order apart, if only some of them are lost. The id of a lost event is
+// known only if a proxy saw its publish.
+func (n narrator) missingEventSentence() string {
+	t := n.trace
+	arrived, _ := t.ledgers.eventIDs(t.order)
+	if t.property != properties.NoLostEvent || t.cameInTheEnd || len(arrived) == 0 || arrived[""] {
+		return ""
+	}
+	missing := map[string]bool{}
+	for _, x := range t.publishes {
+		for _, e := range x.sentMessage.Carried() {
+			if e.Order == t.order && e.EventID != "" && !arrived[e.EventID] {
+				missing[e.EventID] = true
+			}
+		}
+	}
+	describe := func(ids map[string]bool) string {
+		list := firstLine(strings.Join(slices.Sorted(maps.Keys(ids)), ", "))
+		if len(ids) == 1 {
+			return "the event " + list
+		}
+		return "the events " + list
+	}
+	text := fmt.Sprintf("Of %s, the broker's log holds only %s", t.order, describe(arrived))
+	if len(missing) > 0 {
+		text += fmt.Sprintf("; it lacks %s, which the %s tried to publish", describe(missing), t.owingRole)
 	}
 	return text + "."
 }

@@ -22,6 +22,8 @@ type Story struct {
 	Cause   *Cause    `json:"cause,omitempty"`
 	Steps   []Step    `json:"steps"`
 	Ledgers []Account `json:"ledgers"`
+	// OmittedSteps counts the steps that did not fit into the diagram.
+	OmittedSteps int `json:"omitted_steps,omitempty"`
 }
 
 // ExplainViolation returns the story of a violation of a property. It returns nil if the history lacks its trial event.
@@ -35,13 +37,14 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	d := diagram{t, c.consumer, c.errors.serverError}
 	actions := d.actions()
 	n := narrator{t, c, v.Summary}
-	sentences := []string{n.orderSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole)}
+	sentences := []string{n.orderSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), n.missingEventSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole)}
 	ledgers := t.ledgers
 	if len(c.probes.list) > 0 {
 		ledgers = readLedgers(history.NewView(h)) // the accounts show the real end, at which a stalled event has arrived
 	}
+	steps, omitted := d.selectSteps(actions, c.probes.steps())
 	return &Story{
 		Sentences: slices.DeleteFunc(sentences, func(s string) bool { return s == "" }),
-		Cause:     findCause(t, c), Steps: d.selectSteps(actions, c.probes.steps()), Ledgers: ledgers.summarizeOrdersAround(v.Order),
+		Cause:     findCause(t, c), Steps: steps, OmittedSteps: omitted, Ledgers: ledgers.summarizeOrdersAround(v.Order),
 	}
 }

@@ -162,11 +162,11 @@ func TestAStory(t *testing.T) {
 		},
 		Cause: got.Cause,
 		Steps: []Step{
-			{70 * ms, "app.0", "app", "app", "was asked to place o1", ""},
-			{127 * ms, "app.0", "app", "postgres", "committed insert orders, insert outbox (o1)", ""},
-			{277 * ms, "relay.0", "relay", "postgres", "committed update outbox (o1), reply lost", ""},
-			{278 * ms, "relay.0", "relay", "relay", "was killed", Fault},
-			{299 * ms, "relay.0", "relay", "relay", "was restarted", ""},
+			{70 * ms, "app.0", "app", "app", "was asked to place o1", "", 0},
+			{127 * ms, "app.0", "app", "postgres", "committed insert orders, insert outbox (o1)", "", 0},
+			{277 * ms, "relay.0", "relay", "postgres", "committed update outbox (o1), reply lost", "", 0},
+			{278 * ms, "relay.0", "relay", "relay", "was killed", Fault, 0},
+			{299 * ms, "relay.0", "relay", "relay", "was restarted", "", 0},
 		},
 		Ledgers: []Account{{"o1", true, 0, none}, {"x1", false, 0, none}},
 	}
@@ -203,7 +203,7 @@ func TestTheStepsThatDecideAreTold(t *testing.T) {
 		"second-event-of-a-row":      {"Not all of o1's events arrived", "failed to insert orders"},
 		"late-confirm":               {"ms, relay.0 was kept waiting for the broker.", "Before that"},
 		"mark-before-publish":        {"was killed, after it had committed update outbox (o1).", "earlier"},
-		"rejects-then-dies":          {"consumer.0 broker consumer received o1 }", "pending"},
+		"rejects-then-dies":          {"consumer.0 broker consumer received o1  0}", "pending"},
 	} {
 		if text := fmt.Sprint(*ExplainViolation(recorded(t, name))); !strings.Contains(text, c.told) || strings.Contains(text, c.untold) {
 			t.Errorf("%s: want %q and not %q: %s", name, c.told, c.untold, text)
