@@ -220,14 +220,14 @@ func (a App) orderTemplates() []string {
 
 // usesInOrders reports whether a statement or a request of an order uses the fields that vary sets.
 func (a App) usesInOrders(vary func(a *Addresses, word string)) bool {
-	return slices.ContainsFunc(a.orderTemplates(), func(text string) bool { return templateDependsOn(text, savedNamesIn(text), vary) })
+	return slices.ContainsFunc(a.orderTemplates(), func(text string) bool { return templateDependsOn(text, SavedNamesIn(text), vary) })
 }
 
 // savedNamePattern matches the use of a saved value in a template.
 var savedNamePattern = regexp.MustCompile(`\.Saved\.(\w+)`)
 
-// savedNamesIn returns the names of the saved values that a template uses.
-func savedNamesIn(text string) (names []string) {
+// SavedNamesIn returns the names of the saved values that a template uses.
+func SavedNamesIn(text string) (names []string) {
 	for _, groups := range savedNamePattern.FindAllStringSubmatch(text, -1) {
 		names = append(names, groups[1])
 	}

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/manifest"
-	"github.com/outboxtest/outboxtest/internal/watch/destination"
 )
 
 // adapt gives the service one thing that it lacked in its last start. It returns why the service is started again, or an
@@ -30,7 +30,7 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		in.Draft.Note(Service.Key(), "%s", why)
 		return why, in.parseService(fmt.Sprintf("%d=%s --bind 127.0.0.1 --port {{.Port}} --dir {{.Files}}", a.Port, program))
 	}
-	if in.needsOtherTopics(&f.Destination) {
+	if in.needsOtherTopics(f.Destinations) {
 		return in.takeBroker(f), nil
 	}
 	if f.WasStopped {
@@ -65,10 +65,10 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 }
 
 // shouldRestart reports whether [Init.adapt] would change something even if the service has not failed yet.
-func (in *Init) shouldRestart(attempts []isolate.Attempt, seen *destination.Seen) bool {
+func (in *Init) shouldRestart(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
 	_, isOtherBroker := in.otherBroker(attempts)
 	_, _, lacksRedis := in.missingRedis(attempts)
-	return isOtherBroker || lacksRedis || !in.createsTopicsLate && in.needsOtherTopics(seen)
+	return isOtherBroker || lacksRedis || !in.createsTopicsLate && in.needsOtherTopics(uses)
 }
 
 // otherBroker returns a refused connection to another kind of broker. The kind changes only once, and not if the service
@@ -96,18 +96,20 @@ func (in *Init) missingRedis(attempts []isolate.Attempt) (_ isolate.Attempt, pro
 	return isolate.Attempt{}, "", false
 }
 
-func (in *Init) needsOtherTopics(seen *destination.Seen) bool {
-	return !in.isGiven[Topic.Key()] && seen.NeedsRestart(in.Draft.Manifest.Broker)
+// needsOtherTopics reports whether the broker has refused the service something that another key would provide.
+func (in *Init) needsOtherTopics(uses brokerkey.Uses) bool {
+	return !in.isGiven[Topic.Key()] && slices.ContainsFunc(uses.Fit(in.Draft.Manifest.Broker).Reasons, func(r brokerkey.Reason) bool { return r.IsRefusal })
 }
 
 // takeBroker sets the topics, exchanges or queues that the service has used, and returns what was seen.
 func (in *Init) takeBroker(f *Findings) string {
-	next, why := f.Destination.Broker(in.Draft.Manifest.Broker)
-	for i, text := range why {
-		why[i] = strings.ToUpper(text[:1]) + text[1:] + "."
+	proposal := f.Destinations.Fit(in.Draft.Manifest.Broker)
+	var why []string
+	for _, r := range proposal.Reasons {
+		why = append(why, strings.ToUpper(r.What[:1])+r.What[1:]+".")
 	}
 	if len(why) > 0 && !in.isGiven[Topic.Key()] {
-		in.Draft.Manifest.Broker = next
+		in.Draft.Manifest.Broker = proposal.Broker
 		in.Draft.Notes["broker"] = append(in.Draft.Notes["broker"], why...)
 	}
 	return strings.Join(why, " ")

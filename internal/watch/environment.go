@@ -65,8 +65,6 @@ func (in *Init) addAddressVariables() (names []string) {
 		// In a network of its own, the address in the file leads to the trial's server, and has the form that the service expects.
 		if m := in.Draft.Manifest; m.Isolate && s.Value != "" && !strings.Contains(s.Value, "$") && !strings.Contains(s.Template, "{{.Port}}") && m.Broker.Kind != string(brokers.SQS) {
 			v.value = exampleValue(s)
-		} else if s.Template == "{{.Postgres.URL}}" && strings.HasPrefix(s.Value, "postgresql://") { // SQLAlchemy refuses the short scheme
-			v.value = "postgresql://{{.Postgres.User}}:{{urlquery .Postgres.Password}}@{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}"
 		}
 		if s.Template != "" && in.addVariable(s.Name, v) {
 			names = append(names, s.Name)

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/sqlfile"
 	"github.com/outboxtest/outboxtest/internal/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/watch/request"
 )
@@ -130,18 +131,11 @@ func (in *Init) parseService(text string) (err error) {
 	return nil
 }
 
-// statementPattern matches one SQL statement. A semicolon between quotes does not end it.
-var statementPattern = regexp.MustCompile(`(?s)(?:'[^']*'|"[^"]*"|\$\$.*?\$\$|[^;])+`)
-
 func (in *Init) parseOrder(text string) error {
 	app := &in.Draft.Manifest.App
 	app.Place, app.SQL, app.Stdio = nil, nil, text == "stdio"
 	if statements, isSQL := strings.CutPrefix(text, "sql "); isSQL {
-		for _, statement := range statementPattern.FindAllString(statements, -1) {
-			if statement = strings.TrimSpace(statement); statement != "" {
-				app.SQL = append(app.SQL, statement)
-			}
-		}
+		app.SQL = sqlfile.Statements(statements)
 	} else if !app.Stdio {
 		parsed, err := request.Parse(text)
 		if err != nil {

@@ -89,3 +89,10 @@ func TestTheBrokerFollowsTheProtocolThatTheServiceSpeaks(t *testing.T) {
 		}
 	}
 }
+
+func TestASemicolonInQuotesEndsNoStatementOfAnOrder(t *testing.T) {
+	in, want := preparedInit(t, true, nil), []string{`INSERT INTO a VALUES ('{{.Order}};', E'\';')`, "SELECT $x$;$x$"}
+	if err := in.Set(Order, "sql "+strings.Join(want, "; ")+";"); err != nil || !slices.Equal(in.Draft.Manifest.App.SQL, want) {
+		t.Errorf("the statements are %q (%v), want %q", in.Draft.Manifest.App.SQL, err, want)
+	}
+}

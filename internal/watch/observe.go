@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -21,7 +22,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/wait"
-	"github.com/outboxtest/outboxtest/internal/watch/destination"
 	"github.com/outboxtest/outboxtest/internal/watch/infer"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -47,7 +47,7 @@ type Options struct {
 	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
 	UnpolledPatience time.Duration
 	// ShouldStop is asked regularly whether the service needs something that only a new start can give it. It may be nil.
-	ShouldStop func([]isolate.Attempt, *destination.Seen) bool
+	ShouldStop func([]isolate.Attempt, brokerkey.Uses) bool
 	// OnProgress is told what happens next. It may be nil.
 	OnProgress func(text string)
 }
@@ -68,9 +68,9 @@ type Findings struct {
 	HasReachedDatabase            bool
 	MissingTableError             string
 	// IsUnpolled means that the orders were committed, no event came, and nothing polled a table.
-	IsUnpolled  bool
-	Attempts    []isolate.Attempt
-	Destination destination.Seen
+	IsUnpolled   bool
+	Attempts     []isolate.Attempt
+	Destinations brokerkey.Uses
 	// ListeningPorts are the ports of an isolated app.
 	ListeningPorts []int
 	// Failure is why the watching ended early, or nil. WasStopped means that [Options.ShouldStop] ended it.
@@ -95,11 +95,12 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if o.OnProgress == nil {
 		o.OnProgress = func(string) {}
 	}
-	w := &watcher{Options: o, found: &Findings{}}
+	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse]bool{}}}
 	var out trial.Outcome
 	job, err := s.NewJob(ctx, o.Target)
 	if err == nil {
-		out, err = job.RunLive(ctx, w.traffic.observer(&w.found.Destination), w.watchUnlessStopped)
+		out, err = job.RunLive(ctx, w.traffic.observe, w.watchUnlessStopped)
+		w.found.Destinations = w.traffic.destinations.Uses()
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
@@ -132,7 +133,7 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 		defer close(stopped)
 		const patience = 2 * time.Second // a topic that is missing now may be about to be created
 		for content := time.Now(); w.ShouldStop != nil && wait.Sleep(watching, pollInterval) == nil; {
-			if !w.ShouldStop(live.Instances.Attempts(), &w.found.Destination) {
+			if !w.ShouldStop(live.Instances.Attempts(), w.traffic.destinations.Uses()) {
 				content = time.Now()
 			} else if time.Since(content) > patience {
 				stop(errStopped)

@@ -43,7 +43,7 @@ func (w *watcher) use(r manifest.Request) error {
 	if len(place) == 0 {
 		return nil
 	}
-	place[len(place)-1] = withValues(r, w.savedValues)
+	place[len(place)-1] = request.WithSaved(r, w.savedValues)
 	return w.live.Instances.UsePlace(place)
 }
 

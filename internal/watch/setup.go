@@ -5,18 +5,15 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/outlook"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/watch/request"
 )
-
-var savedValuePattern = regexp.MustCompile(`\{\{\.Saved\.(\w+)\}\}`)
 
 // runSetup sends the requests that come before the first order. For each value that a request needs, such as a login
 // token, it finds the earlier answer that has the value, and notes the rule that saves it.
@@ -27,7 +24,7 @@ func (w *watcher) runSetup(ctx context.Context) error {
 	w.found.Setup, w.savedValues = slices.Clone(w.Setup), map[string]string{}
 	var answers []infer.Answer
 	for i, r := range slices.Concat(w.Setup, w.Target.App.Place) {
-		for _, name := range savedNames(r) {
+		for _, name := range request.SavedNames(r) {
 			if w.savedValues[name] != "" {
 				continue
 			}
@@ -44,37 +41,11 @@ func (w *watcher) runSetup(ctx context.Context) error {
 			continue
 		}
 		sending, cancel := context.WithTimeout(ctx, outlook.AnswerTime)
-		a := w.live.Instances.SendSetupRequest(sending, w.live.Instances.Get(faults.App.Instance(0)), withValues(r, w.savedValues))
+		a := w.live.Instances.SendSetupRequest(sending, w.live.Instances.Get(faults.App.Instance(0)), request.WithSaved(r, w.savedValues))
 		if cancel(); a.TargetError != nil {
 			return cmp.Or[error](ctx.Err(), a.TargetError)
 		}
 		answers = append(answers, infer.Answer{Request: r.Name(), Message: manifest.Message{Header: a.Response.Header, Body: a.Response.Body}})
 	}
 	return nil
-}
-
-// savedNames lists the saved values that a request uses.
-func savedNames(r manifest.Request) (names []string) {
-	text := strings.Join(slices.Concat([]string{r.HTTP, r.Body}, r.Run, slices.Sorted(maps.Values(r.Headers))), " ")
-	for _, match := range savedValuePattern.FindAllStringSubmatch(text, -1) {
-		names = append(names, match[1])
-	}
-	return names
-}
-
-// withValues returns the request with the values in place of their templates. Other templates stay.
-func withValues(r manifest.Request, values map[string]string) manifest.Request {
-	var pairs []string
-	for name, value := range values {
-		pairs = append(pairs, "{{.Saved."+name+"}}", fmt.Sprintf("{{%q}}", value))
-	}
-	fill := strings.NewReplacer(pairs...).Replace
-	r.HTTP, r.Body, r.Headers, r.Run = fill(r.HTTP), fill(r.Body), maps.Clone(r.Headers), slices.Clone(r.Run)
-	for name, value := range r.Headers {
-		r.Headers[name] = fill(value)
-	}
-	for i, word := range r.Run {
-		r.Run[i] = fill(word)
-	}
-	return r
 }

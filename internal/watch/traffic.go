@@ -8,10 +8,10 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
-	"github.com/outboxtest/outboxtest/internal/watch/destination"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
@@ -20,6 +20,8 @@ const maxMessages = 200
 
 // traffic keeps what the proxies show of a service. It is safe for concurrent use.
 type traffic struct {
+	destinations brokerkey.Collector
+
 	mu       sync.Mutex
 	messages []publish
 	// uses holds the tables that each role has polled or added rows to.
@@ -43,26 +45,23 @@ type tableUse struct {
 	isPoll bool
 }
 
-func (t *traffic) observer(destinations *destination.Seen) func(wire.Observation) {
-	t.uses = map[tableUse]bool{}
-	return func(o wire.Observation) {
-		destinations.Observe(o)
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		role, l := faults.Role(o.Link.Role), label.Of(o.Label)
-		switch m := o.Event.Message; {
-		case m != nil && recorder.IsPublish(o) && len(t.messages) < maxMessages:
-			t.messages = append(t.messages, publish{manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}, role, o.ConnID, o.Kind == wire.Request})
-		case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
-			const undefinedTable, undefinedSchema = "42P01", "3F000"
-			t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
-			if strings.HasPrefix(o.Event.Error, undefinedTable) || strings.HasPrefix(o.Event.Error, undefinedSchema) {
-				t.missingTableError = o.Event.Error
-			}
-			for _, s := range l.Statements() {
-				if isPoll := s.Verb() != label.Insert; !isPoll || l.IsIdle() && !(t.isPlacing && role == faults.App) {
-					t.uses[tableUse{role, s.WordsAfterVerb(), isPoll}] = true
-				}
+func (t *traffic) observe(o wire.Observation) {
+	t.destinations.Observe(o)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	role, l := faults.Role(o.Link.Role), label.Of(o.Label)
+	switch m := o.Event.Message; {
+	case m != nil && recorder.IsPublish(o) && len(t.messages) < maxMessages:
+		t.messages = append(t.messages, publish{manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}, role, o.ConnID, o.Kind == wire.Request})
+	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
+		const undefinedTable, undefinedSchema = "42P01", "3F000"
+		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
+		if strings.HasPrefix(o.Event.Error, undefinedTable) || strings.HasPrefix(o.Event.Error, undefinedSchema) {
+			t.missingTableError = o.Event.Error
+		}
+		for _, s := range l.Statements() {
+			if isPoll := s.Verb() != label.Insert; !isPoll || l.IsIdle() && !(t.isPlacing && role == faults.App) {
+				t.uses[tableUse{role, s.WordsAfterVerb(), isPoll}] = true
 			}
 		}
 	}

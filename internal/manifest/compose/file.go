@@ -30,37 +30,45 @@ type File struct {
 	// entriesBySection is a map from a section ("services", "secrets" or "configs") to that section's entries, by
 	// name.
 	entriesBySection map[string]map[string]any
+	valueCount       int
 }
+
+// maxValues stops a file whose aliases repeat each other without end.
+const maxValues = 100_000
 
 // Read reads a compose file. Like docker compose, it takes variables from the environment of this
 // process, and then from the file .env in the same folder.
-func Read(path string) (c *File, err error) {
-	defer func() {
-		if p := recover(); p != nil { // the YAML library may panic on malformed input
-			c, err = nil, fmt.Errorf("the YAML library gave up: %v", p)
-		}
-	}()
+func Read(path string) (*File, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	if line, column, deep := yamlfile.TooDeep(text); deep || len(text) > yamlfile.MaxFileBytes {
-		return nil, fmt.Errorf("the file is too long or nested too deeply (line %d, column %d)", line, column)
-	}
-	c = &File{dir: filepath.Dir(path), entriesBySection: map[string]map[string]any{}}
 	fileEnv := map[string]string{}
-	if envPath := filepath.Join(c.dir, ".env"); isFile(envPath) {
+	if envPath := filepath.Join(filepath.Dir(path), ".env"); isFile(envPath) {
 		if fileEnv, err = dotenv.ReadWithLookup(os.LookupEnv, envPath); err != nil {
 			return nil, fmt.Errorf("its .env: %w", err)
 		}
 	}
-	c.lookupVariable = func(name string) (string, bool) {
+	return Parse(text, filepath.Dir(path), func(name string) (string, bool) {
 		if value, ok := os.LookupEnv(name); ok {
 			return value, true
 		}
 		value, ok := fileEnv[name]
 		return value, ok
+	})
+}
+
+// Parse reads the text of a compose file whose paths are relative to dir.
+func Parse(text []byte, dir string, lookupVariable template.Mapping) (c *File, err error) {
+	defer func() {
+		if p := recover(); p != nil { // the YAML library may panic on malformed input
+			c, err = nil, fmt.Errorf("the YAML library gave up: %v", p)
+		}
+	}()
+	if line, column, deep := yamlfile.TooDeep(text); deep || len(text) > yamlfile.MaxFileBytes {
+		return nil, fmt.Errorf("the file is too long or nested too deeply (line %d, column %d)", line, column)
 	}
+	c = &File{dir: dir, lookupVariable: lookupVariable, entriesBySection: map[string]map[string]any{}}
 	var root map[string]any
 	if err := yaml.Unmarshal(text, &root); err != nil {
 		return nil, errors.New(yaml.FormatError(err, false, false))
@@ -87,6 +95,9 @@ func isFile(path string) bool {
 
 // substituteVariables replaces variables such as ${PORT} in every string that v contains, at any depth.
 func (c *File) substituteVariables(v any) (any, error) {
+	if c.valueCount++; c.valueCount > maxValues {
+		return nil, errors.New("its aliases make the file too large")
+	}
 	var err error
 	switch v := v.(type) {
 	case string:

@@ -26,6 +26,16 @@ var (
 	wordPattern      = regexp.MustCompile(`^[\pL_][\pL\pN_$]*`)
 )
 
+// Statements returns the statements of a text as they are written, without their semicolons.
+func Statements(sql string) (statements []string) {
+	for _, p := range splitIntoPieces(sql) {
+		if p.kind != lineComment {
+			statements = append(statements, strings.TrimSpace(strings.TrimSuffix(sql[p.start:p.end], ";")))
+		}
+	}
+	return statements
+}
+
 // splitIntoPieces returns the pieces of a file in order. A quote that never ends takes the rest of the file.
 func splitIntoPieces(sql string) (pieces []piece) {
 	var text strings.Builder

@@ -72,9 +72,9 @@ func (r *reader) findCommands() {
 		}
 	}
 	for _, s := range r.services { // a compose file comes last, because its commands are written for a container
-		words := s.values["command"] // a list is proposed only if its words need no quotes
-		if text := strings.TrimSpace(strings.Join(words, " ")); s.values["build"] != nil && r.matches(`^[\w.]`, text) && (len(words) == 1 || r.matches(`^[\w./:=-]+$`, strings.Join(words, ""))) {
-			r.propose(s.name, text, r.source(s.file, s.name+":", "command:"))
+		words := s.Command // a list is proposed only if its words need no quotes
+		if text := strings.TrimSpace(strings.Join(words, " ")); s.IsBuilt && r.matches(`^[\w.]`, text) && (len(words) == 1 || r.matches(`^[\w./:=-]+$`, strings.Join(words, ""))) {
+			r.propose(s.Name, text, r.source(s.file, s.Name+":", "command:"))
 		}
 	}
 }
@@ -84,15 +84,15 @@ func (r *reader) findSchemaFiles() {
 	for _, s := range r.services {
 		var files []string
 		targets := map[string]string{} // the server runs the files in the order of their names in the container
-		for _, volume := range s.values["volumes"] {
-			if from, to, ok := strings.Cut(volume, ":/docker-entrypoint-initdb.d"); ok && r.matches(`postg|timescale|pgvector`, s.image) {
-				for _, file := range r.files(`^` + regexp.QuoteMeta(strings.ToValidUTF8(path.Join(path.Dir(s.file), from), "?")) + `(/[^/]+)?$`) {
+		for to, from := range s.Mounts {
+			if strings.HasPrefix(to, "/docker-entrypoint-initdb.d") && r.matches(`postg|timescale|pgvector`, s.Image) {
+				for _, file := range r.files(`^` + regexp.QuoteMeta(strings.ToValidUTF8(from, "?")) + `(/[^/]+)?$`) {
 					files, targets[file] = append(files, file), to+"/"+path.Base(file)
 				}
 			}
 		}
 		slices.SortFunc(files, func(a, b string) int { return r.compareNaturally(targets[a], targets[b]) })
-		r.addFiles(files, r.source(s.file, s.name+":", "/docker-entrypoint-initdb.d"))
+		r.addFiles(files, r.source(s.file, s.Name+":", "/docker-entrypoint-initdb.d"))
 	}
 	// Flyway and Liquibase refuse tables that they did not make, and Spring Boot runs them when it starts.
 	if files := r.files(`src/main/resources/(db/(migration|changelog)|schema\.sql)`); len(files) > 0 {

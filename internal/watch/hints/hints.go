@@ -13,10 +13,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/template"
-
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/manifest/compose"
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
@@ -154,10 +153,10 @@ func (r *reader) yamlLeaves(name string) (leaves []leaf) {
 	return leaves
 }
 
-// service is a service of a compose file. Its values are listed by their first key.
+// service is a service of a compose file. Its image has neither a registry nor a tag.
 type service struct {
-	file, name, image string
-	values            map[string][]string
+	compose.Declared
+	file string
 }
 
 func (r *reader) readComposeFiles() {
@@ -166,22 +165,15 @@ func (r *reader) readComposeFiles() {
 		for _, s := range slices.Concat(r.dotenvSettings(path.Join(path.Dir(file), ".env.example")), r.dotenvSettings(path.Join(path.Dir(file), ".env"))) {
 			variables[s.Name] = s.Value
 		}
-		lookup := func(name string) (string, bool) { return variables[name], variables[name] != "" }
-		for _, l := range r.yamlLeaves(file) {
-			if len(l.keys) < 3 || l.keys[0] != "services" {
-				continue
-			}
-			if last := len(r.services) - 1; last < 0 || r.services[last].file != file || r.services[last].name != l.keys[1] {
-				r.services = append(r.services, service{file: file, name: l.keys[1], values: map[string][]string{}})
-			}
-			s, key := &r.services[len(r.services)-1], l.keys[2]
-			value, _ := template.SubstituteWithOptions(l.value, lookup, template.WithoutLogging) // a missing variable leaves nothing
-			if key == "environment" && len(l.keys) > 3 {
-				value = l.keys[3] + "=" + value
-			} else if key == "image" {
-				s.image = r.compiled(`^[^@]*/|[:@].*`).ReplaceAllString(value, "")
-			}
-			s.values[key] = append(s.values[key], value)
+		// The user may not have set a required variable yet, and the rest of the file is still of use.
+		text := r.compiled(`\$\{(\w+):?\?[^}]*\}`).ReplaceAllString(r.text(file), "$${$1}")
+		parsed, err := compose.Parse([]byte(text), path.Dir(file), func(name string) (string, bool) { return variables[name], variables[name] != "" })
+		if err != nil {
+			continue
+		}
+		for _, s := range parsed.Declared() {
+			s.Image = r.compiled(`^[^@]*/|[:@].*`).ReplaceAllString(s.Image, "")
+			r.services = append(r.services, service{s, file})
 		}
 	}
 }
@@ -192,8 +184,8 @@ func (r *reader) findBroker(settings []Setting) (kind brokers.Kind, source strin
 	libraries := map[brokers.Kind]string{brokers.NATS: `\bj?nats\b`, brokers.RabbitMQ: `amqp|rabbit|\b(pika|lapin|bunny)\b`, brokers.Kafka: `kafka|sarama|franz-go`, brokers.SQS: `sqs\b`}
 	for _, d := range brokers.All() {
 		for _, s := range r.services {
-			if slices.Contains(d.Compose.Images, s.image) {
-				byImage[d.Kind] = cmp.Or(byImage[d.Kind], r.source(s.file, s.name+":", "image:"))
+			if slices.Contains(d.Compose.Images, s.Image) {
+				byImage[d.Kind] = cmp.Or(byImage[d.Kind], r.source(s.file, s.Name+":", "image:"))
 			}
 		}
 		for _, s := range settings {

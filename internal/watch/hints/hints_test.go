@@ -47,6 +47,9 @@ func TestSettings(t *testing.T) {
 			"DB_HOST {{.Postgres.Host}} application.yml:3 true false", "SPRING_KAFKA_BOOTSTRAPSERVERS {{.Broker.Host}}:{{.Broker.Port}} application.yml:6 true true",
 		}},
 		{map[string]string{"compose.yaml": stackFile, "package.json": `{"dependencies":{"nats":"2"}}`}, brokers.NATS, []string{"NATS_URL nats://{{.Broker.Addr}} compose.yaml:8 false true"}},
+		{map[string]string{"compose.yaml": "services:\n  app:\n    build: .\n    environment:\n      - DB_URL=postgresql://a:${PASS:?set it}@localhost/shop\n"}, "", []string{
+			"DB_URL postgresql://{{urlquery .Postgres.User}}:{{urlquery .Postgres.Password}}@{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}} compose.yaml:5 false false",
+		}},
 		{map[string]string{"application.properties": "sqs.url = http://localhost:4566/000000000000/orders"}, brokers.SQS, []string{
 			"SQS_URL {{.Broker.URL}}/000000000000/orders application.properties:1 true false", "AWS_SECRET_ACCESS_KEY any application.properties:1 false false",
 		}},

@@ -2,6 +2,7 @@ package hints
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -47,9 +48,9 @@ func (r *reader) findSettings() {
 		all = append(all, r.propertySettings(file)...)
 	}
 	for _, s := range r.services {
-		for _, line := range s.values["environment"] {
-			if name, value, _ := strings.Cut(line, "="); s.values["build"] != nil || !r.matches(serverImages, s.image) {
-				all = append(all, Setting{Name: name, Value: value, Source: r.source(s.file, s.name+":", name)})
+		for _, name := range slices.Sorted(maps.Keys(s.Env)) {
+			if s.IsBuilt || !r.matches(serverImages, s.Image) {
+				all = append(all, Setting{Name: name, Value: s.Env[name], Source: r.source(s.file, s.Name+":", name)})
 			}
 		}
 	}
@@ -208,7 +209,7 @@ func (p patterns) postgresTemplate(name, value string) string {
 	switch {
 	case value == "" && p.matches(`DATASOURCE|JDBC`, name):
 		value = "jdbc:postgresql://host"
-	case value == "" || p.matches(`^postgres(ql)?://[^?]*(\?sslmode=[\w-]+)?$`, value):
+	case value == "" || p.matches(`^postgres://[^?]*(\?sslmode=[\w-]+)?$`, value): // postgresql:// has to stay, because SQLAlchemy refuses the short scheme
 		return "{{.Postgres.URL}}"
 	case p.matches(`(^| )dbname=`, value):
 		return "host={{.Postgres.Host}} port={{.Postgres.Port}} dbname={{.Postgres.Database}} user={{.Postgres.User}} password={{.Postgres.Password}} sslmode=disable"

@@ -171,7 +171,7 @@ func (s Seen) findCondition(rows OrderRows, n naming, events []event, messages [
 		value := find(n.field.Rule, m)
 		// The rows of the earlier requests, with which the request was worked out, are orders too.
 		named := s.inserts(func(c Change) bool { return c.Table == rows.Table && valueOf(c.Row, n.column) == value })
-		return len(named) == 0 && s.orderNamedBy(rows, n.column, value) < 0 || !canRead(idRule, m)
+		return len(named) == 0 && s.orderNamedBy(rows, n.column, value) < 0 || find(idRule, m) == ""
 	})
 	others = keep(others, func(m fieldrule.Message) bool { return !isSameKind(events, m) })
 	if len(others) == 0 {
@@ -192,10 +192,6 @@ func (s Seen) findCondition(rows OrderRows, n naming, events []event, messages [
 }
 
 var plainValuePattern = regexp.MustCompile(`^[\w./:-]+$`)
-
-func canRead(rules string, m fieldrule.Message) bool {
-	return all(strings.Split(rules, " + "), func(rule string) bool { return find(rule, m) != "" })
-}
 
 // constantFields returns the fields that have the same value in all events.
 func constantFields(events []event) []fieldrule.Field {

@@ -128,7 +128,7 @@ func (s Seen) committed(o OrderRows, idColumn string) Key {
 
 // find returns the value that the rule selects in the message, or an empty string.
 func find(rule string, m fieldrule.Message) string {
-	compiled, err := fieldrule.Compile(rule)
+	compiled, err := fieldrule.CompileJoined(rule)
 	if err != nil {
 		return ""
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/manifest"
@@ -16,10 +17,10 @@ const idName = `(^|_)(id|uuid|ref|reference|number|no|key)$`
 
 // Field is a place in a request that could take a new value for each order.
 type Field struct {
-	Name                      string // for people, such as "the field note"
-	Template                  string // what [WithFresh] puts in
-	CanName, IsIdempotencyKey bool   // CanName: the new value is exactly the order's name or its UUID
-	text, start, end, rank    int    // the value is texts(request)[text][start:end]
+	Name                   string // for people, such as "the field note"
+	Template               string // what [WithFresh] puts in
+	IsIdempotencyKey       bool
+	text, start, end, rank int // the value is texts(request)[text][start:end]
 }
 
 var (
@@ -50,6 +51,27 @@ func WithFresh(r manifest.Request, fields ...Field) manifest.Request {
 	for _, f := range slices.Compact(slices.SortedFunc(slices.Values(fields), func(a, b Field) int { return (b.start-a.start)*len(all) + b.text - a.text })) {
 		all[f.text] = all[f.text][:f.start] + f.Template + all[f.text][f.end:]
 	}
+	return withTexts(r, all)
+}
+
+// SavedNames lists the saved values that a request uses.
+func SavedNames(r manifest.Request) []string {
+	return manifest.SavedNamesIn(strings.Join(texts(r), " "))
+}
+
+// WithSaved returns a copy of the request whose templates have the values in place of their names.
+func WithSaved(r manifest.Request, values map[string]string) manifest.Request {
+	all := texts(r)
+	for name, value := range values {
+		for i, text := range all {
+			all[i] = regexp.MustCompile(`\.Saved\.`+name+`\b`).ReplaceAllLiteralString(text, strconv.Quote(value))
+		}
+	}
+	return withTexts(r, all)
+}
+
+// withTexts is the inverse of [texts].
+func withTexts(r manifest.Request, all []string) manifest.Request {
 	r.HTTP, r.Body, r.Run, r.Headers = all[0], all[1], append([]string(nil), all[2:2+len(r.Run)]...), maps.Clone(r.Headers)
 	for i, name := range slices.Sorted(maps.Keys(r.Headers)) {
 		r.Headers[name] = all[2+len(r.Run)+i]
@@ -145,7 +167,6 @@ func describe(name, value string) Field {
 	case matches(`^\d+$`, value):
 		f.Template = numberTemplate
 	}
-	f.CanName = f.Template == orderTemplate || f.Template == uuidTemplate
 	isConstant := matches(`^([A-Z_]+|-?\d+\.\d+|\d{4}-\d\d-\d\d.*|\w+://.*|true|false)$`, value)
 	f.rank = slices.Index([]bool{
 		matches(`^((order|external|client|merchant)_?)?(id|uuid|ref|reference|number|no)$`, word) && !matches(`\[|(?i:(customer|user|product|account)\.)`, name),
@@ -153,7 +174,7 @@ func describe(name, value string) Field {
 		matches(`name$`, word) && !isConstant,
 		f.IsIdempotencyKey,
 		(matches(idName+`|sku|customer|user|product|item|mail|address`, word) || f.Template == uuidTemplate) && !matches(`api_key`, word),
-		!isConstant && f.CanName && !matches(`(type|status|currency|method|country|kind|password|secret|token|key|^\d+)$`, word),
+		!isConstant && (f.Template == orderTemplate || f.Template == uuidTemplate) && !matches(`(type|status|currency|method|country|kind|password|secret|token|key|^\d+)$`, word),
 		true,
 	}, true)
 	return f

@@ -23,9 +23,8 @@ import (
 
 // Parsed is a request as a manifest writes it.
 type Parsed struct {
-	Request   manifest.Request
-	Port      int      // the port in the user's URL, or 0 if the text names none
-	Variables []string // the names that the request uses as {{.Saved.NAME}}
+	Request manifest.Request
+	Port    int // the port in the user's URL, or 0 if the text names none
 }
 
 const runAsCommand = `to run it as a command instead, write sh -c "..."`
@@ -60,9 +59,6 @@ func Parse(text string) (p Parsed, err error) {
 		err = fmt.Errorf("the %s command needs a shell; put its URL in quotes, and write out what comes from a file or another command; %s", c.program, runAsCommand)
 	default:
 		err = p.readCurl(c.program, c.words[1:])
-	}
-	for _, name := range regexp.MustCompile(`\.Saved\.(\w+) *\}\}`).FindAllStringSubmatch(strings.Join(texts(p.Request), " "), -1) {
-		p.Variables = slices.Compact(slices.Sorted(slices.Values(append(p.Variables, name[1]))))
 	}
 	return p, err
 }

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +19,7 @@ import (
 func summary(p request.Parsed) string {
 	r := p.Request
 	var parts []string
-	for _, part := range []any{p.Port, r.HTTP, r.GRPC, r.Proto, strings.Join(r.Run, "·"), r.Headers, r.Body, p.Variables} {
+	for _, part := range []any{p.Port, r.HTTP, r.GRPC, r.Proto, strings.Join(r.Run, "·"), r.Headers, r.Body, slices.Compact(slices.Sorted(slices.Values(request.SavedNames(r))))} {
 		if text := strings.TrimPrefix(fmt.Sprint(part), "map"); text != "" && text != "[]" {
 			parts = append(parts, text)
 		}
@@ -117,7 +118,7 @@ func TestFieldsAreRankedAndKeepTheirForm(t *testing.T) {
 		var names []string
 		for _, f := range fields {
 			names = append(names, strings.TrimPrefix(f.Name, "the "))
-			if f.IsIdempotencyKey != strings.Contains(f.Name, "Idempotency") || f.CanName != (f.Template == "{{.Order}}" || f.Template == "{{.UUID}}") {
+			if f.IsIdempotencyKey != strings.Contains(f.Name, "Idempotency") {
 				t.Errorf("the traits are wrong: %+v", f)
 			}
 		}
