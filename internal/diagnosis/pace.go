@@ -65,7 +65,7 @@ func MeasurePace(histories [][]history.Event) (p Pace) {
 		}
 		p.Starts[string(role)] = Median(list)
 	}
-	p.Poll, p.Event, p.Order = pollInterval(polls), Median(events), Median(orders)
+	p.Poll, p.Event, p.Order = Median(pollIntervals(polls)), Median(events), Median(orders)
 	if len(events) > 0 {
 		p.Slowest = slices.Max(events)
 	}

@@ -116,11 +116,41 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 	return periods
 }
 
-// pollInterval returns the median time from the start of one poll to the start of the next, or 0 if two such polls
-// were not seen. One poll may send its statement several times, for example once for each partition.
-func pollInterval(periods []idlePeriod) time.Duration {
+// SteadyPollInterval returns the time from poll to poll if one short history leaves no doubt about it, and otherwise 0.
+func SteadyPollInterval(h []history.Event) time.Duration {
+	const minIntervals = 3
+	v := history.NewView(h)
+	intervals := pollIntervals(idlePeriods(v))
+	median := Median(intervals)
+	even := slices.DeleteFunc(slices.Clone(intervals), func(d time.Duration) bool { return (d - median).Abs() > median/5 })
+	if len(even) < minIntervals || 4*len(even) < 3*len(intervals) {
+		return 0
+	}
+	// A query for metrics may have the poll's label. It runs at another rate than the poll, or it never finds an event.
+	_, polls := pollStatements(v)
+	countBySQL, idleCountBySQL := map[uint32]int{}, map[uint32]int{}
+	for _, x := range polls {
+		if countBySQL[x.Reply.Wire.SQL]++; label.Of(x.Label).IsIdle() {
+			idleCountBySQL[x.Reply.Wire.SQL]++
+		}
+	}
+	hasFoundRows := false
+	for sql, idleCount := range idleCountBySQL {
+		if idleCount < len(intervals) {
+			return 0
+		}
+		hasFoundRows = hasFoundRows || countBySQL[sql] > idleCount
+	}
+	if !hasFoundRows {
+		return 0
+	}
+	return median
+}
+
+// pollIntervals returns the times from the start of one poll to the start of the next. One poll may send its statement
+// several times, for example once for each partition.
+func pollIntervals(periods []idlePeriod) (intervals []time.Duration) {
 	pause := typicalPause(periods)
-	var intervals []time.Duration
 	for _, p := range periods {
 		pollStart := p.requests[0]
 		for i, at := range p.requests[1:] {
@@ -129,7 +159,7 @@ func pollInterval(periods []idlePeriod) time.Duration {
 			}
 		}
 	}
-	return Median(intervals)
+	return intervals
 }
 
 // typicalPause returns the length of the pauses between two requests in which the relays spent most of their idle

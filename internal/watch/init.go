@@ -162,7 +162,7 @@ func (in *Init) take(f *Findings) {
 	if f.Poll > 0 {
 		d.Note("drain", "The relay polled every %v. To promise a deadline, write drain: {polls: 3, seconds: %.0f}", f.Poll.Round(10*time.Millisecond), max(2, 3*f.Poll.Seconds()))
 	} else if f.OrdersWithEvent > 0 {
-		d.Note("drain", "No two polls in a row were seen. The events were out %v after their orders.", f.Delay.Round(pollInterval))
+		d.Note("drain", "No steady time from poll to poll was seen. The events were out %v after their orders.", f.Delay.Round(pollInterval))
 	}
 }
 

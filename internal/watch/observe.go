@@ -60,7 +60,7 @@ type Findings struct {
 	PlaceWhy string
 	// Setup is [Options.Setup] with the rules that save values.
 	Setup []manifest.Request
-	// Poll is the time from poll to poll, or 0. Delay is the time from the last order until the events were out.
+	// Poll is the time from poll to poll, or 0 if it was not steady. Delay is the time from the last order until the events were out.
 	Poll, Delay time.Duration
 	// HasCreatedTables means that the app created tables when it started. LacksTables means that PostgreSQL gave a
 	// role the MissingTableError, or that the app did not start on a database without tables.
@@ -175,7 +175,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w.found.Poll = diagnosis.MeasurePace([][]properties.Event{w.live.History()}).Poll
+	w.found.Poll = diagnosis.SteadyPollInterval(w.live.History())
 	if w.found.OrdersWithEvent == 0 {
 		w.explainMissingEvents(seen)
 		return nil
@@ -282,7 +282,7 @@ func (w *watcher) explainMissingEvents(seen infer.Seen) {
 // message and the later ones.
 func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Message, err error) {
 	earlier, publisher := w.traffic.published(), w.live.Instances.Get(w.live.Publisher.Instance(0))
-	moment := faults.After
+	moment, likelyPoll := faults.After, diagnosis.MeasurePace([][]properties.Event{w.live.History()}).Poll
 	if earlier[len(earlier)-1].expectsReply {
 		moment = faults.Unanswered
 	}
@@ -290,7 +290,7 @@ func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Messag
 		return nil, err
 	}
 	w.placeOrder(ctx) // the kill may come before the answer
-	patience := 2*max(w.found.Poll, w.found.Delay) + 3*quietTime
+	patience := 2*max(likelyPoll, w.found.Delay) + 3*quietTime
 	if err := w.await(ctx, patience+publisher.ReadyTimeout, func() (bool, error) {
 		isBack := slices.ContainsFunc(w.live.History(), func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == history.FaultHealed })
 		return isBack && publisher.Status().IsStartupOver && publisher.IsConnected(faults.Postgres), nil
