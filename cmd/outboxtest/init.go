@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -143,6 +144,9 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 	target, writeErr := c.writeManifest(path)
 	if err != nil {
 		return "", addFlagNamesToManifestErrors(err)
+	}
+	if found.Failure != nil && found.LogsDir != "" {
+		c.keepLogs(found.LogsDir, filepath.Join(o.Out, "init.logs"))
 	}
 	if f := found.Failure; f != nil && writeErr != nil {
 		for _, line := range f.Evidence {

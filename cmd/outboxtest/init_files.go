@@ -67,3 +67,12 @@ func (c *initCommand) saveManifest(path string, text []byte) error {
 	c.linePrinter.printLabeledLine("wrote", "%s", path+schemaNote)
 	return nil
 }
+
+// keepLogs copies the logs of a failed start out of the session's folder. An error here must not hide why the start failed.
+func (c *initCommand) keepLogs(from, to string) {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), whole.CopyFolder(to, from)); err != nil {
+		c.linePrinter.printLabeledLine("logs", "the logs of the processes could not be kept: %v", err)
+		return
+	}
+	c.linePrinter.printLineToPaste("logs", to)
+}

@@ -88,7 +88,7 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 			return nil, err
 		}
 		in.Tell("watch", "starting the service, with PostgreSQL and "+brokers.Of(target.Broker.Kind).DisplayName)
-		o := Options{Target: target, Setup: in.setup, ShouldStop: in.shouldRestart, OnProgress: func(text string) { in.Tell("watch", text) }}
+		o := Options{Target: target, Setup: in.setup, MayChangeRequest: true, ShouldStop: in.shouldRestart, OnProgress: func(text string) { in.Tell("watch", text) }}
 		if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
 			o.UnpolledPatience = 12 * time.Second // longer than the usual intervals of five and ten seconds
 		}

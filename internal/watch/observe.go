@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -38,10 +39,12 @@ const (
 
 // Options says what to watch.
 type Options struct {
-	// Target needs no queries and no event rules. Its request need not name the order.
+	// Target needs no queries and no event rules.
 	Target targets.Target
 	// Setup are requests that come before the first order. They may use values of earlier answers that no rule saves yet.
 	Setup []manifest.Request
+	// MayChangeRequest allows the search for a field that can carry the token. Otherwise the request must name the order.
+	MayChangeRequest bool
 	// EndsAtRows ends the watching when the orders' rows are known.
 	EndsAtRows bool
 	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
@@ -76,6 +79,8 @@ type Findings struct {
 	// Failure is why the watching ended early, or nil. WasStopped means that [Options.ShouldStop] ended it.
 	Failure    *diagnosis.Failure
 	WasStopped bool
+	// LogsDir is the folder with the logs of the processes, until the service is started again. It may be empty.
+	LogsDir string
 }
 
 // RefusedAddresses lists what an isolated service tried to reach in vain.
@@ -100,10 +105,13 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	job, err := s.NewJob(ctx, o.Target)
 	if err == nil {
 		out, err = job.RunLive(ctx, w.traffic.observe, w.watchUnlessStopped)
-		w.found.Destinations = w.traffic.destinations.Uses()
+		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
+		if targetErr.LogPath != "" { // a migration fails before the trial has a folder
+			w.found.LogsDir = cmp.Or(out.LogsDir, filepath.Dir(targetErr.LogPath))
+		}
 		return w.found, nil
 	}
 	if w.found.WasStopped = errors.Is(err, errStopped); w.found.WasStopped {
@@ -197,7 +205,7 @@ func (w *watcher) startRoles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := w.live.Start(ctx, faults.App); err != nil {
+	if err := w.startApp(ctx); err != nil {
 		return err
 	}
 	after, err := w.readTables(ctx)
@@ -217,6 +225,25 @@ func (w *watcher) startRoles(ctx context.Context) error {
 		return err
 	}
 	return w.separateSequences(ctx)
+}
+
+// startApp says early that the app listens on another port than the request's. That ends nothing, because a port for
+// metrics or for a debugger may open long before the right one.
+func (w *watcher) startApp(ctx context.Context) error {
+	started := make(chan error)
+	go func() { started <- w.live.Start(ctx, faults.App) }()
+	for port := w.Target.App.Port; port != 0; {
+		select {
+		case err := <-started:
+			return err
+		case <-time.After(quietTime):
+		}
+		if ports := w.live.Instances.Get(faults.App.Instance(0)).ListeningPorts(); len(ports) > 0 && !slices.Contains(ports, port) {
+			w.OnProgress(fmt.Sprintf("the service listens on port %d, but not yet on %d; if %[1]d takes the orders, press Ctrl-C and put that port into --request", ports[0], port))
+			break
+		}
+	}
+	return <-started
 }
 
 // await calls isDone until it returns true, until the time is up, or until a role fails.

@@ -81,8 +81,7 @@ func (w *watcher) try(ctx context.Context, r manifest.Request, n int) (seen infe
 func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 	var r manifest.Request
 	if place := w.Target.App.Place; len(place) > 0 {
-		r = place[len(place)-1]
-		if !slices.ContainsFunc(place, func(r manifest.Request) bool { return request.NamesOrder(r) || r.ID != "" }) {
+		if r = place[len(place)-1]; w.MayChangeRequest {
 			var err error
 			if r, w.found.PlaceWhy, err = w.findRequest(ctx, r); err != nil {
 				return nil, err
@@ -109,7 +108,8 @@ func (w *watcher) errNoRow() error {
 }
 
 // findRequest returns the request with a token in a field that the order's row stores, or else with a rule that reads
-// the order's id from the answer. Fields that must be new for each order get a template too.
+// the order's id from the answer. Fields that must be new for each order get a template too. A template that the user
+// wrote names the order only if a row stores it, because it may just keep a header new.
 func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ manifest.Request, why string, _ error) {
 	fields := request.Fields(typed)
 	always := slices.DeleteFunc(slices.Clone(fields), func(f request.Field) bool { return !f.IsIdempotencyKey })
@@ -144,7 +144,8 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 			continue
 		}
 		stored := fmt.Sprintf("The service stored the order's token in %s.%s.%s", byToken.Table.Name, byToken.Column, describeFresh(always, fresh))
-		if !byToken.IsInOutbox() && cmp.Or(mainTable, byToken.Table.Name) == byToken.Table.Name {
+		isUsersChoice := i == 0 && request.NamesOrder(typed)
+		if isUsersChoice || !byToken.IsInOutbox() && cmp.Or(mainTable, byToken.Table.Name) == byToken.Table.Name {
 			return r, stored, nil
 		}
 		if why == "" {

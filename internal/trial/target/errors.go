@@ -26,6 +26,8 @@ type TargetError struct {
 	Cause string
 	// Log is the end of the output of the instance or the command. It may be empty.
 	Log string
+	// LogPath is the file with the whole output. The file goes with the session.
+	LogPath string
 	// Attempts lists where an isolated instance or command has tried to connect.
 	Attempts []isolate.Attempt
 	// Refused describes those of the attempts that led nowhere. They need not be the cause. It may be empty.
@@ -60,7 +62,7 @@ func (e *TargetError) Summary() string {
 
 // withLog adds the end of a log, and the cause that the log names.
 func (e *TargetError) withLog(l processLog) *TargetError {
-	e.Log, e.Cause = l.tail(), logcause.Find(l.text).Text
+	e.Log, e.LogPath, e.Cause = l.tail(), l.path, logcause.Find(l.text).Text
 	return e
 }
 
@@ -102,13 +104,13 @@ const maxLogTailBytes = 2000
 var extraStackFramesPattern = regexp.MustCompile(`(?m)^((?:[ \t]+at .*\n){3})(?:[ \t]+at .*\n)+`)
 
 // processLog is the output of a process, without colour codes and passwords.
-type processLog struct{ name, text string }
+type processLog struct{ path, text string }
 
 // maxSearchedLogBytes limits the search for a cause. It is enough for the longest stack traces of a JVM.
 const maxSearchedLogBytes = 256 << 10
 
 func newProcessLog(path, text string) processLog {
-	return processLog{filepath.Base(path), logcause.Clean(text[max(0, len(text)-maxSearchedLogBytes):])}
+	return processLog{path, logcause.Clean(text[max(0, len(text)-maxSearchedLogBytes):])}
 }
 
 func readProcessLog(path string) processLog {
@@ -116,7 +118,7 @@ func readProcessLog(path string) processLog {
 	return newProcessLog(path, string(text))
 }
 
-func (l processLog) tail() string { return formatLogTail(l.name, []byte(l.text)) }
+func (l processLog) tail() string { return formatLogTail(filepath.Base(l.path), []byte(l.text)) }
 
 func formatLogTail(name string, text []byte) string {
 	if len(text) == 0 {

@@ -25,7 +25,7 @@ type Field struct {
 
 var (
 	anyTemplate = regexp.MustCompile(`\{\{.*?\}\}`)
-	namesOrder  = regexp.MustCompile(`\{\{[^{}]*[ ({]?\.(Order|UUID)\b[^{}]*\}\}`)
+	namesOrder  = regexp.MustCompile(`\{\{[^{}]*[ ({]?\.(Order|UUID|Number)\b[^{}]*\}\}`)
 	pair        = regexp.MustCompile(`(?:--(\w[\w-]*) +|([\w.%\[\]-]+)=)('[^']*'|"[^"]*"|[^&\s'";|]*(?:'\w+)?)|([A-Za-z]\w*[A-Za-z])/([\w-]*\d[\w-]*)`)
 )
 
@@ -40,7 +40,7 @@ func texts(r manifest.Request) []string {
 	return all
 }
 
-// NamesOrder reports whether a request already has {{.Order}} or {{.UUID}}.
+// NamesOrder reports whether a request already has {{.Order}}, {{.UUID}} or {{.Number}}.
 func NamesOrder(r manifest.Request) bool {
 	return slices.ContainsFunc(texts(r), namesOrder.MatchString)
 }

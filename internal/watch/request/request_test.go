@@ -169,3 +169,17 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestANumberNamesTheOrder(t *testing.T) {
+	if p, err := request.Parse(`POST /orders {"no":{{.Number}}}`); err != nil || !request.NamesOrder(p.Request) {
+		t.Errorf("%+v does not name the order (%v)", p.Request, err)
+	}
+}
+
+func TestSavedValuesReplaceTheirNames(t *testing.T) {
+	p, err := request.Parse(`POST /o/$ID {"a":{{json .Saved.ID2}}}`)
+	r := request.WithSaved(p.Request, map[string]string{"ID": "1", "ID2": `$1"`})
+	if err != nil || r.HTTP != `POST /o/{{"1"}}` || r.Body != `{"a":{{json "$1\""}}}` {
+		t.Errorf("the request is %+v (%v)", r, err)
+	}
+}
