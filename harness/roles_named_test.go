@@ -10,8 +10,11 @@ import (
 	"os"
 	"slices"
 
+	"github.com/bufbuild/protocompile"
 	"github.com/jackc/pgx/v5"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/reflection"
+	"google.golang.org/grpc/reflection/grpc_reflection_v1"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
@@ -84,6 +87,21 @@ message Order { string id = 1; }
 `
 
 func serveIDsByGRPC(listener net.Listener, place placeFunc) error {
+	return newOrdersServer(place).Serve(listener)
+}
+
+func serveIDsByGRPCWithReflection(listener net.Listener, place placeFunc) error {
+	source := &protocompile.SourceResolver{Accessor: protocompile.SourceAccessorFromMap(map[string]string{"orders.proto": ordersProto})}
+	files, err := (&protocompile.Compiler{Resolver: source}).Compile(context.Background(), "orders.proto")
+	if err != nil {
+		return err
+	}
+	server := newOrdersServer(place)
+	grpc_reflection_v1.RegisterServerReflectionServer(server, reflection.NewServerV1(reflection.ServerOptions{Services: server, DescriptorResolver: files.AsResolver()}))
+	return server.Serve(listener)
+}
+
+func newOrdersServer(place placeFunc) *grpc.Server {
 	create := func(_ any, _ context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		if err := decode(&wrapperspb.Int32Value{}); err != nil {
 			return nil, err
@@ -93,7 +111,7 @@ func serveIDsByGRPC(listener net.Listener, place placeFunc) error {
 	}
 	server := grpc.NewServer()
 	server.RegisterService(&grpc.ServiceDesc{ServiceName: "shop.Orders", Methods: []grpc.MethodDesc{{MethodName: "Create", Handler: create}}}, nil)
-	return server.Serve(listener)
+	return server
 }
 
 // namedVariations are targets whose answers name the orders.
@@ -111,5 +129,6 @@ func namedVariations() []targets.Target {
 		namedByAnswer("named-by-answer-saves-then-sends", serveIDsByHTTP, nil, publish),
 		namedByAnswer("named-by-answer-sends-then-saves", serveIDsByHTTP, publish, nil),
 		namedByAnswer("named-by-grpc-answer", serveIDsByGRPC, store, nil),
+		namedByAnswer("named-by-grpc-with-reflection", serveIDsByGRPCWithReflection, store, nil),
 	}
 }
