@@ -3,6 +3,8 @@ package watch
 import (
 	"fmt"
 	"maps"
+	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,31 +24,44 @@ var roleOnlyPattern = regexp.MustCompile(`\{\{\s*\.(Broker|Port|Topic|Stream|Ins
 // applyEnv writes the variables into each process of the manifest.
 func (in *Init) applyEnv() {
 	m := &in.Draft.Manifest
-	envByKey := map[string]*map[string]string{}
-	if len(m.App.Start) > 0 {
-		envByKey[manifest.RoleApp] = &m.App.Env
-	}
-	if len(m.Relay.Start) > 0 {
-		envByKey[manifest.RoleRelay] = &m.Relay.Env
-	}
+	in.applyEnvTo(manifest.RoleApp, m.App.Start, &m.App.Env)
+	in.applyEnvTo(manifest.RoleRelay, m.Relay.Start, &m.Relay.Env)
+	in.applyEnvTo(string(Schema), m.Schema.Run, &m.Schema.Env)
 	if m.Consumer != nil {
-		envByKey[manifest.RoleConsumer] = &m.Consumer.Env
+		in.applyEnvTo(manifest.RoleConsumer, m.Consumer.Start, &m.Consumer.Env)
 	}
-	if len(m.Schema.Run) > 0 {
-		envByKey[string(Schema)] = &m.Schema.Env
+}
+
+func (in *Init) applyEnvTo(key string, command []string, target *map[string]string) {
+	if len(command) == 0 {
+		return
 	}
-	for key, target := range envByKey {
-		env := map[string]string{}
-		for name, v := range in.env() {
-			if key == string(Schema) && roleOnlyPattern.MatchString(v.value) {
-				continue
-			}
-			env[name] = v.value
-			in.Draft.Note(draft.Key(key+".env."+name), "%s", v.why)
+	env := map[string]string{}
+	set := func(name string, v variable) {
+		env[name] = v.value
+		in.Draft.Note(draft.Key(key+".env."+name), "%s", v.why)
+	}
+	for name, v := range in.env() {
+		if key != string(Schema) || !roleOnlyPattern.MatchString(v.value) {
+			set(name, v)
 		}
-		maps.Copy(env, in.ownEnvByRole[key])
-		*target = env
 	}
+	maps.Copy(env, in.ownEnvByRole[key])
+	if isJVMWithDefaultCompiler(command, env) {
+		set("JAVA_TOOL_OPTIONS", variable{"-XX:TieredStopAtLevel=1", "Each trial starts the JVM again, and with this flag a start takes about half the processor time."})
+	}
+	*target = env
+}
+
+var jvmSettingPattern = regexp.MustCompile(`\bJAVA_TOOL_OPTIONS=|-XX:TieredStopAtLevel=|-XX:[+-]TieredCompilation|-Xint\b`)
+
+// isJVMWithDefaultCompiler reports whether the command is java, and nobody has chosen its compiler or set JAVA_TOOL_OPTIONS.
+func isJVMWithDefaultCompiler(command []string, env map[string]string) bool {
+	settings := slices.Concat(command, os.Environ())
+	for name, value := range env {
+		settings = append(settings, name+"="+value)
+	}
+	return path.Base(command[0]) == "java" && !slices.ContainsFunc(settings, jvmSettingPattern.MatchString)
 }
 
 // addVariable sets a variable unless it is set already, and reports whether it did.

@@ -96,3 +96,31 @@ func TestASemicolonInQuotesEndsNoStatementOfAnOrder(t *testing.T) {
 		t.Errorf("the statements are %q (%v), want %q", in.Draft.Manifest.App.SQL, err, want)
 	}
 }
+
+func TestAJVMGetsTheQuickCompilerUnlessTheUserHasChosen(t *testing.T) {
+	for _, name := range []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"} {
+		t.Setenv(name, "") // this restores the variable after the test
+		if err := os.Unsetenv(name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	optionsOf := func(command string) string {
+		in := preparedInit(t, true, nil)
+		if err := in.Set(Start, command); err != nil {
+			t.Fatal(err)
+		}
+		in.Finish()
+		return in.Draft.Manifest.App.Env["JAVA_TOOL_OPTIONS"]
+	}
+	for command, want := range map[string]string{
+		"/opt/jdk/bin/java -jar a.jar": "-XX:TieredStopAtLevel=1", "./service": "",
+		"java -XX:TieredStopAtLevel=4 -jar a.jar": "", "JAVA_TOOL_OPTIONS=-Xmx1g java -jar a.jar": "-Xmx1g",
+	} {
+		if got := optionsOf(command); got != want {
+			t.Errorf("%s gets the options %q, want %q", command, got, want)
+		}
+	}
+	if t.Setenv("JAVA_TOOL_OPTIONS", "-Xmx1g"); optionsOf("java -jar a.jar") != "" {
+		t.Error("the inherited options are replaced")
+	}
+}
