@@ -97,6 +97,7 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	if err := target.Validate(); err != nil {
 		return nil, sweep.InputErrorf("%v", err)
 	}
+	target = s.servers().OnChosenBroker(target)
 	target.Claims = o.claimsFor(target, sc)
 	if err := sweep.CheckScenario(sc, target); err != nil {
 		return nil, err
@@ -126,7 +127,7 @@ func (s *Session) Examine(ctx context.Context, target targets.Target, o Options,
 	if err != nil {
 		return Examination{}, err
 	}
-	return doctor.Examine(ctx, s.servers(), target, o.sweepOptions(), doctor.Jobs{Count: o.Jobs, CanAdd: o.mayAddJobs}, onStep)
+	return doctor.Examine(ctx, s.servers(), s.servers().OnChosenBroker(target), o.sweepOptions(), doctor.Jobs{Count: o.Jobs, CanAdd: o.mayAddJobs}, onStep)
 }
 
 // SideBySide calls the function do n times in parallel, for example to test n targets. Each call gets a part of

@@ -16,24 +16,16 @@ import (
 // Kind is the name of a broker product, as written in the manifest key broker.kind.
 type Kind string
 
-// These are the kinds of broker that outboxtest supports.
-const (
-	NATS     Kind = "nats"
-	RabbitMQ Kind = "rabbitmq"
-	Kafka    Kind = "kafka"
-	SQS      Kind = "sqs"
-
-	// Default is the broker that is used if the manifest does not set broker.kind.
-	Default = NATS
-)
-
 // Descriptor holds the facts about one kind of broker. The zero value of a field means
 // that the broker does not have the feature.
 type Descriptor struct {
 	Kind Kind
 	// DisplayName is the product's name as it is shown to users, for example "RabbitMQ".
 	DisplayName string
-	// ServerURLScheme is the scheme of the URL that a user passes to --broker to use a running server.
+	// Noun is what reports call a destination that is no broker, for example "endpoint". See [Descriptor.Reword].
+	Noun string
+	// ServerURLScheme is the scheme of the URL that a user passes to --broker to use a running server. It is empty if
+	// only the harness itself can be the server.
 	ServerURLScheme string
 	// ClientURLScheme is the scheme of the broker URL that the target's processes get.
 	ClientURLScheme string
@@ -63,6 +55,8 @@ type Descriptor struct {
 	// HasFIFOQueues means that the broker has FIFO queues. The manifest key broker.deduplication-scope applies
 	// only to brokers with FIFO queues.
 	HasFIFOQueues bool
+	// IsFinal means that messages end at this destination: nobody subscribes to it, so there is no built-in consumer.
+	IsFinal bool
 	// IsEmulatedInMemory means that the harness runs an emulator which would lose everything in a restart.
 	IsEmulatedInMemory bool
 
@@ -105,11 +99,6 @@ type Setting struct {
 	Default      string
 }
 
-// All returns the descriptors of all brokers, in the order in which error messages list them.
-func All() []Descriptor {
-	return []Descriptor{natsDescriptor(), rabbitMQDescriptor(), kafkaDescriptor(), sqsDescriptor()}
-}
-
 // Find returns the first descriptor that matches.
 func Find(matches func(Descriptor) bool) (Descriptor, bool) {
 	all := All()
@@ -138,7 +127,9 @@ func Schemes() []string {
 
 func fieldOfEachBroker(field func(Descriptor) string) (values []string) {
 	for _, d := range All() {
-		values = append(values, field(d))
+		if value := field(d); value != "" {
+			values = append(values, value)
+		}
 	}
 	return values
 }

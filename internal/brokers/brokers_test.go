@@ -9,9 +9,13 @@ import (
 func TestDescriptorsAreCompleteAndDistinct(t *testing.T) {
 	seen := map[string]bool{}
 	for _, d := range All() {
-		for field, value := range map[string]string{
-			"Kind": string(d.Kind), "Title": d.DisplayName, "Scheme": d.ServerURLScheme, "ClientScheme": d.ClientURLScheme, "Port": d.DefaultPort, "TopicNoun": d.WordForTopic,
-		} {
+		fields := map[string]string{"Kind": string(d.Kind), "Title": d.DisplayName, "Noun": d.Noun}
+		if !d.IsFinal { // the built-in consumer finds its broker by the scheme
+			fields = map[string]string{
+				"Kind": string(d.Kind), "Title": d.DisplayName, "Scheme": d.ServerURLScheme, "ClientScheme": d.ClientURLScheme, "Port": d.DefaultPort, "TopicNoun": d.WordForTopic,
+			}
+		}
+		for field, value := range fields {
 			if value == "" || seen[field+" "+value] {
 				t.Errorf("%s: the %s %q is empty, or another broker has it too", d.Kind, field, value)
 			}
@@ -36,6 +40,7 @@ func TestCheckTopic(t *testing.T) {
 		NATS:     {[]string{"orders", "orders.*.eu", "orders.>"}, []string{"a..b", "a b", ">.a", "a*"}},
 		RabbitMQ: {[]string{"orders", "a b"}, []string{"amq.topic", strings.Repeat("x", 256)}},
 		Kafka:    {[]string{"orders.v1", "orders-*"}, []string{"a/b", strings.Repeat("x", 250)}},
+		HTTP:     {[]string{"/", "/hooks/*"}, []string{"hooks", "http://a.test/hooks", "/hooks?a=1"}},
 		SQS:      {[]string{"orders.fifo", "orders_*"}, []string{"orders.v1", strings.Repeat("x", 81)}},
 	} {
 		for _, name := range slices.Concat(names.valid, names.invalid) {
@@ -43,5 +48,15 @@ func TestCheckTopic(t *testing.T) {
 				t.Errorf("%s, %q: got %v", kind, name, err)
 			}
 		}
+	}
+}
+
+func TestRewordKeepsNames(t *testing.T) {
+	const text = "The broker's log holds o1, which the broker got on relay.0/broker; see broker.topics"
+	if got := Of(NATS).Reword(text); got != text {
+		t.Errorf("for a broker: %s", got)
+	}
+	if got, want := Of(HTTP).Reword(text), "The endpoint has accepted o1, which the endpoint got on relay.0/broker; see broker.topics"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -6,6 +6,23 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 )
 
+// These are the kinds of broker that outboxtest supports.
+const (
+	NATS     Kind = "nats"
+	RabbitMQ Kind = "rabbitmq"
+	Kafka    Kind = "kafka"
+	SQS      Kind = "sqs"
+	HTTP     Kind = "http"
+
+	// Default is the broker that is used if the manifest does not set broker.kind.
+	Default = NATS
+)
+
+// All returns the descriptors of all brokers, in the order in which error messages list them.
+func All() []Descriptor {
+	return []Descriptor{natsDescriptor(), rabbitMQDescriptor(), kafkaDescriptor(), sqsDescriptor(), httpDescriptor()}
+}
+
 func natsDescriptor() Descriptor {
 	return Descriptor{
 		Kind: NATS, DisplayName: "NATS", ServerURLScheme: "nats", ClientURLScheme: "nats", DefaultPort: "4222", DefaultImage: "nats:2",
@@ -60,5 +77,16 @@ func sqsDescriptor() Descriptor {
 			Images:     []string{"elasticmq", "elasticmq-native", "localstack", "localstack-pro"},
 			URLSchemes: []string{"http", "https"}, EnvNameHints: []string{"SQS"},
 		},
+	}
+}
+
+func httpDescriptor() Descriptor {
+	return Descriptor{
+		Kind: HTTP, DisplayName: "HTTP", Noun: "endpoint", ClientURLScheme: "http", DefaultPort: "80",
+		WordForTopic: "a path", CheckTopic: checkHTTPPath,
+		IsFinal: true, IsEmulatedInMemory: true, ConnectsOnDemand: true,
+		DefaultRefusals: []faults.Refusal{ServiceUnavailable, InternalServerError, TooManyRequests, SlowAnswer},
+		// A sender may answer 413 by splitting its bundle, which never ends for a single event.
+		PoisonRefusal: BadRequest, Refusals: httpRefusals,
 	}
 }

@@ -38,6 +38,16 @@ const (
 	BatchEntry    faults.Refusal = "batch-entry"
 )
 
+// These are the refusals of an HTTP endpoint. All but SlowAnswer have the name of their status.
+const (
+	BadRequest          faults.Refusal = "400"
+	ContentTooLarge     faults.Refusal = "413"
+	TooManyRequests     faults.Refusal = "429"
+	InternalServerError faults.Refusal = "500"
+	ServiceUnavailable  faults.Refusal = "503"
+	SlowAnswer          faults.Refusal = "slow"
+)
+
 // Refusal describes one error with which a broker can answer a publish.
 type Refusal struct {
 	Name faults.Refusal
@@ -47,6 +57,10 @@ type Refusal struct {
 	IsStored bool
 	// DefaultTime is how long the refusal lasts if the fault does not say. If it is 0, one publish is refused.
 	DefaultTime time.Duration
+	// RetryAfter is how long the answer tells the client to wait before it tries again.
+	RetryAfter time.Duration
+	// AnswerDelay is how long the server keeps back its answer, unless the client hangs up first.
+	AnswerDelay time.Duration
 
 	needs requirement
 }
@@ -136,6 +150,20 @@ func sqsRefusals() []Refusal {
 		{Name: Throttling, needs: sent, About: "The whole request fails with RequestThrottled"},
 		{Name: BatchEntry, needs: requirement{AsBatchEntry, "an entry of SendMessageBatch"}, About: "The request succeeds, but one entry fails with InternalError"},
 		{Name: TooLarge, needs: sent, About: "The message, or its entry in a batch, fails with InvalidParameterValue, because it exceeds the queue's limit"},
+	}
+}
+
+// httpRefusals leaves out 410, which asks a sender to switch the endpoint off, and so is no passing error.
+func httpRefusals() []Refusal {
+	sent := requirement{Acknowledged, "a request that does not both come in chunks and have the header Expect"}
+	return []Refusal{
+		{Name: ServiceUnavailable, needs: sent, About: "The endpoint answers with 503 Service Unavailable, as a load balancer does during a deployment"},
+		{Name: InternalServerError, needs: sent, About: "The endpoint answers with 500 Internal Server Error"},
+		{Name: TooManyRequests, needs: sent, RetryAfter: time.Second, About: "The endpoint answers with 429 Too Many Requests and `Retry-After: 1`"},
+		// The delay outlasts a timeout of 30 seconds, which is the longest usual one.
+		{Name: SlowAnswer, needs: sent, IsStored: true, AnswerDelay: 35 * time.Second, About: "The endpoint accepts the request, but answers only after 35 seconds, if the sender still waits"},
+		{Name: BadRequest, needs: sent, About: "The endpoint answers with 400 Bad Request, because it cannot use the event"},
+		{Name: ContentTooLarge, needs: sent, About: "The endpoint answers with 413, because the body exceeds its limit"},
 	}
 }
 

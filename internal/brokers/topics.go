@@ -59,6 +59,13 @@ func checkSQSQueue(queue string) error {
 	return nil
 }
 
+func checkHTTPPath(pattern string) error {
+	if !strings.HasPrefix(pattern, "/") || strings.ContainsAny(pattern, "?# \t\r\n") {
+		return fmt.Errorf(`%q is not the path of a URL; write it without host and query, such as /hooks/orders, with "*" for any text`, pattern)
+	}
+	return nil
+}
+
 // DefaultExchange is the RabbitMQ exchange that a trial has if its manifest names no topics.
 const DefaultExchange = "events"
 

@@ -34,7 +34,8 @@ func StepNames(m targets.Manifest) []string {
 	all := []string{Manifest, Servers, Build, Schema, Services, App, Setup, Order, Committed, Pending, Relay, Event, Understood, Applied, Links}
 	return slices.DeleteFunc(all, func(name string) bool {
 		return name == Build && len(m.Build) == 0 || name == Pending && m.Pending == "" ||
-			name == Services && len(m.Services) == 0 || name == Setup && len(m.Setup) == 0
+			name == Services && len(m.Services) == 0 || name == Setup && len(m.Setup) == 0 ||
+			name == Applied && m.Consumer == nil && !m.HasBuiltinConsumer()
 	})
 }
 

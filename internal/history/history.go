@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
 // Version is the version of the history format. [Read] refuses a file of another version.
@@ -82,6 +83,8 @@ type Trial struct {
 	Sequences int64 `json:"sequences,omitempty,string"`
 	// Pooled are the roles that reached PostgreSQL through PgBouncer in transaction mode.
 	Pooled []faults.Role `json:"pooled,omitempty"`
+	// Destination is the kind of the destination if messages end there, such as http. It is empty for a broker.
+	Destination brokers.Kind `json:"destination,omitempty"`
 	// Consumers lists the names of the consumers whose effects the rules check.
 	Consumers []string `json:"consumers"`
 	// Claims are the optional properties that the target says it has.
@@ -115,6 +118,11 @@ func (t *Trial) Publisher() faults.Role {
 		return faults.Relay
 	}
 	return faults.App
+}
+
+// EndsAtDestination reports whether no consumer is meant to get the trial's events, so that there are no effects to read.
+func (t *Trial) EndsAtDestination() bool {
+	return brokers.Of(t.Destination).IsFinal && !slices.Contains(t.Roles, string(faults.Consumer))
 }
 
 // Waits holds the settings that decide how long a trial waits.

@@ -85,6 +85,8 @@ func DescribeRefused(program string, attempts []Attempt, broker brokers.Kind) st
 func (a Attempt) fix(broker brokers.Kind) string {
 	spoken, isBroker := brokers.Find(func(d brokers.Descriptor) bool { return Protocol(d.Kind) == a.Protocol })
 	switch {
+	case isBroker && spoken.Kind != broker && spoken.IsFinal: // most such calls carry no event
+		return fmt.Sprintf("turn the call off with env, or give it a stub under services, or write broker: {kind: %s} if its events go there", spoken.Kind)
 	case isBroker && spoken.Kind != broker:
 		return fmt.Sprintf("it expects %s at %s, so write broker: {kind: %s} if its events go there", spoken.DisplayName, a.Addr(), spoken.Kind)
 	case a.Protocol == ProtocolRedis:

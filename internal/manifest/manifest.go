@@ -9,6 +9,8 @@ import (
 	"context"
 	"strings"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
 // Manifest describes an outbox implementation to the harness: what to start, how to place orders, and how to read
@@ -52,7 +54,7 @@ type Broker struct {
 	// Kind is one of [BrokerKinds].
 	Kind string `yaml:"kind,omitempty"`
 	// Topics is needed only if the target cannot read its topic from OUTBOXTEST_TOPIC. It lists the NATS subjects
-	// (wildcards are allowed), RabbitMQ exchanges, Kafka topics or SQS queues that the target publishes to.
+	// (wildcards are allowed), RabbitMQ exchanges, Kafka topics, SQS queues or HTTP paths that the target publishes to.
 	Topics []string `yaml:"topics,omitempty"`
 	// Stream is the name of the NATS stream that the target creates itself. It is empty if the target uses an
 	// existing stream.
@@ -96,6 +98,12 @@ func (m Manifest) Process(role string) Process {
 		return m.Consumer.Process
 	}
 	return Process{}
+}
+
+// HasBuiltinConsumer reports whether the harness plays the consumer. It does so if the manifest has none, unless
+// messages end at the destination.
+func (m Manifest) HasBuiltinConsumer() bool {
+	return m.Consumer == nil && !brokers.Of(m.Broker.Kind).IsFinal
 }
 
 // PoolerTransaction is the value of [Process.Pooler] for PgBouncer in transaction mode.

@@ -160,6 +160,18 @@ func (t Target) WithDefaults() Target {
 	return t
 }
 
+// OnBroker returns the target as it runs on the given kind of broker, in place of its own. A consumer that subscribes
+// to a broker is left out where messages end at the destination, because it would have nothing to subscribe to.
+func OnBroker(t Target, kind string) Target {
+	from, to := brokers.Of(t.Broker.Kind), brokers.Of(kind)
+	if to.IsFinal && !from.IsFinal {
+		t.Consumer, t.Go = nil, maps.Clone(t.Go)
+		delete(t.Go, RoleConsumer)
+	}
+	t.Broker.Kind = string(to.Kind)
+	return t
+}
+
 // WorkDir returns the working directory of a process. The directory is p.Dir if that is set, and otherwise the
 // manifest's folder.
 func (t Target) WorkDir(p Process) string { return yamlfile.ResolvePath(t.Dir, p.Dir) }

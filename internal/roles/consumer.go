@@ -50,7 +50,7 @@ func RunConsumer(ctx context.Context) error {
 	url := os.Getenv(targets.EnvBrokerURL)
 	c := &consumer{db: lazyConn{url: os.Getenv(targets.EnvPostgresURL)}, eventReader: reader}
 	scheme, _, _ := strings.Cut(url, "://")
-	d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ClientURLScheme == scheme })
+	d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ClientURLScheme == scheme && !d.IsFinal })
 	if !found {
 		return fmt.Errorf("the harness has no consumer for a broker at %s://: name one in the manifest", scheme)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
+	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/parallel"
 	"github.com/outboxtest/outboxtest/internal/stack"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -73,6 +74,14 @@ func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.S
 func (s *Session) brokerKindFor(target targets.Target) string {
 	_, kind := s.Options.brokerSourceAndKind()
 	return cmp.Or(kind, target.Broker.Kind)
+}
+
+// OnChosenBroker returns the target as it runs on the kind of broker that the session's option names, if it names one.
+func (s *Session) OnChosenBroker(target targets.Target) targets.Target {
+	if _, kind := s.Options.brokerSourceAndKind(); kind != "" {
+		return manifest.OnBroker(target, kind)
+	}
+	return target
 }
 
 // CheckRefusals returns an [sweep.InputError] if a fault names a refusal that the target's broker does not have.

@@ -46,7 +46,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 		Server: string(d.Kind) + " in a container",
 		Fix:    "leave out --broker container: then the broker runs on this machine, where it is installed; or give the URL of one",
 	}
-	if o.BrokerSource != Container {
+	if o.BrokerSource != Container || d.ServerURLScheme == "" { // the harness's own server needs no container
 		b, err := s.launchBroker(ctx, d, server.Options{})
 		if err == nil || o.BrokerSource == Local || d.DefaultImage == "" || !errors.As(err, &missing) {
 			return b, err
@@ -104,7 +104,7 @@ func (s *Stack) launchBroker(ctx context.Context, d brokers.Descriptor, o server
 func selectBroker(kind, where string) (brokers.Descriptor, error) {
 	scheme, _, isURL := strings.Cut(where, "://")
 	if isURL {
-		d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ServerURLScheme == scheme })
+		d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ServerURLScheme == scheme && scheme != "" })
 		if !found {
 			return d, fmt.Errorf("the broker's URL %s must begin with one of %s://; outboxtest cannot use TLS", server.RedactURL(where), strings.Join(brokers.Schemes(), "://, "))
 		}

@@ -29,7 +29,9 @@ func CleanupFuncs() map[string]proc.CleanupFunc {
 	table := postgres.CleanupFuncs()
 	table[removePathCleanupKind], table[engine.CleanupKind] = removeAll, engine.CleanUpRun
 	for _, d := range brokers.All() {
-		table[broker.CleanupKind(d.Kind)] = server.CleanupFuncFor(driver.Of(d.Kind).Drop)
+		if drop := driver.Of(d.Kind).Drop; drop != nil {
+			table[broker.CleanupKind(d.Kind)] = server.CleanupFuncFor(drop)
+		}
 	}
 	return table
 }

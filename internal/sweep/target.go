@@ -3,6 +3,7 @@ package sweep
 import (
 	"cmp"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -39,6 +40,8 @@ func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	for i, f := range s.AllFaults() {
 		switch in := f.Instance(); {
 		case in.Role == "": // a fault on a server names an instance only in its point
+		case instances[in.Role] == 0 && in.Is(faults.Consumer):
+			return InputErrorf("fault %d names %s, but the target %s has no consumer, because its events end at the destination", i+1, in, target.Name)
 		case instances[in.Role] == 0:
 			return InputErrorf("fault %d names %s, but the target %s has no process for the role %s (its manifest says relay: app)", i+1, in, target.Name, in.Role)
 		case in.Index >= instances[in.Role]:

@@ -36,6 +36,9 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 			return fmt.Sprintf("%s needs a server that outboxtest has started, and --%s gives one by its URL", f.Action(), f.Server)
 		}
 		if broker := servers.Broker.Descriptor(); f.Server == faults.Broker && broker.IsEmulatedInMemory {
+			if broker.IsFinal {
+				return fmt.Sprintf("%s needs a server with data of its own, and outboxtest itself is the %s; cut the links to it instead", f.Action(), broker.Noun)
+			}
 			return fmt.Sprintf("%s needs a broker that keeps its data, and the emulator of %s has its messages only in memory; cut the links to it instead", f.Action(), broker.DisplayName)
 		}
 	}

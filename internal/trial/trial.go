@@ -173,6 +173,9 @@ func (t *trial) recordHistoryHeader() {
 		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Roles: t.launcher.TestedRoles(), Baseline: t.baseline,
 		Waits: &t.limits.Waits, Contest: isContest(m, t.scenario), Sequences: t.scenario.Sequences, Pooled: t.launcher.PooledRoles(t.scenario),
 	}
+	if d := t.launcher.Stack.Broker.Descriptor(); d.IsFinal {
+		head.Destination = d.Kind
+	}
 	writeScenarioToHeader(head, t.scenario)
 	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})
 }

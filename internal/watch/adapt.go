@@ -75,7 +75,7 @@ func (in *Init) shouldRestart(attempts []isolate.Attempt, uses brokerkey.Uses) b
 // also uses the present one.
 func (in *Init) otherBroker(attempts []isolate.Attempt) (isolate.Attempt, bool) {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
-		return a.LedTo == "" && slices.Contains(brokers.Kinds(), string(a.Protocol))
+		return a.LedTo == "" && slices.Contains(brokers.Kinds(), string(a.Protocol)) && !brokers.Of(a.Protocol).IsFinal
 	})
 	if i < 0 || in.hasSeenBroker || in.isGiven[Broker.Key()] || slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker }) {
 		return isolate.Attempt{}, false

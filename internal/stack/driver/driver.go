@@ -19,9 +19,9 @@ type Driver struct {
 	// Start starts a server or connects to an external one. The returned broker also provides the decoder for its
 	// protocol.
 	Start func(context.Context, server.Options) (broker.Broker, error)
-	// Drop removes a stream that a killed harness has left on an external server.
+	// Drop removes a stream that a killed harness has left on an external server. It is nil if there are no such servers.
 	Drop func(context.Context, server.Resource) error
-	// Consume runs the built-in consumer until the context ends.
+	// Consume runs the built-in consumer until the context ends. It is nil if messages end at the destination.
 	Consume func(context.Context, broker.Subscription) error
 }
 

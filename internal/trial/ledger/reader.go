@@ -287,6 +287,9 @@ func (r *Reader) eventsIn(m broker.Message) (events []properties.Message) {
 }
 
 func (r *Reader) readAppliedEffects(ctx context.Context) error {
+	if r.AppliedQuery == "" {
+		return nil
+	}
 	q := query{target.StageApplied, r.AppliedQuery, 3, 3, "event id, consumer and the number of effects"}
 	effects, err := r.effectCache.read(ctx, r.DB.Conn(), q, func(values []any) (properties.Effect, error) {
 		n, ok := columnValueAsCount(values[2])

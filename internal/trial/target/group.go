@@ -68,12 +68,14 @@ func NewGroup(ctx context.Context, app targets.App) (*Group, error) {
 
 // InstanceCountByRole returns how many instances of each role a scenario runs, by the role's name.
 func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
-	n := map[string]int{targets.RoleApp: 1, targets.RoleRelay: t.Relays(s.Replicas), targets.RoleConsumer: 1}
+	n := map[string]int{targets.RoleApp: 1, targets.RoleRelay: t.Relays(s.Replicas)}
 	if s.Overlaps() {
 		n[targets.RoleApp] = 2
 	}
 	if t.Consumer != nil {
 		n[targets.RoleConsumer] = max(1, t.Consumer.Replicas)
+	} else if t.HasBuiltinConsumer() {
+		n[targets.RoleConsumer] = 1
 	}
 	return n
 }

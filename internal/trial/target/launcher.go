@@ -88,12 +88,16 @@ func (l *Launcher) PublisherRole() faults.Role {
 	return faults.Relay
 }
 
-// Consumers returns the names of the consumers whose effects are judged, and the query that lists the effects.
+// Consumers returns the names of the consumers whose effects are judged, and the query that lists the effects. Both
+// are empty if messages end at the destination and the target has no consumer.
 func (l *Launcher) Consumers() (names []string, appliedQuery string) {
-	if c := l.Target.Consumer; c != nil {
+	switch c := l.Target.Consumer; {
+	case c != nil:
 		return c.Names, c.Applied
+	case l.Target.HasBuiltinConsumer():
+		return []string{roles.ConsumerName}, roles.ConsumerEffectsQuery
 	}
-	return []string{roles.ConsumerName}, roles.ConsumerEffectsQuery
+	return []string{}, "" // JSON has a list here, never null
 }
 
 // BrokerLayout returns what the broker must have before the roles start: the topics and queues of the manifest,
@@ -104,7 +108,7 @@ func (l *Launcher) BrokerLayout() broker.Layout {
 		Topics: b.Topics, TargetStreamName: b.Stream, ExistingStreamName: b.ExistingStream,
 		ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope,
 	}
-	if l.Target.Consumer == nil {
+	if l.Target.HasBuiltinConsumer() {
 		layout.Queues, layout.BuiltinConsumerQueue = append(layout.Queues, roles.ConsumerName), roles.ConsumerName
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.QueuesAs)) {

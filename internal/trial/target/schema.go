@@ -44,7 +44,7 @@ func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
 			return err
 		}
 	}
-	if l.Target.Consumer != nil {
+	if !l.Target.HasBuiltinConsumer() {
 		return nil
 	}
 	if _, err := conn.Exec(ctx, roles.ConsumerSchemaSQL); err != nil {

@@ -144,7 +144,7 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 			list.add(consumer + " applied nothing: the links show that it committed no effect")
 		}
 	}
-	if len(f.Trial.Consumers) == 0 {
+	if len(f.Trial.Consumers) == 0 && !f.Trial.EndsAtDestination() {
 		list.add("no consumer's effects were read")
 	}
 	return list

@@ -28,7 +28,7 @@ func appliedOnce() Rule {
 }
 
 func judgeAppliedOnce(f *facts.Facts) (r Finding) {
-	if len(f.Trial.Consumers) == 0 {
+	if len(f.Trial.Consumers) == 0 && !f.Trial.EndsAtDestination() {
 		r.addUnknownReason("the target names no consumer, so no effect can be judged")
 	}
 	for _, entry := range f.Log.EntriesWithID("") {
