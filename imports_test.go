@@ -69,7 +69,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/wire/frame", "", "the codecs and the proxy meet here without knowing each other"},
 	{"internal/wire", "internal/wire/frame", "the proxy injects faults, and knows no target, no history and no protocol"},
 	{"internal/wire/wiretest", "internal/wire internal/wire/frame", "the tests of all brokers drive a codec or a proxy in the same way"},
-	{"internal/wire/...", "internal/wire/frame", "a codec is pure, and knows no proxy"},
+	{"internal/wire/...", "internal/wire/frame internal/wire/http1", "a codec is pure, and knows no proxy"},
 	{"internal/stack", "internal/proc internal/engine internal/stack/...", "servers know no target"},
 	{"internal/stack/driver", "internal/stack/...", "this is the one table that binds each kind of broker to its package"},
 	{"internal/stack/postgres", "internal/proc internal/engine internal/stack/server internal/stack/demoted", "PostgreSQL knows no target and no other server"},

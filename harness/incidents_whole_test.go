@@ -46,7 +46,7 @@ func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 		switch {
 		case in.Name == "poison" && blocksBehindPoison:
 			want = VariantWarning
-		case in.Name == "broker-restart" && broker == string(brokers.SQS): // the emulator keeps its messages in memory
+		case in.Name == "broker-restart" && brokers.Of(broker).IsEmulatedInMemory:
 			want = VariantNotApplicable
 		}
 		if in.Status != want {

@@ -5,6 +5,8 @@ package builtin
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -24,10 +26,15 @@ type Builtin struct {
 	Brokers []string
 	// Description is a one-line summary of the target. For a mutant, the summary describes the bug.
 	Description string
+
+	hasBugInConsumer bool
 }
 
 // SupportsBroker reports whether the target can run on a kind of broker.
 func (b Builtin) SupportsBroker(broker string) bool {
+	if b.hasBugInConsumer && brokers.Of(broker).IsFinal {
+		return false
+	}
 	return b.Brokers == nil || slices.Contains(b.Brokers, broker)
 }
 
@@ -45,9 +52,12 @@ func All() []Builtin {
 			t.Claims = slices.DeleteFunc(t.Claims, func(claim string) bool { return claim == e.propertyNotClaimed })
 		}
 		if e.brokerKinds != nil {
-			t.Broker.Kind = e.brokerKinds[0]
+			t = manifest.OnBroker(t, e.brokerKinds[0])
 		}
-		all = append(all, Builtin{Name: e.name, Brokers: e.brokerKinds, NeutralName: e.neutralName, Target: t, ReferenceName: family, ExpectedViolation: e.expectedViolation, Description: e.description})
+		all = append(all, Builtin{
+			Name: e.name, Brokers: e.brokerKinds, NeutralName: e.neutralName, Target: t, ReferenceName: family, ExpectedViolation: e.expectedViolation, Description: e.description,
+			hasBugInConsumer: e.mutatedRole == targets.RoleConsumer,
+		})
 	}
 	return all
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	manifests "github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/reference/cdc"
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/targets"
@@ -25,6 +27,8 @@ func TestAll(t *testing.T) {
 		{"publish-with-acks-0", "no-lost-event", "polling"},
 		{"swallow-publish-error", "no-lost-event", "polling"},
 		{"flush-cut-short", "no-lost-event", "polling"},
+		{"mark-on-any-status", "no-lost-event", "polling"},
+		{"new-id-for-each-retry", "applied-once", "polling"},
 		{"dedupe-shared-between-consumers", "applied-once", "polling"},
 		{"dedupe-on-broker-id", "applied-once", "polling"},
 		{"effect-outside-dedupe-transaction", "applied-once", "polling"},
@@ -88,7 +92,7 @@ func TestRoles(t *testing.T) {
 		t.Fatalf("%d targets have roles, want %d", len(roles), len(all))
 	}
 	for i, b := range all {
-		if roles[i].Name != b.Target.Name || len(roles[i].Go) != len(b.Target.Go) {
+		if roles[i].Name != b.Target.Name || len(roles[i].Go) < len(b.Target.Go) {
 			t.Errorf("%s has the roles of %s", b.Name, roles[i].Name)
 		}
 		for role, run := range b.Target.Go {
@@ -110,6 +114,9 @@ func TestOnlyWhatIsStartedDiffers(t *testing.T) {
 	seen := map[uintptr]string{}
 	for _, b := range All() {
 		reference := references[b.ReferenceName]
+		if brokers.Of(b.Target.Broker.Kind).IsFinal { // the reference has no consumer there either
+			reference = manifests.OnBroker(reference, b.Target.Broker.Kind)
+		}
 		manifest := b.Target.Manifest
 		manifest.Name = reference.Name
 		if b.ExpectedViolation != "" && manifest.Relay.Replicas != 1 {
@@ -142,7 +149,7 @@ func TestOnlyWhatIsStartedDiffers(t *testing.T) {
 				seen[f] = b.Name
 			}
 		}
-		if mutant := b.ExpectedViolation != ""; len(b.Target.Go) != 3 || (differ != 0) != mutant || differ > 1 {
+		if mutant := b.ExpectedViolation != ""; len(b.Target.Go) != len(reference.Go) || (differ != 0) != mutant || differ > 1 {
 			t.Errorf("%s: %d of %d functions differ", b.Name, differ, len(b.Target.Go))
 		}
 	}

@@ -3,6 +3,7 @@ package builtin
 import (
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/mutants/ackbeforeapply"
+	"github.com/outboxtest/outboxtest/internal/mutants/anystatus"
 	"github.com/outboxtest/outboxtest/internal/mutants/brokeriddeduplication"
 	"github.com/outboxtest/outboxtest/internal/mutants/confirminsidetransaction"
 	"github.com/outboxtest/outboxtest/internal/mutants/confirmonlyown"
@@ -13,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/mutants/lastidcursor"
 	"github.com/outboxtest/outboxtest/internal/mutants/markbeforepublish"
 	"github.com/outboxtest/outboxtest/internal/mutants/markbeforetransaction"
+	"github.com/outboxtest/outboxtest/internal/mutants/newidforeachretry"
 	"github.com/outboxtest/outboxtest/internal/mutants/publishtonoanswer"
 	"github.com/outboxtest/outboxtest/internal/mutants/publishwithoutack"
 	"github.com/outboxtest/outboxtest/internal/mutants/publishwithoutkey"
@@ -62,6 +64,16 @@ type reference struct {
 	newRoles  func() map[string]targets.RoleFunc
 }
 
+// kindsWhere returns the kinds of destination that match.
+func kindsWhere(matches func(brokers.Descriptor) bool) (kinds []string) {
+	for _, d := range brokers.All() {
+		if matches(d) {
+			kinds = append(kinds, string(d.Kind))
+		}
+	}
+	return kinds
+}
+
 // targetEntries returns all built-in targets. The mutants are grouped by their symptom: lost events, ghost events
 // and duplicates. The change data capture targets come last. The numbers in the neutral names have no meaning.
 func targetEntries() []targetEntry {
@@ -74,6 +86,7 @@ func targetEntries() []targetEntry {
 	// A target runs on the first broker of its list by default.
 	nats, rabbitMQ, kafka, sqs := string(brokers.NATS), string(brokers.RabbitMQ), string(brokers.Kafka), string(brokers.SQS)
 	onlyKafka, withBatches, withRouting := []string{kafka}, []string{sqs, rabbitMQ}, []string{nats, rabbitMQ}
+	answering := kindsWhere(func(d brokers.Descriptor) bool { return d.IsFinal && len(d.DefaultRefusals) > 0 })
 	return []targetEntry{
 		{
 			name: "polling", neutralName: "outbox-52", reference: onPolling,
@@ -128,6 +141,16 @@ func targetEntries() []targetEntry {
 			name: "flush-cut-short", neutralName: "outbox-55", expectedViolation: noLostEvent, brokerKinds: onlyKafka,
 			description: "the relay marks the rows even if the flush of Kafka's client times out: a slow broker and a crash lose the event",
 			reference:   onPolling, mutatedRole: targets.RoleRelay, mutatedRoleFunc: flushcutshort.Relay,
+		},
+		{
+			name: "mark-on-any-status", neutralName: "outbox-61", expectedViolation: noLostEvent, brokerKinds: answering,
+			description: "the relay takes every answer for an acknowledgement: an error status loses the event",
+			reference:   onPolling, mutatedRole: targets.RoleRelay, mutatedRoleFunc: anystatus.Relay,
+		},
+		{
+			name: "new-id-for-each-retry", neutralName: "outbox-14", expectedViolation: appliedOnce, brokerKinds: answering,
+			description: "the relay creates the event's id when it sends: the receiver cannot recognize a retry",
+			reference:   onPolling, mutatedRole: targets.RoleRelay, mutatedRoleFunc: newidforeachretry.Relay,
 		},
 		{
 			name: "dedupe-shared-between-consumers", neutralName: "outbox-45", expectedViolation: appliedOnce,

@@ -59,8 +59,8 @@ func TestDistance(t *testing.T) {
 		})
 		measured++
 	}
-	if measured != 22 {
-		t.Errorf("measured %d mutants, want 22", measured)
+	if measured != 24 {
+		t.Errorf("measured %d mutants, want 24", measured)
 	}
 }
 

@@ -30,6 +30,7 @@ type health struct {
 	// deadline starts again at lastStallEnd.
 	stalls       []history.Stall
 	lastStallEnd time.Duration
+	pauses       pauses
 }
 
 // process is the latest process of an instance.
@@ -65,6 +66,7 @@ func (h *health) processOf(instance string) *process {
 }
 
 func (h *health) observe(e *history.Event) {
+	h.pauses.observe(e)
 	switch {
 	case e.Wire != nil:
 		h.observeWire(e.At, e.Wire)
@@ -173,6 +175,9 @@ func (h *health) whyUnhealthy(now time.Duration, isDryRun bool) string {
 	if len(h.firedAtByActiveFault) > 0 {
 		return "a fault is active"
 	}
+	if now < h.pauses.end() {
+		return "an injected answer still keeps the sender waiting"
+	}
 	for _, p := range h.processes {
 		switch {
 		case p.hasEnded && (!isDryRun || p.role != faults.Consumer):
@@ -190,7 +195,7 @@ func (h *health) healthySince(now time.Duration, isDryRun bool) time.Duration {
 	if h.whyUnhealthy(now, isDryRun) != "" {
 		return now
 	}
-	since := max(h.disturbedAt, h.lastStallEnd)
+	since := max(h.disturbedAt, h.lastStallEnd, h.pauses.end())
 	for _, p := range h.processes {
 		if p.isStarting && !p.hasEnded {
 			since = max(since, p.readyDeadline())

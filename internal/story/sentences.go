@@ -108,6 +108,8 @@ func (n narrator) outcomeSentence() string {
 		return fmt.Sprintf("%s's event was published, but the broker dropped it as a duplicate of another event.", t.order)
 	case lost && (!t.ledgers.hasEvent(t.order) || t.drain.Basis != history.BasisComplete):
 		return n.lossSentence()
+	case t.property == properties.NoGhostEvent && !t.ledgers.hasEvent(t.order) && t.view.Trial.Destination != "":
+		return "But " + t.order + "'s event was sent, and only the broker's error kept it from being accepted."
 	case t.property == properties.NoGhostEvent:
 		return "But " + t.order + "'s event is in the broker's log."
 	case t.property == properties.AppliedOnce && consumer.name != "" && len(consumer.deliveries) > 0:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/stack/httpbroker"
 	"github.com/outboxtest/outboxtest/internal/stack/kafkabroker"
 	"github.com/outboxtest/outboxtest/internal/stack/natsbroker"
 	"github.com/outboxtest/outboxtest/internal/stack/rabbitbroker"
@@ -32,6 +33,7 @@ func Of(kind brokers.Kind) Driver {
 		brokers.RabbitMQ: {returningBrokerInterface(rabbitbroker.Start), rabbitbroker.Drop, rabbitbroker.Consume},
 		brokers.Kafka:    {returningBrokerInterface(kafkabroker.Start), kafkabroker.Drop, kafkabroker.Consume},
 		brokers.SQS:      {returningBrokerInterface(sqsbroker.Start), sqsbroker.Drop, sqsbroker.Consume},
+		brokers.HTTP:     {Start: returningBrokerInterface(httpbroker.Start)},
 	}[kind]
 }
 

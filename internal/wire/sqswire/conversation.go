@@ -5,14 +5,11 @@ import (
 	"fmt"
 	"hash/fnv"
 	"net/http"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/http1"
 )
-
-// maxPendingRequests is the maximum number of requests that wait for a response. Real clients send one request at a time.
-const maxPendingRequests = 1 << 10
 
 const (
 	publishLabel = "publish"
@@ -25,26 +22,17 @@ const (
 // Conversation decodes the traffic of one SQS connection. The zero value is ready to use, and leaves the server's
 // URLs unchanged.
 type Conversation struct {
-	urlRewriter               urlRewriter
-	events                    frame.EventBuffer
-	chunkedMessageByDirection [2]chunkedMessage
-	pendingRequests           []pendingRequest
-	latestRefusals            Refusals // the refusals of the latest request, until it is edited
-	heldChunks                []byte   // the first frames of a chunked request
+	urlRewriter     urlRewriter
+	events          frame.EventBuffer
+	reader          http1.Reader
+	pendingRequests []pendingRequest
+	latestRefusals  Refusals // the refusals of the latest request, until it is edited
 }
 
 var _ frame.Rewriter = (*Conversation)(nil)
 
 // New returns a decoder for a new connection.
 func New() *Conversation { return new(Conversation) }
-
-// chunkedMessage holds an incomplete HTTP message that uses chunked transfer encoding.
-type chunkedMessage struct {
-	inProgress      bool
-	head            httpHead
-	body            []byte // the body so far
-	isBodyTruncated bool   // the body was too long to keep all of it
-}
 
 // pendingRequest is a request that waits for its response.
 type pendingRequest struct {
@@ -58,13 +46,23 @@ type pendingRequest struct {
 	refusals        Refusals
 }
 
-// stopRewritingOnError stops the rewriting of responses if a request could not be decoded, and returns err. After such an
-// error, the codec can no longer match responses to requests.
+// stopRewritingOnError stops the rewriting of responses if a request could not be decoded, and returns err with the
+// protocol's name. After such an error, the codec can no longer match responses to requests.
 func (c *Conversation) stopRewritingOnError(dir frame.Direction, err error) error {
-	if err != nil && dir == frame.FromClient {
+	if err == nil {
+		return nil
+	}
+	if dir == frame.FromClient {
 		c.urlRewriter.undecodable = true
 	}
-	return err
+	return fmt.Errorf("sqs: %w", err)
+}
+
+// Split finds the end of the first message in p. For a chunked message, the head and each chunk are frames of
+// their own.
+func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {
+	n, err := c.reader.Split(dir, p)
+	return n, c.stopRewritingOnError(dir, err)
 }
 
 // Read decodes one message, or one chunk of a message. The returned slice is valid until the next Read of the same
@@ -91,70 +89,25 @@ func (c *Conversation) addIntermediateChunkEvents(dir frame.Direction) {
 }
 
 func (c *Conversation) read(dir frame.Direction, f []byte) error {
-	s := &c.chunkedMessageByDirection[dir]
-	if s.inProgress {
-		return c.readChunk(dir, f)
-	}
-	h, err := parseHTTPHead(dir, f)
-	if err != nil {
+	m, err := c.reader.Read(dir, f)
+	switch {
+	case m == nil:
 		return err
-	}
-	if h.headLength == 0 {
-		return fmt.Errorf("sqs: %.20q is no whole message", f)
-	}
-	if h.bodyLength < 0 {
-		s.inProgress, s.head = true, h
-		return nil
-	}
-	body := f[h.headLength:]
-	return c.readCompleteMessage(h, body, len(body) >= h.bodyLength)
-}
-
-func (c *Conversation) readChunk(dir frame.Direction, f []byte) error {
-	s := &c.chunkedMessageByDirection[dir]
-	n, from, to, err := findFirstChunk(f)
-	if err != nil {
-		return err
-	}
-	if n == 0 {
-		return fmt.Errorf("sqs: %.20q is no whole chunk", f)
-	}
-	data := f[from:min(to, len(f))]
-	room := min(frame.MaxRead-len(s.body), len(data))
-	s.body, s.isBodyTruncated = append(s.body, data[:room]...), s.isBodyTruncated || room < to-from
-	if to > from {
-		return nil
-	}
-	was := *s
-	*s = chunkedMessage{}
-	return c.readCompleteMessage(was.head, was.body, !was.isBodyTruncated)
-}
-
-// readCompleteMessage decodes a complete message, whose body may be truncated.
-func (c *Conversation) readCompleteMessage(h httpHead, body []byte, whole bool) error {
-	if h.request != nil {
+	case dir == frame.FromServer:
+		c.readResponse(m)
+	case m.Request.Method == http.MethodHead: // the rewriter would wait for the body of the response
+		return errors.New("a request HEAD cannot be followed")
+	default:
 		isFirst := c.events.LastExchangeID == 0
-		err := c.readRequest(parseRequest(h.request, body, whole), !h.waitsForContinue())
+		c.readRequest(parseRequest(m.Request, m.Body, !m.IsTruncated), !m.WaitsForContinue())
 		if isFirst && len(c.events.Events) > 0 {
-			library, _, _ := strings.Cut(h.request.UserAgent(), "/")
-			c.events.Events[0].Client = frame.OneLine(library, frame.MaxClientNameBytes)
+			c.events.Events[0].Client = m.Library()
 		}
-		return err
 	}
-	if h.status < http.StatusOK {
-		return nil
-	}
-	if len(c.pendingRequests) == 0 {
-		return errors.New("sqs: no request waits for a response")
-	}
-	c.readResponse(h, body, whole)
 	return nil
 }
 
-func (c *Conversation) readRequest(r request, isRefusable bool) error {
-	if len(c.pendingRequests) >= maxPendingRequests {
-		return fmt.Errorf("sqs: %d requests wait for a response", len(c.pendingRequests))
-	}
+func (c *Conversation) readRequest(r request, isRefusable bool) {
 	p := pendingRequest{label: labelOf(r), queueName: r.queueName, firstExchangeID: c.events.LastExchangeID + 1}
 	var answers brokers.Answers
 	if p.label == publishLabel && isRefusable {
@@ -184,15 +137,14 @@ func (c *Conversation) readRequest(r request, isRefusable bool) error {
 		}
 	}
 	c.pendingRequests = append(c.pendingRequests, p)
-	return nil
 }
 
 // undecodedBatchID is the entry id of a batch whose entries could not be decoded.
 const undecodedBatchID = "\x00"
 
-func (c *Conversation) readResponse(h httpHead, body []byte, whole bool) {
+func (c *Conversation) readResponse(m *http1.Message) {
 	p := c.pendingRequests[0]
-	a := parseResponse(h.status, body, whole)
+	a := parseResponse(m.Status, m.Body, !m.IsTruncated)
 	switch {
 	case p.label != pullLabel:
 		for i, id := range p.batchEntryIDs {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/http1"
 )
 
 const xmlError = `<ErrorResponse xmlns="http://queue.amazonaws.com/doc/2012-11-05/"><Error><Type>Sender</Type><Code>InvalidParameterValue</Code>
@@ -137,12 +138,12 @@ func TestUnreadable(t *testing.T) {
 		"HTTP/2":                  {said{frame.FromClient, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"}, "cannot be followed"},
 		"HEAD":                    {said{frame.FromClient, "HEAD / HTTP/1.1\r\n\r\n"}, "cannot be followed"},
 		"no HTTP":                 {said{frame.FromClient, "hello\r\n\r\n"}, "read a request"},
-		"an endless head":         {said{frame.FromClient, strings.Repeat("x", maxHeadBytes)}, "begins no HTTP message"},
-		"an endless body":         {said{frame.FromClient, "POST / HTTP/1.1\r\nContent-Length: 999999999999\r\n\r\n"}, "is none of SQS"},
+		"an endless head":         {said{frame.FromClient, strings.Repeat("x", http1.MaxHeadBytes)}, "begins no HTTP message"},
+		"an endless body":         {said{frame.FromClient, "POST / HTTP/1.1\r\nContent-Length: 999999999999\r\n\r\n"}, "too long to be followed"},
 		"a response to the end":   {said{frame.FromServer, "HTTP/1.1 200 OK\r\n\r\n"}, "ends with its connection"},
 		"a response to nothing":   {answer(200, "{}"), "no request waits"},
 		"a chunk without a size":  {said{frame.FromClient, "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n"}, "begins no chunk"},
-		"a chunk that is no line": {said{frame.FromClient, "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + strings.Repeat("0", maxChunkLineBytes)}, "begins no chunk"},
+		"a chunk that is no line": {said{frame.FromClient, "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + strings.Repeat("0", http1.MaxChunkLineBytes)}, "begins no chunk"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			talk, rest := New(), []byte(c.text)
@@ -165,10 +166,10 @@ func TestUnreadable(t *testing.T) {
 func TestWaitingIsBounded(t *testing.T) {
 	c := New()
 	one := ask("CreateQueue", `{}`)
-	for range maxPendingRequests {
+	for range http1.MaxPendingRequests {
 		play(t, c, one)
 	}
-	if _, err := c.Read(one.dir, []byte(one.text)); err == nil || !strings.Contains(err.Error(), fmt.Sprint(maxPendingRequests, " requests wait")) {
+	if _, err := c.Read(one.dir, []byte(one.text)); err == nil || !strings.Contains(err.Error(), fmt.Sprint(http1.MaxPendingRequests, " requests wait")) {
 		t.Errorf("one more: %v", err)
 	}
 }

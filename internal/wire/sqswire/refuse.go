@@ -1,15 +1,14 @@
 package sqswire
 
 import (
-	"bytes"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/http1"
 )
 
 // refusalHeader is the HTTP header with which the codec tells the harness's gateway to refuse a request, or some of
@@ -75,14 +74,7 @@ func (c *Conversation) Edit(dir frame.Direction, f []byte) []byte {
 	if dir == frame.FromServer {
 		return f
 	}
-	if s := &c.chunkedMessageByDirection[dir]; s.inProgress && !s.head.waitsForContinue() {
-		c.heldChunks = append(c.heldChunks, f...)
-		return nil
-	}
-	if c.heldChunks != nil {
-		f, c.heldChunks = append(c.heldChunks, f...), nil
-	}
-	if c.latestRefusals == nil {
+	if f = c.reader.JoinRequest(f); c.latestRefusals == nil {
 		return f
 	}
 	values := url.Values{}
@@ -90,12 +82,5 @@ func (c *Conversation) Edit(dir frame.Direction, f []byte) []byte {
 		values.Set(id, string(with))
 	}
 	c.latestRefusals = nil
-	startLine, rest, _ := bytes.Cut(f, []byte("\n"))
-	return slices.Concat(startLine, []byte("\n"+refusalHeader+": "+values.Encode()+lineEnd), rest)
-}
-
-// waitsForContinue reports whether the client sends the chunks only after the server has seen the head. Such a
-// request can be neither kept back nor refused.
-func (h httpHead) waitsForContinue() bool {
-	return h.bodyLength < 0 && h.request.Header.Get("Expect") != ""
+	return http1.WithHeader(f, refusalHeader, values.Encode())
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/http1"
 	"github.com/outboxtest/outboxtest/internal/wire/wiretest"
 )
 
@@ -42,12 +43,12 @@ func TestTheGatewayIsToldWhatToRefuse(t *testing.T) {
 			t.Fatal(name, err)
 		}
 		got := d.Take(frame.FromClient)
-		h, err := parseHTTPHead(frame.FromClient, []byte(got))
-		if err != nil || h.headLength == 0 {
+		h, err := http1.ParseHead(frame.FromClient, []byte(got))
+		if err != nil || h.Length == 0 {
 			t.Fatalf("%s: the gateway gets %q: %v", name, got, err)
 		}
 		_, afterStartLine, _ := strings.Cut(c.request, lineEnd)
-		if !maps.Equal(RefusalsIn(h.request.Header), c.want) || !strings.HasSuffix(got, afterStartLine) || !strings.Contains(fmt.Sprint(d.WhyNotRefused), c.reason) {
+		if !maps.Equal(RefusalsIn(h.Request.Header), c.want) || !strings.HasSuffix(got, afterStartLine) || !strings.Contains(fmt.Sprint(d.WhyNotRefused), c.reason) {
 			t.Errorf("%s: the gateway gets %q, with the reasons %q", name, got, d.WhyNotRefused)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/http1"
 )
 
 // maxBufferedResponseBytes is the size of the largest response that the codec buffers completely. The limit is enough
@@ -52,43 +53,43 @@ func (r *urlRewriter) rewriteNextResponse(p []byte) (n int, changed []byte) {
 	if r.undecodable || r.proxyAddress == "" {
 		return len(p), nil
 	}
-	h, err := parseHTTPHead(frame.FromServer, p)
+	h, err := http1.ParseHead(frame.FromServer, p)
 	switch {
 	case err != nil:
 		r.undecodable = true
 		return len(p), nil
-	case h.headLength == 0:
+	case h.Length == 0:
 		return 0, nil
-	case h.bodyLength > maxBufferedResponseBytes:
-		return h.headLength + h.bodyLength, nil
+	case h.BodyLength > maxBufferedResponseBytes:
+		return h.Length + h.BodyLength, nil
 	}
 	body, n, err := readHTTPBody(h, p)
 	// A chunked body has no known length until it ends, so check what has arrived.
-	tooLong := h.bodyLength < 0 && (n > maxBufferedResponseBytes || n == 0 && len(p) > maxBufferedResponseBytes)
+	tooLong := h.BodyLength < 0 && (n > maxBufferedResponseBytes || n == 0 && len(p) > maxBufferedResponseBytes)
 	if err != nil || tooLong {
 		r.undecodable = true
 		return len(p), nil
 	}
-	if n == 0 || h.header.Get("Content-Encoding") != "" {
+	if n == 0 || h.Header.Get("Content-Encoding") != "" {
 		return n, nil
 	}
 	if body = r.rewriteQueueURLs(body); body == nil {
 		return n, nil
 	}
-	return n, replaceBody(p[:h.headLength], body)
+	return n, replaceBody(p[:h.Length], body)
 }
 
 // readHTTPBody returns the body of the message at the start of p, and the length of the whole message. The length is 0
 // until all of it has arrived.
-func readHTTPBody(h httpHead, p []byte) (body []byte, n int, err error) {
-	if h.bodyLength >= 0 {
-		if n = h.headLength + h.bodyLength; n > len(p) {
+func readHTTPBody(h http1.Head, p []byte) (body []byte, n int, err error) {
+	if h.BodyLength >= 0 {
+		if n = h.Length + h.BodyLength; n > len(p) {
 			return nil, 0, nil
 		}
-		return p[h.headLength:n], n, nil
+		return p[h.Length:n], n, nil
 	}
-	for n = h.headLength; ; {
-		length, from, to, err := findFirstChunk(p[n:])
+	for n = h.Length; ; {
+		length, from, to, err := http1.FindFirstChunk(p[n:])
 		if err != nil || length == 0 || n+length > len(p) {
 			return nil, 0, err
 		}
@@ -209,7 +210,7 @@ func (r *urlRewriter) proxyURL(address string) string {
 // replaceBody returns a message with a new body, and updates the header lines that describe the body.
 func replaceBody(head, body []byte) []byte {
 	out := make([]byte, 0, len(head)+len(body)+64)
-	for line := range bytes.SplitSeq(bytes.TrimSuffix(head, []byte(lineEnd+lineEnd)), []byte(lineEnd)) {
+	for line := range bytes.SplitSeq(bytes.TrimSuffix(head, []byte(http1.LineEnd+http1.LineEnd)), []byte(http1.LineEnd)) {
 		name, _, _ := bytes.Cut(line, []byte(":"))
 		switch strings.ToLower(string(name)) {
 		case "content-length", "transfer-encoding", "trailer":
@@ -220,7 +221,7 @@ func replaceBody(head, body []byte) []byte {
 		case "x-amz-crc32":
 			line = []byte("X-Amz-Crc32: " + strconv.FormatUint(uint64(crc32.ChecksumIEEE(body)), 10))
 		}
-		out = append(append(out, line...), lineEnd...)
+		out = append(append(out, line...), http1.LineEnd...)
 	}
-	return append(append(out, "Content-Length: "+strconv.Itoa(len(body))+lineEnd+lineEnd...), body...)
+	return append(append(out, "Content-Length: "+strconv.Itoa(len(body))+http1.LineEnd+http1.LineEnd...), body...)
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/http1"
 )
 
 const (
@@ -34,6 +35,8 @@ func chunked(first string, pieces ...string) string {
 	}
 	return text + "0" + lineEnd + lineEnd
 }
+
+const lineEnd = http1.LineEnd
 
 const post = "POST / HTTP/1.1" + lineEnd + "Host: " + proxy
 

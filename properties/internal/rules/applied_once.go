@@ -22,10 +22,13 @@ func appliedOnce() Rule {
 			"consumer and no probe brings it. Otherwise it is stuck, unless a probe brings it. If an order has more event ids than " +
 			"without faults, and these events have the same content, then an event was published again under a new id. No consumer can detect such a " +
 			"duplicate. If events of different orders share an id, although other ids tell a customer's orders apart, a consumer skips one event as " +
-			"a duplicate of the other. An event that never reached the log belongs to no-lost-event.",
+			"a duplicate of the other. An event that never reached the log belongs to no-lost-event. If the events end at their destination, " +
+			"such as an HTTP endpoint, and the manifest has no consumer, only the ids are judged.",
 		Judge: judgeAppliedOnce,
 	}
 }
+
+const idsTellNoEventsApart = "events of different orders have the same id: the manifest's id rule does not tell events apart"
 
 func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 	if len(f.Trial.Consumers) == 0 && !f.Trial.EndsAtDestination() {
@@ -48,6 +51,9 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 		}
 		if slices.ContainsFunc(event.Orders, f.History.IsUndone) {
 			continue // the failover has taken the effects away too, after the consumers had acknowledged the event
+		}
+		if f.Trial.EndsAtDestination() {
+			r.judgeIDsAlone(f, event, areOrdersToldApart)
 		}
 		for _, consumer := range f.Trial.Consumers {
 			if a := (expectedEffect{f, event, consumer}); len(event.Orders) > 1 {
@@ -142,7 +148,7 @@ func whyRedeliveryWasEarly(f *facts.Facts) string {
 func (r *Finding) judgeEventIDSharedByOrders(a expectedEffect, areOrdersToldApart bool) {
 	n, orders := a.countEffectsOf(a.consumer), strings.Join(a.event.Orders, " and ")
 	if n >= len(a.event.Orders) || !areOrdersToldApart {
-		r.addUnknownReason("events of different orders have the same id: the manifest's id rule does not tell events apart")
+		r.addUnknownReason(idsTellNoEventsApart)
 	} else if _, why := a.outcomeOfMissingEffect(); why != "" {
 		r.addUnknownReason(fmt.Sprintf("%s has applied %d of the events of %s, which have the same id, but %s", a.consumer, n, orders, why))
 	} else {

@@ -19,7 +19,8 @@ func noGhostEvent() Rule {
 			"committed unseen. That means that the app committed no transaction while it placed the order, and that no commit of the app was left " +
 			"without a reply. A transaction that changed only other tables does not count, if the fault-free run shows which table holds the orders. " +
 			"If the log of Postgres could be read, that log decides which orders were committed. An order that is archived or deleted later does not " +
-			"make a ghost, but one that a failover to a lagging standby takes away does. The app's answer, ok or failed, decides nothing.",
+			"make a ghost, but one that a failover to a lagging standby takes away does. The app's answer, ok or failed, decides nothing. " +
+			"Where messages end at their destination, such as an HTTP endpoint, a request that was refused shows a ghost too.",
 		Judge: judgeGhostEvents,
 	}
 }
@@ -34,7 +35,11 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 	}
 	r.addUnknownReason(f.Log.WhyUnreadable())
 	for _, order := range f.Orders.All {
-		if f.Orders.IsCommitted(order) || len(f.Log.EntriesByOrder[order]) == 0 {
+		if f.Orders.IsCommitted(order) {
+			continue
+		}
+		if len(f.Log.EntriesByOrder[order]) == 0 {
+			r.judgeRefusedGhost(f, order)
 			continue
 		}
 		switch why, rowDeleted := whyNotGhost(f, order); {
@@ -60,6 +65,29 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 		}
 	}
 	return r
+}
+
+// judgeRefusedGhost judges an order that has neither a row nor an entry in the log. At a destination where messages end,
+// a refused request shows a ghost too: the receiver has seen the event, and only its own error kept it from acting.
+func (r *Finding) judgeRefusedGhost(f *facts.Facts, order string) {
+	publishes := f.Traffic.PublishesOf(order)
+	i := slices.IndexFunc(publishes, func(x *facts.Exchange) bool { return x.Refused() })
+	if f.Trial.Destination == "" || i < 0 || f.History.Call(order) == nil || f.History.IsUndone(order) {
+		return
+	}
+	const what = "the broker got and refused an event of "
+	switch why, rowDeleted := whyNotGhost(f, order); {
+	case rowDeleted:
+	case why != "":
+		r.addUnknownReason(what + order + " and the committed query never found that order, but " + why)
+	default:
+		r.addViolation(Violation{Summary: what + order + ", which never committed", Order: order}, func() []string {
+			return evidence.Lines(f, order, "", []string{
+				fmt.Sprintf("%s carried the event, and was answered with %s", publishes[i].Name(), publishes[i].Answer.Wire.Error),
+				"the committed query never returned " + order,
+			})
+		})
+	}
 }
 
 // whyNotGhost returns a reason why an order may have committed although it has an event and no row. The result

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// ackTimeout is how long a publish waits for the broker's acknowledgement. Kafka and SQS use longAckTimeout
-// instead. Kafka's client needs the extra time to look up the topic.
+// ackTimeout is how long a publish waits for the broker's acknowledgement. Other clients than those of NATS and
+// RabbitMQ use longAckTimeout instead. They need the extra time to connect, or to look up the topic.
 const (
 	ackTimeout     = 250 * time.Millisecond
 	longAckTimeout = 3 * ackTimeout
@@ -19,8 +19,8 @@ const (
 // ErrUnroutable means that no RabbitMQ queue or NATS stream received an event, so the event is not stored.
 var ErrUnroutable = errors.New("no queue or stream received the event")
 
-// Broker is a client that publishes events to the trial's topic. The scheme of the broker's URL selects NATS,
-// RabbitMQ, Kafka or SQS. The client connects on first use, and reconnects by itself. The zero value is ready to
+// Broker is a client that publishes events to the trial's topic. The scheme of the broker's URL selects
+// the protocol. The client connects on first use, and reconnects by itself. The zero value is ready to
 // use.
 type Broker struct {
 	// WithoutPartitionKeys makes the client publish to Kafka without keys, so events go to any partition.
@@ -29,6 +29,8 @@ type Broker struct {
 	WithoutAcks bool
 	// BuffersEvents lets Kafka's client buffer the events and retry them by itself. See [Broker.Flush].
 	BuffersEvents bool
+	// IgnoresStatus makes the client take any answer of the destination for an acknowledgement. See [refusal].
+	IgnoresStatus bool
 
 	mu        sync.Mutex
 	publisher publisher
@@ -44,6 +46,26 @@ type publisher interface {
 	sendWithoutAck(eventID string, data []byte) error
 	close()
 }
+
+// sendFunc is the publisher for a destination that answers each event, and to which the client connects on demand. The
+// function returns nil after the destination has accepted the event, and a [refusal] after any other answer.
+type sendFunc func(ctx context.Context, eventID string, data []byte) error
+
+func (send sendFunc) publish(ctx context.Context, eventID string, data []byte) error {
+	return send(ctx, eventID, data)
+}
+
+func (sendFunc) publishTimeout() time.Duration { return longAckTimeout }
+
+// sendWithoutAck ignores the result, because the destination always answers.
+func (send sendFunc) sendWithoutAck(eventID string, data []byte) error {
+	ctx, cancel := context.WithTimeout(context.Background(), longAckTimeout)
+	defer cancel()
+	_ = send(ctx, eventID, data)
+	return nil
+}
+
+func (sendFunc) close() {}
 
 // Open starts to connect to the broker, so that the first event does not have to wait for a connection. Open fails
 // only if the broker's address is missing or invalid. A broker that is down causes no error.
@@ -71,8 +93,12 @@ func (b *Broker) open() (publisher, error) {
 		b.publisher = p
 	case "amqp":
 		b.publisher = openRabbit(url, topic)
-	case "http": // an SQS endpoint
-		b.publisher = openSQS(url, topic)
+	case "http":
+		if strings.HasPrefix(topic, "/") { // the name of an SQS queue has no slash
+			b.publisher = sendFunc((&httpClient{url: url + topic}).post)
+		} else {
+			b.publisher = openSQS(url, topic)
+		}
 	case "kafka":
 		p, err := openKafka(url, topic, b)
 		if err != nil {
@@ -94,12 +120,14 @@ func (b *Broker) Publish(ctx context.Context, eventID string, data []byte) error
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.publishTimeout())
 	defer cancel()
-	if err := p.publish(ctx, eventID, data); isAboutMessage(err) {
+	err = p.publish(ctx, eventID, data)
+	switch _, isRefusal := errors.AsType[refusal](err); {
+	case err == nil, isRefusal && b.IgnoresStatus:
+		return nil
+	case isAboutMessage(err):
 		return &RejectedError{eventID, err}
-	} else if err != nil {
-		return fmt.Errorf("publish event %s: %w", eventID, err)
 	}
-	return nil
+	return fmt.Errorf("publish event %s: %w", eventID, err)
 }
 
 // batchPublisher is a publisher that can send up to ten events at once.

@@ -30,8 +30,18 @@ func (e *RejectedError) Error() string {
 
 func (e *RejectedError) Unwrap() error { return e.Err }
 
+// refusal is the error of a [sendFunc] for an answer that does not accept the event.
+type refusal interface {
+	error
+	// IsAboutMessage reports whether the destination will never accept this event.
+	IsAboutMessage() bool
+}
+
 // isAboutMessage reports whether a client's error blames the message itself.
 func isAboutMessage(err error) bool {
+	if e, ok := errors.AsType[refusal](err); ok {
+		return e.IsAboutMessage()
+	}
 	if e, ok := errors.AsType[*jetstream.APIError](err); ok {
 		return e.ErrorCode == natsMessageTooLarge
 	}
