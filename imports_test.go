@@ -59,11 +59,12 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/trial/sqlfile", "", "a schema file is read without a server"},
 	{"internal/trial/wait", "", "a wait knows nothing of what it waits for"},
 	{"internal/trial/naming", "", "a row is attributed to a call without a server"},
-	{"internal/grpccall", "", "a gRPC method is called without knowing what it is for"},
+	{"internal/payload", "internal/manifest/... internal/protofile", "a body is decoded without knowing where it came from"},
+	{"internal/grpccall", "internal/protofile", "a gRPC method is called without knowing what it is for"},
 	{"internal/trial/target", "harness/scenario properties targets internal/grpccall internal/history internal/manifest internal/proc internal/engine internal/roles internal/isolate/... internal/stack/... internal/wire/... internal/trial/ports internal/trial/sqlfile internal/trial/wait internal/logcause", "the target's processes know no other part of a trial"},
 	{"internal/trial/recorder", "properties internal/history/... internal/outlook internal/manifest internal/stack/broker internal/wire/... internal/trial/wait", "the recorder only writes down what the other parts report"},
 	{"internal/trial/nemesis", "properties internal/history/... internal/outlook internal/wire internal/stack/... internal/trial/recorder internal/trial/target internal/trial/uptime internal/trial/wait", "the nemesis injects faults, and reads no ledger"},
-	{"internal/trial", "harness/scenario properties targets internal/history internal/outlook internal/manifest internal/proc internal/engine internal/stack/... internal/wire internal/trial/...", "a trial calls its parts in order, and judges nothing"},
+	{"internal/trial", "harness/scenario properties targets internal/payload internal/history internal/outlook internal/manifest internal/proc internal/engine internal/stack/... internal/wire internal/trial/...", "a trial calls its parts in order, and judges nothing"},
 	{"internal/trial/...", "harness/scenario properties internal/history internal/outlook internal/outboxrow internal/manifest internal/stack/... internal/wire/... internal/trial/... internal/brokerkey", "the parts of a trial know no plan and no report"},
 
 	{"internal/wire/frame", "", "the codecs and the proxy meet here without knowing each other"},
@@ -76,7 +77,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/stack/...", "internal/proc internal/engine internal/wire/... internal/stack/server internal/stack/broker internal/stack/java internal/stack/amqpheader", "a server knows no target and no other server"},
 	{"internal/isolate", "internal/proc", "a namespace hands over its connections without knowing a proxy or a target"},
 	{"internal/engine", "internal/proc", "a container is run without knowing what is in it"},
-	{"internal/roles", "targets internal/manifest internal/stack/broker internal/stack/driver", "the built-in app and consumer play the roles that a manifest leaves out"},
+	{"internal/roles", "targets internal/payload internal/manifest internal/stack/broker internal/stack/driver", "the built-in app and consumer play the roles that a manifest leaves out"},
 
 	{"internal/manifest/...", "internal/manifest/...", "a manifest can be read without the harness"},
 	{"internal/watch/draft", "internal/manifest/...", "a draft is written from a manifest and its notes alone"},

@@ -90,6 +90,8 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"relay-claims-what-is-claimed", targets.RoleRelay, claimWithoutLock},
 		{"relay-reads-doubles", targets.RoleRelay, encodeAgain(false)},
 		{"relay-keeps-digits", targets.RoleRelay, encodeAgain(true)},
+		{"relay-writes-avro", targets.RoleRelay, publishAsAvro(false)},
+		{"relay-marks-and-writes-avro", targets.RoleRelay, publishAsAvro(true)},
 		{"relay-skips-what-fails", targets.RoleRelay, skipWhatFails("")},
 		{"relay-marks-what-fails", targets.RoleRelay, skipWhatFails(`UPDATE outbox SET published_at = now() WHERE id = $1`)},
 		{"relay-deletes-what-fails", targets.RoleRelay, skipWhatFails(`DELETE FROM outbox WHERE id = $1`)},

@@ -29,6 +29,9 @@ func (a ruleAdvisor) suggestRuleFixes() string {
 	var fixes []string
 	for _, m := range a.storedMessages {
 		for _, e := range reader.Events(manifest.Message{Topic: m.Subject, Key: m.Subject, Header: m.Header, Body: m.Body}) {
+			if fix := suggestFormat(a.rules.Format, m.Body); e.Err != nil && fix != "" && a.rulesReadBody() {
+				return fix
+			}
 			if e.Err != nil && e.Order == "" {
 				fixes = appendUnique(fixes, a.suggestOrderRule())
 			}
@@ -38,6 +41,11 @@ func (a ruleAdvisor) suggestRuleFixes() string {
 		}
 	}
 	return cmp.Or(strings.Join(fixes, "; "), general)
+}
+
+func (a ruleAdvisor) rulesReadBody() bool {
+	r := a.rules
+	return strings.Contains(strings.Join([]string{r.Each, r.Order, r.ID, r.Key, r.Sequence, r.When}, " "), "body")
 }
 
 func (a ruleAdvisor) suggestOrderRule() string {

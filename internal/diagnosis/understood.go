@@ -55,7 +55,9 @@ func messageEvidence(messages []Message) []string {
 		texts := mapSlice(slices.Sorted(maps.Keys(m.Header)), func(name string) string { return name + ": " + strings.Join(m.Header[name], ", ") })
 		headers = "its headers: " + truncate(strings.Join(texts, "; "))
 	}
-	if len(m.Body) > 0 {
+	if isBinary(m.Body) {
+		body = "its body: " + truncate(fmt.Sprintf("%+q", m.Body[:min(len(m.Body), maxTextBytes)]))
+	} else if len(m.Body) > 0 {
 		body = "its body: " + truncate(string(m.Body))
 	}
 	return []string{"its subject: " + truncate(m.Subject), headers, body}

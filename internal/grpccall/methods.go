@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/bufbuild/protocompile"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	reflection "google.golang.org/grpc/reflection/grpc_reflection_v1"
@@ -21,6 +19,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/outboxtest/outboxtest/internal/protofile"
 )
 
 // method describes a method, together with the types that its messages may embed.
@@ -82,32 +82,16 @@ func (s fileSet) findMethod(name string) (method, error) {
 
 const fixGiveProto = "set the request's proto to the .proto file that declares the method"
 
-// compileProtoFile reads a file and those that it imports. It looks for an import in the file's folder and in each
-// folder above it, because the root of the import paths is one of them.
 func compileProtoFile(ctx context.Context, path string) (fileSet, error) {
-	roots := []string{filepath.Dir(path)}
-	for dir := roots[0]; filepath.Dir(dir) != dir; dir = filepath.Dir(dir) {
-		roots = append(roots, filepath.Dir(dir))
-	}
-	compiler := protocompile.Compiler{Resolver: protocompile.WithStandardImports(&protocompile.SourceResolver{ImportPaths: roots})}
-	compiled, err := compiler.Compile(ctx, filepath.Base(path))
+	compiled, err := protofile.Compile(ctx, path)
 	if err != nil {
-		return nil, &NotSentError{"its .proto file cannot be compiled: " + err.Error(),
-			"each imported file must be found from that file's folder or from a folder above it; or turn on server reflection and leave proto out"}
+		return nil, &NotSentError{"its .proto file cannot be compiled: " + err.Error(), protofile.ImportRule + "; or turn on server reflection and leave proto out"}
 	}
 	files := fileSet{}
-	files.addWithImports(compiled[0])
+	for _, file := range compiled {
+		files[file.GetName()] = file
+	}
 	return files, nil
-}
-
-func (s fileSet) addWithImports(file protoreflect.FileDescriptor) {
-	if s[file.Path()] != nil {
-		return
-	}
-	s[file.Path()] = protodesc.ToFileDescriptorProto(file)
-	for i := range file.Imports().Len() {
-		s.addWithImports(file.Imports().Get(i).FileDescriptor)
-	}
 }
 
 // askServer returns the files of all services that the server lists. The two versions of the reflection service

@@ -111,6 +111,7 @@ func checkEventRules(e EventRules, f *problemList) {
 			f.add(key, "%v", err)
 		}
 	})
+	checkFormat(e.Format, f)
 }
 
 func checkDeliveryDeadlineAndClaims(m Manifest, f *problemList) {

@@ -47,6 +47,8 @@ func shorthandFormOf(pointer any) (form yamlfile.ShorthandForm) {
 			}
 			return v.Port || v.Get != ""
 		}
+	case *Format:
+		form.Hint, form.SetFromWord = formatKeySyntaxHint, v.setFromWord
 	case *SetupStep:
 		form.Hint = setupStepHint
 	case *Request:

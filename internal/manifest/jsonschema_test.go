@@ -57,7 +57,7 @@ func headings(t reflect.Type) string {
 }
 
 // keyRow is a row of a table of keys.
-var keyRow = regexp.MustCompile("(?m)^\\| `([a-z-]+)` \\|(?:.*\\|)? (.*) \\|$")
+var keyRow = regexp.MustCompile("(?m)^\\| `([a-z0-9-]+)` \\|(?:.*\\|)? (.*) \\|$")
 
 // aLink is a link of Markdown, of which a description keeps the words.
 var aLink = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
@@ -157,6 +157,8 @@ func (w *schemaWriter) forms(t reflect.Type) any {
 		forms = append(forms, map[string]any{"const": schemaByAppShorthand}, map[string]any{"type": "array", "items": aText()})
 	case reflect.TypeFor[Command]():
 		forms = append(forms, map[string]any{"type": "array", "items": aText()})
+	case reflect.TypeFor[Format]():
+		forms = append(forms, map[string]any{"enum": []string{"base64", "gzip", "registry", "form"}})
 	case reflect.TypeFor[Queue]():
 		forms = append(forms, map[string]any{"enum": QueueTypes()})
 	case reflect.TypeFor[Ready]():

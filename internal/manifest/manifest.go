@@ -174,7 +174,7 @@ type Consumer struct {
 }
 
 // EventRules says how to extract an event's fields from a message in the broker's log. Each field except When
-// holds a field rule, such as body:$.order. See docs/events.md.
+// and Format holds a field rule, such as body:$.order. See docs/events.md.
 type EventRules struct {
 	// Each is the rule that selects the array of events, if one message holds several events. Rules that read the
 	// body then apply to each element of that array.
@@ -188,6 +188,8 @@ type EventRules struct {
 	Sequence string `yaml:"sequence,omitempty"`
 	// When is an optional condition that selects the messages that are events, such as body:$.type == OrderPlaced.
 	When string `yaml:"when,omitempty"`
+	// Format says how to decode a body that is not plain JSON, before the rules read it.
+	Format Format `yaml:"format,omitempty"`
 }
 
 // Drain is the delivery deadline of a manifest.

@@ -63,6 +63,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 		t.SchemaSQL = readSchemaFiles(t.Schema.Files, dir, f)
 		checkFoldersExist(t, dir, f)
 		checkProtoFilesExist(t, dir, f)
+		checkFormatFilesExist(t, dir, f)
 		fillRolesFromComposeFiles(&t, f)
 		checkDockerfilesExist(t, dir, f)
 	}

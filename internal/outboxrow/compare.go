@@ -1,6 +1,7 @@
 package outboxrow
 
 import (
+	"encoding/hex"
 	"maps"
 	"slices"
 	"strings"
@@ -12,7 +13,11 @@ import (
 type Event struct {
 	// Body is the body of the whole message, which may hold other events too.
 	Body string
-	ID   string
+	// EncodedBody is the body as it was published, if Body was decoded from it.
+	EncodedBody []byte
+	// HasSchema means that the publisher had to convert the values to the types of a schema, such as a text to an enum.
+	HasSchema bool
+	ID        string
 	// OrderNames are the values by which a row or the event may name the order. None of them is empty.
 	OrderNames []string
 	// IsFromRows means that the event must have been made from one of the rows, even if none of them has its id.
@@ -28,7 +33,7 @@ type Event struct {
 // A value of the event differs only if no row has it under its key, and the event lacks a value that a row has there. So
 // an envelope may reuse a key of the data that it wraps.
 func Compare(rows []Row, e Event) (mismatch *history.Mismatch, hasCommonKey bool) {
-	if slices.ContainsFunc(rows, func(r Row) bool { return r.holdsVerbatim(e.Body) }) {
+	if slices.ContainsFunc(rows, func(r Row) bool { return r.holdsVerbatim(e.Body) || r.holdsVerbatim(string(e.EncodedBody)) }) {
 		return nil, true
 	}
 	if own := slices.DeleteFunc(slices.Clone(rows), func(r Row) bool { return !r.holdsID(e) }); len(own) > 0 {
@@ -50,7 +55,9 @@ func Compare(rows []Row, e Event) (mismatch *history.Mismatch, hasCommonKey bool
 
 // holdsVerbatim is the usual case, in which nothing has to be parsed.
 func (r Row) holdsVerbatim(body string) bool {
-	return body != "" && slices.ContainsFunc(r, func(c Column) bool { return c.Value == body })
+	return body != "" && slices.ContainsFunc(r, func(c Column) bool {
+		return c.Value == body || c.Type == "bytea" && len(c.Value) == len(`\x`)+2*len(body) && c.Value[len(`\x`):] == hex.EncodeToString([]byte(body))
+	})
 }
 
 // holdsID reports whether the row has the event's id. A short id may be any other number of the row, and an id that is
@@ -104,7 +111,7 @@ func (e Event) counts(r relation, inRow value) bool {
 	if r.how == "" || e.HasTimeMoved && mayHaveMoved(inRow) {
 		return false
 	}
-	return r.isTelling || e.IsFromRows && !mayDescribeTransport(inRow.key)
+	return r.isTelling || e.IsFromRows && !e.HasSchema && !mayDescribeTransport(inRow.key)
 }
 
 func mayHaveMoved(v value) bool {

@@ -137,3 +137,22 @@ func FuzzCompare(f *testing.F) {
 		}
 	})
 }
+
+func TestADecodedEventIsComparedWithCare(t *testing.T) {
+	for name, c := range map[string]struct {
+		row   Row
+		event Event
+		want  string
+	}{
+		"JSON keeps a text":       {outboxRow(`{"speed": "fast"}`), Event{Body: `{"speed":"SPEED_FAST"}`}, "speed " + string(history.AlterationOther)},
+		"a schema has an enum":    {outboxRow(`{"speed": "fast"}`), Event{Body: `{"speed":"SPEED_FAST"}`, HasSchema: true}, ""},
+		"a schema has a double":   {outboxRow(`{"n": 9007199254740993}`), Event{Body: `{"n":9007199254740992}`, HasSchema: true}, "n " + string(history.AlterationRounded)},
+		"the row has the bytes":   {outboxRow(`{"n": 1}`, `data[bytea]:'\x0802'`), Event{Body: `{"n":2}`, EncodedBody: []byte{8, 2}}, ""},
+		"the row has other bytes": {outboxRow(`{"n": 1}`, `data[bytea]:'\x0801'`), Event{Body: `{"n":2}`, EncodedBody: []byte{8, 2}}, "n " + string(history.AlterationOther)},
+	} {
+		c.event.ID = eventID
+		if got := describe(Compare([]Row{c.row}, c.event)); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

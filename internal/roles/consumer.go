@@ -13,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/payload"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/driver"
 	"github.com/outboxtest/outboxtest/targets"
@@ -43,7 +44,7 @@ func RunConsumer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	reader, err := manifest.CompileEvent(s.Event)
+	reader, err := payload.NewEventReader(ctx, s.Event)
 	if err != nil {
 		return fmt.Errorf("event: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/payload"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/stack"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -75,9 +76,9 @@ type Job struct {
 
 // NewJob creates the target's schema in a template database. The target must already be built, see [Build].
 func NewJob(ctx context.Context, c Config) (*Job, error) {
-	events, err := manifest.CompileEvent(c.Target.Event)
+	events, err := payload.NewEventReader(ctx, c.Target.EventWithAbsolutePaths())
 	if err != nil {
-		return nil, &TargetError{Stage: target.StageManifest, What: "event: " + err.Error()}
+		return nil, &TargetError{Stage: target.StageManifest, What: err.Error()}
 	}
 	files, err := filepath.Abs(c.ConfigFilesDir) // the instances have other working directories
 	if err != nil {

@@ -137,6 +137,11 @@ type Message struct {
 	Key    string
 	Header map[string][]string
 	Body   []byte
+	// EncodedBody is the body as it was published. It is nil unless the manifest's event.format has been applied.
+	EncodedBody []byte
+	// DecodeErr says why that failed, and Body is then only partly decoded. Only a rule that reads the body returns the error,
+	// because a header may show that the message is no event.
+	DecodeErr error
 }
 
 // Input is what a rule reads from: a whole message, or one array element of a message. An Input parses its JSON
@@ -150,6 +155,9 @@ type Input struct {
 }
 
 func (m *Input) bodyAsJSON() (any, error) {
+	if m.DecodeErr != nil {
+		return nil, m.DecodeErr
+	}
 	if !m.isBodyParsed {
 		m.isBodyParsed = true
 		m.parsedBody, m.parseErr = parseJSON(m.Body)
@@ -214,6 +222,9 @@ func (r Rule) fieldValues(m *Input) ([]string, error) {
 	}
 	switch r.messagePart {
 	case sourceWholeBody:
+		if m.DecodeErr != nil {
+			return nil, m.DecodeErr
+		}
 		if len(m.Body) == 0 {
 			return nil, fmt.Errorf("the body is empty: %w", errFieldMissing)
 		}

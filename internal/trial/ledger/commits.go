@@ -108,7 +108,7 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 	view := history.NewView(c.Recorder.History())
 	reading.UnequalCopies = findUnequalCopies(ledgers.finalEvents, ledgers.OrderToken, c.OrderTable, reading.Commits, printed)
 	rows := findOutboxRows(printed, view, ledgers.PendingQuery)
-	if rows.compareWith(ledgers.finalEvents, ledgers.OrderToken, view, &reading); view.Excuses.HasPoison() {
+	if rows.compareWith(ledgers.finalEvents, ledgers.EventReader.Format.HasSchema(), ledgers.OrderToken, view, &reading); view.Excuses.HasPoison() {
 		reading.RowEnds = rows.ends(view)
 	}
 	c.Recorder.AddLedger(reading)

@@ -38,7 +38,7 @@ func TestTheIDsInWhichCopiesDifferAreFoundInRows(t *testing.T) {
 		var events []storedEvent
 		for _, id := range []string{first, second} {
 			m := c.message(id)
-			events = append(events, storedEvent{history.Message{Order: "o1", EventID: c.eventID, Stored: m.BrokerID, Content: contentHash(m)}, m.Data, m.Header})
+			events = append(events, storedEvent{history.Message{Order: "o1", EventID: c.eventID, Stored: m.BrokerID, Content: contentHash(m)}, m.Data, nil, m.Header})
 			transactions = append(transactions, insert("seen", c.column+"[uuid]:'"+id+"'"))
 		}
 		var got [][]history.StoredID

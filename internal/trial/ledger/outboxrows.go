@@ -29,8 +29,10 @@ func (c printedChange) row() outboxrow.Row {
 // storedEvent is an event of the broker's log with the body and the headers of its message.
 type storedEvent struct {
 	history.Message
-	body   []byte
-	header map[string][]string
+	body []byte
+	// encodedBody is the body as it was published, if the manifest has a format.
+	encodedBody []byte
+	header      map[string][]string
 }
 
 // outboxRows holds the changes to the outbox's tables, in the order of the commits.
@@ -114,7 +116,7 @@ func chooseOutboxTables(added map[string][]printedChange, view *history.View, pe
 }
 
 // compareWith compares each event with its order's rows, and adds the result to the reading.
-func (o outboxRows) compareWith(events []storedEvent, tokenOf func(string) string, view *history.View, reading *history.Ledger) {
+func (o outboxRows) compareWith(events []storedEvent, hasSchema bool, tokenOf func(string) string, view *history.View, reading *history.Ledger) {
 	versionsByOrder, idsByOrder := o.versionsByOrder(), map[string]map[string]bool{}
 	for _, e := range events {
 		if order := tokenOf(e.Order); idsByOrder[order] == nil {
@@ -139,7 +141,8 @@ func (o outboxRows) compareWith(events []storedEvent, tokenOf func(string) strin
 		// the order's own row is free to convert its values.
 		isFromRows := len(idsByOrder[order]) == 1 && len(versions[len(versions)-1].Orders) > 0 && !o.isOrdersTable
 		mismatch, hasCommonKey := outboxrow.Compare(rows, outboxrow.Event{
-			Body: string(e.body), ID: e.EventID, OrderNames: []string{order, e.Order}, IsFromRows: isFromRows, HasTimeMoved: hasTimeMoved,
+			Body: string(e.body), EncodedBody: e.encodedBody, HasSchema: hasSchema,
+			ID: e.EventID, OrderNames: []string{order, e.Order}, IsFromRows: isFromRows, HasTimeMoved: hasTimeMoved,
 		})
 		if hasCommonKey {
 			reading.Compared++

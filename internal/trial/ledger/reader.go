@@ -252,11 +252,13 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.LastSequence, log.IsIncomplete
 	l.messagesLostByBroker += len(log.MissingSequences)
 	for _, m := range log.Messages {
-		if r.isFromSetup(messageOf(m)) {
+		decoded := r.decode(m)
+		if r.isFromSetup(decoded) {
 			continue
 		}
+		m.Data = decoded.Body
 		r.Notes.AddStoredMessage(m)
-		events := r.eventsIn(m)
+		events := r.eventsIn(m, decoded)
 		if len(events) == 0 {
 			l.nonEventMessageCount++
 		} else if len(events) == 1 && events[0].Unread == "" {
@@ -264,7 +266,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		}
 		for _, e := range events {
 			if r.finalEvents != nil && e.Order != "" {
-				r.finalEvents = append(r.finalEvents, storedEvent{e, m.Data, m.Header})
+				r.finalEvents = append(r.finalEvents, storedEvent{e, m.Data, decoded.EncodedBody, m.Header})
 			}
 		}
 		if l.BrokerLog = append(l.BrokerLog, events...); len(l.BrokerLog) > maxRows {
@@ -272,15 +274,15 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		}
 	}
 	for _, m := range log.Unroutable {
-		if !r.isFromSetup(messageOf(m)) {
-			l.unroutableEvents = append(l.unroutableEvents, r.eventsIn(m)...)
+		if decoded := r.decode(m); !r.isFromSetup(decoded) {
+			l.unroutableEvents = append(l.unroutableEvents, r.eventsIn(m, decoded)...)
 		}
 	}
 	return nil
 }
 
-func (r *Reader) eventsIn(m broker.Message) (events []properties.Message) {
-	for part, e := range r.EventReader.Events(messageOf(m)) {
+func (r *Reader) eventsIn(m broker.Message, decoded manifest.Message) (events []properties.Message) {
+	for part, e := range r.EventReader.Events(decoded) {
 		events = append(events, r.toLogEntry(m, part, e))
 	}
 	return events

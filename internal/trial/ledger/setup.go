@@ -42,9 +42,9 @@ func (r *Reader) IgnoreSetup(ctx context.Context) error {
 		return fmt.Errorf("read the messages of the setup: %w", err)
 	}
 	for _, m := range slices.Concat(log.Messages, log.Unroutable) {
-		exact, shape := r.identify(messageOf(m))
+		exact, shape := r.identify(r.decode(m))
 		s.messages[exact], s.messageShapes[shape] = true, true
-		for _, e := range r.EventReader.Events(messageOf(m)) {
+		for _, e := range r.EventReader.Events(r.decode(m)) {
 			s.eventIDs[e.ID] = true
 		}
 	}
@@ -66,8 +66,9 @@ func (r *Reader) IgnoreSetup(ctx context.Context) error {
 	return nil
 }
 
-func messageOf(m broker.Message) manifest.Message {
-	return manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data}
+// decode returns a message of the log as the manifest's rules read it.
+func (r *Reader) decode(m broker.Message) manifest.Message {
+	return r.EventReader.Decode(manifest.Message{Topic: m.Topic, Key: m.Key, Header: m.Header, Body: m.Data})
 }
 
 // identify returns two texts for a message, which both have the order and the id of its events. The first also has its

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -27,7 +28,7 @@ func (r *Recorder) carriesOneOf(m *frame.Message, isAmong map[string]bool) bool 
 	for _, e := range r.eventsIn(m) {
 		orders := r.OrdersIn(e.Order)
 		if len(orders) == 0 {
-			orders = r.OrdersIn(m.Key + " " + string(m.Data))
+			orders = r.OrdersIn(m.Key + " " + string(r.eventReader.Decode(manifest.Message{Body: m.Data}).Body))
 		}
 		if slices.ContainsFunc(orders, func(order string) bool { return isAmong[order] }) {
 			return true

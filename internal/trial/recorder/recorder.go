@@ -264,7 +264,7 @@ func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 }
 
 func (r *Recorder) eventsIn(m *frame.Message) (events []properties.Carried) {
-	message := manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}
+	message := r.eventReader.Decode(manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data})
 	if r.IsFromSetup != nil && r.IsFromSetup(message) {
 		return nil
 	}

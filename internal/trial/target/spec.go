@@ -82,7 +82,7 @@ func (l *Launcher) builtinRole(id faults.Instance) (name string, settings any) {
 	case id.Is(faults.App) && len(l.Target.App.SQL) > 0:
 		return roles.SQLApp, roles.SQLSettings{Statements: l.Target.App.SQL}
 	case id.Is(faults.Consumer) && l.Target.Consumer == nil:
-		return roles.Consumer, roles.ConsumerSettings{Event: l.Target.Event, Queues: l.BrokerLayout().Queues}
+		return roles.Consumer, roles.ConsumerSettings{Event: l.Target.EventWithAbsolutePaths(), Queues: l.BrokerLayout().Queues}
 	}
 	return "", nil
 }
