@@ -116,6 +116,8 @@ func TestWhen(t *testing.T) {
 		{when: `body:$.type == "order placed"`, body: `{"type":"order placed"}`, event: true},
 		{when: "body:$.version == 2", body: `{"version":2}`, event: true},
 		{when: "header:Kind == placed", body: `{}`, event: true},
+		{when: "header:Kind ~ (lace) == lace and body ~ ^(.) == {", body: `{}`, event: true},
+		{when: "header:Kind ~ (paid) == paid", body: `{}`},
 		{when: "subject == s", body: `{}`, event: true},
 		{when: "body:$.type == OrderPlaced", body: `{"type":"OrderPaid"}`},
 		{when: "body:$.type == OrderPlaced", body: `{"order":"o1"}`},

@@ -60,7 +60,7 @@ func startsWithFieldRule(text string) bool {
 		return true
 	}
 	word, rest, _ := strings.Cut(text, " ")
-	for _, operator := range []string{"==", "!="} {
+	for _, operator := range []string{"==", "!=", "~ "} {
 		bare, _, noSpace := strings.Cut(word, operator)
 		if _, err := compileFieldSelector(bare); err == nil && (noSpace || strings.HasPrefix(strings.TrimSpace(rest), operator)) {
 			return true
@@ -79,7 +79,7 @@ func compileCondition(text string) (condition, error) {
 		return condition{}, fmt.Errorf("%s is not a condition; %s", QuoteTruncated(text), conditionSyntaxHint)
 	}
 	var err error
-	if c.fieldRule, err = compileFieldSelector(strings.TrimSpace(left)); err != nil {
+	if c.fieldRule, err = Compile(strings.TrimSpace(left)); err != nil {
 		return condition{}, err
 	}
 	right = strings.TrimSpace(right)
