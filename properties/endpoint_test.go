@@ -35,6 +35,7 @@ func TestEventsThatEndAtAnEndpoint(t *testing.T) {
 		b.trial.Baseline, b.log[1].EventID = &Baseline{Events: map[string]int{"o1": 1}}, id
 		return b
 	}
+	sentByApp := begin("o1").toEndpoint().place("o1").publish("app.0/broker", "o1").sql(relay, "select outbox idle")
 	onBroker := begin("o1").toEndpoint().place("o1").relay("o1")
 	onBroker.trial.Destination = ""
 	for name, c := range map[string]struct {
@@ -42,14 +43,15 @@ func TestEventsThatEndAtAnEndpoint(t *testing.T) {
 		verdict Verdict
 		text    string
 	}{
-		"no consumer is needed":      {withIDs(), Pass, "applied-once has checked only that each event keeps an id of its own"},
-		"a broker needs a consumer":  {onBroker, UnknownResult, "no consumer's effects were read"},
-		"a retry keeps its id":       {retriedAs("e-o1"), Pass, ""},
-		"a retry has a new id":       {retriedAs("new"), Fail, "published again under another id"},
-		"two orders share an id":     {withIDs("a", "b", "b"), Fail, "the events of o2 and o3 have the same id"},
-		"the id rule finds no id":    {withIDs("a", "a", "a"), UnknownResult, "does not tell events apart"},
-		"an event is never accepted": {begin("o1", "o2").toEndpoint().place("o1", "o2").relay("o1"), Fail, "o2 was committed and the endpoint never accepted its event"},
-		"a refused ghost":            {refusedBeforeRollback(), Fail, "the endpoint got and refused an event of o2, which never committed"},
+		"no consumer is needed":        {withIDs(), Pass, "applied-once has checked only that each event keeps an id of its own"},
+		"the relay is only a fallback": {sentByApp, Pass, ""},
+		"a broker needs a consumer":    {onBroker, UnknownResult, "no consumer's effects were read"},
+		"a retry keeps its id":         {retriedAs("e-o1"), Pass, ""},
+		"a retry has a new id":         {retriedAs("new"), Fail, "published again under another id"},
+		"two orders share an id":       {withIDs("a", "b", "b"), Fail, "the events of o2 and o3 have the same id"},
+		"the id rule finds no id":      {withIDs("a", "a", "a"), UnknownResult, "does not tell events apart"},
+		"an event is never accepted":   {begin("o1", "o2").toEndpoint().place("o1", "o2").relay("o1"), Fail, "o2 was committed and the endpoint never accepted its event"},
+		"a refused ghost":              {refusedBeforeRollback(), Fail, "the endpoint got and refused an event of o2, which never committed"},
 	} {
 		j := Judge(c.drain(BasisPendingZero).end())
 		text, _ := json.Marshal(j)

@@ -25,6 +25,7 @@ type (
 	Outcome       = history.Outcome       // ok, failed or unknown
 	Wire          = history.Wire          // what a proxy forwarded, held or dropped on a link
 	Carried       = history.Carried       // an outbox event that a proxy saw in a message
+	Destination   = brokers.Kind          // the kind of a destination at which messages end
 	Answers       = brokers.Answers       // the ways in which a broker can answer a publish
 	Batch         = history.Batch         // messages that a broker confirms together
 	Process       = history.Process       // the start, readiness or end of a process

@@ -94,6 +94,8 @@ func unreadableTrafficAdvice(reason string) string {
 		return disableTLSAdvice
 	case strings.Contains(reason, "GSS"):
 		return disableGSSAdvice
+	case strings.Contains(reason, "HTTP/2"):
+		return "let the client use HTTP/1.1 in the trial, because outboxtest cannot read HTTP/2"
 	case strings.Contains(reason, "speaks version 1.0"):
 		return "use a client of AMQP 0-9-1, because outboxtest does not support AMQP 1.0"
 	}

@@ -87,5 +87,8 @@ func (o *observation) usesAnotherAddress(role faults.Role, server faults.Server)
 
 // mustConnect reports whether the target has the role, and the role cannot do its job without the server.
 func (o *observation) mustConnect(role faults.Role, server faults.Server) bool {
+	if role == faults.Relay && server == faults.Broker && history.AppSendsToDestination(o.view) {
+		return false
+	}
 	return o.view.HasRole(role) && (role == o.view.Publisher() || role == faults.App && server == faults.Postgres || role == faults.Consumer && server == faults.Broker)
 }

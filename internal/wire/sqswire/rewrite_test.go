@@ -65,7 +65,7 @@ func TestRewrite(t *testing.T) {
 func TestRewriteIsLost(t *testing.T) {
 	c := New()
 	c.SetProxyAddress(proxy)
-	if _, err := c.Split(frame.FromClient, []byte("HEAD / HTTP/1.1\r\n\r\n")); err == nil {
+	if _, err := c.Read(frame.FromClient, []byte("HEAD / HTTP/1.1\r\n\r\n")); err == nil {
 		t.Fatal("HEAD can be followed")
 	}
 	// Its response has a length and no body.

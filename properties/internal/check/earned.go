@@ -219,7 +219,9 @@ func unobservedLinkReasons(f *facts.Facts) (list reasons) {
 	if publisher != faults.App {
 		expect(publisher, faults.Postgres)
 	}
-	expect(publisher, faults.Broker)
+	if !history.AppSendsToDestination(f.History) {
+		expect(publisher, faults.Broker)
+	}
 	if f.History.HasRole(faults.Consumer) {
 		expect(faults.Consumer, faults.Broker)
 	}
