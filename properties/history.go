@@ -119,6 +119,7 @@ const (
 	LedgerTransactions = history.LedgerTransactions
 	LedgerUndone       = history.LedgerUndone
 	LedgerCommits      = history.LedgerCommits
+	LedgerGivenUp      = history.LedgerGivenUp
 	LedgerRestart      = history.LedgerRestart
 )
 

@@ -158,7 +158,7 @@ func judgeAsBroker(h []Event) Judgement {
 	for _, note := range rules.LateNotes(f) {
 		j.Notes = append(j.Notes, Note{Text: note.Text, Outcome: Late, Fault: note.Fault})
 	}
-	for _, text := range rules.PoisonNotes(f) {
+	for _, text := range slices.Concat(rules.PoisonNotes(f), rules.GivenUpNotes(f)) {
 		j.Notes = append(j.Notes, Note{Text: text})
 	}
 	if text := rules.IDOnlyNote(f); text != "" {

@@ -14,6 +14,7 @@ const (
 	LedgerTransactions = "transactions" // the open transactions that may still commit
 	LedgerUndone       = "undone"       // the orders and the transactions that a lagging standby lacked when it was promoted
 	LedgerCommits      = "commits"      // the committed transactions, read from the Postgres WAL
+	LedgerGivenUp      = "given-up"     // the manifest's query limits.gives-up
 	LedgerRestart      = "restart"      // what a server has lost in a restart
 )
 
@@ -64,6 +65,8 @@ type Ledger struct {
 	// therefore advanced as far as the open transactions allow.
 	Holders      []Holder `json:"holders,omitempty"`
 	Checkpointed bool     `json:"checkpointed,omitempty"`
+	// GivenUp lists the orders whose event the sender says it has given up. A value that names no order stands as it is.
+	GivenUp []string `json:"given_up,omitempty"`
 	// Restart is set in the reading that follows the restart of a server.
 	Restart *Restart `json:"restart,omitempty"`
 	// Commits lists the committed transactions in the order in which they became visible.

@@ -127,6 +127,9 @@ func checkDeliveryDeadlineAndClaims(m Manifest, f *problemList) {
 	if o := m.Limits.Ordering; o != "" && o != orderingNone {
 		f.add("limits.ordering", "there is no ordering %q; write %s if events may come in any order, or leave it out", o, orderingNone)
 	}
+	if q := m.Limits.GivesUp; q != "" && !strings.ContainsAny(strings.TrimSpace(q), " \t\n") {
+		f.add("limits.gives-up", "%q is no query; write one that returns the orders whose event was given up, such as SELECT order_id FROM outbox WHERE state = 'failed'", q)
+	}
 	for i, claim := range m.Claims {
 		key := fmt.Sprintf("claims[%d]", i)
 		switch {

@@ -219,6 +219,9 @@ type Limits struct {
 	Ordering string `yaml:"ordering,omitempty"`
 	// ExitsOnError means that a role exits when a server fails, and expects a supervisor to restart it.
 	ExitsOnError bool `yaml:"exits-on-error,omitempty"`
+	// GivesUp is for a sender that stops after some failed attempts by design. It is a query that returns the orders whose
+	// event the sender has given up.
+	GivesUp string `yaml:"gives-up,omitempty"`
 }
 
 // orderingNone is the only valid value of Limits.Ordering.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/giveup"
 )
 
 // Item is an event that the publisher owes, or an effect that a consumer owes.
@@ -75,6 +76,8 @@ type ledgers struct {
 
 	events, effects debts
 	poison          poison
+	giveUps         giveup.Tracker
+	isGivenUp       map[string]bool // by order, at the last reading
 	// pending is the last result of the manifest's pending query, or nil.
 	pending          *int64
 	pendingChangedAt time.Duration
@@ -107,6 +110,7 @@ func (l *ledgers) observeHeader(t *history.Trial) {
 
 func (l *ledgers) observe(e *history.Event) {
 	l.poison.Observe(e)
+	l.giveUps.Observe(e)
 	switch {
 	case e.Call != nil:
 		l.customerByOrder[e.Call.Order], l.lastCall = e.Call.Customer, e
@@ -114,6 +118,7 @@ func (l *ledgers) observe(e *history.Event) {
 		l.probeOrders[e.Probe.Order] = true
 	case e.Ledger != nil:
 		l.observeReading(e.At, e.Ledger)
+		l.excuseGivenUp(e.At)
 	}
 }
 
@@ -243,6 +248,9 @@ func (l *ledgers) observeEffects(at time.Duration, reading *history.Ledger) {
 
 func (l *ledgers) updateEvent(at time.Duration, order string) {
 	isMissing := len(l.idsByOrder[order]) < l.eventsPerOrder
+	if isMissing && l.isGivenUp[order] {
+		return
+	}
 	if l.probeOrders[order] || !l.poison.excuse(order, isMissing) {
 		l.events.update(at, Item{Order: order}, isMissing, l.probeOrders[order])
 	}

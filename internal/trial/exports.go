@@ -28,10 +28,11 @@ type (
 
 // These are the only stages that callers need to compare with. Package target defines the full list.
 const (
-	StageStart = target.StageStart
-	StageReady = target.StageReady
-	StageExit  = target.StageExit
-	StageLog   = target.StageLog
+	StageStart   = target.StageStart
+	StageReady   = target.StageReady
+	StageExit    = target.StageExit
+	StageGivesUp = target.StageGivesUp
+	StageLog     = target.StageLog
 )
 
 // NewPortPool returns a pool in which no port is in use.

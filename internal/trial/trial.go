@@ -176,6 +176,7 @@ func (t *trial) recordHistoryHeader() {
 	if d := t.launcher.Stack.Broker.Descriptor(); d.IsFinal {
 		head.Destination = d.Kind
 	}
+	head.GivesUp = m.Limits.GivesUp != ""
 	writeScenarioToHeader(head, t.scenario)
 	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})
 }

@@ -70,6 +70,8 @@ func FailureOfTrial(e *trial.TargetError, m targets.Manifest, out trial.Outcome)
 			diagnosis.AdviceForStreamConflict(events), "check the process's log for why it ended; a role must run until it is killed")
 	case trial.StageLog:
 		f.Step = diagnosis.Event
+	case trial.StageGivesUp:
+		f.Step, f.Fix = diagnosis.Pending, "run the query limits.gives-up by hand: it must return one column, the orders whose event was given up"
 	}
 	f.Fix = cmp.Or(f.Fix, map[string]string{
 		diagnosis.Build:     "run that command by hand in the same folder: it must succeed",

@@ -30,6 +30,8 @@ type Config struct {
 	Stream broker.Stream
 	// These are the manifest's queries. PendingQuery may be empty.
 	CommittedQuery, AppliedQuery, PendingQuery string
+	// GivesUpQuery is the manifest's limits.gives-up, and may be empty.
+	GivesUpQuery string
 	// Consumers are the names of the consumers whose effects are judged.
 	Consumers   []string
 	EventReader *manifest.EventReader
@@ -54,6 +56,7 @@ type Reader struct {
 	orderByRowID       orderByRowID // includes the rows from all earlier reads
 	lastRecordedByName map[string]properties.Ledger
 	rowCache           rowCache[properties.Row]
+	givenUpCache       rowCache[string]
 	effectCache        rowCache[properties.Effect]
 	// ledgerChangeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
 	// is the time of that read.
@@ -194,7 +197,7 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readBrokerLog, r.readAppliedEffects, r.readBacklog} {
+	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readBrokerLog, r.readAppliedEffects, r.readBacklog} {
 		if err := read(ctx); err != nil {
 			return err
 		}

@@ -35,6 +35,7 @@ type Snapshot struct {
 
 	lastBrokerLogPosition uint64
 	messagesLostByBroker  int
+	givenUpOrders         []string             // nil if the manifest has no query for them
 	nonEventMessageCount  int                  // messages that contain no event
 	unroutableEvents      []properties.Message // events for which the broker had no queue
 }
@@ -63,6 +64,9 @@ func (r *Snapshot) toHistoryLedgers() []properties.Ledger {
 			Name: properties.LedgerBroker, Broker: slices.Clone(r.Backlog),
 			AckTimeout: r.LongestAckTimeout, Backoff: r.LongestRedeliveryBackoff, Delay: r.LongestDeliveryDelay, Redelivered: r.RedeliveredMessageCount,
 		},
+	}
+	if r.givenUpOrders != nil {
+		list = append(list, properties.Ledger{Name: properties.LedgerGivenUp, GivenUp: r.givenUpOrders})
 	}
 	if r.PendingCount != nil {
 		list = append(list, properties.Ledger{Name: properties.LedgerPending, Pending: r.PendingCount})

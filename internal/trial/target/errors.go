@@ -88,6 +88,7 @@ const (
 	StageOrder     Stage = "order"     // the app does not accept an order
 	StageCommitted Stage = "committed" // the manifest's `committed` query fails
 	StagePending   Stage = "pending"   // the manifest's `pending` query fails
+	StageGivesUp   Stage = "gives-up"  // the manifest's query limits.gives-up fails
 	StageLog       Stage = "log"       // the broker's log is too long
 	StageApplied   Stage = "applied"   // the manifest's `applied` query fails
 )

@@ -10,6 +10,7 @@ package facts
 
 import (
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/giveup"
 )
 
 // Facts holds everything that is known about one trial, grouped by topic. The value does not change after [New]
@@ -28,6 +29,9 @@ type Facts struct {
 	ExpectedEvents ExpectedEvents
 	Delays         Delays
 	Restarts       Restarts
+	// GiveUps knows the traces of the events that the sender has given up. IsGivenUp holds the orders that they excuse.
+	GiveUps   *giveup.Tracker
+	IsGivenUp map[string]bool
 }
 
 // New derives the facts from a history. The result is meaningful only if the history is valid.
@@ -38,7 +42,9 @@ func New(events []history.Event) *Facts {
 	commits := newCommits(view, traffic, orders)
 	log := newLog(view, traffic, orders)
 	deliveries := newDeliveries(view, traffic, health)
+	giveUps := giveup.Track(events)
 	return &Facts{
+		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil),
 		History: view, Trial: view.Trial, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
 		Delays:         newDelays(view, orders),
 		Effects:        newEffects(view),

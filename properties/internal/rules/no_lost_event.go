@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -23,7 +24,7 @@ func noLostEvent() Rule {
 			"brings it. It is stuck if it is still pending and no probe brings it, or if the relay is in a crash loop. If the broker acknowledged " +
 			"an event and no longer holds it, the broker lost it, and the verdict is unknown. If the broker dropped an event as a duplicate " +
 			"because two events had the same id or sequence number, the target lost it. The event of a poison order is not due, and " +
-			"neither is a later event of the same customer.",
+			"neither is a later event of the same customer. Nor is an event that the query limits.gives-up shows after an attempt has failed.",
 		Judge: JudgeLostEvents,
 	}
 }
@@ -32,7 +33,7 @@ func noLostEvent() Rule {
 func JudgeLostEvents(f *facts.Facts) (r Finding) {
 	whyEventsMayCome := sync.OnceValue(func() string { return whyEventMayStillCome(f) }) // it walks the history
 	for _, order := range f.Orders.All {
-		if !f.Orders.IsCommitted(order) || f.History.IsProbeOrder(order) || f.History.Excuses.Cover(order) {
+		if !f.Orders.IsCommitted(order) || f.History.IsProbeOrder(order) || f.History.Excuses.Cover(order) || f.IsGivenUp[order] {
 			continue
 		}
 		missing, expected := f.ExpectedEvents.CountMissing(order)
@@ -133,7 +134,7 @@ const (
 // publishNotes returns notes that say what happened to the order's publishes, or that the order was never
 // published.
 func publishNotes(f *facts.Facts, order string) []string {
-	notes := append(f.Publishes.NotStoredNotes(order), f.Health.CrashLoopNotes(f.History.Publisher())...)
+	notes := slices.Concat(f.Publishes.NotStoredNotes(order), f.Health.CrashLoopNotes(f.History.Publisher()), whyNotGivenUpNotes(f, order))
 	if f.Log.UnroutableCountByOrder[order] > 0 {
 		notes = append(notes, "the broker accepted an event of "+order+" and had no queue for it: the broker confirms such a message and discards it")
 	}

@@ -39,5 +39,5 @@ func isRetryingPoison(f *facts.Facts) bool {
 // wasReleasedTooLate reports whether an event that was not due went out when the harness had stopped waiting. The
 // consumers then had no time to apply it.
 func wasReleasedTooLate(f *facts.Facts, event facts.LoggedEvent) bool {
-	return f.History.Excuses.Cover(event.OrderToken) && facts.HappenedAfter(event.FirstReading, f.History.Drain)
+	return (f.History.Excuses.Cover(event.OrderToken) || f.IsGivenUp[event.OrderToken]) && facts.HappenedAfter(event.FirstReading, f.History.Drain)
 }

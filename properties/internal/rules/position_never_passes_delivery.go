@@ -57,7 +57,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	isSeen, isReported := map[history.Carried]bool{}, map[string]bool{}
 	for _, publish := range f.Traffic.Where((*facts.Exchange).IsPublish) {
 		for _, event := range publish.CarriedEvents {
-			if !isSeen[event] && !isReported[event.Order] && event.Order != "" && f.History.Call(event.Order) != nil && !f.History.Excuses.Cover(event.Order) {
+			if !isSeen[event] && !isReported[event.Order] && event.Order != "" && f.History.Call(event.Order) != nil && !f.History.Excuses.Cover(event.Order) && !f.IsGivenUp[event.Order] {
 				isReported[event.Order] = j.judgeFirstPublish(&r, publish, event)
 			}
 			isSeen[event] = true
