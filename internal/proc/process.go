@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -68,6 +69,7 @@ type Process struct {
 	stdoutLines      *lineQueue
 	onLine           func(line string) // may be nil
 	done             chan struct{}
+	lastPeerPID      atomic.Int64 // the child in which [FindPeer] last found a socket
 
 	mu          sync.Mutex
 	hasExited   bool // once true, no signal may be sent, because the pid may be reused
