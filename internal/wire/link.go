@@ -106,8 +106,8 @@ func addLink(b *Board, name faults.Link, listen, upstream string, protocol Proto
 	return l, b.network.add(l)
 }
 
-// Entrance is a proxy without a listener. It serves an instance in a network namespace, whose connections are accepted
-// there. The proxy gets the instance's own sockets, so every fault acts on them as it does behind a listener.
+// Entrance is a proxy without a listener. It serves an instance whose connections are accepted elsewhere, such as in its
+// network namespace. The proxy gets the instance's own sockets, so every fault acts on them as it does behind a listener.
 type Entrance struct{ link *link }
 
 // NewEntrance adds a link to the Board. The parameter addr is the host:port at which the instance reaches the proxy.
@@ -118,7 +118,7 @@ func NewEntrance(b *Board, name faults.Link, addr, upstream string, protocol Pro
 
 // handedConn holds the two ends of a connection that came through an [Entrance].
 type handedConn struct {
-	client *net.TCPConn
+	client net.Conn
 	server io.Closer
 }
 
@@ -140,7 +140,15 @@ func (e Entrance) Admit(client *net.TCPConn, firstBytes []byte, wrap func(server
 	if wrap != nil {
 		server = wrap(socket)
 	}
-	handed := &handedConn{client, server}
+	l.startHandedConn(client, firstBytes, server, upstream)
+}
+
+// Join puts the proxy between two ends that the harness itself holds, and closes both in the end. The link's codec must
+// be a [frame.Heartbeater], because such a connection has no socket that could be made silent.
+func (e Entrance) Join(client, server net.Conn) { e.link.startHandedConn(client, nil, server, "") }
+
+func (l *link) startHandedConn(client net.Conn, firstBytes []byte, server io.ReadWriteCloser, upstream string) {
+	b, handed := l.board, &handedConn{client, server}
 	b.setupMu.Lock() // the two directions of a connection must start one after the other, and not during Close
 	defer b.setupMu.Unlock()
 	b.mu.Lock()
@@ -151,7 +159,7 @@ func (e Entrance) Admit(client *net.TCPConn, firstBytes []byte, wrap func(server
 		handed.close()
 		return
 	}
-	name := client.RemoteAddr().String() + client.LocalAddr().String()
+	name := fmt.Sprintf("%p", handed)
 	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"upstream", io.MultiReader(bytes.NewReader(firstBytes), client), server, stream.Upstream)
 	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"downstream", server, client, stream.Downstream)
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 
@@ -72,7 +73,7 @@ func (l *link) silenceOpenConns() (silencedConns, error) {
 // openBlackHole returns nil if the connection has ended.
 func (c *conn) openBlackHole() (*blackHole, error) {
 	if c.handed != nil { // its addresses would not identify it, because another namespace may have the same
-		return openBlackHoleOn(c.handed.client)
+		return openBlackHoleOn(c.handed.client.(*net.TCPConn))
 	}
 	proxy, _ := netip.ParseAddrPort(c.link.proxy.Listen) // openBlackHole refuses an invalid address
 	return openBlackHole(proxy, c.clientAddr)
