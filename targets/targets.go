@@ -66,6 +66,7 @@ const (
 	EnvTopic       = manifest.EnvTopic
 	EnvStream      = manifest.EnvStream
 	EnvInstance    = manifest.EnvInstance
+	EnvSharedURL   = manifest.EnvSharedURL
 	EnvPort        = manifest.EnvPort
 )
 

@@ -57,6 +57,11 @@ type Descriptor struct {
 	HasFIFOQueues bool
 	// IsFinal means that messages end at this destination: nobody subscribes to it, so there is no built-in consumer.
 	IsFinal bool
+	// HasSharedURL means that services keep the destination's address in their database, so that an instance may dial
+	// an address that is not its own.
+	HasSharedURL bool
+	// CallsConsumer means that the target's consumer is a server, to which the destination passes each request.
+	CallsConsumer bool
 	// IsEmulatedInMemory means that the harness runs an emulator which would lose everything in a restart.
 	IsEmulatedInMemory bool
 

@@ -84,7 +84,7 @@ func httpDescriptor() Descriptor {
 	return Descriptor{
 		Kind: HTTP, DisplayName: "HTTP", Noun: "endpoint", ClientURLScheme: "http", DefaultPort: "80",
 		WordForTopic: "a path", CheckTopic: checkHTTPPath,
-		IsFinal: true, IsEmulatedInMemory: true, ConnectsOnDemand: true,
+		IsFinal: true, IsEmulatedInMemory: true, ConnectsOnDemand: true, HasSharedURL: true, CallsConsumer: true,
 		DefaultRefusals: []faults.Refusal{ServiceUnavailable, InternalServerError, TooManyRequests, SlowAnswer},
 		// A sender may answer 413 by splitting its bundle, which never ends for a single event.
 		PoisonRefusal: BadRequest, Refusals: httpRefusals,

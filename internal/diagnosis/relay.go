@@ -56,6 +56,9 @@ func (e missingEvent) wrongStep(why, fix string) Step {
 }
 
 func (e missingEvent) explain() Step {
+	if step, found := e.explainReceiver(); found {
+		return step
+	}
 	if len(e.observation.facts.PublishedMessages) > 0 {
 		return e.explainPublishedButNotStored()
 	}

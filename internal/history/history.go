@@ -127,6 +127,12 @@ func (t *Trial) EndsAtDestination() bool {
 	return brokers.Of(t.Destination).IsFinal && !slices.Contains(t.Roles, string(faults.Consumer))
 }
 
+// CallsConsumer reports whether the destination passes its requests to the target's consumer. The log then holds the events
+// that the consumer has accepted.
+func (t *Trial) CallsConsumer() bool {
+	return brokers.Of(t.Destination).CallsConsumer && slices.Contains(t.Roles, string(faults.Consumer))
+}
+
 // Waits holds the settings that decide how long a trial waits.
 type Waits struct {
 	// Deadline is the manifest's delivery deadline. Stated is false if the manifest has none, and this is the default.

@@ -24,6 +24,9 @@ const (
 type Probe struct {
 	Kind ProbeKind   `json:"kind"`
 	Role faults.Role `json:"role"`
+	// WithConsumer means that a probe on the publisher also moves the consumer's time, or restarts the consumer, because the
+	// destination calls that consumer and gets no 2xx.
+	WithConsumer bool `json:"with_consumer,omitempty"`
 	// Decided is the point of the history at which the harness chose the probe.
 	Decided Decision `json:"decided"`
 	// Order is the token of the order that a [ProbeOrder] places.

@@ -91,6 +91,8 @@ func (a Attempt) fix(broker brokers.Kind) string {
 		return fmt.Sprintf("it expects %s at %s, so write broker: {kind: %s} if its events go there", spoken.DisplayName, a.Addr(), spoken.Kind)
 	case a.Protocol == ProtocolRedis:
 		return fmt.Sprintf("it expects Redis at %s, so start one under services, with replaces: [%d]", a.Addr(), a.Port)
+	case a.Protocol == ProtocolTLS && Protocol(broker) == ProtocolHTTP:
+		return fmt.Sprintf("it uses TLS at %s, so write that URL with http:// if its events go there, or else turn the call off with env", a.Addr())
 	case a.Protocol == ProtocolTLS && (a.Port != 443 || strings.HasPrefix(a.Host, "sqs.")):
 		return fmt.Sprintf("it uses TLS at %s, so turn TLS off with env if that is its database or its broker", a.Addr())
 	case a.Protocol == ProtocolUnknown && broker == brokers.NATS && !isPortOfOtherGreetingServer(a.Port):

@@ -4,8 +4,11 @@ import (
 	"crypto/sha1"
 	"fmt"
 	"hash/crc32"
+	"net/url"
 	"strconv"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
 // Addresses holds the values that a template can use, such as {{.Postgres.URL}}, {{.Broker.URL}} and {{.Topic}}.
@@ -41,6 +44,31 @@ type PostgresAddress struct {
 // instance's own proxy.
 type BrokerAddress struct {
 	URL, Addr, Host, Port, User, Password string
+	// SharedURL is the same for all instances of a trial. It is empty unless [Manifest.HasSharedURL].
+	SharedURL string
+}
+
+// WithSharedBroker returns the addresses for a template whose result is stored, and then used by any instance.
+func WithSharedBroker(a Addresses) Addresses {
+	if shared, err := url.Parse(a.Broker.SharedURL); err == nil && shared.Host != "" {
+		a.Broker.URL, a.Broker.Addr, a.Broker.Host, a.Broker.Port = a.Broker.SharedURL, shared.Host, shared.Hostname(), shared.Port()
+	}
+	return a
+}
+
+// HasSharedURL reports whether the instances get a [BrokerAddress.SharedURL]. Containers get none, because each has a
+// network of its own.
+func (m Manifest) HasSharedURL() bool {
+	publisher := m.Relay.Process
+	if m.Relay.InApp {
+		publisher = m.App.Process
+	}
+	return brokers.Of(m.Broker.Kind).HasSharedURL && !publisher.InContainer()
+}
+
+// CallsConsumer reports whether the destination passes its requests to the target's consumer.
+func (m Manifest) CallsConsumer() bool {
+	return m.Consumer != nil && brokers.Of(m.Broker.Kind).CallsConsumer
 }
 
 // Index returns the instance's number within its role, from 0. Templates use it as {{.Index}}.

@@ -130,7 +130,7 @@ func checkBuild(commands []Command, f *problemList) {
 func rejectAddressTemplate(key, text string, f *problemList) {
 	usesAddress := templateDependsOn(text, nil, func(a *Addresses, w string) {
 		a.Postgres = PostgresAddress{w, w, w, w, w, w}
-		a.Broker = BrokerAddress{w, w, w, w, w, w}
+		a.Broker = BrokerAddress{w, w, w, w, w, w, w}
 		a.Topic, a.Stream, a.Instance, a.Port, a.Files = w, w, w, w, w
 		a.Services = map[string]ServiceAddress{}
 		for _, name := range f.serviceNames {

@@ -14,6 +14,8 @@ const (
 	EnvTopic       = "OUTBOXTEST_TOPIC"
 	EnvStream      = "OUTBOXTEST_STREAM"
 	EnvInstance    = "OUTBOXTEST_INSTANCE"
+	// EnvSharedURL is set only if the destination has an address that is the same for all instances.
+	EnvSharedURL = "OUTBOXTEST_BROKER_SHARED_URL"
 	// EnvPort has no OUTBOXTEST_ prefix, because many services already read PORT.
 	EnvPort = "PORT"
 )
@@ -36,6 +38,9 @@ func Environment(a Addresses) []string {
 		EnvStream + "=" + a.Stream,
 		EnvInstance + "=" + a.Instance,
 	}
+	if a.Broker.SharedURL != "" {
+		environment = append(environment, EnvSharedURL+"="+a.Broker.SharedURL)
+	}
 	if a.Port != "" {
 		environment = append(environment, EnvPort+"="+a.Port)
 	}
@@ -47,7 +52,7 @@ func Environment(a Addresses) []string {
 func FromEnvironment(getenv func(string) string) (Addresses, error) {
 	a := Addresses{
 		Postgres: PostgresAddress{URL: getenv(EnvPostgresURL)},
-		Broker:   BrokerAddress{URL: getenv(EnvBrokerURL)},
+		Broker:   BrokerAddress{URL: getenv(EnvBrokerURL), SharedURL: getenv(EnvSharedURL)},
 		Topic:    getenv(EnvTopic),
 		Stream:   getenv(EnvStream),
 		Instance: getenv(EnvInstance),

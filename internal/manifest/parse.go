@@ -152,6 +152,9 @@ func (t Target) WithDefaults() Target {
 	if t.Consumer != nil {
 		consumer := *t.Consumer
 		consumer.Replicas = max(consumer.Replicas, 1)
+		if t.CallsConsumer() && consumer.Ready == (Ready{}) {
+			consumer.Ready.Port = true
+		}
 		t.Consumer = &consumer
 	}
 	t.Services = maps.Clone(t.Services)

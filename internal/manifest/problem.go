@@ -53,6 +53,7 @@ type problemList struct {
 	positionByKey map[string]yamlfile.Position
 	problems      Problems
 	serviceNames  []string // the side services that templates may name
+	hasSharedURL  bool
 }
 
 func newProblemList(source string) *problemList {

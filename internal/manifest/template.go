@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"text/template"
 
@@ -165,8 +166,13 @@ func templateDependsOn(text string, saved []string, vary func(a *Addresses, word
 func checkTemplate(f *problemList, key, text string, n templateScope) (string, bool) {
 	n = n.withServices(f.serviceNames)
 	out, err := expandTemplate(text, n.sampleData, "missingkey=error")
-	if err != nil {
-		f.add(key, "%v; known: %s", err, strings.Join(n.allowedNames, ", "))
+	const sharedURL = ".Broker.SharedURL"
+	switch {
+	case err != nil:
+		known := slices.DeleteFunc(slices.Clone(n.allowedNames), func(name string) bool { return name == sharedURL && !f.hasSharedURL })
+		f.add(key, "%v; known: %s", err, strings.Join(known, ", "))
+	case !f.hasSharedURL && templateDependsOn(text, nil, func(a *Addresses, word string) { a.Broker.SharedURL = word }):
+		f.add(key, "{{%s}} exists only with broker: {kind: http}, and not for a sender in a container; write {{.Broker.URL}}", sharedURL)
 	}
 	return out, err == nil
 }

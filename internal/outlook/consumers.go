@@ -92,6 +92,9 @@ func (c *consumers) connectedAt(instance string, since time.Duration) (at time.D
 func (f *Fold) consumersAvailableSince(now time.Duration) time.Duration {
 	healthy := f.health.healthySince(now, f.Limits.DryRun)
 	since := f.calmSince(now)
+	if f.receiver != nil {
+		return since // such a consumer is available when it is ready
+	}
 	for _, p := range f.health.running(faults.Consumer) {
 		at, isConnected := f.consumers.connectedAt(p.instance, healthy)
 		switch {

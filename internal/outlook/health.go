@@ -16,6 +16,8 @@ type health struct {
 	// briefServerFaults holds the active restarts and failovers that end as soon as the server is back.
 	briefServerFaults    map[int]bool
 	wasServerInterrupted bool
+	// callerOfConsumer is the publisher, if its requests wait for the consumer. The consumer's trouble is then its own too.
+	callerOfConsumer faults.Role
 	// disturbedAt is when a fault last began or ended, or a process started, became ready or ended.
 	disturbedAt time.Duration
 	// lastFaultAt is when a fault last began or ended, and lastFiredAt is when one began.
@@ -114,7 +116,9 @@ func (h *health) observeProcess(at time.Duration, change *history.Process) {
 		}
 	case p == nil:
 	case change.What == history.ProcessReady:
-		p.isStarting, p.readyAt = false, at
+		if p.isStarting, p.readyAt = false, at; h.callerOfConsumer != "" && p.role == faults.Consumer && h.lastFiredAt > 0 {
+			h.longestOutage = max(h.longestOutage, at-p.startedAt) // the publisher's requests fail while the consumer starts
+		}
 	case change.Ended():
 		p.hasEnded = true
 	}
@@ -141,7 +145,8 @@ func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 	} else {
 		// A client backs off for as long as its link fails, whether the link is cut or its requests are refused.
 		traits := faults.Kind(fault.Do).Traits()
-		if firedAt, active := h.firedAtByActiveFault[fault.Index]; active && traits.ActsOn == faults.ALink && traits.For != faults.Forbidden {
+		failsRequests := traits.ActsOn == faults.ALink && traits.For != faults.Forbidden || h.callerOfConsumer != "" && history.RoleOf(fault.On) == faults.Consumer
+		if firedAt, active := h.firedAtByActiveFault[fault.Index]; active && failsRequests {
 			h.longestOutage = max(h.longestOutage, at-firedAt)
 		}
 		delete(h.firedAtByActiveFault, fault.Index)
@@ -257,6 +262,9 @@ func (h *health) lastOpenAt(role faults.Role) (at time.Duration) {
 // timeToNoticeSilence returns how long the role's processes may need to notice that a silence has ended their
 // connections. It returns 0 if they have no such connections.
 func (h *health) timeToNoticeSilence(role faults.Role) (longest time.Duration) {
+	if role == h.callerOfConsumer {
+		longest = h.timeToNoticeSilence(faults.Consumer)
+	}
 	for _, p := range h.running(role) {
 		if p.silentConns > 0 {
 			longest = max(longest, time.Duration(min(max(p.silentConns, minSilentConns), maxSilentConns))*silentConnTime)

@@ -83,6 +83,8 @@ type ledgers struct {
 	pendingChangedAt time.Duration
 	// broker is the last reading of what the broker holds for the consumers.
 	broker history.Ledger
+	// hasNoBacklog is true if an event joins the log only when the consumer has accepted it.
+	hasNoBacklog bool
 	// consumersChangedAt is when the effects or the broker's backlog last changed.
 	consumersChangedAt       time.Duration
 	hasOpenBrokerTransaction bool
@@ -303,7 +305,7 @@ func (l *ledgers) isBacklogEmpty() bool {
 			known++
 		}
 	}
-	return len(l.broker.Broker) > 0 && (known == 0 || known == len(l.consumers))
+	return l.hasNoBacklog || len(l.broker.Broker) > 0 && (known == 0 || known == len(l.consumers))
 }
 
 func addToSet(sets map[string]map[string]bool, key, value string) {

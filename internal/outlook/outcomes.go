@@ -19,6 +19,8 @@ type Delay struct {
 	LastFault string
 	// BroughtBy is the probe after which a stalled or late item came.
 	BroughtBy history.ProbeKind
+	// WasConsumerRestarted is true if the restart that brought the item included a consumer that the destination calls.
+	WasConsumerRestarted bool
 	// WasSkipped is true if the extra order's event or effect came, and the item did not.
 	WasSkipped bool
 	// WasSilent is true if the role had a silent connection that it had not noticed.
@@ -71,11 +73,14 @@ func Conclude(h []history.Event) (c Conclusion) {
 	f, end := New(nil), waitEnd{at: Indefinitely, hasOutcome: map[faults.Role]bool{}}
 	for i := range h {
 		e := &h[i]
-		if p := e.Probe; p != nil && p.Role == faults.Consumer && len(p.Columns) > 0 && !c.HasMovedConsumerTime {
+		if p := e.Probe; p != nil && (p.Role == faults.Consumer || p.WithConsumer) && len(p.Columns) > 0 && !c.HasMovedConsumerTime {
 			c.HasMovedConsumerTime, c.AppliedTwiceBefore = true, f.ledgers.repeatedEffects()
 		}
 		if e.Drain != nil && e.Drain.Looping != "" { // the role has been restarted many times
-			end.hasOutcome[history.RoleOf(e.Drain.Looping)] = true
+			role := history.RoleOf(e.Drain.Looping)
+			if end.hasOutcome[role] = true; role == faults.Consumer && f.receiver != nil {
+				end.hasOutcome[f.publisher] = true
+			}
 		}
 		f.Observe(e)
 		for _, action := range actionsBySeq[e.Seq] {
@@ -142,7 +147,7 @@ func (v inquiryReview) delayOf(item Item) Delay {
 			d.Outcome = history.Lost
 		}
 	case restart != nil && arrivedAt > restart.at:
-		d.Outcome, d.BroughtBy = history.Stalled, history.ProbeRestart
+		d.Outcome, d.BroughtBy, d.WasConsumerRestarted = history.Stalled, history.ProbeRestart, restart.WithConsumer
 		newerAt, hasNewer := v.fold.ledgers.newerArrivedAt(v.inquiry, item)
 		d.MayComeFromElapse = v.mayRememberTime && hasNewer && newerAt <= restart.at
 	// A relay that sleeps until a row is due has not noticed that the time has moved. The extra order only woke it.

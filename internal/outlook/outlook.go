@@ -136,6 +136,7 @@ type Fold struct {
 	ledgers   ledgers
 	consumers consumers
 	backlog   backlog
+	receiver  *receiver // nil unless the destination calls the consumer
 	inquiries []*inquiry
 	// lastStepAt is when the workload last did something, or when a probe began.
 	lastStepAt time.Duration
@@ -154,6 +155,9 @@ func (f *Fold) Observe(e *history.Event) {
 	case e.Trial != nil:
 		f.Limits, f.publisher = LimitsOf(e.Trial), e.Trial.Publisher()
 		f.ledgers.observeHeader(e.Trial)
+		if e.Trial.CallsConsumer() {
+			f.receiver, f.health.callerOfConsumer, f.ledgers.hasNoBacklog = newReceiver(), f.publisher, true
+		}
 		if e.Trial.Baseline != nil {
 			f.consumers.applyDelay = e.Trial.Baseline.Later
 		}
@@ -171,6 +175,7 @@ func (f *Fold) Observe(e *history.Event) {
 	f.backlog.observe(e, f)
 	f.relays.observe(e, f.publisher, &f.ledgers)
 	f.consumers.observe(e)
+	f.receiver.observe(e)
 }
 
 // Ask returns the outlook of a wait.

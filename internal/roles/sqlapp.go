@@ -27,7 +27,7 @@ func RunSQLApp(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the addresses: %w", err)
 	}
-	app := &sqlApp{addresses: addresses, statements: s.Statements, db: lazyConn{url: addresses.Postgres.URL}}
+	app := &sqlApp{addresses: manifest.WithSharedBroker(addresses), statements: s.Statements, db: lazyConn{url: addresses.Postgres.URL}}
 	defer app.db.disconnect(context.Background())
 	return app.serve(ctx)
 }

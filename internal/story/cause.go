@@ -67,7 +67,7 @@ type causeRule struct {
 
 // causeRules returns all rules, in the order in which they are tried.
 func causeRules(c causeChecks) []causeRule {
-	return slices.Concat(failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), generalRules(c), c.setup.rulesLast())
+	return slices.Concat(failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), receiverChecks{c.app.trace}.causeRules(), generalRules(c), c.setup.rulesLast())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
@@ -78,9 +78,9 @@ func generalRules(c causeChecks) []causeRule {
 	const lost, ghost, once = properties.NoLostEvent, properties.NoGhostEvent, properties.AppliedOnce
 	const useOneTransaction = "Write the order and its outbox row in one transaction, and publish from that row."
 	const recordWithEffect = "Insert the event's own id and the consumer's name under a unique key, in the same transaction as the effect."
-	timeout := Cause{noTimeout, "A call waits forever on a silent connection, or its timeout error ends the loop.", "Set a client-side timeout on every call, and reconnect when it expires."}
+	timeout := noTimeoutCause()
 	position := Cause{"position-before-publish", "The relay confirms the slot's position before the broker has the event.", "Confirm a transaction only when the broker has acknowledged all of its events."}
-	loop := Cause{crashLoop, "Every restarted process exits because of the state that the fault left behind.", "Handle half-finished work at startup, and do not treat a duplicate as an error. The process's log shows where it exits."}
+	loop := crashLoopCause()
 	gaveUp := Cause{gaveUpAfterError, "The role gives up on the event after a server's error, and never tries it again.", "Retry after every error that can pass. Set aside only an event that can never succeed."}
 	keepsFailing := Cause{requestKeepsFailing, "The server refuses the same request again and again, so the role makes no progress.", "Change the request so that it can succeed in this state. Repeating it is not enough."}
 	readOnly := Cause{"read-only-connection-kept", "The role keeps a connection on which Postgres refuses every write with the error 25006, as a former primary does.", "Close the connection after the error 25006, and remove it from the pool. A new connection reaches the new primary."}
@@ -158,6 +158,14 @@ func generalRules(c causeChecks) []causeRule {
 	// Poison explains more than the server's error that it brings about. No earlier release had poison orders.
 	firstAboutErrors := slices.IndexFunc(rules, func(r causeRule) bool { return r.Name == gaveUpAfterError })
 	return append(slices.Insert(rules, firstAboutErrors, c.poison.causeRules()...), c.rows.causeRules()...)
+}
+
+func noTimeoutCause() Cause {
+	return Cause{noTimeout, "A call waits forever on a silent connection, or its timeout error ends the loop.", "Set a client-side timeout on every call, and reconnect when it expires."}
+}
+
+func crashLoopCause() Cause {
+	return Cause{crashLoop, "Every restarted process exits because of the state that the fault left behind.", "Handle half-finished work at startup, and do not treat a duplicate as an error. The process's log shows where it exits."}
 }
 
 func noFallbackPoll() Cause {

@@ -47,9 +47,9 @@ func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
 }
 
 // hasBrokerName reports whether name is the broker's name for this consumer. If the target has only one consumer,
-// every name matches.
+// or one request serves all of them, every name matches.
 func (c consumerChecks) hasBrokerName(name string) bool {
-	return name == c.name || slices.Equal(c.trace.view.Trial.Consumers, []string{c.name})
+	return name == c.name || c.name != "" && c.trace.view.Trial.CallsConsumer() || slices.Equal(c.trace.view.Trial.Consumers, []string{c.name})
 }
 
 // isAck reports whether the exchange acknowledges one of the deliveries.
@@ -222,4 +222,50 @@ func (c consumerChecks) wroteDedupRecordBeforeEffect() bool {
 func (c consumerChecks) ackedBeforeEffect() bool {
 	return c.firstFault != nil && c.ackedWithoutEffect() && !c.foundDedupRecord() &&
 		(len(c.deliveries) == 1 || c.anyQueryAfterDelivery(exchange.Refused))
+}
+
+// receiverChecks holds the checks for a consumer that the destination calls. An event that such a consumer does not accept
+// is missing from the log, although the publisher may be without fault.
+type receiverChecks struct{ trace *orderTrace }
+
+func (r receiverChecks) causeRules() []causeRule {
+	const lost = properties.NoLostEvent
+	return []causeRule{
+		{lost, r.inCrashLoop, crashLoopCause()},
+		{lost, r.waitsOnSilentLink, noTimeoutCause()},
+		{lost, r.keepsRefusing, Cause{"receiver-keeps-refusing", "The sender keeps trying, and the consumer accepts no attempt although every fault is over.",
+			"Let the consumer replace a broken connection to Postgres, and answer a duplicate with a 2xx. The consumer's log shows its error."}},
+	}
+}
+
+func (r receiverChecks) inCrashLoop() bool {
+	return r.trace.view.Trial.CallsConsumer() && r.trace.inCrashLoop(faults.Consumer)
+}
+
+// waitsOnSilentLink reports whether the consumer got the event, and has left it unanswered since its link went silent.
+func (r receiverChecks) waitsOnSilentLink() bool {
+	t := r.trace
+	return t.view.Trial.CallsConsumer() && t.waitsOnSilentLink(faults.Consumer) && t.exchanges.any(func(delivery exchange) bool {
+		return delivery.sentLabel == label.Deliver && delivery.mentionsOrder(t.order) &&
+			!t.exchanges.any(func(x exchange) bool { return x.Conn == delivery.Conn && x.settlesMessage() })
+	})
+}
+
+// keepsRefusing reports whether the sender tried several times after the last fault, until late in the wait, and got an
+// error that the harness had not injected each time.
+func (r receiverChecks) keepsRefusing() bool {
+	const minAttempts = 2
+	t := r.trace
+	if !t.view.Trial.CallsConsumer() {
+		return false
+	}
+	calmSince := 0
+	for _, e := range t.view.Events {
+		if e.Fault != nil || e.Process != nil && e.Process.What == history.ProcessReady {
+			calmSince = e.Seq
+		}
+	}
+	answered := slices.DeleteFunc(slices.Clone(t.publishes), func(x exchange) bool { return x.First.Seq < calmSince || x.Answer == nil })
+	return len(answered) >= minAttempts && !t.ledgers.nothingPending() && answered[len(answered)-1].sentAt > t.secondHalfOfWait() &&
+		!answered.any(func(x exchange) bool { return !x.Refused() || x.Answer.Wire.RefusedWith != "" })
 }

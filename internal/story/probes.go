@@ -70,7 +70,7 @@ func readProbes(h []history.Event, t *orderTrace, v properties.Violation) probeR
 		}
 		switch {
 		case current < 0:
-		case e.Process != nil && e.Process.What == history.ProcessStarted && history.RoleOf(e.Process.Instance) == t.owingRole:
+		case e.Process != nil && e.Process.What == history.ProcessStarted && r.list[current].actsOn(history.RoleOf(e.Process.Instance)):
 			r.list[current].restarted = append(r.list[current].restarted, e.Process.Instance)
 		case e.Answer != nil && e.Answer.Order == r.list[current].Order:
 			r.list[current].wasNotTaken = e.Answer.Outcome == history.Failed
@@ -83,6 +83,10 @@ func readProbes(h []history.Event, t *orderTrace, v properties.Violation) probeR
 	}
 	r.list = joinTimeProbes(r.list)
 	return r
+}
+
+func (p probe) actsOn(role faults.Role) bool {
+	return role == p.Role || role == faults.Consumer && p.WithConsumer
 }
 
 // joinTimeProbes tells time probes that follow one another as one probe that moved the time by their sum.
@@ -247,7 +251,7 @@ func (r probeResults) sentence(role faults.Role) string {
 		return text + "."
 	}
 	switch {
-	case r.violation.Outcome == history.Stalled && bringer != nil:
+	case r.violation.Outcome == history.Stalled && bringer != nil && !bringer.WithConsumer:
 		return fmt.Sprintf("The %s had only stalled: %s after %s.", role, r.came(subject), r.whatBroughtIt())
 	case bringer != nil:
 		return fmt.Sprintf("In the end %s, after %s.", r.came(subject), r.whatBroughtIt())

@@ -98,8 +98,9 @@ func faultsAffectingOrder(v *history.View, order string) (list []*history.Event)
 
 // firstFault returns the first of t.faults on a role or on one of its servers, or nil. If kinds are given, only those count.
 func (t *orderTrace) firstFault(role faults.Role, kinds ...faults.Kind) *history.Event {
+	callsConsumer := role == t.view.Publisher() && t.view.Trial.CallsConsumer() // the consumer is then one of its servers
 	for _, e := range t.faults {
-		if (history.RoleOf(e.Fault.On) == role || e.Fault.InterruptedServer() != "") && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
+		if on := history.RoleOf(e.Fault.On); (on == role || callsConsumer && on == faults.Consumer || e.Fault.InterruptedServer() != "") && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
 			return e
 		}
 	}

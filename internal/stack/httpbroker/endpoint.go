@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
@@ -84,6 +85,8 @@ type Stream struct {
 	endpoint *Endpoint
 	// paths are the patterns of the layout. Without any, every path counts.
 	paths []string
+	// consumer is nil unless the target's consumer answers the requests.
+	consumer atomic.Pointer[broker.ConsumerCall]
 }
 
 // NewStream returns an empty log, which gets the requests of all connections from now on.

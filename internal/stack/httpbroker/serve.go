@@ -22,13 +22,13 @@ const maxBodyBytes = 32 << 20
 func (s *Stream) serve(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyBytes))
 	if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
-		answer(w, http.StatusRequestEntityTooLarge)
+		writeAnswer(w, ownAnswer(http.StatusRequestEntityTooLarge))
 		return
 	} else if err != nil {
 		panic(http.ErrAbortHandler) // this closes the connection without an answer
 	}
 	if !httpwire.IsPublish(r, s.paths) {
-		answer(w, http.StatusOK)
+		writeAnswer(w, s.askConsumer(r, body, nil))
 		return
 	}
 	refusal, err := brokers.Of(brokers.HTTP).Refusal(faults.Refusal(r.Header.Get(httpwire.RefusalHeader)))
@@ -40,13 +40,18 @@ func (s *Stream) serve(w http.ResponseWriter, r *http.Request) {
 	s.accept(w, r, body, refusal.AnswerDelay)
 }
 
-// accept adds a request to the log, and answers it after the delay. The request counts even if its sender has hung up.
+// accept adds a request to the log unless the consumer refuses it, and answers it after the delay. The request counts even
+// if its sender has hung up.
 func (s *Stream) accept(w http.ResponseWriter, r *http.Request, body []byte, delay time.Duration) {
-	s.Append(broker.Message{Topic: httpwire.PathOf(r), Key: r.URL.RawQuery, Header: r.Header, Data: body})
+	event := broker.Message{Topic: httpwire.PathOf(r), Key: r.URL.RawQuery, Header: r.Header, Data: body}
+	answer := s.askConsumer(r, body, &event)
+	if answer.Status/100 == 2 {
+		s.Append(event)
+	}
 	if delay > 0 && server.Sleep(r.Context(), delay) != nil {
 		panic(http.ErrAbortHandler)
 	}
-	answer(w, http.StatusOK)
+	writeAnswer(w, answer)
 }
 
 func refuse(w http.ResponseWriter, refusal brokers.Refusal) {
@@ -54,12 +59,5 @@ func refuse(w http.ResponseWriter, refusal brokers.Refusal) {
 		w.Header().Set("Retry-After", strconv.Itoa(int(refusal.RetryAfter.Seconds())))
 	}
 	status, _ := strconv.Atoi(string(refusal.Name)) // a refusal that stores nothing has the name of its status
-	answer(w, status)
-}
-
-// answer sends an empty JSON object, because some senders parse every answer.
-func answer(w http.ResponseWriter, status int) {
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
-	_, _ = io.WriteString(w, "{}") // the sender may have hung up
+	writeAnswer(w, ownAnswer(status))
 }

@@ -57,6 +57,11 @@ func (p *Prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	p.Nemesis.Health.TolerateTargetErrors()
 	if probe.Kind == history.ProbeRestart {
 		p.record(probe)
+		if probe.WithConsumer {
+			if err := p.Nemesis.Restart(faults.Consumer); err != nil {
+				return err
+			}
+		}
 		return p.Nemesis.Restart(probe.Role)
 	}
 	if len(p.UnusedOrders) == 0 {
@@ -84,9 +89,9 @@ func (p *Prober) moveTime(ctx context.Context, probe history.Probe) error {
 	liveSince := recorder.Ask(p.Recorder, func(f *outlook.Fold, now time.Duration) time.Duration { return f.LiveSince(probe.Role, now) })
 	moved, err := p.DB.MoveTimeBack(ctx, postgres.TimeShift{
 		By: probe.Moved, LiveSince: p.Recorder.StartTime.Add(liveSince),
-		Skip: func(table string) bool { return use.belongsToOtherSide(probe.Role, table) },
+		Skip: func(table string) bool { return !probe.WithConsumer && use.belongsToOtherSide(probe.Role, table) },
 		HoldsEvents: func(table string) bool {
-			return probe.Role == faults.Consumer || !p.Commits.IsAvailable || use.holdsEvents[table]
+			return probe.Role == faults.Consumer || probe.WithConsumer && use.usedByConsumer[table] || !p.Commits.IsAvailable || use.holdsEvents[table]
 		},
 	})
 	if err != nil {

@@ -15,6 +15,8 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/pgbouncer"
+	"github.com/outboxtest/outboxtest/internal/trial/receiver"
+	"github.com/outboxtest/outboxtest/internal/trial/switchboard"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -53,8 +55,11 @@ type Group struct {
 	requests            *appRequests
 	filesDir            string
 	services            *sideServices
+	switchboard         *switchboard.Switchboard // it belongs to the owner of the side services
 	hasBorrowedServices bool
 	setupStepsDone      int
+	lines               []switchboard.Line
+	receivers           receiver.Balancer
 	instances           []*Instance // in the order in which they start
 	watcherGoroutines   sync.WaitGroup
 }
@@ -63,7 +68,7 @@ type Group struct {
 // whole trial. The caller must call [Group.Release].
 func NewGroup(ctx context.Context, app targets.App) (*Group, error) {
 	requests, err := newAppRequests(app)
-	return &Group{ctx: ctx, requests: requests, ExitedInstances: make(chan *Instance, 64)}, err
+	return &Group{ctx: ctx, requests: requests, switchboard: &switchboard.Switchboard{}, ExitedInstances: make(chan *Instance, 64)}, err
 }
 
 // InstanceCountByRole returns how many instances of each role a scenario runs, by the role's name.
@@ -103,6 +108,9 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database s
 				return err
 			}
 			in.Addresses = l.instanceAddresses(in.ID, database, postgresAddr, brokerAddr, stream)
+			if in.Addresses.Broker.SharedURL, err = l.sharedURL(g, stream); err != nil {
+				return err
+			}
 			if in.Addresses.Services, err = g.services.addressesFor(in.container); err != nil {
 				return err
 			}
@@ -119,6 +127,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database s
 			}
 		}
 	}
+	g.connectDestination(stream)
 	return nil
 }
 
@@ -223,6 +232,7 @@ func (g *Group) Stop() (err error) {
 	if err == nil && !g.HasFaults {
 		err = g.AwaitDisconnected(g.instances)
 	}
+	g.switchboard.Disconnect()
 	err = errors.Join(err, g.Board.Close())
 	if g.Pooler != nil {
 		err = errors.Join(err, g.Pooler.Check(), g.Pooler.Close())
@@ -244,7 +254,7 @@ func (g *Group) Release() error {
 	}
 	errs = append(errs, removeContainers(containers))
 	if !g.hasBorrowedServices {
-		errs = append(errs, g.services.stop())
+		errs = append(errs, g.services.stop(), g.switchboard.Close())
 	}
 	if err := os.RemoveAll(g.filesDir); err != nil {
 		errs = append(errs, fmt.Errorf("remove the files of the trial's instances: %w", err))

@@ -10,10 +10,16 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/trial/receiver"
+	"github.com/outboxtest/outboxtest/internal/trial/switchboard"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // addProxies creates the instance's proxies and returns their addresses. For a local process, the proxies listen
@@ -22,8 +28,14 @@ import (
 func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, brokerAddr string, err error) {
 	in.isolation = newIsolation(l, in)
 	add := func(server faults.Server, usualPort, upstream string, protocol wire.Protocol) (string, error) {
+		if server == faults.Broker && in.ID.Is(faults.Consumer) && l.Target.CallsConsumer() {
+			return in.group.addReceiver(in)
+		}
 		if in.isolation != nil {
 			return in.isolation.addProxy(board, in.ID.To(server), upstream, protocol)
+		}
+		if in.container == nil && server == faults.Broker && l.Target.HasSharedURL() && in.group != nil {
+			return in.group.addLine(in, in.ID.Is(l.PublisherRole()), upstream, protocol)
 		}
 		if in.container == nil {
 			return board.Link(in.ID.To(server), upstream, protocol)
@@ -41,6 +53,60 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, br
 		return "", "", fmt.Errorf("make the proxy of %s to the broker: %w", in.ID, err)
 	}
 	return postgresAddr, brokerAddr, nil
+}
+
+// addLine creates a proxy to the destination that gets its connections from the switchboard, and returns its address.
+func (g *Group) addLine(in *Instance, isPublisher bool, upstream string, protocol wire.Protocol) (string, error) {
+	addr, err := g.switchboard.Addr(in.ID)
+	if err != nil {
+		return "", err
+	}
+	entrance, err := wire.NewEntrance(g.Board, in.ID.To(faults.Broker), addr, upstream, protocol)
+	g.lines = append(g.lines, switchboard.Line{
+		Instance: in.ID, IsPublisher: isPublisher, Admit: func(client *net.TCPConn) { entrance.Admit(client, nil, nil) },
+		Process: func() *proc.Process {
+			running, _ := in.Process(false)
+			local, _ := running.(*proc.Process)
+			return local
+		},
+	})
+	return addr, err
+}
+
+// addReceiver creates the link on which the destination calls a consumer. The consumer itself has nothing to dial, so its
+// address is one that refuses every connection.
+func (g *Group) addReceiver(in *Instance) (string, error) {
+	const nowhere = "127.0.0.1:0"
+	link, err := wire.NewEntrance(g.Board, in.ID.To(faults.Broker), nowhere, "", g.receivers.NewCodec)
+	g.receivers.Replicas = append(g.receivers.Replicas, receiver.Replica{Link: link, Dial: in.dial, IsReady: func() bool {
+		s := in.Status()
+		return s.IsRunning && s.IsStartupOver
+	}})
+	return nowhere, err
+}
+
+// sharedURL returns the destination's URL that is the same for all instances, or "" if the target gets none.
+func (l *Launcher) sharedURL(g *Group, stream broker.Stream) (string, error) {
+	switch {
+	case !l.Target.HasSharedURL():
+		return "", nil
+	case l.Target.Isolate:
+		return stream.Address(isolate.BrokerAddr).URL, nil
+	}
+	addr, err := g.switchboard.SharedAddr()
+	return stream.Address(addr).URL, err
+}
+
+// connectDestination leads the switchboard's connections, and the stream's calls of a consumer, to the group's instances.
+func (g *Group) connectDestination(stream broker.Stream) {
+	g.switchboard.Connect(g.lines, func(why string, hasHungUp bool) {
+		if !hasHungUp || !g.HasFaults { // a fault may end a process at any moment
+			g.RecordEvent(properties.Event{Kind: properties.KindProblem, Problem: why})
+		}
+	})
+	if caller, ok := stream.(broker.ConsumerCaller); ok && len(g.receivers.Replicas) > 0 {
+		caller.CallConsumerWith(g.receivers.Call)
+	}
 }
 
 // addProxy creates one proxy on the container's network. The proxy listens on the server's default port, such as

@@ -116,7 +116,7 @@ func (c *requestCall) dial(ctx context.Context) (net.Conn, error) {
 // sendRequests sends the requests of an operation, and stops at the first one that fails.
 func (c *requestCall) sendRequests(op string, o scenario.Order) (a Answer) {
 	app, in := c.driver.requests, c.driver.instance
-	addresses := in.Addresses
+	addresses := manifest.WithSharedBroker(in.Addresses)
 	addresses.Order, addresses.Customer, addresses.Padding = o.Order, o.Customer, manifest.Padding(o.Order, o.Padding)
 	addresses.Saved = app.savedValuesFor(o.Customer)
 	requests := app.requestsForOperation(op)

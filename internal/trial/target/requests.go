@@ -93,7 +93,7 @@ func (g *Group) SendSetupRequest(ctx context.Context, app *Instance, r targets.R
 		return Answer{Outcome: properties.Failed, Reason: err.Error(), TargetError: &TargetError{Stage: StageManifest, What: err.Error()}}
 	}
 	h := g.requests
-	e := exchange{request: request{r, reader, r.Accepts}, app: h, instance: app, addresses: app.Addresses, dial: app.dial}
+	e := exchange{request: request{r, reader, r.Accepts}, app: h, instance: app, addresses: manifest.WithSharedBroker(app.Addresses), dial: app.dial}
 	e.addresses.Saved = g.SetupValues()
 	a := e.send(ctx)
 	if a.Outcome != properties.OK {

@@ -125,6 +125,9 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string,
 		}
 	}
 	app.Addresses = l.instanceAddresses(app.ID, database, postgresAddr, brokerAddr, stream)
+	if l.Target.HasSharedURL() {
+		app.Addresses.Broker.SharedURL = app.Addresses.Broker.URL
+	}
 	if app.Addresses.Services, err = services.addressesFor(app.container); err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ func (g *Group) runSetupStep(ctx context.Context, app *Instance, step targets.Se
 
 // runSetupSQL runs a step on a connection of its own, so that its settings and its open transaction end with it.
 func (g *Group) runSetupSQL(ctx context.Context, app *Instance, step targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) error {
-	addresses := app.Addresses
+	addresses := manifest.WithSharedBroker(app.Addresses)
 	addresses.Saved = g.SetupValues()
 	sql, expandErr := manifest.Expand(step.SQL, addresses)
 	reader, compileErr := manifest.CompileSave(step.Request)
@@ -110,7 +110,7 @@ func firstRowAsJSON(results []*pgconn.Result) []byte {
 
 // BorrowServices lets the group use the side services of the owner, which stops them.
 func (g *Group) BorrowServices(owner *Group) {
-	g.services, g.hasBorrowedServices = owner.services, true
+	g.services, g.switchboard, g.hasBorrowedServices = owner.services, owner.switchboard, true
 }
 
 // AdoptSetup takes over the progress and the saved values of the group that has run the setup steps.

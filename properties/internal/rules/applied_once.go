@@ -78,7 +78,7 @@ func (r *Finding) checkAppliedLedger(f *facts.Facts) (why string) {
 			r.addUnknownReason(fmt.Sprintf("the applied query returns the consumer %q, which the manifest does not list", effect.Consumer))
 			why = unknownEffects
 		}
-		if (effect.EventID == "" || len(f.Log.EntriesWithID(effect.EventID)) == 0) && !f.Log.HasLostMessages {
+		if (effect.EventID == "" || len(f.Log.EntriesWithID(effect.EventID)) == 0) && !f.Log.HasLostMessages && !wasGivenToReceiver(f, effect.EventID) {
 			mismatch := "the applied query returns event ids that are not in the broker's log: the manifest's id rule and its applied query do not agree"
 			if f.Log.IgnoredMessageCount > 0 {
 				mismatch += ", or the query must exclude the effects of the messages that event.when excludes"

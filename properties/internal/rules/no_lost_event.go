@@ -41,6 +41,9 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 			r.judgeDroppedAsDuplicate(f, order)
 			continue
 		}
+		if wasAppliedWithoutAnswer(f, order) {
+			continue
+		}
 		outcome, why := outcomeOfMissingEvent(f, order, whyEventsMayCome)
 		if why = cmp.Or(whyNotLostByTarget(f, order), why); why != "" {
 			r.addUnknownReason(fmt.Sprintf("the event of %s is missing, but %s", order, why))
@@ -110,6 +113,9 @@ func whyNotLostByTarget(f *facts.Facts, order string) string {
 // outcome is empty in the history of a release without probes.
 func outcomeOfMissingEvent(f *facts.Facts, order string, whyEventsMayCome func() string) (outcome history.Delivery, why string) {
 	_, isLooping := f.Health.CrashLoop(f.History.Publisher())
+	if !isLooping && f.Trial.CallsConsumer() {
+		_, isLooping = f.Health.CrashLoop(faults.Consumer)
+	}
 	outcome, why = f.Delays.OutcomeOfMissing(outlook.Item{Order: order})
 	switch pending := f.History.LatestReading(history.LedgerPending).Pending; {
 	case f.Delays.AreProbed() && (why == "" || !isLooping):
@@ -135,6 +141,9 @@ const (
 // published.
 func publishNotes(f *facts.Facts, order string) []string {
 	notes := slices.Concat(f.Publishes.NotStoredNotes(order), f.Health.CrashLoopNotes(f.History.Publisher()), whyNotGivenUpNotes(f, order))
+	if f.Trial.CallsConsumer() {
+		notes = append(notes, f.Health.CrashLoopNotes(faults.Consumer)...)
+	}
 	if f.Log.UnroutableCountByOrder[order] > 0 {
 		notes = append(notes, "the broker accepted an event of "+order+" and had no queue for it: the broker confirms such a message and discards it")
 	}

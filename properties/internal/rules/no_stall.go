@@ -89,6 +89,9 @@ func describeStall(d outlook.Delay, order string) string {
 		history.ProbeOrder:   "only after another order was placed",
 		history.ProbeRestart: "only after the " + string(d.Role) + " was restarted",
 	}[d.BroughtBy]
+	if d.WasConsumerRestarted {
+		when = "only after the consumer and the " + string(d.Role) + " were restarted"
+	}
 	if d.Consumer != "" {
 		return fmt.Sprintf("%s applied %s %s", d.Consumer, describeEvent(order), when)
 	}
