@@ -23,11 +23,12 @@ func (p Pace) Advice(m targets.Manifest) (list []string) {
 		}
 	}
 	deadline := m.Drain.Time()
-	if afterRestart := DelayAfterRestart(p, m); afterRestart > deadline { // the restart does not count against the deadline
+	// Without a stated drain, a slow event is only late. The restart does not count against the deadline.
+	if afterRestart := DelayAfterRestart(p, m); afterRestart > deadline && m.Drain.IsStated() {
 		advise("a killed relay's event was published %s after the next relay had started, but drain.seconds is %g: lower the lease for the tests, if there is one, or raise drain.seconds", roundDuration(afterRestart), m.Drain.Seconds)
 	}
 	switch {
-	case p.Slowest > deadline:
+	case p.Slowest > deadline && m.Drain.IsStated():
 		advise("an event took %s, but drain.seconds is %g: raise it, or a slow event may be reported as a violation", roundDuration(p.Slowest), m.Drain.Seconds)
 	case deadline > 5*time.Second && m.Pending == "" && p.Slowest > 0:
 		advise("drain.seconds is %g, and an event took %s: without a pending query, the proof of each loss takes ten times drain.seconds; add pending, or lower the leases and drain.seconds", m.Drain.Seconds, roundDuration(p.Slowest))

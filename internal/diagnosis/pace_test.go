@@ -36,6 +36,10 @@ func TestPace(t *testing.T) {
 			t.Errorf("nothing advises %q:\n%s", word, advice)
 		}
 	}
+	advice = strings.Join(p.Advice(targets.Manifest{Drain: targets.Drain{Polls: 3, Seconds: 2, IsDefault: true}}), "\n")
+	if strings.Contains(advice, "drain.seconds") {
+		t.Errorf("the manifest states no drain, but the advice is:\n%s", advice)
+	}
 }
 
 // An event's time counts from the answer to its order, or from the relay's first

@@ -88,8 +88,10 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 		delete(requestsByInstance, instance)
 	}
 	lastAnswerAt := -wakeUpTime
+	isStarting := map[string]bool{} // an ORM asks the catalog again and again while it starts
 	for i, e := range v.Events {
 		switch x, isPoll := polls[&v.Events[i]]; {
+		case isPoll && isStarting[x.Instance()]:
 		case isPoll:
 			if v.Publisher() == faults.App && e.At-lastAnswerAt < wakeUpTime {
 				endPeriod(x.Instance(), e.At)
@@ -106,6 +108,8 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 			endPeriod(history.InstanceOf(e.Wire.Link), e.At)
 		case e.Process != nil && e.Process.Ended():
 			endPeriod(e.Process.Instance, e.At)
+		case e.Process != nil:
+			isStarting[e.Process.Instance] = e.Process.What == history.ProcessStarted && e.Process.HasReadyRule
 		case e.Stall != nil:
 			clear(requestsByInstance) // the harness did not run, so the times in these periods are too long
 		}

@@ -62,6 +62,14 @@ func TestPollIntervalIsMeasuredFromPollToPoll(t *testing.T) {
 			l.ask(i*30*ms+2*ms, "app.0", idle)
 		}
 	}
+	startsAndAsks := func(l *timeline, readyAt time.Duration) {
+		l.add(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: "app.0", What: "started", HasReadyRule: true}})
+		for at := time.Duration(0); at <= 40*ms; at += 10 * ms {
+			if l.ask(at, "app.0", "select tables idle"); at == readyAt {
+				l.at(at, func() { l.process("app.0", "ready") })
+			}
+		}
+	}
 	for name, c := range map[string]struct {
 		publisher string
 		write     func(*timeline)
@@ -71,6 +79,8 @@ func TestPollIntervalIsMeasuredFromPollToPoll(t *testing.T) {
 		"one poll of several statements":   {"relay", inBursts(1), 200 * ms, 0},
 		"a relay that orders wake":         {"app", wokenByOrders, 125 * ms, 0},
 		"a relay that its timer wakes too": {"app", func(l *timeline) { wokenByOrders(l); l.ask(5122*ms, "app.0", idle) }, 5200 * ms, 5000 * ms},
+		"statements of the start":          {"app", func(l *timeline) { startsAndAsks(l, 40*ms) }, 50 * ms, 0},
+		"polls after the start":            {"app", func(l *timeline) { startsAndAsks(l, 0) }, 50 * ms, 10 * ms},
 		"a poll during an order": {"app", func(l *timeline) {
 			l.ask(0, "app.0", idle)
 			l.place(time.Second, idle)
