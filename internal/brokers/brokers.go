@@ -31,6 +31,9 @@ type Descriptor struct {
 	ClientURLScheme string
 	// DefaultPort is the broker's default port.
 	DefaultPort string
+	// GreetingPorts are the usual ports of a server that speaks first. A client that connects to one of them waits in
+	// silence, so only the port tells its protocol.
+	GreetingPorts []int
 	// DefaultImage is the container image that the harness runs by default.
 	DefaultImage string
 	// Compose describes how to recognize this broker in a Docker Compose file.

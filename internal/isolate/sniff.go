@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
 )
 
 // maxSniffedBytes is how much of a connection's start is read to find its protocol.
@@ -87,7 +89,10 @@ func sniffLengthPrefixed(p []byte) (protocol Protocol, isDecided bool) {
 func protocolOfSilentClient(host string, port int) (protocol Protocol, isSilent bool) {
 	const natsPort, natsClusterSize = 4222, 8
 	notLetter := func(r rune) bool { return !unicode.IsLetter(r) }
+	greeter, isGreeter := brokers.Find(func(d brokers.Descriptor) bool { return slices.Contains(d.GreetingPorts, port) })
 	switch {
+	case isGreeter:
+		return Protocol(greeter.Kind), true
 	case port%10000 >= natsPort && port%10000 < natsPort+natsClusterSize:
 		return ProtocolNATS, true
 	case isPortOfOtherGreetingServer(port):
@@ -100,7 +105,7 @@ func protocolOfSilentClient(host string, port int) (protocol Protocol, isSilent 
 	return ProtocolUnknown, false
 }
 
-// isPortOfOtherGreetingServer knows the ports of FTP, SSH, SMTP and MySQL, whose servers speak first as that of NATS does.
+// isPortOfOtherGreetingServer knows the ports of FTP, SSH and MySQL, whose servers speak first as that of NATS does.
 func isPortOfOtherGreetingServer(port int) bool {
-	return slices.Contains([]int{21, 22, 25, 587, 1025, 2525, 3306}, port)
+	return slices.Contains([]int{21, 22, 3306}, port)
 }
