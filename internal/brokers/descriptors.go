@@ -20,7 +20,7 @@ const (
 
 // All returns the descriptors of all brokers, in the order in which error messages list them.
 func All() []Descriptor {
-	return []Descriptor{natsDescriptor(), rabbitMQDescriptor(), kafkaDescriptor(), sqsDescriptor(), httpDescriptor()}
+	return []Descriptor{natsDescriptor(), rabbitMQDescriptor(), kafkaDescriptor(), sqsDescriptor(), httpDescriptor(), smtpDescriptor()}
 }
 
 func natsDescriptor() Descriptor {

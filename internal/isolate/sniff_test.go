@@ -74,7 +74,8 @@ func TestASilentClientIsKnownByItsAddress(t *testing.T) {
 		{"nats.test", 8222, ProtocolUnknown, false},
 		{"gnats.test", 7000, ProtocolUnknown, false},
 		{"events.test", 4230, ProtocolUnknown, false},
-		{"mail.test", 25, ProtocolUnknown, true},
+		{"mail.test", 25, "smtp", true},
+		{"nats.test", 3306, ProtocolUnknown, true},
 	} {
 		if got, isSilent := protocolOfSilentClient(c.host, c.port); got != c.want || isSilent != c.isSilent {
 			t.Errorf("%s:%d is %q (silent: %t), want %q (%t)", c.host, c.port, got, isSilent, c.want, c.isSilent)

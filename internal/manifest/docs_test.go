@@ -22,7 +22,7 @@ var rewrite = flag.Bool("rewrite", false, "write docs/manifest.schema.json anew"
 func manual(t *testing.T) string {
 	t.Helper()
 	var all strings.Builder
-	for _, page := range []string{"manifest", "roles", "events", "timeouts", "claims", "nats", "rabbitmq", "kafka", "sqs", "http"} {
+	for _, page := range []string{"manifest", "roles", "events", "timeouts", "claims", "nats", "rabbitmq", "kafka", "sqs", "http", "mail"} {
 		text, err := os.ReadFile("../../docs/" + page + ".md")
 		if err != nil {
 			t.Fatal(err)
@@ -40,7 +40,7 @@ func examples(t *testing.T) []string {
 		text, _, _ := strings.Cut(part, "```")
 		texts = append(texts, text)
 	}
-	if len(texts) != 7 {
+	if len(texts) != 8 {
 		t.Fatalf("the manual has %d examples", len(texts))
 	}
 	return texts

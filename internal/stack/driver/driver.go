@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/natsbroker"
 	"github.com/outboxtest/outboxtest/internal/stack/rabbitbroker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
+	"github.com/outboxtest/outboxtest/internal/stack/smtpbroker"
 	"github.com/outboxtest/outboxtest/internal/stack/sqsbroker"
 )
 
@@ -34,6 +35,7 @@ func Of(kind brokers.Kind) Driver {
 		brokers.Kafka:    {returningBrokerInterface(kafkabroker.Start), kafkabroker.Drop, kafkabroker.Consume},
 		brokers.SQS:      {returningBrokerInterface(sqsbroker.Start), sqsbroker.Drop, sqsbroker.Consume},
 		brokers.HTTP:     {Start: returningBrokerInterface(httpbroker.Start)},
+		brokers.SMTP:     {Start: returningBrokerInterface(smtpbroker.Start)},
 	}[kind]
 }
 

@@ -99,6 +99,8 @@ func (b *Broker) open() (publisher, error) {
 		} else {
 			b.publisher = openSQS(url, topic)
 		}
+	case "smtp":
+		b.publisher = sendFunc(mailClient{addr: strings.TrimPrefix(url, "smtp://"), recipient: topic}.send)
 	case "kafka":
 		p, err := openKafka(url, topic, b)
 		if err != nil {
