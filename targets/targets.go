@@ -28,6 +28,7 @@ type (
 	App        = manifest.App        // the role that writes orders
 	Request    = manifest.Request    // an HTTP request, a gRPC call or a command
 	Relay      = manifest.Relay      // the role that publishes events
+	Debezium   = manifest.Debezium   // a relay that is a Kafka Connect worker
 	Consumer   = manifest.Consumer   // the target's own consumer
 	Service    = manifest.Service    // a side service that the roles need
 	SetupStep  = manifest.SetupStep  // a step that runs before the first order

@@ -97,3 +97,7 @@ func MatchesSubject(patterns []string, subject string) bool {
 		return len(want) == len(got)
 	})
 }
+
+// IsInternalKafkaTopic reports whether a topic holds the state of Kafka or of a client, and no events. By convention
+// such a name begins with two underscores, as that of Debezium's heartbeats does.
+func IsInternalKafkaTopic(topic string) bool { return strings.HasPrefix(topic, "__") }

@@ -1,9 +1,16 @@
 package manifest
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/manifest/connector"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
 const orderPlacementHint = "stdio if the app's own process takes orders on its standard input, place if it takes them by HTTP, sql if the harness should write them"
@@ -59,6 +66,10 @@ func checkSQL(t Target, f *problemList) {
 }
 
 func checkRelay(t Target, f *problemList) {
+	if t.Relay.Debezium.IsSet() || f.isKeyInFile(debeziumKey) {
+		checkDebezium(t, f)
+		return
+	}
 	if !t.Relay.InApp {
 		checkProcess(t, RoleRelay, t.Relay.Process, f)
 		if limit := t.Limits.Replicas; limit > 0 && t.Relay.Replicas > limit {
@@ -81,6 +92,69 @@ func checkRelay(t Target, f *problemList) {
 	if len(t.Relay.Start) > 0 || t.Relay.Replicas > 1 || t.Go[RoleRelay] != nil {
 		f.add("relay", "the app's process is the relay; leave out start and replicas, or give the relay its own process")
 	}
+}
+
+const (
+	debeziumKey  = "relay.debezium"
+	debeziumHint = "write the JSON file with which you deploy the connector: debezium: connector.json"
+	// debeziumReadyWithinSeconds covers the start of a JVM, the worker's rebalance and the connector's snapshot.
+	debeziumReadyWithinSeconds = 120
+)
+
+// checkDebezium checks a relay that is a Kafka Connect worker.
+func checkDebezium(t Target, f *problemList) {
+	r := t.Relay
+	if r.Debezium.Connector == "" && !f.hasProblem(debeziumKey) {
+		f.add(debeziumKey, "the connector is missing; %s", debeziumHint)
+	}
+	if t.Broker.Kind != string(brokers.Kafka) {
+		f.add(debeziumKey, "Kafka Connect publishes to Kafka; write broker: {kind: kafka}")
+	}
+	for _, key := range keysThatAreSet([]manifestKeyPresence{{"start", len(r.Start) > 0}, {"files", len(r.Files) > 0}, {"pooler", r.Pooler != ""}}) {
+		f.add("relay."+key, "outboxtest configures and starts the Kafka Connect worker; leave the key out")
+	}
+	if r.InContainer() || r.InApp || t.Go[RoleRelay] != nil {
+		f.add(debeziumKey, "outboxtest starts the Kafka Connect worker as a process of its own; say in only one way what the relay is")
+	} else {
+		checkNoContainerKeys(RoleRelay, r.Container, f)
+	}
+	if r.Replicas < 0 || r.Replicas > 1 || t.Limits.Replicas > 1 || t.Limits.Partitioned || slices.Contains(t.Claims, oneOwnerClaim) {
+		f.add(debeziumKey, "the connector has one task, so outboxtest starts one worker; leave out replicas, partitioned and %s", oneOwnerClaim)
+	}
+	checkEnv(RoleRelay, r.Env, new(processTemplateScope(Process{})), f)
+	checkReadinessProbe(RoleRelay, r.Process, f)
+	for _, name := range slices.Sorted(maps.Keys(r.Debezium.Worker)) {
+		if connector.IsFixedWorkerSetting(name) {
+			f.add(yamlfile.JoinKey(debeziumKey+".worker", name), "outboxtest sets the worker's addresses and logins; leave the setting out")
+		}
+	}
+	for _, problem := range connector.RegistryProblems(r.Debezium.Worker, r.Env) {
+		f.add(debeziumKey+".worker", "%s", problem)
+	}
+}
+
+// readConnectorFile returns the checked text of the relay's connector, or "" if the relay has none.
+func readConnectorFile(r Relay, dir fs.FS, f *problemList) string {
+	name := r.Debezium.Connector
+	if name == "" {
+		return ""
+	}
+	text, err := fs.ReadFile(dir, name)
+	var c connector.Connector
+	if text = yamlfile.ToUTF8(text); err == nil {
+		c, err = connector.Parse(text)
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		f.add(debeziumKey, "there is no file %s; paths start at the manifest's folder", name)
+	case err != nil:
+		f.add(debeziumKey, "%s: %v", name, err)
+	default:
+		for _, problem := range c.Problems(r.Env) {
+			f.add(debeziumKey, "%s: %s", name, problem)
+		}
+	}
+	return string(text)
 }
 
 func checkConsumer(t Target, f *problemList) {

@@ -33,6 +33,12 @@ func shorthandFormOf(pointer any) (form yamlfile.ShorthandForm) {
 			v.InApp = word == RoleApp
 			return v.InApp
 		}
+	case *Debezium:
+		form.Hint = debeziumHint
+		form.SetFromWord = func(word string) bool {
+			v.Connector = word
+			return true
+		}
 	case *Queue:
 		form.SetFromWord = func(word string) bool {
 			v.Type = word

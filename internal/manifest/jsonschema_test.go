@@ -159,6 +159,8 @@ func (w *schemaWriter) forms(t reflect.Type) any {
 		forms = append(forms, map[string]any{"type": "array", "items": aText()})
 	case reflect.TypeFor[Format]():
 		forms = append(forms, map[string]any{"enum": []string{"base64", "gzip", "registry", "form"}})
+	case reflect.TypeFor[Debezium]():
+		forms = append(forms, aText())
 	case reflect.TypeFor[Queue]():
 		forms = append(forms, map[string]any{"enum": QueueTypes()})
 	case reflect.TypeFor[Ready]():

@@ -161,7 +161,20 @@ type App struct {
 type Relay struct {
 	Process `yaml:",inline"`
 	InApp   bool `yaml:"-"`
+	// Debezium makes the relay a Kafka Connect worker, which the harness installs and starts.
+	Debezium Debezium `yaml:"debezium,omitempty"`
 }
+
+// Debezium describes a Kafka Connect worker that runs Debezium's PostgreSQL connector. See docs/debezium.md.
+type Debezium struct {
+	// Connector is the path of the JSON file with which the connector is deployed.
+	Connector string `yaml:"connector"`
+	// Worker holds settings of the worker, by their names in connect-distributed.properties.
+	Worker map[string]string `yaml:"worker,omitempty"`
+}
+
+// IsSet reports whether the relay is such a worker.
+func (d Debezium) IsSet() bool { return d.Connector != "" || len(d.Worker) > 0 }
 
 // Consumer is the target's own consumer, if it has one.
 type Consumer struct {
@@ -242,6 +255,8 @@ type Target struct {
 	Ref string
 	// SchemaSQL is the text of the schema files.
 	SchemaSQL []string
+	// ConnectorJSON is the text of the file Relay.Debezium.Connector.
+	ConnectorJSON string
 	// Go is a map from a role's name (app, relay or consumer) to the Go function that implements the role.
 	Go map[string]RoleFunc
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/manifest/connector"
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
@@ -61,6 +62,7 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 	if decoder.Decode(text, &t.Manifest) {
 		checkTarget(t, f)
 		t.SchemaSQL = readSchemaFiles(t.Schema.Files, dir, f)
+		t.ConnectorJSON = readConnectorFile(t.Relay, dir, f)
 		checkFoldersExist(t, dir, f)
 		checkProtoFilesExist(t, dir, f)
 		checkFormatFilesExist(t, dir, f)
@@ -149,6 +151,11 @@ func (t Target) WithDefaults() Target {
 		t.App.Ready.Port = true
 	}
 	t.Relay.Replicas = max(t.Relay.Replicas, 1)
+	if t.Relay.Debezium.IsSet() {
+		t.Limits.Replicas = 1
+		t.Relay.Ready = cmp.Or(t.Relay.Ready, Ready{Log: connector.ReadyPattern})
+		t.Relay.ReadyWithin = cmp.Or(t.Relay.ReadyWithin, debeziumReadyWithinSeconds)
+	}
 	if t.Consumer != nil {
 		consumer := *t.Consumer
 		consumer.Replicas = max(consumer.Replicas, 1)

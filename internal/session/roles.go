@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 
+	"github.com/outboxtest/outboxtest/internal/debezium"
 	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
@@ -37,6 +38,8 @@ func RunRole(ctx context.Context, role string, list []targets.Target) error {
 		return proc.GuardMain(os.Stdin, os.Stdout, stack.CleanupFuncs())
 	case isolate.KeeperRole:
 		return isolate.KeeperMain()
+	case debezium.Role:
+		return debezium.Main(ctx)
 	case roles.SQLApp:
 		return roles.RunSQLApp(ctx)
 	case roles.Consumer:

@@ -17,7 +17,7 @@ import (
 // happen once for each user.
 const installTimeout = 10 * time.Minute
 
-// Server describes a broker that runs on Java.
+// Server describes a server that runs on Java, such as a broker.
 type Server struct {
 	// Name is the product's name, as shown in errors and logs.
 	Name string

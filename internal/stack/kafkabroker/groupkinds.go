@@ -31,7 +31,7 @@ const (
 	leaveEpoch = -1
 )
 
-// listGroups returns the broker's groups of consumers with their members.
+// listGroups returns the broker's groups with their members.
 func listGroups(ctx context.Context, client *kgo.Client) ([]consumerGroup, error) {
 	admin := kadm.NewClient(client)
 	listed, err := admin.ListGroups(ctx)
@@ -48,7 +48,8 @@ func listGroups(ctx context.Context, client *kgo.Client) ([]consumerGroup, error
 			err = g.describeShareKind(ctx, client)
 		case g.kind == groupKindStreams:
 			err = g.describeStreamsKind(ctx, client)
-		case (g.kind == "" || g.kind == groupKindClassic) && (l.ProtocolType == "" || l.ProtocolType == protocolTypeConsumer):
+		case g.kind == "" || g.kind == groupKindClassic:
+			g.readsNoTopics = l.ProtocolType != "" && l.ProtocolType != protocolTypeConsumer
 			err = g.describeClassicKind(ctx, admin)
 		default:
 			continue

@@ -16,6 +16,7 @@ import (
 type consumerGroup struct {
 	name             string
 	kind             groupKind
+	readsNoTopics    bool // the members share other work, as the workers of Kafka Connect do
 	memberIDs        []string
 	topics           []string             // subscribed or assigned topics
 	committedOffsets kadm.OffsetResponses // of a share group: the first offsets that are not acknowledged
@@ -39,6 +40,7 @@ func (s *Stream) consumers(ctx context.Context) ([]broker.Consumer, error) {
 	defer cancel()
 	client, admin := s.broker.client.Load(), s.broker.adminClient()
 	groups, err := listGroups(ctx, client)
+	groups = slices.DeleteFunc(groups, func(g consumerGroup) bool { return g.readsNoTopics })
 	if err != nil || len(groups)+len(s.isFetchedByRetryTopic) == 0 {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/stack/broker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 )
@@ -17,7 +18,7 @@ import (
 // Stream is the set of topics of one trial.
 //
 // If the layout names no topics, the stream has one topic with a generated name. On a managed broker such a stream
-// also includes every topic that is created later, because only the target creates topics there.
+// also includes every topic that is created later and is not internal, because only the target creates topics there.
 //
 // If the layout names topics, the log covers only those topics. The target's other topics, for example for offsets
 // or dead letters, are then not in the log. A name that contains * covers every matching topic, including topics
@@ -87,7 +88,7 @@ func (s *Stream) currentTopics(ctx context.Context, admin *kadm.Client) ([]kadm.
 	}
 	var found []kadm.TopicDetail
 	for _, t := range existing.Sorted() {
-		own := s.broker.IsManaged() && !s.hasTopicsFromLayout && !s.preexistingTopicIDs[t.ID]
+		own := s.broker.IsManaged() && !s.hasTopicsFromLayout && !s.preexistingTopicIDs[t.ID] && !brokers.IsInternalKafkaTopic(t.Topic)
 		if t.Err == nil && (own || s.Matches(t.Topic)) {
 			found = append(found, t)
 		}

@@ -9,7 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/debezium"
 	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/stack/server"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -41,6 +44,19 @@ func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir st
 		}
 	}
 	return nil
+}
+
+// installConnectWorker installs Kafka Connect and Debezium, if they are the target's relay.
+func installConnectWorker(ctx context.Context, l *Launcher) (err error) {
+	if !l.Target.Relay.Debezium.IsSet() {
+		return nil
+	}
+	// The worker makes topics and a group, which the harness removes after each trial only from a broker of its own.
+	if b := l.Stack.Broker; b.Descriptor().Kind != brokers.Kafka || !b.IsManaged() {
+		return &TargetError{Stage: StageStart, What: "relay.debezium needs a Kafka broker that outboxtest starts", Mend: "leave out --broker, or write --broker container:kafka"}
+	}
+	l.connectWorker, err = debezium.Install(ctx, l.Stack, server.Options{Dir: l.Stack.Dir(), Guard: l.Guard, RoleCommand: l.SelfCommand, Log: l.Log})
+	return err
 }
 
 // runCommand runs a command until it exits, and returns an error unless it succeeds. A timeout of 0 means no

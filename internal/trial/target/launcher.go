@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/debezium"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
@@ -34,6 +35,8 @@ type Launcher struct {
 	Ports                   *ports.Pool
 	Containers              *Containers
 	Log                     *slog.Logger
+
+	connectWorker *debezium.Worker // set by Prepare if the relay is a Kafka Connect worker
 }
 
 // Prepare builds the target's images and creates its schema in the template database.
@@ -50,7 +53,7 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if err := l.Stack.Postgres.SetTemplate(ctx, l.createSchema); err != nil {
 		return fmt.Errorf("prepare the template database: %w", err)
 	}
-	return nil
+	return installConnectWorker(ctx, l)
 }
 
 // PrepareImages builds the images that are not built yet. It needs only the fields Target and Containers.

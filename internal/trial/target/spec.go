@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/debezium"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/proc"
 	"github.com/outboxtest/outboxtest/internal/roles"
@@ -67,6 +68,13 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		}
 		l.useHarnessBinary(s, builtin)
 		s.Env = append(s.Env, roles.SettingsEnvVar+"="+string(text))
+	case in.ID.Is(faults.Relay) && l.connectWorker != nil:
+		settings, err := l.connectWorker.EnvFor(l.Target, a, filesDir, !in.group.HasFaults)
+		if err != nil {
+			return err
+		}
+		argv, env := l.SelfCommand(debezium.Role)
+		s.Argv, s.Env = argv, append(append(s.Env, env...), settings)
 	case l.Target.Go[in.ID.Role] != nil:
 		l.useHarnessBinary(s, roles.RoleEnvValue(l.Target.Name, in.ID.Role))
 	default:

@@ -19,6 +19,10 @@ func (c *Conversation) readFetchRequest(r *kmsg.FetchRequest) {
 			storePartitionOffset(c.lastFetchOffsets, at, partition.FetchOffset)
 		}
 	}
+	if c.fetchesOnlyInternalTopics() {
+		c.events.Add(frame.Event{Kind: frame.Part})
+		return
+	}
 	e := c.events.BeginExchange(frame.OneWay, pullLabel, nil)
 	e.MissingTopics = c.link.missingTopics()
 	if len(begins) > 0 {
@@ -29,6 +33,9 @@ func (c *Conversation) readFetchRequest(r *kmsg.FetchRequest) {
 // readFetchResponse adds an event for each fetched record that the client hands to its application. If r is nil, the
 // response was too long to decode, so it must have contained records.
 func (c *Conversation) readFetchResponse(r *kmsg.FetchResponse) {
+	if c.fetchesOnlyInternalTopics() {
+		return
+	}
 	if r == nil {
 		c.events.BeginExchange(frame.Push, deliverLabel, nil)
 		return

@@ -21,6 +21,8 @@
 //     a fetch request come before its "pull" and have no reply. Only the acquired records count as delivered.
 //   - "txn ack", "txn commit" and "txn abort" are a transactional offset commit and the two ways to end a
 //     transaction.
+//   - "store TOPIC" is a batch for an internal topic, whose name begins with two underscores. Kafka Connect keeps its
+//     offsets in such a topic. A connection that fetches only internal topics has no pulls and no deliveries.
 //   - "connect" is the first request of a connection, if that request has no other label.
 //   - Setup and admin requests get "api" and their name in lower case, such as "api join group" or "api create
 //     topics".

@@ -1,6 +1,7 @@
 package kafkawire
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,6 +21,7 @@ type topicPartition struct {
 type partitionBatch struct {
 	topicPartition
 	recordCount int
+	storeLabel  string        // set if the topic is internal
 	refusal     *batchRefusal // nil unless the batch is refused
 }
 
@@ -40,15 +42,19 @@ func (c *Conversation) readProduceRequest(r *kmsg.ProduceRequest, p *pendingRequ
 		for _, partition := range t.Partitions {
 			before := len(all.messages)
 			all.addBatches(topic, partition.Partition, partition.Records)
-			messages := all.messages[before:]
+			messages, storeLabel := all.messages[before:], storeLabelOf(topic)
+			if storeLabel != "" {
+				messages = nil // the records are no events, and their batch is one request
+			}
 			for _, m := range messages {
 				m.DeliveryTag = 0 // the record has no offset yet
 				c.events.BeginExchange(kind, p.label, m).Answers = answers
 			}
 			if len(messages) == 0 {
-				c.events.BeginExchange(kind, p.label, nil).Answers = answers
+				c.events.BeginExchange(kind, cmp.Or(storeLabel, p.label), nil).Answers = answers
 			}
-			p.partitions = append(p.partitions, partitionBatch{topicPartition: topicPartition{t.Topic, t.TopicID, partition.Partition}, recordCount: max(len(messages), 1)})
+			at := topicPartition{t.Topic, t.TopicID, partition.Partition}
+			p.partitions = append(p.partitions, partitionBatch{topicPartition: at, recordCount: max(len(messages), 1), storeLabel: storeLabel})
 		}
 	}
 	if len(p.partitions) == 0 {
@@ -67,9 +73,13 @@ func (c *Conversation) readProduceResponse(r *kmsg.ProduceResponse, p *pendingRe
 			}
 		}
 	}
-	end := func(text, stored string, refusal *batchRefusal) {
+	end := func(text, stored, storeLabel string, refusal *batchRefusal) {
 		e := p.replyEvent(text)
-		e.ChangedRows, e.StoredMessageID = text == "", stored
+		if storeLabel == "" {
+			e.ChangedRows, e.StoredMessageID = text == "", stored
+		} else { // a client stores its state on a timer, so this is no sign of work
+			e.Label = storeLabel
+		}
 		if refusal != nil && text == errorText(refusal.code) {
 			e.RefusedWith = string(refusal.with)
 		}
@@ -87,10 +97,10 @@ func (c *Conversation) readProduceResponse(r *kmsg.ProduceResponse, p *pendingRe
 			if text == "" && answer.BaseOffset >= 0 {
 				stored = fmt.Sprintf("%s-%d@%d", c.link.topicName(s.topic, s.topicID), s.partition, answer.BaseOffset+i)
 			}
-			end(text, stored, s.refusal)
+			end(text, stored, s.storeLabel, s.refusal)
 		}
 	}
 	if len(p.partitions) == 0 {
-		end(firstErrorText(r), "", p.refusalOfAllBatches)
+		end(firstErrorText(r), "", "", p.refusalOfAllBatches)
 	}
 }
