@@ -50,7 +50,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/diagnosis", "properties targets internal/history internal/manifest/... internal/brokerkey", "a diagnosis follows from a history and the manifest alone"},
 	{"internal/logcause", "", "the cause of a failure is read from the text of a log alone"},
 	{"internal/brokerkey", "internal/manifest internal/wire internal/wire/frame", "the key broker follows from what the proxies saw"},
-	{"internal/story", "properties internal/history", "a story is read from a history, and judges nothing"},
+	{"internal/story", "properties internal/history/...", "a story is read from a history, and judges nothing"},
 	{"internal/report", "properties internal/history internal/story", "a report shows results, wherever they come from"},
 	{"internal/known", "properties internal/manifest/yamlfile internal/report internal/story internal/whole", "known failures are compared with a result after the run"},
 

@@ -140,6 +140,8 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"consumer-looks-and-is-told", targets.RoleConsumer, checkThenApply("")},
 		{"consumer-empties-its-inbox", targets.RoleConsumer, applyFromInbox},
 		{"consumer-claims-for-ever", targets.RoleConsumer, claimForEver},
+		{"consumer-keeps-state", targets.RoleConsumer, keepState(false)},
+		{"consumer-acknowledges-and-keeps-state", targets.RoleConsumer, keepState(true)},
 		{"consumer-claims", targets.RoleConsumer, claimThenApply},
 		{"consumer-applies-each-delivery", targets.RoleConsumer, applyEachDelivery},
 		{"consumer-skips-after-a-broken-pull", targets.RoleConsumer, skipAfterBrokenPull},

@@ -34,6 +34,8 @@ type (
 	Row           = history.Row           // a committed order
 	Message       = history.Message       // an event of the broker's log
 	Effect        = history.Effect        // how often a consumer applied an event
+	State         = history.State         // how the results of the two state queries compare
+	StateRows     = history.StateRows     // the result of one state query
 	Backlog       = history.Backlog       // what the broker still holds for a consumer
 	Slot          = history.Slot          // a replication slot
 	Restart       = history.Restart       // what a server had lost when it came back from a restart
@@ -112,6 +114,7 @@ const (
 	LedgerCommitted    = history.LedgerCommitted
 	LedgerLog          = history.LedgerLog
 	LedgerApplied      = history.LedgerApplied
+	LedgerState        = history.LedgerState
 	LedgerPending      = history.LedgerPending
 	LedgerBroker       = history.LedgerBroker
 	LedgerBackends     = history.LedgerBackends

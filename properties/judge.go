@@ -44,6 +44,8 @@ type Violation struct {
 	// Outcome says what became of a missing event or effect. It is empty for other violations, and in the history of
 	// a release that had no probes.
 	Outcome Delivery `json:"outcome,omitempty"`
+	// State is set if the violation is about the manifest's state queries. It has the rows that differed.
+	State *State `json:"state,omitempty"`
 	// Evidence is a timeline of the relevant events, followed by notes. A person can use it to check the
 	// violation. The list is empty for the violations that follow the first 20 of a property.
 	Evidence []string `json:"evidence"`
@@ -158,7 +160,7 @@ func judgeAsBroker(h []Event) Judgement {
 	for _, note := range rules.LateNotes(f) {
 		j.Notes = append(j.Notes, Note{Text: note.Text, Outcome: Late, Fault: note.Fault})
 	}
-	for _, text := range slices.Concat(rules.PoisonNotes(f), rules.GivenUpNotes(f)) {
+	for _, text := range slices.Concat(rules.PoisonNotes(f), rules.GivenUpNotes(f), rules.StateNotes(f)) {
 		j.Notes = append(j.Notes, Note{Text: text})
 	}
 	if text := rules.IDOnlyNote(f); text != "" {

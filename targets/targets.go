@@ -30,6 +30,7 @@ type (
 	Relay      = manifest.Relay      // the role that publishes events
 	Debezium   = manifest.Debezium   // a relay that is a Kafka Connect worker
 	Consumer   = manifest.Consumer   // the target's own consumer
+	State      = manifest.State      // the queries that judge a consumer by the state that it keeps
 	Service    = manifest.Service    // a side service that the roles need
 	SetupStep  = manifest.SetupStep  // a step that runs before the first order
 	EventRules = manifest.EventRules // how to read an event of the broker's log

@@ -19,6 +19,13 @@ func (o *observation) checkEventApplied() Step {
 	if missing := slices.DeleteFunc(slices.Clone(consumers), o.ledgers.hasApplied); len(missing) > 0 {
 		return missingEffect{o, missing}.explain()
 	}
+	if o.manifest.State != nil {
+		step := o.checkState()
+		if step.State == OK && len(consumers) > 0 {
+			step.What = strings.Join(consumers, ", ") + "; " + step.What
+		}
+		return step
+	}
 	if o.manifest.Consumer == nil {
 		return okStep(strings.Join(consumers, ", ") + ", the harness's own consumer")
 	}
@@ -36,7 +43,10 @@ func (e missingEffect) wrongStep(why, fix string) Step {
 	backlog := formatFirstItems(o.view.LatestReading(history.LedgerBroker).Broker, "the broker knows no consumer", func(b history.Backlog) string {
 		return fmt.Sprintf("the broker's consumer %s: %d not delivered yet, %d delivered and not acknowledged", truncate(b.Consumer), b.Pending, b.Unacked)
 	})
-	evidence := slices.Concat(o.ledgers.effectEvidence(), backlog,
+	if len(o.view.Trial.Consumers) > 0 {
+		backlog = append(o.ledgers.effectEvidence(), backlog...)
+	}
+	evidence := slices.Concat(backlog,
 		o.traffic.evidence(faults.Consumer, faults.Broker), o.traffic.evidence(faults.Consumer, faults.Postgres), o.facts.logEvidence(faults.Consumer))
 	what := fmt.Sprintf("no effect of %s is seen: %s", strings.Join(e.consumers, ", "), why)
 	return o.facts.failedStepIfTrialEnded(what, fix, evidence...).markCertainIf(!o.facts.isTrialRunning && o.manifest.Consumer != nil)
@@ -50,35 +60,45 @@ func (e missingEffect) explain() Step {
 	if step, found := e.explainUnknownConsumerOrEventID(); found {
 		return step.markCertainIf(o.allEventsPublished() || !o.facts.isTrialRunning)
 	}
-	if failed, found := o.traffic.findFailedHandshake(faults.Consumer); found {
-		return e.wrongStep("the consumer "+failed.what, failed.fix).markCertainIf(failed.isPermanent || !o.facts.isTrialRunning)
+	if step, found := e.explainByTraffic(); found {
+		return step
 	}
-	if advice := o.facts.BrokerKey.AdviceForFailure(faults.Consumer); advice != "" {
-		return e.wrongStep("the broker refused a request of the consumer", advice)
-	}
-	const readLog = "read the consumer's log to see what happened to the message"
-	db, broker := o.traffic.summarizeBetween(faults.Consumer, faults.Postgres), o.traffic.summarizeBetween(faults.Consumer, faults.Broker)
 	query := truncate(o.manifest.Consumer.Applied)
 	others := strings.Join(slices.DeleteFunc(slices.Clone(o.view.Trial.Consumers), func(name string) bool { return slices.Contains(e.consumers, name) }), ", ")
-	switch {
-	case broker.wasConnected && !broker.hasTraffic:
-		return e.wrongStep("the consumer "+sentNoRequest, sentNoRequestAdvice)
-	case !broker.hasTraffic:
-		return e.wrongStep("nothing passed between the consumer and its proxy to the broker"+o.ledgers.bypassNote(), o.adviceForUnusedProxy(faults.Consumer, faults.Broker))
-	case broker.countByLabel[label.Deliver] == 0:
-		return e.wrongStep("the consumer talked to the broker, and no message was delivered to it", subscriptionAdvice(brokers.Of(o.manifest.Broker.Kind)))
-	case !db.hasTraffic:
-		return e.wrongStep("a message was delivered, and nothing passed between the consumer and its proxy to Postgres"+o.ledgers.bypassNote(), proxyAddressAdvice(faults.Consumer, faults.Postgres))
-	case !db.hasWrite && !db.hasCommit:
-		return e.wrongStep("a message was delivered, and the consumer wrote nothing to Postgres", readLog)
-	case broker.countByLabel[label.Ack] == 0 && !db.hasCommit:
-		return e.wrongStep("a message was delivered, and the consumer neither committed nor acknowledged it", readLog)
-	case others != "":
+	if others != "" {
 		return e.wrongStep("a message was delivered, and the applied query finds only the effect of "+others,
 			fmt.Sprintf("check why %s applies nothing while %s does, or how the applied query spells its name: %s", strings.Join(e.consumers, ", "), others, query)).markPossibleOutboxBug()
 	}
-	return e.wrongStep(fmt.Sprintf("a message was delivered and the consumer wrote into %s, but the applied query does not find the effect", db.describeWrittenTables()),
+	return e.wrongStep(fmt.Sprintf("a message was delivered and the consumer wrote into %s, but the applied query does not find the effect", o.traffic.summarizeBetween(faults.Consumer, faults.Postgres).describeWrittenTables()),
 		"make the applied query return event id, consumer and the number of effects from the table that the consumer writes: "+query)
+}
+
+// explainByTraffic looks for the step at which a message's way into the consumer's tables ended.
+func (e missingEffect) explainByTraffic() (Step, bool) {
+	o := e.observation
+	if failed, found := o.traffic.findFailedHandshake(faults.Consumer); found {
+		return e.wrongStep("the consumer "+failed.what, failed.fix).markCertainIf(failed.isPermanent || !o.facts.isTrialRunning), true
+	}
+	if advice := o.facts.BrokerKey.AdviceForFailure(faults.Consumer); advice != "" {
+		return e.wrongStep("the broker refused a request of the consumer", advice), true
+	}
+	const readLog = "read the consumer's log to see what happened to the message"
+	db, broker := o.traffic.summarizeBetween(faults.Consumer, faults.Postgres), o.traffic.summarizeBetween(faults.Consumer, faults.Broker)
+	switch {
+	case broker.wasConnected && !broker.hasTraffic:
+		return e.wrongStep("the consumer "+sentNoRequest, sentNoRequestAdvice), true
+	case !broker.hasTraffic:
+		return e.wrongStep("nothing passed between the consumer and its proxy to the broker"+o.ledgers.bypassNote(), o.adviceForUnusedProxy(faults.Consumer, faults.Broker)), true
+	case broker.countByLabel[label.Deliver] == 0:
+		return e.wrongStep("the consumer talked to the broker, and no message was delivered to it", subscriptionAdvice(brokers.Of(o.manifest.Broker.Kind))), true
+	case !db.hasTraffic:
+		return e.wrongStep("a message was delivered, and nothing passed between the consumer and its proxy to Postgres"+o.ledgers.bypassNote(), proxyAddressAdvice(faults.Consumer, faults.Postgres)), true
+	case !db.hasWrite && !db.hasCommit:
+		return e.wrongStep("a message was delivered, and the consumer wrote nothing to Postgres", readLog), true
+	case broker.countByLabel[label.Ack] == 0 && !db.hasCommit:
+		return e.wrongStep("a message was delivered, and the consumer neither committed nor acknowledged it", readLog), true
+	}
+	return Step{}, false
 }
 
 // explainBuiltinConsumer blames the machine only if the traffic shows no other reason.

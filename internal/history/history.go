@@ -87,6 +87,8 @@ type Trial struct {
 	Destination brokers.Kind `json:"destination,omitempty"`
 	// Consumers lists the names of the consumers whose effects the rules check.
 	Consumers []string `json:"consumers"`
+	// StateKeeper is the role that the manifest's state queries judge. It is empty if there are no such queries.
+	StateKeeper faults.Role `json:"state_keeper,omitempty"`
 	// Claims are the optional properties that the target says it has.
 	Claims []string `json:"claims,omitempty"`
 	// Promise is the delivery deadline. The manifest sets it under the key "drain".

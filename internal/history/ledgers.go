@@ -1,12 +1,18 @@
 package history
 
-import "time"
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
 
 // These constants are the values of [Ledger.Name].
 const (
 	LedgerCommitted    = "committed"    // the rows of the manifest's committed query
 	LedgerLog          = "log"          // the broker's whole log, up to a marker message from the harness
 	LedgerApplied      = "applied"      // the effects, by event id and consumer
+	LedgerState        = "state"        // the comparison of the manifest's two state queries
 	LedgerPending      = "pending"      // the manifest's pending query
 	LedgerBroker       = "broker"       // what the broker still holds for each consumer
 	LedgerBackends     = "backends"     // connections to the servers that bypass the proxies
@@ -32,6 +38,7 @@ type Ledger struct {
 	Applied   []Effect  `json:"applied,omitempty"`
 	Pending   *int64    `json:"pending,omitempty"`
 	Broker    []Backlog `json:"broker,omitempty"`
+	State     *State    `json:"state,omitempty"`
 	// The next four fields belong to the broker's backlog. AckTimeout is the longest time for which the broker waits for
 	// an acknowledgement, and Backoff the longest redelivery backoff that it has applied. Delay is the longest time for
 	// which it has held back a message. Redelivered counts the unacknowledged messages that it has delivered repeatedly.
@@ -172,3 +179,55 @@ type Backlog struct {
 
 // Holds reports whether the broker still has a message that the consumer may receive or has not acknowledged.
 func (b Backlog) Holds() bool { return !b.Abandoned && (b.Pending != 0 || b.Unacked != 0) }
+
+// MaxStateRows is how many of the rows that differ a [State] lists for each query.
+const MaxStateRows = 10
+
+// State compares the results of the manifest's queries state.expected and state.actual.
+type State struct {
+	Expected StateRows `json:"expected"`
+	Actual   StateRows `json:"actual"`
+	// Digest changes whenever the result of state.actual does. IsInitial means that this result is the same as before the
+	// first order.
+	Digest    string `json:"digest"`
+	IsInitial bool   `json:"initial,omitempty"`
+}
+
+// StateRows describes the result of one of the two queries.
+type StateRows struct {
+	Count int `json:"count"`
+	// UnmatchedCount is the number of rows that the other query does not return. Unmatched has the first of them, as
+	// PostgreSQL writes a row: (c1,2).
+	UnmatchedCount int      `json:"unmatched_count,omitempty"`
+	Unmatched      []string `json:"unmatched,omitempty"`
+}
+
+// Differs reports whether the two queries returned different rows. It is false for nil.
+func (s *State) Differs() bool {
+	return s != nil && s.Expected.UnmatchedCount+s.Actual.UnmatchedCount > 0
+}
+
+// DescribeDifference returns one clause for each query that has unmatched rows, with at most maxRows of these rows.
+func (s *State) DescribeDifference(maxRows int) (clauses []string) {
+	describe := func(query, other string, rows StateRows) {
+		shown := rows.Unmatched[:min(maxRows, len(rows.Unmatched))]
+		list := strings.Join(shown, " ")
+		if more := rows.UnmatchedCount - len(shown); more > 0 {
+			list += fmt.Sprintf(" and %d more", more)
+		}
+		if rows.UnmatchedCount > 0 {
+			clauses = append(clauses, fmt.Sprintf("state.%s returns %s, which state.%s does not", query, list, other))
+		}
+	}
+	describe("expected", "actual", s.Expected)
+	describe("actual", "expected", s.Actual)
+	return clauses
+}
+
+// HasStateEverAgreed reports whether a reading shows that the two queries agreed on a state that an order had changed.
+// Only then is it known that they describe the same thing.
+func HasStateEverAgreed(readings []*Event) bool {
+	return slices.ContainsFunc(readings, func(e *Event) bool {
+		return e.Ledger.State != nil && !e.Ledger.State.Differs() && !e.Ledger.State.IsInitial
+	})
+}

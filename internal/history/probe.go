@@ -97,7 +97,7 @@ func BeforeProbes(h []Event) []Event {
 		add(*whole.Drain)
 	}
 	add(Event{Kind: KindQuiesced})
-	for _, name := range []string{LedgerCommitted, LedgerLog, LedgerApplied, LedgerBroker, LedgerPending} {
+	for _, name := range []string{LedgerCommitted, LedgerLog, LedgerApplied, LedgerBroker, LedgerPending, LedgerState} {
 		if reading := *before.LatestReading(name); reading.Name != "" {
 			reading.Final = true
 			add(Event{Kind: KindLedger, Ledger: &reading})

@@ -58,6 +58,7 @@ func checkTarget(t Target, f *problemList) {
 	checkApp(t, f)
 	checkRelay(t, f)
 	checkConsumer(t, f)
+	checkState(t, f)
 	requireNonBlank(f, "committed", t.Committed, "the query for the committed orders, such as SELECT ref, id FROM orders")
 	checkEventRules(t.Event, f)
 	checkDeliveryDeadlineAndClaims(t.Manifest, f)

@@ -166,6 +166,9 @@ func checkConsumer(t Target, f *problemList) {
 		return
 	}
 	checkProcess(t, RoleConsumer, c.Process, f)
+	if t.State != nil && len(c.Names) == 0 && c.Applied == "" {
+		return
+	}
 	if len(c.Names) == 0 && !f.hasProblem("consumer.names") {
 		f.add("consumer.names", "the key is missing; list the consumers as the applied query spells them")
 	}

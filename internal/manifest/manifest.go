@@ -32,6 +32,8 @@ type Manifest struct {
 	App      App       `yaml:"app"`
 	Relay    Relay     `yaml:"relay"`
 	Consumer *Consumer `yaml:"consumer,omitempty"`
+	// State holds two queries that judge a consumer by the state that it keeps. It is nil for most targets.
+	State *State `yaml:"state,omitempty"`
 	// Services is a map from a name to a side service that the roles need, such as Redis.
 	Services map[string]Service `yaml:"services,omitempty"`
 	// Setup lists the steps that run once in each trial, before the first order.
@@ -181,9 +183,10 @@ type Consumer struct {
 	Process `yaml:",inline"`
 	// Names is the list of consumers whose effects the harness checks. Each name must be spelled exactly as the
 	// query in Applied returns it.
-	Names []string `yaml:"names"`
-	// Applied is a query that selects the event id, the consumer, and the number of effects.
-	Applied string `yaml:"applied"`
+	Names []string `yaml:"names,omitempty"`
+	// Applied is a query that selects the event id, the consumer, and the number of effects. A manifest that has
+	// [Manifest.State] may leave out both Names and Applied.
+	Applied string `yaml:"applied,omitempty"`
 }
 
 // EventRules says how to extract an event's fields from a message in the broker's log. Each field except When

@@ -50,6 +50,9 @@ func (f *Fold) CountMissing() (events, effects int) {
 
 // DescribeMissing names the first event or effect that is missing.
 func (f *Fold) DescribeMissing() string {
+	if s := &f.ledgers.state; f.ledgers.debtsOf(s.keeper).missing[s.item] {
+		return "the state differs from state.expected"
+	}
 	if missing := f.ledgers.events.sortedMissing(); len(missing) > 0 {
 		return "the event of " + missing[0].Order + " is missing"
 	}

@@ -207,7 +207,7 @@ func (p probeRules) awaitWork() {
 // consumers that owe one.
 func (l *ledgers) overtakenAt(q *inquiry) (at time.Duration, overtaken bool) {
 	for item := range q.items {
-		if !l.debtsOf(q.role).missing[item] {
+		if !l.debtsOf(q.role).missing[item] || item.IsState() { // a state does not show which event has changed it
 			continue
 		}
 		itemAt, ok := l.newerArrivedAt(q, item)
@@ -238,6 +238,9 @@ func (l *ledgers) newerArrivedAt(q *inquiry, item Item) (at time.Duration, arriv
 // takes the same way as the missing one.
 func (l *ledgers) customerOf(item Item) string {
 	order := item.Order
+	if item.IsState() && l.lastCall != nil {
+		return l.lastCall.Call.Customer
+	}
 	for other := range l.ordersByEventID[item.EventID] {
 		order = min(cmp.Or(order, other), other)
 	}

@@ -15,10 +15,12 @@ type Item struct {
 	// Order is set for an event. EventID and Consumer are set for an effect.
 	Order             string
 	EventID, Consumer string
+	// difference is set for a state that is not as expected. It counts how often the state has begun to differ.
+	difference int
 }
 
 func compareItems(a, b Item) int {
-	return cmp.Or(cmp.Compare(a.Order, b.Order), cmp.Compare(a.EventID, b.EventID), cmp.Compare(a.Consumer, b.Consumer))
+	return cmp.Or(cmp.Compare(a.difference, b.difference), cmp.Compare(a.Order, b.Order), cmp.Compare(a.EventID, b.EventID), cmp.Compare(a.Consumer, b.Consumer))
 }
 
 // debts are the items that one role owes.
@@ -76,6 +78,7 @@ type ledgers struct {
 
 	events, effects debts
 	poison          poison
+	state           state
 	giveUps         giveup.Tracker
 	isGivenUp       map[string]bool // by order, at the last reading
 	// pending is the last result of the manifest's pending query, or nil.
@@ -101,10 +104,12 @@ func newLedgers(findOrder func(string) string) ledgers {
 		orderByRowID: map[string]string{}, unmatched: map[history.Carried]bool{}, idsByOrder: map[string]map[string]bool{},
 		ordersByEventID: map[string]map[string]bool{}, copiesByOrder: map[string]int{}, seenMessages: map[history.Message]bool{},
 		effectCounts: map[Item]int{}, undoneOrders: map[string]bool{}, events: newDebts(), effects: newDebts(), poison: newPoison(),
+		state: state{ordersWithoutEvent: map[string]bool{}},
 	}
 }
 
 func (l *ledgers) observeHeader(t *history.Trial) {
+	l.state.keeper = t.StateKeeper
 	if l.consumers = t.Consumers; t.Baseline != nil {
 		l.eventsPerOrder = max(1, t.Baseline.Each)
 	}
@@ -122,6 +127,7 @@ func (l *ledgers) observe(e *history.Event) {
 		l.observeReading(e.At, e.Ledger)
 		l.excuseGivenUp(e.At)
 	}
+	l.observeState(e)
 }
 
 func (l *ledgers) observeReading(at time.Duration, reading *history.Ledger) {
@@ -250,6 +256,7 @@ func (l *ledgers) observeEffects(at time.Duration, reading *history.Ledger) {
 
 func (l *ledgers) updateEvent(at time.Duration, order string) {
 	isMissing := len(l.idsByOrder[order]) < l.eventsPerOrder
+	l.state.observeOrder(order, isMissing && !l.probeOrders[order])
 	if isMissing && l.isGivenUp[order] {
 		return
 	}

@@ -146,6 +146,8 @@ func (v inquiryReview) delayOf(item Item) Delay {
 		if d.Outcome = history.Stuck; d.WasSkipped || v.wasNothingOwing || v.isBehindSlotPosition(item) {
 			d.Outcome = history.Lost
 		}
+	case v.wasStateOverwritten(item, arrivedAt):
+		d.Outcome = history.Lost
 	case restart != nil && arrivedAt > restart.at:
 		d.Outcome, d.BroughtBy, d.WasConsumerRestarted = history.Stalled, history.ProbeRestart, restart.WithConsumer
 		newerAt, hasNewer := v.fold.ledgers.newerArrivedAt(v.inquiry, item)

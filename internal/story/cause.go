@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/handling"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -56,6 +58,7 @@ const (
 	noRollback          = "no-rollback-after-error"
 	idleAfterError      = "idle-after-error"
 	repeatApplied       = "repeat-applied"
+	staleApplied        = "stale-event-applied"
 )
 
 // causeRule says that a violation of the property has this cause if the function matches returns true.
@@ -149,6 +152,7 @@ func generalRules(c causeChecks) []causeRule {
 		{once, c.errors.consumerKeepsFailing, keepsFailing},
 		{once, hangs, timeout},
 		{once, idlesAfterRefusal, idle},
+		{once, func() bool { return app.trace.mistake.Kind == handling.AppliedStale }, Cause{staleApplied, "The consumer lets an event overwrite the state that a newer event of the same customer has written.", "Store the event's version with the state, and change the state only for a higher version, in one statement."}},
 		{properties.OKMeansCommitted, app.answeredAfterFailure, Cause{okAfterError, "The app answers ok although the order's transaction has failed.", "Check the result of every statement and of the commit, and answer with an error if one fails. A deferred commit must return its error too."}},
 		{properties.OKMeansCommitted, app.answeredBeforeCommit, Cause{"ok-before-commit", "The app answers ok before Postgres has confirmed the commit.", "Answer after the commit has returned. If the order is only accepted, answer with HTTP status 202."}},
 		{properties.TakesOrders, c.errors.isReadOnlyError, readOnly},                    // the rule has checked that the app kept the connection
@@ -192,6 +196,9 @@ func findCause(t *orderTrace, c causeChecks) *Cause {
 			return (r.Name != noTimeout || !t.cameInTheEnd) && r.property != properties.OKMeansCommitted
 		}))
 	}
+	if t.state != nil {
+		return firstMatch(t, c, rulesForState(t, rules))
+	}
 	// The checks for a lost event have two limits. They cannot distinguish the events of one order. They also do
 	// not know what the broker did with an event after acknowledging it.
 	acknowledged := t.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction == "" })
@@ -199,6 +206,25 @@ func findCause(t *orderTrace, c causeChecks) *Cause {
 		return nil
 	}
 	return firstMatch(t, c, rules)
+}
+
+// rulesForState returns the rules that can explain a state that differs. The others need the effects of a single event.
+func rulesForState(t *orderTrace, all []causeRule) (rules []causeRule) {
+	holdsByName := map[string]bool{
+		crashLoop:       t.inCrashLoop(t.owingRole),
+		noTimeout:       t.outcome != "" && t.waitsOnSilentLink(t.owingRole),
+		repeatApplied:   t.mistake.Kind == handling.AppliedTwice,
+		ackBeforeEffect: t.mistake.Kind == handling.AckedNotApplied && t.firstFault(faults.Consumer) != nil,
+	}
+	for _, r := range all {
+		if holdsByName[r.Name] {
+			r.matches = func() bool { return true }
+			rules = append(rules, r)
+		} else if r.Name == staleApplied || t.outcome != "" && slices.Contains([]string{noTimeout, stoppedAfterRestart, idleAfterError}, r.Name) {
+			rules = append(rules, r)
+		}
+	}
+	return rules
 }
 
 // firstMatch returns the cause of the first rule that matches, with the details that the history has for it.
@@ -214,7 +240,9 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	case stoppedAfterRestart:
 		c.restart.addNoticeTo(cause)
 	case repeatApplied: // the name stays, because lists of known failures have it
-		if c.consumer.unequalCopies() != nil {
+		if t.state != nil {
+			cause.Mend += " A consumer that keeps only the latest version can instead skip each event whose version is not higher."
+		} else if c.consumer.unequalCopies() != nil {
 			cause.What = "The consumer applies several copies of one event. The copies differ, and event.id names only the order, so the history does not show whether they have an id in common."
 			cause.Mend = "Compare the copies. If the event's own id differs, create it when the row is written. If it is the same, let the consumer deduplicate by it, in the same transaction as the effect."
 		}

@@ -107,6 +107,10 @@ func joinTimeProbes(probes []probe) (joined []probe) {
 // noteArrivals looks for the missing event or effect in a reading, and for that of the probe's own order. The map
 // earlierIDs holds the order's events that were never missing.
 func (p *probe) noteArrivals(reading *history.Ledger, v properties.Violation, earlierIDs map[string]bool, orderByEventID map[string]string) {
+	if v.State != nil {
+		p.broughtMissing = p.broughtMissing || v.Outcome != history.Stuck && reading.State != nil && !reading.State.Differs()
+		return
+	}
 	for _, m := range reading.Log {
 		orderByEventID[m.EventID] = m.Order
 		if v.Consumer == "" {
@@ -162,6 +166,9 @@ func (r probeResults) whatBroughtIt() string {
 
 // came says that an order's event went out, or that it was applied if the violation is about an effect.
 func (r probeResults) came(order string) string {
+	if r.violation.State != nil {
+		return "the state was as expected"
+	}
 	if r.violation.Consumer != "" {
 		return order + " was applied"
 	}
@@ -169,6 +176,9 @@ func (r probeResults) came(order string) string {
 }
 
 func (r probeResults) didNotCome(order string) string {
+	if r.violation.State != nil {
+		return "the state still differed"
+	}
 	if r.violation.Consumer != "" {
 		return order + " was not applied"
 	}
@@ -228,7 +238,7 @@ func (r probeResults) result(p probe) string {
 		return r.came(p.Order) + ", but " + r.didNotCome(r.subject())
 	case p.wasNotTaken:
 		return "the app did not take it, and " + r.didNotCome(r.subject())
-	case p.Kind == history.ProbeOrder:
+	case p.Kind == history.ProbeOrder && r.violation.State == nil:
 		return r.didNotCome(p.Order) + ", and " + r.didNotCome(r.subject())
 	}
 	return r.didNotCome(r.subject())
@@ -266,6 +276,9 @@ func (r probeResults) sentence(role faults.Role) string {
 	}
 	if len(tried) == 0 {
 		return ""
+	}
+	if r.violation.State != nil {
+		return fmt.Sprintf("It still differed after %s.", strings.Join(tried, ", and after "))
 	}
 	return fmt.Sprintf("Nor did it come after %s.", strings.Join(tried, ", or after "))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/handling"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -94,6 +95,8 @@ func (n narrator) outcomeSentence() string {
 	t, publisher, consumer := n.trace, n.checks.publisher, n.checks.consumer
 	lost := t.property == properties.NoLostEvent
 	switch {
+	case t.state != nil:
+		return n.stateSentence()
 	case t.property == properties.OKMeansCommitted:
 		return n.answerSentence()
 	case t.cameInTheEnd && len(n.checks.probes.list) == 0:
@@ -120,6 +123,27 @@ func (n narrator) outcomeSentence() string {
 		return fmt.Sprintf("The consumer %s received the event %s and %s.", consumer.name, formatRepeatCount(len(consumer.deliveries)), applied)
 	}
 	return "In the end " + n.violationSummary + "."
+}
+
+// stateSentence says what the consumer did wrong, if that is known, and which rows differed afterwards.
+func (n narrator) stateSentence() string {
+	const maxRows = 3
+	t, m := n.trace, n.trace.mistake
+	text := map[handling.Kind]string{
+		handling.AppliedTwice:    "The consumer received the event of " + m.Order + " again, and changed the same tables again",
+		handling.AppliedStale:    "The consumer applied the event of " + m.Order,
+		handling.AckedNotApplied: "The consumer acknowledged the event of " + m.Order + ", and committed nothing for it",
+	}[m.Kind]
+	if m.NewerOrder != "" {
+		text += " after the newer event of " + m.NewerOrder
+	}
+	if t.inCrashLoop(t.owingRole) {
+		text = "From then on " + t.drain.Looping + " exited after every start"
+	}
+	if text != "" {
+		text += ". "
+	}
+	return fmt.Sprintf("%sAt %s the state differed: %s.", text, timestamp(t.drainEndedAt), strings.Join(t.state.DescribeDifference(maxRows), "; "))
 }
 
 // lossSentence says how long the harness waited for a lost event, and what the outbox held then.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/handling"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -32,8 +33,13 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	if len(h) == 0 || h[0].Trial == nil {
 		return nil
 	}
-	t := newTrace(history.NewView(historyToExplain(h, v.Outcome)), property, v)
-	t.wholeHistory = h
+	view, mistake := history.NewView(historyToExplain(h, v.Outcome)), handling.Mistake{}
+	if v.State != nil && v.Outcome == "" { // the story is about the event that spoiled the state, if the history shows it
+		mistake = handling.FindMistake(view)
+		v.Order, v.EventID = mistake.Order, mistake.EventID
+	}
+	t := newTrace(view, property, v)
+	t.wholeHistory, t.mistake = h, mistake
 	c := newCauseChecks(t, v, readProbes(h, t, v))
 	d := diagram{t, c.consumer, c.errors.serverError}
 	actions := d.actions()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/handling"
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -24,6 +25,9 @@ type orderTrace struct {
 	cameInTheEnd bool
 	outcome      history.Delivery
 	order        string
+	// state is set if the violation is about the state queries. mistake is what spoiled that state, if it is known.
+	state   *history.State
+	mistake handling.Mistake
 	// owingRole is the role that should have published the event, or applied it.
 	owingRole faults.Role
 	ledgers   ledgers
@@ -48,6 +52,9 @@ func newTrace(v *history.View, property string, violation properties.Violation) 
 	missingProperty := properties.NoLostEvent
 	if t.owingRole = v.Publisher(); violation.Consumer != "" {
 		t.owingRole, missingProperty = faults.Consumer, properties.AppliedOnce
+	}
+	if t.state = violation.State; t.state != nil {
+		t.owingRole, missingProperty = v.Trial.StateKeeper, properties.AppliedOnce
 	}
 	if property == properties.NoStall || property == properties.SurvivesSilentConnections {
 		t.property, t.cameInTheEnd = missingProperty, true

@@ -130,7 +130,7 @@ func HasWarning(j properties.Judgement) bool {
 // MissesEvent reports whether an event was lost, stuck or stalled on its way to the broker.
 func MissesEvent(j properties.Judgement) bool {
 	stall, stalled := ViolationOf(j, properties.NoStall, "")
-	return Violates(j, properties.NoLostEvent) || stalled && stall.Consumer == ""
+	return Violates(j, properties.NoLostEvent) || stalled && stall.Consumer == "" && stall.State == nil
 }
 
 // ViolationOf returns the first violation of the property for the given order. If that order has

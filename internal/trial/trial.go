@@ -177,6 +177,9 @@ func (t *trial) recordHistoryHeader() {
 		head.Destination = d.Kind
 	}
 	head.GivesUp = m.Limits.GivesUp != ""
+	if m.State != nil {
+		head.StateKeeper = faults.Consumer
+	}
 	writeScenarioToHeader(head, t.scenario)
 	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})
 }

@@ -23,7 +23,7 @@ func Of(h []history.Event, instance string) (loop Loop) {
 	var first time.Duration
 	for _, e := range h {
 		switch {
-		case e.Fault != nil, e.Answer != nil, e.Stall != nil, e.Ledger != nil && e.Ledger.Name == history.LedgerApplied:
+		case e.Fault != nil, e.Answer != nil, e.Stall != nil, e.Ledger != nil && (e.Ledger.Name == history.LedgerApplied || e.Ledger.Name == history.LedgerState):
 			loop = Loop{}
 		case e.Process != nil && e.Process.Instance == instance && e.Process.What == history.ProcessExited:
 			if loop.ExitCount == 0 {

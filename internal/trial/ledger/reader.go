@@ -32,6 +32,8 @@ type Config struct {
 	CommittedQuery, AppliedQuery, PendingQuery string
 	// GivesUpQuery is the manifest's limits.gives-up, and may be empty.
 	GivesUpQuery string
+	// State is nil unless the manifest has state queries.
+	State *StateReader
 	// Consumers are the names of the consumers whose effects are judged.
 	Consumers   []string
 	EventReader *manifest.EventReader
@@ -197,7 +199,8 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readBrokerLog, r.readAppliedEffects, r.readBacklog} {
+	// The state comes after the backlog, so that it includes what the consumers did with each message that has left it.
+	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readBrokerLog, r.readAppliedEffects, r.readBacklog, r.readState} {
 		if err := read(ctx); err != nil {
 			return err
 		}
@@ -289,6 +292,11 @@ func (r *Reader) eventsIn(m broker.Message, decoded manifest.Message) (events []
 		events = append(events, r.toLogEntry(m, part, e))
 	}
 	return events
+}
+
+func (r *Reader) readState(ctx context.Context) (err error) {
+	r.LastSnapshot.State, err = r.State.Read(ctx, r.DB.Conn())
+	return r.Notes.CollectErrorInDryRun(err)
 }
 
 func (r *Reader) readAppliedEffects(ctx context.Context) error {

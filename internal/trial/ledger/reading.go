@@ -17,6 +17,8 @@ type Snapshot struct {
 	CommittedRows  Rows
 	BrokerLog      []properties.Message
 	AppliedEffects []properties.Effect
+	// State is nil if the manifest has no state queries.
+	State *properties.State
 	// PendingCount is the result of the manifest's `pending` query, or nil if there is no valid result.
 	PendingCount *int64
 	// Backlog is what the broker still holds for each consumer.
@@ -70,6 +72,9 @@ func (r *Snapshot) toHistoryLedgers() []properties.Ledger {
 	}
 	if r.PendingCount != nil {
 		list = append(list, properties.Ledger{Name: properties.LedgerPending, Pending: r.PendingCount})
+	}
+	if r.State != nil {
+		list = append(list, properties.Ledger{Name: properties.LedgerState, State: r.State})
 	}
 	return list
 }

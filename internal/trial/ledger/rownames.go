@@ -50,8 +50,10 @@ func firstColumnOf(query string) string {
 	return strings.ToLower(groups[1])
 }
 
-// IgnoreInitialRows keeps the rows that exist now from being taken for orders. Call it before the target starts.
+// IgnoreInitialRows keeps the rows that exist now from being taken for orders, or for their effects on the state.
+// Call it before the target starts.
 func (r *Reader) IgnoreInitialRows(ctx context.Context) {
+	r.State.RememberInitial(ctx, r.DB.Conn())
 	if r.Names == nil {
 		return
 	}

@@ -30,7 +30,7 @@ func DescribeRestartLoss(f *facts.Facts) string {
 			}
 		}
 	}
-	return ""
+	return f.DescribeLossBeforeState()
 }
 
 // DescribeBrokerLoss describes the events that the broker has lost. The result is "" if the broker lost no event, or if the

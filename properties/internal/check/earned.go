@@ -144,7 +144,10 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 			list.add(consumer + " applied nothing: the links show that it committed no effect")
 		}
 	}
-	if len(f.Trial.Consumers) == 0 && !f.Trial.EndsAtDestination() {
+	if state := f.History.LatestReading(history.LedgerState).State; state != nil && state.IsInitial && hasEvents {
+		list.add("no order changed the result of state.actual: the query does not read what the " + string(f.Trial.StateKeeper) + " writes")
+	}
+	if len(f.Trial.Consumers) == 0 && f.Trial.StateKeeper == "" && !f.Trial.EndsAtDestination() {
 		list.add("no consumer's effects were read")
 	}
 	return list
@@ -239,6 +242,9 @@ func bypassedProxyReasons(f *facts.Facts) (list reasons) {
 	hasEffects := len(f.History.FinalReading(history.LedgerApplied).Applied) > 0
 	if hasEffects && f.History.HasRole(faults.Consumer) && !f.Traffic.HasMessageBetween(faults.Consumer, faults.Postgres) && appCommits <= orders {
 		list.add("the applied query finds effects, but nothing passed between the consumer and the postgres proxy: the query reads rows that another role wrote, or the consumer uses another address")
+	}
+	if f.Trial.StateKeeper == faults.Consumer && !f.Traffic.HasMessageBetween(faults.Consumer, faults.Postgres) && appCommits <= orders {
+		list.add("nothing passed between the consumer and the postgres proxy: state.actual reads rows that another role wrote, or the consumer uses another address")
 	}
 	if appCommits < orders && !f.Commits.AppInsertedAllOrders() {
 		list.addf("%d orders are committed and only %d commits were seen on the app's links: the others were written past the proxies", orders, appCommits)

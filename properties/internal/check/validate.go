@@ -221,6 +221,10 @@ func validateReadings(h []history.Event) (list reasons) {
 					report("has a negative count")
 				}
 			}
+		case history.LedgerState:
+			if l.State == nil {
+				report("has no comparison")
+			}
 		case history.LedgerPending:
 			if l.Pending == nil {
 				report("has no number")

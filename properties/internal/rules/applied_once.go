@@ -23,7 +23,8 @@ func appliedOnce() Rule {
 			"without faults, and these events have the same content, then an event was published again under a new id. No consumer can detect such a " +
 			"duplicate. If events of different orders share an id, although other ids tell a customer's orders apart, a consumer skips one event as " +
 			"a duplicate of the other. An event that never reached the log belongs to no-lost-event. If the events end at their destination, " +
-			"such as an HTTP endpoint, and the manifest has no consumer, only the ids are judged.",
+			"such as an HTTP endpoint, and the manifest has no consumer, only the ids are judged. If the manifest has state queries, " +
+			"they must return the same rows in the end, after the same wait and the same probes.",
 		Judge: judgeAppliedOnce,
 	}
 }
@@ -31,7 +32,7 @@ func appliedOnce() Rule {
 const idsTellNoEventsApart = "events of different orders have the same id: the manifest's id rule does not tell events apart"
 
 func judgeAppliedOnce(f *facts.Facts) (r Finding) {
-	if len(f.Trial.Consumers) == 0 && !f.Trial.EndsAtDestination() {
+	if len(f.Trial.Consumers) == 0 && f.Trial.StateKeeper == "" && !f.Trial.EndsAtDestination() {
 		r.addUnknownReason("the target names no consumer, so no effect can be judged")
 	}
 	for _, entry := range f.Log.EntriesWithID("") {
@@ -64,6 +65,7 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 		}
 	}
 	r.judgeRepublishedWithNewID(f)
+	r.judgeState(f)
 	return r
 }
 

@@ -48,10 +48,13 @@ func survivesSilentConnections() Rule {
 // judgeStalls judges either the stalls of the roles that had a silent connection, or the other stalls.
 func judgeStalls(f *facts.Facts, onSilentConn bool) (r Finding) {
 	for _, d := range f.Delays.Delays {
-		if d.WasSilent != onSilentConn || !isStall(f, d) || f.History.Excuses.Cover(d.Order) {
+		if d.WasSilent != onSilentConn || !isStall(f, d) || f.History.Excuses.Cover(d.Order) || d.IsState() && f.WhyStateIsNotDue() != "" {
 			continue
 		}
 		v := Violation{Order: orderOf(f, d), EventID: d.EventID, Consumer: d.Consumer, Outcome: d.Outcome}
+		if d.IsState() {
+			v.State = f.StateBeforeProbes()
+		}
 		if v.Summary = describeStall(d, v.Order); f.Delays.WhyTooEarly != "" {
 			r.addUnknownReason(v.Summary + ", but " + f.Delays.WhyTooEarly)
 			continue
@@ -77,7 +80,7 @@ func isStall(f *facts.Facts, d outlook.Delay) bool {
 
 // orderOf returns the order of a delayed event or effect.
 func orderOf(f *facts.Facts, d outlook.Delay) string {
-	if entries := f.Log.EntriesWithID(d.EventID); d.Order == "" && len(entries) > 0 {
+	if entries := f.Log.EntriesWithID(d.EventID); d.Order == "" && !d.IsState() && len(entries) > 0 {
 		return entries[0].OrderToken
 	}
 	return d.Order
@@ -91,6 +94,9 @@ func describeStall(d outlook.Delay, order string) string {
 	}[d.BroughtBy]
 	if d.WasConsumerRestarted {
 		when = "only after the consumer and the " + string(d.Role) + " were restarted"
+	}
+	if d.IsState() {
+		return fmt.Sprintf("the %s's state was as expected %s", d.Role, when)
 	}
 	if d.Consumer != "" {
 		return fmt.Sprintf("%s applied %s %s", d.Consumer, describeEvent(order), when)
@@ -118,6 +124,8 @@ func describeLateness(d outlook.Delay) string {
 	subject, l := "An event", d.Lateness
 	if d.Consumer != "" {
 		subject = "An effect of " + d.Consumer
+	} else if d.IsState() {
+		subject = "A change of the state"
 	}
 	switch {
 	case l.Due > 0:

@@ -55,6 +55,7 @@ func All() []Rule {
 type Violation struct {
 	Summary, Order, EventID, Consumer string
 	Outcome                           history.Delivery
+	State                             *history.State
 	Evidence                          []string
 }
 

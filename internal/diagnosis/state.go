@@ -1,0 +1,32 @@
+package diagnosis
+
+import (
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+)
+
+// checkState checks that an order has changed the state, and that the manifest's two state queries have then agreed.
+func (o *observation) checkState() Step {
+	readings, state := o.view.Readings(history.LedgerState), o.view.LatestReading(history.LedgerState).State
+	keeper := o.view.Trial.StateKeeper
+	switch {
+	case history.HasStateEverAgreed(readings):
+		return okStep("state.expected and state.actual agree")
+	case state == nil:
+		return Step{State: NotTried}
+	case state.IsInitial && keeper == faults.Consumer:
+		if step, found := (missingEffect{o, []string{"the consumer"}}).explainByTraffic(); found {
+			return step
+		}
+	}
+	written := o.traffic.summarizeBetween(keeper, faults.Postgres).describeWrittenTables()
+	what, fix := "state.expected and state.actual return different rows after an order",
+		fmt.Sprintf("compare the rows, and correct the query that is wrong; if both are right, the %s has stored the wrong state", keeper)
+	if state.IsInitial {
+		what = fmt.Sprintf("the %s wrote into %s, but the result of state.actual did not change", keeper, written)
+		fix = fmt.Sprintf("make state.actual read what the %s writes: %s", keeper, truncate(o.manifest.State.Actual))
+	}
+	return o.facts.failedStepIfTrialEnded(what, fix, state.DescribeDifference(history.MaxStateRows)...).markCertainIf(!o.facts.isTrialRunning)
+}

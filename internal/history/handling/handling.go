@@ -1,0 +1,238 @@
+// Package handling works out what a consumer committed for each delivery, and from that the mistake that spoiled its
+// state. A state's rows need not name their events, so only the order of deliveries, commits and acknowledgements can
+// tell. No verdict depends on the result.
+package handling
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/label"
+)
+
+// Kind is a kind of [Mistake]. The zero value means that none is certain.
+type Kind string
+
+// These constants are the kinds of mistakes.
+const (
+	AppliedTwice    Kind = "applied twice"     // two deliveries of the event changed the same tables
+	AppliedStale    Kind = "applied stale"     // the event was the customer's last to be applied, and a newer one came before it
+	AckedNotApplied Kind = "acked not applied" // the event was acknowledged, and nothing was committed for it
+)
+
+// Mistake is what a consumer did wrong with one event.
+type Mistake struct {
+	Kind Kind
+	history.Carried
+	// NewerOrder is a later order of the same customer whose event had been applied before, or "".
+	NewerOrder string
+}
+
+// delivery is one event that a process received, and what the process did with it.
+type delivery struct {
+	history.Carried
+	wire *history.Wire
+	// tables are those that the commit for this delivery changed. They are nil if there was no commit.
+	tables             map[string]bool
+	isAcked, isSettled bool
+}
+
+// FindMistake returns the first mistake, if all mistakes in the history are of one kind. It returns none if a commit
+// cannot be traced to one delivery.
+func FindMistake(v *history.View) Mistake {
+	subscriptions := slices.DeleteFunc(slices.Clone(v.LatestReading(history.LedgerBroker).Broker), func(b history.Backlog) bool { return b.Abandoned })
+	t := tracer{byInstance: map[string][]*delivery{}}
+	if max(len(subscriptions), len(v.Trial.Consumers)) > 1 || !t.trace(v) {
+		return Mistake{}
+	}
+	list := t.listMistakes(newSeniority(v))
+	if len(list) == 0 || slices.ContainsFunc(list, func(m Mistake) bool { return m.Kind == "" || m.Kind != list[0].Kind }) {
+		return Mistake{}
+	}
+	return list[0]
+}
+
+// tracer assigns the consumers' commits to their deliveries.
+type tracer struct {
+	// byInstance holds the deliveries to each running process.
+	byInstance map[string][]*delivery
+	// all is in the order of the deliveries, and applied in the order of their commits.
+	all, applied []*delivery
+}
+
+// trace reports whether every commit of a consumer belongs to one delivery.
+func (t *tracer) trace(v *history.View) bool {
+	commits := commitsOfConsumers(v)
+	// The request counts and not the commit, which may come after the process has died.
+	sentAt := func(c history.Transaction) time.Duration { return c.CommittedBy.Arrival().At }
+	slices.SortStableFunc(commits, func(a, b history.Transaction) int { return cmp.Compare(sentAt(a), sentAt(b)) })
+	for _, e := range v.Events {
+		for ; len(commits) > 0 && sentAt(commits[0]) < e.At; commits = commits[1:] {
+			if !t.assign(commits[0]) {
+				return false
+			}
+		}
+		if e.Process != nil && e.Process.What == history.ProcessStarted {
+			delete(t.byInstance, e.Process.Instance)
+		} else if e.Wire != nil && history.IsLinkBetween(e.Wire.Link, faults.Consumer, faults.Broker) {
+			t.observe(e.Wire)
+		}
+	}
+	return len(commits) == 0
+}
+
+// commitsOfConsumers returns the consumers' commits. If a function writes the state, the view may have given such a commit to
+// a poll that was in flight at the same time. No statement of another role names its tables then.
+func commitsOfConsumers(v *history.View) (list []history.Transaction) {
+	isNamedByOthers, isUsed := map[string]bool{}, map[*history.Event]bool{}
+	for _, c := range v.Commits() {
+		isUsed[c.CommittedBy.Request] = true
+	}
+	var unused []history.Exchange
+	for _, x := range v.Exchanges() {
+		if x.Role() != faults.Consumer {
+			for _, s := range label.Of(x.First.Wire.Label).Statements() {
+				isNamedByOthers[s.WordsAfterVerb()] = true
+			}
+		} else if x.Request != nil && !isUsed[x.Request] && x.Succeeded() && x.Answer.Wire.Ended == history.EndedCommit {
+			unused = append(unused, x)
+		}
+	}
+	for _, c := range v.Commits() {
+		if !c.CommittedBy.ArrivedFrom(faults.Consumer) && !slices.ContainsFunc(c.Changes(), func(r history.Changed) bool { return isNamedByOthers[r.Table] }) {
+			if i := slices.IndexFunc(unused, func(x history.Exchange) bool { return x.Request.At <= c.At && c.At <= x.Answer.At }); i >= 0 {
+				c.CommittedBy = unused[i]
+			}
+		}
+		if c.CommittedBy.ArrivedFrom(faults.Consumer) && len(c.Changes()) > 0 {
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+func (t *tracer) observe(w *history.Wire) {
+	instance, name := history.InstanceOf(w.Link), label.Of(w.Label)
+	if w.What == history.WirePush || w.What == history.WireReply && name == label.Get {
+		for _, event := range w.Carried() {
+			d := &delivery{Carried: event, wire: w}
+			t.byInstance[instance], t.all = append(t.byInstance[instance], d), append(t.all, d)
+		}
+		return
+	}
+	settles := slices.Contains([]label.Label{label.Ack, label.Nack, label.Nak, label.Reject, label.Term}, name)
+	for _, d := range t.byInstance[instance] {
+		switch isAbout := w.Tag != 0 && w.Tag == d.wire.Tag || w.Position != 0 && w.Position == d.wire.Position; {
+		case d.isSettled:
+		case settles && isAbout:
+			d.isSettled, d.isAcked = true, name == label.Ack
+		case w.What == history.WireClose && w.Conn == d.wire.Conn && d.tables != nil:
+			d.isSettled = true // its acknowledgement can no longer be seen
+		}
+	}
+}
+
+// assign gives a commit to the oldest delivery that the process has not settled, or to the one whose order its rows name.
+func (t *tracer) assign(c history.Transaction) bool {
+	received := t.byInstance[c.CommittedBy.Instance()]
+	if len(received) == 0 {
+		return true // the consumer is starting
+	}
+	open := slices.DeleteFunc(slices.Clone(received), func(d *delivery) bool { return d.isSettled })
+	if named := slices.DeleteFunc(slices.Clone(open), func(d *delivery) bool { return d.tables != nil || !c.Names(d.Order) }); len(named) == 1 {
+		open = named
+	}
+	if len(open) == 0 { // the consumer acknowledges before it works
+		open = received[len(received)-1:]
+	}
+	d := open[0]
+	if d.tables != nil {
+		return false
+	}
+	d.tables, t.applied = map[string]bool{}, append(t.applied, d)
+	for _, row := range c.Changes() {
+		d.tables[row.Table] = true
+	}
+	return true
+}
+
+func (t *tracer) listMistakes(s seniority) (list []Mistake) {
+	firstByEvent, newestByCustomer, staleByCustomer := map[history.Carried]*delivery{}, map[string]string{}, map[string]Mistake{}
+	for _, d := range t.applied {
+		customer, m := s.customerOf(d.Order), Mistake{Carried: d.Carried}
+		if s.isNewer(newestByCustomer[customer], d.Order) {
+			m.NewerOrder = newestByCustomer[customer]
+		} else {
+			newestByCustomer[customer] = d.Order
+			delete(staleByCustomer, customer) // this event may have overwritten the stale one
+		}
+		switch first := firstByEvent[d.Carried]; {
+		case first != nil && maps.Equal(first.tables, d.tables):
+			m.Kind = AppliedTwice
+			list = append(list, m)
+		case first == nil && m.NewerOrder != "":
+			m.Kind = AppliedStale
+			staleByCustomer[customer] = m
+		}
+		firstByEvent[d.Carried] = cmp.Or(firstByEvent[d.Carried], d)
+	}
+	for _, customer := range slices.Sorted(maps.Keys(staleByCustomer)) {
+		list = append(list, staleByCustomer[customer])
+	}
+	return append(list, t.listUnapplied(s, firstByEvent)...)
+}
+
+// listUnapplied lists the events for which nothing was committed. A consumer may skip an event if it has applied a newer one.
+// An event that it has not even acknowledged is a mistake of no known kind.
+func (t *tracer) listUnapplied(s seniority, applied map[history.Carried]*delivery) (list []Mistake) {
+	newestByCustomer, kindByEvent := map[string]string{}, map[history.Carried]Kind{}
+	for _, d := range t.all {
+		switch customer := s.customerOf(d.Order); {
+		case s.isNewer(newestByCustomer[customer], d.Order):
+		case d.tables != nil:
+			newestByCustomer[customer] = d.Order
+		case applied[d.Carried] == nil:
+			if list = append(list, Mistake{Carried: d.Carried}); d.isAcked {
+				kindByEvent[d.Carried] = AckedNotApplied
+			}
+		}
+	}
+	for i := range list {
+		list[i].Kind = kindByEvent[list[i].Carried]
+	}
+	return list
+}
+
+// seniority knows the orders' customers, and the order of their commits.
+type seniority struct {
+	view        *history.View
+	rankByOrder map[string]int
+}
+
+func newSeniority(v *history.View) seniority {
+	s := seniority{v, map[string]int{}}
+	for i, c := range v.Commits() {
+		for _, row := range c.Rows {
+			for _, order := range row.Orders {
+				s.rankByOrder[order] = cmp.Or(s.rankByOrder[order], i+1)
+			}
+		}
+	}
+	return s
+}
+
+func (s seniority) customerOf(order string) string {
+	if call := s.view.Call(order); call != nil {
+		return call.Call.Customer
+	}
+	return ""
+}
+
+// isNewer reports whether the order is known to have committed after the other one.
+func (s seniority) isNewer(order, other string) bool {
+	return s.rankByOrder[other] > 0 && s.rankByOrder[order] > s.rankByOrder[other]
+}
