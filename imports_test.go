@@ -39,7 +39,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"cmd/outboxtest", "harness/... properties targets docs internal/...", "the command parses flags, calls the harness, and prints"},
 	{"internal/cli/...", "harness properties targets internal/cli/... internal/report internal/known internal/whole", "the parts of the command start no server themselves"},
 
-	{"internal/plan/...", "harness/scenario internal/history internal/plan/traffic", "cells follow from recorded histories alone"},
+	{"internal/plan/...", "harness/scenario internal/history/... internal/plan/traffic", "cells follow from recorded histories alone"},
 	{"internal/incident", "harness/scenario internal/faultfile internal/manifest/... internal/plan", "an incident is fitted to a recording, and its caller executes it"},
 	{"internal/shrink", "harness/scenario properties internal/history internal/plan/traffic", "shrinking proposes scenarios, and its caller executes them"},
 	{"internal/sweep", "harness/scenario properties targets internal/history internal/incident internal/plan internal/trial internal/triage internal/story internal/timespent internal/report internal/diagnosis internal/doctor/symptom internal/parallel internal/whole", "a sweep is given its jobs, and starts no server"},

@@ -20,6 +20,9 @@ func TestTheBrokersErrors(t *testing.T) {
 		"UNKNOWN_SERVER_ERROR": "swallow-publish-error", brokers.BatchEntry: "refused-as-sent",
 	}
 	for _, d := range brokers.All() {
+		if d.IsAbsent {
+			continue
+		}
 		t.Run(string(d.Kind), func(t *testing.T) {
 			s := sessionOnBroker(t, string(d.Kind))
 			wantPass := func(t *testing.T, target, text string, with faults.Refusal) {

@@ -42,6 +42,7 @@ func pairSetups() map[string]pairSetup {
 		"relay-postgres-outage":  reaper,
 		"claim-outage":           reaper,
 		"consumer-outage":        {violates: properties.AppliedOnce},
+		"expired-claim":          {violates: properties.AppliedOnce},
 		"slow-publish":           {broker: brokers.Kafka},
 		"slow-effect":            {violates: properties.AppliedOnce, orders: 3, rounds: 10},
 		"long-transaction":       {vary: addSchema(lookBackSchema)},

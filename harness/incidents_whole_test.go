@@ -24,7 +24,7 @@ func TestTheReferencesSurviveTheIncidents(t *testing.T) {
 			continue
 		}
 		for _, broker := range brokers.All() {
-			if kind := string(broker.Kind); b.Name == "polling" || kind == b.Target.Broker.Kind {
+			if kind := string(broker.Kind); b.Name == "polling" && b.SupportsBroker(kind) || kind == b.Target.Broker.Kind {
 				t.Run(b.Name+" on "+kind, func(t *testing.T) { wantIncidentsSurvived(t, b.Name, kind) })
 			}
 		}

@@ -41,6 +41,8 @@ type Violation struct {
 	Order    string `json:"order,omitempty"`
 	EventID  string `json:"event_id,omitempty"`
 	Consumer string `json:"consumer,omitempty"`
+	// Handler is set if the target has no broker, and the violation is about the effects of one handler.
+	Handler string `json:"handler,omitempty"`
 	// Outcome says what became of a missing event or effect. It is empty for other violations, and in the history of
 	// a release that had no probes.
 	Outcome Delivery `json:"outcome,omitempty"`
@@ -120,14 +122,14 @@ func (j *Judgement) reword(d brokers.Descriptor) {
 // judgeAsBroker returns the judgement, in which every destination is called the broker.
 func judgeAsBroker(h []Event) Judgement {
 	var claims []string
-	hasProbes := true
+	hasProbes, hasHandlers := true, false
 	if len(h) > 0 && h[0].Trial != nil {
-		claims, hasProbes = h[0].Trial.Claims, h[0].Trial.Waits != nil
+		claims, hasProbes, hasHandlers = h[0].Trial.Claims, h[0].Trial.Waits != nil, h[0].Trial.HasHandlers()
 	}
 	j := Judgement{Verdict: Pass, Caveat: unreadPostgresLogCaveat(history.NewView(h))}
 	f, invalid := factsOf(h)
 	for _, rule := range rules.All() {
-		if rule.NeedsProbes && !hasProbes {
+		if rule.NeedsProbes && !hasProbes || rule.NeedsBroker && hasHandlers {
 			continue
 		}
 		claimed := rule.IsAlwaysRequired || slices.Contains(claims, rule.Name)

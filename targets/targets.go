@@ -31,6 +31,7 @@ type (
 	Debezium   = manifest.Debezium   // a relay that is a Kafka Connect worker
 	Consumer   = manifest.Consumer   // the target's own consumer
 	State      = manifest.State      // the queries that judge a consumer by the state that it keeps
+	Handlers   = manifest.Handlers   // the handlers of a target without a broker
 	Service    = manifest.Service    // a side service that the roles need
 	SetupStep  = manifest.SetupStep  // a step that runs before the first order
 	EventRules = manifest.EventRules // how to read an event of the broker's log

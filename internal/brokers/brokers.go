@@ -44,6 +44,9 @@ type Descriptor struct {
 	// CheckTopic validates an entry of broker.topics. If the entry is invalid, the error says how to fix it.
 	CheckTopic func(name string) error
 
+	// IsAbsent means that there is no server, proxy, address or message. The effects of the manifest's handlers take
+	// the place of the broker's log.
+	IsAbsent bool
 	// HasStreams means that the broker stores a message only if a stream covers the message's subject. The
 	// manifest key broker.stream applies only to brokers with streams.
 	HasStreams bool

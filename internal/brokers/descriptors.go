@@ -20,7 +20,7 @@ const (
 
 // All returns the descriptors of all brokers, in the order in which error messages list them.
 func All() []Descriptor {
-	return []Descriptor{natsDescriptor(), rabbitMQDescriptor(), kafkaDescriptor(), sqsDescriptor(), httpDescriptor(), smtpDescriptor()}
+	return []Descriptor{natsDescriptor(), rabbitMQDescriptor(), kafkaDescriptor(), sqsDescriptor(), httpDescriptor(), smtpDescriptor(), noneDescriptor()}
 }
 
 func natsDescriptor() Descriptor {

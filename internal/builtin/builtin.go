@@ -22,7 +22,7 @@ type Builtin struct {
 	ExpectedViolation string
 	// ReferenceName is the name of the reference that this target is based on.
 	ReferenceName string
-	// Brokers is the list of broker kinds that the target can run on. Nil means all kinds.
+	// Brokers is the list of broker kinds that the target can run on. Nil means all kinds but none.
 	Brokers []string
 	// Description is a one-line summary of the target. For a mutant, the summary describes the bug.
 	Description string
@@ -35,7 +35,7 @@ func (b Builtin) SupportsBroker(broker string) bool {
 	if b.hasBugInConsumer && brokers.Of(broker).IsFinal {
 		return false
 	}
-	return b.Brokers == nil || slices.Contains(b.Brokers, broker)
+	return b.Brokers == nil && !brokers.Of(broker).IsAbsent || slices.Contains(b.Brokers, broker)
 }
 
 // All returns each reference, followed by its mutants. The caller may modify the result.

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	manifests "github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/reference/cdc"
+	"github.com/outboxtest/outboxtest/internal/reference/handlers"
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -42,6 +43,11 @@ func TestAll(t *testing.T) {
 		{"polling-in-order", "", "polling-in-order"},
 		{"overtake-locked-rows", "per-customer-order", "polling-in-order"},
 		{"publish-without-key", "per-customer-order", "polling-in-order"},
+		{"handlers", "", "handlers"},
+		{"mark-before-handlers", "no-lost-event", "handlers"},
+		{"swallow-handler-error", "no-lost-event", "handlers"},
+		{"handle-before-commit", "no-ghost-event", "handlers"},
+		{"effect-outside-mark", "applied-once", "handlers"},
 		{"cdc", "", "cdc"},
 		{"cdc-orders", "", "cdc-orders"},
 		{"confirm-while-publishing", "no-lost-event", "cdc"},
@@ -107,7 +113,7 @@ func TestRoles(t *testing.T) {
 // function, and in nothing that the harness reads.
 func TestOnlyWhatIsStartedDiffers(t *testing.T) {
 	references := map[string]targets.Target{}
-	for _, reference := range []targets.Target{polling.Target(), polling.OwnQueueTarget(), polling.BatchesTarget(), polling.TransactionsTarget(), polling.InOrderTarget(), cdc.Target(), cdc.OrdersTarget()} {
+	for _, reference := range []targets.Target{polling.Target(), polling.OwnQueueTarget(), polling.BatchesTarget(), polling.TransactionsTarget(), polling.InOrderTarget(), handlers.Target(), cdc.Target(), cdc.OrdersTarget()} {
 		references[reference.Name] = reference
 	}
 	function := func(t targets.Target, role string) uintptr { return reflect.ValueOf(t.Go[role]).Pointer() }

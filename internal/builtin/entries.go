@@ -8,10 +8,14 @@ import (
 	"github.com/outboxtest/outboxtest/internal/mutants/confirminsidetransaction"
 	"github.com/outboxtest/outboxtest/internal/mutants/confirmonlyown"
 	"github.com/outboxtest/outboxtest/internal/mutants/confirmwhilepublishing"
+	"github.com/outboxtest/outboxtest/internal/mutants/effectoutsidemark"
 	"github.com/outboxtest/outboxtest/internal/mutants/effectoutsidetransaction"
 	"github.com/outboxtest/outboxtest/internal/mutants/errorswallowed"
 	"github.com/outboxtest/outboxtest/internal/mutants/flushcutshort"
+	"github.com/outboxtest/outboxtest/internal/mutants/handlebeforecommit"
+	"github.com/outboxtest/outboxtest/internal/mutants/handlererrorswallowed"
 	"github.com/outboxtest/outboxtest/internal/mutants/lastidcursor"
+	"github.com/outboxtest/outboxtest/internal/mutants/markbeforehandlers"
 	"github.com/outboxtest/outboxtest/internal/mutants/markbeforepublish"
 	"github.com/outboxtest/outboxtest/internal/mutants/markbeforetransaction"
 	"github.com/outboxtest/outboxtest/internal/mutants/newidforeachretry"
@@ -27,6 +31,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/mutants/slotmadeanew"
 	"github.com/outboxtest/outboxtest/internal/mutants/unroutableassent"
 	"github.com/outboxtest/outboxtest/internal/reference/cdc"
+	"github.com/outboxtest/outboxtest/internal/reference/handlers"
 	"github.com/outboxtest/outboxtest/internal/reference/polling"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -83,6 +88,7 @@ func targetEntries() []targetEntry {
 	inTransactions := reference{polling.TransactionsTarget, polling.TransactionsRoles}
 	onBatches := reference{polling.BatchesTarget, polling.BatchesRoles}
 	inOrder := reference{polling.InOrderTarget, polling.InOrderRoles}
+	onHandlers, noBroker := reference{handlers.Target, handlers.Roles}, []string{string(brokers.None)}
 	// A target runs on the first broker of its list by default.
 	nats, rabbitMQ, kafka, sqs := string(brokers.NATS), string(brokers.RabbitMQ), string(brokers.Kafka), string(brokers.SQS)
 	onlyKafka, withBatches, withRouting := []string{kafka}, []string{sqs, rabbitMQ}, []string{nats, rabbitMQ}
@@ -212,6 +218,30 @@ func targetEntries() []targetEntry {
 			name: "publish-without-key", neutralName: "outbox-50", expectedViolation: perCustomerOrder, brokerKinds: onlyKafka,
 			description: "the relay publishes to Kafka without a key: a customer's events go to different partitions and lose their order",
 			reference:   inOrder, mutatedRole: targets.RoleRelay, mutatedRoleFunc: publishwithoutkey.Relay,
+		},
+		{
+			name: "handlers", neutralName: "outbox-57", reference: onHandlers, brokerKinds: noBroker,
+			description: "has no broker: two handlers write their effects in the transaction that marks the event",
+		},
+		{
+			name: "mark-before-handlers", neutralName: "outbox-93", expectedViolation: noLostEvent, brokerKinds: noBroker,
+			description: "the relay marks a row and then calls the handlers: a crash between the two loses their effects",
+			reference:   onHandlers, mutatedRole: targets.RoleRelay, mutatedRoleFunc: markbeforehandlers.Relay,
+		},
+		{
+			name: "swallow-handler-error", neutralName: "outbox-86", expectedViolation: noLostEvent, brokerKinds: noBroker,
+			description: "the relay only logs a handler's error and marks the row for all handlers: the one that failed never runs again",
+			reference:   onHandlers, mutatedRole: targets.RoleRelay, mutatedRoleFunc: handlererrorswallowed.Relay,
+		},
+		{
+			name: "handle-before-commit", neutralName: "outbox-39", expectedViolation: noGhostEvent, brokerKinds: noBroker,
+			description: "the app calls the handlers before its commit: a commit that fails leaves effects without an order",
+			reference:   onHandlers, mutatedRole: targets.RoleApp, mutatedRoleFunc: handlebeforecommit.App,
+		},
+		{
+			name: "effect-outside-mark", neutralName: "outbox-72", expectedViolation: appliedOnce, brokerKinds: noBroker,
+			description: "a handler's effect is not in the transaction that marks the row: a crash between the two repeats the effect",
+			reference:   onHandlers, mutatedRole: targets.RoleRelay, mutatedRoleFunc: effectoutsidemark.Relay,
 		},
 		{
 			name: "cdc", neutralName: "outbox-37", reference: onCDC,

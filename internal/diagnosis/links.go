@@ -40,8 +40,11 @@ func (o *observation) checkLinks() Step {
 		}
 	}
 	if note := o.ledgers.bypassNote(); note != "" {
-		return o.facts.failedStepIfTrialEnded(strings.TrimPrefix(note, "; "),
-			fmt.Sprintf("find the process that uses an address of its own, and give it %s; and %s", whereToFindAddress(faults.Postgres), whereToFindAddress(faults.Broker))).markCertainIf(true)
+		fix := "find the process that uses an address of its own, and give it " + whereToFindAddress(faults.Postgres)
+		if !o.view.Trial.HasHandlers() {
+			fix += "; and " + whereToFindAddress(faults.Broker)
+		}
+		return o.facts.failedStepIfTrialEnded(strings.TrimPrefix(note, "; "), fix).markCertainIf(true)
 	}
 	// A fault-free run can pass all steps and still not have tested enough for the verdict pass.
 	if reasons := properties.Earned(o.view.Events); len(reasons) > 0 {
@@ -87,6 +90,9 @@ func (o *observation) usesAnotherAddress(role faults.Role, server faults.Server)
 
 // mustConnect reports whether the target has the role, and the role cannot do its job without the server.
 func (o *observation) mustConnect(role faults.Role, server faults.Server) bool {
+	if server == faults.Broker && o.view.Trial.HasHandlers() {
+		return false
+	}
 	if role == faults.Relay && server == faults.Broker && history.AppSendsToDestination(o.view) {
 		return false
 	}

@@ -110,6 +110,9 @@ func publishDelays(h []history.Event) (delays []time.Duration) {
 				answeredAt[e.Answer.Order] = e.At
 			}
 		case w == nil:
+			for _, order := range ordersWithEffects(e) {
+				confirm(order, e.At)
+			}
 		case w.What == history.WireOpen && history.RoleOf(w.Link) == faults.Relay && relayConnectedAt == 0:
 			relayConnectedAt = e.At
 		case label.Of(w.Label) != label.Publish:
@@ -151,7 +154,10 @@ func RecoveryTimes(h []history.Event) (untilEventConfirmed, untilReconnect time.
 	fired := history.NewView(h).FiredFaults
 	for _, e := range h {
 		switch w := e.Wire; {
-		case len(fired) == 0 || e.Seq < fired[0].Seq || w == nil:
+		case len(fired) == 0 || e.Seq < fired[0].Seq:
+		case len(ordersWithEffects(e)) > 0:
+			return e.At - fired[0].At, untilReconnect
+		case w == nil:
 		case w.What == history.WireOpen && untilReconnect == 0 && history.InstanceOf(w.Link) == history.InstanceOf(fired[0].Fault.On):
 			untilReconnect = e.At - fired[0].At
 		case label.Of(w.Label) != label.Publish:

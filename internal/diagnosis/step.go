@@ -26,7 +26,7 @@ const (
 	Relay      = "relay"      // the relay starts and is ready
 	Event      = "event"      // an event reaches the broker
 	Understood = "understood" // the manifest's rules find the event's order and id
-	Applied    = "applied"    // each consumer applies the event
+	Applied    = "applied"    // each consumer applies the event, or each handler leaves its effect
 	Links      = "links"      // all traffic passed the proxies, and they could read it
 )
 
@@ -36,7 +36,8 @@ func StepNames(m targets.Manifest) []string {
 	return slices.DeleteFunc(all, func(name string) bool {
 		return name == Build && len(m.Build) == 0 || name == Pending && m.Pending == "" ||
 			name == Services && len(m.Services) == 0 || name == Setup && len(m.Setup) == 0 ||
-			name == Applied && m.Consumer == nil && !m.HasBuiltinConsumer()
+			(name == Event || name == Understood) && m.Handlers != nil ||
+			name == Applied && m.Consumer == nil && m.Handlers == nil && !m.HasBuiltinConsumer()
 	})
 }
 
@@ -89,6 +90,9 @@ func Steps(h []history.Event, f Facts) (steps []Step) {
 		App: o.checkApp, Order: o.checkOrderAccepted, Committed: o.checkCommittedQuery, Pending: o.checkPendingQuery, Relay: o.checkRelay,
 		Event: o.checkEventReachedBroker, Understood: o.checkEventIsReadable, Applied: o.checkEventApplied, Links: o.checkLinks,
 		Services: f.describeServices, Setup: f.describeSetup,
+	}
+	if f.Manifest.Handlers != nil {
+		checks[Applied] = o.checkHandlers
 	}
 	stopped := false
 	for _, name := range StepNames(f.Manifest) {

@@ -85,7 +85,9 @@ func hasWhereClause(query string) bool {
 // commitsUntilPublish returns the transactions between the order's call and the first publish of an event.
 func (o *observation) commitsUntilPublish() []history.Transaction {
 	h := o.view.Events
-	publish := slices.IndexFunc(h, func(e history.Event) bool { return e.Wire != nil && len(e.Wire.Carried()) > 0 })
+	publish := slices.IndexFunc(h, func(e history.Event) bool {
+		return e.Wire != nil && len(e.Wire.Carried()) > 0 || len(ordersWithEffects(e)) > 0
+	})
 	return o.view.MatchCommitsToExchanges(slices.DeleteFunc(slices.Clone(o.view.LatestReading(history.LedgerCommits).Commits), func(c history.Commit) bool {
 		return o.call == nil || c.At < o.call.At || publish >= 0 && c.At > h[publish].At
 	}))

@@ -197,6 +197,9 @@ func describeServers(s *session.Session) string {
 	} else if s.Options.Stack.PostgresSource == "embedded" {
 		postgres = ", downloaded, started for this run"
 	}
+	if d := st.Broker.Descriptor(); d.IsAbsent {
+		return fmt.Sprintf("PostgreSQL %s%s; %s", st.Postgres.Version(), postgres, d.DisplayName)
+	}
 	if image := st.BrokerImage(); image != "" {
 		broker = " in a container of " + image
 	} else if !st.Broker.IsManaged() {

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -65,6 +66,14 @@ func (x *examiner) estimateBothDepths(r *sweep.Run) {
 func measureDelayAfterRelayKill(ctx context.Context, r *sweep.Run, pace *diagnosis.Pace) error {
 	s := oneOrderScenario(r.Target)
 	s.Faults = []faults.Fault{{Do: faults.Kill, At: &faults.Point{Link: diagnosis.PublisherRole(r.Target.Manifest).Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: faults.Before}}}
+	if r.Target.Handlers != nil { // the write of the first effect stands for the publish
+		sites := plan.NewLocator(r.Recorder.Recordings[0], plan.Options{}).Sites(plan.FirstPublish)
+		if len(sites) == 0 {
+			return nil
+		}
+		point, _ := sites[0].Point("", true, false) // the anchor's own moment always exists
+		s.Faults[0].At = &point
+	}
 	r.ReportProgress("killing a relay", 0, 1)
 	t, err := r.Worker(0).Execute(ctx, s, trial.Options{})
 	if err != nil {

@@ -89,6 +89,10 @@ type Trial struct {
 	Consumers []string `json:"consumers"`
 	// StateKeeper is the role that the manifest's state queries judge. It is empty if there are no such queries.
 	StateKeeper faults.Role `json:"state_keeper,omitempty"`
+	// Handlers is set only for a target without a broker. The log then holds one entry for each effect of a handler.
+	// EffectQuery is the manifest's query for these effects.
+	Handlers    []string `json:"handlers,omitempty"`
+	EffectQuery string   `json:"effect_query,omitempty"`
 	// Claims are the optional properties that the target says it has.
 	Claims []string `json:"claims,omitempty"`
 	// Promise is the delivery deadline. The manifest sets it under the key "drain".
@@ -134,6 +138,12 @@ func (t *Trial) EndsAtDestination() bool {
 func (t *Trial) CallsConsumer() bool {
 	return brokers.Of(t.Destination).CallsConsumer && slices.Contains(t.Roles, string(faults.Consumer))
 }
+
+// HasHandlers reports whether the target has no broker, so that the effects of its handlers are the log.
+func (t *Trial) HasHandlers() bool { return len(t.Handlers) > 0 }
+
+// EffectQueryNames reports whether the query for the handlers' effects mentions the table.
+func (t *Trial) EffectQueryNames(table string) bool { return containsWord(t.EffectQuery, table) }
 
 // Waits holds the settings that decide how long a trial waits.
 type Waits struct {

@@ -130,6 +130,8 @@ type Message struct {
 	Order   string `json:"order,omitempty"`
 	EventID string `json:"event_id,omitempty"`
 	Key     string `json:"key,omitempty"`
+	// Handler is set if the entry is no message, but one effect of this handler.
+	Handler string `json:"handler,omitempty"`
 	// Partition is the part of the log within which the broker keeps messages in order. It is empty if the broker
 	// keeps the whole log in order.
 	Partition string `json:"partition,omitempty"`

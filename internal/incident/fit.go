@@ -189,6 +189,9 @@ func (t Target) resolve(f faultfile.Fault, c choice, isLaterSegment bool, counts
 		f.At = point.String()
 	}
 	kind, word, server := splitAction(f.Do)
+	if server == faults.Broker && t.Broker.IsAbsent {
+		return nil, notApplicable(brokers.WhyAbsent)
+	}
 	if !isRoleWord(word) {
 		return []faultfile.Fault{f}, nil
 	}

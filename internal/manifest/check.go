@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
@@ -60,7 +61,10 @@ func checkTarget(t Target, f *problemList) {
 	checkConsumer(t, f)
 	checkState(t, f)
 	requireNonBlank(f, "committed", t.Committed, "the query for the committed orders, such as SELECT ref, id FROM orders")
-	checkEventRules(t.Event, f)
+	checkHandlers(t, f)
+	if !brokers.Of(t.Broker.Kind).IsAbsent && t.Handlers == nil {
+		checkEventRules(t.Event, f)
+	}
 	checkDeliveryDeadlineAndClaims(t.Manifest, f)
 	for _, role := range slices.Sorted(maps.Keys(t.Go)) {
 		switch {

@@ -2,6 +2,8 @@ package manifest
 
 import (
 	"fmt"
+	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -77,6 +79,63 @@ func checkBroker(b Broker, f *problemList) {
 		}
 		checkQueue(key, queue, f)
 	}
+}
+
+// claimsWithoutBroker returns the claims that need no message to be judged.
+func claimsWithoutBroker() []string { return []string{"survives-silent-connections", "wal-is-bounded"} }
+
+// checkHandlers checks that a target has handlers exactly if it has no broker, and that nothing else then needs a broker.
+func checkHandlers(t Target, f *problemList) {
+	const example = "SELECT order_ref, handler, count(*) FROM effects GROUP BY 1, 2"
+	h := t.Handlers
+	switch isAbsent := brokers.Of(t.Broker.Kind).IsAbsent; {
+	case !isAbsent && h != nil && !f.hasProblem("broker.kind"):
+		f.add("handlers", "only a target without a broker has handlers; write broker: none, or describe what reads the broker under consumer")
+		return
+	case !isAbsent:
+		return
+	case h == nil && !f.hasProblem("handlers"):
+		f.add("handlers", "the key is missing; without a broker only the handlers' effects can be judged: write {names: [email], applied: '%s'}", example)
+	case h != nil:
+		if len(h.Names) == 0 && !f.hasProblem("handlers.names") {
+			f.add("handlers.names", "the key is missing; list the handlers as the applied query spells them")
+		}
+		for i, name := range h.Names {
+			key := fmt.Sprintf("handlers.names[%d]", i)
+			if requireNonBlank(f, key, name, "a handler's name") && slices.Contains(h.Names[:i], name) {
+				f.add(key, "%q is listed twice", name)
+			}
+		}
+		requireNonBlank(f, "handlers.applied", h.Applied, "the query for the effects: order, handler, and their number, such as "+example)
+	}
+	checkNothingNeedsBroker(t, f)
+}
+
+func checkNothingNeedsBroker(t Target, f *problemList) {
+	if t.Consumer != nil {
+		f.add("consumer", "there is no consumer without a broker; the process that runs the handlers is the relay, and their effects go under handlers")
+	}
+	if !reflect.ValueOf(t.Event).IsZero() {
+		f.add("event", "there is no message to read without a broker; leave the key out")
+	}
+	if t.Limits.GivesUp != "" {
+		f.add("limits.gives-up", "outboxtest cannot see which order a handler has failed for, so it could not check the query; leave the key out")
+	}
+	for i, claim := range t.Claims {
+		if slices.Contains(ClaimNames(), claim) && !slices.Contains(claimsWithoutBroker(), claim) {
+			f.add(fmt.Sprintf("claims[%d]", i), "%s is judged by the messages to a broker, and there is none; leave the claim out", claim)
+		}
+	}
+	namesBroker := func(text string) bool {
+		return templateDependsOn(text, nil, func(a *Addresses, w string) {
+			a.Broker, a.Topic, a.Stream = BrokerAddress{URL: w, Addr: w, Host: w, Port: w, User: w, Password: w}, w, w
+		})
+	}
+	forEachProcess(t, func(key string, p Process) {
+		if slices.ContainsFunc(slices.Concat(p.Start, slices.Collect(maps.Values(p.Env)), slices.Collect(maps.Values(p.Files))), namesBroker) {
+			f.add(key, "a template names the broker, its topic or its stream, and there is no broker; leave that template out")
+		}
+	})
 }
 
 // These constants are the supported types of RabbitMQ queue. Stream queues are not supported, because their

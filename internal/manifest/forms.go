@@ -39,6 +39,12 @@ func shorthandFormOf(pointer any) (form yamlfile.ShorthandForm) {
 			v.Connector = word
 			return true
 		}
+	case *Broker:
+		form.Hint = `write the kind, such as "broker: kafka", or a mapping: {kind: kafka, topics: [orders]}`
+		form.SetFromWord = func(word string) bool {
+			v.Kind = word
+			return true
+		}
 	case *Queue:
 		form.SetFromWord = func(word string) bool {
 			v.Type = word

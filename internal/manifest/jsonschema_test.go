@@ -161,6 +161,8 @@ func (w *schemaWriter) forms(t reflect.Type) any {
 		forms = append(forms, map[string]any{"enum": []string{"base64", "gzip", "registry", "form"}})
 	case reflect.TypeFor[Debezium]():
 		forms = append(forms, aText())
+	case reflect.TypeFor[Broker]():
+		forms = append(forms, map[string]any{"enum": BrokerKinds()})
 	case reflect.TypeFor[Queue]():
 		forms = append(forms, map[string]any{"enum": QueueTypes()})
 	case reflect.TypeFor[Ready]():

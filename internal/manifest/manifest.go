@@ -34,6 +34,8 @@ type Manifest struct {
 	Consumer *Consumer `yaml:"consumer,omitempty"`
 	// State holds two queries that judge a consumer by the state that it keeps. It is nil for most targets.
 	State *State `yaml:"state,omitempty"`
+	// Handlers says how to read the effects of a target without a broker. It is set only with "broker: none".
+	Handlers *Handlers `yaml:"handlers,omitempty"`
 	// Services is a map from a name to a side service that the roles need, such as Redis.
 	Services map[string]Service `yaml:"services,omitempty"`
 	// Setup lists the steps that run once in each trial, before the first order.
@@ -43,7 +45,7 @@ type Manifest struct {
 	Committed string `yaml:"committed"`
 	// Pending is a query that counts the events that the relay has not published yet.
 	Pending string     `yaml:"pending,omitempty"`
-	Event   EventRules `yaml:"event"`
+	Event   EventRules `yaml:"event,omitempty"`
 	// Drain is the delivery deadline. A healthy outbox must publish an event within Drain.Polls polls or within
 	// Drain.Seconds seconds, whichever is longer.
 	Drain  Drain    `yaml:"drain,omitempty"`
@@ -187,6 +189,16 @@ type Consumer struct {
 	// Applied is a query that selects the event id, the consumer, and the number of effects. A manifest that has
 	// [Manifest.State] may leave out both Names and Applied.
 	Applied string `yaml:"applied,omitempty"`
+}
+
+// Handlers describes the functions that a relay calls for each event, in place of publishing it. See docs/handlers.md.
+type Handlers struct {
+	// Names lists the handlers, spelled as the query in Applied returns them. Each has to leave one effect for each
+	// committed order.
+	Names []string `yaml:"names"`
+	// Applied is a query that selects the order, the handler, and the number of effects. The order is its name, its
+	// UUID, or the id of its row.
+	Applied string `yaml:"applied"`
 }
 
 // EventRules says how to extract an event's fields from a message in the broker's log. Each field except When

@@ -59,6 +59,7 @@ type ledgers struct {
 	findOrder      func(value string) string
 	consumers      []string
 	eventsPerOrder int
+	handlers       handlers
 
 	customerByOrder map[string]string
 	lastCall        *history.Event
@@ -113,11 +114,15 @@ func (l *ledgers) observeHeader(t *history.Trial) {
 	if l.consumers = t.Consumers; t.Baseline != nil {
 		l.eventsPerOrder = max(1, t.Baseline.Each)
 	}
+	if t.HasHandlers() {
+		l.eventsPerOrder, l.handlers.trial = len(t.Handlers), t
+	}
 }
 
 func (l *ledgers) observe(e *history.Event) {
 	l.poison.Observe(e)
 	l.giveUps.Observe(e)
+	l.handlers.observe(e)
 	switch {
 	case e.Call != nil:
 		l.customerByOrder[e.Call.Order], l.lastCall = e.Call.Customer, e
@@ -200,11 +205,15 @@ func (l *ledgers) observeLog(at time.Duration, reading *history.Ledger) {
 		l.brokerTransactionEndedAt = at
 	}
 	l.hasOpenBrokerTransaction = reading.Open
+	if l.handlers.mayLoseEffects && !reading.Partial {
+		l.forgetLostEffects(at, reading.Log)
+	}
 	for _, m := range reading.Log {
 		if l.seenMessages[m] {
 			continue
 		}
 		l.seenMessages[m] = true
+		m.EventID = cmp.Or(m.Handler, m.EventID) // an order needs one effect of each handler
 		order := l.orderNamedBy(m.Order)
 		if order == "" {
 			l.unmatched[history.Carried{Order: m.Order, EventID: m.EventID}] = true
@@ -226,11 +235,15 @@ func (l *ledgers) orderNamedBy(value string) string {
 
 func (l *ledgers) addEvent(at time.Duration, order, eventID string) {
 	l.copiesByOrder[order]++
+	// One handler may work through a whole backlog before the next one begins.
+	if l.handlers.exist() && l.events.missing[Item{Order: order}] && !l.idsByOrder[order][eventID] {
+		l.events.changedAt = at
+	}
 	addToSet(l.idsByOrder, order, eventID)
 	if l.committed[order] {
 		l.updateEvent(at, order)
 	}
-	if eventID != "" {
+	if eventID != "" && !l.handlers.exist() {
 		addToSet(l.ordersByEventID, eventID, order)
 		l.updateEffects(at, eventID)
 	}

@@ -64,6 +64,9 @@ func (r *relays) observe(e *history.Event, publisher faults.Role, l *ledgers) {
 	case e.Wire != nil && history.RoleOf(e.Wire.Link) == publisher:
 		r.observeWire(e.At, e.Wire)
 		r.duplicates.observeWire(e.At, e.Wire, l)
+		if l.handlers.mayWriteEffect(e.Wire) {
+			r.lastPublishAt = e.At
+		}
 	case e.Process != nil && history.RoleOf(e.Process.Instance) == publisher:
 		r.observeProcess(e.At, e.Process)
 	case e.Fault != nil && e.Fault.InterruptedServer() != "":

@@ -19,6 +19,7 @@ func (w waitRules) awaitRest(q Question) {
 	w.awaitPreparedTransactions()
 	w.awaitDuplicates(q.Purpose)
 	w.awaitPoison()
+	w.awaitSecondRuns()
 	if q.HasUnfiredFault {
 		w.until(w.restDeadlineEnd(w.now), "a fault may be set to fire at a later poll")
 	}
@@ -96,7 +97,7 @@ func (w waitRules) awaitDuplicates(purpose Purpose) {
 // timeout is too long for a trial. After a redelivery it waits longer, because a slow consumer may be about to apply
 // the duplicate.
 func (w waitRules) awaitRedeliveries() {
-	if w.ledgers.isBacklogEmpty() {
+	if w.ledgers.isBacklogEmpty() || w.ledgers.handlers.exist() {
 		return
 	}
 	w.awaitProgress(faults.Consumer)

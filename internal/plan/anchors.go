@@ -38,10 +38,13 @@ const (
 	// EachCall has one point for each kind of request that a role sends for an order. The fault fires after the
 	// server has processed the request.
 	EachCall Anchor = "each-call"
+	// UnmarkedEffect is the moment after each commit by which a handler stores an effect of the first order without
+	// marking the event as handled. Only a target without a broker has it.
+	UnmarkedEffect Anchor = "unmarked-effect"
 )
 
 const (
-	// maxClaimCommits is the maximum number of points per role for [ClaimCommit].
+	// maxClaimCommits is the maximum number of points per role for [ClaimCommit] and [UnmarkedEffect].
 	maxClaimCommits = 3
 	// maxCalls is the maximum number of points per link for [EachCall]. It is also the maximum number of consumer
 	// writes for [EventInProgress].
@@ -91,6 +94,8 @@ func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 		return l.eventInProgressSites()
 	case EachCall:
 		return l.eachCallSites()
+	case UnmarkedEffect:
+		return l.unmarkedEffectSites()
 	}
 	return nil
 }
@@ -110,7 +115,7 @@ func (l *anchorLocator) siteOnAnyReplica(e traffic.Exchange, m faults.Moment) an
 // does not, such as one from a snapshot of old rows.
 func (l *anchorLocator) isPublish(e traffic.Exchange) bool {
 	calls := l.run.traffic.View.Calls
-	return e.Link.Is(l.run.publisherRole) && e.Label == label.Publish && (len(calls) == 0 || e.ReceivedIndex > l.run.traffic.HistoryIndexOf(calls[0]))
+	return e.Link.Is(l.run.publisherRole) && e.Publishes() && (len(calls) == 0 || e.ReceivedIndex > l.run.traffic.HistoryIndexOf(calls[0]))
 }
 
 // publishes returns the publishes that may belong to an order, in the order in which they were sent.
@@ -176,6 +181,22 @@ func (l *anchorLocator) claimCommitSites() []anchorSite {
 		}
 	}
 	return append(ofPublisher[max(0, len(ofPublisher)-maxClaimCommits):], ofConsumer[:min(len(ofConsumer), maxClaimCommits)]...)
+}
+
+// unmarkedEffectSites returns no site if a role reads a replication slot, because no time can pass unseen there. The last
+// commit comes first: no effect is missing after it, so only this anchor can show that the handlers run again.
+func (l *anchorLocator) unmarkedEffectSites() (sites []anchorSite) {
+	// A worker that always has another transaction open holds its claim as a lock, which ends with the process.
+	mayHaveLease := slices.ContainsFunc(l.run.exchanges, func(e traffic.Exchange) bool { return e.CommitsUnmarkedEffect && !e.InstanceInTx })
+	if !mayHaveLease || l.run.usesReplicationStream {
+		return nil
+	}
+	for _, e := range slices.Backward(l.run.exchanges) {
+		if e.CommitsUnmarkedEffect && e.Link.Is(l.run.publisherRole) && l.run.stepOf(e) == 0 {
+			sites = append(sites, l.siteOnAnyReplica(e, faults.After))
+		}
+	}
+	return sites[:min(len(sites), maxClaimCommits)]
 }
 
 func (l *anchorLocator) lateCommitSites() []anchorSite {
@@ -261,7 +282,7 @@ func (l *anchorLocator) workStartIndexByRole(exchanges traffic.List) map[faults.
 		case started:
 		case l.carriesEvent(e) && e.Link.Is(faults.Consumer):
 			starts[faults.Consumer] = e.DoneIndex
-		case l.carriesEvent(e):
+		case l.carriesEvent(e), l.isPublish(e):
 			starts[faults.Relay] = relayCalls[len(relayCalls)-2]
 		case e.IsPostgresExchangeOf(faults.Relay) && e.DoneIndex > firstCall && e.IsWork():
 			relayCalls = append(relayCalls, e.DoneIndex)

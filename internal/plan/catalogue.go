@@ -23,6 +23,8 @@ const (
 	// takeoverTime is how long a pause continues after the paused instance's lease has expired. Another instance
 	// takes over the work in this time.
 	takeoverTime = 2 * time.Second
+	// longerThanCommonLease is just over an hour, after which common job queues give up a dead worker's claim.
+	longerThanCommonLease = 65 * time.Minute
 )
 
 // minOrdersToRevealStuckRole is the minimum number of orders in a cell whose fault may stop an instance permanently, or let
@@ -106,6 +108,12 @@ func Catalogue() []Row {
 		Anchor: ClaimCommit,
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration}},
 		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
+	}, {
+		Name:   "expired-claim",
+		Reason: "A handler's effect is committed and its event is still claimed. Nothing is missing, and the handler runs again only when the claim has expired.",
+		Anchor: UnmarkedEffect,
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, ElapseBefore: longerThanCommonLease}},
+		Mutant: "handler-runs-again-after-its-lease", Twin: "handler-remembers-its-events", IsQuick: true,
 	}, {
 		Name:   "slow-publish",
 		Reason: "A relay that gives the broker one second, as with flush(1.0), and ignores the result marks an event that is only in its memory.",

@@ -75,6 +75,7 @@ func describe(in plan.Injection) string {
 	add(in.FiresWhileIdle, " of the same link at rest")
 	add(in.TxOpenTime > 0, ", with the first transaction open for %v", in.TxOpenTime)
 	add(in.ExtraFaultAtAnchor != "", ", and a `%s` at the anchor", in.ExtraFaultAtAnchor)
+	add(in.ElapseBefore > 0, ", after an `elapse` of %v", in.ElapseBefore)
 	add(in.OnlyIf != "", ", %s", in.OnlyIf)
 	return strings.Join(slices.Concat(parts, []string{"."}), "")
 }

@@ -82,9 +82,18 @@ func (d *cellBuilder) addQuickKill(e traffic.Exchange) {
 // addQuickCellsAtPublish adds a cut that makes one publish fail, and a kill that makes it a duplicate.
 func (d *cellBuilder) addQuickCellsAtPublish(publishes traffic.List, index int) {
 	if index < len(publishes) {
-		d.addQuickKill(publishes[index])
+		d.addQuickKill(d.run.exchangeThatMakesLasting(publishes[index]))
 		d.addQuickCut(publishes[index], publishes[index].Moments()[0])
 	}
+}
+
+// exchangeThatMakesLasting returns the end of the transaction in which a handler writes its effect, or else e itself.
+func (r *parsedRun) exchangeThatMakesLasting(e traffic.Exchange) traffic.Exchange {
+	end := r.exchanges.First(func(x traffic.Exchange) bool { return x.Conn == e.Conn && x.SentIndex > e.SentIndex && x.EndsTx })
+	if e.WritesEffect && e.InTx && end != nil {
+		return *end
+	}
+	return e
 }
 
 // addQuickCutAtSubscription adds a cut at the request with which the publisher asks Postgres to tell it of new rows.

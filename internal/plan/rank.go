@@ -63,6 +63,9 @@ func isFailedFirstPublish(c Cell) bool {
 // rankOfKill returns the rank of a kill just after exchange e. The argument later holds the exchanges that follow
 // e.
 func rankOfKill(e traffic.Exchange, later traffic.List) int {
+	if e.CommitsUnmarkedEffect {
+		return rankKillBetweenEffects
+	}
 	if e.HasVisibleEffect() {
 		next := later.First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance && x.HasVisibleEffect() })
 		if next != nil && next.Link.Server != e.Link.Server {

@@ -143,7 +143,7 @@ func (c refusalChooser) spreadRefusals(requests traffic.List) (list []refusedReq
 func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
 	for _, role := range faults.Roles() {
 		requests := c.refusableRequestsOf(role)
-		publish := requests.First(func(e traffic.Exchange) bool { return e.Label == label.Publish })
+		publish := requests.First(traffic.Exchange.Publishes)
 		commit := requests.Last(func(e traffic.Exchange) bool { return e.Label == label.Commit })
 		write := requests.Last(func(e traffic.Exchange) bool { return c.refusalsOf(e)[0] == faults.DeadlockDetected })
 		switch {

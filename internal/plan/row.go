@@ -69,6 +69,8 @@ type Injection struct {
 	FiresWhileIdle bool
 	// ExtraFaultAtAnchor is the kind of a second fault, which hits the anchor's own link at the same point.
 	ExtraFaultAtAnchor faults.Kind
+	// ElapseBefore is the time that passes in the database while the reply to the anchor's request is held back.
+	ElapseBefore time.Duration
 	// TxOpenTime is how long the first transaction of an overlap is open before the second order comes.
 	TxOpenTime time.Duration
 }
@@ -151,6 +153,10 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 		if in.Run != l.run.Name || !l.options.wantsFaultKind(in.FaultKind) || !in.OnlyIf.isTrueAt(l.run, s, earlier) {
 			continue
 		}
+		// Without a broker, the anchor's own link already leads to Postgres, and another row cuts it.
+		if in.Server == s.link.Server {
+			continue
+		}
 		f := in.faultAt(l, s)
 		if f.At == nil || l.options.PointFilter != "" && !(row.HasManyCellsPerRole && l.options.wantsPoint(f)) {
 			continue
@@ -162,6 +168,11 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 		c := run.cellWithFaults(f)
 		if in.ExtraFaultAtAnchor != "" {
 			c = run.cellWithFaults(f, faults.Fault{At: s.faultPoint, Do: in.ExtraFaultAtAnchor})
+		}
+		if in.ElapseBefore > 0 {
+			held := *f.At
+			held.Moment = faults.Unanswered
+			c = run.cellWithFaults(faults.Fault{At: &held, Do: faults.Elapse, Elapse: in.ElapseBefore}, f)
 		}
 		if c.CatalogueRowName = row.Name; in.Restart == faults.BackendsLinger {
 			c.Rank = rankLingeringKill

@@ -43,7 +43,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 		job, err := s.newJob(ctx, target, st, shared)
 		return job, func() error { return s.spares.keep(st) }, err
 	}
-	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: descriptor.DisplayName + " " + broker.Version(), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
+	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: strings.TrimSpace(descriptor.DisplayName + " " + broker.Version()), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
 	servers.Broker, servers.CannotSilence = descriptor.Kind, wire.CheckSilence() != nil
 	r := sweep.New(target, o, servers, pool, start)
 	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
@@ -98,6 +98,12 @@ func (s *Session) CheckRefusals(target targets.Target, list []faults.Fault) erro
 // server that fits is reused.
 func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) error {
 	kind := s.brokerKindFor(target)
+	switch hasHandlers := target.Handlers != nil; {
+	case hasHandlers && (!brokers.Of(kind).IsAbsent || IsURL(s.Options.Broker)):
+		return sweep.InputErrorf("%s has no broker, because its manifest says broker: none: leave --broker out", target.Name)
+	case !hasHandlers && brokers.Of(kind).IsAbsent:
+		return sweep.InputErrorf("%s needs a broker: leave --broker out, or write broker: none and the key handlers in its manifest", target.Name)
+	}
 	if given := s.Stacks[0].Broker; IsURL(s.Options.Broker) && given != nil && string(given.Descriptor().Kind) != kind {
 		return sweep.InputErrorf("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",
 			target.Name, kind, given.Descriptor().DisplayName, given.Descriptor().Kind)

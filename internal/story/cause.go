@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/effects"
 	"github.com/outboxtest/outboxtest/internal/history/handling"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -30,6 +31,7 @@ type causeChecks struct {
 	probes    probeResults
 	poison    poisonChecks
 	rows      rowChecks
+	handlers  handlerChecks
 }
 
 func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) causeChecks {
@@ -40,6 +42,7 @@ func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) 
 	c.restart = restartChecks{t, probes}
 	c.poison, c.rows = poisonChecks{t}, rowChecks{c.publisher}
 	c.setup = setupChecks{t, c.publisher}
+	c.handlers = handlerChecks{t, c.publisher, effects.Find(t.view)}
 	return c
 }
 
@@ -131,7 +134,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, idlesAfterRefusal, idle},
 		{lost, c.backlog.otherRoleDeletedRow, deletedByOtherRole()},
 		{lost, c.recovery.staysBlocked, blockedForGood()},
-		{ghost, app.committedRowBeforePublish, Cause{"row-without-order", "The outbox row commits, but its order does not.", "Write both on one connection, in one transaction, and under the same savepoint."}},
+		{ghost, app.committedRowBeforePublish, rowWithoutOrder()},
 		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
 		{once, c.probes.cameWhenDue, late},
 		{once, consumer.inCrashLoop, loop},
@@ -172,13 +175,17 @@ func crashLoopCause() Cause {
 	return Cause{crashLoop, "Every restarted process exits because of the state that the fault left behind.", "Handle half-finished work at startup, and do not treat a duplicate as an error. The process's log shows where it exits."}
 }
 
+func rowWithoutOrder() Cause {
+	return Cause{"row-without-order", "The outbox row commits, but its order does not.", "Write both on one connection, in one transaction, and under the same savepoint."}
+}
+
 func noFallbackPoll() Cause {
 	return Cause{"no-fallback-poll", "The relay looks into the outbox only when it is notified, so an event that it misses waits for the next order.", "Also poll on a timer, and after every error."}
 }
 
 // Causes lists every cause that a story can name.
 func Causes() (list []Cause) {
-	for _, rule := range causeRules(causeChecks{}) {
+	for _, rule := range slices.Concat(causeRules(causeChecks{}), handlerChecks{}.rulesForLoss(), handlerChecks{}.rulesForWrongEffects()) {
 		if !slices.Contains(list, rule.Cause) {
 			list = append(list, rule.Cause)
 		}
@@ -188,7 +195,7 @@ func Causes() (list []Cause) {
 
 // findCause returns the cause of the first rule that matches, or nil.
 func findCause(t *orderTrace, c causeChecks) *Cause {
-	rules := causeRules(c)
+	rules := c.handlers.rulesFor(causeRules(c))
 	// The checks need the commits from the Postgres WAL. The wire alone can show only that a role which a probe
 	// revived was waiting on a silent connection, and when the app answered.
 	if !slices.ContainsFunc(t.view.Readings(history.LedgerCommits), func(e *history.Event) bool { return e.Ledger.Unread == "" }) {

@@ -12,7 +12,8 @@ type Account struct {
 	Order     string `json:"order"`
 	Committed bool   `json:"committed"`
 	// Events is the number of the order's messages in the broker's log, including duplicates. Effects is a map
-	// from each consumer to the number of times that it applied these messages.
+	// from each consumer to the number of times that it applied these messages. Without a broker, Events is 0 and
+	// Effects has the handlers.
 	Events  int            `json:"events"`
 	Effects map[string]int `json:"effects"`
 }
@@ -75,6 +76,14 @@ func (l ledgers) summarizeOrdersAround(center string) (list []Account) {
 		for _, e := range l.effects {
 			if ids[e.EventID] {
 				effects[e.Consumer] += e.Count
+			}
+		}
+		for _, handler := range l.trial.Handlers {
+			effects[handler], messages = 0, 0
+		}
+		for _, m := range l.brokerLog {
+			if m.Order == order && m.Handler != "" {
+				effects[m.Handler]++
 			}
 		}
 		list = append(list, Account{order, l.isCommitted[order], messages, effects})

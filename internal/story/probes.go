@@ -113,7 +113,7 @@ func (p *probe) noteArrivals(reading *history.Ledger, v properties.Violation, ea
 	}
 	for _, m := range reading.Log {
 		orderByEventID[m.EventID] = m.Order
-		if v.Consumer == "" {
+		if v.Consumer == "" && m.Handler == v.Handler {
 			p.broughtMissing = p.broughtMissing || m.Order == v.Order && !earlierIDs[m.EventID]
 			p.broughtOwn = p.broughtOwn || p.Order != "" && m.Order == p.Order
 		}
@@ -172,6 +172,9 @@ func (r probeResults) came(order string) string {
 	if r.violation.Consumer != "" {
 		return order + " was applied"
 	}
+	if r.violation.Handler != "" {
+		return order + " was handled"
+	}
 	return order + " went out"
 }
 
@@ -181,6 +184,9 @@ func (r probeResults) didNotCome(order string) string {
 	}
 	if r.violation.Consumer != "" {
 		return order + " was not applied"
+	}
+	if r.violation.Handler != "" {
+		return order + " was not handled"
 	}
 	return order + " did not go out"
 }
@@ -252,7 +258,7 @@ func (r probeResults) sentence(role faults.Role) string {
 	subject, bringer := r.subject(), r.bringer()
 	if i := slices.IndexFunc(r.list, func(p probe) bool { return p.broughtOwn && !p.broughtMissing }); i >= 0 && r.violation.Outcome == history.Lost {
 		text := fmt.Sprintf("The %s still works: %s and %s did not", role, r.came(r.list[i].Order+", placed later,"), subject)
-		if r.violation.Consumer != "" {
+		if r.violation.Consumer != "" || r.violation.Handler != "" {
 			text = strings.TrimSuffix(text, "did not") + "was not"
 		}
 		if bringer != nil {

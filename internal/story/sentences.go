@@ -111,6 +111,8 @@ func (n narrator) outcomeSentence() string {
 		return fmt.Sprintf("%s's event was published, but the broker dropped it as a duplicate of another event.", t.order)
 	case lost && (!t.ledgers.hasEvent(t.order) || t.drain.Basis != history.BasisComplete):
 		return n.lossSentence()
+	case t.property == properties.NoGhostEvent && t.handler != "":
+		return "But the handler " + t.handler + " left an effect for " + t.order + "."
 	case t.property == properties.NoGhostEvent && !t.ledgers.hasEvent(t.order) && t.view.Trial.Destination != "":
 		return "But " + t.order + "'s event was sent, and only the broker's error kept it from being accepted."
 	case t.property == properties.NoGhostEvent:
@@ -149,7 +151,9 @@ func (n narrator) stateSentence() string {
 // lossSentence says how long the harness waited for a lost event, and what the outbox held then.
 func (n narrator) lossSentence() string {
 	t, text := n.trace, n.trace.order+"'s event did not arrive"
-	if t.ledgers.hasEvent(t.order) {
+	if t.handler != "" {
+		text = "The handler " + t.handler + " left no effect for " + t.order
+	} else if t.ledgers.hasEvent(t.order) {
 		text = "Not all of " + t.order + "'s events arrived"
 	}
 	text += fmt.Sprintf(" within %v, with everything running", t.drain.Time.Round(100*time.Millisecond))

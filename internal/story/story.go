@@ -39,14 +39,14 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 		v.Order, v.EventID = mistake.Order, mistake.EventID
 	}
 	t := newTrace(view, property, v)
-	t.wholeHistory, t.mistake = h, mistake
+	t.wholeHistory, t.mistake, v.Handler = h, mistake, t.handler
 	c := newCauseChecks(t, v, readProbes(h, t, v))
 	d := diagram{t, c.consumer, c.errors.serverError}
 	actions := d.actions()
 	n := narrator{t, c, v.Summary}
 	sentences := []string{n.orderSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), n.missingEventSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole)}
 	ledgers := t.ledgers
-	if len(c.probes.list) > 0 {
+	if len(c.probes.list) > 0 || t.handler != "" {
 		ledgers = readLedgers(history.NewView(h)) // the accounts show the real end, at which a stalled event has arrived
 	}
 	steps, omitted := d.selectSteps(actions, c.probes.steps())

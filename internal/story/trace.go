@@ -28,6 +28,9 @@ type orderTrace struct {
 	// state is set if the violation is about the state queries. mistake is what spoiled that state, if it is known.
 	state   *history.State
 	mistake handling.Mistake
+	// handler is the handler that the violation is about, if the target has no broker. The log in ledgers then has only
+	// the effects of that handler.
+	handler string
 	// owingRole is the role that should have published the event, or applied it.
 	owingRole faults.Role
 	ledgers   ledgers
@@ -49,6 +52,9 @@ type orderTrace struct {
 func newTrace(v *history.View, property string, violation properties.Violation) *orderTrace {
 	order := violation.Order
 	t := &orderTrace{view: v, property: property, outcome: violation.Outcome, order: order, ledgers: readLedgers(v), faults: faultsAffectingOrder(v, order), drainEndedAt: v.Events[len(v.Events)-1].At}
+	if t.handler = handlerOf(v, violation); t.handler != "" {
+		t.ledgers.brokerLog = slices.DeleteFunc(slices.Clone(t.ledgers.brokerLog), func(m history.Message) bool { return m.Handler != t.handler })
+	}
 	missingProperty := properties.NoLostEvent
 	if t.owingRole = v.Publisher(); violation.Consumer != "" {
 		t.owingRole, missingProperty = faults.Consumer, properties.AppliedOnce

@@ -23,7 +23,8 @@ func claimsOneOwner(t targets.Target) bool { return slices.Contains(t.Claims, pr
 func runContest(ctx context.Context, r *Run) error {
 	run := plan.Contest(r.Target.Ref, r.Target.Relays(trial.ContestRelays))
 	isOnlyTry := run.Scenario.Replicas > r.Target.Relays(0) && !claimsOneOwner(r.Target)
-	if run.Scenario.Replicas < 2 || isOnlyTry && readsReplicationSlot(r.Recorder.passedRecordings()) {
+	// A target without a broker has no one-owner to warn of.
+	if run.Scenario.Replicas < 2 || isOnlyTry && (r.Target.Handlers != nil || readsReplicationSlot(r.Recorder.passedRecordings())) {
 		return nil
 	}
 	w, purpose := r.recordingWorker(0), purposeRecording

@@ -103,6 +103,9 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 		switch rounds++; {
 		case rounds == 1 && shortWaits && !r.Findings.AcceptsShortenedTrial(t, p == purposeExplore):
 			o = trial.Options{TreatDeliveryAsOverdue: true}
+		case whyFaultIsImpossible(t) != "": // another attempt would end in the same way
+			r.learnFrom(t, p, o)
+			return t, nil
 		case p.testsOneCell() && retries < MaxTries-1 && t.InfraErr == nil && verdict != properties.Fail && (unknown || !t.AllFaultsFired()):
 			// If the fault did not fire, the next round starts the target in the same way as the recorded run did.
 			o, retries = trial.Options{WaitForFirstPoll: o.WaitForFirstPoll || !t.AllFaultsFired(), TreatDeliveryAsOverdue: t.AllFaultsFired()}, retries+1
@@ -114,7 +117,7 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 			o, retries = trial.Options{}, retries+1
 		case p == purposeReplay && rounds == 1 && unknown && t.InfraErr == nil && !t.AllFaultsFired():
 			o = trial.Options{WaitForFirstPoll: true}
-		case p == purposeIncident && rounds == 1 && unknown && t.InfraErr == nil && whyFaultIsImpossible(t) == "":
+		case p == purposeIncident && rounds == 1 && unknown && t.InfraErr == nil:
 			o = trial.Options{WaitForFirstPoll: !t.AllFaultsFired(), TreatDeliveryAsOverdue: t.AllFaultsFired()}
 		default:
 			r.learnFrom(t, p, o)

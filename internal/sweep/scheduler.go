@@ -113,6 +113,9 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 		r.Findings.CountUnknownTrial()
 		s.setCellStatus(c, report.NotReached, t.WhyNotFired())
 		return nil
+	case !failed && whyFaultIsImpossible(t) != "":
+		s.setCellStatus(c, report.NotApplicable, whyFaultIsImpossible(t))
+		return nil
 	case !failed && c.IsSecondFault && !(t.AllFaultsFired() && t.AllHoldsEndedAsPlanned()):
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonDifferentRecovery)
 		return nil

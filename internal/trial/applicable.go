@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/failover"
 	"github.com/outboxtest/outboxtest/targets"
@@ -21,6 +22,9 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 		return why
 	}
 	servers := j.launcher.Stack
+	if servers.Broker.Descriptor().IsAbsent && (len(s.PoisonOrders()) > 0 || slices.ContainsFunc(s.AllFaults(), brokers.IsNeededBy)) {
+		return brokers.WhyAbsent
+	}
 	if s.Sequences != 0 && !servers.Postgres.HasSequenceFor(s.Sequences) {
 		return noSequenceReason(s.Sequences)
 	}

@@ -97,7 +97,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, AppliedQuery: appliedQuery, PendingQuery: l.Target.Pending,
 		Consumers: consumers, EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
 		Names: t.commitLog.Names, Commits: t.commitLog, GivesUpQuery: l.Target.Limits.GivesUp,
-		State: ledger.NewStateReader(l.Target.State),
+		State: ledger.NewStateReader(l.Target.State), Handlers: l.Target.Handlers,
 	})
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	t.nemesis = nemesis.New(nemesis.Config{

@@ -180,6 +180,9 @@ func (t *trial) recordHistoryHeader() {
 	if m.State != nil {
 		head.StateKeeper = faults.Consumer
 	}
+	if h := m.Handlers; h != nil {
+		head.Handlers, head.EffectQuery = h.Names, h.Applied
+	}
 	writeScenarioToHeader(head, t.scenario)
 	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})
 }

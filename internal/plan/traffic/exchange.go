@@ -49,7 +49,13 @@ type Exchange struct {
 	// Committed is true if the write-ahead log (WAL) shows that the exchange committed work, whatever the
 	// exchange's label is.
 	Committed bool
+	// WritesEffect is true if a handler of a target without a broker writes its effect with this exchange.
+	// CommitsUnmarkedEffect is true if the exchange commits such an effect, and does not mark the event as handled.
+	WritesEffect, CommitsUnmarkedEffect bool
 }
+
+// Publishes reports whether the exchange is a publish, or the write of an effect, which stands for it without a broker.
+func (e Exchange) Publishes() bool { return e.Label == label.Publish || e.WritesEffect }
 
 // List is a list of exchanges.
 type List []Exchange

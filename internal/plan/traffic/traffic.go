@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/effects"
 	"github.com/outboxtest/outboxtest/internal/label"
 )
 
@@ -49,6 +50,12 @@ func (t *Traffic) WireEventAt(index int) *history.Wire { return t.View.Events[in
 // in which faults can fire.
 func (t *Traffic) exchangesFromHistory(armed *history.View) (list List) {
 	shared, committed := roleOccurrenceByExchange(armed.Events), committingExchanges(t.View)
+	writes, commitsUnmarked := effects.Find(t.View), map[*history.Event]bool{}
+	for _, tx := range t.View.Commits() {
+		if writes.AreUnmarkedIn(tx) {
+			commitsUnmarked[tx.CommittedBy.First] = true
+		}
+	}
 	for _, x := range armed.Exchanges() {
 		link, err := faults.ParseLink(x.Link)
 		if err != nil || !t.View.HasRole(faults.Role(link.Role)) || x.Label == "" || x.N == 0 {
@@ -57,6 +64,7 @@ func (t *Traffic) exchangesFromHistory(armed *history.View) (list List) {
 		first := x.First.Wire
 		key := history.ExchangeKeyOf(first)
 		e := Exchange{Link: link, Label: label.Label(x.Label), Occurrence: x.N, OccurrenceInRole: shared[key].n, Conn: x.Conn, ReceivedIndex: t.HistoryIndexOf(x.First), SentIndex: t.HistoryIndexOf(x.Sent()), DoneIndex: -1}
+		e.WritesEffect, e.CommitsUnmarkedEffect = writes.IsWrite(x), commitsUnmarked[x.First]
 		switch {
 		case x.OneWay != nil:
 			e.Shape, e.DoneIndex, e.LastMomentReached = OneWay, e.SentIndex, faults.After

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/stack/httpbroker"
 	"github.com/outboxtest/outboxtest/internal/stack/kafkabroker"
 	"github.com/outboxtest/outboxtest/internal/stack/natsbroker"
+	"github.com/outboxtest/outboxtest/internal/stack/nobroker"
 	"github.com/outboxtest/outboxtest/internal/stack/rabbitbroker"
 	"github.com/outboxtest/outboxtest/internal/stack/server"
 	"github.com/outboxtest/outboxtest/internal/stack/smtpbroker"
@@ -36,6 +37,7 @@ func Of(kind brokers.Kind) Driver {
 		brokers.SQS:      {returningBrokerInterface(sqsbroker.Start), sqsbroker.Drop, sqsbroker.Consume},
 		brokers.HTTP:     {Start: returningBrokerInterface(httpbroker.Start)},
 		brokers.SMTP:     {Start: returningBrokerInterface(smtpbroker.Start)},
+		brokers.None:     {Start: returningBrokerInterface(nobroker.Start)},
 	}[kind]
 }
 

@@ -38,6 +38,8 @@ type Config struct {
 	Consumers   []string
 	EventReader *manifest.EventReader
 	OrderFinder *manifest.OrderFinder
+	// Handlers is set only for a target without a broker. Their effects are then read in place of the broker's log.
+	Handlers *manifest.Handlers
 	// Names is nil unless the app's answers name the orders. Commits is needed only with Names.
 	Names    *RowNames
 	Commits  *CommitLog
@@ -60,6 +62,7 @@ type Reader struct {
 	rowCache           rowCache[properties.Row]
 	givenUpCache       rowCache[string]
 	effectCache        rowCache[properties.Effect]
+	handlerLog         handlerLog
 	// ledgerChangeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
 	// is the time of that read.
 	ledgerChangeCountAtLastRead int
@@ -250,6 +253,9 @@ func (r *Reader) queryCommittedRows(ctx context.Context) (Rows, error) {
 }
 
 func (r *Reader) readBrokerLog(ctx context.Context) error {
+	if r.Handlers != nil {
+		return r.readHandlerEffects(ctx)
+	}
 	l := &r.LastSnapshot
 	log, err := r.Stream.Log(ctx, l.lastBrokerLogPosition+1)
 	if err != nil {

@@ -37,6 +37,9 @@ func (r *Reader) IgnoreSetup(ctx context.Context) error {
 	for _, row := range rows {
 		s.rows[row] = true
 	}
+	if err := r.ignoreEffectsOfSetup(ctx, rows); err != nil {
+		return err
+	}
 	log, err := r.Stream.Log(ctx, 0)
 	if err != nil {
 		return fmt.Errorf("read the messages of the setup: %w", err)

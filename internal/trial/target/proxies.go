@@ -49,6 +49,9 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, br
 	if postgresAddr, err = add(faults.Postgres, "5432", upstream, func() frame.Conversation { return pgwire.New() }); err != nil {
 		return "", "", fmt.Errorf("make the proxy of %s to Postgres: %w", in.ID, err)
 	}
+	if l.Stack.Broker.Descriptor().IsAbsent {
+		return postgresAddr, "", nil
+	}
 	if brokerAddr, err = add(faults.Broker, brokers.Of(l.Target.Broker.Kind).DefaultPort, l.Stack.Broker.Addr(), l.brokerCodec()); err != nil {
 		return "", "", fmt.Errorf("make the proxy of %s to the broker: %w", in.ID, err)
 	}

@@ -117,6 +117,9 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	if len(f.Orders.Committed) == 0 {
 		list.add("the committed ledger is empty: the manifest's committed query finds no order")
 	}
+	if f.Trial.HasHandlers() {
+		return append(list, idleHandlerReasons(f)...)
+	}
 	hasEvents := len(f.History.FinalReading(history.LedgerLog).Log) > 0
 	switch {
 	case hasEvents:
@@ -153,6 +156,17 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	return list
 }
 
+// idleHandlerReasons names the handlers for which the manifest's query has shown no effect.
+func idleHandlerReasons(f *facts.Facts) (list reasons) {
+	list.add(f.Log.WhyEffectsAreUnreadable())
+	for _, handler := range f.Trial.Handlers {
+		if !f.Log.HasEffectOf(handler) {
+			list.add("the handler " + handler + " left no effect: it did not run, or the applied query does not find its effects")
+		}
+	}
+	return list
+}
+
 // whyLogIsEmpty says why the log of a fault-free run has no event. It suspects the manifest only if the broker may
 // have taken a message.
 func whyLogIsEmpty(f *facts.Facts) string {
@@ -178,6 +192,7 @@ func missingOrderReasons(f *facts.Facts) (list reasons) {
 		case !f.Orders.AnsweredOK(order), f.History.IsProbeOrder(order):
 		case !f.Orders.IsCommitted(order):
 			list.add(order + " was answered ok, but the committed query never found it: the query is wrong, the app answers before it commits, or the row was deleted before it could be read")
+		case f.Trial.HasHandlers(): // no-lost-event has a violation or a reason for each missing effect
 		case len(f.Log.EntriesByOrder[order]) == 0 && !isLost[order] && !f.History.Excuses.Cover(order):
 			list.add(order + " was answered ok, but no event of it could be read from the broker's log")
 		}
@@ -222,7 +237,7 @@ func unobservedLinkReasons(f *facts.Facts) (list reasons) {
 	if publisher != faults.App {
 		expect(publisher, faults.Postgres)
 	}
-	if !history.AppSendsToDestination(f.History) {
+	if !history.AppSendsToDestination(f.History) && !f.Trial.HasHandlers() {
 		expect(publisher, faults.Broker)
 	}
 	if f.History.HasRole(faults.Consumer) {
@@ -250,7 +265,7 @@ func bypassedProxyReasons(f *facts.Facts) (list reasons) {
 		list.addf("%d orders are committed and only %d commits were seen on the app's links: the others were written past the proxies", orders, appCommits)
 	}
 	for _, order := range f.Orders.All {
-		if len(f.Log.EntriesByOrder[order]) > 0 && len(f.Traffic.PublishesOf(order)) == 0 {
+		if len(f.Log.EntriesByOrder[order]) > 0 && len(f.Traffic.PublishesOf(order)) == 0 && !f.Trial.HasHandlers() {
 			list.add("an event of " + order + " is in the broker's log but was seen on no link: it was published past the proxies")
 		}
 	}

@@ -20,7 +20,12 @@ func DescribeUndoneOrders(f *facts.Facts) string {
 		return ""
 	}
 	events := "none of their events went out"
-	if len(published) > 0 {
+	switch {
+	case f.Trial.HasHandlers() && len(published) > 0:
+		events = "a handler has left an effect for " + listOrders(published)
+	case f.Trial.HasHandlers():
+		events = "no effect of them is left"
+	case len(published) > 0:
 		events = "the broker holds the event of " + listOrders(published)
 	}
 	return "PostgreSQL's asynchronous replication: the standby lacked " + listOrders(undone) + ", which the old primary had committed; " + events

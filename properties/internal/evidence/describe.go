@@ -135,6 +135,9 @@ func CommittedNote(f *facts.Facts, order string) string {
 func FinalLogNote(f *facts.Facts) string {
 	const maxListed = 20
 	final, ignored := f.History.FinalReading(history.LedgerLog), ""
+	if f.Trial.HasHandlers() {
+		return fmt.Sprintf("the applied query counts %d effects at the end", len(final.Log))
+	}
 	if final.Other > 0 {
 		ignored = fmt.Sprintf("; event.when in the manifest excludes %d of the log's messages", final.Other)
 	}

@@ -130,6 +130,11 @@ func (e ExpectedEvents) wroteRowForEachEvent(order string) bool {
 func (f *Facts) Baseline() *history.Baseline {
 	events := maps.Clone(f.Log.idCountByOrder)
 	orders := slices.Sorted(maps.Keys(events))
+	for _, order := range orders {
+		if f.Trial.HasHandlers() { // the effects of all handlers come from one event
+			events[order] = 1
+		}
+	}
 	hasSeveralEvents := slices.ContainsFunc(orders, func(order string) bool { return events[order] > 1 })
 	return &history.Baseline{
 		Events:      events,

@@ -84,7 +84,7 @@ func newLog(view *history.View, traffic *Traffic, orders *Orders) *Log {
 // mergeReadings adds each message when a reading first has it, and records the messages that a later reading lacks.
 func (l *Log) mergeReadings() {
 	lastReadingByMessage := map[history.Message]*history.Event{}
-	for _, reading := range l.view.Readings(history.LedgerLog) {
+	for _, reading := range l.readingsThatCount() {
 		l.HasLostMessages = l.HasLostMessages || reading.Ledger.Missing > 0
 		l.IgnoredMessageCount = max(l.IgnoredMessageCount, reading.Ledger.Other)
 		for _, m := range reading.Ledger.Log {
@@ -93,7 +93,7 @@ func (l *Log) mergeReadings() {
 			}
 			lastReadingByMessage[m] = reading
 		}
-		if reading.Ledger.Partial {
+		if reading.Ledger.Partial || l.view.Trial.HasHandlers() { // a target may delete its old effects
 			continue
 		}
 		for _, entry := range l.Entries {
@@ -216,7 +216,7 @@ func (l *Log) inferOrders() map[string]string {
 	}
 	orderByName := map[string]string{}
 	l.UnknownOrders = slices.DeleteFunc(l.UnknownOrders, func(name string) bool {
-		order := l.orderBeingPlaced(name, candidates)
+		order := cmp.Or(l.orderBeingPlaced(name, candidates), l.orderPlacedBeforeEffect(name, candidates))
 		if order == "" && len(candidates) == 1 && !faultFree {
 			order = candidates[0]
 		}

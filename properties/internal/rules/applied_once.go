@@ -24,7 +24,7 @@ func appliedOnce() Rule {
 			"duplicate. If events of different orders share an id, although other ids tell a customer's orders apart, a consumer skips one event as " +
 			"a duplicate of the other. An event that never reached the log belongs to no-lost-event. If the events end at their destination, " +
 			"such as an HTTP endpoint, and the manifest has no consumer, only the ids are judged. If the manifest has state queries, " +
-			"they must return the same rows in the end, after the same wait and the same probes.",
+			"they must return the same rows in the end, after the same wait and the same probes. Without a broker, no handler may leave two effects for one order.",
 		Judge: judgeAppliedOnce,
 	}
 }
@@ -32,6 +32,9 @@ func appliedOnce() Rule {
 const idsTellNoEventsApart = "events of different orders have the same id: the manifest's id rule does not tell events apart"
 
 func judgeAppliedOnce(f *facts.Facts) (r Finding) {
+	if f.Trial.HasHandlers() {
+		return judgeRepeatedEffects(f)
+	}
 	if len(f.Trial.Consumers) == 0 && f.Trial.StateKeeper == "" && !f.Trial.EndsAtDestination() {
 		r.addUnknownReason("the target names no consumer, so no effect can be judged")
 	}

@@ -19,6 +19,7 @@ func eventMatchesRow() Rule {
 			"shifted by a time zone. The violation is a warning, unless the manifest claims the property.",
 		MayNotApply: true,
 		Warns:       true,
+		NeedsBroker: true,
 		Judge:       judgeEventsAgainstRows,
 	}
 }

@@ -20,12 +20,15 @@ func noGhostEvent() Rule {
 			"without a reply. A transaction that changed only other tables does not count, if the fault-free run shows which table holds the orders. " +
 			"If the log of Postgres could be read, that log decides which orders were committed. An order that is archived or deleted later does not " +
 			"make a ghost, but one that a failover to a lagging standby takes away does. The app's answer, ok or failed, decides nothing. " +
-			"Where messages end at their destination, such as an HTTP endpoint, a request that was refused shows a ghost too.",
+			"Where messages end at their destination, such as an HTTP endpoint, a request that was refused shows a ghost too. Without a broker, a handler's effect stands for the event.",
 		Judge: judgeGhostEvents,
 	}
 }
 
 func judgeGhostEvents(f *facts.Facts) (r Finding) {
+	if f.Trial.HasHandlers() {
+		return judgeEffectsWithoutOrder(f)
+	}
 	for _, name := range f.Log.UnknownOrders {
 		if f.Orders.IsPlanned(name) {
 			r.addUnknownReason(fmt.Sprintf("the broker's log holds an event of %s, but the app was never asked for that order", name))

@@ -24,13 +24,17 @@ func noLostEvent() Rule {
 			"brings it. It is stuck if it is still pending and no probe brings it, or if the relay is in a crash loop. If the broker acknowledged " +
 			"an event and no longer holds it, the broker lost it, and the verdict is unknown. If the broker dropped an event as a duplicate " +
 			"because two events had the same id or sequence number, the target lost it. The event of a poison order is not due, and " +
-			"neither is a later event of the same customer. Nor is an event that the query limits.gives-up shows after an attempt has failed.",
+			"neither is a later event of the same customer. Nor is an event that the query limits.gives-up shows after an attempt has failed. " +
+			"Without a broker, every handler needs an effect for every committed order.",
 		Judge: JudgeLostEvents,
 	}
 }
 
 // JudgeLostEvents judges the property [NoLostEvent].
 func JudgeLostEvents(f *facts.Facts) (r Finding) {
+	if f.Trial.HasHandlers() {
+		return judgeMissingEffects(f)
+	}
 	whyEventsMayCome := sync.OnceValue(func() string { return whyEventMayStillCome(f) }) // it walks the history
 	for _, order := range f.Orders.All {
 		if !f.Orders.IsCommitted(order) || f.History.IsProbeOrder(order) || f.History.Excuses.Cover(order) || f.IsGivenUp[order] {

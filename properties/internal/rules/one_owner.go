@@ -25,6 +25,7 @@ func oneOwner() Rule {
 			"violation is a warning, unless the manifest claims the property.",
 		MayNotApply: true,
 		Warns:       true,
+		NeedsBroker: true,
 		Judge:       judgeOwners,
 	}
 }

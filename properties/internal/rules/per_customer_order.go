@@ -19,6 +19,7 @@ func perCustomerOrder() Rule {
 			"may come later. Events in different Kafka partitions have no order at all, so that is a violation too: the events of one customer need " +
 			"one key.",
 		MayNotApply: true,
+		NeedsBroker: true,
 		Judge:       judgePerCustomerOrder,
 	}
 }

@@ -25,6 +25,7 @@ func positionNeverPassesDelivery() Rule {
 			"belongs to no-lost-event.",
 		MayNotApply: true,
 		Warns:       true,
+		NeedsBroker: true,
 		Judge:       judgeSlotPositions,
 	}
 }

@@ -39,6 +39,8 @@ type Rule struct {
 	Warns bool
 	// NeedsProbes means that the property cannot be judged in the history of a release without probes.
 	NeedsProbes bool
+	// NeedsBroker means that the property is judged by messages, so a target without a broker does not have it.
+	NeedsBroker bool
 	Judge       func(*facts.Facts) Finding
 }
 
@@ -53,10 +55,10 @@ func All() []Rule {
 
 // Violation has the same fields as the public type properties.Violation, which explains them.
 type Violation struct {
-	Summary, Order, EventID, Consumer string
-	Outcome                           history.Delivery
-	State                             *history.State
-	Evidence                          []string
+	Summary, Order, EventID, Consumer, Handler string
+	Outcome                                    history.Delivery
+	State                                      *history.State
+	Evidence                                   []string
 }
 
 // Finding is what one rule found in one history.

@@ -19,7 +19,8 @@ func writesSurviveBrokerOutage() Rule {
 			"or silent, or the broker was down, while the order was placed, and no fault touched the app's process or its link to the database. On a silent link only a failed " +
 			"call counts, because an app that still waits may commit the order when its own timeout ends. An order that has no event without faults " +
 			"either does not count, because the business logic refuses it.",
-		Judge: judgeWritesDuringOutage,
+		NeedsBroker: true,
+		Judge:       judgeWritesDuringOutage,
 	}
 }
 
