@@ -113,7 +113,8 @@ func Catalogue() []Row {
 		Reason: "A handler's effect is committed and its event is still claimed. Nothing is missing, and the handler runs again only when the claim has expired.",
 		Anchor: UnmarkedEffect,
 		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, ElapseBefore: longerThanCommonLease}},
-		Mutant: "handler-runs-again-after-its-lease", Twin: "handler-remembers-its-events", IsQuick: true,
+		Mutant: "handler-runs-again-after-its-lease", Twin: "handler-remembers-its-events",
+		IsQuick: true, HasAllCellsInQuick: true, // each cell tests another handler
 	}, {
 		Name:   "slow-publish",
 		Reason: "A relay that gives the broker one second, as with flush(1.0), and ignores the result marks an event that is only in its memory.",

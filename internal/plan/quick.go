@@ -48,12 +48,14 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 	return RunPlan{Recording: whole.Recording, Cells: cells, ExtendedScenario: whole.ExtendedScenario, CellsLeft: len(left)}
 }
 
-// quickCatalogueCells returns the first cell of each row of the catalogue that belongs to the quick plan.
+// quickCatalogueCells returns the cells of the catalogue that belong to the quick plan. That is the first one of most rows.
 func quickCatalogueCells(all []Cell) (cells []Cell) {
 	for _, row := range Catalogue() {
-		if i := slices.IndexFunc(all, func(c Cell) bool { return c.CatalogueRowName == row.Name }); row.IsQuick && i >= 0 {
-			cells = append(cells, all[i])
+		own := slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return !row.IsQuick || c.CatalogueRowName != row.Name })
+		if !row.HasAllCellsInQuick {
+			own = own[:min(1, len(own))]
 		}
+		cells = append(cells, own...)
 	}
 	return cells
 }

@@ -32,8 +32,8 @@ type Row struct {
 	// early. If [Options.PointFilter] is set, only rows with this flag get cells, and only at the points that
 	// match the filter.
 	HasManyCellsPerRole bool
-	// IsQuick puts the row's first cell into the quick plan.
-	IsQuick bool
+	// IsQuick puts the row's first cell into the quick plan. With HasAllCellsInQuick, its other cells follow.
+	IsQuick, HasAllCellsInQuick bool
 }
 
 // RunCells says which exchanges of a fault-free run get cells. The docs print the value.
