@@ -10,6 +10,9 @@ func TestDescriptorsAreCompleteAndDistinct(t *testing.T) {
 	seen := map[string]bool{}
 	for _, d := range All() {
 		fields := map[string]string{"Kind": string(d.Kind), "Title": d.DisplayName, "Noun": d.Noun}
+		if d.IsAbsent { // there is nothing for a report to name
+			delete(fields, "Noun")
+		}
 		if !d.IsFinal { // the built-in consumer finds its broker by the scheme
 			fields = map[string]string{
 				"Kind": string(d.Kind), "Title": d.DisplayName, "Scheme": d.ServerURLScheme, "ClientScheme": d.ClientURLScheme, "Port": d.DefaultPort, "TopicNoun": d.WordForTopic,

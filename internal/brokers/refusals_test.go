@@ -11,6 +11,9 @@ import (
 
 func TestDefaultRefusalsExistAndAreNotThePoisonError(t *testing.T) {
 	for _, d := range All() {
+		if d.IsAbsent {
+			continue
+		}
 		if !d.CanRefuse(d.PoisonRefusal, Acknowledged) || d.CanRefuse(d.PoisonRefusal, 0) {
 			t.Errorf("%s: the poison error %q must fit a publish that is acknowledged, and no publish without an answer", d.Kind, d.PoisonRefusal)
 		}

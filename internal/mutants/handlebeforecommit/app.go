@@ -12,11 +12,9 @@ import (
 )
 
 // App reads orders from standard input, and writes each order with its event.
-func App(ctx context.Context) error { return parts.ServeOrders(ctx, new(app).place) }
+func App(ctx context.Context) error { return parts.ServeOrders(ctx, place) }
 
-type app struct{ pool parts.ConnPool }
-
-func (a *app) place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
+func place(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	event := req.Event()
 
 	tx, err := conn.Begin(ctx)
@@ -33,11 +31,13 @@ func (a *app) place(ctx context.Context, conn *pgx.Conn, req parts.Request) erro
 	if req.Op == parts.OpAbort {
 		return tx.Rollback(ctx)
 	}
+	var pool parts.ConnPool
+	defer pool.Close()
 	for _, handler := range parts.HandlerNames() {
 		run := func(ctx context.Context, own *pgx.Conn) error {
 			return parts.RunHandler(ctx, own, handler, event.Payload)
 		}
-		if err := a.pool.WithConn(ctx, run); err != nil {
+		if err := pool.WithConn(ctx, run); err != nil {
 			return err
 		}
 	}
