@@ -19,9 +19,9 @@ func TestMutantsOnAnHTTPEndpoint(t *testing.T) {
 		{"new-id-for-each-retry", "relay", "slow", properties.AppliedOnce, "new-id-for-a-repeat"},
 		{"send-inside-transaction", "app", "500", properties.NoGhostEvent, "published-uncommitted"},
 		{"polling", "relay", "429", "", ""},
-		{"mark-on-any-status", "relay", "429", properties.NoLostEvent, "marked-without-ack"},
+		{"mark-on-any-status", "relay", "429", properties.NoLostEvent, "gave-up-after-error"},
 	} {
-		if leftToWhole(c.with, "slow", "500") {
+		if leftToWhole(c.with, "slow") {
 			continue
 		}
 		t.Run(c.target+" with "+c.with, func(t *testing.T) {

@@ -61,6 +61,8 @@ type Note struct {
 	// before it, if there was one.
 	Outcome Delivery `json:"outcome,omitempty"`
 	Fault   string   `json:"fault,omitempty"`
+	// IsAboutTarget means that the note follows from the manifest, and says nothing about this trial in particular.
+	IsAboutTarget bool `json:"-"`
 }
 
 // Result is the verdict of one property on one history.
@@ -166,7 +168,7 @@ func judgeAsBroker(h []Event) Judgement {
 		j.Notes = append(j.Notes, Note{Text: text})
 	}
 	if text := rules.IDOnlyNote(f); text != "" {
-		j.Notes = append(j.Notes, Note{Text: text})
+		j.Notes = append(j.Notes, Note{Text: text, IsAboutTarget: true})
 	}
 	if j.Why = append(reasonsNotToPass(f), crash...); len(j.Why) > 0 {
 		j.Verdict = j.Verdict.Worse(UnknownResult)

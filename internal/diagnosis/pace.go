@@ -134,7 +134,9 @@ func (p *Pace) AddRecovery(h []history.Event, j properties.Judgement) {
 		p.Return, p.Restart = RecoveryTimes(h)
 	}
 	for _, note := range j.Notes {
-		p.Delay = note.Text
+		if !note.IsAboutTarget {
+			p.Delay = note.Text
+		}
 	}
 	for _, r := range j.Results {
 		switch {

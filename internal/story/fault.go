@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
@@ -42,7 +43,9 @@ func describeFault(f *history.Fault) string {
 		return "was told to stop"
 	case faults.Refuse:
 		text := "had a request refused by " + server
-		if plan.At != nil {
+		if plan.With == brokers.SlowAnswer {
+			text = "had a publish accepted by " + server + ", which kept back its answer"
+		} else if plan.At != nil {
 			text = fmt.Sprintf("had %q refused by %s with %s", plan.At.Label, server, plan.With)
 		}
 		if duration := plan.DurationText(); duration != "" {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/properties"
@@ -136,6 +137,10 @@ func (e serverError) addTo(c *Cause) {
 		}
 	case "25006":
 		c.Mend += " This error means that the server or the session is read-only, so open a new connection."
+	case string(brokers.TooManyRequests), string(brokers.InternalServerError), string(brokers.ServiceUnavailable):
+		if e.Answer.Wire.RefusedWith == errorCode(e.exchange) { // NATS has a status 503 too, but names that refusal otherwise
+			c.Mend += " Only a status of 2xx acknowledges, and many HTTP clients return any other status without an error. The statuses 429 and 5xx can pass."
+		}
 	case "nack":
 		c.Mend += " A nack means that a queue did not take the message, for example because the queue is full."
 	}

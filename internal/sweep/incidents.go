@@ -196,7 +196,7 @@ func describeTrial(entry *report.Variant, t triage.Trial) {
 		entry.CatchUp = story.CatchUpOf(t.History)
 	}
 	for _, note := range t.Judgement.Notes {
-		if note.Outcome != properties.Late { // the run's closing notes have those
+		if note.Outcome != properties.Late && !note.IsAboutTarget { // the run's closing notes have those
 			entry.Notes = append(entry.Notes, note.Text)
 		}
 	}
