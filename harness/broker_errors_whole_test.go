@@ -18,6 +18,7 @@ func TestTheBrokersErrors(t *testing.T) {
 	mutants := map[faults.Refusal]string{
 		brokers.NoResponders: "unroutable-as-sent", brokers.Nack: "refused-as-sent", brokers.Return: "unroutable-as-sent",
 		"UNKNOWN_SERVER_ERROR": "swallow-publish-error", brokers.BatchEntry: "refused-as-sent",
+		brokers.ServiceUnavailable: "mark-on-any-status",
 	}
 	for _, d := range brokers.All() {
 		if d.IsAbsent {

@@ -28,7 +28,18 @@ func TestMutantsOnAnHTTPEndpoint(t *testing.T) {
 			target := manifest.OnBroker(findBuiltin(t, c.target).Target, string(brokers.HTTP))
 			target.Relay.Replicas = 1
 			sc := parseScenario(t, withFaults(oneOrder, `{at: '`+c.role+`.0/broker "publish" #1 before', do: refuse, with: `+c.with+`}`))
-			v := runTrials(t, s, target, sc, 1)[0]
+			r := prepareRun(t, s, target)
+			if c.property == properties.AppliedOnce { // only a fault-free run shows how many ids an order has
+				faultFree, err := r.try(t.Context(), 0, sc.Calm())
+				if err != nil {
+					t.Fatal(err)
+				}
+				r.Baselines.AddFaultFreeTrial(faultFree)
+			}
+			v, err := r.try(t.Context(), 0, sc)
+			if err != nil {
+				t.Fatal(err)
+			}
 			i := slices.IndexFunc(v.Judgement.Results, func(r properties.Result) bool { return r.Property == c.property && len(r.Violations) > 0 })
 			if c.property == "" && v.Judgement.Verdict == properties.Pass {
 				return

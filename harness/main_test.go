@@ -242,7 +242,7 @@ func newRun(t testing.TB, s *Session, o Options, target targets.Target) (*run, e
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := s.servers().NewRun(t.Context(), target, o.sweepOptions(), time.Now())
+	r, err := s.servers().NewRun(t.Context(), s.servers().OnChosenBroker(target), o.sweepOptions(), time.Now())
 	return &run{r, s}, err
 }
 

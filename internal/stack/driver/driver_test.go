@@ -11,8 +11,10 @@ func TestEveryBrokerHasACompleteDriver(t *testing.T) {
 	for _, d := range brokers.All() {
 		entries := reflect.ValueOf(Of(d.Kind))
 		for i := range entries.NumField() {
-			if entries.Field(i).IsNil() {
-				t.Errorf("the driver of %s has no %s", d.Kind, entries.Type().Field(i).Name)
+			name := entries.Type().Field(i).Name
+			isUnneeded := name == "Consume" && d.IsFinal || name == "Drop" && d.ServerURLScheme == ""
+			if entries.Field(i).IsNil() && !isUnneeded {
+				t.Errorf("the driver of %s has no %s", d.Kind, name)
 			}
 		}
 	}
