@@ -19,17 +19,10 @@ func (o *observation) checkEventApplied() Step {
 	if missing := slices.DeleteFunc(slices.Clone(consumers), o.ledgers.hasApplied); len(missing) > 0 {
 		return missingEffect{o, missing}.explain()
 	}
-	if o.manifest.State != nil {
-		step := o.checkState()
-		if step.State == OK && len(consumers) > 0 {
-			step.What = strings.Join(consumers, ", ") + "; " + step.What
-		}
-		return step
-	}
 	if o.manifest.Consumer == nil {
 		return okStep(strings.Join(consumers, ", ") + ", the harness's own consumer")
 	}
-	return okStep(strings.Join(consumers, ", "))
+	return o.checkStateAfter(strings.Join(consumers, ", "))
 }
 
 // missingEffect explains why some consumers have no effect although the event could be read.

@@ -32,7 +32,7 @@ func (o *observation) checkHandlers() Step {
 				"if the handler writes several rows for one order, make the query count only one kind of them").markPossibleOutboxBug()
 		}
 	}
-	return okStep("one effect of each handler: " + strings.Join(names, ", "))
+	return o.checkStateAfter("one effect of each handler: " + strings.Join(names, ", "))
 }
 
 const firstColumnAdvice = "the first column of handlers.applied must be the order's token, its UUID or its row's own id (the second column of committed)"

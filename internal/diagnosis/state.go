@@ -2,18 +2,22 @@ package diagnosis
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// checkState checks that an order has changed the state, and that the manifest's two state queries have then agreed.
-func (o *observation) checkState() Step {
+// checkStateAfter completes a step that has found the effects, which may be none. If the manifest has state queries, an
+// order must have changed the state, and the queries must then have agreed.
+func (o *observation) checkStateAfter(effects string) Step {
 	readings, state := o.view.Readings(history.LedgerState), o.view.LatestReading(history.LedgerState).State
 	keeper := o.view.Trial.StateKeeper
 	switch {
+	case keeper == "":
+		return okStep(effects)
 	case history.HasStateEverAgreed(readings):
-		return okStep("state.expected and state.actual agree")
+		return okStep(strings.TrimPrefix(effects+"; state.expected and state.actual agree", "; "))
 	case state == nil:
 		return Step{State: NotTried}
 	case state.IsInitial && keeper == faults.Consumer:

@@ -7,7 +7,7 @@ import "strings"
 type State struct {
 	// Expected is a query that derives what the state should be from the app's own tables.
 	Expected string `yaml:"expected"`
-	// Actual is a query that returns the state that the consumer keeps.
+	// Actual is a query that returns the state that the consumer keeps. Without a broker, a handler keeps it.
 	Actual string `yaml:"actual"`
 }
 
@@ -21,7 +21,7 @@ func checkState(t Target, f *problemList) {
 	if hasExpected && hasActual && strings.TrimSpace(s.Expected) == strings.TrimSpace(s.Actual) {
 		f.add("state.actual", "the two queries are the same, so they always agree; let expected read the app's tables, and actual the consumer's")
 	}
-	if t.Consumer == nil && !f.hasProblem("consumer") {
+	if t.Consumer == nil && t.Handlers == nil && !f.hasProblem("consumer") && !f.hasProblem("handlers") {
 		f.add("state", "no role keeps this state; add the consumer that writes it")
 	}
 }

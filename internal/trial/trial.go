@@ -177,7 +177,9 @@ func (t *trial) recordHistoryHeader() {
 		head.Destination = d.Kind
 	}
 	head.GivesUp = m.Limits.GivesUp != ""
-	if m.State != nil {
+	if m.State != nil && m.Handlers != nil {
+		head.StateKeeper = t.launcher.PublisherRole()
+	} else if m.State != nil {
 		head.StateKeeper = faults.Consumer
 	}
 	if h := m.Handlers; h != nil {

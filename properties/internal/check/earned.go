@@ -117,6 +117,9 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	if len(f.Orders.Committed) == 0 {
 		list.add("the committed ledger is empty: the manifest's committed query finds no order")
 	}
+	if state := f.History.LatestReading(history.LedgerState).State; state != nil && state.IsInitial && len(f.Log.Entries) > 0 {
+		list.add("no order changed the result of state.actual: the query does not read what the " + string(f.Trial.StateKeeper) + " writes")
+	}
 	if f.Trial.HasHandlers() {
 		return append(list, idleHandlerReasons(f)...)
 	}
@@ -146,9 +149,6 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 		default:
 			list.add(consumer + " applied nothing: the links show that it committed no effect")
 		}
-	}
-	if state := f.History.LatestReading(history.LedgerState).State; state != nil && state.IsInitial && hasEvents {
-		list.add("no order changed the result of state.actual: the query does not read what the " + string(f.Trial.StateKeeper) + " writes")
 	}
 	if len(f.Trial.Consumers) == 0 && f.Trial.StateKeeper == "" && !f.Trial.EndsAtDestination() {
 		list.add("no consumer's effects were read")

@@ -34,9 +34,12 @@ func (f *Facts) WhyStateIsNotDue() string {
 	}
 	for _, order := range f.Orders.All {
 		missing, _ := f.ExpectedEvents.CountMissing(order)
+		lacksHandler := slices.ContainsFunc(f.Trial.Handlers, func(handler string) bool {
+			return !slices.ContainsFunc(f.Log.EntriesByOrder[order], func(e LogEntry) bool { return e.Handler == handler })
+		})
 		switch hasEvent := len(f.Log.EntriesByOrder[order]) > 0; {
 		case f.History.IsProbeOrder(order):
-		case f.Orders.IsCommitted(order) && (!hasEvent || missing > 0):
+		case f.Orders.IsCommitted(order) && (!hasEvent || missing > 0 || lacksHandler):
 			return "a committed order lacks its event"
 		case !f.Orders.IsCommitted(order) && hasEvent:
 			return "an event has no committed order"

@@ -33,7 +33,9 @@ const idsTellNoEventsApart = "events of different orders have the same id: the m
 
 func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 	if f.Trial.HasHandlers() {
-		return judgeRepeatedEffects(f)
+		r = judgeRepeatedEffects(f)
+		r.judgeState(f)
+		return r
 	}
 	if len(f.Trial.Consumers) == 0 && f.Trial.StateKeeper == "" && !f.Trial.EndsAtDestination() {
 		r.addUnknownReason("the target names no consumer, so no effect can be judged")
