@@ -193,7 +193,11 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 	if refused := found.RefusedAddresses(); len(refused) > 0 {
 		c.linePrinter.printLabeledLine("refused", "the service tried to reach %s, and an isolated service cannot", strings.Join(refused, ", "))
 	}
-	for _, d := range found.Differences(targets.Manifest{Consumer: &targets.Consumer{}}) {
+	empty := targets.Manifest{Consumer: &targets.Consumer{}}
+	if c.service.Draft.Manifest.Handlers != nil {
+		empty.Handlers = &targets.Handlers{}
+	}
+	for _, d := range found.Differences(empty) {
 		if !c.service.IsGiven(d.Key) {
 			c.linePrinter.printLineToPaste(string(d.Key), d.Value)
 		}

@@ -35,7 +35,7 @@ func initParts() []initPart {
 		{watch.Schema, "`HOW` the tables are created: SQL files, a migration command, by app, or none", "How are the tables created? Name SQL files, or a command.", "npm run migrate"},
 		{watch.Relay, "the `COMMAND` that starts the relay, or app if the service publishes the events itself", "Which command starts the process that publishes the events?", "./relay"},
 		{watch.Consumer, "the `COMMAND` that starts your consumer, if it is to be tested too", "", ""},
-		{watch.Broker, "the `KIND` of broker that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},
+		{watch.Broker, "the `KIND` of destination that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},
 		{watch.Topic, "the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues", "", ""},
 		{watch.Committed, "the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id", "Which query returns the committed orders?", "SELECT ref, id FROM orders"},
 		{watch.Pending, "the `QUERY` that counts the events that are not published yet", "", ""},

@@ -7,15 +7,20 @@ import (
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/session"
 	"github.com/outboxtest/outboxtest/internal/watch"
+	"github.com/outboxtest/outboxtest/internal/watch/draft"
 )
 
 // suggestWatchedKeys watches the service as init does, if a query or a rule of the manifest has failed. It adds the values
 // that it saw to the evidence of the failed step.
 func (x *examiner) suggestWatchedKeys(ctx context.Context, s *session.Session, wrong *diagnosis.Step) error {
-	parts := map[string][]watch.Part{
-		diagnosis.Committed: {watch.Committed}, diagnosis.Pending: {watch.Pending}, diagnosis.Understood: {watch.Committed, watch.EventOrder, watch.EventID},
+	keys := map[string][]draft.Key{
+		diagnosis.Committed: {watch.Committed.Key()}, diagnosis.Pending: {watch.Pending.Key()},
+		diagnosis.Understood: {watch.Committed.Key(), watch.EventOrder.Key(), watch.EventID.Key()},
 	}[wrong.Name]
-	if len(parts) == 0 || wrong.Outbox {
+	if wrong.Name == diagnosis.Applied && x.target.Handlers != nil && x.target.State == nil {
+		keys = []draft.Key{watch.Committed.Key(), watch.HandlersKey}
+	}
+	if len(keys) == 0 || wrong.Outbox {
 		return nil
 	}
 	found, err := watch.Observe(ctx, s, watch.Options{Target: x.target, EndsAtRows: wrong.Name == diagnosis.Committed})
@@ -27,7 +32,7 @@ func (x *examiner) suggestWatchedKeys(ctx context.Context, s *session.Session, w
 		wrong.Evidence = append(wrong.Evidence, "three more orders could not be watched: "+found.Failure.What)
 	}
 	for _, d := range found.Differences(x.target.Manifest) {
-		if slices.ContainsFunc(parts, func(p watch.Part) bool { return p.Key() == d.Key }) {
+		if slices.Contains(keys, d.Key) {
 			wrong.Evidence = append(wrong.Evidence, "seen with three more orders: "+string(d.Key)+": "+d.Value)
 		}
 	}

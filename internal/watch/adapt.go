@@ -12,18 +12,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/isolate"
-	"github.com/outboxtest/outboxtest/internal/manifest"
 )
 
 // adapt gives the service one thing that it lacked in its last start. It returns why the service is started again, or an
 // empty string if there is nothing more to try.
 func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) {
 	m := &in.Draft.Manifest
-	if a, ok := in.otherBroker(f.Attempts); ok {
-		m.Broker, in.hasSeenBroker = manifest.Broker{Kind: string(a.Protocol), Topics: m.Broker.Topics}, true
-		why = fmt.Sprintf("The service spoke to %s at %s:%d.", brokers.Of(m.Broker.Kind).DisplayName, a.Host, a.Port)
-		in.Draft.Note(Broker.Key(), "%s", why)
-		return why, nil
+	if a, ok := in.refusedDestination(f.Attempts, false); ok {
+		in.setKind(brokers.Kind(a.Protocol), describeAttempt(a))
+		in.hasSeenBroker = true
+		return describeAttempt(a), nil
 	}
 	if a, program, ok := in.missingRedis(f.Attempts); ok {
 		why = fmt.Sprintf("The service spoke to Redis at %s:%d, so each trial starts one.", a.Host, a.Port)
@@ -39,6 +37,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	}
 	if f.Failure == nil {
 		return "", nil
+	}
+	if why := in.tryFinalDestination(f); why != "" {
+		return why, nil
 	}
 	step := f.Failure.Step
 	if step == diagnosis.App && len(f.ListeningPorts) > 0 && in.port == 0 && !slices.Contains(f.ListeningPorts, m.App.Port) {
@@ -66,21 +67,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 
 // shouldRestart reports whether [Init.adapt] would change something even if the service has not failed yet.
 func (in *Init) shouldRestart(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
-	_, isOtherBroker := in.otherBroker(attempts)
+	_, isOtherBroker := in.refusedDestination(attempts, false)
 	_, _, lacksRedis := in.missingRedis(attempts)
 	return isOtherBroker || lacksRedis || !in.createsTopicsLate && in.needsOtherTopics(uses)
-}
-
-// otherBroker returns a refused connection to another kind of broker. The kind changes only once, and not if the service
-// also uses the present one.
-func (in *Init) otherBroker(attempts []isolate.Attempt) (isolate.Attempt, bool) {
-	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
-		return a.LedTo == "" && slices.Contains(brokers.Kinds(), string(a.Protocol)) && !brokers.Of(a.Protocol).IsFinal
-	})
-	if i < 0 || in.hasSeenBroker || in.isGiven[Broker.Key()] || slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker }) {
-		return isolate.Attempt{}, false
-	}
-	return attempts[i], true
 }
 
 // missingRedis returns a refused connection to Redis, if this machine has a server that can stand in.

@@ -70,7 +70,8 @@ func (in *Init) addVariable(name string, v variable) bool {
 		return false
 	}
 	in.foundEnv[name] = v
-	return true
+	_, isUsed := in.env()[name]
+	return isUsed
 }
 
 // addAddressVariables leads the addresses in the folder's settings to the trial's servers. It returns the new names.
@@ -139,7 +140,7 @@ func (in *Init) RisksWithoutIsolation() (risks []string) {
 	}
 	texts := slices.Concat(m.App.Start, m.Relay.Start, slices.Collect(maps.Values(m.App.Env)), slices.Collect(maps.Values(m.Relay.Env)))
 	for _, server := range []string{"Postgres", "Broker"} {
-		if !strings.Contains(strings.Join(texts, " "), "."+server+".") {
+		if !strings.Contains(strings.Join(texts, " "), "."+server+".") && (server == "Postgres" || !in.destination().IsAbsent) {
 			risks = append(risks, fmt.Sprintf("no variable gives the service {{.%s.URL}}, so it may use an address of its own: add --env 'NAME={{.%[1]s.URL}}'", server))
 		}
 	}

@@ -181,9 +181,15 @@ func (in *Init) SetEnv(name, value string) error {
 	return nil
 }
 
+// brokerPattern matches the templates that a manifest without a broker cannot use.
+var brokerPattern = regexp.MustCompile(`\{\{\s*\.(Broker|Topic|Stream)\b`)
+
 // env returns the variables of all processes. Those that the user gave replace those that init found.
 func (in *Init) env() map[string]variable {
 	env := maps.Clone(in.foundEnv)
+	maps.DeleteFunc(env, func(_ string, v variable) bool {
+		return in.destination().IsAbsent && brokerPattern.MatchString(v.value)
+	})
 	maps.Copy(env, in.givenEnv)
 	return env
 }

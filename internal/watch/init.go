@@ -39,8 +39,10 @@ type Init struct {
 	setup                            []manifest.Request
 	port                             int // the port in the user's request, or 0
 	hasSeenBroker, createsTopicsLate bool
-	untriedSchemas                   []hints.Schema
-	untriedRelays                    []hints.Proposal
+	// triedKinds are the final destinations that init has changed to.
+	triedKinds     []brokers.Kind
+	untriedSchemas []hints.Schema
+	untriedRelays  []hints.Proposal
 }
 
 // NewInit reads the hints in the service's folder. It starts nothing.
@@ -89,8 +91,12 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 		}
 		in.Tell("watch", "starting the service, with PostgreSQL and "+brokers.Of(target.Broker.Kind).DisplayName)
 		o := Options{Target: target, Setup: in.setup, MayChangeRequest: true, ShouldStop: in.shouldRestart, OnProgress: func(text string) { in.Tell("watch", text) }}
+		o.OtherDestination = func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
+			kind, _ := in.finalDestination(attempts, f)
+			return kind
+		}
 		if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
-			o.UnpolledPatience = 12 * time.Second // longer than the usual intervals of five and ten seconds
+			o.UnpolledPatience = usualPollTime
 		}
 		found, err := Observe(ctx, s, o)
 		if err != nil {
@@ -117,7 +123,11 @@ func (in *Init) Target() (targets.Target, error) {
 	in.applyEnv()
 	d := draft.Draft{Manifest: in.Draft.Manifest}
 	m := &d.Manifest
-	m.Committed, m.Event.Order, m.Event.ID = cmp.Or(m.Committed, "SELECT 1"), cmp.Or(m.Event.Order, "topic"), cmp.Or(m.Event.ID, "key")
+	if m.Committed, m.Handlers = cmp.Or(m.Committed, "SELECT 1"), nil; in.destination().IsAbsent {
+		m.Handlers = &manifest.Handlers{Names: []string{"unknown"}, Applied: "SELECT 1"}
+	} else {
+		m.Event.Order, m.Event.ID = cmp.Or(m.Event.Order, "topic"), cmp.Or(m.Event.ID, "key")
+	}
 	if m.Consumer != nil {
 		m.Consumer = &manifest.Consumer{Process: m.Consumer.Process, Names: []string{"unknown"}, Applied: "SELECT 1"}
 	}
@@ -150,6 +160,9 @@ func (in *Init) take(f *Findings) {
 	if m.Relay.InApp && f.OrdersWithEvent > 0 {
 		d.Note(Relay.Key(), "The service's own process published the events.")
 	}
+	if in.destination().IsAbsent {
+		m.Handlers = &manifest.Handlers{Names: f.HandlerNames}
+	}
 	for _, k := range f.keysOf(m) {
 		if !in.isGiven[k.name] && k.found.Why != "" {
 			*k.value = k.found.Value
@@ -166,6 +179,9 @@ func (in *Init) take(f *Findings) {
 	}
 }
 
+// HandlersKey is the key of the query for the handlers' effects. No flag gives it.
+const HandlersKey draft.Key = "handlers.applied"
+
 // foundKey joins a key of a manifest and what was seen for it.
 type foundKey struct {
 	name  draft.Key
@@ -174,10 +190,13 @@ type foundKey struct {
 }
 
 func (f *Findings) keysOf(m *manifest.Manifest) []foundKey {
-	keys := []foundKey{
-		{Committed.Key(), &m.Committed, f.Committed}, {Pending.Key(), &m.Pending, f.Pending}, {"event.each", &m.Event.Each, f.Each},
-		{EventOrder.Key(), &m.Event.Order, f.Order}, {EventID.Key(), &m.Event.ID, f.ID}, {"event.when", &m.Event.When, f.When},
+	keys := []foundKey{{Committed.Key(), &m.Committed, f.Committed}, {Pending.Key(), &m.Pending, f.Pending}}
+	if m.Handlers != nil {
+		return append(keys, foundKey{HandlersKey, &m.Handlers.Applied, f.Handlers})
 	}
+	keys = append(keys, []foundKey{
+		{"event.each", &m.Event.Each, f.Each}, {EventOrder.Key(), &m.Event.Order, f.Order}, {EventID.Key(), &m.Event.ID, f.ID}, {"event.when", &m.Event.When, f.When},
+	}...)
 	if m.Consumer != nil {
 		keys = append(keys, foundKey{"consumer.applied", &m.Consumer.Applied, f.Applied})
 	}
@@ -216,8 +235,10 @@ func (in *Init) Finish() (missing []draft.Key) {
 	mark(Start.Key(), len(m.App.Start)+len(m.App.SQL) == 0, "the command that starts the service, such as [./service]")
 	mark(Request.Key(), len(m.App.Place)+len(m.App.SQL) == 0 && !m.App.Stdio, `the request that places an order, such as {http: POST /orders, body: '{"ref":"{{.Order}}"}'}`)
 	mark(Committed.Key(), m.Committed == "", "the query for the committed orders, such as SELECT ref, id FROM orders")
-	mark(EventOrder.Key(), m.Event.Order == "", "where an event names its order, such as body:$.order")
-	mark(EventID.Key(), m.Event.ID == "", "where an event has its id, such as header:Event-Id")
-	mark("consumer.applied", m.Consumer != nil && m.Consumer.Applied == "", "a query for event id, consumer and number of effects, and the consumers under names")
+	hasHandlers := in.destination().IsAbsent
+	mark(HandlersKey, hasHandlers && (m.Handlers == nil || m.Handlers.Applied == ""), "a query for order, handler and number of effects, and the handlers under names")
+	mark(EventOrder.Key(), !hasHandlers && m.Event.Order == "", "where an event names its order, such as body:$.order")
+	mark(EventID.Key(), !hasHandlers && m.Event.ID == "", "where an event has its id, such as header:Event-Id")
+	mark("consumer.applied", m.Consumer != nil && m.Consumer.Applied == "", "a query for event id, consumer and number of effects, and the consumers under names; or else the key state")
 	return missing
 }

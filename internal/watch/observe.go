@@ -14,6 +14,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -32,6 +33,8 @@ import (
 const (
 	// eventPatience covers a job that runs once a minute.
 	eventPatience = 65 * time.Second
+	// usualPollTime is longer than the usual poll intervals of five and ten seconds.
+	usualPollTime = 12 * time.Second
 	// quietTime is how long nothing must happen before the rows count as final.
 	quietTime    = time.Second
 	pollInterval = 100 * time.Millisecond
@@ -51,6 +54,8 @@ type Options struct {
 	UnpolledPatience time.Duration
 	// ShouldStop is asked regularly whether the service needs something that only a new start can give it. It may be nil.
 	ShouldStop func([]isolate.Attempt, brokerkey.Uses) bool
+	// OtherDestination returns the kind that the caller would try next if no event came, or "". It may be nil.
+	OtherDestination func([]isolate.Attempt, *Findings) brokers.Kind
 	// OnProgress is told what happens next. It may be nil.
 	OnProgress func(text string)
 }
@@ -184,6 +189,9 @@ func (w *watcher) watch(ctx context.Context) error {
 		return err
 	}
 	w.found.Poll = diagnosis.SteadyPollInterval(w.live.History())
+	if w.Target.Handlers != nil && w.found.Handlers.Value != "" {
+		return nil
+	}
 	if w.found.OrdersWithEvent == 0 {
 		w.explainMissingEvents(seen)
 		return nil
@@ -194,7 +202,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	}
 	if w.found.Keys = seen.Infer(w.found.Place.ID != ""); w.Target.Consumer != nil && w.found.Applied.Value == "" {
 		return w.live.Instances.Get(faults.Consumer.Instance(0)).NewError(target.StageApplied, "added no row that names an event",
-			"look for an error in its log; if its effect is no such row, write consumer.applied by hand, or leave out --consumer")
+			"look for an error in its log; if its effect is no such row, write consumer.applied or state by hand, or leave out --consumer")
 	}
 	return nil
 }
@@ -275,6 +283,9 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 		isQuiet, err := look()
 		isUnpolled := len(seen.Messages) == 0 && !isAnyTablePolled(seen)
 		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
+		if w.found.OrdersWithEvent == 0 && w.expectsNoEvent(time.Since(begin), time.Since(changedAt)) {
+			return true, err
+		}
 		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isUnpolled && w.UnpolledPatience > 0 && time.Since(begin) > w.UnpolledPatience, err
 	})
 	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {
@@ -287,6 +298,21 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 	return seen, err
 }
 
+// expectsNoEvent reports whether the handlers have done their work, or the events seem to go to another destination.
+func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
+	if w.Target.Handlers != nil {
+		return w.found.Handlers.Value != "" && quietFor >= usualPollTime || w.found.Pending.Value != "" && quietFor >= 3*quietTime
+	}
+	if w.OtherDestination == nil {
+		return false
+	}
+	kind := w.OtherDestination(w.live.Instances.Attempts(), w.found)
+	if kind == brokers.None { // the rows may only be the first stage on the way to a broker
+		return quietFor >= usualPollTime
+	}
+	return kind != "" && waited >= 3*quietTime
+}
+
 func (w *watcher) explainMissingEvents(seen infer.Seen) {
 	if len(seen.Messages) > 0 {
 		last := seen.Messages[len(seen.Messages)-1]
@@ -297,9 +323,12 @@ func (w *watcher) explainMissingEvents(seen infer.Seen) {
 	}
 	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
 	what, fix := fmt.Sprintf("published no message within %v of the orders", w.found.Delay.Round(time.Second)), "look for the reason in its log"
+	if w.Target.Handlers != nil {
+		what, fix = "added no row that names an order after the order's commit", "if a handler's effect is no such row, write handlers by hand"
+	}
 	if w.found.IsUnpolled = !isAnyTablePolled(seen); w.found.IsUnpolled {
 		what, fix = what+", and polled no table", "if another process publishes the events, give its command with --relay"
-	} else if !publisher.IsConnected(faults.Broker) {
+	} else if w.Target.Handlers == nil && !publisher.IsConnected(faults.Broker) {
 		what, fix = what+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
 	}
 	w.found.Failure = new(symptom.Failure(publisher.NewError(trial.StageLog, what, fix), nil))

@@ -18,7 +18,7 @@ type idSearch struct {
 }
 
 // idNamePattern matches the plain names that publishers give to an event's own id.
-var idNamePattern = regexp.MustCompile(`(event|message|msg|outbox|^ce|^cloudevents:?)(uu)?id$|idempotency|dedup`)
+var idNamePattern = regexp.MustCompile(`(event|message|msg|outbox|webhook|delivery|^ce|^cloudevents:?)(uu)?id$|idempotency|dedup`)
 
 // isNamedLikeID leaves out a header that is called id, because some frameworks add one to every message that they send.
 func isNamedLikeID(f fieldrule.Field) bool {

@@ -16,6 +16,9 @@ type Keys struct {
 	Each, When, Order, ID Key
 	Applied               Key
 	Consumers             []string
+	// Handlers is the query for the effects of HandlerNames. Both are found only if no message names an order.
+	Handlers     Key
+	HandlerNames []string
 	// Finding says that the events have no id of their own which stays the same. It is empty if they have one.
 	Finding string
 	// OrdersWithEvent is the number of orders that a message has named.
@@ -55,6 +58,7 @@ func (s Seen) Infer(byAnswer bool) (k Keys) {
 			k.Order.Why = "No message was published."
 		}
 		k.ID.Why = "No event of an order was seen."
+		s.findHandlers(&k, rows, outbox)
 		return k
 	}
 	k.Committed, k.OrdersWithEvent = s.committed(rows, n.column), len(firstOfEachOrder(n.events))

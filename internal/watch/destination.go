@@ -1,0 +1,71 @@
+package watch
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/isolate"
+	"github.com/outboxtest/outboxtest/internal/manifest"
+)
+
+// This file finds out where a service sends its events.
+
+func (in *Init) destination() brokers.Descriptor { return brokers.Of(in.Draft.Manifest.Broker.Kind) }
+
+// mayChangeKind reports whether the kind of destination is still a guess. A connection to a broker settles it. One to an
+// HTTP endpoint does not, because it may carry telemetry.
+func (in *Init) mayChangeKind(attempts []isolate.Attempt) bool {
+	usesBroker := !in.destination().IsFinal && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
+	return in.Draft.Manifest.Isolate && !in.hasSeenBroker && !in.isGiven[Broker.Key()] && !usesBroker
+}
+
+// refusedDestination returns a refused connection to another kind of destination: to a final one that has not been tried
+// if isFinal is true, and otherwise to a broker.
+func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
+	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
+		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol })
+		return a.LedTo == "" && isKnown && d.IsFinal == isFinal && !slices.Contains(in.triedKinds, d.Kind)
+	})
+	if i < 0 || !in.mayChangeKind(attempts) {
+		return isolate.Attempt{}, false
+	}
+	return attempts[i], true
+}
+
+// finalDestination returns the kind to try for a service whose events were not seen, and what suggests that kind. The
+// result why is empty if there is none.
+func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind brokers.Kind, why string) {
+	if a, ok := in.refusedDestination(attempts, true); ok {
+		return brokers.Kind(a.Protocol), describeAttempt(a)
+	}
+	if f.Handlers.Value != "" && in.mayChangeKind(attempts) && in.Draft.Manifest.Consumer == nil && !slices.Contains(in.triedKinds, brokers.None) {
+		return brokers.None, "The service sent no event anywhere, and added rows for each order after its commit."
+	}
+	return "", ""
+}
+
+// tryFinalDestination changes the kind if the orders were committed and no event came. If nothing has polled, the
+// processes that may be the relay come first.
+func (in *Init) tryFinalDestination(f *Findings) (why string) {
+	lacksEvents := f.Failure.Step == diagnosis.Event || f.Failure.Step == diagnosis.Understood
+	if !lacksEvents || f.IsUnpolled && len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
+		return ""
+	}
+	kind, why := in.finalDestination(f.Attempts, f)
+	if why != "" {
+		in.triedKinds = append(in.triedKinds, kind)
+		in.setKind(kind, why)
+	}
+	return why
+}
+
+func (in *Init) setKind(kind brokers.Kind, why string) {
+	in.Draft.Manifest.Broker = manifest.Broker{Kind: string(kind), Topics: in.Draft.Manifest.Broker.Topics}
+	in.Draft.Note(Broker.Key(), "%s", why)
+}
+
+func describeAttempt(a isolate.Attempt) string {
+	return fmt.Sprintf("The service spoke to %s at %s:%d.", brokers.Of(string(a.Protocol)).DisplayName, a.Host, a.Port)
+}
