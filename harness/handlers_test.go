@@ -30,12 +30,12 @@ func TestHandlersAreJudgedByTheirEffects(t *testing.T) {
 
 			failed, err := prepareRun(t, s, mutant.Target).recheck(t.Context(), 0, sc)
 			wantViolated(t, failed, err, mutant.ExpectedViolation)
-			wantCauseOfFirstViolation(t, failed, c.cause)
+			wantCauseOfHandlerViolation(t, failed, c.cause)
 		})
 	}
 }
 
-func wantCauseOfFirstViolation(t *testing.T, failed triage.Trial, want string) {
+func wantCauseOfHandlerViolation(t *testing.T, failed triage.Trial, want string) {
 	t.Helper()
 	for _, r := range failed.Judgement.Results {
 		if r.Verdict != properties.Fail {
