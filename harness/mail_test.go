@@ -21,7 +21,7 @@ func TestMutantsOnAMailServer(t *testing.T) {
 	)
 	for _, c := range []struct{ name, target, fault, property, cause string }{
 		{"a refusal", "polling", refused, "", ""},
-		{"a refusal taken as sent", "mark-on-any-status", refused, properties.NoLostEvent, "marked-without-ack"},
+		{"a refusal taken as sent", "mark-on-any-status", refused, properties.NoLostEvent, "gave-up-after-error"},
 		{"a lost reply", "polling", unanswered, "", ""},
 		{"a new id after a lost reply", "new-id-for-each-retry", unanswered, properties.AppliedOnce, "new-id-for-a-repeat"},
 		{"a mail before the commit", "send-inside-transaction", killedAfter, properties.NoGhostEvent, "published-uncommitted"},

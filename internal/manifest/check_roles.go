@@ -165,6 +165,11 @@ func checkConsumer(t Target, f *problemList) {
 		}
 		return
 	}
+	// A target without any server has its own advice.
+	if d := brokers.Of(t.Broker.Kind); d.IsFinal && !d.CallsConsumer && d.ClientURLScheme != "" {
+		f.add("consumer", "messages end at the %s, so a consumer would get nothing; leave the key out", d.Noun)
+		return
+	}
 	checkProcess(t, RoleConsumer, c.Process, f)
 	if t.State != nil && len(c.Names) == 0 && c.Applied == "" {
 		return

@@ -83,6 +83,9 @@ m.yaml:9:1: consumer.names: the key is missing; list the consumers as the applie
 		`m.yaml:11:20: consumer.names[1]: "kitchen" is listed twice`},
 	{"a broker that is not there", "committed:", "broker: {kind: nat}\ncommitted:",
 		`m.yaml:13:16: broker.kind: there is no broker "nat"; did you mean "nats"?`},
+	{"a consumer and a topic of a mail server", "committed:", "broker: {kind: smtp, topics: [ann]}\ncommitted:",
+		`m.yaml:9:1: consumer: messages end at the mail server, so a consumer would get nothing; leave the key out
+m.yaml:13:31: broker.topics[0]: the mail server takes mail for every recipient; leave topics out, and select the mails that are events with event.when`},
 	{"an exchange that is RabbitMQ's own", "committed:", "broker: {kind: rabbitmq, topics: [amq.topic]}\ncommitted:",
 		`m.yaml:13:35: broker.topics[0]: "amq.topic" is reserved by RabbitMQ: names that begin with amq. cannot be declared; leave it out, because it already exists`},
 	{"a scope that there is not", "committed:", "broker: {deduplication-scope: all}\ncommitted:",
