@@ -219,8 +219,8 @@ func cloneTarget(target targets.Target) targets.Target {
 func runDoctor(t *testing.T, s *Session, target targets.Target) Examination {
 	t.Helper()
 	// A role with a start command must not also be a Go function.
-	for role, p := range map[string]targets.Process{targets.RoleApp: target.App.Process, targets.RoleRelay: target.Relay.Process, targets.RoleConsumer: target.Consumer.Process} {
-		if len(p.Start) > 0 {
+	for role := range target.Go {
+		if len(target.Process(role).Start) > 0 {
 			delete(target.Go, role)
 		}
 	}
