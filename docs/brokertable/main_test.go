@@ -28,8 +28,8 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows := brokerRowPattern.FindAllSubmatch(text, -1)
-	if len(rows) != 4 {
-		t.Fatalf("docs/brokers.md has %d rows of brokers, want 4", len(rows))
+	if len(rows) != 7 {
+		t.Fatalf("docs/brokers.md has %d rows of brokers, want 7", len(rows))
 	}
 	next := replaceBrokerResultCell(text, "kafka", "this")
 	changed := 0
