@@ -77,7 +77,9 @@ type Job struct {
 // NewJob creates the target's schema in a template database. The target must already be built, see [Build].
 func NewJob(ctx context.Context, c Config) (*Job, error) {
 	events, err := payload.NewEventReader(ctx, c.Target.EventWithAbsolutePaths())
-	if err != nil && c.Target.Handlers == nil { // a target without a broker has no rules, and no message to apply them to
+	if c.Target.Handlers != nil { // a target without a broker has no rules, and no message to apply them to
+		events = &manifest.EventReader{}
+	} else if err != nil {
 		return nil, &TargetError{Stage: target.StageManifest, What: err.Error()}
 	}
 	files, err := filepath.Abs(c.ConfigFilesDir) // the instances have other working directories
