@@ -114,7 +114,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, publisher.markedSentBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked as sent while its event is still in an open broker transaction.", "Commit the broker transaction first, then mark the row."}},
 		{lost, c.errors.publisherGaveUpAfterRefusal, gaveUp}, // only an injected error matches, so no earlier violation changes its cause
 		{lost, publisher.markedSentWithoutAck, Cause{markedWithoutAck, "The row is marked as sent although the broker never acknowledged the event.", "Mark only the rows that the broker has acknowledged, and retry the others."}},
-		{lost, publisher.rowLeaseNeverExpires, Cause{"claim-never-ends", "A relay claimed the row before the fault, and no relay picks it up again.", "Expire claims within drain.seconds, in a loop that continues after errors. Do not let a crash use up the last attempt."}},
+		{lost, publisher.rowLeaseNeverExpires, Cause{"claim-never-ends", "A relay claimed the row before the fault, and no relay picks it up again.", "Let claims expire, in a loop that continues after errors. Do not let a crash use up the last attempt."}},
 		{lost, publisher.skippedLateCommit, Cause{"late-commit-skipped", "The relay skips a row that commits after a newer row.", "Select all rows that are not marked as sent. Ids and timestamps are not in commit order."}},
 		{lost, publisher.confirmedPositionPastOrder, position},
 		{lost, publisher.readsSlotCreatedTooLate, Cause{"slot-made-too-late", "The replication slot is created after the order's commit, so it reads only later changes.", "Create one permanent slot before the first order, and never recreate it."}},
