@@ -32,7 +32,18 @@ func TestMutantsOnAMailServer(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			target := manifest.OnBroker(findBuiltin(t, c.target).Target, string(brokers.SMTP))
 			target.Relay.Replicas = 1
-			v := runTrials(t, borrowSession(t), target, parseScenario(t, withFaults(oneOrder, c.fault)), 1)[0]
+			r, sc := prepareRun(t, borrowSession(t), target), parseScenario(t, withFaults(oneOrder, c.fault))
+			if c.property == properties.AppliedOnce { // only a fault-free run shows how many ids an order has
+				faultFree, err := r.try(t.Context(), 0, sc.Calm())
+				if err != nil {
+					t.Fatal(err)
+				}
+				r.Baselines.AddFaultFreeTrial(faultFree)
+			}
+			v, err := r.try(t.Context(), 0, sc)
+			if err != nil {
+				t.Fatal(err)
+			}
 			if c.property == "" {
 				wantViolated(t, v, nil)
 				return
