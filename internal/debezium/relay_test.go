@@ -106,3 +106,19 @@ func TestTheWorkerListensOnLoopbackWhateverItsSettingsSay(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailureCountsUntilTheTaskOrTheWorkerRestarts(t *testing.T) {
+	var w TaskWatcher
+	passedOn := 0
+	read := w.Before(func(string) { passedOn++ })
+	read(connector.FailedLine + ": Outer")
+	read("another line")
+	if first, second := w.TakeFailure(), w.TakeFailure(); first != "Outer" || second != "" {
+		t.Errorf("got %q and then %q", first, second)
+	}
+	read(connector.FailedLine + ": Outer")
+	read(connector.StreamingLine)
+	if got := w.TakeFailure(); got != "" || passedOn != 4 {
+		t.Errorf("got %q, and %d lines were passed on", got, passedOn)
+	}
+}

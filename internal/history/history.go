@@ -234,6 +234,8 @@ type Process struct {
 	// connect to a server if it has no readiness rule.
 	HasReadyRule bool          `json:"has_ready_rule,omitempty"`
 	StartTimeout time.Duration `json:"start_timeout_ns,omitempty"`
+	// TaskFailure is set on the end of a Kafka Connect worker whose task had FAILED. It holds the task's exceptions.
+	TaskFailure string `json:"task_failure,omitempty"`
 }
 
 // Ended reports whether the process is gone after this change. That includes a failed start.

@@ -104,6 +104,8 @@ func generalRules(c causeChecks) []causeRule {
 		{once, c.errors.keepsReadOnlyConnection, readOnly},
 		{properties.ComesToRest, c.errors.keepsReadOnlyConnection, readOnly},
 		{lost, c.probes.cameWhenDue, late}, // an event that came is not explained by a cause of its loss
+		// The worker's own report is better evidence than its traffic. No earlier release had such a report.
+		{lost, func() bool { return c.probes.failureOfRestartedTask() != "" }, taskFailedCause()},
 		{lost, publisher.inCrashLoop, loop},
 		{lost, c.restart.hasNoQueueLeft, notMadeAgainCause()},
 		{lost, c.restart.stoppedWorking, stoppedAfterRestartCause()},
@@ -244,6 +246,8 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	switch cause.Name {
 	case noTimeout:
 		cause.Mend = strings.TrimSpace(cause.Mend + " " + t.silentClientAdvice())
+	case taskFailed:
+		cause.What += " The worker reports: " + c.probes.failureOfRestartedTask()
 	case stoppedAfterRestart:
 		c.restart.addNoticeTo(cause)
 	case repeatApplied: // the name stays, because lists of known failures have it

@@ -41,6 +41,8 @@ type probe struct {
 	wasNotTaken bool
 	// restarted names the instances that were restarted.
 	restarted []string
+	// taskFailure is why the task had failed in a Kafka Connect worker that the probe has killed.
+	taskFailure string
 }
 
 // probeResults holds what the probes showed about the event or the effect of a violation.
@@ -72,6 +74,8 @@ func readProbes(h []history.Event, t *orderTrace, v properties.Violation) probeR
 		case current < 0:
 		case e.Process != nil && e.Process.What == history.ProcessStarted && r.list[current].actsOn(history.RoleOf(e.Process.Instance)):
 			r.list[current].restarted = append(r.list[current].restarted, e.Process.Instance)
+		case e.Process != nil && e.Process.TaskFailure != "" && r.list[current].Kind == history.ProbeRestart && len(r.list[current].restarted) == 0:
+			r.list[current].taskFailure = e.Process.TaskFailure
 		case e.Answer != nil && e.Answer.Order == r.list[current].Order:
 			r.list[current].wasNotTaken = e.Answer.Outcome == history.Failed
 		case e.Ledger != nil:
@@ -137,6 +141,14 @@ func (r probeResults) bringer() *probe {
 // cameAfterRestart reports whether the event or the effect came only after the role was restarted.
 func (r probeResults) cameAfterRestart() bool {
 	return r.bringer() != nil && slices.ContainsFunc(r.list, func(p probe) bool { return p.Kind == history.ProbeRestart })
+}
+
+// failureOfRestartedTask returns why the task had failed in the worker whose restart brought the event, or "".
+func (r probeResults) failureOfRestartedTask() string {
+	if i := slices.IndexFunc(r.list, func(p probe) bool { return p.taskFailure != "" }); i >= 0 && r.cameAfterRestart() {
+		return r.list[i].taskFailure
+	}
+	return ""
 }
 
 // cameWithNextOrder reports whether the event or the effect came when another order was placed.

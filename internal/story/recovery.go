@@ -44,6 +44,13 @@ func (r recoveryChecks) publishesOnlyAfterRestart() bool {
 	return cut != nil && r.probes.cameAfterRestart() && len(p.outboxRowUpdates) == 0 && !t.exchanges.usesReplication() && !r.anyAfter(cut, isPublish)
 }
 
+const taskFailed = "task-failed"
+
+func taskFailedCause() Cause {
+	return Cause{taskFailed, "Kafka Connect has marked the connector's task as FAILED. The worker keeps running, and does not restart the task.",
+		"Watch GET /connectors/NAME/status, and restart a FAILED task automatically. Do not set errors.tolerance to all, which skips the event."}
+}
+
 func blockedForGood() Cause {
 	return Cause{"blocked-for-good", "After the broker has blocked its connection for a time, the role keeps running, but publishes nothing until it is restarted.",
 		"Publish again after connection.unblocked, and also on a new connection, which never gets that notice. Do not let a timeout end the task that publishes."}

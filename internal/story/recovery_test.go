@@ -62,3 +62,14 @@ func TestALockThatOutlivesItsProcess(t *testing.T) {
 		expect(t, cause, s.tell(properties.NoLostEvent, "", history.Stuck), cause)
 	}
 }
+
+func TestAFailedTaskOfKafkaConnect(t *testing.T) {
+	stalled := func(failure string) *Story {
+		s := newScript().place("o1").fault(faults.Cut, relayDB).wait(20*time.Second).probeWithOrder(faults.Relay, "o2")
+		s.probe(history.Probe{Kind: history.ProbeRestart, Role: faults.Relay})
+		s.add(history.Event{Process: &history.Process{Instance: "relay.0", What: history.ProcessKilled, TaskFailure: failure}})
+		return s.start("relay.0").publish("o1", "").publish("o2", "").tell(properties.NoStall, "", history.Stalled)
+	}
+	expect(t, "FAILED", stalled("ConnectException: broken"), taskFailed, "The worker reports: ConnectException: broken")
+	expect(t, "running", stalled(""), stoppedForGood)
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/debezium"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/proc"
@@ -37,6 +38,8 @@ type Instance struct {
 	container *container // nil for a local process
 	isolation *isolation // nil unless the instance has a network namespace
 	group     *Group
+	// taskWatcher is nil unless the instance is a Kafka Connect worker.
+	taskWatcher *debezium.TaskWatcher
 
 	mu             sync.Mutex
 	process        Process
@@ -139,12 +142,16 @@ func (in *Instance) prepareStart() (proc.Spec, *readinessProbe, error) {
 		}
 	}
 	probe, err := newProbe(in)
-	spec.OnLine = probe.logLineCallback()
+	spec.OnLine = in.taskWatcher.Before(probe.logLineCallback())
 	return spec, probe, err
 }
 
 func (in *Instance) recordProcessEvent(what, status string) {
-	in.group.RecordEvent(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{Instance: in.ID.String(), What: what, Status: status}})
+	p := &properties.Process{Instance: in.ID.String(), What: what, Status: status}
+	if p.Ended() {
+		p.TaskFailure = maskSecrets(in.taskWatcher.TakeFailure(), in.Spec.Secrets)
+	}
+	in.group.RecordEvent(properties.Event{Kind: properties.KindProcess, Process: p})
 }
 
 // watchExit waits for the process to exit, and records the exit in the history.

@@ -74,7 +74,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 			return err
 		}
 		argv, env := l.SelfCommand(debezium.Role)
-		s.Argv, s.Env = argv, append(append(s.Env, env...), settings)
+		s.Argv, s.Env, in.taskWatcher = argv, append(append(s.Env, env...), settings), &debezium.TaskWatcher{}
 	case l.Target.Go[in.ID.Role] != nil:
 		l.useHarnessBinary(s, roles.RoleEnvValue(l.Target.Name, in.ID.Role))
 	default:
