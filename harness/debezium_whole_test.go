@@ -26,7 +26,7 @@ func TestDebeziumOnKafkaConnect(t *testing.T) {
 		return target
 	}
 	atSecondPublish := func(fault string) string {
-		return "version: 1\nworkload: [{place: {order: o1, customer: c1}}, {place: {order: o2, customer: c1}}, {place: {order: o3, customer: c1}}]\n" +
+		return "workload: [{place: {order: o1, customer: c1}}, {place: {order: o2, customer: c1}}, {place: {order: o3, customer: c1}}]\n" +
 			`faults: [{at: 'relay.0/broker "publish" #2 before', ` + fault + "}]\n"
 	}
 	const skipsErrors = `"errors.tolerance": "all",`
