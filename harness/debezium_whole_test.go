@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/internal/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -40,7 +41,9 @@ func TestDebeziumOnKafkaConnect(t *testing.T) {
 	})
 	t.Run("the mutant skips a refused event", func(t *testing.T) {
 		v := runTrials(t, s, targetWith(skipsErrors), parseScenario(t, atSecondPublish("do: refuse, with: UNKNOWN_SERVER_ERROR")), 1)[0]
-		wantViolated(t, v, nil, properties.NoLostEvent)
+		if !v.AllFaultsFired() || !slices.Contains(triage.ViolatedProperties(v.Judgement), properties.NoLostEvent) {
+			t.Errorf("no event is lost: %s", judgementText(v))
+		}
 	})
 	t.Run("a task that fails without a fault ends the run", func(t *testing.T) {
 		_, err := s.Run(t.Context(), targetWith(`"transforms.outbox.table.field.event.payload": "body",`), Options{Out: t.TempDir(), Orders: 1, SkipSweep: true})
