@@ -67,6 +67,8 @@ func TestTheConsumerIsTheReceiver(t *testing.T) {
 		{"twin of an error", "receiver", brokenInsert, "", ""},
 		{"ok after an error", "receiver-answers-ok-after-an-error", brokenInsert, properties.AppliedOnce, "ack-before-effect"},
 		{"no new connection", "receiver-keeps-its-connection", brokenInsert, properties.NoStall, "receiver-keeps-refusing"},
+		{"only the answer is lost", "receiver-of-one-attempt", lostAnswer, "", ""},
+		{"the request is lost", "receiver-of-one-attempt", faultAt(`consumer.0/broker "deliver" #1 before`, "kill"), properties.NoLostEvent, "gave-up-after-error"},
 		{"twin of a silence", "receiver", silentInsert, "", ""},
 		{"no timeout", "receiver-keeps-its-connection", silentInsert, properties.SurvivesSilentConnections, "no-timeout"},
 	} {

@@ -109,3 +109,11 @@ func onOneConnection() func(context.Context, func(context.Context, *pgx.Conn) er
 		return work(ctx, conn)
 	}
 }
+
+// receiverOfOneAttempt is a correct receiver behind a relay that never tries an event again.
+func receiverOfOneAttempt() targets.Target {
+	t := polling.Target()
+	t.Name, t.Relay.Replicas = "receiver-of-one-attempt", 1
+	t.Go[targets.RoleRelay], t.Go[targets.RoleConsumer] = giveUpAtOnce(false), receiveByHTTP(noReceiverBug)
+	return t
+}

@@ -16,7 +16,7 @@ import (
 
 // variations returns the targets that these tests define, each with its own Go functions as roles.
 func variations() []targets.Target {
-	return slices.Concat(oneRoleVariations(polling.Target()), []targets.Target{appRelays(), scriptBesideCursor()}, httpVariations(), namedVariations(), cdcVariations(),
+	return slices.Concat(oneRoleVariations(polling.Target()), []targets.Target{appRelays(), scriptBesideCursor(), receiverOfOneAttempt()}, httpVariations(), namedVariations(), cdcVariations(),
 		jetStreamVariations(), restartVariations(), handlerVariations(), wholeVariations())
 }
 

@@ -58,6 +58,7 @@ func (v *View) PoisonFates() (fates []PoisonFate) {
 type poisonEvidence struct {
 	attemptsByOrder map[string][]time.Duration
 	isStored        map[string]bool
+	isGivenUp       map[string]bool
 	rowByOrder      map[string]RowEnd
 	// copiedAtByOrder is when the publisher last added a row that names the order, after the order's own commit.
 	copiedAtByOrder map[string]time.Duration
@@ -85,6 +86,10 @@ func (v *View) gatherPoisonEvidence() poisonEvidence {
 	}
 	for _, m := range v.LatestReading(LedgerLog).Log {
 		p.isStored[m.Order] = true
+	}
+	p.isGivenUp = map[string]bool{}
+	for _, order := range v.LatestReading(LedgerGivenUp).GivenUp {
+		p.isGivenUp[order] = true
 	}
 	p.addRowEnds(v.LatestReading(LedgerCommits).RowEnds)
 	for _, c := range v.Commits() {
@@ -119,6 +124,8 @@ func (p poisonEvidence) fateOf(order string) Fate {
 		return FateStored
 	case len(attempts) == 0:
 		return FateNeverTried
+	case p.isGivenUp[order]:
+		return FateSetAside
 	}
 	// A copy of a row that stays pending may be a mere log of the attempts.
 	isCopied, isRetried := p.copiedAtByOrder[order] > attempts[len(attempts)-1], p.isStillRetried(attempts)

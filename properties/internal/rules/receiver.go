@@ -16,7 +16,7 @@ func wasGivenToReceiver(f *facts.Facts, eventID string) bool {
 // wasAppliedWithoutAnswer reports whether every consumer has applied the order's only event, and has not been seen to
 // refuse it afterwards. Nothing is lost then, although the log lacks the event.
 func wasAppliedWithoutAnswer(f *facts.Facts, order string) bool {
-	if !f.Trial.CallsConsumer() || len(f.Trial.Consumers) == 0 || f.Trial.Baseline == nil || f.Trial.Baseline.Each > 1 ||
+	if !f.Trial.CallsConsumer() || len(f.Trial.Consumers) == 0 || f.Trial.Baseline != nil && f.Trial.Baseline.Each > 1 ||
 		slices.ContainsFunc(f.History.Probes, func(e *history.Event) bool { return e.Probe.WithConsumer }) {
 		return false
 	}
