@@ -10,25 +10,32 @@ import (
 	"github.com/outboxtest/outboxtest/internal/manifest"
 )
 
-// This file finds out where a service sends its events.
+// kindGuess finds out to which kind of destination a service sends its events.
+type kindGuess struct {
+	manifest      *manifest.Manifest
+	isKindGiven   func() bool
+	hasSeenBroker bool
+	// triedKinds are the final destinations that init has changed to.
+	triedKinds []brokers.Kind
+}
 
-func (in *Init) destination() brokers.Descriptor { return brokers.Of(in.Draft.Manifest.Broker.Kind) }
+func (g *kindGuess) destination() brokers.Descriptor { return brokers.Of(g.manifest.Broker.Kind) }
 
 // mayChangeKind reports whether the kind of destination is still a guess. A connection to a broker settles it. One to an
 // HTTP endpoint does not, because it may carry telemetry.
-func (in *Init) mayChangeKind(attempts []isolate.Attempt) bool {
-	usesBroker := !in.destination().IsFinal && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
-	return in.Draft.Manifest.Isolate && !in.hasSeenBroker && !in.isGiven[Broker.Key()] && !usesBroker
+func (g *kindGuess) mayChangeKind(attempts []isolate.Attempt) bool {
+	usesBroker := !g.destination().IsFinal && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
+	return g.manifest.Isolate && !g.hasSeenBroker && !g.isKindGiven() && !usesBroker
 }
 
 // refusedDestination returns a refused connection to another kind of destination: to a final one that has not been tried
 // if isFinal is true, and otherwise to a broker.
-func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
+func (g *kindGuess) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
 		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol })
-		return a.LedTo == "" && isKnown && d.IsFinal == isFinal && !slices.Contains(in.triedKinds, d.Kind)
+		return a.LedTo == "" && isKnown && d.IsFinal == isFinal && !slices.Contains(g.triedKinds, d.Kind)
 	})
-	if i < 0 || !in.mayChangeKind(attempts) {
+	if i < 0 || !g.mayChangeKind(attempts) {
 		return isolate.Attempt{}, false
 	}
 	return attempts[i], true
@@ -36,11 +43,11 @@ func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (is
 
 // finalDestination returns the kind to try for a service whose events were not seen, and what suggests that kind. The
 // result why is empty if there is none.
-func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind brokers.Kind, why string) {
-	if a, ok := in.refusedDestination(attempts, true); ok {
+func (g *kindGuess) finalDestination(attempts []isolate.Attempt, f *Findings) (kind brokers.Kind, why string) {
+	if a, ok := g.refusedDestination(attempts, true); ok {
 		return brokers.Kind(a.Protocol), describeAttempt(a)
 	}
-	if f.Handlers.Value != "" && in.mayChangeKind(attempts) && in.Draft.Manifest.Consumer == nil && !slices.Contains(in.triedKinds, brokers.None) {
+	if f.Handlers.Value != "" && g.mayChangeKind(attempts) && g.manifest.Consumer == nil && !slices.Contains(g.triedKinds, brokers.None) {
 		return brokers.None, "The service sent no event anywhere, and added rows for each order after its commit."
 	}
 	return "", ""

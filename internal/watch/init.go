@@ -31,18 +31,17 @@ type Init struct {
 	Tell func(label, text string)
 	Ask  func(context.Context, Part) error
 
+	kindGuess
 	dir                string
 	isGiven            map[draft.Key]bool
 	givenEnv, foundEnv map[string]variable
 	// ownEnvByRole holds the variables that stand before a role's command.
-	ownEnvByRole                     map[string]map[string]string
-	setup                            []manifest.Request
-	port                             int // the port in the user's request, or 0
-	hasSeenBroker, createsTopicsLate bool
-	// triedKinds are the final destinations that init has changed to.
-	triedKinds     []brokers.Kind
-	untriedSchemas []hints.Schema
-	untriedRelays  []hints.Proposal
+	ownEnvByRole      map[string]map[string]string
+	setup             []manifest.Request
+	port              int // the port in the user's request, or 0
+	createsTopicsLate bool
+	untriedSchemas    []hints.Schema
+	untriedRelays     []hints.Proposal
 }
 
 // NewInit reads the hints in the service's folder. It starts nothing.
@@ -52,11 +51,13 @@ func NewInit(ctx context.Context, dir, name string) (*Init, error) {
 		return nil, err
 	}
 	folder, err := hints.Read(ctx, manifest.Folder(dir))
-	return &Init{
+	in := &Init{
 		Draft:  draft.Draft{Manifest: manifest.Manifest{Name: name, Relay: manifest.Relay{InApp: true}}, Notes: map[draft.Key][]string{}},
 		Folder: folder, dir: dir, untriedSchemas: folder.Schemas,
 		isGiven: map[draft.Key]bool{}, givenEnv: map[string]variable{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
-	}, err
+	}
+	in.kindGuess = kindGuess{manifest: &in.Draft.Manifest, isKindGiven: func() bool { return in.isGiven[Broker.Key()] }}
+	return in, err
 }
 
 // Prepare decides how the service reaches its servers. Call it after the user's parts are set.

@@ -16,8 +16,10 @@ type effectCount struct {
 	count          int
 }
 
-// handlerLog turns the handlers' effects into the log of a target without a broker. Its zero value is ready to use.
+// handlerLog turns the handlers' effects into the log of a target without a broker.
 type handlerLog struct {
+	config   Config
+	orders   *orderIndex
 	rowCache rowCache[effectCount]
 	// entryByEffect holds the entry of each effect that was ever read, so that it keeps its position. The count in a key
 	// says which of the handler's effects for the order it is.
@@ -26,51 +28,49 @@ type handlerLog struct {
 	isFromSetup map[string]bool
 }
 
-func (r *Reader) queryHandlerEffects(ctx context.Context) ([]effectCount, error) {
-	q := query{target.StageApplied, r.Handlers.Applied, 3, 3, "the order, the handler and the number of effects"}
-	rows, err := r.handlerLog.rowCache.read(ctx, r.DB.Conn(), q, func(values []any) (effectCount, error) {
+func (l *handlerLog) queryEffects(ctx context.Context) ([]effectCount, error) {
+	q := query{target.StageApplied, l.config.Handlers.Applied, 3, 3, "the order, the handler and the number of effects"}
+	rows, err := l.rowCache.read(ctx, l.config.DB.Conn(), q, func(values []any) (effectCount, error) {
 		n, ok := columnValueAsCount(values[2])
 		if !ok || n < 0 || n > maxRows {
 			return effectCount{}, q.errorThat(fmt.Sprintf("'s third column is %v, which is not a number of effects", values[2]), "it returns "+q.expectedColumns)
 		}
 		return effectCount{columnValueAsText(values[0]), columnValueAsText(values[1]), int(n)}, nil
 	})
-	return rows, r.Notes.CollectErrorInDryRun(err)
+	return rows, l.config.Notes.CollectErrorInDryRun(err)
 }
 
-// readHandlerEffects replaces the log by the effects that exist now. A failover or a cleanup may have removed some.
-func (r *Reader) readHandlerEffects(ctx context.Context) error {
-	rows, err := r.queryHandlerEffects(ctx)
+// read returns the effects that exist now. A failover or a cleanup may have removed some.
+func (l *handlerLog) read(ctx context.Context) ([]properties.Message, error) {
+	rows, err := l.queryEffects(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	log, countSoFar := make([]properties.Message, 0, len(rows)), make(map[effectCount]int, len(rows))
 	for _, row := range rows {
-		if r.handlerLog.isFromSetup[row.order] {
+		if l.isFromSetup[row.order] {
 			continue
 		}
 		if len(log)+row.count > maxRows {
-			return &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("the applied query counts more than %d effects of one trial", maxRows)}
+			return nil, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("the applied query counts more than %d effects of one trial", maxRows)}
 		}
 		for key := (effectCount{row.order, row.handler, 0}); row.count > 0; row.count-- {
 			countSoFar[key]++ // the query may have several rows for one order and handler
-			log = append(log, r.entryOf(effectCount{row.order, row.handler, countSoFar[key]}))
+			log = append(log, l.entryOf(effectCount{row.order, row.handler, countSoFar[key]}))
 		}
 	}
 	slices.SortFunc(log, func(a, b properties.Message) int { return cmp.Compare(a.Position, b.Position) })
-	r.LastSnapshot.BrokerLog = log
-	return nil
+	return log, nil
 }
 
 // entryOf returns the log's entry for one effect. A new effect gets the next position.
-func (r *Reader) entryOf(e effectCount) properties.Message {
-	l := &r.handlerLog
+func (l *handlerLog) entryOf(e effectCount) properties.Message {
 	if m, isKnown := l.entryByEffect[e]; isKnown {
 		return m
 	}
 	m := properties.Message{Position: uint64(len(l.entryByEffect) + 1), Handler: e.handler}
-	switch _, err := r.orders.findOrderToken(e.order); {
-	case !slices.Contains(r.Handlers.Names, e.handler):
+	switch _, err := l.orders.findOrderToken(e.order); {
+	case !slices.Contains(l.config.Handlers.Names, e.handler):
 		m.Unread = fmt.Sprintf("the applied query returns the handler %q, which handlers.names does not list", e.handler)
 	case e.order == "":
 		m.Unread = "the applied query returns an effect of " + e.handler + " whose first column is empty"
@@ -87,11 +87,11 @@ func (r *Reader) entryOf(e effectCount) properties.Message {
 }
 
 // ignoreEffectsOfSetup makes later readings leave out the effects that exist now, and all effects for the given rows.
-func (r *Reader) ignoreEffectsOfSetup(ctx context.Context, rows Rows) error {
-	if r.Handlers == nil {
+func (l *handlerLog) ignoreEffectsOfSetup(ctx context.Context, rows Rows) error {
+	if l.config.Handlers == nil {
 		return nil
 	}
-	effects, err := r.queryHandlerEffects(ctx)
+	effects, err := l.queryEffects(ctx)
 	isFromSetup := map[string]bool{}
 	for _, e := range effects {
 		isFromSetup[e.order] = true
@@ -100,6 +100,6 @@ func (r *Reader) ignoreEffectsOfSetup(ctx context.Context, rows Rows) error {
 		isFromSetup[row.Order], isFromSetup[row.ID] = true, true
 	}
 	delete(isFromSetup, "") // an effect without an order may still be one of the trial's
-	r.handlerLog.isFromSetup = isFromSetup
+	l.isFromSetup = isFromSetup
 	return err
 }

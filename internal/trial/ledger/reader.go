@@ -79,7 +79,8 @@ type Reader struct {
 
 // NewReader returns a reader that has read nothing yet.
 func NewReader(c Config) *Reader {
-	return &Reader{Config: c, orders: newOrderIndex(c.OrderFinder), orderByRowID: orderByRowID{}, lastRecordedByName: map[string]properties.Ledger{}}
+	orders := newOrderIndex(c.OrderFinder)
+	return &Reader{Config: c, orders: orders, handlerLog: handlerLog{config: c, orders: orders}, orderByRowID: orderByRowID{}, lastRecordedByName: map[string]properties.Ledger{}}
 }
 
 // Refresh reads the ledgers again if the proxies saw something that may have changed a ledger. It also reads them
@@ -254,7 +255,11 @@ func (r *Reader) queryCommittedRows(ctx context.Context) (Rows, error) {
 
 func (r *Reader) readBrokerLog(ctx context.Context) error {
 	if r.Handlers != nil {
-		return r.readHandlerEffects(ctx)
+		effects, err := r.handlerLog.read(ctx)
+		if err == nil {
+			r.LastSnapshot.BrokerLog = effects
+		}
+		return err
 	}
 	l := &r.LastSnapshot
 	log, err := r.Stream.Log(ctx, l.lastBrokerLogPosition+1)

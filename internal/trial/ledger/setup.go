@@ -37,7 +37,7 @@ func (r *Reader) IgnoreSetup(ctx context.Context) error {
 	for _, row := range rows {
 		s.rows[row] = true
 	}
-	if err := r.ignoreEffectsOfSetup(ctx, rows); err != nil {
+	if err := r.handlerLog.ignoreEffectsOfSetup(ctx, rows); err != nil {
 		return err
 	}
 	log, err := r.Stream.Log(ctx, 0)

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/debezium"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/proc"
@@ -41,7 +42,7 @@ type Launcher struct {
 
 // Prepare builds the target's images and creates its schema in the template database.
 func (l *Launcher) Prepare(ctx context.Context) error {
-	if err := l.checkPoolerIsInstalled(); err != nil {
+	if err := checkPoolerIsInstalled(l.PooledRoles(scenario.Scenario{})); err != nil {
 		return err
 	}
 	if err := checkIsolation(ctx, l); err != nil {

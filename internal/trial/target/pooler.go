@@ -30,9 +30,8 @@ func (l *Launcher) IsPooledBy(s scenario.Scenario, role faults.Role) bool {
 	return slices.Contains(s.Pooler, role) || role == l.PublisherRole() && slices.Contains(s.Pooler, faults.Relay)
 }
 
-// checkPoolerIsInstalled returns an error if the manifest asks for a pooler that this machine lacks.
-func (l *Launcher) checkPoolerIsInstalled() error {
-	roles := l.PooledRoles(scenario.Scenario{})
+// checkPoolerIsInstalled returns an error if any roles need a pooler, and this machine lacks one.
+func checkPoolerIsInstalled(roles []faults.Role) error {
 	if len(roles) == 0 {
 		return nil
 	}
