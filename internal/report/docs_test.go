@@ -34,8 +34,10 @@ func collect(typ reflect.Type, keys map[string]bool) {
 		for i := range typ.NumField() {
 			field := typ.Field(i)
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-			keys[name] = true
-			collect(field.Type, keys)
+			if name != "-" {
+				keys[name] = true
+				collect(field.Type, keys)
+			}
 		}
 	}
 }

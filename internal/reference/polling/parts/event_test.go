@@ -41,7 +41,7 @@ func TestNATSMessage(t *testing.T) {
 
 func TestBrokerOfNoKind(t *testing.T) {
 	for _, c := range []struct{ url, topic, want string }{
-		{"smtp://h:25", "orders", "no client for a broker at smtp://"},
+		{"pigeon://127.0.0.1:1", "orders", "no client for a broker at pigeon://"},
 		{"nats://h:4222", "", targets.EnvTopic + " is not set"},
 		{"", "orders", targets.EnvBrokerURL + " is not set"},
 	} {
