@@ -1,6 +1,10 @@
 package manifest
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/brokers"
+)
 
 // State holds two queries that must return the same rows once every event has been handled. They judge a consumer that
 // keeps state, such as a projection, and that leaves no row for each event. See docs/state.md.
@@ -21,7 +25,11 @@ func checkState(t Target, f *problemList) {
 	if hasExpected && hasActual && strings.TrimSpace(s.Expected) == strings.TrimSpace(s.Actual) {
 		f.add("state.actual", "the two queries are the same, so they always agree; let expected read the app's tables, and actual the consumer's")
 	}
-	if t.Consumer == nil && t.Handlers == nil && !f.hasProblem("consumer") && !f.hasProblem("handlers") {
+	switch {
+	case t.Consumer != nil || t.Handlers != nil || f.hasProblem("consumer"):
+	case brokers.Of(t.Broker.Kind).IsAbsent:
+		f.add("state", "without a broker, state cannot replace handlers; let handlers.applied show one row for each order that the worker has handled, such as its finished outbox row")
+	case !f.hasProblem("handlers"):
 		f.add("state", "no role keeps this state; add the consumer that writes it")
 	}
 }
