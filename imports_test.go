@@ -49,7 +49,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/doctor", "harness/scenario properties targets internal/history internal/outlook internal/proc internal/plan internal/session internal/sweep internal/trial internal/diagnosis internal/doctor/symptom internal/report internal/watch internal/watch/draft", "the doctor executes trials as a sweep does"},
 	{"internal/diagnosis", "properties targets internal/history internal/manifest/... internal/brokerkey", "a diagnosis follows from a history and the manifest alone"},
 	{"internal/logcause", "", "the cause of a failure is read from the text of a log alone"},
-	{"internal/brokerkey", "internal/manifest internal/wire internal/wire/frame", "the key broker follows from what the proxies saw"},
+	{"internal/brokerkey", "internal/manifest internal/manifest/yamlfile internal/wire internal/wire/frame", "the key broker follows from what the proxies saw"},
 	{"internal/story", "properties internal/history/...", "a story is read from a history, and judges nothing"},
 	{"internal/report", "properties internal/history internal/story", "a report shows results, wherever they come from"},
 	{"internal/known", "properties internal/manifest/yamlfile internal/report internal/story internal/whole", "known failures are compared with a result after the run"},

@@ -6,10 +6,12 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -90,7 +92,10 @@ func (f *fitter) readPublished(listed []string, isCreatedByTarget func(name stri
 		if brokers.MatchesName(f.Broker.Topics, u.Name) {
 			continue
 		}
-		if len(listed) > 0 {
+		if misspelt := f.findMisspeltTopic(u.Name); misspelt != "" {
+			f.explain(u, false, "published to %q, and the trial reads only %s; nothing went to %q, which looks misspelt", u.Name, quoteAll(listed), misspelt)
+			f.Broker.Topics = slices.DeleteFunc(f.Broker.Topics, func(topic string) bool { return topic == misspelt })
+		} else if len(listed) > 0 {
 			f.explain(u, false, "published to %q, and the trial reads only %s", u.Name, quoteAll(listed))
 		}
 		if isCreatedByTarget(u.Name) {
@@ -99,6 +104,19 @@ func (f *fitter) readPublished(listed []string, isCreatedByTarget func(name stri
 			f.Broker.Topics = append(f.Broker.Topics, u.Name)
 		}
 	}
+}
+
+// findMisspeltTopic returns an unused topic that is nearly the given name, or "". A broker's topic is never taken for
+// misspelt, because a consumer may need it. Nor is a name that differs only in its numbers, as shards and versions do.
+func (f *fitter) findMisspeltTopic(name string) string {
+	if !brokers.Of(f.Broker.Kind).IsFinal {
+		return ""
+	}
+	withoutDigits := func(text string) string { return strings.Join(strings.FieldsFunc(text, unicode.IsDigit), "") }
+	return yamlfile.ClosestName(name, slices.DeleteFunc(slices.Clone(f.Broker.Topics), func(topic string) bool {
+		isUsed := slices.ContainsFunc(f.uses, func(u Use) bool { return brokers.MatchesName([]string{topic}, u.Name) })
+		return isUsed || withoutDigits(topic) == withoutDigits(name)
+	}))
 }
 
 // fitExchanges fits RabbitMQ's exchanges and queues.

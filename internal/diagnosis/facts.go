@@ -36,6 +36,8 @@ type Facts struct {
 	Subjects []string
 	// BrokerKey is the manifest's key broker that fits what the roles asked of the broker.
 	BrokerKey brokerkey.Proposal
+	// RefusedTLSByRole holds the addresses at which an isolated role has begun a TLS handshake in vain.
+	RefusedTLSByRole map[faults.Role][]string
 	// LogTailByInstance holds the end of each instance's log, by the instance's name.
 	LogTailByInstance map[string]string
 	// HasTrialEnded means that the trial has ended, so whatever the history lacks did not happen.

@@ -14,9 +14,9 @@ var (
 	base64Pattern = regexp.MustCompile(`^[A-Za-z0-9+/]{16,}={0,2}$`)
 )
 
-// suggestFormat says how to set event.format for a body. The body is as far as the format could decode a message.
+// SuggestFormat says how to set event.format for a body. The body is as far as the format could decode a message.
 // The result is empty if the body needs no further decoding.
-func suggestFormat(f targets.Format, body []byte) string {
+func SuggestFormat(f targets.Format, body []byte) string {
 	const schemaKeys = "avro: FILE.avsc, or protobuf: FILE.proto"
 	const registryHeaderBytes = 5
 	hasRegistryHeader := len(body) > registryHeaderBytes && body[0] == 0 && body[1] == 0 // no registry has 16 million schemas

@@ -25,7 +25,7 @@ func TestTheFormatIsSuggestedByTheFirstBytes(t *testing.T) {
 		{targets.Format{}, "0e5c7d1a8f0b4b1e9c556f2a1d3b7e90", ""},
 		{targets.Format{}, "o1", ""},
 	} {
-		if got := suggestFormat(c.format, []byte(c.body)); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+		if got := SuggestFormat(c.format, []byte(c.body)); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v, %.20q: got %q, want %q", c.format, c.body, got, c.want)
 		}
 	}

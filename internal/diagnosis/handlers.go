@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
 )
 
 // checkHandlers checks that each handler of a target without a broker has left one effect for the order.
@@ -15,7 +16,7 @@ func (o *observation) checkHandlers() Step {
 	for _, m := range o.ledgers.brokerLog {
 		switch {
 		case !slices.Contains(names, m.Handler):
-			return o.wrongHandlerStep(m.Unread, fmt.Sprintf("add %q to handlers.names, or make the query leave it out", m.Handler)).markCertainIf(true)
+			return o.wrongHandlerStep(m.Unread, adviceForUnlistedHandler(m.Handler, names, o.ledgers.brokerLog)).markCertainIf(true)
 		case m.Unread != "":
 			return o.wrongHandlerStep(m.Unread, firstColumnAdvice).markCertainIf(true)
 		case m.Order == o.order || o.ledgers.isRowID(o.order, m.Order):
@@ -33,6 +34,17 @@ func (o *observation) checkHandlers() Step {
 		}
 	}
 	return o.checkStateAfter("one effect of each handler: " + strings.Join(names, ", "))
+}
+
+// adviceForUnlistedHandler returns the fix for a handler that the query returns and that the names lack.
+func adviceForUnlistedHandler(handler string, names []string, log []history.Message) string {
+	withoutEffect := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return slices.ContainsFunc(log, func(m history.Message) bool { return m.Handler == name })
+	})
+	if misspelt := yamlfile.ClosestName(handler, withoutEffect); misspelt != "" {
+		return fmt.Sprintf("write %q instead of %q in handlers.names, or list both if they are two handlers", handler, misspelt)
+	}
+	return fmt.Sprintf("add %q to handlers.names, or make the query leave it out", handler)
 }
 
 const firstColumnAdvice = "the first column of handlers.applied must be the order's token, its UUID or its row's own id (the second column of committed)"
@@ -60,6 +72,9 @@ func (o *observation) explainMissingEffects(handlers []string) Step {
 func (o *observation) wrongHandlerStep(what, fix string) Step {
 	role := o.view.Publisher()
 	effects := formatFirstItems(o.ledgers.brokerLog, "applied returned no effect", func(m history.Message) string {
+		if m.Order == "" { // the log keeps no order for an effect that it could not read
+			return "applied returned an effect of " + truncate(m.Handler)
+		}
 		return "applied returned an effect: " + truncate(m.Order+" | "+m.Handler)
 	})
 	return o.facts.failedStepIfTrialEnded(what, fix, slices.Concat(effects, o.traffic.evidence(role, faults.Postgres), o.facts.logEvidence(role))...)

@@ -15,6 +15,8 @@ func TestTheDoctorChecksEachHandler(t *testing.T) {
 		"no effect of invoice is seen for o1":   {email},
 		`the query names the order "9"`:         {email, {Order: "9", Handler: "invoice"}},
 		`add "ship" to handlers.names`:          {email, {Handler: "ship", Unread: "unlisted"}},
+		`write "invoices" instead of "invoice"`: {email, {Handler: "invoices", Unread: "unlisted"}},
+		`add "emails" to handlers.names`:        {email, {Handler: "emails", Unread: "unlisted"}},
 		"the query counts 2 effects of invoice": {email, {Order: "o1", Handler: "invoice"}, {Order: "o1", Handler: "invoice"}},
 	} {
 		h, f := faultFree()

@@ -32,6 +32,16 @@ func HasHandshakeFailedPermanently(h []history.Event, role faults.Role) bool {
 	return found && failed.isPermanent
 }
 
+// WithPlainHTTPAdvice extends what was seen of a publisher whose events are missing, and the fix, by the addresses at
+// which its TLS handshakes were refused. The fix keeps its alternative, because those calls may carry only telemetry.
+func WithPlainHTTPAdvice(what, fix string, refusedTLS []string) (string, string) {
+	if len(refusedTLS) == 0 {
+		return what, fix
+	}
+	return what + "; it began a TLS handshake with " + strings.Join(refusedTLS, ", ") + ", which was refused",
+		"the endpoint of a trial speaks plain HTTP, so write http:// instead of https:// in the URL of the events; if they do not go to that address: " + fix
+}
+
 // findFailedHandshake looks for a server that the role reached through its proxy, but with which it shares no
 // protocol, no encryption setting or no login.
 func (t traffic) findFailedHandshake(role faults.Role) (failedHandshake, bool) {
@@ -82,14 +92,17 @@ func isWrongLoginError(err string) bool {
 }
 
 const (
-	disableTLSAdvice   = "turn TLS off for the trial (sslmode=disable, and no tls://, amqps:// or https:// for the broker): the proxies listen on loopback and must be able to read the traffic"
-	disableGSSAdvice   = "turn GSS encryption off for the trial (gssencmode=disable): the proxies must be able to read the traffic"
-	refusedLoginAdvice = "log in with the user, the password and the database of {{.Postgres.URL}}; they are also available as {{.Postgres.User}}, {{.Postgres.Password}} and {{.Postgres.Database}}"
+	disableTLSAdvice     = "turn TLS off for the trial (sslmode=disable, and no tls://, amqps:// or https:// for the broker): the proxies listen on loopback and must be able to read the traffic"
+	disableMailTLSAdvice = "turn STARTTLS and SSL off in the mail client for the trial, because the server offers neither"
+	disableGSSAdvice     = "turn GSS encryption off for the trial (gssencmode=disable): the proxies must be able to read the traffic"
+	refusedLoginAdvice   = "log in with the user, the password and the database of {{.Postgres.URL}}; they are also available as {{.Postgres.User}}, {{.Postgres.Password}} and {{.Postgres.Database}}"
 )
 
 // unreadableTrafficAdvice returns the fix for the reason that a proxy gave when it stopped decoding a connection.
 func unreadableTrafficAdvice(reason string) string {
 	switch {
+	case strings.Contains(reason, "STARTTLS"):
+		return disableMailTLSAdvice
 	case strings.Contains(reason, "TLS"):
 		return disableTLSAdvice
 	case strings.Contains(reason, "GSS"):

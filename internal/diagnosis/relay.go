@@ -55,6 +55,14 @@ func (e missingEvent) wrongStep(why, fix string) Step {
 	return e.observation.facts.failedStepIfTrialEnded("no event reached the broker's log: "+why, fix, evidence...)
 }
 
+// unconnectedStep is the failed step for a publisher that works with Postgres and has not connected to its broker proxy.
+func (e missingEvent) unconnectedStep(why, fix string) Step {
+	if o := e.observation; brokers.Of(o.manifest.Broker.Kind).Kind == brokers.HTTP {
+		why, fix = WithPlainHTTPAdvice(why, fix, o.facts.RefusedTLSByRole[e.publisher])
+	}
+	return e.wrongStep(why, fix)
+}
+
 func (e missingEvent) explain() Step {
 	if step, found := e.explainReceiver(); found {
 		return step
@@ -92,13 +100,21 @@ func (e missingEvent) explain() Step {
 		return e.wrongStep("nothing passed between "+relay+" and its proxy to Postgres"+bypassed,
 			o.adviceForUnusedProxy(e.publisher, faults.Postgres)).markCertainIf(bypassed != "" || hasTrialEnded)
 	case !e.brokerTraffic.wasConnected && (bypassed != "" || e.keepsFindingRows()):
-		return e.wrongStep(relay+" talked to Postgres and never connected to the broker through its proxy"+bypassed,
+		return e.unconnectedStep(relay+" talked to Postgres and never connected to the broker through its proxy"+bypassed,
 			"if it found the event, "+proxyAddressAdvice(e.publisher, faults.Broker)+"; otherwise check what its query excludes").markCertainIf(true)
 	case !e.brokerTraffic.wasConnected: // many clients connect only at their first publish
-		return e.wrongStep(relay+" talked to Postgres and published nothing through its proxy",
+		return e.unconnectedStep(relay+" talked to Postgres and published nothing through its proxy",
 			e.adviceForUnreadEvent()+"; if it did find the event, "+proxyAddressAdvice(e.publisher, faults.Broker))
 	}
 	fix := e.adviceForUnreadEvent()
+	// A mail client that requires STARTTLS does not send that command, because the server's greeting does not offer it.
+	if greetings := e.brokerTraffic.countByLabel[label.Connect]; brokers.Of(o.manifest.Broker.Kind).Kind == brokers.SMTP && greetings > 0 && len(e.brokerTraffic.errors) == 0 {
+		step := e.wrongStep(relay+" greeted the broker "+plural(greetings, "time")+" and sent no mail", disableMailTLSAdvice+"; if the client does not use them, "+fix)
+		if greetings >= minFailuresToGiveUp && e.keepsFindingRows() {
+			return step.markCertainIf(true)
+		}
+		return step.markPossibleOutboxBug()
+	}
 	if len(e.brokerTraffic.errors) > 0 {
 		fix = "check whether an error of the broker stopped it; otherwise " + fix
 	}

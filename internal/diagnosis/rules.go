@@ -29,7 +29,7 @@ func (a ruleAdvisor) suggestRuleFixes() string {
 	var fixes []string
 	for _, m := range a.storedMessages {
 		for _, e := range reader.Events(manifest.Message{Topic: m.Subject, Key: m.Subject, Header: m.Header, Body: m.Body}) {
-			if fix := suggestFormat(a.rules.Format, m.Body); e.Err != nil && fix != "" && a.rulesReadBody() {
+			if fix := SuggestFormat(a.rules.Format, m.Body); e.Err != nil && fix != "" && a.rulesReadBody() {
 				return fix
 			}
 			if e.Err != nil && e.Order == "" {

@@ -54,6 +54,16 @@ type Service struct {
 	Ports []int
 }
 
+// RefusedTLSAddrs returns the first addresses at which a program has begun a TLS handshake in vain.
+func RefusedTLSAddrs(attempts []Attempt) (addrs []string) {
+	for _, a := range attempts {
+		if a.LedTo == "" && a.Protocol == ProtocolTLS && len(addrs) < maxListedAttempts && !slices.Contains(addrs, a.Addr()) {
+			addrs = append(addrs, a.Addr())
+		}
+	}
+	return addrs
+}
+
 // maxListedAttempts is how many addresses one sentence names.
 const maxListedAttempts = 5
 

@@ -143,7 +143,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
 	out.WasEventPassedOver = t.drain.WasEventPassedOver
-	out.Observations.Refused = t.instances.DescribeRefused()
+	out.Observations.Refused, out.Observations.RefusedTLSByRole = t.instances.DescribeRefused(), t.instances.RefusedTLSByRole()
 	return out, err
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -70,11 +69,6 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 		}
 	}
 	return seen, err
-}
-
-// isAnyTablePolled reports whether the publisher has polled one of the target's tables that has received rows.
-func isAnyTablePolled(seen infer.Seen) bool {
-	return slices.ContainsFunc(seen.Changes, func(c infer.Change) bool { return c.Table.IsPolled })
 }
 
 // separateSequences gives each sequence a range of its own. Otherwise the first order, its outbox row and its version

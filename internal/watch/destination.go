@@ -53,6 +53,13 @@ func (g *kindGuess) finalDestination(attempts []isolate.Attempt, f *Findings) (k
 	return "", ""
 }
 
+// explainRefusedTLS adds the publisher's refused TLS handshakes to the failure, if the destination is or may be HTTP.
+func (g *kindGuess) explainRefusedTLS(f *Findings) {
+	if g.destination().Kind == brokers.HTTP || g.mayChangeKind(f.Attempts) {
+		f.Failure.What, f.Failure.Fix = diagnosis.WithPlainHTTPAdvice(f.Failure.What, f.Failure.Fix, f.refusedTLS)
+	}
+}
+
 // tryFinalDestination changes the kind if the orders were committed and no event came. If nothing has polled, the
 // processes that may be the relay come first.
 func (in *Init) tryFinalDestination(f *Findings) (why string) {

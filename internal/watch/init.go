@@ -104,6 +104,7 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 			return nil, err
 		}
 		if found.Failure != nil {
+			in.explainRefusedTLS(found)
 			in.Tell("seen", found.Failure.What)
 		}
 		why := ""

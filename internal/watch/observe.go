@@ -86,6 +86,8 @@ type Findings struct {
 	WasStopped bool
 	// LogsDir is the folder with the logs of the processes, until the service is started again. It may be empty.
 	LogsDir string
+	// refusedTLS holds the addresses at which a publisher that sent no message has begun a TLS handshake in vain.
+	refusedTLS []string
 }
 
 // RefusedAddresses lists what an isolated service tried to reach in vain.
@@ -162,7 +164,7 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 		w.traffic.withLock(func() {
 			w.found.HasReachedDatabase = w.traffic.hasAppLoggedIn
 			for name := range tables { // a migration tool asks for its own table before it creates that table
-				if strings.Contains(w.traffic.missingTableError, strings.Trim(name[strings.LastIndex(name, ".")+1:], `"`)+`" does not`) {
+				if strings.Contains(w.traffic.missingTableError, bareTableName(name)+`" does not`) {
 					w.traffic.missingTableError = ""
 				}
 			}
@@ -281,7 +283,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 	}
 	err = w.await(ctx, eventPatience, func() (bool, error) {
 		isQuiet, err := look()
-		isUnpolled := len(seen.Messages) == 0 && !isAnyTablePolled(seen)
+		isUnpolled := len(seen.Messages) == 0 && !w.traffic.isAnyTablePolled(w.live.Publisher, seen)
 		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
 		if w.found.OrdersWithEvent == 0 && w.expectsNoEvent(time.Since(begin), time.Since(changedAt)) {
 			return true, err
@@ -311,27 +313,6 @@ func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
 		return quietFor >= usualPollTime
 	}
 	return kind != "" && waited >= 3*quietTime
-}
-
-func (w *watcher) explainMissingEvents(seen infer.Seen) {
-	if len(seen.Messages) > 0 {
-		last := seen.Messages[len(seen.Messages)-1]
-		w.found.Failure = &diagnosis.Failure{Step: diagnosis.Understood, What: strings.TrimSuffix(w.found.Order.Why, "."),
-			Fix:      "give --event-order and --event-id, or put the order's id into a header or the key",
-			Evidence: []string{fmt.Sprintf("the last message went to %q, and begins with %.200q", last.Topic, last.Body)}}
-		return
-	}
-	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
-	what, fix := fmt.Sprintf("published no message within %v of the orders", w.found.Delay.Round(time.Second)), "look for the reason in its log"
-	if w.Target.Handlers != nil {
-		what, fix = "added no row that names an order after the order's commit", "if a handler's effect is no such row, write handlers by hand"
-	}
-	if w.found.IsUnpolled = !isAnyTablePolled(seen); w.found.IsUnpolled {
-		what, fix = what+", and polled no table", "if another process publishes the events, give its command with --relay"
-	} else if w.Target.Handlers == nil && !publisher.IsConnected(faults.Broker) {
-		what, fix = what+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
-	}
-	w.found.Failure = new(symptom.Failure(publisher.NewError(trial.StageLog, what, fix), nil))
 }
 
 // provokeDuplicate places one more order, and kills the publisher when the broker has the event. It returns that

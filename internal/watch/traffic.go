@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
@@ -26,6 +27,8 @@ type traffic struct {
 	messages []publish
 	// uses holds the tables that each role has polled or added rows to.
 	uses map[tableUse]bool
+	// readCounts says how often each role has used a table since the last order, other than to add rows.
+	readCounts map[tableUse]int
 	// isPlacing is true while the app answers a request. What the app reads then is no poll.
 	isPlacing         bool
 	hasAppLoggedIn    bool
@@ -59,7 +62,13 @@ func (t *traffic) observe(o wire.Observation) {
 		if strings.HasPrefix(o.Event.Error, undefinedTable) || strings.HasPrefix(o.Event.Error, undefinedSchema) {
 			t.missingTableError = o.Event.Error
 		}
+		if t.isPlacing || t.readCounts == nil {
+			t.readCounts = map[tableUse]int{}
+		}
 		for _, s := range l.Statements() {
+			if s.Verb() != label.Insert {
+				t.readCounts[tableUse{role, s.WordsAfterVerb(), true}]++
+			}
 			if isPoll := s.Verb() != label.Insert; !isPoll || l.IsIdle() && !(t.isPlacing && role == faults.App) {
 				t.uses[tableUse{role, s.WordsAfterVerb(), isPoll}] = true
 			}
@@ -76,6 +85,22 @@ func (t *traffic) withLock(do func()) {
 func (t *traffic) hasUse(role faults.Role, table string, isPoll bool) (has bool) {
 	t.withLock(func() { has = t.uses[tableUse{role, strings.ToLower(table), isPoll}] })
 	return has
+}
+
+// isAnyTablePolled reports whether the role has polled one of the target's tables that has received rows. A relay that
+// cannot publish finds its rows again and again, so its polls are never idle.
+func (t *traffic) isAnyTablePolled(role faults.Role, seen infer.Seen) bool {
+	const minBusyPolls = 5 // fewer reads may be the work that the last orders have caused
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(seen.Changes, func(c infer.Change) bool {
+		return c.Table.IsPolled || t.readCounts[tableUse{role, strings.ToLower(bareTableName(c.Table.Name)), true}] >= minBusyPolls
+	})
+}
+
+// bareTableName returns a table's name without its schema and its quotes.
+func bareTableName(name string) string {
+	return strings.Trim(name[strings.LastIndex(name, ".")+1:], `"`)
 }
 
 // forgetPolls forgets what the roles have read so far. A migration reads tables that nobody polls.

@@ -7,16 +7,21 @@ import (
 
 // SuggestName returns a hint for a misspelt name: the closest valid name, or else the list of all valid names.
 func SuggestName(wrong string, names []string) string {
-	best, distance := "", 3
-	for _, name := range names {
-		if d := editDistance(strings.ToLower(wrong), strings.ToLower(name)); d < distance && d < len(name) {
-			best, distance = name, d
-		}
-	}
-	if best != "" {
+	if best := ClosestName(wrong, names); best != "" {
 		return fmt.Sprintf("did you mean %q?", best)
 	}
 	return "known: " + strings.Join(names, ", ")
+}
+
+// ClosestName returns the name that differs least from the given one, or "" if none is as close as a misspelling.
+func ClosestName(given string, names []string) string {
+	best, distance := "", 3
+	for _, name := range names {
+		if d := editDistance(strings.ToLower(given), strings.ToLower(name)); d < distance && d < len(name) {
+			best, distance = name, d
+		}
+	}
+	return best
 }
 
 // editDistance returns the Levenshtein distance between a and b. If a is too long to be a misspelt name, the

@@ -44,6 +44,8 @@ type Observations struct {
 	RelaysAreIdle bool
 	// Refused says what the isolated instances have tried to reach in vain. The field is set when the trial has ended.
 	Refused []string
+	// RefusedTLSByRole holds the addresses of those attempts that began with a TLS handshake.
+	RefusedTLSByRole map[faults.Role][]string
 }
 
 // Collector gathers [Observations]. It is safe for concurrent use. A nil Collector collects nothing.

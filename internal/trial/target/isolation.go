@@ -183,6 +183,17 @@ func (g *Group) Attempts() (all []isolate.Attempt) {
 	return all
 }
 
+// RefusedTLSByRole returns the addresses at which an isolated instance of each role has begun a TLS handshake in vain.
+func (g *Group) RefusedTLSByRole() map[faults.Role][]string {
+	addrsByRole := map[faults.Role][]string{}
+	for _, in := range g.instances {
+		if addrs := isolate.RefusedTLSAddrs(in.isolation.attempts()); len(addrs) > 0 {
+			addrsByRole[faults.Role(in.isolation.role)] = addrs
+		}
+	}
+	return addrsByRole
+}
+
 // DescribeRefused returns a text for each isolated instance that has tried to reach something in vain.
 func (g *Group) DescribeRefused() (texts []string) {
 	for _, in := range g.instances {

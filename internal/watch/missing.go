@@ -1,0 +1,45 @@
+package watch
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
+	"github.com/outboxtest/outboxtest/internal/isolate"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/watch/infer"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+func (w *watcher) explainMissingEvents(seen infer.Seen) {
+	if len(seen.Messages) > 0 {
+		last := seen.Messages[len(seen.Messages)-1]
+		w.found.Failure = &diagnosis.Failure{Step: diagnosis.Understood, What: strings.TrimSuffix(w.found.Order.Why, "."),
+			Fix:      adviceForUnreadBody(w.Target.Event.Format, last.Body),
+			Evidence: []string{fmt.Sprintf("the last message went to %q, and begins with %.200q", last.Topic, last.Body)}}
+		return
+	}
+	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
+	what, fix := fmt.Sprintf("published no message within %v of the orders", w.found.Delay.Round(time.Second)), "look for the reason in its log"
+	if w.Target.Handlers != nil {
+		what, fix = "added no row that names an order after the order's commit", "if a handler's effect is no such row, write handlers by hand"
+	}
+	if w.found.IsUnpolled = !w.traffic.isAnyTablePolled(w.live.Publisher, seen); w.found.IsUnpolled {
+		what, fix = what+", and polled no table", "if another process publishes the events, give its command with --relay"
+	} else if w.Target.Handlers == nil && !publisher.IsConnected(faults.Broker) {
+		what, fix = what+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
+	}
+	err := publisher.NewError(trial.StageLog, what, fix)
+	w.found.Failure, w.found.refusedTLS = new(symptom.Failure(err, nil)), isolate.RefusedTLSAddrs(err.Attempts)
+}
+
+// adviceForUnreadBody returns the fix for a message in which no field names the order.
+func adviceForUnreadBody(format targets.Format, body []byte) string {
+	if fix := diagnosis.SuggestFormat(format, body); fix != "" {
+		return fix + "; init decodes no such body, so write event.format, event.order and event.id in the manifest, and check them with outboxtest doctor"
+	}
+	return "give --event-order and --event-id, or put the order's id into a header or the key"
+}
