@@ -87,7 +87,7 @@ func generalRules(c causeChecks) []causeRule {
 	timeout := noTimeoutCause()
 	position := Cause{"position-before-publish", "The relay confirms the slot's position before the broker has the event.", "Confirm a transaction only when the broker has acknowledged all of its events."}
 	loop := crashLoopCause()
-	gaveUp := Cause{gaveUpAfterError, "The role gives up on the event after a server's error, and never tries it again.", "Retry after every error that can pass. Set aside only an event that can never succeed."}
+	gaveUp := Cause{gaveUpAfterError, "The role gives up on the event after a server's error, and never tries it again.", "Check the status of every answer, and retry after every error that can pass. Set aside only an event that can never succeed."}
 	keepsFailing := Cause{requestKeepsFailing, "The server refuses the same request again and again, so the role makes no progress.", "Change the request so that it can succeed in this state. Repeating it is not enough."}
 	readOnly := Cause{"read-only-connection-kept", "The role keeps a connection on which Postgres refuses every write with the error 25006, as a former primary does.", "Close the connection after the error 25006, and remove it from the pool. A new connection reaches the new primary."}
 	aborted := Cause{noRollback, "After an error the role goes on in the aborted transaction, in which Postgres refuses every statement with the error 25P02.", "Roll back after every error, or close the connection."}
