@@ -204,8 +204,9 @@ func normalize(text string) string {
 
 // cloneTarget returns a copy of a target whose consumer, roles and schema a test may change.
 func cloneTarget(target targets.Target) targets.Target {
-	consumer := *target.Consumer
-	target.Consumer = &consumer
+	if target.Consumer != nil {
+		target.Consumer = new(*target.Consumer)
+	}
 	roles := map[string]targets.RoleFunc{}
 	for name, run := range target.Go {
 		roles[name] = run

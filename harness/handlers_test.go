@@ -28,7 +28,13 @@ func TestHandlersAreJudgedByTheirEffects(t *testing.T) {
 			twin, err := prepareRun(t, s, findBuiltin(t, "handlers").Target).try(t.Context(), 0, sc)
 			wantViolated(t, twin, err)
 
-			failed, err := prepareRun(t, s, mutant.Target).recheck(t.Context(), 0, sc)
+			r := prepareRun(t, s, mutant.Target)
+			if mutant.ExpectedViolation == properties.NoGhostEvent { // a fault-free run tells the order's commit from the handlers'
+				faultFree, err := r.try(t.Context(), 0, sc.Calm())
+				wantViolated(t, faultFree, err)
+				r.Baselines.AddFaultFreeTrial(faultFree)
+			}
+			failed, err := r.recheck(t.Context(), 0, sc)
 			wantViolated(t, failed, err, mutant.ExpectedViolation)
 			wantCauseOfHandlerViolation(t, failed, c.cause)
 		})
