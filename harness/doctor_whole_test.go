@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/doctor"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -30,8 +31,31 @@ func TestDoctorReportsAMissingExchange(t *testing.T) {
 	target.Relay.Env = map[string]string{targets.EnvTopic: "orders"}
 	out := runDoctor(t, s, target)
 	wrong := out.Wrong()
-	if wrong == nil || wrong.Name != diagnosis.Event || !strings.Contains(wrong.What, "no such exchange") || !strings.Contains(wrong.Mend, `topics: ["orders"]`) {
+	if wrong == nil || wrong.Name != diagnosis.Event || !strings.Contains(wrong.What, `"orders", which does not exist`) || !strings.Contains(wrong.Mend, "topics: [orders]") {
 		t.Fatal(stepsText(out.Steps))
 	}
 	wantRunAgrees(t, s, target, *wrong)
+}
+
+// A run passes a relay that publishes on a slow timer, so the doctor must wait for that relay too.
+func TestDoctorWaitsForASlowRelayUnlessADeadlineIsPromised(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		drain targets.Drain
+		wrong string
+	}{"no promise": {}, "a promise of one second": {targets.Drain{Polls: 3, Seconds: 1}, diagnosis.Event}} {
+		t.Run(name, func(t *testing.T) {
+			s := borrowSession(t)
+			target := cloneTarget(variation(t, "relay-leases"))
+			addSchema(leaseSchema + ` DEFAULT now() + interval '25 seconds'`)(&target)
+			target.Drain = c.drain
+			dry, err := doctor.DryRun(t.Context(), prepareRun(t, s, target).Run, func(...diagnosis.Step) {})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if wrong, _ := diagnosis.FirstWrongStep(dry.Steps); wrong.Name != c.wrong {
+				t.Errorf("the failed step is %q, want %q:\n%s", wrong.Name, c.wrong, stepsText(dry.Steps))
+			}
+		})
+	}
 }

@@ -43,17 +43,21 @@ func (p Pace) NextStepByTraffic(now time.Duration) Step {
 	return Wait
 }
 
-// isDryRunOver reports whether the roles have had their time to start, and then a whole delivery deadline. If the
-// manifest promises no deadline, a relay that has not polled the order's tables also gets the time that a run gives a timer.
+// isDryRunOver reports whether the roles have had their time to start, and then their time to deliver. A missing event
+// or effect gets as long as a run waits for it, so that the doctor does not reject a slow target that a run passes.
 func (p Pace) isDryRunOver(now time.Duration) bool {
-	since := max(p.fold.health.atWorkSince(p.fold.publisher), p.fold.consumersAvailableSince(now))
-	if !p.fold.relays.wasAnsweredByPostgres {
-		return now > since+p.fold.Limits.Deadline.Time
+	f, l := p.fold, &p.fold.ledgers
+	since, wait := max(f.health.atWorkSince(f.publisher), f.consumersAvailableSince(now), l.events.changedAt), minStepTime
+	if !f.relays.wasAnsweredByPostgres {
+		return now > since+f.Limits.Deadline.Time
 	}
-	r, limits := &p.fold.relays, p.fold.Limits
-	mayRunOnTimer := !limits.Stated && len(p.fold.ledgers.events.missing) > 0 && !r.isStreaming() &&
-		r.polls.countOnTablesSince(r.isOrderTable, since) < limits.Deadline.Polls
-	return p.hasDeadlinePassed(now, since, minStepTime) && (!mayRunOnTimer || now > since+slowTimerTime)
+	if l.isAnythingMissing() {
+		wait = max(wait, f.Limits.TenDeadlines())
+	}
+	if len(l.events.missing) > 0 && !l.isNothingPending() && !f.Limits.Stated {
+		wait = max(wait, slowTimerTime)
+	}
+	return p.hasDeadlinePassed(now, since, wait)
 }
 
 // hasDeadlinePassed reports whether a whole delivery deadline, in time and in polls, has passed after since. A relay

@@ -29,32 +29,36 @@ func TestWhenTheWorkloadGoesOnWithoutTheEvent(t *testing.T) {
 	}
 }
 
-// Nothing is diagnosed before the relay has started and a whole deadline has passed, in seconds and in polls.
+// Nothing is diagnosed before the relay has started, and has had as long as a run would give it.
 func TestHowLongADryRunWaits(t *testing.T) {
 	const fast = 100 * time.Millisecond
+	nothingPending := func(w *world) { w.pending(0) }
+	lateEvent := func(w *world) { w.after(30*second, func() { w.publish("o1") }) }
 	for name, c := range map[string]struct {
 		waits                          history.Waits
-		table                          string // the app writes this table, and the relay polls the table outbox
+		then                           func(*world)
 		connectsAfter, pollEvery, want time.Duration
 	}{
-		"a fast relay":                              {unstated(), "outbox", tick, fast, 3 * second},
-		"a slow start":                              {unstated(), "outbox", 25 * second, fast, 28 * second},
-		"a poll every five seconds":                 {unstated(), "outbox", tick, 5 * second, 15 * second},
-		"no poll yet, and no promise":               {unstated(), "outbox", tick, 0, 65 * second},
-		"no poll yet, against a promise":            {stated(), "outbox", tick, 0, 20 * second},
-		"polls of another table, and no promise":    {unstated(), "events", tick, fast, 65 * second},
-		"polls of another table, against a promise": {stated(), "events", tick, fast, 3 * second},
-		"no start": {unstated(), "outbox", time.Hour, 0, 32 * second},
+		"a promised deadline":             {stated(), nil, tick, fast, 20 * second},
+		"a slow start":                    {stated(), nil, 25 * second, fast, 45 * second},
+		"a poll every ten seconds":        {stated(), nil, tick, 10 * second, 30 * second},
+		"no promise, so a timer may end":  {unstated(), nil, tick, fast, 65 * second},
+		"no promise, and no poll yet":     {unstated(), nil, tick, 0, 65 * second},
+		"no promise, and nothing pending": {unstated(), nothingPending, tick, fast, 20 * second},
+		"no effect of a late event":       {unstated(), lateEvent, tick, fast, 50 * second},
+		"no start":                        {unstated(), nil, time.Hour, 0, 32 * second},
 	} {
 		c.waits.DryRun = true
 		w := newEmptyWorld(t, c.waits)
 		w.place("o1")
-		w.exchange(history.Wire{Link: "app.0/postgres", Label: "insert " + c.table, Write: true, Rows: 1})
 		w.start("relay.0")
 		w.after(c.connectsAfter, func() {
 			w.connect(relayToPostgres)
 			w.pollEvery, w.lastPollAt = c.pollEvery, w.now
 		})
+		if c.then != nil {
+			c.then(w)
+		}
 		r := w.wait(Question{Purpose: ForDryRun})
 		if wantAbout(t, name+": it ended", r.took, c.want); len(r.probeAt) > 0 {
 			t.Errorf("%s: it probed: %v", name, r.probeAt)

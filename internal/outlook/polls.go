@@ -75,24 +75,10 @@ func (p *polls) interrupt(instance string) {
 // countSince returns the number of polls that the busiest relay has made after the given time.
 func (p *polls) countSince(since time.Duration) (most int) {
 	for _, s := range p.byStatement {
-		most = max(most, s.countSince(since))
+		first, _ := slices.BinarySearch(s.times, since+1)
+		most = max(most, len(s.times)-first)
 	}
 	return most
-}
-
-// countOnTablesSince is like [polls.countSince], but counts only the statements on the given tables.
-func (p *polls) countOnTablesSince(isCounted map[string]bool, since time.Duration) (most int) {
-	for key, s := range p.byStatement {
-		if slices.ContainsFunc(key.label.Statements(), func(l label.Label) bool { return isCounted[l.WordsAfterVerb()] }) {
-			most = max(most, s.countSince(since))
-		}
-	}
-	return most
-}
-
-func (r *runs) countSince(since time.Duration) int {
-	first, _ := slices.BinarySearch(r.times, since+1)
-	return len(r.times) - first
 }
 
 // endOfNextRound returns when every periodic statement has run once after the given time, or should have.

@@ -19,8 +19,6 @@ type relays struct {
 
 	// streamedAtByOrder holds when a replication slot last sent a row of each order.
 	streamedAtByOrder map[string]time.Duration
-	// isOrderTable holds the tables into which the app has inserted since the first order. The outbox is one of them.
-	isOrderTable map[string]bool
 
 	hasAnyExchange, wasAnsweredByPostgres bool
 	firstExchangeAt, firstReplyAt         time.Duration
@@ -50,8 +48,7 @@ type openRequests struct {
 
 func newRelays() relays {
 	return relays{
-		byInstance: map[string]*relay{}, polls: newPolls(), duplicates: newDuplicates(), openRequestsByConn: map[int]*openRequests{},
-		streamedAtByOrder: map[string]time.Duration{}, isOrderTable: map[string]bool{},
+		streamedAtByOrder: map[string]time.Duration{}, byInstance: map[string]*relay{}, polls: newPolls(), duplicates: newDuplicates(), openRequestsByConn: map[int]*openRequests{},
 	}
 }
 
@@ -63,13 +60,6 @@ func (r *relays) of(instance string) *relay {
 }
 
 func (r *relays) observe(e *history.Event, publisher faults.Role, l *ledgers) {
-	if w := e.Wire; w != nil && w.Write && l.lastCall != nil && history.RoleOf(w.Link) == faults.App {
-		for _, statement := range label.Of(w.Label).Statements() {
-			if statement.Verb() == label.Insert {
-				r.isOrderTable[statement.WordsAfterVerb()] = true
-			}
-		}
-	}
 	switch {
 	case e.Wire != nil && history.RoleOf(e.Wire.Link) == publisher:
 		r.observeWire(e.At, e.Wire)

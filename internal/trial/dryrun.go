@@ -20,8 +20,8 @@ type dryRun struct {
 
 // DryRun executes a fault-free scenario to find the first step, if any, at which the target fails. The history of
 // a dry run proves nothing and is not judged. DryRun differs from [Job.Execute] in three ways. The order is placed
-// before the relays start. An error of a consumer does not end the trial. After all roles have connected, the wait
-// for the outbox lasts at most one delivery deadline.
+// before the relays start. An error of a consumer does not end the trial. The wait for the outbox ends where the
+// probes would begin.
 //
 // If the function progress is not nil, DryRun calls it between the steps with the history so far. The events in
 // that history may still name their orders by row id.
