@@ -68,3 +68,20 @@ func TestARefusedPublishIsNoGhostOnABroker(t *testing.T) {
 		t.Errorf("%+v", j)
 	}
 }
+
+// A receiver may commit its effect and lose its answer. Only an effect shows that, and a consumer that keeps a state has none.
+func TestALostAnswerIsExcusedOnlyByAnEffect(t *testing.T) {
+	for _, consumers := range [][]string{{"billing"}, nil} {
+		b := begin("o1", "o2").toEndpoint()
+		b.trial.Consumers, b.trial.Roles = consumers, []string{"app", "relay", "consumer"}
+		b.place("o1", "o2").relay("o1").next("relay.0/broker", "publish", Wire{What: WireRequest, Order: "o2", EventID: "e-o2"}).closed("relay.0/broker")
+		for _, name := range consumers {
+			b.effect(name, "o1", 1).effect(name, "o2", 1)
+		}
+		j := Judge(b.drain(BasisPendingZero).end())
+		isLost := slices.ContainsFunc(j.Results, func(r Result) bool { return r.Property == NoLostEvent && r.Verdict == Fail })
+		if isLost != (consumers == nil) {
+			t.Errorf("with the consumers %q, the event is lost: %v\n%+v", consumers, isLost, j)
+		}
+	}
+}
