@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/cli/dialogue"
 	"github.com/outboxtest/outboxtest/internal/cli/exit"
 	"github.com/outboxtest/outboxtest/internal/isolate"
@@ -152,7 +153,7 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		for _, line := range f.Evidence {
 			fmt.Fprintln(c.app.stdout, "  "+line)
 		}
-		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or run init again with --force.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForStep(f.Step))
+		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or run init again with --force.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForFailure(f))
 	}
 	if writeErr != nil {
 		return properties.Pass, writeErr
@@ -190,8 +191,8 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 	if err != nil {
 		return nil, err
 	}
-	if refused := found.RefusedAddresses(); len(refused) > 0 {
-		c.linePrinter.printLabeledLine("refused", "the service tried to reach %s, and an isolated service cannot", strings.Join(refused, ", "))
+	if refused := isolate.DescribeRefused("the service", found.Attempts, brokers.Of(c.service.Draft.Manifest.Broker.Kind).Kind); refused != "" {
+		c.linePrinter.printLabeledLine("refused", "%s", refused)
 	}
 	empty := targets.Manifest{Consumer: &targets.Consumer{}}
 	if c.service.Draft.Manifest.Handlers != nil {

@@ -124,12 +124,17 @@ func (c *initCommand) confirmRisks(ctx context.Context, risks []string) error {
 	return nil
 }
 
-// flagsForStep names the flags of init that stand for the manifest's keys in the advice for a failed step.
-func flagsForStep(step string) string {
-	return map[string]string{
-		diagnosis.App:   " There, app.start is --start, app.env is --env, and app.port is the port in --request.",
-		diagnosis.Order: " There, --setup sends a login first, and --request can use its token as $TOKEN.",
-	}[step]
+// flagsForFailure names the flags of init that stand for the manifest's keys in the fix for a failure.
+func flagsForFailure(f *diagnosis.Failure) string {
+	switch {
+	case f.Step == diagnosis.App:
+		return " There, app.start is --start, app.env is --env, and app.port is the port in --request."
+	case f.Step == diagnosis.Order && strings.Contains(f.Fix, "login"):
+		return " There, --setup sends a login first, and --request can use its token as $TOKEN."
+	case f.Step == diagnosis.Order && strings.Contains(f.Fix, "setup"):
+		return " There, setup is --setup."
+	}
+	return ""
 }
 
 // addFlagNamesToManifestErrors rewrites a manifest's validation errors, so that each error names the flag that caused it.

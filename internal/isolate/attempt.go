@@ -92,11 +92,14 @@ func DescribeRefused(program string, attempts []Attempt, broker brokers.Kind) st
 	return fmt.Sprintf("%s tried to reach %s, which isolate refuses. That may be harmless. If it is not: %s", program, strings.Join(addrs, ", "), strings.Join(fixes, "; "))
 }
 
+// fixOtherCall is the fix for a call that goes to neither the database nor the broker.
+const fixOtherCall = "turn the call off with env, or give it a stub under services"
+
 func (a Attempt) fix(broker brokers.Kind) string {
 	spoken, isBroker := brokers.Find(func(d brokers.Descriptor) bool { return Protocol(d.Kind) == a.Protocol })
 	switch {
 	case isBroker && spoken.Kind != broker && spoken.IsFinal: // most such calls carry no event
-		return fmt.Sprintf("turn the call off with env, or give it a stub under services, or write broker: {kind: %s} if its events go there", spoken.Kind)
+		return fmt.Sprintf("%s, or write broker: {kind: %s} if its events go there", fixOtherCall, spoken.Kind)
 	case isBroker && spoken.Kind != broker:
 		return fmt.Sprintf("it expects %s at %s, so write broker: {kind: %s} if its events go there", spoken.DisplayName, a.Addr(), spoken.Kind)
 	case a.Protocol == ProtocolRedis:
@@ -106,7 +109,7 @@ func (a Attempt) fix(broker brokers.Kind) string {
 	case a.Protocol == ProtocolTLS && (a.Port != 443 || strings.HasPrefix(a.Host, "sqs.")):
 		return fmt.Sprintf("it uses TLS at %s, so turn TLS off with env if that is its database or its broker", a.Addr())
 	case a.Protocol == ProtocolUnknown && broker == brokers.NATS && !isPortOfOtherGreetingServer(a.Port):
-		return fmt.Sprintf("if %s is its NATS server, hand it {{.Broker.URL}} with env", a.Addr())
+		return fmt.Sprintf("if %s is its NATS server, hand it {{.Broker.URL}} with env, or else %s", a.Addr(), fixOtherCall)
 	}
-	return "turn the call off with env, or give it a stub under services"
+	return fixOtherCall
 }

@@ -90,16 +90,6 @@ type Findings struct {
 	refusedTLS []string
 }
 
-// RefusedAddresses lists what an isolated service tried to reach in vain.
-func (f *Findings) RefusedAddresses() (addresses []string) {
-	for _, a := range f.Attempts {
-		if a.LedTo == "" {
-			addresses = append(addresses, fmt.Sprintf("%s:%d", a.Host, a.Port))
-		}
-	}
-	return slices.Compact(slices.Sorted(slices.Values(addresses)))
-}
-
 var errStopped = errors.New("the service has to start again")
 
 // Observe starts the target once and watches it. What the target does wrong is a [Findings.Failure], and no error.

@@ -106,7 +106,7 @@ func (in *Instance) NoAnswerError(what string) *TargetError {
 	fix := "the app must answer each JSON line with one JSON line, see docs/stdio.md"
 	switch {
 	case in.group.requests.placesOrders():
-		fix = "the harness places an order with the requests in app.place"
+		fix = "find out what the request in app.place waits for, such as a lock, a free connection in the app's pool, or a server that the trial lacks"
 	case !in.HasReadyRule():
 		fix += "; if the app starts slowly, set app.ready, see docs/manifest.md"
 	}
