@@ -36,7 +36,7 @@ type Collector struct {
 func (c *Collector) Observe(o wire.Observation) {
 	role := faults.Role(o.Link.Role)
 	switch m := o.Event.Message; {
-	case o.Kind == wire.Named:
+	case o.Kind == wire.Noted:
 		for _, d := range o.Event.Destinations {
 			c.add(Use{role, d})
 		}

@@ -53,15 +53,15 @@ func (t *traffic) observe(o wire.Observation) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	role, l := faults.Role(o.Link.Role), label.Of(o.Label)
+	const undefinedTable, undefinedSchema = "42P01", "3F000"
+	if text := cmp.Or(o.Event.PrepareError, o.Event.Error); strings.HasPrefix(text, undefinedTable) || strings.HasPrefix(text, undefinedSchema) {
+		t.missingTableError = text
+	}
 	switch m := o.Event.Message; {
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < maxMessages:
 		t.messages = append(t.messages, publish{manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}, role, o.ConnID, o.Kind == wire.Request})
 	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
-		const undefinedTable, undefinedSchema = "42P01", "3F000"
 		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
-		if strings.HasPrefix(o.Event.Error, undefinedTable) || strings.HasPrefix(o.Event.Error, undefinedSchema) {
-			t.missingTableError = o.Event.Error
-		}
 		if t.isPlacing || t.readCounts == nil {
 			t.readCounts = map[tableUse]int{}
 		}

@@ -199,8 +199,8 @@ func (c *conn) recordConnectionInfo(e *frame.Event) {
 		c.backendID = e.BackendID
 		c.link.backendIDs = append(c.link.backendIDs, e.BackendID)
 	}
-	if len(e.Destinations) > 0 {
-		c.notifyObserver(Named, &numberedEvent{event: frame.Event{Destinations: e.Destinations}})
+	if len(e.Destinations) > 0 || e.PrepareError != "" {
+		c.notifyObserver(Noted, &numberedEvent{event: frame.Event{Destinations: e.Destinations, PrepareError: e.PrepareError}})
 	}
 	if e.IsCancelRequest {
 		c.isCancelRequest = true

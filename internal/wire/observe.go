@@ -18,7 +18,7 @@ const (
 	Dropped  = "dropped"  // the proxy discards a held message, so the message never arrives
 	Answered = "answered" // the server replied and the reply is withheld
 	Opaque   = "opaque"   // the codec cannot read this connection any more; the event's error says why
-	Named    = "named"    // a frame with [frame.Event.Destinations] has reached the proxy; this is no exchange, and no history has it
+	Noted    = "noted"    // a frame with [frame.Event.Destinations] or a [frame.Event.PrepareError] has reached the proxy; this is no exchange, and no history has it
 )
 
 // Observation is one event on a link, such as a request or a closed connection. Observations are reported in the
@@ -28,7 +28,7 @@ type Observation struct {
 	// ConnID is the number of the connection. The numbers start at 1 and are unique across all links.
 	ConnID int
 	Kind   string
-	// ExchangeID is the number of the request within its connection. It is 0 for Open, Close, Opaque and Named.
+	// ExchangeID is the number of the request within its connection. It is 0 for Open, Close, Opaque and Noted.
 	ExchangeID uint64
 	// Label is the short name of the request, with the suffix " idle" if the request read and changed nothing. RequestNumber
 	// is the number of the request among those with the same label on the link. Often only the reply shows that a

@@ -211,7 +211,7 @@ func (r *Recorder) TimeSinceTrialStart(wall time.Time) time.Duration {
 // Observe records what a proxy saw. It runs while [wire.Board] holds its mutex, so it must not call any method of
 // wire.Board.
 func (r *Recorder) Observe(o wire.Observation) {
-	if o.Kind == wire.Named {
+	if o.Kind == wire.Noted {
 		r.reportDeclarations(o.Event.Destinations)
 		return
 	}

@@ -108,6 +108,9 @@ type Event struct {
 	Rows int64
 	// Error is the server's error on a Reply, such as "23505: duplicate key ...".
 	Error string
+	// PrepareError is the server's error on a Part, for a statement that the client prepared without executing it.
+	// Such a statement is no exchange, so no Reply has the error.
+	PrepareError string
 	// RefusedWith is the [Refusal.With] of an injected error. The proxy sets it on a refused request, and on its Reply if
 	// that has an error. A codec sets it on the replies to other requests that fail with the refused one.
 	RefusedWith string

@@ -192,6 +192,9 @@ func (c *Conversation) readError(body []byte) []frame.Event {
 	c.isReceivingCopyData, c.implicitTxChangedRows = false, false
 	c.isSkippingUntilSync, c.errorThatStartedSkipping = true, text
 	n := c.pendingRequests.countBeforeSync()
+	if n == 0 {
+		return c.singleEvent(frame.FromServer, frame.Event{Kind: frame.Part, Exchange: number, PrepareError: text})
+	}
 	var events []frame.Event
 	gone := 0
 	for i := range n {
