@@ -23,8 +23,8 @@ type Problem struct {
 }
 
 var (
-	// sectionMarkerPattern matches the comments of goose, sql-migrate and dbmate that begin a section.
-	sectionMarkerPattern = regexp.MustCompile(`(?i)^--\s*(?:\+goose\s+|\+migrate\s+|migrate:)(up|down)\b`)
+	// sectionMarkerPattern matches the comments of goose, sql-migrate, dbmate and node-pg-migrate that begin a section.
+	sectionMarkerPattern = regexp.MustCompile(`(?i)^--\s*(?:(?:\+goose\s+|\+migrate\s+|migrate:)(up|down)\b|(up|down) migration\s*$)`)
 	// aboutDatabasePattern matches a statement about a database by its name. The trial's database has another name, and
 	// no other database may be touched.
 	aboutDatabasePattern = regexp.MustCompile(
@@ -55,7 +55,7 @@ func Parts(sql string, existingRoles []string) ([]Part, *Problem) {
 	isDown, pieces := false, splitIntoPieces(sql)
 	for i, p := range pieces {
 		if marker := sectionMarkerPattern.FindStringSubmatch(p.text); marker != nil {
-			isDown = strings.EqualFold(marker[1], "down")
+			isDown = strings.EqualFold(marker[1]+marker[2], "down")
 		}
 		switch {
 		case p.kind == lineComment:

@@ -13,6 +13,8 @@ var cases = []struct{ name, file, want string }{
 	{"quotes", "SELECT '\\c a;', E'\\'; \\i', $f$\n-- +goose Down\n; DROP DATABASE b; $f$, a$b$ /* /* */ \\x */; SELECT 2", "same"},
 	{"goose", "-- +goose Up\nCREATE TABLE a ();\n-- +goose Down\nDROP TABLE a;", "-- +goose Up CREATE TABLE a (); -- +goose Down"},
 	{"dbmate", "-- migrate:up\r\nCREATE TABLE a ()\r\n-- migrate:down\r\nDROP TABLE a", "-- migrate:up CREATE TABLE a () -- migrate:down"},
+	{"node-pg-migrate", "-- Up Migration\nSELECT 1;\n-- Down Migration\nDROP TABLE a;", "-- Up Migration SELECT 1; -- Down Migration"},
+	{"a remark on Down sections", "-- down migration is in another file\nSELECT 1;", "same"},
 	{"sql-migrate", "-- +migrate Down\nDROP TABLE ä;\n-- +migrate Up notransaction\nSELECT 1;", "-- +migrate Down -- +migrate Up notransaction SELECT 1;"},
 	{"concurrently", "SELECT 1; CREATE INDEX CONCURRENTLY i ON a (b); SELECT 2;", "SELECT 1;|CREATE INDEX CONCURRENTLY i ON a (b);|SELECT 2;"},
 	{"pg_dump", "\\restrict k\nCREATE DATABASE shop; ALTER DATABASE shop OWNER TO me;\n\\connect shop\nSELECT 1; ALTER FUNCTION f(a int, b int) OWNER TO shop;" +

@@ -118,22 +118,16 @@ func (r *reader) compareNaturally(a, b string) int {
 	return strings.Compare(key(a), key(b))
 }
 
-// addFiles proposes SQL files that create a table. A file that also holds its own undoing needs its tool.
+// addFiles proposes SQL files that create a table. A trial leaves out the Down section of such a file.
 func (r *reader) addFiles(files []string, source string) {
 	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool {
 		return path.Ext(file) != ".sql" || r.matches(`(?i)[/._-](down|undo|rollback)(\.sql$|/)|/U\d+__`, file)
 	})
-	has := func(pattern string) bool {
-		return slices.ContainsFunc(files, func(file string) bool { return r.matches(pattern, r.text(file)) })
-	}
+	createsTable := func(file string) bool { return r.matches(`(?i)create\s+(\w+\s+)?table`, r.text(file)) }
 	isKnown := func(s Schema) bool {
 		return len(files) <= len(s.Schema.Files) && slices.Contains(s.Schema.Files, files[0])
 	}
-	switch {
-	case !has(`(?i)create\s+(\w+\s+)?table`) || slices.ContainsFunc(r.Schemas, isKnown):
-	case has(`(?i)-- *\+goose down`):
-		r.addCommand(files[0]+":1", "goose", "-dir", path.Dir(files[0]), "postgres", "{{.Postgres.URL}}", "up")
-	case !has(`(?im)^-- *(\+?migrate[ :]down|down migration)`):
+	if slices.ContainsFunc(files, createsTable) && !slices.ContainsFunc(r.Schemas, isKnown) {
 		r.Schemas = append(r.Schemas, Schema{manifest.Schema{Files: files}, cmp.Or(source, files[0]+":1")})
 	}
 }

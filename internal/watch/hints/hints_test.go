@@ -94,7 +94,7 @@ func TestCommandsAndSchemas(t *testing.T) {
 		got += fmt.Sprint(" ", slices.Concat(s.Schema.Files, s.Schema.Run))
 	}
 	const want = "[{./shop Procfile:1} {npm run start package.json:1} {java -jar target/a.jar pom.xml:1} {go run ./cmd/api cmd/api/main.go:2}] [{./relay -v Procfile:2}]" +
-		" [b.sql a.sql] [migrations/2_a.up.sql migrations/10_b.up.sql] [goose -dir x/migrations postgres {{.Postgres.URL}} up]" +
+		" [b.sql a.sql] [migrations/2_a.up.sql migrations/10_b.up.sql] [x/migrations/1.sql]" +
 		" [.venv/bin/alembic -c alembic.ini upgrade head] [npm run db:migrate]"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
