@@ -152,15 +152,17 @@ func readJSONLine(line string) (text string, level severity, isJSON bool) {
 		}
 		return ""
 	}
-	const pinoError, pinoFatal = 50, 60
+	const pinoWarning, pinoError, pinoFatal = 40, 50, 60
+	message, detail := first("msg", "message", "event"), first("error", "err", "error.message", "exception")
 	number, _ := record["level"].(float64)
 	switch name := strings.ToLower(first("level", "severity", "levelname", "log.level", "lvl")); {
 	case name == "fatal", name == "panic", name == "critical", number == pinoFatal:
 		level = fatal
 	case name == "error", number == pinoError:
 		level = severe
+	case detail != "" && (strings.HasPrefix(name, "warn") || number == pinoWarning): // a relay logs an error that it will retry as a warning
+		level = complaint
 	}
-	message, detail := first("msg", "message", "event"), first("error", "err", "error.message", "exception")
 	if message != "" && detail != "" && !strings.Contains(message, detail) {
 		message += ": " + detail
 	}

@@ -35,6 +35,8 @@ var logs = map[string]struct{ log, want string }{
 	"a panic":                    {"panic: assignment to entry in nil map\n\ngoroutine 1 [running]:\nmain.main()\n\t/app/main.go:9 +0x1d\nexit status 2\n", "panic: assignment to entry in nil map"},
 	"log.Fatal":                  {"2024/05/01 starting\n2024/05/01 RABBIT_URL is required\nexit status 1\n", "2024/05/01 RABBIT_URL is required"},
 	"slog":                       {`{"level":"ERROR","msg":"connect","error":"dial tcp: refused"}` + "\n" + `{"level":"INFO","msg":"shutdown after error"}`, "connect: dial tcp: refused"},
+	"a warning with an error":    {`{"level":"WARN","msg":"publish","err":"unknown topic"}`, "publish: unknown topic"},
+	"a mere warning":             {`{"level":"WARN","msg":"slow query"}`, ""},
 	"pino":                       {`{"level":60,"err":{"message":"no queue"},"msg":"cannot start"}`, "cannot start: no queue"},
 	"a shell":                    {"sh: 1: nest: not found\n", "sh: 1: nest: not found"},
 	"an exception that was survived": {"java.io.IOException: no tracing\n" + javaFrames + strings.Repeat("INFO serving\n", 40) + "ERROR the outbox table is missing\n",
