@@ -50,3 +50,23 @@ func TestTheKeyThatFits(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAClientThatHasNamedNoTopicMayMissAnUnnamedOne(t *testing.T) {
+	use := func(role faults.Role, use frame.DestinationUse) Use {
+		return Use{role, frame.Destination{Kind: frame.Topic, Name: "shop", Use: use}}
+	}
+	listed := use(faults.Relay, frame.Listed)
+	for name, c := range map[string]struct {
+		uses Uses
+		want bool
+	}{
+		"only the list":       {Uses{listed}, true},
+		"another role's list": {Uses{use(faults.App, frame.Listed)}, false},
+		"a publish":           {Uses{listed, use(faults.Relay, frame.Published)}, false},
+		"a created topic":     {Uses{listed, use(faults.Relay, frame.Declared)}, false},
+	} {
+		if got := c.uses.MayMissUnnamedTopic(faults.Relay); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

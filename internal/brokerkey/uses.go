@@ -99,3 +99,10 @@ func (list Uses) has(name string) bool {
 func (list Uses) missing() Uses {
 	return list.with(frame.Missed).where(func(u Use) bool { return !list.with(frame.Declared).ofKind(u.Kind).has(u.Name) })
 }
+
+// MayMissUnnamedTopic reports whether the role has listed all topics, and has not published or created any. A client such as
+// kafka-go looks its topic up in that list, so the name of a missing topic never reaches the broker.
+func (list Uses) MayMissUnnamedTopic(role faults.Role) bool {
+	own := list.where(func(u Use) bool { return u.Role == role })
+	return len(own.with(frame.Listed)) > 0 && len(own.with(frame.Published))+len(own.with(frame.Declared)) == 0
+}

@@ -34,8 +34,9 @@ type Facts struct {
 	PublishedMessages, StoredMessages []Message
 	// Subjects are the subjects that the trial's stream accepts.
 	Subjects []string
-	// BrokerKey is the manifest's key broker that fits what the roles asked of the broker.
-	BrokerKey brokerkey.Proposal
+	// Destinations is what the roles asked of the broker, and BrokerKey is the manifest's key broker that fits it.
+	Destinations brokerkey.Uses
+	BrokerKey    brokerkey.Proposal
 	// RefusedTLSByRole holds the addresses at which an isolated role has begun a TLS handshake in vain.
 	RefusedTLSByRole map[faults.Role][]string
 	// LogTailByInstance holds the end of each instance's log, by the instance's name.

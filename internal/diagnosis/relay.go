@@ -115,6 +115,9 @@ func (e missingEvent) explain() Step {
 		}
 		return step.markPossibleOutboxBug()
 	}
+	if o.facts.Destinations.MayMissUnnamedTopic(e.publisher) {
+		fix = "it asked for the list of topics, so if it expects its topic to exist, name that topic in broker.topics; otherwise " + fix
+	}
 	if len(e.brokerTraffic.errors) > 0 {
 		fix = "check whether an error of the broker stopped it; otherwise " + fix
 	}

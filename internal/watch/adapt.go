@@ -38,6 +38,12 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	if f.Failure == nil {
 		return "", nil
 	}
+	if len(f.LikelyTopics) > 0 {
+		m.Broker.Topics = append(m.Broker.Topics, f.LikelyTopics...)
+		why = "The service asked for the list of topics and published nothing. Its rows or its settings name " + strings.Join(f.LikelyTopics, ", ") + "."
+		in.Draft.Note(Topic.Key(), "%s", why)
+		return why, nil
+	}
 	if why := in.tryFinalDestination(f); why != "" {
 		return why, nil
 	}

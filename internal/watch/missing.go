@@ -2,10 +2,12 @@ package watch
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
 	"github.com/outboxtest/outboxtest/internal/isolate"
@@ -32,6 +34,10 @@ func (w *watcher) explainMissingEvents(seen infer.Seen) {
 	} else if w.Target.Handlers == nil && !publisher.IsConnected(faults.Broker) {
 		what, fix = what+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
 	}
+	if w.traffic.destinations.Uses().MayMissUnnamedTopic(w.live.Publisher) {
+		w.found.LikelyTopics = w.likelyTopics(seen)
+		fix = "it asked for the list of topics, so if it expects its topic to exist, name that topic with --topic; otherwise " + fix
+	}
 	err := publisher.NewError(trial.StageLog, what, fix)
 	w.found.Failure, w.found.refusedTLS = new(symptom.Failure(err, nil)), isolate.RefusedTLSAddrs(err.Attempts)
 }
@@ -42,4 +48,25 @@ func adviceForUnreadBody(format targets.Format, body []byte) string {
 		return fix + "; init decodes no such body, so write event.format, event.order and event.id in the manifest, and check them with outboxtest doctor"
 	}
 	return "give --event-order and --event-id, or put the order's id into a header or the key"
+}
+
+// likelyTopics returns the topics to create for a publisher that may miss one without naming it. These are the topics in
+// its rows, or else those in its settings.
+func (w *watcher) likelyTopics(seen infer.Seen) (topics []string) {
+	if !w.MayAddTopics || !w.traffic.destinations.Uses().MayMissUnnamedTopic(w.live.Publisher) {
+		return nil
+	}
+	for _, c := range seen.Changes {
+		for _, column := range c.Row {
+			if strings.Contains(strings.ToLower(column.Name), "topic") && column.Value != "" {
+				topics = append(topics, column.Value)
+			}
+		}
+	}
+	if len(topics) == 0 {
+		topics = w.ConfiguredTopics
+	}
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(topics))), func(topic string) bool {
+		return brokers.Of(w.Target.Broker.Kind).CheckTopic(topic) != nil || slices.Contains(w.Target.Broker.Topics, topic)
+	})
 }

@@ -52,6 +52,9 @@ type Options struct {
 	EndsAtRows bool
 	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
 	UnpolledPatience time.Duration
+	// MayAddTopics shortens that wait too, if there are [Findings.LikelyTopics]. ConfiguredTopics come from the service's settings.
+	MayAddTopics     bool
+	ConfiguredTopics []string
 	// ShouldStop is asked regularly whether the service needs something that only a new start can give it. It may be nil.
 	ShouldStop func([]isolate.Attempt, brokerkey.Uses) bool
 	// OtherDestination returns the kind that the caller would try next if no event came, or "". It may be nil.
@@ -79,6 +82,8 @@ type Findings struct {
 	IsUnpolled   bool
 	Attempts     []isolate.Attempt
 	Destinations brokerkey.Uses
+	// LikelyTopics do not exist, and the publisher may have missed one of them in the broker's list.
+	LikelyTopics []string
 	// ListeningPorts are the ports of an isolated app.
 	ListeningPorts []int
 	// Failure is why the watching ended early, or nil. WasStopped means that [Options.ShouldStop] ended it.
@@ -275,7 +280,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 		isQuiet, err := look()
 		isUnpolled := len(seen.Messages) == 0 && !w.traffic.isAnyTablePolled(w.live.Publisher, seen)
 		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
-		if w.found.OrdersWithEvent == 0 && w.expectsNoEvent(time.Since(begin), time.Since(changedAt)) {
+		if w.found.OrdersWithEvent == 0 && w.expectsNoEvent(time.Since(begin), time.Since(changedAt)) || time.Since(begin) > usualPollTime && len(w.likelyTopics(seen)) > 0 {
 			return true, err
 		}
 		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isUnpolled && w.UnpolledPatience > 0 && time.Since(begin) > w.UnpolledPatience, err

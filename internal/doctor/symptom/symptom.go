@@ -24,7 +24,7 @@ const maxLogBytes = 2000
 func diagnosisFacts(m targets.Manifest, seen trial.Observations) diagnosis.Facts {
 	return diagnosis.Facts{
 		Manifest: m, PublishedMessages: seen.PublishedMessages, StoredMessages: seen.StoredMessages, Subjects: seen.Subjects,
-		BrokerKey: seen.Destinations.Fit(m.Broker), AreRelaysIdle: seen.RelaysAreIdle, RefusedTLSByRole: seen.RefusedTLSByRole,
+		Destinations: seen.Destinations, BrokerKey: seen.Destinations.Fit(m.Broker), AreRelaysIdle: seen.RelaysAreIdle, RefusedTLSByRole: seen.RefusedTLSByRole,
 	}
 }
 

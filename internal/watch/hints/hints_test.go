@@ -101,6 +101,13 @@ func TestCommandsAndSchemas(t *testing.T) {
 	}
 }
 
+func TestTopicsInSettings(t *testing.T) {
+	f := read(t, map[string]string{".env.example": "KAFKA_TOPIC=shop.orders\nDLQ_TOPIC=shop.failed\nTOPIC_PARTITIONS=3\nCREATE_TOPICS=false\nGROUP=shop\n"})
+	if got := f.Topics(); !slices.Equal(got, []string{"shop.orders"}) {
+		t.Errorf("the topics are %q, want only shop.orders", got)
+	}
+}
+
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{dotenvFile, springFile, stackFile, "DB_URL=postgres+x://h/d?a={{", "a: &a [*a]", "\\u12"} {
 		f.Add(seed)

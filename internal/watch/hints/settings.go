@@ -39,6 +39,18 @@ func (f Folder) PortVariables(port int) (found []Setting) {
 	return found
 }
 
+// Topics returns the topics that the settings name, except those for retries and dead letters, which hold no new events.
+func (f Folder) Topics() (topics []string) {
+	p := patterns{}
+	for _, s := range f.Settings {
+		isName := p.matches(`^[A-Za-z][\w.-]*$`, s.Value) && !p.matches(`^(?i:true|false)$`, s.Value)
+		if isName && p.matches(`(?i)topic`, s.Name) && !p.matches(`(?i)dl[qt]|dead|retry|prefix|suffix|policy`, s.Name) {
+			topics = append(topics, s.Value)
+		}
+	}
+	return topics
+}
+
 func (r *reader) findSettings() {
 	var all []Setting
 	for _, file := range r.files(`(^|/)(\.env[\w.-]*|[\w-]+\.env)$`) {

@@ -41,6 +41,8 @@ const (
 	Conflicted DestinationUse = "conflicted"
 	// Called means that another client answered a request to a subject, so no stream may store that subject.
 	Called DestinationUse = "called"
+	// Listed means that the client asked for all destinations. It may then miss one without ever sending its name.
+	Listed DestinationUse = "listed"
 	// Published means that the client sent a message there. A codec reports that by [Event.Message] alone.
 	Published DestinationUse = "published"
 )

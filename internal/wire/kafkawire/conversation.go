@@ -96,7 +96,7 @@ func (c *Conversation) readRequest(f []byte, size int) error {
 		} else {
 			c.events.BeginExchange(frame.Request, p.label, nil).Member = groupMemberOf(body)
 		}
-		c.events.AddDestinations(declaredBy(body))
+		c.events.AddDestinations(destinationsOf(body))
 	}
 	for i := range c.events.Events {
 		c.events.Events[i].BrokerTransactionID = p.transactionalID

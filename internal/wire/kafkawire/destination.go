@@ -18,8 +18,11 @@ func missedIn(r *kmsg.MetadataResponse) (list []frame.Destination) {
 	return list
 }
 
-// declaredBy returns the topics that a request creates.
-func declaredBy(r kmsg.Request) (list []frame.Destination) {
+// destinationsOf returns the topics that a request creates, or says that it lists all topics.
+func destinationsOf(r kmsg.Request) (list []frame.Destination) {
+	if metadata, ok := r.(*kmsg.MetadataRequest); ok && metadata.Topics == nil {
+		return []frame.Destination{{Kind: frame.Topic, Name: "*", Use: frame.Listed}}
+	}
 	if create, ok := r.(*kmsg.CreateTopicsRequest); ok && !create.ValidateOnly {
 		for _, t := range create.Topics {
 			list = append(list, frame.Destination{Kind: frame.Topic, Name: t.Topic, Use: frame.Declared})
