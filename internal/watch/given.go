@@ -76,9 +76,13 @@ func (in *Init) parse(part Part, text string) (err error) {
 	case Request, Order:
 		return in.parseOrder(text)
 	case Setup:
+		if sql, isSQL := strings.CutPrefix(text, "sql "); isSQL {
+			m.Setup = append(m.Setup, manifest.SetupStep{SQL: sql})
+			return nil
+		}
 		parsed, err := request.Parse(text)
 		if err == nil {
-			in.setup = append(in.setup, parsed.Request)
+			m.Setup = append(m.Setup, manifest.SetupStep{Request: parsed.Request})
 		}
 		return err
 	case Service:

@@ -37,7 +37,6 @@ type Init struct {
 	givenEnv, foundEnv map[string]variable
 	// ownEnvByRole holds the variables that stand before a role's command.
 	ownEnvByRole      map[string]map[string]string
-	setup             []manifest.Request
 	port              int // the port in the user's request, or 0
 	createsTopicsLate bool
 	untriedSchemas    []hints.Schema
@@ -91,7 +90,7 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 			return nil, err
 		}
 		in.Tell("watch", "starting the service, with PostgreSQL and "+brokers.Of(target.Broker.Kind).DisplayName)
-		o := Options{Target: target, Setup: in.setup, MayChangeRequest: true, ShouldStop: in.shouldRestart, OnProgress: func(text string) { in.Tell("watch", text) }}
+		o := Options{Target: target, Setup: in.Draft.Manifest.Setup, MayChangeRequest: true, ShouldStop: in.shouldRestart, OnProgress: func(text string) { in.Tell("watch", text) }}
 		o.OtherDestination = func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
 			kind, _ := in.finalDestination(attempts, f)
 			return kind
@@ -158,7 +157,7 @@ func (in *Init) take(f *Findings) {
 		d.Note(Request.Key(), "%s", f.PlaceWhy)
 	}
 	if f.Setup != nil {
-		in.setup = f.Setup
+		m.Setup = f.Setup
 	}
 	if m.Relay.InApp && f.OrdersWithEvent > 0 {
 		d.Note(Relay.Key(), "The service's own process published the events.")
@@ -226,10 +225,7 @@ func (f *Findings) Differences(m manifest.Manifest) (list []Difference) {
 func (in *Init) Finish() (missing []draft.Key) {
 	m, d := &in.Draft.Manifest, &in.Draft
 	in.applyEnv()
-	m.Setup, d.Missing = nil, map[draft.Key]string{}
-	for _, r := range in.setup {
-		m.Setup = append(m.Setup, manifest.SetupStep{Request: r})
-	}
+	d.Missing = map[draft.Key]string{}
 	mark := func(key draft.Key, isMissing bool, what string) {
 		if isMissing {
 			missing, d.Missing[key] = append(missing, key), what

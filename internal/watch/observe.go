@@ -44,8 +44,8 @@ const (
 type Options struct {
 	// Target needs no queries and no event rules.
 	Target targets.Target
-	// Setup are requests that come before the first order. They may use values of earlier answers that no rule saves yet.
-	Setup []manifest.Request
+	// Setup are steps that come before the first order. They may use values of earlier answers that no rule saves yet.
+	Setup []manifest.SetupStep
 	// MayChangeRequest allows the search for a field that can carry the token. Otherwise the request must name the order.
 	MayChangeRequest bool
 	// EndsAtRows ends the watching when the orders' rows are known.
@@ -70,7 +70,7 @@ type Findings struct {
 	Place    manifest.Request
 	PlaceWhy string
 	// Setup is [Options.Setup] with the rules that save values.
-	Setup []manifest.Request
+	Setup []manifest.SetupStep
 	// Poll is the time from poll to poll, or 0 if it was not steady. Delay is the time from the last order until the events were out.
 	Poll, Delay time.Duration
 	// HasCreatedTables means that the app created tables when it started. LacksTables means that PostgreSQL gave a

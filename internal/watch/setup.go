@@ -3,6 +3,7 @@ package watch
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,7 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/watch/request"
 )
 
-// runSetup sends the requests that come before the first order. For each value that a request needs, such as a login
+// runSetup runs the steps that come before the first order. For each value that a request needs, such as a login
 // token, it finds the earlier answer that has the value, and notes the rule that saves it.
 func (w *watcher) runSetup(ctx context.Context) error {
 	if len(w.Setup) == 0 {
@@ -23,8 +24,12 @@ func (w *watcher) runSetup(ctx context.Context) error {
 	}
 	w.found.Setup, w.savedValues = slices.Clone(w.Setup), map[string]string{}
 	var answers []infer.Answer
-	for i, r := range slices.Concat(w.Setup, w.Target.App.Place) {
-		for _, name := range request.SavedNames(r) {
+	steps := slices.Clone(w.Setup)
+	for _, r := range w.Target.App.Place {
+		steps = append(steps, manifest.SetupStep{Request: r})
+	}
+	for i, next := range steps {
+		for _, name := range request.SavedNames(next.Request) {
 			if w.savedValues[name] != "" {
 				continue
 			}
@@ -40,12 +45,30 @@ func (w *watcher) runSetup(ctx context.Context) error {
 		if i >= len(w.Setup) {
 			continue
 		}
-		sending, cancel := context.WithTimeout(ctx, outlook.AnswerTime)
-		a := w.live.Instances.SendSetupRequest(sending, w.live.Instances.Get(faults.App.Instance(0)), request.WithSaved(r, w.savedValues))
-		if cancel(); a.TargetError != nil {
-			return cmp.Or[error](ctx.Err(), a.TargetError)
+		answer, err := w.runSetupStep(ctx, next)
+		if err != nil {
+			return cmp.Or(ctx.Err(), err)
 		}
-		answers = append(answers, infer.Answer{Request: r.Name(), Message: manifest.Message{Header: a.Response.Header, Body: a.Response.Body}})
+		answers = append(answers, answer)
 	}
 	return nil
+}
+
+func (w *watcher) runSetupStep(ctx context.Context, step manifest.SetupStep) (infer.Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, outlook.AnswerTime)
+	defer cancel()
+	app := w.live.Instances.Get(faults.App.Instance(0))
+	if step.SQL != "" {
+		row, err := w.live.Instances.RunSetupSQL(ctx, app, step, w.live.DB.Connect)
+		if failed, ok := errors.AsType[*target.TargetError](err); ok {
+			w.traffic.withLock(func() { w.traffic.noteError(failed.What) }) // this SQL passes no proxy
+			failed.Stage, failed.What = target.StageSetup, "the SQL of --setup failed: "+failed.What
+		}
+		return infer.Answer{Request: step.SQL, Message: manifest.Message{Body: row}}, err
+	}
+	a := w.live.Instances.SendSetupRequest(ctx, app, request.WithSaved(step.Request, w.savedValues))
+	if a.TargetError != nil {
+		return infer.Answer{}, a.TargetError
+	}
+	return infer.Answer{Request: step.Name(), Message: manifest.Message{Header: a.Response.Header, Body: a.Response.Body}}, nil
 }

@@ -53,10 +53,7 @@ func (t *traffic) observe(o wire.Observation) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	role, l := faults.Role(o.Link.Role), label.Of(o.Label)
-	const undefinedTable, undefinedSchema = "42P01", "3F000"
-	if text := cmp.Or(o.Event.PrepareError, o.Event.Error); strings.HasPrefix(text, undefinedTable) || strings.HasPrefix(text, undefinedSchema) {
-		t.missingTableError = text
-	}
+	t.noteError(cmp.Or(o.Event.PrepareError, o.Event.Error))
 	switch m := o.Event.Message; {
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < maxMessages:
 		t.messages = append(t.messages, publish{manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}, role, o.ConnID, o.Kind == wire.Request})
@@ -73,6 +70,14 @@ func (t *traffic) observe(o wire.Observation) {
 				t.uses[tableUse{role, s.WordsAfterVerb(), isPoll}] = true
 			}
 		}
+	}
+}
+
+// noteError keeps an error of PostgreSQL that says that a table is missing. The caller holds the lock.
+func (t *traffic) noteError(text string) {
+	const undefinedTable, undefinedSchema = "42P01", "3F000"
+	if strings.Contains(text, undefinedTable) || strings.Contains(text, undefinedSchema) {
+		t.missingTableError = text
 	}
 }
 

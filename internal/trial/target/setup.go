@@ -45,7 +45,8 @@ func (g *Group) runSetupStep(ctx context.Context, app *Instance, step targets.Se
 	ctx, cancel := context.WithTimeout(ctx, setupStepTimeout)
 	defer cancel()
 	if step.SQL != "" {
-		return g.runSetupSQL(ctx, app, step, connect)
+		_, err := g.RunSetupSQL(ctx, app, step, connect)
+		return err
 	}
 	switch a := g.SendSetupRequest(ctx, app, step.Request); {
 	case a.TargetError == nil:
@@ -57,37 +58,39 @@ func (g *Group) runSetupStep(ctx context.Context, app *Instance, step targets.Se
 	}
 }
 
-// runSetupSQL runs a step on a connection of its own, so that its settings and its open transaction end with it.
-func (g *Group) runSetupSQL(ctx context.Context, app *Instance, step targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) error {
+// RunSetupSQL runs a step on a connection of its own, so that its settings and its open transaction end with it.
+// It returns the first row of the result as JSON.
+func (g *Group) RunSetupSQL(ctx context.Context, app *Instance, step targets.SetupStep, connect func(context.Context) (*pgx.Conn, error)) (firstRow []byte, _ error) {
 	addresses := manifest.WithSharedBroker(app.Addresses)
 	addresses.Saved = g.SetupValues()
 	sql, expandErr := manifest.Expand(step.SQL, addresses)
 	reader, compileErr := manifest.CompileSave(step.Request)
 	if err := errors.Join(expandErr, compileErr); err != nil {
-		return &TargetError{What: err.Error()}
+		return nil, &TargetError{What: err.Error()}
 	}
 	conn, err := connect(ctx)
 	if err != nil {
-		return fmt.Errorf("connect to the database for a setup step: %w", err)
+		return nil, fmt.Errorf("connect to the database for a setup step: %w", err)
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // the step's result is known by then
 	results, err := conn.PgConn().Exec(ctx, sql).ReadAll()
 	switch _, isRefused := errors.AsType[*pgconn.PgError](err); {
 	case isRefused || err != nil && ctx.Err() != nil:
-		return &TargetError{What: maskSecrets(err.Error(), app.Spec.Secrets), Mend: "correct its sql: psql must be able to run it after the schema"}
+		return nil, &TargetError{What: maskSecrets(err.Error(), app.Spec.Secrets), Mend: "correct its sql: psql must be able to run it after the schema"}
 	case err != nil:
-		return fmt.Errorf("run the SQL of a setup step: %w", err)
+		return nil, fmt.Errorf("run the SQL of a setup step: %w", err)
 	case conn.PgConn().TxStatus() != 'I':
-		return &TargetError{What: "its sql leaves a transaction open", Mend: "end it with COMMIT"}
+		return nil, &TargetError{What: "its sql leaves a transaction open", Mend: "end it with COMMIT"}
 	}
-	saved, err := reader.Read(nil, firstRowAsJSON(results))
+	firstRow = firstRowAsJSON(results)
+	saved, err := reader.Read(nil, firstRow)
 	if err != nil {
-		return &TargetError{What: "the first row of its result has " + err.Error(), Mend: "return that column, for example with RETURNING, or correct the step's save"}
+		return nil, &TargetError{What: "the first row of its result has " + err.Error(), Mend: "return that column, for example with RETURNING, or correct the step's save"}
 	}
 	g.requests.mu.Lock()
 	defer g.requests.mu.Unlock()
 	maps.Copy(g.requests.savedBySetup, saved)
-	return nil
+	return firstRow, nil
 }
 
 // firstRowAsJSON returns the first row of the last result that has one, as an object of strings. It leaves NULL out.
