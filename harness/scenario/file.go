@@ -24,15 +24,16 @@ const maxFileBytes = 1 << 20
 // A file has the same structure as a scenario's YAML file. This type is separate from [Scenario], so that the
 // exported types do not depend on the YAML layout.
 type file struct {
-	Version   int               `yaml:"version"`
-	Target    string            `yaml:"target,omitempty"`
-	Pace      Pace              `yaml:"pace,omitempty"`
-	Replicas  int               `yaml:"replicas,omitempty"`
-	Pooler    []faults.Role     `yaml:"pooler,omitempty"`
-	Sequences int64             `yaml:"sequences,omitempty"`
-	Workload  []Step            `yaml:"workload"`
-	Faults    []faultfile.Fault `yaml:"faults,omitempty"`
-	Segments  []fileSegment     `yaml:"segments,omitempty"`
+	Version         int               `yaml:"version"`
+	Target          string            `yaml:"target,omitempty"`
+	Pace            Pace              `yaml:"pace,omitempty"`
+	Replicas        int               `yaml:"replicas,omitempty"`
+	Pooler          []faults.Role     `yaml:"pooler,omitempty"`
+	Sequences       int64             `yaml:"sequences,omitempty"`
+	CountOnlyEvents bool              `yaml:"count-only-events,omitempty"`
+	Workload        []Step            `yaml:"workload"`
+	Faults          []faultfile.Fault `yaml:"faults,omitempty"`
+	Segments        []fileSegment     `yaml:"segments,omitempty"`
 }
 
 type fileSegment struct {
@@ -52,7 +53,7 @@ func Parse(data []byte) (Scenario, error) {
 	if f.Version != Version {
 		return Scenario{}, fmt.Errorf("version: this file has version %d, this harness reads version %d", f.Version, Version)
 	}
-	s := Scenario{Target: f.Target, Pace: f.Pace, Replicas: f.Replicas, Pooler: f.Pooler, Sequences: f.Sequences, Workload: f.Workload}
+	s := Scenario{Target: f.Target, Pace: f.Pace, Replicas: f.Replicas, Pooler: f.Pooler, Sequences: f.Sequences, CountOnlyEvents: f.CountOnlyEvents, Workload: f.Workload}
 	var err error
 	if s.Faults, err = faultfile.ParseAll(f.Faults); err != nil {
 		return Scenario{}, err
@@ -125,7 +126,7 @@ func Save(path string, s Scenario, comment ...string) error {
 
 // Format returns the text of the scenario's file.
 func Format(s Scenario, comment ...string) ([]byte, error) {
-	f := file{Version: Version, Target: s.Target, Pace: s.Pace, Replicas: s.Replicas, Pooler: s.Pooler, Sequences: s.Sequences, Workload: s.Workload}
+	f := file{Version: Version, Target: s.Target, Pace: s.Pace, Replicas: s.Replicas, Pooler: s.Pooler, Sequences: s.Sequences, CountOnlyEvents: s.CountOnlyEvents, Workload: s.Workload}
 	f.Faults = faultfile.FormatAll(s.Faults)
 	for _, segment := range s.Segments {
 		f.Segments = append(f.Segments, fileSegment{Pace: segment.Pace, Workload: segment.Workload, Faults: faultfile.FormatAll(segment.Faults)})

@@ -109,8 +109,11 @@ type Scenario struct {
 	Pooler []faults.Role
 	// Sequences is the next value of the database's sequences when the trial starts. With 0, they stay as they are.
 	Sequences int64
-	Workload  []Step
-	Faults    []faults.Fault
+	// CountOnlyEvents gives the label "publish other" to the messages that the manifest's event.when leaves out. A
+	// point such as "publish" #2 is then the second event, however many heartbeats come before it.
+	CountOnlyEvents bool `json:",omitempty"`
+	Workload        []Step
+	Faults          []faults.Fault
 	// Segments are further parts of the scenario, which run after Workload. Each segment starts when the events of
 	// all earlier parts have been delivered.
 	Segments []Segment

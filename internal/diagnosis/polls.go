@@ -104,7 +104,7 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 			lastAnswerAt = e.At
 		case e.Wire != nil && e.Wire.What == history.WireRequest && label.Of(e.Wire.Label).WithoutIdle() == poll:
 			endPeriod(history.InstanceOf(e.Wire.Link), e.At) // this may be a poll, or a part of an order
-		case e.Wire != nil && (e.Wire.What == history.WirePush || label.Of(e.Wire.Label) == label.Publish):
+		case e.Wire != nil && (e.Wire.What == history.WirePush || label.Of(e.Wire.Label).IsPublish()):
 			endPeriod(history.InstanceOf(e.Wire.Link), e.At)
 		case e.Process != nil && e.Process.Ended():
 			endPeriod(e.Process.Instance, e.At)

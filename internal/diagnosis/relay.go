@@ -214,7 +214,7 @@ func (e missingEvent) countMissingExchangeErrors() (n int, haveConsumersSubscrib
 		case w == nil || w.What != history.WireReply && w.What != history.WireAnswered:
 		case label.Of(w.Label) == label.BasicConsume && history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker):
 			subscribed++
-		case label.Of(w.Label) != label.Publish || !history.IsLinkBetween(w.Link, e.publisher, faults.Broker):
+		case !label.Of(w.Label).IsPublish() || !history.IsLinkBetween(w.Link, e.publisher, faults.Broker):
 		case !strings.HasPrefix(w.Error, "404: NOT_FOUND - no exchange"):
 			hasOtherAnswer = true
 		case subscribed >= len(e.observation.view.Trial.Consumers):

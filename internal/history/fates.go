@@ -78,7 +78,7 @@ func (v *View) gatherPoisonEvidence() poisonEvidence {
 		p.endAt = v.Drain.At
 	}
 	for _, x := range v.Exchanges() {
-		if sent := x.Sent(); label.Of(sent.Wire.Label) == label.Publish && x.Server() == faults.Broker {
+		if sent := x.Sent(); label.Of(sent.Wire.Label).IsPublish() && x.Server() == faults.Broker {
 			for _, event := range sent.Wire.Carried() {
 				p.attemptsByOrder[event.Order] = append(p.attemptsByOrder[event.Order], sent.At)
 			}

@@ -16,6 +16,8 @@ const (
 	Pull    Label = "pull"    // a consumer asks for deliveries
 	Deliver Label = "deliver" // the broker hands a message to a consumer
 	Ack     Label = "ack"
+	// PublishOther is the publish of a message that event.when leaves out, in a scenario that counts only events.
+	PublishOther Label = "publish other"
 )
 
 // These labels are used only for some brokers.
@@ -59,6 +61,9 @@ const idleSuffix = " idle"
 
 // Of converts a string to a Label. Histories and fault points store their labels as strings.
 func Of(text string) Label { return Label(text) }
+
+// IsPublish reports whether the request publishes a message, which need not be an event.
+func (l Label) IsPublish() bool { return l == Publish || l == PublishOther }
 
 // IsIdle reports whether the request read and changed nothing, like a poll that found no row.
 func (l Label) IsIdle() bool { return strings.HasSuffix(string(l), idleSuffix) }

@@ -153,8 +153,8 @@ func (r *relays) observeCompletedExchange(at time.Duration, w *history.Wire, in 
 	case toPostgres && name.IsIdle() && !w.Again:
 		r.hasIdlePoll, r.hasIdlePollSinceWork = true, true
 		in.isIdle, in.lastActiveAt = true, at
-	case w.Write || w.Rows > 0 || name == label.Publish:
-		if r.duplicates.observeWork(at, w); name == label.Publish {
+	case w.Write || w.Rows > 0 || name.IsPublish():
+		if r.duplicates.observeWork(at, w); name.IsPublish() {
 			r.lastPublishAt = at
 		}
 		r.hasIdlePollSinceWork, r.lastWorkAt = false, at

@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -25,6 +28,8 @@ func NewSighting(fault, cause string) Sighting {
 	if fault == "" {
 		return Sighting{Fault: "no fault", Cause: cause}
 	}
+	// The known failures of older releases call every publish by one name.
+	fault = strings.ReplaceAll(fault, strconv.Quote(string(label.PublishOther)), strconv.Quote(string(label.Publish)))
 	return Sighting{Fault: replicaNumberPattern.ReplaceAllString(generalizeFault(fault), "$1"), Cause: cause}
 }
 

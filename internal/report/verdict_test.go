@@ -234,3 +234,12 @@ func TestAClaimedPropertyCannotBeAWarning(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestAKnownFailureAtAPublishCoversEveryKindOfMessage(t *testing.T) {
+	listed := NewSighting(`cut at relay.0/broker "publish" #3 before`, "")
+	for label, want := range map[string]bool{"publish other": true, "ack": false} {
+		if got := NewSighting(`cut at relay.0/broker "`+label+`" #1 before`, ""); (got == listed) != want {
+			t.Errorf("%q is compared with %q: want a match to be %v", got.Fault, listed.Fault, want)
+		}
+	}
+}

@@ -61,6 +61,9 @@ func (p trialPurpose) isChain(s scenario.Scenario) bool {
 // transactions did not overlap as planned, the attempt is repeated once, and the two count as one attempt.
 func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p trialPurpose, o trial.Options) (triage.Trial, error) {
 	r := w.run
+	if p != purposeReplay { // a stored scenario keeps the numbers that it was written with
+		s.CountOnlyEvents = CountsOnlyEvents(r.Target)
+	}
 	// If similar faults have already caused well-known violations, this trial may report a missing event after a
 	// much shorter wait.
 	shortWaits := (p == purposeSweep || p == purposeExplore) && r.Findings.ExpectsViolation(s, p == purposeExplore)

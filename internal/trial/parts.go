@@ -79,6 +79,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		PoisonRefusal:  t.recorder.RefusalOfPoison(poisonOrderSet(t.scenario), t.launcher.Stack.Broker.Descriptor().PoisonRefusal),
 		ClientDelay:    t.recorder.Delay,
 		Log:            l.Log,
+		IsOtherMessage: t.recorder.OtherMessageTest(t.scenario.CountOnlyEvents),
 	})
 	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances

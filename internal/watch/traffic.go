@@ -56,7 +56,7 @@ func (t *traffic) observe(o wire.Observation) {
 	t.noteError(cmp.Or(o.Event.PrepareError, o.Event.Error))
 	switch m := o.Event.Message; {
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < maxMessages:
-		t.messages = append(t.messages, publish{manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}, role, o.ConnID, o.Kind == wire.Request})
+		t.messages = append(t.messages, publish{recorder.MessageOf(m), role, o.ConnID, o.Kind == wire.Request})
 	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
 		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
 		if t.isPlacing || t.readCounts == nil {

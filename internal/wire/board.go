@@ -28,6 +28,9 @@ type Options struct {
 	// PoisonRefusal returns the error with which the broker refuses a published message every time, or "" if the
 	// broker accepts the message. It may be nil.
 	PoisonRefusal func(faults.Link, *frame.Message) faults.Refusal
+	// IsOtherMessage reports whether a published message gets the label "publish other", and so a count of its own. It
+	// may be nil.
+	IsOtherMessage func(faults.Link, *frame.Message) bool
 	// ClientDelay returns how long to keep the bytes that have just arrived from a client, as a slow network would. It
 	// is called without the Board's lock, and may be nil.
 	ClientDelay func() time.Duration

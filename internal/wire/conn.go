@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/label"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -133,6 +134,9 @@ type numberedEvent struct {
 // event that neither starts nor ends a request.
 func (c *conn) assignRequestNumber(e frame.Event) (m numberedEvent, moment faults.Moment, ok bool) {
 	m.event, moment = e, faults.Before
+	if isOther := c.board.options.IsOtherMessage; isOther != nil && e.Message != nil && e.Kind != frame.Reply && label.Of(e.Label) == label.Publish && isOther(c.link.name, e.Message) {
+		e.Label = string(label.PublishOther) // m.event keeps the codec's label
+	}
 	switch e.Kind {
 	case frame.Request:
 		m.exchange = c.assignNumberToRequest(e)

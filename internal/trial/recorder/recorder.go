@@ -263,8 +263,24 @@ func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 	return w
 }
 
+// MessageOf returns a message in the form that the manifest's rules read.
+func MessageOf(m *frame.Message) manifest.Message {
+	return manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}
+}
+
+// OtherMessageTest returns the function for [wire.Options.IsOtherMessage]. A message that the manifest's rules cannot
+// read may hold an event, so it is no other message.
+func (r *Recorder) OtherMessageTest(countsOnlyEvents bool) func(faults.Link, *frame.Message) bool {
+	if !countsOnlyEvents {
+		return nil
+	}
+	return func(link faults.Link, m *frame.Message) bool {
+		return !link.Is(faults.Consumer) && len(r.eventReader.Events(MessageOf(m))) == 0
+	}
+}
+
 func (r *Recorder) eventsIn(m *frame.Message) (events []properties.Carried) {
-	message := r.eventReader.Decode(manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data})
+	message := r.eventReader.Decode(MessageOf(m))
 	if r.IsFromSetup != nil && r.IsFromSetup(message) {
 		return nil
 	}
@@ -290,7 +306,7 @@ func (r *Recorder) OrdersIn(text string) []string {
 
 // IsPublish reports whether the observation is a publish on its way to the broker, and not the reply to one.
 func IsPublish(o wire.Observation) bool {
-	return label.Of(o.Label) == label.Publish && (o.Kind == properties.WireRequest || o.Kind == properties.WireOneWay)
+	return label.Of(o.Label).IsPublish() && (o.Kind == properties.WireRequest || o.Kind == properties.WireOneWay)
 }
 
 // getOrCreateInnerMap returns the map that is stored under the key, and creates it first if there is none.
