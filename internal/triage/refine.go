@@ -91,14 +91,14 @@ func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.
 // whyStopImproving returns the reason to stop looking for a better scenario, or "". One reason is that the time
 // budget is used up. With StopAtFirst, the search also stops if another finding was confirmed first. With
 // StopAtFirst, it stops for a race as well, because making a race repeatable takes minutes.
-// So does an incident, whose scenario is the story that the user asked for.
+// It does not begin if only the verdict is wanted.
 func (tr *Triager) whyStopImproving(x *finding) string {
 	var first *finding
 	tr.Findings.withLock(func() { first = tr.Findings.firstConfirmedFinding })
 	switch {
 	case tr.Executor.BudgetSpent():
 		return report.ReasonBudget
-	case tr.StopAtFirst && first != nil && (first != x || !tr.Findings.isAlwaysReproduced(x)):
+	case tr.StopAtFirst && first != nil && (first != x || tr.wantsOnlyVerdict() || !tr.Findings.isAlwaysReproduced(x)):
 		return report.ReasonStopped
 	}
 	return ""

@@ -176,7 +176,7 @@ func (tr *Triager) reportEntryIfNewViolation(property string, t Trial) *report.V
 
 // replayAndShrink replays a saved finding, and then looks for a better scenario for it.
 func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) error {
-	if err := tr.replayAndCountFailures(ctx, x, t.Scenario, tr.replayCountFor(x.property, t)); err != nil {
+	if err := tr.replayFinding(ctx, x, t); err != nil {
 		return fmt.Errorf("replay a violation of %s: %w", x.property, err)
 	}
 	if ctx.Err() != nil {
@@ -195,6 +195,25 @@ func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) err
 	}
 	tr.Findings.withLock(func() { x.isShrinkingDone = true })
 	return nil
+}
+
+// wantsOnlyVerdict reports whether the user has asked for the soonest answer. On a service that is slow to start or to
+// poll, further replays and a smaller scenario take longer than it took to find the violation.
+func (tr *Triager) wantsOnlyVerdict() bool { return tr.IsQuick && tr.StopAtFirst }
+
+// replayFinding replays a new finding. If only the verdict is wanted, the first replay that fails is the last.
+func (tr *Triager) replayFinding(ctx context.Context, x *finding, t Trial) error {
+	times := tr.replayCountFor(x.property, t)
+	if tr.wantsOnlyVerdict() && tr.ReplayCount == 0 {
+		for isReproduced := false; times > 0 && !isReproduced && ctx.Err() == nil; times-- {
+			if err := tr.replayAndCountFailures(ctx, x, t.Scenario, 1); err != nil {
+				return err
+			}
+			tr.Findings.withLock(func() { isReproduced = x.reportEntry.Reproduced.Failed > 0 })
+		}
+		return nil
+	}
+	return tr.replayAndCountFailures(ctx, x, t.Scenario, times)
 }
 
 // replayAndCountFailures replays a finding's scenario and counts how often the violation happens again. A replay is not
