@@ -36,6 +36,9 @@ type Changed struct {
 	// Consumer is the consumer whose name appears as a value in the row. The field is set only if the target has
 	// several consumers. No verdict depends on this field.
 	Consumer string `json:"consumer,omitempty"`
+	// AddedWith is set on updates of rows that name no order. It lists the orders whose commits added these rows. No
+	// verdict depends on this field.
+	AddedWith []string `json:"added_with,omitempty"`
 }
 
 // Adds reports whether the row is new.

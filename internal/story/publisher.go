@@ -42,7 +42,7 @@ func newPublisherChecks(t *orderTrace) publisherChecks {
 	// there is no other order, or if no row is pending.
 	ownsDeletedRows := len(t.ledgers.isCommitted) == 1 || t.ledgers.nothingPending()
 	updatesRow := func(r history.Changed) bool {
-		own := slices.Contains(r.Orders, t.order) || r.Kind == history.ChangeDelete && r.Orders == nil && ownsDeletedRows
+		own := slices.Contains(r.Orders, t.order) || slices.Contains(r.AddedWith, t.order) || r.Kind == history.ChangeDelete && r.Orders == nil && ownsDeletedRows
 		return own && !r.Adds() && addsRowTo(t.orderCommit, r.Table)
 	}
 	for _, c := range t.view.Commits() {

@@ -104,6 +104,13 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 	if reading.Commits, printed, err = c.readWithValues(ctx); err != nil {
 		return err
 	}
+	if hasUnnamedUpdate(reading.Commits) {
+		keys, err := c.DB.PrimaryKeys(ctx)
+		if err != nil {
+			return err
+		}
+		attributeUpdates(reading.Commits, printed, keys)
+	}
 	ledgers.addIDsWithoutRows()
 	view := history.NewView(c.Recorder.History())
 	reading.UnequalCopies = findUnequalCopies(ledgers.finalEvents, ledgers.OrderToken, c.OrderTable, reading.Commits, printed)
