@@ -86,7 +86,7 @@ var importRules = []struct{ importer, allowed, reason string }{
 	{"internal/watch/draft", "internal/manifest/...", "a draft is written from a manifest and its notes alone"},
 	{"internal/watch/request", "internal/manifest", "a request is read from its text alone"},
 	{"internal/watch/hints", "internal/manifest/...", "hints come from the files of a folder alone"},
-	{"internal/watch", "harness/scenario properties targets internal/history internal/outlook internal/outboxrow internal/manifest internal/isolate internal/diagnosis internal/doctor/symptom internal/session internal/trial/... internal/stack/postgres internal/wire internal/brokerkey internal/watch/...", "a service is watched in a live trial, which is never judged"},
+	{"internal/watch", "harness/scenario properties targets internal/history internal/outlook internal/outboxrow internal/manifest internal/manifest/yamlfile internal/isolate internal/diagnosis internal/doctor/symptom internal/session internal/trial/... internal/stack/postgres internal/wire internal/brokerkey internal/watch/...", "a service is watched in a live trial, which is never judged"},
 	{"internal/watch/infer", "internal/manifest/... internal/outboxrow", "the keys follow from rows and messages alone"},
 	{"internal/reference/...", "targets internal/reference/...", "a reference is an ordinary target"},
 	{"internal/mutants/...", "targets internal/reference/...", "a mutant is a reference with one bug"},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 
 	"github.com/spf13/cobra"
@@ -24,12 +25,10 @@ type doctorCommand struct {
 	serverFlags         serverFlags
 	outputFlags         output.Flags
 	onlyRemoveLeftovers bool
-	// printsNextCommand is false inside "init", which says itself what to do next.
-	printsNextCommand bool
 }
 
 func newDoctorCommand(a *cliApp) *cobra.Command {
-	c := &doctorCommand{app: a, printsNextCommand: true}
+	c := &doctorCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "doctor [TARGET]",
 		Short: "Check that the servers start and that a manifest works",
@@ -118,7 +117,9 @@ func (c *doctorCommand) examineTarget(cmd *cobra.Command, targetName string) (fo
 		return found, err
 	}
 	notes.printSummary(target.Ref, found)
-	if c.printsNextCommand && found.Verdict() == properties.Pass {
+	if _, err := os.Stat(usualManifestName); err == nil && cmd.Flags().NArg() == 0 {
+		notes.printLineToPaste("next", "your own manifest is not checked yet: "+report.ShellCommand("doctor", usualManifestName))
+	} else if found.Verdict() == properties.Pass {
 		notes.printLineToPaste("next", report.ShellCommand("run", found.Result.Target, "--quick"))
 	}
 	if err := out.WriteJSON(newDoctorJSON(target.Ref, found)); err != nil {

@@ -24,6 +24,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
+// usualManifestName is the file that init writes by default.
+const usualManifestName = "outbox.yaml"
+
 // initCommand implements the subcommand "outboxtest init".
 type initCommand struct {
 	app                                          *cliApp
@@ -65,7 +68,7 @@ see. docs/init.md has the details.`,
 	}
 	c.serverFlags.addToCommand(cmd)
 	set := cmd.Flags()
-	set.StringVar(&c.manifestFileName, "file", "outbox.yaml", "write the manifest to the file `NAME` in the folder")
+	set.StringVar(&c.manifestFileName, "file", usualManifestName, "write the manifest to the file `NAME` in the folder")
 	set.StringVar(&c.targetName, "name", "", "call the target `NAME` (default: the name of the folder)")
 	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest")
 	set.BoolVar(&c.acceptAllProposals, "yes", false, "ask nothing, and accept the proposed start command")
@@ -153,7 +156,7 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		for _, line := range f.Evidence {
 			fmt.Fprintln(c.app.stdout, "  "+line)
 		}
-		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or run init again with --force.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForFailure(f))
+		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or run init again with --force.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForFailure(f)+flagsForRefusedCall(found.Attempts))
 	}
 	if writeErr != nil {
 		return properties.Pass, writeErr

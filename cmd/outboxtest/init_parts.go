@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/cli/dialogue"
 	"github.com/outboxtest/outboxtest/internal/cli/exit"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/watch"
 	"github.com/outboxtest/outboxtest/internal/watch/hints"
 	"github.com/outboxtest/outboxtest/targets"
@@ -28,11 +29,11 @@ func initParts() []initPart {
 		{watch.Start, "the `COMMAND` that starts the service", "Which command starts the service?", "./service"},
 		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command", "Which request places one order?",
 			`curl -X POST localhost:8080/orders -d '{"sku":"a","note":"x"}'`},
-		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
+		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
 		{watch.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
 		{watch.Service, "a side service such as a cache, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
 		{watch.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},
-		{watch.Schema, "`HOW` the tables are created: SQL files, a migration command, by app, or none", "How are the tables created? Name SQL files, or a command.", "npm run migrate"},
+		{watch.Schema, "`HOW` the tables are created: SQL files, their folder, a migration command, by app, or none", "How are the tables created? Name SQL files, or a command.", "npm run migrate"},
 		{watch.Relay, "the `COMMAND` that starts the relay, or app if the service publishes the events itself", "Which command starts the process that publishes the events?", "./relay"},
 		{watch.Consumer, "the `COMMAND` that starts your consumer, if it is to be tested too", "", ""},
 		{watch.Broker, "the `KIND` of destination that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},
@@ -129,12 +130,21 @@ func flagsForFailure(f *diagnosis.Failure) string {
 	switch {
 	case f.Step == diagnosis.App:
 		return " There, app.start is --start, app.env is --env, and app.port is the port in --request."
-	case f.Step == diagnosis.Order && strings.Contains(f.Fix, "login"):
+	case f.Step == diagnosis.Order && strings.Contains(f.Fix, "its token"):
 		return " There, --setup sends a login first, and --request can use its token as $TOKEN."
-	case f.Step == diagnosis.Order && strings.Contains(f.Fix, "setup"):
-		return " There, setup is --setup."
+	case f.Step == diagnosis.Order && strings.Contains(f.Fix, " setup"):
+		return " There, setup is --setup, which takes a request, a command or an SQL file."
 	}
 	return ""
+}
+
+// flagsForRefusedCall says how init provides an address that a failed service could not reach, or returns "".
+func flagsForRefusedCall(attempts []isolate.Attempt) string {
+	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == "" })
+	if i < 0 {
+		return ""
+	}
+	return "\n  If the service needs " + attempts[i].Addr() + ", start a stub with --service PORT=COMMAND. For a stub without TLS, change an https:// URL to http:// with --env."
 }
 
 // addFlagNamesToManifestErrors rewrites a manifest's validation errors, so that each error names the flag that caused it.

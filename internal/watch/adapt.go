@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -56,7 +57,8 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	// A process that connects only when it has work fails later than at its start.
 	mayLackVariables := slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase ||
 		step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)
-	if mayLackVariables && f.MissingTableError == "" && (!f.LacksTables || len(in.untriedSchemas) == 0) {
+	isSQLFileWrong := step == diagnosis.Schema && len(m.Schema.Run) == 0 && !m.Schema.ByApp
+	if mayLackVariables && !isSQLFileWrong && f.MissingTableError == "" && (!f.LacksTables || len(in.untriedSchemas) == 0) {
 		names := in.addAddressVariables()
 		if names = append(names, in.addVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
 			return "It may need the variables " + strings.Join(names, ", ") + ".", nil
@@ -119,7 +121,11 @@ func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err
 			maps.DeleteFunc(next.Schema.Env, func(name, _ string) bool { return in.env()[name].value != "" }) // the service's own value has worked
 			in.Draft.Manifest.Schema, in.ownEnvByRole[string(Schema)] = next.Schema, next.Schema.Env
 			in.Draft.Note(Schema.Key(), "The service did not create its tables. This comes from %s.", next.Source)
-			return fmt.Sprintf("The service lacks its tables, which %s may create.", strings.TrimSuffix(next.Source, ":1")), nil
+			creator := cmp.Or(strings.Join(next.Schema.Run, " "), strings.TrimSuffix(next.Source, ":1"))
+			if files := next.Schema.Files; len(files) > 1 {
+				creator = fmt.Sprintf("the %d files from %s to %s", len(files), files[0], files[len(files)-1])
+			}
+			return fmt.Sprintf("The service lacks its tables, which %s may create.", creator), nil
 		}
 	}
 	f.Failure.Fix = "the service needs its tables: give its SQL files in their order, or its migration command, with --schema"

@@ -76,22 +76,13 @@ func (in *Init) parse(part Part, text string) (err error) {
 	case Request, Order:
 		return in.parseOrder(text)
 	case Setup:
-		if sql, isSQL := strings.CutPrefix(text, "sql "); isSQL {
-			m.Setup = append(m.Setup, manifest.SetupStep{SQL: sql})
-			return nil
-		}
-		parsed, err := request.Parse(text)
-		if err == nil {
-			m.Setup = append(m.Setup, manifest.SetupStep{Request: parsed.Request})
-		}
-		return err
+		return in.parseSetup(text)
 	case Service:
 		return in.parseService(text)
 	case Ready:
 		m.App.Ready, err = parseReady(text)
 	case Schema:
-		m.Schema, err = parseSchema(text)
-		in.ownEnvByRole[string(Schema)] = m.Schema.Env
+		return in.parseSchema(text)
 	case Relay:
 		if m.Relay = (manifest.Relay{InApp: text == "app"}); !m.Relay.InApp {
 			return in.parseCommand(manifest.RoleRelay, &m.Relay.Process, text)
@@ -161,17 +152,6 @@ func parseReady(text string) (manifest.Ready, error) {
 		return manifest.Ready{}, fmt.Errorf("%q does not say when the service is ready: write GET /path, port, or log and a regular expression", text)
 	}
 	return manifest.Ready{Port: text == "port"}, nil
-}
-
-func parseSchema(text string) (manifest.Schema, error) {
-	if text == "none" || text == "by app" {
-		return manifest.Schema{ByApp: text == "by app"}, nil
-	}
-	words, env, err := request.SplitCommand(text)
-	if slices.ContainsFunc(words, func(word string) bool { return !strings.HasSuffix(strings.ToLower(word), ".sql") }) {
-		return manifest.Schema{Run: words, Env: env}, err
-	}
-	return manifest.Schema{Files: words}, err
 }
 
 var variableNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)

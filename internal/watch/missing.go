@@ -39,6 +39,9 @@ func (w *watcher) explainMissingEvents(seen infer.Seen) {
 		fix = "it asked for the list of topics, so if it expects its topic to exist, name that topic with --topic; otherwise " + fix
 	}
 	err := publisher.NewError(trial.StageLog, what, fix)
+	if w.hasRefusedGuess && w.live.Publisher == faults.App {
+		err.Cause = "" // the last error in the log may be about that request
+	}
 	w.found.Failure, w.found.refusedTLS = new(symptom.Failure(err, nil)), isolate.RefusedTLSAddrs(err.Attempts)
 }
 

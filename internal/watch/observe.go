@@ -131,6 +131,8 @@ type watcher struct {
 	// savedValues are the values from the answers to [Options.Setup], by the names that later requests use.
 	savedValues map[string]string
 	orderCount  int
+	// hasRefusedGuess means that the app has refused a request that init had changed.
+	hasRefusedGuess bool
 	// commitDelay is how long after its answer the service commits an order.
 	commitDelay time.Duration
 }
@@ -151,6 +153,10 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 		}
 	}()
 	err := w.watch(watching)
+	// A web framework may log its exception only after it has sent the answer.
+	if e, ok := errors.AsType[*target.TargetError](err); ok && e.Stage == target.StageOrder && e.Instance != "" && wait.Sleep(watching, quietTime) == nil {
+		err = live.Instances.Get(faults.App.Instance(0)).NewError(e.Stage, e.What, e.Mend)
+	}
 	err = cmp.Or(context.Cause(watching), err)
 	stop(nil)
 	<-stopped

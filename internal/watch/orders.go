@@ -132,6 +132,7 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 			return typed, "", err
 		}
 		if isRepeatable = isRepeatable || err == nil && i == 0; err != nil {
+			w.hasRefusedGuess = true
 			continue
 		}
 		if byAnswer, ok := seen.RowsByAnswer(); ok && mainTable == "" && !byAnswer.IsInOutbox() {

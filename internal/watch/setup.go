@@ -36,7 +36,7 @@ func (w *watcher) runSetup(ctx context.Context) error {
 			step, field, ok := infer.SavedValue(name, answers)
 			if !ok {
 				return &target.TargetError{Stage: target.StageOrder, What: fmt.Sprintf("no earlier answer has a field that is named like $%s", name),
-					Mend: "name the variable after the field of the answer that has its value"}
+					Mend: "name the variable after the field of the answer that has its value; to load rows, give --setup an SQL file in place of a psql command"}
 			}
 			saves := map[string]string{name: field.Rule}
 			maps.Copy(saves, w.found.Setup[step].Save)

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/outboxtest/outboxtest/internal/grpccall"
+	"github.com/outboxtest/outboxtest/internal/logcause"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -48,7 +49,7 @@ func (e exchange) send(ctx context.Context) Answer {
 		a.Outcome = properties.OK
 	default:
 		text := e.describeStatus(response)
-		if body := cmp.Or(e.excerpt([]byte(lastLineOf(stderr))), e.excerpt(response.Body)); body != "" {
+		if body := cmp.Or(e.excerpt([]byte(cmp.Or(logcause.Find(logcause.Clean(stderr)).Text, lastLineOf(stderr)))), e.excerpt(response.Body)); body != "" {
 			text += ": " + body
 		}
 		a = e.fail(properties.Failed, text, fmt.Sprintf("answered %s with %s", e.Name(), text), e.fixForStatus(response))
@@ -155,6 +156,9 @@ func (e exchange) fixForLogin() string {
 		if strings.EqualFold(name, "Authorization") || strings.EqualFold(name, "Cookie") {
 			return "the app does not accept the login in the header " + name + ": each trial has a new database, so log in with a request in setup or with once: customer, and save its token"
 		}
+	}
+	if strings.Contains(strings.ToLower(e.Body), "password") {
+		return "the app does not accept this login: each trial has a new database, so create its user in an earlier step of setup"
 	}
 	return "the app wants a login first: add the request that logs in to setup, or to place with once: customer, save its token, and send {{.Saved.token}} in a header"
 }

@@ -24,6 +24,7 @@ func TestARefusalComesWithItsFix(t *testing.T) {
 	}{
 		{plain, 302, "with HTTP 302, a redirect to /login?key=***; outboxtest follows no redirect"},
 		{plain, 401, "the app wants a login first: add the request that logs in to setup, or to place with once: customer"},
+		{targets.Request{HTTP: "POST /login", Body: `{"password":"x"}`}, 401, "create its user in an earlier step"},
 		{withLogin, 403, "the app does not accept the login in the header authorization"},
 		{plain, 404, "the app has no such path"},
 		{plain, 405, "this path takes only PUT"},

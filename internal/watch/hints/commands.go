@@ -110,19 +110,32 @@ func (r *reader) findSchemaFiles() {
 }
 
 // compareNaturally orders V2 before V10. Among files without a number, those that create come before those that alter.
-func (r *reader) compareNaturally(a, b string) int {
+func (p patterns) compareNaturally(a, b string) int {
 	key := func(name string) string {
-		name = r.compiled(`/(create|init|schema)([^/]*)$`).ReplaceAllString(strings.ReplaceAll(name, "__", " "), "/:$1$2")
-		return r.compiled(`\d+`).ReplaceAllStringFunc(name, func(n string) string { return strings.Repeat("0", max(0, 20-len(n))) + n })
+		name = p.compiled(`/(create|init|schema)([^/]*)$`).ReplaceAllString(strings.ReplaceAll(name, "__", " "), "/:$1$2")
+		return p.compiled(`\d+`).ReplaceAllStringFunc(name, func(n string) string { return strings.Repeat("0", max(0, 20-len(n))) + n })
 	}
 	return strings.Compare(key(a), key(b))
 }
 
+// isNoMigration reports whether a file is not SQL, or undoes a migration.
+func (p patterns) isNoMigration(file string) bool {
+	return path.Ext(file) != ".sql" || p.matches(`(?i)[/._-](down|undo|rollback)(\.sql$|/)|/U\d+__`, file)
+}
+
+// SQLFiles returns the migrations that match a pattern, or that are in a folder or in its subfolders, in their order.
+func SQLFiles(folder fs.FS, pattern string) (files []string) {
+	for _, below := range []string{"", "*", "*/*"} {
+		found, _ := fs.Glob(folder, path.Join(pattern, below)) // a bad pattern matches nothing
+		files = append(files, found...)
+	}
+	p := patterns{}
+	return slices.SortedFunc(slices.Values(slices.DeleteFunc(files, p.isNoMigration)), p.compareNaturally)
+}
+
 // addFiles proposes SQL files that create a table. A trial leaves out the Down section of such a file.
 func (r *reader) addFiles(files []string, source string) {
-	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool {
-		return path.Ext(file) != ".sql" || r.matches(`(?i)[/._-](down|undo|rollback)(\.sql$|/)|/U\d+__`, file)
-	})
+	files = slices.DeleteFunc(slices.Clone(files), r.isNoMigration)
 	createsTable := func(file string) bool { return r.matches(`(?i)create\s+(\w+\s+)?table`, r.text(file)) }
 	isKnown := func(s Schema) bool {
 		return len(files) <= len(s.Schema.Files) && slices.Contains(s.Schema.Files, files[0])

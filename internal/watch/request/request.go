@@ -68,9 +68,22 @@ func Parse(text string) (p Parsed, err error) {
 func SplitCommand(text string) (argv []string, env map[string]string, err error) {
 	c, err := parseCommand(text)
 	if c.needsShell || c.hasGlobOrPipe {
-		return []string{"sh", "-c", escape(text)}, nil, err
+		shell := "sh"
+		if matches(`(^|[;&] *)source `, text) { // the sh of Debian and Ubuntu lacks this command
+			shell = "bash"
+		}
+		return []string{shell, "-c", escape(text)}, nil, err
 	}
 	return c.words, c.env, err
+}
+
+// SplitPaths returns the words of a text without expanding their patterns, or nil if the text needs a shell.
+func SplitPaths(text string) []string {
+	c, err := parseCommand(strings.ReplaceAll(text, ".sql,", ".sql "))
+	if err != nil || c.needsShell || len(c.env) > 0 {
+		return nil
+	}
+	return c.words
 }
 
 // command is the first simple command of a text. A glob or a pipe does not change what curl sends, so it is noted apart.
