@@ -35,3 +35,20 @@ func TestAttribute(t *testing.T) {
 		}
 	}
 }
+
+func TestAConsumerMayCommitAnOrderBeforeTheAppDoes(t *testing.T) {
+	var h []Event
+	links, tables := []string{"consumer.0/postgres", "app.0/postgres"}, []string{"effects", "orders"}
+	for at, w := range []Wire{{What: WireRequest, Exchange: 1}, {What: WireReply, Exchange: 1, Ended: EndedCommit}} {
+		for i, link := range links {
+			w.Link, w.Conn, w.Label = link, i+1, "insert "+tables[i]
+			h = append(h, Event{Seq: len(h) + 1, At: time.Duration(10 * at), Kind: KindWire, Wire: new(w)})
+		}
+	}
+	for i, table := range tables {
+		commit := Commit{At: 5, Rows: []Changed{{Table: table, Kind: ChangeInsert, Orders: []string{"o1"}}}}
+		if got := NewView(h).MatchCommitsToExchanges([]Commit{commit})[0].CommittedBy.Link; got != links[i] {
+			t.Errorf("the row in %s was committed on %q, want %q", table, got, links[i])
+		}
+	}
+}

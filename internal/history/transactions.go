@@ -20,6 +20,7 @@ type Transaction struct {
 // MatchCommitsToExchanges finds, for each commit, the exchange during which it happened.
 //
 // Several exchanges may have been in flight. These preferences choose among them, in order:
+//   - An exchange that reports a commit is preferred if its connection sent a statement for each of the commit's changes.
 //   - The first commit that names an order comes from the app.
 //   - An exchange whose answer reports a commit is preferred, but only for one commit.
 //   - Such an exchange is also preferred if its connection sent statements for the commit's changes.
@@ -68,6 +69,10 @@ func (v *View) MatchCommitsToExchanges(commits []Commit) (list []Transaction) {
 		}
 		// A request without an answer stays in flight for ever, but it can commit only once.
 		candidates := slices.DeleteFunc(inFlight[i], func(x Exchange) bool { return x.Answer == nil && usedRequests[x.Request] })
+		// A consumer commits before the app does if the app publishes before its commit.
+		candidates = preferMatching(candidates, func(x Exchange) bool {
+			return x.reportsCommit() && !usedRequests[x.Request] && !slices.ContainsFunc(c.changes(), func(r Changed) bool { return !sentLabels[x.Conn][r.Kind+" "+r.Table] })
+		})
 		candidates = preferMatching(candidates, func(x Exchange) bool { return hasNewOrder && x.ArrivedFrom(faults.App) })
 		candidates = preferMatching(candidates, func(x Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
 		candidates = preferMatching(candidates, func(x Exchange) bool { return x.Answer != nil })
