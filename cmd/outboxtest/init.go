@@ -206,6 +206,9 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 			c.linePrinter.printLineToPaste(string(d.Key), d.Value)
 		}
 	}
+	if found.LeftOut != "" {
+		c.linePrinter.printLabeledLine("left out", "%s", found.LeftOut)
+	}
 	if found.Finding != "" && !c.service.IsGiven(watch.EventID.Key()) {
 		c.linePrinter.printLabeledLine("finding", "%s", found.Finding)
 	}

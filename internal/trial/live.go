@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/outlook"
 	"github.com/outboxtest/outboxtest/internal/stack/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -105,8 +106,9 @@ func (l *Live) send(ctx context.Context, op string, o scenario.Order) target.Ans
 	}
 }
 
-// KillAtNextPublish kills the publisher at a moment of its next publish, and restarts it.
-func (l *Live) KillAtNextPublish(moment faults.Moment) error {
+// KillAtNextPublish kills the publisher at a moment of its next publish that the rules do not leave out, and restarts it.
+func (l *Live) KillAtNextPublish(moment faults.Moment, rules *manifest.EventReader) error {
+	l.trial.recorder.CountOnlyEventsOf(rules)
 	l.trial.health.TolerateTargetErrors()
 	at := faults.Point{Link: l.Publisher.Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: moment}
 	return l.trial.proxyBoard.ScheduleNextSegmentFaults([]faults.Fault{{Do: faults.Kill, At: &at}})

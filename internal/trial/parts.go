@@ -64,6 +64,9 @@ func (t *trial) createRemainingComponents(j *Job) {
 		t.notes.SetSubjects(t.stream.Topics())
 	}
 	t.recorder.ReportPublishesTo(t.stream)
+	if t.scenario.CountOnlyEvents {
+		t.recorder.CountOnlyEventsOf(j.eventReader)
+	}
 	t.proxyBoard = wire.New(wire.Options{
 		OnObservation: func(o wire.Observation) {
 			t.loginWatcher.observe(o)
@@ -79,7 +82,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		PoisonRefusal:  t.recorder.RefusalOfPoison(poisonOrderSet(t.scenario), t.launcher.Stack.Broker.Descriptor().PoisonRefusal),
 		ClientDelay:    t.recorder.Delay,
 		Log:            l.Log,
-		IsOtherMessage: t.recorder.OtherMessageTest(t.scenario.CountOnlyEvents),
+		IsOtherMessage: t.recorder.IsOtherMessage,
 	})
 	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances

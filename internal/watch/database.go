@@ -46,9 +46,12 @@ func (w *watcher) readTables(ctx context.Context) (map[string]*infer.Table, erro
 
 // read returns all that the service has committed and published so far.
 func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
-	seen := infer.Seen{Orders: orders}
+	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule}
 	for _, p := range w.traffic.published() {
 		seen.Messages = append(seen.Messages, p.Message)
+		if p.role == faults.Relay {
+			seen.RelayMessages = append(seen.RelayMessages, p.Message)
+		}
 	}
 	commits, err := w.live.DB.Commits(ctx)
 	if err != nil {

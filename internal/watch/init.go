@@ -95,6 +95,7 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 			kind, _ := in.finalDestination(attempts, f)
 			return kind
 		}
+		o.OrderRule = in.Draft.Manifest.Event.Order // only the user has set it so far
 		o.MayAddTopics, o.ConfiguredTopics = !in.isGiven[Topic.Key()], in.Folder.Topics()
 		if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
 			o.UnpolledPatience = usualPollTime

@@ -16,12 +16,23 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
+// lacksRelay reports whether no process seems to work on the outbox. The app may still publish other messages.
+func (w *watcher) lacksRelay(seen infer.Seen) bool {
+	hasPublishedRows := len(seen.RelayMessages) > 0 || len(seen.Messages) > 0 && w.found.Pending.Value != ""
+	return !hasPublishedRows && !w.traffic.isAnyTablePolled(w.live.Publisher, seen)
+}
+
 func (w *watcher) explainMissingEvents(seen infer.Seen) {
+	const fixRelay = "if another process publishes the events, give its command with --relay"
+	w.found.IsUnpolled, w.found.LikelyTopics = w.lacksRelay(seen), w.likelyTopics(seen)
 	if len(seen.Messages) > 0 {
 		last := seen.Messages[len(seen.Messages)-1]
 		w.found.Failure = &diagnosis.Failure{Step: diagnosis.Understood, What: strings.TrimSuffix(w.found.Order.Why, "."),
 			Fix:      adviceForUnreadBody(w.Target.Event.Format, last.Body),
 			Evidence: []string{fmt.Sprintf("the last message went to %q, and begins with %.200q", last.Topic, last.Body)}}
+		if w.found.IsUnpolled {
+			w.found.Failure.Fix = fixRelay + "; otherwise " + w.found.Failure.Fix
+		}
 		return
 	}
 	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
@@ -29,13 +40,12 @@ func (w *watcher) explainMissingEvents(seen infer.Seen) {
 	if w.Target.Handlers != nil {
 		what, fix = "added no row that names an order after the order's commit", "if a handler's effect is no such row, write handlers by hand"
 	}
-	if w.found.IsUnpolled = !w.traffic.isAnyTablePolled(w.live.Publisher, seen); w.found.IsUnpolled {
-		what, fix = what+", and polled no table", "if another process publishes the events, give its command with --relay"
+	if w.found.IsUnpolled {
+		what, fix = what+", and polled no table", fixRelay
 	} else if w.Target.Handlers == nil && !publisher.IsConnected(faults.Broker) {
 		what, fix = what+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
 	}
 	if w.traffic.destinations.Uses().MayMissUnnamedTopic(w.live.Publisher) {
-		w.found.LikelyTopics = w.likelyTopics(seen)
 		fix = "it asked for the list of topics, so if it expects its topic to exist, name that topic with --topic; otherwise " + fix
 	}
 	err := publisher.NewError(trial.StageLog, what, fix)

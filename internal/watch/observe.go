@@ -17,7 +17,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/doctor/symptom"
-	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/isolate"
 	"github.com/outboxtest/outboxtest/internal/manifest"
 	"github.com/outboxtest/outboxtest/internal/session"
@@ -25,7 +24,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/watch/infer"
-	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -48,6 +46,8 @@ type Options struct {
 	Setup []manifest.SetupStep
 	// MayChangeRequest allows the search for a field that can carry the token. Otherwise the request must name the order.
 	MayChangeRequest bool
+	// OrderRule is [infer.Seen.OrderRule].
+	OrderRule string
 	// EndsAtRows ends the watching when the orders' rows are known.
 	EndsAtRows bool
 	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
@@ -284,7 +284,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 	}
 	err = w.await(ctx, eventPatience, func() (bool, error) {
 		isQuiet, err := look()
-		isUnpolled := len(seen.Messages) == 0 && !w.traffic.isAnyTablePolled(w.live.Publisher, seen)
+		isUnpolled := w.found.OrdersWithEvent == 0 && w.lacksRelay(seen)
 		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
 		if w.found.OrdersWithEvent == 0 && w.expectsNoEvent(time.Since(begin), time.Since(changedAt)) || time.Since(begin) > usualPollTime && len(w.likelyTopics(seen)) > 0 {
 			return true, err
@@ -314,37 +314,4 @@ func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
 		return quietFor >= usualPollTime
 	}
 	return kind != "" && waited >= 3*quietTime
-}
-
-// provokeDuplicate places one more order, and kills the publisher when the broker has the event. It returns that
-// message and the later ones.
-func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Message, err error) {
-	earlier, publisher := w.traffic.published(), w.live.Instances.Get(w.live.Publisher.Instance(0))
-	moment, likelyPoll := faults.After, diagnosis.MeasurePace([][]properties.Event{w.live.History()}).Poll
-	if earlier[len(earlier)-1].expectsReply {
-		moment = faults.Unanswered
-	}
-	if err := w.live.KillAtNextPublish(moment); err != nil {
-		return nil, err
-	}
-	w.placeOrder(ctx) // the kill may come before the answer
-	patience := 2*max(likelyPoll, w.found.Delay) + 3*quietTime
-	if err := w.await(ctx, patience+publisher.ReadyTimeout, func() (bool, error) {
-		isBack := slices.ContainsFunc(w.live.History(), func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == history.FaultHealed })
-		return isBack && publisher.Status().IsStartupOver && publisher.IsConnected(faults.Postgres), nil
-	}); err != nil {
-		return nil, err
-	}
-	if err := w.endLeases(ctx); err != nil {
-		return nil, err
-	}
-	var later []publish
-	err = w.await(ctx, patience, func() (bool, error) {
-		later = slices.DeleteFunc(w.traffic.published()[len(earlier):], func(p publish) bool { return p.role != w.live.Publisher })
-		return len(later) > 0 && later[len(later)-1].connection != later[0].connection, nil
-	})
-	for _, p := range later {
-		messages = append(messages, p.Message)
-	}
-	return messages, err
 }

@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -35,8 +36,9 @@ type Recorder struct {
 	// function may be nil. Set it before the first [Recorder.Observe].
 	IsFromSetup func(manifest.Message) bool
 
-	eventReader *manifest.EventReader
-	orderFinder *manifest.OrderFinder
+	eventReader   *manifest.EventReader
+	countedEvents atomic.Pointer[manifest.EventReader] // nil if every message counts as a publish
+	orderFinder   *manifest.OrderFinder
 
 	// The compactor has a mutex of its own, so that the proxies do not wait while it compares large ledgers.
 	compactorMu sync.Mutex
@@ -268,15 +270,14 @@ func MessageOf(m *frame.Message) manifest.Message {
 	return manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}
 }
 
-// OtherMessageTest returns the function for [wire.Options.IsOtherMessage]. A message that the manifest's rules cannot
-// read may hold an event, so it is no other message.
-func (r *Recorder) OtherMessageTest(countsOnlyEvents bool) func(faults.Link, *frame.Message) bool {
-	if !countsOnlyEvents {
-		return nil
-	}
-	return func(link faults.Link, m *frame.Message) bool {
-		return !link.Is(faults.Consumer) && len(r.eventReader.Events(MessageOf(m))) == 0
-	}
+// CountOnlyEventsOf sets the rules for [Recorder.IsOtherMessage].
+func (r *Recorder) CountOnlyEventsOf(rules *manifest.EventReader) { r.countedEvents.Store(rules) }
+
+// IsOtherMessage implements [wire.Options.IsOtherMessage]. A message that the rules cannot read may hold an event, so it
+// is no other message.
+func (r *Recorder) IsOtherMessage(link faults.Link, m *frame.Message) bool {
+	rules := r.countedEvents.Load()
+	return rules != nil && !link.Is(faults.Consumer) && len(rules.Events(MessageOf(m))) == 0
 }
 
 func (r *Recorder) eventsIn(m *frame.Message) (events []properties.Carried) {

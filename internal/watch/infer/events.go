@@ -1,7 +1,6 @@
 package infer
 
 import (
-	"bytes"
 	"fmt"
 	"regexp"
 	"slices"
@@ -21,6 +20,8 @@ type Keys struct {
 	HandlerNames []string
 	// Finding says that the events have no id of their own which stays the same. It is empty if they have one.
 	Finding string
+	// LeftOut describes the messages that name an order and that When leaves out. It is empty if there are none.
+	LeftOut string
 	// OrdersWithEvent is the number of orders that a message has named.
 	OrdersWithEvent int
 }
@@ -51,11 +52,15 @@ func (s Seen) Infer(byAnswer bool) (k Keys) {
 	k.Committed, k.Pending = s.committed(rows, rows.Column), s.pending(outbox)
 	k.Each = s.findBundles(rows)
 	messages := split(s.Messages, k.Each.Value)
-	n, ok := s.findNaming(rows, messages)
-	if !ok {
+	n, isEvent := s.findOutboxEvents(rows, outbox, messages, k.Each.Value)
+	// Without a sign, a message counts as the event only once the relay has finished with the row.
+	isRowWaiting := len(outbox) > 0 && outbox[0].Table.isOutbox() && outbox[0].Table != rows.Table && k.Pending.Value == ""
+	if len(n.events) == 0 || isEvent == nil && isRowWaiting {
 		k.Order.Why = fmt.Sprintf("No field of the %d messages held the order's token, or a value of its row in %s.", len(messages), rows.Table.Name)
 		if len(messages) == 0 {
 			k.Order.Why = "No message was published."
+		} else if len(n.events) > 0 {
+			k.Order.Why = fmt.Sprintf("Messages named the orders in %s, but none had the id or the payload of a row in %s, and no such row was marked.", n.field.Rule, outbox[0].Table.Name)
 		}
 		k.ID.Why = "No event of an order was seen."
 		s.findHandlers(&k, rows, outbox)
@@ -72,7 +77,12 @@ func (s Seen) Infer(byAnswer bool) (k Keys) {
 		}
 	}
 	k.ID, k.Finding = ids.choose()
-	k.When = s.findCondition(rows, n, ids.events, messages, k.ID.Value)
+	events, others := s.separateOthers(rows, ids, k.ID.Value, messages, isEvent)
+	k.When = findCondition(events, others)
+	if other, ok := s.findNaming(rows, others); ok && k.When.Value != "" {
+		k.LeftOut = fmt.Sprintf("Other messages also name the orders, in %s. event.when leaves them out, so their loss is no failure.", other.field.Rule)
+		k.When.Why += " " + k.LeftOut
+	}
 	s.findEffects(&k, ids.naming)
 	return k
 }
@@ -91,7 +101,7 @@ func (s Seen) findNaming(rows OrderRows, messages []fieldrule.Message) (naming, 
 				}
 				n := naming{field: f, column: column}
 				for _, m := range messages {
-					isRepeat := slices.ContainsFunc(n.events, func(e event) bool { return e.Topic == m.Topic && e.Key == m.Key && bytes.Equal(e.Body, m.Body) })
+					isRepeat := slices.ContainsFunc(n.events, func(e event) bool { return isSameMessage(e.Message, m) })
 					if order := s.orderNamedBy(rows, column, find(f.Rule, m)); order >= 0 && !isRepeat {
 						n.events = append(n.events, event{m, order})
 					}
@@ -103,7 +113,7 @@ func (s Seen) findNaming(rows OrderRows, messages []fieldrule.Message) (naming, 
 	return best(found, func(n naming) []bool {
 		name := plainName(n.field.Name)
 		return []bool{
-			len(firstOfEachOrder(n.events)) == len(s.Orders), n.field.Rule != "body", len(n.events) == mostEvents, n.column == rows.Column,
+			n.field.Rule == s.OrderRule, len(firstOfEachOrder(n.events)) == len(s.Orders), n.field.Rule != "body", len(n.events) == mostEvents, n.column == rows.Column,
 			!strings.Contains(n.field.Rule, "["), name == plainName(n.column) || strings.Contains(name, "order") || strings.Contains(name, "aggregate"),
 		}
 	})
@@ -164,51 +174,4 @@ func split(messages []Message, each string) (events []fieldrule.Message) {
 		}
 	}
 	return events
-}
-
-var kindNamePattern = regexp.MustCompile(`(?i)type|event|kind|pattern|name|action`)
-
-// findCondition returns the condition that leaves out the messages which are no events of orders, or which the id's rule
-// cannot read. Without it, such a message would make the verdict unknown.
-func (s Seen) findCondition(rows OrderRows, n naming, events []event, messages []fieldrule.Message, idRule string) Key {
-	others := keep(messages, func(m fieldrule.Message) bool {
-		value := find(n.field.Rule, m)
-		// The rows of the earlier requests, with which the request was worked out, are orders too.
-		named := s.inserts(func(c Change) bool { return c.Table == rows.Table && valueOf(c.Row, n.column) == value })
-		return len(named) == 0 && s.orderNamedBy(rows, n.column, value) < 0 || find(idRule, m) == ""
-	})
-	others = keep(others, func(m fieldrule.Message) bool { return !isSameKind(events, m) })
-	if len(others) == 0 {
-		return Key{}
-	}
-	f, ok := best(keep(constantFields(events), func(f fieldrule.Field) bool {
-		return all(others, func(m fieldrule.Message) bool { return find(f.Rule, m) != f.Value })
-	}), func(f fieldrule.Field) []bool {
-		return []bool{f.Rule == "topic", f.Rule == "key", kindNamePattern.MatchString(f.Name), strings.HasPrefix(f.Rule, "body:")}
-	})
-	if !ok {
-		return Key{Why: fmt.Sprintf("%d messages were no events of orders, and no field told them apart.", len(others))}
-	}
-	if !plainValuePattern.MatchString(f.Value) {
-		f.Value = fmt.Sprintf("%q", f.Value)
-	}
-	return Key{f.Rule + " == " + f.Value, fmt.Sprintf("The service also published %d messages that this condition leaves out.", len(others))}
-}
-
-var plainValuePattern = regexp.MustCompile(`^[\w./:-]+$`)
-
-// constantFields returns the fields that have the same value in all events.
-func constantFields(events []event) []fieldrule.Field {
-	return keep(fieldrule.List(events[0].Message), func(f fieldrule.Field) bool {
-		return all(events, func(e event) bool { return find(f.Rule, e.Message) == f.Value })
-	})
-}
-
-// isSameKind reports whether a message has the same fields as the orders' first events, and the same topic and type.
-func isSameKind(events []event, m fieldrule.Message) bool {
-	first := firstOfEachOrder(events)
-	return all(fieldrule.List(first[0].Message), func(f fieldrule.Field) bool { return find(f.Rule, m) != "" }) &&
-		all(constantFields(first), func(f fieldrule.Field) bool {
-			return f.Rule != "topic" && f.Rule != "key" && !kindNamePattern.MatchString(f.Name) || find(f.Rule, m) == f.Value
-		})
 }

@@ -19,6 +19,10 @@ type Seen struct {
 	Orders   []Order
 	Changes  []Change
 	Messages []Message
+	// RelayMessages are those of the Messages that a separate relay has published.
+	RelayMessages []Message
+	// OrderRule is the user's rule for the order of an event, or "".
+	OrderRule string
 	// Repeat holds the message at which the publisher was killed, followed by the messages after its restart.
 	Repeat []Message
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -168,7 +169,8 @@ func (l *Log) WhyUnreadable() string {
 	if len(l.unreadableMessages) == 0 {
 		return ""
 	}
-	return "the broker's log holds messages whose order could not be read: " + l.unreadableMessages[0].Unread
+	return "the broker's log holds messages whose order could not be read: " + strings.ReplaceAll(l.unreadableMessages[0].Unread, "\n", "; ") +
+		"; if they are no events, leave them out with event.when"
 }
 
 // WhyIncomplete returns a reason if messages have disappeared from the broker's log. Such a trial cannot pass,
