@@ -70,6 +70,19 @@ type idlePeriod struct {
 	end      time.Duration
 }
 
+// newIdlePeriod returns the period of the requests. If no statement comes twice, they are the steps of one poll, such as
+// the release of old claims and the next claim, and the pauses between them are no poll intervals.
+func newIdlePeriod(requests []history.Exchange, end time.Duration) idlePeriod {
+	p, isSeen := idlePeriod{end: end}, map[uint32]bool{}
+	for _, x := range requests {
+		p.requests, isSeen[x.Reply.Wire.SQL] = append(p.requests, x.Request.At), true
+	}
+	if len(isSeen) == len(requests) {
+		p.requests = p.requests[len(requests)-1:]
+	}
+	return p
+}
+
 // wakeUpTime is how soon after an order a poll of the same process may have been caused by that order.
 const wakeUpTime = 100 * time.Millisecond
 
@@ -80,10 +93,10 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 	if poll == "" {
 		return nil
 	}
-	requestsByInstance := map[string][]time.Duration{}
+	requestsByInstance := map[string][]history.Exchange{}
 	endPeriod := func(instance string, at time.Duration) {
 		if requests := requestsByInstance[instance]; len(requests) > 0 {
-			periods = append(periods, idlePeriod{requests, at})
+			periods = append(periods, newIdlePeriod(requests, at))
 		}
 		delete(requestsByInstance, instance)
 	}
@@ -96,7 +109,7 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 			if v.Publisher() == faults.App && e.At-lastAnswerAt < wakeUpTime {
 				endPeriod(x.Instance(), e.At)
 			}
-			requestsByInstance[x.Instance()] = append(requestsByInstance[x.Instance()], e.At)
+			requestsByInstance[x.Instance()] = append(requestsByInstance[x.Instance()], x)
 			if !label.Of(x.Label).IsIdle() {
 				endPeriod(x.Instance(), e.At)
 			}

@@ -55,6 +55,17 @@ func TestPollIntervalIsMeasuredFromPollToPoll(t *testing.T) {
 			}
 		}
 	}
+	releasesAndClaims := func(claim string) func(*timeline) {
+		return func(l *timeline) {
+			for i := range time.Duration(3) {
+				for step, statement := range []string{"update outbox idle", claim} {
+					l.at(i*500*ms+time.Duration(step)*7*ms, func() {
+						l.open("relay.0/postgres").exchange(statement, func(w *properties.Wire) { w.SQL = uint32(step) })
+					})
+				}
+			}
+		}
+	}
 	wokenByOrders := func(l *timeline) {
 		for i := range time.Duration(5) {
 			l.place(i*30*ms, "select customers idle")
@@ -77,6 +88,8 @@ func TestPollIntervalIsMeasuredFromPollToPoll(t *testing.T) {
 	}{
 		"a poll of several statements":     {"relay", inBursts(3), 800 * ms, 300 * ms},
 		"one poll of several statements":   {"relay", inBursts(1), 200 * ms, 0},
+		"two steps that always find work":  {"relay", releasesAndClaims("update outbox"), 1010 * ms, 0},
+		"two steps that find nothing":      {"relay", releasesAndClaims("update outbox idle"), 1010 * ms, 500 * ms},
 		"a relay that orders wake":         {"app", wokenByOrders, 125 * ms, 0},
 		"a relay that its timer wakes too": {"app", func(l *timeline) { wokenByOrders(l); l.ask(5122*ms, "app.0", idle) }, 5200 * ms, 5000 * ms},
 		"statements of the start":          {"app", func(l *timeline) { startsAndAsks(l, 40*ms) }, 50 * ms, 0},
