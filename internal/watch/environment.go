@@ -55,13 +55,15 @@ func (in *Init) applyEnvTo(key string, command []string, target *map[string]stri
 
 var jvmSettingPattern = regexp.MustCompile(`\bJAVA_TOOL_OPTIONS=|-XX:TieredStopAtLevel=|-XX:[+-]TieredCompilation|-Xint\b`)
 
+func isJava(command []string) bool { return len(command) > 0 && path.Base(command[0]) == "java" }
+
 // isJVMWithDefaultCompiler reports whether the command is java, and nobody has chosen its compiler or set JAVA_TOOL_OPTIONS.
 func isJVMWithDefaultCompiler(command []string, env map[string]string) bool {
 	settings := slices.Concat(command, os.Environ())
 	for name, value := range env {
 		settings = append(settings, name+"="+value)
 	}
-	return path.Base(command[0]) == "java" && !slices.ContainsFunc(settings, jvmSettingPattern.MatchString)
+	return isJava(command) && !slices.ContainsFunc(settings, jvmSettingPattern.MatchString)
 }
 
 // addVariable sets a variable unless it is set already, and reports whether it did.

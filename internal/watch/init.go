@@ -66,6 +66,10 @@ func (in *Init) Prepare(isolates bool) {
 		m.Broker.Kind = string(in.Folder.Broker)
 		in.Draft.Note(Broker.Key(), "%s names this broker.", in.Folder.BrokerSource)
 	}
+	if isJava(m.App.Start) {
+		m.App.ReadyWithin = 120
+		in.Draft.Note("app.ready-within", "A JVM may need more than the default of 30 seconds, above all while other trials start.")
+	}
 	if m.Isolate = isolates; isolates {
 		in.Draft.Note("isolate", "Each process has a network of its own, in which its usual addresses lead to the trial's servers and nothing else can be reached.")
 		m.App.Port, in.untriedRelays = in.port, in.Folder.Relays

@@ -126,3 +126,16 @@ func TestAJVMGetsTheQuickCompilerUnlessTheUserHasChosen(t *testing.T) {
 		t.Error("the inherited options are replaced")
 	}
 }
+
+func TestOnlyAJVMGetsMoreTimeToStart(t *testing.T) {
+	for command, want := range map[string]bool{"java -jar a.jar": true, "./service": false} {
+		in := preparedInit(t, true, nil)
+		if err := in.Set(Start, command); err != nil {
+			t.Fatal(err)
+		}
+		in.Prepare(true)
+		if text := string(in.Draft.Render("outbox.yaml")); strings.Contains(text, "ready-within: 120\n") != want {
+			t.Errorf("%s gets the manifest\n%s", command, text)
+		}
+	}
+}
