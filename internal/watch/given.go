@@ -76,7 +76,11 @@ func (in *Init) parse(part Part, text string) (err error) {
 	case Request, Order:
 		return in.parseOrder(text)
 	case Setup:
-		return in.parseSetup(text)
+		steps, err := parseSetup(manifest.Folder(in.dir), text)
+		if err != nil {
+			return err
+		}
+		m.Setup = append(m.Setup, steps...)
 	case Service:
 		return in.parseService(text)
 	case Ready:

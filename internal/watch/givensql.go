@@ -18,7 +18,7 @@ func (in *Init) parseSchema(text string) error {
 	if !in.isGiven[Schema.Key()] || text == "none" {
 		*schema = manifest.Schema{}
 	}
-	files, err := in.findSQLFiles(text)
+	files, err := findSQLFiles(manifest.Folder(in.dir), text)
 	switch {
 	case err != nil || text == "none":
 	case len(schema.Run) > 0 || schema.ByApp:
@@ -34,34 +34,34 @@ func (in *Init) parseSchema(text string) error {
 	return err
 }
 
-// parseSetup reads one --setup, which is SQL, SQL files, or a request.
-func (in *Init) parseSetup(text string) error {
-	steps := &in.Draft.Manifest.Setup
+// parseSetup returns the steps of one --setup, which is SQL, SQL files, or a request.
+func parseSetup(folder fs.FS, text string) (steps []manifest.SetupStep, _ error) {
 	if sql, isSQL := strings.CutPrefix(text, "sql "); isSQL {
-		*steps = append(*steps, manifest.SetupStep{SQL: sql})
-		return nil
+		return []manifest.SetupStep{{SQL: sql}}, nil
 	}
-	files, err := in.findSQLFiles(text)
+	files, err := findSQLFiles(folder, text)
+	if err != nil {
+		return nil, err
+	}
+	if len(files) == 0 {
+		parsed, err := request.Parse(text)
+		return []manifest.SetupStep{{Request: parsed.Request}}, err
+	}
 	for _, file := range files {
-		sql, err := fs.ReadFile(manifest.Folder(in.dir), file)
+		sql, err := fs.ReadFile(folder, file)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		*steps = append(*steps, manifest.SetupStep{SQL: manifest.Escape(string(yamlfile.ToUTF8(sql)))})
+		steps = append(steps, manifest.SetupStep{SQL: manifest.Escape(string(yamlfile.ToUTF8(sql)))})
 	}
-	if err != nil || len(files) > 0 {
-		return err
-	}
-	parsed, err := request.Parse(text)
-	*steps = append(*steps, manifest.SetupStep{Request: parsed.Request})
-	return err
+	return steps, nil
 }
 
 // findSQLFiles returns the files of a text whose words are all SQL files, patterns for them, or folders with them.
 // For any other text it returns no file.
-func (in *Init) findSQLFiles(text string) (files []string, err error) {
+func findSQLFiles(folder fs.FS, text string) (files []string, err error) {
 	for _, word := range request.SplitPaths(text) {
-		found := hints.SQLFiles(manifest.Folder(in.dir), word)
+		found := hints.SQLFiles(folder, word)
 		switch isSQL := strings.HasSuffix(strings.ToLower(word), ".sql"); {
 		case isSQL && !strings.ContainsAny(word, "*?["):
 			files = append(files, word) // the manifest reports a missing file

@@ -151,16 +151,6 @@ func (d *Database) TableAndChildTables(ctx context.Context, table string) (names
 	return names, nil
 }
 
-// PrimaryKeys returns the columns of each table's primary key, by the table's name without its schema.
-func (d *Database) PrimaryKeys(ctx context.Context) (columnsByTable map[string][]string, err error) {
-	const query = `SELECT jsonb_object_agg(relname, ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (indkey)))
-		FROM pg_index JOIN pg_class ON pg_class.oid = indrelid WHERE indisprimary AND relnamespace::regnamespace::text !~ '^pg_'`
-	if err := d.Conn().QueryRow(ctx, query).Scan(&columnsByTable); err != nil {
-		return nil, fmt.Errorf("list the primary keys: %w", err)
-	}
-	return columnsByTable, nil
-}
-
 var (
 	// decodedRowPattern matches a row as test_decoding prints it. A value may contain line breaks.
 	decodedRowPattern = regexp.MustCompile(`(?s)^table (.+?): (INSERT|UPDATE|DELETE|TRUNCATE): (.*)$`)
