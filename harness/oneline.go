@@ -26,7 +26,7 @@ func OneLine(target targets.Target, line, run string, o Options) (scenario.Scena
 	var names []string
 	for _, known := range plan.Runs(sweep.TargetShape(target.WithDefaults(), o.Orders)) {
 		if known.Name == cmp.Or(run, plan.RunStepwise) {
-			known.Scenario.Faults, known.Scenario.CountOnlyEvents = list, sweep.CountsOnlyEvents(target)
+			known.Scenario.Faults = list
 			return known.Scenario, nil
 		}
 		names = append(names, known.Name)

@@ -33,8 +33,9 @@ type replayCommand struct {
 	replayCount    int
 	targetOverride string
 	// These two fields choose the workload when the faults are written directly on the command line.
-	orderCount   int
-	runFlagValue string
+	orderCount       int
+	runFlagValue     string
+	countsOnlyEvents bool
 }
 
 func newReplayCommand(a *cliApp) *cobra.Command {
@@ -64,6 +65,7 @@ same orders as a recorded run of outboxtest run.`,
 	set.IntVar(&c.replayCount, "times", 1, "run the scenario `N` times, at most 10000")
 	set.StringVar(&c.targetOverride, "target", "", "run the scenario on `TARGET`, a built-in target or the path of a manifest, instead of the target in the file")
 	set.BoolVar(&c.serverFlags.unvalidatedOptions.AllowWarnings, "allow-warnings", false, "report a stall on a silent connection as a warning, as run does, unless the target claims survives-silent-connections")
+	set.BoolVar(&c.countsOnlyEvents, "count-only-events", false, "number the publishes as a run does, without the messages that event.when leaves out, if SCENARIO is one line")
 	set.IntVar(&c.orderCount, "orders", 3, "place `N` orders, if SCENARIO is one line")
 	set.StringVar(&c.runFlagValue, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(validRunFlagValues(), ", "))
 	return cmd
@@ -148,9 +150,10 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 			return target, sc, err
 		}
 		sc, err = harness.OneLine(target, source, c.runFlagValue, o)
+		sc.CountOnlyEvents = c.countsOnlyEvents
 		return target, sc, err
 	}
-	for _, flag := range []string{"orders", "run"} {
+	for _, flag := range []string{"orders", "run", "count-only-events"} {
 		if cmd.Flags().Changed(flag) {
 			return target, sc, exit.BadInput("--%s is for a fault on one line, and %s is a file with its own workload: leave the flag out", flag, source)
 		}

@@ -116,5 +116,8 @@ func (c *replayCommand) commandLine(source string) string {
 	if isFaultTextRatherThanPath(source) {
 		words = append(words, "--run", c.runFlagValue, "--orders", strconv.Itoa(c.orderCount))
 	}
+	if c.countsOnlyEvents {
+		words = append(words, "--count-only-events")
+	}
 	return report.ShellCommand(words...)
 }

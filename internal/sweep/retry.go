@@ -61,8 +61,10 @@ func (p trialPurpose) isChain(s scenario.Scenario) bool {
 // transactions did not overlap as planned, the attempt is repeated once, and the two count as one attempt.
 func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p trialPurpose, o trial.Options) (triage.Trial, error) {
 	r := w.run
-	if p != purposeReplay { // a stored scenario keeps the numbers that it was written with
-		s.CountOnlyEvents = CountsOnlyEvents(r.Target)
+	// A fault that is meant for an event must not hit a heartbeat. Recordings and the faults that are planned from them
+	// count alike. Any other faults keep the numbers that they were written with.
+	if len(s.AllFaults()) == 0 || p != purposeReplay && p != purposeGeneral {
+		s.CountOnlyEvents = r.Target.Event.When != ""
 	}
 	// If similar faults have already caused well-known violations, this trial may report a missing event after a
 	// much shorter wait.

@@ -50,7 +50,3 @@ func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	}
 	return nil
 }
-
-// CountsOnlyEvents returns [scenario.Scenario.CountOnlyEvents] for the scenarios that outboxtest makes for the target.
-// Without it, a fault that is meant for an event could hit a heartbeat or the message of a job queue.
-func CountsOnlyEvents(t targets.Target) bool { return t.Event.When != "" }

@@ -159,7 +159,11 @@ func (w Worker) ReplayCommand(s scenario.Scenario) string {
 		if len(s.Faults) == 0 {
 			return report.ShellCommand("run", target, "--orders", orders)
 		}
-		return report.ShellCommand("replay", faults.FormatFaults(s.Faults), "--target", target, "--run", run.Name, "--orders", orders)
+		words := []string{"replay", faults.FormatFaults(s.Faults), "--target", target, "--run", run.Name, "--orders", orders}
+		if s.CountOnlyEvents {
+			words = append(words, "--count-only-events")
+		}
+		return report.ShellCommand(words...)
 	}
 	return ""
 }
