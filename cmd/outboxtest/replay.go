@@ -32,7 +32,7 @@ type replayCommand struct {
 	outputFlags    output.Flags
 	replayCount    int
 	targetOverride string
-	// These two fields choose the workload when the faults are written directly on the command line.
+	// These fields complete the scenario when the faults are written directly on the command line.
 	orderCount       int
 	runFlagValue     string
 	countsOnlyEvents bool

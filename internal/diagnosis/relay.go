@@ -86,7 +86,7 @@ func (e missingEvent) explain() Step {
 	switch {
 	case slices.ContainsFunc(e.brokerTraffic.errors, isSubjectsOverlapError):
 		return e.wrongStep(relay+" could not create its stream", streamConflictAdvice)
-	case slices.ContainsFunc(e.brokerTraffic.errors, isBrokerLoginError) && e.brokerTraffic.countByLabel[label.Publish] == 0: // checked first, because the relay may connect to Postgres only afterwards
+	case slices.ContainsFunc(e.brokerTraffic.errors, isBrokerLoginError) && e.brokerTraffic.countByLabel[label.Publish]+e.brokerTraffic.countByLabel[label.PublishOther] == 0: // checked first, because the relay may connect to Postgres only afterwards
 		return e.wrongStep(relay+" connected to the broker, but the broker did not accept it", brokerLoginAdvice(brokers.Of(o.manifest.Broker.Kind)))
 	case e.brokerTraffic.wasConnected && !e.brokerTraffic.hasTraffic:
 		return e.wrongStep(relay+" "+sentNoRequest, sentNoRequestAdvice).markCertainIf(e.keepsFindingRows())

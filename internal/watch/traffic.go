@@ -76,8 +76,11 @@ func (t *traffic) observe(o wire.Observation) {
 // noteError keeps an error of PostgreSQL that says that a table is missing. The caller holds the lock.
 func (t *traffic) noteError(text string) {
 	const undefinedTable, undefinedSchema = "42P01", "3F000"
-	if strings.Contains(text, undefinedTable) || strings.Contains(text, undefinedSchema) {
-		t.missingTableError = text
+	for _, code := range []string{undefinedTable, undefinedSchema} {
+		// The proxies put the code first, and pgx puts it last. Anywhere else it may be a part of a value.
+		if strings.HasPrefix(text, code) || strings.HasSuffix(text, "(SQLSTATE "+code+")") {
+			t.missingTableError = text
+		}
 	}
 }
 
