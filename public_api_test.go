@@ -55,18 +55,14 @@ func TestTheDocsListEveryImportablePackage(t *testing.T) {
 
 // Every type in a public signature or field is exported by a public package, so that users can name it.
 func TestThePublicAPIUsesOnlyExportedTypes(t *testing.T) {
-	dependOnAllFolders(t)
-	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes | packages.NeedExportFile}, publicPackages(t)...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	loaded := loadPublicPackages(t)
 	nameable := map[*types.TypeName]bool{}
-	for _, object := range exported(t, loaded) {
+	for _, object := range exported(loaded) {
 		if named, ok := types.Unalias(object.Type()).(*types.Named); ok {
 			nameable[named.Obj()] = true
 		}
 	}
-	for _, object := range exported(t, loaded) {
+	for _, object := range exported(loaded) {
 		for _, named := range namedBy(object) {
 			if strings.HasPrefix(named.Pkg().Path(), module) && !nameable[named] {
 				t.Errorf("%s.%s names %s.%s, which no public package exports", object.Pkg().Path(), object.Name(), named.Pkg().Path(), named.Name())
@@ -75,12 +71,25 @@ func TestThePublicAPIUsesOnlyExportedTypes(t *testing.T) {
 	}
 }
 
-func exported(t *testing.T, loaded []*packages.Package) (list []types.Object) {
+// loadPublicPackages returns the public packages with their types, sorted by path.
+func loadPublicPackages(t *testing.T) []*packages.Package {
 	t.Helper()
+	dependOnAllFolders(t)
+	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes | packages.NeedExportFile}, publicPackages(t)...)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, p := range loaded {
 		if len(p.Errors) > 0 || p.Types == nil {
 			t.Fatalf("load %s: %v", p.ID, p.Errors)
 		}
+	}
+	slices.SortFunc(loaded, func(a, b *packages.Package) int { return strings.Compare(a.PkgPath, b.PkgPath) })
+	return loaded
+}
+
+func exported(loaded []*packages.Package) (list []types.Object) {
+	for _, p := range loaded {
 		for _, name := range p.Types.Scope().Names() {
 			if object := p.Types.Scope().Lookup(name); object.Exported() {
 				list = append(list, object)
