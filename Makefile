@@ -7,9 +7,9 @@ FUZZTIME ?= 20s
 # The packages whose tests need a container engine (build tag "containers"). These tests
 # take the images from OUTBOXTEST_TEST_POSTGRES_IMAGES (two, with a space between them),
 # OUTBOXTEST_TEST_NATS_IMAGE, ..._RABBITMQ_IMAGE and ..._KAFKA_IMAGE. The default is the official images.
-CONTAINERS := ./harness ./internal/engine ./internal/stack/...
+CONTAINERS := ./test/e2e ./internal/host/engine ./internal/servers/...
 # The packages that start no goroutine, and whose tests take many times as long with the race detector. Only `make whole` uses it on them.
-SEQUENTIAL := . ./internal/plan/... ./internal/watch/infer ./internal/watch/hints ./internal/watch/request ./internal/watch/draft ./internal/outlook ./internal/story ./properties/...
+SEQUENTIAL := ./test/repository ./internal/sweep/plan/... ./internal/onboard/watch/infer ./internal/onboard/watch/hints ./internal/onboard/watch/request ./internal/onboard/watch/draft ./internal/history/outlook ./internal/explain/story ./properties/...
 # Flags of outboxtest run for `make sweep-reference`.
 REFERENCE ?=
 # The check that runs before the tests. CI leaves it out, because its linters include go vet.
@@ -66,13 +66,13 @@ test: ## vet, and the tests on real servers with the race detector; installs wha
 	@.ci/needs
 	$(VET)
 	go test -vet=off $(TESTFLAGS) $(SEQUENTIAL)
-	@# ./harness comes first because it takes as long as all other packages together.
-	$(race_test) -timeout 40m $(TESTFLAGS) ./harness $$(go list ./... | grep -vxF "$$(go list $(SEQUENTIAL))")
+	@# ./test/e2e comes first because it takes as long as all other packages together.
+	$(race_test) -timeout 40m $(TESTFLAGS) ./test/e2e $$(go list ./... | grep -vxF "$$(go list $(SEQUENTIAL))")
 
 .PHONY: whole
 whole: ## make test, plus the slow tests with the build tag "whole"; runs every night
 	@.ci/needs
-	$(race_test) -tags whole -count=1 -timeout 2h $(TESTFLAGS) ./harness ./...
+	$(race_test) -tags whole -count=1 -timeout 2h $(TESTFLAGS) ./test/e2e ./...
 
 .PHONY: sweep-reference
 sweep-reference: build ## a full sweep of the reference outbox, which must pass: it catches new false alarms
@@ -87,11 +87,11 @@ test-containers: ## the tests that need a container engine: servers and roles in
 
 .PHONY: test-container-servers
 test-container-servers: ## only the container tests with Postgres, NATS and RabbitMQ in containers
-	go test -race -vet=off -tags containers -count=1 -timeout 10m -run Container $(TESTFLAGS) ./internal/stack ./internal/stack/postgres ./internal/stack/natsbroker ./internal/stack/rabbitbroker
+	go test -race -vet=off -tags containers -count=1 -timeout 10m -run Container $(TESTFLAGS) ./internal/servers/stack ./internal/servers/database/postgres ./internal/servers/destination/natsbroker ./internal/servers/destination/rabbitbroker
 
 .PHONY: test-browser
 test-browser: ## the HTML report in headless Chrome or Chromium, which is on the PATH or named by CHROMIUM
-	go test -tags browser -count=1 -v -run Browser ./internal/report
+	go test -tags browser -count=1 -v -run Browser ./internal/explain/report
 
 .PHONY: api
 api: ## compare the public packages with the last release
@@ -116,24 +116,24 @@ fuzz: ## fuzz every decoder and file format for FUZZTIME each
 	done
 
 .PHONY: bench
-bench: ## print the speed benchmarks as ratios; docs/benchmarks.md explains them
+bench: ## print the speed benchmarks as ratios; docs/internals/benchmarks.md explains them
 	@echo '== One operation: decoders, processes, our toxic'
-	go test -run '^$$' -bench . -benchmem ./internal/proc ./internal/wire/pgwire ./internal/wire/natswire
+	go test -run '^$$' -bench . -benchmem ./internal/host/proc ./internal/wire/pgwire ./internal/wire/natswire
 	go test -run '^$$' -bench Query -benchmem ./internal/wire
 	@echo '== A proxy: ours against a stock Toxiproxy and none'
 	go test -run '^$$' -bench 'RoundTrip|Rows|Pgbench' -benchtime 1x -timeout 1h ./internal/wire
 	@echo '== A trial: through our proxies against a stock Toxiproxy and none'
-	go test -run '^$$' -bench Proxies -benchtime 1x -timeout 1h ./harness
+	go test -run '^$$' -bench Proxies -benchtime 1x -timeout 1h ./test/e2e
 	@echo '== Trials: the harness against the floor'
-	go test -run '^$$' -bench Floor -benchtime 1x -timeout 1h ./harness
+	go test -run '^$$' -bench Floor -benchtime 1x -timeout 1h ./test/e2e
 	@echo '== Where the time of a trial goes'
-	go test -run '^$$' -bench Phases -benchtime 1x -timeout 1h ./harness
+	go test -run '^$$' -bench Phases -benchtime 1x -timeout 1h ./test/e2e
 	@echo '== The sweep against the number of orders'
-	go test -run '^$$' -bench Growth -benchtime 1x -timeout 1h ./harness
+	go test -run '^$$' -bench Growth -benchtime 1x -timeout 1h ./test/e2e
 	@echo '== A backlog ten times as large'
-	go test -run '^$$' -bench Backlog -benchtime 1x -timeout 1h ./harness
+	go test -run '^$$' -bench Backlog -benchtime 1x -timeout 1h ./test/e2e
 	@echo '== The time of check against the number of orders'
-	go test -run '^$$' -bench Check/batch -benchtime 1x -timeout 1h ./harness
+	go test -run '^$$' -bench Check/batch -benchtime 1x -timeout 1h ./test/e2e
 	@echo '== Trials to the first violation: make bench-search, which takes longer than all of this'
 
 .PHONY: bench-sweeps
@@ -147,7 +147,7 @@ bench-sweeps: build ## seconds, processor seconds and process starts of a whole 
 
 .PHONY: bench-search
 bench-search: ## how many trials until each mutant is caught: sweep, random moments, random times
-	go test -run '^$$' -bench Search -benchtime 1x -timeout 12h ./harness
+	go test -run '^$$' -bench Search -benchtime 1x -timeout 12h ./test/e2e
 
 .PHONY: soak
 soak: build ## sweep every reference on NATS and run SOAK random scenarios from SEED; all must pass
@@ -179,30 +179,30 @@ replays: build ## find the failures of each mutant on NATS (or of MUTANTS), and 
 
 .PHONY: flat
 flat: ## a run of FLAT trials: memory, goroutines, files, processes and databases must not grow
-	OUTBOXTEST_FLAT_TRIALS=$(FLAT) go test -tags whole -count=1 -v -timeout 60m -run '^TestALongRunIsFlat$$' ./harness
+	OUTBOXTEST_FLAT_TRIALS=$(FLAT) go test -tags whole -count=1 -v -timeout 60m -run '^TestALongRunIsFlat$$' ./test/e2e
 
 .PHONY: third-party third-party-one
 third-party: build ## sweep real libraries and update the table in targets/thirdparty/README.md
-	go run ./targets/thirdparty/table -- $(THIRDPARTY)
+	go run ./tools/thirdparty -- $(THIRDPARTY)
 
 third-party-one: build ## sweep one library: NAME=river
-	go run ./targets/thirdparty/table -only '$(NAME)' -- $(THIRDPARTY)
+	go run ./tools/thirdparty -only '$(NAME)' -- $(THIRDPARTY)
 
 .PHONY: findings
-findings: build ## replay each finding and its fix, and update docs/findings.md. NAME=river for one target, MISSING=1 for the unconfirmed, ONCE=1 for one replay
-	go run ./targets/thirdparty/table -findings docs/findings.md -only '$(NAME)' $(if $(MISSING),-missing) $(if $(ONCE),-once) -- $(FINDINGS)
+findings: build ## replay each finding and its fix, and update targets/thirdparty/findings.md. NAME=river for one target, MISSING=1 for the unconfirmed, ONCE=1 for one replay
+	go run ./tools/thirdparty -findings targets/thirdparty/findings.md -only '$(NAME)' $(if $(MISSING),-missing) $(if $(ONCE),-once) -- $(FINDINGS)
 
 .PHONY: recall
-recall: build ## which known bugs --quick and the whole sweep find; updates docs/recall.md. It measures the mutants, or NAME=losses, all, none, river; DEPTH=whole
-	go run ./targets/thirdparty/table -recall docs/recall.md -only '$(NAME)' -depth '$(DEPTH)' -build "$$(git describe --always 2>/dev/null)" -- $(RECALL)
+recall: build ## which known bugs --quick and the whole sweep find; updates targets/thirdparty/recall.md. It measures the mutants, or NAME=losses, all, none, river; DEPTH=whole
+	go run ./tools/thirdparty -recall targets/thirdparty/recall.md -only '$(NAME)' -depth '$(DEPTH)' -build "$$(git describe --always 2>/dev/null)" -- $(RECALL)
 
 .PHONY: brokers
-brokers: build ## run the references and mutants on each broker and update the table in docs/brokers.md
-	go run ./docs/brokertable ./outboxtest docs/brokers.md
+brokers: build ## run the references and mutants on each broker and update the table in docs/destinations/README.md
+	go run ./tools/brokertable ./outboxtest docs/destinations/README.md
 
 .PHONY: clients
 clients: ## check that SQS and Kafka clients in other languages stay behind the proxies; needs npm, pip and mvn
-	go test -tags clients -count=1 -v -run '^TestClients$$' ./internal/stack
+	go test -tags clients -count=1 -v -run '^TestClients$$' ./internal/servers/stack
 
 .PHONY: busy
 busy: ## run the main job on an overloaded machine; the verdicts must stay the same

@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-var update = flag.Bool("update", false, "write reference.md anew")
+var update = flag.Bool("update", false, "write reference/rules.md anew")
 
 func TestTheReferenceIsThatOfTheCode(t *testing.T) {
 	var b strings.Builder
@@ -39,11 +39,11 @@ func TestTheReferenceIsThatOfTheCode(t *testing.T) {
 		item(c.Name, c.Fix)
 	}
 	if *update {
-		if err := os.WriteFile("reference.md", []byte(b.String()), 0o644); err != nil {
+		if err := os.WriteFile("reference/rules.md", []byte(b.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if page, err := os.ReadFile("reference.md"); err != nil || string(page) != b.String() {
-		t.Errorf("reference.md is out of date: go test ./docs -update (%v)", err)
+	if page, err := os.ReadFile("reference/rules.md"); err != nil || string(page) != b.String() {
+		t.Errorf("reference/rules.md is out of date: go test ./docs -update (%v)", err)
 	}
 }

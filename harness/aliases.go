@@ -1,11 +1,11 @@
 package harness
 
 import (
-	"github.com/outboxtest/outboxtest/internal/diagnosis"
-	"github.com/outboxtest/outboxtest/internal/doctor"
-	"github.com/outboxtest/outboxtest/internal/isolate"
-	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/story"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/explain/story"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 )
@@ -22,7 +22,7 @@ type (
 // InputError says that the options, the target or the scenario are invalid.
 type InputError = sweep.InputError
 
-// These are the parts of a [Result]. The file docs/json.md describes each of them.
+// These are the parts of a [Result]. The file docs/reference/json.md describes each of them.
 type (
 	Points      = report.Points
 	Quick       = report.Quick

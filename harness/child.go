@@ -6,8 +6,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/roles"
-	"github.com/outboxtest/outboxtest/internal/session"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/internal/trial/roles"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

@@ -10,11 +10,11 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/incident"
-	"github.com/outboxtest/outboxtest/internal/plan"
-	"github.com/outboxtest/outboxtest/internal/session"
-	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/incident"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -48,7 +48,7 @@ type Options struct {
 	// says what the plan left to the whole sweep. The plan chooses its own orders, points and second faults, so
 	// Quick cannot be combined with Orders, Points or [DepthPairs]. Faults may list only kill, cut and refuse.
 	Quick bool
-	// Incidents replaces the sweep with stories from production, such as a failover or a backlog (docs/incidents.md).
+	// Incidents replaces the sweep with stories from production, such as a failover or a backlog (docs/guides/incidents.md).
 	// Each story has its own orders and faults, so Incidents cannot be combined with the options that choose cells or
 	// random scenarios.
 	Incidents bool

@@ -8,8 +8,12 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/targets"
+	"github.com/outboxtest/outboxtest/targets/reference/polling"
 )
+
+func TestMain(m *testing.M) { Main(m, builtin.TargetsWithoutManifests()...) }
 
 func TestScenarioFilesAreThoseOfTheFolder(t *testing.T) {
 	dir := t.TempDir()
@@ -61,7 +65,22 @@ func TestAFileIsForItsTarget(t *testing.T) {
 // A file that fails again is reported with its evidence. A file whose points no longer exist does not pass. A file
 // for another target is refused, with the fix.
 func TestFilesAreReplayed(t *testing.T) {
-	s := borrowSession(t)
+	if testing.Short() {
+		t.Skip("needs a server")
+	}
+	s, err := Open(t.Context(), Options{Jobs: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	}()
+	const oneOrder = "workload:\n  - place: {order: o1, customer: c1}\n"
+	killAt := func(point string) string { return oneOrder + "faults:\n  - {at: '" + point + "', do: kill}\n" }
+	reference := polling.Target()
+	mutant, _ := builtin.Find("save-then-send")
 	file := func(text string) string {
 		t.Helper()
 		path := filepath.Join(t.TempDir(), "found.yaml")
@@ -70,25 +89,25 @@ func TestFilesAreReplayed(t *testing.T) {
 		}
 		return path
 	}
-	lost := file(withFaults(oneOrder, faultAt(`app.0/postgres "commit" #1 unanswered`, "kill")))
+	lost := file(killAt(`app.0/postgres "commit" #1 unanswered`))
 	o := Options{Out: t.TempDir()}
 
-	wrong, err := s.replayFile(t.Context(), reference(t), lost, o)
+	wrong, err := s.replayFile(t.Context(), reference, lost, o)
 	if err != nil || len(wrong) > 0 {
 		t.Errorf("the reference: %v, %v", wrong, err)
 	}
-	wrong, err = s.replayFile(t.Context(), findBuiltin(t, "save-then-send").Target, lost, o)
+	wrong, err = s.replayFile(t.Context(), mutant.Target, lost, o)
 	reported := strings.Join(wrong, "\n")
 	if err != nil || !strings.Contains(reported, "found.yaml fails: 1 of 1") || !strings.Contains(reported, "o1 was committed and its event never reached") ||
 		!strings.Contains(reported, `app.0/postgres "commit" #1`) {
 		t.Errorf("the mutant: %v\n%s", err, reported)
 	}
-	gone := file(withFaults(oneOrder, faultAt(`app.0/postgres "insert gone" #1 before`, "kill")))
-	wrong, err = s.replayFile(t.Context(), reference(t), gone, o)
+	gone := file(killAt(`app.0/postgres "insert gone" #1 before`))
+	wrong, err = s.replayFile(t.Context(), reference, gone, o)
 	if err != nil || len(wrong) == 0 || !strings.Contains(wrong[0], "shows nothing: if the outbox has changed") {
 		t.Errorf("a point that no longer exists: %v, %v", wrong, err)
 	}
-	_, err = s.replayFile(t.Context(), reference(t), file("target: another\n"+oneOrder), o)
+	_, err = s.replayFile(t.Context(), reference, file("target: another\n"+oneOrder), o)
 	if err == nil || !strings.Contains(err.Error(), "is for the target another, and this test is of polling: leave its line target out") {
 		t.Errorf("a file for another target: %v", err)
 	}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
 )
 
 // Shard selects one part of a sweep's cells. Its field Of is the number of parts, and its field Index is the

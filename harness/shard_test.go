@@ -18,14 +18,3 @@ func TestParseShard(t *testing.T) {
 		}
 	}
 }
-
-// cellStatuses returns the status and the reason of each cell in a result.
-func cellStatuses(r Result) map[string]string {
-	all := map[string]string{}
-	for _, row := range r.Matrix {
-		for _, c := range row.Cells {
-			all[row.Run+row.After+": "+row.Text(c)] = string(c.Status) + " " + c.Reason
-		}
-	}
-	return all
-}

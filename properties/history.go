@@ -3,15 +3,15 @@ package properties
 import (
 	"io"
 
-	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/loss"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/loss"
 )
 
 // Version is the version of the history format. [Read] refuses a file of another version.
 const Version = history.Version
 
-// A history is a list of events. The page docs/history.md describes the file, and the source of each type explains
+// A history is a list of events. The page docs/reference/history.md describes the file, and the source of each type explains
 // its fields.
 type (
 	Event         = history.Event         // one line of a history

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/outboxtest/outboxtest/internal/brokers"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/properties/internal/check"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 	"github.com/outboxtest/outboxtest/properties/internal/rules"

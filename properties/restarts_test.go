@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/loss"
+	"github.com/outboxtest/outboxtest/internal/spec/loss"
 )
 
 func (b *builder) restart(r Restart) *builder {

@@ -2,18 +2,18 @@
 // results.
 //
 // A [Target] is a validated manifest. [Load] reads a target from a file. [Parse] reads a target from text, and
-// also accepts roles that are Go functions ([RoleFunc]). docs/manifest.md describes every manifest key. A role
+// also accepts roles that are Go functions ([RoleFunc]). docs/reference/manifest.md describes every manifest key. A role
 // reads the addresses of PostgreSQL and the broker from its environment variables.
 package targets
 
 import (
 	"io/fs"
 
-	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // These types describe a target. They are aliases, and their fields are documented in the package
-// internal/manifest.
+// internal/spec/manifest.
 type (
 	Target     = manifest.Target     // an outbox that can be tested
 	Manifest   = manifest.Manifest   // the file that a user writes

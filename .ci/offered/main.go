@@ -1,4 +1,4 @@
-// Program offered uses every package that docs/compatibility.md offers to other modules. The
+// Program offered uses every package that docs/reference/compatibility.md offers to other modules. The
 // script .ci/install-check builds and runs it in a module of its own.
 package main
 

@@ -103,7 +103,7 @@ jobs:
         run: make third-party-one NAME="$NAME" THIRDPARTY='--orders 1 --budget 2h'
       # The target's findings and row as they are today, beside those that are committed.
       - if: always()
-        run: git diff docs/findings.md targets/thirdparty/README.md | tee "$GITHUB_STEP_SUMMARY"
+        run: git diff targets/thirdparty/findings.md targets/thirdparty/README.md | tee "$GITHUB_STEP_SUMMARY"
 
   clients:
     runs-on: ubuntu-24.04

@@ -13,12 +13,12 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/github"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/progress"
 	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/internal/cli/exit"
-	"github.com/outboxtest/outboxtest/internal/cli/github"
-	"github.com/outboxtest/outboxtest/internal/cli/output"
-	"github.com/outboxtest/outboxtest/internal/cli/progress"
-	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -104,7 +104,7 @@ Exit status: 0 pass; 1 a property is violated; 2 unknown (a planned fault was no
 injected, or a trial could not be judged); 3 bad input; 4 something is missing in
 the environment; 130 interrupted.
 
-docs/glossary.md explains words such as target, trial, cell and sweep.`,
+docs/reference/glossary.md explains words such as target, trial, cell and sweep.`,
 		Example: `  outboxtest demo                         watch it catch ten broken outboxes
   outboxtest init                         write a manifest for the service in this folder
   outboxtest run my-outbox.yaml --quick   test your own outbox, as for a pull request

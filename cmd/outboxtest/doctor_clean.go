@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/outboxtest/outboxtest/internal/engine"
-	"github.com/outboxtest/outboxtest/internal/stack"
+	"github.com/outboxtest/outboxtest/internal/host/engine"
+	"github.com/outboxtest/outboxtest/internal/servers/stack"
 )
 
 // removeLeftoversOfKilledRuns removes the folders, processes and containers that killed runs left behind, and prints each item.

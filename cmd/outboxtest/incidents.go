@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
 	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/internal/cli/exit"
-	"github.com/outboxtest/outboxtest/internal/cli/output"
-	"github.com/outboxtest/outboxtest/internal/incident"
-	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/incident"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -40,7 +40,7 @@ Some stories depend on a choice that a team may not have made, such as a pooler.
 Their violations are warnings, unless the manifest claims to survive the story or
 --only names it. --list shows the stories with their symptoms and their claims.
 
---from runs your own stories in place of the built-in ones. docs/incidents.md
+--from runs your own stories in place of the built-in ones. docs/guides/incidents.md
 explains how to write one.`,
 		Example: `  outboxtest incidents my-outbox.yaml
   outboxtest incidents --list

@@ -12,14 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/internal/brokers"
-	"github.com/outboxtest/outboxtest/internal/cli/dialogue"
-	"github.com/outboxtest/outboxtest/internal/cli/exit"
-	"github.com/outboxtest/outboxtest/internal/isolate"
-	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/session"
-	"github.com/outboxtest/outboxtest/internal/watch"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -57,7 +57,7 @@ what outboxtest run --quick does. On Linux the service runs in a network of its 
 so it keeps its usual addresses and can reach nothing else.
 
 On a terminal, init asks for what it lacks. The other flags replace what it would
-see. docs/init.md has the details.`,
+see. docs/guides/init.md has the details.`,
 		Example: `  outboxtest init
   outboxtest init --start ./service --request "curl localhost:8080/orders -d '{\"sku\":\"a\"}'"
   outboxtest init services/orders --start 'node dist/main.js' --relay 'node dist/relay.js' \

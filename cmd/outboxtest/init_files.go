@@ -7,10 +7,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/docs"
-	"github.com/outboxtest/outboxtest/internal/cli/exit"
-	"github.com/outboxtest/outboxtest/internal/watch/draft"
-	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 )
 
 // manifestPath returns the path where init will write the manifest. It returns an error if that file exists and
@@ -57,11 +57,11 @@ func (c *initCommand) saveManifest(path string, text []byte) error {
 	case err == nil && !c.overwriteManifest:
 		schemaNote = "; " + draft.SchemaFile + " exists in another version: --force overwrites it"
 	default:
-		if err := whole.WriteBytes(schemaPath, docs.ManifestSchema()); err != nil {
+		if err := atomicfile.WriteBytes(schemaPath, docs.ManifestSchema()); err != nil {
 			return exit.BadInput("write the schema for editors: %v", err)
 		}
 	}
-	if err := whole.WriteBytes(path, text); err != nil {
+	if err := atomicfile.WriteBytes(path, text); err != nil {
 		return exit.BadInput("write the manifest: %v", err)
 	}
 	c.linePrinter.printLabeledLine("wrote", "%s", path+schemaNote)
@@ -70,7 +70,7 @@ func (c *initCommand) saveManifest(path string, text []byte) error {
 
 // keepLogs copies the logs of a failed start out of the session's folder. An error here must not hide why the start failed.
 func (c *initCommand) keepLogs(from, to string) {
-	if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), whole.CopyFolder(to, from)); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), atomicfile.CopyFolder(to, from)); err != nil {
 		c.linePrinter.printLabeledLine("logs", "the logs of the processes could not be kept: %v", err)
 		return
 	}

@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/outboxtest/outboxtest/internal/brokers"
-	"github.com/outboxtest/outboxtest/internal/cli/dialogue"
-	"github.com/outboxtest/outboxtest/internal/cli/exit"
-	"github.com/outboxtest/outboxtest/internal/diagnosis"
-	"github.com/outboxtest/outboxtest/internal/isolate"
-	"github.com/outboxtest/outboxtest/internal/watch"
-	"github.com/outboxtest/outboxtest/internal/watch/hints"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

@@ -1,9 +1,9 @@
 // Command outboxtest finds out what a transactional outbox does to its events
 // when processes die and connections break. `outboxtest --help` explains how to
-// use it, and docs/json.md describes what --json writes.
+// use it, and docs/reference/json.md describes what --json writes.
 //
 // Each subcommand parses its flags, calls package harness, and prints the result.
-// The packages below internal/cli hold what the subcommands share: exit statuses,
+// The packages below cmd/outboxtest/internal hold what the subcommands share: exit statuses,
 // progress, output files, GitHub Actions, and the questions of init.
 package main
 

@@ -12,13 +12,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/cli/exit"
-	"github.com/outboxtest/outboxtest/internal/cli/output"
-	"github.com/outboxtest/outboxtest/internal/parallel"
-	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -46,7 +46,7 @@ func newReplayCommand(a *cliApp) *cobra.Command {
 		Long: `replay runs one scenario, once or many times, and judges each trial. Exit
 status 1 means that at least one trial failed.
 
-SCENARIO is a file that a run wrote, or that you wrote (docs/scenario.md). The file
+SCENARIO is a file that a run wrote, or that you wrote (docs/reference/scenario.md). The file
 names its target. --target tries the scenario on another target.
 
 SCENARIO can also be a fault on one line, as a report prints it. Put "; then "

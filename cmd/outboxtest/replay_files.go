@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -59,7 +59,7 @@ func saveHistory(path string, history []properties.Event) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return "", fmt.Errorf("make the folder for histories of replays: %w", err)
 	}
-	if err := whole.WriteFile(path, func(w io.Writer) error { return properties.Write(w, history) }); err != nil {
+	if err := atomicfile.WriteFile(path, func(w io.Writer) error { return properties.Write(w, history) }); err != nil {
 		return "", fmt.Errorf("save the history of a replay: %w", err)
 	}
 	return path, nil

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
 	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/internal/cli/output"
 	"github.com/outboxtest/outboxtest/properties"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/internal/cli/exit"
-	"github.com/outboxtest/outboxtest/internal/cli/output"
-	"github.com/outboxtest/outboxtest/internal/parallel"
+	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -40,16 +40,16 @@ a fault at every point that they show, and judges each trial. This is the sweep,
 and one fault at one point is a cell. run replays a violation before it reports
 it. The report has the evidence and names a file that replays the violation.
 
---quick replaces the whole sweep with a small fixed plan (docs/quick.md). Use it
+--quick replaces the whole sweep with a small fixed plan (docs/guides/quick.md). Use it
 for every pull request, and run the whole sweep at night.
 
 The verdict is unknown if a fault did not fire, or if --budget ran out before all
 cells were tried. With --partial-ok, the second reason alone does not fail a
-pipeline. DIR/coverage.txt (see --out) shows every cell, and docs/coverage.md
+pipeline. DIR/coverage.txt (see --out) shows every cell, and docs/internals/coverage.md
 explains the cells. --shard I/N runs one part of the cells, which is the same part
 on every machine. outboxtest merge joins the parts.
 
-TARGET is the path of a manifest (docs/manifest.md), or the name of a built-in
+TARGET is the path of a manifest (docs/reference/manifest.md), or the name of a built-in
 target (outboxtest list).`,
 		Example: `  outboxtest run my-outbox.yaml --quick
   outboxtest run my-outbox.yaml

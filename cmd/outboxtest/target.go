@@ -6,10 +6,10 @@ import (
 	"os"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/internal/builtin"
-	"github.com/outboxtest/outboxtest/internal/cli/exit"
-	"github.com/outboxtest/outboxtest/internal/incident"
-	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/incident"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -26,7 +26,7 @@ func findTarget(name string) (targets.Target, error) {
 	case err == nil:
 		return loadManifest(name)
 	case looksLikePath(name):
-		return targets.Target{}, exit.BadInput("there is no manifest %s; docs/manifest.md explains how to write one", name)
+		return targets.Target{}, exit.BadInput("there is no manifest %s; docs/reference/manifest.md explains how to write one", name)
 	}
 	return targets.Target{}, exit.BadInput("%q is neither a built-in target nor a manifest\n%s\n  for a manifest, give its path: ./%s.yaml",
 		name, strings.Join(report.Wrap("  ", "built in: "+joinBuiltinNames()), "\n"), name)

@@ -13,9 +13,9 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/faultfile"
-	"github.com/outboxtest/outboxtest/internal/manifest/yamlfile"
-	"github.com/outboxtest/outboxtest/internal/whole"
+	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/spec/faultfile"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
 // maxFileBytes limits the size of a scenario file. It is the same limit as for a manifest.
@@ -93,7 +93,7 @@ func readFileWithSizeLimit(path string) ([]byte, error) {
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
 	if err == nil && len(data) > maxFileBytes {
-		err = fmt.Errorf("%s: the file is longer than %d MiB, which is too long for a scenario: see docs/scenario.md", path, maxFileBytes>>20)
+		err = fmt.Errorf("%s: the file is longer than %d MiB, which is too long for a scenario: see docs/reference/scenario.md", path, maxFileBytes>>20)
 	}
 	return data, err
 }
@@ -118,7 +118,7 @@ func Save(path string, s Scenario, comment ...string) error {
 	if err != nil {
 		return fmt.Errorf("write the scenario %s: %w", path, err)
 	}
-	if err := whole.WriteBytes(path, data); err != nil {
+	if err := atomicfile.WriteBytes(path, data); err != nil {
 		return fmt.Errorf("write the scenario: %w", err)
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/faultfile"
+	"github.com/outboxtest/outboxtest/internal/spec/faultfile"
 )
 
 const sample = `version: 1

@@ -1,5 +1,5 @@
 // Package scenario defines a scenario, which is a workload and its faults. It also reads and writes the small YAML
-// file that reproduces a trial. See docs/scenario.md.
+// file that reproduces a trial. See docs/reference/scenario.md.
 package scenario
 
 import (
@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // Version is the version of the file format.

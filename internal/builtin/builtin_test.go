@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/brokers"
-	manifests "github.com/outboxtest/outboxtest/internal/manifest"
-	"github.com/outboxtest/outboxtest/internal/reference/cdc"
-	"github.com/outboxtest/outboxtest/internal/reference/handlers"
-	"github.com/outboxtest/outboxtest/internal/reference/polling"
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/cdc"
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/handlers"
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	manifests "github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

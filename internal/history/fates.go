@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // Fate is what the target was seen to do with a poison event.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // InstanceOf returns the instance part of a link's name. For example, both relay.0/postgres and relay.0 give

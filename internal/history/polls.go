@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // CountPolls returns the number of polls that the busiest publisher made between two times. The count shows that a

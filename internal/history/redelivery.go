@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // MinFailedAttempts is the number of failed attempts after which the harness assumes that more attempts will not

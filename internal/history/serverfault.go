@@ -2,7 +2,7 @@ package history
 
 import (
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/loss"
+	"github.com/outboxtest/outboxtest/internal/spec/loss"
 )
 
 // Server returns the server of a fault that acts on a server, such as a restart. It returns "" for other faults.

@@ -3,7 +3,7 @@ package history
 import (
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 // These constants are the values of [Wire.What].

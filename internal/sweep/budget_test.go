@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/plan"
-	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
 func TestBudget(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/plan"
-	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
-	"github.com/outboxtest/outboxtest/internal/whole"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -122,7 +122,7 @@ func (s *scheduler) keepLogsIfViolated(t *triage.Trial) {
 		return
 	}
 	copied := filepath.Join(s.run.Servers.TempDir, "kept-"+rand.Text())
-	if err := whole.CopyFolder(copied, t.LogsDir); err != nil {
+	if err := atomicfile.CopyFolder(copied, t.LogsDir); err != nil {
 		copied = ""
 		s.run.Options.Log.Warn("the logs of a violation are lost", "error", err)
 	}

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/report"
-	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 )
 
 // Progress says how much of a run is done.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
 // maxChainFailures is the limit on failed chains for one kind of cell. Once cells of one kind have made this many

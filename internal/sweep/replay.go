@@ -9,11 +9,11 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/parallel"
-	"github.com/outboxtest/outboxtest/internal/story"
-	"github.com/outboxtest/outboxtest/internal/triage"
+	"github.com/outboxtest/outboxtest/internal/explain/story"
+	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
-	"github.com/outboxtest/outboxtest/internal/whole"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -139,7 +139,7 @@ func keepReplayLogs(t triage.Trial, o Options) string {
 	}
 	err := os.MkdirAll(filepath.Dir(o.KeepLogsDir), 0o755)
 	if err == nil {
-		err = whole.CopyFolder(o.KeepLogsDir, t.LogsDir)
+		err = atomicfile.CopyFolder(o.KeepLogsDir, t.LogsDir)
 	}
 	if err != nil {
 		o.Log.Warn("the logs of a replay are not kept", "error", err)

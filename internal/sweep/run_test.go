@@ -10,16 +10,16 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/label"
-	"github.com/outboxtest/outboxtest/internal/plan"
-	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
 // storedHistory reads a history of the reference that the tests of package plan keep.
 func storedHistory(t *testing.T, dir, name string) []properties.Event {
 	t.Helper()
-	file, err := os.Open(filepath.Join("..", "plan", "testdata", dir, name+".history.gz"))
+	file, err := os.Open(filepath.Join("plan", "testdata", dir, name+".history.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/plan"
-	"github.com/outboxtest/outboxtest/internal/report"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
 func TestCellsAreVisitedInOrderAndGetTheirStatus(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 )
 
 // hasPlainSetup reports whether the scenario runs the target as its manifest describes it. Only then does a failure

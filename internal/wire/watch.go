@@ -2,7 +2,7 @@ package wire
 
 import (
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // triggerIndex indexes the trigger points of the scheduled faults by label, so that each request can be matched

@@ -1,4 +1,4 @@
-# This job runs a sweep on four pods. docs/ci.md describes the required image and volume claim.
+# This job runs a sweep on four pods. docs/guides/ci.md describes the required image and volume claim.
 apiVersion: batch/v1
 kind: Job
 metadata: {name: outboxtest-shards}

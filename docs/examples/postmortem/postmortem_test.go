@@ -1,4 +1,4 @@
-// Package postmortem_test is the example of docs/incidents.md: a post-mortem as an incident file, a relay that does
+// Package postmortem_test is the example of docs/guides/incidents.md: a post-mortem as an incident file, a relay that does
 // not survive it, and the fix.
 package postmortem_test
 

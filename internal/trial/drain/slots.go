@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/outlook"
-	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/properties"
 )

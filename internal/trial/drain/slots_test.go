@@ -3,7 +3,7 @@ package drain
 import (
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/stack/postgres"
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 )
 
 func TestSlotsHaveConfirmed(t *testing.T) {

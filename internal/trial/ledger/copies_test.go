@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
 
 func TestTheIDsInWhichCopiesDifferAreFoundInRows(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 // maxMismatches limits the mismatches of one history. A relay that alters one event usually alters all.

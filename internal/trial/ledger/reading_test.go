@@ -3,7 +3,7 @@ package ledger
 import (
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
 
 func TestContent(t *testing.T) {

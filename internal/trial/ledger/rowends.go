@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 // maxOrdinaryRowEnds is how many rows of ordinary orders show what a row looks like when it is marked as sent.

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/trial/naming"
 	"github.com/outboxtest/outboxtest/properties"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 func hasUnnamedUpdate(commits []history.Commit) bool {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/loss"
-	"github.com/outboxtest/outboxtest/internal/stack/broker"
-	"github.com/outboxtest/outboxtest/internal/stack/postgres"
-	"github.com/outboxtest/outboxtest/internal/stack/server"
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/server"
+	"github.com/outboxtest/outboxtest/internal/spec/loss"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"net/http"
 
-	"github.com/outboxtest/outboxtest/internal/label"
-	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 

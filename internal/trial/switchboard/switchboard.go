@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
 // Line is the way from the switchboard to the proxy of one instance.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
 const dialEnvVar = "SWITCHBOARD_TEST_DIAL"

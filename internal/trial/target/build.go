@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/brokers"
-	"github.com/outboxtest/outboxtest/internal/debezium"
-	"github.com/outboxtest/outboxtest/internal/proc"
-	"github.com/outboxtest/outboxtest/internal/stack/server"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/servers/server"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/trial/debezium"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

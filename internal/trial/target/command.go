@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/outboxtest/outboxtest/internal/manifest"
-	"github.com/outboxtest/outboxtest/internal/proc"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // runRequestCommand runs a request's command to its end, where it reaches the app's port. It also returns the end of

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/outboxtest/outboxtest/internal/engine"
+	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

@@ -103,12 +103,12 @@ func (g *Group) NeedsCustomerRegistration(customer string) bool {
 
 // NoAnswerError returns the error for an app that does not answer its calls.
 func (in *Instance) NoAnswerError(what string) *TargetError {
-	fix := "the app must answer each JSON line with one JSON line, see docs/stdio.md"
+	fix := "the app must answer each JSON line with one JSON line, see docs/reference/stdio.md"
 	switch {
 	case in.group.requests.placesOrders():
 		fix = "find out what the request in app.place waits for, such as a lock, a free connection in the app's pool, or a server that the trial lacks"
 	case !in.HasReadyRule():
-		fix += "; if the app starts slowly, set app.ready, see docs/manifest.md"
+		fix += "; if the app starts slowly, set app.ready, see docs/reference/manifest.md"
 	}
 	return in.NewError(StageOrder, what, fix)
 }

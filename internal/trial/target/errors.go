@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/isolate"
-	"github.com/outboxtest/outboxtest/internal/logcause"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/logcause"
 )
 
 // TargetError says that the target or its manifest has a problem that prevents a trial. Such an error means bad

@@ -13,8 +13,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/stack/broker"
-	"github.com/outboxtest/outboxtest/internal/stack/pgbouncer"
+	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/trial/receiver"
 	"github.com/outboxtest/outboxtest/internal/trial/switchboard"
 	"github.com/outboxtest/outboxtest/internal/wire"

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // sendHTTP sends one HTTP request and reads its response.

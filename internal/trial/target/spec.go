@@ -13,11 +13,11 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/debezium"
-	"github.com/outboxtest/outboxtest/internal/manifest"
-	"github.com/outboxtest/outboxtest/internal/proc"
-	"github.com/outboxtest/outboxtest/internal/roles"
-	"github.com/outboxtest/outboxtest/internal/stack/broker"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/debezium"
+	"github.com/outboxtest/outboxtest/internal/trial/roles"
 )
 
 // instanceAddresses returns the server addresses and credentials that are passed to an instance. postgresAddr and

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// stdioRequest is one line that the harness writes to the app's standard input (see docs/stdio.md).
+// stdioRequest is one line that the harness writes to the app's standard input (see docs/reference/stdio.md).
 type stdioRequest struct {
 	ID       int    `json:"id"`
 	Op       string `json:"op"`

@@ -5,7 +5,7 @@ package frame
 import (
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 // Direction says whether the client or the server sent the bytes.

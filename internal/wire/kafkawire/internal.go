@@ -1,7 +1,7 @@
 package kafkawire
 
 import (
-	"github.com/outboxtest/outboxtest/internal/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 // storeLabelOf returns the label of a write to an internal topic, or "" if the topic is not internal.

@@ -58,7 +58,7 @@ func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*fact
 
 	text := lines.shorten(important, maxTimelineLines)
 	for _, note := range notes {
-		text = append(text, "ledgers: "+note) // internal/report finds the notes by this prefix
+		text = append(text, "ledgers: "+note) // internal/explain/report finds the notes by this prefix
 	}
 	return text
 }

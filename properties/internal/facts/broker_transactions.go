@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // These labels name the requests that end a transaction at the broker.

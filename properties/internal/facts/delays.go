@@ -2,7 +2,7 @@ package facts
 
 import (
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/outlook"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 )
 
 // Delays tells what the probes have shown about the events and effects that did not come in time.

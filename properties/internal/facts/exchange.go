@@ -6,7 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // Exchange is a [history.Exchange] plus the facts that are derived from the rest of the history.

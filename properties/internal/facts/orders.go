@@ -8,7 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/label"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // Orders records which orders the trial placed, and which of them the manifest's committed query found. It also

@@ -7,7 +7,7 @@
 package polling
 
 import (
-	"github.com/outboxtest/outboxtest/internal/reference/polling"
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

@@ -1,0 +1,119 @@
+// Package confirminsidetransaction is the change data capture relay with one bug: after each published row, it
+// confirms the WAL position at the end of the whole transaction. If it crashes between two rows of a transaction,
+// the later rows are lost.
+//
+// This relay violates the property position-never-passes-delivery even without a fault. The built-in target does
+// not claim that property. Otherwise the run would stop at that violation and never show the lost event.
+package confirminsidetransaction
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/cdc/capture"
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling/parts"
+)
+
+const retryPause = 20 * time.Millisecond
+
+// Relay publishes the rows that are inserted into the outbox, until ctx ends. The relay keeps running when it
+// loses its connection to PostgreSQL or to the broker.
+func Relay(ctx context.Context) error { return run(ctx, capture.OutboxSource()) }
+
+func run(ctx context.Context, s capture.Source) error {
+	r := &relay{source: s}
+	// streamChanges returns only after a failure, so this step never reports that the relay is idle.
+	return parts.RunRelay(ctx, &r.broker, func(ctx context.Context, conn *pgx.Conn) (bool, error) { return true, r.streamChanges(ctx, conn) })
+}
+
+type relay struct {
+	source capture.Source
+	broker parts.Broker
+}
+
+// streamChanges prepares the slot and streams from it until an error occurs. The stream opens its own connection.
+// The parameter conn is used only for ordinary queries.
+func (r *relay) streamChanges(ctx context.Context, conn *pgx.Conn) error {
+	slot, err := r.prepareSlot(ctx, conn)
+	if err != nil {
+		return err
+	}
+	s, err := capture.OpenStream(ctx, slot.Name)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	slog.Info("streaming", "slot", slot.Name)
+	report := slot.LagReporter()
+	for {
+		if err := report(ctx, conn); err != nil {
+			return err
+		}
+		rows, err := s.Next(ctx, r.source.Table)
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			if err := r.publish(ctx, conn, s, r.source.EventFromRow(row)); err != nil {
+				return err
+			}
+			// This confirms the whole transaction, including the rows that are not published yet.
+			if err := s.Confirm(ctx); err != nil {
+				return err
+			}
+		}
+		// The broker has the whole transaction, so PostgreSQL may now discard it. The relay confirms the WAL
+		// position even if there were no rows. Otherwise PostgreSQL would keep the WAL of all other tables while
+		// the outbox is idle.
+		if err := s.Confirm(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// publish retries until the broker acknowledges the event, or the event is set aside. Between attempts it sends
+// keepalives, which do not advance the confirmed WAL position.
+func (r *relay) publish(ctx context.Context, conn *pgx.Conn, s *capture.Stream, e parts.Event) error {
+	for {
+		err := r.broker.PublishOrSetAside(ctx, conn, e)
+		if err == nil || conn.IsClosed() {
+			return err
+		}
+		slog.Warn("not published, trying again", "error", err)
+		if err := s.KeepAlive(ctx); err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(retryPause):
+		}
+	}
+}
+
+// prepareSlot finds or creates the replication slot, and makes sure that no row is missed. A new slot sees only
+// later changes, so the relay first publishes the rows that are already in the table. If the relay dies before
+// that backfill is done, the next relay starts again with a new slot.
+func (r *relay) prepareSlot(ctx context.Context, conn *pgx.Conn) (capture.Slot, error) {
+	slot, err := capture.FindSlot(ctx, conn)
+	switch {
+	case err != nil:
+		return slot, err
+	case slot.Exists && slot.IsBackfilled:
+		return slot, nil
+	case slot.IsBackfilled:
+		// Someone dropped the slot, so its unpublished events are lost. A new slot would hide that loss.
+		return slot, fmt.Errorf("the slot %s is gone: delete its row of relay_slots to publish the whole table again", slot.Name)
+	}
+	if err := slot.Recreate(ctx, conn); err != nil {
+		return slot, err
+	}
+	if err := r.source.PublishAll(ctx, conn, &r.broker); err != nil {
+		return slot, err
+	}
+	return slot, slot.MarkBackfilled(ctx, conn)
+}

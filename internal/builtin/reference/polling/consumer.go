@@ -1,0 +1,55 @@
+package polling
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling/parts"
+)
+
+// Consumer runs two consumers until ctx ends. Each has its own connections and its own durable subscription.
+func Consumer(ctx context.Context) error { return parts.Consume(ctx, handleNext) }
+
+// handleNext waits for one delivery, applies it, and acknowledges it. The broker redelivers a message that is not
+// acknowledged.
+func handleNext(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
+	msg, order, err := inbox.NextOrder(ctx)
+	if err != nil || msg == nil {
+		return true, err
+	}
+	eventID := msg.EventID()
+	if err := apply(ctx, conn, inbox.Name, eventID, order); err != nil {
+		_ = msg.Nak() // if the nak is lost, the broker redelivers after its timeout
+		return true, fmt.Errorf("apply event %s: %w", eventID, err)
+	}
+	return true, msg.Ack()
+}
+
+// apply records the event id and writes the event's effect in one transaction. If the id is already recorded, the
+// event is a duplicate and nothing is written.
+func apply(ctx context.Context, conn *pgx.Conn, consumer, eventID, order string) error {
+	ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
+	defer cancel()
+
+	tx, err := conn.Begin(ctx)
+	if err != nil {
+		return fmt.Errorf("begin: %w", err)
+	}
+	defer func() { _ = tx.Rollback(ctx) }()
+
+	const insertRecord = `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	recorded, err := tx.Exec(ctx, insertRecord, eventID, consumer)
+	if err != nil {
+		return fmt.Errorf("record the event: %w", err)
+	}
+	if recorded.RowsAffected() == 0 {
+		return tx.Rollback(ctx)
+	}
+	const effect = `INSERT INTO effects (event_id, consumer, order_ref) VALUES ($1, $2, $3)`
+	if _, err := tx.Exec(ctx, effect, eventID, consumer, order); err != nil {
+		return fmt.Errorf("insert the effect: %w", err)
+	}
+	return tx.Commit(ctx)
+}

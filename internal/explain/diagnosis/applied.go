@@ -1,0 +1,147 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// checkEventApplied checks that each consumer applied an event of the broker's log.
+func (o *observation) checkEventApplied() Step {
+	consumers := o.view.Trial.Consumers
+	if missing := slices.DeleteFunc(slices.Clone(consumers), o.ledgers.hasApplied); len(missing) > 0 {
+		return missingEffect{o, missing}.explain()
+	}
+	if o.manifest.Consumer == nil {
+		return okStep(strings.Join(consumers, ", ") + ", the harness's own consumer")
+	}
+	return o.checkStateAfter(strings.Join(consumers, ", "))
+}
+
+// missingEffect explains why some consumers have no effect although the event could be read.
+type missingEffect struct {
+	observation *observation
+	consumers   []string
+}
+
+func (e missingEffect) wrongStep(why, fix string) Step {
+	o := e.observation
+	backlog := formatFirstItems(o.view.LatestReading(history.LedgerBroker).Broker, "the broker knows no consumer", func(b history.Backlog) string {
+		return fmt.Sprintf("the broker's consumer %s: %d not delivered yet, %d delivered and not acknowledged", truncate(b.Consumer), b.Pending, b.Unacked)
+	})
+	if len(o.view.Trial.Consumers) > 0 {
+		backlog = append(o.ledgers.effectEvidence(), backlog...)
+	}
+	evidence := slices.Concat(backlog,
+		o.traffic.evidence(faults.Consumer, faults.Broker), o.traffic.evidence(faults.Consumer, faults.Postgres), o.facts.logEvidence(faults.Consumer))
+	what := fmt.Sprintf("no effect of %s is seen: %s", strings.Join(e.consumers, ", "), why)
+	return o.facts.failedStepIfTrialEnded(what, fix, evidence...).markCertainIf(!o.facts.isTrialRunning && o.manifest.Consumer != nil)
+}
+
+func (e missingEffect) explain() Step {
+	o := e.observation
+	if o.manifest.Consumer == nil {
+		return e.explainBuiltinConsumer()
+	}
+	if step, found := e.explainUnknownConsumerOrEventID(); found {
+		return step.markCertainIf(o.allEventsPublished() || !o.facts.isTrialRunning)
+	}
+	if step, found := e.explainByTraffic(); found {
+		return step
+	}
+	query := truncate(o.manifest.Consumer.Applied)
+	others := strings.Join(slices.DeleteFunc(slices.Clone(o.view.Trial.Consumers), func(name string) bool { return slices.Contains(e.consumers, name) }), ", ")
+	if others != "" {
+		return e.wrongStep("a message was delivered, and the applied query finds only the effect of "+others,
+			fmt.Sprintf("check why %s applies nothing while %s does, or how the applied query spells its name: %s", strings.Join(e.consumers, ", "), others, query)).markPossibleOutboxBug()
+	}
+	return e.wrongStep(fmt.Sprintf("a message was delivered and the consumer wrote into %s, but the applied query does not find the effect", o.traffic.summarizeBetween(faults.Consumer, faults.Postgres).describeWrittenTables()),
+		"make the applied query return event id, consumer and the number of effects from the table that the consumer writes: "+query)
+}
+
+// explainByTraffic looks for the step at which a message's way into the consumer's tables ended.
+func (e missingEffect) explainByTraffic() (Step, bool) {
+	o := e.observation
+	if failed, found := o.traffic.findFailedHandshake(faults.Consumer); found {
+		return e.wrongStep("the consumer "+failed.what, failed.fix).markCertainIf(failed.isPermanent || !o.facts.isTrialRunning), true
+	}
+	if advice := o.facts.BrokerKey.AdviceForFailure(faults.Consumer); advice != "" {
+		return e.wrongStep("the broker refused a request of the consumer", advice), true
+	}
+	const readLog = "read the consumer's log to see what happened to the message"
+	db, broker := o.traffic.summarizeBetween(faults.Consumer, faults.Postgres), o.traffic.summarizeBetween(faults.Consumer, faults.Broker)
+	switch {
+	case broker.wasConnected && !broker.hasTraffic:
+		return e.wrongStep("the consumer "+sentNoRequest, sentNoRequestAdvice), true
+	case !broker.hasTraffic:
+		return e.wrongStep("nothing passed between the consumer and its proxy to the broker"+o.ledgers.bypassNote(), o.adviceForUnusedProxy(faults.Consumer, faults.Broker)), true
+	case broker.countByLabel[label.Deliver] == 0:
+		return e.wrongStep("the consumer talked to the broker, and no message was delivered to it", subscriptionAdvice(brokers.Of(o.manifest.Broker.Kind))), true
+	case !db.hasTraffic:
+		return e.wrongStep("a message was delivered, and nothing passed between the consumer and its proxy to Postgres"+o.ledgers.bypassNote(), proxyAddressAdvice(faults.Consumer, faults.Postgres)), true
+	case !db.hasWrite && !db.hasCommit:
+		return e.wrongStep("a message was delivered, and the consumer wrote nothing to Postgres", readLog), true
+	case broker.countByLabel[label.Ack] == 0 && !db.hasCommit:
+		return e.wrongStep("a message was delivered, and the consumer neither committed nor acknowledged it", readLog), true
+	}
+	return Step{}, false
+}
+
+// explainBuiltinConsumer blames the machine only if the traffic shows no other reason.
+func (e missingEffect) explainBuiltinConsumer() Step {
+	const subject, readLog = "this is the harness's own consumer, and ", "read the consumer's log and the server's errors"
+	o := e.observation
+	db, broker := o.traffic.summarizeBetween(faults.Consumer, faults.Postgres), o.traffic.summarizeBetween(faults.Consumer, faults.Broker)
+	backlog := o.view.LatestReading(history.LedgerBroker).Broker
+	hasNoBacklog := len(backlog) > 0 && !slices.ContainsFunc(backlog, func(b history.Backlog) bool { return b.Pending > 0 || b.Unacked > 0 })
+	switch {
+	case len(db.errors) > 0:
+		return e.wrongStep(subject+"Postgres answered it with an error", readLog)
+	case broker.countByLabel[label.Deliver] == 0 && hasNoBacklog:
+		_, fix := o.facts.BrokerKey.Advice(o.view.Publisher())
+		return e.wrongStep(subject+"the broker has no message for it", cmp.Or(fix, "check that broker.topics names the destination of the events"))
+	}
+	return e.wrongStep(subject+"it did not finish in time", readLog+"; if they show nothing wrong, try again when the machine is less busy")
+}
+
+// explainUnknownConsumerOrEventID looks for effects whose consumer is not in the manifest, or whose event id is not in the broker's log.
+func (e missingEffect) explainUnknownConsumerOrEventID() (Step, bool) {
+	l, consumers := e.observation.ledgers, e.observation.view.Trial.Consumers
+	var unknownNames []string
+	for _, effect := range l.effects {
+		if !slices.Contains(consumers, effect.Consumer) {
+			unknownNames = appendUnique(unknownNames, effect.Consumer)
+		}
+	}
+	if slices.Sort(unknownNames); len(unknownNames) > 0 {
+		return e.wrongStep(fmt.Sprintf("the applied query returns the consumer %s, but the manifest names %s", quoteAll(unknownNames), quoteAll(consumers)),
+			"spell consumer.names as the second column of the applied query does"), true
+	}
+	for _, effect := range l.effects {
+		if slices.Contains(e.consumers, effect.Consumer) && !l.isInLog(effect.EventID) {
+			return e.wrongStep(fmt.Sprintf("the applied query returns the event id %q, but the broker's log has %q", truncate(effect.EventID), truncate(l.brokerLog[0].EventID)),
+				"make the first column of the applied query the value that event.id finds: "+e.observation.manifest.Event.ID), true
+		}
+	}
+	return Step{}, false
+}
+
+// subscriptionAdvice says how a consumer receives the trial's messages from this broker.
+func subscriptionAdvice(broker brokers.Descriptor) string {
+	switch {
+	case broker.HasExchanges:
+		return fmt.Sprintf("consume from a queue that is bound to the exchange {{.Topic}} (the variable %s), in the virtual host of {{.Broker.URL}}", targets.EnvTopic)
+	case broker.HasConsumerGroups:
+		return fmt.Sprintf("join a consumer group that subscribes to {{.Topic}} (the variable %s) and begins at the earliest offset", targets.EnvTopic)
+	case broker.HasStreams:
+		return fmt.Sprintf("create a JetStream consumer on the stream {{.Stream}} (the variable %s), for all subjects or for {{.Topic}}", targets.EnvStream)
+	}
+	return fmt.Sprintf("receive from the queue that the event is sent to: {{.Topic}} (the variable %s), or a queue in broker.topics; each consumer needs a queue of its own", targets.EnvTopic)
+}

@@ -1,0 +1,131 @@
+package diagnosis
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// failedHandshake says why a role's connections to a server carry nothing that the harness can read.
+type failedHandshake struct {
+	// what is a predicate whose subject is the role, such as "cannot log in to Postgres".
+	what, fix string
+	// isPermanent means that further attempts would end in the same way.
+	isPermanent bool
+}
+
+// AdviceForFailedHandshake returns the reason and the fix if the role could not set up a connection to one of its
+// servers. Otherwise it returns "". Many programs exit, or never become ready, after such a failure.
+func AdviceForFailedHandshake(h []history.Event, role faults.Role) string {
+	if failed, found := newTraffic(h).findFailedHandshake(role); found {
+		return fmt.Sprintf("the %s %s; %s", role, failed.what, failed.fix)
+	}
+	return ""
+}
+
+// HasHandshakeFailedPermanently reports whether more attempts cannot give the role a usable connection to a server.
+func HasHandshakeFailedPermanently(h []history.Event, role faults.Role) bool {
+	failed, found := newTraffic(h).findFailedHandshake(role)
+	return found && failed.isPermanent
+}
+
+// WithPlainHTTPAdvice extends what was seen of a publisher whose events are missing, and the fix, by the addresses at
+// which its TLS handshakes were refused. The fix keeps its alternative, because those calls may carry only telemetry.
+func WithPlainHTTPAdvice(what, fix string, refusedTLS []string) (string, string) {
+	if len(refusedTLS) == 0 {
+		return what, fix
+	}
+	return what + "; it began a TLS handshake with " + strings.Join(refusedTLS, ", ") + ", which was refused",
+		"the endpoint of a trial speaks plain HTTP, so write http:// instead of https:// in the URL of the events; if they do not go to that address: " + fix
+}
+
+// findFailedHandshake looks for a server that the role reached through its proxy, but with which it shares no
+// protocol, no encryption setting or no login.
+func (t traffic) findFailedHandshake(role faults.Role) (failedHandshake, bool) {
+	for _, server := range []faults.Server{faults.Postgres, faults.Broker} {
+		if s := t.summarizeBetween(role, server); s.isUnreadable {
+			return failedHandshake{fmt.Sprintf("sends traffic to %s that the proxy cannot read (%s)", serverName(server), s.whyUnreadable), unreadableTrafficAdvice(s.whyUnreadable), true}, true
+		}
+	}
+	return findFailedLogin(t.eventsBetween(role, faults.Postgres))
+}
+
+// findFailedLogin reports whether a client tried to log in to Postgres and never succeeded. A single success clears
+// the client, because some drivers first try TLS, hang up, and then connect without it. A refusal by the server
+// explains more than a hang-up, which may also be the end of the process.
+func findFailedLogin(events []*history.Wire) (failed failedHandshake, found bool) {
+	// A pool opens many connections at once. An attempt counts as a retry only if it began after the last failure.
+	attempts, isRetry, wasRefused := 0, map[int]bool{}, false
+	for _, w := range events {
+		isLoginAnswer := w.What == history.WireReply && label.Of(w.Label) == label.Connect
+		switch {
+		case w.What == history.WireOpen:
+			isRetry[w.Conn] = true
+			continue
+		case isLoginAnswer && w.Error == "":
+			return failedHandshake{}, false
+		case isLoginAnswer && isWrongLoginError(w.Error):
+			failed = failedHandshake{what: "was refused by Postgres at its login (" + truncate(w.Error) + ")", fix: refusedLoginAdvice}
+			wasRefused = true
+		case w.What != history.WireClose || w.Error == "" || wasRefused:
+			continue
+		case !found || !strings.Contains(w.Error, "TLS"): // a client that has got past TLS before does not require it
+			failed = failedHandshake{what: "did not log in to Postgres (" + w.Error + ")", fix: abandonedLoginAdvice(w.Error)}
+		}
+		if found = true; isRetry[w.Conn] {
+			attempts++
+			clear(isRetry)
+		}
+	}
+	failed.isPermanent = attempts >= minFailuresToGiveUp
+	return failed, found
+}
+
+// isWrongLoginError reports whether Postgres refused the user, the password or the database. Other refusals, such as
+// "too many connections", may pass by themselves.
+func isWrongLoginError(err string) bool {
+	const invalidAuthorizationClass, unknownDatabase = "28", "3D000"
+	return strings.HasPrefix(err, invalidAuthorizationClass) || strings.HasPrefix(err, unknownDatabase)
+}
+
+const (
+	disableTLSAdvice     = "turn TLS off for the trial (sslmode=disable, and no tls://, amqps:// or https:// for the broker): the proxies listen on loopback and must be able to read the traffic"
+	disableMailTLSAdvice = "turn STARTTLS and SSL off in the mail client for the trial, because the server offers neither"
+	disableGSSAdvice     = "turn GSS encryption off for the trial (gssencmode=disable): the proxies must be able to read the traffic"
+	refusedLoginAdvice   = "log in with the user, the password and the database of {{.Postgres.URL}}; they are also available as {{.Postgres.User}}, {{.Postgres.Password}} and {{.Postgres.Database}}"
+)
+
+// unreadableTrafficAdvice returns the fix for the reason that a proxy gave when it stopped decoding a connection.
+func unreadableTrafficAdvice(reason string) string {
+	switch {
+	case strings.Contains(reason, "STARTTLS"):
+		return disableMailTLSAdvice
+	case strings.Contains(reason, "TLS"):
+		return disableTLSAdvice
+	case strings.Contains(reason, "GSS"):
+		return disableGSSAdvice
+	case strings.Contains(reason, "HTTP/2"):
+		return "let the client use HTTP/1.1 in the trial, because outboxtest cannot read HTTP/2"
+	case strings.Contains(reason, "speaks version 1.0"):
+		return "use a client of AMQP 0-9-1, because outboxtest does not support AMQP 1.0"
+	}
+	return "check that the client is given the address of the right server, and that broker.kind names the broker whose protocol it speaks"
+}
+
+// abandonedLoginAdvice returns the fix for the reason that a proxy gave when a client hung up before its login.
+func abandonedLoginAdvice(reason string) string {
+	switch {
+	case strings.Contains(reason, "TLS"):
+		return disableTLSAdvice + "; a client that requires channel binding needs TLS too, so set channel_binding=disable"
+	case strings.Contains(reason, "GSS"):
+		return disableGSSAdvice
+	case strings.Contains(reason, "SCRAM"):
+		return "the client's log says which of these applies: if it requires channel binding, which needs TLS, set channel_binding=disable; " +
+			"if it has no password, pass {{.Postgres.Password}}; if it does not know SCRAM, update it"
+	}
+	return "the client's log says which of these applies: if it has no password, pass {{.Postgres.Password}}; " +
+		"if it requires SCRAM or channel binding, drop that requirement for the trial, or store the user's password with SCRAM on the server"
+}

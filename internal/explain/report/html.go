@@ -1,0 +1,192 @@
+package report
+
+import (
+	"cmp"
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
+	"fmt"
+	"html/template"
+	"io"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/explain/story"
+)
+
+var (
+	//go:embed page/page.html
+	pageHTML string
+	//go:embed page/page.css
+	pageCSS string
+	//go:embed page/page.js
+	pageJS string
+)
+
+// maxProxyLogBytesPerPage is the limit for the total size of the proxies' logs in one HTML page. Logs beyond the limit
+// are only in the history files.
+const maxProxyLogBytesPerPage = 150 << 10
+
+// htmlPageData is the data for the HTML template.
+type htmlPageData struct {
+	Result
+	CoverageText, EnvironmentText, Policy string
+	CommandName, QuickLine, ServicesLine  string
+	VerdictDetails                        VerdictDetails
+	ShownIncidents                        []shownIncident
+	Verdicts                              []htmlPageVerdict
+	Reasons, KnownLines, NoteTexts        []string
+	Violations                            []htmlPageViolation
+	Grid                                  htmlMatrix
+	TimeShares                            []activityTimeShare
+	Style                                 template.CSS
+	Script                                template.JS
+}
+
+// htmlPageVerdict is the verdict of one property as the HTML template shows it.
+type htmlPageVerdict struct {
+	Name  string
+	Shown shownVerdict
+}
+
+// htmlPageViolation is one violation as the HTML template shows it.
+type htmlPageViolation struct {
+	Violation
+	Number                                          int
+	Property                                        Property
+	Title, Known, FaultText, Replay, ReproducedText string
+}
+
+type activityTimeShare struct {
+	Activity string
+	Percent  float64
+}
+
+// WriteHTML writes a result as one self-contained HTML page. It fails only if the write to w fails.
+func WriteHTML(w io.Writer, r Result) error {
+	hash := func(text string) string {
+		sum := sha256.Sum256([]byte(text))
+		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
+	}
+	p := htmlPageData{
+		Result: r, CoverageText: coverageText(r), VerdictDetails: r.verdictDetails(), NoteTexts: noteTexts(r.Notes),
+		CommandName: r.commandName(), QuickLine: QuickLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
+		Reasons: UnknownReasons(r), Violations: htmlPageViolations(r), TimeShares: activityTimeShares(r.Time),
+		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
+		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
+	}
+	isPartial := isPartialRun(r) || len(r.Matrix)+len(r.Incidents) == 0
+	for _, property := range r.Properties {
+		p.Verdicts = append(p.Verdicts, htmlPageVerdict{property.Name, property.showVerdict(r.NoFaultInjected, isPartial && property.Claimed)})
+	}
+	for _, g := range r.gaps() {
+		if !r.skipReasonMakesResultIncomplete(g.reason) {
+			p.Reasons = append(p.Reasons, g.line)
+		}
+	}
+	p.Grid = newHTMLMatrix(r, p.Violations)
+	if r.Environment.Jobs > 0 {
+		p.EnvironmentText = environmentText(r)
+	}
+	if len(r.Gone) > 0 || slices.ContainsFunc(p.Violations, func(c htmlPageViolation) bool { return c.Known != "" }) {
+		p.KnownLines = KnownFailureLines(r)
+	}
+	functions := template.FuncMap{"lane": svgPathForDiagramStep, "lanes": story.Lanes, "howToClaim": howToClaim}
+	return template.Must(template.New("").Funcs(functions).Parse(pageHTML)).Execute(w, p)
+}
+
+func htmlPageViolations(r Result) (list []htmlPageViolation) {
+	logs := 0
+	for _, p := range r.Properties {
+		for _, v := range p.Violations {
+			if logs += len(strings.Join(v.Evidence, "")); logs > maxProxyLogBytesPerPage {
+				v.Evidence = nil
+			}
+			list = append(list, htmlPageViolation{v, len(list) + 1, p, ViolationTitle(v), p.knownFailureReason(v), faultText(v), ReplayLine(v), replayCountsText(v)})
+		}
+	}
+	return list
+}
+
+func activityTimeShares(time map[string]float64) (list []activityTimeShare) {
+	all := 0.0
+	for _, seconds := range time {
+		all += seconds
+	}
+	for activity, seconds := range time {
+		if percent := math.Round(100 * seconds / all); percent > 0 {
+			list = append(list, activityTimeShare{activity, percent})
+		}
+	}
+	slices.SortFunc(list, func(a, b activityTimeShare) int {
+		return cmp.Or(cmp.Compare(b.Percent, a.Percent), cmp.Compare(a.Activity, b.Activity))
+	})
+	return list
+}
+
+// svgPathForDiagramStep returns the SVG path for one step of a violation's sequence diagram. Each lane (one participant's
+// column) is 60 units wide, and each step is 20 units high.
+func svgPathForDiagramStep(s story.Step) string {
+	const cross = "m-6-6l12 12m0-12l-12 12"
+	from, to := 30+60*diagramColumnIndex(s.From), 30+60*diagramColumnIndex(s.To)
+	direction, start := cmp.Compare(to, from), fmt.Sprintf("M%d 10", from)
+	switch {
+	case s.Mark == story.Fault:
+		return start + cross
+	case direction == 0:
+		return start + "m-3-3h6v6h-6z"
+	case s.Mark == story.Lost:
+		return fmt.Sprintf("%sH%d%s", start, to-20*direction, cross)
+	}
+	return fmt.Sprintf("%sH%dm%d-5l%d 5l%[3]d 5", start, to, -8*direction, 8*direction)
+}
+
+// htmlMatrix is the crash matrix in the form that the HTML page's script reads. Thousands of cells repeat a few
+// strings, so rows and cells hold indexes into Texts instead of the strings.
+type htmlMatrix struct {
+	Texts   []string `json:"texts"`
+	Columns []string `json:"columns"`
+	// Each row starts with two numbers, which identify the recorded run and the exchange. Six numbers follow for
+	// each cell: column, moment, fault, status character, reason and violation.
+	Rows [][]int `json:"rows"`
+}
+
+func newHTMLMatrix(r Result, cases []htmlPageViolation) htmlMatrix {
+	g, numbers, t := htmlMatrix{Rows: [][]int{}}, map[string]int{}, newMatrixTable(r)
+	number := func(text string) int {
+		if _, known := numbers[text]; !known {
+			numbers[text], g.Texts = len(g.Texts), append(g.Texts, text)
+		}
+		return numbers[text]
+	}
+	for _, c := range t.columns {
+		g.Columns = append(g.Columns, c.name)
+	}
+	for _, row := range r.Matrix {
+		run, exchange := row.runTitle(), row.Exchange
+		if row.After != "" {
+			run, exchange = "second faults", exchange+", after "+row.After
+		}
+		line := []int{number(run), number(exchange)}
+		for _, c := range row.Cells {
+			sign, shown := "·", 0
+			if c.Status != NotApplicable {
+				sign = t.statusChar(c)
+			}
+			if c.Status == Violated || c.Warning {
+				fault := NewSighting(row.Text(c), "").Fault
+				shown = 1 + slices.IndexFunc(cases, func(v htmlPageViolation) bool {
+					explainsSign := v.Property.Claimed
+					if c.Status != Violated {
+						explainsSign = v.Property.Warning
+					}
+					return explainsSign && strings.HasSuffix(v.Sighting.Fault, fault)
+				})
+			}
+			line = append(line, slices.Index(t.columns, t.columnForCell(c)), number(c.Moment), number(c.Fault), number(sign), number(c.Reason), shown)
+		}
+		g.Rows = append(g.Rows, line)
+	}
+	return g
+}

@@ -1,0 +1,91 @@
+package story
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// appChecks holds the checks for bugs in how the app writes an order and its event.
+type appChecks struct{ trace *orderTrace }
+
+// committedOnlyOrderRow reports whether the transaction that inserted the order's row wrote nothing else, and no later
+// transaction did more for the order than to update that row.
+func (a appChecks) committedOnlyOrderRow() bool {
+	commits, table := a.trace.orderCommits, " "+a.trace.view.Trial.OrderTable
+	return len(commits) > 0 && history.DescribeChanges(commits[0].Commit) == history.ChangeInsert+table &&
+		!slices.ContainsFunc(commits[1:], func(c history.Transaction) bool {
+			return history.DescribeChanges(c.Commit) != history.ChangeUpdate+table || !c.CommittedBy.ArrivedFrom(faults.App) || a.trace.view.Publisher() == faults.App
+		})
+}
+
+// hasNoOutbox reports whether a fault hit an app that does not store the event in any table. The result is false
+// if the event may be stored in another way. That is possible if a client reads the orders table, a transaction
+// was prepared, or an insert added no row. What the app does with the orders table during a call is part of placing
+// the order, and is no search for unsent events.
+func (a appChecks) hasNoOutbox() bool {
+	t, table := a.trace, label.Of(" "+a.trace.view.Trial.OrderTable)
+	isPartOfCall := a.sentDuringCalls()
+	return t.firstFault(faults.App) != nil && a.committedOnlyOrderRow() && !t.exchanges.usesReplication() &&
+		!t.exchanges.any(func(x exchange) bool {
+			return (x.sentLabel == label.Select+table || x.sentLabel == label.Update+table) && !isPartOfCall[x.First] || x.sentLabel == label.PrepareTransaction ||
+				x.ArrivedFrom(faults.App) && x.sentAt > t.orderRequestedAt && x.sentAt < t.orderCommit.At && x.insertsNothing()
+		})
+}
+
+// sentDuringCalls returns the wire events of each app instance that came while the instance was working on a call.
+func (a appChecks) sentDuringCalls() map[*history.Event]bool {
+	v, openCalls, found := a.trace.view, map[string]int{}, map[*history.Event]bool{}
+	for i := range v.Events {
+		switch e := &v.Events[i]; {
+		case e.Call != nil:
+			openCalls[e.Call.Instance]++
+		case e.Answer != nil && v.Call(e.Answer.Order) != nil:
+			openCalls[v.Call(e.Answer.Order).Call.Instance]--
+		case e.Wire != nil && openCalls[history.InstanceOf(e.Wire.Link)] > 0:
+			found[e] = true
+		}
+	}
+	return found
+}
+
+// omittedOutboxRow reports whether this order has no outbox row although another order has one. An outbox row is a
+// new row in a table that the relay reads.
+func (a appChecks) omittedOutboxRow() bool {
+	orderTable := a.trace.view.Trial.OrderTable
+	isOutboxRow := func(r history.Changed) bool {
+		return r.Adds() && r.Table != orderTable &&
+			a.trace.exchanges.any(func(x exchange) bool {
+				return x.ArrivedFrom(faults.Relay) && strings.HasSuffix(x.sentMessage.Label, " "+r.Table)
+			})
+	}
+	return a.committedOnlyOrderRow() && a.trace.anyCommit(func(c history.Transaction) bool {
+		return c.CommittedBy.ArrivedFrom(faults.App) && addsRowTo(c, orderTable) && slices.ContainsFunc(c.Rows, isOutboxRow)
+	})
+}
+
+// committedRowBeforePublish reports whether the app committed some row for the order before its event was published.
+func (a appChecks) committedRowBeforePublish() bool {
+	commits, publishes := a.trace.orderCommits, a.trace.publishes
+	return len(commits) > 0 && commits[0].CommittedBy.ArrivedFrom(faults.App) && len(publishes) > 0 && commits[0].At < publishes[0].sentAt
+}
+
+// publishedBeforeCommit reports whether the app published the event before it committed anything for the call.
+func (a appChecks) publishedBeforeCommit() bool {
+	t := a.trace
+	return len(t.publishes) > 0 && t.publishes[0].ArrivedFrom(faults.App) && !t.anyCommit(func(c history.Transaction) bool {
+		return c.CommittedBy.ArrivedFrom(faults.App) && c.At > t.orderRequestedAt && c.At < t.publishes[0].sentAt
+	})
+}
+
+// wroteRowTwice reports whether the app lost the reply to the order's commit, and then inserted another row into
+// one of the same tables.
+func (a appChecks) wroteRowTwice() bool {
+	first := a.trace.orderCommit
+	return !first.CommittedBy.ReplyDelivered() && a.trace.firstFault(faults.App) != nil && slices.ContainsFunc(a.trace.orderCommits, func(c history.Transaction) bool {
+		return c.At > first.At && c.CommittedBy.ArrivedFrom(faults.App) && slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && addsRowTo(first, r.Table) })
+	})
+}

@@ -1,0 +1,271 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// uniqueViolationCode is PostgreSQL's error code for a duplicate key.
+const uniqueViolationCode = "23505"
+
+// consumerChecks holds the checks for bugs in how a consumer handles the event of the violation.
+type consumerChecks struct {
+	trace *orderTrace
+	// name is the consumer's name in the manifest. It is empty if the violation is not about one consumer.
+	name, eventID string
+	// effectCount is how often the consumer applied the event.
+	effectCount int
+	// firstFault is the first fault on a consumer's process, or nil.
+	firstFault *history.Event
+	// deliveries lists the deliveries of the event to this consumer. possibleDeliveries lists the deliveries to a
+	// consumer name that is not in the manifest.
+	deliveries, possibleDeliveries exchangeList
+}
+
+func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
+	c := consumerChecks{
+		trace: t, name: v.Consumer, eventID: v.EventID,
+		effectCount: history.CountEffects(t.ledgers.effects, v.EventID, v.Consumer), firstFault: t.firstFault(faults.Consumer),
+	}
+	for _, x := range t.exchanges {
+		switch {
+		case x.sentLabel != label.Deliver || x.Arrival() == nil || x.sentMessage.EventID != c.eventID || !x.mentionsOrder(t.order):
+		case c.hasBrokerName(x.sentMessage.Consumer) && x.ArrivedFrom(faults.Consumer):
+			c.deliveries = append(c.deliveries, x)
+		case c.name != "" && !slices.Contains(t.view.Trial.Consumers, x.sentMessage.Consumer):
+			c.possibleDeliveries = append(c.possibleDeliveries, x)
+		}
+	}
+	return c
+}
+
+// hasBrokerName reports whether name is the broker's name for this consumer. If the target has only one consumer,
+// or one request serves all of them, every name matches.
+func (c consumerChecks) hasBrokerName(name string) bool {
+	return name == c.name || c.name != "" && c.trace.view.Trial.CallsConsumer() || slices.Equal(c.trace.view.Trial.Consumers, []string{c.name})
+}
+
+// isAck reports whether the exchange acknowledges one of the deliveries.
+func (c consumerChecks) isAck(x exchange, deliveries exchangeList) bool {
+	return x.sentLabel == label.Ack && deliveries.any(func(d exchange) bool { return c.refersTo(x, d) })
+}
+
+// refersTo reports whether the consumer's message x is about the delivery d. A Kafka client fetches messages and
+// commits offsets on different connections. It sends the name of its consumer group only with a commit.
+func (c consumerChecks) refersTo(x, d exchange) bool {
+	sameTag := d.sentMessage.Tag != 0 && x.sentMessage.Tag == d.sentMessage.Tag && (x.Conn == d.Conn || d.sentMessage.Consumer == "" && c.hasBrokerName(x.sentMessage.Consumer))
+	samePosition := d.sentMessage.Position != 0 && x.sentMessage.Position == d.sentMessage.Position && x.sentMessage.Consumer == d.sentMessage.Consumer
+	return x.sentAt > d.sentAt && (sameTag || samePosition)
+}
+
+func (c consumerChecks) mayBeAck(x exchange) bool {
+	return c.isAck(x, c.deliveries) || c.isAck(x, c.possibleDeliveries)
+}
+
+func (c consumerChecks) lastDelivery() exchange { return c.deliveries[len(c.deliveries)-1] }
+
+func (c consumerChecks) lacksEffect() bool { return c.name != "" && c.effectCount == 0 }
+
+func (c consumerChecks) inCrashLoop() bool {
+	return c.lacksEffect() && c.trace.inCrashLoop(faults.Consumer)
+}
+
+func (c consumerChecks) waitsOnSilentLink() bool {
+	return c.lacksEffect() && c.trace.waitsOnSilentLink(faults.Consumer)
+}
+
+// appliedAgainAfterRedelivery reports whether the consumer applied the event again after a redelivery. If the consumer's
+// commits name the order, one of these commits must come after the redelivery. Otherwise a consumer with an inbox
+// table may have applied the event twice before the redelivery.
+func (c consumerChecks) appliedAgainAfterRedelivery() bool {
+	if c.effectCount < 2 || len(c.deliveries) < 2 {
+		return false
+	}
+	own := slices.DeleteFunc(slices.Clone(c.trace.orderCommits), func(commit history.Transaction) bool {
+		name := consumerOf(commit)
+		return !commit.CommittedBy.ArrivedFrom(faults.Consumer) || name != "" && name != c.name
+	})
+	return len(own) == 0 || slices.ContainsFunc(own, func(commit history.Transaction) bool { return commit.At > c.deliveries[1].sentAt })
+}
+
+// unequalCopies returns nil unless each effect may come from a message of its own, these messages differ, and the
+// manifest's event.id does not show whether they differ in the event's own id.
+func (c consumerChecks) unequalCopies() *history.UnequalCopies {
+	t := c.trace
+	list := history.NewView(t.wholeHistory).LatestReading(history.LedgerCommits).UnequalCopies
+	i := slices.IndexFunc(list, func(u history.UnequalCopies) bool { return u.Order == t.order && u.EventID == c.eventID })
+	if _, messages := t.ledgers.eventIDs(t.order); i < 0 || !c.appliedAgainAfterRedelivery() || c.effectCount > messages {
+		return nil
+	}
+	return &list[i]
+}
+
+// storedIDsOfCopies returns the ids that the consumer took from the copies of the event. It returns nil unless the
+// consumer wrote a different id for each effect to one column.
+func (c consumerChecks) storedIDsOfCopies() []history.StoredID {
+	copies := c.unequalCopies()
+	if copies == nil {
+		return nil
+	}
+	idsByColumn := map[string][]history.StoredID{}
+	for _, id := range copies.StoredIDs {
+		isOwn := c.trace.anyCommit(func(commit history.Transaction) bool {
+			return commit.Position == id.Commit && commit.CommittedBy.ArrivedFrom(faults.Consumer) && cmp.Or(consumerOf(commit), c.name) == c.name
+		})
+		known := idsByColumn[id.Column]
+		if !isOwn || slices.ContainsFunc(known, func(other history.StoredID) bool { return other.Value == id.Value }) {
+			continue
+		}
+		if idsByColumn[id.Column] = append(known, id); len(known)+1 == c.effectCount {
+			return idsByColumn[id.Column]
+		}
+	}
+	return nil
+}
+
+// copiesSentence says in which id the copies of the event differ. It returns "" if that is not known.
+func (c consumerChecks) copiesSentence() string {
+	ids := c.storedIDsOfCopies()
+	if ids == nil {
+		return ""
+	}
+	return fmt.Sprintf("The copies have different ids: the consumer stored %s and %s in %s.", ids[0].Value, ids[1].Value, ids[0].Column)
+}
+
+// deletedDedupRecord reports whether the consumer inserted into a table after the event's first delivery, and then
+// deleted from that table before it handled the last delivery. The message may already have been waiting in the client
+// during the delete. Such a delete counts if a later transaction inserted into the table again.
+func (c consumerChecks) deletedDedupRecord() bool {
+	added, deleted := map[string]bool{}, map[string]bool{}
+	return c.appliedAgainAfterRedelivery() && c.trace.anyCommit(func(commit history.Transaction) bool {
+		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].sentAt &&
+			slices.ContainsFunc(commit.Changes(), func(r history.Changed) bool {
+				if r.Adds() {
+					added[r.Table] = true
+					return deleted[r.Table]
+				}
+				deletesRecord := added[r.Table] && r.Kind == history.ChangeDelete
+				deleted[r.Table] = deleted[r.Table] || deletesRecord && !addsRowTo(commit, r.Table)
+				return deletesRecord && commit.At < c.lastDelivery().sentAt
+			})
+	})
+}
+
+// wasRemovedByBroker reports whether the broker once listed the consumer and no longer does, although the process that
+// had subscribed is still running.
+func (c consumerChecks) wasRemovedByBroker() bool {
+	v := c.trace.view
+	isOwn := func(b history.Backlog) bool { return c.hasBrokerName(b.Consumer) }
+	if !c.lacksEffect() || slices.ContainsFunc(v.LatestReading(history.LedgerBroker).Broker, isOwn) {
+		return false
+	}
+	var listed, gone *history.Event
+	for _, e := range v.Readings(history.LedgerBroker) {
+		if slices.ContainsFunc(e.Ledger.Broker, isOwn) {
+			listed, gone = e, nil
+		} else {
+			gone = cmp.Or(gone, e)
+		}
+	}
+	// A broker also removes a temporary consumer when the harness stops the processes at the end of the trial.
+	return listed != nil && gone != nil && (!gone.Ledger.Final || c.trace.cameInTheEnd) && slices.ContainsFunc(v.ProcessRuns, func(run history.ProcessRun) bool {
+		return history.RoleOf(run.Instance) == faults.Consumer && run.Started.Seq < listed.Seq && (run.Ended == nil || run.Ended.At >= c.trace.drainEndedAt)
+	})
+}
+
+// ackedWithoutEffect reports whether the consumer acknowledged the event and did not apply it.
+// A consumer that applies events later from an inbox table does not count.
+func (c consumerChecks) ackedWithoutEffect() bool {
+	baseline := c.trace.view.Trial.Baseline
+	return c.effectCount == 0 && (baseline == nil || baseline.Later == 0) &&
+		c.trace.exchanges.any(func(x exchange) bool { return c.isAck(x, c.deliveries) && x.Arrival() != nil })
+}
+
+// anyQueryAfterDelivery reports whether a consumer sent Postgres a request that meets the condition, after the last delivery.
+func (c consumerChecks) anyQueryAfterDelivery(condition func(exchange) bool) bool {
+	return c.trace.exchanges.any(func(x exchange) bool {
+		return x.ArrivedFrom(faults.Consumer) && x.Server() == faults.Postgres && x.sentAt > c.lastDelivery().sentAt && condition(x)
+	})
+}
+
+// foundDedupRecord reports whether an insert after the last delivery conflicted with an existing row.
+func (c consumerChecks) foundDedupRecord() bool {
+	return c.anyQueryAfterDelivery(func(x exchange) bool {
+		return x.insertsNothing() || x.isStatement(label.Insert) && x.Refused() && strings.Contains(x.Answer.Wire.Error, uniqueViolationCode)
+	})
+}
+
+// sharesDedupRecord reports whether the consumer skipped its only delivery as a duplicate, and another consumer applied the event.
+func (c consumerChecks) sharesDedupRecord() bool {
+	return c.ackedWithoutEffect() && len(c.deliveries) == 1 && c.firstFault == nil && c.foundDedupRecord() &&
+		slices.ContainsFunc(c.trace.ledgers.effects, func(e history.Effect) bool { return e.EventID == c.eventID && e.Count > 0 })
+}
+
+// wroteDedupRecordBeforeEffect reports whether the consumer committed its deduplication record without the effect, and
+// later skipped the event as a duplicate. The record is recognized as a single row that names no order, committed
+// between the first delivery and the fault.
+func (c consumerChecks) wroteDedupRecordBeforeEffect() bool {
+	return c.firstFault != nil && c.ackedWithoutEffect() && c.foundDedupRecord() && c.trace.anyCommit(func(commit history.Transaction) bool {
+		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].sentAt && commit.At <= c.firstFault.At && len(commit.Rows) == 0 && len(commit.Others) == 1
+	})
+}
+
+// ackedBeforeEffect reports whether the consumer acknowledged the event without applying it. If the event was
+// delivered several times, Postgres must also have returned an error after the last delivery.
+func (c consumerChecks) ackedBeforeEffect() bool {
+	return c.firstFault != nil && c.ackedWithoutEffect() && !c.foundDedupRecord() &&
+		(len(c.deliveries) == 1 || c.anyQueryAfterDelivery(exchange.Refused))
+}
+
+// receiverChecks holds the checks for a consumer that the destination calls. An event that such a consumer does not accept
+// is missing from the log, although the publisher may be without fault.
+type receiverChecks struct{ trace *orderTrace }
+
+func (r receiverChecks) causeRules() []causeRule {
+	const lost = properties.NoLostEvent
+	return []causeRule{
+		{lost, r.inCrashLoop, crashLoopCause()},
+		{lost, r.waitsOnSilentLink, noTimeoutCause()},
+		{lost, r.keepsRefusing, Cause{"receiver-keeps-refusing", "The sender keeps trying, and the consumer accepts no attempt although every fault is over.",
+			"Let the consumer replace a broken connection to Postgres, and answer a duplicate with a 2xx. The consumer's log shows its error."}},
+	}
+}
+
+func (r receiverChecks) inCrashLoop() bool {
+	return r.trace.view.Trial.CallsConsumer() && r.trace.inCrashLoop(faults.Consumer)
+}
+
+// waitsOnSilentLink reports whether the consumer got the event, and has left it unanswered since its link went silent.
+func (r receiverChecks) waitsOnSilentLink() bool {
+	t := r.trace
+	return t.view.Trial.CallsConsumer() && t.waitsOnSilentLink(faults.Consumer) && t.exchanges.any(func(delivery exchange) bool {
+		return delivery.sentLabel == label.Deliver && delivery.mentionsOrder(t.order) &&
+			!t.exchanges.any(func(x exchange) bool { return x.Conn == delivery.Conn && x.settlesMessage() })
+	})
+}
+
+// keepsRefusing reports whether the sender tried several times after the last fault, until late in the wait, and got an
+// error that the harness had not injected each time.
+func (r receiverChecks) keepsRefusing() bool {
+	const minAttempts = 2
+	t := r.trace
+	if !t.view.Trial.CallsConsumer() {
+		return false
+	}
+	calmSince := 0
+	for _, e := range t.view.Events {
+		if e.Fault != nil || e.Process != nil && e.Process.What == history.ProcessReady {
+			calmSince = e.Seq
+		}
+	}
+	answered := slices.DeleteFunc(slices.Clone(t.publishes), func(x exchange) bool { return x.First.Seq < calmSince || x.Answer == nil })
+	return len(answered) >= minAttempts && !t.ledgers.nothingPending() && answered[len(answered)-1].sentAt > t.secondHalfOfWait() &&
+		!answered.any(func(x exchange) bool { return !x.Refused() || x.Answer.Wire.RefusedWith != "" })
+}

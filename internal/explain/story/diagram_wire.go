@@ -1,0 +1,147 @@
+package story
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+	"strconv"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// transactionAbortedCode is PostgreSQL's error code for a statement in a transaction that has already failed.
+const transactionAbortedCode = "25P02"
+
+// commitAction describes a transaction from the Postgres WAL.
+func (d diagram) commitAction(c history.Transaction) action {
+	var orders []string
+	for _, r := range c.Rows {
+		orders = append(orders, r.Orders...)
+	}
+	slices.Sort(orders)
+	effect, relevant := "committed "+history.DescribeChanges(c.Commit)+inParentheses(slices.Compact(orders)), c.Names(d.trace.order)
+	if name := consumerOf(c); name != "" {
+		effect, relevant = effect+" as "+name, name == d.consumer.name && (relevant || len(orders) == 0)
+	}
+	if c.CommittedBy.IsCommitPrepared() {
+		effect += " by COMMIT PREPARED" // another process may have written the rows
+	}
+	a := action{Step: Step{At: c.At, Who: c.CommittedBy.Instance(), From: string(c.CommittedBy.Role()), To: string(faults.Postgres), Text: effect}, serverChange: effect, isRelevant: relevant}
+	if !c.CommittedBy.ReplyDelivered() {
+		a.Text += replyLostSuffix
+	}
+	return a
+}
+
+func inParentheses(orders []string) string {
+	if len(orders) == 0 {
+		return ""
+	}
+	return " (" + firstLine(strings.Join(orders, ", ")) + ")"
+}
+
+// exchangeAction describes an exchange for the diagram. The result show is true if the exchange changed something
+// or failed.
+func (d diagram) exchangeAction(x exchange) (a action, show bool) {
+	name, sent := d.consumer.name, string(x.sentLabel)
+	forOtherConsumer := name != "" && x.sentMessage.Consumer != name && slices.Contains(d.trace.view.Trial.Consumers, x.sentMessage.Consumer)
+	a.serverChange, a.isRelevant = d.describeServerChange(x), x.mentionsOrder(d.trace.order) && !forOtherConsumer || d.consumer.mayBeAck(x)
+	a.Step = Step{At: x.sentAt, Who: x.Instance(), From: string(x.Role()), To: string(x.Server()), Text: cmp.Or(a.serverChange, "sent "+strconv.Quote(sent))}
+	if x.sentLabel == label.Deliver || x.sentLabel == label.XLogData || x.sentMessage.What == history.WirePush {
+		a.From, a.To = a.To, a.From
+	}
+	switch {
+	case d.isNoise(x):
+		return a, false
+	case x.Arrival() == nil:
+		a.Text, a.Mark, a.serverChange = "lost "+strconv.Quote(sent)+inParentheses(x.orders())+" on the way", Lost, ""
+	case x.Refused():
+		a.Text, a.serverChange = "failed to "+sent+inParentheses(x.orders())+": "+firstLine(x.Answer.Wire.Error), ""
+		e := d.quotedError
+		a.isQuoted = e.exists() && x.First == e.First
+	case x.Answer != nil && !x.ReplyDelivered():
+		a.Text += replyLostSuffix
+	default:
+		return a, a.serverChange != ""
+	}
+	return a, true
+}
+
+// isNoise reports whether the diagram should omit an exchange even if the exchange failed.
+func (d diagram) isNoise(x exchange) bool {
+	followsError := x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, transactionAbortedCode)
+	joinsGroup := x.ReplyDelivered() && strings.HasSuffix(string(x.sentLabel), " group") // Kafka refuses every first join
+	return followsError || joinsGroup || x.sentLabel == "" || x.sentLabel == label.Pull || x.Refused() && d.abortsOtherOrder(x)
+}
+
+// abortsOtherOrder reports whether the exchange comes from an app whose latest call asked it to roll back another
+// order. An app may cause an error on purpose to roll back.
+func (d diagram) abortsOtherOrder(x exchange) bool {
+	if x.Role() != faults.App || x.Server() != faults.Postgres {
+		return false
+	}
+	calls := d.trace.view.Calls
+	for _, e := range slices.Backward(calls[:sort.Search(len(calls), func(i int) bool { return calls[i].At > x.sentAt })]) {
+		if e.Call.Instance == x.Instance() {
+			return e.Call.Op == history.OpAbort && e.Call.Order != d.trace.order
+		}
+	}
+	return false
+}
+
+// describeServerChange says what an exchange does if it succeeds. It returns "" if the exchange changes nothing that others can see.
+func (d diagram) describeServerChange(x exchange) string {
+	t, consumers := d.trace, d.trace.view.Trial.Consumers
+	orders := firstLine(strings.Join(x.orders(), ", "))
+	switch l := x.finalLabel; {
+	case orders != "" && l == label.Publish && x.sentMessage.Batch != nil:
+		return "added " + orders + " to a batch"
+	case orders != "" && l == label.Publish && x.sentMessage.Transaction != "":
+		return "added " + orders + " to a broker transaction"
+	case l == label.TxCommit && !x.before.hasPublishedOrAcked:
+		return "committed an empty broker transaction"
+	case l == label.TxCommit:
+		return "committed a broker transaction"
+	case strings.HasPrefix(string(l), string(label.PrepareTransaction)):
+		return "prepared a transaction"
+	case strings.HasPrefix(string(l), string(label.RollbackPrepared)):
+		return "rolled back a prepared transaction"
+	case orders != "" && l == label.Publish:
+		return "published " + orders
+	case l == label.Publish && x.Answer != nil && !x.ReplyDelivered():
+		return "published a message that names no order"
+	case orders != "" && l == label.XLogData:
+		return "read " + orders + " from its slot"
+	case orders != "" && l == label.Deliver && len(consumers) > 1 && slices.Contains(consumers, x.sentMessage.Consumer):
+		return "received " + orders + " as " + x.sentMessage.Consumer
+	case orders != "" && l == label.Deliver:
+		return "received " + orders
+	case len(consumers) > 1 && d.consumer.isAck(x, d.consumer.deliveries):
+		return "acknowledged " + t.order + " as " + d.consumer.name
+	case d.consumer.mayBeAck(x):
+		return "acknowledged " + t.order
+	case l == "select pg_drop_replication_slot()", l == "drop_replication_slot":
+		return "dropped a replication slot"
+	case l == label.Nack && x.ArrivedFrom(faults.Consumer):
+		return "rejected a message"
+	case l == startReplicationLabel && len(t.faults) > 0 && x.sentAt > t.faults[0].At:
+		return "started to read its slot again"
+	case l == label.RollbackTo:
+		return "rolled back to a savepoint"
+	case l == label.Status:
+		return "confirmed a position on its slot"
+	case l.CreatesReplicationSlot():
+		return "created a replication slot"
+	case l == label.Rollback && (!x.ArrivedFrom(faults.App) && x.before.hasWorkToUndo || x.ArrivedFrom(faults.App) && t.property == properties.NoGhostEvent):
+		return "rolled back"
+	case x.insertsNothing():
+		return "added no row with " + x.sentMessage.Label
+	case len(t.view.Commits()) == 0 && x.Succeeded() && x.Answer.Wire.Ended == history.EndedCommit && !l.IsIdle():
+		return "committed"
+	}
+	return ""
+}

@@ -1,0 +1,228 @@
+package story
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// startReplicationLabel is the label of the request with which a relay starts to read its slot.
+const startReplicationLabel label.Label = "start_replication"
+
+// publisherChecks holds the checks for bugs in the role that publishes, which is the relay or the app.
+type publisherChecks struct {
+	trace *orderTrace
+	role  faults.Role
+	// firstFault is the first fault on the role, or nil.
+	firstFault *history.Event
+	// outboxTables are the tables to which the order's commit added a row. The orders table is one of them only if there
+	// is no other.
+	outboxTables []string
+	// outboxRowUpdates are the role's commits that updated or deleted the order's outbox row. lastUpdate is the last of them.
+	outboxRowUpdates []history.Transaction
+	lastUpdate       history.Transaction
+}
+
+func newPublisherChecks(t *orderTrace) publisherChecks {
+	p := publisherChecks{trace: t, role: t.view.Publisher(), firstFault: t.firstFault(t.view.Publisher())}
+	for _, r := range t.orderCommit.Changes() {
+		if r.Adds() && r.Table != t.view.Trial.OrderTable && !slices.Contains(p.outboxTables, r.Table) {
+			p.outboxTables = append(p.outboxTables, r.Table)
+		}
+	}
+	if len(p.outboxTables) == 0 {
+		p.outboxTables = []string{t.view.Trial.OrderTable}
+	}
+	// The Postgres WAL does not say which order a deleted row belonged to. Assume that the row was this order's if
+	// there is no other order, or if no row is pending.
+	ownsDeletedRows := len(t.ledgers.isCommitted) == 1 || t.ledgers.nothingPending()
+	updatesRow := func(r history.Changed) bool {
+		own := slices.Contains(r.Orders, t.order) || slices.Contains(r.AddedWith, t.order) || r.Kind == history.ChangeDelete && r.Orders == nil && ownsDeletedRows
+		return own && !r.Adds() && addsRowTo(t.orderCommit, r.Table)
+	}
+	for _, c := range t.view.Commits() {
+		if c.At > t.orderCommit.At && c.CommittedBy.ArrivedFrom(p.role) && slices.ContainsFunc(c.Changes(), updatesRow) {
+			p.outboxRowUpdates, p.lastUpdate = append(p.outboxRowUpdates, c), c
+		}
+	}
+	return p
+}
+
+func (p publisherChecks) inCrashLoop() bool { return p.trace.inCrashLoop(p.role) }
+
+func (p publisherChecks) waitsOnSilentLink() bool { return p.trace.waitsOnSilentLink(p.role) }
+
+// markedRowAsSent reports whether a fault hit the publisher, and the publisher marked the row as sent or deleted it.
+func (p publisherChecks) markedRowAsSent() bool {
+	return len(p.outboxRowUpdates) > 0 && p.firstFault != nil &&
+		(p.trace.ledgers.nothingPending() || strings.Contains(history.DescribeChanges(p.lastUpdate.Commit), history.ChangeDelete+" "))
+}
+
+func (p publisherChecks) markedSentBeforeFault() bool {
+	return p.markedRowAsSent() && p.lastUpdate.At <= p.trace.faults[0].At
+}
+
+func (p publisherChecks) markedSentBeforePublish() bool {
+	return p.markedSentBeforeFault() && (len(p.trace.publishes) == 0 || p.lastUpdate.At < p.trace.publishes[0].First.At)
+}
+
+// markedSentBeforeBrokerCommit reports whether the publisher marked the outbox row as sent while the row's event was
+// still in an open broker transaction.
+func (p publisherChecks) markedSentBeforeBrokerCommit() bool {
+	return p.markedSentBeforeFault() && p.trace.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction != "" })
+}
+
+// markedSentWithoutAck reports whether the publisher marked the row as sent without an acknowledgement from the
+// broker. Either the publish failed, or the fault may have prevented the client from sending it.
+func (p publisherChecks) markedSentWithoutAck() bool {
+	if !p.markedRowAsSent() {
+		return false
+	}
+	// If the relay was killed and a later process removes the row without publishing, the removal is a cleanup. It
+	// does not mark the row as sent.
+	if kill := p.trace.firstFault(p.role, faults.Kill); kill != nil {
+		killedAt := kill.At + parseFault(kill.Fault).Later
+		if p.lastUpdate.CommittedBy.Request.At > killedAt && !p.trace.publishes.any(func(x exchange) bool { return x.sentAt > killedAt }) {
+			return false
+		}
+	}
+	// If the link to Postgres failed before any publish, an interrupted transaction may have removed the row.
+	return len(p.trace.publishes) > 0 || history.ServerOf(p.firstFault.Fault.On) != faults.Postgres && p.firstFault.Fault.Server() != faults.Postgres
+}
+
+// rowLeaseNeverExpires reports whether a relay's lease on the row never expired. In that case the row was updated
+// once before the connections broke or a request was refused, and is still pending although the polls find nothing.
+func (p publisherChecks) rowLeaseNeverExpires() bool {
+	t := p.trace
+	e := t.firstFault(p.role, faults.KindsWhere(func(f faults.Traits) bool { return f.BreaksConnections || f.NeedsRefusal })...)
+	if len(p.outboxRowUpdates) != 1 || e == nil || p.lastUpdate.At > e.At {
+		return false
+	}
+	// A relay that has not reached the broker since the fault may still be working on the row.
+	stillRetrying := history.ServerOf(e.Fault.On) == faults.Broker && !faults.Kind(e.Fault.Do).Traits().NeedsRefusal && t.exchanges.noReplySince(e.Fault.On, e.At)
+	return t.ledgers.pendingCount != nil && *t.ledgers.pendingCount > 0 && t.drain.Polls > 0 && !stillRetrying
+}
+
+// skippedLateCommit reports whether the publisher skipped a row that committed after a newer order's row. The
+// publisher must have kept polling without touching the row, and no fault may have harmed the order.
+func (p publisherChecks) skippedLateCommit() bool {
+	t := p.trace
+	newer := t.otherOrderCommittedEarlier()
+	return len(t.faults) == 0 && newer != "" && len(t.orderCommit.Changes()) > 1 &&
+		len(p.outboxRowUpdates)+len(t.publishes) == 0 && !t.exchanges.usesReplication() && p.polledAfterOrderCommit(newer)
+}
+
+// polledAfterOrderCommit reports whether the publisher looked for rows after the order's commit. A poll names the outbox
+// table. If the publisher reads through a view or a function, a poll is the statement that found the newer order.
+func (p publisherChecks) polledAfterOrderCommit(newer string) bool {
+	t := p.trace
+	var finder label.Label
+	for _, x := range t.exchanges {
+		if x.sentLabel == label.Publish && x.mentionsOrder(newer) {
+			break
+		}
+		if x.ArrivedFrom(p.role) && x.isStatement(label.Select) && x.Succeeded() && !x.finalLabel.IsIdle() && x.sentAt > t.orderRequestedAt {
+			finder = x.sentLabel
+		}
+	}
+	isPoll := func(x exchange) bool {
+		return x.ArrivedFrom(p.role) && p.usesOutboxTable(x) && x.sentLabel.Verb() != label.Insert
+	}
+	if !t.exchanges.any(isPoll) {
+		isPoll = func(x exchange) bool { return x.ArrivedFrom(p.role) && finder != "" && x.sentLabel == finder }
+	}
+	return t.exchanges.any(func(x exchange) bool {
+		return x.sentAt > t.orderCommit.At && x.ReplyDelivered() && x.Succeeded() && isPoll(x)
+	})
+}
+
+func (p publisherChecks) usesOutboxTable(x exchange) bool {
+	words := strings.FieldsFunc(string(x.sentLabel), func(r rune) bool { return r == ' ' || r == ',' || r == ';' })
+	return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(p.outboxTables, word) })
+}
+
+// confirmedPositionPastOrder reports whether the relay read the order from its replication slot, and confirmed a
+// WAL position that lies beyond the start of the order's commit.
+func (p publisherChecks) confirmedPositionPastOrder() bool {
+	t := p.trace
+	i := slices.IndexFunc(t.exchanges, func(x exchange) bool {
+		return x.sentLabel == label.XLogData && x.Arrival() != nil && slices.Contains(x.sentMessage.Orders, t.order)
+	})
+	if i < 0 || p.firstFault == nil || len(p.outboxRowUpdates) > 0 || p.createdSlotAfterOrderCommit() {
+		return false
+	}
+	commitStart := cmp.Or(t.exchanges[i].sentMessage.Position, t.orderCommit.Position-1) // some plugins give no position
+	return t.exchanges.any(func(x exchange) bool {
+		return x.sentLabel == label.Status && x.Arrival() != nil && x.sentMessage.Position > commitStart
+	})
+}
+
+func (p publisherChecks) createdSlotAfterOrderCommit() bool {
+	return p.trace.exchanges.any(func(x exchange) bool {
+		return x.sentLabel.CreatesReplicationSlot() && x.Succeeded() && x.sentAt > p.trace.orderCommit.At && !x.finalLabel.IsIdle()
+	})
+}
+
+// readsSlotCreatedTooLate reports whether the relay reads a slot that it created after the order's commit.
+// Until it starts to read, the relay may still be copying the older rows.
+func (p publisherChecks) readsSlotCreatedTooLate() bool {
+	return p.createdSlotAfterOrderCommit() && p.trace.exchanges.any(func(x exchange) bool {
+		return x.sentLabel == startReplicationLabel && x.sentAt > p.trace.orderCommit.At && x.Succeeded()
+	})
+}
+
+// droppedAsDuplicate reports whether the broker acknowledged the order's event with the position of another order's message.
+//
+// The rule no-lost-event has a similar check that decides whether the broker is to blame. That check also counts
+// messages that are not events or belong to the same order, and trusts no position after a crash of the broker.
+func (p publisherChecks) droppedAsDuplicate() bool {
+	return p.trace.publishes.any(func(x exchange) bool {
+		return x.Succeeded() && slices.ContainsFunc(p.trace.ledgers.brokerLog, func(m history.Message) bool {
+			ack := x.Answer.Wire
+			return m.Order != p.trace.order && (ack.Stored != "" && m.Stored == ack.Stored || ack.Position != 0 && m.Position == ack.Position)
+		})
+	})
+}
+
+// stoppedPolling reports whether the relay lost its connection, and got no reply during the second half of the
+// wait for the outbox.
+func (p publisherChecks) stoppedPolling() bool {
+	t := p.trace
+	return t.firstFault(faults.Relay, faults.Cut) != nil && !t.exchanges.usesReplication() &&
+		t.exchanges.noReplySince(string(faults.Relay)+".", t.secondHalfOfWait())
+}
+
+// publishedOutOfOrder reports whether an earlier order of the same customer was first published after this one.
+func (p publisherChecks) publishedOutOfOrder() bool {
+	t, customers := p.trace, map[string]string{}
+	for _, e := range t.view.Calls {
+		customers[e.Call.Order] = e.Call.Customer
+	}
+	firstPublishAt := map[string]time.Duration{}
+	for _, x := range slices.Backward(t.exchanges) {
+		if x.sentLabel == label.Publish {
+			for _, order := range x.orders() {
+				firstPublishAt[order] = x.sentAt
+			}
+		}
+	}
+	wasOvertaken := func(other string) bool {
+		customer, wasCalled := customers[other]
+		return wasCalled && customer == customers[t.order] && firstPublishAt[other] > t.publishes[0].sentAt
+	}
+	return len(t.publishes) > 0 && t.anyCommit(func(c history.Transaction) bool {
+		return c.At < t.orderCommit.At && slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return slices.ContainsFunc(r.Orders, wasOvertaken) })
+	})
+}
+
+// republishedWithNewID reports whether the order has more event ids in the broker's log than in the fault-free run.
+func (p publisherChecks) republishedWithNewID() bool {
+	ids, _ := p.trace.ledgers.eventIDs(p.trace.order)
+	baseline := p.trace.view.Trial.Baseline
+	return baseline != nil && len(ids) > max(1, baseline.Events[p.trace.order]) && p.firstFault != nil
+}

@@ -1,0 +1,127 @@
+package outlook
+
+import (
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// backlog tracks the work on a large backlog that brings no missing event or effect yet. For example, a restarted relay
+// may first repeat thousands of events, and a consumer then has to skip them. Such work counts as progress. Each kind of
+// it comes to an end, so a role that goes round in circles gains no time.
+type backlog struct {
+	// isRepeated holds the orders whose events were published again since the target was last disturbed.
+	isRepeated map[string]bool
+	// pending is the result of the manifest's pending query, and held is what the broker holds for the consumers.
+	pending, held lowWaterMark
+	// slowReplyAt is when PostgreSQL last answered a relay's request that took longer than the delivery deadline.
+	slowReplyAt time.Duration
+}
+
+// lowWaterMark is the lowest value of a number so far.
+type lowWaterMark struct {
+	lowest  int64
+	isKnown bool
+}
+
+// sinksTo notes a value, and reports whether it is lower than all earlier ones.
+func (m *lowWaterMark) sinksTo(n int64) bool {
+	sinks := m.isKnown && n < m.lowest
+	if sinks || !m.isKnown {
+		*m = lowWaterMark{n, true}
+	}
+	return sinks
+}
+
+// observe must see an event after the ledgers have, and before the relays do.
+func (b *backlog) observe(e *history.Event, f *Fold) {
+	switch l := &f.ledgers; {
+	case !f.Limits.HasBulk:
+	case e.Call != nil && !l.probeOrders[e.Call.Order], e.Fault != nil, e.Probe != nil && e.Probe.Kind == history.ProbeRestart:
+		*b = backlog{}
+	case e.Wire != nil && history.RoleOf(e.Wire.Link) == f.publisher:
+		b.observeWire(e.At, e.Wire, f)
+	case e.Ledger == nil:
+	case e.Ledger.Name == history.LedgerPending && e.Ledger.Pending != nil && b.pending.sinksTo(*e.Ledger.Pending):
+		l.events.changedAt = e.At
+	case e.Ledger.Name == history.LedgerLog && l.events.changedAt == e.At:
+		b.held = lowWaterMark{} // the broker has got new messages
+	case e.Ledger.Name == history.LedgerBroker && b.held.sinksTo(countHeld(e.Ledger.Broker)):
+		l.effects.changedAt = e.At
+	}
+}
+
+func (b *backlog) observeWire(at time.Duration, w *history.Wire, f *Fold) {
+	if open := f.relays.openRequestsByConn[w.Conn]; open != nil && w.What == history.WireReply && w.Error == "" && history.ServerOf(w.Link) == faults.Postgres {
+		if sentAt, isOpen := open.sentAtBy[w.Exchange]; isOpen && at-sentAt > f.Limits.Deadline.Time {
+			b.slowReplyAt = at
+		}
+	}
+	if !label.Of(w.Label).IsPublish() {
+		return
+	}
+	for _, event := range w.Carried() {
+		if len(f.ledgers.ordersByEventID[event.EventID]) == 0 || b.isRepeated[event.Order] {
+			continue
+		}
+		if b.isRepeated == nil {
+			b.isRepeated = map[string]bool{}
+		}
+		b.isRepeated[event.Order], b.held, f.ledgers.events.changedAt = true, lowWaterMark{}, at
+	}
+}
+
+func countHeld(consumers []history.Backlog) (n int64) {
+	for _, c := range consumers {
+		if c.Holds() {
+			n += c.Pending + c.Unacked
+		}
+	}
+	return n
+}
+
+// awaitProgress goes on waiting while the role works through a backlog, whatever probes have come before.
+func (w waitRules) awaitProgress(role faults.Role) {
+	if w.Limits.HasBulk {
+		w.until(w.ledgers.debtsOf(role).changedAt+w.Limits.deadlines(deadlinesAfterProbe), "the "+string(role)+" is still working through the backlog")
+	}
+}
+
+// awaitSlowPoll waits for a poll that a large backlog has made slow, and then for its events. Only the polls that begin
+// by the time end count, so a relay whose polls keep timing out gains just one of them.
+func (w waitRules) awaitSlowPoll(end time.Duration) {
+	if !w.Limits.HasBulk {
+		return
+	}
+	const why = "a poll may take long with a large backlog"
+	for _, open := range w.relays.openRequestsByConn {
+		for _, sentAt := range open.sentAtBy {
+			if sentAt <= end && history.ServerOf(open.link) == faults.Postgres {
+				w.until(sentAt+w.Limits.shorten(callTime), why)
+			}
+		}
+	}
+	if at := w.backlog.slowReplyAt; at > 0 {
+		w.until(min(at, end+w.Limits.shorten(callTime))+w.Limits.deadlines(deadlinesAfterProbe), why)
+	}
+}
+
+// hasStalledTooOften reports whether the machine is too busy for a verdict. The stalls before the last progress on a
+// backlog do not count, because a long drain may collect any number of them.
+func (w waitRules) hasStalledTooOften() bool {
+	count := 0
+	for _, s := range w.health.stalls {
+		if !w.Limits.HasBulk || s.End() > max(w.ledgers.events.changedAt, w.ledgers.effects.changedAt) {
+			count++
+		}
+	}
+	return count > MaxStalls
+}
+
+// WorkLeft returns the number of events and effects that are still to come, including the effects of missing events.
+func (p Pace) WorkLeft() int {
+	l := &p.fold.ledgers
+	return len(l.events.missing)*(1+len(l.consumers)) + len(l.effects.missing)
+}

@@ -1,0 +1,128 @@
+package outlook
+
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// consumers tracks the consumers' connections to the broker, their deliveries, and the forced redeliveries.
+type consumers struct {
+	connsByInstance     map[string]*brokerConns
+	lastAckAtByInstance map[string]time.Duration
+	lastDeliveryAt      time.Duration
+	statements          polls
+	// applyDelay is the time from a consumer's acknowledgement to its effect in the fault-free run. It is 0 unless
+	// the consumers apply events from an inbox table.
+	applyDelay time.Duration
+
+	forcedRedeliveryAt time.Duration
+	// shortenedAckTimeout is the longest acknowledgement timeout that a forced redelivery has cut short. A correct
+	// consumer may rely on that timeout, so such a trial cannot prove that an effect is missing.
+	shortenedAckTimeout time.Duration
+}
+
+type brokerConns struct {
+	openedAtByOpenConn map[int]time.Duration
+	openedAt           []time.Duration // of all connections, in order
+}
+
+func newConsumers() consumers {
+	return consumers{statements: newPolls(), connsByInstance: map[string]*brokerConns{}, lastAckAtByInstance: map[string]time.Duration{}}
+}
+
+func (c *consumers) observe(e *history.Event) {
+	if p := e.Process; p != nil && p.What == history.ProcessStarted && c.connsByInstance[p.Instance] != nil {
+		clear(c.connsByInstance[p.Instance].openedAtByOpenConn) // the dead process's connections may linger
+	}
+	if e.Process != nil || e.Fault != nil || e.Stall != nil {
+		c.statements.interrupt("")
+	}
+	w := e.Wire
+	if w != nil && w.What == history.WireReply && history.IsLinkBetween(w.Link, faults.Consumer, faults.Postgres) {
+		c.statements.add(e.At, w)
+	}
+	if w == nil || !history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker) {
+		return
+	}
+	instance := history.InstanceOf(w.Link)
+	if c.connsByInstance[instance] == nil {
+		c.connsByInstance[instance] = &brokerConns{openedAtByOpenConn: map[int]time.Duration{}}
+	}
+	switch conns := c.connsByInstance[instance]; {
+	case w.What == history.WireOpen:
+		conns.openedAtByOpenConn[w.Conn], conns.openedAt = e.At, append(conns.openedAt, e.At)
+	case w.What == history.WireClose:
+		delete(conns.openedAtByOpenConn, w.Conn)
+	case w.What == history.WirePush:
+		c.lastDeliveryAt = e.At
+	case label.Of(w.Label) == label.Ack:
+		c.lastAckAtByInstance[instance] = e.At
+	}
+}
+
+func (c *consumers) observeForcedRedelivery(at time.Duration, broker history.Ledger, isShortcut bool) {
+	if c.forcedRedeliveryAt = at; isShortcut {
+		c.shortenedAckTimeout = max(c.shortenedAckTimeout, broker.AckTimeout, broker.Backoff)
+	}
+}
+
+// connectedAt returns the first time, not before since, at which the instance had a connection to the broker.
+func (c *consumers) connectedAt(instance string, since time.Duration) (at time.Duration, found bool) {
+	conns := c.connsByInstance[instance]
+	if conns == nil {
+		return 0, false
+	}
+	for _, openedAt := range conns.openedAtByOpenConn {
+		if openedAt <= since {
+			return since, true
+		}
+	}
+	if next, _ := slices.BinarySearch(conns.openedAt, since); next < len(conns.openedAt) {
+		return conns.openedAt[next], true
+	}
+	return 0, false
+}
+
+// consumersAvailableSince returns when the target was healthy and every consumer had connected to the broker. A
+// consumer that does not connect counts as available after a timeout, so the result may lie in the future.
+func (f *Fold) consumersAvailableSince(now time.Duration) time.Duration {
+	healthy := f.health.healthySince(now, f.Limits.DryRun)
+	since := f.calmSince(now)
+	if f.receiver != nil {
+		return since // such a consumer is available when it is ready
+	}
+	for _, p := range f.health.running(faults.Consumer) {
+		at, isConnected := f.consumers.connectedAt(p.instance, healthy)
+		switch {
+		case isConnected:
+		case p.hasConnected:
+			at = healthy + reconnectTime
+		default:
+			at = f.health.atWorkSince(faults.Consumer)
+		}
+		since = max(since, at)
+	}
+	return since
+}
+
+// ShouldForceRedelivery reports whether the broker should now redeliver the unacknowledged messages, without waiting
+// for the consumers' whole acknowledgement timeout. That is due once after each fault or restart, when the consumers
+// have done nothing for a moment. If duringFault is true, the harness awaits the redelivery before it ends a fault.
+func (f *Fold) ShouldForceRedelivery(now time.Duration, duringFault bool) bool {
+	broker := &f.ledgers.broker
+	isUnacked := slices.ContainsFunc(broker.Broker, func(b history.Backlog) bool { return !b.Abandoned && b.Unacked > 0 })
+	// After an extra order or a restart the trial has its verdict, and only looks for the outcome.
+	isAllowed := f.Limits.HasFaults && !f.Limits.FullAckTimeout || f.firstExperiment() != nil
+	if !isAllowed || !isUnacked || broker.AckTimeout <= shortAckTimeout || f.consumers.forcedRedeliveryAt > f.health.disturbedAt {
+		return false
+	}
+	since := f.health.healthySince(now, false)
+	if duringFault {
+		since = max(f.health.disturbedAt, f.health.lastStallEnd)
+	}
+	return now-max(since, f.ledgers.consumersChangedAt) >= ForcedRedeliveryDelay
+}

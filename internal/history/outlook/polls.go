@@ -1,0 +1,123 @@
+package outlook
+
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// polls tracks when the instances of a role ran each statement. A poll may consist of several statements, and a relay may run
+// other statements beside it, so the number of polls is the count of the most frequent statement. A poll counts
+// even if it finds a row, because a relay may read a row again and again that it does not publish.
+type polls struct {
+	byStatement map[statement]*runs
+	lastAt      time.Duration
+	// lastLookAt is when a statement that names a table or a function last ended. A pool's ping names neither.
+	lastLookAt time.Duration
+	// interval is the longest pause between two idle polls of one relay that no fault or restart explains.
+	interval             time.Duration
+	lastIdleAtByInstance map[string]time.Duration
+}
+
+type statement struct {
+	link  string
+	label label.Label
+	sql   uint32
+}
+
+// runs are the times at which one statement ended.
+type runs struct {
+	times []time.Duration
+	// period is the time between the last two runs that had no fault or restart between them, or 0.
+	period        time.Duration
+	isInterrupted bool
+	wasIdle       bool // the last run found nothing
+}
+
+func newPolls() polls {
+	return polls{byStatement: map[statement]*runs{}, lastIdleAtByInstance: map[string]time.Duration{}}
+}
+
+func (p *polls) add(at time.Duration, w *history.Wire) {
+	name := label.Of(w.Label)
+	key := statement{w.Link, name.WithoutIdle(), w.SQL}
+	s := p.byStatement[key]
+	if s == nil {
+		s = &runs{}
+		p.byStatement[key] = s
+	} else if !s.isInterrupted {
+		s.period = at - s.times[len(s.times)-1]
+	}
+	s.times, s.isInterrupted, p.lastAt = append(s.times, at), false, at
+	if s.wasIdle = name.IsIdle(); name.WordsAfterVerb() != "" {
+		p.lastLookAt = at
+	}
+	if instance := history.InstanceOf(w.Link); name.IsIdle() && w.What == history.WireReply {
+		if last, known := p.lastIdleAtByInstance[instance]; known {
+			p.interval = max(p.interval, at-last)
+		}
+		p.lastIdleAtByInstance[instance] = at
+	}
+}
+
+// interrupt notes that the next pause of an instance, or of all if the name is empty, is not its poll interval.
+func (p *polls) interrupt(instance string) {
+	for key, s := range p.byStatement {
+		if name := history.InstanceOf(key.link); instance == "" || name == instance {
+			s.isInterrupted = true
+			delete(p.lastIdleAtByInstance, name)
+		}
+	}
+}
+
+// countSince returns the number of polls that the busiest relay has made after the given time.
+func (p *polls) countSince(since time.Duration) (most int) {
+	for _, s := range p.byStatement {
+		first, _ := slices.BinarySearch(s.times, since+1)
+		most = max(most, len(s.times)-first)
+	}
+	return most
+}
+
+// endOfNextRound returns when every periodic statement has run once after the given time, or should have.
+func (p *polls) endOfNextRound(since time.Duration) time.Duration {
+	end := since
+	for key, s := range p.byStatement {
+		switch next, _ := slices.BinarySearch(s.times, since+1); {
+		case s.period == 0 || key.label == label.Status:
+		case next < len(s.times):
+			end = max(end, s.times[next])
+		default:
+			end = max(end, s.times[next-1]+2*s.period)
+		}
+	}
+	return end
+}
+
+// timeForSecondRun returns how long to wait for a statement that has run only once, in case it runs on a timer.
+func timeForSecondRun(name label.Label) time.Duration {
+	switch name.Verb() {
+	case label.Select:
+		return slowTimerTime
+	case label.Update, label.Delete:
+		return 2 * slowTimerTime
+	default:
+		return 0
+	}
+}
+
+// pollsDoneAt returns the time by which the relays have made n polls after the time since, or have been quiet for
+// so long that they cannot be polling. The result is since if they have made these polls. It moves on with each poll
+// of a relay that polls slowly. A reader of a replication slot does not poll, so it only gets [quietTime].
+func (f *Fold) pollsDoneAt(since time.Duration, n int) time.Duration {
+	p, quiet := &f.relays.polls, f.Limits.shorten(quietTime)
+	switch {
+	case p.countSince(since) >= n:
+		return since
+	case f.relays.isStreaming():
+		return since + quiet
+	}
+	return max(p.lastAt, f.health.lastStallEnd) + max(quiet, min(time.Duration(n)*p.interval, max(f.Limits.shorten(slowTimerTime), 2*p.interval)))
+}

@@ -1,0 +1,33 @@
+package timespent
+
+import (
+	"compress/gzip"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+)
+
+func TestTimeIsAllAccountedFor(t *testing.T) {
+	file, err := os.Open("../../explain/story/testdata/faststream-outbox.jsonl.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	unpacked, err := gzip.NewReader(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := history.Read(unpacked)
+	if err != nil {
+		t.Fatal(err)
+	}
+	spent, all := ByActivity(h), time.Duration(0)
+	for _, duration := range spent {
+		all += duration
+	}
+	if all != h[len(h)-1].At || spent[Recovery] < 100*time.Second || spent[Faults].Round(time.Second) != 2*time.Second || spent[ProcessStarts] < 2*time.Second {
+		t.Errorf("of %v: %v", h[len(h)-1].At, spent)
+	}
+}

@@ -1,0 +1,115 @@
+package isolate
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+)
+
+// Protocol is what a client speaks. The protocol of a broker is spelled as its [brokers.Kind].
+type Protocol string
+
+// These are the protocols that a namespace tells apart.
+const (
+	ProtocolUnknown  Protocol = ""
+	ProtocolPostgres Protocol = "postgres"
+	ProtocolNATS              = Protocol(brokers.NATS)
+	ProtocolRabbitMQ          = Protocol(brokers.RabbitMQ)
+	ProtocolKafka             = Protocol(brokers.Kafka)
+	ProtocolSQS               = Protocol(brokers.SQS)
+	ProtocolRedis    Protocol = "redis"
+	ProtocolHTTP     Protocol = "http"
+	ProtocolTLS      Protocol = "tls"
+)
+
+// These are the values of [Attempt.LedTo] for the instance's two proxies.
+const (
+	LedToPostgres = "postgres"
+	LedToBroker   = "broker"
+)
+
+// Attempt is a connection that a program has opened in its namespace.
+type Attempt struct {
+	// Host is the name that the program looked up, or else the address. A loopback address is called localhost.
+	Host     string
+	Port     int
+	Protocol Protocol
+	// LedTo is [LedToPostgres], [LedToBroker] or the name of a side service. It is empty if the connection led nowhere.
+	LedTo string
+}
+
+// Addr returns the host and the port.
+func (a Attempt) Addr() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
+
+// Service is a side service outside the namespace.
+type Service struct {
+	Name string
+	// Addr is the host:port at which the harness reaches the service. Its port leads there from inside too.
+	Addr string
+	// Ports lists further ports that lead to the service, on any host.
+	Ports []int
+}
+
+// RefusedTLSAddrs returns the first addresses at which a program has begun a TLS handshake in vain.
+func RefusedTLSAddrs(attempts []Attempt) (addrs []string) {
+	for _, a := range attempts {
+		if a.LedTo == "" && a.Protocol == ProtocolTLS && len(addrs) < maxListedAttempts && !slices.Contains(addrs, a.Addr()) {
+			addrs = append(addrs, a.Addr())
+		}
+	}
+	return addrs
+}
+
+// maxListedAttempts is how many addresses one sentence names.
+const maxListedAttempts = 5
+
+// DescribeRefused says which attempts of the named program led nowhere, and what to do if it needs them. It names no
+// cause, because many programs work without their telemetry or their cache. The text is empty if every attempt led
+// somewhere. The parameter broker is the trial's kind of broker.
+func DescribeRefused(program string, attempts []Attempt, broker brokers.Kind) string {
+	var addrs, fixes []string
+	for _, a := range attempts {
+		if a.LedTo != "" {
+			continue
+		}
+		if !slices.Contains(addrs, a.Addr()) {
+			addrs = append(addrs, a.Addr())
+		}
+		if fix := a.fix(broker); len(addrs) <= maxListedAttempts && !slices.Contains(fixes, fix) {
+			fixes = append(fixes, fix)
+		}
+	}
+	if len(addrs) == 0 {
+		return ""
+	}
+	if more := len(addrs) - maxListedAttempts; more > 0 {
+		addrs = append(addrs[:maxListedAttempts], fmt.Sprintf("%d more", more))
+	}
+	return fmt.Sprintf("%s tried to reach %s, which isolate refuses. That may be harmless. If it is not: %s", program, strings.Join(addrs, ", "), strings.Join(fixes, "; "))
+}
+
+// fixOtherCall is the fix for a call that goes to neither the database nor the broker.
+const fixOtherCall = "turn the call off with env, or give it a stub under services"
+
+func (a Attempt) fix(broker brokers.Kind) string {
+	spoken, isBroker := brokers.Find(func(d brokers.Descriptor) bool { return Protocol(d.Kind) == a.Protocol })
+	switch {
+	case isBroker && spoken.Kind != broker && spoken.IsFinal: // most such calls carry no event
+		return fmt.Sprintf("%s, or write broker: {kind: %s} if its events go there", fixOtherCall, spoken.Kind)
+	case isBroker && spoken.Kind != broker:
+		return fmt.Sprintf("it expects %s at %s, so write broker: {kind: %s} if its events go there", spoken.DisplayName, a.Addr(), spoken.Kind)
+	case a.Protocol == ProtocolRedis:
+		return fmt.Sprintf("it expects Redis at %s, so start one under services, with replaces: [%d]", a.Addr(), a.Port)
+	case a.Protocol == ProtocolTLS && Protocol(broker) == ProtocolHTTP:
+		return fmt.Sprintf("it uses TLS at %s, so write that URL with http:// if its events go there, or else turn the call off with env", a.Addr())
+	case a.Protocol == ProtocolTLS && (a.Port != 443 || strings.HasPrefix(a.Host, "sqs.")):
+		return fmt.Sprintf("it uses TLS at %s, so turn TLS off with env if that is its database or its broker", a.Addr())
+	case a.Protocol == ProtocolUnknown && broker == brokers.NATS && !isPortOfOtherGreetingServer(a.Port):
+		return fmt.Sprintf("if %s is its NATS server, hand it {{.Broker.URL}} with env, or else %s", a.Addr(), fixOtherCall)
+	}
+	return fixOtherCall
+}

@@ -1,0 +1,129 @@
+package isolate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os/exec"
+	"slices"
+	"strconv"
+
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+)
+
+// KeeperRole is the role in which the harness's own binary must call [KeeperMain].
+const KeeperRole = "harness/namespace"
+
+// catchAllPort is the port of the listener that gets every connection. No service wants it for itself.
+const catchAllPort = 1
+
+// SelfCommand returns the command that starts the harness's own binary in a role.
+type SelfCommand func(role string) (argv, env []string)
+
+// Options configures a [Namespace].
+type Options struct {
+	SelfCommand SelfCommand
+	// Guard may be nil, because the keeper also exits by itself when the harness dies.
+	Guard *proc.Guard
+	// Port is the program's own port, or 0. A connection to it is refused while the program does not listen.
+	Port   int
+	Routes Routes
+}
+
+// Namespace is the network of one instance. It is safe for concurrent use.
+type Namespace struct {
+	keeper    *keeper
+	port      int
+	router    router
+	stop      context.CancelFunc
+	listeners []io.Closer
+}
+
+// Open creates a namespace, which the caller must close. If this machine cannot isolate, the error says why, and what
+// to do.
+func Open(ctx context.Context, o Options) (*Namespace, error) {
+	k, err := startKeeper(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	n := &Namespace{keeper: k, port: o.Port, router: router{routes: o.Routes}}
+	n.router.ctx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
+	if err := n.listen(ctx); err != nil {
+		return nil, errors.Join(fmt.Errorf("listen in a namespace: %w", err), n.Close())
+	}
+	return n, nil
+}
+
+func (n *Namespace) listen(ctx context.Context) error {
+	config := net.ListenConfig{Control: n.keeper.replaceWithTransparentSocket}
+	queries, err := config.ListenPacket(ctx, "udp4", "127.0.0.1:53")
+	if err != nil {
+		return err
+	}
+	n.listeners = append(n.listeners, queries)
+	n.router.goroutines.Go(func() { n.router.names.serve(queries) })
+	for _, host := range n.loopbackHosts() {
+		listener, err := config.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(catchAllPort)))
+		if err != nil {
+			return err
+		}
+		n.listeners = append(n.listeners, listener)
+		n.router.goroutines.Go(func() { n.router.accept(listener.(*net.TCPListener)) })
+	}
+	return nil
+}
+
+func (n *Namespace) loopbackHosts() []string {
+	if n.keeper.hasIPv6 {
+		return []string{"127.0.0.1", "::1"}
+	}
+	return []string{"127.0.0.1"}
+}
+
+// Check returns nil if this machine can isolate a program. Otherwise the error says why not, and what to do.
+func Check(ctx context.Context, self SelfCommand) error {
+	n, err := Open(ctx, Options{SelfCommand: self})
+	if err != nil {
+		return err
+	}
+	return n.Close()
+}
+
+// Launch starts a command in the namespace. It fits [proc.Spec.Launch].
+func (n *Namespace) Launch(cmd *exec.Cmd) error { return n.keeper.launch(cmd) }
+
+// Dial connects to the program's own port, at whichever loopback address the program listens.
+func (n *Namespace) Dial(ctx context.Context) (net.Conn, error) {
+	dialer := net.Dialer{Control: n.keeper.replaceSocket}
+	var failures []error
+	for _, host := range n.loopbackHosts() {
+		conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(n.port)))
+		if err == nil {
+			return conn, nil
+		}
+		failures = append(failures, err)
+	}
+	return nil, failures[0]
+}
+
+// ListeningPorts returns the TCP ports on which the programs in the namespace listen, in ascending order.
+func (n *Namespace) ListeningPorts() []int {
+	ports := slices.DeleteFunc(n.keeper.listeningPorts(), func(port int) bool { return port == catchAllPort })
+	slices.Sort(ports)
+	return slices.Compact(ports)
+}
+
+// Attempts returns the distinct connections that were opened so far, in order. It also works after Close.
+func (n *Namespace) Attempts() []Attempt { return n.router.attemptsSoFar() }
+
+// Close ends the keeper and the connections that were not handed over. The caller must end the programs.
+func (n *Namespace) Close() error {
+	n.stop()
+	for _, listener := range n.listeners {
+		_ = listener.Close() // a second Close is harmless
+	}
+	n.router.goroutines.Wait()
+	return n.keeper.close()
+}

@@ -1,0 +1,188 @@
+package isolate
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+)
+
+// These are the addresses at which an instance's proxies are always found in its namespace. They are not the servers'
+// usual ports, which a side service may replace.
+const (
+	PostgresAddr = "127.0.0.1:14432"
+	BrokerAddr   = "127.0.0.1:14433"
+)
+
+// maxAttempts limits the list of a namespace's attempts, for each place that they lead to.
+const maxAttempts = 50
+
+// Routes says where the connections of a namespace lead.
+type Routes struct {
+	// Broker is the protocol of the broker's proxy. It is unknown if there is no such proxy.
+	Broker   Protocol
+	Services []Service
+	// HandOver takes a connection that leads to [LedToPostgres] or [LedToBroker], with the bytes that have been read from
+	// it already. It must close the connection in the end.
+	HandOver func(ledTo string, client *net.TCPConn, firstBytes []byte)
+}
+
+// router leads each connection of a namespace to its place, and remembers the attempts.
+type router struct {
+	routes Routes
+	names  nameServer
+	// ctx ends when the namespace closes, and with it every connection that has not been handed over.
+	ctx        context.Context
+	goroutines sync.WaitGroup
+
+	mu       sync.Mutex
+	attempts []Attempt
+}
+
+// accept serves the listener until it is closed.
+func (r *router) accept(listener *net.TCPListener) {
+	for {
+		client, err := listener.AcceptTCP()
+		if err != nil {
+			return
+		}
+		r.goroutines.Go(func() { r.route(client) })
+	}
+}
+
+func (r *router) route(client *net.TCPConn) {
+	keepOpen := context.AfterFunc(r.ctx, func() { _ = client.Close() })
+	defer keepOpen()
+	dialed := client.LocalAddr().(*net.TCPAddr).AddrPort()
+	a := Attempt{Host: r.names.hostOf(dialed.Addr().Unmap()), Port: int(dialed.Port())}
+	if service, ok := r.serviceAt(a.Port); ok {
+		a.LedTo = service.Name
+		r.record(a)
+		r.forward(client, service.Addr)
+		return
+	}
+	var firstBytes []byte
+	var isKnown bool
+	if a.Protocol, isKnown = r.protocolByAddress(a); !isKnown {
+		// A client that never speaks is listed too, unless it only checks that one of the trial's servers is up.
+		if port := strconv.Itoa(a.Port); port != "5432" && (r.routes.Broker == ProtocolUnknown || port != brokers.Of(string(r.routes.Broker)).DefaultPort) {
+			r.record(a)
+		}
+		if a.Protocol, firstBytes = readProtocol(client); len(firstBytes) == 0 {
+			_ = client.Close()
+			return
+		}
+	}
+	switch a.Protocol {
+	case ProtocolUnknown:
+	case ProtocolPostgres:
+		a.LedTo = LedToPostgres
+	case r.routes.Broker:
+		a.LedTo = LedToBroker
+	}
+	r.record(a) // first, because the program may exit as soon as it is refused
+	if a.LedTo == "" {
+		reset(client)
+		return
+	}
+	r.routes.HandOver(a.LedTo, client, firstBytes)
+}
+
+func (r *router) serviceAt(port int) (Service, bool) {
+	i := slices.IndexFunc(r.routes.Services, func(s Service) bool { return slices.Contains(s.Ports, port) || portOf(s.Addr) == port })
+	if i < 0 {
+		return Service{}, false
+	}
+	return r.routes.Services[i], true
+}
+
+// portOf returns 0 if the address has no port.
+func portOf(addr string) int {
+	_, text, _ := net.SplitHostPort(addr)
+	port, _ := strconv.Atoi(text)
+	return port
+}
+
+// protocolByAddress returns false if only the client's first bytes can tell the protocol.
+func (r *router) protocolByAddress(a Attempt) (Protocol, bool) {
+	switch a.Port {
+	case portOf(PostgresAddr):
+		return ProtocolPostgres, true
+	case portOf(BrokerAddr):
+		return r.routes.Broker, true
+	}
+	return protocolOfSilentClient(a.Host, a.Port)
+}
+
+// readProtocol reads until the protocol is clear or the client hangs up.
+func readProtocol(client io.Reader) (protocol Protocol, firstBytes []byte) {
+	buffer := make([]byte, maxSniffedBytes)
+	for isDecided := false; !isDecided && len(firstBytes) < len(buffer); {
+		n, err := client.Read(buffer[len(firstBytes):])
+		firstBytes = buffer[:len(firstBytes)+n]
+		protocol, isDecided = sniff(firstBytes)
+		isDecided = isDecided || err != nil
+	}
+	return protocol, firstBytes
+}
+
+// reset ends a connection with RST, which is as close to a refusal as an accepted connection can come.
+func reset(client *net.TCPConn) {
+	_ = client.SetLinger(0)
+	_ = client.Close()
+}
+
+// forward copies the bytes between the client and a side service until both have finished.
+func (r *router) forward(client *net.TCPConn, addr string) {
+	conn, err := new(net.Dialer).DialContext(r.ctx, "tcp", addr)
+	if err != nil {
+		reset(client)
+		return
+	}
+	service := conn.(*net.TCPConn)
+	closeBoth := func() { _, _ = client.Close(), service.Close() }
+	defer closeBoth()
+	defer context.AfterFunc(r.ctx, closeBoth)()
+	var copying sync.WaitGroup
+	for _, pair := range [][2]*net.TCPConn{{client, service}, {service, client}} {
+		copying.Go(func() {
+			if _, err := io.Copy(pair[0], pair[1]); cmp.Or(err, pair[0].CloseWrite()) != nil {
+				closeBoth()
+			}
+		})
+	}
+	copying.Wait()
+}
+
+// record adds an attempt to the list. An attempt with a protocol replaces those at the same address without one.
+func (r *router) record(a Attempt) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	alike := 0
+	for i, earlier := range r.attempts {
+		isSameAddr := earlier.Host == a.Host && earlier.Port == a.Port
+		switch {
+		case isSameAddr && (earlier == a || a.Protocol == ProtocolUnknown):
+			return
+		case isSameAddr && earlier.Protocol == ProtocolUnknown:
+			r.attempts[i] = a
+			return
+		case earlier.LedTo == a.LedTo:
+			alike++
+		}
+	}
+	if alike < maxAttempts {
+		r.attempts = append(r.attempts, a)
+	}
+}
+
+func (r *router) attemptsSoFar() []Attempt {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.attempts)
+}

@@ -1,0 +1,156 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+)
+
+// adapt gives the service one thing that it lacked in its last start. It returns why the service is started again, or an
+// empty string if there is nothing more to try.
+func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) {
+	m := &in.Draft.Manifest
+	if a, ok := in.refusedDestination(f.Attempts, false); ok {
+		in.setKind(brokers.Kind(a.Protocol), describeAttempt(a))
+		in.hasSeenBroker = true
+		return describeAttempt(a), nil
+	}
+	if a, program, ok := in.missingRedis(f.Attempts); ok {
+		why = fmt.Sprintf("The service spoke to Redis at %s:%d, so each trial starts one.", a.Host, a.Port)
+		in.Draft.Note(Service.Key(), "%s", why)
+		return why, in.parseService(fmt.Sprintf("%d=%s --bind 127.0.0.1 --port {{.Port}} --dir {{.Files}}", a.Port, program))
+	}
+	if in.needsOtherTopics(f.Destinations) {
+		return in.takeBroker(f), nil
+	}
+	if f.WasStopped {
+		in.createsTopicsLate = true
+		return "The service was stopped for a missing topic, which it then created.", nil
+	}
+	if f.Failure == nil {
+		return "", nil
+	}
+	if len(f.LikelyTopics) > 0 {
+		m.Broker.Topics = append(m.Broker.Topics, f.LikelyTopics...)
+		why = "The service asked for the list of topics and published nothing. Its rows or its settings name " + strings.Join(f.LikelyTopics, ", ") + "."
+		in.Draft.Note(Topic.Key(), "%s", why)
+		return why, nil
+	}
+	if why := in.tryFinalDestination(f); why != "" {
+		return why, nil
+	}
+	step := f.Failure.Step
+	if step == diagnosis.App && len(f.ListeningPorts) > 0 && in.port == 0 && !slices.Contains(f.ListeningPorts, m.App.Port) {
+		m.App.Port = f.ListeningPorts[0]
+		in.Draft.Note("app.port", "The service listened on this port.")
+		return fmt.Sprintf("The service listens on port %d.", m.App.Port), nil
+	}
+	// A process that connects only when it has work fails later than at its start.
+	mayLackVariables := slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase ||
+		step == diagnosis.Event && (!f.IsUnpolled || !m.Relay.InApp)
+	isSQLFileWrong := step == diagnosis.Schema && len(m.Schema.Run) == 0 && !m.Schema.ByApp
+	if mayLackVariables && !isSQLFileWrong && f.MissingTableError == "" && (!f.LacksTables || len(in.untriedSchemas) == 0) {
+		names := in.addAddressVariables()
+		if names = append(names, in.addVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
+			return "It may need the variables " + strings.Join(names, ", ") + ".", nil
+		}
+	}
+	switch {
+	case f.LacksTables || step == diagnosis.Schema && !in.isGiven[Schema.Key()]:
+		return in.tryNextSchema(ctx, f)
+	case f.IsUnpolled && !in.isGiven[Relay.Key()]:
+		return in.tryNextRelay(ctx)
+	}
+	return "", nil
+}
+
+// shouldRestart reports whether [Init.adapt] would change something even if the service has not failed yet.
+func (in *Init) shouldRestart(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
+	_, isOtherBroker := in.refusedDestination(attempts, false)
+	_, _, lacksRedis := in.missingRedis(attempts)
+	return isOtherBroker || lacksRedis || !in.createsTopicsLate && in.needsOtherTopics(uses)
+}
+
+// missingRedis returns a refused connection to Redis, if this machine has a server that can stand in.
+func (in *Init) missingRedis(attempts []isolate.Attempt) (_ isolate.Attempt, program string, ok bool) {
+	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == "" && a.Protocol == isolate.ProtocolRedis })
+	for _, program := range []string{"redis-server", "valkey-server"} {
+		if i >= 0 && in.Draft.Manifest.Services[fmt.Sprint("port", attempts[i].Port)].Start == nil {
+			if _, err := exec.LookPath(program); err == nil {
+				return attempts[i], program, true
+			}
+		}
+	}
+	return isolate.Attempt{}, "", false
+}
+
+// needsOtherTopics reports whether the broker has refused the service something that another key would provide.
+func (in *Init) needsOtherTopics(uses brokerkey.Uses) bool {
+	return !in.isGiven[Topic.Key()] && slices.ContainsFunc(uses.Fit(in.Draft.Manifest.Broker).Reasons, func(r brokerkey.Reason) bool { return r.IsRefusal })
+}
+
+// takeBroker sets the topics, exchanges or queues that the service has used, and returns what was seen.
+func (in *Init) takeBroker(f *Findings) string {
+	proposal := f.Destinations.Fit(in.Draft.Manifest.Broker)
+	var why []string
+	for _, r := range proposal.Reasons {
+		why = append(why, strings.ToUpper(r.What[:1])+r.What[1:]+".")
+	}
+	if len(why) > 0 && !in.isGiven[Topic.Key()] {
+		in.Draft.Manifest.Broker = proposal.Broker
+		in.Draft.Notes["broker"] = append(in.Draft.Notes["broker"], why...)
+	}
+	return strings.Join(why, " ")
+}
+
+// tryNextSchema takes the next way to create the tables that the folder suggests, or asks the user. Without isolation
+// it runs no command that the user has not named, because that command might migrate the user's own database.
+func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err error) {
+	for len(in.untriedSchemas) > 0 && !in.isGiven[Schema.Key()] {
+		next := in.untriedSchemas[0]
+		if in.untriedSchemas = in.untriedSchemas[1:]; len(next.Schema.Run) == 0 || in.Draft.Manifest.Isolate {
+			maps.DeleteFunc(next.Schema.Env, func(name, _ string) bool { return in.env()[name].value != "" }) // the service's own value has worked
+			in.Draft.Manifest.Schema, in.ownEnvByRole[string(Schema)] = next.Schema, next.Schema.Env
+			in.Draft.Note(Schema.Key(), "The service did not create its tables. This comes from %s.", next.Source)
+			creator := cmp.Or(strings.Join(next.Schema.Run, " "), strings.TrimSuffix(next.Source, ":1"))
+			if files := next.Schema.Files; len(files) > 1 {
+				creator = fmt.Sprintf("the %d files from %s to %s", len(files), files[0], files[len(files)-1])
+			}
+			return fmt.Sprintf("The service lacks its tables, which %s may create.", creator), nil
+		}
+	}
+	f.Failure.Fix = "the service needs its tables: give its SQL files in their order, or its migration command, with --schema"
+	if f.MissingTableError != "" {
+		f.Failure.Fix = fmt.Sprintf("PostgreSQL answered %s, so %s", f.MissingTableError, f.Failure.Fix)
+	}
+	if in.isGiven[Schema.Key()] {
+		return "", nil
+	}
+	return in.ask(ctx, Schema)
+}
+
+func (in *Init) tryNextRelay(ctx context.Context) (why string, err error) {
+	if len(in.untriedRelays) == 0 {
+		return in.ask(ctx, Relay)
+	}
+	next := in.untriedRelays[0]
+	in.untriedRelays = in.untriedRelays[1:]
+	in.Draft.Note(Relay.Key(), "The service's own process published nothing. This command comes from %s.", next.Source)
+	return "Another process may publish the events: " + next.Text, in.parse(Relay, next.Text)
+}
+
+func (in *Init) ask(ctx context.Context, part Part) (why string, err error) {
+	if err := in.Ask(ctx, part); err != nil || !in.isGiven[part.Key()] {
+		return "", err
+	}
+	return "You have given --" + string(part) + ".", nil
+}

@@ -1,0 +1,85 @@
+package watch
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// kindGuess finds out to which kind of destination a service sends its events.
+type kindGuess struct {
+	manifest      *manifest.Manifest
+	isKindGiven   func() bool
+	hasSeenBroker bool
+	// triedKinds are the final destinations that init has changed to.
+	triedKinds []brokers.Kind
+}
+
+func (g *kindGuess) destination() brokers.Descriptor { return brokers.Of(g.manifest.Broker.Kind) }
+
+// mayChangeKind reports whether the kind of destination is still a guess. A connection to a broker settles it. One to an
+// HTTP endpoint does not, because it may carry telemetry.
+func (g *kindGuess) mayChangeKind(attempts []isolate.Attempt) bool {
+	usesBroker := !g.destination().IsFinal && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
+	return g.manifest.Isolate && !g.hasSeenBroker && !g.isKindGiven() && !usesBroker
+}
+
+// refusedDestination returns a refused connection to another kind of destination: to a final one that has not been tried
+// if isFinal is true, and otherwise to a broker.
+func (g *kindGuess) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
+	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
+		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol })
+		return a.LedTo == "" && isKnown && d.IsFinal == isFinal && !slices.Contains(g.triedKinds, d.Kind)
+	})
+	if i < 0 || !g.mayChangeKind(attempts) {
+		return isolate.Attempt{}, false
+	}
+	return attempts[i], true
+}
+
+// finalDestination returns the kind to try for a service whose events were not seen, and what suggests that kind. The
+// result why is empty if there is none.
+func (g *kindGuess) finalDestination(attempts []isolate.Attempt, f *Findings) (kind brokers.Kind, why string) {
+	if a, ok := g.refusedDestination(attempts, true); ok {
+		return brokers.Kind(a.Protocol), describeAttempt(a)
+	}
+	if f.Handlers.Value != "" && g.mayChangeKind(attempts) && g.manifest.Consumer == nil && !slices.Contains(g.triedKinds, brokers.None) {
+		return brokers.None, "The service sent no event anywhere, and added rows for each order after its commit."
+	}
+	return "", ""
+}
+
+// explainRefusedTLS adds the publisher's refused TLS handshakes to the failure, if the destination is or may be HTTP.
+func (g *kindGuess) explainRefusedTLS(f *Findings) {
+	if g.destination().Kind == brokers.HTTP || g.mayChangeKind(f.Attempts) {
+		f.Failure.What, f.Failure.Fix = diagnosis.WithPlainHTTPAdvice(f.Failure.What, f.Failure.Fix, f.refusedTLS)
+	}
+}
+
+// tryFinalDestination changes the kind if the orders were committed and no event came. If nothing has polled, the
+// processes that may be the relay come first.
+func (in *Init) tryFinalDestination(f *Findings) (why string) {
+	lacksEvents := f.Failure.Step == diagnosis.Event || f.Failure.Step == diagnosis.Understood
+	if !lacksEvents || f.IsUnpolled && len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
+		return ""
+	}
+	kind, why := in.finalDestination(f.Attempts, f)
+	if why != "" {
+		in.triedKinds = append(in.triedKinds, kind)
+		in.setKind(kind, why)
+	}
+	return why
+}
+
+func (in *Init) setKind(kind brokers.Kind, why string) {
+	in.Draft.Manifest.Broker = manifest.Broker{Kind: string(kind), Topics: in.Draft.Manifest.Broker.Topics}
+	in.Draft.Note(Broker.Key(), "%s", why)
+}
+
+func describeAttempt(a isolate.Attempt) string {
+	return fmt.Sprintf("The service spoke to %s at %s:%d.", brokers.Of(string(a.Protocol)).DisplayName, a.Host, a.Port)
+}

@@ -1,0 +1,51 @@
+package watch
+
+import (
+	"context"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// provokeDuplicate places one more order, and kills the publisher when the broker has the event. It returns that
+// message and the later ones.
+func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Message, err error) {
+	rules, err := manifest.CompileEvent(manifest.EventRules{Each: w.found.Each.Value, When: w.found.When.Value, Order: w.found.Order.Value, ID: w.found.ID.Value})
+	if err != nil {
+		return nil, err
+	}
+	isEvent := func(p publish) bool { return p.role == w.live.Publisher && len(rules.Events(p.Message)) > 0 }
+	earlier, publisher := w.traffic.published(), w.live.Instances.Get(w.live.Publisher.Instance(0))
+	moment, likelyPoll := faults.After, diagnosis.MeasurePace([][]properties.Event{w.live.History()}).Poll
+	if slices.ContainsFunc(earlier, func(p publish) bool { return isEvent(p) && p.expectsReply }) {
+		moment = faults.Unanswered
+	}
+	if err := w.live.KillAtNextPublish(moment, rules); err != nil {
+		return nil, err
+	}
+	w.placeOrder(ctx) // the kill may come before the answer
+	patience := 2*max(likelyPoll, w.found.Delay) + 3*quietTime
+	if err := w.await(ctx, patience+publisher.ReadyTimeout, func() (bool, error) {
+		isBack := slices.ContainsFunc(w.live.History(), func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == history.FaultHealed })
+		return isBack && publisher.Status().IsStartupOver && publisher.IsConnected(faults.Postgres), nil
+	}); err != nil {
+		return nil, err
+	}
+	if err := w.endLeases(ctx); err != nil {
+		return nil, err
+	}
+	var later []publish
+	err = w.await(ctx, patience, func() (bool, error) {
+		later = slices.DeleteFunc(w.traffic.published()[len(earlier):], func(p publish) bool { return !isEvent(p) })
+		return len(later) > 0 && later[len(later)-1].connection != later[0].connection, nil
+	})
+	for _, p := range later {
+		messages = append(messages, p.Message)
+	}
+	return messages, err
+}

@@ -1,0 +1,183 @@
+package watch
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/sqlfile"
+)
+
+// Part is something that the user can tell init. Its value is the name of its flag.
+type Part string
+
+// These constants are the parts. Order is the older form of Request, which also takes SQL and stdio.
+const (
+	Start      Part = "start"
+	Request    Part = "request"
+	Setup      Part = "setup"
+	Order      Part = "order"
+	Service    Part = "service"
+	Ready      Part = "ready"
+	Schema     Part = "schema"
+	Relay      Part = "relay"
+	Consumer   Part = "consumer"
+	Broker     Part = "broker-kind"
+	Topic      Part = "topic"
+	Committed  Part = "committed"
+	Pending    Part = "pending"
+	EventOrder Part = "event-order"
+	EventID    Part = "event-id"
+)
+
+// Key returns the manifest's key for the part.
+func (p Part) Key() draft.Key {
+	if key, ok := map[Part]draft.Key{
+		Start: "app.start", Request: "app.place", Order: "app.place", Ready: "app.ready", Broker: "broker.kind", Topic: "broker.topics",
+		Service: "services", EventOrder: "event.order", EventID: "event.id",
+	}[p]; ok {
+		return key
+	}
+	return draft.Key(p)
+}
+
+// Set takes the user's text for a part. Watching never changes such a part. An empty text leaves out Pending, Ready or Topic.
+func (in *Init) Set(part Part, text string) error {
+	switch text = strings.TrimSpace(text); {
+	case text == "" && part != Pending && part != Ready && part != Topic:
+		return errors.New("it is empty")
+	case !utf8.ValidString(text):
+		return errors.New("it is not valid UTF-8")
+	}
+	if err := in.parse(part, text); err != nil {
+		return err
+	}
+	in.isGiven[part.Key()] = true
+	in.Draft.Note(part.Key(), "You gave this.")
+	return nil
+}
+
+// IsGiven reports whether the user has given the key.
+func (in *Init) IsGiven(key draft.Key) bool { return in.isGiven[key] }
+
+func (in *Init) parse(part Part, text string) (err error) {
+	m := &in.Draft.Manifest
+	switch part {
+	case Start:
+		return in.parseCommand(manifest.RoleApp, &m.App.Process, text)
+	case Request, Order:
+		return in.parseOrder(text)
+	case Setup:
+		steps, err := parseSetup(manifest.Folder(in.dir), text)
+		if err != nil {
+			return err
+		}
+		m.Setup = append(m.Setup, steps...)
+	case Service:
+		return in.parseService(text)
+	case Ready:
+		m.App.Ready, err = parseReady(text)
+	case Schema:
+		return in.parseSchema(text)
+	case Relay:
+		if m.Relay = (manifest.Relay{InApp: text == "app"}); !m.Relay.InApp {
+			return in.parseCommand(manifest.RoleRelay, &m.Relay.Process, text)
+		}
+	case Consumer:
+		m.Consumer = &manifest.Consumer{}
+		return in.parseCommand(manifest.RoleConsumer, &m.Consumer.Process, text)
+	case Broker:
+		if !slices.Contains(manifest.BrokerKinds(), text) {
+			return fmt.Errorf("%q is not a supported broker: give one of %s", text, strings.Join(manifest.BrokerKinds(), ", "))
+		}
+		m.Broker.Kind = text
+	case Topic:
+		m.Broker.Topics = strings.Fields(text)
+	default:
+		*map[Part]*string{Committed: &m.Committed, Pending: &m.Pending, EventOrder: &m.Event.Order, EventID: &m.Event.ID}[part] = text
+	}
+	return err
+}
+
+func (in *Init) parseCommand(role string, p *manifest.Process, text string) (err error) {
+	p.Start, in.ownEnvByRole[role], err = request.SplitCommand(text)
+	return err
+}
+
+// parseService reads a side service as PORT=COMMAND. The port is the one at which the roles expect it.
+func (in *Init) parseService(text string) (err error) {
+	number, command, _ := strings.Cut(text, "=")
+	port, err := strconv.Atoi(number)
+	if err != nil {
+		return errors.New("give the port at which your service expects it, an equals sign, and a command that listens on {{.Port}}")
+	}
+	service := manifest.Service{Replaces: []int{port}}
+	if service.Start, service.Env, err = request.SplitCommand(command); err != nil {
+		return err
+	}
+	if in.Draft.Manifest.Services == nil {
+		in.Draft.Manifest.Services = map[string]manifest.Service{}
+	}
+	in.Draft.Manifest.Services["port"+number] = service
+	return nil
+}
+
+func (in *Init) parseOrder(text string) error {
+	app := &in.Draft.Manifest.App
+	app.Place, app.SQL, app.Stdio = nil, nil, text == "stdio"
+	if statements, isSQL := strings.CutPrefix(text, "sql "); isSQL {
+		app.SQL = sqlfile.Statements(statements)
+	} else if !app.Stdio {
+		parsed, err := request.Parse(text)
+		if err != nil {
+			return err
+		}
+		app.Place, in.port = []manifest.Request{parsed.Request}, parsed.Port
+	}
+	return nil
+}
+
+func parseReady(text string) (manifest.Ready, error) {
+	if pattern, ok := strings.CutPrefix(text, "log "); ok {
+		return manifest.Ready{Log: pattern}, nil
+	}
+	if path, ok := strings.CutPrefix(text, "GET /"); ok {
+		return manifest.Ready{Get: "/" + path}, nil
+	}
+	if text != "" && text != "port" {
+		return manifest.Ready{}, fmt.Errorf("%q does not say when the service is ready: write GET /path, port, or log and a regular expression", text)
+	}
+	return manifest.Ready{Port: text == "port"}, nil
+}
+
+var variableNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
+
+// SetEnv sets a variable for every process of the service.
+func (in *Init) SetEnv(name, value string) error {
+	if !variableNamePattern.MatchString(name) {
+		return fmt.Errorf("%q cannot be a variable's name", name)
+	}
+	in.givenEnv[name] = variable{value: value, why: "You gave this."}
+	return nil
+}
+
+// brokerPattern matches the templates that a manifest without a broker cannot use.
+var brokerPattern = regexp.MustCompile(`\{\{\s*\.(Broker|Topic|Stream)\b`)
+
+// env returns the variables of all processes. Those that the user gave replace those that init found.
+func (in *Init) env() map[string]variable {
+	env := maps.Clone(in.foundEnv)
+	maps.DeleteFunc(env, func(_ string, v variable) bool {
+		return in.destination().IsAbsent && brokerPattern.MatchString(v.value)
+	})
+	maps.Copy(env, in.givenEnv)
+	return env
+}

@@ -1,0 +1,210 @@
+// Package hints reads the configuration and build files of a service's folder, and proposes what init would otherwise
+// have to ask. It reads no program's logic. A hint may be wrong, so init tries it or shows it before it relies on it.
+package hints
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
+)
+
+// These limits bound the work in a folder that holds much more than a service.
+const maxEntries, maxDepth, maxFileBytes, maxTotalBytes, maxValues = 20000, 10, 256 << 10, 8 << 20, 2000
+
+// Folder holds the hints of one folder. Each list has its likeliest entry first, and each source is "file:line".
+type Folder struct {
+	Starts, Relays []Proposal
+	Schemas        []Schema
+	Broker         brokers.Kind // empty if the files name no broker, or several
+	BrokerSource   string
+	Settings       []Setting // each name appears once
+}
+
+// Proposal is a command as a user would type it.
+type Proposal struct{ Text, Source string }
+
+// Schema is one way to create the service's tables.
+type Schema struct {
+	Schema manifest.Schema
+	Source string
+}
+
+// Read returns the hints of a folder. It passes over a file that it cannot read or understand.
+func Read(ctx context.Context, folder fs.FS) (Folder, error) {
+	r, entries := &reader{folder: folder, textByName: map[string]string{}, patterns: patterns{}}, 0
+	// The walk takes one level after the other, so that a large subfolder cannot hide the files at the top.
+	for queue := []string{"."}; len(queue) > 0 && entries < maxEntries && ctx.Err() == nil; queue = queue[1:] {
+		list, err := fs.ReadDir(folder, queue[0])
+		if err != nil && queue[0] == "." {
+			return Folder{}, fmt.Errorf("read the service's folder: %w", err)
+		}
+		for _, entry := range list[:min(len(list), maxEntries-entries)] {
+			if name := path.Join(queue[0], entry.Name()); !entry.IsDir() {
+				r.names = append(r.names, name)
+			} else if strings.Count(name, "/") < maxDepth && !r.matches(skippedFolders, entry.Name()) {
+				queue = append(queue, name)
+			}
+			entries++
+		}
+	}
+	r.readComposeFiles()
+	r.findSettings()
+	r.findCommands()
+	r.findSchemaFiles()
+	r.findMigrationCommands()
+	return r.Folder, ctx.Err()
+}
+
+const skippedFolders = `^(\..*|node_modules|vendor|venv|site-packages|__\w+__|(.*[-_])?tests?|testdata|e2e|target|build|dist|mysql|sqlite3?|oracle|mssql)$`
+
+// patterns compiles each regular expression at its first use, so that the harness's child processes do not pay for it.
+type patterns map[string]*regexp.Regexp
+
+func (p patterns) compiled(pattern string) *regexp.Regexp {
+	if p[pattern] == nil {
+		p[pattern] = regexp.MustCompile(pattern)
+	}
+	return p[pattern]
+}
+
+func (p patterns) matches(pattern, text string) bool { return p.compiled(pattern).MatchString(text) }
+
+type reader struct {
+	Folder
+	patterns
+	folder     fs.FS
+	names      []string // the files, those nearest to the top first
+	textByName map[string]string
+	totalBytes int64
+	services   []service
+}
+
+func (r *reader) files(pattern string) []string {
+	return slices.DeleteFunc(slices.Clone(r.names), func(name string) bool { return !r.matches(pattern, name) })
+}
+
+func (r *reader) exists(name string) bool { _, err := fs.Stat(r.folder, name); return err == nil }
+
+// text returns a file's content with plain line ends, or "" if the file is missing, too large, or a pipe.
+func (r *reader) text(name string) string {
+	if _, isRead := r.textByName[name]; !isRead {
+		var raw []byte
+		if info, err := fs.Stat(r.folder, name); err == nil && info.Mode().IsRegular() && info.Size() <= min(maxFileBytes, maxTotalBytes-r.totalBytes) {
+			raw, _ = fs.ReadFile(r.folder, name) // an unreadable file gives no hints
+			r.totalBytes += info.Size()
+		}
+		r.textByName[name] = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(yamlfile.ToUTF8(raw)))
+	}
+	return r.textByName[name]
+}
+
+// source returns the file and the line that is reached by finding the words one after the other.
+func (r *reader) source(name string, words ...string) string {
+	text, at := r.text(name), 0
+	for _, word := range words {
+		at += max(0, strings.Index(text[at:], word))
+	}
+	return fmt.Sprintf("%s:%d", name, 1+strings.Count(text[:at], "\n"))
+}
+
+// leaf is a scalar of a YAML file, with the keys that lead to it. The items of a list have the keys of the list.
+type leaf struct {
+	keys  []string
+	value string
+}
+
+func (r *reader) yamlLeaves(name string) (leaves []leaf) {
+	visits := 0
+	var walk func(keys []string, value any)
+	walk = func(keys []string, value any) {
+		if visits++; visits > maxValues {
+			return
+		}
+		switch v := value.(type) {
+		case map[string]any:
+			for _, key := range slices.Sorted(maps.Keys(v)) {
+				walk(append(slices.Clip(keys), key), v[key])
+			}
+		case []any:
+			for _, item := range v {
+				walk(keys, item)
+			}
+		default:
+			leaves = append(leaves, leaf{keys, fmt.Sprint(cmp.Or(value, any("")))})
+		}
+	}
+	// Maven replaces @name@ when it builds. Until then, the file is not YAML.
+	for document := range strings.SplitSeq(r.compiled(`: @[\w.-]+@`).ReplaceAllString(r.text(name), ": x"), "\n---") {
+		if root := map[string]any{}; yamlfile.Unmarshal([]byte(document), &root) == nil {
+			walk(nil, root)
+		}
+	}
+	return leaves
+}
+
+// service is a service of a compose file. Its image has neither a registry nor a tag.
+type service struct {
+	compose.Declared
+	file string
+}
+
+func (r *reader) readComposeFiles() {
+	for _, file := range r.files(`(^|/)(docker-)?compose[\w.-]*\.ya?ml$`) {
+		variables := map[string]string{}
+		for _, s := range slices.Concat(r.dotenvSettings(path.Join(path.Dir(file), ".env.example")), r.dotenvSettings(path.Join(path.Dir(file), ".env"))) {
+			variables[s.Name] = s.Value
+		}
+		// The user may not have set a required variable yet, and the rest of the file is still of use.
+		text := r.compiled(`\$\{(\w+):?\?[^}]*\}`).ReplaceAllString(r.text(file), "$${$1}")
+		parsed, err := compose.Parse([]byte(text), path.Dir(file), func(name string) (string, bool) { return variables[name], variables[name] != "" })
+		if err != nil {
+			continue
+		}
+		for _, s := range parsed.Declared() {
+			s.Image = r.compiled(`^[^@]*/|[:@].*`).ReplaceAllString(s.Image, "")
+			r.services = append(r.services, service{s, file})
+		}
+	}
+}
+
+// findBroker asks the compose files, the settings and the dependencies in turn, until one of them names a broker.
+func (r *reader) findBroker(settings []Setting) (kind brokers.Kind, source string) {
+	byImage, byURL, byLibrary := map[brokers.Kind]string{}, map[brokers.Kind]string{}, map[brokers.Kind]string{}
+	libraries := map[brokers.Kind]string{brokers.NATS: `\bj?nats\b`, brokers.RabbitMQ: `amqp|rabbit|\b(pika|lapin|bunny)\b`, brokers.Kafka: `kafka|sarama|franz-go`, brokers.SQS: `sqs\b`}
+	for _, d := range brokers.All() {
+		for _, s := range r.services {
+			if slices.Contains(d.Compose.Images, s.Image) {
+				byImage[d.Kind] = cmp.Or(byImage[d.Kind], r.source(s.file, s.Name+":", "image:"))
+			}
+		}
+		for _, s := range settings {
+			if s.Value != "" && r.serverOf(s.Name, s.Value, "") == d.Kind && !strings.Contains(s.Name, "AWS") {
+				byURL[d.Kind] = cmp.Or(byURL[d.Kind], s.Source)
+			}
+		}
+		for _, file := range r.files(`(^|/)(go\.mod|package\.json|pom\.xml|build\.gradle(\.kts)?|requirements.*\.txt|pyproject\.toml|Cargo\.toml|Gemfile|.*\.csproj)$`) {
+			if word := r.compiled("(?i)" + libraries[d.Kind]).FindString(r.text(file)); word != "" {
+				byLibrary[d.Kind] = cmp.Or(byLibrary[d.Kind], r.source(file, word))
+			}
+		}
+	}
+	for _, found := range []map[brokers.Kind]string{byImage, byURL, byLibrary} {
+		if kinds := slices.Collect(maps.Keys(found)); len(kinds) > 1 {
+			return "", ""
+		} else if len(kinds) == 1 {
+			return kinds[0], found[kinds[0]]
+		}
+	}
+	return "", ""
+}

@@ -1,0 +1,241 @@
+package hints
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/dotenv"
+	"github.com/magiconair/properties"
+
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
+)
+
+// Setting is an environment variable that the service may read. Its Value may be a secret.
+type Setting struct {
+	Name, Value, Source string
+	Template            string // leads the variable to the trial's PostgreSQL or broker; empty for any other variable
+	IsLoaded            bool   // the service probably reads the file by itself
+	PointsOutside       bool   // Value names another machine, or a server on this one that no Template replaces
+}
+
+// TemplateFor returns the template for a variable that is known only by its name, or "" if the name says too little.
+func TemplateFor(name string, kind brokers.Kind) string { return patterns{}.template(name, "", kind) }
+
+// PortVariables returns the variables that hold the service's own port. Their Template has {{.Port}} in its place.
+func (f Folder) PortVariables(port int) (found []Setting) {
+	p := patterns{}
+	for _, s := range f.Settings {
+		host, ok := strings.CutSuffix(s.Value, strconv.Itoa(port))
+		if ok && s.Template == "" && p.matches(`^((http://)?(localhost|127\.0\.0\.1|0\.0\.0\.0|\[::\]|[*+])?:)?$`, host) && (host != "" || strings.Contains(strings.ToUpper(s.Name), "PORT")) {
+			s.Template, s.PointsOutside = host+"{{.Port}}", false
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// Topics returns the topics that the settings name, except those for retries and dead letters, which hold no new events.
+func (f Folder) Topics() (topics []string) {
+	p := patterns{}
+	for _, s := range f.Settings {
+		isName := p.matches(`^[A-Za-z][\w.-]*$`, s.Value) && !p.matches(`^(?i:true|false)$`, s.Value)
+		if isName && p.matches(`(?i)topic`, s.Name) && !p.matches(`(?i)dl[qt]|dead|retry|prefix|suffix|policy`, s.Name) {
+			topics = append(topics, s.Value)
+		}
+	}
+	return topics
+}
+
+func (r *reader) findSettings() {
+	var all []Setting
+	for _, file := range r.files(`(^|/)(\.env[\w.-]*|[\w-]+\.env)$`) {
+		all = append(all, r.dotenvSettings(file)...)
+	}
+	for _, file := range append(r.files(`(^|/)application\.(properties|ya?ml)$`), r.files(`(^|/)application-\w+\.(properties|ya?ml)$`)...) {
+		all = append(all, r.propertySettings(file)...)
+	}
+	for _, s := range r.services {
+		for _, name := range slices.Sorted(maps.Keys(s.Env)) {
+			if s.IsBuilt || !r.matches(serverImages, s.Image) {
+				all = append(all, Setting{Name: name, Value: s.Env[name], Source: r.source(s.file, s.Name+":", name)})
+			}
+		}
+	}
+	r.Broker, r.BrokerSource = r.findBroker(all)
+	all, indexByName := append(all, r.impliedSettings()...), map[string]int{}
+	isNode := r.Broker == brokers.NATS && r.matches(`"(nats|@nats-io/.*)"`, r.text("package.json"))
+	for _, s := range all {
+		if s.Template = r.template(s.Name, s.Value, r.Broker); isNode && s.Template == brokerURL {
+			s.Template = "nats://" + brokerAddr // nats.js cannot read a login in a URL
+		}
+		s.PointsOutside = r.pointsOutside(s)
+		if i, ok := indexByName[s.Name]; !ok && r.matches(`^[A-Za-z_]\w*$`, s.Name) {
+			indexByName[s.Name], r.Settings = len(r.Settings), append(r.Settings, s)
+		} else if ok && s.weight() > r.Settings[i].weight() {
+			r.Settings[i] = s
+		}
+	}
+}
+
+// weight chooses among the settings of one name. One that would lead the service outside must not be hidden.
+func (s Setting) weight() int {
+	return -slices.Index([]bool{s.IsLoaded && s.PointsOutside, s.IsLoaded && s.Value != "", s.Template != "" && s.Value != "", true}, true)
+}
+
+// impliedSettings returns the variables that Spring Boot and the clients of AWS read although no file names them.
+func (r *reader) impliedSettings() (implied []Setting) {
+	add := func(source, names string) {
+		for name := range strings.FieldsSeq(names) {
+			implied = append(implied, Setting{Name: name, Value: map[string]string{"SERVER_PORT": "8080"}[name], Source: source})
+		}
+	}
+	if r.Broker == brokers.SQS {
+		add(r.BrokerSource, "AWS_ENDPOINT_URL_SQS AWS_REGION AWS_DEFAULT_REGION AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY")
+	}
+	for _, file := range r.files(`^(pom\.xml|build\.gradle(\.kts)?)$`) {
+		if source := r.source(file, "springframework"); strings.Contains(r.text(file), "springframework") {
+			add(source, "SERVER_PORT SPRING_DATASOURCE_URL SPRING_DATASOURCE_USERNAME SPRING_DATASOURCE_PASSWORD")
+			add(source, map[brokers.Kind]string{brokers.RabbitMQ: "SPRING_RABBITMQ_ADDRESSES", brokers.Kafka: "SPRING_KAFKA_BOOTSTRAPSERVERS"}[r.Broker])
+		}
+	}
+	return implied
+}
+
+// dotenvSettings reads each line alone, so that one bad line does not hide the others.
+func (r *reader) dotenvSettings(file string) (settings []Setting) {
+	isLoaded, earlier := r.matches(`^\.env(\.(local|dev|development))*$`, path.Base(file)), map[string]string{}
+	for i, line := range strings.SplitN(r.text(file), "\n", maxValues) {
+		values, _ := dotenv.UnmarshalWithLookup(strings.SplitN(line, "\n", 2)[0], func(name string) (string, bool) { return earlier[name], true })
+		for name, value := range values {
+			if len(values) == 1 && strings.Contains(line, "=") {
+				earlier[name] = value[:min(len(value), 4096)] // values that repeat earlier ones could otherwise grow without end
+				settings = append(settings, Setting{Name: name, Value: value, Source: fmt.Sprint(file, ":", i+1), IsLoaded: isLoaded})
+			}
+		}
+	}
+	return settings
+}
+
+// propertySettings returns the variable that overrides each property, and the variables in ${NAME:default}.
+func (r *reader) propertySettings(file string) (settings []Setting) {
+	var leaves []leaf
+	if loader := (properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}); path.Ext(file) != ".properties" {
+		leaves = r.yamlLeaves(file)
+	} else if loaded, err := loader.LoadBytes([]byte(r.text(file))); err == nil {
+		for _, key := range loaded.Keys()[:min(loaded.Len(), maxValues)] {
+			leaves = append(leaves, leaf{[]string{key}, loaded.GetString(key, "")})
+		}
+	}
+	placeholder := r.compiled(`\$\{([\w.-]+)(?::([^{}]*))?\}`)
+	for _, l := range leaves {
+		key, value := strings.Join(l.keys, "."), placeholder.ReplaceAllString(placeholder.ReplaceAllString(l.value, "$2"), "$2")
+		s := Setting{Name: strings.ToUpper(strings.NewReplacer(".", "_", "-", "").Replace(key)), Value: value, Source: r.source(file, l.keys...), IsLoaded: true}
+		settings = append(settings, s)
+		for _, m := range placeholder.FindAllStringSubmatch(l.value, 10) {
+			settings = append(settings, Setting{Name: m[1], Value: m[2], Source: s.Source, IsLoaded: true})
+		}
+	}
+	return settings
+}
+
+const (
+	postgres              brokers.Kind = "postgres" // only [patterns.serverOf] returns it
+	brokerURL, brokerAddr              = "{{.Broker.URL}}", "{{.Broker.Addr}}"
+	serverImages                       = `postg|timescale|pg|kafka|^cp-|redpanda|zookeeper|debezium|connect|console|rabbit|nats|elastic|localstack|redis|mongo|mysql|grafana|keycloak|kong|exporter|flyway|liquibase`
+	addressName                        = `(URLS?|URIS?|DSN|CONNECTION_?(STRING)?|ADDR(ESS)?(ES|S)?|SERVERS|BROKERS?|BOOTSTRAP|HOSTS|ENDPOINTS?|LIST|SEEDS)$`
+)
+
+// serverOf returns the server that a variable is about, or "" for another. A name such as BROKER_URL is about the given kind.
+func (p patterns) serverOf(name, value string, kind brokers.Kind) brokers.Kind {
+	name, isOther := strings.ToUpper(name), p.matches(`^(jdbc:|[\w+:]+://)`, value)
+	switch {
+	case p.matches(`(^|_)TEST|MGMT|MANAGEMENT|PROMETHEUS|METRICS|MONITOR|EXPORTER|REGISTRY|ZOOKEEPER|_UI_|PGADMIN|REDIS|MONGO|MYSQL|INFLUX|CLICKHOUSE|DYNAMO|S3|SNS|JPA|PROXY`, name):
+	case p.matches(`^((jdbc|r2dbc):(\w+:)?)?postgres(ql)?(\+\w+)?://|\bdbname=`, value):
+		return postgres
+	case p.matches(`^amqps?://`, value) || !isOther && p.matches(`RABBIT|AMQP|RMQ`, name):
+		return brokers.RabbitMQ
+	case strings.HasPrefix(value, "nats://") || !isOther && p.matches(`(^|_)NATS`, name):
+		return brokers.NATS
+	case p.matches(`^(?i:kafka|plaintext)://|^[\w.-]+:[12]?909[2-4]\b`, value) || !isOther && p.matches(`KAFKA|BOOTSTRAP_?SERVER`, name):
+		return brokers.Kafka
+	case strings.Contains(name, "SQS") || p.matches(`^https?://(sqs\.|[^/]*/\d{12}/)`, value) || kind == brokers.SQS && p.matches(`AWS|LOCALSTACK|QUEUE_?URL`, name):
+		return brokers.SQS
+	case !isOther && p.matches(`POSTGRES|(^|_)(PG|DB|DATABASE|DATASOURCE|JDBC|PSQL)`, name):
+		return postgres
+	case !isOther && p.matches(`(^|_)(BROKERS?|MQ)(_|$)`, name):
+		return kind
+	}
+	return ""
+}
+
+// template returns what a variable must hold in a trial with this kind of broker, or with any if the kind is empty.
+func (p patterns) template(name, value string, kind brokers.Kind) string {
+	owner, name := p.serverOf(name, value, kind), strings.ToUpper(name)
+	is := func(pattern string) bool { return p.matches(pattern, name) }
+	of := map[bool]string{true: "{{.Postgres.", false: "{{.Broker."}[owner == postgres]
+	queue := p.compiled(`^https?://[^/]*/(?:\d+|queue)/([\w.-]+)$`).FindStringSubmatch(value)
+	isURL, hasPort := strings.Contains(value, "://"), p.matches(`^[\w.-]+:\d+(,|$)`, value)
+	switch {
+	case owner == "" || owner != postgres && kind != "" && owner != kind || p.matches(`^(true|false)$`, value):
+	case owner == brokers.SQS && (queue != nil || is(`QUEUE_?URL$`)):
+		return brokerURL + "/000000000000/" + append(queue, "", "{{.Topic}}")[1]
+	case owner == brokers.SQS && is(`(ENDPOINT|URL|URL_SQS)$`):
+		return brokerURL
+	case owner == brokers.SQS && is(`REGION(_STATIC)?$`):
+		return "us-east-1"
+	case owner == brokers.SQS && is(`(ACCESS|SECRET)_?KEY(_?ID)?$`):
+		return "any"
+	case owner == postgres && (isURL || strings.Contains(value, "=") && !is(`PASS|PWD`) || value == "" && is(`(URL|URI|DSN|CONNECTION_STRING)$`)):
+		return p.postgresTemplate(name, value)
+	case owner == brokers.RabbitMQ && is(`(VHOST|VIRTUAL_?HOST)$`):
+		return "{{.Stream}}"
+	case owner == brokers.Kafka && p.matches(`^\w+://`, value):
+		return value[:strings.Index(value, "://")] + "://" + brokerAddr
+	case isURL || owner != postgres && owner != brokers.Kafka && is(addressName) && (value == "" || is(`^SPRING_RABBITMQ`)):
+		return brokerURL
+	case hasPort && !is(`PASS|PWD`) || owner == brokers.Kafka && is(addressName):
+		return of + "Host}}:" + of + "Port}}"
+	case is(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`):
+		return of + "Host}}"
+	case is(`(^|_|PG|DB)PORT$`):
+		return of + "Port}}"
+	case owner == brokers.Kafka || owner == brokers.SQS: // these two have no login in a trial
+	case is(`(USER|USER_?NAME|LOGIN)$`):
+		return of + "User}}"
+	case is(`(PASS|PASSWORD|PASSWD|PWD)$`):
+		return of + "Password}}"
+	case owner == postgres && is(`(DB|DATABASE|(DB|DATABASE|POSTGRES|PG)_?NAME)$`):
+		return of + "Database}}"
+	case owner == postgres && is(`SSL_?MODE$`):
+		return "disable"
+	}
+	return ""
+}
+
+func (p patterns) postgresTemplate(name, value string) string {
+	switch {
+	case value == "" && p.matches(`DATASOURCE|JDBC`, name):
+		value = "jdbc:postgresql://host"
+	case value == "" || p.matches(`^postgres://[^?]*(\?sslmode=[\w-]+)?$`, value): // postgresql:// has to stay, because SQLAlchemy refuses the short scheme
+		return "{{.Postgres.URL}}"
+	case p.matches(`(^| )dbname=`, value):
+		return "host={{.Postgres.Host}} port={{.Postgres.Port}} dbname={{.Postgres.Database}} user={{.Postgres.User}} password={{.Postgres.Password}} sslmode=disable"
+	}
+	// JDBC takes no login before the host. Any other client needs ours, also if the user's server wanted none.
+	login := map[bool]string{false: "user@"}[strings.HasPrefix(value, "jdbc:")]
+	return compose.PostgresURLTemplate(p.compiled(`^([\w+:]+://)[^/?]*`).ReplaceAllString(value, "${1}"+login+"host"))
+}
+
+func (p patterns) pointsOutside(s Setting) bool {
+	name, hosts := strings.ToUpper(s.Name), p.compiled(`(?i)(?:://(?:[^/\s]*@)?|\bhost=)([^/?\s;]+)|^([\w.-]*[a-z][\w.-]*:\d{2,5}(?:,.*)?|[\d.]{7,}:\d+)$`).FindStringSubmatch(s.Value)
+	if hosts == nil && p.matches(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`, name) && !p.matches(`V(IRTUAL_?)?HOST$`, name) && p.matches(`^[\w.-]*[a-z.][\w.-]*$`, s.Value) {
+		hosts = []string{"", s.Value, ""}
+	}
+	isOwn := p.matches(`CORS|ORIGIN|ALLOWED|LISTEN|BIND|PASSWORD$|^((APP|HTTP|GRPC|SERVER|API)_)?(HOST|ADDR|ADDRESS)$`, name)
+	return hosts != nil && !isOwn && (s.Template == "" || !p.matches(`^((localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1\])(:\d*)?(, *|$))+$`, hosts[1]+hosts[2]))
+}

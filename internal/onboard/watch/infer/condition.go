@@ -1,0 +1,88 @@
+package infer
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+var kindNamePattern = regexp.MustCompile(`(?i)type|event|kind|pattern|name|action`)
+
+// separateOthers divides the messages into those that a trial is to judge, and the others. The argument isFromOutbox may
+// be nil. A message that has no row is judged too if it has an event's topic, order and id, because it is a dual write.
+func (s Seen) separateOthers(rows OrderRows, ids idSearch, idRule string, messages []Message, isFromOutbox func(Message) bool) (events []event, others []Message) {
+	events, hasOwnID := slices.Clone(ids.events), len(ids.ownIDs()) > 0
+	for _, m := range messages {
+		isLikeEvent := hasOwnID && slices.ContainsFunc(ids.events, func(e event) bool { return e.Topic == m.Topic })
+		if s.isReadable(m, rows, ids.naming, idRule) && (isFromOutbox == nil || isFromOutbox(m) || isLikeEvent) {
+			events = append(events, event{Message: m})
+		} else {
+			others = append(others, m)
+		}
+	}
+	// A heartbeat may have come only while the duplicate was awaited.
+	others = append(others, keep(ids.repeat, func(m Message) bool { return find(ids.field.Rule, m) == "" })...)
+	return events, keep(others, func(m Message) bool { return !isSameKind(ids.events, m) })
+}
+
+// isReadable reports whether the rules find an order and an id in the message.
+func (s Seen) isReadable(m Message, rows OrderRows, n naming, idRule string) bool {
+	value := find(n.field.Rule, m)
+	// The rows of the earlier requests, with which the request was worked out, are orders too.
+	named := s.inserts(func(c Change) bool { return c.Table == rows.Table && valueOf(c.Row, n.column) == value })
+	return (len(named) > 0 || s.orderNamedBy(rows, n.column, value) >= 0) && find(idRule, m) != ""
+}
+
+// findCondition returns the condition that keeps the events and leaves out the other messages. Without it, such a
+// message would be judged as an event, or make the verdict unknown.
+func findCondition(events []event, others []Message) Key {
+	if len(others) == 0 {
+		return Key{}
+	}
+	why := fmt.Sprintf("The service also published %d messages that this condition leaves out.", len(others))
+	likeliest := func(f fieldrule.Field) []bool {
+		return []bool{f.Rule == "topic", f.Rule == "key", kindNamePattern.MatchString(f.Name), strings.HasPrefix(f.Rule, "body:")}
+	}
+	if f, ok := best(keep(constantFields(events), func(f fieldrule.Field) bool {
+		return all(others, func(m Message) bool { return find(f.Rule, m) != f.Value })
+	}), likeliest); ok {
+		return Key{comparison(f, "=="), why}
+	}
+	// The events are of several kinds, so the condition names the topics of the other messages.
+	var conditions []string
+	for _, m := range others {
+		if slices.ContainsFunc(events, func(e event) bool { return e.Topic == m.Topic }) {
+			return Key{Why: fmt.Sprintf("%d messages were no events of orders, and no field told them apart.", len(others))}
+		}
+		conditions = append(conditions, comparison(fieldrule.Field{Rule: "topic", Value: m.Topic}, "!="))
+	}
+	return Key{strings.Join(slices.Compact(slices.Sorted(slices.Values(conditions))), " and "), why}
+}
+
+func comparison(f fieldrule.Field, operator string) string {
+	if !plainValuePattern.MatchString(f.Value) {
+		f.Value = fmt.Sprintf("%q", f.Value)
+	}
+	return f.Rule + " " + operator + " " + f.Value
+}
+
+var plainValuePattern = regexp.MustCompile(`^[\w./:-]+$`)
+
+// constantFields returns the fields that have the same value in all events.
+func constantFields(events []event) []fieldrule.Field {
+	return keep(fieldrule.List(events[0].Message), func(f fieldrule.Field) bool {
+		return all(events, func(e event) bool { return find(f.Rule, e.Message) == f.Value })
+	})
+}
+
+// isSameKind reports whether a message has the same fields as the orders' first events, and the same topic and type.
+func isSameKind(events []event, m fieldrule.Message) bool {
+	first := firstOfEachOrder(events)
+	return all(fieldrule.List(first[0].Message), func(f fieldrule.Field) bool { return find(f.Rule, m) != "" }) &&
+		all(constantFields(first), func(f fieldrule.Field) bool {
+			return f.Rule != "topic" && f.Rule != "key" && !kindNamePattern.MatchString(f.Name) || find(f.Rule, m) == f.Value
+		})
+}

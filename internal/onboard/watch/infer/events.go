@@ -1,0 +1,177 @@
+package infer
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+// Keys are the keys of a manifest that follow from the orders' rows and messages.
+type Keys struct {
+	Committed, Pending    Key
+	Each, When, Order, ID Key
+	Applied               Key
+	Consumers             []string
+	// Handlers is the query for the effects of HandlerNames. Both are found only if no message names an order.
+	Handlers     Key
+	HandlerNames []string
+	// Finding says that the events have no id of their own which stays the same. It is empty if they have one.
+	Finding string
+	// LeftOut describes the messages that name an order and that When leaves out. It is empty if there are none.
+	LeftOut string
+	// OrdersWithEvent is the number of orders that a message has named.
+	OrdersWithEvent int
+}
+
+// event is a message, or an element of a message, that names one of the orders.
+type event struct {
+	fieldrule.Message
+	order int
+}
+
+// naming says that a rule finds the value of a column of the order's row in an event.
+type naming struct {
+	field  fieldrule.Field
+	column string
+	events []event
+}
+
+// Infer works out the keys. The argument byAnswer says that the orders are named by the ids in their answers.
+func (s Seen) Infer(byAnswer bool) (k Keys) {
+	rows, ok := s.RowsByToken()
+	if byAnswer {
+		rows, ok = s.RowsByAnswer()
+	}
+	if !ok {
+		return k
+	}
+	outbox := s.outboxRows(rows)
+	k.Committed, k.Pending = s.committed(rows, rows.Column), s.pending(outbox)
+	k.Each = s.findBundles(rows)
+	messages := split(s.Messages, k.Each.Value)
+	n, isEvent := s.findOutboxEvents(rows, outbox, messages, k.Each.Value)
+	// Without a sign, a message counts as the event only once the relay has finished with the row.
+	isRowWaiting := len(outbox) > 0 && outbox[0].Table.isOutbox() && outbox[0].Table != rows.Table && k.Pending.Value == ""
+	if len(n.events) == 0 || isEvent == nil && isRowWaiting {
+		k.Order.Why = fmt.Sprintf("No field of the %d messages held the order's token, or a value of its row in %s.", len(messages), rows.Table.Name)
+		if len(messages) == 0 {
+			k.Order.Why = "No message was published."
+		} else if len(n.events) > 0 {
+			k.Order.Why = fmt.Sprintf("Messages named the orders in %s, but none had the id or the payload of a row in %s, and no such row was marked.", n.field.Rule, outbox[0].Table.Name)
+		}
+		k.ID.Why = "No event of an order was seen."
+		s.findHandlers(&k, rows, outbox)
+		return k
+	}
+	k.Committed, k.OrdersWithEvent = s.committed(rows, n.column), len(firstOfEachOrder(n.events))
+	k.Order = Key{n.field.Rule, fmt.Sprintf("In each order's event, this field held the value of %s.%s.", rows.Table.Name, n.column)}
+	// An order's later events may come from other code, and lack the id of its first event.
+	ids := idSearch{naming: n, outbox: outbox, repeat: split(s.Repeat, k.Each.Value)}
+	if first := firstOfEachOrder(n.events); len(ids.ownIDs()) == 0 && len(first) < len(n.events) {
+		ids.events = first
+		if len(ids.ownIDs()) == 0 {
+			ids.events = n.events
+		}
+	}
+	k.ID, k.Finding = ids.choose()
+	events, others := s.separateOthers(rows, ids, k.ID.Value, messages, isEvent)
+	k.When = findCondition(events, others)
+	if other, ok := s.findNaming(rows, others); ok && k.When.Value != "" {
+		k.LeftOut = fmt.Sprintf("Other messages also name the orders, in %s. event.when leaves them out, so their loss is no failure.", other.field.Rule)
+		k.When.Why += " " + k.LeftOut
+	}
+	s.findEffects(&k, ids.naming)
+	return k
+}
+
+// findNaming finds the field by which the events name their orders. It prefers a field that more events have, and then
+// one that holds the token: an event of an order that was rolled back has no row whose id could be looked up.
+func (s Seen) findNaming(rows OrderRows, messages []fieldrule.Message) (naming, bool) {
+	var found []naming
+	mostEvents := 0
+	for _, column := range rows.idColumns() {
+		for _, m := range messages {
+			for _, f := range fieldrule.List(m) {
+				isKnown := slices.ContainsFunc(found, func(n naming) bool { return n.column == column && n.field.Rule == f.Rule })
+				if isKnown || s.orderNamedBy(rows, column, f.Value) < 0 {
+					continue
+				}
+				n := naming{field: f, column: column}
+				for _, m := range messages {
+					isRepeat := slices.ContainsFunc(n.events, func(e event) bool { return isSameMessage(e.Message, m) })
+					if order := s.orderNamedBy(rows, column, find(f.Rule, m)); order >= 0 && !isRepeat {
+						n.events = append(n.events, event{m, order})
+					}
+				}
+				found, mostEvents = append(found, n), max(mostEvents, len(n.events))
+			}
+		}
+	}
+	return best(found, func(n naming) []bool {
+		name := plainName(n.field.Name)
+		return []bool{
+			n.field.Rule == s.OrderRule, len(firstOfEachOrder(n.events)) == len(s.Orders), n.field.Rule != "body", len(n.events) == mostEvents, n.column == rows.Column,
+			!strings.Contains(n.field.Rule, "["), name == plainName(n.column) || strings.Contains(name, "order") || strings.Contains(name, "aggregate"),
+		}
+	})
+}
+
+// orderNamedBy returns the index of the order that a value names by the column, or -1.
+func (s Seen) orderNamedBy(rows OrderRows, column, value string) int {
+	if column == rows.Column && rows.AnswerRule == "" {
+		return slices.IndexFunc(s.Orders, func(o Order) bool { return hasToken(value, o.Token) })
+	}
+	return slices.Index(rows.values(column), value)
+}
+
+func firstOfEachOrder(events []event) (first []event) {
+	for _, e := range events {
+		if !slices.ContainsFunc(first, func(f event) bool { return f.order == e.order }) {
+			first = append(first, e)
+		}
+	}
+	return first
+}
+
+var firstIndexPattern = regexp.MustCompile(`^(body:\$.*?)\[\d+\]`)
+
+// findBundles returns the rule for the array of events, if the body is an array or if one message names several orders.
+func (s Seen) findBundles(rows OrderRows) Key {
+	for _, m := range s.Messages {
+		orderByArray := map[string]int{}
+		for _, f := range fieldrule.List(m) {
+			array := firstIndexPattern.FindStringSubmatch(f.Rule)
+			for _, column := range rows.idColumns() {
+				order := s.orderNamedBy(rows, column, f.Value)
+				if array == nil || order < 0 {
+					continue
+				}
+				if other, has := orderByArray[array[1]]; has && other != order || array[1] == "body:$" {
+					return Key{array[1], "A message held its events in this array."}
+				}
+				orderByArray[array[1]] = order
+			}
+		}
+	}
+	return Key{}
+}
+
+// split returns the events of the messages. The rule each finds their array, and may be empty.
+func split(messages []Message, each string) (events []fieldrule.Message) {
+	array, noArray := fieldrule.CompileArray(each)
+	for _, m := range messages {
+		elements := []*fieldrule.Input{{Message: m}}
+		if noArray == nil {
+			if inArray, err := array.ArrayElements(elements[0]); err == nil {
+				elements = inArray
+			}
+		}
+		for _, e := range elements {
+			events = append(events, e.Message)
+		}
+	}
+	return events
+}

@@ -1,0 +1,137 @@
+package infer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+// OrderRows are the rows that hold the orders, one for each of [Seen.Orders].
+type OrderRows struct {
+	Table *Table
+	// Column holds the order's token, or else the id that the rule AnswerRule finds in the service's answer.
+	Column, AnswerRule string
+	rows               []Change
+}
+
+// IsInOutbox reports whether the orders were found only in a table that seems to hold events.
+func (o OrderRows) IsInOutbox() bool { return o.Table.isOutbox() }
+
+func (o OrderRows) isDocument() bool {
+	return outboxrow.Row{{Value: valueOf(o.rows[0].Row, o.Column)}}.HasDocument()
+}
+
+// RowsByToken finds the column in which the service stores the orders' tokens.
+func (s Seen) RowsByToken() (OrderRows, bool) {
+	return s.bestRows(s.findRows("", func(o Order, c outboxrow.Column) bool { return c.Type != "bytea" && hasToken(c.Value, o.Token) }))
+}
+
+// RowsByAnswer finds a value of the service's answers that is the id of the order's row.
+func (s Seen) RowsByAnswer() (OrderRows, bool) {
+	var found []OrderRows
+	for _, rule := range answerRules(s.Orders[0]) {
+		found = append(found, s.findRows(rule, func(o Order, c outboxrow.Column) bool {
+			return canBeID(c) && c.Value == find(rule, o.Answer)
+		})...)
+	}
+	// An answer also repeats values of the request, so only a column that the database keeps unique is the row's id.
+	return s.bestRows(keep(found, func(o OrderRows) bool { return slices.Contains(o.Table.Unique, o.Column) }))
+}
+
+// answerRules lists the rules that may find an id in an answer. The header Location has the id at the end of its path.
+func answerRules(o Order) (rules []string) {
+	for _, f := range fieldrule.List(o.Answer) {
+		if strings.EqualFold(f.Rule, "header:Location") {
+			f.Rule += " ~ ([^/]+)$"
+		}
+		rules = append(rules, f.Rule)
+	}
+	return rules
+}
+
+// findRows returns each column in which every order has a row of its own.
+func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bool) (found []OrderRows) {
+	for _, first := range s.inserts(func(Change) bool { return true }) {
+		for _, column := range keep(first.Row, func(c outboxrow.Column) bool { return holds(s.Orders[0], c) }) {
+			candidate := OrderRows{Table: first.Table, Column: column.Name, AnswerRule: answerRule}
+			for _, o := range s.Orders {
+				rows := s.inserts(func(c Change) bool {
+					return c.Table == first.Table && slices.ContainsFunc(c.Row, func(c outboxrow.Column) bool { return c.Name == column.Name && holds(o, c) })
+				})
+				candidate.rows = append(candidate.rows, rows[:min(1, len(rows))]...)
+			}
+			if len(candidate.rows) == len(s.Orders) && areDistinct(candidate.values(column.Name)) {
+				found = append(found, candidate)
+			}
+		}
+	}
+	return found
+}
+
+// bestRows prefers the row that the service wrote for the order itself to the copies in an outbox, in a consumer's
+// table, or in a record of idempotency keys.
+func (s Seen) bestRows(found []OrderRows) (OrderRows, bool) {
+	return best(found, func(o OrderRows) []bool {
+		withEvent := s.inserts(func(c Change) bool { return c.Transaction == o.rows[0].Transaction && c.Table.isOutbox() })
+		return []bool{!o.Table.IsWrittenByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(), slices.Contains(o.Table.Key, o.Column)}
+	})
+}
+
+func (o OrderRows) values(column string) (values []string) {
+	for _, c := range o.rows {
+		values = append(values, valueOf(c.Row, column))
+	}
+	return values
+}
+
+// canBeID reports whether a column's type allows it to identify a row. A time differs between rows too, but only by chance.
+func canBeID(c outboxrow.Column) bool {
+	return !c.IsNull && !strings.Contains(c.Type, "time") && !strings.Contains(c.Type, "json") && !outboxrow.Row{c}.HasDocument()
+}
+
+// idColumns lists the columns by which an event may name its order. Column comes first, and then the primary key.
+func (o OrderRows) idColumns() []string {
+	columns := append([]string{o.Column}, o.Table.Key...)
+	for _, c := range keep(o.rows[0].Row, canBeID) {
+		columns = append(columns, c.Name)
+	}
+	return keep(columns, func(column string) bool { return areDistinct(o.values(column)) })
+}
+
+// committed returns the manifest's query. The events name their orders by idColumn.
+func (s Seen) committed(o OrderRows, idColumn string) Key {
+	if s.areDeleted(o.rows) { // every event would then look like one without an order
+		return Key{Why: fmt.Sprintf("The orders were found only in %s, whose rows were deleted afterwards.", o.Table.Name)}
+	}
+	columns := []string{o.Table.sql(o.Column)}
+	if o.isDocument() {
+		columns[0] += "::text"
+	}
+	if idColumn == o.Column && len(o.Table.Key) == 1 {
+		idColumn = o.Table.Key[0]
+	}
+	if idColumn != o.Column {
+		columns = append(columns, o.Table.sql(idColumn))
+	}
+	what := "its token"
+	if o.AnswerRule != "" {
+		what = "the id from the answer"
+	}
+	return Key{
+		Value: fmt.Sprintf("SELECT %s FROM %s", strings.Join(columns, ", "), o.Table.Name),
+		Why:   fmt.Sprintf("Each order added a row to %s, with %s in the column %s.", o.Table.Name, what, o.Column),
+	}
+}
+
+// find returns the value that the rule selects in the message, or an empty string.
+func find(rule string, m fieldrule.Message) string {
+	compiled, err := fieldrule.CompileJoined(rule)
+	if err != nil {
+		return ""
+	}
+	value, _ := compiled.FindValue(&fieldrule.Input{Message: m}) // a missing value is empty
+	return value
+}

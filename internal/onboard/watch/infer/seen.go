@@ -1,0 +1,144 @@
+// Package infer works out the keys of a manifest from what a service did with a few orders: the rows that it committed,
+// the answers that it gave, and the messages that it published. It does no I/O and knows no language or framework.
+package infer
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+// Seen is what a service did while it was watched.
+type Seen struct {
+	// Orders are the orders that were placed with the final request. Changes and Messages may also belong to other requests.
+	Orders   []Order
+	Changes  []Change
+	Messages []Message
+	// RelayMessages are those of the Messages that a separate relay has published.
+	RelayMessages []Message
+	// OrderRule is the user's rule for the order of an event, or "".
+	OrderRule string
+	// Repeat holds the message at which the publisher was killed, followed by the messages after its restart.
+	Repeat []Message
+}
+
+// Order is an order that the service accepted.
+type Order struct {
+	Token  string
+	Answer manifest.Message
+}
+
+// Table describes a table, and who uses it.
+type Table struct {
+	// Name is the table's name as SQL spells it. SQLByColumn spells its columns.
+	Name        string
+	SQLByColumn map[string]string
+	// Key lists the columns of the primary key. Unique lists the columns that are part of any unique index.
+	Key, Unique []string
+	// IsPolled means that the publisher looks into the table while nobody places an order.
+	IsPolled            bool
+	IsWrittenByConsumer bool
+}
+
+// ChangeKind says what happened to a row.
+type ChangeKind string
+
+// These constants are spelled as PostgreSQL's logical decoding spells them.
+const (
+	Insert ChangeKind = "INSERT"
+	Update ChangeKind = "UPDATE"
+	Delete ChangeKind = "DELETE"
+)
+
+// Change is a committed change of one row. Changes of the same table share one Table.
+type Change struct {
+	Table       *Table
+	Kind        ChangeKind
+	Row         outboxrow.Row
+	Transaction int
+}
+
+// Message is a message that the service sent to the broker.
+type Message = fieldrule.Message
+
+// Key is the value of one key of the manifest, and what was seen. Without a value, Why says what could not be seen.
+type Key struct{ Value, Why string }
+
+// CountInserts returns the number of rows that were added.
+func (s Seen) CountInserts() int { return len(s.inserts(func(Change) bool { return true })) }
+
+// inserts returns the inserted rows for which the condition holds.
+func (s Seen) inserts(matches func(Change) bool) []Change {
+	return keep(s.Changes, func(c Change) bool { return c.Kind == Insert && matches(c) })
+}
+
+var outboxNamePattern = regexp.MustCompile(`(?i)outbox`)
+
+// isOutbox reports whether the table seems to hold events. Its rows may be deleted, so it is a poor record of the orders.
+func (t *Table) isOutbox() bool { return t.IsPolled || outboxNamePattern.MatchString(t.Name) }
+
+func (t *Table) sql(column string) string { return cmp.Or(t.SQLByColumn[column], column) }
+
+func valueOf(r outboxrow.Row, column string) string {
+	if i := slices.IndexFunc(r, func(c outboxrow.Column) bool { return c.Name == column }); i >= 0 {
+		return r[i].Value
+	}
+	return ""
+}
+
+// valuesIn returns the values of a row, including those inside its JSON documents.
+func valuesIn(r outboxrow.Row) (values []string) {
+	for _, c := range r {
+		values = append(values, c.Value)
+		for _, f := range fieldrule.List(manifest.Message{Body: []byte(c.Value)}) {
+			values = append(values, f.Value)
+		}
+	}
+	return values
+}
+
+// hasToken reports whether a value names the order as a trial understands it.
+func hasToken(value, token string) bool {
+	found, err := manifest.NewOrderFinder([]string{token}).Find(value)
+	return err == nil && found == token
+}
+
+// plainName returns a name in lower case and without separators, so that eventId, event_id and Event-Id are the same.
+func plainName(name string) string {
+	return strings.NewReplacer("-", "", "_", "", ".", "").Replace(strings.ToLower(name))
+}
+
+func keep[T any](list []T, matches func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !matches(x) })
+}
+
+func all[T any](list []T, matches func(T) bool) bool {
+	return !slices.ContainsFunc(list, func(x T) bool { return !matches(x) })
+}
+
+// best returns the first element that is best by the criteria. An earlier criterion outweighs all later ones.
+func best[T any](list []T, criteria func(T) []bool) (chosen T, ok bool) {
+	rank := func(x T) (n int) {
+		for _, holds := range criteria(x) {
+			if n *= 2; holds {
+				n++
+			}
+		}
+		return n
+	}
+	if len(list) == 0 {
+		return chosen, false
+	}
+	return slices.MaxFunc(list, func(a, b T) int { return rank(a) - rank(b) }), true
+}
+
+// areDistinct reports whether no value is empty and no two are the same.
+func areDistinct(values []string) bool {
+	sorted := slices.Compact(slices.Sorted(slices.Values(values)))
+	return len(sorted) == len(values) && !slices.Contains(values, "")
+}

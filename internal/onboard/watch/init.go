@@ -1,0 +1,248 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// maxStarts limits how often [Init.Watch] starts a service.
+const maxStarts = 10
+
+// Init builds the manifest of one service from what the user says and from what the service does.
+type Init struct {
+	// Draft is the manifest so far.
+	Draft  draft.Draft
+	Folder hints.Folder
+	// Tell shows a line of progress. Ask asks the user for a part and calls [Init.Set], or does nothing if nobody can answer.
+	Tell func(label, text string)
+	Ask  func(context.Context, Part) error
+
+	kindGuess
+	dir                string
+	isGiven            map[draft.Key]bool
+	givenEnv, foundEnv map[string]variable
+	// ownEnvByRole holds the variables that stand before a role's command.
+	ownEnvByRole      map[string]map[string]string
+	port              int // the port in the user's request, or 0
+	createsTopicsLate bool
+	untriedSchemas    []hints.Schema
+	untriedRelays     []hints.Proposal
+}
+
+// NewInit reads the hints in the service's folder. It starts nothing.
+func NewInit(ctx context.Context, dir, name string) (*Init, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	folder, err := hints.Read(ctx, manifest.Folder(dir))
+	in := &Init{
+		Draft:  draft.Draft{Manifest: manifest.Manifest{Name: name, Relay: manifest.Relay{InApp: true}}, Notes: map[draft.Key][]string{}},
+		Folder: folder, dir: dir, untriedSchemas: folder.Schemas,
+		isGiven: map[draft.Key]bool{}, givenEnv: map[string]variable{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
+	}
+	in.kindGuess = kindGuess{manifest: &in.Draft.Manifest, isKindGiven: func() bool { return in.isGiven[Broker.Key()] }}
+	return in, err
+}
+
+// Prepare decides how the service reaches its servers. Call it after the user's parts are set.
+func (in *Init) Prepare(isolates bool) {
+	m := &in.Draft.Manifest
+	if m.Broker.Kind == "" && in.Folder.Broker != "" {
+		m.Broker.Kind = string(in.Folder.Broker)
+		in.Draft.Note(Broker.Key(), "%s names this broker.", in.Folder.BrokerSource)
+	}
+	if isJava(m.App.Start) {
+		m.App.ReadyWithin = 120
+		in.Draft.Note("app.ready-within", "A JVM may need more than the default of 30 seconds, above all while other trials start.")
+	}
+	if m.Isolate = isolates; isolates {
+		in.Draft.Note("isolate", "Each process has a network of its own, in which its usual addresses lead to the trial's servers and nothing else can be reached.")
+		m.App.Port, in.untriedRelays = in.port, in.Folder.Relays
+		in.Draft.Note("app.port", "Your request has this port.")
+	} else {
+		in.addAddressVariables()
+		for i, word := range m.App.Start {
+			if port := strconv.Itoa(in.port); word == port || strings.HasSuffix(word, ":"+port) || strings.HasSuffix(word, "="+port) {
+				m.App.Start[i] = strings.TrimSuffix(word, port) + "{{.Port}}"
+			}
+		}
+	}
+	in.applyEnv()
+}
+
+// Watch starts the service until it has seen an order become an event, or has nothing more to try. It puts what it saw
+// into the draft. The error is [targets.Problems] if what the user gave makes no valid manifest.
+func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error) {
+	for start := 1; ; start++ {
+		target, err := in.Target()
+		if err != nil {
+			return nil, err
+		}
+		in.Tell("watch", "starting the service, with PostgreSQL and "+brokers.Of(target.Broker.Kind).DisplayName)
+		o := Options{Target: target, Setup: in.Draft.Manifest.Setup, MayChangeRequest: true, ShouldStop: in.shouldRestart, OnProgress: func(text string) { in.Tell("watch", text) }}
+		o.OtherDestination = func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
+			kind, _ := in.finalDestination(attempts, f)
+			return kind
+		}
+		o.OrderRule = in.Draft.Manifest.Event.Order // only the user has set it so far
+		o.MayAddTopics, o.ConfiguredTopics = !in.isGiven[Topic.Key()], in.Folder.Topics()
+		if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
+			o.UnpolledPatience = usualPollTime
+		}
+		found, err := Observe(ctx, s, o)
+		if err != nil {
+			return nil, err
+		}
+		if found.Failure != nil {
+			in.explainRefusedTLS(found)
+			in.Tell("seen", found.Failure.What)
+		}
+		why := ""
+		if start < maxStarts {
+			why, err = in.adapt(ctx, found)
+		}
+		if why == "" || err != nil {
+			in.take(found)
+			return found, err
+		}
+		in.Tell("again", why)
+	}
+}
+
+// Target returns the draft as a target that can be watched. The keys that watching will find get stand-ins, which a live
+// trial does not use.
+func (in *Init) Target() (targets.Target, error) {
+	in.applyEnv()
+	d := draft.Draft{Manifest: in.Draft.Manifest}
+	m := &d.Manifest
+	if m.Committed, m.Handlers = cmp.Or(m.Committed, "SELECT 1"), nil; in.destination().IsAbsent {
+		m.Handlers = &manifest.Handlers{Names: []string{"unknown"}, Applied: "SELECT 1"}
+	} else {
+		m.Event.Order, m.Event.ID = cmp.Or(m.Event.Order, "topic"), cmp.Or(m.Event.ID, "key")
+	}
+	if m.Consumer != nil {
+		m.Consumer = &manifest.Consumer{Process: m.Consumer.Process, Names: []string{"unknown"}, Applied: "SELECT 1"}
+	}
+	if m.Setup = nil; len(m.App.Place) > 0 {
+		m.App.Place = []manifest.Request{{HTTP: "POST /{{.Order}}"}}
+	}
+	t, err := manifest.Parse("the manifest", d.Render(""), manifest.Folder(in.dir), nil)
+	t.Dir, t.App.Place = in.dir, in.Draft.Manifest.App.Place
+	return t, err
+}
+
+// take puts the findings into the draft.
+func (in *Init) take(f *Findings) {
+	m, d := &in.Draft.Manifest, &in.Draft
+	if in.takeBroker(f); f.HasCreatedTables && len(m.Schema.Run) == 0 && !in.isGiven[Schema.Key()] {
+		m.Schema.ByApp = true
+		d.Notes[Schema.Key()] = append(d.Notes[Schema.Key()], "The service created tables when it started.")
+	}
+	if i := slices.IndexFunc(f.Attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker }); i >= 0 {
+		m.Broker.Kind = string(brokers.Of(m.Broker.Kind).Kind)
+		d.Note(Broker.Key(), "The service spoke to %s at %s:%d.", brokers.Of(m.Broker.Kind).DisplayName, f.Attempts[i].Host, f.Attempts[i].Port)
+	}
+	if f.PlaceWhy != "" {
+		m.App.Place = []manifest.Request{f.Place}
+		d.Note(Request.Key(), "%s", f.PlaceWhy)
+	}
+	if f.Setup != nil {
+		m.Setup = f.Setup
+	}
+	if m.Relay.InApp && f.OrdersWithEvent > 0 {
+		d.Note(Relay.Key(), "The service's own process published the events.")
+	}
+	if in.destination().IsAbsent {
+		m.Handlers = &manifest.Handlers{Names: f.HandlerNames}
+	}
+	for _, k := range f.keysOf(m) {
+		if !in.isGiven[k.name] && k.found.Why != "" {
+			*k.value = k.found.Value
+			d.Note(k.name, "%s", k.found.Why)
+		}
+	}
+	if m.Consumer != nil {
+		m.Consumer.Names = f.Consumers
+	}
+	if f.Poll > 0 {
+		d.Note("drain", "The relay polled every %v. To promise a deadline, write drain: {polls: 3, seconds: %.0f}", f.Poll.Round(10*time.Millisecond), max(2, 3*f.Poll.Seconds()))
+	} else if f.OrdersWithEvent > 0 {
+		d.Note("drain", "No steady time from poll to poll was seen. The events were out %v after their orders.", f.Delay.Round(pollInterval))
+	}
+}
+
+// HandlersKey is the key of the query for the handlers' effects. No flag gives it.
+const HandlersKey draft.Key = "handlers.applied"
+
+// foundKey joins a key of a manifest and what was seen for it.
+type foundKey struct {
+	name  draft.Key
+	value *string
+	found infer.Key
+}
+
+func (f *Findings) keysOf(m *manifest.Manifest) []foundKey {
+	keys := []foundKey{{Committed.Key(), &m.Committed, f.Committed}, {Pending.Key(), &m.Pending, f.Pending}}
+	if m.Handlers != nil {
+		return append(keys, foundKey{HandlersKey, &m.Handlers.Applied, f.Handlers})
+	}
+	keys = append(keys, []foundKey{
+		{"event.each", &m.Event.Each, f.Each}, {EventOrder.Key(), &m.Event.Order, f.Order}, {EventID.Key(), &m.Event.ID, f.ID}, {"event.when", &m.Event.When, f.When},
+	}...)
+	if m.Consumer != nil {
+		keys = append(keys, foundKey{"consumer.applied", &m.Consumer.Applied, f.Applied})
+	}
+	return keys
+}
+
+// Difference is a key for which the service showed another value than a manifest has.
+type Difference struct {
+	Key   draft.Key
+	Value string
+}
+
+// Differences lists the keys that were seen with another value than the manifest has.
+func (f *Findings) Differences(m manifest.Manifest) (list []Difference) {
+	for _, k := range f.keysOf(&m) {
+		if k.found.Value != "" && k.found.Value != *k.value {
+			list = append(list, Difference{k.name, k.found.Value})
+		}
+	}
+	return list
+}
+
+// Finish completes the draft for writing, and marks what it lacks. It returns the keys without which no run can start.
+func (in *Init) Finish() (missing []draft.Key) {
+	m, d := &in.Draft.Manifest, &in.Draft
+	in.applyEnv()
+	d.Missing = map[draft.Key]string{}
+	mark := func(key draft.Key, isMissing bool, what string) {
+		if isMissing {
+			missing, d.Missing[key] = append(missing, key), what
+		}
+	}
+	mark(Start.Key(), len(m.App.Start)+len(m.App.SQL) == 0, "the command that starts the service, such as [./service]")
+	mark(Request.Key(), len(m.App.Place)+len(m.App.SQL) == 0 && !m.App.Stdio, `the request that places an order, such as {http: POST /orders, body: '{"ref":"{{.Order}}"}'}`)
+	mark(Committed.Key(), m.Committed == "", "the query for the committed orders, such as SELECT ref, id FROM orders")
+	hasHandlers := in.destination().IsAbsent
+	mark(HandlersKey, hasHandlers && (m.Handlers == nil || m.Handlers.Applied == ""), "a query for order, handler and number of effects, and the handlers under names")
+	mark(EventOrder.Key(), !hasHandlers && m.Event.Order == "", "where an event names its order, such as body:$.order")
+	mark(EventID.Key(), !hasHandlers && m.Event.ID == "", "where an event has its id, such as header:Event-Id")
+	mark("consumer.applied", m.Consumer != nil && m.Consumer.Applied == "", "a query for event id, consumer and number of effects, and the consumers under names; or else the key state")
+	return missing
+}

@@ -1,0 +1,141 @@
+package watch
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+)
+
+// preparedInit returns an Init for a folder with the files, after the user has given a start command and a request.
+func preparedInit(t *testing.T, isolates bool, files map[string]string) *Init {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in, err := NewInit(t.Context(), dir, "shop")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for part, text := range map[Part]string{Start: "./service --listen :8080", Request: "curl localhost:8080/orders -d sku=a"} {
+		if err := in.Set(part, text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in.Prepare(isolates)
+	return in
+}
+
+func adapted(t *testing.T, in *Init, f *Findings) (why string) {
+	t.Helper()
+	why, err := in.adapt(t.Context(), f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in.Finish()
+	return why
+}
+
+const exampleSettings = "DATABASE_URL=postgresql://shop:hunter2@db:5432/shop\nNATS_URL=nats://localhost:4222\nAPP_JWT_SECRET=hunter2\nPAYMENTS_ENABLED=true\n"
+
+func TestAFailedStartGetsOnlyTheVariablesThatItMayNeed(t *testing.T) {
+	for _, isolates := range []bool{true, false} {
+		in := preparedInit(t, isolates, map[string]string{".env.example": exampleSettings})
+		failed := &Findings{Failure: &diagnosis.Failure{Step: diagnosis.App, Evidence: []string{"jwt_secret: field required"}}}
+		adapted(t, in, failed)
+		env, text := in.Draft.Manifest.App.Env, string(in.Draft.Render("outbox.yaml"))
+		if !strings.HasPrefix(env["DATABASE_URL"], "postgresql://") || (env["APP_JWT_SECRET"] != "") != isolates || strings.Contains(text, "hunter2") || strings.Contains(text, "PAYMENTS") {
+			t.Errorf("with isolation %v, the manifest is\n%s", isolates, text)
+		}
+		if why := adapted(t, in, failed); why != "" {
+			t.Errorf("the same failure leads to another start: %s", why)
+		}
+	}
+}
+
+func TestWithoutIsolationAServiceMustNotReachItsOwnServers(t *testing.T) {
+	for name, c := range map[string]struct {
+		files map[string]string
+		risks int
+	}{
+		"both addresses are variables": {map[string]string{".env.example": exampleSettings + "PAY_URL=https://pay.example\n"}, 0},
+		"no variables":                 {nil, 2},
+		"a loaded outside address":     {map[string]string{".env": exampleSettings + "PAY_URL=https://pay.example\n"}, 1},
+	} {
+		in := preparedInit(t, false, c.files)
+		if risks := in.RisksWithoutIsolation(); len(risks) != c.risks || !slices.Contains(in.Draft.Manifest.App.Start, ":{{.Port}}") {
+			t.Errorf("%s: the risks are %q, want %d; the command is %q", name, risks, c.risks, in.Draft.Manifest.App.Start)
+		}
+		if risks := preparedInit(t, true, c.files).RisksWithoutIsolation(); len(risks) > 0 {
+			t.Errorf("%s: an isolated service has the risks %q", name, risks)
+		}
+	}
+}
+
+func TestTheBrokerFollowsTheProtocolThatTheServiceSpeaks(t *testing.T) {
+	kafka := isolate.Attempt{Host: "localhost", Port: 29092, Protocol: isolate.ProtocolKafka}
+	nats := isolate.Attempt{Host: "localhost", Port: 4222, Protocol: isolate.ProtocolNATS, LedTo: isolate.LedToBroker}
+	for want, attempts := range map[string][]isolate.Attempt{"kafka": {kafka}, "": {nats, kafka}} {
+		in := preparedInit(t, true, nil)
+		if adapted(t, in, &Findings{Attempts: attempts}); in.Draft.Manifest.Broker.Kind != want {
+			t.Errorf("after %v the broker is %q, want %q", attempts, in.Draft.Manifest.Broker.Kind, want)
+		}
+	}
+}
+
+func TestASemicolonInQuotesEndsNoStatementOfAnOrder(t *testing.T) {
+	in, want := preparedInit(t, true, nil), []string{`INSERT INTO a VALUES ('{{.Order}};', E'\';')`, "SELECT $x$;$x$"}
+	if err := in.Set(Order, "sql "+strings.Join(want, "; ")+";"); err != nil || !slices.Equal(in.Draft.Manifest.App.SQL, want) {
+		t.Errorf("the statements are %q (%v), want %q", in.Draft.Manifest.App.SQL, err, want)
+	}
+}
+
+func TestAJVMGetsTheQuickCompilerUnlessTheUserHasChosen(t *testing.T) {
+	for _, name := range []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"} {
+		t.Setenv(name, "") // this restores the variable after the test
+		if err := os.Unsetenv(name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	optionsOf := func(command string) string {
+		in := preparedInit(t, true, nil)
+		if err := in.Set(Start, command); err != nil {
+			t.Fatal(err)
+		}
+		in.Finish()
+		return in.Draft.Manifest.App.Env["JAVA_TOOL_OPTIONS"]
+	}
+	for command, want := range map[string]string{
+		"/opt/jdk/bin/java -jar a.jar": "-XX:TieredStopAtLevel=1", "./service": "",
+		"java -XX:TieredStopAtLevel=4 -jar a.jar": "", "JAVA_TOOL_OPTIONS=-Xmx1g java -jar a.jar": "-Xmx1g",
+	} {
+		if got := optionsOf(command); got != want {
+			t.Errorf("%s gets the options %q, want %q", command, got, want)
+		}
+	}
+	if t.Setenv("JAVA_TOOL_OPTIONS", "-Xmx1g"); optionsOf("java -jar a.jar") != "" {
+		t.Error("the inherited options are replaced")
+	}
+}
+
+func TestOnlyAJVMGetsMoreTimeToStart(t *testing.T) {
+	for command, want := range map[string]bool{"java -jar a.jar": true, "./service": false} {
+		in := preparedInit(t, true, nil)
+		if err := in.Set(Start, command); err != nil {
+			t.Fatal(err)
+		}
+		in.Prepare(true)
+		if text := string(in.Draft.Render("outbox.yaml")); strings.Contains(text, "ready-within: 120\n") != want {
+			t.Errorf("%s gets the manifest\n%s", command, text)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package watch
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// lacksRelay reports whether no process seems to work on the outbox. The app may still publish other messages.
+func (w *watcher) lacksRelay(seen infer.Seen) bool {
+	hasPublishedRows := len(seen.RelayMessages) > 0 || len(seen.Messages) > 0 && w.found.Pending.Value != ""
+	return !hasPublishedRows && !w.traffic.isAnyTablePolled(w.live.Publisher, seen)
+}
+
+func (w *watcher) explainMissingEvents(seen infer.Seen) {
+	const fixRelay = "if another process publishes the events, give its command with --relay"
+	w.found.IsUnpolled, w.found.LikelyTopics = w.lacksRelay(seen), w.likelyTopics(seen)
+	if len(seen.Messages) > 0 {
+		last := seen.Messages[len(seen.Messages)-1]
+		w.found.Failure = &diagnosis.Failure{Step: diagnosis.Understood, What: strings.TrimSuffix(w.found.Order.Why, "."),
+			Fix:      adviceForUnreadBody(w.Target.Event.Format, last.Body),
+			Evidence: []string{fmt.Sprintf("the last message went to %q, and begins with %.200q", last.Topic, last.Body)}}
+		if w.found.IsUnpolled {
+			w.found.Failure.Fix = fixRelay + "; otherwise " + w.found.Failure.Fix
+		}
+		return
+	}
+	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
+	what, fix := fmt.Sprintf("published no message within %v of the orders", w.found.Delay.Round(time.Second)), "look for the reason in its log"
+	if w.Target.Handlers != nil {
+		what, fix = "added no row that names an order after the order's commit", "if a handler's effect is no such row, write handlers by hand"
+	}
+	if w.found.IsUnpolled {
+		what, fix = what+", and polled no table", fixRelay
+	} else if w.Target.Handlers == nil && !publisher.IsConnected(faults.Broker) {
+		what, fix = what+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
+	}
+	if w.traffic.destinations.Uses().MayMissUnnamedTopic(w.live.Publisher) {
+		fix = "it asked for the list of topics, so if it expects its topic to exist, name that topic with --topic; otherwise " + fix
+	}
+	err := publisher.NewError(trial.StageLog, what, fix)
+	if w.hasRefusedGuess && w.live.Publisher == faults.App {
+		err.Cause = "" // the last error in the log may be about that request
+	}
+	w.found.Failure, w.found.refusedTLS = new(symptom.Failure(err, nil)), isolate.RefusedTLSAddrs(err.Attempts)
+}
+
+// adviceForUnreadBody returns the fix for a message in which no field names the order.
+func adviceForUnreadBody(format targets.Format, body []byte) string {
+	if fix := diagnosis.SuggestFormat(format, body); fix != "" {
+		return fix + "; init decodes no such body, so write event.format, event.order and event.id in the manifest, and check them with outboxtest doctor"
+	}
+	return "give --event-order and --event-id, or put the order's id into a header or the key"
+}
+
+// likelyTopics returns the topics to create for a publisher that may miss one without naming it. These are the topics in
+// its rows, or else those in its settings.
+func (w *watcher) likelyTopics(seen infer.Seen) (topics []string) {
+	if !w.MayAddTopics || !w.traffic.destinations.Uses().MayMissUnnamedTopic(w.live.Publisher) {
+		return nil
+	}
+	for _, c := range seen.Changes {
+		for _, column := range c.Row {
+			if strings.Contains(strings.ToLower(column.Name), "topic") && column.Value != "" {
+				topics = append(topics, column.Value)
+			}
+		}
+	}
+	if len(topics) == 0 {
+		topics = w.ConfiguredTopics
+	}
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(topics))), func(topic string) bool {
+		return brokers.Of(w.Target.Broker.Kind).CheckTopic(topic) != nil || slices.Contains(w.Target.Broker.Topics, topic)
+	})
+}

@@ -1,0 +1,47 @@
+package watch
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+func TestPollsThatAlwaysFindRowsCount(t *testing.T) {
+	seen := infer.Seen{Changes: []infer.Change{{Table: &infer.Table{Name: `shop."Outbox"`}}}}
+	for _, c := range []struct {
+		reads           int
+		isPlacing, want bool
+	}{{20, false, true}, {3, false, false}, {20, true, false}} {
+		tr := traffic{uses: map[tableUse]bool{}, isPlacing: c.isPlacing}
+		for range c.reads {
+			tr.observe(wire.Observation{Link: faults.App.Instance(0).To(faults.Postgres), Kind: wire.Reply, Label: "select outbox"})
+		}
+		if got := tr.isAnyTablePolled(faults.App, seen); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestARefusedTLSHandshakeIsNamedUnlessABrokerIsUsed(t *testing.T) {
+	for want, attempts := range map[bool][]isolate.Attempt{true: nil, false: {{Protocol: isolate.ProtocolNATS, LedTo: isolate.LedToBroker}}} {
+		f := &Findings{Failure: &diagnosis.Failure{}, Attempts: attempts, refusedTLS: []string{"hooks:443"}}
+		preparedInit(t, true, nil).explainRefusedTLS(f)
+		if strings.Contains(f.Failure.What, "hooks:443") != want || strings.Contains(f.Failure.Fix, "write http://") != want {
+			t.Errorf("with %v: got %+v", attempts, f.Failure)
+		}
+	}
+}
+
+func TestAnEncodedBodyGetsItsFormat(t *testing.T) {
+	for body, want := range map[string]string{"\x1f\x8b\b": "gzip: true", "\x00\x00\x00\x00\x01{}": "registry: true", "{}": "--event-order"} {
+		if got := adviceForUnreadBody(targets.Format{}, []byte(body)); !strings.Contains(got, want) {
+			t.Errorf("%q: got %q, want %q", body, got, want)
+		}
+	}
+}

@@ -1,0 +1,317 @@
+// Package watch learns a service's manifest by running the service. [Observe] starts it once, places a few orders, and
+// looks at its rows, its answers and its messages. [Init] repeats that until the service has what it needs to run.
+package watch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// These durations limit how long a service is watched. They decide no verdict: what is not seen in time is marked.
+const (
+	// eventPatience covers a job that runs once a minute.
+	eventPatience = 65 * time.Second
+	// usualPollTime is longer than the usual poll intervals of five and ten seconds.
+	usualPollTime = 12 * time.Second
+	// quietTime is how long nothing must happen before the rows count as final.
+	quietTime    = time.Second
+	pollInterval = 100 * time.Millisecond
+)
+
+// Options says what to watch.
+type Options struct {
+	// Target needs no queries and no event rules.
+	Target targets.Target
+	// Setup are steps that come before the first order. They may use values of earlier answers that no rule saves yet.
+	Setup []manifest.SetupStep
+	// MayChangeRequest allows the search for a field that can carry the token. Otherwise the request must name the order.
+	MayChangeRequest bool
+	// OrderRule is [infer.Seen.OrderRule].
+	OrderRule string
+	// EndsAtRows ends the watching when the orders' rows are known.
+	EndsAtRows bool
+	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
+	UnpolledPatience time.Duration
+	// MayAddTopics shortens that wait too, if there are [Findings.LikelyTopics]. ConfiguredTopics come from the service's settings.
+	MayAddTopics     bool
+	ConfiguredTopics []string
+	// ShouldStop is asked regularly whether the service needs something that only a new start can give it. It may be nil.
+	ShouldStop func([]isolate.Attempt, brokerkey.Uses) bool
+	// OtherDestination returns the kind that the caller would try next if no event came, or "". It may be nil.
+	OtherDestination func([]isolate.Attempt, *Findings) brokers.Kind
+	// OnProgress is told what happens next. It may be nil.
+	OnProgress func(text string)
+}
+
+// Findings is what one start of a service has shown.
+type Findings struct {
+	infer.Keys
+	// Place is the request with which the service takes one order after another, and PlaceWhy says how it was found.
+	Place    manifest.Request
+	PlaceWhy string
+	// Setup is [Options.Setup] with the rules that save values.
+	Setup []manifest.SetupStep
+	// Poll is the time from poll to poll, or 0 if it was not steady. Delay is the time from the last order until the events were out.
+	Poll, Delay time.Duration
+	// HasCreatedTables means that the app created tables when it started. LacksTables means that PostgreSQL gave a
+	// role the MissingTableError, or that the app did not start on a database without tables.
+	HasCreatedTables, LacksTables bool
+	HasReachedDatabase            bool
+	MissingTableError             string
+	// IsUnpolled means that the orders were committed, no event came, and nothing polled a table.
+	IsUnpolled   bool
+	Attempts     []isolate.Attempt
+	Destinations brokerkey.Uses
+	// LikelyTopics do not exist, and the publisher may have missed one of them in the broker's list.
+	LikelyTopics []string
+	// ListeningPorts are the ports of an isolated app.
+	ListeningPorts []int
+	// Failure is why the watching ended early, or nil. WasStopped means that [Options.ShouldStop] ended it.
+	Failure    *diagnosis.Failure
+	WasStopped bool
+	// LogsDir is the folder with the logs of the processes, until the service is started again. It may be empty.
+	LogsDir string
+	// refusedTLS holds the addresses at which a publisher that sent no message has begun a TLS handshake in vain.
+	refusedTLS []string
+}
+
+var errStopped = errors.New("the service has to start again")
+
+// Observe starts the target once and watches it. What the target does wrong is a [Findings.Failure], and no error.
+func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, error) {
+	if o.OnProgress == nil {
+		o.OnProgress = func(string) {}
+	}
+	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse]bool{}}}
+	var out trial.Outcome
+	job, err := s.NewJob(ctx, o.Target)
+	if err == nil {
+		out, err = job.RunLive(ctx, w.traffic.observe, w.watchUnlessStopped)
+		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
+	}
+	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
+		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
+		if targetErr.LogPath != "" { // a migration fails before the trial has a folder
+			w.found.LogsDir = cmp.Or(out.LogsDir, filepath.Dir(targetErr.LogPath))
+		}
+		return w.found, nil
+	}
+	if w.found.WasStopped = errors.Is(err, errStopped); w.found.WasStopped {
+		err = nil
+	}
+	return w.found, cmp.Or(ctx.Err(), err)
+}
+
+// watcher holds the state of one call of [Observe].
+type watcher struct {
+	Options
+	found   *Findings
+	live    *trial.Live
+	traffic traffic
+	// savedValues are the values from the answers to [Options.Setup], by the names that later requests use.
+	savedValues map[string]string
+	orderCount  int
+	// hasRefusedGuess means that the app has refused a request that init had changed.
+	hasRefusedGuess bool
+	// commitDelay is how long after its answer the service commits an order.
+	commitDelay time.Duration
+}
+
+func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) error {
+	w.live = live
+	watching, stop := context.WithCancelCause(ctx)
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		const patience = 2 * time.Second // a topic that is missing now may be about to be created
+		for content := time.Now(); w.ShouldStop != nil && wait.Sleep(watching, pollInterval) == nil; {
+			if !w.ShouldStop(live.Instances.Attempts(), w.traffic.destinations.Uses()) {
+				content = time.Now()
+			} else if time.Since(content) > patience {
+				stop(errStopped)
+			}
+		}
+	}()
+	err := w.watch(watching)
+	// A web framework may log its exception only after it has sent the answer.
+	if e, ok := errors.AsType[*target.TargetError](err); ok && e.Stage == target.StageOrder && e.Instance != "" && wait.Sleep(watching, quietTime) == nil {
+		err = live.Instances.Get(faults.App.Instance(0)).NewError(e.Stage, e.What, e.Mend)
+	}
+	err = cmp.Or(context.Cause(watching), err)
+	stop(nil)
+	<-stopped
+	w.found.Attempts, w.found.ListeningPorts = live.Instances.Attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
+	if tables, readErr := w.readTables(ctx); readErr == nil {
+		w.traffic.withLock(func() {
+			w.found.HasReachedDatabase = w.traffic.hasAppLoggedIn
+			for name := range tables { // a migration tool asks for its own table before it creates that table
+				if strings.Contains(w.traffic.missingTableError, bareTableName(name)+`" does not`) {
+					w.traffic.missingTableError = ""
+				}
+			}
+			// An app that checks its schema at the start asks the catalog, and gets no error from PostgreSQL.
+			hasEndedWithoutTables := w.traffic.hasAppLoggedIn && len(tables) == 0 && w.orderCount == 0 && len(w.found.ListeningPorts) == 0
+			w.found.LacksTables, w.found.MissingTableError = w.traffic.missingTableError != "" || hasEndedWithoutTables, w.traffic.missingTableError
+		})
+	}
+	return err
+}
+
+func (w *watcher) watch(ctx context.Context) error {
+	if err := w.startRoles(ctx); err != nil {
+		return err
+	}
+	w.OnProgress("placing orders, to see which row holds them")
+	orders, err := w.placeOrders(ctx)
+	if err != nil || w.EndsAtRows {
+		return err
+	}
+	w.OnProgress(fmt.Sprintf("waiting for the orders' events, for at most %v", eventPatience))
+	seen, err := w.awaitEvents(ctx, orders)
+	if err != nil {
+		return err
+	}
+	w.found.Poll = diagnosis.SteadyPollInterval(w.live.History())
+	if w.Target.Handlers != nil && w.found.Handlers.Value != "" {
+		return nil
+	}
+	if w.found.OrdersWithEvent == 0 {
+		w.explainMissingEvents(seen)
+		return nil
+	}
+	w.OnProgress(fmt.Sprintf("killing the %s after a publish, to see which value stays the same in the duplicate", w.live.Publisher))
+	if seen.Repeat, err = w.provokeDuplicate(ctx); err != nil {
+		return err
+	}
+	if w.found.Keys = seen.Infer(w.found.Place.ID != ""); w.Target.Consumer != nil && w.found.Applied.Value == "" {
+		return w.live.Instances.Get(faults.Consumer.Instance(0)).NewError(target.StageApplied, "added no row that names an event",
+			"look for an error in its log; if its effect is no such row, write consumer.applied or state by hand, or leave out --consumer")
+	}
+	return nil
+}
+
+// startRoles starts the app before the other roles, which may need the tables that it creates.
+func (w *watcher) startRoles(ctx context.Context) error {
+	before, err := w.readTables(ctx)
+	if err != nil {
+		return err
+	}
+	if err := w.startApp(ctx); err != nil {
+		return err
+	}
+	after, err := w.readTables(ctx)
+	if err != nil {
+		return err
+	}
+	w.traffic.forgetPolls()
+	w.found.HasCreatedTables = len(after) > len(before)
+	roles := []faults.Role{faults.Relay}
+	if w.Target.Consumer != nil {
+		roles = append(roles, faults.Consumer)
+	}
+	if err := w.live.Start(ctx, roles...); err != nil {
+		return err
+	}
+	if err := w.runSetup(ctx); err != nil {
+		return err
+	}
+	return w.separateSequences(ctx)
+}
+
+// startApp says early that the app listens on another port than the request's. That ends nothing, because a port for
+// metrics or for a debugger may open long before the right one.
+func (w *watcher) startApp(ctx context.Context) error {
+	started := make(chan error)
+	go func() { started <- w.live.Start(ctx, faults.App) }()
+	for port := w.Target.App.Port; port != 0; {
+		select {
+		case err := <-started:
+			return err
+		case <-time.After(quietTime):
+		}
+		if ports := w.live.Instances.Get(faults.App.Instance(0)).ListeningPorts(); len(ports) > 0 && !slices.Contains(ports, port) {
+			w.OnProgress(fmt.Sprintf("the service listens on port %d, but not yet on %d; if %[1]d takes the orders, press Ctrl-C and put that port into --request", ports[0], port))
+			break
+		}
+	}
+	return <-started
+}
+
+// await calls isDone until it returns true, until the time is up, or until a role fails.
+func (w *watcher) await(ctx context.Context, limit time.Duration, isDone func() (bool, error)) error {
+	for begin := time.Now(); ; {
+		if done, err := isDone(); done || err != nil || time.Since(begin) >= limit {
+			return err
+		}
+		if err := cmp.Or(wait.Sleep(ctx, pollInterval), w.live.Err()); err != nil {
+			return err
+		}
+	}
+}
+
+// awaitEvents waits until each order has an event, and the relay and the consumer have done their work on the rows.
+func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen infer.Seen, err error) {
+	const maxSettlingTime = 10 * time.Second // a service may write a heartbeat all the time
+	begin, changedAt, count := time.Now(), time.Now(), 0
+	look := func() (isQuiet bool, err error) {
+		if seen, err = w.read(ctx, orders); err != nil {
+			return false, err
+		}
+		if n := len(seen.Changes) + len(seen.Messages); n != count {
+			changedAt, count, w.found.Keys = time.Now(), n, seen.Infer(w.found.Place.ID != "")
+		}
+		return time.Since(changedAt) >= quietTime, nil
+	}
+	err = w.await(ctx, eventPatience, func() (bool, error) {
+		isQuiet, err := look()
+		isUnpolled := w.found.OrdersWithEvent == 0 && w.lacksRelay(seen)
+		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
+		if w.found.OrdersWithEvent == 0 && w.expectsNoEvent(time.Since(begin), time.Since(changedAt)) || time.Since(begin) > usualPollTime && len(w.likelyTopics(seen)) > 0 {
+			return true, err
+		}
+		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isUnpolled && w.UnpolledPatience > 0 && time.Since(begin) > w.UnpolledPatience, err
+	})
+	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {
+		return seen, err
+	}
+	err = w.await(ctx, maxSettlingTime, func() (bool, error) {
+		isQuiet, err := look()
+		return isQuiet && (w.Target.Consumer == nil || w.found.Applied.Value != ""), err
+	})
+	return seen, err
+}
+
+// expectsNoEvent reports whether the handlers have done their work, or the events seem to go to another destination.
+func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
+	if w.Target.Handlers != nil {
+		return w.found.Handlers.Value != "" && quietFor >= usualPollTime || w.found.Pending.Value != "" && quietFor >= 3*quietTime
+	}
+	if w.OtherDestination == nil {
+		return false
+	}
+	kind := w.OtherDestination(w.live.Instances.Attempts(), w.found)
+	if kind == brokers.None { // the rows may only be the first stage on the way to a broker
+		return quietFor >= usualPollTime
+	}
+	return kind != "" && waited >= 3*quietTime
+}

@@ -1,0 +1,188 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+const (
+	// watchedOrderCount is the number of orders from which the keys are inferred. Two could agree by chance.
+	watchedOrderCount = 3
+	// maxTriedFields limits the orders that are placed to find a field for the token, because stock or credit may run out.
+	maxTriedFields = 8
+	// commitPatience is how long a service may take to commit an order that it has accepted.
+	commitPatience = 10 * time.Second
+)
+
+// placeOrder places the next order with the request that is in use.
+func (w *watcher) placeOrder(ctx context.Context) (infer.Order, target.Answer) {
+	w.orderCount++
+	token := "o" + strconv.Itoa(w.orderCount)
+	w.traffic.withLock(func() { w.traffic.isPlacing = true })
+	defer w.traffic.withLock(func() { w.traffic.isPlacing = false })
+	a := w.live.Place(ctx, scenario.Order{Order: token, Customer: "c1"})
+	return infer.Order{Token: token, Answer: manifest.Message{Header: a.Response.Header, Body: a.Response.Body}}, a
+}
+
+// use makes r the request that places an order. The requests before the last one in the manifest stay.
+func (w *watcher) use(r manifest.Request) error {
+	place := slices.Clone(w.Target.App.Place)
+	if len(place) == 0 {
+		return nil
+	}
+	place[len(place)-1] = request.WithSaved(r, w.savedValues)
+	return w.live.Instances.UsePlace(place)
+}
+
+// try places n orders with the request. The error is a [*target.TargetError] if the service refuses an order or stores none.
+func (w *watcher) try(ctx context.Context, r manifest.Request, n int) (seen infer.Seen, err error) {
+	if err := w.use(r); err != nil {
+		return seen, err
+	}
+	app := w.live.Instances.Get(faults.App.Instance(0))
+	if seen, err = w.read(ctx, nil); err != nil {
+		return seen, err
+	}
+	for range n {
+		order, a := w.placeOrder(ctx)
+		if a.Outcome != properties.OK {
+			return seen, cmp.Or[error](ctx.Err(), w.live.Err(), cmp.Or(a.TargetError, app.NewError(target.StageOrder, "refused an order: "+a.Reason, "")))
+		}
+		orders, before, begin := append(seen.Orders, order), seen.CountInserts(), time.Now()
+		if err := w.await(ctx, cmp.Or(w.commitDelay, commitPatience), func() (_ bool, err error) {
+			seen, err = w.read(ctx, orders)
+			return seen.CountInserts() > before, err
+		}); err != nil {
+			return seen, err
+		}
+		if seen.CountInserts() == before {
+			return seen, app.NewError(target.StageOrder, "accepted the request, but added no row to the trial's database",
+				"check that the request places an order, and give the service the database's address with --env 'NAME={{.Postgres.URL}}'")
+		}
+		w.commitDelay = cmp.Or(w.commitDelay, 3*time.Since(begin)+pollInterval)
+	}
+	return seen, nil
+}
+
+// placeOrders works out the request, and places the orders that are watched.
+func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
+	var r manifest.Request
+	if place := w.Target.App.Place; len(place) > 0 {
+		if r = place[len(place)-1]; w.MayChangeRequest {
+			var err error
+			if r, w.found.PlaceWhy, err = w.findRequest(ctx, r); err != nil {
+				return nil, err
+			}
+		}
+	}
+	w.found.Place, w.commitDelay = r, commitPatience
+	plain := r
+	plain.ID = "" // a live trial has no ledgers that the id could be given to
+	seen, err := w.try(ctx, plain, watchedOrderCount)
+	if err != nil {
+		return nil, err
+	}
+	if w.found.Keys = seen.Infer(r.ID != ""); w.found.Committed.Why == "" {
+		return nil, w.errNoRow()
+	}
+	return seen.Orders, nil
+}
+
+func (w *watcher) errNoRow() error {
+	return &target.TargetError{Stage: target.StageCommitted, Instance: faults.App.Instance(0).String(),
+		What: "added rows, but none has a field of the request that can be new for each order, or an id that the answer returns",
+		Mend: "put {{.Order}} or {{.UUID}} into a field of the request that the order's row stores"}
+}
+
+// findRequest returns the request with a token in a field that the order's row stores, or else with a rule that reads
+// the order's id from the answer. Fields that must be new for each order get a template too. A template that the user
+// wrote names the order only if a row stores it, because it may just keep a header new.
+func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ manifest.Request, why string, _ error) {
+	fields := request.Fields(typed)
+	always := slices.DeleteFunc(slices.Clone(fields), func(f request.Field) bool { return !f.IsIdempotencyKey })
+	fields = slices.DeleteFunc(fields, func(f request.Field) bool { return f.IsIdempotencyKey })
+	fields = fields[:min(len(fields), maxTriedFields)]
+	// The request as it was typed comes first, so that an error is about what the user knows.
+	if _, err := w.try(ctx, request.WithFresh(typed, always...), 1); err != nil {
+		return typed, "", err
+	}
+	var fallback manifest.Request
+	var mainTable string
+	isRepeatable := false
+	for i, fresh := range combinations(fields) {
+		if len(fresh) > 1 && isRepeatable {
+			break
+		}
+		r := request.WithFresh(typed, slices.Concat(always, fresh)...)
+		seen, err := w.try(ctx, r, 2)
+		if err := cmp.Or(ctx.Err(), w.live.Err()); err != nil {
+			return typed, "", err
+		}
+		if isRepeatable = isRepeatable || err == nil && i == 0; err != nil {
+			w.hasRefusedGuess = true
+			continue
+		}
+		if byAnswer, ok := seen.RowsByAnswer(); ok && mainTable == "" && !byAnswer.IsInOutbox() {
+			fallback, mainTable = r, byAnswer.Table.Name
+			fallback.ID = byAnswer.AnswerRule
+			why = "No field of the request could carry a token into the order's row, so the id in the answer names the order." + describeFresh(always, fresh)
+		}
+		byToken, ok := seen.RowsByToken()
+		if !ok {
+			continue
+		}
+		stored := fmt.Sprintf("The service stored the order's token in %s.%s.%s", byToken.Table.Name, byToken.Column, describeFresh(always, fresh))
+		isUsersChoice := i == 0 && request.NamesOrder(typed)
+		if isUsersChoice || !byToken.IsInOutbox() && cmp.Or(mainTable, byToken.Table.Name) == byToken.Table.Name {
+			return r, stored, nil
+		}
+		if why == "" {
+			fallback, why = r, stored
+		}
+	}
+	if why == "" {
+		return typed, "", w.errNoRow()
+	}
+	return fallback, why, nil
+}
+
+// combinations lists the sets of fields that get new values: none, each one, each pair, and all.
+func combinations(fields []request.Field) [][]request.Field {
+	sets := [][]request.Field{nil}
+	for _, f := range fields {
+		sets = append(sets, []request.Field{f})
+	}
+	for i, f := range fields {
+		for _, other := range fields[i+1:] {
+			sets = append(sets, []request.Field{f, other})
+		}
+	}
+	if len(fields) > 2 {
+		sets = append(sets, fields)
+	}
+	return sets
+}
+
+func describeFresh(sets ...[]request.Field) string {
+	var names []string
+	for _, f := range slices.Concat(sets...) {
+		names = append(names, f.Name)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return " Each order gets a new value in " + strings.Join(names, " and in ") + "."
+}

@@ -1,0 +1,74 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// runSetup runs the steps that come before the first order. For each value that a request needs, such as a login
+// token, it finds the earlier answer that has the value, and notes the rule that saves it.
+func (w *watcher) runSetup(ctx context.Context) error {
+	if len(w.Setup) == 0 {
+		return nil
+	}
+	w.found.Setup, w.savedValues = slices.Clone(w.Setup), map[string]string{}
+	var answers []infer.Answer
+	steps := slices.Clone(w.Setup)
+	for _, r := range w.Target.App.Place {
+		steps = append(steps, manifest.SetupStep{Request: r})
+	}
+	for i, next := range steps {
+		for _, name := range request.SavedNames(next.Request) {
+			if w.savedValues[name] != "" {
+				continue
+			}
+			step, field, ok := infer.SavedValue(name, answers)
+			if !ok {
+				return &target.TargetError{Stage: target.StageOrder, What: fmt.Sprintf("no earlier answer has a field that is named like $%s", name),
+					Mend: "name the variable after the field of the answer that has its value; to load rows, give --setup an SQL file in place of a psql command"}
+			}
+			saves := map[string]string{name: field.Rule}
+			maps.Copy(saves, w.found.Setup[step].Save)
+			w.found.Setup[step].Save, w.savedValues[name] = saves, field.Value
+		}
+		if i >= len(w.Setup) {
+			continue
+		}
+		answer, err := w.runSetupStep(ctx, next)
+		if err != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		answers = append(answers, answer)
+	}
+	return nil
+}
+
+func (w *watcher) runSetupStep(ctx context.Context, step manifest.SetupStep) (infer.Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, outlook.AnswerTime)
+	defer cancel()
+	app := w.live.Instances.Get(faults.App.Instance(0))
+	if step.SQL != "" {
+		row, err := w.live.Instances.RunSetupSQL(ctx, app, step, w.live.DB.Connect)
+		if failed, ok := errors.AsType[*target.TargetError](err); ok {
+			w.traffic.withLock(func() { w.traffic.noteError(failed.What) }) // this SQL passes no proxy
+			failed.Stage, failed.What = target.StageSetup, "the SQL of --setup failed: "+failed.What
+		}
+		return infer.Answer{Request: step.SQL, Message: manifest.Message{Body: row}}, err
+	}
+	a := w.live.Instances.SendSetupRequest(ctx, app, request.WithSaved(step.Request, w.savedValues))
+	if a.TargetError != nil {
+		return infer.Answer{}, a.TargetError
+	}
+	return infer.Answer{Request: step.Name(), Message: manifest.Message{Header: a.Response.Header, Body: a.Response.Body}}, nil
+}

@@ -1,0 +1,124 @@
+package watch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// maxMessages limits the memory and the work for a service that publishes without a pause.
+const maxMessages = 200
+
+// traffic keeps what the proxies show of a service. It is safe for concurrent use.
+type traffic struct {
+	destinations brokerkey.Collector
+
+	mu       sync.Mutex
+	messages []publish
+	// uses holds the tables that each role has polled or added rows to.
+	uses map[tableUse]bool
+	// readCounts says how often each role has used a table since the last order, other than to add rows.
+	readCounts map[tableUse]int
+	// isPlacing is true while the app answers a request. What the app reads then is no poll.
+	isPlacing         bool
+	hasAppLoggedIn    bool
+	missingTableError string
+}
+
+type publish struct {
+	manifest.Message
+	role         faults.Role
+	connection   int
+	expectsReply bool
+}
+
+type tableUse struct {
+	role   faults.Role
+	table  string
+	isPoll bool
+}
+
+func (t *traffic) observe(o wire.Observation) {
+	t.destinations.Observe(o)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	role, l := faults.Role(o.Link.Role), label.Of(o.Label)
+	t.noteError(cmp.Or(o.Event.PrepareError, o.Event.Error))
+	switch m := o.Event.Message; {
+	case m != nil && recorder.IsPublish(o) && len(t.messages) < maxMessages:
+		t.messages = append(t.messages, publish{recorder.MessageOf(m), role, o.ConnID, o.Kind == wire.Request})
+	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
+		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
+		if t.isPlacing || t.readCounts == nil {
+			t.readCounts = map[tableUse]int{}
+		}
+		for _, s := range l.Statements() {
+			if s.Verb() != label.Insert {
+				t.readCounts[tableUse{role, s.WordsAfterVerb(), true}]++
+			}
+			if isPoll := s.Verb() != label.Insert; !isPoll || l.IsIdle() && !(t.isPlacing && role == faults.App) {
+				t.uses[tableUse{role, s.WordsAfterVerb(), isPoll}] = true
+			}
+		}
+	}
+}
+
+// noteError keeps an error of PostgreSQL that says that a table is missing. The caller holds the lock.
+func (t *traffic) noteError(text string) {
+	const undefinedTable, undefinedSchema = "42P01", "3F000"
+	for _, code := range []string{undefinedTable, undefinedSchema} {
+		// The proxies put the code first, and pgx puts it last. Anywhere else it may be a part of a value.
+		if strings.HasPrefix(text, code) || strings.HasSuffix(text, "(SQLSTATE "+code+")") {
+			t.missingTableError = text
+		}
+	}
+}
+
+func (t *traffic) withLock(do func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	do()
+}
+
+func (t *traffic) hasUse(role faults.Role, table string, isPoll bool) (has bool) {
+	t.withLock(func() { has = t.uses[tableUse{role, strings.ToLower(table), isPoll}] })
+	return has
+}
+
+// isAnyTablePolled reports whether the role has polled one of the target's tables that has received rows. A relay that
+// cannot publish finds its rows again and again, so its polls are never idle.
+func (t *traffic) isAnyTablePolled(role faults.Role, seen infer.Seen) bool {
+	const minBusyPolls = 5 // fewer reads may be the work that the last orders have caused
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(seen.Changes, func(c infer.Change) bool {
+		return c.Table.IsPolled || t.readCounts[tableUse{role, strings.ToLower(bareTableName(c.Table.Name)), true}] >= minBusyPolls
+	})
+}
+
+// bareTableName returns a table's name without its schema and its quotes.
+func bareTableName(name string) string {
+	return strings.Trim(name[strings.LastIndex(name, ".")+1:], `"`)
+}
+
+// forgetPolls forgets what the roles have read so far. A migration reads tables that nobody polls.
+func (t *traffic) forgetPolls() {
+	t.withLock(func() {
+		maps.DeleteFunc(t.uses, func(u tableUse, _ bool) bool { return u.isPoll && u.role == faults.App })
+	})
+}
+
+func (t *traffic) published() (list []publish) {
+	t.withLock(func() { list = slices.Clone(t.messages) })
+	return list
+}

@@ -1,0 +1,176 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/servers/server"
+)
+
+// Database is the database of one trial.
+type Database struct {
+	// Name is the database's name on the server.
+	Name string
+
+	server        *Server
+	cancelCleanup func()
+	conn          Conn
+	isDropped     atomic.Bool
+	promoted      atomic.Pointer[Server] // see [Database.primary]
+	// ownTransactions has the ids (uint32) of the transactions in which the harness changed the target's rows.
+	ownTransactions sync.Map
+}
+
+// reserveDatabaseName chooses the name for a database that is about to be created. On an external server it also tells
+// the guard process to drop the database if the harness is killed. The result has a name even if there is an
+// error.
+func (p *Server) reserveDatabaseName() (d *Database, err error) {
+	d = &Database{server: p}
+	d.conn.database = d
+	d.Name, d.cancelCleanup, err = p.ReserveResourceName(undoDropDatabase, p.url)
+	return d, err
+}
+
+// createDatabase runs CREATE DATABASE with the given options.
+func (p *Server) createDatabase(ctx context.Context, options string) (*Database, error) {
+	d, err := p.reserveDatabaseName()
+	if err != nil {
+		return nil, err
+	}
+	if err := p.createConn.exec(ctx, "CREATE DATABASE "+d.quotedName()+" "+options); err != nil {
+		p.dropper.scheduleDrop(d) // the server may have created it despite the error
+		return nil, fmt.Errorf("make the database %s: %w", d.Name, err)
+	}
+	return d, nil
+}
+
+// quotedName returns the database's name for use in a statement.
+func (d *Database) quotedName() string { return pgx.Identifier{d.Name}.Sanitize() }
+
+// URL returns the URL for connecting through the given host:port, with credentials and without TLS. An empty addr
+// means the server's own address.
+func (d *Database) URL(addr string) string {
+	return d.server.URL(d.Name, addr)
+}
+
+// URL is like [Database.URL] for any database of the server.
+func (p *Server) URL(database, addr string) string {
+	return databaseURL(p.config.User, p.config.Password, cmp.Or(addr, p.Addr()), database)
+}
+
+func databaseURL(user, password, addr, database string) string {
+	u := url.URL{Scheme: "postgres", User: url.UserPassword(user, password), Host: addr, Path: "/" + database, RawQuery: "sslmode=disable"}
+	return u.String()
+}
+
+// Connect opens a direct connection. The caller closes it.
+func (d *Database) Connect(ctx context.Context) (*pgx.Conn, error) {
+	return connect(ctx, d.primary().connConfigForDatabase(d.Name))
+}
+
+func connect(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
+	conn, err := pgx.ConnectConfig(ctx, config)
+	if err != nil {
+		return nil, fmt.Errorf("connect to the database %s: %w", config.Database, err)
+	}
+	return conn, nil
+}
+
+// Conn returns the direct connection on which the harness reads the trial's results. The connection opens on first
+// use, and Drop closes it.
+func (d *Database) Conn() *Conn { return &d.conn }
+
+// queryList runs a query whose $1 is the database's name, and scans the columns of each row into the fields of T,
+// in order. rowsDescription is the word for the rows in an error message.
+func queryList[T any](ctx context.Context, d *Database, rowsDescription, sql string, args ...any) (list []T, err error) {
+	err = d.primary().monitorConn.withConn(ctx, func(conn *pgx.Conn) error {
+		rows, err := conn.Query(ctx, sql, append([]any{d.Name}, args...)...)
+		if err == nil {
+			list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[T])
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list the %s of the database %s: %w", rowsDescription, d.Name, err)
+	}
+	return list, nil
+}
+
+// Backend is a session in the database that does not belong to the harness.
+type Backend struct {
+	PID uint32
+	// TransactionStart is when the session's transaction began. It is nil outside a transaction.
+	TransactionStart *time.Time
+	// State is the state column of pg_stat_activity, for example "idle in transaction".
+	State string
+	// ClientPort is the client's TCP port, or 0 for a Unix socket.
+	ClientPort int
+	// ApplicationName is the name that the client gave itself.
+	ApplicationName string
+	// Type is "client backend" or "walsender".
+	Type string
+}
+
+// Backends lists the client sessions and walsenders in the database, except the harness's own.
+func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
+	return queryList[Backend](ctx, d, "backends", `SELECT pid, xact_start, coalesce(state, ''), greatest(coalesce(client_port, 0), 0),
+			coalesce(application_name, ''), backend_type
+		FROM pg_stat_activity
+		WHERE datname = $1 AND application_name IS DISTINCT FROM $2 AND backend_type IN ('client backend', 'walsender')
+		ORDER BY pid`, server.ClientName)
+}
+
+// IsBlockedBy reports whether a session in waiters is blocked by a lock of a session in holders, directly or
+// through other sessions. Both lists contain process ids. A prepared transaction has no process id, and always
+// counts as one of the holders.
+func (d *Database) IsBlockedBy(ctx context.Context, waiters, holders []uint64) (waits bool, err error) {
+	err = d.primary().monitorConn.scanRow(ctx, `WITH RECURSIVE blocking (pid) AS (
+			SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)
+			UNION SELECT unnest(pg_blocking_pids(pid)) FROM blocking
+		) SELECT EXISTS (SELECT FROM blocking WHERE pid = 0 OR pid = ANY ($2::bigint[]))`, []any{waiters, holders}, &waits)
+	if err != nil {
+		return false, fmt.Errorf("find the blocked sessions of the database %s: %w", d.Name, err)
+	}
+	return waits, nil
+}
+
+// PreparedTransaction is a transaction that waits for the second phase of a two-phase commit.
+type PreparedTransaction struct {
+	GID        string
+	PreparedAt time.Time
+}
+
+// PreparedTransactions lists the database's prepared transactions. Drop rolls them back.
+func (d *Database) PreparedTransactions(ctx context.Context) ([]PreparedTransaction, error) {
+	return queryList[PreparedTransaction](ctx, d, "prepared transactions", "SELECT gid, prepared FROM pg_prepared_xacts WHERE database = $1 ORDER BY prepared, gid")
+}
+
+// Drop ends the database's sessions, drops its replication slots and rolls back its prepared transactions. The
+// database itself is then dropped in the background, and [Server.Close] waits for that. A second call does
+// nothing.
+func (d *Database) Drop(ctx context.Context) error {
+	if d.isDropped.Swap(true) {
+		return nil
+	}
+	d.conn.close()
+	err := d.server.monitorConn.withConn(ctx, func(conn *pgx.Conn) error { return clearSessionsAndSlots(ctx, conn, d.server.config, d.Name) })
+	d.server.dropper.scheduleDrop(d)
+	return err
+}
+
+// quoteLiteral returns text as an SQL literal, for statements that accept no parameters.
+func quoteLiteral(text string) string {
+	escaped := strings.ReplaceAll(text, "'", "''")
+	if strings.Contains(text, `\`) {
+		return " E'" + strings.ReplaceAll(escaped, `\`, `\\`) + "'"
+	}
+	return "'" + escaped + "'"
+}

@@ -1,0 +1,91 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/outboxtest/outboxtest/internal/servers/server"
+)
+
+// PasswordMethod is a value of PostgreSQL's setting password_encryption.
+type PasswordMethod string
+
+// A managed server starts with MD5.
+const (
+	MD5   PasswordMethod = "md5"
+	SCRAM PasswordMethod = "scram-sha-256"
+)
+
+// SetPasswordMethod makes a managed server ask new connections for the password by this method. The server picks the
+// method by how the password is stored, so pg_hba.conf stays as it is. An external server is not changed.
+func (p *Server) SetPasswordMethod(ctx context.Context, method PasswordMethod) error {
+	if !p.IsManaged() || p.usesSCRAM.Load() == (method == SCRAM) {
+		return nil
+	}
+	// The password of a managed server consists of letters and digits.
+	if err := p.monitorConn.exec(ctx, fmt.Sprintf("SET password_encryption = '%s'; ALTER ROLE CURRENT_USER PASSWORD '%s'", method, p.config.Password)); err != nil {
+		return fmt.Errorf("store the password of Postgres with %s: %w", method, err)
+	}
+	p.usesSCRAM.Store(method == SCRAM)
+	return nil
+}
+
+// MayRequireSCRAM reports whether the target's clients may have been asked for SCRAM, as any external server may do.
+func (p *Server) MayRequireSCRAM() bool { return !p.IsManaged() || p.usesSCRAM.Load() }
+
+// loginNames remembers what [Server.CreateLoginNames] has created.
+type loginNames struct {
+	mu      sync.Mutex
+	created map[string]bool // by statement
+}
+
+// CreateLoginNames creates a role and an empty database with the names that an isolated program logs in with. Its login
+// leads to the trial's database instead, but its migrations may say OWNER TO the role, or GRANT ON the database. An
+// external server is not changed.
+func (p *Server) CreateLoginNames(ctx context.Context, user, database string) error {
+	const duplicateRole, duplicateDatabase = "42710", "42P04"
+	names := &p.loginNames
+	names.mu.Lock()
+	defer names.mu.Unlock()
+	for _, wanted := range []struct{ name, statement string }{{user, "CREATE ROLE %s SUPERUSER NOLOGIN"}, {database, "CREATE DATABASE %s TEMPLATE template0"}} {
+		statement := fmt.Sprintf(wanted.statement, pgx.Identifier{wanted.name}.Sanitize())
+		if !p.IsManaged() || wanted.name == "" || strings.HasPrefix(wanted.name, server.NamePrefix) || names.created[statement] {
+			continue
+		}
+		err := p.createConn.exec(ctx, statement)
+		if refusal, ok := errors.AsType[*pgconn.PgError](err); err != nil && (!ok || refusal.Code != duplicateRole && refusal.Code != duplicateDatabase) {
+			return fmt.Errorf("%s: %w", statement, err)
+		}
+		if names.created == nil {
+			names.created = map[string]bool{}
+		}
+		names.created[statement] = true
+	}
+	return nil
+}
+
+// checkLoginWithoutTLS returns an error if the server refuses the login that the target will use. The harness's own
+// connections to an external server may use TLS, but the proxies could not read the target's.
+func (p *Server) checkLoginWithoutTLS(ctx context.Context) error {
+	config := p.config.Config.Copy()
+	config.TLSConfig, config.Fallbacks = nil, nil
+	conn, err := pgconn.ConnectConfig(ctx, config)
+	if err == nil {
+		return conn.Close(ctx)
+	}
+	// PostgreSQL says "no encryption" or "SSL off". Poolers and hosted servers say that SSL or TLS is required.
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok {
+		for _, word := range []string{"no encryption", "SSL", "TLS", "sslmode"} {
+			if strings.Contains(refusal.Message, word) {
+				return server.TLSRequiredError("Postgres", p.Addr(), refusal)
+			}
+		}
+	}
+	return nil // the harness's own connection reports any other problem
+}

@@ -1,0 +1,37 @@
+package httpbroker
+
+import (
+	"context"
+	"maps"
+	"net/http"
+
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+)
+
+// CallConsumerWith implements [broker.ConsumerCaller].
+func (s *Stream) CallConsumerWith(call broker.ConsumerCall) { s.consumer.Store(&call) }
+
+// askConsumer returns the consumer's answer to a request, or 502 if it gives none, as a gateway does. A target without a
+// consumer gets 200. The call outlasts a sender that hangs up, because the consumer may still accept the event.
+func (s *Stream) askConsumer(r *http.Request, body []byte, event *broker.Message) broker.Answer {
+	call := s.consumer.Load()
+	if call == nil {
+		return ownAnswer(http.StatusOK)
+	}
+	answer, err := (*call)(context.WithoutCancel(r.Context()), r, body, event)
+	if err != nil {
+		return ownAnswer(http.StatusBadGateway)
+	}
+	return answer
+}
+
+// ownAnswer has an empty JSON object as its body, because some senders parse every answer.
+func ownAnswer(status int) broker.Answer {
+	return broker.Answer{Status: status, Header: http.Header{"Content-Type": {"application/json"}}, Body: []byte("{}")}
+}
+
+func writeAnswer(w http.ResponseWriter, answer broker.Answer) {
+	maps.Copy(w.Header(), answer.Header)
+	w.WriteHeader(answer.Status)
+	_, _ = w.Write(answer.Body) // the sender may have hung up
+}

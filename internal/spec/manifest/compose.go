@@ -1,0 +1,85 @@
+package manifest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
+)
+
+// fillRolesFromComposeFiles fills each role that names a compose service with the settings of that service.
+func fillRolesFromComposeFiles(t *Target, f *problemList) {
+	fillRoleFromComposeFile(t, RoleApp, &t.App.Process, f)
+	if t.Consumer != nil {
+		fillRoleFromComposeFile(t, RoleConsumer, &t.Consumer.Process, f)
+	}
+	fillRoleFromComposeFile(t, RoleRelay, &t.Relay.Process, f)
+	fillServicesFromComposeFiles(t, f)
+}
+
+func fillRoleFromComposeFile(t *Target, role string, p *Process, f *problemList) {
+	needsPort := role == RoleApp && len(t.App.Place) > 0 || p.Ready.Port || p.Ready.Get != ""
+	if fillProcessFromComposeFile(t, role, p, needsPort, f) {
+		checkProcess(*t, role, *p, f) // the values from the compose file can be invalid too
+	}
+}
+
+// fillProcessFromComposeFile fills a role or a side service that names a compose service. It reports whether it did so
+// without a problem.
+func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bool, f *problemList) bool {
+	if p.Compose == "" || f.hasProblem(role) {
+		return false
+	}
+	key := role + ".compose"
+	if t.Dir == "" {
+		f.add(key, "compose works only in a manifest that is loaded from a file; write image or dockerfile")
+		return false
+	}
+	file, err := compose.Read(yamlfile.ResolvePath(t.Dir, p.Compose))
+	if errors.Is(err, fs.ErrNotExist) {
+		f.add(key, "there is no file %s; paths start at the manifest's folder", p.Compose)
+		return false
+	} else if err != nil {
+		f.add(key, "%s cannot be read: %s", p.Compose, strings.Join(strings.Fields(err.Error()), " "))
+		return false
+	}
+	s, ok := file.Service(p.Service, t.Broker.Kind, keysThatAreSet([]manifestKeyPresence{{"command", p.Start != nil}, {"working_dir", p.Dir != ""}})...)
+	if !ok {
+		f.add(role+".service", "%s has no service %q; %s", p.Compose, p.Service, yamlfile.SuggestName(p.Service, file.ServiceNames()))
+		return false
+	}
+	name := fmt.Sprintf("service %s of %s", p.Service, p.Compose)
+	if s.Image == "" && s.Dockerfile == "" {
+		f.add(role+".service", "the %s has neither image nor build", name)
+	}
+	if p.Port == 0 && len(s.Ports) > 1 && needsPort {
+		f.add(role+".port", "the key is missing, and the %s has several ports: %s; write the port that the harness should connect to", name, strings.Trim(fmt.Sprint(s.Ports), "[]"))
+	}
+	if len(s.UnsupportedKeys) > 0 {
+		f.add(role+".service", "the harness does not understand %s in the %s; leave it out there, or describe the container here, with image or dockerfile", strings.Join(s.UnsupportedKeys, " and "), name)
+	}
+	p.fillFromComposeService(s)
+	return !f.hasProblem(role)
+}
+
+// fillFromComposeService copies the settings of a compose service into the process. Settings in the manifest take
+// precedence over those in the compose file.
+func (p *Process) fillFromComposeService(s compose.Service) {
+	p.Compose, p.Service = "", ""
+	p.Image, p.Context, p.Dockerfile, p.Arguments = s.Image, s.Context, s.Dockerfile, s.BuildArgs
+	p.Entrypoint, p.User, p.Aliases, p.Mounts = s.Entrypoint, s.User, s.ServerByHostName, s.Mounts
+	p.Dir, p.StopSignal = cmp.Or(p.Dir, s.WorkingDir), s.StopSignal
+	if p.Start == nil {
+		p.Start = s.Command
+	}
+	maps.Copy(s.Env, p.Env)
+	p.Env = s.Env
+	if p.Port == 0 && len(s.Ports) == 1 {
+		p.Port = s.Ports[0]
+	}
+}

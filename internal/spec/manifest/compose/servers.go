@@ -1,0 +1,186 @@
+package compose
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+)
+
+// These constants name the two servers that the harness provides.
+const (
+	HostPostgres = "postgres"
+	HostBroker   = "broker"
+)
+
+// composeServer is a PostgreSQL server or a broker that the compose file defines. The harness runs its own server
+// instead.
+type composeServer struct {
+	kind      string   // HostPostgres or HostBroker
+	hostNames []string // the names under which other services reach the server
+	// urlSchemes lists the schemes of the broker's client URLs. A URL with such a scheme is replaced with the
+	// harness's broker URL.
+	urlSchemes []string
+	// These fields are the connection settings that a client needs. For a broker, database is the virtual host.
+	port, user, password, database string
+	// envVariablePrefixes lists the prefixes of the environment variables that refer to this server, such as SHOP in
+	// SHOP_HOST.
+	envVariablePrefixes []string
+}
+
+// postgresImages returns the names of PostgreSQL images, without registry and tag.
+func postgresImages() []string {
+	return []string{"postgres", "postgresql", "postgis", "timescaledb", "timescaledb-ha", "pgvector"}
+}
+
+// findServers returns the PostgreSQL servers and the brokers in a compose file. It recognizes them by their image
+// names.
+func findServers(file *File, brokerKind string) []composeServer {
+	var list []composeServer
+	broker := brokers.Of(brokerKind).Compose
+	for _, name := range file.ServiceNames() {
+		s, _ := file.serviceMapping(name)
+		image, _, _ := strings.Cut(s.stringValue("image"), "@")
+		image = image[strings.LastIndexByte(image, '/')+1:]
+		image, _, _ = strings.Cut(image, ":")
+		var found composeServer
+		env := s.environment()
+		switch {
+		case slices.Contains(postgresImages(), image):
+			found.kind, found.port = HostPostgres, "5432"
+			found.user = cmp.Or(env["POSTGRES_USER"], env["POSTGRESQL_USERNAME"], "postgres")
+			found.password = cmp.Or(env["POSTGRES_PASSWORD"], env["POSTGRESQL_PASSWORD"])
+			found.database = cmp.Or(env["POSTGRES_DB"], env["POSTGRESQL_DATABASE"], found.user)
+		case slices.Contains(broker.Images, image):
+			found.kind, found.urlSchemes, found.port = HostBroker, broker.URLSchemes, broker.Port
+			command := slices.Concat(s.commandWords("entrypoint"), s.commandWords("command"))
+			found.user = brokerSettingValue(broker.User, command, env)
+			found.password = brokerSettingValue(broker.Password, command, env)
+			found.database = brokerSettingValue(broker.VirtualHost, command, env)
+		default:
+			continue
+		}
+		found.hostNames = []string{name}
+		for _, key := range []string{"container_name", "hostname"} {
+			if s.hasKey(key) {
+				found.hostNames = append(found.hostNames, s.stringValue(key))
+			}
+		}
+		networks, _ := s.valueByKey["networks"].(map[string]any)
+		for _, network := range networks {
+			keys, _ := network.(map[string]any)
+			found.hostNames = append(found.hostNames, (&yamlMapping{file: file, valueByKey: keys}).commandWords("aliases")...)
+		}
+		slices.Sort(found.hostNames)
+		found.hostNames = slices.Compact(found.hostNames)
+		list = append(list, found)
+	}
+	return list
+}
+
+// brokerSettingValue returns the value that a broker's command or environment gives to one of its settings.
+func brokerSettingValue(setting brokers.Setting, command []string, env map[string]string) (value string) {
+	if setting.Flag != "" {
+		value = flagValue(command, setting.Flag)
+	}
+	for _, name := range setting.EnvVariables {
+		value = cmp.Or(value, env[name])
+	}
+	return cmp.Or(value, setting.Default)
+}
+
+// flagValue returns the value of a flag in a command, by the rules of Go's flag package.
+func flagValue(command []string, name string) string {
+	for i, word := range command {
+		flag, value, hasValue := strings.Cut(strings.TrimPrefix(word, "-"), "=")
+		switch {
+		case !strings.HasPrefix(word, "-") || strings.TrimPrefix(flag, "-") != name:
+		case hasValue:
+			return value
+		case i+1 < len(command):
+			return command[i+1]
+		}
+	}
+	return ""
+}
+
+// urlPattern matches a connection URL. Its groups are the scheme, the user, the host, the path and the query.
+var urlPattern = regexp.MustCompile(`^([a-z][a-z0-9+.:-]*)://([^/@?#]*@)?([^/:?#,]+)(?::\d+)?(/[^?#]*)?(\?.*)?$`)
+
+// templateForField returns the template for a field of the harness's server, such as {{.Postgres.Host}}.
+func (s composeServer) templateForField(field string) string {
+	return map[string]string{HostPostgres: "{{.Postgres.", HostBroker: "{{.Broker."}[s.kind] + field + "}}"
+}
+
+func containsAny(text string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
+}
+
+// rewriteURLToHarnessServer rewrites a URL that points to this compose server, so that it points to the harness's server. It
+// returns false if the value is not such a URL.
+func (s composeServer) rewriteURLToHarnessServer(value string) (string, bool) {
+	m := urlPattern.FindStringSubmatch(value)
+	if m == nil || !slices.Contains(s.hostNames, m[3]) {
+		return "", false
+	}
+	scheme, user, query := m[1], m[2], m[5]
+	if s.kind == HostBroker {
+		return "{{.Broker.URL}}" + Escape(query), slices.Contains(s.urlSchemes, scheme) // a URL of the broker's web console is not redirected
+	}
+	if !containsAny(scheme, "postgres", "pgsql") {
+		return "", false
+	}
+	if user != "" {
+		user = "{{urlquery .Postgres.User}}:{{urlquery .Postgres.Password}}@"
+	}
+	return Escape(scheme) + "://" + user + "{{.Postgres.Host}}:{{.Postgres.Port}}/{{.Postgres.Database}}" + rewriteURLQueryForHarnessServer(query), true
+}
+
+// PostgresURLTemplate rewrites a PostgreSQL URL so that it points to the harness's server, and keeps its scheme and
+// its options. It returns "" if the value is no such URL.
+func PostgresURLTemplate(value string) string {
+	m := urlPattern.FindStringSubmatch(value)
+	if m == nil {
+		return ""
+	}
+	template, _ := composeServer{kind: HostPostgres, hostNames: []string{m[3]}}.rewriteURLToHarnessServer(value)
+	return template
+}
+
+// rewriteURLQueryForHarnessServer replaces the credentials in a URL's query. It also turns TLS off, because the
+// harness's servers have none.
+func rewriteURLQueryForHarnessServer(query string) string {
+	if query == "" {
+		return ""
+	}
+	parts := strings.Split(query[1:], "&")
+	for i, part := range parts {
+		switch name, _, _ := strings.Cut(part, "="); name {
+		case "user":
+			parts[i] = "user={{urlquery .Postgres.User}}"
+		case "password":
+			parts[i] = "password={{urlquery .Postgres.Password}}"
+		case "sslmode":
+			parts[i] = "sslmode=disable"
+		case "ssl":
+			parts[i] = "ssl=false"
+		default:
+			parts[i] = Escape(part)
+		}
+	}
+	return "?" + strings.Join(parts, "&")
+}
+
+// isAddressListOfThisServer reports whether the value is a list of host:port pairs in which every host is this server. The
+// ports are not compared, because a compose file can give Kafka any ports.
+func (s composeServer) isAddressListOfThisServer(value string) bool {
+	for _, one := range strings.Split(value, ",") {
+		host, port, ok := strings.Cut(strings.TrimSpace(one), ":")
+		if !ok || port == "" || strings.Trim(port, "0123456789") != "" || !slices.Contains(s.hostNames, host) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,181 @@
+package manifest
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+// Expand replaces the templates in a text, such as {{.Postgres.URL}}. A template can use the fields of
+// [Addresses], and an unknown name is an error. The syntax is that of text/template, plus the function json, which
+// quotes a string for JSON.
+func Expand(text string, a Addresses) (string, error) {
+	return expandTemplate(text, a, "missingkey=error")
+}
+
+func expandTemplate(text string, names any, option string) (string, error) {
+	if !strings.Contains(text, "{{") {
+		return text, nil
+	}
+	parsed, err := template.New("").Option(option).Funcs(template.FuncMap{"json": quoteJSON}).Parse(text)
+	if err != nil {
+		return "", fmt.Errorf("read the template %s: %s", fieldrule.QuoteTruncated(text), simplifyTemplateError(err))
+	}
+	var out strings.Builder
+	if err := parsed.Execute(&out, names); err != nil {
+		return "", fmt.Errorf("expand the template %s: %s", fieldrule.QuoteTruncated(text), simplifyTemplateError(err))
+	}
+	return out.String(), nil
+}
+
+// quoteJSON returns a text as a JSON string, with its quotes.
+func quoteJSON(text string) (string, error) {
+	quoted, err := json.Marshal(text)
+	return string(quoted), err
+}
+
+// simplifyTemplateError removes the position from an error of text/template. The templates are so short that a
+// position does not help.
+func simplifyTemplateError(err error) string {
+	text := strings.TrimPrefix(err.Error(), "template: ")
+	if _, after, ok := strings.Cut(text, ">: "); ok {
+		before, _, _ := strings.Cut(after, " in type ") // the names of our Go types mean nothing to a user
+		return before
+	}
+	return strings.TrimLeft(text, ":0123456789 ")
+}
+
+// templateScope lists the names that a template may use at one place in a manifest. The field sampleData is a
+// struct with exactly those names as fields, so a template that uses any other name fails to expand.
+type templateScope struct {
+	sampleData   any
+	allowedNames []string
+}
+
+// migrationTemplateScope returns the names that the templates of a migration command may use. A migration command can only
+// use the addresses of the template database and of the side services.
+func migrationTemplateScope() templateScope {
+	return newTemplateScope(struct {
+		Postgres PostgresAddress
+		serviceTemplateFields
+	}{}, nil)
+}
+
+// commonTemplateFields holds the fields that the templates of every process can use.
+type commonTemplateFields struct {
+	Postgres                       PostgresAddress
+	Broker                         BrokerAddress
+	Topic, Stream, Instance, Index string
+}
+
+// processTemplateScope returns the names that the templates in a role's command, environment and files may use. The
+// order's fields are not included, because no order exists when a process starts.
+func processTemplateScope(p Process) templateScope {
+	type process struct {
+		commonTemplateFields
+		serviceTemplateFields
+		Port string
+	}
+	if len(p.Files) == 0 {
+		return newTemplateScope(process{}, nil)
+	}
+	return newTemplateScope(struct {
+		process
+		Files string
+	}{}, nil)
+}
+
+// orderTemplateFields holds the fields that the templates in an order's SQL statements and HTTP requests can use.
+type orderTemplateFields struct{ Order, Customer, UUID, CustomerUUID, Number, Padding string }
+
+// sqlStatementTemplateScope returns the names that the templates in an order's SQL statements may use.
+func sqlStatementTemplateScope() templateScope {
+	return newTemplateScope(struct {
+		commonTemplateFields
+		orderTemplateFields
+	}{}, nil)
+}
+
+// requestTemplateScope returns the names that the templates in an order's HTTP request may use. The argument saved lists
+// the names of the values that earlier requests saved from their responses.
+func requestTemplateScope(saved []string) templateScope {
+	type request struct {
+		commonTemplateFields
+		serviceTemplateFields
+		Port string
+		orderTemplateFields
+		Saved map[string]string
+	}
+	return newTemplateScope(request{Saved: placeholdersForSavedNames(saved)}, saved)
+}
+
+// placeholdersForSavedNames returns a placeholder value for each name that a template can use as {{.Saved.NAME}}.
+func placeholdersForSavedNames(saved []string) map[string]string {
+	sample := map[string]string{}
+	for _, name := range saved {
+		sample[name] = "x"
+	}
+	return sample
+}
+
+func newTemplateScope(sample any, saved []string) templateScope {
+	n := templateScope{sampleData: sample}
+	var walk func(prefix string, t reflect.Type)
+	walk = func(prefix string, t reflect.Type) {
+		for field := range t.Fields() {
+			switch {
+			case field.Type == reflect.TypeFor[serviceTemplateFields](): // see withServices
+			case field.Anonymous:
+				walk(prefix, field.Type)
+			case field.Type.Kind() == reflect.Struct:
+				walk(prefix+"."+field.Name, field.Type)
+			case field.Type.Kind() == reflect.Map:
+				for _, key := range saved {
+					n.allowedNames = append(n.allowedNames, prefix+"."+field.Name+"."+key)
+				}
+			default:
+				n.allowedNames = append(n.allowedNames, prefix+"."+field.Name)
+			}
+		}
+	}
+	walk("", reflect.TypeOf(sample))
+	return n
+}
+
+// templateDependsOn reports whether a template uses certain fields of [Addresses]. The callback vary chooses those
+// fields by setting them to a given word. The template is expanded with two different words, and the two results
+// are compared.
+func templateDependsOn(text string, saved []string, vary func(a *Addresses, word string)) bool {
+	expanded := func(word string) string {
+		a := Addresses{Saved: placeholdersForSavedNames(saved)}
+		vary(&a, word)
+		out, _ := expandTemplate(text, a, "missingkey=zero") // an invalid template gives "" for both values, so it counts as not using the fields
+		return out
+	}
+	return expanded("one") != expanded("two")
+}
+
+// checkTemplate expands a text with the scope's sample values. If that fails, it records a problem and returns
+// false.
+func checkTemplate(f *problemList, key, text string, n templateScope) (string, bool) {
+	n = n.withServices(f.serviceNames)
+	out, err := expandTemplate(text, n.sampleData, "missingkey=error")
+	const sharedURL = ".Broker.SharedURL"
+	switch {
+	case err != nil:
+		known := slices.DeleteFunc(slices.Clone(n.allowedNames), func(name string) bool { return name == sharedURL && !f.hasSharedURL })
+		f.add(key, "%v; known: %s", err, strings.Join(known, ", "))
+	case !f.hasSharedURL && templateDependsOn(text, nil, func(a *Addresses, word string) { a.Broker.SharedURL = word }):
+		f.add(key, "{{%s}} exists only with broker: {kind: http}, and not for a sender in a container; write {{.Broker.URL}}", sharedURL)
+	}
+	return out, err == nil
+}
+
+// Escape returns a template that expands to exactly the given text.
+func Escape(text string) string { return compose.Escape(text) }

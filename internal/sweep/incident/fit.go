@@ -1,0 +1,240 @@
+package incident
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/faultfile"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+)
+
+// Target holds what is needed to fit a variant to one target.
+type Target struct {
+	// Locator reads the target's stepwise run.
+	Locator *plan.Locator
+	Broker  brokers.Descriptor
+	// InstanceCounts returns how many instances of each role a scenario runs.
+	InstanceCounts func(scenario.Scenario) map[string]int
+	// IsPartitioned is true if every relay has to run in every trial.
+	IsPartitioned bool
+}
+
+// Case is one trial of a variant. A variant has several cases if it has an anchor with several points, or "with: each".
+type Case struct {
+	// Name is the variant's full name, followed by what tells its cases apart, such as "errors/publish (nack)".
+	Name     string
+	Scenario scenario.Scenario
+	// WhyNotApplicable is set if the target lacks something that the case needs. Scenario is then empty.
+	WhyNotApplicable string
+}
+
+// notApplicable is the reason why a case does not fit a target.
+type notApplicable string
+
+func (n notApplicable) Error() string { return string(n) }
+
+// choice selects one case of a variant.
+type choice struct {
+	// site counts the sites of the variant's anchor with several points.
+	site int
+	with faults.Refusal
+	// labels tell the case from the variant's other cases.
+	labels []string
+}
+
+// Fit returns the cases of a variant that [Parse] has accepted. There is at least one.
+func (in Incident) Fit(v Variant, t Target) (cases []Case) {
+	for _, c := range t.choices(v) {
+		one := Case{Name: in.FullName(v)}
+		if len(c.labels) > 0 {
+			one.Name += " (" + strings.Join(c.labels, ", ") + ")"
+		}
+		s, err := t.scenario(v, c)
+		if why, ok := errors.AsType[notApplicable](err); ok {
+			one.WhyNotApplicable = string(why)
+		} else if err != nil {
+			one.WhyNotApplicable = "it does not fit this target's requests: " + strings.ReplaceAll(err.Error(), "\n", "; ")
+		} else {
+			one.Scenario = s
+		}
+		cases = append(cases, one)
+	}
+	return cases
+}
+
+func (t Target) choices(v Variant) []choice {
+	var all []faultfile.Fault
+	for _, segment := range v.allSegments() {
+		all = append(all, segment.Faults...)
+	}
+	bySite := []choice{{}}
+	if i := slices.IndexFunc(all, func(f faultfile.Fault) bool { return anchorOf(f).hasSeveralPoints }); i >= 0 {
+		for n, site := range t.Locator.Sites(plan.Anchor(anchorOf(all[i]).name)) {
+			bySite = append(bySite[:n], choice{site: n, labels: []string{site.String()}})
+		}
+	}
+	i := slices.IndexFunc(all, func(f faultfile.Fault) bool { return f.With == eachRefusal })
+	if i < 0 {
+		return bySite
+	}
+	var list []choice
+	for _, c := range bySite {
+		site, err := t.site(anchorOf(all[i]), c)
+		if err != nil { // one case is enough to say that the anchor is missing
+			return bySite[:1]
+		}
+		refusals := t.Broker.DefaultRefusals
+		if site.Link().Server == faults.Postgres {
+			refusals = faults.DefaultPostgresRefusals()
+		}
+		for _, with := range refusals {
+			list = append(list, choice{c.site, with, append(slices.Clone(c.labels), string(with))})
+		}
+	}
+	return list
+}
+
+func anchorOf(f faultfile.Fault) anchor {
+	a, _, _ := parseAnchor(f.At) // Parse has reported the error
+	return a
+}
+
+func (t Target) site(a anchor, c choice) (plan.Site, error) {
+	sites := t.Locator.Sites(plan.Anchor(a.name))
+	switch isConsumers := a.name == string(plan.FirstEffect) || a.name == string(plan.FirstAck); {
+	case len(sites) == 0 && isConsumers && !t.Locator.HasRole(faults.Consumer):
+		return plan.Site{}, missingRole(faults.Consumer)
+	case len(sites) == 0:
+		return plan.Site{}, notApplicable(fmt.Sprintf("the fault-free run does not show %s (%s)", a.about, a.name))
+	case a.hasSeveralPoints:
+		return sites[c.site], nil
+	}
+	return sites[0], nil
+}
+
+func missingRole(role faults.Role) error {
+	if role == faults.Relay {
+		return notApplicable("the manifest has no relay with a process of its own")
+	}
+	return notApplicable("the manifest has no " + role)
+}
+
+func (t Target) scenario(v Variant, c choice) (scenario.Scenario, error) {
+	recorded := t.Locator.Scenario()
+	hasAnchor := slices.ContainsFunc(v.allSegments(), func(s Segment) bool {
+		return slices.ContainsFunc(s.Faults, func(f faultfile.Fault) bool { return anchorOf(f).isInTraffic() })
+	})
+	// With the relays of the recording, a point is reached as it was there.
+	if t.IsPartitioned || v.Replicas == 0 && hasAnchor {
+		v.Replicas = recorded.Replicas
+	}
+	calm, _ := v.scenario(func(faultfile.Fault, int) ([]faultfile.Fault, error) { return nil, nil }) // only a fault can be wrong
+	counts := t.InstanceCounts(calm)
+	s, err := v.scenario(func(f faultfile.Fault, segment int) ([]faultfile.Fault, error) {
+		return t.resolve(f, c, segment > 0, counts)
+	})
+	if err != nil {
+		return s, err
+	}
+	for _, f := range s.AllFaults() { // a fault with a point of its own has not been compared with the broker yet
+		if err := t.Broker.CheckFault(f); err != nil {
+			return s, notApplicable(err.Error())
+		}
+		if f.LosesSlots && !f.Lagging && !t.Locator.UsesReplicationSlot() {
+			return s, notApplicable("the fault-free run shows no use of a replication slot")
+		}
+	}
+	for _, word := range v.Pooler {
+		roles, err := t.roles(word)
+		if err != nil {
+			return s, err
+		}
+		s.Pooler = append(s.Pooler, roles...)
+	}
+	slices.Sort(s.Pooler)
+	s.Target, s.Pooler = recorded.Target, slices.Compact(s.Pooler)
+	return s, s.Validate()
+}
+
+// resolve replaces a fault's anchor with a point, and its role with one fault for each instance.
+func (t Target) resolve(f faultfile.Fault, c choice, isLaterSegment bool, counts map[string]int) (list []faultfile.Fault, err error) {
+	var point faults.Point
+	a, moment, _ := parseAnchor(f.At) // Parse has reported the error
+	if f.At = a.pointOutsideTraffic(f); a.isInTraffic() {
+		site, err := t.site(a, c)
+		if err != nil {
+			return nil, err
+		}
+		if f.With == eachRefusal {
+			f.With = string(c.with)
+		}
+		if f.With != "" {
+			if why := site.WhyNotRefusable(faults.Refusal(f.With), t.Broker); why != "" {
+				return nil, notApplicable(why)
+			}
+			moment = faults.Before
+		}
+		// The workload sends each order to one app, but any relay or consumer may get an event.
+		role := site.Link().Role
+		var exists bool
+		if point, exists = site.Point(moment, counts[role] > 1 && !site.Link().Is(faults.App), isLaterSegment); !exists {
+			return nil, notApplicable(fmt.Sprintf("only the reply tells %s from an idle poll, so no fault can fire before it", site))
+		}
+		f.At = point.String()
+	}
+	kind, word, server := splitAction(f.Do)
+	if server == faults.Broker && t.Broker.IsAbsent {
+		return nil, notApplicable(brokers.WhyAbsent)
+	}
+	if !isRoleWord(word) {
+		return []faultfile.Fault{f}, nil
+	}
+	roles, err := t.roles(word)
+	for _, role := range roles {
+		if word == allRoles && server != "" && !t.Locator.HasTraffic(role, server) {
+			continue
+		}
+		for i := range counts[string(role)] {
+			if f.Do = joinAction(kind, role.Instance(i), server); server == "" && point.Link.Instance == role.Instance(i) {
+				f.Do = kind // a fault acts on the instance of its point anyway
+			}
+			list = append(list, f)
+		}
+	}
+	return list, err
+}
+
+// roles returns the roles that a word stands for. The publisher comes last, because an elapse happens during the fault
+// before it.
+func (t Target) roles(word string) ([]faults.Role, error) {
+	publisher := t.Locator.Publisher()
+	switch role := faults.Role(word); {
+	case word == publisherRole:
+		return []faults.Role{publisher}, nil
+	case word == allRoles:
+		return append(slices.DeleteFunc(faults.Roles(), func(r faults.Role) bool { return r == publisher || !t.Locator.HasRole(r) }), publisher), nil
+	case !t.Locator.HasRole(role):
+		return nil, missingRole(role)
+	default:
+		return []faults.Role{role}, nil
+	}
+}
+
+// RoughDuration guesses how long the case's trial takes. It is only good enough to start the slow trials first.
+func (c Case) RoughDuration() time.Duration {
+	const perOrder, perSlowFault = 5 * time.Millisecond, 5 * time.Second
+	placed, _ := c.Scenario.Orders()
+	sum := time.Duration(len(placed))*perOrder + c.Scenario.Pause()
+	for _, f := range c.Scenario.AllFaults() {
+		if sum += f.For + f.Later; f.Do.Traits().Slow || f.Lasts == faults.TheWorkload {
+			sum += perSlowFault
+		}
+	}
+	return sum
+}

@@ -1,0 +1,159 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+)
+
+// These are the anchors that only incidents use.
+const (
+	// OrderCommit is the request with which the app commits the first order.
+	OrderCommit Anchor = "order-commit"
+	// FirstMark is the publisher's first write or commit after a publish. For a relay that reads a replication stream,
+	// that is the confirmation of its position.
+	FirstMark Anchor = "first-mark"
+	// FirstAck is the moment before a consumer first acknowledges a delivery.
+	FirstAck Anchor = "first-ack"
+)
+
+// Locator finds the anchors of an incident in a fault-free run.
+type Locator struct{ anchors *anchorLocator }
+
+// NewLocator returns a locator for a recording.
+func NewLocator(rec Recording, o Options) *Locator {
+	return &Locator{newAnchorLocator(parseRecording(rec), o)}
+}
+
+// Scenario returns the scenario of the recorded run.
+func (l *Locator) Scenario() scenario.Scenario { return l.anchors.run.Scenario }
+
+// Publisher returns the role that takes events from the outbox to the broker.
+func (l *Locator) Publisher() faults.Role { return l.anchors.run.publisherRole }
+
+// HasRole reports whether the role is part of the target, and not one that the harness adds.
+func (l *Locator) HasRole(role faults.Role) bool { return l.anchors.run.traffic.View.HasRole(role) }
+
+// HasTraffic reports whether the role has talked to the server.
+func (l *Locator) HasTraffic(role faults.Role, server faults.Server) bool {
+	return slices.ContainsFunc(l.anchors.run.exchanges, func(e traffic.Exchange) bool { return e.Link.Is(role) && e.Link.Server == server })
+}
+
+// UsesReplicationSlot reports whether a role has streamed from a replication slot, or has called a function that reads one.
+func (l *Locator) UsesReplicationSlot() bool {
+	return slices.ContainsFunc(l.anchors.run.traffic.View.Events, func(e history.Event) bool {
+		return e.Wire != nil && e.Wire.ReadsSlot()
+	})
+}
+
+// Sites returns the places that match an anchor, in the order in which they occur in the run.
+func (l *Locator) Sites(a Anchor) (sites []Site) {
+	run := l.anchors.run
+	for _, found := range l.findSites(a) {
+		if i := run.exchangeIndexOf(*found.faultPoint); i >= 0 {
+			sites = append(sites, Site{run, run.exchanges[i], found.faultPoint.Moment})
+		}
+	}
+	return sites
+}
+
+func (l *Locator) findSites(a Anchor) []anchorSite {
+	run := l.anchors.run
+	switch a {
+	case OrderCommit:
+		if commit := run.traffic.NextCommit(run.firstCallIndex(), ""); commit != nil {
+			return []anchorSite{{faultPoint: &faults.Point{Link: commit.After.Link, Label: commit.After.Label, N: commit.After.N, Moment: faults.Before}}}
+		}
+		return nil
+	case FirstMark:
+		return l.firstSiteAfter(l.anchors.isPublish, func(e traffic.Exchange) bool {
+			return e.IsPostgresExchangeOf(run.publisherRole) && e.HasVisibleEffect()
+		})
+	case FirstAck:
+		isDelivery := func(e traffic.Exchange) bool { return e.Link.Is(faults.Consumer) && l.anchors.carriesEvent(e) }
+		return l.firstSiteAfter(isDelivery, func(e traffic.Exchange) bool { return e.Link.Is(faults.Consumer) && e.Label == label.Ack })
+	}
+	return l.anchors.findSites(a)
+}
+
+// firstSiteAfter returns the first exchange that matches after the first one that is a start. It prefers an exchange
+// whose label is known before its reply, because only that can be refused.
+func (l *Locator) firstSiteAfter(isStart, matches func(traffic.Exchange) bool) []anchorSite {
+	all := l.anchors.exchangesBySendTime
+	start := slices.IndexFunc(all, isStart)
+	if start < 0 {
+		return nil
+	}
+	later := all[start+1:]
+	e := cmp.Or(later.First(func(e traffic.Exchange) bool { return matches(e) && e.CanBeHeld() }), later.First(matches))
+	if e == nil {
+		return nil
+	}
+	return []anchorSite{{faultPoint: e.Point(e.Moments()[0], false), link: e.Link}}
+}
+
+// firstCallIndex returns the history index at which the first order was placed, or 0.
+func (r *parsedRun) firstCallIndex() int {
+	if calls := r.traffic.View.Calls; len(calls) > 0 {
+		return r.traffic.HistoryIndexOf(calls[0])
+	}
+	return 0
+}
+
+// Site is one place in a recorded run that matches an anchor.
+type Site struct {
+	run      *parsedRun
+	exchange traffic.Exchange
+	moment   faults.Moment
+}
+
+// Link returns the link of the recorded exchange.
+func (s Site) Link() faults.Link { return s.exchange.Link }
+
+func (s Site) String() string {
+	return fmt.Sprintf("%s/%s %q #%d %s", s.exchange.Role(), s.exchange.Link.Server, s.exchange.Label, s.exchange.OccurrenceInRole, s.moment)
+}
+
+// Point returns the site's point at the given moment, or at the anchor's own moment if that is empty. For a message
+// without a reply, the moment unanswered means after. The point does not exist if it is before a request whose label
+// depends on the reply.
+//
+// In a later segment the exchanges of the target's start are not counted, because a segment counts from its own start.
+func (s Site) Point(m faults.Moment, onAnyReplica, isInLaterSegment bool) (_ faults.Point, exists bool) {
+	e := s.exchange
+	if m == "" && !slices.Contains(e.Moments(), s.moment) || m == faults.Unanswered {
+		m = e.ProcessedMoment()
+	}
+	p := e.Point(cmp.Or(m, s.moment), onAnyReplica)
+	for _, earlier := range s.run.exchanges {
+		isCounted := earlier.Series() == e.Series() && (onAnyReplica || earlier.Link == e.Link)
+		if isInLaterSegment && isCounted && earlier.DoneIndex < s.run.firstCallIndex() {
+			p.N = max(1, p.N-1)
+		}
+	}
+	return *p, slices.Contains(e.Moments(), p.Moment)
+}
+
+// WhyNotRefusable says why the server cannot answer the site's request with the error. The result is empty if it can.
+func (s Site) WhyNotRefusable(with faults.Refusal, broker brokers.Descriptor) string {
+	switch e := s.exchange; {
+	case e.Link.Server == faults.Broker && e.Label != label.Publish:
+		return fmt.Sprintf("the broker refuses only a publish, and not %q", e.Label)
+	case e.Link.Server == faults.Broker:
+		if err := broker.CheckRefusable(with, s.run.traffic.WireEventAt(e.SentIndex).Answers); err != nil {
+			return err.Error()
+		}
+	case e.Shape != traffic.TwoWay:
+		return fmt.Sprintf("PostgreSQL does not answer the %s's message %q, so it cannot refuse it", e.Role(), e.Label)
+	case with == faults.ReadOnlyTransaction && !e.Writes && !e.EndsTx:
+		return fmt.Sprintf("a read-only server does not refuse %q, which writes nothing", e.Label)
+	}
+	return ""
+}

@@ -1,0 +1,70 @@
+package plan
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+)
+
+// Options say which cells the user wants, and what the planner must know about the target.
+type Options struct {
+	// Quick replaces the cells of the whole sweep with those of the quick plan.
+	Quick bool
+	// Faults are the kinds of fault; nil means [DefaultFaults].
+	Faults []faults.Kind
+	// PointFilter selects the cells whose point contains this text. A text that names one replica, such as
+	// relay.0, also selects the points that match any replica (relay.*).
+	PointFilter string
+	// HasSingleOrder is true if the stepwise run places only one order. A failed order may leave bad state in the
+	// app's memory, which only the next order reveals. If the stepwise run has no second order, only the other
+	// recorded runs can reveal that state.
+	HasSingleOrder bool
+	// Broker is the kind of the run's broker, which decides how a publish can be refused.
+	Broker brokers.Kind
+	// AutoCommitInterval is how often the broker's clients acknowledge messages automatically; 0 if they never do.
+	AutoCommitInterval time.Duration
+	// LeaseByRole is a map from a role to its lease time. The lease time is how long one instance may block the
+	// other instances from taking over its work.
+	LeaseByRole map[string]time.Duration
+	// UsesChains is true if the sweep may combine several cells into one chain.
+	UsesChains bool
+	// HarnessWritesOrders is true if the harness itself writes the orders, using SQL from the manifest.
+	HarnessWritesOrders bool
+	// CannotSilence is true if the machine cannot make a connection silent. The cells of that fault are then omitted.
+	CannotSilence bool
+	// IncludeOmitted makes the planner also create the cells that it normally omits. The tests use this option to
+	// check that omitting them is safe.
+	IncludeOmitted bool
+}
+
+// DefaultFaults returns the kinds of fault that a sweep injects when the user names none.
+func DefaultFaults() []faults.Kind {
+	return faults.KindsWhere(func(t faults.Traits) bool { return t.Default })
+}
+
+func (o Options) wantsFaultKind(k faults.Kind) bool {
+	return slices.Contains(o.Faults, k) || o.Faults == nil && k.Traits().Default
+}
+
+// wantsPoint reports whether [Options.PointFilter] selects the fault.
+func (o Options) wantsPoint(f faults.Fault) bool {
+	text := f.At.String()
+	if f.On.Role != "" { // the fault hits the link f.On, and f.At only says when the fault fires
+		text = f.On.String()
+	}
+	return strings.Contains(text, o.PointFilter) || f.At.Link.Index == faults.Any && strings.Contains(text, withAnyReplica(o.PointFilter))
+}
+
+// withAnyReplica turns a text such as relay.0/broker into relay.*/broker.
+func withAnyReplica(point string) string {
+	instance, rest, hasServer := strings.Cut(point, "/")
+	role, index, _ := strings.Cut(instance, ".")
+	if _, err := strconv.Atoi(index); !hasServer || err != nil {
+		return point
+	}
+	return role + ".*/" + rest
+}

@@ -1,0 +1,199 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+)
+
+// The quick plan has one cell of each kind that a known bug needs; docs/guides/quick.md lists the kinds and their bugs.
+// Process starts are the cost that counts. So most cells strike the second order, where they can share a chain,
+// and a process is killed only after a change that outlives it.
+
+const (
+	// maxQuickKills is the largest number of kills of one role in the quick plan's chain.
+	maxQuickKills = 6
+	// maxQuickCuts is the largest number of cuts of one role in the quick plan's chain.
+	maxQuickCuts = 24
+	// maxQuickSecondFaults is the largest number of second faults after the cut at the first publish.
+	maxQuickSecondFaults = 5
+)
+
+// QuickFaults returns the kinds of fault that the quick plan has.
+func QuickFaults() []faults.Kind { return []faults.Kind{faults.Kill, faults.Cut, faults.Refuse} }
+
+// quickPlan returns the quick plan's cells for one run. The argument whole is the whole sweep's plan for that run.
+func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
+	d, publishes := newCellBuilder(run, o), newAnchorLocator(run, o).publishes()
+	switch run.Name {
+	case RunStepwise:
+		d.addQuickCellsAtPublish(publishes, 0)
+		d.addQuickCutAtSubscription()
+		d.addQuickCellsOfEachOrder()
+		d.addRefusals(refusalChooser{run, o}.forQuickPlan()...)
+	case RunBatch:
+		// In the middle of a batch, one event is out before the fault, and one more is waiting.
+		d.addQuickCellsAtPublish(publishes, len(publishes)/2)
+	}
+	d.assignSegments()
+	SortByRank(d.cells)
+	cells := append(quickCatalogueCells(whole.Cells), d.cells...)
+	isQuick := map[string]bool{}
+	for _, c := range cells {
+		isQuick[c.String()] = true
+	}
+	left := slices.DeleteFunc(slices.Clone(whole.Cells), func(c Cell) bool { return isQuick[c.String()] })
+	return RunPlan{Recording: whole.Recording, Cells: cells, ExtendedScenario: whole.ExtendedScenario, CellsLeft: len(left)}
+}
+
+// quickCatalogueCells returns the cells of the catalogue that belong to the quick plan. That is the first one of most rows.
+func quickCatalogueCells(all []Cell) (cells []Cell) {
+	for _, row := range Catalogue() {
+		own := slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return !row.IsQuick || c.CatalogueRowName != row.Name })
+		if !row.HasAllCellsInQuick {
+			own = own[:min(1, len(own))]
+		}
+		cells = append(cells, own...)
+	}
+	return cells
+}
+
+// pointOnAnyReplica returns the point for a moment of an exchange. Timing decides which instance of a role gets an
+// order, so the point matches whichever does.
+func (d *cellBuilder) pointOnAnyReplica(e traffic.Exchange, m faults.Moment) *faults.Point {
+	return e.Point(m, d.run.hasReplicas[e.Role()])
+}
+
+// addQuickCut adds a cut at a moment of an exchange, if the options select cuts.
+func (d *cellBuilder) addQuickCut(e traffic.Exchange, m faults.Moment) {
+	if d.options.wantsFaultKind(faults.Cut) {
+		d.addCell(faults.Fault{At: d.pointOnAnyReplica(e, m), Do: faults.Cut}, rankOfConnectionBreak(e, m))
+	}
+}
+
+// addQuickKill adds a kill just after the server has processed an exchange, if the options select kills.
+func (d *cellBuilder) addQuickKill(e traffic.Exchange) {
+	if d.options.wantsFaultKind(faults.Kill) {
+		at := d.pointOnAnyReplica(e, e.ProcessedMoment())
+		d.addCell(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, d.run.exchanges[d.run.exchangeIndexOf(*at)+1:]))
+	}
+}
+
+// addQuickCellsAtPublish adds a cut that makes one publish fail, and a kill that makes it a duplicate.
+func (d *cellBuilder) addQuickCellsAtPublish(publishes traffic.List, index int) {
+	if index < len(publishes) {
+		d.addQuickKill(d.run.exchangeThatMakesLasting(publishes[index]))
+		d.addQuickCut(publishes[index], publishes[index].Moments()[0])
+	}
+}
+
+// exchangeThatMakesLasting returns the end of the transaction in which a handler writes its effect, or else e itself.
+func (r *parsedRun) exchangeThatMakesLasting(e traffic.Exchange) traffic.Exchange {
+	end := r.exchanges.First(func(x traffic.Exchange) bool { return x.Conn == e.Conn && x.SentIndex > e.SentIndex && x.EndsTx })
+	if e.WritesEffect && e.InTx && end != nil {
+		return *end
+	}
+	return e
+}
+
+// addQuickCutAtSubscription adds a cut at the request with which the publisher asks Postgres to tell it of new rows.
+// A publisher that does not ask again never learns of an order.
+func (d *cellBuilder) addQuickCutAtSubscription() {
+	if e := d.run.exchanges.First(func(e traffic.Exchange) bool {
+		return e.IsPostgresExchangeOf(d.run.publisherRole) && (e.Label == label.Listen || e.Label.Verb() == label.StartReplication)
+	}); e != nil {
+		d.addQuickCut(*e, e.Moments()[0])
+	}
+}
+
+// addQuickCellsOfEachOrder adds cuts and kills at the exchanges that every order causes.
+func (d *cellBuilder) addQuickCellsOfEachOrder() {
+	exchanges := d.run.exchangesOfOneOrder()
+	// The limits must not drop the lasting changes, so these come first.
+	lasting := slices.DeleteFunc(slices.Clone(exchanges), func(e traffic.Exchange) bool { return !makesLastingChange(e) })
+	others := slices.DeleteFunc(exchanges, makesLastingChange)
+	// The first order already has the kill at an order's first publish.
+	firstPublish := slices.IndexFunc(lasting, func(e traffic.Exchange) bool { return e.Link.Is(d.run.publisherRole) && e.Label == label.Publish })
+	kills, cuts := map[faults.Role]int{}, map[faults.Role]int{}
+	addCut := func(e traffic.Exchange, m faults.Moment) {
+		if cuts[e.Role()]++; cuts[e.Role()] <= maxQuickCuts {
+			d.addQuickCut(e, m)
+		}
+	}
+	for i, e := range lasting {
+		if kills[e.Role()]++; kills[e.Role()] <= maxQuickKills && i != firstPublish {
+			d.addQuickKill(e)
+		}
+		// The client must handle a change that failed, one that it cannot be sure of, and a connection that breaks
+		// before the next request.
+		for _, m := range e.Moments() {
+			addCut(e, m)
+		}
+	}
+	for _, e := range others {
+		addCut(e, e.ProcessedMoment())
+	}
+}
+
+// makesLastingChange reports whether an exchange changes a server in a way that outlives the client's death.
+func makesLastingChange(e traffic.Exchange) bool {
+	return e.Committed || e.HasVisibleEffect() && !e.InTx && e.Label != label.Rollback
+}
+
+// exchangesOfOneOrder returns the exchanges that a run makes for its second order. With fewer than three orders it
+// takes the first, because the order that is rolled back comes next. It counts the exchanges of each kind instead
+// of looking at their times, so that the result does not depend on the speed of the machine.
+//
+// A kind with fewer exchanges than orders belongs to the start or to a timer, and is left out. So are
+// the confirmations on a replication stream, which most clients send on a timer. A read that finds nothing counts,
+// such as a check for a duplicate, unless the role also makes it before the first order, as it does with a poll.
+//
+// The result has one exchange of each kind. The publisher has up to two, because a claim and a mark may be of one
+// kind, and an order may have two events.
+func (r *parsedRun) exchangesOfOneOrder() (list traffic.List) {
+	ofKind, isPoll := map[traffic.Series]traffic.List{}, map[traffic.Series]bool{}
+	for i, e := range r.exchanges {
+		kind := traffic.Series{Role: e.Role(), Server: e.Link.Server, Label: r.exchangeKindAt(i)}
+		switch {
+		case len(r.steps) == 0 || e.DoneIndex < r.steps[0].startIndex:
+			isPoll[kind] = e.Idle()
+		case e.IsWork() && e.Label != label.Status, e.Idle() && e.Label.Verb() == label.Select && !isPoll[kind]:
+			ofKind[kind] = append(ofKind[kind], e)
+		}
+	}
+	placed, _ := r.Scenario.Orders()
+	for kind, all := range ofKind {
+		perOrder, limit := len(all)/len(placed), 1
+		if kind.Role == r.publisherRole {
+			limit = 2
+		}
+		slices.SortFunc(all, traffic.CompareBySendTime) // timing decides which of two connections gets its reply first
+		if len(placed) >= 3 {
+			all = all[perOrder:]
+		}
+		list = append(list, all[:min(perOrder, limit)]...)
+	}
+	slices.SortFunc(list, traffic.CompareBySendTime)
+	return list
+}
+
+// QuickFirstFaultCells returns the one cell of the quick plan that gets second faults: the cut at the first publish.
+func QuickFirstFaultCells(cells []Cell) []Cell {
+	return slices.DeleteFunc(slices.Clone(cells), func(c Cell) bool { return !isFailedFirstPublish(c) })
+}
+
+// QuickRecoveryCells returns the quick plan's second faults after a publish has failed. The retry fails too, and a kill
+// and a cut strike each change with which the publisher records the failure.
+func QuickRecoveryCells(rec Recording) []Cell {
+	run := parseRecording(rec)
+	_, firedAt, _ := run.firstFiredFault()
+	retry := run.indexOfRetry(run.Scenario.Faults[0].At, firedAt)
+	cells := slices.DeleteFunc(RecoveryCells(rec, len(run.exchanges)), func(c Cell) bool {
+		i := run.exchangeIndexOf(*c.Fault.At)
+		failsRetry := c.Fault.Do == faults.Cut && label.Of(c.Fault.At.Label) == label.Publish
+		return !failsRetry && (i < 0 || i >= retry || run.exchanges[i].Link.Server != faults.Postgres || !makesLastingChange(run.exchanges[i]))
+	})
+	return cells[:min(len(cells), maxQuickSecondFaults)]
+}

@@ -1,0 +1,96 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+)
+
+// These are the ranks of cells, starting with the rank that is most likely to show a bug. A rank depends only on
+// the network traffic, and not on the target's code. The first rank finds dual-write bugs.
+const (
+	rankKillBetweenEffects   = iota // a kill after a change in Postgres and before the next change in the broker, or the reverse
+	rankKillAtTxEnd                 // a kill at the end of a transaction
+	rankLateCommit                  // a late commit between two statements of a relay
+	rankKillWithLostMessages        // a kill that loses messages in flight
+	rankUnknownOutcome              // a connection that breaks during a change, so the client cannot know whether the change happened
+	rankOtherKill
+	rankOtherBreak
+	rankLingeringKill // a kill after which the process's Postgres backends stay alive
+	rankOmitted       // a cell that exists only with [Options.IncludeOmitted]
+)
+
+// rankRefusal is the rank of a refusal. Like a connection that breaks during a change, it tests how a role handles an error.
+const rankRefusal = rankUnknownOutcome
+
+// SortByRank sorts cells by rank, and keeps the order of cells with the same rank.
+func SortByRank(cells []Cell) {
+	slices.SortStableFunc(cells, func(a, b Cell) int { return a.Rank - b.Rank })
+}
+
+// putLastChainsFirst reorders the unlikely cells of a list that is sorted by rank, so that those with a segment come
+// first. A chain takes as long as dozens of separate trials. If it began last, the idle jobs would split it, and each
+// part would start the target again.
+func putLastChainsFirst(cells []Cell) {
+	group := func(c Cell) int {
+		if c.Rank >= rankOtherKill && c.Segment == nil {
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(cells, func(a, b Cell) int { return group(a) - group(b) })
+}
+
+// promoteFailedPublish makes the cut before the first publish the last of the likeliest cells. Few cells show as many of
+// the known bugs, and its second faults can begin only after it. The cells must be sorted by rank, and stay so.
+func promoteFailedPublish(cells []Cell) {
+	if i := slices.IndexFunc(cells, isFailedFirstPublish); i >= LikeliestCells {
+		cut := cells[i]
+		cut.Rank = cells[LikeliestCells-2].Rank
+		copy(cells[LikeliestCells:i+1], cells[LikeliestCells-1:i])
+		cells[LikeliestCells-1] = cut
+	}
+}
+
+// isFailedFirstPublish reports whether the cell is a short cut before the first publish of the stepwise run.
+func isFailedFirstPublish(c Cell) bool {
+	p := c.Fault.At
+	return c.RunName == RunStepwise && c.CatalogueRowName == "" && c.Fault.Do == faults.Cut && label.Of(p.Label) == label.Publish && p.N == 1 && p.Moment == faults.Before
+}
+
+// rankOfKill returns the rank of a kill just after exchange e. The argument later holds the exchanges that follow
+// e.
+func rankOfKill(e traffic.Exchange, later traffic.List) int {
+	if e.CommitsUnmarkedEffect {
+		return rankKillBetweenEffects
+	}
+	if e.HasVisibleEffect() {
+		next := later.First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance && x.HasVisibleEffect() })
+		if next != nil && next.Link.Server != e.Link.Server {
+			return rankKillBetweenEffects
+		}
+	}
+	if e.IsWork() && e.EndsTx {
+		return rankKillAtTxEnd
+	}
+	return rankOtherKill
+}
+
+// rankOfConnectionBreak returns the rank of a cell that breaks a connection at a moment of an exchange.
+func rankOfConnectionBreak(e traffic.Exchange, m faults.Moment) int {
+	if e.HasVisibleEffect() && m != faults.After && (e.Link.Server == faults.Broker || e.EndsTx) {
+		return rankUnknownOutcome
+	}
+	return rankOtherBreak
+}
+
+// rankOfKillWithDroppedMessage returns the rank of a kill just after exchange e that also loses a message in flight. If e and the
+// lost message change different servers, the kill gets the highest priority.
+func rankOfKillWithDroppedMessage(e, lost traffic.Exchange) int {
+	if e.HasVisibleEffect() && lost.HasVisibleEffect() && e.Link.Server != lost.Link.Server {
+		return rankKillBetweenEffects
+	}
+	return rankKillWithLostMessages
+}

@@ -1,0 +1,164 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+)
+
+// A role sorts errors by their codes in one place, and cleans up after them in many. So each kind of request is refused
+// once, and each role meets each error once. Two of PostgreSQL's default refusals get no cell. The error 25006 never
+// comes alone: a read-only server also refuses the write with which a role sets a message aside. The error 53300 comes
+// only when a client connects, so its cell would need a process start.
+
+// maxRefusedKinds is the largest number of kinds of request that a sweep refuses for one role.
+const maxRefusedKinds = 16
+
+// refusedRequest is a request, and the error with which a cell refuses it.
+type refusedRequest struct {
+	traffic.Exchange
+	with faults.Refusal
+}
+
+// refusalsOf returns the errors with which a server in production may refuse a correct request a single time. The
+// likeliest error comes first.
+func refusalsOf(t *traffic.Traffic, e traffic.Exchange, broker brokers.Kind) []faults.Refusal {
+	verb := e.Label.Verb()
+	switch {
+	case !e.IsWork() || e.Shape == traffic.Push:
+		return nil
+	case e.Link.Server == faults.Broker:
+		d, request := brokers.Of(broker), t.WireEventAt(e.ReceivedIndex)
+		return slices.DeleteFunc(d.DefaultRefusals, func(with faults.Refusal) bool {
+			return e.Label != label.Publish || !d.CanRefuse(with, request.Answers)
+		})
+	case e.Label == label.Commit:
+		return []faults.Refusal{faults.SerializationFailure, faults.DeadlockDetected}
+	case e.Writes, e.Committed && verb == label.Select: // a function may write
+		return []faults.Refusal{faults.DeadlockDetected, faults.QueryCanceled, faults.SerializationFailure}
+	case verb == label.Select && e.Label != label.Select && !e.TakesNoLock():
+		return []faults.Refusal{faults.QueryCanceled}
+	}
+	return nil
+}
+
+// refusalCells returns the cells in which a server refuses one request of the run.
+func refusalCells(run *parsedRun, o Options) ([]Cell, []OmittedCell) {
+	d := newCellBuilder(run, o)
+	d.addRefusals(refusalChooser{run, o}.forWholeSweep()...)
+	d.assignSegments()
+	return d.cells, d.omittedCells
+}
+
+// addRefusals adds each cell at the moment Before, even if the request is a poll, whose number is certain only after its
+// reply. The error may then hit an earlier poll that would have found nothing, which the client cannot tell apart.
+func (d *cellBuilder) addRefusals(requests ...refusedRequest) {
+	if !d.options.wantsFaultKind(faults.Refuse) {
+		return
+	}
+	for _, r := range requests {
+		f := faults.Fault{At: d.pointOnAnyReplica(r.Exchange, faults.Before), Do: faults.Refuse, With: r.with}
+		d.addCell(brokers.Of(d.options.Broker).WithDefaultTime(f), rankRefusal)
+	}
+}
+
+// refusalChooser decides which requests of a run are refused, and with which errors.
+type refusalChooser struct {
+	run     *parsedRun
+	options Options
+}
+
+// refusalsOf returns the errors that a request of the target's own code can get.
+func (c refusalChooser) refusalsOf(e traffic.Exchange) []faults.Refusal {
+	if e.Link.Is(faults.App) && c.options.HarnessWritesOrders {
+		return nil
+	}
+	return refusalsOf(c.run.traffic, e, c.options.Broker)
+}
+
+// forWholeSweep chooses the refusals of the whole sweep.
+func (c refusalChooser) forWholeSweep() (list []refusedRequest) {
+	switch {
+	case c.run.Name == RunBatch && c.options.PointFilter == "":
+		// A publisher may mark a whole batch although one of its events was refused. A broker may also refuse one entry
+		// of a request only if the request has several.
+		if publishes := newAnchorLocator(c.run, c.options).publishes(); len(publishes) > 1 {
+			return c.withEveryRefusal(publishes[len(publishes)/2])
+		}
+	case c.run.Name != RunStepwise:
+	case c.options.PointFilter != "": // the user may name any request
+		for _, e := range c.run.exchanges {
+			list = append(list, c.withEveryRefusal(e)...)
+		}
+	default:
+		for _, role := range faults.Roles() {
+			list = append(list, c.spreadRefusals(c.refusableRequestsOf(role))...)
+		}
+	}
+	return list
+}
+
+func (c refusalChooser) withEveryRefusal(e traffic.Exchange) (list []refusedRequest) {
+	for _, with := range c.refusalsOf(e) {
+		list = append(list, refusedRequest{e, with})
+	}
+	return list
+}
+
+// refusableRequestsOf returns one request of each kind that a role sends for an order and that a server may refuse. The
+// whole sweep adds the first of each write that only some orders cause, such as the insert of a new customer.
+func (c refusalChooser) refusableRequestsOf(role faults.Role) traffic.List {
+	list := c.run.exchangesOfOneOrder()
+	for _, e := range c.run.exchanges {
+		isListed := slices.ContainsFunc(list, func(x traffic.Exchange) bool { return x.Series() == e.Series() })
+		if !c.options.Quick && !isListed && e.Writes && c.run.stepOf(e) >= 0 {
+			list = append(list, e)
+		}
+	}
+	list = slices.DeleteFunc(list, func(e traffic.Exchange) bool { return e.Role() != role || len(c.refusalsOf(e)) == 0 })
+	return list[:min(len(list), maxRefusedKinds)]
+}
+
+// spreadRefusals gives each of a role's requests its likeliest error. Each error that the role has not met then goes
+// to the first request that can have it.
+func (c refusalChooser) spreadRefusals(requests traffic.List) (list []refusedRequest) {
+	for _, e := range requests {
+		list = append(list, c.withEveryRefusal(e)[0])
+	}
+	for _, e := range requests {
+		for _, r := range c.withEveryRefusal(e) {
+			if !slices.ContainsFunc(list, func(met refusedRequest) bool { return met.with == r.with }) {
+				list = append(list, r)
+			}
+		}
+	}
+	return list
+}
+
+// forQuickPlan chooses the likeliest refusals: at the publisher's first publish and last write, at the app's commit,
+// and at the consumer's last write and last commit. An app that sends no COMMIT has its last write refused.
+func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
+	for _, role := range faults.Roles() {
+		requests := c.refusableRequestsOf(role)
+		publish := requests.First(traffic.Exchange.Publishes)
+		commit := requests.Last(func(e traffic.Exchange) bool { return e.Label == label.Commit })
+		write := requests.Last(func(e traffic.Exchange) bool { return c.refusalsOf(e)[0] == faults.DeadlockDetected })
+		switch {
+		case role == faults.Relay:
+			commit = nil
+		case role == faults.App && role == c.run.publisherRole: // its last commit may be that of the mark
+			commit = requests.First(func(e traffic.Exchange) bool { return e.Label == label.Commit })
+		case role == faults.App && commit != nil:
+			write = nil
+		}
+		for _, e := range []*traffic.Exchange{publish, write, commit} {
+			if e != nil {
+				list = append(list, c.withEveryRefusal(*e)[0])
+			}
+		}
+	}
+	return list
+}

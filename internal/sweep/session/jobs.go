@@ -1,0 +1,123 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/servers/stack"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/wire"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// NewRun prepares a run for a target that is already built. The run starts with one job for each element of Stacks.
+// The parameter "start" is the time from which the run's duration and its time budget are measured.
+func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Options, start time.Time) (*sweep.Run, error) {
+	if err := s.EnsureServersFor(ctx, target); err != nil {
+		return nil, err
+	}
+	broker := s.Stacks[0].Broker
+	descriptor := broker.Descriptor()
+	shared := trial.Config{Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}}
+	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
+	if s.Options.CanAddJobs {
+		pool.Starts = shared.StartMonitor.Status
+	}
+	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
+		st, err := s.takeStack(ctx, string(descriptor.Kind))
+		if err != nil {
+			return nil, nil, err
+		}
+		if err := fitStack(ctx, st, target, string(descriptor.Kind)); err != nil {
+			return nil, st.Close, err
+		}
+		job, err := s.newJob(ctx, target, st, shared)
+		return job, func() error { return s.spares.keep(st) }, err
+	}
+	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: strings.TrimSpace(descriptor.DisplayName + " " + broker.Version()), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
+	servers.Broker, servers.CannotSilence = descriptor.Kind, wire.CheckSilence() != nil
+	r := sweep.New(target, o, servers, pool, start)
+	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
+		return s.newJob(ctx, target, s.Stacks[i], shared)
+	})
+}
+
+// NewJob returns one job for the target, on the session's first servers. The target must already be built.
+func (s *Session) NewJob(ctx context.Context, target targets.Target) (*trial.Job, error) {
+	if err := s.EnsureServersFor(ctx, target); err != nil {
+		return nil, err
+	}
+	return s.newJob(ctx, target, s.Stacks[0], trial.Config{})
+}
+
+// newJob creates a job on the stack. The parameter shared holds what the jobs of a run learn together.
+func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.Stack, shared trial.Config) (*trial.Job, error) {
+	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
+	return trial.NewJob(ctx, trial.Config{
+		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
+		Ports: s.ports, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles,
+		Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
+		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log,
+	})
+}
+
+// brokerKindFor returns the kind of broker that the target runs on. The session's option comes before the manifest.
+func (s *Session) brokerKindFor(target targets.Target) string {
+	_, kind := s.Options.brokerSourceAndKind()
+	return cmp.Or(kind, target.Broker.Kind)
+}
+
+// OnChosenBroker returns the target as it runs on the kind of broker that the session's option names, if it names one.
+func (s *Session) OnChosenBroker(target targets.Target) targets.Target {
+	if _, kind := s.Options.brokerSourceAndKind(); kind != "" {
+		return manifest.OnBroker(target, kind)
+	}
+	return target
+}
+
+// CheckRefusals returns an [sweep.InputError] if a fault names a refusal that the target's broker does not have.
+func (s *Session) CheckRefusals(target targets.Target, list []faults.Fault) error {
+	for i, f := range list {
+		if err := brokers.Of(s.brokerKindFor(target)).CheckFault(f); err != nil {
+			return sweep.InputErrorf("fault %d: %v", i+1, err)
+		}
+	}
+	return nil
+}
+
+// EnsureServersFor gives each job the kind of broker and the PostgreSQL settings that the target needs. A running
+// server that fits is reused.
+func (s *Session) EnsureServersFor(ctx context.Context, target targets.Target) error {
+	kind := s.brokerKindFor(target)
+	switch hasHandlers := target.Handlers != nil; {
+	case hasHandlers && (!brokers.Of(kind).IsAbsent || IsURL(s.Options.Broker)):
+		return sweep.InputErrorf("%s has no broker, because its manifest says broker: none: leave --broker out", target.Name)
+	case !hasHandlers && brokers.Of(kind).IsAbsent:
+		return sweep.InputErrorf("%s needs a broker: leave --broker out, or write broker: none and the key handlers in its manifest", target.Name)
+	}
+	if given := s.Stacks[0].Broker; IsURL(s.Options.Broker) && given != nil && string(given.Descriptor().Kind) != kind {
+		return sweep.InputErrorf("%s needs a broker of the kind %s, but --broker gives %s: give the URL of a %[2]s broker, or set the manifest's broker.kind to %[4]s",
+			target.Name, kind, given.Descriptor().DisplayName, given.Descriptor().Kind)
+	}
+	if err := s.Stacks[0].Postgres.CheckSettings(ctx, target.Postgres.Settings); err != nil {
+		return sweep.InputErrorf("postgres.settings of %s: %v", target.Name, err)
+	}
+	return parallel.All(len(s.Stacks), func(i int) error { return fitStack(ctx, s.Stacks[i], target, kind) })
+}
+
+// fitStack replaces those of a job's servers that do not fit the target.
+func fitStack(ctx context.Context, st *stack.Stack, target targets.Target, brokerKind string) error {
+	if err := st.UsePostgresSettings(ctx, target.Postgres.Settings); err != nil {
+		return err
+	}
+	return st.UseBroker(ctx, brokerKind)
+}

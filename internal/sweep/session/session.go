@@ -1,0 +1,202 @@
+// Package session manages the resources that several runs share: the servers, the guard process, the container
+// engine and the finished builds. A session creates the jobs of each run on those servers. Closing a session stops
+// everything that the session has started.
+package session
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/outboxtest/outboxtest/internal/host/engine"
+	"github.com/outboxtest/outboxtest/internal/host/machine"
+	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
+	"github.com/outboxtest/outboxtest/internal/servers/stack"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/roles"
+)
+
+// Options describes which servers a session starts. Most fields are documented in harness.Options.
+type Options struct {
+	// JobCount is the number of parallel jobs, each with its own PostgreSQL server and broker. If CanAddJobs is true,
+	// the session starts only the first job's servers. A run starts the others when it needs them, and may start more
+	// than JobCount when the machine has spare capacity.
+	JobCount   int
+	CanAddJobs bool
+	// Stack holds the server settings that are the same for all jobs. The session fills in the settings that
+	// differ between jobs.
+	Stack                        stack.Options
+	Broker, Registry, PullPolicy string
+	// HarnessBinary is the binary that is started for the harness's own roles. If it is empty, the running binary is used.
+	HarnessBinary string
+}
+
+// brokerSourceAndKind splits the broker option into the broker's source, such as a container, and the broker's
+// kind, such as Kafka. The returned kind is empty if the option names no kind. The manifest then chooses the kind.
+func (o Options) brokerSourceAndKind() (source, kind string) {
+	if slices.Contains(brokers.Kinds(), o.Broker) {
+		return stack.Auto, o.Broker
+	}
+	if kind, ok := strings.CutPrefix(o.Broker, stack.Container+":"); ok {
+		return stack.Container, kind
+	}
+	return o.Broker, ""
+}
+
+// IsURL reports whether an option names a running server by its URL.
+func IsURL(option string) bool { return strings.Contains(option, "://") }
+
+// Session holds the servers that runs use: one PostgreSQL server and one broker for each job.
+type Session struct {
+	Options Options
+	// Stacks are the servers of the jobs with which each run starts.
+	Stacks []*stack.Stack
+	// Guard is a process that cleans up if this process is killed.
+	Guard *proc.Guard
+	// Dir holds the servers' data and the trials' logs.
+	Dir    string
+	Engine *LazyEngine
+
+	// startStack starts the PostgreSQL server and the broker for one more job. If brokerKind is empty, the
+	// session's options choose the kind of broker.
+	startStack func(ctx context.Context, brokerKind string) (*stack.Stack, error)
+	// tryReserveCapacity reserves the machine's capacity for one more job, and reports whether there was enough.
+	// The function is nil if the number of jobs is fixed.
+	tryReserveCapacity  func() bool
+	spares              *spareStacks
+	ports               *trial.Ports
+	containers          *trial.Containers
+	builds              *buildCache
+	sharesParentServers bool // true for a result of Split, whose servers belong to the original session
+}
+
+// Handle refers to a session and has no exported fields. The public type harness.Session is a Handle, so the command
+// can reach the session behind it, and other modules cannot.
+type Handle struct{ session *Session }
+
+// Handle returns the handle of the session.
+func (s *Session) Handle() Handle { return Handle{s} }
+
+// Of returns the session of a handle.
+func Of(h Handle) *Session { return h.session }
+
+// Open starts the guard process that cleans up after a kill, and the servers of each job.
+func Open(ctx context.Context, o Options) (s *Session, err error) {
+	if o.HarnessBinary == "" {
+		if o.HarnessBinary, err = os.Executable(); err != nil {
+			return nil, fmt.Errorf("find our own binary: %w", err)
+		}
+	}
+	s = &Session{Options: o, Engine: &LazyEngine{}, spares: &spareStacks{}, ports: trial.NewPortPool(), builds: &buildCache{succeededBuildKeys: map[string]bool{}}}
+	s.containers = trial.NewContainers(s.Engine.Connect)
+	defer func() {
+		if err != nil {
+			s, err = nil, errors.Join(err, s.Close())
+		}
+	}()
+	argv, env := s.RoleCommand(roles.Guard)
+	if s.Guard, err = proc.StartGuard(ctx, argv[0], env); err != nil {
+		return s, err
+	}
+	s.Engine.Options = engine.Options{RunID: randomID(), Registry: o.Registry, PullPolicy: o.PullPolicy, Guard: s.Guard, Log: o.Stack.Log}
+	if s.Dir, err = os.MkdirTemp(stack.TempDir(), "outboxtest-"); err != nil {
+		return s, fmt.Errorf("make a folder for the run: %w", err)
+	}
+	if _, err = s.Guard.RegisterCleanup("remove-all", s.Dir); err != nil {
+		return s, err
+	}
+	// The servers may run as other users, who must be able to reach their data.
+	if err = os.Chmod(s.Dir, 0o755); err != nil {
+		return s, fmt.Errorf("open the run's folder to the servers: %w", err)
+	}
+	return s, s.startStacks(ctx)
+}
+
+func (s *Session) startStacks(ctx context.Context) error {
+	runID, shared := randomID(), s.Options.Stack
+	shared.BrokerSource, shared.BrokerKind = s.Options.brokerSourceAndKind()
+	shared.FindEngine, shared.Guard, shared.RoleCommand = s.Engine.Connect, s.Guard, s.RoleCommand
+	if s.Options.JobCount > 1 {
+		shared.PostgresSeed = postgres.NewSeed(s.Dir + "/seed")
+	}
+	var started atomic.Int64
+	s.startStack = func(ctx context.Context, brokerKind string) (*stack.Stack, error) {
+		i, o := started.Add(1)-1, shared
+		o.BrokerKind, o.Dir, o.RunID = cmp.Or(brokerKind, o.BrokerKind), fmt.Sprintf("%s/job-%d", s.Dir, i), fmt.Sprintf("%s%d", runID, i)
+		o.StartsBrokerLater = o.BrokerSource == stack.Container && o.BrokerKind == ""
+		return stack.Start(ctx, o)
+	}
+	// A run adds jobs only on Linux. On other operating systems, containers run in a virtual machine whose load
+	// the harness cannot measure. Those operating systems also limit shared memory so much that only a few servers
+	// can run.
+	if s.Options.CanAddJobs && runtime.GOOS == "linux" {
+		s.tryReserveCapacity = machine.NewLoadGauge(s.Dir).TryReserve
+	}
+	if s.Options.CanAddJobs {
+		return s.growTo(ctx, 1)
+	}
+	return s.growTo(ctx, s.Options.JobCount)
+}
+
+// growTo adds servers to the field Stacks until it has them for n jobs.
+func (s *Session) growTo(ctx context.Context, n int) error {
+	added := make([]*stack.Stack, max(0, n-len(s.Stacks)))
+	err := parallel.All(len(added), func(i int) (err error) {
+		added[i], err = s.takeStack(ctx, "")
+		return err
+	})
+	s.Stacks = append(s.Stacks, slices.DeleteFunc(added, func(st *stack.Stack) bool { return st == nil })...)
+	return err
+}
+
+func randomID() string { return strings.ToLower(rand.Text()[:8]) }
+
+// Close stops the session's servers and processes, and removes the session's files. A second call is harmless.
+func (s *Session) Close() error {
+	if s.sharesParentServers {
+		return nil
+	}
+	stacks := slices.Concat(s.Stacks, s.spares.stacks)
+	errs := []error{parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.Engine.close()}
+	s.Stacks, s.spares.stacks = nil, nil
+	if s.Guard != nil {
+		errs = append(errs, s.Guard.Close())
+	}
+	if err := os.RemoveAll(s.Dir); err != nil {
+		errs = append(errs, fmt.Errorf("remove the run's folder: %w", err))
+	}
+	s.Guard, s.Dir = nil, ""
+	return errors.Join(errs...)
+}
+
+// Split divides the session's jobs and their servers among n smaller sessions. If there are fewer than n jobs,
+// Split returns one session for each job. Each returned session has its own folder. Closing a returned session
+// does nothing.
+func (s *Session) Split(ctx context.Context, n int) ([]*Session, error) {
+	jobs := s.Options.JobCount
+	n = min(n, jobs)
+	if err := s.growTo(ctx, n); err != nil {
+		return nil, err
+	}
+	parts := make([]*Session, n)
+	for i := range parts {
+		from, to, part := i*len(s.Stacks)/n, (i+1)*len(s.Stacks)/n, *s
+		part.Stacks, part.Dir, part.sharesParentServers = s.Stacks[from:to:to], fmt.Sprintf("%s/part-%d", s.Dir, i), true
+		part.Options.JobCount = (i+1)*jobs/n - i*jobs/n
+		if err := os.MkdirAll(part.Dir, 0o755); err != nil {
+			return nil, fmt.Errorf("make a folder for a part of the run: %w", err)
+		}
+		parts[i] = &part
+	}
+	return parts, nil
+}

@@ -1,0 +1,190 @@
+package triage
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// These are the extensions of the files that are saved for a finding.
+const (
+	scenarioExt = ".yaml"
+	historyExt  = ".jsonl"
+	logsExt     = ".logs"
+)
+
+// addFinding adds a finding, and saves the scenario, the history and the logs of its trial. If a file cannot be
+// written, the finding is still added and mentions the error. A full disk must not hide a violation.
+func (tr *Triager) addFinding(t Trial, p properties.Result, violation explainedViolation, record *report.Violation) *finding {
+	x := &finding{property: t.reportedName(p), judgedProperty: p.Property, faultSignature: t.signature(), faultedRoles: faultedRoles(t.Scenario), isFromRandomScenario: t.IsRandom, followsHazard: t.FollowsHazard, reportEntry: record}
+	tr.updateReportEntry(x, t, violation, tr.saveFiles(x, t, violation))
+	tr.Findings.withLock(func() { tr.Findings.allFindings = append(tr.Findings.allFindings, x) })
+	return x
+}
+
+// SaveUnknownTrial saves the scenario, the history and the logs of a trial without a verdict, and returns the path of
+// the scenario. No command line can replay the variant of an incident, so these files are the only way to look into it.
+func (tr *Triager) SaveUnknownTrial(t Trial) (scenarioPath string, err error) {
+	base, err := tr.reserveFindingPath(string(properties.UnknownResult))
+	if err != nil {
+		return "", err
+	}
+	scenarioPath = report.DisplayPath(base + scenarioExt)
+	if saved := writeFiles(base, t, []string{t.Variant + " had no verdict", "replay it: outboxtest replay " + scenarioPath}); saved.err != nil {
+		return "", errors.Join(saved.err, removeFiles(base))
+	}
+	return scenarioPath, nil
+}
+
+// rewriteFinding replaces the saved trial of a finding with another trial. It replaces all existing files of the
+// finding. If that is not possible, it keeps the old files and returns the error.
+func (tr *Triager) rewriteFinding(x *finding, t Trial, violation explainedViolation) error {
+	if x.basePath == "" {
+		tr.updateReportEntry(x, t, violation, tr.saveFiles(x, t, violation))
+		return nil
+	}
+	if err := replaceFiles(x.basePath, t, scenarioHeader(x, violation)); err != nil {
+		return err
+	}
+	tr.updateReportEntry(x, t, violation, savedFiles{hasScenario: true, hasHistory: true, hasLogs: true})
+	return nil
+}
+
+// savedFiles says which files of a trial were written, and why the others were not.
+type savedFiles struct {
+	hasScenario, hasHistory, hasLogs bool
+	err                              error
+}
+
+// saveFiles writes as many of a new finding's files as it can. If the scenario file cannot be written, the other
+// files are of little use, so saveFiles removes them.
+func (tr *Triager) saveFiles(x *finding, t Trial, violation explainedViolation) savedFiles {
+	base, err := tr.reserveFindingPath(x.property)
+	if err != nil {
+		return savedFiles{err: fmt.Errorf("its files could not be written: %w", err)}
+	}
+	x.basePath = base
+	saved := writeFiles(base, t, scenarioHeader(x, violation))
+	if !saved.hasScenario {
+		x.basePath = ""
+		if err := removeFiles(base); err != nil {
+			saved.err = fmt.Errorf("%w; and an empty file stays: %w", saved.err, err)
+		}
+	}
+	return saved
+}
+
+// reserveFindingPath returns an unused path for a finding's files, under OutputDir and without an extension. It
+// creates an empty scenario file at that path, so that no other worker can choose the same path.
+func (tr *Triager) reserveFindingPath(property string) (string, error) {
+	dir := filepath.Join(tr.OutputDir, "failures")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	for i := 1; ; i++ {
+		base := filepath.Join(dir, fmt.Sprintf("%s-%s-%d", tr.FilePrefix, property, i))
+		f, err := os.OpenFile(base+scenarioExt, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+		if os.IsExist(err) {
+			continue
+		}
+		if err != nil {
+			return "", err
+		}
+		return base, f.Close()
+	}
+}
+
+// scenarioHeader returns the comment lines at the top of a finding's scenario file.
+func scenarioHeader(x *finding, violation explainedViolation) []string {
+	return []string{x.property + ": " + violation.Summary, "replay it: outboxtest replay " + report.DisplayPath(x.basePath+scenarioExt)}
+}
+
+// writeFiles saves a trial. Each file is written completely or not at all.
+func writeFiles(base string, t Trial, header []string) savedFiles {
+	var errs []error
+	succeeded := func(what string, err error) bool {
+		if pathErr, ok := errors.AsType[*atomicfile.Error](err); ok {
+			errs = append(errs, fmt.Errorf("%s could not be written to %w", what, pathErr))
+		} else if err != nil {
+			errs = append(errs, fmt.Errorf("%s could not be written: %w", what, err))
+		}
+		return err == nil
+	}
+	saved := savedFiles{
+		hasScenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.Scenario, header...)),
+		hasHistory:  succeeded("the history", atomicfile.WriteFile(base+historyExt, func(w io.Writer) error { return properties.Write(w, t.History) })),
+		hasLogs:     succeeded("the logs", atomicfile.CopyFolder(base+logsExt, t.LogsDir)),
+	}
+	saved.err = errors.Join(errs...)
+	return saved
+}
+
+// replaceFiles saves a trial in place of another one. The old files stay unless all new files were written.
+func replaceFiles(base string, t Trial, header []string) error {
+	next := base + ".next"
+	if saved := writeFiles(next, t, header); saved.err != nil {
+		return errors.Join(saved.err, removeFiles(next))
+	}
+	if err := os.RemoveAll(base + logsExt); err != nil {
+		return fmt.Errorf("replace the logs of a failure: %w", err)
+	}
+	for _, ext := range []string{scenarioExt, historyExt, logsExt} {
+		if err := os.Rename(next+ext, base+ext); err != nil {
+			return fmt.Errorf("replace a failure: %w", err)
+		}
+	}
+	return nil
+}
+
+func removeFiles(base string) error {
+	return errors.Join(os.RemoveAll(base+scenarioExt), os.RemoveAll(base+historyExt), os.RemoveAll(base+logsExt))
+}
+
+// updateReportEntry copies the details of a violation, and the paths of the saved files, into the finding's entry
+// in the report.
+func (tr *Triager) updateReportEntry(x *finding, t Trial, violation explainedViolation, saved savedFiles) {
+	all, singleFault := t.Scenario.AllFaults(), ""
+	if len(all) == 1 {
+		singleFault = faultKey(all[0])
+	}
+	point, near := noFault, t.Scenario.Near(violation.Order)
+	for _, f := range near { // the last fault with a trigger of its own gives the point
+		if f.At != nil {
+			point = f.At.String()
+		} else if !f.IsDuringPrevious() {
+			point = "clock " + f.Clock.String()
+		}
+	}
+	whyNotSaved, command := "", ""
+	if saved.err != nil {
+		whyNotSaved = strings.ReplaceAll(saved.err.Error(), "\n", "; ")
+		tr.Log.Warn("the files of a finding could not be saved", "property", x.property, "error", saved.err)
+	}
+	if !saved.hasScenario {
+		command = tr.Executor.ReplayCommand(t.Scenario)
+	}
+	pathIf := func(written bool, ext string) string {
+		if !saved.hasScenario || !written {
+			return ""
+		}
+		return report.DisplayPath(x.basePath + ext)
+	}
+	text, _ := scenario.Format(t.Scenario) // saved.err already contains any error from formatting this scenario
+	tr.Findings.withLock(func() {
+		record := x.reportEntry
+		record.Story, record.ScenarioText, record.Incident = violation.story, string(text), t.Variant
+		record.Summary, record.Order, record.Outcome, record.Evidence = violation.Summary, violation.Order, violation.Outcome, violation.Evidence
+		record.Point, record.Fault, record.Others = point, faults.FormatFaults(near), len(all)-len(near)
+		record.Scenario, record.History, record.Logs = pathIf(saved.hasScenario, scenarioExt), pathIf(saved.hasHistory, historyExt), pathIf(saved.hasLogs, logsExt)
+		record.Unkept, record.Command, x.singleFaultKey = whyNotSaved, command, singleFault
+	})
+}

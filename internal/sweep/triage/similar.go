@@ -1,0 +1,183 @@
+package triage
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/shrink"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// maxTriagedPerRole is the default of [Findings.TriagedPerRole].
+// Any further violations usually come from the same bug. Confirming each lost event would take ten
+// times the delivery deadline.
+const maxTriagedPerRole = 5
+
+// untriagedViolation is a violation that the report lists, but that was not replayed or shrunk.
+type untriagedViolation struct {
+	faultSignature string
+	reportEntry    report.More
+}
+
+// HasViolationForSameFaults reports whether the scenario's faults have already caused a violation of a claimed property,
+// ignoring their occurrence numbers. The earlier violation must have been reproduced, or listed without a replay.
+// Confirming the same loss again would take long and show nothing new.
+func (f *Findings) HasViolationForSameFaults(s scenario.Scenario) bool {
+	kind := faultSignature(s)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.ContainsFunc(f.allFindings, func(x *finding) bool {
+		return f.isPropertyClaimed[x.property] && x.faultSignature == kind && x.reportEntry.Reproduced.Failed > 0
+	}) || slices.ContainsFunc(f.propertyNames, func(property string) bool {
+		return f.isPropertyClaimed[property] && f.hasUntriagedViolation(property, kind)
+	})
+}
+
+// faultSignature describes a scenario's faults without their occurrence numbers. A fault at the same statement of
+// another order shows the same bug, so it gets the same signature.
+func faultSignature(s scenario.Scenario) string {
+	var kinds []string
+	for _, f := range s.AllFaults() {
+		// All silence faults on one link share a signature. A client that has no timeout for one request usually
+		// has none for its other requests, and each such trial takes over a minute.
+		if f.Do == faults.Silence {
+			kinds = append(kinds, fmt.Sprintf("%s %s/%s", f.Do, f.Target().Role, f.Target().Server))
+			continue
+		}
+		f.Drop = nil
+		kinds = append(kinds, shrink.AtFirstOccurrence(f).String())
+	}
+	return cmp.Or(strings.Join(kinds, " and "), noFault)
+}
+
+// findViolationBySingleFault returns a known violation of the property that one of the scenario's faults reproduces on its
+// own, in every replay. The caller holds the lock.
+func (f *Findings) findViolationBySingleFault(property string, s scenario.Scenario) *report.Violation {
+	for _, fault := range s.AllFaults() {
+		key := faultKey(fault)
+		for _, x := range f.allFindings {
+			if x.property == property && x.failedInEveryReplay() && key != "" && x.singleFaultKey == key {
+				return x.reportEntry
+			}
+		}
+	}
+	return nil
+}
+
+// ExpectsViolation reports whether the scenario's trial will probably show a violation that the run knows well
+// enough. If so, the trial may use shortened waits.
+func (f *Findings) ExpectsViolation(s scenario.Scenario, random bool) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.ContainsFunc(f.propertyNames, func(property string) bool { return f.isWellKnown(property, s, random) })
+}
+
+// AcceptsShortenedTrial reports whether the result of a trial with shortened waits can be accepted. A pass is always
+// accepted. A violation is accepted if trials with full waits have already shown it for similar faults.
+func (f *Findings) AcceptsShortenedTrial(t Trial, random bool) bool {
+	violated := ViolatedProperties(t.Judgement)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return t.InfraErr == nil && (len(violated) > 0 || t.Judgement.Verdict == properties.Pass) &&
+		!slices.ContainsFunc(violated, func(property string) bool { return !f.isWellKnown(property, t.Scenario, random) })
+}
+
+// isWellKnown reports whether one more violation of the property by the scenario would show nothing new. One stall is
+// enough for all silences on its link. Once the answer is true, it stays true. The caller holds the lock.
+func (f *Findings) isWellKnown(property string, s scenario.Scenario, random bool) bool {
+	hasStalled := property == properties.SurvivesSilentConnections && f.violationBySignature[property+" "+faultSignature(s)] != nil
+	return hasStalled || f.hasEnoughFindings(property, s, random)
+}
+
+// hasEnoughFindings reports whether faults on one of the scenario's roles have caused [Findings.TriagedPerRole] reliable
+// violations of the property. Violations from cells and violations from random scenarios are counted separately.
+// Once the answer is true, it stays true. The caller holds the lock.
+func (f *Findings) hasEnoughFindings(property string, s scenario.Scenario, random bool) bool {
+	return slices.ContainsFunc(faultedRoles(s), func(role faults.Role) bool {
+		n := 0
+		for _, x := range f.allFindings {
+			if x.property == property && x.isFromRandomScenario == random && x.isShrinkingDone && x.failedInEveryReplay() && slices.Contains(x.faultedRoles, role) {
+				n++
+			}
+		}
+		return n >= f.TriagedPerRole
+	})
+}
+
+// addUntriagedViolation lists a violation that will not be replayed or shrunk. It lists only one violation per
+// [Trial.signature]. The caller holds the lock.
+func (f *Findings) addUntriagedViolation(property string, t Trial, command string) {
+	if kind := t.signature(); !f.hasUntriagedViolation(property, kind) {
+		f.untriagedByProperty[property] = append(f.untriagedByProperty[property], untriagedViolation{kind, report.More{Fault: faults.FormatFaults(t.Scenario.AllFaults()), Command: command}})
+	}
+}
+
+func (f *Findings) hasUntriagedViolation(property, pointKind string) bool {
+	return slices.ContainsFunc(f.untriagedByProperty[property], func(u untriagedViolation) bool { return u.faultSignature == pointKind })
+}
+
+// faultedRoles returns the roles that a scenario's faults hit. For a chain the result always includes the relay,
+// because a chain kills the relay before each segment that places a batch of orders.
+func faultedRoles(s scenario.Scenario) (roles []faults.Role) {
+	if len(s.Segments) > 0 {
+		roles = append(roles, faults.Relay)
+	}
+	for _, f := range s.AllFaults() {
+		if traits := f.Do.Traits(); !traits.OnlyReorders && traits.ActsOn != faults.AServer {
+			roles = append(roles, faults.Role(f.Target().Role))
+		}
+	}
+	slices.Sort(roles)
+	return slices.Compact(roles)
+}
+
+// faultKey describes a fault without its occurrence number, its replica and its restart condition. The key is
+// empty for a fault that fires at a fixed time, or that has the field Until.
+func faultKey(f faults.Fault) string {
+	if f.At == nil || f.Until != nil {
+		return ""
+	}
+	return fmt.Sprintf("%s %s at %s/%s %q %s %s", f.Do, f.Server, f.At.Link.Role, f.At.Link.Server, f.At.Label, f.At.Moment, f.With)
+}
+
+// HasSeenChainViolations reports whether a chain's violations are already known. For each property, it takes the
+// chain's first violation and checks that the same fault has violated the property before. An earlier violation
+// with another fault is not enough, because it may be a different bug that the user has accepted as a known
+// failure. For a warning, any earlier one is enough: a relay's timer may show its hazard at any fault of a chain.
+func (f *Findings) HasSeenChainViolations(chain Trial) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return !slices.ContainsFunc(chain.Judgement.Results, func(p properties.Result) bool {
+		if len(p.Violations) == 0 || p.Warning && len(f.faultsAndCausesByProperty[p.Property]) > 0 {
+			return false
+		}
+		first := report.NewSighting(chain.describeFaultsNearOrder(p.Violations[0].Order), "")
+		return !slices.ContainsFunc(f.faultsAndCausesByProperty[p.Property], func(s report.Seen) bool { return s.Fault == first.Fault })
+	})
+}
+
+// mergeIfDuplicate merges a shrunk finding into an earlier finding with the same property and [faultSignature].
+// Two random scenarios may show the same bug. The result is true if the finding was merged.
+func (f *Findings) mergeIfDuplicate(x *finding, smallest scenario.Scenario) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	key := x.property + " " + faultSignature(smallest)
+	known := f.violationBySignature[key]
+	if known == nil || known == x.reportEntry {
+		f.violationBySignature[key] = x.reportEntry
+		return false
+	}
+	known.Cells += x.reportEntry.Cells
+	for k, v := range f.violationBySignature {
+		if v == x.reportEntry {
+			f.violationBySignature[k] = known
+		}
+	}
+	f.allFindings = slices.DeleteFunc(f.allFindings, func(other *finding) bool { return other == x })
+	return true
+}

@@ -1,0 +1,104 @@
+package e2e
+
+import (
+	"context"
+	"os"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling/parts"
+)
+
+const startsSchema = `CREATE TABLE starts (id bigserial PRIMARY KEY)`
+
+// loseAfterManyStarts has a bug from its fourth start on one database: it marks the first row without publishing
+// it. Only a chain restarts a relay that often.
+func loseAfterManyStarts(ctx context.Context) error {
+	var broker parts.Broker
+	defer broker.Close()
+	counted, lose := false, false
+	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		if !counted {
+			var n int
+			if err := conn.QueryRow(ctx, `INSERT INTO starts DEFAULT VALUES RETURNING id`).Scan(&n); err != nil {
+				return false, err
+			}
+			counted, lose = true, n > 3
+		}
+		if lose {
+			tag, err := conn.Exec(ctx, `UPDATE outbox SET published_at = now() WHERE id = (SELECT min(id) FROM outbox WHERE published_at IS NULL)`)
+			lose = err == nil && tag.RowsAffected() == 0
+			return !lose, err
+		}
+		rows, err := conn.Query(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id LIMIT 100`)
+		if err != nil {
+			return false, err
+		}
+		return publishAndMark(ctx, conn, &broker, rows)
+	})
+}
+
+// beginAtTheEnd has a bug: if it reconnects before it has published anything, it skips the existing rows.
+func beginAtTheEnd(ctx context.Context) error {
+	var broker parts.Broker
+	defer broker.Close()
+	var session *pgx.Conn
+	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		if conn != session {
+			_, err := conn.Exec(ctx, `DELETE FROM outbox WHERE EXISTS (SELECT FROM starts) AND NOT EXISTS (SELECT FROM outbox WHERE published_at IS NOT NULL);
+				INSERT INTO starts DEFAULT VALUES`)
+			session = conn
+			return false, err
+		}
+		rows, err := conn.Query(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL ORDER BY id`)
+		if err != nil {
+			return false, err
+		}
+		return publishAndMark(ctx, conn, &broker, rows)
+	})
+}
+
+// cacheCustomer has a bug: it caches that a customer's row exists before the row is committed. After a rollback
+// the row is missing, and the customer's orders get no events.
+func cacheCustomer(ctx context.Context) error {
+	var db parts.ConnPool
+	defer db.Close()
+	written := map[string]bool{}
+	return parts.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, req parts.Request) error {
+		return db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+			return pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
+				if !written[req.Customer] {
+					if _, err := tx.Exec(ctx, `INSERT INTO customers VALUES ($1) ON CONFLICT DO NOTHING`, req.Customer); err != nil {
+						return err
+					}
+					written[req.Customer] = true
+				}
+				if _, err := tx.Exec(ctx, `INSERT INTO orders (ref, customer) VALUES ($1, $2)`, req.Order, req.Customer); err != nil {
+					return err
+				}
+				event := parts.NewEvent(req.Order, req.Customer)
+				_, err := tx.Exec(ctx, `INSERT INTO outbox (event_id, payload) SELECT $1, $2 FROM customers WHERE name = $3`, event.ID, event.Payload, req.Customer)
+				return err
+			})
+		})
+	})
+}
+
+// snapshotFirst publishes the existing rows as one batch if nothing was published yet. Its bug: it moves its
+// cursor past the batch before the batch is published.
+func snapshotFirst(ctx context.Context) error {
+	var broker parts.Broker
+	defer broker.Close()
+	var past int64
+	return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		from := past
+		if err := conn.QueryRow(ctx, `SELECT CASE WHEN count(published_at) = 0 AND count(*) > 1 THEN max(id) ELSE $1 END FROM outbox`, past).Scan(&past); err != nil {
+			return false, err
+		}
+		rows, err := conn.Query(ctx, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL AND id > $1 ORDER BY id`, from)
+		if err != nil {
+			return false, err
+		}
+		return publishAndMark(ctx, conn, &broker, rows)
+	})
+}

@@ -1,0 +1,79 @@
+//go:build whole
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// The doctor does not mistake an audit table for the outbox, whether or not the audit row is in the order's
+// transaction.
+func TestDoctorCountsTheTransactions(t *testing.T) {
+	const audit = "INSERT INTO audit VALUES ('$order');"
+	s := borrowSession(t)
+	for want, messages := range map[diagnosis.Atomicity][]string{
+		diagnosis.OneTransaction:   {audit, `INSERT INTO asked VALUES ('$order')`},
+		diagnosis.TwoTransactions:  {audit + insertOrder, insertEvent},
+		diagnosis.AtomicityUnknown: {"BEGIN", insertOrder, "PREPARE TRANSACTION 'a'", "BEGIN", insertEvent, "PREPARE TRANSACTION 'b'", "COMMIT PREPARED 'a'", "COMMIT PREPARED 'b'"},
+	} {
+		target := scriptedTarget(t, messages...)
+		target.SchemaSQL = append(target.SchemaSQL, "CREATE TABLE audit (ref text)")
+		r := prepareRun(t, s, target)
+		dry, err := doctor.DryRun(t.Context(), r.Run, func(...diagnosis.Step) {})
+		if err != nil || dry.Transaction == nil {
+			t.Fatalf("%v\n%s", err, stepsText(dry.Steps))
+		}
+		got := dry.Transaction
+		if got.State != want || want == diagnosis.TwoTransactions && !strings.HasSuffix(got.Evidence[1], "committed: insert outbox") {
+			t.Errorf("%+v, want %s", got, want)
+		}
+	}
+}
+
+// A crossed overlap works even if the first order has a lock on the table in which the other order's commit is
+// held.
+func TestACrossedOverlapWorksDespiteATableLock(t *testing.T) {
+	s := borrowSession(t)
+	target := scriptedTarget(t, "BEGIN", "LOCK orders, outbox IN ROW EXCLUSIVE MODE", insertOrder, insertEvent+"; COMMIT")
+	sc := parseScenario(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}], crossed: true}]\n")
+	if v := runTrials(t, s, target, sc, 1)[0]; v.Judgement.Verdict != properties.Pass {
+		t.Errorf("%s: %s", v.Judgement.Verdict, judgementText(v))
+	}
+}
+
+// An overlap delays the commit that contains the event, after the event's row is written. So a relay that
+// remembers the last id loses that event, and the reference does not.
+func TestTheLateCommitHasItsEvent(t *testing.T) {
+	t.Parallel()
+	const audit = "INSERT INTO audit VALUES ('$order')"
+	const deferred = `CREATE FUNCTION announce() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+			INSERT INTO outbox (event_id, payload) VALUES ('e-' || NEW.ref, json_build_object('order', NEW.ref)); RETURN NULL; END $$;
+		CREATE CONSTRAINT TRIGGER with_event AFTER INSERT ON orders INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION announce()`
+	crossed := "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}], crossed: true}]\n"
+	for name, c := range map[string]struct {
+		schema, scenario string
+		messages         []string
+	}{
+		"an audit trail first":     {"", overlapWorkload, []string{"BEGIN", audit, "COMMIT", "BEGIN", insertOrder, insertEvent, "COMMIT"}},
+		"with autocommit":          {"", overlapWorkload, []string{audit, audit + "; SELECT place('$order')"}},
+		"constraints at once":      {"", overlapWorkload, []string{"SET CONSTRAINTS ALL IMMEDIATE;" + insertOrder + ";" + insertEvent}},
+		"a deferred trigger":       {deferred, overlapWorkload, []string{insertOrder}},
+		"the same behind a COMMIT": {deferred, crossed, []string{"BEGIN", insertOrder, "COMMIT"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := borrowSession(t)
+			for violated, relay := range map[string]string{properties.NoLostEvent: "app-by-script-beside-a-cursor", "": "app-by-script"} {
+				target := scriptedTarget(t, c.messages...)
+				target.Name, target.Go = relay, variation(t, relay).Go
+				target.SchemaSQL = append(target.SchemaSQL, "CREATE TABLE audit (ref text);"+c.schema)
+				v, err := prepareRun(t, s, target).recheck(t.Context(), 0, parseScenario(t, c.scenario))
+				wantViolated(t, v, err, strings.Fields(violated)...)
+			}
+		})
+	}
+}

@@ -1,0 +1,61 @@
+//go:build whole
+
+package e2e
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/builtin"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// A reference survives every variant that needs no claim, and every variant has a verdict. The reference polling runs
+// on every broker, and each of the others on its default broker.
+func TestTheReferencesSurviveTheIncidents(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs PostgreSQL and the brokers")
+	}
+	for _, b := range builtin.All() {
+		if b.ExpectedViolation != "" {
+			continue
+		}
+		for _, broker := range brokers.All() {
+			if kind := string(broker.Kind); b.Name == "polling" && b.SupportsBroker(kind) || kind == b.Target.Broker.Kind {
+				t.Run(b.Name+" on "+kind, func(t *testing.T) { wantIncidentsSurvived(t, b.Name, kind) })
+			}
+		}
+	}
+}
+
+func wantIncidentsSurvived(t *testing.T, reference, broker string) {
+	t.Helper()
+	// These relays always take the oldest rows first, so they block behind a poison event.
+	blocksBehindPoison := slices.Contains([]string{"polling-in-order", "polling-transactions"}, reference)
+	o := harness.Options{Incidents: true, Out: t.TempDir()}
+	result, err := openUntilCleanup(t, session.Options{Broker: broker, JobCount: 4, CanAddJobs: true}).Run(t.Context(), findBuiltin(t, reference).Target, o)
+	var text strings.Builder
+	if err != nil || report.Write(&text, result, false) != nil || result.Verdict != properties.Pass {
+		t.Fatalf("%v\n%s", err, &text)
+	}
+	for _, in := range result.Incidents {
+		want := harness.VariantSurvived
+		switch {
+		case in.Name == "poison" && blocksBehindPoison:
+			want = harness.VariantWarning
+		case in.Name == "broker-restart" && brokers.Of(broker).IsEmulatedInMemory:
+			want = harness.VariantNotApplicable
+		}
+		if in.Status != want {
+			t.Errorf("%s is %s, want %s: %+v", in.Name, in.Status, want, in.Variants)
+		}
+		if v := in.Variants[0]; in.Name == "long-outage" && (v.Orders == nil || v.Orders.Taken != 1400) || in.Name == "poison" && len(v.Notes) == 0 {
+			t.Errorf("%s does not say what became of its orders: %+v", in.Name, v)
+		}
+	}
+}

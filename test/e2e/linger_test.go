@@ -1,0 +1,121 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling/parts"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+func startSlowly(role targets.RoleFunc) targets.RoleFunc {
+	return func(ctx context.Context) error {
+		time.Sleep(time.Second)
+		return role(ctx)
+	}
+}
+
+// A role that takes a second to start still finds its dead predecessor's transaction open, with or without a ready
+// rule.
+func TestBackendsLingerUntilTheRoleHasRestarted(t *testing.T) {
+	t.Parallel()
+	for target, c := range map[string]struct {
+		point string
+		there func(properties.Event) bool
+	}{
+		"app-by-http-starts-slowly": {`app.0/postgres "insert outbox" #1 unanswered`, func(e properties.Event) bool {
+			return e.Process != nil && e.Process.Instance == "app.0" && e.Process.What == "ready"
+		}},
+		"consumer-starts-slowly": {`consumer.0/postgres "insert effects" #1 unanswered`, func(e properties.Event) bool {
+			return e.Wire != nil && e.Wire.Link == "consumer.0/broker" && e.Wire.What == properties.WireOpen
+		}},
+	} {
+		t.Run(target, func(t *testing.T) {
+			sc := parseScenario(t, withFaults(twoOrders, killAt(c.point, "while backends linger")))
+			var came []string
+			for _, e := range runTrials(t, borrowSession(t), variation(t, target), sc, 1)[0].History {
+				if e.Fault != nil {
+					came = append(came, e.Fault.What)
+				} else if c.there(e) {
+					came = append(came, "there")
+				}
+			}
+			came = slices.Compact(came) // a role may have several connections
+			if want := []string{"there", "fired", "there", "healed"}; !slices.Equal(came, want) {
+				t.Errorf("%q, want %q", came, want)
+			}
+		})
+	}
+}
+
+// giveUpOnLocks waits half a second for a lock. With skip it has a bug: after a timeout it assumes that another
+// process applies the event.
+func giveUpOnLocks(skip bool) targets.RoleFunc {
+	return func(ctx context.Context) error {
+		return consumeOneByOne(ctx, func(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
+			err := pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
+				if _, err := tx.Exec(ctx, `SET LOCAL lock_timeout = '500ms'`); err != nil {
+					return err
+				}
+				first, err := tx.Exec(ctx, `INSERT INTO deduplication (event_id, consumer) VALUES ($1, $2) ON CONFLICT DO NOTHING`, event, name)
+				if err == nil && first.RowsAffected() > 0 {
+					_, err = tx.Exec(ctx, `INSERT INTO effects (event_id, consumer, order_ref) VALUES ($1, $2, $3)`, event, name, order)
+				}
+				return err
+			})
+			if refused, ok := errors.AsType[*pgconn.PgError](err); ok && refused.Code == "55P03" && skip {
+				return nil
+			}
+			return err
+		})
+	}
+}
+
+// The dead consumer's locks are still held when the event is redelivered, and for longer than the new consumer's
+// lock timeout.
+func TestAConsumerMeetsTheLocksOfItsPredecessor(t *testing.T) {
+	t.Parallel()
+	for target, want := range map[string]properties.Verdict{"consumer-skips-what-is-locked": properties.Fail, "consumer-gives-back-what-is-locked": properties.Pass} {
+		t.Run(target, func(t *testing.T) {
+			sc := parseScenario(t, withFaults(oneOrder, killAt(`consumer.0/postgres "insert effects" #1 unanswered`, "while backends linger")))
+			if v := runTrials(t, borrowSession(t), variation(t, target), sc, 1)[0]; v.Judgement.Verdict != want {
+				t.Errorf("%s, want %s: %s", v.Judgement.Verdict, want, judgementText(v))
+			}
+		})
+	}
+}
+
+// publishAsLeader publishes while its session holds an advisory lock. Unless again is set, it has a bug: after one failed
+// attempt to get the lock, it stays a standby for ever.
+func publishAsLeader(again bool) targets.RoleFunc {
+	return func(ctx context.Context) error {
+		var broker parts.Broker
+		defer broker.Close()
+		var asked *pgx.Conn
+		var leads bool
+		return parts.Loop(ctx, func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+			if conn != asked || again && !leads {
+				if err := conn.QueryRow(ctx, `SELECT pg_try_advisory_lock(7)`).Scan(&leads); err != nil {
+					return false, err
+				}
+				asked = conn
+			}
+			batch, err := rowsOf(ctx, conn, `SELECT id, event_id, payload FROM outbox WHERE published_at IS NULL AND $1 ORDER BY id LIMIT 1`, leads)
+			if err != nil || len(batch) == 0 {
+				return false, err
+			}
+			if err := broker.Publish(ctx, batch[0].EventID, batch[0].Payload); err != nil {
+				return false, err
+			}
+			_, err = conn.Exec(ctx, `UPDATE outbox SET published_at = now() WHERE id = $1`, batch[0].ID)
+			return true, err
+		})
+	}
+}

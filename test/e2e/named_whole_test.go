@@ -1,0 +1,38 @@
+//go:build whole
+
+package e2e
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+func TestQuickJudgesOrdersThatTheAnswerNames(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs PostgreSQL and a broker")
+	}
+	for name, violated := range map[string]string{
+		"named-by-answer":                  "",
+		"named-by-answer-saves-then-sends": properties.NoLostEvent,
+		"named-by-answer-sends-then-saves": properties.NoGhostEvent,
+	} {
+		t.Run(name, func(t *testing.T) {
+			want := properties.Fail
+			if violated == "" {
+				want = properties.Pass
+			}
+			var got []string
+			for _, p := range wantVerdictOfRun(t, variation(t, name), harness.Options{Quick: true, Jobs: 2}, want).Properties {
+				if len(p.Violations) > 0 {
+					got = append(got, p.Name)
+				}
+			}
+			if violated != "" && !slices.Equal(got, []string{violated}) {
+				t.Errorf("violated: %v, want %s", got, violated)
+			}
+		})
+	}
+}

@@ -1,0 +1,11 @@
+//go:build !whole
+
+package e2e
+
+import "github.com/outboxtest/outboxtest/targets"
+
+// whole is false in "make test", which runs one row of a table for each mechanism.
+const whole = false
+
+// wholeVariations returns no target, because only "make whole" compiles their roles.
+func wholeVariations() []targets.Target { return nil }

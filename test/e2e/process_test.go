@@ -1,0 +1,172 @@
+package e2e
+
+import (
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/roles"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// wantPass executes a scenario once, which has to pass.
+func wantPass(t *testing.T, s *harness.Session, target targets.Target, text string) triage.Trial {
+	t.Helper()
+	v := runTrials(t, s, target, parseScenario(t, text), 1)[0]
+	if v.Judgement.Verdict != properties.Pass {
+		t.Fatalf("the verdict is %s, want pass: %s", v.Judgement.Verdict, judgementText(v))
+	}
+	return v
+}
+
+// wantTargetError checks that err is a TargetError that contains each of the words.
+func wantTargetError(t *testing.T, err error, words ...string) {
+	t.Helper()
+	var wrong *trial.TargetError
+	if !errors.As(err, &wrong) {
+		t.Fatalf("got %v", err)
+	}
+	for _, word := range words {
+		if !strings.Contains(err.Error(), word) {
+			t.Errorf("the message lacks %q: %v", word, err)
+		}
+	}
+}
+
+// This relay reads its addresses from a file and listens on its port. The harness checks its readiness there after
+// every start.
+func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
+	s := borrowSession(t)
+	target := variation(t, "relay-by-file")
+	target.Relay.Env = map[string]string{targets.EnvPostgresURL: "postgres://nowhere", filesVariable: "{{.Files}}"}
+	target.Relay.Files = map[string]string{"conf/relay.properties": "url={{.Postgres.URL}}\n"}
+	target.Relay.Ready = targets.Ready{Get: "/healthz"}
+	v := wantPass(t, s, target, withFaults(oneOrder, faultAt(`relay.0/broker "publish" #1 unanswered`, "kill")))
+
+	ready, called := 0, false
+	for _, e := range v.History {
+		switch {
+		case e.Kind == properties.KindCall:
+			called = true
+			if ready == 0 {
+				t.Error("an order is placed before the relay is ready")
+			}
+		case e.Process != nil && e.Process.Instance == "relay.0" && e.Process.What == "ready":
+			ready++
+		}
+	}
+	if ready != 2 || !called {
+		t.Errorf("the relay was ready %d times, want once after each of its two starts", ready)
+	}
+	log, err := os.ReadFile(filepath.Join(v.LogsDir, "relay.0.log"))
+	if err != nil || !strings.Contains(string(log), "the database is postgres://") {
+		t.Errorf("the relay's log is %q: %v", log, err)
+	}
+	if _, password := serversOf(s).Stacks[0].Postgres.Credentials(); strings.Contains(string(log), password) {
+		t.Error("the relay's log contains the password")
+	}
+	left, err := filepath.Glob(filepath.Join(serversOf(s).Dir, "files-*", "*"))
+	if err != nil || len(left) > 0 {
+		t.Errorf("left behind: %q, %v", left, err)
+	}
+}
+
+// If a target is not ready in time without a fault, the error says what the harness observed.
+func TestATargetThatIsNotReady(t *testing.T) {
+	s := borrowSession(t)
+	target := reference(t)
+	target.App.Ready, target.App.ReadyWithin = targets.Ready{Get: "/up"}, 0.5
+	r := prepareRun(t, s, target)
+	_, err := r.try(t.Context(), 0, parseScenario(t, oneOrder))
+	wantTargetError(t, err, "app.0 was not ready within 500ms", "GET /up", "connection refused", "app.ready-within")
+}
+
+// startedTwice is a committed query that finds orders only where the app has been started
+// more than once: in the template, and in the trial.
+const startedTwice = `SELECT ref, id FROM orders WHERE (SELECT count(*) FROM starts) > 1`
+
+func TestSchemaByApp(t *testing.T) {
+	s := borrowSession(t)
+	target := variation(t, "app-makes-its-schema")
+	target.SchemaSQL, target.Schema = nil, targets.Schema{ByApp: true}
+	// Two streams cannot have the same subjects.
+	target.Broker.Topics = []string{"acceptance.*"}
+	target.Committed = startedTwice
+	target.App.Ready = targets.Ready{Log: "^the tables are there$"}
+	for range 2 { // the second trial shows that the template's slots were dropped
+		wantPass(t, s, target, oneOrder)
+	}
+	// The harness's built-in consumer still gets its tables.
+	target.Consumer, target.Go = nil, maps.Clone(target.Go)
+	delete(target.Go, targets.RoleConsumer)
+	wantPass(t, s, target, oneOrder)
+}
+
+func TestAnAppThatDoesNotMakeTheSchema(t *testing.T) {
+	s := borrowSession(t)
+	target := variation(t, "app-makes-its-schema").WithDefaults()
+	target.SchemaSQL, target.Schema = nil, targets.Schema{ByApp: true}
+	target.App.Ready, target.App.ReadyWithin = targets.Ready{Log: "no such line"}, 1
+	_, err := newRun(t, s, target)
+	wantTargetError(t, err, "app.0, to make the schema, was not ready within 1s", `"no such line"`, "app.ready-within", "the tables are there")
+
+	target.App.Ready, target.App.ReadyWithin = targets.Ready{Port: true}, 0
+	target.App.Env = map[string]string{targets.EnvPostgresURL: "{{.Postgres.URL}}&no_such_setting=1"}
+	_, err = newRun(t, s, target)
+	wantTargetError(t, err, "app.0, to make the schema, exited with status 1 before it was ready", "the harness waited for its port", "no_such_setting")
+}
+
+func TestMigrationCommand(t *testing.T) {
+	s := borrowSession(t)
+	target := variation(t, "app-makes-its-schema")
+	target.SchemaSQL = []string{"CREATE TABLE before (id int)"}
+	target.Committed = startedTwice + ` AND (SELECT count(*) FROM before) = 0`
+	target.Schema.Run = []string{serversOf(s).Options.HarnessBinary}
+	target.Schema.Env = map[string]string{
+		roles.RoleEnvVar: roles.RoleEnvValue(target.Name, targets.RoleApp), schemaVariable: "{{.Postgres.Database}}",
+	}
+	wantPass(t, s, target, oneOrder)
+
+	target.Schema.Run = []string{"sh", "-c", `echo "at {{.Postgres.URL}}"; echo no such column >&2; exit 4`}
+	_, err := newRun(t, s, target.WithDefaults())
+	_, password := serversOf(s).Stacks[0].Postgres.Credentials()
+	wantTargetError(t, err, "schema.run (sh -c ", "exited with status 4", "no such column", "at postgres://")
+	if err != nil && strings.Contains(err.Error(), password) {
+		t.Errorf("the message contains the password: %v", err)
+	}
+}
+
+// A target's build runs first, and only once for all runs and replays of a session.
+func TestBuildIsDoneOnce(t *testing.T) {
+	s := borrowSession(t)
+	target := reference(t)
+	target.Dir = t.TempDir()
+	target.Build = []targets.Command{{Run: []string{"sh", "-c", "echo built >> made"}}}
+	var phases []string
+	o := harness.Options{Out: t.TempDir(), Orders: 1, SkipSweep: true, Progress: func(p harness.Progress) { phases = append(phases, p.Phase) }}
+	if _, err := s.Run(t.Context(), target, o); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Replay(t.Context(), target, parseScenario(t, oneOrder), 1, o); err != nil {
+		t.Fatal(err)
+	}
+	if text, err := os.ReadFile(filepath.Join(target.Dir, "made")); err != nil || string(text) != "built\n" {
+		t.Errorf("made %q: %v", text, err)
+	}
+	if len(phases) == 0 || phases[0] != sweep.PhaseBuild {
+		t.Errorf("the phases were %q", phases)
+	}
+	target.Build = []targets.Command{{Run: []string{"sh", "-c", "echo no such symbol; exit 2"}}}
+	for range 2 { // a build that failed is tried again
+		_, err := s.Replay(t.Context(), target, parseScenario(t, oneOrder), 1, o)
+		wantTargetError(t, err, "build[0]", "exited with status 2", "no such symbol")
+	}
+}

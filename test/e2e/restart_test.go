@@ -1,0 +1,137 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/story"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// restartScenario returns a scenario of three orders with a fault in the one-line form.
+func restartScenario(t *testing.T, line string) scenario.Scenario {
+	t.Helper()
+	s := parseScenario(t, "replicas: 1\nworkload: [{place: {order: o1}}, {place: {order: o2}}, {place: {order: o3}}]")
+	var err error
+	if s.Faults, err = faults.ParseFaults(line); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// tryRestart executes the scenario of a fault with the short waits of a replay.
+func tryRestart(t *testing.T, s *harness.Session, target targets.Target, line string) (triage.Trial, error) {
+	t.Helper()
+	return prepareRun(t, s, target).recheck(t.Context(), 0, restartScenario(t, line))
+}
+
+// wantNotice checks that the relay got a shutdown notice with the prefix, or none if the prefix is empty.
+func wantNotice(t *testing.T, v triage.Trial, prefix string) {
+	t.Helper()
+	got := ""
+	for _, e := range v.History {
+		if e.Wire != nil && e.Wire.Notice != "" && history.RoleOf(e.Wire.Link) == faults.Relay {
+			got = e.Wire.Notice
+		}
+	}
+	if !strings.HasPrefix(got, prefix) || prefix == "" && got != "" {
+		t.Errorf("%v: the relay's notice is %q, want %q", v.Scenario.Faults, got, prefix)
+	}
+}
+
+// wantCauseOfFirstViolation checks the cause of the trial's first violation, and that its story has the phrase.
+func wantCauseOfFirstViolation(t *testing.T, v triage.Trial, name, phrase string) {
+	t.Helper()
+	for _, r := range v.Judgement.Results {
+		if len(r.Violations) > 0 {
+			told := story.ExplainViolation(v.History, r.Property, r.Violations[0])
+			if told.Cause == nil || told.Cause.Name != name || !strings.Contains(fmt.Sprint(told.Sentences, told.Cause), phrase) {
+				t.Errorf("the story is %q with the cause %v, want %s and %q", told.Sentences, told.Cause, name, phrase)
+			}
+			return
+		}
+	}
+}
+
+// Only an orderly shutdown has a notice, so each mutant is its own twin under SIGKILL.
+func TestTheNoticeOfAShutdownEndsALoop(t *testing.T) {
+	for _, c := range []struct{ mutant, fault, notice string }{
+		{"relay-stops-when-postgres-shuts-down", `restart postgres at relay.0/postgres "update outbox" #1 before`, "57P01"},
+		{"relay-stops-in-lame-duck-mode", `restart broker at relay.0/broker "publish" #2 unanswered`, "lame duck"},
+	} {
+		t.Run(c.mutant, func(t *testing.T) {
+			s := borrowSession(t)
+			v, err := tryRestart(t, s, variation(t, c.mutant), c.fault)
+			wantViolated(t, v, err, properties.NoStall)
+			wantNotice(t, v, c.notice)
+			wantCauseOfFirstViolation(t, v, "stopped-after-restart", c.notice)
+
+			v, err = tryRestart(t, s, variation(t, c.mutant), c.fault+", by SIGKILL")
+			wantViolated(t, v, err)
+			wantNotice(t, v, "")
+
+			v, err = tryRestart(t, s, reference(t), c.fault)
+			wantViolated(t, v, err)
+			wantNotice(t, v, c.notice)
+		})
+	}
+}
+
+// At the moment "unanswered" the app gets the notice in place of its reply, and the commit survives the restart.
+func TestARestartKeepsTheMomentOfItsPoint(t *testing.T) {
+	s := borrowSession(t)
+	for moment, isCommitted := range map[string]bool{"before": false, "unanswered": true} {
+		v, err := tryRestart(t, s, reference(t), `restart postgres at app.0/postgres "commit" #1 `+moment)
+		wantViolated(t, v, err)
+		view := history.NewView(v.History)
+		rows := view.LatestReading(history.LedgerCommitted).Committed
+		hasRow := func(order string) bool {
+			return slices.ContainsFunc(rows, func(r history.Row) bool { return r.Order == order })
+		}
+		if hasRow("o1") != isCommitted || !hasRow("o3") || view.Answer("o1").Answer.Outcome == history.OK {
+			t.Errorf("%s: the rows are %v, and o1 was answered %+v", moment, rows, view.Answer("o1").Answer)
+		}
+		if !slices.ContainsFunc(v.History, func(e history.Event) bool {
+			return e.Wire != nil && e.Wire.Link == "app.0/postgres" && e.Wire.Notice != ""
+		}) {
+			t.Errorf("%s: the app got no notice", moment)
+		}
+	}
+}
+
+func TestATrialThatIsCancelledDuringADowntimeLeavesTheServersRunning(t *testing.T) {
+	s := borrowSession(t)
+	r, stack := prepareRun(t, s, reference(t)), serversOf(s).Stacks[0]
+	for name, addr := range map[string]string{"postgres": stack.Postgres.Addr(), "broker": stack.Broker.Addr()} {
+		ctx, cancel := context.WithCancel(t.Context())
+		go func() {
+			defer cancel()
+			for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+				conn, err := net.Dial("tcp", addr)
+				if err != nil {
+					return
+				}
+				conn.Close()
+			}
+		}()
+		_, err := r.Pool.Jobs[0].Execute(ctx, restartScenario(t, "restart "+name+" at clock 0s, for 1m"), nil, trial.Options{})
+		if cancel(); !errors.Is(err, context.Canceled) || stack.Check() != nil {
+			t.Fatalf("%s: the trial ended with %v, and the servers are in the state %v", name, err, stack.Check())
+		}
+	}
+	v, err := r.try(t.Context(), 0, restartScenario(t, `cut at relay.0/broker "publish" #1 before`))
+	wantViolated(t, v, err)
+}

@@ -1,0 +1,77 @@
+//go:build whole
+
+package e2e
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// testRestartsArePassed restarts a server under a reference: in order and by SIGKILL, at rest and at work.
+func testRestartsArePassed(t *testing.T, s *harness.Session, name, server string) {
+	target := findBuiltin(t, name).Target
+	for _, when := range []string{"clock 0s", `relay.0/broker "publish" #2 unanswered`} {
+		for _, by := range []string{"", ", by SIGKILL"} {
+			v, err := prepareRun(t, s, target).try(t.Context(), 0, restartScenario(t, "restart "+server+" at "+when+by))
+			wantViolated(t, v, err)
+		}
+	}
+}
+
+func TestTheReferencesPassRestarts(t *testing.T) {
+	for _, name := range []string{"polling", "cdc"} {
+		for _, server := range []string{"postgres", "broker"} {
+			t.Run(name+" "+server, func(t *testing.T) { testRestartsArePassed(t, borrowSession(t), name, server) })
+		}
+	}
+	t.Run("kafka", func(t *testing.T) { testRestartsArePassed(t, sessionOnBroker(t, "kafka"), "polling", "broker") })
+	t.Run("rabbitmq", func(t *testing.T) { testRestartsArePassed(t, sessionOnBroker(t, "rabbitmq"), "polling", "broker") })
+}
+
+// wantBlame checks that a trial accuses the target of nothing, and blames the setting.
+func wantBlame(t *testing.T, v triage.Trial, err error, setting string) {
+	t.Helper()
+	if j := v.Judgement; err != nil || j.Verdict != properties.UnknownResult || len(triage.ViolatedProperties(j)) > 0 || !strings.Contains(j.Blame, setting) {
+		t.Errorf("%v: the verdict is %s, and the blame %q\n%s", err, j.Verdict, j.Blame, judgementText(v))
+	}
+}
+
+func TestAMemoryStreamIsLostInARestart(t *testing.T) {
+	v, err := tryRestart(t, borrowSession(t), variation(t, "relay-has-a-memory-stream"), `restart broker at relay.0/postgres "update outbox" #2 after`)
+	// The consumers may stall too, because their subscriptions are gone with the stream.
+	if j := v.Judgement; err != nil || j.Verdict == properties.Pass || triage.Violates(j, properties.NoLostEvent) || !strings.Contains(j.Blame, "memory storage") {
+		t.Errorf("%v: the verdict is %s, and the blame %q\n%s", err, j.Verdict, j.Blame, judgementText(v))
+	}
+}
+
+func TestWhatRabbitMQLosesInARestart(t *testing.T) {
+	s := sessionOnBroker(t, "rabbitmq")
+	const withQueuedMessage = `restart broker at consumer.0/broker "deliver" #1 before`
+	v, err := tryRestart(t, s, variation(t, "relay-publishes-transient-messages"), withQueuedMessage)
+	wantBlame(t, v, err, "transient messages")
+	v, err = tryRestart(t, s, reference(t), withQueuedMessage)
+	wantViolated(t, v, err)
+	wantNotice(t, v, "320")
+
+	const withEmptyQueue = `restart broker at consumer.0/broker "ack" #1 after`
+	v, err = tryRestart(t, s, variation(t, "consumer-declares-its-queue-once"), withEmptyQueue)
+	wantViolated(t, v, err, properties.NoLostEvent)
+	wantCauseOfFirstViolation(t, v, "not-made-again", "the broker was shut down in order")
+	v, err = tryRestart(t, s, variation(t, "consumer-declares-its-queue-again"), withEmptyQueue)
+	wantViolated(t, v, err)
+}
+
+// Only an orderly shutdown answers the waiting pulls, so the mutant is its own twin under SIGKILL.
+func TestAWaitingPullIsToldOfTheShutdown(t *testing.T) {
+	const restart = `restart broker at relay.0/broker "publish" #2 before`
+	for fault, want := range map[string][]string{restart: {properties.NoStall}, restart + ", by SIGKILL": nil} {
+		t.Run(fault, func(t *testing.T) {
+			v, err := tryRestart(t, borrowSession(t), variation(t, "consumer-stops-at-server-shutdown"), fault)
+			wantViolated(t, v, err, want...)
+		})
+	}
+}

@@ -1,0 +1,102 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/sweep"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// errServer simulates a server's timeout.
+var errServer = errors.New("make the trial's stream: nats: timeout")
+
+// serverErrorJob is a job that returns errServer for some trials.
+type serverErrorJob struct {
+	sweep.Job
+	// hit selects those trials. n counts all trials so far.
+	hit  func(s scenario.Scenario, n int) bool
+	n    int
+	hits int
+}
+
+func (j *serverErrorJob) Execute(ctx context.Context, s scenario.Scenario, b *properties.Baseline, m trial.Options) (trial.Outcome, error) {
+	j.n++
+	if j.hit(s, j.n) {
+		j.hits++
+		return trial.Outcome{}, errServer
+	}
+	return j.Job.Execute(ctx, s, b, m)
+}
+
+// injectServerErrors makes the run's only job return errServer for the trials that hit selects.
+func injectServerErrors(r *run, hit func(s scenario.Scenario, n int) bool) *serverErrorJob {
+	j := &serverErrorJob{Job: r.Pool.Jobs[0], hit: hit}
+	r.Pool.Jobs = []sweep.Job{j}
+	return j
+}
+
+// killsOfPublish returns a run whose sweep only kills the relay at its first publish.
+func killsOfPublish(t *testing.T, target targets.Target) *run {
+	t.Helper()
+	r := prepareRun(t, borrowSession(t), target)
+	r.Options.Orders, r.Options.Faults, r.Options.PointFilter, r.Options.Depth = 1, []faults.Kind{faults.Kill}, `relay.0/broker "publish" #1`, harness.DepthSingle
+	return r
+}
+
+// If the broker dies in the middle of a run, the run ends with an error and the verdict is unknown.
+func TestADeadBrokerEndsTheRun(t *testing.T) {
+	takeTurn(t)
+	s, err := openSession(t.Context(), session.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
+		if err := s.Close(); err != nil {
+			t.Logf("close: %v", err) // the broker is dead
+		}
+	}()
+	killed := false
+	result, err := s.Run(t.Context(), reference(t), harness.Options{
+		Out: t.TempDir(), Orders: 1, Points: "relay.0/broker", Chain: 1,
+		Progress: func(p harness.Progress) {
+			if p.Phase == "sweep" && p.Done > 0 && !killed {
+				killed = true
+				if err := serversOf(s).Stacks[0].Broker.Kill(); err != nil {
+					t.Error(err)
+				}
+			}
+		},
+	})
+	if !killed {
+		t.Fatal("the sweep did not begin")
+	}
+	if err == nil || !strings.Contains(err.Error(), "not even one without a fault") {
+		t.Errorf("the run ended with %v", err)
+	}
+	if result.Verdict != properties.UnknownResult || result.Points.Exercised == 0 || len(result.Unreached) > 0 {
+		t.Errorf("the verdict is %s: %+v, %+v", result.Verdict, result.Points, result.Unreached)
+	}
+}
+
+// A server error in a random scenario leaves the run unknown.
+func TestAServerErrorIsNeverAPass(t *testing.T) {
+	r := killsOfPublish(t, reference(t))
+	r.Options.SkipSweep, r.Options.ExploreTrials, r.Options.Seed = true, 2, 1
+	injectServerErrors(r, func(s scenario.Scenario, _ int) bool { return len(s.AllFaults()) > 0 })
+	result, err := r.Execute(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.Verdict != properties.UnknownResult || !strings.Contains(strings.Join(result.Why, "\n"), errServer.Error()) {
+		t.Errorf("the verdict is %s: %v", result.Verdict, result.Why)
+	}
+}
