@@ -20,7 +20,7 @@ func claimsOneOwner(t targets.Target) bool { return slices.Contains(t.Claims, pr
 //
 // If the manifest has never asked for so many relays and claims nothing about them, they may be unable to run side by side,
 // for example because they need one port. The run is then only a try, of which nothing counts but a warning of one-owner.
-func runContest(ctx context.Context, r *Run) error {
+func (r *Run) runContest(ctx context.Context) error {
 	run := plan.Contest(r.Target.Ref, r.Target.Relays(trial.ContestRelays))
 	isOnlyTry := run.Scenario.Replicas > r.Target.Relays(0) && !claimsOneOwner(r.Target)
 	// A target without a broker has no one-owner to warn of.

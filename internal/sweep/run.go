@@ -150,7 +150,7 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 	allowsFaults := r.Recorder.allowsFaults()
 	// A claim is tested at either depth, and early. A mere warning must delay neither the first fault nor a quick run.
 	if allowsFaults && claimsOneOwner(r.Target) {
-		if err := runContest(ctx, r); err != nil || r.HasStoppedAtViolation() {
+		if err := r.runContest(ctx); err != nil || r.HasStoppedAtViolation() {
 			return err
 		}
 	}
@@ -160,7 +160,7 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 		}
 		r.Recorder.reportUnsweptRuns()
 		if !claimsOneOwner(r.Target) && !r.Options.Quick && !r.Budget.isUsedUp() {
-			if err := runContest(ctx, r); err != nil || r.HasStoppedAtViolation() {
+			if err := r.runContest(ctx); err != nil || r.HasStoppedAtViolation() {
 				return err
 			}
 		}

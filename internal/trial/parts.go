@@ -75,7 +75,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 			t.notes.ObserveWire(o)
 			t.recorder.Observe(o)
 			t.cluster.Observe(o)
-			j.poolerObstacles.watch(t, o)
+			t.observePooler(j.poolerObstacles, o)
 		},
 		OnFaultFired:   func(f wire.FiredFault) { t.nemesis.OnFaultFired(f) },
 		OnHoldReleased: func(f wire.FiredFault) { t.nemesis.OnHoldReleased(f) },

@@ -65,10 +65,10 @@ func (j *Job) whyPoolerNotApplicable(s scenario.Scenario) string {
 	return j.poolerObstacles.reasonFor(roles)
 }
 
-// watch keeps a trial from being judged once PgBouncer has turned a role away, because the role would then
+// observePooler keeps a trial from being judged once PgBouncer has turned a role away, because the role would then
 // look stuck. If the manifest has asked for the pooler, that is an error in the manifest.
-func (p *PoolerObstacles) watch(t *trial, o wire.Observation) {
-	refusal := p.observe(o)
+func (t *trial) observePooler(obstacles *PoolerObstacles, o wire.Observation) {
+	refusal := obstacles.observe(o)
 	if refusal == "" || t.isTurnedAway.Swap(true) {
 		return
 	}

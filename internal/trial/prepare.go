@@ -39,7 +39,7 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 			return &PreparationError{err}
 		}
 	}
-	if err := moveSequences(ctx, t.db, t.scenario.Sequences); err != nil {
+	if err := t.moveSequences(ctx); err != nil {
 		return err
 	}
 	if err := t.commitLog.Start(ctx); err != nil {
@@ -75,7 +75,7 @@ func (j *Job) runSetup(ctx context.Context, t *trial, out *Outcome) (err error) 
 	}()
 	s.createRemainingComponents(j)
 	s.recordHistoryHeader()
-	if err := s.runWithTargetProcesses(ctx, logs, setupTrial{s}.play); err != nil {
+	if err := s.runWithTargetProcesses(ctx, logs, s.playSetup); err != nil {
 		return err
 	}
 	t.instances.AdoptSetup(s.instances)
@@ -94,11 +94,8 @@ func setupNeedsProcesses(t targets.Target) bool {
 	return slices.ContainsFunc(t.Setup, func(s targets.SetupStep) bool { return s.SQL == "" })
 }
 
-// setupTrial is the trial that runs the setup steps.
-type setupTrial struct{ *trial }
-
-// play starts the roles, runs the steps, waits until their events are out, and shuts the roles down.
-func (t setupTrial) play(ctx context.Context) error {
+// playSetup starts the roles, runs the steps, waits until their events are out, and shuts the roles down.
+func (t *trial) playSetup(ctx context.Context) error {
 	steps := t.launcher.Target.Setup
 	if !setupNeedsProcesses(t.launcher.Target) {
 		if err := t.instances.RunSetup(ctx, steps, t.db.Connect); err != nil {
@@ -135,7 +132,7 @@ func (t setupTrial) play(ctx context.Context) error {
 
 // awaitSetupDrained waits until the events that the steps have caused are published and consumed. If they stay in the
 // outbox, a dry run goes on, because its order will show the reason.
-func (t setupTrial) awaitSetupDrained(ctx context.Context) error {
+func (t *trial) awaitSetupDrained(ctx context.Context) error {
 	since, step := t.recorder.Elapsed(), outlook.Wait
 	err := t.recorder.PollUntil(ctx, func() (bool, error) {
 		read := t.ledgers.Refresh

@@ -6,19 +6,19 @@ import (
 	"fmt"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 )
 
 // hasPlainSetup reports whether the scenario runs the target as its manifest describes it. Only then does a failure
 // without a fault point to a mistake in the manifest.
 func hasPlainSetup(s scenario.Scenario) bool { return s.Sequences == 0 && len(s.Pooler) == 0 }
 
-// moveSequences makes the database's sequences continue at n, unless n is 0.
-func moveSequences(ctx context.Context, db *postgres.Database, n int64) error {
+// moveSequences makes the database's sequences continue where the scenario says, if it does.
+func (t *trial) moveSequences(ctx context.Context) error {
+	n := t.scenario.Sequences
 	if n == 0 {
 		return nil
 	}
-	changed, err := db.ContinueSequencesAt(ctx, n)
+	changed, err := t.db.ContinueSequencesAt(ctx, n)
 	if err == nil && changed == 0 {
 		return errors.New(noSequenceReason(n))
 	}

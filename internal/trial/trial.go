@@ -142,7 +142,7 @@ func (t *trial) awaitReplicationSlotEvidence(ctx context.Context) error {
 		}
 	}
 	if slices.Contains(claims, properties.WALIsBounded) {
-		return t.drain.AwaitReplicationSlots(ctx, t.db, postgres.PrimaryOf(t.db).AdvanceWAL)
+		return t.drain.AwaitReplicationSlots(ctx, t.db, t.db.Primary().AdvanceWAL)
 	}
 	return nil
 }

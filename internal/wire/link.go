@@ -65,7 +65,7 @@ func (b *Board) Link(name faults.Link, upstream string, protocol Protocol) (addr
 func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Protocol) (addr string, err error) {
 	b.setupMu.Lock()
 	defer b.setupMu.Unlock()
-	l, err := addLink(b, name, listen, upstream, protocol)
+	l, err := b.addLink(name, listen, upstream, protocol)
 	if err != nil {
 		return "", err
 	}
@@ -79,7 +79,7 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 }
 
 // addLink creates a link whose proxy does not listen yet, and adds it to the Board.
-func addLink(b *Board, name faults.Link, listen, upstream string, protocol Protocol) (*link, error) {
+func (b *Board) addLink(name faults.Link, listen, upstream string, protocol Protocol) (*link, error) {
 	if name.Index == faults.Any || name.Role == "" || name.Server == "" {
 		return nil, fmt.Errorf("link %s: a proxy belongs to one instance and one server", name)
 	}
@@ -111,8 +111,8 @@ func addLink(b *Board, name faults.Link, listen, upstream string, protocol Proto
 type Entrance struct{ link *link }
 
 // NewEntrance adds a link to the Board. The parameter addr is the host:port at which the instance reaches the proxy.
-func NewEntrance(b *Board, name faults.Link, addr, upstream string, protocol Protocol) (Entrance, error) {
-	l, err := addLink(b, name, addr, upstream, protocol)
+func (b *Board) NewEntrance(name faults.Link, addr, upstream string, protocol Protocol) (Entrance, error) {
+	l, err := b.addLink(name, addr, upstream, protocol)
 	return Entrance{l}, err
 }
 

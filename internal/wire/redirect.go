@@ -12,7 +12,7 @@ type Redirection struct {
 
 // BeginRedirection makes each new connection to the server at the address wait in its proxy. The caller must call
 // [Redirection.Finish] once, and before [Board.Close].
-func BeginRedirection(b *Board, from string) *Redirection {
+func (b *Board) BeginRedirection(from string) *Redirection {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	r := &Redirection{board: b, from: from, redirected: make(chan struct{})}

@@ -10,32 +10,25 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// kindGuess finds out to which kind of destination a service sends its events.
-type kindGuess struct {
-	manifest      *manifest.Manifest
-	isKindGiven   func() bool
-	hasSeenBroker bool
-	// triedKinds are the final destinations that init has changed to.
-	triedKinds []brokers.Kind
-}
+// This file finds out to which kind of destination a service sends its events.
 
-func (g *kindGuess) destination() brokers.Descriptor { return brokers.Of(g.manifest.Broker.Kind) }
+func (in *Init) destination() brokers.Descriptor { return brokers.Of(in.Draft.Manifest.Broker.Kind) }
 
 // mayChangeKind reports whether the kind of destination is still a guess. A connection to a broker settles it. One to an
 // HTTP endpoint does not, because it may carry telemetry.
-func (g *kindGuess) mayChangeKind(attempts []isolate.Attempt) bool {
-	usesBroker := !g.destination().IsFinal && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
-	return g.manifest.Isolate && !g.hasSeenBroker && !g.isKindGiven() && !usesBroker
+func (in *Init) mayChangeKind(attempts []isolate.Attempt) bool {
+	usesBroker := !in.destination().IsFinal && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
+	return in.Draft.Manifest.Isolate && !in.hasSeenBroker && !in.isGiven[Broker.Key()] && !usesBroker
 }
 
 // refusedDestination returns a refused connection to another kind of destination: to a final one that has not been tried
 // if isFinal is true, and otherwise to a broker.
-func (g *kindGuess) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
+func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
 		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol })
-		return a.LedTo == "" && isKnown && d.IsFinal == isFinal && !slices.Contains(g.triedKinds, d.Kind)
+		return a.LedTo == "" && isKnown && d.IsFinal == isFinal && !slices.Contains(in.triedKinds, d.Kind)
 	})
-	if i < 0 || !g.mayChangeKind(attempts) {
+	if i < 0 || !in.mayChangeKind(attempts) {
 		return isolate.Attempt{}, false
 	}
 	return attempts[i], true
@@ -43,19 +36,19 @@ func (g *kindGuess) refusedDestination(attempts []isolate.Attempt, isFinal bool)
 
 // finalDestination returns the kind to try for a service whose events were not seen, and what suggests that kind. The
 // result why is empty if there is none.
-func (g *kindGuess) finalDestination(attempts []isolate.Attempt, f *Findings) (kind brokers.Kind, why string) {
-	if a, ok := g.refusedDestination(attempts, true); ok {
+func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind brokers.Kind, why string) {
+	if a, ok := in.refusedDestination(attempts, true); ok {
 		return brokers.Kind(a.Protocol), describeAttempt(a)
 	}
-	if f.Handlers.Value != "" && g.mayChangeKind(attempts) && g.manifest.Consumer == nil && !slices.Contains(g.triedKinds, brokers.None) {
+	if f.Handlers.Value != "" && in.mayChangeKind(attempts) && in.Draft.Manifest.Consumer == nil && !slices.Contains(in.triedKinds, brokers.None) {
 		return brokers.None, "The service sent no event anywhere, and added rows for each order after its commit."
 	}
 	return "", ""
 }
 
 // explainRefusedTLS adds the publisher's refused TLS handshakes to the failure, if the destination is or may be HTTP.
-func (g *kindGuess) explainRefusedTLS(f *Findings) {
-	if g.destination().Kind == brokers.HTTP || g.mayChangeKind(f.Attempts) {
+func (in *Init) explainRefusedTLS(f *Findings) {
+	if in.destination().Kind == brokers.HTTP || in.mayChangeKind(f.Attempts) {
 		f.Failure.What, f.Failure.Fix = diagnosis.WithPlainHTTPAdvice(f.Failure.What, f.Failure.Fix, f.refusedTLS)
 	}
 }

@@ -31,7 +31,6 @@ type Init struct {
 	Tell func(label, text string)
 	Ask  func(context.Context, Part) error
 
-	kindGuess
 	dir                string
 	isGiven            map[draft.Key]bool
 	givenEnv, foundEnv map[string]variable
@@ -41,6 +40,9 @@ type Init struct {
 	createsTopicsLate bool
 	untriedSchemas    []hints.Schema
 	untriedRelays     []hints.Proposal
+	hasSeenBroker     bool
+	// triedKinds are the final destinations that init has changed to.
+	triedKinds []brokers.Kind
 }
 
 // NewInit reads the hints in the service's folder. It starts nothing.
@@ -50,13 +52,11 @@ func NewInit(ctx context.Context, dir, name string) (*Init, error) {
 		return nil, err
 	}
 	folder, err := hints.Read(ctx, manifest.Folder(dir))
-	in := &Init{
+	return &Init{
 		Draft:  draft.Draft{Manifest: manifest.Manifest{Name: name, Relay: manifest.Relay{InApp: true}}, Notes: map[draft.Key][]string{}},
 		Folder: folder, dir: dir, untriedSchemas: folder.Schemas,
 		isGiven: map[draft.Key]bool{}, givenEnv: map[string]variable{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
-	}
-	in.kindGuess = kindGuess{manifest: &in.Draft.Manifest, isKindGiven: func() bool { return in.isGiven[Broker.Key()] }}
-	return in, err
+	}, err
 }
 
 // Prepare decides how the service reaches its servers. Call it after the user's parts are set.

@@ -79,7 +79,7 @@ func (c *Cluster) StartStandby(ctx context.Context, segment []faults.Fault) erro
 	if len(failovers) == 0 {
 		return nil
 	}
-	standby, err := postgres.StartStandby(ctx, c.DB)
+	standby, err := c.DB.StartStandby(ctx)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (c *Cluster) FailOver(ctx context.Context, f wire.FiredFault) error {
 	if c.next = nil; standby == nil {
 		return errors.New("the failover has no standby")
 	}
-	redirection := wire.BeginRedirection(c.Board, standby.PrimaryAddr())
+	redirection := c.Board.BeginRedirection(standby.PrimaryAddr())
 	defer redirection.Finish(standby.Addr())
 	if err := standby.DemotePrimary(ctx); err != nil {
 		return err

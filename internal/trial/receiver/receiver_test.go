@@ -32,7 +32,7 @@ func newBalancer(t *testing.T, handler http.HandlerFunc) (*Balancer, func() []st
 	}})
 	t.Cleanup(func() { _ = board.Close() })
 	b := &Balancer{}
-	link, err := wire.NewEntrance(board, faults.Consumer.Instance(0).To(faults.Broker), "", "", b.NewCodec)
+	link, err := board.NewEntrance(faults.Consumer.Instance(0).To(faults.Broker), "", "", b.NewCodec)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,7 @@ func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir st
 }
 
 // installConnectWorker installs Kafka Connect and Debezium, if they are the target's relay.
-func installConnectWorker(ctx context.Context, l *Launcher) (err error) {
+func (l *Launcher) installConnectWorker(ctx context.Context) (err error) {
 	if !l.Target.Relay.Debezium.IsSet() {
 		return nil
 	}

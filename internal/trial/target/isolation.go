@@ -38,7 +38,7 @@ type isolation struct {
 }
 
 // checkIsolation returns an error if the manifest has isolate, and this machine or its PostgreSQL does not allow that.
-func checkIsolation(ctx context.Context, l *Launcher) error {
+func (l *Launcher) checkIsolation(ctx context.Context) error {
 	if !l.Target.Isolate {
 		return nil
 	}
@@ -62,7 +62,7 @@ func (s *isolation) addProxy(board *wire.Board, name faults.Link, upstream strin
 	if addr = isolate.BrokerAddr; name.Server == faults.Postgres {
 		addr = isolate.PostgresAddr
 	}
-	s.entrances[name.Server], err = wire.NewEntrance(board, name, addr, upstream, protocol)
+	s.entrances[name.Server], err = board.NewEntrance(name, addr, upstream, protocol)
 	return addr, err
 }
 
@@ -158,7 +158,7 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 }
 
 // migrateInIsolation runs the migration command in a namespace that leads to PostgreSQL and to the side services.
-func migrateInIsolation(ctx context.Context, l *Launcher, a manifest.Addresses, spec proc.Spec) (err error) {
+func (l *Launcher) migrateInIsolation(ctx context.Context, a manifest.Addresses, spec proc.Spec) (err error) {
 	board := wire.New(wire.Options{Log: l.Log})
 	s := &isolation{launcher: l, name: spec.Name, entrances: map[faults.Server]wire.Entrance{}}
 	defer func() { err = errors.Join(err, board.Close(), s.close()) }()

@@ -12,7 +12,6 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
@@ -42,10 +41,10 @@ type Launcher struct {
 
 // Prepare builds the target's images and creates its schema in the template database.
 func (l *Launcher) Prepare(ctx context.Context) error {
-	if err := checkPoolerIsInstalled(l.PooledRoles(scenario.Scenario{})); err != nil {
+	if err := l.checkPoolerIsInstalled(); err != nil {
 		return err
 	}
-	if err := checkIsolation(ctx, l); err != nil {
+	if err := l.checkIsolation(ctx); err != nil {
 		return err
 	}
 	if err := l.PrepareImages(ctx); err != nil {
@@ -54,7 +53,7 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if err := l.Stack.Postgres.SetTemplate(ctx, l.createSchema); err != nil {
 		return fmt.Errorf("prepare the template database: %w", err)
 	}
-	return installConnectWorker(ctx, l)
+	return l.installConnectWorker(ctx)
 }
 
 // PrepareImages builds the images that are not built yet. It needs only the fields Target and Containers.

@@ -30,8 +30,9 @@ func (l *Launcher) IsPooledBy(s scenario.Scenario, role faults.Role) bool {
 	return slices.Contains(s.Pooler, role) || role == l.PublisherRole() && slices.Contains(s.Pooler, faults.Relay)
 }
 
-// checkPoolerIsInstalled returns an error if any roles need a pooler, and this machine lacks one.
-func checkPoolerIsInstalled(roles []faults.Role) error {
+// checkPoolerIsInstalled returns an error if the manifest asks for a pooler that this machine lacks.
+func (l *Launcher) checkPoolerIsInstalled() error {
+	roles := l.PooledRoles(scenario.Scenario{})
 	if len(roles) == 0 {
 		return nil
 	}

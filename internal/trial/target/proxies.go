@@ -64,7 +64,7 @@ func (g *Group) addLine(in *Instance, isPublisher bool, upstream string, protoco
 	if err != nil {
 		return "", err
 	}
-	entrance, err := wire.NewEntrance(g.Board, in.ID.To(faults.Broker), addr, upstream, protocol)
+	entrance, err := g.Board.NewEntrance(in.ID.To(faults.Broker), addr, upstream, protocol)
 	g.lines = append(g.lines, switchboard.Line{
 		Instance: in.ID, IsPublisher: isPublisher, Admit: func(client *net.TCPConn) { entrance.Admit(client, nil, nil) },
 		Process: func() *proc.Process {
@@ -80,7 +80,7 @@ func (g *Group) addLine(in *Instance, isPublisher bool, upstream string, protoco
 // address is one that refuses every connection.
 func (g *Group) addReceiver(in *Instance) (string, error) {
 	const nowhere = "127.0.0.1:0"
-	link, err := wire.NewEntrance(g.Board, in.ID.To(faults.Broker), nowhere, "", g.receivers.NewCodec)
+	link, err := g.Board.NewEntrance(in.ID.To(faults.Broker), nowhere, "", g.receivers.NewCodec)
 	g.receivers.Replicas = append(g.receivers.Replicas, receiver.Replica{Link: link, Dial: in.dial, IsReady: func() bool {
 		s := in.Status()
 		return s.IsRunning && s.IsStartupOver

@@ -96,7 +96,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string, services 
 		return err
 	}
 	if l.Target.Isolate {
-		return migrateInIsolation(ctx, l, a, s)
+		return l.migrateInIsolation(ctx, a, s)
 	}
 	return runCommand(ctx, StageSchema, s, migrationTimeout)
 }
@@ -139,17 +139,17 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string,
 	if err := app.isolation.open(ctx, app.Addresses, &app.Spec); err != nil {
 		return err
 	}
-	return runUntilReady(ctx, app)
+	return app.runUntilReady(ctx)
 }
 
 // runUntilReady runs the app until the app is ready. Nothing is recorded in a history.
-func runUntilReady(ctx context.Context, app *Instance) error {
-	s, probe, err := app.prepareStart()
+func (in *Instance) runUntilReady(ctx context.Context) error {
+	s, probe, err := in.prepareStart()
 	if err != nil {
 		return err
 	}
 	name := s.Name + ", to make the schema,"
-	process, err := startProcess(ctx, s, app.container)
+	process, err := startProcess(ctx, s, in.container)
 	if err != nil {
 		return cmp.Or[error](ctx.Err(), &TargetError{Stage: StageSchema, Instance: name, What: "does not start: " + err.Error(), Mend: "check app.start in the manifest"})
 	}
@@ -159,7 +159,7 @@ func runUntilReady(ctx context.Context, app *Instance) error {
 	}
 	waiting, stop := context.WithCancel(ctx)
 	defer stop()
-	ready := probe.awaitReady(waiting, process, app.ReadyTimeout, stop)
+	ready := probe.awaitReady(waiting, process, in.ReadyTimeout, stop)
 	exited := process.State().Exited
 	err = terminate(ctx, process)
 	if output != nil {
@@ -171,11 +171,11 @@ func runUntilReady(ctx context.Context, app *Instance) error {
 	case ready:
 		return nil
 	case exited:
-		what := fmt.Sprintf("%s before it was ready: the harness waited for %s", process.State(), app.describeProbe(probe))
+		what := fmt.Sprintf("%s before it was ready: the harness waited for %s", process.State(), in.describeProbe(probe))
 		e := &TargetError{Stage: StageSchema, Instance: name, What: what}
-		return cmp.Or[error](app.CheckPortFree(), app.isolation.explain(e.withLog(readProcessLog(s.LogPath))))
+		return cmp.Or[error](in.CheckPortFree(), in.isolation.explain(e.withLog(readProcessLog(s.LogPath))))
 	}
-	notReady := app.notReadyError(probe)
+	notReady := in.notReadyError(probe)
 	notReady.Stage, notReady.Instance = StageSchema, name
 	return notReady
 }

@@ -101,7 +101,7 @@ func (c *Conversation) addPublishEvent(ch *channel, x incompleteMessage) {
 		ch.publishCount++
 		p := pendingRequest{label: "publish", replyMethod: basicAck, successMeansStored: true, deliveryTag: ch.publishCount}
 		if x.isMandatory {
-			p.messageHash = hashMessage(c.messageHashSeed, x.message)
+			p.messageHash = c.hashMessage(x.message)
 		}
 		c.beginExchange(ch, p, x.message)
 		return

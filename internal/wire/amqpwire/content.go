@@ -125,7 +125,7 @@ func (c *Conversation) addIntermediateFrameEvent(ch *channel, m method) {
 // matchReturnedMessageToPublish finds the publish whose message the broker has sent back with basic.return. If several
 // publishes are identical, the oldest one is chosen, because the broker sends messages back in order.
 func (c *Conversation) matchReturnedMessageToPublish(ch *channel, x incompleteMessage) {
-	mark := hashMessage(c.messageHashSeed, x.message)
+	mark := c.hashMessage(x.message)
 	fits := func(p *pendingRequest) bool {
 		return p.channel == ch.number && p.messageHash == mark && p.returnReason == ""
 	}
@@ -141,9 +141,9 @@ func (c *Conversation) matchReturnedMessageToPublish(ch *channel, x incompleteMe
 
 // hashMessage returns a hash of a message's destination and the start of its body. The codec uses the hash for
 // messages that were published with the mandatory flag.
-func hashMessage(seed maphash.Seed, m *frame.Message) uint64 {
+func (c *Conversation) hashMessage(m *frame.Message) uint64 {
 	var h maphash.Hash
-	h.SetSeed(seed)
+	h.SetSeed(c.messageHashSeed)
 	for _, s := range []string{m.Subject, m.Key} {
 		_, _ = h.WriteString(s)
 		_ = h.WriteByte(0)

@@ -18,7 +18,7 @@ type Conversation struct {
 	// transactionCount is the number of transactions that have begun on all channels together.
 	transactionCount int
 	bufferedBytes    int          // buffered bytes of incomplete messages
-	messageHashSeed  maphash.Seed // the hash seed for [hashMessage]
+	messageHashSeed  maphash.Seed // the hash seed for [Conversation.hashMessage]
 	refusals         connectionRefusals
 	builtinConsumer  frame.BuiltinConsumer
 	// latestHeaderNeedsCopy is true from the header frame of a message that needs a blind copy until that frame is edited.

@@ -40,7 +40,7 @@ func (c *Conn) acquire(ctx context.Context) (conn *pgx.Conn, used bool, err erro
 }
 
 func (c *Conn) connect(ctx context.Context) (*pgx.Conn, error) {
-	config := c.database.primary().connConfigForDatabase(c.database.Name)
+	config := c.database.Primary().connConfigForDatabase(c.database.Name)
 	// Prepared statements would break when a target alters its tables during the trial.
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	// A manifest's query must not change the data that it reports on.

@@ -24,7 +24,7 @@ type Database struct {
 	cancelCleanup func()
 	conn          Conn
 	isDropped     atomic.Bool
-	promoted      atomic.Pointer[Server] // see [Database.primary]
+	promoted      atomic.Pointer[Server] // see [Database.Primary]
 	// ownTransactions has the ids (uint32) of the transactions in which the harness changed the target's rows.
 	ownTransactions sync.Map
 }
@@ -73,7 +73,7 @@ func databaseURL(user, password, addr, database string) string {
 
 // Connect opens a direct connection. The caller closes it.
 func (d *Database) Connect(ctx context.Context) (*pgx.Conn, error) {
-	return connect(ctx, d.primary().connConfigForDatabase(d.Name))
+	return connect(ctx, d.Primary().connConfigForDatabase(d.Name))
 }
 
 func connect(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
@@ -91,7 +91,7 @@ func (d *Database) Conn() *Conn { return &d.conn }
 // queryList runs a query whose $1 is the database's name, and scans the columns of each row into the fields of T,
 // in order. rowsDescription is the word for the rows in an error message.
 func queryList[T any](ctx context.Context, d *Database, rowsDescription, sql string, args ...any) (list []T, err error) {
-	err = d.primary().monitorConn.withConn(ctx, func(conn *pgx.Conn) error {
+	err = d.Primary().monitorConn.withConn(ctx, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, sql, append([]any{d.Name}, args...)...)
 		if err == nil {
 			list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[T])
@@ -132,7 +132,7 @@ func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 // through other sessions. Both lists contain process ids. A prepared transaction has no process id, and always
 // counts as one of the holders.
 func (d *Database) IsBlockedBy(ctx context.Context, waiters, holders []uint64) (waits bool, err error) {
-	err = d.primary().monitorConn.scanRow(ctx, `WITH RECURSIVE blocking (pid) AS (
+	err = d.Primary().monitorConn.scanRow(ctx, `WITH RECURSIVE blocking (pid) AS (
 			SELECT unnest(pg_blocking_pids(pid::int)) FROM unnest($1::bigint[]) AS waiting (pid)
 			UNION SELECT unnest(pg_blocking_pids(pid)) FROM blocking
 		) SELECT EXISTS (SELECT FROM blocking WHERE pid = 0 OR pid = ANY ($2::bigint[]))`, []any{waiters, holders}, &waits)

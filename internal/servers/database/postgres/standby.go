@@ -38,7 +38,7 @@ type Standby struct {
 	isDetached bool
 }
 
-// WhyNoStandby says why [StartStandby] cannot work on a managed server. The result is empty if it can.
+// WhyNoStandby says why [Database.StartStandby] cannot work on a managed server. The result is empty if it can.
 func (p *Server) WhyNoStandby() string {
 	c, isLocal := p.Managed.(*cluster)
 	if !isLocal {
@@ -50,20 +50,17 @@ func (p *Server) WhyNoStandby() string {
 	return ""
 }
 
-// primary returns the server that takes the database's writes. That is the job's server until a failover.
-func (d *Database) primary() *Server {
+// Primary returns the server that takes the database's writes. That is the job's server until a failover.
+func (d *Database) Primary() *Server {
 	if promoted := d.promoted.Load(); promoted != nil {
 		return promoted
 	}
 	return d.server
 }
 
-// PrimaryOf returns the server that takes the database's writes.
-func PrimaryOf(d *Database) *Server { return d.primary() }
-
 // StartStandby takes a base backup of the database's primary, and starts a standby on it. The caller must close the
 // standby before it drops the database.
-func StartStandby(ctx context.Context, d *Database) (*Standby, error) {
+func (d *Database) StartStandby(ctx context.Context) (*Standby, error) {
 	own, isLocal := d.server.Managed.(*cluster)
 	if !isLocal {
 		return nil, errors.New("a standby needs a PostgreSQL that outboxtest has started on this machine")
@@ -72,7 +69,7 @@ func StartStandby(ctx context.Context, d *Database) (*Standby, error) {
 	// The folder lies in that of the job's server, which the guard process removes.
 	c.Dir = filepath.Join(own.Dir, "standby-"+rand.Text()[:8])
 	c.dataDir = filepath.Join(c.Dir, "postgres")
-	s := &Standby{database: d, primary: d.primary(), cluster: c}
+	s := &Standby{database: d, primary: d.Primary(), cluster: c}
 	if err := s.start(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("start a standby of Postgres: %w", err), s.Close(context.WithoutCancel(ctx)))
 	}

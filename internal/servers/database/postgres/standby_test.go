@@ -13,7 +13,7 @@ import (
 // session opens a connection to the database's current primary, as a client of the target would, and runs the statements.
 func session(t *testing.T, db *Database, sql string) *pgx.Conn {
 	t.Helper()
-	conn, err := pgx.Connect(t.Context(), db.URL(db.primary().Addr()))
+	conn, err := pgx.Connect(t.Context(), db.URL(db.Primary().Addr()))
 	if err == nil {
 		t.Cleanup(func() { closeConn(conn) })
 		_, err = conn.Exec(t.Context(), sql)
@@ -48,7 +48,7 @@ func databaseWithStandby(t *testing.T, p *Server) (*Database, *Standby) {
 	must(t, db.WatchCommits(t.Context()))
 	write(t, db, "SELECT pg_create_logical_replication_slot('relay', 'test_decoding')")
 	write(t, db, "INSERT INTO orders (ref) VALUES ('before')")
-	s, err := StartStandby(t.Context(), db)
+	s, err := db.StartStandby(t.Context())
 	must(t, err)
 	t.Cleanup(func() {
 		must(t, s.Close(context.Background()))

@@ -51,5 +51,5 @@ func (d *Database) Checkpoint(ctx context.Context) (position int64, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("make a checkpoint: %w", err)
 	}
-	return d.primary().AdvanceWAL(ctx)
+	return d.Primary().AdvanceWAL(ctx)
 }
