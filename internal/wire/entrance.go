@@ -1,0 +1,70 @@
+package wire
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net"
+
+	"github.com/Shopify/toxiproxy/v2/stream"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
+
+// Entrance is a proxy without a listener. It serves an instance whose connections are accepted elsewhere, such as in its
+// network namespace. The proxy gets the instance's own sockets, so every fault acts on them as it does behind a listener.
+type Entrance struct{ link *link }
+
+// NewEntrance adds a link to the Board. The parameter addr is the host:port at which the instance reaches the proxy.
+func (b *Board) NewEntrance(name faults.Link, addr, upstream string, protocol Protocol) (Entrance, error) {
+	l, err := b.addLink(name, addr, upstream, protocol)
+	return Entrance{l}, err
+}
+
+// handedConn holds the two ends of a connection that came through an [Entrance].
+type handedConn struct {
+	client net.Conn
+	server io.Closer
+}
+
+func (h handedConn) close() { _, _ = h.client.Close(), h.server.Close() }
+
+// Admit connects a client to the server, and closes it in the end. The parameter firstBytes holds what has been read from
+// the client already. If wrap is not nil, the proxy talks to the server through its result.
+func (e Entrance) Admit(client *net.TCPConn, firstBytes []byte, wrap func(server net.Conn) io.ReadWriteCloser) {
+	l, b := e.link, e.link.board
+	b.mu.Lock()
+	upstream := l.awaitUpstream()
+	b.mu.Unlock()
+	socket, err := net.Dial("tcp", upstream)
+	if err != nil {
+		_ = client.Close() // as Toxiproxy does while the server is down
+		return
+	}
+	var server io.ReadWriteCloser = socket
+	if wrap != nil {
+		server = wrap(socket)
+	}
+	l.startHandedConn(client, firstBytes, server, upstream)
+}
+
+// Join puts the proxy between two ends that the harness itself holds, and closes both in the end. The link's codec must
+// be a [frame.Heartbeater], because such a connection has no socket that could be made silent.
+func (e Entrance) Join(client, server net.Conn) { e.link.startHandedConn(client, nil, server, "") }
+
+func (l *link) startHandedConn(client net.Conn, firstBytes []byte, server io.ReadWriteCloser, upstream string) {
+	b, handed := l.board, &handedConn{client, server}
+	b.setupMu.Lock() // the two directions of a connection must start one after the other, and not during Close
+	defer b.setupMu.Unlock()
+	b.mu.Lock()
+	l.latestHanded, l.proxy.Upstream = handed, upstream
+	isClosed := b.closed
+	b.mu.Unlock()
+	if isClosed {
+		handed.close()
+		return
+	}
+	name := fmt.Sprintf("%p", handed)
+	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"upstream", io.MultiReader(bytes.NewReader(firstBytes), client), server, stream.Upstream)
+	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"downstream", server, client, stream.Downstream)
+}
