@@ -2,12 +2,8 @@ package watch
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"strings"
 	"time"
-
-	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
@@ -15,33 +11,23 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 )
 
-// tablesSQL describes the target's tables. A partition is described as the table that it belongs to.
-const tablesSQL = `SELECT format('%I.%I', n.nspname, c.relname), format('%I.%I', rn.nspname, r.relname), r.relname,
-		(SELECT jsonb_object_agg(attname, quote_ident(attname)) FROM pg_attribute WHERE attrelid = r.oid AND attnum > 0),
-		ARRAY(SELECT attname::text FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey) WHERE indrelid = r.oid AND indisprimary),
-		ARRAY(SELECT attname::text FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey) WHERE indrelid = r.oid AND indisunique)
-	FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-		JOIN pg_class r ON r.oid = coalesce(pg_partition_root(c.oid), c.oid) JOIN pg_namespace rn ON rn.oid = r.relnamespace
-	WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^(pg_|information_schema$|outboxtest_)'`
-
 // readTables returns the target's tables by the names that the write-ahead log uses.
 func (w *watcher) readTables(ctx context.Context) (map[string]*infer.Table, error) {
-	rows, err := w.live.DB.Conn().Query(ctx, tablesSQL)
+	list, err := w.live.DB.Tables(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list the service's tables: %w", err)
+		return nil, err
 	}
 	tables := map[string]*infer.Table{}
-	var name, rootName, bareName string
-	var t infer.Table
-	_, err = pgx.ForEachRow(rows, []any{&name, &rootName, &bareName, &t.SQLByColumn, &t.Key, &t.Unique}, func() error {
-		if tables[rootName] == nil {
-			t.Name, t.IsPolled, t.IsWrittenByConsumer = strings.TrimPrefix(rootName, "public."), w.traffic.hasUse(w.live.Publisher, bareName, true), w.traffic.hasUse(faults.Consumer, bareName, false)
-			tables[rootName] = new(t)
+	for _, t := range list {
+		if tables[t.RootSQLName] == nil {
+			tables[t.RootSQLName] = &infer.Table{
+				Name: strings.TrimPrefix(t.RootSQLName, "public."), SQLByColumn: t.SQLByColumn, Key: t.Key, Unique: t.Unique,
+				IsPolled: w.traffic.hasUse(w.live.Publisher, t.RootName, true), IsWrittenByConsumer: w.traffic.hasUse(faults.Consumer, t.RootName, false),
+			}
 		}
-		tables[name], t = tables[rootName], infer.Table{}
-		return nil
-	})
-	return tables, err
+		tables[t.SQLName] = tables[t.RootSQLName]
+	}
+	return tables, nil
 }
 
 // read returns all that the service has committed and published so far.
@@ -72,18 +58,6 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 		}
 	}
 	return seen, err
-}
-
-// separateSequences gives each sequence a range of its own. Otherwise the first order, its outbox row and its version
-// would all be 1, and nothing would show which of them a message holds.
-func (w *watcher) separateSequences(ctx context.Context) error {
-	conn, err := w.live.DB.Connect(ctx)
-	if err != nil {
-		return err
-	}
-	_, err = conn.Exec(ctx, `SELECT setval(format('%I.%I', schemaname, sequencename), start) FROM
-		(SELECT *, 100000 * row_number() OVER () AS start FROM pg_sequences) s WHERE increment_by > 0 AND coalesce(last_value, start_value) < start AND max_value > 2 * start`)
-	return errors.Join(err, conn.Close(ctx))
 }
 
 // endLeases lets time pass in the database, so that a claim of the killed publisher does not delay the duplicate.

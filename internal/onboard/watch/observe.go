@@ -235,7 +235,7 @@ func (w *watcher) startRoles(ctx context.Context) error {
 	if err := w.runSetup(ctx); err != nil {
 		return err
 	}
-	return w.separateSequences(ctx)
+	return w.live.DB.SeparateSequences(ctx)
 }
 
 // startApp says early that the app listens on another port than the request's. That ends nothing, because a port for

@@ -105,7 +105,7 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 		return err
 	}
 	if hasUnnamedUpdate(reading.Commits) {
-		keys, err := c.readPrimaryKeys(ctx)
+		keys, err := c.DB.PrimaryKeys(ctx)
 		if err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
@@ -13,16 +12,6 @@ func hasUnnamedUpdate(commits []history.Commit) bool {
 	return slices.ContainsFunc(commits, func(c history.Commit) bool {
 		return slices.ContainsFunc(c.Others, func(r history.Changed) bool { return r.Kind == history.ChangeUpdate })
 	})
-}
-
-// readPrimaryKeys returns the columns of each table's primary key, by the table's name without its schema.
-func (c *CommitLog) readPrimaryKeys(ctx context.Context) (columnsByTable map[string][]string, err error) {
-	const query = `SELECT jsonb_object_agg(relname, ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (indkey)))
-		FROM pg_index JOIN pg_class ON pg_class.oid = indrelid WHERE indisprimary AND relnamespace::regnamespace::text !~ '^pg_'`
-	if err := c.DB.Conn().QueryRow(ctx, query).Scan(&columnsByTable); err != nil {
-		return nil, fmt.Errorf("list the primary keys: %w", err)
-	}
-	return columnsByTable, nil
 }
 
 // attributeUpdates sets [history.Changed.AddedWith]. Many outbox rows hold only the id of the order's row, and not the

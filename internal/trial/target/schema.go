@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/roles"
 	"github.com/outboxtest/outboxtest/internal/trial/wait"
@@ -202,9 +203,7 @@ func terminate(ctx context.Context, p Process) error {
 func awaitOtherConnectionsClosed(ctx context.Context, conn *pgx.Conn) error {
 	begin := time.Now()
 	for {
-		others := 0
-		err := conn.QueryRow(ctx, `SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()
-			AND pid <> pg_backend_pid() AND backend_type IN ('client backend', 'walsender')`).Scan(&others)
+		others, err := postgres.CountOtherSessions(ctx, conn)
 		if err != nil {
 			return fmt.Errorf("look for connections of the program that made the schema: %w", err)
 		}

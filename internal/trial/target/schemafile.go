@@ -9,19 +9,16 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial/sqlfile"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// restoreSearchPathSQL undoes the first line of a dump, which would leave the later files without a schema. Other
-// settings of a file still hold for the later files.
-const restoreSearchPathSQL = `DO $$ BEGIN IF pg_catalog.current_setting('search_path') IN ('', '""') THEN RESET search_path; END IF; END $$`
-
 // applySchemaFile applies the target's schema file i.
 func applySchemaFile(ctx context.Context, conn *pgx.Conn, t targets.Target, i int) error {
-	var roles []string
-	if err := conn.QueryRow(ctx, `SELECT array_agg(rolname::text) FROM pg_catalog.pg_roles`).Scan(&roles); err != nil {
-		return fmt.Errorf("list the roles of PostgreSQL: %w", err)
+	roles, err := postgres.ListRoles(ctx, conn)
+	if err != nil {
+		return err
 	}
 	parts, problem := sqlfile.Parts(t.SchemaSQL[i], roles)
 	if problem != nil {
@@ -32,10 +29,7 @@ func applySchemaFile(ctx context.Context, conn *pgx.Conn, t targets.Target, i in
 			return schemaFileError(t, i, problemOfRejectedSQL(err, part.Offset))
 		}
 	}
-	if _, err := conn.Exec(ctx, restoreSearchPathSQL); err != nil {
-		return fmt.Errorf("restore the search path after a schema file: %w", err)
-	}
-	return nil
+	return postgres.RestoreSearchPath(ctx, conn)
 }
 
 // problemOfRejectedSQL describes an error for the part of a file that begins after so many characters. The position is 0 if

@@ -142,15 +142,6 @@ const tableAndChildTablesSQL = `WITH RECURSIVE family (oid) AS (
 		UNION SELECT inhrelid FROM pg_inherits JOIN family ON inhparent = oid
 	) `
 
-// TableAndChildTables returns the names of a table, of its partitions and of the tables that inherit from it. In the
-// write-ahead log, a row of the table can appear under any of these names.
-func (d *Database) TableAndChildTables(ctx context.Context, table string) (names []string, err error) {
-	if err := d.Conn().QueryRow(ctx, tableAndChildTablesSQL+"SELECT array_agg(relname::text) FROM family JOIN pg_class USING (oid)", table).Scan(&names); err != nil {
-		return nil, fmt.Errorf("list the partitions of %s: %w", table, err)
-	}
-	return names, nil
-}
-
 var (
 	// decodedRowPattern matches a row as test_decoding prints it. A value may contain line breaks.
 	decodedRowPattern = regexp.MustCompile(`(?s)^table (.+?): (INSERT|UPDATE|DELETE|TRUNCATE): (.*)$`)

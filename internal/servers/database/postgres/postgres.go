@@ -2,8 +2,8 @@
 //
 // [Start] starts a managed server (from local binaries, in a container, or from downloaded binaries) or connects
 // to an external one. [Server.SetTemplate] applies the target's schema once, and [Server.NewDatabase] returns a
-// copy. A [Database] reports its sessions, commits and replication slots on direct connections, which do not pass
-// a trial's proxies.
+// copy. A [Database] reports its tables, sessions, commits and replication slots on direct connections, which do not
+// pass a trial's proxies. A [Standby] can take the server's place, and leaves a [DemotedPrimary] behind.
 package postgres
 
 import (

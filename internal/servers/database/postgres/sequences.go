@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -58,4 +59,16 @@ func (d *Database) ContinueSequencesAt(ctx context.Context, n int64) (changed in
 		}
 	}
 	return len(list), nil
+}
+
+// SeparateSequences gives each sequence a range of its own. Otherwise the first order, its outbox row and its version
+// would all be 1, and nothing would show which of them a message holds.
+func (d *Database) SeparateSequences(ctx context.Context) error {
+	conn, err := d.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = conn.Exec(ctx, `SELECT setval(format('%I.%I', schemaname, sequencename), start) FROM
+		(SELECT *, 100000 * row_number() OVER () AS start FROM pg_sequences) s WHERE increment_by > 0 AND coalesce(last_value, start_value) < start AND max_value > 2 * start`)
+	return errors.Join(err, conn.Close(ctx))
 }
