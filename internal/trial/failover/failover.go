@@ -11,7 +11,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/servers/database/demoted"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -57,11 +56,7 @@ func (c *Cluster) PrepareDatabase(ctx context.Context, all []faults.Fault) error
 		return nil
 	}
 	c.isPrepared = true
-	conn, err := c.DB.Connect(ctx)
-	if err != nil {
-		return err
-	}
-	return errors.Join(demoted.Prepare(ctx, conn), conn.Close(ctx))
+	return c.DB.PrepareFailover(ctx)
 }
 
 // Observe is called by the proxies, under their lock.

@@ -16,7 +16,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
-	"github.com/outboxtest/outboxtest/internal/servers/database/demoted"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
 
@@ -26,7 +25,7 @@ const baseBackupProgram = "pg_basebackup"
 // the trial, so the job keeps its own server. It is not safe for concurrent use.
 type Standby struct {
 	// OldPrimary is set by [Standby.DemotePrimary].
-	OldPrimary *demoted.Primary
+	OldPrimary *DemotedPrimary
 
 	database *Database
 	primary  *Server
@@ -231,7 +230,7 @@ func (s *Standby) copyFile(names ...string) error {
 // DemotePrimary makes the primary read-only, and detaches the standby if it is still following. The primary's clients
 // may go on when it returns.
 func (s *Standby) DemotePrimary(ctx context.Context) (err error) {
-	if s.OldPrimary, err = demoted.Demote(ctx, s.primary.connConfigForDatabase(s.database.Name)); err != nil {
+	if s.OldPrimary, err = demote(ctx, s.primary.connConfigForDatabase(s.database.Name)); err != nil {
 		return err
 	}
 	if err := errors.Join(s.OldPrimary.EndReplication(ctx), s.Detach(ctx)); err != nil {
@@ -241,7 +240,7 @@ func (s *Standby) DemotePrimary(ctx context.Context) (err error) {
 	if err := rollBackPrepared(ctx, s.primary.config, s.database.Name); err != nil {
 		return fmt.Errorf("roll back the prepared transactions of the old primary: %w", err)
 	}
-	if err := s.OldPrimary.ClaimRecovery(ctx); err != nil {
+	if err := s.OldPrimary.claimRecovery(ctx); err != nil {
 		return err
 	}
 	_, err = s.flushPrimary(ctx) // so that [Database.Commits] shows all that the standby lacks
@@ -310,7 +309,7 @@ func (s *Standby) advanceSlots(ctx context.Context) error {
 func (s *Standby) Close(ctx context.Context) (err error) {
 	s.database.promoted.Store(s.primary)
 	if s.OldPrimary != nil {
-		err = s.OldPrimary.Restore(ctx)
+		err = s.OldPrimary.restore(ctx)
 	}
 	if s.server != nil {
 		err = errors.Join(err, s.server.Close())

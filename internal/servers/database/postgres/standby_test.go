@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/outboxtest/outboxtest/internal/servers/database/demoted"
 )
 
 // session opens a connection to the database's current primary, as a client of the target would, and runs the statements.
@@ -44,7 +42,7 @@ const refsSQL = "SELECT string_agg(ref, ' ' ORDER BY id) FROM orders"
 // databaseWithStandby has an order and a slot from before the base backup, and an order from after it.
 func databaseWithStandby(t *testing.T, p *Server) (*Database, *Standby) {
 	db := freshDatabase(t, p)
-	must(t, demoted.Prepare(t.Context(), session(t, db, "")))
+	must(t, db.PrepareFailover(t.Context()))
 	must(t, db.WatchCommits(t.Context()))
 	write(t, db, "SELECT pg_create_logical_replication_slot('relay', 'test_decoding')")
 	write(t, db, "INSERT INTO orders (ref) VALUES ('before')")

@@ -10,7 +10,6 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/outboxtest/outboxtest/internal/servers/destination/amqpheader"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
@@ -94,7 +93,7 @@ func asError(err *amqp.Error) error {
 }
 
 func handleDelivery(ctx context.Context, d amqp.Delivery, sub broker.Subscription) error {
-	m := broker.Message{Topic: cmp.Or(d.Exchange, d.RoutingKey), Key: d.RoutingKey, Header: amqpheader.OfDelivery(d), Data: d.Body}
+	m := broker.Message{Topic: cmp.Or(d.Exchange, d.RoutingKey), Key: d.RoutingKey, Header: headerOfDelivery(d), Data: d.Body}
 	if sub.HandleMessage(ctx, m) == nil {
 		if err := d.Ack(false); err != nil {
 			return fmt.Errorf("ack: %w", err)

@@ -6,7 +6,6 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/outboxtest/outboxtest/internal/servers/destination/amqpheader"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
 
@@ -36,5 +35,5 @@ func headerOf(properties amqp.Table) map[string][]string {
 	if seconds, ok := rest["timestamp"].(int32); ok {
 		rest["timestamp"] = time.Unix(int64(uint32(seconds)), 0) // a trace message keeps only 32 bits of each number
 	}
-	return amqpheader.Of(rest, own)
+	return mergeIntoHeader(rest, own)
 }

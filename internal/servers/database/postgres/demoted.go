@@ -1,9 +1,4 @@
-// Package demoted makes a running PostgreSQL primary behave as a former primary does after a failover, without closing
-// the connections to it. It refuses every write with the error 25006, and it shows the rows of the new primary.
-//
-// PostgreSQL can become a real standby only by a restart. In production, clients keep such connections because a
-// proxy or a stale DNS entry hides that restart from them.
-package demoted
+package postgres
 
 import (
 	"context"
@@ -21,26 +16,26 @@ import (
 // harness marks a demoted server. It also queues a deferred trigger that looks again during the commit. A standby has
 // the triggers too, but not the lock.
 //
-// Both locks have lockKey as their first key. The second key is 0 for the harness's mark, and 1 for the lock that a
+// Both locks have failoverLockKey as their first key. The second key is 0 for the harness's mark, and 1 for the lock that a
 // transaction holds from its last look until its commit is complete.
 const (
-	lockKey  = "1868722293"
-	locksSQL = `pg_catalog.pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND classid = ` + lockKey + ` AND pid IS NOT NULL`
+	failoverLockKey  = "1868722293"
+	failoverLocksSQL = `pg_catalog.pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND classid = ` + failoverLockKey + ` AND pid IS NOT NULL`
 
 	// targetTablesSQL selects the target's tables as c.
 	targetTablesSQL = `pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace
 		WHERE nspname !~ '^pg_' AND nspname NOT IN ('information_schema', 'outboxtest_gate', 'outboxtest_failover')
 			AND NOT EXISTS (SELECT FROM pg_catalog.pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')`
 
-	prepareSQL = `CREATE SCHEMA outboxtest_failover;
+	prepareFailoverSQL = `CREATE SCHEMA outboxtest_failover;
 		CREATE UNLOGGED TABLE outboxtest_failover.writes ();
 		CREATE FUNCTION outboxtest_failover.refuse_if_demoted(command text) RETURNS void LANGUAGE plpgsql AS $$ BEGIN
-			IF EXISTS (SELECT FROM ` + locksSQL + ` AND objid = 0) THEN
+			IF EXISTS (SELECT FROM ` + failoverLocksSQL + ` AND objid = 0) THEN
 				RAISE read_only_sql_transaction USING MESSAGE = 'cannot execute ' || command || ' in a read-only transaction';
 			END IF;
 		END $$;
 		CREATE FUNCTION outboxtest_failover.check_commit() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
-			PERFORM pg_advisory_xact_lock_shared(` + lockKey + `, 1);
+			PERFORM pg_advisory_xact_lock_shared(` + failoverLockKey + `, 1);
 			PERFORM outboxtest_failover.refuse_if_demoted('COMMIT');
 			RETURN NULL;
 		END $$;
@@ -81,34 +76,43 @@ const (
 		GRANT USAGE ON SCHEMA outboxtest_failover TO PUBLIC`
 )
 
-const pollInterval = 2 * time.Millisecond
+const demotionPollInterval = 2 * time.Millisecond
 
-// Prepare adds the triggers that [Demote] needs to the connected database. They refuse nothing until then. No client
-// may be at work yet, because adding a trigger locks its table.
-func Prepare(ctx context.Context, conn *pgx.Conn) error {
-	if _, err := conn.Exec(ctx, prepareSQL); err != nil {
+// PrepareFailover adds the triggers that a [DemotedPrimary] needs. They refuse nothing until the failover. No client may
+// be at work yet, because adding a trigger locks its table.
+func (d *Database) PrepareFailover(ctx context.Context) error {
+	conn, err := d.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeConn(conn)
+	if _, err := conn.Exec(ctx, prepareFailoverSQL); err != nil {
 		return fmt.Errorf("prepare the database for a failover: %w", err)
 	}
 	return nil
 }
 
-// Primary is a former primary. It is not safe for concurrent use.
-type Primary struct {
+// DemotedPrimary is a running server that behaves as a former primary does after a failover, and keeps its connections. It
+// refuses every write with the error 25006, and it shows the rows of the new primary. It is not safe for concurrent use.
+//
+// PostgreSQL can become a real standby only by a restart. In production, clients keep such connections because a
+// proxy or a stale DNS entry hides that restart from them.
+type DemotedPrimary struct {
 	config *pgx.ConnConfig
 	// conn holds the lock that marks the server. Its own statements fire no trigger.
 	conn *pgx.Conn
-	// digestByTable says what each table holds, as far as [Primary.CatchUpWith] has seen.
-	digestByTable map[string]digest
+	// digestByTable says what each table holds, as far as [DemotedPrimary.CatchUpWith] has seen.
+	digestByTable map[string]tableDigest
 	lastSnapshot  string
 }
 
-// Demote makes the server read-only. When it returns, no transaction of the database can commit a write any more. The
+// demote makes the server read-only. When it returns, no transaction of the database can commit a write any more. The
 // configuration must lead to a prepared database, and turn default_transaction_read_only off. The caller must
-// call [Primary.Restore], also after an error.
-func Demote(ctx context.Context, config *pgx.ConnConfig) (p *Primary, err error) {
-	p = &Primary{config: config, digestByTable: map[string]digest{}}
+// call [DemotedPrimary.restore], also after an error.
+func demote(ctx context.Context, config *pgx.ConnConfig) (p *DemotedPrimary, err error) {
+	p = &DemotedPrimary{config: config, digestByTable: map[string]tableDigest{}}
 	if p.conn, err = pgx.ConnectConfig(ctx, config); err == nil {
-		_, err = p.conn.Exec(ctx, "SET session_replication_role = replica; SET lock_timeout = '5s'; SELECT pg_advisory_lock("+lockKey+", 0)")
+		_, err = p.conn.Exec(ctx, "SET session_replication_role = replica; SET lock_timeout = '5s'; SELECT pg_advisory_lock("+failoverLockKey+", 0)")
 	}
 	if err == nil {
 		err = alterSystem(ctx, p.conn, "SET default_transaction_read_only = on")
@@ -124,42 +128,42 @@ func Demote(ctx context.Context, config *pgx.ConnConfig) (p *Primary, err error)
 
 // awaitLastCommits waits for the transactions that passed the deferred trigger before the server was marked. It ends a
 // session that has stopped there to wait for something else, because that session could commit at any later time.
-func (p *Primary) awaitLastCommits(ctx context.Context) error {
+func (p *DemotedPrimary) awaitLastCommits(ctx context.Context) error {
 	for {
 		var waiting []int32
 		var committing int
 		err := p.conn.QueryRow(ctx, "SELECT array_agg(pid) FROM pg_stat_activity WHERE wait_event_type IN ('Client', 'Lock', 'Timeout')").Scan(&waiting)
 		if err == nil {
-			err = p.conn.QueryRow(ctx, "SELECT count(CASE WHEN pid = ANY ($1) THEN pg_terminate_backend(pid) ELSE true END) FROM "+locksSQL+" AND objid = 1", waiting).Scan(&committing)
+			err = p.conn.QueryRow(ctx, "SELECT count(CASE WHEN pid = ANY ($1) THEN pg_terminate_backend(pid) ELSE true END) FROM "+failoverLocksSQL+" AND objid = 1", waiting).Scan(&committing)
 		}
 		if err != nil || committing == 0 {
 			return err
 		}
-		if err := server.Sleep(ctx, pollInterval); err != nil {
+		if err := server.Sleep(ctx, demotionPollInterval); err != nil {
 			return err
 		}
 	}
 }
 
 // EndReplication ends the database's replication connections, which a standby cannot serve.
-func (p *Primary) EndReplication(ctx context.Context) error {
+func (p *DemotedPrimary) EndReplication(ctx context.Context) error {
 	if _, err := p.conn.Exec(ctx, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'walsender' AND datname = current_database()"); err != nil {
 		return fmt.Errorf("end the replication connections of the old primary: %w", err)
 	}
 	return nil
 }
 
-// ClaimRecovery makes the server tell its clients that it is a standby. No real standby may follow it any more, because
+// claimRecovery makes the server tell its clients that it is a standby. No real standby may follow it any more, because
 // that one would get the change too.
-func (p *Primary) ClaimRecovery(ctx context.Context) error {
+func (p *DemotedPrimary) claimRecovery(ctx context.Context) error {
 	if _, err := p.conn.Exec(ctx, claimRecoverySQL); err != nil {
 		return fmt.Errorf("make the old primary report that it is in recovery: %w", err)
 	}
 	return nil
 }
 
-// Restore makes the server writable again, for other databases. The demoted database is only good for dropping.
-func (p *Primary) Restore(ctx context.Context) error {
+// restore makes the server writable again, for other databases. The demoted database is only good for dropping.
+func (p *DemotedPrimary) restore(ctx context.Context) error {
 	if p.conn == nil {
 		return nil
 	}
@@ -182,7 +186,7 @@ func alterSystem(ctx context.Context, conn *pgx.Conn, change string) error {
 	var loadedAt time.Time
 	err := conn.QueryRow(ctx, "SELECT pg_conf_load_time() FROM pg_reload_conf()").Scan(&loadedAt)
 	for isLoaded := false; err == nil && !isLoaded; {
-		if err = server.Sleep(ctx, pollInterval); err == nil {
+		if err = server.Sleep(ctx, demotionPollInterval); err == nil {
 			err = conn.QueryRow(ctx, "SELECT pg_conf_load_time() <> $1", loadedAt).Scan(&isLoaded)
 		}
 	}

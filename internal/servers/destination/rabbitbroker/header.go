@@ -1,7 +1,4 @@
-// Package amqpheader converts the properties and headers of a RabbitMQ message into a map from names to text
-// values. The proxy's AMQP decoder produces the same map. So a manifest's rules find the same values in a proxy,
-// in the broker's log and in a consumer.
-package amqpheader
+package rabbitbroker
 
 import (
 	"fmt"
@@ -13,11 +10,14 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 )
 
-// Of returns the headers of a message together with its non-empty properties, which get their AMQP names
+// mergeIntoHeader returns the headers of a message together with its non-empty properties, which get their AMQP names
 // (message-id). If a header and a property have the same name, the header wins. A field of a nested table is named
 // "table.field". An array becomes several values under one name. The result is nil if the message has no headers
 // and no properties.
-func Of(properties map[string]any, headers amqp.Table) map[string][]string {
+//
+// The proxy's AMQP decoder produces the same map. So a manifest's rules find the same values in a proxy, in the
+// broker's log and in a consumer.
+func mergeIntoHeader(properties map[string]any, headers amqp.Table) map[string][]string {
 	h := map[string][]string{}
 	addTableToHeader(h, "", headers)
 	for name, value := range properties {
@@ -32,8 +32,8 @@ func Of(properties map[string]any, headers amqp.Table) map[string][]string {
 	return h
 }
 
-// OfDelivery is [Of] for a message that a consumer has received.
-func OfDelivery(d amqp.Delivery) map[string][]string {
+// headerOfDelivery is [mergeIntoHeader] for a message that a consumer has received.
+func headerOfDelivery(d amqp.Delivery) map[string][]string {
 	properties := map[string]any{
 		"content-type": d.ContentType, "content-encoding": d.ContentEncoding, "correlation-id": d.CorrelationId, "reply-to": d.ReplyTo,
 		"expiration": d.Expiration, "message-id": d.MessageId, "type": d.Type, "user-id": d.UserId, "app-id": d.AppId,
@@ -49,7 +49,7 @@ func OfDelivery(d amqp.Delivery) map[string][]string {
 	if !d.Timestamp.IsZero() {
 		properties["timestamp"] = d.Timestamp
 	}
-	return Of(properties, d.Headers)
+	return mergeIntoHeader(properties, d.Headers)
 }
 
 func addTableToHeader(h map[string][]string, prefix string, fields amqp.Table) {

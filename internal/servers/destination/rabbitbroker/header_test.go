@@ -1,4 +1,4 @@
-package amqpheader
+package rabbitbroker
 
 import (
 	"reflect"
@@ -8,7 +8,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 )
 
-func TestOfDelivery(t *testing.T) {
+func TestHeaderOfDelivery(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.FixedZone("", 3600))
 	for name, c := range map[string]struct {
 		d    amqp.Delivery
@@ -32,7 +32,7 @@ func TestOfDelivery(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := OfDelivery(c.d); !reflect.DeepEqual(got, c.want) {
+			if got := headerOfDelivery(c.d); !reflect.DeepEqual(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
@@ -41,7 +41,7 @@ func TestOfDelivery(t *testing.T) {
 
 // The broker's own trace of a message names its properties with underscores.
 func TestOfTrace(t *testing.T) {
-	got := Of(map[string]any{"message_id": "m1", "priority": uint8(0)}, amqp.Table{"try": int64(2)})
+	got := mergeIntoHeader(map[string]any{"message_id": "m1", "priority": uint8(0)}, amqp.Table{"try": int64(2)})
 	if want := map[string][]string{"message-id": {"m1"}, "priority": {"0"}, "try": {"2"}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

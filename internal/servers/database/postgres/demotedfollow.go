@@ -1,4 +1,4 @@
-package demoted
+package postgres
 
 import (
 	"bytes"
@@ -11,16 +11,16 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-type digest [sha256.Size]byte
+type tableDigest [sha256.Size]byte
 
-// A publication that lacks a replica identity would refuse the deletes of [Primary.CatchUpWith].
+// A publication that lacks a replica identity would refuse the deletes of [DemotedPrimary.CatchUpWith].
 const dropPublicationsSQL = `DO $$ DECLARE publication name; BEGIN
 	FOR publication IN SELECT pubname FROM pg_publication LOOP EXECUTE format('DROP PUBLICATION %I', publication); END LOOP;
 END $$`
 
 // CatchUpWith gives the tables the rows that they have on the new primary, in one transaction. A poll on an old
 // connection then finds new rows, as it does on a standby, and learns of the failover when it writes.
-func (p *Primary) CatchUpWith(ctx context.Context, newPrimary *pgx.Conn) error {
+func (p *DemotedPrimary) CatchUpWith(ctx context.Context, newPrimary *pgx.Conn) error {
 	err := pgx.BeginTxFunc(ctx, newPrimary, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(pgx.Tx) error {
 		var snapshot string
 		var nextID int64
@@ -44,23 +44,23 @@ func (p *Primary) CatchUpWith(ctx context.Context, newPrimary *pgx.Conn) error {
 
 // skipTransactionIDs uses up the ids below next. Some relays read only the rows whose stored transaction id is below
 // that of every running transaction.
-func (p *Primary) skipTransactionIDs(ctx context.Context, next int64) (err error) {
+func (p *DemotedPrimary) skipTransactionIDs(ctx context.Context, next int64) (err error) {
 	for id := int64(0); id < next && err == nil; {
 		err = p.conn.QueryRow(ctx, "SELECT txid_current()").Scan(&id)
 	}
 	return err
 }
 
-func (p *Primary) copyChangedTables(ctx context.Context, newPrimary *pgx.Conn) error {
-	own, err := listTables(ctx, p.conn)
+func (p *DemotedPrimary) copyChangedTables(ctx context.Context, newPrimary *pgx.Conn) error {
+	own, err := listTablesWithRows(ctx, p.conn)
 	if err != nil {
 		return err
 	}
-	others, err := listTables(ctx, newPrimary)
+	others, err := listTablesWithRows(ctx, newPrimary)
 	if err != nil {
 		return err
 	}
-	copied := map[string]digest{}
+	copied := map[string]tableDigest{}
 	err = pgx.BeginFunc(ctx, p.conn, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, dropPublicationsSQL); err != nil {
 			return err
@@ -80,7 +80,7 @@ func (p *Primary) copyChangedTables(ctx context.Context, newPrimary *pgx.Conn) e
 
 // copyTableIfChanged leaves an unchanged table alone, because a transaction from before the failover may still have a
 // lock on one of its rows. It returns the digest of the table's rows.
-func (p *Primary) copyTableIfChanged(ctx context.Context, newPrimary *pgx.Conn, table string) (digest, error) {
+func (p *DemotedPrimary) copyTableIfChanged(ctx context.Context, newPrimary *pgx.Conn, table string) (tableDigest, error) {
 	has, isKnown := p.digestByTable[table]
 	if !isKnown {
 		rows, err := readTable(ctx, p.conn, table)
@@ -105,8 +105,8 @@ func readTable(ctx context.Context, conn *pgx.Conn, table string) ([]byte, error
 	return rows.Bytes(), err
 }
 
-// listTables returns the quoted names of the target's tables that hold rows.
-func listTables(ctx context.Context, conn *pgx.Conn) (names []string, err error) {
+// listTablesWithRows returns the quoted names of the target's tables that hold rows.
+func listTablesWithRows(ctx context.Context, conn *pgx.Conn) (names []string, err error) {
 	err = conn.QueryRow(ctx, "SELECT array_agg(format('%I.%I', nspname, relname)) FROM "+targetTablesSQL+" AND relkind = 'r'").Scan(&names)
 	return names, err
 }
