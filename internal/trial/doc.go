@@ -6,11 +6,13 @@
 // database and a fresh stream. To read one trial from start to end, see the method run in trial.go.
 // The packages below this one do the work:
 //
-//   - target starts and stops the processes, and sends orders to the app. ports gives them their ports.
+//   - target starts and stops the processes, and sends orders to the app.
 //   - workload runs the steps of the scenario.
-//   - nemesis carries out the faults, and restarts processes.
-//   - drain waits for events and effects, for as long as package outlook says. probe carries out the probes.
+//   - nemesis carries out the faults, and restarts processes. failover promotes a standby. uptime keeps the harness's
+//     own queries away from a server that is down.
+//   - drain waits for events and effects, for as long as package outlook says.
 //   - ledger reads the orders, the broker's log and the effects. connections watches the servers' backends.
 //   - recorder writes the history. notes keeps extra observations for a diagnosis.
-//   - wait has the sleep functions of the polling loops.
+//   - roles and debezium are the roles that the harness itself provides.
+//   - sqlfile, grpccall and receiver serve target: they read schema files, call gRPC methods, and call HTTP consumers.
 package trial

@@ -7,7 +7,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
-	"github.com/outboxtest/outboxtest/internal/trial/ports"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -21,7 +20,7 @@ type (
 	// Observations are what a fault-free trial saw in addition to its history.
 	Observations = notes.Observations
 	// Ports is a pool that assigns the TCP ports on which instances listen.
-	Ports = ports.Pool
+	Ports = target.PortPool
 	// Containers holds the container engine, the images and the networks that trials share.
 	Containers = target.Containers
 )
@@ -36,7 +35,7 @@ const (
 )
 
 // NewPortPool returns a pool in which no port is in use.
-func NewPortPool() *Ports { return ports.NewPool() }
+func NewPortPool() *Ports { return target.NewPortPool() }
 
 // NewContainers returns a Containers that has no images and no networks yet. See [target.NewContainers].
 func NewContainers(connect func(context.Context) (*engine.Engine, error)) *Containers {

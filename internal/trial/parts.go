@@ -15,7 +15,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
-	"github.com/outboxtest/outboxtest/internal/trial/probe"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/workload"
@@ -42,7 +41,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	if t.limits.DryRun || j.cannotBeJudged != nil && !t.limits.HasFaults {
 		t.notes = &notes.Collector{IsDryRun: t.limits.DryRun}
 	}
-	t.prober = &probe.Prober{UnusedOrders: probe.SpareOrders(t.scenario)}
+	t.prober = &prober{UnusedOrders: spareOrders(t.scenario)}
 	placed, aborted := t.scenario.Orders()
 	t.orderFinder = manifest.NewOrderFinder(slices.Concat(placed, aborted, t.prober.UnusedOrders))
 	t.recorder = recorder.New(j.eventReader, t.orderFinder, time.Now)

@@ -19,7 +19,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
-	"github.com/outboxtest/outboxtest/internal/trial/probe"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/workload"
@@ -55,7 +54,7 @@ type trial struct {
 	nemesis     *nemesis.Nemesis
 	workload    *workload.Workload
 	drain       *drain.Drain
-	prober      *probe.Prober
+	prober      *prober
 	cluster     *failover.Cluster
 	ledgers     *ledger.Reader
 	commitLog   *ledger.CommitLog

@@ -11,13 +11,12 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
-	"github.com/outboxtest/outboxtest/internal/trial/naming"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
 // RowNames turns the ids of rows into the tokens of their orders, for an app whose answers name the orders.
 type RowNames struct {
-	*naming.Register
+	*ownerRegister
 	// idColumn is the column of the orders table that the committed query returns first, or "" if that is an
 	// expression. The write-ahead log then names no order.
 	idColumn string
@@ -33,7 +32,7 @@ type RowNames struct {
 
 // NewRowNames returns the names for one trial.
 func NewRowNames(committedQuery string, hasFaults bool) *RowNames {
-	return &RowNames{Register: naming.NewRegister(hasFaults), idColumn: firstColumnOf(committedQuery), isInitial: map[string]bool{}, isOwnerless: map[string]bool{}}
+	return &RowNames{ownerRegister: newOwnerRegister(hasFaults), idColumn: firstColumnOf(committedQuery), isInitial: map[string]bool{}, isOwnerless: map[string]bool{}}
 }
 
 // firstColumnPattern matches a query whose first result is a plain column, which it may cast to text.

@@ -13,7 +13,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/trial/ports"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -22,7 +21,7 @@ import (
 // supervised returns a running nemesis and a relay that has a port and will run the script.
 func supervised(t *testing.T, script string, ready targets.Ready, timeout time.Duration, limits targets.Limits) (*Nemesis, *target.Instance) {
 	t.Helper()
-	port, err := ports.NewPool().Take("relay.0")
+	port, err := target.NewPortPool().Take("relay.0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -226,7 +225,7 @@ func TestAnExitBecauseThePortIsTaken(t *testing.T) {
 	n.Instances.ExitedInstances <- relay // as if the other program took the port while the relay was starting
 	var failure error
 	eventually(t, "the trouble", func() bool { failure = n.Health.Err(); return failure != nil })
-	var taken *ports.TakenError
+	var taken *target.PortTakenError
 	var wrong *target.TargetError
 	if !errors.As(failure, &taken) || errors.As(failure, &wrong) || !strings.Contains(failure.Error(), "relay.0") {
 		t.Errorf("got %v", failure)

@@ -16,7 +16,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/trial/receiver"
-	"github.com/outboxtest/outboxtest/internal/trial/switchboard"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -55,10 +54,10 @@ type Group struct {
 	requests            *appRequests
 	filesDir            string
 	services            *sideServices
-	switchboard         *switchboard.Switchboard // it belongs to the owner of the side services
+	switchboard         *switchboard // it belongs to the owner of the side services
 	hasBorrowedServices bool
 	setupStepsDone      int
-	lines               []switchboard.Line
+	lines               []switchboardLine
 	receivers           receiver.Balancer
 	instances           []*Instance // in the order in which they start
 	watcherGoroutines   sync.WaitGroup
@@ -68,7 +67,7 @@ type Group struct {
 // whole trial. The caller must call [Group.Release].
 func NewGroup(ctx context.Context, app targets.App) (*Group, error) {
 	requests, err := newAppRequests(app)
-	return &Group{ctx: ctx, requests: requests, switchboard: &switchboard.Switchboard{}, ExitedInstances: make(chan *Instance, 64)}, err
+	return &Group{ctx: ctx, requests: requests, switchboard: &switchboard{}, ExitedInstances: make(chan *Instance, 64)}, err
 }
 
 // InstanceCountByRole returns how many instances of each role a scenario runs, by the role's name.

@@ -12,7 +12,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/debezium"
-	"github.com/outboxtest/outboxtest/internal/trial/ports"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -26,7 +25,7 @@ type Instance struct {
 	Spec      proc.Spec
 	Addresses manifest.Addresses
 	// Port is nil for a built-in role, for a container and for an isolated instance.
-	Port *ports.Port
+	Port *Port
 	// IsBuiltin is true if the harness implements the role.
 	IsBuiltin bool
 	// ReadyRule is the rule that says when the process is ready. ReadyTimeout limits how long each start may take
@@ -68,7 +67,7 @@ func (e *startError) Error() string { return fmt.Sprintf("start %s: %v", e.id, e
 func (e *startError) Unwrap() error { return e.err }
 
 // Start starts the instance, unless it is running. It does not wait until the instance is ready.
-// The error is a [*ports.TakenError] if another program listens on the instance's port.
+// The error is a [*PortTakenError] if another program listens on the instance's port.
 func (in *Instance) Start() error {
 	in.awaitLaunchThenLock()
 	if in.process != nil {
@@ -263,7 +262,7 @@ func (in *Instance) NewError(stage Stage, what, fix string) *TargetError {
 	return in.isolation.explain(e.withLog(in.readLog()))
 }
 
-// CheckPortFree returns a [*ports.TakenError] if the instance is not running and another program listens on its
+// CheckPortFree returns a [*PortTakenError] if the instance is not running and another program listens on its
 // port. Such a port conflict may be the reason why the instance exited.
 func (in *Instance) CheckPortFree() error {
 	if in.Port == nil || in.Status().IsRunning {

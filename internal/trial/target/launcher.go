@@ -1,5 +1,6 @@
 // Package target runs the system under test. A [Launcher] prepares the target's schema and images once. A [Group]
-// holds the processes or containers of one trial. A [Driver] sends orders to the app.
+// holds the processes or containers of one trial. A [Driver] sends orders to the app. A [PortPool] gives the
+// instances their ports.
 package target
 
 import (
@@ -17,7 +18,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/debezium"
-	"github.com/outboxtest/outboxtest/internal/trial/ports"
 	"github.com/outboxtest/outboxtest/internal/trial/roles"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
@@ -32,7 +32,7 @@ type Launcher struct {
 	Guard                   *proc.Guard
 	SelfCommand             func(role string) (argv, env []string)
 	LogsDir, ConfigFilesDir string
-	Ports                   *ports.Pool
+	Ports                   *PortPool
 	Containers              *Containers
 	Log                     *slog.Logger
 

@@ -12,7 +12,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/trial/ports"
 	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -95,9 +94,9 @@ func TestReadyByHTTP(t *testing.T) {
 }
 
 // freePort returns a port on which no program listens.
-func freePort(t *testing.T) *ports.Port {
+func freePort(t *testing.T) *Port {
 	t.Helper()
-	port, err := ports.NewPool().Take("app.0")
+	port, err := NewPortPool().Take("app.0")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/receiver"
-	"github.com/outboxtest/outboxtest/internal/trial/switchboard"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
@@ -65,7 +64,7 @@ func (g *Group) addLine(in *Instance, isPublisher bool, upstream string, protoco
 		return "", err
 	}
 	entrance, err := g.Board.NewEntrance(in.ID.To(faults.Broker), addr, upstream, protocol)
-	g.lines = append(g.lines, switchboard.Line{
+	g.lines = append(g.lines, switchboardLine{
 		Instance: in.ID, IsPublisher: isPublisher, Admit: func(client *net.TCPConn) { entrance.Admit(client, nil, nil) },
 		Process: func() *proc.Process {
 			running, _ := in.Process(false)

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
-	"github.com/outboxtest/outboxtest/internal/trial/ports"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -26,7 +25,7 @@ func launcherWith(t *testing.T, services map[string]targets.Service) *Launcher {
 		t.Skip("it starts servers")
 	}
 	t.Parallel()
-	return &Launcher{Target: targets.Target{Dir: t.TempDir(), Manifest: targets.Manifest{Services: services}}, ConfigFilesDir: t.TempDir(), Ports: ports.NewPool()}
+	return &Launcher{Target: targets.Target{Dir: t.TempDir(), Manifest: targets.Manifest{Services: services}}, ConfigFilesDir: t.TempDir(), Ports: NewPortPool()}
 }
 
 // groupWithServices returns a group that is released when the test ends.

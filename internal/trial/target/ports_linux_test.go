@@ -1,4 +1,4 @@
-package ports
+package target
 
 import (
 	"net"
@@ -7,7 +7,7 @@ import (
 
 // A process that is being started has a copy of every socket of the harness, until it has loaded its program.
 func TestAPortIsFreeAlthoughAStartingProcessHasACopyOfItsListener(t *testing.T) {
-	port, err := NewPool().Take("app.0")
+	port, err := NewPortPool().Take("app.0")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,9 +1,4 @@
-// Package naming finds the order of a row for an app whose requests carry no token.
-//
-// The app's answer gives an order the id of its row. But a call may commit a row and end without that answer, for
-// example because the app is killed. Such a row still needs its event. It gets the name of the call that can have
-// written it, so that the rest of the harness need not know how the order was named.
-package naming
+package ledger
 
 import (
 	"fmt"
@@ -23,9 +18,15 @@ type Owner struct {
 	IsGuess bool
 }
 
-// Register holds the calls of one trial and the owners of its rows. A row keeps its first owner, unless an answer
-// names another one. All times are those of the history. A Register is safe for concurrent use.
-type Register struct {
+// ownerRegister finds the order of a row for an app whose requests carry no token.
+//
+// The app's answer gives an order the id of its row. But a call may commit a row and end without that answer, for
+// example because the app is killed. Such a row still needs its event. It gets the name of the call that can have
+// written it, so that the rest of the harness need not know how the order was named.
+//
+// A row keeps its first owner, unless an answer names another one. All times are those of the history. The register is
+// safe for concurrent use.
+type ownerRegister struct {
 	// allowsSecondRows is true if a fault can make the app write an order twice.
 	allowsSecondRows bool
 
@@ -43,14 +44,14 @@ type call struct {
 	hasGuessedRow bool
 }
 
-// NewRegister returns an empty register for a trial with or without faults.
-func NewRegister(hasFaults bool) *Register {
-	return &Register{allowsSecondRows: hasFaults, ownerByID: map[string]Owner{}}
+// newOwnerRegister returns an empty register for a trial with or without faults.
+func newOwnerRegister(hasFaults bool) *ownerRegister {
+	return &ownerRegister{allowsSecondRows: hasFaults, ownerByID: map[string]Owner{}}
 }
 
 // BeginCall records that a request for the order is about to be sent. The function that it returns records the end of
 // the call, with the id that the answer gave or "". Its error says that this id already belongs to another order.
-func (r *Register) BeginCall(order string, isAbort bool, at time.Duration) (end func(id string, at time.Duration) error) {
+func (r *ownerRegister) BeginCall(order string, isAbort bool, at time.Duration) (end func(id string, at time.Duration) error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c := &call{order: order, isAbort: isAbort, begin: at, end: math.MaxInt64}
@@ -61,11 +62,11 @@ func (r *Register) BeginCall(order string, isAbort bool, at time.Duration) (end 
 		if c.end = at; id == "" {
 			return nil
 		}
-		before := r.ownerByID[normalize(id)]
+		before := r.ownerByID[normalizeRowID(id)]
 		if c.hasRow = true; before.Order == order {
 			return nil // the readings of one row must not differ
 		}
-		if r.ownerByID[normalize(id)] = (Owner{Order: order}); before.Order != "" {
+		if r.ownerByID[normalizeRowID(id)] = (Owner{Order: order}); before.Order != "" {
 			return fmt.Errorf("answered %s with the id %q, which already belongs to %s", order, id, before.Order)
 		}
 		return nil
@@ -73,14 +74,14 @@ func (r *Register) BeginCall(order string, isAbort bool, at time.Duration) (end 
 }
 
 // Owner returns the owner that the row with this id has so far, or the zero value.
-func (r *Register) Owner(id string) Owner {
+func (r *ownerRegister) Owner(id string) Owner {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.ownerByID[normalize(id)]
+	return r.ownerByID[normalizeRowID(id)]
 }
 
 // Owners returns the owners of all ids that have one.
-func (r *Register) Owners() map[string]Owner {
+func (r *ownerRegister) Owners() map[string]Owner {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	owners := maps.Clone(r.ownerByID)
@@ -91,38 +92,38 @@ func (r *Register) Owners() map[string]Owner {
 // Attribute returns the owner of a row that was committed at the given time. A row that has none yet gets one of the
 // calls that had begun by then and have no row. If there is no such call, the result is the zero value in a
 // fault-free trial. After a fault, the app has probably lost the reply to a commit and written its order again.
-func (r *Register) Attribute(id string, committedAt time.Duration) Owner {
+func (r *ownerRegister) Attribute(id string, committedAt time.Duration) Owner {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if owner, isKnown := r.ownerByID[normalize(id)]; isKnown {
+	if owner, isKnown := r.ownerByID[normalizeRowID(id)]; isKnown {
 		return owner
 	}
-	begun := filter(r.calls, func(c *call) bool { return c.begin <= committedAt })
-	candidates := filter(begun, func(c *call) bool { return !c.hasRow })
+	begun := filterCalls(r.calls, func(c *call) bool { return c.begin <= committedAt })
+	candidates := filterCalls(begun, func(c *call) bool { return !c.hasRow })
 	if len(candidates) == 0 && r.allowsSecondRows {
 		candidates = begun
 	}
 	if len(candidates) == 0 {
-		r.ownerByID[normalize(id)] = Owner{} // no later call has written it either
+		r.ownerByID[normalizeRowID(id)] = Owner{} // no later call has written it either
 		return Owner{}
 	}
-	likely := prefer(candidates, func(c *call) bool { return committedAt <= c.end })
-	likely = prefer(likely, func(c *call) bool { return !c.isAbort })
+	likely := preferCalls(candidates, func(c *call) bool { return committedAt <= c.end })
+	likely = preferCalls(likely, func(c *call) bool { return !c.isAbort })
 	chosen := likely[len(likely)-1]
 	// Any of the candidates may have written the row, because a backend can commit long after its call has ended.
 	owner := Owner{Order: chosen.order, IsGuess: len(candidates) > 1 || slices.ContainsFunc(begun, func(c *call) bool { return c.hasGuessedRow })}
 	chosen.hasRow, chosen.hasGuessedRow = true, owner.IsGuess
-	r.ownerByID[normalize(id)] = owner
+	r.ownerByID[normalizeRowID(id)] = owner
 	return owner
 }
 
-func filter(calls []*call, matches func(*call) bool) []*call {
+func filterCalls(calls []*call, matches func(*call) bool) []*call {
 	return slices.DeleteFunc(slices.Clone(calls), func(c *call) bool { return !matches(c) })
 }
 
-// prefer returns the calls that match, or all of them if none does.
-func prefer(calls []*call, matches func(*call) bool) []*call {
-	if matching := filter(calls, matches); len(matching) > 0 {
+// preferCalls returns the calls that match, or all of them if none does.
+func preferCalls(calls []*call, matches func(*call) bool) []*call {
+	if matching := filterCalls(calls, matches); len(matching) > 0 {
 		return matching
 	}
 	return calls
@@ -130,8 +131,8 @@ func prefer(calls []*call, matches func(*call) bool) []*call {
 
 var uuidPattern = regexp.MustCompile(`^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$`)
 
-// normalize spells a UUID as PostgreSQL does. In any other id, the case matters.
-func normalize(id string) string {
+// normalizeRowID spells a UUID as PostgreSQL does. In any other id, the case matters.
+func normalizeRowID(id string) string {
 	if lower := strings.ToLower(id); lower != id && uuidPattern.MatchString(id) {
 		return lower
 	}

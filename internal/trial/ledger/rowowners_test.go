@@ -1,4 +1,4 @@
-package naming
+package ledger
 
 import (
 	"strings"
@@ -30,7 +30,7 @@ func TestARowGoesToTheCallThatCanHaveWrittenIt(t *testing.T) {
 		"a row that nobody explains":     {calls: []call{{"o1", 1, 3, "8"}}, at: 2},
 		"a repeat after a fault":         {calls: []call{{"o1", 1, 3, "8"}}, hasFaults: true, at: 2, want: Owner{Order: "o1"}},
 	} {
-		r := NewRegister(c.hasFaults)
+		r := newOwnerRegister(c.hasFaults)
 		for _, one := range c.calls {
 			if err := r.BeginCall(one.order, strings.HasPrefix(one.order, "x"), one.begin)(one.id, one.end); err != nil {
 				t.Fatal(err)
@@ -45,7 +45,7 @@ func TestARowGoesToTheCallThatCanHaveWrittenIt(t *testing.T) {
 }
 
 func TestTwoRowsGoToTwoCalls(t *testing.T) {
-	r := NewRegister(true)
+	r := newOwnerRegister(true)
 	r.BeginCall("o1", false, 1)
 	r.BeginCall("o2", false, 2)
 	if a, b := r.Attribute("7", 3), r.Attribute("8", 4); a.Order == b.Order || !a.IsGuess || !b.IsGuess {
@@ -55,7 +55,7 @@ func TestTwoRowsGoToTwoCalls(t *testing.T) {
 
 func TestAnAnswerConfirmsOrContradictsAnOwner(t *testing.T) {
 	const id = "0f8fad5b-d9cb-469f-a165-70867728950e"
-	r := NewRegister(false)
+	r := newOwnerRegister(false)
 	end := r.BeginCall("o1", false, 1)
 	r.Attribute(id, 2)
 	if err := end(strings.ToUpper(id), 3); err != nil || len(r.Owners()) != 1 {

@@ -1,6 +1,4 @@
-// Package probe carries out the experiments that show why an event or an effect is missing. Package outlook chooses
-// them. Each one is recorded in the history.
-package probe
+package trial
 
 import (
 	"context"
@@ -20,9 +18,10 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Prober probes the roles of one trial.
-type Prober struct {
-	// UnusedOrders are the tokens that the extra orders take, as [SpareOrders] returns them.
+// prober carries out the experiments that show why an event or an effect is missing. Package outlook chooses them. Each
+// one is recorded in the history.
+type prober struct {
+	// UnusedOrders are the tokens that the extra orders take, as [spareOrders] returns them.
 	UnusedOrders []string
 	// PlacedOrders are the tokens of the extra orders so far.
 	PlacedOrders []string
@@ -37,8 +36,8 @@ type Prober struct {
 	Recorder *recorder.Recorder
 }
 
-// SpareOrders returns tokens that none of the scenario's orders has: one for the publisher and one for the consumers.
-func SpareOrders(s scenario.Scenario) (spare []string) {
+// spareOrders returns tokens that none of the scenario's orders has: one for the publisher and one for the consumers.
+func spareOrders(s scenario.Scenario) (spare []string) {
 	placed, aborted := s.Orders()
 	for n := len(placed) + 1; len(spare) < 2; n++ {
 		if token := "o" + strconv.Itoa(n); !slices.Contains(placed, token) && !slices.Contains(aborted, token) {
@@ -49,7 +48,7 @@ func SpareOrders(s scenario.Scenario) (spare []string) {
 }
 
 // Probe carries out the probe that the outlook calls for.
-func (p *Prober) Probe(ctx context.Context, o outlook.Outlook) error {
+func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	probe := o.Probe
 	if probe.Kind == history.ProbeTime {
 		return p.moveTime(ctx, probe)
@@ -74,13 +73,13 @@ func (p *Prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	return ctx.Err()
 }
 
-func (p *Prober) record(probe history.Probe) {
+func (p *prober) record(probe history.Probe) {
 	p.Recorder.Add(properties.Event{Kind: properties.KindProbe, Probe: &probe})
 }
 
 // moveTime moves the timestamps in the role's tables back. It leaves the tables of the other side alone: a consumer
 // that forgot its old events would apply a duplicate, and the probe must not cause a violation.
-func (p *Prober) moveTime(ctx context.Context, probe history.Probe) error {
+func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 	commits, err := p.Commits.Read(ctx)
 	if err != nil {
 		return fmt.Errorf("find the tables of the %s: %w", probe.Role, err)

@@ -1,4 +1,4 @@
-package ports
+package target
 
 import (
 	"errors"
@@ -20,7 +20,7 @@ func TestPortsAreDrawnBelowTheSystemsRange(t *testing.T) {
 		{"many", minPort},
 		{"low high", minPort},
 	} {
-		p := newPool(c.text)
+		p := newPortPool(c.text)
 		if p.rangeStart != minPort || p.rangeEnd != c.high {
 			t.Errorf("%q: from %d to %d, want %d to %d", c.text, p.rangeStart, p.rangeEnd, minPort, c.high)
 		}
@@ -40,7 +40,7 @@ func TestPortsAreDrawnBelowTheSystemsRange(t *testing.T) {
 // No two instances get the same port, even after our listener is closed.
 func TestNoPortIsGivenTwice(t *testing.T) {
 	const room = 40
-	p := newPool("")
+	p := newPortPool("")
 	p.rangeStart, p.rangeEnd = 20011, 20011+room
 	seen := map[int]bool{}
 	var all []*Port
@@ -71,7 +71,7 @@ func TestNoPortIsGivenTwice(t *testing.T) {
 // Our listener holds a port until the instance first starts. If another program takes the port later, that is
 // reported.
 func TestAnotherProgramOnAPort(t *testing.T) {
-	port, err := NewPool().Take("app.0")
+	port, err := NewPortPool().Take("app.0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestAnotherProgramOnAPort(t *testing.T) {
 	if err != nil {
 		t.Fatalf("the port is not free for its instance: %v", err)
 	}
-	var taken *TakenError
+	var taken *PortTakenError
 	if err := port.FreeBeforeInstanceStart(); !errors.As(err, &taken) || strconv.Itoa(taken.Port) != port.String() {
 		t.Errorf("with a stranger there: %v", err)
 	}

@@ -1,5 +1,4 @@
-// Package ports reserves the loopback ports on which the target's processes listen.
-package ports
+package target
 
 import (
 	"fmt"
@@ -13,8 +12,8 @@ import (
 	"time"
 )
 
-// Pool assigns ports to instances, and never gives one port to two instances at the same time. The jobs of a run
-// share one pool.
+// PortPool assigns loopback ports to instances, and never gives one port to two instances at the same time. The jobs of a
+// run share one pool.
 //
 // The pool listens on each port until just before the instance starts. The listener must then be closed, because
 // it would block programs that do not set SO_REUSEADDR. It would also accept connections that should be refused.
@@ -22,7 +21,7 @@ import (
 // A JVM needs seconds to open its port, and meanwhile the system could give that port to an outgoing connection of
 // the harness. To prevent this, the pool uses ports below the ephemeral range, which the system never assigns by
 // itself.
-type Pool struct {
+type PortPool struct {
 	// rangeStart and rangeEnd are the limits of the pool's port range. The two are equal if the ephemeral range is
 	// unknown or leaves too few ports below it. In that case the system chooses the port.
 	rangeStart, rangeEnd int
@@ -34,23 +33,23 @@ type Pool struct {
 const (
 	// minPort is the lowest port that the pool picks. Most servers have a lower default port.
 	minPort = 10240
-	// minRangeSize is the smallest range from which the pool picks ports itself.
-	minRangeSize = 2048
-	// maxTries is the maximum number of ports that the pool tries when it looks for a free port. If all of these
+	// minPortRangeSize is the smallest range from which the pool picks ports itself.
+	minPortRangeSize = 2048
+	// maxPortTries is the maximum number of ports that the pool tries when it looks for a free port. If all of these
 	// ports are busy, the machine has a problem.
-	maxTries = 100
+	maxPortTries = 100
 )
 
-// NewPool returns a pool in which no port is in use.
-func NewPool() *Pool {
+// NewPortPool returns a pool in which no port is in use.
+func NewPortPool() *PortPool {
 	text, _ := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range") // only Linux has this file
-	return newPool(string(text))
+	return newPortPool(string(text))
 }
 
-func newPool(systemRange string) *Pool {
-	p := &Pool{rangeStart: minPort, rangeEnd: minPort, isPortInUse: map[int]bool{}}
+func newPortPool(systemRange string) *PortPool {
+	p := &PortPool{rangeStart: minPort, rangeEnd: minPort, isPortInUse: map[int]bool{}}
 	if fields := strings.Fields(systemRange); len(fields) == 2 {
-		if first, err := strconv.Atoi(fields[0]); err == nil && first-minPort >= minRangeSize {
+		if first, err := strconv.Atoi(fields[0]); err == nil && first-minPort >= minPortRangeSize {
 			p.rangeEnd = first
 		}
 	}
@@ -58,9 +57,9 @@ func newPool(systemRange string) *Pool {
 }
 
 // Take reserves a random port for the named instance. The caller must release the port.
-func (p *Pool) Take(instance string) (*Port, error) {
+func (p *PortPool) Take(instance string) (*Port, error) {
 	var lastErr error
-	for range maxTries {
+	for range maxPortTries {
 		n := 0
 		if p.rangeEnd > p.rangeStart {
 			n = p.rangeStart + rand.IntN(p.rangeEnd-p.rangeStart)
@@ -80,14 +79,14 @@ func (p *Pool) Take(instance string) (*Port, error) {
 		}
 		_ = listener.Close()
 	}
-	return nil, fmt.Errorf("find a free port on loopback, in %d tries: %w", maxTries, lastErr)
+	return nil, fmt.Errorf("find a free port on loopback, in %d tries: %w", maxPortTries, lastErr)
 }
 
 // Port belongs to one instance for a whole trial, across restarts.
 type Port struct {
 	number       int
 	instanceName string // the instance that uses the port, for error messages
-	pool         *Pool
+	pool         *PortPool
 
 	mu       sync.Mutex
 	listener net.Listener // nil after the instance's first start
@@ -96,7 +95,7 @@ type Port struct {
 // String returns the port number.
 func (p *Port) String() string { return strconv.Itoa(p.number) }
 
-// FreeBeforeInstanceStart frees the port for the next start of the instance. It returns a *[TakenError] if another program listens
+// FreeBeforeInstanceStart frees the port for the next start of the instance. It returns a *[PortTakenError] if another program listens
 // on the port.
 func (p *Port) FreeBeforeInstanceStart() error {
 	if held, err := p.closeListener(); held {
@@ -127,7 +126,7 @@ func stopListening(listener net.Listener) {
 	}
 }
 
-// CheckFree returns a *[TakenError] if a program listens on the port. Call it only while the instance has no
+// CheckFree returns a *[PortTakenError] if a program listens on the port. Call it only while the instance has no
 // process.
 func (p *Port) CheckFree() error {
 	const timeout = time.Second // a listener may be slow, and a free port refuses at once
@@ -136,7 +135,7 @@ func (p *Port) CheckFree() error {
 		return nil
 	}
 	_ = conn.Close()
-	return &TakenError{Instance: p.instanceName, Port: p.number}
+	return &PortTakenError{Instance: p.instanceName, Port: p.number}
 }
 
 // Release returns the port to its pool.
@@ -148,14 +147,14 @@ func (p *Port) Release() error {
 	return err
 }
 
-// TakenError says that another program listens on the port of an instance. A port conflict is a problem of the
+// PortTakenError says that another program listens on the port of an instance. A port conflict is a problem of the
 // machine, and not a verdict on the target.
-type TakenError struct {
+type PortTakenError struct {
 	Instance string
 	Port     int
 }
 
-func (e *TakenError) Error() string {
+func (e *PortTakenError) Error() string {
 	return fmt.Sprintf("port %d, which was free when it was given to %s, is taken by something that is not %s: another program, or a child that it left behind; see what listens there (ss -ltnp)", e.Port, e.Instance, e.Instance)
 }
 

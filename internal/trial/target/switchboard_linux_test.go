@@ -1,8 +1,7 @@
-package switchboard
+package target
 
 import (
 	"errors"
-	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -12,19 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
-
-const dialEnvVar = "SWITCHBOARD_TEST_DIAL"
-
-// TestMain is also the client: it connects, and stays until the connection ends.
-func TestMain(m *testing.M) {
-	if addr := os.Getenv(dialEnvVar); addr != "" {
-		if conn, err := net.Dial("tcp", addr); err == nil {
-			_, _ = io.Copy(io.Discard, conn)
-		}
-		return
-	}
-	m.Run()
-}
 
 func TestAConnectionGoesToTheInstanceThatOpenedIt(t *testing.T) {
 	app, first, second := faults.App.Instance(0), faults.Relay.Instance(0), faults.Relay.Instance(1)
@@ -43,13 +29,13 @@ func TestAConnectionGoesToTheInstanceThatOpenedIt(t *testing.T) {
 		{name: "a stranger at the shared address", argv: direct, want: "belongs to no instance"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			var s Switchboard
+			var s switchboard
 			defer s.Close()
 			var client *proc.Process
 			started, got := make(chan struct{}), make(chan string, 1)
-			var lines []Line
+			var lines []switchboardLine
 			for _, id := range []faults.Instance{app, first, second} {
-				lines = append(lines, Line{
+				lines = append(lines, switchboardLine{
 					Instance: id, IsPublisher: id != app,
 					Admit: func(conn *net.TCPConn) { got <- id.String(); _ = conn.Close() },
 					Process: func() *proc.Process {
@@ -93,13 +79,13 @@ func TestACallerThatHasHungUpIsKnownOnlyIfItIsTheSolePublisher(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer accepted.Close()
-	relay := func(i int) Line {
-		return Line{Instance: faults.Relay.Instance(i), IsPublisher: true, Process: func() *proc.Process { return nil }}
+	relay := func(i int) switchboardLine {
+		return switchboardLine{Instance: faults.Relay.Instance(i), IsPublisher: true, Process: func() *proc.Process { return nil }}
 	}
-	if _, err := findCaller([]Line{relay(0)}, accepted, faults.Instance{}); err != nil {
+	if _, err := findCaller([]switchboardLine{relay(0)}, accepted, faults.Instance{}); err != nil {
 		t.Errorf("with one relay: %v", err)
 	}
-	if _, err := findCaller([]Line{relay(0), relay(1)}, accepted, faults.Instance{}); !errors.Is(err, proc.ErrPeerClosed) {
+	if _, err := findCaller([]switchboardLine{relay(0), relay(1)}, accepted, faults.Instance{}); !errors.Is(err, proc.ErrPeerClosed) {
 		t.Errorf("with two relays: %v, want %v", err, proc.ErrPeerClosed)
 	}
 }

@@ -1,7 +1,4 @@
-// Package switchboard leads each connection to a destination to the proxy of the instance that opened it, whichever of
-// the trial's addresses it dialled. A service keeps the URL of a webhook in its database, so one instance often dials an
-// address that another one was given, or that the setup has registered for all of them.
-package switchboard
+package target
 
 import (
 	"errors"
@@ -14,8 +11,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// Line is the way from the switchboard to the proxy of one instance.
-type Line struct {
+// switchboardLine is the way from the switchboard to the proxy of one instance.
+type switchboardLine struct {
 	Instance faults.Instance
 	// IsPublisher is true if the instance's role takes the events out of the outbox.
 	IsPublisher bool
@@ -25,23 +22,27 @@ type Line struct {
 	Admit func(*net.TCPConn)
 }
 
-// Switchboard holds the listeners of one trial. They outlive the processes and proxies of the trial's setup, so that a
-// stored URL stays valid. Its methods are safe for concurrent use, and the zero value is ready to use.
-type Switchboard struct {
+// switchboard leads each connection to a destination to the proxy of the instance that opened it, whichever of the
+// trial's addresses it dialled. A service keeps the URL of a webhook in its database, so one instance often dials an
+// address that another one was given, or that the setup has registered for all of them.
+//
+// The listeners outlive the processes and proxies of the trial's setup, so that a stored URL stays valid. The methods are
+// safe for concurrent use, and the zero value is ready to use.
+type switchboard struct {
 	goroutines sync.WaitGroup
 
 	mu                  sync.Mutex
 	listenerByInstance  map[faults.Instance]*net.TCPListener // the shared listener has the zero key
-	lines               []Line
+	lines               []switchboardLine
 	reportUnknownCaller func(why string, hasHungUp bool)
 }
 
 // SharedAddr returns the host:port that belongs to no instance.
-func (s *Switchboard) SharedAddr() (string, error) { return s.Addr(faults.Instance{}) }
+func (s *switchboard) SharedAddr() (string, error) { return s.Addr(faults.Instance{}) }
 
 // Addr returns the instance's own host:port. A connection to it counts as the instance's, unless another instance is
 // known to have opened it.
-func (s *Switchboard) Addr(id faults.Instance) (string, error) {
+func (s *switchboard) Addr(id faults.Instance) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.listenerByInstance[id] == nil {
@@ -60,21 +61,21 @@ func (s *Switchboard) Addr(id faults.Instance) (string, error) {
 
 // Connect replaces the lines. The switchboard closes a connection to the shared address whose instance it cannot find,
 // and tells reportUnknownCaller why. A caller that has hung up has seen no answer, so to it the connection just broke.
-func (s *Switchboard) Connect(lines []Line, reportUnknownCaller func(why string, hasHungUp bool)) {
+func (s *switchboard) Connect(lines []switchboardLine, reportUnknownCaller func(why string, hasHungUp bool)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.lines, s.reportUnknownCaller = lines, reportUnknownCaller
 }
 
 // Disconnect makes the switchboard close all new connections. It does nothing on a nil switchboard.
-func (s *Switchboard) Disconnect() {
+func (s *switchboard) Disconnect() {
 	if s != nil {
 		s.Connect(nil, nil)
 	}
 }
 
 // Close closes the listeners. It does nothing on a nil switchboard.
-func (s *Switchboard) Close() (err error) {
+func (s *switchboard) Close() (err error) {
 	if s == nil {
 		return nil
 	}
@@ -88,7 +89,7 @@ func (s *Switchboard) Close() (err error) {
 	return err
 }
 
-func (s *Switchboard) accept(listener *net.TCPListener, dialled faults.Instance) {
+func (s *switchboard) accept(listener *net.TCPListener, dialled faults.Instance) {
 	for {
 		client, err := listener.AcceptTCP()
 		if errors.Is(err, net.ErrClosed) {
@@ -99,7 +100,7 @@ func (s *Switchboard) accept(listener *net.TCPListener, dialled faults.Instance)
 	}
 }
 
-func (s *Switchboard) route(client *net.TCPConn, dialled faults.Instance) {
+func (s *switchboard) route(client *net.TCPConn, dialled faults.Instance) {
 	s.mu.Lock()
 	lines, report := s.lines, s.reportUnknownCaller
 	s.mu.Unlock()
@@ -115,8 +116,8 @@ func (s *Switchboard) route(client *net.TCPConn, dialled faults.Instance) {
 }
 
 // findCaller returns the line of the instance that has opened the connection.
-func findCaller(lines []Line, client *net.TCPConn, dialled faults.Instance) (Line, error) {
-	likely := slices.DeleteFunc(slices.Clone(lines), func(l Line) bool {
+func findCaller(lines []switchboardLine, client *net.TCPConn, dialled faults.Instance) (switchboardLine, error) {
+	likely := slices.DeleteFunc(slices.Clone(lines), func(l switchboardLine) bool {
 		return l.Instance != dialled && (dialled != faults.Instance{} || !l.IsPublisher)
 	})
 	candidates := slices.Concat(likely, lines) // the search ends at the first match
@@ -131,5 +132,5 @@ func findCaller(lines []Line, client *net.TCPConn, dialled faults.Instance) (Lin
 	case len(likely) == 1 && (dialled != faults.Instance{} || !errors.Is(err, proc.ErrPeerIsOther)):
 		return likely[0], nil
 	}
-	return Line{}, err
+	return switchboardLine{}, err
 }
