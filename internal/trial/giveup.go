@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 )
 
 // ErrGivenUp is the error of a trial that was cancelled because [Options.ShouldGiveUp] returned true. The history

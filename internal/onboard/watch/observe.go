@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -23,7 +24,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

@@ -6,6 +6,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 )
 
 // lockRetryInterval is the pause between two attempts to get a lock that another process holds.
@@ -22,7 +24,7 @@ func LockFile(ctx context.Context, path string) (unlock func(), err error) {
 		if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
 			return func() { _ = f.Close() }, nil
 		}
-		if err := Sleep(ctx, lockRetryInterval); err != nil {
+		if err := wait.Sleep(ctx, lockRetryInterval); err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
 	}

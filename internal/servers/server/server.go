@@ -6,7 +6,6 @@
 package server
 
 import (
-	"context"
 	"log/slog"
 	"slices"
 	"strings"
@@ -69,16 +68,6 @@ func LastLines(text string) string {
 		return strings.HasPrefix(l, "\tat ") || strings.HasPrefix(l, "\t... ") || logcause.IsEpilogue(l)
 	})
 	return strings.Join(lines[max(0, len(lines)-6):], "\n")
-}
-
-// Sleep waits for d. It returns the context's error if the context ends first.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 // IsURL reports whether the text is the URL of an external server, and not a start method such as "local".

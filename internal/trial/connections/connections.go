@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/uptime"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 )

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/servers/server"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 )
 
 const (
@@ -37,7 +37,7 @@ func newRESTClient(addr, connectorName string) restClient {
 	return restClient{client, "http://" + addr, "/connectors/" + url.PathEscape(connectorName)}
 }
 
-func pause(ctx context.Context) error { return server.Sleep(ctx, retryInterval) }
+func pause(ctx context.Context) error { return wait.Sleep(ctx, retryInterval) }
 
 func (c restClient) call(ctx context.Context, method, path string, body []byte) (status int, answer []byte, err error) {
 	request, err := http.NewRequestWithContext(ctx, method, c.baseURL+path, bytes.NewReader(body))

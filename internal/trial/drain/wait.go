@@ -9,8 +9,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/properties"
 )
 

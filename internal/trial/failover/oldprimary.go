@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -20,7 +21,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/uptime"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/properties"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 )

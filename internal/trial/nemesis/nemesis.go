@@ -11,12 +11,12 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 )

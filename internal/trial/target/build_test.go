@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/targets"
 )
 

@@ -14,10 +14,10 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/roles"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/targets"
 )

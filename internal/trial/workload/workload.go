@@ -12,13 +12,13 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial/connections"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
-	"github.com/outboxtest/outboxtest/internal/trial/wait"
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 

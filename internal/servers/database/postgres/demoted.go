@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/outboxtest/outboxtest/internal/servers/server"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 )
 
 // The setting default_transaction_read_only does not reach a transaction that is already open, or one that begins
@@ -139,7 +139,7 @@ func (p *DemotedPrimary) awaitLastCommits(ctx context.Context) error {
 		if err != nil || committing == 0 {
 			return err
 		}
-		if err := server.Sleep(ctx, demotionPollInterval); err != nil {
+		if err := wait.Sleep(ctx, demotionPollInterval); err != nil {
 			return err
 		}
 	}
@@ -186,7 +186,7 @@ func alterSystem(ctx context.Context, conn *pgx.Conn, change string) error {
 	var loadedAt time.Time
 	err := conn.QueryRow(ctx, "SELECT pg_conf_load_time() FROM pg_reload_conf()").Scan(&loadedAt)
 	for isLoaded := false; err == nil && !isLoaded; {
-		if err = server.Sleep(ctx, demotionPollInterval); err == nil {
+		if err = wait.Sleep(ctx, demotionPollInterval); err == nil {
 			err = conn.QueryRow(ctx, "SELECT pg_conf_load_time() <> $1", loadedAt).Scan(&isLoaded)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
 
@@ -148,7 +149,7 @@ func dropSlots(ctx context.Context, conn *pgx.Conn, name string) error {
 		if left == 0 {
 			return nil
 		}
-		if err := server.Sleep(ctx, 2*time.Millisecond); err != nil {
+		if err := wait.Sleep(ctx, 2*time.Millisecond); err != nil {
 			return err
 		}
 	}

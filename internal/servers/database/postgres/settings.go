@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
 
@@ -73,7 +74,7 @@ func (p *Server) allowCommonOutputPlugins(ctx context.Context) error {
 	}
 	// The server reloads in the background. Once this session has the new value, every new session gets it too.
 	for err == nil {
-		if err = server.Sleep(ctx, time.Millisecond); err == nil {
+		if err = wait.Sleep(ctx, time.Millisecond); err == nil {
 			err = p.monitorConn.scanRow(ctx, askForDefault, nil, &allowed)
 		}
 	}

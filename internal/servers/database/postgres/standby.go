@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
 
@@ -162,7 +163,7 @@ func (s *Standby) await(ctx context.Context, question string, args ...any) error
 		if err := s.server.monitorConn.scanRow(ctx, question, args, &isTrue); err != nil || isTrue {
 			return err
 		}
-		if err := server.Sleep(ctx, 2*time.Millisecond); err != nil {
+		if err := wait.Sleep(ctx, 2*time.Millisecond); err != nil {
 			return err
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/servers/server"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 )
 
 // RetryDelay is how long the built-in consumer waits before it subscribes again. The consumer also waits this long
@@ -33,7 +33,7 @@ func Resubscribe(ctx context.Context, consume func() error) error {
 		if err := consume(); err != nil {
 			slog.Warn("consuming failed, starting again", "err", err)
 		}
-		if server.Sleep(ctx, RetryDelay) != nil {
+		if wait.Sleep(ctx, RetryDelay) != nil {
 			return nil
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/wire/httpwire"
 )
@@ -48,7 +48,7 @@ func (s *Stream) accept(w http.ResponseWriter, r *http.Request, body []byte, del
 	if answer.Status/100 == 2 {
 		s.Append(event)
 	}
-	if delay > 0 && server.Sleep(r.Context(), delay) != nil {
+	if delay > 0 && wait.Sleep(r.Context(), delay) != nil {
 		panic(http.ErrAbortHandler)
 	}
 	writeAnswer(w, answer)

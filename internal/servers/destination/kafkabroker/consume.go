@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
 
 const (
@@ -49,7 +49,7 @@ func consume(ctx context.Context, sub broker.Subscription) error {
 		for _, r := range fetches.Records() {
 			for sub.HandleMessage(ctx, messageOf(0, r)) != nil {
 				// Kafka does not redeliver a single record, so the consumer retries it here.
-				if err := server.Sleep(ctx, broker.RetryDelay); err != nil {
+				if err := wait.Sleep(ctx, broker.RetryDelay); err != nil {
 					return err
 				}
 			}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
@@ -138,7 +138,7 @@ func deleteTopics(ctx context.Context, admin *kadm.Client, names ...string) erro
 }
 
 // sleepBeforeRetry waits before a request is sent again.
-func sleepBeforeRetry(ctx context.Context) error { return server.Sleep(ctx, minRetryDelay) }
+func sleepBeforeRetry(ctx context.Context) error { return wait.Sleep(ctx, minRetryDelay) }
 
 // Address implements [broker.Stream].
 func (s *Stream) Address(addr string) broker.Address {

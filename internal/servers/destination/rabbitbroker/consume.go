@@ -10,8 +10,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
 
 const (
@@ -100,7 +100,7 @@ func handleDelivery(ctx context.Context, d amqp.Delivery, sub broker.Subscriptio
 		}
 		return nil
 	}
-	if err := server.Sleep(ctx, broker.RetryDelay); err != nil { // RabbitMQ redelivers immediately after a nack
+	if err := wait.Sleep(ctx, broker.RetryDelay); err != nil { // RabbitMQ redelivers immediately after a nack
 		return err
 	}
 	if err := d.Nack(false, true); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/loss"
 )
@@ -41,7 +42,7 @@ func (s *Stream) awaitRecoveredQueues(ctx context.Context) ([]queue, error) {
 		if err == nil {
 			return s.broker.api.listQueues(ctx, s.name)
 		}
-		if server.Sleep(ctx, 20*time.Millisecond) != nil {
+		if wait.Sleep(ctx, 20*time.Millisecond) != nil {
 			return nil, err
 		}
 	}

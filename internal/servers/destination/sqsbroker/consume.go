@@ -11,8 +11,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
-	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
 
 const (
@@ -45,7 +45,7 @@ func consume(ctx context.Context, sub broker.Subscription) error {
 				return fmt.Errorf("receive from %s: %w", path.Base(queue), err)
 			}
 		}
-		if err := server.Sleep(ctx, broker.RetryDelay); err != nil {
+		if err := wait.Sleep(ctx, broker.RetryDelay); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-// Package wait has the sleep functions of a trial's polling loops. They return early when their context ends.
+// Package wait has the sleep functions of polling loops. They return early when their context ends.
 package wait
 
 import (
