@@ -1,8 +1,9 @@
 package sqlfile
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 )
 
 type pieceKind int
@@ -20,11 +21,6 @@ type piece struct {
 	// text has single spaces. That of a statement has no comments and no final semicolon.
 	text string
 }
-
-var (
-	dollarTagPattern = regexp.MustCompile(`^\$([\pL_][\pL\pN_]*)?\$`)
-	wordPattern      = regexp.MustCompile(`^[\pL_][\pL\pN_$]*`)
-)
 
 // Statements returns the statements of a text as they are written, without their semicolons.
 func Statements(sql string) (statements []string) {
@@ -51,18 +47,18 @@ func splitIntoPieces(sql string) (pieces []piece) {
 		text.Reset()
 	}
 	for at := 0; at < len(sql); {
-		token := sql[at : at+tokenLength(sql[at:])]
-		end := at + len(token)
+		kind, end := nextToken(sql, at)
+		token := sql[at:end]
 		switch {
 		case token == ";":
 			endStatement(end)
 		case token[0] == '\\':
 			endStatement(at)
 			add(psqlCommand, at, end, token)
-		case strings.HasPrefix(token, "--") && (start < 0 || sectionMarkerPattern.MatchString(token)): // a section may lack its last semicolon
+		case kind == sqltext.LineComment && (start < 0 || sectionMarkerPattern.MatchString(token)): // a section may lack its last semicolon
 			endStatement(at)
 			add(lineComment, at, end, token)
-		case strings.HasPrefix(token, "--"), strings.HasPrefix(token, "/*"), strings.TrimSpace(token) == "":
+		case kind.IsBlank():
 			text.WriteByte(' ')
 		default:
 			if text.WriteString(token); start < 0 {
@@ -75,52 +71,13 @@ func splitIntoPieces(sql string) (pieces []piece) {
 	return pieces
 }
 
-// tokenLength returns the length of the comment, the quoted text, the word or the single byte with which rest begins.
-func tokenLength(rest string) int {
-	through := func(from int, closing string) int {
-		if i := strings.Index(rest[from:], closing); i >= 0 {
-			return from + i + len(closing)
-		}
-		return len(rest)
+// nextToken is like [sqltext.Next], but a command of psql is one token.
+func nextToken(sql string, at int) (kind sqltext.Kind, end int) {
+	if sql[at] != '\\' {
+		return sqltext.Next(sql, at)
 	}
-	switch {
-	case strings.HasPrefix(rest, "--"), rest[0] == '\\':
-		return through(1, "\n")
-	case strings.HasPrefix(rest, "/*"):
-		return blockCommentLength(rest)
-	case strings.HasPrefix(rest, "E'"), strings.HasPrefix(rest, "e'"):
-		return escapedStringLength(rest)
-	case rest[0] == '\'', rest[0] == '"': // a doubled quote is read as two texts in a row
-		return through(1, rest[:1])
+	if n := strings.IndexByte(sql[at:], '\n'); n >= 0 {
+		return sqltext.Other, at + n + 1
 	}
-	if tag := dollarTagPattern.FindString(rest); tag != "" {
-		return through(len(tag), tag)
-	}
-	return max(1, len(wordPattern.FindString(rest)))
-}
-
-func blockCommentLength(rest string) int {
-	depth := 0
-	for i := 0; i+1 < len(rest); i++ {
-		switch rest[i : i+2] {
-		case "/*":
-			depth, i = depth+1, i+1
-		case "*/":
-			if depth, i = depth-1, i+1; depth == 0 {
-				return i + 1
-			}
-		}
-	}
-	return len(rest)
-}
-
-func escapedStringLength(rest string) int {
-	for i := len("E'"); i < len(rest); i++ {
-		if rest[i] == '\\' || strings.HasPrefix(rest[i:], "''") {
-			i++
-		} else if rest[i] == '\'' {
-			return i + 1
-		}
-	}
-	return len(rest)
+	return sqltext.Other, len(sql)
 }

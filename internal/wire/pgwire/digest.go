@@ -3,6 +3,8 @@ package pgwire
 import (
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 )
 
 const (
@@ -58,7 +60,7 @@ func appendSQLDigest(d []byte, sql string) []byte {
 			}
 			b = '0'
 		}
-		named = named && digit || b == '$' || canStartWord(b)
+		named = named && digit || b == '$' || sqltext.CanStartWord(b)
 		number = digit && !named
 		d[n] = b
 		n++

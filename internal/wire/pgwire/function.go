@@ -1,6 +1,10 @@
 package pgwire
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
+)
 
 // firstCalledFunction returns the name of the first function that an expression calls. If the expression calls no
 // function, the first table of a sub-query is stored in q instead.
@@ -10,7 +14,7 @@ func (p *parser) firstCalledFunction(q *query, i, end int, known []commonTableEx
 	}
 	defer func() { p.nestingDepth-- }()
 	for j := i; j < end && j < len(p.tokens); j++ {
-		if !p.hasKindAt(j, openParenToken) {
+		if !p.hasKindAt(j, sqltext.OpenParen) {
 			continue
 		}
 		inner, last := j+1, min(p.tokens[j].closingParenIndex, end)
@@ -20,7 +24,7 @@ func (p *parser) firstCalledFunction(q *query, i, end int, known []commonTableEx
 				q.copyTableAndFunction(p.readQuery(inner, last, known))
 			}
 		default:
-			if (p.hasKindAt(j-1, quotedNameToken) || p.hasKindAt(j-1, wordToken) && !isSyntaxWord(p.wordAt(j-1))) && !p.isTypeName(j-1) {
+			if (p.hasKindAt(j-1, sqltext.QuotedName) || p.hasKindAt(j-1, sqltext.Word) && !isSyntaxWord(p.wordAt(j-1))) && !p.isTypeName(j-1) {
 				text, _, _ := p.parseName(j - 1)
 				return text
 			}
@@ -36,7 +40,7 @@ func (p *parser) firstCalledFunction(q *query, i, end int, known []commonTableEx
 // isTypeName reports whether the token at i is a type name, like numeric in x::numeric(10, 2) or cast(x as
 // numeric(10, 2)).
 func (p *parser) isTypeName(i int) bool {
-	if p.hasKindAt(i-1, otherToken) {
+	if p.hasKindAt(i-1, sqltext.Other) {
 		t := p.tokens[i-1]
 		return strings.HasSuffix(p.sql[t.start:t.end], "::")
 	}

@@ -3,6 +3,8 @@ package pgwire
 import (
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 )
 
 // parser finds the label for the tokens of one statement.
@@ -16,7 +18,7 @@ type parser struct {
 // wordAt returns the token at i in lower case. It returns "" if the token is not a word, or is too long to be a
 // keyword.
 func (p *parser) wordAt(i int) string {
-	if i < 0 || i >= len(p.tokens) || p.tokens[i].kind != wordToken {
+	if i < 0 || i >= len(p.tokens) || p.tokens[i].kind != sqltext.Word {
 		return ""
 	}
 	t := p.tokens[i]
@@ -26,7 +28,7 @@ func (p *parser) wordAt(i int) string {
 	return strings.ToLower(p.lowerCaseSQL[t.start:t.end])
 }
 
-func (p *parser) hasKindAt(i int, k tokenKind) bool {
+func (p *parser) hasKindAt(i int, k sqltext.Kind) bool {
 	return i >= 0 && i < len(p.tokens) && p.tokens[i].kind == k
 }
 
@@ -42,10 +44,10 @@ func (p *parser) skipWords(i int, words ...string) int {
 // the name was unqualified.
 func (p *parser) parseName(i int) (text string, next int, bare bool) {
 	bare = true
-	for p.hasKindAt(i, wordToken) || p.hasKindAt(i, quotedNameToken) {
+	for p.hasKindAt(i, sqltext.Word) || p.hasKindAt(i, sqltext.QuotedName) {
 		t := p.tokens[i]
 		text = normalizeName(p.lowerCaseSQL[t.start:t.end])
-		if i++; !p.hasKindAt(i, dotToken) {
+		if i++; !p.hasKindAt(i, sqltext.Dot) {
 			break
 		}
 		bare = false
@@ -69,10 +71,10 @@ func (p *parser) verbAndName(verb string, i int) string {
 func (p *parser) labelStatement(i int, all *Statement) (string, statementTraits) {
 	switch w := p.wordAt(i); w {
 	case "":
-		if p.hasKindAt(i, openParenToken) {
+		if p.hasKindAt(i, sqltext.OpenParen) {
 			return p.labelQuery(i)
 		}
-		if p.hasKindAt(i, wordToken) {
+		if p.hasKindAt(i, sqltext.Word) {
 			text, _, _ := p.parseName(i)
 			return text, 0
 		}
@@ -140,7 +142,7 @@ func (p *parser) labelTransactionControl(i int, w string) (string, statementTrai
 // labelCopy returns the label of a COPY statement.
 func (p *parser) labelCopy(i int) (string, statementTraits) {
 	j := p.skipWords(i+1, "binary")
-	if p.hasKindAt(j, openParenToken) {
+	if p.hasKindAt(j, sqltext.OpenParen) {
 		q := p.readQuery(j+1, p.tokens[j].closingParenIndex, nil)
 		if len(q.writeLabels) > 0 {
 			return q.label(), mayChangeData | changesUncountedRows
@@ -152,7 +154,7 @@ func (p *parser) labelCopy(i int) (string, statementTraits) {
 	}
 	label := p.verbAndName("copy", j)
 	_, j, _ = p.parseName(j)
-	if p.hasKindAt(j, openParenToken) {
+	if p.hasKindAt(j, sqltext.OpenParen) {
 		j = p.tokens[j].closingParenIndex + 1
 	}
 	if p.wordAt(j) == "from" {
@@ -196,7 +198,7 @@ func (p *parser) labelExplain(i int, all *Statement) (string, statementTraits) {
 			continue
 		case p.wordAt(i) == "verbose":
 			continue
-		case p.hasKindAt(i, openParenToken) && p.wordAt(i+1) != "select" && p.wordAt(i+1) != "with" && p.wordAt(i+1) != "values":
+		case p.hasKindAt(i, sqltext.OpenParen) && p.wordAt(i+1) != "select" && p.wordAt(i+1) != "with" && p.wordAt(i+1) != "values":
 			for j := i + 1; j < p.tokens[i].closingParenIndex; j++ {
 				analyze = analyze || p.wordAt(j) == "analyze" || p.wordAt(j) == "analyse"
 			}
@@ -239,7 +241,7 @@ func (p *parser) labelPreparedCommand(i int, w string, all *Statement) (string, 
 	}
 	text := p.caseSensitiveNameAt(i)
 	_, i, _ = p.parseName(i)
-	if p.hasKindAt(i, openParenToken) {
+	if p.hasKindAt(i, sqltext.OpenParen) {
 		i = p.tokens[i].closingParenIndex + 1
 	}
 	if p.wordAt(i) == "as" && text != "" && i+1 < len(p.tokens) && p.wordAt(i+1) != "prepare" {
@@ -254,9 +256,9 @@ func (p *parser) labelPreparedCommand(i int, w string, all *Statement) (string, 
 // names in Parse and Bind messages.
 func (p *parser) caseSensitiveNameAt(i int) string {
 	switch {
-	case p.hasKindAt(i, wordToken):
+	case p.hasKindAt(i, sqltext.Word):
 		return p.wordAt(i)
-	case p.hasKindAt(i, quotedNameToken):
+	case p.hasKindAt(i, sqltext.QuotedName):
 		return strings.ReplaceAll(p.sql[p.tokens[i].start:p.tokens[i].end], `""`, `"`)
 	}
 	return ""

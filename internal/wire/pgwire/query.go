@@ -1,5 +1,7 @@
 package pgwire
 
+import "github.com/outboxtest/outboxtest/internal/spec/sqltext"
+
 // maxNestingDepth limits how many levels of parentheses the parser follows.
 const maxNestingDepth = 64
 
@@ -87,7 +89,7 @@ func (p *parser) readQuery(i, end int, outer []commonTableExpression) (q query) 
 		return query{verb: "select"}
 	}
 	defer func() { p.nestingDepth-- }()
-	if p.hasKindAt(i, openParenToken) {
+	if p.hasKindAt(i, sqltext.OpenParen) {
 		return p.readQuery(i+1, min(p.tokens[i].closingParenIndex, end), outer)
 	}
 	var list []commonTableExpression
@@ -108,7 +110,7 @@ func (p *parser) readQuery(i, end int, outer []commonTableExpression) (q query) 
 	case "select":
 		p.readSelect(&q, i+1, end, known)
 	case "":
-		if p.hasKindAt(i, openParenToken) && i < end {
+		if p.hasKindAt(i, sqltext.OpenParen) && i < end {
 			q = p.readQuery(i, end, known)
 		}
 	}
@@ -141,7 +143,7 @@ func (p *parser) labelWriteStatement(i int) string {
 		i++
 	}
 	i = p.skipWords(i, "only")
-	if p.hasKindAt(i, openParenToken) { // ONLY (t)
+	if p.hasKindAt(i, sqltext.OpenParen) { // ONLY (t)
 		i++
 	}
 	text, _, _ := p.parseName(i)
@@ -154,7 +156,7 @@ func (p *parser) labelWriteStatement(i int) string {
 // readSelect parses a SELECT, starting after its first word.
 func (p *parser) readSelect(q *query, i, end int, known []commonTableExpression) {
 	for j := i; j < end && j < len(p.tokens); j++ {
-		if p.hasKindAt(j, openParenToken) {
+		if p.hasKindAt(j, sqltext.OpenParen) {
 			j = p.tokens[j].closingParenIndex
 			continue
 		}
@@ -182,13 +184,13 @@ func (p *parser) readFromItem(q *query, i, end int, known []commonTableExpressio
 	}
 	defer func() { p.nestingDepth-- }()
 	i = p.skipWords(i, "only", "lateral")
-	if p.wordAt(i) == "rows" && p.wordAt(i+1) == "from" && p.hasKindAt(i+2, openParenToken) {
+	if p.wordAt(i) == "rows" && p.wordAt(i+1) == "from" && p.hasKindAt(i+2, sqltext.OpenParen) {
 		i += 3
 	}
 	if i >= end {
 		return
 	}
-	if p.hasKindAt(i, openParenToken) {
+	if p.hasKindAt(i, sqltext.OpenParen) {
 		inner, last := i+1, min(p.tokens[i].closingParenIndex, end)
 		switch p.wordAt(inner) {
 		case "select", "with", "values", "table":
@@ -202,7 +204,7 @@ func (p *parser) readFromItem(q *query, i, end int, known []commonTableExpressio
 	if text == "" {
 		return
 	}
-	if p.hasKindAt(next, openParenToken) {
+	if p.hasKindAt(next, sqltext.OpenParen) {
 		q.functionName, q.table = text, text+"()"
 		return
 	}

@@ -1,6 +1,10 @@
 package pgwire
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
+)
 
 // replicationRequest describes the replication stream that a START_REPLICATION command requests.
 type replicationRequest struct {
@@ -81,7 +85,7 @@ func (c *replicationLexer) nextWord() (text string, literal bool) {
 	if rest == "" {
 		return "", false
 	}
-	switch q, word := rest[0], wordEnd(rest, 0, false); {
+	switch q, word := rest[0], sqltext.WordEnd(rest, 0); {
 	case q == '"' || q == '\'':
 		end := 1
 		for end < len(rest) && (rest[end] != q || end+1 < len(rest) && rest[end+1] == q) {

@@ -1,5 +1,7 @@
 package pgwire
 
+import "github.com/outboxtest/outboxtest/internal/spec/sqltext"
+
 // maxCommonTableExpressions is the maximum number of entries of a WITH list that the parser reads.
 const maxCommonTableExpressions = 64
 
@@ -15,21 +17,21 @@ func (p *parser) readWithClause(i, end int, outer []commonTableExpression) (list
 	i = p.skipWords(i, "recursive")
 	for i < end && len(list) < maxCommonTableExpressions {
 		text, next, _ := p.parseName(i)
-		if p.hasKindAt(next, openParenToken) {
+		if p.hasKindAt(next, sqltext.OpenParen) {
 			next = p.tokens[next].closingParenIndex + 1
 		}
 		if text == "" || p.wordAt(next) != "as" {
 			break
 		}
 		next = p.skipWords(next+1, "not", "materialized")
-		if !p.hasKindAt(next, openParenToken) {
+		if !p.hasKindAt(next, sqltext.OpenParen) {
 			break
 		}
 		w := commonTableExpression{name: text, start: next + 1, end: min(p.tokens[next].closingParenIndex, end)}
 		w.query = p.readQuery(w.start, w.end, append(list[:len(list):len(list)], outer...))
 		list = append(list, w)
 		i = w.end + 1
-		if !p.hasKindAt(i, otherToken) || p.sql[p.tokens[i].start] != ',' {
+		if !p.hasKindAt(i, sqltext.Other) || p.sql[p.tokens[i].start] != ',' {
 			break
 		}
 		i++
@@ -40,8 +42,8 @@ func (p *parser) readWithClause(i, end int, outer []commonTableExpression) (list
 		case "select", "insert", "update", "delete", "merge", "values", "table":
 			return list, j
 		}
-		if p.hasKindAt(j, openParenToken) {
-			if p.hasKindAt(j-1, closeParenToken) {
+		if p.hasKindAt(j, sqltext.OpenParen) {
+			if p.hasKindAt(j-1, sqltext.CloseParen) {
 				return list, j
 			}
 			j = p.tokens[j].closingParenIndex
@@ -85,7 +87,7 @@ func (p *parser) hasWritesOutsideRowCount(list []commonTableExpression, main, en
 // containsName reports whether a name appears anywhere in tokens[i:end].
 func (p *parser) containsName(i, end int, text string) bool {
 	for ; i < end && i < len(p.tokens); i++ {
-		if t := p.tokens[i]; (t.kind == wordToken || t.kind == quotedNameToken) && normalizeName(p.lowerCaseSQL[t.start:t.end]) == text {
+		if t := p.tokens[i]; (t.kind == sqltext.Word || t.kind == sqltext.QuotedName) && normalizeName(p.lowerCaseSQL[t.start:t.end]) == text {
 			return true
 		}
 	}
