@@ -51,4 +51,9 @@
 // its environment.
 //
 // Systems other than Linux have no /proc, so processes are found there only by their process group.
+//
+// # Who owns a socket
+//
+// [FindPeer] says which process has the other end of a connection. [SocketsConnectedTo] and [OwnerNames] list the
+// clients of a server. Only Linux reports either.
 package proc

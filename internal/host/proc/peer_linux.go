@@ -1,13 +1,10 @@
 package proc
 
 import (
-	"encoding/binary"
+	"errors"
 	"fmt"
 	"net"
-	"os"
 	"slices"
-	"strconv"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -15,13 +12,12 @@ import (
 // FindPeer returns the index of the process that has the other end of a local IPv4 connection open, itself or in one of
 // its children. Entries that are nil are skipped.
 func FindPeer(conn *net.TCPConn, processes []*Process) (int, error) {
-	inode, err := peerInode(conn)
+	socket, err := peerSocket(conn)
 	if err != nil {
 		return 0, err
 	}
-	socket := "socket:[" + strconv.FormatUint(uint64(inode), 10) + "]"
 	if i := slices.IndexFunc(processes, func(p *Process) bool {
-		return p != nil && (hasOpenFile(p.pid, socket) || hasOpenFile(int(p.lastPeerPID.Load()), socket))
+		return p != nil && (hasSocket(p.pid, socket) || hasSocket(int(p.lastPeerPID.Load()), socket))
 	}); i >= 0 {
 		return i, nil
 	}
@@ -33,13 +29,13 @@ func FindPeer(conn *net.TCPConn, processes []*Process) (int, error) {
 			continue
 		}
 		for _, pid := range familyOf(p.pid, living) {
-			if hasOpenFile(pid, socket) {
+			if hasSocket(pid, socket) {
 				p.lastPeerPID.Store(int64(pid))
 				return i, nil
 			}
 		}
 	}
-	if _, err := peerInode(conn); err != nil { // the client has hung up during the search
+	if _, err := peerSocket(conn); err != nil { // the client has hung up during the search
 		return 0, err
 	}
 	return 0, ErrPeerIsOther
@@ -59,77 +55,21 @@ func familyOf(leader int, living []procStat) []int {
 	return family
 }
 
-func hasOpenFile(pid int, name string) bool {
-	folder := "/proc/" + strconv.Itoa(pid) + "/fd"
-	for _, fd := range slices.Backward(listPIDs(folder, 0)) { // a new socket tends to have a high number
-		if target, _ := os.Readlink(folder + "/" + strconv.Itoa(fd)); target == name { // a file that was closed has no name
-			return true
-		}
-	}
-	return false
-}
-
-// These are the sizes of inet_diag_req_v2 and inet_diag_msg, and offsets of their fields. See sock_diag(7).
-const (
-	diagRequestBytes, diagReplyBytes            = 56, 72
-	diagStates, diagSourcePort, diagTargetPort  = 4, 8, 10
-	diagSourceAddr, diagTargetAddr, diagCookie  = 12, 28, 48
-	diagReplyState, diagReplyInode, stateListen = 1, 68, 10
-)
-
-// peerInode asks the kernel for the one socket that has the connection's addresses the other way round.
-func peerInode(conn *net.TCPConn) (uint32, error) {
+// peerSocket asks the kernel for the one socket that has the connection's addresses the other way round.
+func peerSocket(conn *net.TCPConn) (Socket, error) {
 	from, _ := conn.RemoteAddr().(*net.TCPAddr)
 	to, _ := conn.LocalAddr().(*net.TCPAddr)
 	if from == nil || to == nil {
 		return 0, ErrPeerClosed
 	}
-	message := make([]byte, unix.NLMSG_HDRLEN+diagRequestBytes)
-	binary.NativeEndian.PutUint32(message, uint32(len(message)))
-	binary.NativeEndian.PutUint16(message[4:], unix.SOCK_DIAG_BY_FAMILY)
-	binary.NativeEndian.PutUint16(message[6:], unix.NLM_F_REQUEST)
-	request := message[unix.NLMSG_HDRLEN:]
-	request[0], request[1] = unix.AF_INET, unix.IPPROTO_TCP // this also finds an IPv6 socket that has dialled an IPv4 address
-	binary.NativeEndian.PutUint32(request[diagStates:], ^uint32(0))
-	binary.BigEndian.PutUint16(request[diagSourcePort:], uint16(from.Port))
-	binary.BigEndian.PutUint16(request[diagTargetPort:], uint16(to.Port))
-	copy(request[diagSourceAddr:], from.IP.To4())
-	copy(request[diagTargetAddr:], to.IP.To4())
-	binary.NativeEndian.PutUint64(request[diagCookie:], ^uint64(0)) // INET_DIAG_NOCOOKIE
-	reply, err := askSockDiag(message)
+	found, err := askSockDiag(oneSocketRequest(from, to))
 	switch {
+	case errors.Is(err, unix.ENOENT):
+		return 0, ErrPeerClosed
 	case err != nil:
 		return 0, fmt.Errorf("the kernel does not say which process owns a socket: %w", err)
-	case len(reply) < diagReplyBytes || reply[diagReplyState] == stateListen || binary.NativeEndian.Uint32(reply[diagReplyInode:]) == 0:
+	case len(found) == 0 || found[0].state == tcpListen || found[0].socket == 0:
 		return 0, ErrPeerClosed
 	}
-	return binary.NativeEndian.Uint32(reply[diagReplyInode:]), nil
-}
-
-// askSockDiag returns the kernel's reply to a request for one socket, or nothing if there is no such socket.
-func askSockDiag(request []byte) ([]byte, error) {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = unix.Close(fd) }()
-	if err := unix.Sendto(fd, request, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
-		return nil, err
-	}
-	buffer := make([]byte, 4<<10)
-	n, _, err := unix.Recvfrom(fd, buffer, unix.MSG_DONTWAIT) // the kernel has replied when Sendto returns
-	if err != nil {
-		return nil, err
-	}
-	if n < unix.NLMSG_HDRLEN+4 {
-		return nil, syscall.EBADMSG
-	}
-	body := buffer[unix.NLMSG_HDRLEN:n]
-	if binary.NativeEndian.Uint16(buffer[4:]) != unix.NLMSG_ERROR {
-		return body, nil
-	}
-	if errno := syscall.Errno(-int32(binary.NativeEndian.Uint32(body))); errno != syscall.ENOENT {
-		return nil, errno
-	}
-	return nil, nil
+	return found[0].socket, nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/netip"
 	"os"
 	"os/exec"
 	"slices"
@@ -116,18 +115,6 @@ func TestStrangers(t *testing.T) {
 	defer func() { _ = ours.Close() }()
 	expectStrangers(t, addr)
 	name, end := connectFrom(t, addr)
-	// Both ways to ask see both connections.
-	to := netip.MustParseAddrPort(addr)
-	told, err := clientSocketsByNetlink(to)
-	if err != nil {
-		t.Fatal(err)
-	}
-	read, err := clientSocketsFromProc(to)
-	slices.Sort(told)
-	slices.Sort(read)
-	if err != nil || len(told) != 2 || !slices.Equal(told, read) {
-		t.Errorf("the kernel tells of %q, its tables of %q, %v", told, read, err)
-	}
 	expectStrangers(t, addr, fmt.Sprintf("a connection to the broker by %q", name))
 	expectStrangers(t, other)
 	end()
@@ -166,22 +153,5 @@ func TestStrangersAmongOurOwn(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectStrangers(t, addr)
-	}
-}
-
-func TestParseAddr(t *testing.T) {
-	for text, want := range map[string]string{
-		"0100007F:1F90":                         "127.0.0.1:8080",
-		"0000000000000000FFFF00000100007F:1F90": "127.0.0.1:8080",
-		"00000000000000000000000001000000:0001": "[::1]:1",
-	} {
-		if got, ok := parseProcNetAddr(text); !ok || got != netip.MustParseAddrPort(want) {
-			t.Errorf("%s: got %v, %v", text, got, ok)
-		}
-	}
-	for _, text := range []string{"", ":", "0100007F", "01:1F90", "0100007F:1F90F", "x:1"} {
-		if got, ok := parseProcNetAddr(text); ok {
-			t.Errorf("%q: got %v", text, got)
-		}
 	}
 }
