@@ -90,6 +90,7 @@ func TestServer(t *testing.T) {
 	t.Run("failover", func(t *testing.T) { testFailover(t, p) })
 	t.Run("lagging failover", func(t *testing.T) { testLaggingFailover(t, p) })
 	t.Run("sequences", func(t *testing.T) { testSequences(t, p) })
+	t.Run("tables", func(t *testing.T) { testTables(t, p) })
 	t.Run("template anew", func(t *testing.T) { testTemplateAnew(t, p) })
 	t.Run("port taken", func(t *testing.T) { testTaken(t, p) })
 	t.Run("database created after the run died", func(t *testing.T) {
