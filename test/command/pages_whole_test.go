@@ -41,8 +41,6 @@ func TestTheCommandsOfThePages(t *testing.T) {
 			case executedElsewhere.MatchString(line):
 			case findsAViolation.MatchString(line):
 				inShell(t, dir, line, statusViolated)
-			case strings.Contains(line, "merge shard-*"): // the page runs only one of the four shards
-				inShell(t, dir, line, statusUnknown)
 			default:
 				inShell(t, dir, line, statusPass)
 			}
@@ -97,7 +95,7 @@ func usersFolder(t *testing.T) string {
 	t.Helper()
 	dir, history := t.TempDir(), textOf(t, "../../properties/testdata/complete.jsonl")
 	for name, text := range map[string]string{
-		"outbox.yaml": pagesManifest, "my-outbox.yaml": pagesManifest, "schema.sql": textOf(t, pollingSchema(t)),
+		"outbox.yaml": pagesManifest, "schema.sql": textOf(t, pollingSchema(t)),
 		"late-commit.yaml": textOf(t, "../../docs/examples/late-commit.yaml"), "FILE": history, "FILE.jsonl": history,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {

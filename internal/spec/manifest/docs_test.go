@@ -23,7 +23,7 @@ func manual(t *testing.T) string {
 	t.Helper()
 	var all strings.Builder
 	for _, page := range []string{
-		"reference/manifest", "guides/roles", "guides/events", "guides/timeouts", "reference/claims",
+		"reference/manifest", "guides/roles", "guides/orders", "guides/events", "guides/timeouts", "reference/claims",
 		"destinations/nats", "destinations/rabbitmq", "destinations/kafka", "destinations/sqs", "destinations/http", "destinations/mail",
 	} {
 		text, err := os.ReadFile("../../../docs/" + page + ".md")

@@ -179,7 +179,7 @@ func TestEachPointAndEachRefusalGetsACaseWithItsOwnName(t *testing.T) {
 
 // The page has the catalogue and the anchors between markers, and shows the example's file as it is.
 func TestThePageIsCurrent(t *testing.T) {
-	const path = "../../../docs/guides/incidents.md"
+	const path, maxPageLine = "../../../docs/guides/incidents.md", 160
 	all, err := Load("")
 	page, pageErr := os.ReadFile(path)
 	example, exampleErr := os.ReadFile("../../../docs/examples/postmortem/post-mortems/read-only-connection.yaml")
@@ -199,7 +199,12 @@ func TestThePageIsCurrent(t *testing.T) {
 			}
 		}
 		if len(variants) > 1 {
-			fmt.Fprintf(&catalogue, "\nVariants: %s.\n", strings.Join(variants, ", "))
+			line := "Variants: " + strings.Join(variants, ", ") + "."
+			if len(line) > maxPageLine {
+				end := strings.LastIndex(line[:maxPageLine], ", ") + 1
+				line = line[:end] + "\n" + line[end+1:]
+			}
+			fmt.Fprintf(&catalogue, "\n%s\n", line)
 		}
 		if in.WarnsUnless != "" {
 			fmt.Fprintf(&catalogue, "\nA violation is a warning without the claim `%s`.\n", in.WarnsUnless)
