@@ -3,6 +3,7 @@ package docs
 import (
 	"flag"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -16,7 +17,7 @@ var update = flag.Bool("update", false, "write reference/rules.md anew")
 
 func TestTheReferenceIsThatOfTheCode(t *testing.T) {
 	var b strings.Builder
-	b.WriteString("# Rules, faults and causes\n\n`go test ./docs -update` writes this page from the code.\n\n## Rules\n\n")
+	b.WriteString("# Rules and causes\n\n`go test ./docs -update` writes this page from the code.\n\n## Rules\n\n")
 	item := func(name, text string) {
 		b.WriteString(strings.Join(report.Wrap("", "- **"+name+"**: "+text), "\n") + "\n")
 	}
@@ -25,10 +26,6 @@ func TestTheReferenceIsThatOfTheCode(t *testing.T) {
 			r.Name += ", when claimed"
 		}
 		item(r.Name, r.About)
-	}
-	b.WriteString("\n## Faults\n\n")
-	for _, k := range faults.Kinds() {
-		item(string(k.Kind), k.About+".")
 	}
 	b.WriteString("\n## Causes\n\n")
 	for _, c := range story.Causes() {
@@ -45,5 +42,20 @@ func TestTheReferenceIsThatOfTheCode(t *testing.T) {
 	}
 	if page, err := os.ReadFile("reference/rules.md"); err != nil || string(page) != b.String() {
 		t.Errorf("reference/rules.md is out of date: go test ./docs -update (%v)", err)
+	}
+}
+
+// The glossary lists the faults, and the page on scenarios explains each in a row of its table.
+func TestThePagesHaveEveryFault(t *testing.T) {
+	for path, before := range map[string]string{"reference/glossary.md": `(?m)^\| fault \|.*`, "reference/scenario.md": `(?m)^\| `} {
+		page, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, k := range faults.Kinds() {
+			if !regexp.MustCompile(before + "`" + string(k.Kind) + "[` ]").Match(page) {
+				t.Errorf("%s lacks the fault %s", path, k.Kind)
+			}
+		}
 	}
 }

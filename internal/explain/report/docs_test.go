@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"os"
 	"reflect"
 	"strings"
@@ -34,10 +35,13 @@ func collect(typ reflect.Type, keys map[string]bool) {
 		for i := range typ.NumField() {
 			field := typ.Field(i)
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-			if name != "-" {
-				keys[name] = true
-				collect(field.Type, keys)
+			if name == "-" {
+				continue
 			}
+			if name != "" || !field.Anonymous { // an embedded struct has no key of its own
+				keys[cmp.Or(name, field.Name)] = true
+			}
+			collect(field.Type, keys)
 		}
 	}
 }
