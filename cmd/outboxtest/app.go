@@ -102,7 +102,7 @@ each event is applied once.
 
 Exit status: 0 pass; 1 a property is violated; 2 unknown (a planned fault was not
 injected, or a trial could not be judged); 3 bad input; 4 something is missing in
-the environment; 130 interrupted.
+the environment; 130 interrupted; 134 outboxtest itself has crashed.
 
 docs/reference/glossary.md explains words such as target, trial, cell and sweep.`,
 		Example: `  outboxtest demo                         watch it catch ten broken outboxes

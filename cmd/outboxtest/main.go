@@ -11,6 +11,7 @@ import (
 	"os"
 	"runtime/debug"
 
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/builtin"
 )
@@ -19,6 +20,7 @@ func main() {
 	// The harness runs its own roles, and the roles of the built-in targets, by starting this same binary as a
 	// child process. A child process must not run the rest of main, so this call comes first.
 	harness.Child(builtin.TargetsWithoutManifests()...)
+	exit.AbortOnCrash()
 	tuneGarbageCollector()
 	os.Exit(newApp(os.Stdin, os.Stdout, os.Stderr).executeCommandLine(os.Args[1:]))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/properties"
@@ -19,7 +20,14 @@ const (
 	StatusBadInput    = 3
 	StatusEnvironment = 4
 	StatusInterrupted = 130
+	// StatusCrashed is what a shell reports for a process that SIGABRT has ended. See [AbortOnCrash].
+	StatusCrashed = 134
 )
+
+// AbortOnCrash makes a panic or a fatal error of the runtime end the process by SIGABRT, after the stacks are printed.
+// By default Go exits with status 2, which a pipeline would read as the verdict unknown. A recover in main would
+// miss the other goroutines, and errors such as a concurrent write to a map.
+func AbortOnCrash() { debug.SetTraceback("crash") }
 
 // ForVerdict returns the exit status of a command that ended without an error.
 func ForVerdict(v properties.Verdict) int {
