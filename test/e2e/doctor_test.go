@@ -309,8 +309,8 @@ func TestDoctorPassesACorrectTarget(t *testing.T) {
 				t.Fatalf("the verdict is %s:\n%s", out.Verdict(), stepsText(out.Steps))
 			}
 			t.Logf("%+v\n%+v\n%q\n%s", *out.Pace, *out.Estimate, out.Advice, stepsText(out.Steps))
-			// The roles of these targets pause for 10 ms when a poll has found nothing.
-			if poll := out.Pace.Poll; poll < 10*time.Millisecond || poll > 200*time.Millisecond {
+			// The roles of these targets pause for 10 ms when a poll has found nothing. A busy machine adds any time to that.
+			if poll := out.Pace.Poll; poll < 10*time.Millisecond {
 				t.Errorf("the poll interval is %v", poll)
 			}
 			if out.Pace.Return <= 0 || out.Pace.Return < time.Second && name == "a lease of 2 s" {

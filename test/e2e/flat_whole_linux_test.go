@@ -19,11 +19,11 @@ func TestALongRunIsFlat(t *testing.T) {
 	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // resets the peak memory
 		t.Fatal(err)
 	}
-	var jobs int
+	jobs := 4
 	if trials < minTrialsForManyJobs {
 		jobs = 1
 	}
-	s, err := openSession(t.Context(), session.Options{JobCount: jobs})
+	s, err := openSession(t.Context(), session.Options{JobCount: jobs, CanAddJobs: jobs > 1})
 	if err != nil {
 		t.Fatal(err)
 	}

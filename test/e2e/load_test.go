@@ -63,9 +63,15 @@ func TestBulkPlacesPaddedOrdersWithEveryKindOfApp(t *testing.T) {
 				t.Errorf("the catch-up is %v, want one of 20 events", c)
 			}
 			wantCustomersInTurn(t, v.History)
+			// The history grows with every poll, so its size says nothing. No single line may have room for a padding.
 			var file bytes.Buffer
-			if err := properties.Write(&file, v.History); err != nil || file.Len() > 20*padding/2 {
-				t.Errorf("the history has %d bytes: %v", file.Len(), err)
+			if err := properties.Write(&file, v.History); err != nil {
+				t.Fatal(err)
+			}
+			for line := range bytes.Lines(file.Bytes()) {
+				if len(line) >= padding {
+					t.Fatalf("the history has a line of %d bytes: %.200s", len(line), line)
+				}
 			}
 		})
 	}

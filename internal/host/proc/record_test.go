@@ -5,6 +5,7 @@ package proc
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -131,21 +132,29 @@ func TestCleanKeepsRecords(t *testing.T) {
 
 // A path that has become another user's since is left alone, with what it leads to.
 func TestCleanLeavesOthersAlone(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can give something to another user")
-	}
-	precious, taken := t.TempDir(), filepath.Join(t.TempDir(), "taken")
-	if err := os.Mkdir(filepath.Join(precious, "within"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Symlink(precious, taken); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Lchown(taken, 65534, 65534); err != nil {
-		t.Fatal(err)
-	}
-	w := &guardState{cleanupTasks: []guardCommand{{TaskID: 1, CleanupArg: taken}, {TaskID: 2, CleanupArg: taken + "/within"}, {TaskID: 3, CleanupArg: precious}}}
+	precious := t.TempDir()
+	taken, within := pathOfAnotherUser(t, precious)
+	w := &guardState{cleanupTasks: []guardCommand{{TaskID: 1, CleanupArg: precious}, {TaskID: 2, CleanupArg: taken}, {TaskID: 3, CleanupArg: within}}}
 	if ours := w.dropTasksForUnownedPaths(); !slices.Equal(ours, []string{precious}) || len(w.cleanupTasks) != 1 {
 		t.Errorf("it would remove %q: %+v", ours, w.cleanupTasks)
 	}
+}
+
+// pathOfAnotherUser returns a path that another user owns, and a folder of this user that is reached through it. Root
+// gives away a link to the folder ours. An ordinary user cannot give anything away, and takes /tmp, which is root's.
+func pathOfAnotherUser(t *testing.T, ours string) (theirs, within string) {
+	t.Helper()
+	theirs = "/tmp"
+	if os.Geteuid() == 0 {
+		theirs = filepath.Join(t.TempDir(), "taken")
+		if err := errors.Join(os.Symlink(ours, theirs), os.Lchown(theirs, 65534, 65534)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	within, err := os.MkdirTemp(theirs, "within")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.Remove(within) })
+	return theirs, within
 }
