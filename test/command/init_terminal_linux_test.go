@@ -85,16 +85,6 @@ func (x *terminal) ends(t *testing.T) int {
 	return x.cmd.ProcessState.ExitCode()
 }
 
-// shop copies the Python service of testdata/shop into a new folder.
-func shop(t *testing.T) string {
-	t.Helper()
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("testdata/shop")); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
 func TestInitAsksForTheStartCommandAndTheRequest(t *testing.T) {
 	dir := shop(t)
 	if err := os.WriteFile(filepath.Join(dir, "Procfile"), []byte("web: python3 service.py\n"), 0o644); err != nil {

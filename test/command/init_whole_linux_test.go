@@ -28,7 +28,7 @@ func startInitUntil(t *testing.T, text string, port int, flags ...string) (cmd *
 		"--request", fmt.Sprintf(`curl localhost:%d/orders -d '{"reference":"{{.Order}}","customer":"ann","quantity":1}'`, port),
 	}, flags...)...), "LEFTOVER_OF="+t.TempDir()
 	cmd.Env = append(cmd.Env, mark)
-	if err := os.CopyFS(cmd.Dir, os.DirFS("testdata/shop")); err != nil {
+	if err := os.CopyFS(cmd.Dir, os.DirFS(shop(t))); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(cmd.Dir, "without_relay.py"), []byte(shopWithoutRelay), 0o600); err != nil {
@@ -99,7 +99,7 @@ func TestNothingIsLeftAfterInitIsKilled(t *testing.T) {
 			})
 			paths, _ := filepath.Glob(filepath.Join(cmd.Dir, "*"))
 			for _, path := range paths {
-				if _, err := os.Stat(filepath.Join("testdata/shop", filepath.Base(path))); err != nil && !slices.Contains([]string{"without_relay.py", "__pycache__"}, filepath.Base(path)) {
+				if _, err := os.Stat(filepath.Join(exampleShop, filepath.Base(path))); err != nil && !slices.Contains([]string{"without_relay.py", "__pycache__"}, filepath.Base(path)) {
 					t.Errorf("init has left %s", path)
 				}
 			}

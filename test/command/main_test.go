@@ -112,7 +112,7 @@ func runScripts(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	schema := pollingSchema(t)
+	schema, correctShop := pollingSchema(t), shop(t)
 	manifestSchema, err := filepath.Abs("../../docs/manifest.schema.json")
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +124,8 @@ func runScripts(t *testing.T, dir string) {
 		},
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("HISTORIES", histories)
-			e.Setenv("SHOP", filepath.Join(testdata, "shop"))
+			e.Setenv("SHOP", correctShop)
+			e.Setenv("CAFE", filepath.Join(testdata, "cafe"))
 			e.Setenv("RELEASED", filepath.Join(testdata, "released"))
 			e.Setenv("DEAD_SERVER", deadServer)
 			e.Setenv("SCHEMA", schema)

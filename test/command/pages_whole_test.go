@@ -35,6 +35,9 @@ var (
 // The commands of a page are executed in their order, in a folder with a correct outbox.
 func TestTheCommandsOfThePages(t *testing.T) {
 	forEachPage(t, func(t *testing.T, lines []string) {
+		if filepath.Base(t.Name()) == filepath.Base(tutorial) {
+			return // TestTheTutorial executes that page in the folder that it describes
+		}
 		dir := usersFolder(t)
 		for _, line := range lines {
 			switch {

@@ -1,4 +1,4 @@
-"""Publishes the rows of the outbox."""
+"""Publishes the rows of the outbox. The tutorial finds and fixes a bug in this file."""
 import os
 import sys
 import time
@@ -11,9 +11,10 @@ def one_round(db, broker, subject):
     db.run("BEGIN")
     rows = db.run("SELECT id, payload FROM outbox WHERE sent_at IS NULL ORDER BY seq LIMIT 20 FOR UPDATE SKIP LOCKED")
     for event_id, payload in rows:
-        broker.publish(subject, payload.encode(), headers={"Event-Id": event_id})
         db.run("UPDATE outbox SET sent_at = now() WHERE id = %s", event_id)
     db.run("COMMIT")
+    for event_id, payload in rows:
+        broker.publish(subject, payload.encode(), headers={"Event-Id": event_id})
     return len(rows)
 
 
