@@ -8,12 +8,15 @@ FUZZTIME ?= 20s
 # take the images from OUTBOXTEST_TEST_POSTGRES_IMAGES (two, with a space between them),
 # OUTBOXTEST_TEST_NATS_IMAGE, ..._RABBITMQ_IMAGE and ..._KAFKA_IMAGE. The default is the official images.
 CONTAINERS := ./test/e2e ./internal/host/engine ./internal/servers/...
-# The packages that start no goroutine, and whose tests take many times as long with the race detector. Only `make whole` uses it on them.
-SEQUENTIAL := ./test/repository ./internal/sweep/plan/... ./internal/onboard/watch/infer ./internal/onboard/watch/hints ./internal/onboard/watch/request ./internal/onboard/watch/draft ./internal/history/outlook ./internal/explain/story ./properties/...
+# The packages that `make test` runs with the race detector: the proxies, the processes and the worker pool. The detector
+# needs a second build of every dependency, and these packages have few. `make whole` uses it on all packages.
+RACE := ./internal/wire ./internal/host/proc ./internal/host/parallel
+# The parts of `make whole`; .ci/whole says what each one runs. The default is all.
+PARTS ?=
+# What `make cross` compiles for.
+SYSTEMS ?= darwin/arm64 darwin/amd64 linux/arm64
 # Flags of outboxtest run for `make sweep-reference`.
 REFERENCE ?=
-# The check that runs before the tests. CI leaves it out, because its linters include go vet.
-VET ?= go vet ./...
 # More flags for go test: make test TESTFLAGS=-v
 TESTFLAGS ?=
 # How many random scenarios of each reference `make soak` tries, and their seed.
@@ -52,27 +55,28 @@ run: ## the main job: ten broken outboxes fail, and a correct one passes
 	@echo "$$(date +%T) built"
 	./outboxtest demo
 
-# Without atexit_sleep_ms, each of the hundreds of test processes would sleep for a second when it exits.
-# More tests run side by side than there are processors, because they wait most of the time.
-# The compiler, the linker and the tests need less processor time with a higher GOGC.
-race_test = GOGC=250 GORACE="atexit_sleep_ms=0 $$GORACE" go test -race -vet=off -parallel $$((2 * $$(getconf _NPROCESSORS_ONLN)))
-
 .PHONY: test-short
-test-short: ## the tests that need no server, in less than a minute
+test-short: ## the tests that need no server
 	go test -short -vet=off $(TESTFLAGS) ./...
 
 .PHONY: test
-test: ## vet, and the tests on real servers with the race detector; installs what they need
+test: ## the tests on real servers; installs what they need
 	@.ci/needs
-	$(VET)
-	go test -vet=off $(TESTFLAGS) $(SEQUENTIAL)
 	@# ./test/e2e comes first because it takes as long as all other packages together.
-	$(race_test) -timeout 40m $(TESTFLAGS) ./test/e2e $$(go list ./... | grep -vxF "$$(go list $(SEQUENTIAL))")
+	.ci/go-test -timeout 40m $(TESTFLAGS) ./test/e2e ./test/command $$(go list ./... | grep -vxF "$$(go list $(RACE))")
+	.ci/go-test -race $(TESTFLAGS) $(RACE)
 
 .PHONY: whole
-whole: ## make test, plus the slow tests with the build tag "whole"; runs every night
+whole: ## all tests with their variants and the race detector, as every night; PARTS=command for one part
 	@.ci/needs
-	$(race_test) -tags whole -count=1 -timeout 2h $(TESTFLAGS) ./test/e2e ./...
+	TESTFLAGS='$(TESTFLAGS)' .ci/whole $(PARTS)
+
+.PHONY: cross
+cross: ## compile and vet the code and its tests for macOS and arm64
+	@set -e; for system in $(SYSTEMS); do \
+		echo "$$system"; \
+		GOOS=$${system%/*} GOARCH=$${system#*/} go vet -tags whole ./...; \
+	done
 
 .PHONY: sweep-reference
 sweep-reference: build ## a full sweep of the reference outbox, which must pass: it catches new false alarms
@@ -87,7 +91,7 @@ test-containers: ## the tests that need a container engine: servers and roles in
 
 .PHONY: test-container-servers
 test-container-servers: ## only the container tests with Postgres, NATS and RabbitMQ in containers
-	go test -race -vet=off -tags containers -count=1 -timeout 10m -run Container $(TESTFLAGS) ./internal/servers/stack ./internal/servers/database/postgres ./internal/servers/destination/natsbroker ./internal/servers/destination/rabbitbroker
+	go test -vet=off -tags containers -count=1 -timeout 10m -run Container $(TESTFLAGS) ./internal/servers/stack ./internal/servers/database/postgres ./internal/servers/destination/natsbroker ./internal/servers/destination/rabbitbroker
 
 .PHONY: test-browser
 test-browser: ## the HTML report in headless Chrome or Chromium, which is on the PATH or named by CHROMIUM
@@ -102,7 +106,7 @@ install-check: ## install the module and use it from outside, as users do
 	.ci/install-check
 
 .PHONY: lint
-lint: ## the linters of .golangci.yml, and actionlint on the workflows
+lint: ## the linters of .golangci.yml, which include go vet, and actionlint on the workflows
 	go run $(GOLANGCI_LINT) run
 	go run $(ACTIONLINT)
 
@@ -195,6 +199,10 @@ findings: build ## replay each finding and its fix, and update targets/thirdpart
 .PHONY: recall
 recall: build ## which known bugs --quick and the whole sweep find; updates targets/thirdparty/recall.md. It measures the mutants, or NAME=losses, all, none, river; DEPTH=whole
 	go run ./tools/thirdparty -recall targets/thirdparty/recall.md -only '$(NAME)' -depth '$(DEPTH)' -build "$$(git describe --always 2>/dev/null)" -- $(RECALL)
+
+.PHONY: picture
+picture: build ## update the README's picture of the HTML report; needs Chromium
+	tools/picture docs/start/report.png
 
 .PHONY: brokers
 brokers: build ## run the references and mutants on each broker and update the table in docs/destinations/README.md

@@ -3,6 +3,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call: # a release runs these jobs first
 
 permissions:
   contents: read
@@ -36,3 +37,27 @@ jobs:
         with:
           go-version-file: go.mod
       - run: .ci/containers
+
+  # The code and its tests compile for every system that a release has an archive for.
+  cross:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    strategy:
+      matrix:
+        system: [darwin/arm64, darwin/amd64, linux/arm64]
+    steps:
+      - uses: actions/checkout@v5.0.0
+      - uses: actions/setup-go@v6.0.0
+        with:
+          go-version-file: go.mod
+      - run: make cross SYSTEMS=${{ matrix.system }}
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5.0.0
+      - uses: actions/setup-go@v6.0.0
+        with:
+          go-version-file: go.mod
+      - run: make run # it downloads PostgreSQL, as it does for a user who has none

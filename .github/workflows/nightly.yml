@@ -16,8 +16,8 @@ jobs:
       - uses: actions/setup-go@v6.0.0
         with:
           go-version-file: go.mod
-      # Another seed every night; the log shows it.
-      - run: make soak SEED=${{ github.run_number }}
+      # Another seed every night; the log shows it. Five references take about 15 minutes each.
+      - run: make soak SOAK=2000 SEED=${{ github.run_number }}
       - if: failure()
         uses: actions/upload-artifact@v4.6.2
         with:
@@ -47,8 +47,12 @@ jobs:
 
   # All tests, including the slow ones that pull requests leave out.
   whole:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [packages, command, incidents, e2e-1, e2e-2, e2e-3]
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 45 # at most 30 minutes for a part, after everything is installed and compiled
     steps:
       - uses: actions/checkout@v5.0.0
       - uses: actions/setup-go@v6.0.0
@@ -56,7 +60,7 @@ jobs:
           go-version-file: go.mod
       - run: .ci/needs
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0 # the tests of isolate need user namespaces
-      - run: make -k run whole
+      - run: make whole PARTS=${{ matrix.part }}
 
   third-party-names:
     runs-on: ubuntu-24.04
@@ -98,7 +102,9 @@ jobs:
           find "targets/thirdparty/$NAME" -name check-packages -exec sed -n "s/.*apt-get install \(.*\)'.*/\1/p" {} + |
             DEBIAN_FRONTEND=noninteractive xargs apt-get install -q -y postgresql rabbitmq-server default-jdk-headless maven python3-venv
       # Before the sweep, which rewrites scenarios in found/.
-      - run: make findings NAME="$NAME"
+      - run: make findings NAME="$NAME" ONCE=1
+        timeout-minutes: 60
+      # This step fails if the verdict differs from the one in the table.
       - if: ${{ !cancelled() }}
         run: make third-party-one NAME="$NAME" THIRDPARTY='--orders 1 --budget 2h'
       # The target's findings and row as they are today, beside those that are committed.
@@ -130,7 +136,7 @@ jobs:
       - uses: actions/setup-go@v6.0.0
         with:
           go-version-file: go.mod
-      - run: make fuzz FUZZTIME=2m
+      - run: make fuzz FUZZTIME=1m # there are about 55 targets
       - if: failure()
         uses: actions/upload-artifact@v4.6.2
         with:

@@ -7,7 +7,11 @@ permissions:
   contents: read
 
 jobs:
+  tests:
+    uses: ./.github/workflows/ci.yml
+
   release:
+    needs: tests
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:

@@ -53,13 +53,6 @@ type service struct {
 	program string
 }
 
-func newService(t *testing.T) *service {
-	if testing.Short() {
-		t.Skip("builds the command, and needs a server")
-	}
-	return &service{caches: t.TempDir(), artifacts: t.TempDir()}
-}
-
 // job is one that has the action as its only step, on a machine of its own.
 type job struct {
 	t         *testing.T
