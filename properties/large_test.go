@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/compact"
 )
 
 // manyOrders places the orders one by one and reads the ledgers after each. The function handle does the work of the
@@ -28,7 +27,7 @@ func manyOrders(n int, handle func(b *builder, order string)) *builder {
 }
 
 func compacted(h []Event) []Event {
-	var compactor compact.Compactor
+	var compactor history.Compactor
 	h = slices.Clone(h)
 	for i, e := range h {
 		if e.Ledger != nil {

@@ -6,8 +6,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/effects"
-	"github.com/outboxtest/outboxtest/internal/history/handling"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -42,7 +40,7 @@ func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) 
 	c.restart = restartChecks{t, probes}
 	c.poison, c.rows = poisonChecks{t}, rowChecks{c.publisher}
 	c.setup = setupChecks{t, c.publisher}
-	c.handlers = handlerChecks{t, c.publisher, effects.Find(t.view)}
+	c.handlers = handlerChecks{t, c.publisher, t.view.FindEffectWrites()}
 	return c
 }
 
@@ -157,7 +155,7 @@ func generalRules(c causeChecks) []causeRule {
 		{once, c.errors.consumerKeepsFailing, keepsFailing},
 		{once, hangs, timeout},
 		{once, idlesAfterRefusal, idle},
-		{once, func() bool { return app.trace.mistake.Kind == handling.AppliedStale }, Cause{staleApplied, "The consumer lets an event overwrite the state that a newer event of the same customer has written.", "Store the event's version with the state, and change the state only for a higher version, in one statement."}},
+		{once, func() bool { return app.trace.mistake.Kind == history.AppliedStale }, Cause{staleApplied, "The consumer lets an event overwrite the state that a newer event of the same customer has written.", "Store the event's version with the state, and change the state only for a higher version, in one statement."}},
 		{properties.OKMeansCommitted, app.answeredAfterFailure, Cause{okAfterError, "The app answers ok although the order's transaction has failed.", "Check the result of every statement and of the commit, and answer with an error if one fails. A deferred commit must return its error too."}},
 		{properties.OKMeansCommitted, app.answeredBeforeCommit, Cause{"ok-before-commit", "The app answers ok before Postgres has confirmed the commit.", "Answer after the commit has returned. If the order is only accepted, answer with HTTP status 202."}},
 		{properties.TakesOrders, c.errors.isReadOnlyError, readOnly},                    // the rule has checked that the app kept the connection
@@ -222,8 +220,8 @@ func rulesForState(t *orderTrace, all []causeRule) (rules []causeRule) {
 	holdsByName := map[string]bool{
 		crashLoop:       t.inCrashLoop(t.owingRole),
 		noTimeout:       t.outcome != "" && t.waitsOnSilentLink(t.owingRole),
-		repeatApplied:   t.mistake.Kind == handling.AppliedTwice,
-		ackBeforeEffect: t.mistake.Kind == handling.AckedNotApplied && t.firstFault(faults.Consumer) != nil,
+		repeatApplied:   t.mistake.Kind == history.AppliedTwice,
+		ackBeforeEffect: t.mistake.Kind == history.AckedNotApplied && t.firstFault(faults.Consumer) != nil,
 	}
 	for _, r := range all {
 		if holdsByName[r.Name] {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/effects"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -14,7 +13,7 @@ import (
 type handlerChecks struct {
 	trace     *orderTrace
 	publisher publisherChecks
-	writes    effects.Writes
+	writes    history.EffectWrites
 }
 
 // handlerOf returns the handler that a violation is about. For a stall, it is the first one whose effect was missing.

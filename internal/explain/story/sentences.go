@@ -10,7 +10,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/handling"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -131,10 +130,10 @@ func (n narrator) outcomeSentence() string {
 func (n narrator) stateSentence() string {
 	const maxRows = 3
 	t, m := n.trace, n.trace.mistake
-	text := map[handling.Kind]string{
-		handling.AppliedTwice:    "The consumer received the event of " + m.Order + " again, and changed the same tables again",
-		handling.AppliedStale:    "The consumer applied the event of " + m.Order,
-		handling.AckedNotApplied: "The consumer acknowledged the event of " + m.Order + ", and committed nothing for it",
+	text := map[history.MistakeKind]string{
+		history.AppliedTwice:    "The consumer received the event of " + m.Order + " again, and changed the same tables again",
+		history.AppliedStale:    "The consumer applied the event of " + m.Order,
+		history.AckedNotApplied: "The consumer acknowledged the event of " + m.Order + ", and committed nothing for it",
 	}[m.Kind]
 	if m.NewerOrder != "" {
 		text += " after the newer event of " + m.NewerOrder

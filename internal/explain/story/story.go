@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/handling"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -33,9 +32,9 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	if len(h) == 0 || h[0].Trial == nil {
 		return nil
 	}
-	view, mistake := history.NewView(historyToExplain(h, v.Outcome)), handling.Mistake{}
+	view, mistake := history.NewView(historyToExplain(h, v.Outcome)), history.ConsumerMistake{}
 	if v.State != nil && v.Outcome == "" { // the story is about the event that spoiled the state, if the history shows it
-		mistake = handling.FindMistake(view)
+		mistake = view.FindConsumerMistake()
 		v.Order, v.EventID = mistake.Order, mistake.EventID
 	}
 	t := newTrace(view, property, v)

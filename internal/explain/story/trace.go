@@ -8,7 +8,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/handling"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -27,7 +26,7 @@ type orderTrace struct {
 	order        string
 	// state is set if the violation is about the state queries. mistake is what spoiled that state, if it is known.
 	state   *history.State
-	mistake handling.Mistake
+	mistake history.ConsumerMistake
 	// handler is the handler that the violation is about, if the target has no broker. The log in ledgers then has only
 	// the effects of that handler.
 	handler string

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/giveup"
 )
 
 // Item is an event that the publisher owes, or an effect that a consumer owes.
@@ -80,7 +79,7 @@ type ledgers struct {
 	events, effects debts
 	poison          poison
 	state           state
-	giveUps         giveup.Tracker
+	giveUps         history.GiveUps
 	isGivenUp       map[string]bool // by order, at the last reading
 	// pending is the last result of the manifest's pending query, or nil.
 	pending          *int64

@@ -5,7 +5,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/crashloop"
 )
 
 // These limits say how long an event or an effect must be missing before the harness probes the role that owes it.
@@ -143,7 +142,7 @@ func (l Limits) shorten(d time.Duration) time.Duration {
 // IsEndless reports whether a crash loop has lasted so long that the harness stops restarting the instance. A correct
 // instance may keep exiting until the lease of its previous process has ended, so the loop gets as much time as a
 // running instance would. It must also have many exits, so that a slow machine fails no target.
-func (f *Fold) IsEndless(loop crashloop.Loop, role faults.Role) bool {
+func (f *Fold) IsEndless(loop history.CrashLoop, role faults.Role) bool {
 	exits, least := MaxExits, connectTime
 	if f.Limits.Recheck {
 		exits /= recheckDivisor

@@ -7,7 +7,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/crashloop"
 )
 
 // Nothing is missing in these trials. Each row has one reason to wait for a duplicate.
@@ -224,7 +223,7 @@ func TestACrashLoopIsEndlessAfterManyExitsAndMuchTime(t *testing.T) {
 		{faults.Relay, 21, 20 * second, true}, {faults.Relay, 20, time.Hour, false}, {faults.Relay, 99, 19 * second, false},
 		{faults.Consumer, 21, 80 * second, true}, {faults.Consumer, 99, 79 * second, false},
 	} {
-		if got := f.IsEndless(crashloop.Loop{ExitCount: c.exits, Duration: c.lasts}, c.role); got != c.want {
+		if got := f.IsEndless(history.CrashLoop{ExitCount: c.exits, Duration: c.lasts}, c.role); got != c.want {
 			t.Errorf("%d exits of the %s in %v: endless is %t", c.exits, c.role, c.lasts, got)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history/crashloop"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -32,7 +32,7 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		h.Fail(in.NewError(target.StageExit, "exited by itself, without a fault: it "+status.LastExitDescription, fix))
 		return
 	}
-	loop := crashloop.Of(n.Recorder.History(), in.ID.String())
+	loop := history.CrashLoopOf(n.Recorder.History(), in.ID.String())
 	endless := recorder.Ask(n.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.IsEndless(loop, faults.Role(in.ID.Role)) })
 	if !h.recordInstanceExit(in, loop, endless) {
 		return
@@ -42,7 +42,7 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 }
 
 // recordInstanceExit notes an endless crash loop, and reports whether the instance should be restarted.
-func (h *Health) recordInstanceExit(in *target.Instance, loop crashloop.Loop, endless bool) (restart bool) {
+func (h *Health) recordInstanceExit(in *target.Instance, loop history.CrashLoop, endless bool) (restart bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	c := &h.crashLoop

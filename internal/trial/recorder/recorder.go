@@ -14,7 +14,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/compact"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
@@ -42,7 +41,7 @@ type Recorder struct {
 
 	// The compactor has a mutex of its own, so that the proxies do not wait while it compares large ledgers.
 	compactorMu sync.Mutex
-	compactor   compact.Compactor
+	compactor   history.Compactor
 
 	mu                  sync.Mutex
 	events              []properties.Event

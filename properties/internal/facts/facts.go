@@ -10,7 +10,6 @@ package facts
 
 import (
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/giveup"
 )
 
 // Facts holds everything that is known about one trial, grouped by topic. The value does not change after [New]
@@ -30,7 +29,7 @@ type Facts struct {
 	Delays         Delays
 	Restarts       Restarts
 	// GiveUps knows the traces of the events that the sender has given up. IsGivenUp holds the orders that they excuse.
-	GiveUps   *giveup.Tracker
+	GiveUps   *history.GiveUps
 	IsGivenUp map[string]bool
 }
 
@@ -42,7 +41,7 @@ func New(events []history.Event) *Facts {
 	commits := newCommits(view, traffic, orders)
 	log := newLog(view, traffic, orders)
 	deliveries := newDeliveries(view, traffic, health)
-	giveUps := giveup.Track(events)
+	giveUps := history.GiveUpsOf(events)
 	return &Facts{
 		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil),
 		History: view, Trial: view.Trial, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,

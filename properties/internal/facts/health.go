@@ -9,20 +9,19 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/crashloop"
 )
 
 // Health tells whether the system had recovered from the faults when the wait for the outbox ended.
 type Health struct {
 	view *history.View
 	// lastCrashLoop is the crash loop of the instance that the drain event names, if it names one.
-	lastCrashLoop crashloop.Loop
+	lastCrashLoop history.CrashLoop
 }
 
 func newHealth(view *history.View) Health {
 	h := Health{view: view}
 	if drain := view.Drain; drain != nil && drain.Drain.Looping != "" {
-		h.lastCrashLoop = crashloop.Of(view.Events[:drain.Seq-1], drain.Drain.Looping)
+		h.lastCrashLoop = history.CrashLoopOf(view.Events[:drain.Seq-1], drain.Drain.Looping)
 	}
 	return h
 }
@@ -138,7 +137,7 @@ func (h Health) HarnessStalledNearEndOfWait() bool {
 // CrashLoop returns the crash loop that ended the final wait for the outbox. If proven is true, the role will
 // never do its work. That conclusion requires that the trial differed from a plain fault-free run, and that all
 // faults were healed. It also requires that the process kept exiting for ten times the delivery deadline.
-func (h Health) CrashLoop(role faults.Role) (loop crashloop.Loop, proven bool) {
+func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool) {
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
 	trial := h.view.Trial
 	isPlain := len(h.view.FiredFaults)+len(trial.Poison) == 0 && !trial.IsPooled(role) && trial.Sequences == 0

@@ -8,7 +8,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/effects"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -50,7 +49,7 @@ func (t *Traffic) WireEventAt(index int) *history.Wire { return t.View.Events[in
 // in which faults can fire.
 func (t *Traffic) exchangesFromHistory(armed *history.View) (list List) {
 	shared, committed := roleOccurrenceByExchange(armed.Events), committingExchanges(t.View)
-	writes, commitsUnmarked := effects.Find(t.View), map[*history.Event]bool{}
+	writes, commitsUnmarked := t.View.FindEffectWrites(), map[*history.Event]bool{}
 	for _, tx := range t.View.Commits() {
 		if writes.AreUnmarkedIn(tx) {
 			commitsUnmarked[tx.CommittedBy.First] = true

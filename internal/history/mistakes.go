@@ -1,7 +1,4 @@
-// Package handling works out what a consumer committed for each delivery, and from that the mistake that spoiled its
-// state. A state's rows need not name their events, so only the order of deliveries, commits and acknowledgements can
-// tell. No verdict depends on the result.
-package handling
+package history
 
 import (
 	"cmp"
@@ -10,54 +7,54 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// Kind is a kind of [Mistake]. The zero value means that none is certain.
-type Kind string
+// MistakeKind is a kind of [ConsumerMistake]. The zero value means that none is certain.
+type MistakeKind string
 
 // These constants are the kinds of mistakes.
 const (
-	AppliedTwice    Kind = "applied twice"     // two deliveries of the event changed the same tables
-	AppliedStale    Kind = "applied stale"     // the event was the customer's last to be applied, and a newer one came before it
-	AckedNotApplied Kind = "acked not applied" // the event was acknowledged, and nothing was committed for it
+	AppliedTwice    MistakeKind = "applied twice"     // two deliveries of the event changed the same tables
+	AppliedStale    MistakeKind = "applied stale"     // the event was the customer's last to be applied, and a newer one came before it
+	AckedNotApplied MistakeKind = "acked not applied" // the event was acknowledged, and nothing was committed for it
 )
 
-// Mistake is what a consumer did wrong with one event.
-type Mistake struct {
-	Kind Kind
-	history.Carried
+// ConsumerMistake is what a consumer did wrong with one event, so that its state is spoiled. A state's rows need not name
+// their events, so only the order of deliveries, commits and acknowledgements can tell. No verdict depends on it.
+type ConsumerMistake struct {
+	Kind MistakeKind
+	Carried
 	// NewerOrder is a later order of the same customer whose event had been applied before, or "".
 	NewerOrder string
 }
 
 // delivery is one event that a process received, and what the process did with it.
 type delivery struct {
-	history.Carried
-	wire *history.Wire
+	Carried
+	wire *Wire
 	// tables are those that the commit for this delivery changed. They are nil if there was no commit.
 	tables             map[string]bool
 	isAcked, isSettled bool
 }
 
-// FindMistake returns the first mistake, if all mistakes in the history are of one kind. It returns none if a commit
+// FindConsumerMistake returns the first mistake, if all mistakes in the history are of one kind. It returns none if a commit
 // cannot be traced to one delivery.
-func FindMistake(v *history.View) Mistake {
-	subscriptions := slices.DeleteFunc(slices.Clone(v.LatestReading(history.LedgerBroker).Broker), func(b history.Backlog) bool { return b.Abandoned })
-	t := tracer{byInstance: map[string][]*delivery{}}
+func (v *View) FindConsumerMistake() ConsumerMistake {
+	subscriptions := slices.DeleteFunc(slices.Clone(v.LatestReading(LedgerBroker).Broker), func(b Backlog) bool { return b.Abandoned })
+	t := deliveryTracer{byInstance: map[string][]*delivery{}}
 	if max(len(subscriptions), len(v.Trial.Consumers)) > 1 || !t.trace(v) {
-		return Mistake{}
+		return ConsumerMistake{}
 	}
 	list := t.listMistakes(newSeniority(v))
-	if len(list) == 0 || slices.ContainsFunc(list, func(m Mistake) bool { return m.Kind == "" || m.Kind != list[0].Kind }) {
-		return Mistake{}
+	if len(list) == 0 || slices.ContainsFunc(list, func(m ConsumerMistake) bool { return m.Kind == "" || m.Kind != list[0].Kind }) {
+		return ConsumerMistake{}
 	}
 	return list[0]
 }
 
-// tracer assigns the consumers' commits to their deliveries.
-type tracer struct {
+// deliveryTracer assigns the consumers' commits to their deliveries.
+type deliveryTracer struct {
 	// byInstance holds the deliveries to each running process.
 	byInstance map[string][]*delivery
 	// all is in the order of the deliveries, and applied in the order of their commits.
@@ -65,20 +62,20 @@ type tracer struct {
 }
 
 // trace reports whether every commit of a consumer belongs to one delivery.
-func (t *tracer) trace(v *history.View) bool {
-	commits := commitsOfConsumers(v)
+func (t *deliveryTracer) trace(v *View) bool {
+	commits := v.commitsOfConsumers()
 	// The request counts and not the commit, which may come after the process has died.
-	sentAt := func(c history.Transaction) time.Duration { return c.CommittedBy.Arrival().At }
-	slices.SortStableFunc(commits, func(a, b history.Transaction) int { return cmp.Compare(sentAt(a), sentAt(b)) })
+	sentAt := func(c Transaction) time.Duration { return c.CommittedBy.Arrival().At }
+	slices.SortStableFunc(commits, func(a, b Transaction) int { return cmp.Compare(sentAt(a), sentAt(b)) })
 	for _, e := range v.Events {
 		for ; len(commits) > 0 && sentAt(commits[0]) < e.At; commits = commits[1:] {
 			if !t.assign(commits[0]) {
 				return false
 			}
 		}
-		if e.Process != nil && e.Process.What == history.ProcessStarted {
+		if e.Process != nil && e.Process.What == ProcessStarted {
 			delete(t.byInstance, e.Process.Instance)
-		} else if e.Wire != nil && history.IsLinkBetween(e.Wire.Link, faults.Consumer, faults.Broker) {
+		} else if e.Wire != nil && IsLinkBetween(e.Wire.Link, faults.Consumer, faults.Broker) {
 			t.observe(e.Wire)
 		}
 	}
@@ -87,24 +84,24 @@ func (t *tracer) trace(v *history.View) bool {
 
 // commitsOfConsumers returns the consumers' commits. If a function writes the state, the view may have given such a commit to
 // a poll that was in flight at the same time. No statement of another role names its tables then.
-func commitsOfConsumers(v *history.View) (list []history.Transaction) {
-	isNamedByOthers, isUsed := map[string]bool{}, map[*history.Event]bool{}
+func (v *View) commitsOfConsumers() (list []Transaction) {
+	isNamedByOthers, isUsed := map[string]bool{}, map[*Event]bool{}
 	for _, c := range v.Commits() {
 		isUsed[c.CommittedBy.Request] = true
 	}
-	var unused []history.Exchange
+	var unused []Exchange
 	for _, x := range v.Exchanges() {
 		if x.Role() != faults.Consumer {
 			for _, s := range label.Of(x.First.Wire.Label).Statements() {
 				isNamedByOthers[s.WordsAfterVerb()] = true
 			}
-		} else if x.Request != nil && !isUsed[x.Request] && x.Succeeded() && x.Answer.Wire.Ended == history.EndedCommit {
+		} else if x.Request != nil && !isUsed[x.Request] && x.Succeeded() && x.Answer.Wire.Ended == EndedCommit {
 			unused = append(unused, x)
 		}
 	}
 	for _, c := range v.Commits() {
-		if !c.CommittedBy.ArrivedFrom(faults.Consumer) && !slices.ContainsFunc(c.Changes(), func(r history.Changed) bool { return isNamedByOthers[r.Table] }) {
-			if i := slices.IndexFunc(unused, func(x history.Exchange) bool { return x.Request.At <= c.At && c.At <= x.Answer.At }); i >= 0 {
+		if !c.CommittedBy.ArrivedFrom(faults.Consumer) && !slices.ContainsFunc(c.Changes(), func(r Changed) bool { return isNamedByOthers[r.Table] }) {
+			if i := slices.IndexFunc(unused, func(x Exchange) bool { return x.Request.At <= c.At && c.At <= x.Answer.At }); i >= 0 {
 				c.CommittedBy = unused[i]
 			}
 		}
@@ -115,9 +112,9 @@ func commitsOfConsumers(v *history.View) (list []history.Transaction) {
 	return list
 }
 
-func (t *tracer) observe(w *history.Wire) {
-	instance, name := history.InstanceOf(w.Link), label.Of(w.Label)
-	if w.What == history.WirePush || w.What == history.WireReply && name == label.Get {
+func (t *deliveryTracer) observe(w *Wire) {
+	instance, name := InstanceOf(w.Link), label.Of(w.Label)
+	if w.What == WirePush || w.What == WireReply && name == label.Get {
 		for _, event := range w.Carried() {
 			d := &delivery{Carried: event, wire: w}
 			t.byInstance[instance], t.all = append(t.byInstance[instance], d), append(t.all, d)
@@ -130,14 +127,14 @@ func (t *tracer) observe(w *history.Wire) {
 		case d.isSettled:
 		case settles && isAbout:
 			d.isSettled, d.isAcked = true, name == label.Ack
-		case w.What == history.WireClose && w.Conn == d.wire.Conn && d.tables != nil:
+		case w.What == WireClose && w.Conn == d.wire.Conn && d.tables != nil:
 			d.isSettled = true // its acknowledgement can no longer be seen
 		}
 	}
 }
 
 // assign gives a commit to the oldest delivery that the process has not settled, or to the one whose order its rows name.
-func (t *tracer) assign(c history.Transaction) bool {
+func (t *deliveryTracer) assign(c Transaction) bool {
 	received := t.byInstance[c.CommittedBy.Instance()]
 	if len(received) == 0 {
 		return true // the consumer is starting
@@ -160,10 +157,10 @@ func (t *tracer) assign(c history.Transaction) bool {
 	return true
 }
 
-func (t *tracer) listMistakes(s seniority) (list []Mistake) {
-	firstByEvent, newestByCustomer, staleByCustomer := map[history.Carried]*delivery{}, map[string]string{}, map[string]Mistake{}
+func (t *deliveryTracer) listMistakes(s seniority) (list []ConsumerMistake) {
+	firstByEvent, newestByCustomer, staleByCustomer := map[Carried]*delivery{}, map[string]string{}, map[string]ConsumerMistake{}
 	for _, d := range t.applied {
-		customer, m := s.customerOf(d.Order), Mistake{Carried: d.Carried}
+		customer, m := s.customerOf(d.Order), ConsumerMistake{Carried: d.Carried}
 		if s.isNewer(newestByCustomer[customer], d.Order) {
 			m.NewerOrder = newestByCustomer[customer]
 		} else {
@@ -188,15 +185,15 @@ func (t *tracer) listMistakes(s seniority) (list []Mistake) {
 
 // listUnapplied lists the events for which nothing was committed. A consumer may skip an event if it has applied a newer one.
 // An event that it has not even acknowledged is a mistake of no known kind.
-func (t *tracer) listUnapplied(s seniority, applied map[history.Carried]*delivery) (list []Mistake) {
-	newestByCustomer, kindByEvent := map[string]string{}, map[history.Carried]Kind{}
+func (t *deliveryTracer) listUnapplied(s seniority, applied map[Carried]*delivery) (list []ConsumerMistake) {
+	newestByCustomer, kindByEvent := map[string]string{}, map[Carried]MistakeKind{}
 	for _, d := range t.all {
 		switch customer := s.customerOf(d.Order); {
 		case s.isNewer(newestByCustomer[customer], d.Order):
 		case d.tables != nil:
 			newestByCustomer[customer] = d.Order
 		case applied[d.Carried] == nil:
-			if list = append(list, Mistake{Carried: d.Carried}); d.isAcked {
+			if list = append(list, ConsumerMistake{Carried: d.Carried}); d.isAcked {
 				kindByEvent[d.Carried] = AckedNotApplied
 			}
 		}
@@ -209,11 +206,11 @@ func (t *tracer) listUnapplied(s seniority, applied map[history.Carried]*deliver
 
 // seniority knows the orders' customers, and the order of their commits.
 type seniority struct {
-	view        *history.View
+	view        *View
 	rankByOrder map[string]int
 }
 
-func newSeniority(v *history.View) seniority {
+func newSeniority(v *View) seniority {
 	s := seniority{v, map[string]int{}}
 	for i, c := range v.Commits() {
 		for _, row := range c.Rows {

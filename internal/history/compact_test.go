@@ -1,4 +1,4 @@
-package compact
+package history
 
 import (
 	"fmt"
@@ -6,23 +6,21 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // ledgerOf returns a whole reading with one entry for each number. An effect's count is 2 if its number is negative.
-func ledgerOf(name string, numbers []int) history.Ledger {
-	l := history.Ledger{Name: name}
+func ledgerOf(name string, numbers []int) Ledger {
+	l := Ledger{Name: name}
 	for _, n := range numbers {
 		switch order := fmt.Sprint("o", max(n, -n)); {
-		case name == history.LedgerCommitted:
-			l.Committed = append(l.Committed, history.Row{Order: order})
-		case name == history.LedgerLog:
-			l.Log = append(l.Log, history.Message{Order: order})
+		case name == LedgerCommitted:
+			l.Committed = append(l.Committed, Row{Order: order})
+		case name == LedgerLog:
+			l.Log = append(l.Log, Message{Order: order})
 		case n < 0:
-			l.Applied = append(l.Applied, history.Effect{EventID: order, Consumer: "kitchen", Count: 2})
+			l.Applied = append(l.Applied, Effect{EventID: order, Consumer: "kitchen", Count: 2})
 		default:
-			l.Applied = append(l.Applied, history.Effect{EventID: order, Consumer: "kitchen", Count: 1})
+			l.Applied = append(l.Applied, Effect{EventID: order, Consumer: "kitchen", Count: 1})
 		}
 	}
 	return l
@@ -45,17 +43,17 @@ func TestOnlyALargeLedgerThatLostNothingIsPartial(t *testing.T) {
 		isFinal      bool
 		entries      int
 	}{
-		{"a new row", history.LedgerCommitted, upTo(200), upTo(201), false, 1},
-		{"a new row in a small ledger", history.LedgerCommitted, upTo(99), upTo(100), false, whole},
-		{"a new row in the final reading", history.LedgerCommitted, upTo(200), upTo(201), true, whole},
-		{"rows in another order", history.LedgerCommitted, upTo(200), reversed, false, 1},
-		{"a row twice", history.LedgerCommitted, upTo(200), append(upTo(200), 7), false, 1},
-		{"a new row and a deleted one", history.LedgerCommitted, upTo(200), upTo(201)[1:], false, whole},
-		{"a new message", history.LedgerLog, upTo(200), upTo(201), false, 1},
-		{"a new message and a lost one", history.LedgerLog, upTo(200), upTo(201)[1:], false, whole},
-		{"effects in another order", history.LedgerApplied, upTo(200), reversed, false, 1},
-		{"another count", history.LedgerApplied, upTo(200), append(upTo(199), -200), false, 1},
-		{"a new effect and a deleted one", history.LedgerApplied, upTo(200), upTo(201)[1:], false, whole},
+		{"a new row", LedgerCommitted, upTo(200), upTo(201), false, 1},
+		{"a new row in a small ledger", LedgerCommitted, upTo(99), upTo(100), false, whole},
+		{"a new row in the final reading", LedgerCommitted, upTo(200), upTo(201), true, whole},
+		{"rows in another order", LedgerCommitted, upTo(200), reversed, false, 1},
+		{"a row twice", LedgerCommitted, upTo(200), append(upTo(200), 7), false, 1},
+		{"a new row and a deleted one", LedgerCommitted, upTo(200), upTo(201)[1:], false, whole},
+		{"a new message", LedgerLog, upTo(200), upTo(201), false, 1},
+		{"a new message and a lost one", LedgerLog, upTo(200), upTo(201)[1:], false, whole},
+		{"effects in another order", LedgerApplied, upTo(200), reversed, false, 1},
+		{"another count", LedgerApplied, upTo(200), append(upTo(199), -200), false, 1},
+		{"a new effect and a deleted one", LedgerApplied, upTo(200), upTo(201)[1:], false, whole},
 	} {
 		var compactor Compactor
 		if compactor.Compact(ledgerOf(c.ledger, c.before)).Partial {
@@ -74,7 +72,7 @@ func TestOnlyALargeLedgerThatLostNothingIsPartial(t *testing.T) {
 }
 
 func TestTheLatestReadingHasWhatWasRead(t *testing.T) {
-	content := func(l *history.Ledger) map[any]int {
+	content := func(l *Ledger) map[any]int {
 		counts := map[any]int{}
 		for _, row := range l.Committed {
 			counts[row]++
@@ -83,13 +81,13 @@ func TestTheLatestReadingHasWhatWasRead(t *testing.T) {
 			counts[i], counts[m] = 1, i
 		}
 		for _, e := range l.Applied {
-			counts[history.KeyOf(e)] += e.Count
+			counts[KeyOf(e)] += e.Count
 		}
 		return counts
 	}
-	for _, name := range []string{history.LedgerCommitted, history.LedgerLog, history.LedgerApplied} {
+	for _, name := range []string{LedgerCommitted, LedgerLog, LedgerApplied} {
 		var compactor Compactor
-		var h []history.Event
+		var h []Event
 		random, numbers, partialCount := rand.New(rand.NewPCG(1, 2)), upTo(90), 0
 		for step := range 300 {
 			switch i := random.IntN(len(numbers)); random.IntN(8) {
@@ -106,10 +104,10 @@ func TestTheLatestReadingHasWhatWasRead(t *testing.T) {
 			}
 			whole := ledgerOf(name, numbers)
 			recorded := compactor.Compact(whole)
-			if h = append(h, history.Event{Kind: history.KindLedger, Ledger: &recorded}); recorded.Partial {
+			if h = append(h, Event{Kind: KindLedger, Ledger: &recorded}); recorded.Partial {
 				partialCount++
 			}
-			if got := history.NewView(h).LatestReading(name); got.Partial || !maps.Equal(content(got), content(&whole)) {
+			if got := NewView(h).LatestReading(name); got.Partial || !maps.Equal(content(got), content(&whole)) {
 				t.Fatalf("%s, reading %d: got %v, want %v", name, step, got, whole)
 			}
 		}

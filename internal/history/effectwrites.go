@@ -1,30 +1,28 @@
-// Package effects finds the requests and the commits with which the handlers of a target without a broker write their
-// effects. They take the place of the publishes when faults are planned and when a violation is explained. No verdict
-// depends on them.
-package effects
+package history
 
 import (
 	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// Writes recognizes the writes of effects in one history. For a target with a broker it recognizes none.
-type Writes struct {
+// EffectWrites recognizes the requests and the commits with which the handlers of a target without a broker write their
+// effects. They take the place of the publishes when faults are planned and when a violation is explained. No verdict
+// depends on them. For a target with a broker it recognizes none.
+type EffectWrites struct {
 	tables []string
 	// isWrittenWithOrder holds the tables that the commit of an order changes, such as the orders and the outbox.
 	isWrittenWithOrder map[string]bool
 	// commitRequests is set only if no statement names a table of effects, because a function or a trigger writes it.
-	commitRequests map[*history.Event]bool
+	commitRequests map[*Event]bool
 }
 
-// Find prefers the tables that the manifest's query names and that the order's commit leaves alone. The query may also
+// FindEffectWrites prefers the tables that the manifest's query names and that the order's commit leaves alone. The query may also
 // join the orders, or name only a view.
-func Find(v *history.View) Writes {
-	w := Writes{isWrittenWithOrder: map[string]bool{}, commitRequests: map[*history.Event]bool{}}
+func (v *View) FindEffectWrites() EffectWrites {
+	w := EffectWrites{isWrittenWithOrder: map[string]bool{}, commitRequests: map[*Event]bool{}}
 	if !v.Trial.HasHandlers() || len(v.Calls) == 0 {
 		return w
 	}
@@ -54,7 +52,7 @@ func Find(v *history.View) Writes {
 }
 
 // readCommits notes the tables that are written with an order, and returns those that the other commits change.
-func (w Writes) readCommits(v *history.View) (isWritten map[string]bool) {
+func (w EffectWrites) readCommits(v *View) (isWritten map[string]bool) {
 	isWritten = map[string]bool{}
 	isPlaced := map[string]bool{}
 	for _, tx := range v.Commits() {
@@ -75,33 +73,33 @@ func (w Writes) readCommits(v *history.View) (isWritten map[string]bool) {
 }
 
 // WritingStatements returns the labels of the request's statements that change a table.
-func WritingStatements(w *history.Wire) []label.Label {
+func WritingStatements(w *Wire) []label.Label {
 	return slices.DeleteFunc(label.Of(w.Label).Statements(), func(s label.Label) bool {
 		return !slices.Contains([]label.Label{label.Insert, label.Update, label.Delete, label.Merge}, s.Verb())
 	})
 }
 
 // isEffect does not count a new row in a table that is written with the order, because that is the order or its event.
-func (w Writes) isEffect(table string, addsRow bool) bool {
+func (w EffectWrites) isEffect(table string, addsRow bool) bool {
 	return slices.Contains(w.tables, table) && !(addsRow && w.isWrittenWithOrder[table])
 }
 
 // IsWrite reports whether the exchange tries to write an effect.
-func (w Writes) IsWrite(x history.Exchange) bool {
+func (w EffectWrites) IsWrite(x Exchange) bool {
 	return len(w.tables) > 0 && (w.commitRequests[x.Request] || slices.ContainsFunc(WritingStatements(x.First.Wire), func(s label.Label) bool {
 		return w.isEffect(s.WordsAfterVerb(), s.Verb() == label.Insert)
 	}))
 }
 
 // AreIn reports whether the transaction has committed an effect.
-func (w Writes) AreIn(tx history.Transaction) bool {
-	return len(w.tables) > 0 && slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return w.isEffect(r.Table, r.Adds()) })
+func (w EffectWrites) AreIn(tx Transaction) bool {
+	return len(w.tables) > 0 && slices.ContainsFunc(tx.Changes(), func(r Changed) bool { return w.isEffect(r.Table, r.Adds()) })
 }
 
 // AreUnmarkedIn reports whether the transaction has committed an effect, and has changed no table that is written with an
 // order. It cannot then have marked the event as handled.
-func (w Writes) AreUnmarkedIn(tx history.Transaction) bool {
-	return w.AreIn(tx) && !slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
+func (w EffectWrites) AreUnmarkedIn(tx Transaction) bool {
+	return w.AreIn(tx) && !slices.ContainsFunc(tx.Changes(), func(r Changed) bool {
 		return w.isWrittenWithOrder[r.Table] && !slices.Contains(w.tables, r.Table)
 	})
 }
