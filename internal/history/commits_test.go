@@ -47,7 +47,7 @@ func TestAConsumerMayCommitAnOrderBeforeTheAppDoes(t *testing.T) {
 	}
 	for i, table := range tables {
 		commit := Commit{At: 5, Rows: []Changed{{Table: table, Kind: ChangeInsert, Orders: []string{"o1"}}}}
-		if got := NewView(h).MatchCommitsToExchanges([]Commit{commit})[0].CommittedBy.Link; got != links[i] {
+		if got := NewView(h).MatchCommitsToExchanges([]Commit{commit})[0].CommittedBy.LinkName; got != links[i] {
 			t.Errorf("the row in %s was committed on %q, want %q", table, got, links[i])
 		}
 	}

@@ -29,7 +29,7 @@ func (v *View) FindEffectWrites() EffectWrites {
 	isWritten := w.readCommits(v)
 	for _, x := range v.Exchanges() {
 		if x.Role() == v.Publisher() && x.First.Seq > v.Calls[0].Seq {
-			for _, s := range WritingStatements(x.First.Wire) {
+			for _, s := range label.Of(x.First.Wire.Label).WritingStatements() {
 				isWritten[s.WordsAfterVerb()] = true
 			}
 		}
@@ -72,22 +72,15 @@ func (w EffectWrites) readCommits(v *View) (isWritten map[string]bool) {
 	return isWritten
 }
 
-// WritingStatements returns the labels of the request's statements that change a table.
-func WritingStatements(w *Wire) []label.Label {
-	return slices.DeleteFunc(label.Of(w.Label).Statements(), func(s label.Label) bool {
-		return !slices.Contains([]label.Label{label.Insert, label.Update, label.Delete, label.Merge}, s.Verb())
-	})
-}
-
 // isEffect does not count a new row in a table that is written with the order, because that is the order or its event.
 func (w EffectWrites) isEffect(table string, addsRow bool) bool {
 	return slices.Contains(w.tables, table) && !(addsRow && w.isWrittenWithOrder[table])
 }
 
 // IsWrite reports whether the exchange tries to write an effect.
-func (w EffectWrites) IsWrite(x Exchange) bool {
-	return len(w.tables) > 0 && (w.commitRequests[x.Request] || slices.ContainsFunc(WritingStatements(x.First.Wire), func(s label.Label) bool {
-		return w.isEffect(s.WordsAfterVerb(), s.Verb() == label.Insert)
+func (w EffectWrites) IsWrite(x *Exchange) bool {
+	return len(w.tables) > 0 && (w.commitRequests[x.Request] || slices.ContainsFunc(label.Of(x.First.Wire.Label).WritingStatements(), func(s label.Label) bool {
+		return w.isEffect(s.WordsAfterVerb(), s.Kind() == label.KindInsert)
 	}))
 }
 

@@ -5,9 +5,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // Fate is what the target was seen to do with a poison event.
@@ -78,7 +75,7 @@ func (v *View) gatherPoisonEvidence() poisonEvidence {
 		p.endAt = v.Drain.At
 	}
 	for _, x := range v.Exchanges() {
-		if sent := x.Sent(); label.Of(sent.Wire.Label).IsPublish() && x.Server() == faults.Broker {
+		if sent := x.Sent(); x.IsPublish() {
 			for _, event := range sent.Wire.Carried() {
 				p.attemptsByOrder[event.Order] = append(p.attemptsByOrder[event.Order], sent.At)
 			}

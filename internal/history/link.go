@@ -37,6 +37,6 @@ func IsLinkBetween(link string, role faults.Role, server faults.Server) bool {
 // that only sends what the app could not send then need not have connected, because its client does so on demand.
 func AppSendsToDestination(v *View) bool {
 	return v.Trial.Destination != "" && slices.ContainsFunc(v.Events, func(e Event) bool {
-		return e.Wire != nil && label.Of(e.Wire.Label).IsPublish() && IsLinkBetween(e.Wire.Link, faults.App, faults.Broker)
+		return e.Wire != nil && label.KindOf(e.Wire.Label).IsPublish() && IsLinkBetween(e.Wire.Link, faults.App, faults.Broker)
 	})
 }

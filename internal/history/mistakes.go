@@ -89,7 +89,7 @@ func (v *View) commitsOfConsumers() (list []Transaction) {
 	for _, c := range v.Commits() {
 		isUsed[c.CommittedBy.Request] = true
 	}
-	var unused []Exchange
+	var unused []*Exchange
 	for _, x := range v.Exchanges() {
 		if x.Role() != faults.Consumer {
 			for _, s := range label.Of(x.First.Wire.Label).Statements() {
@@ -101,7 +101,7 @@ func (v *View) commitsOfConsumers() (list []Transaction) {
 	}
 	for _, c := range v.Commits() {
 		if !c.CommittedBy.ArrivedFrom(faults.Consumer) && !slices.ContainsFunc(c.Changes(), func(r Changed) bool { return isNamedByOthers[r.Table] }) {
-			if i := slices.IndexFunc(unused, func(x Exchange) bool { return x.Request.At <= c.At && c.At <= x.Answer.At }); i >= 0 {
+			if i := slices.IndexFunc(unused, func(x *Exchange) bool { return x.Request.At <= c.At && c.At <= x.Answer.At }); i >= 0 {
 				c.CommittedBy = unused[i]
 			}
 		}
@@ -113,20 +113,19 @@ func (v *View) commitsOfConsumers() (list []Transaction) {
 }
 
 func (t *deliveryTracer) observe(w *Wire) {
-	instance, name := InstanceOf(w.Link), label.Of(w.Label)
-	if w.What == WirePush || w.What == WireReply && name == label.Get {
+	instance, kind := InstanceOf(w.Link), label.KindOf(w.Label)
+	if w.What == WirePush || w.What == WireReply && kind == label.KindGet {
 		for _, event := range w.Carried() {
 			d := &delivery{Carried: event, wire: w}
 			t.byInstance[instance], t.all = append(t.byInstance[instance], d), append(t.all, d)
 		}
 		return
 	}
-	settles := slices.Contains([]label.Label{label.Ack, label.Nack, label.Nak, label.Reject, label.Term}, name)
 	for _, d := range t.byInstance[instance] {
 		switch isAbout := w.Tag != 0 && w.Tag == d.wire.Tag || w.Position != 0 && w.Position == d.wire.Position; {
 		case d.isSettled:
-		case settles && isAbout:
-			d.isSettled, d.isAcked = true, name == label.Ack
+		case kind.SettlesDelivery() && isAbout:
+			d.isSettled, d.isAcked = true, kind == label.KindAck
 		case w.What == WireClose && w.Conn == d.wire.Conn && d.tables != nil:
 			d.isSettled = true // its acknowledgement can no longer be seen
 		}

@@ -22,7 +22,7 @@ func CountPolls(h []Event, publisher faults.Role, from, until time.Duration) int
 	most := 0
 	for _, e := range h {
 		w := e.Wire
-		if w == nil || e.At < from || e.At > until || w.What != WireReply || label.Of(w.Label) == label.Connect {
+		if w == nil || e.At < from || e.At > until || w.What != WireReply || label.KindOf(w.Label) == label.KindConnect {
 			continue
 		}
 		if IsLinkBetween(w.Link, publisher, faults.Postgres) {

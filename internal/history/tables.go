@@ -22,7 +22,7 @@ func (v *View) Tables(committedQuery, pendingQuery string) Tables {
 	for _, e := range v.Events {
 		w := e.Wire
 		if w != nil && w.What == WireRequest && IsLinkBetween(w.Link, publisher, faults.Postgres) &&
-			!strings.HasPrefix(w.Label, string(label.Insert)) && !slices.Contains(asked, w.Label) {
+			label.KindOf(w.Label) != label.KindInsert && !slices.Contains(asked, w.Label) {
 			asked = append(asked, w.Label)
 		}
 	}

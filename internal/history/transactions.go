@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"sort"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
@@ -13,8 +12,8 @@ import (
 // Transaction is a commit in the Postgres WAL, and the exchange during which it happened.
 type Transaction struct {
 	Commit
-	// CommittedBy is the exchange that caused the commit. It is the zero value if the commit bypassed the proxies.
-	CommittedBy Exchange
+	// CommittedBy is the exchange that caused the commit. It is empty, but not nil, if the commit bypassed the proxies.
+	CommittedBy *Exchange
 }
 
 // MatchCommitsToExchanges finds, for each commit, the exchange during which it happened.
@@ -26,7 +25,14 @@ type Transaction struct {
 //   - Such an exchange is also preferred if its connection sent statements for the commit's changes.
 //   - A request that is usually in flight during a commit is preferred to a poll, which is in flight only by chance.
 //   - Among pipelined requests, the last request is preferred.
-func (v *View) MatchCommitsToExchanges(commits []Commit) (list []Transaction) {
+func (v *View) MatchCommitsToExchanges(commits []Commit) []Transaction {
+	if len(commits) == 0 {
+		return nil
+	}
+	return matchCommits(commits, v.ExchangesAsSent())
+}
+
+func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 	if len(commits) == 0 {
 		return nil
 	}
@@ -36,10 +42,10 @@ func (v *View) MatchCommitsToExchanges(commits []Commit) (list []Transaction) {
 		indexesByTime[i] = i
 	}
 	slices.SortFunc(indexesByTime, func(a, b int) int { return cmp.Compare(commits[a].At, commits[b].At) })
-	inFlight := make([][]Exchange, len(commits))
+	inFlight := make([][]*Exchange, len(commits))
 	sentLabels := map[int]map[string]bool{} // by connection
 	total, overlapping := map[string]int{}, map[string]int{}
-	for _, x := range v.ExchangesAsSent() {
+	for _, x := range sent {
 		if x.Request == nil || x.Server() != faults.Postgres {
 			continue
 		}
@@ -59,7 +65,7 @@ func (v *View) MatchCommitsToExchanges(commits []Commit) (list []Transaction) {
 			overlapping[x.roleAndLabel()]++
 		}
 	}
-	knownOrders, usedRequests := map[string]bool{}, map[*Event]bool{}
+	knownOrders, usedRequests, noExchange := map[string]bool{}, map[*Event]bool{}, &Exchange{}
 	for i, c := range commits {
 		hasNewOrder := false
 		for _, r := range c.Rows {
@@ -68,21 +74,21 @@ func (v *View) MatchCommitsToExchanges(commits []Commit) (list []Transaction) {
 			}
 		}
 		// A request without an answer stays in flight for ever, but it can commit only once.
-		candidates := slices.DeleteFunc(inFlight[i], func(x Exchange) bool { return x.Answer == nil && usedRequests[x.Request] })
+		candidates := slices.DeleteFunc(inFlight[i], func(x *Exchange) bool { return x.Answer == nil && usedRequests[x.Request] })
 		// A consumer commits before the app does if the app publishes before its commit.
-		candidates = preferMatching(candidates, func(x Exchange) bool {
+		candidates = preferMatching(candidates, func(x *Exchange) bool {
 			return x.reportsCommit() && !usedRequests[x.Request] && !slices.ContainsFunc(c.changes(), func(r Changed) bool { return !sentLabels[x.Conn][r.Kind+" "+r.Table] })
 		})
-		candidates = preferMatching(candidates, func(x Exchange) bool { return hasNewOrder && x.ArrivedFrom(faults.App) })
-		candidates = preferMatching(candidates, func(x Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
-		candidates = preferMatching(candidates, func(x Exchange) bool { return x.Answer != nil })
-		candidates = preferMatching(candidates, func(x Exchange) bool {
+		candidates = preferMatching(candidates, func(x *Exchange) bool { return hasNewOrder && x.ArrivedFrom(faults.App) })
+		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
+		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.Answer != nil })
+		candidates = preferMatching(candidates, func(x *Exchange) bool {
 			return x.reportsCommit() && slices.ContainsFunc(c.changes(), func(r Changed) bool {
 				// An insert with ON CONFLICT may update a row.
 				return sentLabels[x.Conn][r.Kind+" "+r.Table] || r.Kind == ChangeUpdate && sentLabels[x.Conn][ChangeInsert+" "+r.Table]
 			})
 		})
-		t, best := Transaction{Commit: c}, 0.0
+		t, best := Transaction{c, noExchange}, 0.0
 		for _, x := range candidates {
 			if share := float64(overlapping[x.roleAndLabel()]) / float64(total[x.roleAndLabel()]); share >= best {
 				t.CommittedBy, best = x, share
@@ -97,27 +103,21 @@ func (v *View) MatchCommitsToExchanges(commits []Commit) (list []Transaction) {
 func (t Transaction) Changes() []Changed { return t.changes() }
 
 // preferMatching returns only the exchanges that match. If no exchange matches, it returns the whole list.
-func preferMatching(list []Exchange, matches func(Exchange) bool) []Exchange {
+func preferMatching(list []*Exchange, matches func(*Exchange) bool) []*Exchange {
 	if !slices.ContainsFunc(list, matches) {
 		return list
 	}
-	return slices.DeleteFunc(list, func(x Exchange) bool { return !matches(x) })
+	return slices.DeleteFunc(list, func(x *Exchange) bool { return !matches(x) })
 }
 
-func (x Exchange) roleAndLabel() string { return string(x.Role()) + " " + x.Label }
+func (x *Exchange) roleAndLabel() string { return string(x.Role()) + " " + string(x.Label) }
 
 // reportsCommit reports whether the answer itself says that work was committed.
-func (x Exchange) reportsCommit() bool {
-	return x.Answer != nil && x.Answer.Wire.Ended == EndedCommit && !label.Of(x.Label).IsIdle()
+func (x *Exchange) reportsCommit() bool {
+	return x.Answer != nil && x.Answer.Wire.Ended == EndedCommit && !x.Label.IsIdle()
 }
 
 // IsCommitPrepared reports whether the request is the second phase of a commit.
-func (x Exchange) IsCommitPrepared() bool {
-	return x.Request != nil && strings.HasPrefix(x.Request.Wire.Label, string(label.CommitPrepared))
-}
-
-// IsCommitOnlyLabel reports whether a label names a request that commits and does nothing else. Holding
-// such a request keeps its transaction open, with all its rows written.
-func IsCommitOnlyLabel(text string) bool {
-	return label.Of(text) == label.Commit || label.Of(text) == label.CommitPrepared
+func (x *Exchange) IsCommitPrepared() bool {
+	return x.Request != nil && x.SentKind() == label.KindCommitPrepared
 }

@@ -40,8 +40,13 @@ type View struct {
 	readingsByLedger           map[string][]*Event
 	undoneSeqByOrder           map[string]int
 	// The exchanges and the commits are expensive to compute, so the View computes them on first use.
-	cachedExchanges func() []Exchange
-	cachedCommits   func() []Transaction
+	traffic func() viewTraffic
+}
+
+// viewTraffic is computed as a whole, because the commits add to what is known about the exchanges.
+type viewTraffic struct {
+	received, sent Exchanges
+	commits        []Transaction
 }
 
 // ProcessRun is one run of an instance's process. An event that did not happen is nil.
@@ -73,9 +78,19 @@ func NewView(events []Event) *View {
 		v.Excuses.Observe(&events[i])
 	}
 	v.Trial = cmp.Or(v.Trial, &Trial{})
-	v.cachedExchanges = sync.OnceValue(func() []Exchange { return groupExchanges(events) })
-	v.cachedCommits = sync.OnceValue(func() []Transaction { return v.MatchCommitsToExchanges(v.LatestReading(LedgerCommits).Commits) })
+	v.traffic = sync.OnceValue(v.readTraffic)
 	return v
+}
+
+func (v *View) readTraffic() (t viewTraffic) {
+	t.received, t.sent = groupExchanges(v.Events)
+	t.commits = matchCommits(v.LatestReading(LedgerCommits).Commits, t.sent)
+	for _, tx := range t.commits {
+		if tx.CommittedBy.ArrivedFrom(faults.App) && slices.ContainsFunc(tx.Rows, func(r Changed) bool { return len(r.Orders) > 0 }) {
+			tx.CommittedBy.CommitsOrder = true
+		}
+	}
+	return t
 }
 
 func (v *View) add(e *Event) {
@@ -162,6 +177,19 @@ func (v *View) IsProbeOrder(order string) bool {
 	return slices.ContainsFunc(v.Probes, func(e *Event) bool { return e.Probe.Kind == ProbeOrder && e.Probe.Order == order })
 }
 
+// IndexOf returns the index of an event in [View.Events].
+func (v *View) IndexOf(e *Event) int {
+	if i := e.Seq - 1; i >= 0 && i < len(v.Events) && &v.Events[i] == e {
+		return i
+	}
+	for i := range v.Events { // the sequence numbers of an invalid history have gaps
+		if &v.Events[i] == e {
+			return i
+		}
+	}
+	return -1
+}
+
 // Call returns the event in which the app was asked for the order, or nil.
 func (v *View) Call(order string) *Event { return v.callByOrder[order] }
 
@@ -169,19 +197,15 @@ func (v *View) Call(order string) *Event { return v.callByOrder[order] }
 func (v *View) Answer(order string) *Event { return v.answerByOrder[order] }
 
 // Exchanges returns all exchanges, in the order in which they came to the proxies.
-func (v *View) Exchanges() []Exchange { return v.cachedExchanges() }
+func (v *View) Exchanges() Exchanges { return v.traffic().received }
 
-// ExchangesAsSent returns a new list of all exchanges, in the order of [Exchange.Sent]. This
-// order differs from that of [View.Exchanges] only if a message was held.
-func (v *View) ExchangesAsSent() []Exchange {
-	list := slices.Clone(v.cachedExchanges())
-	slices.SortStableFunc(list, func(a, b Exchange) int { return a.Sent().Seq - b.Sent().Seq })
-	return list
-}
+// ExchangesAsSent returns all exchanges, in the order of [Exchange.Sent]. This order differs from that of
+// [View.Exchanges] only if a message was held.
+func (v *View) ExchangesAsSent() Exchanges { return v.traffic().sent }
 
 // Commits returns the committed transactions that the harness last read from the Postgres WAL. Each transaction
 // comes with the exchange that committed it.
-func (v *View) Commits() []Transaction { return v.cachedCommits() }
+func (v *View) Commits() []Transaction { return v.traffic().commits }
 
 // Readings returns the events in which the harness read the named ledger, such as [LedgerLog]. A reading may be
 // [Ledger.Partial].

@@ -1,9 +1,8 @@
 package history
 
 import (
-	"strings"
-
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // These constants are the values of [Wire.What].
@@ -130,4 +129,4 @@ func (w *Wire) Carry(events []Carried) {
 
 // ReadsSlot reports whether the event belongs to a request that starts a replication stream, or that calls a function
 // which reads a slot.
-func (w *Wire) ReadsSlot() bool { return w.Slot != "" || strings.Contains(w.Label, "pg_logical_slot") }
+func (w *Wire) ReadsSlot() bool { return w.Slot != "" || label.Of(w.Label).ReadsSlotBySQL() }

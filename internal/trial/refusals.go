@@ -44,7 +44,7 @@ func (t *trial) recordUnrefusedPoison() {
 	}
 	for _, e := range t.recorder.History() {
 		w := e.Wire
-		if w == nil || w.What != history.WireRequest && w.What != history.WireOneWay || !label.Of(w.Label).IsPublish() || w.RefusedWith != "" {
+		if w == nil || w.What != history.WireRequest && w.What != history.WireOneWay || !label.KindOf(w.Label).IsPublish() || w.RefusedWith != "" {
 			continue
 		}
 		for _, event := range w.Carried() {

@@ -42,7 +42,7 @@ func TestAllRelaysShareAStoredURL(t *testing.T) {
 			for _, x := range history.NewView(v.History).Exchanges() {
 				hasClaimed[x.Instance()] = hasClaimed[x.Instance()] || x.Label == "select outbox"
 				if x.Label == "publish" && !hasClaimed[x.Instance()] {
-					t.Errorf("a publish is on %s, whose instance has claimed no row", x.Link)
+					t.Errorf("a publish is on %s, whose instance has claimed no row", x.LinkName)
 				}
 			}
 		})

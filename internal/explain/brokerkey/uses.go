@@ -40,7 +40,7 @@ func (c *Collector) Observe(o wire.Observation) {
 		for _, d := range o.Event.Destinations {
 			c.add(Use{role, d})
 		}
-	case m != nil && label.Of(o.Label).IsPublish() && (o.Kind == wire.Request || o.Kind == wire.OneWay):
+	case m != nil && label.KindOf(o.Label).IsPublish() && (o.Kind == wire.Request || o.Kind == wire.OneWay):
 		c.add(Use{role, frame.Destination{Name: m.Subject, Use: frame.Published}})
 	}
 }

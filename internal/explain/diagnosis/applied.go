@@ -82,13 +82,13 @@ func (e missingEffect) explainByTraffic() (Step, bool) {
 		return e.wrongStep("the consumer "+sentNoRequest, sentNoRequestAdvice), true
 	case !broker.hasTraffic:
 		return e.wrongStep("nothing passed between the consumer and its proxy to the broker"+o.ledgers.bypassNote(), o.adviceForUnusedProxy(faults.Consumer, faults.Broker)), true
-	case broker.countByLabel[label.Deliver] == 0:
+	case broker.countByKind[label.KindDeliver] == 0:
 		return e.wrongStep("the consumer talked to the broker, and no message was delivered to it", subscriptionAdvice(brokers.Of(o.manifest.Broker.Kind))), true
 	case !db.hasTraffic:
 		return e.wrongStep("a message was delivered, and nothing passed between the consumer and its proxy to Postgres"+o.ledgers.bypassNote(), proxyAddressAdvice(faults.Consumer, faults.Postgres)), true
 	case !db.hasWrite && !db.hasCommit:
 		return e.wrongStep("a message was delivered, and the consumer wrote nothing to Postgres", readLog), true
-	case broker.countByLabel[label.Ack] == 0 && !db.hasCommit:
+	case broker.countByKind[label.KindAck] == 0 && !db.hasCommit:
 		return e.wrongStep("a message was delivered, and the consumer neither committed nor acknowledged it", readLog), true
 	}
 	return Step{}, false
@@ -104,7 +104,7 @@ func (e missingEffect) explainBuiltinConsumer() Step {
 	switch {
 	case len(db.errors) > 0:
 		return e.wrongStep(subject+"Postgres answered it with an error", readLog)
-	case broker.countByLabel[label.Deliver] == 0 && hasNoBacklog:
+	case broker.countByKind[label.KindDeliver] == 0 && hasNoBacklog:
 		_, fix := o.facts.BrokerKey.Advice(o.view.Publisher())
 		return e.wrongStep(subject+"the broker has no message for it", cmp.Or(fix, "check that broker.topics names the destination of the events"))
 	}

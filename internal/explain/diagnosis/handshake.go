@@ -60,7 +60,7 @@ func findFailedLogin(events []*history.Wire) (failed failedHandshake, found bool
 	// A pool opens many connections at once. An attempt counts as a retry only if it began after the last failure.
 	attempts, isRetry, wasRefused := 0, map[int]bool{}, false
 	for _, w := range events {
-		isLoginAnswer := w.What == history.WireReply && label.Of(w.Label) == label.Connect
+		isLoginAnswer := w.What == history.WireReply && label.KindOf(w.Label) == label.KindConnect
 		switch {
 		case w.What == history.WireOpen:
 			isRetry[w.Conn] = true

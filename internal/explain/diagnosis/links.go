@@ -75,7 +75,7 @@ func (o *observation) adviceForUnusedProxy(role faults.Role, server faults.Serve
 // a server has a connection that bypasses the proxies, or the publisher did work that needs the server.
 func (o *observation) usesAnotherAddress(role faults.Role, server faults.Server) bool {
 	hasPublished := func(r faults.Role) bool {
-		return slices.ContainsFunc(o.traffic.eventsBetween(r, faults.Broker), func(w *history.Wire) bool { return label.Of(w.Label).IsPublish() })
+		return slices.ContainsFunc(o.traffic.eventsBetween(r, faults.Broker), func(w *history.Wire) bool { return label.KindOf(w.Label).IsPublish() })
 	}
 	switch {
 	case len(o.ledgers.bypassingConnections) > 0:

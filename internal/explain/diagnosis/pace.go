@@ -115,7 +115,7 @@ func publishDelays(h []history.Event) (delays []time.Duration) {
 			}
 		case w.What == history.WireOpen && history.RoleOf(w.Link) == faults.Relay && relayConnectedAt == 0:
 			relayConnectedAt = e.At
-		case label.Of(w.Label) != label.Publish:
+		case label.KindOf(w.Label) != label.KindPublish:
 		case w.What == history.WireRequest:
 			orderOf[history.ExchangeKeyOf(w)] = w.Order
 		case w.What == history.WireOneWay:
@@ -162,7 +162,7 @@ func RecoveryTimes(h []history.Event) (untilEventConfirmed, untilReconnect time.
 		case w == nil:
 		case w.What == history.WireOpen && untilReconnect == 0 && history.InstanceOf(w.Link) == history.InstanceOf(fired[0].Fault.On):
 			untilReconnect = e.At - fired[0].At
-		case label.Of(w.Label) != label.Publish:
+		case label.KindOf(w.Label) != label.KindPublish:
 		case w.What == history.WireReply && w.Error == "", w.What == history.WireOneWay:
 			return e.At - fired[0].At, untilReconnect
 		}

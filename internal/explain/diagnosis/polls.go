@@ -12,7 +12,7 @@ import (
 
 // relayStatements returns the answered statements with which the publisher may have looked for events. If the app is
 // also the relay, the statements that it sent while it placed an order are left out.
-func relayStatements(v *history.View) (statements []history.Exchange) {
+func relayStatements(v *history.View) (statements []*history.Exchange) {
 	publisher := v.Publisher()
 	isDuringCall, openCalls := map[*history.Event]bool{}, 0
 	for i, e := range v.Events {
@@ -25,10 +25,9 @@ func relayStatements(v *history.View) (statements []history.Exchange) {
 			isDuringCall[&v.Events[i]] = true
 		}
 	}
-	neverPolls := []label.Label{label.Connect, label.Begin, label.Insert, label.Commit, label.Rollback, label.Sync}
 	for _, x := range v.Exchanges() {
-		if x.Request != nil && x.ReplyDelivered() && history.IsLinkBetween(x.Link, publisher, faults.Postgres) &&
-			!isDuringCall[x.Request] && !slices.Contains(neverPolls, label.Of(x.Label).Verb()) {
+		if x.Request != nil && x.ReplyDelivered() && x.IsBetween(publisher, faults.Postgres) &&
+			!isDuringCall[x.Request] && x.Label.CanFindRows() {
 			statements = append(statements, x)
 		}
 	}
@@ -38,10 +37,10 @@ func relayStatements(v *history.View) (statements []history.Exchange) {
 // pollStatements returns the statement with which the relay polls, and its exchanges by their requests. That is the
 // statement that most often found nothing. A statement on a table that the app writes is preferred, because a relay
 // may also check a lock or its connection at another rate.
-func pollStatements(v *history.View) (label.Label, map[*history.Event]history.Exchange) {
+func pollStatements(v *history.View) (label.Label, map[*history.Event]*history.Exchange) {
 	statements, idleCount := relayStatements(v), map[label.Label]int{}
 	for _, x := range statements {
-		if l := label.Of(x.Label); l.IsIdle() {
+		if l := x.Label; l.IsIdle() {
 			idleCount[l.WithoutIdle()]++
 		}
 	}
@@ -54,9 +53,9 @@ func pollStatements(v *history.View) (label.Label, map[*history.Event]history.Ex
 		return "", nil
 	}
 	poll := slices.MaxFunc(candidates, func(a, b label.Label) int { return idleCount[a] - idleCount[b] })
-	polls := map[*history.Event]history.Exchange{}
+	polls := map[*history.Event]*history.Exchange{}
 	for _, x := range statements {
-		if label.Of(x.Label).WithoutIdle() == poll {
+		if x.Label.WithoutIdle() == poll {
 			polls[x.Request] = x
 		}
 	}
@@ -72,7 +71,7 @@ type idlePeriod struct {
 
 // newIdlePeriod returns the period of the requests. If no statement comes twice, they are the steps of one poll, such as
 // the release of old claims and the next claim, and the pauses between them are no poll intervals.
-func newIdlePeriod(requests []history.Exchange, end time.Duration) idlePeriod {
+func newIdlePeriod(requests []*history.Exchange, end time.Duration) idlePeriod {
 	p, isSeen := idlePeriod{end: end}, map[uint32]bool{}
 	for _, x := range requests {
 		p.requests, isSeen[x.Reply.Wire.SQL] = append(p.requests, x.Request.At), true
@@ -93,7 +92,7 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 	if poll == "" {
 		return nil
 	}
-	requestsByInstance := map[string][]history.Exchange{}
+	requestsByInstance := map[string][]*history.Exchange{}
 	endPeriod := func(instance string, at time.Duration) {
 		if requests := requestsByInstance[instance]; len(requests) > 0 {
 			periods = append(periods, newIdlePeriod(requests, at))
@@ -110,14 +109,14 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 				endPeriod(x.Instance(), e.At)
 			}
 			requestsByInstance[x.Instance()] = append(requestsByInstance[x.Instance()], x)
-			if !label.Of(x.Label).IsIdle() {
+			if !x.Label.IsIdle() {
 				endPeriod(x.Instance(), e.At)
 			}
 		case e.Answer != nil:
 			lastAnswerAt = e.At
 		case e.Wire != nil && e.Wire.What == history.WireRequest && label.Of(e.Wire.Label).WithoutIdle() == poll:
 			endPeriod(history.InstanceOf(e.Wire.Link), e.At) // this may be a poll, or a part of an order
-		case e.Wire != nil && (e.Wire.What == history.WirePush || label.Of(e.Wire.Label).IsPublish()):
+		case e.Wire != nil && (e.Wire.What == history.WirePush || label.KindOf(e.Wire.Label).IsPublish()):
 			endPeriod(history.InstanceOf(e.Wire.Link), e.At)
 		case e.Process != nil && e.Process.Ended():
 			endPeriod(e.Process.Instance, e.At)
@@ -147,7 +146,7 @@ func SteadyPollInterval(h []history.Event) time.Duration {
 	_, polls := pollStatements(v)
 	countBySQL, idleCountBySQL := map[uint32]int{}, map[uint32]int{}
 	for _, x := range polls {
-		if countBySQL[x.Reply.Wire.SQL]++; label.Of(x.Label).IsIdle() {
+		if countBySQL[x.Reply.Wire.SQL]++; x.Label.IsIdle() {
 			idleCountBySQL[x.Reply.Wire.SQL]++
 		}
 	}

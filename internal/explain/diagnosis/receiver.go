@@ -14,7 +14,7 @@ func (e missingEvent) explainReceiver() (Step, bool) {
 		return Step{}, false
 	}
 	what, fix := "the consumer gave no answer", "read the consumer's log: it must serve plain HTTP on {{.Port}} (the variable PORT)"
-	refusals := o.traffic.summarizeBetween(faults.Consumer, faults.Broker).countByLabel[label.Nak]
+	refusals := o.traffic.summarizeBetween(faults.Consumer, faults.Broker).countByKind[label.KindNak]
 	if refusals > 0 {
 		what = "the consumer did not answer with a 2xx (" + e.brokerTraffic.errors[len(e.brokerTraffic.errors)-1] + ")"
 		fix = "read the consumer's log: the sender's path must be one that the consumer serves, and both need the same secret if requests are signed"

@@ -86,7 +86,7 @@ func (e missingEvent) explain() Step {
 	switch {
 	case slices.ContainsFunc(e.brokerTraffic.errors, isSubjectsOverlapError):
 		return e.wrongStep(relay+" could not create its stream", streamConflictAdvice)
-	case slices.ContainsFunc(e.brokerTraffic.errors, isBrokerLoginError) && e.brokerTraffic.countByLabel[label.Publish]+e.brokerTraffic.countByLabel[label.PublishOther] == 0: // checked first, because the relay may connect to Postgres only afterwards
+	case slices.ContainsFunc(e.brokerTraffic.errors, isBrokerLoginError) && e.brokerTraffic.countByKind[label.KindPublish]+e.brokerTraffic.countByKind[label.KindPublishOther] == 0: // checked first, because the relay may connect to Postgres only afterwards
 		return e.wrongStep(relay+" connected to the broker, but the broker did not accept it", brokerLoginAdvice(brokers.Of(o.manifest.Broker.Kind)))
 	case e.brokerTraffic.wasConnected && !e.brokerTraffic.hasTraffic:
 		return e.wrongStep(relay+" "+sentNoRequest, sentNoRequestAdvice).markCertainIf(e.keepsFindingRows())
@@ -108,7 +108,7 @@ func (e missingEvent) explain() Step {
 	}
 	fix := e.adviceForUnreadEvent()
 	// A mail client that requires STARTTLS does not send that command, because the server's greeting does not offer it.
-	if greetings := e.brokerTraffic.countByLabel[label.Connect]; brokers.Of(o.manifest.Broker.Kind).Kind == brokers.SMTP && greetings > 0 && len(e.brokerTraffic.errors) == 0 {
+	if greetings := e.brokerTraffic.countByKind[label.KindConnect]; brokers.Of(o.manifest.Broker.Kind).Kind == brokers.SMTP && greetings > 0 && len(e.brokerTraffic.errors) == 0 {
 		step := e.wrongStep(relay+" greeted the broker "+plural(greetings, "time")+" and sent no mail", disableMailTLSAdvice+"; if the client does not use them, "+fix)
 		if greetings >= minFailuresToGiveUp && e.keepsFindingRows() {
 			return step.markCertainIf(true)
@@ -212,9 +212,9 @@ func (e missingEvent) countMissingExchangeErrors() (n int, haveConsumersSubscrib
 	for _, event := range e.observation.view.Events {
 		switch w := event.Wire; {
 		case w == nil || w.What != history.WireReply && w.What != history.WireAnswered:
-		case label.Of(w.Label) == label.BasicConsume && history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker):
+		case label.KindOf(w.Label) == label.KindSubscribe && history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker):
 			subscribed++
-		case !label.Of(w.Label).IsPublish() || !history.IsLinkBetween(w.Link, e.publisher, faults.Broker):
+		case !label.KindOf(w.Label).IsPublish() || !history.IsLinkBetween(w.Link, e.publisher, faults.Broker):
 		case !strings.HasPrefix(w.Error, "404: NOT_FOUND - no exchange"):
 			hasOtherAnswer = true
 		case subscribed >= len(e.observation.view.Trial.Consumers):
@@ -234,8 +234,8 @@ func (e missingEvent) keepsFindingRows() bool {
 	tables, deadline := o.trafficSinceCall().summarizeBetween(faults.App, faults.Postgres).writtenTables, o.manifest.Drain
 	timesByStatement := map[string][]time.Duration{}
 	for _, x := range relayStatements(o.view) {
-		if l := label.Of(x.Label); x.Reply.Wire.Rows != 0 && slices.Contains(tables, l.WordsAfterVerb()) {
-			statement := x.Link + " " + string(l.WithoutIdle())
+		if x.Reply.Wire.Rows != 0 && slices.Contains(tables, x.Label.WordsAfterVerb()) {
+			statement := x.LinkName + " " + string(x.Label.WithoutIdle())
 			times := append(timesByStatement[statement], x.Reply.At)
 			if len(times) > max(minFailuresToGiveUp, deadline.Polls) && x.Reply.At-times[0] > deadline.Time() {
 				return true

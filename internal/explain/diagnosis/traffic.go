@@ -41,7 +41,7 @@ func (t traffic) summarizeBetween(role faults.Role, server faults.Server) *linkS
 }
 
 func summarize(events []*history.Wire) *linkSummary {
-	s := &linkSummary{countByLabel: map[label.Label]int{}}
+	s := &linkSummary{countByLabel: map[label.Label]int{}, countByKind: map[label.Kind]int{}}
 	for _, w := range events {
 		s.add(w)
 	}
@@ -90,6 +90,7 @@ type linkSummary struct {
 	// labels, writtenTables and errors hold distinct values, in the order in which they first occurred.
 	labels, writtenTables, errors []string
 	countByLabel                  map[label.Label]int
+	countByKind                   map[label.Kind]int
 }
 
 func (s *linkSummary) add(w *history.Wire) {
@@ -101,7 +102,7 @@ func (s *linkSummary) add(w *history.Wire) {
 		return
 	case history.WireReply, history.WireAnswered:
 		s.hasWrite, s.hasCommit = s.hasWrite || w.Write, s.hasCommit || w.Ended == history.EndedCommit
-		if w.Write && l.WordsAfterVerb() != "" && slices.Contains([]label.Label{label.Insert, label.Update, label.Delete, label.Merge, "copy"}, l.Verb()) {
+		if w.Write && l.HasObject() && (l.Kind().WritesRows() || l.Kind() == label.KindCopy) {
 			s.writtenTables = appendUnique(s.writtenTables, l.WordsAfterVerb())
 		}
 		if w.Error != "" {
@@ -116,6 +117,7 @@ func (s *linkSummary) add(w *history.Wire) {
 	if l != "" {
 		s.labels = appendUnique(s.labels, w.Label)
 		s.countByLabel[l]++
+		s.countByKind[l.Kind()]++
 	}
 }
 

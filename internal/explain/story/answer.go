@@ -10,7 +10,7 @@ import (
 
 // statementsOfCall returns what the app sent to Postgres between the order's call and its answer. It returns nil if the
 // instance worked on another call meanwhile, because the statements may then belong to that call.
-func (a appChecks) statementsOfCall() (list exchangeList) {
+func (a appChecks) statementsOfCall() (list history.Exchanges) {
 	v := a.trace.view
 	call, answer := v.Call(a.trace.order), v.Answer(a.trace.order)
 	if call == nil || answer == nil || a.sharedInstanceDuring(call, answer) {
@@ -48,9 +48,9 @@ func (a appChecks) failureBeforeAnswer() string {
 	for _, x := range slices.Backward(statements) {
 		switch toldInTime := x.ReplyDelivered() && x.Reply.Seq < answer.Seq; {
 		case toldInTime && isOwnError(x):
-			return fmt.Sprintf("Postgres had refused its %q", x.sentLabel)
+			return fmt.Sprintf("Postgres had refused its %q", x.SentLabel())
 		case !x.ReplyDelivered() && closedBeforeAnswer[x.Conn] && t.firstFault(faults.App, faults.Cut) != nil:
-			return fmt.Sprintf("its connection had broken during %q", x.sentLabel)
+			return fmt.Sprintf("its connection had broken during %q", x.SentLabel())
 		}
 	}
 	return ""
@@ -69,8 +69,8 @@ func (a appChecks) answeredBeforeCommit() bool {
 	if broken := a.trace.firstFault(faults.App, faults.Cut, faults.Silence); broken != nil && broken.Seq < answer.Seq {
 		return false
 	}
-	return !a.sharedInstanceDuring(call, answer) && !a.statementsOfCall().any(func(x exchange) bool {
-		return x.ReplyDelivered() && x.Reply.Seq < answer.Seq && x.Reply.Wire.Ended != "" && !x.finalLabel.IsIdle()
+	return !a.sharedInstanceDuring(call, answer) && !a.statementsOfCall().Any(func(x *history.Exchange) bool {
+		return x.ReplyDelivered() && x.Reply.Seq < answer.Seq && x.Reply.Wire.Ended != "" && !x.Label.IsIdle()
 	})
 }
 

@@ -2,7 +2,6 @@ package story
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -27,12 +26,13 @@ func (a appChecks) committedOnlyOrderRow() bool {
 // was prepared, or an insert added no row. What the app does with the orders table during a call is part of placing
 // the order, and is no search for unsent events.
 func (a appChecks) hasNoOutbox() bool {
-	t, table := a.trace, label.Of(" "+a.trace.view.Trial.OrderTable)
+	t, table := a.trace, a.trace.view.Trial.OrderTable
 	isPartOfCall := a.sentDuringCalls()
-	return t.firstFault(faults.App) != nil && a.committedOnlyOrderRow() && !t.exchanges.usesReplication() &&
-		!t.exchanges.any(func(x exchange) bool {
-			return (x.sentLabel == label.Select+table || x.sentLabel == label.Update+table) && !isPartOfCall[x.First] || x.sentLabel == label.PrepareTransaction ||
-				x.ArrivedFrom(faults.App) && x.sentAt > t.orderRequestedAt && x.sentAt < t.orderCommit.At && x.insertsNothing()
+	return t.firstFault(faults.App) != nil && a.committedOnlyOrderRow() && !t.exchanges.UseReplication() &&
+		!t.exchanges.Any(func(x *history.Exchange) bool {
+			readsOrders := (x.IsStatement(label.KindSelect) || x.IsStatement(label.KindUpdate)) && x.SentLabel().WordsAfterVerb() == table
+			return readsOrders && !isPartOfCall[x.First] || x.SentKind() == label.KindPrepareTransaction && x.SentLabel().IsOneStatement() ||
+				x.ArrivedFrom(faults.App) && x.SentAt() > t.orderRequestedAt && x.SentAt() < t.orderCommit.At && x.InsertsNothing()
 		})
 }
 
@@ -58,8 +58,8 @@ func (a appChecks) omittedOutboxRow() bool {
 	orderTable := a.trace.view.Trial.OrderTable
 	isOutboxRow := func(r history.Changed) bool {
 		return r.Adds() && r.Table != orderTable &&
-			a.trace.exchanges.any(func(x exchange) bool {
-				return x.ArrivedFrom(faults.Relay) && strings.HasSuffix(x.sentMessage.Label, " "+r.Table)
+			a.trace.exchanges.Any(func(x *history.Exchange) bool {
+				return x.ArrivedFrom(faults.Relay) && x.SentLabel().HasObject() && x.SentLabel().LastWord() == r.Table
 			})
 	}
 	return a.committedOnlyOrderRow() && a.trace.anyCommit(func(c history.Transaction) bool {
@@ -70,14 +70,14 @@ func (a appChecks) omittedOutboxRow() bool {
 // committedRowBeforePublish reports whether the app committed some row for the order before its event was published.
 func (a appChecks) committedRowBeforePublish() bool {
 	commits, publishes := a.trace.orderCommits, a.trace.publishes
-	return len(commits) > 0 && commits[0].CommittedBy.ArrivedFrom(faults.App) && len(publishes) > 0 && commits[0].At < publishes[0].sentAt
+	return len(commits) > 0 && commits[0].CommittedBy.ArrivedFrom(faults.App) && len(publishes) > 0 && commits[0].At < publishes[0].SentAt()
 }
 
 // publishedBeforeCommit reports whether the app published the event before it committed anything for the call.
 func (a appChecks) publishedBeforeCommit() bool {
 	t := a.trace
 	return len(t.publishes) > 0 && t.publishes[0].ArrivedFrom(faults.App) && !t.anyCommit(func(c history.Transaction) bool {
-		return c.CommittedBy.ArrivedFrom(faults.App) && c.At > t.orderRequestedAt && c.At < t.publishes[0].sentAt
+		return c.CommittedBy.ArrivedFrom(faults.App) && c.At > t.orderRequestedAt && c.At < t.publishes[0].SentAt()
 	})
 }
 
@@ -85,7 +85,7 @@ func (a appChecks) publishedBeforeCommit() bool {
 // one of the same tables.
 func (a appChecks) wroteRowTwice() bool {
 	first := a.trace.orderCommit
-	return !first.CommittedBy.ReplyDelivered() && a.trace.firstFault(faults.App) != nil && slices.ContainsFunc(a.trace.orderCommits, func(c history.Transaction) bool {
+	return len(a.trace.orderCommits) > 0 && !first.CommittedBy.ReplyDelivered() && a.trace.firstFault(faults.App) != nil && slices.ContainsFunc(a.trace.orderCommits, func(c history.Transaction) bool {
 		return c.At > first.At && c.CommittedBy.ArrivedFrom(faults.App) && slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && addsRowTo(first, r.Table) })
 	})
 }

@@ -38,18 +38,18 @@ func (c backlogChecks) pollKeepsTimingOut() bool {
 	if !c.hasBulk() || len(t.publishes) > 0 || len(t.ledgers.isCommitted)-len(t.ledgers.brokerLog) < minBacklog || t.firstFault(p.role, faults.Silence) != nil {
 		return false
 	}
-	timeouts := map[label.Label][]exchange{} // since the statement last succeeded
+	timeouts := map[label.Label][]*history.Exchange{} // since the statement last succeeded
 	for _, x := range t.exchanges {
-		switch isPoll := x.isStatement(label.Select) || x.isStatement(label.Update); {
+		switch isPoll := x.IsStatement(label.KindSelect) || x.IsStatement(label.KindUpdate); {
 		case !isPoll || !x.ArrivedFrom(p.role) || !p.usesOutboxTable(x):
 		case x.Succeeded():
-			delete(timeouts, x.sentLabel)
-		case x.Answer == nil || errorCode(x) == queryCanceledCode && x.Answer.Wire.RefusedWith == "":
-			timeouts[x.sentLabel] = append(timeouts[x.sentLabel], x)
+			delete(timeouts, x.SentLabel())
+		case x.Answer == nil || x.ErrorCode() == queryCanceledCode && x.Answer.Wire.RefusedWith == "":
+			timeouts[x.SentLabel()] = append(timeouts[x.SentLabel()], x)
 		}
 	}
 	for _, list := range timeouts {
-		if len(list) >= minRepeatedErrors && list[len(list)-1].sentAt > t.secondHalfOfWait() {
+		if len(list) >= minRepeatedErrors && list[len(list)-1].SentAt() > t.secondHalfOfWait() {
 			return true
 		}
 	}
@@ -59,11 +59,11 @@ func (c backlogChecks) pollKeepsTimingOut() bool {
 // bundleIsTooLarge reports whether the broker refused the event's last publish for its size, and that publish carried
 // other events too.
 func (c backlogChecks) bundleIsTooLarge() bool {
-	if !c.hasBulk() || !c.exists() || c.sentLabel != label.Publish || c.Answer.Wire.RefusedWith != "" {
+	if !c.hasBulk() || !c.exists() || c.SentKind() != label.KindPublish || c.Answer.Wire.RefusedWith != "" {
 		return false
 	}
 	text := c.Answer.Wire.Error
-	return len(c.orders()) > 1 && tooLargePattern.MatchString(text) || batchTooLargePattern.MatchString(text)
+	return len(c.MentionedOrders()) > 1 && tooLargePattern.MatchString(text) || batchTooLargePattern.MatchString(text)
 }
 
 // otherRoleDeletedRow reports whether the event never reached the broker, and a role other than the publisher deleted
@@ -74,7 +74,7 @@ func (c backlogChecks) otherRoleDeletedRow() bool {
 		return r.Kind == history.ChangeDelete && slices.Contains(p.outboxTables, r.Table)
 	}
 	hasElapsed := slices.ContainsFunc(t.faults, func(e *history.Event) bool { return faults.Kind(e.Fault.Do) == faults.Elapse })
-	return hasElapsed && len(p.outboxRowUpdates) == 0 && t.ledgers.nothingPending() && !t.exchanges.usesReplication() &&
+	return hasElapsed && len(p.outboxRowUpdates) == 0 && t.ledgers.nothingPending() && !t.exchanges.UseReplication() &&
 		t.anyCommit(func(tx history.Transaction) bool {
 			return tx.At > t.orderCommit.At && tx.CommittedBy.Request != nil && tx.CommittedBy.Role() != p.role && slices.ContainsFunc(tx.Changes(), deletesRow)
 		})
@@ -148,7 +148,7 @@ func resumptions(v *history.View) (times []time.Duration) {
 			isHeld = true
 		case e.Answer != nil:
 			lastAnswerAt = e.At
-		case isHeld && e.Wire != nil && label.Of(e.Wire.Label) == label.Publish:
+		case isHeld && e.Wire != nil && label.KindOf(e.Wire.Label) == label.KindPublish:
 			isHeld, times = false, append(times, lastAnswerAt)
 		}
 	}
@@ -162,7 +162,7 @@ func firstStoredTimes(v *history.View) map[string]time.Duration {
 		isInLog[m.Order] = true
 	}
 	for _, x := range v.Exchanges() {
-		if label.Of(x.Label) != label.Publish || x.OneWay == nil && !x.Succeeded() || !x.ArrivedFrom(v.Publisher()) {
+		if x.Kind != label.KindPublish || x.OneWay == nil && !x.Succeeded() || !x.ArrivedFrom(v.Publisher()) {
 			continue
 		}
 		for _, event := range x.Arrival().Wire.Carried() {

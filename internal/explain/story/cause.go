@@ -208,7 +208,7 @@ func findCause(t *orderTrace, c causeChecks) *Cause {
 	}
 	// The checks for a lost event have two limits. They cannot distinguish the events of one order. They also do
 	// not know what the broker did with an event after acknowledging it.
-	acknowledged := t.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction == "" })
+	acknowledged := t.publishes.Any(func(x *history.Exchange) bool { return x.Succeeded() && x.Message().Transaction == "" })
 	if t.property == properties.NoLostEvent && (len(t.orderCommits) == 0 || acknowledged && !c.publisher.droppedAsDuplicate() && !c.restart.hasNoQueueLeft() || t.ledgers.hasEvent(t.order)) {
 		return nil
 	}

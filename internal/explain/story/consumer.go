@@ -26,7 +26,7 @@ type consumerChecks struct {
 	firstFault *history.Event
 	// deliveries lists the deliveries of the event to this consumer. possibleDeliveries lists the deliveries to a
 	// consumer name that is not in the manifest.
-	deliveries, possibleDeliveries exchangeList
+	deliveries, possibleDeliveries history.Exchanges
 }
 
 func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
@@ -36,10 +36,10 @@ func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
 	}
 	for _, x := range t.exchanges {
 		switch {
-		case x.sentLabel != label.Deliver || x.Arrival() == nil || x.sentMessage.EventID != c.eventID || !x.mentionsOrder(t.order):
-		case c.hasBrokerName(x.sentMessage.Consumer) && x.ArrivedFrom(faults.Consumer):
+		case x.SentKind() != label.KindDeliver || x.Arrival() == nil || x.Message().EventID != c.eventID || !x.MentionsOrder(t.order):
+		case c.hasBrokerName(x.Message().Consumer) && x.ArrivedFrom(faults.Consumer):
 			c.deliveries = append(c.deliveries, x)
-		case c.name != "" && !slices.Contains(t.view.Trial.Consumers, x.sentMessage.Consumer):
+		case c.name != "" && !slices.Contains(t.view.Trial.Consumers, x.Message().Consumer):
 			c.possibleDeliveries = append(c.possibleDeliveries, x)
 		}
 	}
@@ -53,23 +53,23 @@ func (c consumerChecks) hasBrokerName(name string) bool {
 }
 
 // isAck reports whether the exchange acknowledges one of the deliveries.
-func (c consumerChecks) isAck(x exchange, deliveries exchangeList) bool {
-	return x.sentLabel == label.Ack && deliveries.any(func(d exchange) bool { return c.refersTo(x, d) })
+func (c consumerChecks) isAck(x *history.Exchange, deliveries history.Exchanges) bool {
+	return x.SentKind() == label.KindAck && deliveries.Any(func(d *history.Exchange) bool { return c.refersTo(x, d) })
 }
 
 // refersTo reports whether the consumer's message x is about the delivery d. A Kafka client fetches messages and
 // commits offsets on different connections. It sends the name of its consumer group only with a commit.
-func (c consumerChecks) refersTo(x, d exchange) bool {
-	sameTag := d.sentMessage.Tag != 0 && x.sentMessage.Tag == d.sentMessage.Tag && (x.Conn == d.Conn || d.sentMessage.Consumer == "" && c.hasBrokerName(x.sentMessage.Consumer))
-	samePosition := d.sentMessage.Position != 0 && x.sentMessage.Position == d.sentMessage.Position && x.sentMessage.Consumer == d.sentMessage.Consumer
-	return x.sentAt > d.sentAt && (sameTag || samePosition)
+func (c consumerChecks) refersTo(x, d *history.Exchange) bool {
+	sameTag := d.Message().Tag != 0 && x.Message().Tag == d.Message().Tag && (x.Conn == d.Conn || d.Message().Consumer == "" && c.hasBrokerName(x.Message().Consumer))
+	samePosition := d.Message().Position != 0 && x.Message().Position == d.Message().Position && x.Message().Consumer == d.Message().Consumer
+	return x.SentAt() > d.SentAt() && (sameTag || samePosition)
 }
 
-func (c consumerChecks) mayBeAck(x exchange) bool {
+func (c consumerChecks) mayBeAck(x *history.Exchange) bool {
 	return c.isAck(x, c.deliveries) || c.isAck(x, c.possibleDeliveries)
 }
 
-func (c consumerChecks) lastDelivery() exchange { return c.deliveries[len(c.deliveries)-1] }
+func (c consumerChecks) lastDelivery() *history.Exchange { return c.deliveries[len(c.deliveries)-1] }
 
 func (c consumerChecks) lacksEffect() bool { return c.name != "" && c.effectCount == 0 }
 
@@ -92,7 +92,7 @@ func (c consumerChecks) appliedAgainAfterRedelivery() bool {
 		name := consumerOf(commit)
 		return !commit.CommittedBy.ArrivedFrom(faults.Consumer) || name != "" && name != c.name
 	})
-	return len(own) == 0 || slices.ContainsFunc(own, func(commit history.Transaction) bool { return commit.At > c.deliveries[1].sentAt })
+	return len(own) == 0 || slices.ContainsFunc(own, func(commit history.Transaction) bool { return commit.At > c.deliveries[1].SentAt() })
 }
 
 // unequalCopies returns nil unless each effect may come from a message of its own, these messages differ, and the
@@ -145,7 +145,7 @@ func (c consumerChecks) copiesSentence() string {
 func (c consumerChecks) deletedDedupRecord() bool {
 	added, deleted := map[string]bool{}, map[string]bool{}
 	return c.appliedAgainAfterRedelivery() && c.trace.anyCommit(func(commit history.Transaction) bool {
-		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].sentAt &&
+		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].SentAt() &&
 			slices.ContainsFunc(commit.Changes(), func(r history.Changed) bool {
 				if r.Adds() {
 					added[r.Table] = true
@@ -153,7 +153,7 @@ func (c consumerChecks) deletedDedupRecord() bool {
 				}
 				deletesRecord := added[r.Table] && r.Kind == history.ChangeDelete
 				deleted[r.Table] = deleted[r.Table] || deletesRecord && !addsRowTo(commit, r.Table)
-				return deletesRecord && commit.At < c.lastDelivery().sentAt
+				return deletesRecord && commit.At < c.lastDelivery().SentAt()
 			})
 	})
 }
@@ -185,20 +185,20 @@ func (c consumerChecks) wasRemovedByBroker() bool {
 func (c consumerChecks) ackedWithoutEffect() bool {
 	baseline := c.trace.view.Trial.Baseline
 	return c.effectCount == 0 && (baseline == nil || baseline.Later == 0) &&
-		c.trace.exchanges.any(func(x exchange) bool { return c.isAck(x, c.deliveries) && x.Arrival() != nil })
+		c.trace.exchanges.Any(func(x *history.Exchange) bool { return c.isAck(x, c.deliveries) && x.Arrival() != nil })
 }
 
 // anyQueryAfterDelivery reports whether a consumer sent Postgres a request that meets the condition, after the last delivery.
-func (c consumerChecks) anyQueryAfterDelivery(condition func(exchange) bool) bool {
-	return c.trace.exchanges.any(func(x exchange) bool {
-		return x.ArrivedFrom(faults.Consumer) && x.Server() == faults.Postgres && x.sentAt > c.lastDelivery().sentAt && condition(x)
+func (c consumerChecks) anyQueryAfterDelivery(condition func(*history.Exchange) bool) bool {
+	return c.trace.exchanges.Any(func(x *history.Exchange) bool {
+		return x.ArrivedFrom(faults.Consumer) && x.Server() == faults.Postgres && x.SentAt() > c.lastDelivery().SentAt() && condition(x)
 	})
 }
 
 // foundDedupRecord reports whether an insert after the last delivery conflicted with an existing row.
 func (c consumerChecks) foundDedupRecord() bool {
-	return c.anyQueryAfterDelivery(func(x exchange) bool {
-		return x.insertsNothing() || x.isStatement(label.Insert) && x.Refused() && strings.Contains(x.Answer.Wire.Error, uniqueViolationCode)
+	return c.anyQueryAfterDelivery(func(x *history.Exchange) bool {
+		return x.InsertsNothing() || x.IsStatement(label.KindInsert) && x.Refused() && strings.Contains(x.Answer.Wire.Error, uniqueViolationCode)
 	})
 }
 
@@ -213,7 +213,7 @@ func (c consumerChecks) sharesDedupRecord() bool {
 // between the first delivery and the fault.
 func (c consumerChecks) wroteDedupRecordBeforeEffect() bool {
 	return c.firstFault != nil && c.ackedWithoutEffect() && c.foundDedupRecord() && c.trace.anyCommit(func(commit history.Transaction) bool {
-		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].sentAt && commit.At <= c.firstFault.At && len(commit.Rows) == 0 && len(commit.Others) == 1
+		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].SentAt() && commit.At <= c.firstFault.At && len(commit.Rows) == 0 && len(commit.Others) == 1
 	})
 }
 
@@ -221,7 +221,7 @@ func (c consumerChecks) wroteDedupRecordBeforeEffect() bool {
 // delivered several times, Postgres must also have returned an error after the last delivery.
 func (c consumerChecks) ackedBeforeEffect() bool {
 	return c.firstFault != nil && c.ackedWithoutEffect() && !c.foundDedupRecord() &&
-		(len(c.deliveries) == 1 || c.anyQueryAfterDelivery(exchange.Refused))
+		(len(c.deliveries) == 1 || c.anyQueryAfterDelivery((*history.Exchange).Refused))
 }
 
 // receiverChecks holds the checks for a consumer that the destination calls. An event that such a consumer does not accept
@@ -245,9 +245,9 @@ func (r receiverChecks) inCrashLoop() bool {
 // waitsOnSilentLink reports whether the consumer got the event, and has left it unanswered since its link went silent.
 func (r receiverChecks) waitsOnSilentLink() bool {
 	t := r.trace
-	return t.view.Trial.CallsConsumer() && t.waitsOnSilentLink(faults.Consumer) && t.exchanges.any(func(delivery exchange) bool {
-		return delivery.sentLabel == label.Deliver && delivery.mentionsOrder(t.order) &&
-			!t.exchanges.any(func(x exchange) bool { return x.Conn == delivery.Conn && x.settlesMessage() })
+	return t.view.Trial.CallsConsumer() && t.waitsOnSilentLink(faults.Consumer) && t.exchanges.Any(func(delivery *history.Exchange) bool {
+		return delivery.SentKind() == label.KindDeliver && delivery.MentionsOrder(t.order) &&
+			!t.exchanges.Any(func(x *history.Exchange) bool { return x.Conn == delivery.Conn && x.SentKind().SettlesDelivery() })
 	})
 }
 
@@ -265,7 +265,7 @@ func (r receiverChecks) keepsRefusing() bool {
 			calmSince = e.Seq
 		}
 	}
-	answered := slices.DeleteFunc(slices.Clone(t.publishes), func(x exchange) bool { return x.First.Seq < calmSince || x.Answer == nil })
-	return len(answered) >= minAttempts && !t.ledgers.nothingPending() && answered[len(answered)-1].sentAt > t.secondHalfOfWait() &&
-		!answered.any(func(x exchange) bool { return !x.Refused() || x.Answer.Wire.RefusedWith != "" })
+	answered := slices.DeleteFunc(slices.Clone(t.publishes), func(x *history.Exchange) bool { return x.First.Seq < calmSince || x.Answer == nil })
+	return len(answered) >= minAttempts && !t.ledgers.nothingPending() && answered[len(answered)-1].SentAt() > t.secondHalfOfWait() &&
+		!answered.Any(func(x *history.Exchange) bool { return !x.Refused() || x.Answer.Wire.RefusedWith != "" })
 }

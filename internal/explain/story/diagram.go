@@ -88,7 +88,7 @@ func (d diagram) selectSteps(actions []action, probes []Step) (steps []Step, omi
 		anchors = append(anchors, e.At)
 	}
 	if len(d.consumer.deliveries) > 0 {
-		anchors = append(anchors, d.consumer.lastDelivery().sentAt)
+		anchors = append(anchors, d.consumer.lastDelivery().SentAt())
 	}
 	distance := func(a action) time.Duration {
 		if a.isQuoted {

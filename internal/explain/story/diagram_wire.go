@@ -46,21 +46,21 @@ func inParentheses(orders []string) string {
 
 // exchangeAction describes an exchange for the diagram. The result show is true if the exchange changed something
 // or failed.
-func (d diagram) exchangeAction(x exchange) (a action, show bool) {
-	name, sent := d.consumer.name, string(x.sentLabel)
-	forOtherConsumer := name != "" && x.sentMessage.Consumer != name && slices.Contains(d.trace.view.Trial.Consumers, x.sentMessage.Consumer)
-	a.serverChange, a.isRelevant = d.describeServerChange(x), x.mentionsOrder(d.trace.order) && !forOtherConsumer || d.consumer.mayBeAck(x)
-	a.Step = Step{At: x.sentAt, Who: x.Instance(), From: string(x.Role()), To: string(x.Server()), Text: cmp.Or(a.serverChange, "sent "+strconv.Quote(sent))}
-	if x.sentLabel == label.Deliver || x.sentLabel == label.XLogData || x.sentMessage.What == history.WirePush {
+func (d diagram) exchangeAction(x *history.Exchange) (a action, show bool) {
+	name, sent := d.consumer.name, string(x.SentLabel())
+	forOtherConsumer := name != "" && x.Message().Consumer != name && slices.Contains(d.trace.view.Trial.Consumers, x.Message().Consumer)
+	a.serverChange, a.isRelevant = d.describeServerChange(x), x.MentionsOrder(d.trace.order) && !forOtherConsumer || d.consumer.mayBeAck(x)
+	a.Step = Step{At: x.SentAt(), Who: x.Instance(), From: string(x.Role()), To: string(x.Server()), Text: cmp.Or(a.serverChange, "sent "+strconv.Quote(sent))}
+	if x.SentKind() == label.KindDeliver || x.SentKind() == label.KindXLogData || x.Message().What == history.WirePush {
 		a.From, a.To = a.To, a.From
 	}
 	switch {
 	case d.isNoise(x):
 		return a, false
 	case x.Arrival() == nil:
-		a.Text, a.Mark, a.serverChange = "lost "+strconv.Quote(sent)+inParentheses(x.orders())+" on the way", Lost, ""
+		a.Text, a.Mark, a.serverChange = "lost "+strconv.Quote(sent)+inParentheses(x.MentionedOrders())+" on the way", Lost, ""
 	case x.Refused():
-		a.Text, a.serverChange = "failed to "+sent+inParentheses(x.orders())+": "+firstLine(x.Answer.Wire.Error), ""
+		a.Text, a.serverChange = "failed to "+sent+inParentheses(x.MentionedOrders())+": "+firstLine(x.Answer.Wire.Error), ""
 		e := d.quotedError
 		a.isQuoted = e.exists() && x.First == e.First
 	case x.Answer != nil && !x.ReplyDelivered():
@@ -72,20 +72,20 @@ func (d diagram) exchangeAction(x exchange) (a action, show bool) {
 }
 
 // isNoise reports whether the diagram should omit an exchange even if the exchange failed.
-func (d diagram) isNoise(x exchange) bool {
+func (d diagram) isNoise(x *history.Exchange) bool {
 	followsError := x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, transactionAbortedCode)
-	joinsGroup := x.ReplyDelivered() && strings.HasSuffix(string(x.sentLabel), " group") // Kafka refuses every first join
-	return followsError || joinsGroup || x.sentLabel == "" || x.sentLabel == label.Pull || x.Refused() && d.abortsOtherOrder(x)
+	joinsGroup := x.ReplyDelivered() && x.SentLabel().IsConsumerGroupRequest() // Kafka refuses every first join
+	return followsError || joinsGroup || x.SentLabel() == "" || x.SentKind() == label.KindPull || x.Refused() && d.abortsOtherOrder(x)
 }
 
 // abortsOtherOrder reports whether the exchange comes from an app whose latest call asked it to roll back another
 // order. An app may cause an error on purpose to roll back.
-func (d diagram) abortsOtherOrder(x exchange) bool {
+func (d diagram) abortsOtherOrder(x *history.Exchange) bool {
 	if x.Role() != faults.App || x.Server() != faults.Postgres {
 		return false
 	}
 	calls := d.trace.view.Calls
-	for _, e := range slices.Backward(calls[:sort.Search(len(calls), func(i int) bool { return calls[i].At > x.sentAt })]) {
+	for _, e := range slices.Backward(calls[:sort.Search(len(calls), func(i int) bool { return calls[i].At > x.SentAt() })]) {
 		if e.Call.Instance == x.Instance() {
 			return e.Call.Op == history.OpAbort && e.Call.Order != d.trace.order
 		}
@@ -94,52 +94,52 @@ func (d diagram) abortsOtherOrder(x exchange) bool {
 }
 
 // describeServerChange says what an exchange does if it succeeds. It returns "" if the exchange changes nothing that others can see.
-func (d diagram) describeServerChange(x exchange) string {
+func (d diagram) describeServerChange(x *history.Exchange) string {
 	t, consumers := d.trace, d.trace.view.Trial.Consumers
-	orders := firstLine(strings.Join(x.orders(), ", "))
-	switch l := x.finalLabel; {
-	case orders != "" && l == label.Publish && x.sentMessage.Batch != nil:
+	orders := firstLine(strings.Join(x.MentionedOrders(), ", "))
+	switch l := x.Label; {
+	case orders != "" && x.Kind == label.KindPublish && x.Message().Batch != nil:
 		return "added " + orders + " to a batch"
-	case orders != "" && l == label.Publish && x.sentMessage.Transaction != "":
+	case orders != "" && x.Kind == label.KindPublish && x.Message().Transaction != "":
 		return "added " + orders + " to a broker transaction"
-	case l == label.TxCommit && !x.before.hasPublishedOrAcked:
+	case x.Kind == label.KindAMQPCommit && !x.FollowsPublishOrAck:
 		return "committed an empty broker transaction"
-	case l == label.TxCommit:
+	case x.Kind == label.KindAMQPCommit:
 		return "committed a broker transaction"
-	case strings.HasPrefix(string(l), string(label.PrepareTransaction)):
+	case x.Kind == label.KindPrepareTransaction:
 		return "prepared a transaction"
-	case strings.HasPrefix(string(l), string(label.RollbackPrepared)):
+	case x.Kind == label.KindRollbackPrepared:
 		return "rolled back a prepared transaction"
-	case orders != "" && l == label.Publish:
+	case orders != "" && x.Kind == label.KindPublish:
 		return "published " + orders
-	case l == label.Publish && x.Answer != nil && !x.ReplyDelivered():
+	case x.Kind == label.KindPublish && x.Answer != nil && !x.ReplyDelivered():
 		return "published a message that names no order"
-	case orders != "" && l == label.XLogData:
+	case orders != "" && x.Kind == label.KindXLogData:
 		return "read " + orders + " from its slot"
-	case orders != "" && l == label.Deliver && len(consumers) > 1 && slices.Contains(consumers, x.sentMessage.Consumer):
-		return "received " + orders + " as " + x.sentMessage.Consumer
-	case orders != "" && l == label.Deliver:
+	case orders != "" && x.SentKind() == label.KindDeliver && len(consumers) > 1 && slices.Contains(consumers, x.Message().Consumer):
+		return "received " + orders + " as " + x.Message().Consumer
+	case orders != "" && x.SentKind() == label.KindDeliver:
 		return "received " + orders
 	case len(consumers) > 1 && d.consumer.isAck(x, d.consumer.deliveries):
 		return "acknowledged " + t.order + " as " + d.consumer.name
 	case d.consumer.mayBeAck(x):
 		return "acknowledged " + t.order
-	case l == "select pg_drop_replication_slot()", l == "drop_replication_slot":
+	case l.DropsReplicationSlot() && l.IsOneStatement() && !l.IsIdle():
 		return "dropped a replication slot"
-	case l == label.Nack && x.ArrivedFrom(faults.Consumer):
+	case x.Kind == label.KindNack && x.ArrivedFrom(faults.Consumer):
 		return "rejected a message"
-	case l == startReplicationLabel && len(t.faults) > 0 && x.sentAt > t.faults[0].At:
+	case x.Kind == label.KindStartReplication && len(t.faults) > 0 && x.SentAt() > t.faults[0].At:
 		return "started to read its slot again"
-	case l == label.RollbackTo:
+	case x.Kind == label.KindRollbackTo:
 		return "rolled back to a savepoint"
-	case l == label.Status:
+	case x.Kind == label.KindStatus:
 		return "confirmed a position on its slot"
 	case l.CreatesReplicationSlot():
 		return "created a replication slot"
-	case l == label.Rollback && (!x.ArrivedFrom(faults.App) && x.before.hasWorkToUndo || x.ArrivedFrom(faults.App) && t.property == properties.NoGhostEvent):
+	case x.Kind == label.KindRollback && (!x.ArrivedFrom(faults.App) && x.FollowsWorkToUndo || x.ArrivedFrom(faults.App) && t.property == properties.NoGhostEvent):
 		return "rolled back"
-	case x.insertsNothing():
-		return "added no row with " + x.sentMessage.Label
+	case x.InsertsNothing():
+		return "added no row with " + x.Message().Label
 	case len(t.view.Commits()) == 0 && x.Succeeded() && x.Answer.Wire.Ended == history.EndedCommit && !l.IsIdle():
 		return "committed"
 	}

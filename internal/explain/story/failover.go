@@ -46,13 +46,13 @@ func (c failoverChecks) lostSlotOfRelay() bool {
 		return false
 	}
 	firedAt := t.view.FiredFaults[i].At
-	return t.exchanges.any(func(x exchange) bool {
-		return x.Role() == t.owingRole && x.sentAt < firedAt && x.Answer != nil && x.Answer.Wire.ReadsSlot()
-	}) && !t.exchanges.any(func(x exchange) bool {
-		return (x.sentLabel == label.XLogData || x.sentLabel == label.Publish) && x.sentAt > firedAt && x.mentionsOrder(t.order)
+	return t.exchanges.Any(func(x *history.Exchange) bool {
+		return x.Role() == t.owingRole && x.SentAt() < firedAt && x.Answer != nil && x.Answer.Wire.ReadsSlot()
+	}) && !t.exchanges.Any(func(x *history.Exchange) bool {
+		return (x.SentKind() == label.KindXLogData || x.SentKind() == label.KindPublish) && x.SentAt() > firedAt && x.MentionsOrder(t.order)
 	})
 }
 
 func (c errorChecks) isReadOnlyError() bool {
-	return c.exists() && errorCode(c.exchange) == string(faults.ReadOnlyTransaction)
+	return c.exists() && c.ErrorCode() == string(faults.ReadOnlyTransaction)
 }

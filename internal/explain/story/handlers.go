@@ -78,13 +78,13 @@ func (c handlerChecks) hasFailedBeforeMark() bool {
 			since = max(since, run.Started.At)
 		}
 	}
-	return t.exchanges.any(func(x exchange) bool {
-		if x.Instance() != mark.Instance() || x.sentAt < since || x.First.Seq > mark.First.Seq {
+	return t.exchanges.Any(func(x *history.Exchange) bool {
+		if x.Instance() != mark.Instance() || x.SentAt() < since || x.First.Seq > mark.First.Seq {
 			return false
 		}
-		isOfEffect := isWritingByConn[x.Conn] || c.writes.IsWrite(x.Exchange)
+		isOfEffect := isWritingByConn[x.Conn] || c.writes.IsWrite(x)
 		isWritingByConn[x.Conn] = isOfEffect && x.Succeeded() && x.Answer.Wire.Ended == ""
-		return isOfEffect && (x.Refused() || x.Arrival() == nil || !x.ReplyDelivered() && x.sentLabel != label.Commit)
+		return isOfEffect && (x.Refused() || x.Arrival() == nil || !x.ReplyDelivered() && x.SentKind() != label.KindCommit)
 	})
 }
 

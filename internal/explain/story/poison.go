@@ -31,8 +31,8 @@ func (c poisonChecks) causeRules() []causeRule {
 	}
 }
 
-func (c poisonChecks) carriesPoison(x exchange) bool {
-	return isPublish(x) && c.trace.view.Excuses.HasPoisonAmong(x.sentMessage.Carried())
+func (c poisonChecks) carriesPoison(x *history.Exchange) bool {
+	return isPublish(x) && c.trace.view.Excuses.HasPoisonAmong(x.Message().Carried())
 }
 
 // isRefusedWithPoison reports whether every publish of the event was refused together with a poison event: in one
@@ -42,9 +42,9 @@ func (c poisonChecks) isRefusedWithPoison() bool {
 	if !t.view.Excuses.HasPoison() || len(t.publishes) == 0 {
 		return false
 	}
-	return !t.publishes.any(func(x exchange) bool {
-		return !x.Refused() || !c.carriesPoison(x) && !t.exchanges.any(func(other exchange) bool {
-			return other.Conn == x.Conn && c.carriesPoison(other) && other.Refused() && errorCode(other) == errorCode(x) &&
+	return !t.publishes.Any(func(x *history.Exchange) bool {
+		return !x.Refused() || !c.carriesPoison(x) && !t.exchanges.Any(func(other *history.Exchange) bool {
+			return other.Conn == x.Conn && c.carriesPoison(other) && other.Refused() && other.ErrorCode() == x.ErrorCode() &&
 				other.First.Seq < x.Answer.Seq && x.First.Seq < other.Answer.Seq
 		})
 	})
@@ -63,11 +63,11 @@ func (c poisonChecks) countBlockingEvents() int {
 		if !isPublish(x) {
 			continue
 		}
-		for _, order := range x.orders() {
+		for _, order := range x.MentionedOrders() {
 			if isLater(order) {
 				return 0
 			}
-			if attemptsByOrder[order]++; t.view.Excuses.IsPoison(order) && attemptsByOrder[order] > 1 && x.sentAt > t.secondHalfOfWait() {
+			if attemptsByOrder[order]++; t.view.Excuses.IsPoison(order) && attemptsByOrder[order] > 1 && x.SentAt() > t.secondHalfOfWait() {
 				isBlocking[order] = true
 			}
 		}

@@ -11,9 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// startReplicationLabel is the label of the request with which a relay starts to read its slot.
-const startReplicationLabel label.Label = "start_replication"
-
 // publisherChecks holds the checks for bugs in the role that publishes, which is the relay or the app.
 type publisherChecks struct {
 	trace *orderTrace
@@ -74,7 +71,7 @@ func (p publisherChecks) markedSentBeforePublish() bool {
 // markedSentBeforeBrokerCommit reports whether the publisher marked the outbox row as sent while the row's event was
 // still in an open broker transaction.
 func (p publisherChecks) markedSentBeforeBrokerCommit() bool {
-	return p.markedSentBeforeFault() && p.trace.publishes.any(func(x exchange) bool { return x.Succeeded() && x.sentMessage.Transaction != "" })
+	return p.markedSentBeforeFault() && p.trace.publishes.Any(func(x *history.Exchange) bool { return x.Succeeded() && x.Message().Transaction != "" })
 }
 
 // markedSentWithoutAck reports whether the publisher marked the row as sent without an acknowledgement from the
@@ -87,7 +84,7 @@ func (p publisherChecks) markedSentWithoutAck() bool {
 	// does not mark the row as sent.
 	if kill := p.trace.firstFault(p.role, faults.Kill); kill != nil {
 		killedAt := kill.At + parseFault(kill.Fault).Later
-		if p.lastUpdate.CommittedBy.Request.At > killedAt && !p.trace.publishes.any(func(x exchange) bool { return x.sentAt > killedAt }) {
+		if p.lastUpdate.CommittedBy.Request.At > killedAt && !p.trace.publishes.Any(func(x *history.Exchange) bool { return x.SentAt() > killedAt }) {
 			return false
 		}
 	}
@@ -104,7 +101,7 @@ func (p publisherChecks) rowLeaseNeverExpires() bool {
 		return false
 	}
 	// A relay that has not reached the broker since the fault may still be working on the row.
-	stillRetrying := history.ServerOf(e.Fault.On) == faults.Broker && !faults.Kind(e.Fault.Do).Traits().NeedsRefusal && t.exchanges.noReplySince(e.Fault.On, e.At)
+	stillRetrying := history.ServerOf(e.Fault.On) == faults.Broker && !faults.Kind(e.Fault.Do).Traits().NeedsRefusal && t.exchanges.HaveNoReplySince(e.Fault.On, e.At)
 	return t.ledgers.pendingCount != nil && *t.ledgers.pendingCount > 0 && t.drain.Polls > 0 && !stillRetrying
 }
 
@@ -114,7 +111,7 @@ func (p publisherChecks) skippedLateCommit() bool {
 	t := p.trace
 	newer := t.otherOrderCommittedEarlier()
 	return len(t.faults) == 0 && newer != "" && len(t.orderCommit.Changes()) > 1 &&
-		len(p.outboxRowUpdates)+len(t.publishes) == 0 && !t.exchanges.usesReplication() && p.polledAfterOrderCommit(newer)
+		len(p.outboxRowUpdates)+len(t.publishes) == 0 && !t.exchanges.UseReplication() && p.polledAfterOrderCommit(newer)
 }
 
 // polledAfterOrderCommit reports whether the publisher looked for rows after the order's commit. A poll names the outbox
@@ -123,56 +120,57 @@ func (p publisherChecks) polledAfterOrderCommit(newer string) bool {
 	t := p.trace
 	var finder label.Label
 	for _, x := range t.exchanges {
-		if x.sentLabel == label.Publish && x.mentionsOrder(newer) {
+		if x.SentKind() == label.KindPublish && x.MentionsOrder(newer) {
 			break
 		}
-		if x.ArrivedFrom(p.role) && x.isStatement(label.Select) && x.Succeeded() && !x.finalLabel.IsIdle() && x.sentAt > t.orderRequestedAt {
-			finder = x.sentLabel
+		if x.ArrivedFrom(p.role) && x.IsStatement(label.KindSelect) && x.Succeeded() && !x.Label.IsIdle() && x.SentAt() > t.orderRequestedAt {
+			finder = x.SentLabel()
 		}
 	}
-	isPoll := func(x exchange) bool {
-		return x.ArrivedFrom(p.role) && p.usesOutboxTable(x) && x.sentLabel.Verb() != label.Insert
+	isPoll := func(x *history.Exchange) bool {
+		return x.ArrivedFrom(p.role) && p.usesOutboxTable(x) && x.SentKind() != label.KindInsert
 	}
-	if !t.exchanges.any(isPoll) {
-		isPoll = func(x exchange) bool { return x.ArrivedFrom(p.role) && finder != "" && x.sentLabel == finder }
+	if !t.exchanges.Any(isPoll) {
+		isPoll = func(x *history.Exchange) bool {
+			return x.ArrivedFrom(p.role) && finder != "" && x.SentLabel() == finder
+		}
 	}
-	return t.exchanges.any(func(x exchange) bool {
-		return x.sentAt > t.orderCommit.At && x.ReplyDelivered() && x.Succeeded() && isPoll(x)
+	return t.exchanges.Any(func(x *history.Exchange) bool {
+		return x.SentAt() > t.orderCommit.At && x.ReplyDelivered() && x.Succeeded() && isPoll(x)
 	})
 }
 
-func (p publisherChecks) usesOutboxTable(x exchange) bool {
-	words := strings.FieldsFunc(string(x.sentLabel), func(r rune) bool { return r == ' ' || r == ',' || r == ';' })
-	return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(p.outboxTables, word) })
+func (p publisherChecks) usesOutboxTable(x *history.Exchange) bool {
+	return slices.ContainsFunc(p.outboxTables, x.SentLabel().NamesTable)
 }
 
 // confirmedPositionPastOrder reports whether the relay read the order from its replication slot, and confirmed a
 // WAL position that lies beyond the start of the order's commit.
 func (p publisherChecks) confirmedPositionPastOrder() bool {
 	t := p.trace
-	i := slices.IndexFunc(t.exchanges, func(x exchange) bool {
-		return x.sentLabel == label.XLogData && x.Arrival() != nil && slices.Contains(x.sentMessage.Orders, t.order)
+	i := slices.IndexFunc(t.exchanges, func(x *history.Exchange) bool {
+		return x.SentKind() == label.KindXLogData && x.Arrival() != nil && slices.Contains(x.Message().Orders, t.order)
 	})
 	if i < 0 || p.firstFault == nil || len(p.outboxRowUpdates) > 0 || p.createdSlotAfterOrderCommit() {
 		return false
 	}
-	commitStart := cmp.Or(t.exchanges[i].sentMessage.Position, t.orderCommit.Position-1) // some plugins give no position
-	return t.exchanges.any(func(x exchange) bool {
-		return x.sentLabel == label.Status && x.Arrival() != nil && x.sentMessage.Position > commitStart
+	commitStart := cmp.Or(t.exchanges[i].Message().Position, t.orderCommit.Position-1) // some plugins give no position
+	return t.exchanges.Any(func(x *history.Exchange) bool {
+		return x.SentKind() == label.KindStatus && x.Arrival() != nil && x.Message().Position > commitStart
 	})
 }
 
 func (p publisherChecks) createdSlotAfterOrderCommit() bool {
-	return p.trace.exchanges.any(func(x exchange) bool {
-		return x.sentLabel.CreatesReplicationSlot() && x.Succeeded() && x.sentAt > p.trace.orderCommit.At && !x.finalLabel.IsIdle()
+	return p.trace.exchanges.Any(func(x *history.Exchange) bool {
+		return x.SentLabel().CreatesReplicationSlot() && x.Succeeded() && x.SentAt() > p.trace.orderCommit.At && !x.Label.IsIdle()
 	})
 }
 
 // readsSlotCreatedTooLate reports whether the relay reads a slot that it created after the order's commit.
 // Until it starts to read, the relay may still be copying the older rows.
 func (p publisherChecks) readsSlotCreatedTooLate() bool {
-	return p.createdSlotAfterOrderCommit() && p.trace.exchanges.any(func(x exchange) bool {
-		return x.sentLabel == startReplicationLabel && x.sentAt > p.trace.orderCommit.At && x.Succeeded()
+	return p.createdSlotAfterOrderCommit() && p.trace.exchanges.Any(func(x *history.Exchange) bool {
+		return x.SentKind() == label.KindStartReplication && x.SentAt() > p.trace.orderCommit.At && x.Succeeded()
 	})
 }
 
@@ -181,7 +179,7 @@ func (p publisherChecks) readsSlotCreatedTooLate() bool {
 // The rule no-lost-event has a similar check that decides whether the broker is to blame. That check also counts
 // messages that are not events or belong to the same order, and trusts no position after a crash of the broker.
 func (p publisherChecks) droppedAsDuplicate() bool {
-	return p.trace.publishes.any(func(x exchange) bool {
+	return p.trace.publishes.Any(func(x *history.Exchange) bool {
 		return x.Succeeded() && slices.ContainsFunc(p.trace.ledgers.brokerLog, func(m history.Message) bool {
 			ack := x.Answer.Wire
 			return m.Order != p.trace.order && (ack.Stored != "" && m.Stored == ack.Stored || ack.Position != 0 && m.Position == ack.Position)
@@ -193,8 +191,8 @@ func (p publisherChecks) droppedAsDuplicate() bool {
 // wait for the outbox.
 func (p publisherChecks) stoppedPolling() bool {
 	t := p.trace
-	return t.firstFault(faults.Relay, faults.Cut) != nil && !t.exchanges.usesReplication() &&
-		t.exchanges.noReplySince(string(faults.Relay)+".", t.secondHalfOfWait())
+	return t.firstFault(faults.Relay, faults.Cut) != nil && !t.exchanges.UseReplication() &&
+		t.exchanges.HaveNoReplySince(string(faults.Relay)+".", t.secondHalfOfWait())
 }
 
 // publishedOutOfOrder reports whether an earlier order of the same customer was first published after this one.
@@ -205,15 +203,15 @@ func (p publisherChecks) publishedOutOfOrder() bool {
 	}
 	firstPublishAt := map[string]time.Duration{}
 	for _, x := range slices.Backward(t.exchanges) {
-		if x.sentLabel == label.Publish {
-			for _, order := range x.orders() {
-				firstPublishAt[order] = x.sentAt
+		if x.SentKind() == label.KindPublish {
+			for _, order := range x.MentionedOrders() {
+				firstPublishAt[order] = x.SentAt()
 			}
 		}
 	}
 	wasOvertaken := func(other string) bool {
 		customer, wasCalled := customers[other]
-		return wasCalled && customer == customers[t.order] && firstPublishAt[other] > t.publishes[0].sentAt
+		return wasCalled && customer == customers[t.order] && firstPublishAt[other] > t.publishes[0].SentAt()
 	}
 	return len(t.publishes) > 0 && t.anyCommit(func(c history.Transaction) bool {
 		return c.At < t.orderCommit.At && slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return slices.ContainsFunc(r.Orders, wasOvertaken) })

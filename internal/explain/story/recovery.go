@@ -16,23 +16,23 @@ type recoveryChecks struct {
 }
 
 // anyAfter reports whether the publisher sent a request that meets the condition after an event.
-func (r recoveryChecks) anyAfter(e *history.Event, condition func(exchange) bool) bool {
-	return r.publisher.trace.exchanges.any(func(x exchange) bool {
+func (r recoveryChecks) anyAfter(e *history.Event, condition func(*history.Exchange) bool) bool {
+	return r.publisher.trace.exchanges.Any(func(x *history.Exchange) bool {
 		return x.Role() == r.publisher.role && x.First.Seq > e.Seq && condition(x)
 	})
 }
 
-func isPublish(x exchange) bool { return x.sentLabel == label.Publish }
+func isPublish(x *history.Exchange) bool { return x.SentKind() == label.KindPublish }
 
 // onlyWaitsForNotifications reports whether the publisher listens, did not look into the outbox in the second half of the
 // wait, and sent the event when the next order woke it.
 func (r recoveryChecks) onlyWaitsForNotifications() bool {
 	p, t := r.publisher, r.publisher.trace
 	return r.probes.cameWithNextOrder() &&
-		t.exchanges.any(func(x exchange) bool { return x.ArrivedFrom(p.role) && x.sentLabel.Verb() == label.Listen }) &&
-		t.exchanges.any(func(x exchange) bool { return x.ArrivedFrom(p.role) && p.usesOutboxTable(x) }) &&
-		!t.exchanges.any(func(x exchange) bool {
-			return x.Role() == p.role && x.sentAt > t.secondHalfOfWait() && p.usesOutboxTable(x)
+		t.exchanges.Any(func(x *history.Exchange) bool { return x.ArrivedFrom(p.role) && x.SentKind() == label.KindListen }) &&
+		t.exchanges.Any(func(x *history.Exchange) bool { return x.ArrivedFrom(p.role) && p.usesOutboxTable(x) }) &&
+		!t.exchanges.Any(func(x *history.Exchange) bool {
+			return x.Role() == p.role && x.SentAt() > t.secondHalfOfWait() && p.usesOutboxTable(x)
 		})
 }
 
@@ -41,7 +41,7 @@ func (r recoveryChecks) onlyWaitsForNotifications() bool {
 func (r recoveryChecks) publishesOnlyAfterRestart() bool {
 	p, t := r.publisher, r.publisher.trace
 	cut := t.firstFault(faults.Relay, faults.Cut)
-	return cut != nil && r.probes.cameAfterRestart() && len(p.outboxRowUpdates) == 0 && !t.exchanges.usesReplication() && !r.anyAfter(cut, isPublish)
+	return cut != nil && r.probes.cameAfterRestart() && len(p.outboxRowUpdates) == 0 && !t.exchanges.UseReplication() && !r.anyAfter(cut, isPublish)
 }
 
 const taskFailed = "task-failed"
@@ -83,8 +83,8 @@ func (r recoveryChecks) deletedPendingRow() bool {
 		slices.ContainsFunc(p.lastUpdate.Changes(), func(c history.Changed) bool {
 			return c.Kind == history.ChangeDelete && slices.Contains(p.outboxTables, c.Table)
 		}) &&
-		!t.exchanges.any(func(x exchange) bool {
-			return isPublish(x) && x.Arrival() != nil && x.sentAt > t.orderCommit.At && x.sentAt < p.lastUpdate.At
+		!t.exchanges.Any(func(x *history.Exchange) bool {
+			return isPublish(x) && x.Arrival() != nil && x.SentAt() > t.orderCommit.At && x.SentAt() < p.lastUpdate.At
 		})
 }
 
@@ -93,7 +93,7 @@ func (r recoveryChecks) deletedPendingRow() bool {
 func (r recoveryChecks) waitsForLockOfDeadProcess() bool {
 	p, t := r.publisher, r.publisher.trace
 	kill := t.firstFault(p.role, faults.Kill)
-	if kill == nil || t.exchanges.usesReplication() || r.anyAfter(kill, func(x exchange) bool { return p.usesOutboxTable(x) || isPublish(x) }) {
+	if kill == nil || t.exchanges.UseReplication() || r.anyAfter(kill, func(x *history.Exchange) bool { return p.usesOutboxTable(x) || isPublish(x) }) {
 		return false
 	}
 	var lock label.Label
@@ -104,10 +104,10 @@ func (r recoveryChecks) waitsForLockOfDeadProcess() bool {
 		case x.First.Seq < kill.Seq && p.usesOutboxTable(x):
 			readOutbox = true
 		case x.First.Seq < kill.Seq && x.Answer.Wire.Write && x.Server() == faults.Postgres:
-			lock = x.sentLabel
-		case x.First.Seq > kill.Seq && x.sentLabel == lock && !x.finalLabel.IsIdle():
+			lock = x.SentLabel()
+		case x.First.Seq > kill.Seq && x.SentLabel() == lock && !x.Label.IsIdle():
 			return false
-		case x.First.Seq > kill.Seq && x.sentLabel == lock:
+		case x.First.Seq > kill.Seq && x.SentLabel() == lock:
 			attempts++
 		}
 	}

@@ -73,8 +73,8 @@ func (r restartChecks) stoppedWorking() bool {
 	if restart == nil || !r.probes.cameAfterRestart() || !r.hasOutlived(t.owingRole, restart) || t.view.FiredFaults[len(t.view.FiredFaults)-1].Seq > restart.Seq {
 		return false
 	}
-	return !t.exchanges.any(func(x exchange) bool {
-		return x.Role() == t.owingRole && x.First.Seq > restart.Seq && (isPublish(x) || x.settlesMessage() || x.Refused() && x.sentAt > t.secondHalfOfWait())
+	return !t.exchanges.Any(func(x *history.Exchange) bool {
+		return x.Role() == t.owingRole && x.First.Seq > restart.Seq && (isPublish(x) || x.SentKind().SettlesDelivery() || x.Refused() && x.SentAt() > t.secondHalfOfWait())
 	})
 }
 
@@ -120,5 +120,7 @@ func (r restartChecks) hasNoQueueLeft() bool {
 	t := r.trace
 	return r.isSubscriptionMissing(func(string) bool { return true }) &&
 		slices.ContainsFunc(t.view.LatestReading(history.LedgerLog).Unroutable, func(m history.Message) bool { return m.Order == t.order }) &&
-		!t.exchanges.any(func(x exchange) bool { return x.sentLabel == label.QueueBind && x.First.Seq > r.lastRestart().Seq })
+		!t.exchanges.Any(func(x *history.Exchange) bool {
+			return x.SentKind() == label.KindQueueBind && x.First.Seq > r.lastRestart().Seq
+		})
 }

@@ -58,7 +58,7 @@ func (c rowChecks) haveRivalsClaimed(want bool) bool {
 	return !slices.ContainsFunc(c.rivals(), func(instance string) bool {
 		hasRead, hasWritten := false, false
 		for _, x := range t.exchanges {
-			if x.Instance() != instance || x.sentAt < t.orderRequestedAt {
+			if x.Instance() != instance || x.SentAt() < t.orderRequestedAt {
 				continue
 			}
 			if isPublish(x) {

@@ -156,7 +156,7 @@ func (n narrator) lossSentence() string {
 		text = "Not all of " + t.order + "'s events arrived"
 	}
 	text += fmt.Sprintf(" within %v, with everything running", t.drain.Time.Round(100*time.Millisecond))
-	if t.drain.Polls > 1 && !t.exchanges.usesReplication() {
+	if t.drain.Polls > 1 && !t.exchanges.UseReplication() {
 		text += fmt.Sprintf(" and %d polls", t.drain.Polls)
 	}
 	if t.ledgers.nothingPending() {
@@ -177,7 +177,7 @@ func (n narrator) missingEventSentence() string {
 	}
 	missing := map[string]bool{}
 	for _, x := range t.publishes {
-		for _, e := range x.sentMessage.Carried() {
+		for _, e := range x.Message().Carried() {
 			if e.Order == t.order && e.EventID != "" && !arrived[e.EventID] {
 				missing[e.EventID] = true
 			}

@@ -20,8 +20,8 @@ const minRepeatedErrors = 3
 // serverError is an error with which a server answered the role while the role worked on the order. The zero value
 // means that the history shows no such error.
 type serverError struct {
-	// exchange is the last request that got the error.
-	exchange
+	// Exchange is the last request that got the error.
+	*history.Exchange
 	// count is how often the same request got the error.
 	count int
 	// hitOtherWork is true for an injected error that the role did not get while it worked on the order.
@@ -32,25 +32,19 @@ func (e serverError) exists() bool { return e.count > 0 }
 
 func (e serverError) text() string { return strings.TrimSuffix(firstLine(e.Answer.Wire.Error), ".") }
 
-// errorCode returns the start of a server's error, such as 40P01 or nack.
-func errorCode(x exchange) string {
-	code, _, _ := strings.Cut(x.Answer.Wire.Error, ":")
-	return code
-}
-
 // isOwnError reports whether the server refused a request that does work, and not merely because of an earlier error.
-func isOwnError(x exchange) bool {
-	return x.Refused() && errorCode(x) != transactionAbortedCode && !x.sentLabel.IsConnectionSetup()
+func isOwnError(x *history.Exchange) bool {
+	return x.Refused() && x.ErrorCode() != transactionAbortedCode && !x.SentLabel().IsConnectionSetup()
 }
 
 // lastError returns the last error among the exchanges.
-func lastError(list exchangeList) (e serverError) {
+func lastError(list history.Exchanges) (e serverError) {
 	for _, x := range slices.Backward(list) {
 		switch {
 		case !isOwnError(x):
 		case !e.exists():
-			e = serverError{exchange: x, count: 1}
-		case x.sentLabel == e.sentLabel && errorCode(x) == errorCode(e.exchange):
+			e = serverError{Exchange: x, count: 1}
+		case x.SentLabel() == e.SentLabel() && x.ErrorCode() == e.ErrorCode():
 			e.count++
 		}
 	}
@@ -60,7 +54,7 @@ func lastError(list exchangeList) (e serverError) {
 // findServerError returns the error that is most likely to explain the violation. An injected error counts even if it
 // hit the work for another order, because it may have ended the role's work for all later ones.
 func findServerError(t *orderTrace, c causeChecks) serverError {
-	isMissing := t.property == properties.NoLostEvent && !t.publishes.any(exchange.Succeeded) && !c.app.omittedOutboxRow() ||
+	isMissing := t.property == properties.NoLostEvent && !t.publishes.Any((*history.Exchange).Succeeded) && !c.app.omittedOutboxRow() ||
 		t.property == properties.AppliedOnce && c.consumer.lacksEffect()
 	if e := findErrorOfOrder(t, c); e.exists() || !isMissing {
 		return e
@@ -98,7 +92,7 @@ func (e serverError) sentence() string {
 	if e.count > 1 {
 		when = fmt.Sprintf("Until %s, %s in all, %s", timestamp(e.Answer.At), formatRepeatCount(e.count), e.server())
 	}
-	return fmt.Sprintf("%s refused %q of %s with %s.", when, e.sentLabel, e.Instance(), e.description())
+	return fmt.Sprintf("%s refused %q of %s with %s.", when, e.SentLabel(), e.Instance(), e.description())
 }
 
 // description quotes the error, and says so if outboxtest has injected it.
@@ -122,7 +116,7 @@ func (e serverError) addTo(c *Cause) {
 		return
 	}
 	c.What += fmt.Sprintf(" Here %s answered with %s.", e.server(), e.description())
-	switch errorCode(e.exchange) {
+	switch e.ErrorCode() {
 	case "40P01", "40001", "55P03":
 		c.Mend += " This error comes from a conflict with another transaction, so run the whole transaction again."
 	case queryCanceledCode:
@@ -138,7 +132,7 @@ func (e serverError) addTo(c *Cause) {
 	case "25006":
 		c.Mend += " This error means that the server or the session is read-only, so open a new connection."
 	case string(brokers.TooManyRequests), string(brokers.InternalServerError), string(brokers.ServiceUnavailable):
-		if e.Answer.Wire.RefusedWith == errorCode(e.exchange) { // NATS has a status 503 too, but names that refusal otherwise
+		if e.Answer.Wire.RefusedWith == e.ErrorCode() { // NATS has a status 503 too, but names that refusal otherwise
 			c.Mend += " Only a status of 2xx acknowledges, and many HTTP clients return any other status without an error. The statuses 429 and 5xx can pass."
 		}
 	case "nack":
@@ -158,7 +152,7 @@ type errorChecks struct {
 // out of the outbox.
 func (c errorChecks) publisherGaveUp() bool {
 	p := c.publisher
-	return c.exists() && c.sentLabel == label.Publish && len(p.outboxRowUpdates) > 0 && p.lastUpdate.At > c.sentAt && c.trace.ledgers.nothingPending()
+	return c.exists() && c.SentKind() == label.KindPublish && len(p.outboxRowUpdates) > 0 && p.lastUpdate.At > c.SentAt() && c.trace.ledgers.nothingPending()
 }
 
 // publisherKeepsFailing reports whether the publisher was still sending the refused request when the wait ended.
@@ -168,59 +162,59 @@ func (c errorChecks) publisherKeepsFailing() bool {
 
 // keepsFailing ignores an injected error, because no change to the request would avoid it.
 func (c errorChecks) keepsFailing() bool {
-	return !c.isInjected() && c.count >= minRepeatedErrors && c.sentAt > c.trace.secondHalfOfWait()
+	return !c.isInjected() && c.count >= minRepeatedErrors && c.SentAt() > c.trace.secondHalfOfWait()
 }
 
 // publisherStopped reports whether the error was the end of the relay's work: in the second half of the wait it got no reply at all.
 func (c errorChecks) publisherStopped() bool {
 	t := c.trace
-	return c.exists() && c.ArrivedFrom(faults.Relay) && !t.exchanges.usesReplication() &&
-		t.exchanges.noReplySince(c.Instance()+"/", t.secondHalfOfWait()) && c.sentAt < t.secondHalfOfWait() &&
-		!t.exchanges.any(func(x exchange) bool {
-			return x.Instance() == c.Instance() && x.sentAt > c.Answer.At && x.isStatement(label.Select) && x.Succeeded()
+	return c.exists() && c.ArrivedFrom(faults.Relay) && !t.exchanges.UseReplication() &&
+		t.exchanges.HaveNoReplySince(c.Instance()+"/", t.secondHalfOfWait()) && c.SentAt() < t.secondHalfOfWait() &&
+		!t.exchanges.Any(func(x *history.Exchange) bool {
+			return x.Instance() == c.Instance() && x.SentAt() > c.Answer.At && x.IsStatement(label.KindSelect) && x.Succeeded()
 		})
 }
 
 // consumerGaveUp reports whether the consumer settled the last delivery for good after an error other than a duplicate key.
 func (c errorChecks) consumerGaveUp() bool {
-	return c.exists() && !c.hitOtherWork && c.sentAt > c.consumer.lastDelivery().sentAt && !c.consumer.foundDedupRecord() &&
+	return c.exists() && !c.hitOtherWork && c.SentAt() > c.consumer.lastDelivery().SentAt() && !c.consumer.foundDedupRecord() &&
 		(c.consumer.ackedWithoutEffect() || c.consumer.discardedLastDelivery())
 }
 
 // consumerKeepsFailing reports whether the same error still followed the deliveries when the wait ended.
 func (c errorChecks) consumerKeepsFailing() bool {
-	return c.exists() && errorCode(c.exchange) != uniqueViolationCode && c.keepsFailing()
+	return c.exists() && c.ErrorCode() != uniqueViolationCode && c.keepsFailing()
 }
 
 // statementsThatNeverSucceeded returns the publisher's refused statements since the order's commit that never
 // succeeded again. If the publisher's other statements go on succeeding, only a statement that reads or claims outbox
 // rows counts, because a job that cleans up or collects metrics may fail without harm.
-func (p publisherChecks) statementsThatNeverSucceeded() (list exchangeList) {
+func (p publisherChecks) statementsThatNeverSucceeded() (list history.Exchanges) {
 	// firstRefused holds the first refusal of each statement since its last success.
 	firstRefused, lastWorkAt := map[label.Label]time.Duration{}, time.Duration(0)
 	for _, x := range p.trace.exchanges {
 		switch {
-		case !x.ArrivedFrom(p.role) || x.Server() != faults.Postgres || x.sentAt < p.trace.orderCommit.At:
+		case !x.ArrivedFrom(p.role) || x.Server() != faults.Postgres || x.SentAt() < p.trace.orderCommit.At:
 		case x.Refused():
-			list, firstRefused[x.sentLabel] = append(list, x), cmp.Or(firstRefused[x.sentLabel], x.sentAt)
+			list, firstRefused[x.SentLabel()] = append(list, x), cmp.Or(firstRefused[x.SentLabel()], x.SentAt())
 		case x.Succeeded():
-			delete(firstRefused, x.sentLabel)
-			if x.sentLabel.WordsAfterVerb() != "" && x.sentLabel != label.RollbackTo {
-				lastWorkAt = x.sentAt
+			delete(firstRefused, x.SentLabel())
+			if x.SentLabel().HasObject() && x.SentKind() != label.KindRollbackTo {
+				lastWorkAt = x.SentAt()
 			}
 		}
 	}
-	return slices.DeleteFunc(list, func(x exchange) bool {
-		since, stillRefused := firstRefused[x.sentLabel]
-		needsOutbox := p.usesOutboxTable(x) && x.sentLabel.Verb() != label.Delete
-		return !stillRefused || x.sentAt < since || lastWorkAt > since && !needsOutbox
+	return slices.DeleteFunc(list, func(x *history.Exchange) bool {
+		since, stillRefused := firstRefused[x.SentLabel()]
+		needsOutbox := p.usesOutboxTable(x) && x.SentKind() != label.KindDelete
+		return !stillRefused || x.SentAt() < since || lastWorkAt > since && !needsOutbox
 	})
 }
 
 // statementsForDeliveries returns the statements that a consumer's process sent while it held a delivery of the event.
 // A delivery is held until the process settles it.
-func (c consumerChecks) statementsForDeliveries() (list exchangeList) {
-	held, next := map[string]exchange{}, 0
+func (c consumerChecks) statementsForDeliveries() (list history.Exchanges) {
+	held, next := map[string]*history.Exchange{}, 0
 	for _, x := range c.trace.exchanges {
 		delivery, holds := held[x.Instance()]
 		switch {
@@ -230,7 +224,7 @@ func (c consumerChecks) statementsForDeliveries() (list exchangeList) {
 		case !holds:
 		case x.Server() == faults.Postgres:
 			list = append(list, x)
-		case x.settlesMessage() && c.refersTo(x, delivery):
+		case x.SentKind().SettlesDelivery() && c.refersTo(x, delivery):
 			delete(held, x.Instance())
 		}
 	}
@@ -240,7 +234,7 @@ func (c consumerChecks) statementsForDeliveries() (list exchangeList) {
 // discardedLastDelivery reports whether the consumer rejected the last delivery, and the broker holds nothing for it any more.
 func (c consumerChecks) discardedLastDelivery() bool {
 	t := c.trace
-	return !slices.ContainsFunc(t.view.LatestReading(history.LedgerBroker).Broker, history.Backlog.Holds) && t.exchanges.any(func(x exchange) bool {
-		return x.settlesMessage() && x.sentLabel != label.Ack && x.Arrival() != nil && c.refersTo(x, c.lastDelivery())
+	return !slices.ContainsFunc(t.view.LatestReading(history.LedgerBroker).Broker, history.Backlog.Holds) && t.exchanges.Any(func(x *history.Exchange) bool {
+		return x.SentKind().SettlesDelivery() && x.SentKind() != label.KindAck && x.Arrival() != nil && c.refersTo(x, c.lastDelivery())
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -61,18 +60,18 @@ func (s setupChecks) rulesLast() (rules []causeRule) {
 
 // endedWithError reports whether the role's work on the order ended with an error of the given kind. An error that a
 // later success of the same statement follows explains nothing, unless the role keeps exiting.
-func (s setupChecks) endedWithError(isOfKind func(*history.Trial, history.Exchange) bool) bool {
+func (s setupChecks) endedWithError(isOfKind func(*history.Exchange, *history.Trial) bool) bool {
 	t := s.trace
 	if t.property == properties.TakesOrders {
-		return appChecks{t}.statementsOfCall().any(func(x exchange) bool { return isOfKind(t.view.Trial, x.Exchange) })
+		return appChecks{t}.statementsOfCall().Any(func(x *history.Exchange) bool { return isOfKind(x, t.view.Trial) })
 	}
 	hasSucceededLater := map[label.Label]bool{}
 	for _, x := range slices.Backward(t.exchanges) {
 		switch {
-		case x.Role() != t.owingRole || x.sentAt < t.orderRequestedAt:
+		case x.Role() != t.owingRole || x.SentAt() < t.orderRequestedAt:
 		case x.Succeeded():
-			hasSucceededLater[x.sentLabel] = true
-		case isOfKind(t.view.Trial, x.Exchange) && (!hasSucceededLater[x.sentLabel] || x.sentAt > t.secondHalfOfWait() || t.inCrashLoop(t.owingRole)):
+			hasSucceededLater[x.SentLabel()] = true
+		case isOfKind(x, t.view.Trial) && (!hasSucceededLater[x.SentLabel()] || x.SentAt() > t.secondHalfOfWait() || t.inCrashLoop(t.owingRole)):
 			return true
 		}
 	}
@@ -80,37 +79,37 @@ func (s setupChecks) endedWithError(isOfKind func(*history.Trial, history.Exchan
 }
 
 func (s setupChecks) ranOutOfIDs() bool {
-	return s.endedWithError(history.IsIDOutOfRange)
+	return s.endedWithError((*history.Exchange).IsIDOutOfRange)
 }
 
 func (s setupChecks) lostStatementInPool() bool {
-	return s.endedWithError(history.IsStatementLostInPool)
+	return s.endedWithError((*history.Exchange).IsStatementLostInPool)
 }
 
 // isPooledAndIgnoresOutbox reports whether the publisher is behind the pooler, and did not look into the outbox in the
 // second half of the wait.
 func (s setupChecks) isPooledAndIgnoresOutbox() bool {
 	p, t := s.publisher, s.trace
-	return t.view.Trial.IsPooled(p.role) && !t.exchanges.any(func(x exchange) bool {
-		return x.Role() == p.role && x.sentAt > t.secondHalfOfWait() && p.usesOutboxTable(x)
+	return t.view.Trial.IsPooled(p.role) && !t.exchanges.Any(func(x *history.Exchange) bool {
+		return x.Role() == p.role && x.SentAt() > t.secondHalfOfWait() && p.usesOutboxTable(x)
 	})
 }
 
 func (s setupChecks) listensBehindPooler() bool {
 	t := s.trace
-	return t.firstFault(s.publisher.role) == nil && s.isPooledAndIgnoresOutbox() && t.exchanges.any(func(x exchange) bool {
-		return x.ArrivedFrom(s.publisher.role) && x.sentLabel.Verb() == label.Listen && x.Succeeded()
+	return t.firstFault(s.publisher.role) == nil && s.isPooledAndIgnoresOutbox() && t.exchanges.Any(func(x *history.Exchange) bool {
+		return x.ArrivedFrom(s.publisher.role) && x.SentKind() == label.KindListen && x.Succeeded()
 	})
 }
 
-func (s setupChecks) takesSessionLock(x exchange) bool {
-	return x.ArrivedFrom(s.publisher.role) && strings.Contains(string(x.sentLabel), "advisory_lock")
+func (s setupChecks) takesSessionLock(x *history.Exchange) bool {
+	return x.ArrivedFrom(s.publisher.role) && x.SentLabel().TakesAdvisoryLock()
 }
 
 // waitsForSessionLock reports whether the publisher was still waiting or asking for its lock when the wait ended.
 func (s setupChecks) waitsForSessionLock() bool {
-	return s.isPooledAndIgnoresOutbox() && s.trace.firstFault(s.publisher.role, faults.Silence) == nil && s.trace.exchanges.any(func(x exchange) bool {
-		return s.takesSessionLock(x) && (x.Answer == nil || x.sentAt > s.trace.secondHalfOfWait())
+	return s.isPooledAndIgnoresOutbox() && s.trace.firstFault(s.publisher.role, faults.Silence) == nil && s.trace.exchanges.Any(func(x *history.Exchange) bool {
+		return s.takesSessionLock(x) && (x.Answer == nil || x.SentAt() > s.trace.secondHalfOfWait())
 	})
 }
 

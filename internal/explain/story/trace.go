@@ -33,7 +33,7 @@ type orderTrace struct {
 	// owingRole is the role that should have published the event, or applied it.
 	owingRole faults.Role
 	ledgers   ledgers
-	exchanges exchangeList
+	exchanges history.Exchanges
 	// faults lists the faults that may have harmed the order. They fired in the order's segment or in a later
 	// segment.
 	faults []*history.Event
@@ -42,7 +42,7 @@ type orderTrace struct {
 	orderRequestedAt time.Duration // when the app was asked for the order
 	drainEndedAt     time.Duration // when the wait for the outbox ended
 
-	publishes exchangeList // the publishes of the order's events
+	publishes history.Exchanges // the publishes of the order's events
 	// orderCommits are all transactions that name the order. orderCommit is the one that added the order's own row.
 	orderCommits []history.Transaction
 	orderCommit  history.Transaction
@@ -70,12 +70,9 @@ func newTrace(v *history.View, property string, violation properties.Violation) 
 	if v.Drain != nil {
 		t.drain, t.drainEndedAt = *v.Drain.Drain, v.Drain.At
 	}
-	stateByConn := map[int]connectionState{}
-	t.exchanges = make(exchangeList, 0, len(v.Exchanges()))
-	for _, sent := range v.ExchangesAsSent() {
-		x := newExchange(sent, stateByConn[sent.Conn])
-		stateByConn[x.Conn] = x.before.after(x)
-		if t.exchanges = append(t.exchanges, x); x.sentLabel == label.Publish && x.mentionsOrder(order) {
+	t.exchanges = v.ExchangesAsSent()
+	for _, x := range t.exchanges {
+		if isPublish(x) && x.MentionsOrder(order) {
 			t.publishes = append(t.publishes, x)
 		}
 	}
@@ -122,7 +119,7 @@ func (t *orderTrace) firstFault(role faults.Role, kinds ...faults.Kind) *history
 // waitsOnSilentLink reports whether the role got no reply from a server after its connections to that server went silent.
 func (t *orderTrace) waitsOnSilentLink(role faults.Role) bool {
 	e := t.firstFault(role, faults.Silence)
-	return e != nil && e.Fault.Unaware > 0 && t.exchanges.noReplySince(e.Fault.On, e.At)
+	return e != nil && e.Fault.Unaware > 0 && t.exchanges.HaveNoReplySince(e.Fault.On, e.At)
 }
 
 // neverRepeatsSilencedRequest reports whether a request got no reply because its connection went silent, and the
@@ -135,10 +132,10 @@ func (t *orderTrace) neverRepeatsSilencedRequest() bool {
 	repliedSince := map[label.Label]bool{}
 	for _, x := range slices.Backward(t.exchanges) {
 		switch {
-		case !strings.HasPrefix(x.Link, e.Fault.On) || x.OneWay != nil || x.Push != nil:
+		case !strings.HasPrefix(x.LinkName, e.Fault.On) || x.OneWay != nil || x.Push != nil:
 		case x.ReplyDelivered():
-			repliedSince[x.sentLabel] = repliedSince[x.sentLabel] || x.Reply.Seq > e.Seq
-		case x.Events[len(x.Events)-1].Seq > e.Seq && x.sentAt < t.secondHalfOfWait() && !repliedSince[x.sentLabel]:
+			repliedSince[x.SentLabel()] = repliedSince[x.SentLabel()] || x.Reply.Seq > e.Seq
+		case x.Events[len(x.Events)-1].Seq > e.Seq && x.SentAt() < t.secondHalfOfWait() && !repliedSince[x.SentLabel()]:
 			return true
 		}
 	}

@@ -59,7 +59,7 @@ func (b *backlog) observeWire(at time.Duration, w *history.Wire, f *Fold) {
 			b.slowReplyAt = at
 		}
 	}
-	if !label.Of(w.Label).IsPublish() {
+	if !label.KindOf(w.Label).IsPublish() {
 		return
 	}
 	for _, event := range w.Carried() {

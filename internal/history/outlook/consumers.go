@@ -59,7 +59,7 @@ func (c *consumers) observe(e *history.Event) {
 		delete(conns.openedAtByOpenConn, w.Conn)
 	case w.What == history.WirePush:
 		c.lastDeliveryAt = e.At
-	case label.Of(w.Label) == label.Ack:
+	case label.KindOf(w.Label) == label.KindAck:
 		c.lastAckAtByInstance[instance] = e.At
 	}
 }

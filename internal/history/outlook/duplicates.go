@@ -53,7 +53,7 @@ func newDuplicates() duplicates {
 func (d *duplicates) observeWire(at time.Duration, w *history.Wire, l *ledgers) {
 	relay, name := history.InstanceOf(w.Link), label.Of(w.Label)
 	switch toBroker := history.ServerOf(w.Link) == faults.Broker; {
-	case toBroker && name.IsPublish() && (w.What == history.WireRequest || w.What == history.WireOneWay):
+	case toBroker && name.Kind().IsPublish() && (w.What == history.WireRequest || w.What == history.WireOneWay):
 		d.observePublish(at, w, l)
 	case toBroker:
 	case w.What == history.WireOneWay && !name.IsIdle(): // the relay confirms a position of its replication slot
@@ -95,7 +95,7 @@ func (d *duplicates) observePublish(at time.Duration, w *history.Wire, l *ledger
 func (d *duplicates) observeWork(at time.Duration, w *history.Wire) {
 	switch relay := history.InstanceOf(w.Link); {
 	case d.hasPublishedByRelay[relay]:
-	case label.Of(w.Label).IsPublish():
+	case label.KindOf(w.Label).IsPublish():
 		d.isClaim[d.lastStatementByRelay[relay]], d.hasPublishedByRelay[relay] = true, true
 		delete(d.firstResultsByRelay, relay)
 	case w.What == history.WireReply && history.ServerOf(w.Link) == faults.Postgres && w.Rows > 0:

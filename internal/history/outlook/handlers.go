@@ -35,7 +35,7 @@ func (h *handlers) observe(e *history.Event) {
 
 // mayWriteEffect reports whether the message is the reply to a write into a table that the query for the effects names.
 func (h *handlers) mayWriteEffect(w *history.Wire) bool {
-	return h.exist() && w.Write && slices.ContainsFunc(history.WritingStatements(w), func(s label.Label) bool {
+	return h.exist() && w.Write && slices.ContainsFunc(label.Of(w.Label).WritingStatements(), func(s label.Label) bool {
 		return h.trial.EffectQueryNames(s.WordsAfterVerb())
 	})
 }

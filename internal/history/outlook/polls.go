@@ -51,7 +51,7 @@ func (p *polls) add(at time.Duration, w *history.Wire) {
 		s.period = at - s.times[len(s.times)-1]
 	}
 	s.times, s.isInterrupted, p.lastAt = append(s.times, at), false, at
-	if s.wasIdle = name.IsIdle(); name.WordsAfterVerb() != "" {
+	if s.wasIdle = name.IsIdle(); name.HasObject() {
 		p.lastLookAt = at
 	}
 	if instance := history.InstanceOf(w.Link); name.IsIdle() && w.What == history.WireReply {
@@ -86,7 +86,7 @@ func (p *polls) endOfNextRound(since time.Duration) time.Duration {
 	end := since
 	for key, s := range p.byStatement {
 		switch next, _ := slices.BinarySearch(s.times, since+1); {
-		case s.period == 0 || key.label == label.Status:
+		case s.period == 0 || key.label.Kind() == label.KindStatus:
 		case next < len(s.times):
 			end = max(end, s.times[next])
 		default:
@@ -98,10 +98,10 @@ func (p *polls) endOfNextRound(since time.Duration) time.Duration {
 
 // timeForSecondRun returns how long to wait for a statement that has run only once, in case it runs on a timer.
 func timeForSecondRun(name label.Label) time.Duration {
-	switch name.Verb() {
-	case label.Select:
+	switch name.Kind() {
+	case label.KindSelect:
 		return slowTimerTime
-	case label.Update, label.Delete:
+	case label.KindUpdate, label.KindDelete:
 		return 2 * slowTimerTime
 	default:
 		return 0

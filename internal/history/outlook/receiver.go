@@ -37,7 +37,7 @@ func (r *receiver) observe(e *history.Event) {
 		r.isHandlingByConn[w.Conn] = true
 	case w.What == history.WireOneWay, w.What == history.WireClose:
 		delete(r.isHandlingByConn, w.Conn)
-	case w.What == history.WireRequest && label.Of(w.Label).IsPublish():
+	case w.What == history.WireRequest && label.KindOf(w.Label).IsPublish():
 		a := &attempt{sentAt: e.At, hasFailed: w.RefusedWith == ""}
 		r.unansweredByKey[history.ExchangeKeyOf(w)] = a
 		for _, event := range w.Carried() {

@@ -144,17 +144,17 @@ func (r *relays) observeWire(at time.Duration, w *history.Wire) {
 func (r *relays) observeCompletedExchange(at time.Duration, w *history.Wire, in *relay) {
 	name, toPostgres := label.Of(w.Label), history.ServerOf(w.Link) == faults.Postgres
 	r.firstReplyAt = cmp.Or(r.firstReplyAt, at)
-	if toPostgres && name != label.Connect {
+	if toPostgres && name.Kind() != label.KindConnect {
 		r.polls.add(at, w)
 	}
 	r.wasAnsweredByPostgres = r.wasAnsweredByPostgres || toPostgres
-	in.isStreaming = in.isStreaming || name.WithoutIdle() == label.StartReplication && w.Error == ""
+	in.isStreaming = in.isStreaming || name.Kind() == label.KindStartReplication && w.Error == ""
 	switch {
 	case toPostgres && name.IsIdle() && !w.Again:
 		r.hasIdlePoll, r.hasIdlePollSinceWork = true, true
 		in.isIdle, in.lastActiveAt = true, at
-	case w.Write || w.Rows > 0 || name.IsPublish():
-		if r.duplicates.observeWork(at, w); name.IsPublish() {
+	case w.Write || w.Rows > 0 || name.Kind().IsPublish():
+		if r.duplicates.observeWork(at, w); name.Kind().IsPublish() {
 			r.lastPublishAt = at
 		}
 		r.hasIdlePollSinceWork, r.lastWorkAt = false, at

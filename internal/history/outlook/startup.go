@@ -20,7 +20,7 @@ type startProgress struct {
 // observeStartProgress must see an event after the ledgers have.
 func (h *health) observeStartProgress(e *history.Event, l *ledgers) {
 	switch w := e.Wire; {
-	case w != nil && label.Of(w.Label) == label.Publish:
+	case w != nil && label.KindOf(w.Label) == label.KindPublish:
 		if p := h.processOf(history.InstanceOf(w.Link)); p != nil && p.isStarting {
 			p.progress.observePublish(e.At, w, l)
 		}

@@ -63,10 +63,10 @@ func (t *traffic) observe(o wire.Observation) {
 			t.readCounts = map[tableUse]int{}
 		}
 		for _, s := range l.Statements() {
-			if s.Verb() != label.Insert {
+			if s.Kind() != label.KindInsert {
 				t.readCounts[tableUse{role, s.WordsAfterVerb(), true}]++
 			}
-			if isPoll := s.Verb() != label.Insert; !isPoll || l.IsIdle() && !(t.isPlacing && role == faults.App) {
+			if isPoll := s.Kind() != label.KindInsert; !isPoll || l.IsIdle() && !(t.isPlacing && role == faults.App) {
 				t.uses[tableUse{role, s.WordsAfterVerb(), isPoll}] = true
 			}
 		}

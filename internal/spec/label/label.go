@@ -1,6 +1,8 @@
 // Package label defines the labels that have a special meaning to the harness. A label is the short name of a
 // request, such as "publish" or "update outbox". The protocol decoders assign the labels, and scenarios use them
 // to say where a fault fires.
+//
+// Only this package interprets the text of a label. Other code asks for the label's [Kind], or calls a method.
 package label
 
 import "strings"
@@ -45,7 +47,6 @@ const (
 	RollbackPrepared   Label = "rollback prepared"
 	Sync               Label = "sync"
 	Listen             Label = "listen"
-	Notify             Label = "notify"
 	Select             Label = "select"
 	Insert             Label = "insert"
 	Update             Label = "update"
@@ -59,11 +60,11 @@ const (
 
 const idleSuffix = " idle"
 
+// KindOf returns the kind of a stored label.
+func KindOf(text string) Kind { return Label(text).Kind() }
+
 // Of converts a string to a Label. Histories and fault points store their labels as strings.
 func Of(text string) Label { return Label(text) }
-
-// IsPublish reports whether the request publishes a message, which need not be an event.
-func (l Label) IsPublish() bool { return l == Publish || l == PublishOther }
 
 // IsIdle reports whether the request read and changed nothing, like a poll that found no row.
 func (l Label) IsIdle() bool { return strings.HasSuffix(string(l), idleSuffix) }
@@ -74,11 +75,15 @@ func (l Label) WithoutIdle() Label { return Label(strings.TrimSuffix(string(l), 
 // WithIdle returns the label with the suffix " idle" added.
 func (l Label) WithIdle() Label { return l + idleSuffix }
 
-// Verb returns the first word of the label, such as "update" for "update outbox".
-func (l Label) Verb() Label {
+// verb returns the first word of the label, such as "update" for "update outbox".
+func (l Label) verb() Label {
 	verb, _, _ := strings.Cut(string(l), " ")
 	return Label(verb)
 }
+
+func (l Label) hasPrefix(prefix Label) bool { return strings.HasPrefix(string(l), string(prefix)) }
+
+func (l Label) contains(text string) bool { return strings.Contains(string(l), text) }
 
 // WordsAfterVerb returns the words after the verb, such as "outbox" for "update outbox idle". It leaves out the idle
 // suffix.
@@ -95,11 +100,6 @@ func (l Label) Statements() (statements []Label) {
 	return statements
 }
 
-// EndsTransaction reports whether the exchange is a plain commit or rollback, idle or not.
-func (l Label) EndsTransaction() bool {
-	return l.WithoutIdle() == Commit || l.WithoutIdle() == Rollback
-}
-
 // IsConnectionSetup reports whether the request only sets up its connection. Such a request changes nothing on the server
 // that outlives the connection.
 func (l Label) IsConnectionSetup() bool {
@@ -111,8 +111,5 @@ func (l Label) IsConnectionSetup() bool {
 	return strings.HasPrefix(string(l), "api ")
 }
 
-// CreatesReplicationSlot reports whether the exchange creates a replication slot, by a command or by a function.
-func (l Label) CreatesReplicationSlot() bool {
-	has := func(command string) bool { return strings.Contains(string(l), command) }
-	return has("create_replication_slot") || has("create_logical_replication_slot") || has("copy_logical_replication_slot")
-}
+// IsConsumerGroupRequest reports whether a Kafka client joins or leaves its group, or asks about it.
+func (l Label) IsConsumerGroupRequest() bool { return strings.HasSuffix(string(l), " group") }

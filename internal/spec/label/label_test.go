@@ -26,7 +26,7 @@ func TestPartsOfALabel(t *testing.T) {
 		"drop_replication_slot":   {verb: "drop_replication_slot", withoutIdle: "drop_replication_slot"},
 	} {
 		l := Of(text)
-		if got := (parts{l.Verb(), l.WithoutIdle(), l.WordsAfterVerb(), l.IsIdle(), l.EndsTransaction(), l.IsConnectionSetup(), l.CreatesReplicationSlot()}); got != want {
+		if got := (parts{l.verb(), l.WithoutIdle(), l.WordsAfterVerb(), l.IsIdle(), l.EndsTransaction(), l.IsConnectionSetup(), l.CreatesReplicationSlot()}); got != want {
 			t.Errorf("%q: got %+v, want %+v", text, got, want)
 		}
 	}
@@ -36,5 +36,32 @@ func TestStatementsOfOneRequest(t *testing.T) {
 	l := Of("begin; update outbox; commit").WithIdle()
 	if got, want := l.Statements(), []Label{Begin, "update outbox", Commit}; !l.IsIdle() || !slices.Equal(got, want) {
 		t.Errorf("%q has the statements %q, want %q", l, got, want)
+	}
+}
+
+func TestKindOfALabel(t *testing.T) {
+	for text, want := range map[string]Kind{
+		"publish":       KindPublish,
+		"publish other": KindPublishOther,
+		"ack":           KindAck,
+		"ack idle":      KindOther, // Kafka's commit of unchanged offsets acknowledges nothing
+		"txn commit":    KindKafkaCommit,
+
+		"commit":            KindCommit,
+		"commit idle":       KindOther,
+		"commit prepared":   KindCommitPrepared,
+		"rollback":          KindRollback,
+		"rollback to":       KindRollbackTo,
+		"rollback prepared": KindRollbackPrepared,
+
+		"select outbox idle":           KindSelect,
+		"select publish":               KindSelect,
+		"insert outbox; commit":        KindInsert,
+		"begin; update outbox; commit": KindOther,
+		"":                             KindOther,
+	} {
+		if got := KindOf(text); got != want {
+			t.Errorf("%q has the kind %d, want %d", text, got, want)
+		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // The races in this file can happen only after a kill. So their cells are planned from the trial in which the kill
@@ -47,12 +46,12 @@ func findReadAndListenPoints(h []history.Event, link faults.Link, killedAt int) 
 		case i < killedAt && l.IsIdle() && w.What == history.WireReply:
 			idleReplies[l]++
 		case i < killedAt || w.What != history.WireRequest:
-		case l == label.Listen && idleRead == "":
+		case l.Kind() == label.KindListen && idleRead == "":
 			return nil, nil
-		case l == label.Listen:
+		case l.Kind() == label.KindListen:
 			return &faults.Point{Link: link, Label: string(idleRead), N: idleReplies[idleRead] + 1, Moment: faults.After},
 				&faults.Point{Link: link, Label: w.Label, N: w.N, Moment: faults.Before}
-		case idleRead == "" && l.Verb() == label.Select && l.WordsAfterVerb() != "":
+		case idleRead == "" && l.Kind() == label.KindSelect && l.HasObject():
 			idleRead = l.WithoutIdle().WithIdle()
 		}
 	}
@@ -64,15 +63,15 @@ func findReadAndListenPoints(h []history.Event, link faults.Link, killedAt int) 
 func publishesEarlierOrder(h []history.Event, index int) bool {
 	before := history.NewView(h[:index])
 	return slices.ContainsFunc(h[index:], func(e history.Event) bool {
-		return e.Wire != nil && label.Of(e.Wire.Label) == label.Publish && before.Call(e.Wire.Order) != nil
+		return e.Wire != nil && label.KindOf(e.Wire.Label) == label.KindPublish && before.Call(e.Wire.Order) != nil
 	})
 }
 
 // ConsumerIsConcurrent reports whether a consumer ended one transaction while it had another one open. Such a
 // consumer works on several messages at once.
 func ConsumerIsConcurrent(rec Recording) bool {
-	return slices.ContainsFunc(traffic.Read(rec.History).Completed, func(e traffic.Exchange) bool {
-		return e.IsPostgresExchangeOf(faults.Consumer) && e.EndsTx && e.InstanceInTx
+	return slices.ContainsFunc(history.ReadTraffic(rec.History).Completed, func(e *history.Exchange) bool {
+		return e.IsBetween(faults.Consumer, faults.Postgres) && e.EndsTx() && e.InstanceInTx
 	})
 }
 
@@ -93,7 +92,7 @@ func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 	if duplicate < 0 || !concurrent && instanceAt(first) == instanceAt(duplicate) {
 		return nil
 	}
-	all := traffic.Read(rec.History).Completed
+	all := history.ReadTraffic(rec.History).Completed
 	check, effect := findDuplicateCheckAndEffect(all, instanceAt(first), first)
 	if effect == nil {
 		return nil
@@ -105,7 +104,7 @@ func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 			until.N++
 		}
 	}
-	return []Cell{rec.Run.cellWithFaults(list[0], traffic.Hold(effect.Point(faults.Before, true), until))}
+	return []Cell{rec.Run.cellWithFaults(list[0], history.HoldUntil(effect.Point(faults.Before, true), until))}
 }
 
 // firstDuplicateDeliveryIndexes returns the indexes of the first two deliveries of one event to one consumer, or -1 for both.
@@ -128,16 +127,16 @@ func firstDuplicateDeliveryIndexes(h []history.Event) (first, duplicate int) {
 
 // findDuplicateCheckAndEffect returns an instance's first write after a delivery, and its last read before
 // that write. Both are nil if the instance writes without a read.
-func findDuplicateCheckAndEffect(all traffic.List, instance string, delivery int) (check, effect *traffic.Exchange) {
+func findDuplicateCheckAndEffect(all history.Exchanges, instance string, delivery int) (check, effect *history.Exchange) {
 	for _, e := range all {
 		switch {
 		case e.SentIndex < delivery || e.Link.Instance.String() != instance || e.Link.Server != faults.Postgres:
 		case e.HasVisibleEffect() && (check == nil || e.LabelDependsOnReply):
 			return nil, nil
 		case e.HasVisibleEffect():
-			return check, &e
-		case e.Label.Verb() == label.Select && e.Label != label.Select:
-			check = &e
+			return check, e
+		case e.Kind == label.KindSelect && (e.Label.HasObject() || e.Label.IsIdle()):
+			check = e
 		case e.Label.IsIdle(): // a write that found that its row already exists
 			return nil, nil
 		}

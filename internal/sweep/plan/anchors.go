@@ -6,7 +6,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // Anchor describes where to inject a fault in terms that fit any target, such as "the first publish". The rows of
@@ -65,20 +64,20 @@ type anchorLocator struct {
 	run     *parsedRun
 	options Options
 	// exchangesBySendTime holds the run's exchanges in the order of their requests, not of their replies.
-	exchangesBySendTime traffic.List
+	exchangesBySendTime history.Exchanges
 }
 
 func newAnchorLocator(run *parsedRun, o Options) *anchorLocator {
-	return &anchorLocator{run, o, slices.SortedFunc(slices.Values(run.exchanges), traffic.CompareBySendTime)}
+	return &anchorLocator{run, o, slices.SortedFunc(slices.Values(run.exchanges), history.CompareBySendTime)}
 }
 
 // findSites returns the places that match an anchor, in the order in which they occur in the run.
 func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 	switch a {
 	case FirstPublish:
-		return l.firstPublishSites(func(e traffic.Exchange) bool { return !e.LabelDependsOnReply })
+		return l.firstPublishSites(func(e *history.Exchange) bool { return !e.LabelDependsOnReply })
 	case FirstAckedPublish:
-		return l.firstPublishSites(func(e traffic.Exchange) bool { return e.Shape == traffic.TwoWay })
+		return l.firstPublishSites(func(e *history.Exchange) bool { return e.IsTwoWay() })
 	case FirstRoute:
 		return l.firstRouteSites()
 	case FirstEffect:
@@ -101,45 +100,45 @@ func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 }
 
 // siteBefore returns the site just before an exchange. The site names the instance that made the exchange.
-func siteBefore(e traffic.Exchange) anchorSite {
+func siteBefore(e *history.Exchange) anchorSite {
 	return anchorSite{faultPoint: e.Point(faults.Before, false), link: e.Link}
 }
 
 // siteOnAnyReplica returns the site for a moment of an exchange. If the role has several replicas, the site
 // matches the first replica that reaches the exchange.
-func (l *anchorLocator) siteOnAnyReplica(e traffic.Exchange, m faults.Moment) anchorSite {
+func (l *anchorLocator) siteOnAnyReplica(e *history.Exchange, m faults.Moment) anchorSite {
 	return anchorSite{faultPoint: e.Point(m, l.run.hasReplicas[e.Role()]), link: e.Link}
 }
 
 // isPublish reports whether the exchange is a publish that may belong to an order. A publish before the first order
 // does not, such as one from a snapshot of old rows.
-func (l *anchorLocator) isPublish(e traffic.Exchange) bool {
+func (l *anchorLocator) isPublish(e *history.Exchange) bool {
 	calls := l.run.traffic.View.Calls
-	return e.Link.Is(l.run.publisherRole) && e.Publishes() && (len(calls) == 0 || e.ReceivedIndex > l.run.traffic.HistoryIndexOf(calls[0]))
+	return e.Link.Is(l.run.publisherRole) && e.PublishesOrWritesEffect() && (len(calls) == 0 || e.ReceivedIndex > l.run.traffic.View.IndexOf(calls[0]))
 }
 
 // publishes returns the publishes that may belong to an order, in the order in which they were sent.
-func (l *anchorLocator) publishes() traffic.List {
-	return slices.DeleteFunc(slices.Clone(l.exchangesBySendTime), func(e traffic.Exchange) bool { return !l.isPublish(e) })
+func (l *anchorLocator) publishes() history.Exchanges {
+	return slices.DeleteFunc(slices.Clone(l.exchangesBySendTime), func(e *history.Exchange) bool { return !l.isPublish(e) })
 }
 
 // carriesEvent reports whether the request or the reply contains an event.
-func (l *anchorLocator) carriesEvent(e traffic.Exchange) bool {
+func (l *anchorLocator) carriesEvent(e *history.Exchange) bool {
 	return len(l.run.traffic.WireEventAt(e.SentIndex).Carried())+len(l.run.traffic.WireEventAt(e.DoneIndex).Carried()) > 0
 }
 
-func (l *anchorLocator) firstPublishSites(match func(traffic.Exchange) bool) []anchorSite {
-	if e := l.run.exchanges.First(func(e traffic.Exchange) bool { return l.isPublish(e) && match(e) }); e != nil {
-		return []anchorSite{siteBefore(*e)}
+func (l *anchorLocator) firstPublishSites(match func(*history.Exchange) bool) []anchorSite {
+	if e := l.run.exchanges.First(func(e *history.Exchange) bool { return l.isPublish(e) && match(e) }); e != nil {
+		return []anchorSite{siteBefore(e)}
 	}
 	return nil
 }
 
 func (l *anchorLocator) firstRouteSites() []anchorSite {
-	if e := l.run.exchanges.First(func(e traffic.Exchange) bool {
-		return e.Link.Is(faults.Consumer) && (e.Label == label.QueueBind || e.Label == label.StreamCreate)
+	if e := l.run.exchanges.First(func(e *history.Exchange) bool {
+		return e.Link.Is(faults.Consumer) && (e.Kind == label.KindQueueBind || e.Kind == label.KindStreamCreate)
 	}); e != nil {
-		return []anchorSite{siteBefore(*e)}
+		return []anchorSite{siteBefore(e)}
 	}
 	return nil
 }
@@ -149,7 +148,7 @@ func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 	for _, e := range l.run.exchanges {
 		switch {
 		case !e.Link.Is(faults.Consumer):
-		case e.Label == label.Deliver:
+		case e.Kind == label.KindDeliver:
 			delivered = true
 		case !delivered || e.Link.Server != faults.Postgres || !e.HasVisibleEffect() || e.InTx:
 		case len(sites) == 0:
@@ -165,13 +164,13 @@ func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 // after a delivery. It returns only one site for each kind of commit.
 func (l *anchorLocator) claimCommitSites() []anchorSite {
 	all := l.run.exchanges
-	starts, seen := l.workStartIndexByRole(all), map[traffic.Series]bool{}
+	starts, seen := l.workStartIndexByRole(all), map[history.Series]bool{}
 	firstPublish := slices.IndexFunc(all, l.isPublish)
 	delivery, consumes := starts[faults.Consumer]
 	var ofPublisher, ofConsumer []anchorSite
 	for i, e := range all {
-		kind := traffic.Series{Role: e.Role(), Label: l.run.exchangeKindAt(i)}
-		commits := e.Committed || e.EndsTx && (e.Writes || e.Label == label.Commit)
+		kind := history.Series{Role: e.Role(), Label: l.run.distinctLabelAt(i)}
+		commits := e.CommitsWork || e.EndsTx() && (e.Writes() || e.Kind == label.KindCommit)
 		switch {
 		case !commits || seen[kind] || e.Link.Server != faults.Postgres:
 		case e.Link.Is(l.run.publisherRole) && i < firstPublish && e.DoneIndex >= starts[l.run.publisherRole]:
@@ -187,7 +186,7 @@ func (l *anchorLocator) claimCommitSites() []anchorSite {
 // commit comes first: no effect is missing after it, so only this anchor can show that the handlers run again.
 func (l *anchorLocator) unmarkedEffectSites() (sites []anchorSite) {
 	// A worker that always has another transaction open holds its claim as a lock, which ends with the process.
-	mayHaveLease := slices.ContainsFunc(l.run.exchanges, func(e traffic.Exchange) bool { return e.CommitsUnmarkedEffect && !e.InstanceInTx })
+	mayHaveLease := slices.ContainsFunc(l.run.exchanges, func(e *history.Exchange) bool { return e.CommitsUnmarkedEffect && !e.InstanceInTx })
 	if !mayHaveLease || l.run.usesReplicationStream {
 		return nil
 	}
@@ -204,7 +203,7 @@ func (l *anchorLocator) lateCommitSites() []anchorSite {
 	switch {
 	case late == nil || early == nil:
 		return nil
-	case history.IsCommitOnlyLabel(late.Before.Label):
+	case label.Of(late.Before.Label).IsCommitOnly():
 		return []anchorSite{{late.Before, early.After, late.Before.Link}}
 	}
 	// The late transaction writes and commits in a single request. That request must reach the server, where the
@@ -235,16 +234,16 @@ func (l *anchorLocator) eventInProgressSites() (sites []anchorSite) {
 // second Postgres request of each kind, because claiming a row and marking it may have the same label.
 func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
 	starts, steps := l.workStartIndexByRole(l.exchangesBySendTime), l.run.steps
-	ofLink, ofSeries := map[traffic.Series]int{}, map[traffic.Series]int{}
+	ofLink, ofSeries := map[history.Series]int{}, map[history.Series]int{}
 	for _, e := range l.exchangesBySendTime {
-		worksOnOrder, maxOfSeries := l.carriesEvent(e) || e.Label == label.Ack && e.Shape == traffic.TwoWay, 1
+		worksOnOrder, maxOfSeries := l.carriesEvent(e) || e.Kind == label.KindAck && e.IsTwoWay(), 1
 		if e.Link.Server == faults.Postgres {
 			worksOnOrder = e.DoneIndex >= starts[e.Role()] && e.IsWork()
 			if len(steps) > 0 && e.SentIndex < steps[0].endIndex {
 				maxOfSeries = 2
 			}
 		}
-		link := traffic.Series{Role: e.Role(), Server: e.Link.Server}
+		link := history.Series{Role: e.Role(), Server: e.Link.Server}
 		if worksOnOrder && ofLink[link] < l.maxFaultPointsPerLink(e.Role()) && ofSeries[e.Series()] < maxOfSeries {
 			ofLink[link]++
 			ofSeries[e.Series()]++
@@ -270,10 +269,10 @@ func (l *anchorLocator) maxFaultPointsPerLink(role faults.Role) int {
 // workStartIndexByRole returns, for each role, the history index at which the role begins to work on the first order.
 // The app begins when the harness places the order. A consumer begins at the delivery. A relay begins with its
 // last two Postgres requests before it publishes, because these may be a claim and its commit.
-func (l *anchorLocator) workStartIndexByRole(exchanges traffic.List) map[faults.Role]int {
+func (l *anchorLocator) workStartIndexByRole(exchanges history.Exchanges) map[faults.Role]int {
 	firstCall := -1
 	if calls := l.run.traffic.View.Calls; len(calls) > 0 {
-		firstCall = l.run.traffic.HistoryIndexOf(calls[0])
+		firstCall = l.run.traffic.View.IndexOf(calls[0])
 	}
 	starts := map[faults.Role]int{faults.App: firstCall}
 	relayCalls := []int{firstCall, firstCall}
@@ -284,7 +283,7 @@ func (l *anchorLocator) workStartIndexByRole(exchanges traffic.List) map[faults.
 			starts[faults.Consumer] = e.DoneIndex
 		case l.carriesEvent(e), l.isPublish(e):
 			starts[faults.Relay] = relayCalls[len(relayCalls)-2]
-		case e.IsPostgresExchangeOf(faults.Relay) && e.DoneIndex > firstCall && e.IsWork():
+		case e.IsBetween(faults.Relay, faults.Postgres) && e.DoneIndex > firstCall && e.IsWork():
 			relayCalls = append(relayCalls, e.DoneIndex)
 		}
 	}

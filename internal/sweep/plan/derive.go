@@ -6,7 +6,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // maxOccurrences limits how many repetitions of the same exchange get cells. The limit applies per order. The last
@@ -116,24 +115,24 @@ func (d *cellBuilder) omitFault(f faults.Fault, reason string) {
 }
 
 // wantsFaultAfterProcessing reports whether the options select the fault that fires when the server has processed the exchange.
-func (d *cellBuilder) wantsFaultAfterProcessing(e traffic.Exchange, kind faults.Kind) bool {
+func (d *cellBuilder) wantsFaultAfterProcessing(e *history.Exchange, kind faults.Kind) bool {
 	return d.options.wantsPoint(faults.Fault{At: d.run.faultPoint(e, e.ProcessedMoment()), Do: kind})
 }
 
 // isSetupCoveredByStepwiseRun reports whether the exchange only sets up a connection, in the same way as in the stepwise
 // run and while the tables are empty.
-func isSetupCoveredByStepwiseRun(run string, e traffic.Exchange) bool {
+func isSetupCoveredByStepwiseRun(run string, e *history.Exchange) bool {
 	// The relays of the batch run are an exception, because they start after the orders were placed.
 	return e.Label.IsConnectionSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.Link.Is(faults.Consumer))
 }
 
 // isCoveredByFirstInstance reports whether the exchange is the session setup or the first idle poll of a further
 // instance, and the options select the same exchange of the role's first instance.
-func (d *cellBuilder) isCoveredByFirstInstance(e traffic.Exchange) bool {
+func (d *cellBuilder) isCoveredByFirstInstance(e *history.Exchange) bool {
 	p := d.run.faultPoint(e, e.ProcessedMoment())
 	first := *p
 	first.Link.Index, first.N = min(p.Link.Index, 0), 1 // faults.Any is negative, and stays
-	return d.options.UsesChains && (isSessionSetup(e) || e.Idle()) && e.Occurrence == 1 && first != *p &&
+	return d.options.UsesChains && (isSessionSetup(e) || e.IsIdle()) && e.N == 1 && first != *p &&
 		d.run.exchangeIndexOf(first) >= 0 && d.options.wantsPoint(faults.Fault{At: &first})
 }
 
@@ -146,13 +145,13 @@ func (d *cellBuilder) findSameStateExchanges() map[int]bool {
 	}
 	var calls, placements []int // indexes into the history
 	for _, e := range d.run.traffic.View.Calls {
-		calls = append(calls, d.run.traffic.HistoryIndexOf(e))
+		calls = append(calls, d.run.traffic.View.IndexOf(e))
 		if e.Call.Op == history.OpPlace {
-			placements = append(placements, d.run.traffic.HistoryIndexOf(e))
+			placements = append(placements, d.run.traffic.View.IndexOf(e))
 		}
 	}
 	type seriesOfCall struct {
-		series traffic.Series
+		series history.Series
 		call   int
 	}
 	seen := map[seriesOfCall][]int{}
@@ -180,19 +179,19 @@ func breaksLink(t faults.Traits) bool {
 
 // addConnectionBreaks adds the cells in which the connection of exchange i breaks. The client process survives, so
 // each moment of the exchange tests a different part of the client's error handling.
-func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e traffic.Exchange) {
+func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e *history.Exchange) {
 	for _, m := range e.Moments() {
 		f := faults.Fault{At: d.run.faultPoint(e, m), Do: kind}
 		switch {
 		case e.IsRepeatedPoll():
 			d.omitFault(f, ReasonIdle)
-		case isSessionSetup(e) && e.Occurrence > 1:
+		case isSessionSetup(e) && e.N > 1:
 			d.omitFault(f, ReasonSetup)
 		case m == faults.After && e.InTx && d.wantsFaultAtNextRequest(kind, i):
 			d.omitFault(f, ReasonNextRequest)
 		case m == faults.Before && kind == faults.Cut && e.IsUndoneByDisconnect() && d.wantsFaultAfterProcessing(e, kind):
 			d.omitFault(f, ReasonTransient)
-		case m == faults.Before && kind == faults.Cut && e.Label == label.Connect && e.Shape == traffic.TwoWay && d.options.UsesChains && d.wantsFaultAfterProcessing(e, kind):
+		case m == faults.Before && kind == faults.Cut && e.Kind == label.KindConnect && e.IsTwoWay() && d.options.UsesChains && d.wantsFaultAfterProcessing(e, kind):
 			d.omitFault(f, ReasonFailedConnect)
 		default:
 			d.addCell(f, rankOfConnectionBreak(e, m))
@@ -202,9 +201,9 @@ func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e traffic.Exc
 
 // wantsFaultAtNextRequest reports whether the options select the fault before the next exchange on the connection of exchange i.
 func (d *cellBuilder) wantsFaultAtNextRequest(kind faults.Kind, i int) bool {
-	next := d.run.exchanges[i+1:].First(func(e traffic.Exchange) bool { return e.Conn == d.run.exchanges[i].Conn })
+	next := d.run.exchanges[i+1:].First(func(e *history.Exchange) bool { return e.Conn == d.run.exchanges[i].Conn })
 	if next == nil {
 		return d.options.PointFilter == ""
 	}
-	return d.options.wantsPoint(faults.Fault{At: d.run.faultPoint(*next, next.Moments()[0]), Do: kind})
+	return d.options.wantsPoint(faults.Fault{At: d.run.faultPoint(next, next.Moments()[0]), Do: kind})
 }

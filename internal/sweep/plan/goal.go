@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // faultTemplate describes the first fault of a random scenario by its kind of exchange, its moment and its kind of
@@ -22,7 +22,7 @@ type faultTemplate struct {
 // templateName returns the name of the [faultTemplate] that matches a fault at a point. The hash of this name
 // decides the order in which the templates are used.
 func templateName(p faults.Point, do faults.Kind, with faults.Refusal) string {
-	s := traffic.SeriesOf(p)
+	s := history.SeriesOf(p)
 	return strings.TrimSpace(fmt.Sprintf("%s at %s/%s %q %s %s", do, s.Role, s.Server, s.Label, p.Moment, with))
 }
 

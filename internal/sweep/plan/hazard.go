@@ -7,7 +7,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // HazardCells returns cells that kill a relay while an event exists only in the relay's memory. In the recording,
@@ -22,7 +21,7 @@ import (
 //   - In the third cell, the recording's own faults fire again, and the publish that succeeded there is lost.
 func HazardCells(rec, faultFree Recording, eventID string) []Cell {
 	run := parseRecording(rec)
-	isAttempt := func(e traffic.Exchange) bool {
+	isAttempt := func(e *history.Exchange) bool {
 		return slices.ContainsFunc(run.publishedEvents(e), func(c history.Carried) bool { return c.EventID == eventID })
 	}
 	attempt := run.traffic.All.First(isAttempt)
@@ -32,19 +31,21 @@ func HazardCells(rec, faultFree Recording, eventID string) []Cell {
 	longerThan := func(d time.Duration) time.Duration {
 		return min(d.Truncate(time.Second)+2*time.Second, faults.LaterMost-time.Second)
 	}
-	at := parseRecording(faultFree).pointOfSamePublish(run, *attempt)
+	at := parseRecording(faultFree).pointOfSamePublish(run, attempt)
 	if at == nil {
 		return nil
 	}
-	kill := faults.Fault{At: at, Do: faults.Kill, Later: longerThan(run.timeToConfirm(*attempt))}
+	kill := faults.Fault{At: at, Do: faults.Kill, Later: longerThan(run.timeToConfirm(attempt))}
 	workload := Run{faultFree.Run.Name, run.Scenario} // the trial may have more orders than the recorded run
 	cells := []Cell{workload.cellWithFaults(kill), workload.cellWithFaults(faults.Fault{At: at, Do: faults.Cut, For: kill.Later + time.Second}, kill)}
 
 	// A publish that took a probe of the harness does not happen again by itself.
-	stored := run.exchanges.First(func(e traffic.Exchange) bool { return isAttempt(e) && run.traffic.WireEventAt(e.DoneIndex).Error == "" })
+	stored := run.exchanges.First(func(e *history.Exchange) bool {
+		return isAttempt(e) && run.traffic.WireEventAt(e.DoneIndex).Error == ""
+	})
 	if own := run.Scenario.Faults; len(own) > 0 && stored != nil && len(run.traffic.View.Probes) == 0 {
 		took := rec.History[stored.DoneIndex].At - rec.History[stored.SentIndex].At
-		cells = append(cells, run.cellWithFaults(append(slices.Clone(own), faults.Fault{At: run.faultPoint(*stored, faults.Before), Do: faults.Kill, Later: longerThan(took)})...))
+		cells = append(cells, run.cellWithFaults(append(slices.Clone(own), faults.Fault{At: run.faultPoint(stored, faults.Before), Do: faults.Kill, Later: longerThan(took)})...))
 	}
 	for i := range cells {
 		cells[i].FollowsHazard = true
@@ -53,16 +54,16 @@ func HazardCells(rec, faultFree Recording, eventID string) []Cell {
 }
 
 // publishedEvents returns the events that an exchange publishes.
-func (r *parsedRun) publishedEvents(e traffic.Exchange) []history.Carried {
-	if e.Label != label.Publish {
+func (r *parsedRun) publishedEvents(e *history.Exchange) []history.Carried {
+	if e.Kind != label.KindPublish {
 		return nil
 	}
 	return r.traffic.WireEventAt(e.ReceivedIndex).Carried()
 }
 
 // publishesByOrder returns, for each order, the first publish of each of its events.
-func (r *parsedRun) publishesByOrder() map[string]traffic.List {
-	publishes, seen := map[string]traffic.List{}, map[history.Carried]bool{}
+func (r *parsedRun) publishesByOrder() map[string]history.Exchanges {
+	publishes, seen := map[string]history.Exchanges{}, map[history.Carried]bool{}
 	for _, e := range r.traffic.All {
 		for _, event := range r.publishedEvents(e) {
 			if !seen[event] {
@@ -76,22 +77,22 @@ func (r *parsedRun) publishesByOrder() map[string]traffic.List {
 // pointOfSamePublish returns the point before this run's publish that corresponds to a publish of another trial. The
 // two may have different numbers, because a fault makes a relay repeat publishes. If this run has fewer orders, its
 // last event stands in. The result is nil if this run publishes no event.
-func (r *parsedRun) pointOfSamePublish(other *parsedRun, publish traffic.Exchange) *faults.Point {
+func (r *parsedRun) pointOfSamePublish(other *parsedRun, publish *history.Exchange) *faults.Point {
 	order := other.publishedEvents(publish)[0].Order
-	same := r.traffic.All.Last(func(e traffic.Exchange) bool { return len(r.publishedEvents(e)) > 0 })
+	same := r.traffic.All.Last(func(e *history.Exchange) bool { return len(r.publishedEvents(e)) > 0 })
 	if own := r.publishesByOrder()[order]; len(own) > 0 {
-		same = &own[min(max(0, slices.Index(other.publishesByOrder()[order], publish)), len(own)-1)]
+		same = own[min(max(0, slices.Index(other.publishesByOrder()[order], publish)), len(own)-1)]
 	}
 	if same == nil {
 		return nil
 	}
-	return r.faultPoint(*same, faults.Before)
+	return r.faultPoint(same, faults.Before)
 }
 
 // timeToConfirm returns how long the relay had streamed when it confirmed the orders of a publish. A timer may start
 // with the stream, with the event or with the publish, and this time covers all three. If the history does not show
 // the confirmation, the result is the time until the publish.
-func (r *parsedRun) timeToConfirm(publish traffic.Exchange) time.Duration {
+func (r *parsedRun) timeToConfirm(publish *history.Exchange) time.Duration {
 	var streamStart time.Duration
 	var commit uint64
 	events, link := r.publishedEvents(publish), publish.Link.To(faults.Postgres).String()

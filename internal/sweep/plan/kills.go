@@ -6,7 +6,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // maxInFlightMessages is the maximum number of in-flight messages that get a cell for one kill.
@@ -14,14 +13,14 @@ const maxInFlightMessages = 8
 
 // addKills adds the kills at exchange i. After a kill, only the state of the servers remains. So all kills between
 // two messages that change a server are equivalent, and only one of these kills gets a cell.
-func (d *cellBuilder) addKills(i int, e traffic.Exchange) {
+func (d *cellBuilder) addKills(i int, e *history.Exchange) {
 	for _, m := range e.Moments() {
 		f := faults.Fault{At: d.run.faultPoint(e, m), Do: faults.Kill}
 		processed := m == e.ProcessedMoment()
 		switch {
 		case e.IsRepeatedPoll():
 			d.omitFault(f, ReasonIdle)
-		case processed && e.Occurrence == 1, e.MayChangeServerState() && (processed || m == faults.Before && !d.wantsKillAtPreviousExchange(i)):
+		case processed && e.N == 1, e.MayChangeServerState() && (processed || m == faults.Before && !d.wantsKillAtPreviousExchange(i)):
 			d.addKillVariants(i, e, f)
 		default:
 			d.omitFault(f, ReasonEquivalent)
@@ -32,7 +31,7 @@ func (d *cellBuilder) addKills(i int, e traffic.Exchange) {
 // addKillVariants adds a kill and its two variants. In the first variant, the dead process's Postgres backends
 // stay alive with an open transaction. In the second variant, the messages in flight on the instance's other
 // connections are lost.
-func (d *cellBuilder) addKillVariants(i int, e traffic.Exchange, f faults.Fault) {
+func (d *cellBuilder) addKillVariants(i int, e *history.Exchange, f faults.Fault) {
 	covered := d.isCoveredByNextExchange(i, faults.Kill)
 	// A backend that stays alive keeps its locks. Each statement may take new locks, so a kill at the next
 	// statement is not equivalent.
@@ -60,10 +59,10 @@ func (d *cellBuilder) addKillVariants(i int, e traffic.Exchange, f faults.Fault)
 // wantsKillAtPreviousExchange reports whether the options select a kill at the instance's previous exchange that may change
 // a server. That kill leaves the same state as a kill just before exchange i.
 func (d *cellBuilder) wantsKillAtPreviousExchange(i int) bool {
-	previous := d.run.exchanges[:i].Last(func(e traffic.Exchange) bool {
+	previous := d.run.exchanges[:i].Last(func(e *history.Exchange) bool {
 		return e.Link.Instance == d.run.exchanges[i].Link.Instance && e.MayChangeServerState()
 	})
-	return previous != nil && d.wantsFaultAfterProcessing(*previous, faults.Kill)
+	return previous != nil && d.wantsFaultAfterProcessing(previous, faults.Kill)
 }
 
 // isCoveredByNextExchange reports whether the fault at exchange i can be omitted, because the same fault at the
@@ -72,26 +71,26 @@ func (d *cellBuilder) wantsKillAtPreviousExchange(i int) bool {
 // and has done the most internal work.
 func (d *cellBuilder) isCoveredByNextExchange(i int, kind faults.Kind) bool {
 	e := d.run.exchanges[i]
-	next := d.run.exchanges[i+1:].First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance })
+	next := d.run.exchanges[i+1:].First(func(x *history.Exchange) bool { return x.Link.Instance == e.Link.Instance })
 	if !e.IsUndoneByDisconnect() || next == nil {
 		return false
 	}
 	newOrder := slices.ContainsFunc(d.run.traffic.View.Events[e.DoneIndex:next.DoneIndex], func(x history.Event) bool { return x.Call != nil })
-	return !newOrder && next.IsUndoneByDisconnect() && (next.MayChangeServerState() || next.Occurrence == 1) && d.wantsFaultAfterProcessing(*next, kind)
+	return !newOrder && next.IsUndoneByDisconnect() && (next.MayChangeServerState() || next.N == 1) && d.wantsFaultAfterProcessing(next, kind)
 }
 
 // messagesInFlight lists the messages that the server may not have received yet at a moment of the exchange. It
 // looks at the instance's other connections. On each connection, it takes the messages that the instance sent
 // after it last heard from the server. Dropping one of these messages also drops all later messages on its
 // connection.
-func (r *parsedRun) messagesInFlight(e traffic.Exchange, m faults.Moment) (list traffic.List) {
+func (r *parsedRun) messagesInFlight(e *history.Exchange, m faults.Moment) (list history.Exchanges) {
 	now := e.DoneIndex
 	if m == faults.Before {
 		now = e.SentIndex
 	}
 	lastHeard := map[int]int{} // by connection
 	for _, x := range r.exchanges {
-		if x.Link.Instance == e.Link.Instance && x.Shape != traffic.OneWay && x.DoneIndex < now {
+		if x.Link.Instance == e.Link.Instance && x.OneWay == nil && x.DoneIndex < now {
 			lastHeard[x.Conn] = max(lastHeard[x.Conn], x.DoneIndex)
 		}
 	}
@@ -114,7 +113,7 @@ func (d *cellBuilder) addKillsInSharedTransactions() {
 	}
 	both := d.run.steps[i]
 	for i, e := range d.run.exchanges {
-		if e.SentIndex >= both.startIndex && e.SentIndex < both.endIndex && e.IsPostgresExchangeOf(faults.App) {
+		if e.SentIndex >= both.startIndex && e.SentIndex < both.endIndex && e.IsBetween(faults.App, faults.Postgres) {
 			d.addKills(i, e)
 		}
 	}
@@ -129,10 +128,10 @@ func (r *parsedRun) mixesOrdersInOneTx(step stepSpan) bool {
 	}
 	open, usual := map[int]*transaction{}, map[label.Label]bool{}
 	for _, e := range r.exchanges {
-		if !e.IsPostgresExchangeOf(faults.App) {
+		if !e.IsBetween(faults.App, faults.Postgres) {
 			continue
 		}
-		if e.Writes {
+		if e.Writes() {
 			if open[e.Conn] == nil {
 				open[e.Conn] = &transaction{start: e.SentIndex}
 			}

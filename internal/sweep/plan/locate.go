@@ -10,7 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // These are the anchors that only incidents use.
@@ -43,7 +42,7 @@ func (l *Locator) HasRole(role faults.Role) bool { return l.anchors.run.traffic.
 
 // HasTraffic reports whether the role has talked to the server.
 func (l *Locator) HasTraffic(role faults.Role, server faults.Server) bool {
-	return slices.ContainsFunc(l.anchors.run.exchanges, func(e traffic.Exchange) bool { return e.Link.Is(role) && e.Link.Server == server })
+	return slices.ContainsFunc(l.anchors.run.exchanges, func(e *history.Exchange) bool { return e.Link.Is(role) && e.Link.Server == server })
 }
 
 // UsesReplicationSlot reports whether a role has streamed from a replication slot, or has called a function that reads one.
@@ -73,26 +72,26 @@ func (l *Locator) findSites(a Anchor) []anchorSite {
 		}
 		return nil
 	case FirstMark:
-		return l.firstSiteAfter(l.anchors.isPublish, func(e traffic.Exchange) bool {
-			return e.IsPostgresExchangeOf(run.publisherRole) && e.HasVisibleEffect()
+		return l.firstSiteAfter(l.anchors.isPublish, func(e *history.Exchange) bool {
+			return e.IsBetween(run.publisherRole, faults.Postgres) && e.HasVisibleEffect()
 		})
 	case FirstAck:
-		isDelivery := func(e traffic.Exchange) bool { return e.Link.Is(faults.Consumer) && l.anchors.carriesEvent(e) }
-		return l.firstSiteAfter(isDelivery, func(e traffic.Exchange) bool { return e.Link.Is(faults.Consumer) && e.Label == label.Ack })
+		isDelivery := func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && l.anchors.carriesEvent(e) }
+		return l.firstSiteAfter(isDelivery, func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && e.Kind == label.KindAck })
 	}
 	return l.anchors.findSites(a)
 }
 
 // firstSiteAfter returns the first exchange that matches after the first one that is a start. It prefers an exchange
 // whose label is known before its reply, because only that can be refused.
-func (l *Locator) firstSiteAfter(isStart, matches func(traffic.Exchange) bool) []anchorSite {
+func (l *Locator) firstSiteAfter(isStart, matches func(*history.Exchange) bool) []anchorSite {
 	all := l.anchors.exchangesBySendTime
 	start := slices.IndexFunc(all, isStart)
 	if start < 0 {
 		return nil
 	}
 	later := all[start+1:]
-	e := cmp.Or(later.First(func(e traffic.Exchange) bool { return matches(e) && e.CanBeHeld() }), later.First(matches))
+	e := cmp.Or(later.First(func(e *history.Exchange) bool { return matches(e) && e.CanBeHeld() }), later.First(matches))
 	if e == nil {
 		return nil
 	}
@@ -102,7 +101,7 @@ func (l *Locator) firstSiteAfter(isStart, matches func(traffic.Exchange) bool) [
 // firstCallIndex returns the history index at which the first order was placed, or 0.
 func (r *parsedRun) firstCallIndex() int {
 	if calls := r.traffic.View.Calls; len(calls) > 0 {
-		return r.traffic.HistoryIndexOf(calls[0])
+		return r.traffic.View.IndexOf(calls[0])
 	}
 	return 0
 }
@@ -110,7 +109,7 @@ func (r *parsedRun) firstCallIndex() int {
 // Site is one place in a recorded run that matches an anchor.
 type Site struct {
 	run      *parsedRun
-	exchange traffic.Exchange
+	exchange *history.Exchange
 	moment   faults.Moment
 }
 
@@ -118,7 +117,7 @@ type Site struct {
 func (s Site) Link() faults.Link { return s.exchange.Link }
 
 func (s Site) String() string {
-	return fmt.Sprintf("%s/%s %q #%d %s", s.exchange.Role(), s.exchange.Link.Server, s.exchange.Label, s.exchange.OccurrenceInRole, s.moment)
+	return fmt.Sprintf("%s/%s %q #%d %s", s.exchange.Role(), s.exchange.Link.Server, s.exchange.Label, s.exchange.NInRole, s.moment)
 }
 
 // Point returns the site's point at the given moment, or at the anchor's own moment if that is empty. For a message
@@ -144,15 +143,15 @@ func (s Site) Point(m faults.Moment, onAnyReplica, isInLaterSegment bool) (_ fau
 // WhyNotRefusable says why the server cannot answer the site's request with the error. The result is empty if it can.
 func (s Site) WhyNotRefusable(with faults.Refusal, broker brokers.Descriptor) string {
 	switch e := s.exchange; {
-	case e.Link.Server == faults.Broker && e.Label != label.Publish:
+	case e.Link.Server == faults.Broker && e.Kind != label.KindPublish:
 		return fmt.Sprintf("the broker refuses only a publish, and not %q", e.Label)
 	case e.Link.Server == faults.Broker:
 		if err := broker.CheckRefusable(with, s.run.traffic.WireEventAt(e.SentIndex).Answers); err != nil {
 			return err.Error()
 		}
-	case e.Shape != traffic.TwoWay:
+	case !e.IsTwoWay():
 		return fmt.Sprintf("PostgreSQL does not answer the %s's message %q, so it cannot refuse it", e.Role(), e.Label)
-	case with == faults.ReadOnlyTransaction && !e.Writes && !e.EndsTx:
+	case with == faults.ReadOnlyTransaction && !e.Writes() && !e.EndsTx():
 		return fmt.Sprintf("a read-only server does not refuse %q, which writes nothing", e.Label)
 	}
 	return ""

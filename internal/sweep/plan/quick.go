@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // The quick plan has one cell of each kind that a known bug needs; docs/guides/quick.md lists the kinds and their bugs.
@@ -62,19 +62,19 @@ func quickCatalogueCells(all []Cell) (cells []Cell) {
 
 // pointOnAnyReplica returns the point for a moment of an exchange. Timing decides which instance of a role gets an
 // order, so the point matches whichever does.
-func (d *cellBuilder) pointOnAnyReplica(e traffic.Exchange, m faults.Moment) *faults.Point {
+func (d *cellBuilder) pointOnAnyReplica(e *history.Exchange, m faults.Moment) *faults.Point {
 	return e.Point(m, d.run.hasReplicas[e.Role()])
 }
 
 // addQuickCut adds a cut at a moment of an exchange, if the options select cuts.
-func (d *cellBuilder) addQuickCut(e traffic.Exchange, m faults.Moment) {
+func (d *cellBuilder) addQuickCut(e *history.Exchange, m faults.Moment) {
 	if d.options.wantsFaultKind(faults.Cut) {
 		d.addCell(faults.Fault{At: d.pointOnAnyReplica(e, m), Do: faults.Cut}, rankOfConnectionBreak(e, m))
 	}
 }
 
 // addQuickKill adds a kill just after the server has processed an exchange, if the options select kills.
-func (d *cellBuilder) addQuickKill(e traffic.Exchange) {
+func (d *cellBuilder) addQuickKill(e *history.Exchange) {
 	if d.options.wantsFaultKind(faults.Kill) {
 		at := d.pointOnAnyReplica(e, e.ProcessedMoment())
 		d.addCell(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, d.run.exchanges[d.run.exchangeIndexOf(*at)+1:]))
@@ -82,7 +82,7 @@ func (d *cellBuilder) addQuickKill(e traffic.Exchange) {
 }
 
 // addQuickCellsAtPublish adds a cut that makes one publish fail, and a kill that makes it a duplicate.
-func (d *cellBuilder) addQuickCellsAtPublish(publishes traffic.List, index int) {
+func (d *cellBuilder) addQuickCellsAtPublish(publishes history.Exchanges, index int) {
 	if index < len(publishes) {
 		d.addQuickKill(d.run.exchangeThatMakesLasting(publishes[index]))
 		d.addQuickCut(publishes[index], publishes[index].Moments()[0])
@@ -90,10 +90,10 @@ func (d *cellBuilder) addQuickCellsAtPublish(publishes traffic.List, index int) 
 }
 
 // exchangeThatMakesLasting returns the end of the transaction in which a handler writes its effect, or else e itself.
-func (r *parsedRun) exchangeThatMakesLasting(e traffic.Exchange) traffic.Exchange {
-	end := r.exchanges.First(func(x traffic.Exchange) bool { return x.Conn == e.Conn && x.SentIndex > e.SentIndex && x.EndsTx })
+func (r *parsedRun) exchangeThatMakesLasting(e *history.Exchange) *history.Exchange {
+	end := r.exchanges.First(func(x *history.Exchange) bool { return x.Conn == e.Conn && x.SentIndex > e.SentIndex && x.EndsTx() })
 	if e.WritesEffect && e.InTx && end != nil {
-		return *end
+		return end
 	}
 	return e
 }
@@ -101,10 +101,10 @@ func (r *parsedRun) exchangeThatMakesLasting(e traffic.Exchange) traffic.Exchang
 // addQuickCutAtSubscription adds a cut at the request with which the publisher asks Postgres to tell it of new rows.
 // A publisher that does not ask again never learns of an order.
 func (d *cellBuilder) addQuickCutAtSubscription() {
-	if e := d.run.exchanges.First(func(e traffic.Exchange) bool {
-		return e.IsPostgresExchangeOf(d.run.publisherRole) && (e.Label == label.Listen || e.Label.Verb() == label.StartReplication)
+	if e := d.run.exchanges.First(func(e *history.Exchange) bool {
+		return e.IsBetween(d.run.publisherRole, faults.Postgres) && (e.Kind == label.KindListen || e.Kind == label.KindStartReplication)
 	}); e != nil {
-		d.addQuickCut(*e, e.Moments()[0])
+		d.addQuickCut(e, e.Moments()[0])
 	}
 }
 
@@ -112,12 +112,12 @@ func (d *cellBuilder) addQuickCutAtSubscription() {
 func (d *cellBuilder) addQuickCellsOfEachOrder() {
 	exchanges := d.run.exchangesOfOneOrder()
 	// The limits must not drop the lasting changes, so these come first.
-	lasting := slices.DeleteFunc(slices.Clone(exchanges), func(e traffic.Exchange) bool { return !makesLastingChange(e) })
+	lasting := slices.DeleteFunc(slices.Clone(exchanges), func(e *history.Exchange) bool { return !makesLastingChange(e) })
 	others := slices.DeleteFunc(exchanges, makesLastingChange)
 	// The first order already has the kill at an order's first publish.
-	firstPublish := slices.IndexFunc(lasting, func(e traffic.Exchange) bool { return e.Link.Is(d.run.publisherRole) && e.Label == label.Publish })
+	firstPublish := slices.IndexFunc(lasting, func(e *history.Exchange) bool { return e.Link.Is(d.run.publisherRole) && e.Kind == label.KindPublish })
 	kills, cuts := map[faults.Role]int{}, map[faults.Role]int{}
-	addCut := func(e traffic.Exchange, m faults.Moment) {
+	addCut := func(e *history.Exchange, m faults.Moment) {
 		if cuts[e.Role()]++; cuts[e.Role()] <= maxQuickCuts {
 			d.addQuickCut(e, m)
 		}
@@ -138,8 +138,8 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 }
 
 // makesLastingChange reports whether an exchange changes a server in a way that outlives the client's death.
-func makesLastingChange(e traffic.Exchange) bool {
-	return e.Committed || e.HasVisibleEffect() && !e.InTx && e.Label != label.Rollback
+func makesLastingChange(e *history.Exchange) bool {
+	return e.CommitsWork || e.HasVisibleEffect() && !e.InTx && e.Kind != label.KindRollback
 }
 
 // exchangesOfOneOrder returns the exchanges that a run makes for its second order. With fewer than three orders it
@@ -152,14 +152,14 @@ func makesLastingChange(e traffic.Exchange) bool {
 //
 // The result has one exchange of each kind. The publisher has up to two, because a claim and a mark may be of one
 // kind, and an order may have two events.
-func (r *parsedRun) exchangesOfOneOrder() (list traffic.List) {
-	ofKind, isPoll := map[traffic.Series]traffic.List{}, map[traffic.Series]bool{}
+func (r *parsedRun) exchangesOfOneOrder() (list history.Exchanges) {
+	ofKind, isPoll := map[history.Series]history.Exchanges{}, map[history.Series]bool{}
 	for i, e := range r.exchanges {
-		kind := traffic.Series{Role: e.Role(), Server: e.Link.Server, Label: r.exchangeKindAt(i)}
+		kind := history.Series{Role: e.Role(), Server: e.Link.Server, Label: r.distinctLabelAt(i)}
 		switch {
 		case len(r.steps) == 0 || e.DoneIndex < r.steps[0].startIndex:
-			isPoll[kind] = e.Idle()
-		case e.IsWork() && e.Label != label.Status, e.Idle() && e.Label.Verb() == label.Select && !isPoll[kind]:
+			isPoll[kind] = e.IsIdle()
+		case e.IsWork() && e.Kind != label.KindStatus, e.IsIdle() && e.Kind == label.KindSelect && !isPoll[kind]:
 			ofKind[kind] = append(ofKind[kind], e)
 		}
 	}
@@ -169,13 +169,13 @@ func (r *parsedRun) exchangesOfOneOrder() (list traffic.List) {
 		if kind.Role == r.publisherRole {
 			limit = 2
 		}
-		slices.SortFunc(all, traffic.CompareBySendTime) // timing decides which of two connections gets its reply first
+		slices.SortFunc(all, history.CompareBySendTime) // timing decides which of two connections gets its reply first
 		if len(placed) >= 3 {
 			all = all[perOrder:]
 		}
 		list = append(list, all[:min(perOrder, limit)]...)
 	}
-	slices.SortFunc(list, traffic.CompareBySendTime)
+	slices.SortFunc(list, history.CompareBySendTime)
 	return list
 }
 
@@ -192,7 +192,7 @@ func QuickRecoveryCells(rec Recording) []Cell {
 	retry := run.indexOfRetry(run.Scenario.Faults[0].At, firedAt)
 	cells := slices.DeleteFunc(RecoveryCells(rec, len(run.exchanges)), func(c Cell) bool {
 		i := run.exchangeIndexOf(*c.Fault.At)
-		failsRetry := c.Fault.Do == faults.Cut && label.Of(c.Fault.At.Label) == label.Publish
+		failsRetry := c.Fault.Do == faults.Cut && label.KindOf(c.Fault.At.Label) == label.KindPublish
 		return !failsRetry && (i < 0 || i >= retry || run.exchanges[i].Link.Server != faults.Postgres || !makesLastingChange(run.exchanges[i]))
 	})
 	return cells[:min(len(cells), maxQuickSecondFaults)]

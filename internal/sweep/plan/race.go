@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // addCommitRaces adds the cells in which an order commits just before a statement of a relay. It does so for three
@@ -30,20 +30,20 @@ func (d *cellBuilder) addCommitRaces() {
 // commit happens just before that statement. If the argument from is 0, the relay is still starting, and only
 // statements that can remove rows get a cell. The other statements are skipped because a relay creates its cursor
 // or replication slot before any order exists.
-func (d *cellBuilder) addCommitRacesBetween(commit *traffic.Commit, from, until int) {
+func (d *cellBuilder) addCommitRacesBetween(commit *history.CommitPoints, from, until int) {
 	starting := from == 0
 	var lastRead *faults.Point
 	for _, e := range d.run.exchanges {
 		// A relay learns of a commit only from Postgres.
-		if !e.IsPostgresExchangeOf(faults.Relay) || e.SentIndex < from || e.SentIndex > until {
+		if !e.IsBetween(faults.Relay, faults.Postgres) || e.SentIndex < from || e.SentIndex > until {
 			continue
 		}
-		removesRows := e.HasVisibleEffect() && slices.Contains([]label.Label{label.Truncate, label.Delete, label.Update}, e.Label.Verb())
+		removesRows := e.HasVisibleEffect() && slices.Contains([]label.Kind{label.KindTruncate, label.KindDelete, label.KindUpdate}, e.Kind)
 		if !starting && e.IsWork() && !e.LabelDependsOnReply || starting && removesRows {
 			holds := commit.HoldsToCommitBetween(lastRead, d.run.faultPoint(e, faults.Before))
 			d.addCell(holds[len(holds)-1], rankLateCommit, holds[:len(holds)-1]...)
 		}
-		if starting && e.Label.Verb() == label.Select {
+		if starting && e.Kind == label.KindSelect {
 			lastRead = d.run.faultPoint(e, faults.After)
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // These are the ranks of cells, starting with the rank that is most likely to show a bug. A rank depends only on
@@ -57,30 +57,30 @@ func promoteFailedPublish(cells []Cell) {
 // isFailedFirstPublish reports whether the cell is a short cut before the first publish of the stepwise run.
 func isFailedFirstPublish(c Cell) bool {
 	p := c.Fault.At
-	return c.RunName == RunStepwise && c.CatalogueRowName == "" && c.Fault.Do == faults.Cut && label.Of(p.Label) == label.Publish && p.N == 1 && p.Moment == faults.Before
+	return c.RunName == RunStepwise && c.CatalogueRowName == "" && c.Fault.Do == faults.Cut && label.KindOf(p.Label) == label.KindPublish && p.N == 1 && p.Moment == faults.Before
 }
 
 // rankOfKill returns the rank of a kill just after exchange e. The argument later holds the exchanges that follow
 // e.
-func rankOfKill(e traffic.Exchange, later traffic.List) int {
+func rankOfKill(e *history.Exchange, later history.Exchanges) int {
 	if e.CommitsUnmarkedEffect {
 		return rankKillBetweenEffects
 	}
 	if e.HasVisibleEffect() {
-		next := later.First(func(x traffic.Exchange) bool { return x.Link.Instance == e.Link.Instance && x.HasVisibleEffect() })
+		next := later.First(func(x *history.Exchange) bool { return x.Link.Instance == e.Link.Instance && x.HasVisibleEffect() })
 		if next != nil && next.Link.Server != e.Link.Server {
 			return rankKillBetweenEffects
 		}
 	}
-	if e.IsWork() && e.EndsTx {
+	if e.IsWork() && e.EndsTx() {
 		return rankKillAtTxEnd
 	}
 	return rankOtherKill
 }
 
 // rankOfConnectionBreak returns the rank of a cell that breaks a connection at a moment of an exchange.
-func rankOfConnectionBreak(e traffic.Exchange, m faults.Moment) int {
-	if e.HasVisibleEffect() && m != faults.After && (e.Link.Server == faults.Broker || e.EndsTx) {
+func rankOfConnectionBreak(e *history.Exchange, m faults.Moment) int {
+	if e.HasVisibleEffect() && m != faults.After && (e.Link.Server == faults.Broker || e.EndsTx()) {
 		return rankUnknownOutcome
 	}
 	return rankOtherBreak
@@ -88,7 +88,7 @@ func rankOfConnectionBreak(e traffic.Exchange, m faults.Moment) int {
 
 // rankOfKillWithDroppedMessage returns the rank of a kill just after exchange e that also loses a message in flight. If e and the
 // lost message change different servers, the kill gets the highest priority.
-func rankOfKillWithDroppedMessage(e, lost traffic.Exchange) int {
+func rankOfKillWithDroppedMessage(e, lost *history.Exchange) int {
 	if e.HasVisibleEffect() && lost.HasVisibleEffect() && e.Link.Server != lost.Link.Server {
 		return rankKillBetweenEffects
 	}

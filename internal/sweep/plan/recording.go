@@ -7,7 +7,6 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // Recording is a run and its history.
@@ -22,7 +21,7 @@ func (rec Recording) HasPointsOf(f faults.Fault) bool {
 	run := parseRecording(rec)
 	return !slices.ContainsFunc(append([]faults.Point{*f.At}, f.Drop...), func(p faults.Point) bool {
 		i := run.exchangeIndexOf(p)
-		return i < 0 || p.Moment == faults.Unanswered && run.exchanges[i].Shape != traffic.TwoWay
+		return i < 0 || p.Moment == faults.Unanswered && !run.exchanges[i].IsTwoWay()
 	})
 }
 
@@ -30,9 +29,9 @@ func (rec Recording) HasPointsOf(f faults.Fault) bool {
 // that when a server is briefly slow. Such a recording is not usable, because only the retry would get cells, and
 // other trials have no retry.
 func HasRetriedRequest(h []history.Event) bool {
-	all := traffic.Read(h).All
+	all := history.ReadTraffic(h).All
 	for i, e := range all {
-		isRetry := func(x traffic.Exchange) bool {
+		isRetry := func(x *history.Exchange) bool {
 			return x.Link == e.Link && x.Label == e.Label && x.LastMomentReached == faults.After
 		}
 		if e.LastMomentReached != faults.After && e.MayChangeServerState() && slices.ContainsFunc(all[i+1:], isRetry) {
@@ -46,12 +45,12 @@ func HasRetriedRequest(h []history.Event) bool {
 // can happen because timing decides which replica takes the work. The result is always false for an app that does
 // not publish, because the workload assigns each order to one app instance.
 func OtherReplicaHadExchange(h []history.Event, f faults.Fault) bool {
-	t := traffic.Read(h)
+	t := history.ReadTraffic(h)
 	if f.At == nil || f.At.Link.Index == faults.Any || f.At.Link.Is(faults.App) && t.View.Publisher() != faults.App {
 		return false
 	}
-	return slices.ContainsFunc(t.Completed, func(e traffic.Exchange) bool {
-		return e.Series() == traffic.SeriesOf(*f.At) && e.Link.Index != f.At.Link.Index
+	return slices.ContainsFunc(t.Completed, func(e *history.Exchange) bool {
+		return e.Series() == history.SeriesOf(*f.At) && e.Link.Index != f.At.Link.Index
 	})
 }
 
@@ -78,8 +77,8 @@ func (r Run) nameIncludingFirstFault() string {
 // and do not choose cells.
 type parsedRun struct {
 	Run
-	traffic       *traffic.Traffic
-	exchanges     traffic.List // only the completed exchanges
+	traffic       *history.Traffic
+	exchanges     history.Exchanges // only the completed exchanges
 	steps         []stepSpan
 	publisherRole faults.Role
 	// hasReplicas is true for each role that ran with more than one instance.
@@ -96,24 +95,24 @@ type stepSpan struct {
 }
 
 func parseRecording(rec Recording) *parsedRun {
-	t := traffic.Read(rec.History)
+	t := history.ReadTraffic(rec.History)
 	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), publisherRole: t.View.Publisher(), hasReplicas: map[faults.Role]bool{}}
 	for _, e := range r.exchanges {
 		r.hasReplicas[e.Role()] = r.hasReplicas[e.Role()] || e.Link.Index > 0
-		r.usesReplicationStream = r.usesReplicationStream || e.Label == label.XLogData
+		r.usesReplicationStream = r.usesReplicationStream || e.Kind == label.KindXLogData
 	}
 	return r
 }
 
 // stepSpans splits a history into one span per workload step, at each step's first call to the app. It returns nil
 // if a step made no call.
-func stepSpans(s scenario.Scenario, t *traffic.Traffic) (spans []stepSpan) {
+func stepSpans(s scenario.Scenario, t *history.Traffic) (spans []stepSpan) {
 	for _, step := range s.Workload {
 		i := slices.IndexFunc(t.View.Calls, func(e *history.Event) bool { return e.Call.Order == firstOrder(step) })
 		if i < 0 {
 			return nil
 		}
-		from := t.HistoryIndexOf(t.View.Calls[i])
+		from := t.View.IndexOf(t.View.Calls[i])
 		if len(spans) > 0 {
 			spans[len(spans)-1].endIndex = from
 		}
@@ -142,29 +141,29 @@ func firstOrder(step scenario.Step) string {
 
 // isFromOneOfSeveralRelays reports whether the exchange belongs to a relay that has several replicas. A fault at such
 // an exchange matches any replica (relay.*).
-func (r *parsedRun) isFromOneOfSeveralRelays(e traffic.Exchange) bool {
+func (r *parsedRun) isFromOneOfSeveralRelays(e *history.Exchange) bool {
 	return e.Link.Is(faults.Relay) && r.hasReplicas[faults.Relay]
 }
 
 // faultPoint returns the point for a moment of the exchange. If the exchange belongs to one of several relays, the
 // point matches any relay.
-func (r *parsedRun) faultPoint(e traffic.Exchange, m faults.Moment) *faults.Point {
+func (r *parsedRun) faultPoint(e *history.Exchange, m faults.Moment) *faults.Point {
 	return e.Point(m, r.isFromOneOfSeveralRelays(e))
 }
 
 // exchangeIndexOf returns the index of the exchange that a point names, or -1.
 func (r *parsedRun) exchangeIndexOf(p faults.Point) int {
-	return slices.IndexFunc(r.exchanges, func(e traffic.Exchange) bool { return *e.Point(p.Moment, p.Link.Index == faults.Any) == p })
+	return slices.IndexFunc(r.exchanges, func(e *history.Exchange) bool { return *e.Point(p.Moment, p.Link.Index == faults.Any) == p })
 }
 
-// exchangeKindAt returns the label of exchange i. For a commit it appends the label of the previous statement, to
+// distinctLabelAt returns the label of exchange i. For a commit it appends the label of the previous statement, to
 // tell the commits of different transactions apart.
-func (r *parsedRun) exchangeKindAt(i int) label.Label {
+func (r *parsedRun) distinctLabelAt(i int) label.Label {
 	e := r.exchanges[i]
-	if e.Label != label.Commit {
+	if e.Kind != label.KindCommit {
 		return e.Label
 	}
-	if before := r.exchanges[:i].Last(func(x traffic.Exchange) bool { return x.Link == e.Link && x.Conn == e.Conn }); before != nil {
+	if before := r.exchanges[:i].Last(func(x *history.Exchange) bool { return x.Link == e.Link && x.Conn == e.Conn }); before != nil {
 		return "commit " + before.Label
 	}
 	return "commit "
@@ -183,7 +182,7 @@ func (r *parsedRun) overlapStartIndex() int {
 // overlapCommits returns the commits of the two orders of the overlap run. The late commit belongs to the order
 // that began first. Both results are nil for any other run. A result is also nil if the app does not commit that
 // transaction itself.
-func (r *parsedRun) overlapCommits() (late, early *traffic.Commit) {
+func (r *parsedRun) overlapCommits() (late, early *history.CommitPoints) {
 	start, view := r.overlapStartIndex(), r.traffic.View
 	if start == 0 {
 		return nil, nil
@@ -191,7 +190,7 @@ func (r *parsedRun) overlapCommits() (late, early *traffic.Commit) {
 	lateApp := view.Events[start].Call.Instance
 	late = r.traffic.NextCommit(start, lateApp)
 	for _, e := range view.Calls {
-		if i := r.traffic.HistoryIndexOf(e); i > start && e.Call.Instance != lateApp {
+		if i := r.traffic.View.IndexOf(e); i > start && e.Call.Instance != lateApp {
 			return late, r.traffic.NextCommit(i, e.Call.Instance)
 		}
 	}
@@ -199,7 +198,7 @@ func (r *parsedRun) overlapCommits() (late, early *traffic.Commit) {
 }
 
 // commitOfSecondStep returns the commit of the second step of the workload, or nil.
-func (r *parsedRun) commitOfSecondStep() *traffic.Commit {
+func (r *parsedRun) commitOfSecondStep() *history.CommitPoints {
 	if len(r.steps) < 2 {
 		return nil
 	}
@@ -214,5 +213,5 @@ func (r *parsedRun) firstFiredFault() (on faults.Link, index int, fired bool) {
 	}
 	e := r.traffic.View.FiredFaults[0]
 	instance, err := faults.ParseInstance(history.InstanceOf(e.Fault.On))
-	return instance.To(history.ServerOf(e.Fault.On)), r.traffic.HistoryIndexOf(e), err == nil
+	return instance.To(history.ServerOf(e.Fault.On)), r.traffic.View.IndexOf(e), err == nil
 }

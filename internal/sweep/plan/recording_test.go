@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -15,7 +15,7 @@ func TestNoFaultFiresWhileSlotsAreWaitedFor(t *testing.T) {
 	tape.exchange("relay.0/broker", 1, 1, "publish", 1, "", false)
 	tape.add(properties.Event{Kind: properties.KindLedger, Ledger: &properties.Ledger{Name: properties.LedgerSlots}})
 	tape.wire("relay.0/postgres", 2, properties.WireOneWay, 1, "status", 1, "", false)
-	all := traffic.Read(tape.events).Completed
+	all := history.ReadTraffic(tape.events).Completed
 	if len(all) != 1 || all[0].Label != "publish" {
 		t.Errorf("the exchanges are %+v", all)
 	}

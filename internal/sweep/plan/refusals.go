@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // A role sorts errors by their codes in one place, and cleans up after them in many. So each kind of request is refused
@@ -19,27 +19,26 @@ const maxRefusedKinds = 16
 
 // refusedRequest is a request, and the error with which a cell refuses it.
 type refusedRequest struct {
-	traffic.Exchange
+	*history.Exchange
 	with faults.Refusal
 }
 
 // refusalsOf returns the errors with which a server in production may refuse a correct request a single time. The
 // likeliest error comes first.
-func refusalsOf(t *traffic.Traffic, e traffic.Exchange, broker brokers.Kind) []faults.Refusal {
-	verb := e.Label.Verb()
+func refusalsOf(t *history.Traffic, e *history.Exchange, broker brokers.Kind) []faults.Refusal {
 	switch {
-	case !e.IsWork() || e.Shape == traffic.Push:
+	case !e.IsWork() || e.Push != nil:
 		return nil
 	case e.Link.Server == faults.Broker:
 		d, request := brokers.Of(broker), t.WireEventAt(e.ReceivedIndex)
 		return slices.DeleteFunc(d.DefaultRefusals, func(with faults.Refusal) bool {
-			return e.Label != label.Publish || !d.CanRefuse(with, request.Answers)
+			return e.Kind != label.KindPublish || !d.CanRefuse(with, request.Answers)
 		})
-	case e.Label == label.Commit:
+	case e.Kind == label.KindCommit:
 		return []faults.Refusal{faults.SerializationFailure, faults.DeadlockDetected}
-	case e.Writes, e.Committed && verb == label.Select: // a function may write
+	case e.Writes(), e.CommitsWork && e.Kind == label.KindSelect: // a function may write
 		return []faults.Refusal{faults.DeadlockDetected, faults.QueryCanceled, faults.SerializationFailure}
-	case verb == label.Select && e.Label != label.Select && !e.TakesNoLock():
+	case e.Kind == label.KindSelect && e.Label.HasObject() && !e.TakesNoLock():
 		return []faults.Refusal{faults.QueryCanceled}
 	}
 	return nil
@@ -72,7 +71,7 @@ type refusalChooser struct {
 }
 
 // refusalsOf returns the errors that a request of the target's own code can get.
-func (c refusalChooser) refusalsOf(e traffic.Exchange) []faults.Refusal {
+func (c refusalChooser) refusalsOf(e *history.Exchange) []faults.Refusal {
 	if e.Link.Is(faults.App) && c.options.HarnessWritesOrders {
 		return nil
 	}
@@ -101,7 +100,7 @@ func (c refusalChooser) forWholeSweep() (list []refusedRequest) {
 	return list
 }
 
-func (c refusalChooser) withEveryRefusal(e traffic.Exchange) (list []refusedRequest) {
+func (c refusalChooser) withEveryRefusal(e *history.Exchange) (list []refusedRequest) {
 	for _, with := range c.refusalsOf(e) {
 		list = append(list, refusedRequest{e, with})
 	}
@@ -110,21 +109,21 @@ func (c refusalChooser) withEveryRefusal(e traffic.Exchange) (list []refusedRequ
 
 // refusableRequestsOf returns one request of each kind that a role sends for an order and that a server may refuse. The
 // whole sweep adds the first of each write that only some orders cause, such as the insert of a new customer.
-func (c refusalChooser) refusableRequestsOf(role faults.Role) traffic.List {
+func (c refusalChooser) refusableRequestsOf(role faults.Role) history.Exchanges {
 	list := c.run.exchangesOfOneOrder()
 	for _, e := range c.run.exchanges {
-		isListed := slices.ContainsFunc(list, func(x traffic.Exchange) bool { return x.Series() == e.Series() })
-		if !c.options.Quick && !isListed && e.Writes && c.run.stepOf(e) >= 0 {
+		isListed := slices.ContainsFunc(list, func(x *history.Exchange) bool { return x.Series() == e.Series() })
+		if !c.options.Quick && !isListed && e.Writes() && c.run.stepOf(e) >= 0 {
 			list = append(list, e)
 		}
 	}
-	list = slices.DeleteFunc(list, func(e traffic.Exchange) bool { return e.Role() != role || len(c.refusalsOf(e)) == 0 })
+	list = slices.DeleteFunc(list, func(e *history.Exchange) bool { return e.Role() != role || len(c.refusalsOf(e)) == 0 })
 	return list[:min(len(list), maxRefusedKinds)]
 }
 
 // spreadRefusals gives each of a role's requests its likeliest error. Each error that the role has not met then goes
 // to the first request that can have it.
-func (c refusalChooser) spreadRefusals(requests traffic.List) (list []refusedRequest) {
+func (c refusalChooser) spreadRefusals(requests history.Exchanges) (list []refusedRequest) {
 	for _, e := range requests {
 		list = append(list, c.withEveryRefusal(e)[0])
 	}
@@ -143,20 +142,20 @@ func (c refusalChooser) spreadRefusals(requests traffic.List) (list []refusedReq
 func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
 	for _, role := range faults.Roles() {
 		requests := c.refusableRequestsOf(role)
-		publish := requests.First(traffic.Exchange.Publishes)
-		commit := requests.Last(func(e traffic.Exchange) bool { return e.Label == label.Commit })
-		write := requests.Last(func(e traffic.Exchange) bool { return c.refusalsOf(e)[0] == faults.DeadlockDetected })
+		publish := requests.First((*history.Exchange).PublishesOrWritesEffect)
+		commit := requests.Last(func(e *history.Exchange) bool { return e.Kind == label.KindCommit })
+		write := requests.Last(func(e *history.Exchange) bool { return c.refusalsOf(e)[0] == faults.DeadlockDetected })
 		switch {
 		case role == faults.Relay:
 			commit = nil
 		case role == faults.App && role == c.run.publisherRole: // its last commit may be that of the mark
-			commit = requests.First(func(e traffic.Exchange) bool { return e.Label == label.Commit })
+			commit = requests.First(func(e *history.Exchange) bool { return e.Kind == label.KindCommit })
 		case role == faults.App && commit != nil:
 			write = nil
 		}
-		for _, e := range []*traffic.Exchange{publish, write, commit} {
+		for _, e := range []*history.Exchange{publish, write, commit} {
 			if e != nil {
-				list = append(list, c.withEveryRefusal(*e)[0])
+				list = append(list, c.withEveryRefusal(e)[0])
 			}
 		}
 	}

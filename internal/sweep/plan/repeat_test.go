@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/pgwire"
 	"github.com/outboxtest/outboxtest/properties"
@@ -100,7 +100,7 @@ func TestAReadAgainInARoundOfWorkIsVisited(t *testing.T) {
 	h := cursorRelay(t)
 	published := false
 	var again []string
-	for _, x := range traffic.Read(h.events).Completed {
+	for _, x := range history.ReadTraffic(h.events).Completed {
 		switch {
 		case x.Label == "publish":
 			published = true

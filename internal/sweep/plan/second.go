@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // DefaultFirstFaultCells returns the cells that get a second fault by default. It selects a cut at a role's first
@@ -16,7 +16,7 @@ func DefaultFirstFaultCells(cells []Cell) []Cell {
 	hasRelay := slices.ContainsFunc(cells, func(c Cell) bool { return c.Fault.At.Link.Is(faults.Relay) })
 	return slices.DeleteFunc(OneCellPerFirstFaultKind(cells), func(c Cell) bool {
 		p, l := c.Fault.At, label.Of(c.Fault.At.Label)
-		publishes := l == label.Publish && p.Moment != faults.After
+		publishes := l.Kind() == label.KindPublish && p.Moment != faults.After
 		applies := p.Link.Is(faults.Consumer) && p.Link.Server == faults.Postgres && p.Moment == faults.Before && c.Rank == rankUnknownOutcome
 		cut := c.Fault.Do == faults.Cut && p.N == 1 && (publishes || applies)
 		kill := c.Fault.Do == faults.Kill && !l.IsConnectionSetup() && !l.IsIdle() && !(p.Link.Is(faults.App) && hasRelay)
@@ -29,7 +29,7 @@ func DefaultFirstFaultCells(cells []Cell) []Cell {
 func OneCellPerFirstFaultKind(cells []Cell) (list []Cell) {
 	type kind struct {
 		do      faults.Kind
-		series  traffic.Series
+		series  history.Series
 		moment  faults.Moment
 		restart faults.Restart
 	}
@@ -39,7 +39,7 @@ func OneCellPerFirstFaultKind(cells []Cell) (list []Cell) {
 		if f.At == nil || len(c.Scenario.Faults) > 1 || f.Keeps() || f.DurationText() != "" || f.Do.Traits().Slow {
 			continue // the fault leaves nothing to recover from, or it takes too long
 		}
-		k := kind{f.Do, traffic.SeriesOf(*f.At), f.At.Moment, f.Then.Restart}
+		k := kind{f.Do, history.SeriesOf(*f.At), f.At.Moment, f.Then.Restart}
 		if i, known := indexOfKind[k]; !known {
 			indexOfKind[k], list = len(list), append(list, c)
 		} else if isSimplerCell(c, list[i]) {
@@ -100,11 +100,11 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 			continue
 		}
 		at, writeBeforeRetry := run.faultPoint(e, e.ProcessedMoment()), i < retry && e.HasVisibleEffect()
-		if kind := run.exchangeKindAt(i); !seen[kind] || writeBeforeRetry {
+		if kind := run.distinctLabelAt(i); !seen[kind] || writeBeforeRetry {
 			seen[kind] = true
 			d.addCell(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, run.exchanges[i+1:]))
 		}
-		if first.Do == faults.Cut && on.Server == faults.Broker && e.Link.Server == faults.Postgres && writeBeforeRetry && e.Label != label.Rollback {
+		if first.Do == faults.Cut && on.Server == faults.Broker && e.Link.Server == faults.Postgres && writeBeforeRetry && e.Kind != label.KindRollback {
 			d.addCell(faults.Fault{At: at, Do: faults.Cut}, rankOfConnectionBreak(e, at.Moment))
 		}
 	}
@@ -123,7 +123,7 @@ func (d *cellBuilder) addRepeatedConnectionBreaks(first faults.Fault, on faults.
 		if e.SentIndex < firedAt || e.Link != on {
 			continue
 		}
-		if !reconnected && e.Label == label.Connect {
+		if !reconnected && e.Kind == label.KindConnect {
 			reconnected = true
 			d.addCell(faults.Fault{At: d.run.faultPoint(e, e.ProcessedMoment()), Do: first.Do}, rankOtherBreak)
 		}
@@ -142,12 +142,12 @@ func (r *parsedRun) indexOfRetry(p *faults.Point, firedAt int) int {
 		return -1
 	}
 	l, order := label.Of(p.Label), ""
-	for _, e := range traffic.Read(r.traffic.View.Events[:firedAt]).All {
+	for _, e := range history.ReadTraffic(r.traffic.View.Events[:firedAt]).All {
 		if p.Link.Matches(e.Link) && e.Label == l {
 			order = r.traffic.WireEventAt(e.ReceivedIndex).Order
 		}
 	}
-	return slices.IndexFunc(r.exchanges, func(e traffic.Exchange) bool {
+	return slices.IndexFunc(r.exchanges, func(e *history.Exchange) bool {
 		return e.SentIndex > firedAt && e.Link.Role == p.Link.Role && e.Label == l && (order == "" || r.traffic.WireEventAt(e.ReceivedIndex).Order == order)
 	})
 }

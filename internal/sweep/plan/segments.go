@@ -6,8 +6,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // assignSegments gives a segment to each cell that can run in a chain. Two cells get identical segments if they
@@ -44,7 +44,7 @@ func (d *cellBuilder) segmentOf(c Cell, relaysOnlyPoll bool) *scenario.Segment {
 	switch {
 	case step <= 0 && d.needsEmptyTables(at, c.Fault):
 		return nil
-	case e.Idle() && e.DoneIndex < run.steps[0].startIndex && len(c.Fault.Drop) == 0:
+	case e.IsIdle() && e.DoneIndex < run.steps[0].startIndex && len(c.Fault.Drop) == 0:
 		return &segment // a poll before the first order happens again whenever the relay is idle
 	case step < 0:
 		return nil
@@ -96,10 +96,10 @@ func (d *cellBuilder) needsEmptyTables(i int, f faults.Fault) bool {
 	}
 	if f.Do.Traits().NeedsRefusal { // a request that no later order repeats would not come in a chain
 		placed, _ := d.run.Scenario.Orders()
-		return len(placed) > 1 && d.run.exchanges[i+1:].First(func(x traffic.Exchange) bool { return x.Series() == d.run.exchanges[i].Series() }) == nil
+		return len(placed) > 1 && d.run.exchanges[i+1:].First(func(x *history.Exchange) bool { return x.Series() == d.run.exchanges[i].Series() }) == nil
 	}
 	if e := d.run.exchanges[i]; d.run.Name == RunBatch || d.run.Name == RunReplicas {
-		if e.Label != label.Publish || f.At.N > 1 || f.Do != faults.Kill && f.At.Moment != e.Moments()[0] {
+		if e.Kind != label.KindPublish || f.At.N > 1 || f.Do != faults.Kill && f.At.Moment != e.Moments()[0] {
 			return false
 		}
 	}
@@ -112,37 +112,37 @@ func (d *cellBuilder) needsEmptyTables(i int, f faults.Fault) bool {
 // transaction's next statement.
 func (d *cellBuilder) otherCellLeavesSameState(i int, f faults.Fault) bool {
 	e := d.run.exchanges[i]
-	for j := 0; j < i && e.Idle(); j++ {
-		if x := d.run.exchanges[j]; x.Idle() && x.Role() == e.Role() && x.Link.Server == e.Link.Server && d.wantsFaultAfterProcessing(x, f.Do) && !d.isCoveredByNextExchange(j, f.Do) {
+	for j := 0; j < i && e.IsIdle(); j++ {
+		if x := d.run.exchanges[j]; x.IsIdle() && x.Role() == e.Role() && x.Link.Server == e.Link.Server && d.wantsFaultAfterProcessing(x, f.Do) && !d.isCoveredByNextExchange(j, f.Do) {
 			return true
 		}
 	}
 	if f.Do == faults.Kill {
 		return f.Then.Restart != ""
 	}
-	return f.At.Moment == faults.After && e.Shape == traffic.TwoWay && d.wantsFaultAfterProcessing(e, f.Do) || d.isCoveredByNextExchange(i, f.Do)
+	return f.At.Moment == faults.After && e.IsTwoWay() && d.wantsFaultAfterProcessing(e, f.Do) || d.isCoveredByNextExchange(i, f.Do)
 }
 
 // stepOf returns the index of the workload step during which the exchange began and ended, or -1.
-func (r *parsedRun) stepOf(e traffic.Exchange) int {
+func (r *parsedRun) stepOf(e *history.Exchange) int {
 	return slices.IndexFunc(r.steps, func(s stepSpan) bool { return e.SentIndex >= s.startIndex && e.DoneIndex < s.endIndex })
 }
 
 // recursInChain reports whether the exchange happens again when a running target repeats the same workload step.
 // A segment of the batch run can restart the relays, but only their first start creates a replication slot.
-func (r *parsedRun) recursInChain(e traffic.Exchange) bool {
+func (r *parsedRun) recursInChain(e *history.Exchange) bool {
 	restarts := r.Scenario.Pace == scenario.Batch && e.Link.Is(faults.Relay) && !r.usesReplicationStream
 	return restarts || !isSessionSetup(e)
 }
 
 // isSessionSetup reports whether the exchange prepares a connection, and is not repeated for each transaction.
-func isSessionSetup(e traffic.Exchange) bool {
-	return e.Label != label.Begin && e.Label.IsConnectionSetup()
+func isSessionSetup(e *history.Exchange) bool {
+	return e.Kind != label.KindBegin && e.Label.IsConnectionSetup()
 }
 
 // paceInChain returns the pace of the segment for a fault at the exchange. Orders can pile up without a restart of
 // the relays, unless the fault hits an exchange that the relays' start may have caused or renumbered.
-func (r *parsedRun) paceInChain(e traffic.Exchange, relaysOnlyPoll bool) scenario.Pace {
+func (r *parsedRun) paceInChain(e *history.Exchange, relaysOnlyPoll bool) scenario.Pace {
 	needsRestart := e.Link.Is(faults.Relay) && (!relaysOnlyPoll || isSessionSetup(e))
 	if r.Scenario.Pace == scenario.Batch && r.publisherRole == faults.Relay && !needsRestart {
 		return scenario.Held
@@ -163,14 +163,14 @@ func (r *parsedRun) relaysOnlyPoll() bool {
 		s := statement{e.Label.WithoutIdle(), r.traffic.WireEventAt(e.DoneIndex).SQL}
 		switch {
 		case !e.Link.Is(faults.Relay):
-		case s.label == label.Listen:
+		case e.Kind == label.KindListen:
 			return false
-		case e.Label == label.Publish:
+		case e.Kind == label.KindPublish:
 			hasPublished = true
 		case e.Label.IsConnectionSetup() || e.Label.EndsTransaction():
 		case !hasPublished:
 			isOnlyAtStart[s] = true
-		case e.Idle():
+		case e.IsIdle():
 			delete(isOnlyAtStart, s)
 		}
 	}
@@ -207,7 +207,7 @@ func (r *parsedRun) countFromStep(list []faults.Fault, step int, allows func(fau
 // countEarlierOccurrences returns how many exchanges with the point's link and label finished before a history index.
 // The count is not certain if such an exchange was in progress at that index.
 func (r *parsedRun) countEarlierOccurrences(p faults.Point, index int) (n int, certain bool) {
-	series := traffic.SeriesOf(p)
+	series := history.SeriesOf(p)
 	for _, x := range r.exchanges {
 		switch {
 		case x.Series() != series || !p.Link.Matches(x.Link):

@@ -9,7 +9,6 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // ScenarioSpace generates random scenarios. It knows the exchanges of the recorded runs, and how long those runs took.
@@ -51,7 +50,7 @@ func NewSpace(shape TargetShape, recordings []Recording, maxRelays int, kinds []
 	s := ScenarioSpace{targetShape: shape, maxRelays: max(1, maxRelays), faultKinds: kinds, unrankedFaultPlaces: newUniformSpace(recordings)}
 	indexOfKind := map[string]int{}
 	for _, rec := range recordings {
-		t := traffic.Read(rec.History)
+		t := history.ReadTraffic(rec.History)
 		placed, _ := rec.Run.Scenario.Orders()
 		orders := max(1, len(placed))
 		for _, e := range rec.History {
@@ -60,17 +59,17 @@ func NewSpace(shape TargetShape, recordings []Recording, maxRelays int, kinds []
 			}
 		}
 		for _, e := range t.Completed {
-			occurrence := e.Occurrence
+			link, occurrence := e.Link, e.N
 			if e.Link.Is(faults.Relay) { // with several relays, a fault hits the first relay that makes the exchange
-				e.Link.Index, occurrence = 0, e.OccurrenceInRole
+				link.Index, occurrence = 0, e.NInRole
 			}
-			if e.Link.Index > 0 || e.IsRepeatedPoll() { // not every scenario has a second app
+			if link.Index > 0 || e.IsRepeatedPoll() { // not every scenario has a second app
 				continue
 			}
-			key := fmt.Sprint(e.Link, e.Label, e.Moments())
+			key := fmt.Sprint(link, e.Label, e.Moments())
 			if _, known := indexOfKind[key]; !known {
 				indexOfKind[key] = len(s.exchanges)
-				s.exchanges = append(s.exchanges, exchangeKind{link: e.Link, label: e.Label, moments: e.Moments(), refusals: refusalsOf(t, e, shape.Broker)})
+				s.exchanges = append(s.exchanges, exchangeKind{link: link, label: e.Label, moments: e.Moments(), refusals: refusalsOf(t, e, shape.Broker)})
 			}
 			kind := &s.exchanges[indexOfKind[key]]
 			kind.occurrencesPerOrder = max(kind.occurrencesPerOrder, (occurrence+orders-1)/orders)

@@ -7,7 +7,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -33,7 +32,7 @@ func ProposeHolds(h []history.Event, s scenario.Scenario) []scenario.Scenario {
 	if len(s.Segments) > 0 {
 		return nil
 	}
-	t := traffic.Read(h)
+	t := history.ReadTraffic(h)
 	work := nonIdleDataExchanges(t)
 	focus := historyIndexesOfViolation(h, work)
 	pinned := pinnedScenarios(t, s)
@@ -81,16 +80,16 @@ func hasConflictingHoldFaults(list []faults.Fault) bool {
 
 // nonIdleDataExchanges lists the exchanges that change or find data, in the order in which they were sent. The list
 // includes exchanges whose reply never reached the client.
-func nonIdleDataExchanges(t *traffic.Traffic) traffic.List {
-	withheld := slices.DeleteFunc(slices.Clone(t.All), func(e traffic.Exchange) bool { return e.LastMomentReached != faults.Unanswered })
-	list := slices.DeleteFunc(slices.Concat(t.Completed, withheld), func(e traffic.Exchange) bool { return !e.IsWork() })
-	slices.SortFunc(list, traffic.CompareBySendTime)
+func nonIdleDataExchanges(t *history.Traffic) history.Exchanges {
+	withheld := slices.DeleteFunc(slices.Clone(t.All), func(e *history.Exchange) bool { return e.LastMomentReached != faults.Unanswered })
+	list := slices.DeleteFunc(slices.Concat(t.Completed, withheld), func(e *history.Exchange) bool { return !e.IsWork() })
+	slices.SortFunc(list, history.CompareBySendTime)
 	return list
 }
 
 // historyIndexesOfViolation returns the indexes of the history events that place, publish or deliver an order that appears
 // in a violation. If there are no such events, it returns the index of the last exchange.
-func historyIndexesOfViolation(h []history.Event, work traffic.List) (indexes []int) {
+func historyIndexesOfViolation(h []history.Event, work history.Exchanges) (indexes []int) {
 	violated := map[string]bool{}
 	for _, r := range properties.Judge(h).Results {
 		for _, v := range r.Violations {
@@ -111,11 +110,11 @@ func historyIndexesOfViolation(h []history.Event, work traffic.List) (indexes []
 
 // nearestExchanges returns the n exchanges that are nearest to the history indexes in the argument focus. The
 // exchanges are sorted by the time at which they were sent.
-func nearestExchanges(all traffic.List, focus []int, n int) traffic.List {
-	list := slices.SortedStableFunc(slices.Values(all), func(a, b traffic.Exchange) int {
+func nearestExchanges(all history.Exchanges, focus []int, n int) history.Exchanges {
+	list := slices.SortedStableFunc(slices.Values(all), func(a, b *history.Exchange) int {
 		return cmp.Compare(distanceToNearest(focus, a.SentIndex), distanceToNearest(focus, b.SentIndex))
 	})
-	return slices.SortedFunc(slices.Values(list[:min(n, len(list))]), traffic.CompareBySendTime)
+	return slices.SortedFunc(slices.Values(list[:min(n, len(list))]), history.CompareBySendTime)
 }
 
 // distanceToNearest returns the distance from index to the nearest element of focus, or -1 if focus is empty.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -130,7 +130,7 @@ func TestHoldsBeginNearTheViolation(t *testing.T) {
 	h, _ := race()
 	// The order that is lost is asked for here; what follows is about others.
 	h.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: "o2"}})
-	all := nonIdleDataExchanges(traffic.Read(h.events))
+	all := nonIdleDataExchanges(history.ReadTraffic(h.events))
 	places := []int{len(h.events) - 1}
 	before := findOrderings(all, places)
 	if got := before[0].later.Label; got != "update outbox" {
@@ -166,7 +166,7 @@ func TestNothingToHold(t *testing.T) {
 
 func TestOfALongHistoryTheNearestCounts(t *testing.T) {
 	h, _ := race()
-	all := nonIdleDataExchanges(traffic.Read(h.events))
+	all := nonIdleDataExchanges(history.ReadTraffic(h.events))
 	got := nearestExchanges(all, []int{all[2].SentIndex}, 3)
 	if len(got) != 3 || got[0].SentIndex != all[1].SentIndex || got[2].SentIndex != all[3].SentIndex {
 		t.Errorf("around place %d are %v", all[2].SentIndex, got)

@@ -3,17 +3,16 @@ package shrink
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // ordering records that one instance finished an exchange before another instance sent a request. A hold can force
 // the same order in another trial.
 type ordering struct {
-	earlier, later      traffic.Exchange
+	earlier, later      *history.Exchange
 	distanceToViolation int // the number of history events between this ordering and the violation
 	// withReplicasSwapped is the same ordering with the two instances swapped, if the history shows that too.
 	withReplicasSwapped *ordering
@@ -42,7 +41,7 @@ func forceOrderings(s scenario.Scenario, all []ordering) []scenario.Scenario {
 // findOrderings lists the orderings between the exchanges of different instances. The orderings that are most
 // likely to be races come first. Each request is paired with the latest exchange of every other instance, and with
 // that instance's latest exchange on the same table.
-func findOrderings(all traffic.List, focus []int) (list []ordering) {
+func findOrderings(all history.Exchanges, focus []int) (list []ordering) {
 	for i, then := range all {
 		if !then.CanBeHeld() || then.LastMomentReached != faults.After {
 			continue
@@ -73,8 +72,7 @@ func (o ordering) isSameServer() bool { return o.earlier.Link.Server == o.later.
 // isSameTable reports whether the two exchanges go to the same server and their labels end in the same word. The
 // last word of a label is the table's name, or the verb if there is no table.
 func (o ordering) isSameTable() bool {
-	a, b := string(o.earlier.Label), string(o.later.Label)
-	return o.isSameServer() && a[strings.LastIndexByte(a, ' ')+1:] == b[strings.LastIndexByte(b, ' ')+1:]
+	return o.isSameServer() && o.earlier.Label.LastWord() == o.later.Label.LastWord()
 }
 
 // eventsBetween returns the number of history events from the first exchange to the second.
@@ -82,24 +80,24 @@ func (o ordering) eventsBetween() int { return o.later.SentIndex - o.earlier.Don
 
 // findWithReplicasSwapped returns the same ordering with the two replicas swapped, or nil if the history does not show that
 // ordering.
-func (o ordering) findWithReplicasSwapped(all traffic.List) *ordering {
+func (o ordering) findWithReplicasSwapped(all history.Exchanges) *ordering {
 	if !o.isSameRole() {
 		return nil
 	}
-	then := all.First(func(e traffic.Exchange) bool {
+	then := all.First(func(e *history.Exchange) bool {
 		return e.Link.Instance == o.earlier.Link.Instance && e.SentIndex > o.earlier.SentIndex && e.Series() == o.later.Series()
 	})
-	first := all.Last(func(e traffic.Exchange) bool {
+	first := all.Last(func(e *history.Exchange) bool {
 		return e.Link.Instance == o.later.Link.Instance && e.SentIndex < o.later.SentIndex && e.Series() == o.earlier.Series()
 	})
 	if first == nil || then == nil || then.LabelDependsOnReply || then.LastMomentReached != faults.After || first.DoneIndex >= then.SentIndex {
 		return nil
 	}
-	return &ordering{earlier: *first, later: *then}
+	return &ordering{earlier: first, later: then}
 }
 
 // holdFault returns the hold that forces the ordering. If anyReplica is true, the hold matches the first replica
 // that reaches the exchange. Otherwise the hold names the same instances as the history.
 func (o ordering) holdFault(anyReplica bool) faults.Fault {
-	return traffic.Hold(o.later.Point(faults.Before, anyReplica), o.earlier.Point(o.earlier.LastMomentReached, anyReplica))
+	return history.HoldUntil(o.later.Point(faults.Before, anyReplica), o.earlier.Point(o.earlier.LastMomentReached, anyReplica))
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // maxHoldsPerPin is the maximum number of hold faults in one [pin].
@@ -39,7 +39,7 @@ const (
 // pinnedScenarios proposes scenarios that add a [pin] to the faults, to repeat the timing of a failing trial. The
 // pins that control the fewest connections come first. For each [pinScope], the first proposal adds a pin to every
 // fault, and each later proposal adds a pin to one fault.
-func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
+func pinnedScenarios(t *history.Traffic, s scenario.Scenario) (list []scenario.Scenario) {
 	for _, base := range withoutFixedTimeFaults(t, s) {
 		for _, within := range []pinScope{scopeSameServer, scopeSameInstance, scopeAllInstances} {
 			for _, inFlightArrived := range []bool{false, true} {
@@ -49,7 +49,7 @@ func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.S
 					if own == nil {
 						continue
 					}
-					if p := (firedFault{t.All, f, *own, index}).buildTimingPin(within, inFlightArrived); len(p.holds)+len(p.droppedRequests) > 0 {
+					if p := (firedFault{t.All, f, own, index}).buildTimingPin(within, inFlightArrived); len(p.holds)+len(p.droppedRequests) > 0 {
 						p.faultIndex = i
 						pins = append(pins, p)
 					}
@@ -67,7 +67,7 @@ func pinnedScenarios(t *traffic.Traffic, s scenario.Scenario) (list []scenario.S
 // withoutFixedTimeFaults gets rid of the faults that fire at a fixed time, because they hit a different exchange in
 // each trial. It returns one scenario without those faults, and one scenario with each such fault moved to its
 // nearest point.
-func withoutFixedTimeFaults(t *traffic.Traffic, s scenario.Scenario) []scenario.Scenario {
+func withoutFixedTimeFaults(t *history.Traffic, s scenario.Scenario) []scenario.Scenario {
 	if !slices.ContainsFunc(s.Faults, FiresAtFixedTime) {
 		return []scenario.Scenario{s}
 	}
@@ -95,11 +95,11 @@ func withTimingPins(s scenario.Scenario, pins []pin) scenario.Scenario {
 // exchangeWhereFaultFired returns the exchange at which a fault fired, and the index of that moment in the history. The
 // exchange is nil if the fault did not fire. A fault that is not in the trial's scenario is the replacement for a
 // fixed-time fault. For such a fault, the result is the moment when the trial reached the fault's point.
-func exchangeWhereFaultFired(t *traffic.Traffic, ofTrial scenario.Scenario, f faults.Fault) (own *traffic.Exchange, index int) {
+func exchangeWhereFaultFired(t *history.Traffic, ofTrial scenario.Scenario, f faults.Fault) (own *history.Exchange, index int) {
 	if FiresAtFixedTime(f) || f.Do.Traits().OnlyReorders {
 		return nil, 0
 	}
-	own = t.All.First(func(e traffic.Exchange) bool {
+	own = t.All.First(func(e *history.Exchange) bool {
 		p := e.Point(f.At.Moment, f.At.Link.Index == faults.Any)
 		return f.At.Link.Matches(e.Link) && p.Label == f.At.Label && p.N == max(1, f.At.N)
 	})
@@ -116,10 +116,10 @@ func exchangeWhereFaultFired(t *traffic.Traffic, ofTrial scenario.Scenario, f fa
 
 // firedFault is a fault at the moment when it fired, together with all exchanges of its trial.
 type firedFault struct {
-	allExchanges    traffic.List
+	allExchanges    history.Exchanges
 	fault           faults.Fault
-	faultedExchange traffic.Exchange // the exchange at which the fault fired
-	historyIndex    int              // the index of the history event at which the fault fired
+	faultedExchange *history.Exchange // the exchange at which the fault fired
+	historyIndex    int               // the index of the history event at which the fault fired
 }
 
 // buildTimingPin returns the [pin] for the fault. If inFlightArrived is true, it assumes that the server received the
@@ -127,7 +127,7 @@ type firedFault struct {
 func (f firedFault) buildTimingPin(within pinScope, inFlightArrived bool) (p pin) {
 	// To delay the fault, hold the request at which the fault fires, or the previous request on the same
 	// connection.
-	delayed := f.allExchanges.Last(func(e traffic.Exchange) bool {
+	delayed := f.allExchanges.Last(func(e *history.Exchange) bool {
 		return e.Conn == f.faultedExchange.Conn && e.CanBeHeld() && (e.ReceivedIndex < f.faultedExchange.ReceivedIndex || e.ReceivedIndex == f.faultedExchange.ReceivedIndex && f.fault.At.Moment != faults.Before)
 	})
 	anyReplica := f.fault.At.Link.Index == faults.Any
@@ -136,18 +136,19 @@ func (f firedFault) buildTimingPin(within pinScope, inFlightArrived bool) (p pin
 		shared := anyReplica && last.Role() == f.faultedExchange.Role()
 		passed, next := last.DoneIndex < f.historyIndex, f.nextRequestAfter(last)
 		if ownInstance && next != nil && inFlightArrived && next.ReceivedIndex < f.historyIndex {
-			last, passed, next = *next, true, f.predictNextRequest(*next)
-			last.LastMomentReached = faults.Unanswered
+			arrived := *next
+			arrived.LastMomentReached = faults.Unanswered
+			last, passed, next = &arrived, true, f.predictNextRequest(next)
 		}
 		if passed && delayed != nil && !last.Label.IsConnectionSetup() && len(p.holds) < maxHoldsPerPin {
-			p.holds = append(p.holds, traffic.Hold(delayed.Point(faults.Before, anyReplica), last.Point(last.LastMomentReached, shared)))
+			p.holds = append(p.holds, history.HoldUntil(delayed.Point(faults.Before, anyReplica), last.Point(last.LastMomentReached, shared)))
 		}
 		switch {
 		case next == nil || !next.CanBeHeld():
 		case ownInstance && f.fault.Do.Traits().BreaksConnections:
 			p.droppedRequests = append(p.droppedRequests, *next.Point(faults.Before, shared))
 		case !ownInstance && len(p.holds) < maxHoldsPerPin:
-			p.holds = append(p.holds, traffic.Hold(next.Point(faults.Before, shared), f.fault.At))
+			p.holds = append(p.holds, history.HoldUntil(next.Point(faults.Before, shared), f.fault.At))
 		}
 	}
 	return p
@@ -156,17 +157,17 @@ func (f firedFault) buildTimingPin(within pinScope, inFlightArrived bool) (p pin
 // lastExchangesOnOtherConns returns the last finished exchange of each other connection in the scope, ignoring idle polls.
 // For an instance that the fault did not hit, it returns one exchange in total, and not one per connection. The
 // exchanges of the faulted instance come first, and newer exchanges come before older ones.
-func (f firedFault) lastExchangesOnOtherConns(within pinScope) traffic.List {
+func (f firedFault) lastExchangesOnOtherConns(within pinScope) history.Exchanges {
 	type party struct {
 		instance faults.Instance
 		conn     int
 	}
-	isOwn := func(e traffic.Exchange) bool { return e.Link.Instance == f.faultedExchange.Link.Instance }
-	last := map[party]traffic.Exchange{}
+	isOwn := func(e *history.Exchange) bool { return e.Link.Instance == f.faultedExchange.Link.Instance }
+	last := map[party]*history.Exchange{}
 	for _, e := range f.allExchanges {
 		inScope := within == scopeAllInstances || isOwn(e) && (within == scopeSameInstance || e.Link.Server == f.faultedExchange.Link.Server)
 		finished := e.ReceivedIndex < f.historyIndex && e.DoneIndex >= 0 && e.DoneIndex <= f.historyIndex
-		if !inScope || !finished || e.Conn == f.faultedExchange.Conn || e.LabelDependsOnReply && e.Idle() {
+		if !inScope || !finished || e.Conn == f.faultedExchange.Conn || e.LabelDependsOnReply && e.IsIdle() {
 			continue
 		}
 		key := party{instance: e.Link.Instance}
@@ -177,15 +178,15 @@ func (f firedFault) lastExchangesOnOtherConns(within pinScope) traffic.List {
 			last[key] = e
 		}
 	}
-	return slices.SortedFunc(maps.Values(last), func(a, b traffic.Exchange) int {
+	return slices.SortedFunc(maps.Values(last), func(a, b *history.Exchange) int {
 		return cmp.Or(compareTrueFirst(isOwn(a), isOwn(b)), b.DoneIndex-a.DoneIndex)
 	})
 }
 
 // nextRequestAfter returns the first request that follows the given exchange on its connection and was unfinished
 // when the fault fired. If the history has no such request, nextRequestAfter predicts one.
-func (f firedFault) nextRequestAfter(last traffic.Exchange) *traffic.Exchange {
-	if next := f.allExchanges.First(func(e traffic.Exchange) bool {
+func (f firedFault) nextRequestAfter(last *history.Exchange) *history.Exchange {
+	if next := f.allExchanges.First(func(e *history.Exchange) bool {
 		return isLaterRequest(e, last) && (e.DoneIndex < 0 || e.DoneIndex > f.historyIndex)
 	}); next != nil {
 		return next
@@ -194,30 +195,33 @@ func (f firedFault) nextRequestAfter(last traffic.Exchange) *traffic.Exchange {
 }
 
 // isLaterRequest reports whether e is a request that came after another exchange on the same connection.
-func isLaterRequest(e, other traffic.Exchange) bool {
-	return e.Conn == other.Conn && e.ReceivedIndex > other.ReceivedIndex && e.Shape != traffic.Push
+func isLaterRequest(e, other *history.Exchange) bool {
+	return e.Conn == other.Conn && e.ReceivedIndex > other.ReceivedIndex && e.Push == nil
 }
 
 // predictNextRequest guesses which request would have followed an exchange if the fault had not broken the
 // connection. It copies the request that another connection sent after the same kind of exchange, and gives the
 // copy the next free occurrence number. It returns nil if there is no such request.
-func (f firedFault) predictNextRequest(last traffic.Exchange) *traffic.Exchange {
+func (f firedFault) predictNextRequest(last *history.Exchange) *history.Exchange {
 	for _, similar := range f.allExchanges {
 		if similar.Conn == last.Conn || similar.Series() != last.Series() {
 			continue
 		}
-		next := f.allExchanges.First(func(e traffic.Exchange) bool { return isLaterRequest(e, similar) })
+		next := f.allExchanges.First(func(e *history.Exchange) bool { return isLaterRequest(e, similar) })
 		if next == nil || !next.CanBeHeld() {
 			continue
 		}
-		predicted := traffic.Exchange{Link: last.Link, Label: next.Label, Occurrence: 1, OccurrenceInRole: 1, Conn: last.Conn, ReceivedIndex: f.historyIndex, DoneIndex: -1}
+		predicted := history.Exchange{
+			LinkName: last.LinkName, Link: last.Link, Conn: last.Conn, Label: next.Label, Kind: next.Kind, N: 1,
+			ReceivedIndex: f.historyIndex, DoneIndex: -1, FaultSite: history.FaultSite{NInRole: 1},
+		}
 		for _, e := range f.allExchanges {
 			if e.ReceivedIndex > f.historyIndex || e.Series() != predicted.Series() {
 				continue
 			}
-			predicted.OccurrenceInRole = max(predicted.OccurrenceInRole, e.OccurrenceInRole+1)
+			predicted.NInRole = max(predicted.NInRole, e.NInRole+1)
 			if e.Link == last.Link {
-				predicted.Occurrence = max(predicted.Occurrence, e.Occurrence+1)
+				predicted.N = max(predicted.N, e.N+1)
 			}
 		}
 		return &predicted

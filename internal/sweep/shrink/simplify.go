@@ -6,7 +6,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
 )
 
 // simplification is a function that proposes scenarios that are simpler than s in one way. It never undoes an
@@ -98,7 +97,7 @@ func areHoldsWithSwappedInstances(a, b faults.Fault) bool {
 		return false
 	}
 	same := func(p, q faults.Point) bool {
-		return traffic.SeriesOf(p) == traffic.SeriesOf(q) && p.Moment == q.Moment
+		return history.SeriesOf(p) == history.SeriesOf(q) && p.Moment == q.Moment
 	}
 	return a.At.Link.Instance != b.At.Link.Instance && a.At.Link.Instance == b.Until.Link.Instance &&
 		b.At.Link.Instance == a.Until.Link.Instance && same(*a.At, *b.At) && same(*a.Until, *b.Until)

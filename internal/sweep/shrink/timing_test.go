@@ -6,7 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
-	"github.com/outboxtest/outboxtest/internal/sweep/plan/traffic"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -43,7 +43,7 @@ func TestASlotIsMadeBehindTheCommitThatItMissed(t *testing.T) {
 				h.exchange("relay.0/postgres", 3, 3, makes, 2, "", true)
 			}
 			var got []string
-			for _, proposal := range proposeLateRelayStarts(traffic.Read(h.events), s) {
+			for _, proposal := range proposeLateRelayStarts(history.ReadTraffic(h.events), s) {
 				got = append(got, holds(s, proposal))
 				if err := proposal.Validate(); err != nil {
 					t.Error(err)
@@ -69,7 +69,7 @@ func TestTheFirstPollFindsSomething(t *testing.T) {
 		s := scenario.Scenario{Workload: []scenario.Step{place(1)}}
 		s.Faults = []faults.Fault{{At: point(t, `relay.0/postgres "select outbox idle" #1 unanswered`), Do: faults.Kill}}
 		got := ""
-		for _, proposal := range proposeLateRelayStarts(traffic.Read(h.events), s) {
+		for _, proposal := range proposeLateRelayStarts(history.ReadTraffic(h.events), s) {
 			got = holds(s, proposal)
 		}
 		if got != want {

@@ -28,7 +28,7 @@ type listeners struct {
 }
 
 func (l *listeners) observe(o wire.Observation) {
-	if o.Kind != wire.Request || !slices.ContainsFunc(label.Of(o.Label).Statements(), func(s label.Label) bool { return s.Verb() == label.Listen }) {
+	if o.Kind != wire.Request || !slices.ContainsFunc(label.Of(o.Label).Statements(), func(s label.Label) bool { return s.Kind() == label.KindListen }) {
 		return
 	}
 	l.mu.Lock()

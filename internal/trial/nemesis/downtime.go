@@ -160,7 +160,7 @@ type cleanup struct {
 
 // cleanupOf returns the statement that an event answers, if that is a DELETE.
 func cleanupOf(e properties.Event) (c cleanup, isDelete bool) {
-	if w := e.Wire; w != nil && w.What == history.WireReply && history.ServerOf(w.Link) == faults.Postgres && label.Of(w.Label).Verb() == label.Delete {
+	if w := e.Wire; w != nil && w.What == history.WireReply && history.ServerOf(w.Link) == faults.Postgres && label.KindOf(w.Label) == label.KindDelete {
 		return cleanup{w.Link, w.SQL}, true
 	}
 	return cleanup{}, false

@@ -306,7 +306,7 @@ func (r *Recorder) OrdersIn(text string) []string {
 
 // IsPublish reports whether the observation is a publish on its way to the broker, and not the reply to one.
 func IsPublish(o wire.Observation) bool {
-	return label.Of(o.Label).IsPublish() && (o.Kind == properties.WireRequest || o.Kind == properties.WireOneWay)
+	return label.KindOf(o.Label).IsPublish() && (o.Kind == properties.WireRequest || o.Kind == properties.WireOneWay)
 }
 
 // getOrCreateInnerMap returns the map that is stored under the key, and creates it first if there is none.

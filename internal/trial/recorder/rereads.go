@@ -29,7 +29,7 @@ func (r rereadTracker) isWorkReadAgain(o wire.Observation) (again bool) {
 		conns[o.ConnID] = s
 	}
 	// The PostgreSQL protocol decoder already handles changes on the same connection.
-	if label.Of(o.Label).IsPublish() || o.Event.ChangedRows && !o.Event.Idle {
+	if label.KindOf(o.Label).IsPublish() || o.Event.ChangedRows && !o.Event.Idle {
 		for conn, s := range conns {
 			if conn != o.ConnID {
 				conns[conn] = connExchangeNumbers{s.lastAnsweredExchange, s.lastAnsweredExchange}

@@ -101,7 +101,7 @@ func commitStyleOfCall(call []properties.Event, tx *history.Transaction, orderTa
 	}
 	for _, plainCommit := range []bool{true, false} {
 		for _, e := range call {
-			if w := e.Wire; commit == nil && w != nil && w.Link == link && w.Ended == history.EndedCommit && history.IsCommitOnlyLabel(w.Label) == plainCommit {
+			if w := e.Wire; commit == nil && w != nil && w.Link == link && w.Ended == history.EndedCommit && label.Of(w.Label).IsCommitOnly() == plainCommit {
 				commit = w
 			}
 		}

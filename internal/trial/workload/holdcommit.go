@@ -64,7 +64,7 @@ func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, 
 			return nil, err
 		}
 	}
-	if history.IsCommitOnlyLabel(style.commitLabel) && !inServer {
+	if label.Of(style.commitLabel).IsCommitOnly() && !inServer {
 		h.ordersHeldAtProxy = append(h.ordersHeldAtProxy, order)
 		return h.Board.HoldNextRequest(app.To(faults.Postgres), style.commitLabel, style.requestCountBeforeCommit), nil
 	}

@@ -56,7 +56,7 @@ func faultNotInjectedReasons(f *facts.Facts) (list reasons) {
 func errorInPlaceOfRefusal(f *facts.Facts, refusal history.FaultRecord) (own string) {
 	for _, x := range f.Traffic.Exchanges {
 		switch {
-		case x.Link != refusal.On || x.First.Wire.RefusedWith == "" || !x.Refused() || x.Answer.Seq < refusal.Fired.Seq:
+		case x.LinkName != refusal.On || x.First.Wire.RefusedWith == "" || !x.Refused() || x.Answer.Seq < refusal.Fired.Seq:
 		case x.Answer.Wire.RefusedWith != "":
 			return ""
 		case own == "":
@@ -170,11 +170,11 @@ func idleHandlerReasons(f *facts.Facts) (list reasons) {
 // whyLogIsEmpty says why the log of a fault-free run has no event. It suspects the manifest only if the broker may
 // have taken a message.
 func whyLogIsEmpty(f *facts.Facts) string {
-	publishes := f.Traffic.Where((*facts.Exchange).IsPublish)
+	publishes := f.Traffic.Where((*history.Exchange).IsPublish)
 	switch {
 	case len(publishes) == 0:
 		return "no publish was seen on any link"
-	case !slices.ContainsFunc(publishes, func(x *facts.Exchange) bool { return !x.Refused() }):
+	case !slices.ContainsFunc(publishes, func(x *history.Exchange) bool { return !x.Refused() }):
 		return "the broker refused every publish, the first with the error " + publishes[0].Answer.Wire.Error
 	}
 	return "no event reached the destination that the manifest names"
@@ -250,8 +250,8 @@ func unobservedLinkReasons(f *facts.Facts) (list reasons) {
 // written.
 func bypassedProxyReasons(f *facts.Facts) (list reasons) {
 	orders := len(f.Orders.Committed)
-	appCommits := len(f.Traffic.Where(func(x *facts.Exchange) bool { // a request without an answer may have committed
-		return x.IsBetween(faults.App, faults.Postgres) && (x.Committed() || x.Answer == nil)
+	appCommits := len(f.Traffic.Where(func(x *history.Exchange) bool { // a request without an answer may have committed
+		return x.IsBetween(faults.App, faults.Postgres) && (x.WasSeenToCommit() || x.Answer == nil)
 	}))
 	// If the app has more commits than orders, it may have written the effects for the consumer.
 	hasEffects := len(f.History.FinalReading(history.LedgerApplied).Applied) > 0

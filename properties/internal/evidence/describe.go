@@ -3,13 +3,11 @@ package evidence
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
 
@@ -22,7 +20,7 @@ func FormatTime(at time.Duration) string {
 func FormatLSN(position uint64) string { return fmt.Sprintf("%X/%X", position>>32, uint32(position)) }
 
 // DescribeExchange returns one line with everything that the proxy saw of an exchange.
-func DescribeExchange(x *facts.Exchange) string {
+func DescribeExchange(x *history.Exchange) string {
 	name := x.Name()
 	if orders := x.Orders(); len(orders) > 0 {
 		name += " of " + strings.Join(orders, ", ")
@@ -54,7 +52,7 @@ func DescribeExchange(x *facts.Exchange) string {
 }
 
 // wireEventDetails lists the details of one wire event, such as its error or the number of rows written.
-func wireEventDetails(x *facts.Exchange, w *history.Wire) (list []string) {
+func wireEventDetails(x *history.Exchange, w *history.Wire) (list []string) {
 	switch {
 	case w.Position == 0:
 	case x.Server() == faults.Postgres:
@@ -72,11 +70,10 @@ func wireEventDetails(x *facts.Exchange, w *history.Wire) (list []string) {
 		list = append(list, "the transaction ended: "+w.Ended)
 	}
 	succeeded := (w.What == history.WireReply || w.What == history.WireAnswered) && w.Error == ""
-	isWrite := slices.Contains([]label.Label{label.Insert, label.Update, label.Delete, label.Merge}, x.Label.Verb())
 	switch {
 	case w.Write && w.Rows > 0:
 		list = append(list, fmt.Sprintf("%d rows written", w.Rows))
-	case succeeded && isWrite && x.Label.IsIdle(): // as with ON CONFLICT DO NOTHING, or a WHERE that no row matched
+	case succeeded && x.Kind.WritesRows() && x.Label.IsIdle(): // as with ON CONFLICT DO NOTHING, or a WHERE that no row matched
 		list = append(list, "no row written")
 	}
 	return list

@@ -21,7 +21,7 @@ const maxTimelineLines = 120
 // The evidence is a timeline, followed by the notes. The timeline shows the order's call, commit, answer,
 // publishes and deliveries, and the exchanges in extra. It also shows each fault with the exchanges around it,
 // each start and end of a process, and the end of the wait for the outbox.
-func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*facts.Exchange) []string {
+func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*history.Exchange) []string {
 	lines := timeline{}
 	lines.addCall(f.History.Call(order))
 	if e := f.History.Answer(order); e != nil {
@@ -74,7 +74,7 @@ func (t timeline) addCall(e *history.Event) {
 	}
 }
 
-func (t timeline) addExchanges(list []*facts.Exchange) {
+func (t timeline) addExchanges(list []*history.Exchange) {
 	for _, x := range list {
 		t.add(x.First, DescribeExchange(x))
 	}

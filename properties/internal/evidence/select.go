@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 	"sort"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -18,7 +17,7 @@ const contextExchangeCount = 6
 
 // exchangesOf returns the exchanges that placed the order, and the exchanges that published, delivered or applied
 // its events. The exchanges of the event with the given id are included too.
-func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange) {
+func exchangesOf(f *facts.Facts, order, eventID string) (list []*history.Exchange) {
 	positions := map[uint64]bool{}
 	for _, entry := range f.Log.EntriesWithID(eventID) {
 		positions[entry.Position] = eventID != ""
@@ -37,7 +36,7 @@ func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange)
 		case x.IsBetween(faults.App, faults.Postgres) && window.ContainsStartOf(x) && (x.CommitsOrder || !x.Label.IsIdle()),
 			x.Server() == faults.Broker && carries,
 			x.IsBetween(faults.Consumer, faults.Broker) && (positions[x.Position] || deliveries[delivery{x.Conn, x.Tag}]),
-			strings.HasPrefix(string(x.Label), string(label.RollbackPrepared)): // the target may roll back a prepared transaction long after the fault
+			x.Kind == label.KindRollbackPrepared: // the target may roll back a prepared transaction long after the fault
 			list = append(list, x)
 		}
 		if x.Push != nil && x.Role() == faults.Consumer && (x.HasEvent(eventID) || positions[x.Position]) {
@@ -50,7 +49,7 @@ func exchangesOf(f *facts.Facts, order, eventID string) (list []*facts.Exchange)
 // appCallDuring returns the call that the app was working on during the exchange, or nil. The call may be for
 // another order than the one in the violation. The evidence includes that call to explain why the app sent the
 // other order's SQL statements.
-func appCallDuring(f *facts.Facts, x *facts.Exchange) *history.Event {
+func appCallDuring(f *facts.Facts, x *history.Exchange) *history.Event {
 	earlierCalls := f.History.Calls[:sort.Search(len(f.History.Calls), func(i int) bool { return f.History.Calls[i].Seq > x.First.Seq })]
 	for _, call := range slices.Backward(earlierCalls) {
 		if x.Instance() == call.Call.Instance && f.Orders.CommitWindow(call.Call.Order).ContainsStartOf(x) {
@@ -63,7 +62,7 @@ func appCallDuring(f *facts.Facts, x *facts.Exchange) *history.Event {
 // statementsAfterDelivery returns the statements that a consumer sent to Postgres after it received a message. The list
 // ends when the message is acknowledged or redelivered, or when the consumer's process ends. Statements that
 // changed nothing are included, because they may explain a missing effect.
-func statementsAfterDelivery(f *facts.Facts, delivery *facts.Exchange) (list []*facts.Exchange) {
+func statementsAfterDelivery(f *facts.Facts, delivery *history.Exchange) (list []*history.Exchange) {
 	from, until := delivery.Push.Seq, math.MaxInt
 	for _, e := range f.History.Processes {
 		if e.Seq > from && e.Process.Instance == delivery.Instance() {
@@ -72,7 +71,7 @@ func statementsAfterDelivery(f *facts.Facts, delivery *facts.Exchange) (list []*
 	}
 	all := f.Traffic.Exchanges
 	for _, x := range all[sort.Search(len(all), func(i int) bool { return all[i].First.Seq > from }):] {
-		sameMessage := x.Link == delivery.Link && x.Position == delivery.Position && x.Tag == delivery.Tag
+		sameMessage := x.LinkName == delivery.LinkName && x.Position == delivery.Position && x.Tag == delivery.Tag
 		if x.First.Seq >= until || sameMessage && x.First.Wire.Consumer == delivery.Push.Wire.Consumer {
 			break
 		}
@@ -84,26 +83,26 @@ func statementsAfterDelivery(f *facts.Facts, delivery *facts.Exchange) (list []*
 }
 
 // exchangesAroundFault returns the exchanges of the affected instance or server just before and just after the fault.
-func exchangesAroundFault(f *facts.Facts, fault history.FaultRecord) []*facts.Exchange {
+func exchangesAroundFault(f *facts.Facts, fault history.FaultRecord) []*history.Exchange {
 	if fault.Fired == nil {
 		return nil
 	}
-	list := f.Traffic.Where(func(x *facts.Exchange) bool {
+	list := f.Traffic.Where(func(x *history.Exchange) bool {
 		return x.Instance() == history.InstanceOf(fault.On) || x.Server() == fault.Server()
 	})
 	return exchangesAround(list, fault.Fired.Seq)
 }
 
 // exchangesAround returns the last few exchanges before the sequence number seq, and the first few exchanges after it.
-func exchangesAround(list []*facts.Exchange, seq int) []*facts.Exchange {
+func exchangesAround(list []*history.Exchange, seq int) []*history.Exchange {
 	i := sort.Search(len(list), func(i int) bool { return list[i].First.Seq > seq })
 	return list[max(0, i-contextExchangeCount):min(i+contextExchangeCount, len(list))]
 }
 
 // ExchangesStartingAt returns an exchange and the next few exchanges of the same instance. These exchanges show why the
 // instance makes no progress.
-func ExchangesStartingAt(f *facts.Facts, first *facts.Exchange) []*facts.Exchange {
-	list := f.Traffic.Where(func(x *facts.Exchange) bool {
+func ExchangesStartingAt(f *facts.Facts, first *history.Exchange) []*history.Exchange {
+	list := f.Traffic.Where(func(x *history.Exchange) bool {
 		return x.Instance() == first.Instance() && x.First.Seq >= first.First.Seq
 	})
 	return list[:min(1+contextExchangeCount, len(list))]
@@ -117,7 +116,7 @@ func ExchangesStartingAt(f *facts.Facts, first *facts.Exchange) []*facts.Exchang
 // and reads have separate limits, so that many reads cannot hide a write. A TRUNCATE statement is included even if
 // it comes much later. Idle polls and BEGIN statements are omitted. The app that placed the order is omitted too,
 // because the evidence already has its exchanges.
-func ExchangesRacingWithCommit(f *facts.Facts, order string) (list []*facts.Exchange) {
+func ExchangesRacingWithCommit(f *facts.Facts, order string) (list []*history.Exchange) {
 	window, commitSeq := f.Orders.CommitWindow(order), 0
 	for _, x := range f.Orders.WireCommits(order).Confirmed {
 		if x.Instance() == window.Instance { // the commit of another app belongs to another order
@@ -131,12 +130,12 @@ func ExchangesRacingWithCommit(f *facts.Facts, order string) (list []*facts.Exch
 		instance string
 		writes   bool
 	}
-	groups := map[group][]*facts.Exchange{}
+	groups := map[group][]*history.Exchange{}
 	for _, x := range f.Traffic.Exchanges {
 		switch {
-		case x.Server() != faults.Postgres || x.Label == label.Begin || x.Label.IsIdle() || x.First.Seq <= window.FromSeq:
+		case x.Server() != faults.Postgres || x.Kind == label.KindBegin || x.Label.IsIdle() || x.First.Seq <= window.FromSeq:
 		case x.Instance() == window.Instance || x.Role() == faults.Consumer || x.Role() == faults.App && f.History.HasRole(faults.Relay):
-		case x.Label.Verb() == label.Truncate && x.Label.WordsAfterVerb() != "":
+		case x.Kind == label.KindTruncate && x.Label.HasObject():
 			list = append(list, x)
 		default:
 			g := group{x.Instance(), slices.ContainsFunc(x.Events, func(e *history.Event) bool { return e.Wire.Write })}

@@ -26,7 +26,6 @@ type Commits struct {
 	isAddedByApp, isChangedByOthers map[string]bool
 }
 
-// newCommits reads the commits from the history. As a side effect, it sets [Exchange.CommitsOrder].
 func newCommits(view *history.View, traffic *Traffic, orders *Orders) *Commits {
 	c := &Commits{
 		view: view, traffic: traffic, orders: orders, transactions: view.Commits(),
@@ -43,7 +42,6 @@ func newCommits(view *history.View, traffic *Traffic, orders *Orders) *Commits {
 				c.indexesByOrder[order] = appendOnce(c.indexesByOrder[order], i)
 				if tx.CommittedBy.ArrivedFrom(faults.App) {
 					c.isAddedByApp[order] = c.isAddedByApp[order] || row.Adds()
-					traffic.exchangeByKey[history.ExchangeKeyOf(tx.CommittedBy.Request.Wire)].CommitsOrder = true
 				} else if row.Table == view.Trial.OrderTable {
 					c.isChangedByOthers[order] = true
 				}

@@ -28,7 +28,7 @@ func newDeliveries(view *history.View, traffic *Traffic, health Health) Deliveri
 }
 
 // MayBeDeliveryTo reports whether the exchange is a delivery that may have gone to the consumer.
-func (d Deliveries) MayBeDeliveryTo(x *Exchange, consumer string) bool {
+func (d Deliveries) MayBeDeliveryTo(x *history.Exchange, consumer string) bool {
 	return x.Push != nil && x.Role() == faults.Consumer && d.mayBeBrokerNameOfConsumer(x.Push.Wire.Consumer, consumer)
 }
 
@@ -45,7 +45,7 @@ func (d Deliveries) CountWhileHealthy(eventID, consumer string) int {
 		return 0
 	}
 	healthySince := d.health.LastDisturbanceSeq()
-	return len(filter(d.traffic.CarriersOfEvent(eventID), func(x *Exchange) bool {
+	return len(filter(d.traffic.CarriersOfEvent(eventID), func(x *history.Exchange) bool {
 		return d.MayBeDeliveryTo(x, consumer) && x.Push.Seq >= healthySince && x.Push.Seq <= d.view.Drain.Seq
 	}))
 }
@@ -73,7 +73,7 @@ func (d Deliveries) findStuck(consumer string) bool {
 		if x.Role() != faults.Consumer || x.Position == 0 || !d.mayBeBrokerNameOfConsumer(x.First.Wire.Consumer, consumer) {
 			continue
 		}
-		givenBack[x.Position] = x.Label == label.Nak
+		givenBack[x.Position] = x.Kind == label.KindNak
 		if x.Push != nil && x.Push.Seq > healthySince {
 			deliveries[x.Position]++
 		}

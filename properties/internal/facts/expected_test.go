@@ -12,7 +12,7 @@ import (
 func parseCommits(text string) (commits []history.Transaction) {
 	for one := range strings.SplitSeq(text, "; ") {
 		role, changes, _ := strings.Cut(one, ": ")
-		commit := history.Transaction{CommittedBy: history.Exchange{Link: role}}
+		commit := history.Transaction{CommittedBy: &history.Exchange{Link: faults.Link{Instance: faults.Instance{Role: string(history.RoleOf(role))}}}}
 		for change := range strings.SplitSeq(changes, ", ") {
 			kind, table, _ := strings.Cut(change, " ")
 			commit.Rows = append(commit.Rows, history.Changed{Table: table, Kind: kind, Orders: []string{"o1"}})

@@ -53,7 +53,7 @@ func (e LogEntry) Event() history.Carried {
 }
 
 // newLog merges all readings of the broker's log. As a side effect, it replaces the order names in
-// [Exchange.CarriedEvents] by the orders' tokens.
+// [history.Exchange.CarriedEvents] by the orders' tokens.
 func newLog(view *history.View, traffic *Traffic, orders *Orders) *Log {
 	l := &Log{view: view, traffic: traffic, orders: orders, EntriesByOrder: map[string][]LogEntry{}, InferredNameByOrder: map[string]string{}, UnroutableCountByOrder: map[string]int{}}
 	l.mergeReadings()
@@ -130,7 +130,7 @@ func (l *Log) HasEvent(event history.Carried) bool {
 func (l *Log) HasAtEnd(eventID string) bool { return l.isIDInFinalLog[eventID] }
 
 // hasEventsOf reports whether the log has all events of the order that the publish carries.
-func (l *Log) hasEventsOf(publish *Exchange, order string) bool {
+func (l *Log) hasEventsOf(publish *history.Exchange, order string) bool {
 	return !slices.ContainsFunc(publish.CarriedEvents, func(c history.Carried) bool { return c.Order == order && !l.HasEvent(c) })
 }
 
@@ -234,7 +234,7 @@ func (l *Log) inferOrders() map[string]string {
 // orderBeingPlaced returns the candidate that the app was placing when it published an event with
 // the unknown name. It returns "" unless there is exactly one.
 func (l *Log) orderBeingPlaced(name string, candidates []string) string {
-	publishes := filter(l.traffic.PublishesOf(name), func(x *Exchange) bool { return x.Role() == faults.App })
+	publishes := filter(l.traffic.PublishesOf(name), func(x *history.Exchange) bool { return x.Role() == faults.App })
 	if len(publishes) == 0 {
 		return ""
 	}

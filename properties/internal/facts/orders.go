@@ -8,7 +8,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // Orders records which orders the trial placed, and which of them the manifest's committed query found. It also
@@ -32,7 +31,7 @@ type Orders struct {
 	// windowStarts and windowEnds are the sequence numbers at which the calls' windows begin and end. appRequests are the
 	// app's requests that reached Postgres, by their arrival. All three lists are sorted.
 	windowStarts, windowEnds []int
-	appRequests              []*Exchange
+	appRequests              []*history.Exchange
 	areWrittenByDirectSQL    func() bool
 }
 
@@ -58,8 +57,8 @@ func newOrders(view *history.View, traffic *Traffic, health Health) *Orders {
 		o.windowByOrder[call.Call.Order], o.windowStarts, o.windowEnds = w, append(o.windowStarts, w.FromSeq), append(o.windowEnds, w.UntilSeq)
 	}
 	slices.Sort(o.windowEnds)
-	o.appRequests = traffic.Where(func(x *Exchange) bool { return x.Request != nil && x.IsBetween(faults.App, faults.Postgres) })
-	slices.SortFunc(o.appRequests, func(a, b *Exchange) int { return a.Request.Seq - b.Request.Seq })
+	o.appRequests = traffic.Where(func(x *history.Exchange) bool { return x.Request != nil && x.IsBetween(faults.App, faults.Postgres) })
+	slices.SortFunc(o.appRequests, func(a, b *history.Exchange) int { return a.Request.Seq - b.Request.Seq })
 	o.areWrittenByDirectSQL = sync.OnceValue(o.findDirectSQL)
 	return o
 }
@@ -126,15 +125,15 @@ type CommitWindow struct {
 }
 
 // HasRequest reports whether the exchange's request was sent in the window.
-func (w CommitWindow) HasRequest(x *Exchange) bool {
+func (w CommitWindow) HasRequest(x *history.Exchange) bool {
 	if w.FromSeq == 0 || x.Request == nil || x.Request.Seq < w.FromSeq {
 		return false
 	}
-	return x.Request.Seq <= w.UntilSeq || x.Instance() == w.Instance && x.conn.firstSeq < w.appDeathSeq
+	return x.Request.Seq <= w.UntilSeq || x.Instance() == w.Instance && x.ConnectedSeq() < w.appDeathSeq
 }
 
 // ContainsStartOf reports whether the exchange was first seen during the window, on any connection.
-func (w CommitWindow) ContainsStartOf(x *Exchange) bool {
+func (w CommitWindow) ContainsStartOf(x *history.Exchange) bool {
 	return x.First.Seq > w.FromSeq && x.First.Seq < w.UntilSeq
 }
 
@@ -169,7 +168,7 @@ func (o *Orders) countConcurrentOrders(order string) int {
 
 // AppRequestsDuring returns the app's requests to Postgres in the order's [CommitWindow], in the order of
 // [Traffic.Exchanges].
-func (o *Orders) AppRequestsDuring(order string) []*Exchange {
+func (o *Orders) AppRequestsDuring(order string) []*history.Exchange {
 	firstFrom := func(seq int) int {
 		return sort.Search(len(o.appRequests), func(i int) bool { return o.appRequests[i].Request.Seq >= seq })
 	}
@@ -178,16 +177,16 @@ func (o *Orders) AppRequestsDuring(order string) []*Exchange {
 		end = firstFrom(w.UntilSeq + 1)
 	}
 	list := filter(o.appRequests[min(firstFrom(w.FromSeq), end):end], w.HasRequest)
-	slices.SortFunc(list, func(a, b *Exchange) int { return a.First.Seq - b.First.Seq })
+	slices.SortFunc(list, func(a, b *history.Exchange) int { return a.First.Seq - b.First.Seq })
 	return list
 }
 
 // WireCommits holds the app's exchanges that may have committed an order, based only on what the proxy saw.
 type WireCommits struct {
 	// Confirmed lists the exchanges that were seen to commit a transaction.
-	Confirmed []*Exchange
+	Confirmed []*history.Exchange
 	// Unanswered lists the requests that reached Postgres and may have committed, but got no answer.
-	Unanswered []*Exchange
+	Unanswered []*history.Exchange
 	// IsAmbiguous means that a commit in Confirmed may belong to another order, or to a relay inside the app.
 	IsAmbiguous bool
 }
@@ -198,17 +197,11 @@ func (o *Orders) WireCommits(order string) WireCommits {
 	commits := WireCommits{IsAmbiguous: o.view.Publisher() == faults.App || o.countConcurrentOrders(order) > 0}
 	for _, x := range o.AppRequestsDuring(order) {
 		switch {
-		case x.Committed():
+		case x.WasSeenToCommit():
 			commits.Confirmed = append(commits.Confirmed, x)
-		case x.Answer == nil && (!x.isInTransaction || slices.ContainsFunc(x.Label.Statements(), canCommitTransaction)):
+		case x.Answer == nil && (!x.ArrivedInTx || x.Label.MayCommitBlock()):
 			commits.Unanswered = append(commits.Unanswered, x)
 		}
 	}
 	return commits
-}
-
-// canCommitTransaction reports whether the statement can commit an open transaction block. A long label is
-// shortened with "...", which may hide such a statement.
-func canCommitTransaction(statement label.Label) bool {
-	return slices.Contains([]label.Label{label.Commit, "end", "prepare", "..."}, statement.Verb())
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // Publishes tells what the broker did with each publish: whether it stored the message, dropped it
@@ -17,13 +18,13 @@ type Publishes struct {
 	log     *Log
 	health  Health
 	// The broker tells where it stored a message either by a position or by an id of its own.
-	acknowledgedByPosition map[uint64][]*Exchange
-	exchangesByBrokerID    map[string][]*Exchange
+	acknowledgedByPosition map[uint64][]*history.Exchange
+	exchangesByBrokerID    map[string][]*history.Exchange
 	entriesByBrokerID      map[string][]LogEntry
 }
 
 func newPublishes(view *history.View, traffic *Traffic, log *Log, health Health) Publishes {
-	p := Publishes{view, traffic, log, health, map[uint64][]*Exchange{}, map[string][]*Exchange{}, map[string][]LogEntry{}}
+	p := Publishes{view, traffic, log, health, map[uint64][]*history.Exchange{}, map[string][]*history.Exchange{}, map[string][]LogEntry{}}
 	for _, x := range traffic.Exchanges {
 		if x.Position != 0 && x.IsPublish() && x.Acknowledged() {
 			p.acknowledgedByPosition[x.Position] = append(p.acknowledgedByPosition[x.Position], x)
@@ -53,8 +54,8 @@ func (p Publishes) LostByBroker(order string) bool {
 	if p.view.Excuses.IsPoison(order) { // a request may succeed although the broker refuses one of its events
 		return false
 	}
-	confirmed := filter(p.traffic.PublishesOf(order), func(x *Exchange) bool {
-		return (x.Acknowledged() || x.batch.confirmation() != nil) && !p.log.hasEventsOf(x, order) && p.duplicateNote(x, order) == ""
+	confirmed := filter(p.traffic.PublishesOf(order), func(x *history.Exchange) bool {
+		return (x.Acknowledged() || x.Batch.Confirmation() != nil) && !p.log.hasEventsOf(x, order) && p.duplicateNote(x, order) == ""
 	})
 	return len(confirmed) > p.log.UnroutableCountByOrder[order]
 }
@@ -66,8 +67,8 @@ func (p Publishes) NotStoredNotes(order string) (notes []string) {
 		if note := p.duplicateNote(x, order); note != "" {
 			notes = append(notes, note)
 		}
-		if x.isAborted {
-			notes = append(notes, fmt.Sprintf("the broker acknowledged %s in the transaction %q, which did not commit", x.Name(), x.brokerTransactionID))
+		if x.IsAborted {
+			notes = append(notes, fmt.Sprintf("the broker acknowledged %s in the transaction %q, which did not commit", x.Name(), x.BrokerTransaction))
 		}
 	}
 	return slices.Concat(notes, p.uncommittedPublishNotes(order), p.batchNotes(order))
@@ -76,7 +77,7 @@ func (p Publishes) NotStoredNotes(order string) (notes []string) {
 // duplicateNote returns a note if the broker acknowledged the publish with the log position of another message.
 // Otherwise the result is "". The result is also "" after a server crash, because the broker may then use a
 // position twice.
-func (p Publishes) duplicateNote(x *Exchange, order string) string {
+func (p Publishes) duplicateNote(x *history.Exchange, order string) string {
 	if !x.Acknowledged() || p.health.HasServerCrash() || (Restarts{view: p.view}).DescribeStreamLoss() != "" {
 		return ""
 	}
@@ -92,7 +93,7 @@ func (p Publishes) duplicateNote(x *Exchange, order string) string {
 // otherMessageWithSameBrokerID describes another message that has the same broker message id as this publish, or returns
 // "". The method searches both the broker's log and the traffic. A message whose reply was lost has its id only in
 // the log. A message that is not an event appears only in the traffic.
-func (p Publishes) otherMessageWithSameBrokerID(x *Exchange) string {
+func (p Publishes) otherMessageWithSameBrokerID(x *history.Exchange) string {
 	if x.BrokerMessageID() == "" {
 		return ""
 	}
@@ -113,7 +114,7 @@ func (p Publishes) otherMessageWithSameBrokerID(x *Exchange) string {
 
 // otherOrderAtPosition looks at the log position with which the broker acknowledged this publish. If another
 // order's event is at that position, the method returns that order. Otherwise it returns "".
-func (p Publishes) otherOrderAtPosition(x *Exchange, order string) string {
+func (p Publishes) otherOrderAtPosition(x *history.Exchange, order string) string {
 	for _, earlier := range p.acknowledgedByPosition[x.Position] {
 		if earlier.HasOrder(order) || earlier.Answer.Seq > x.Answer.Seq {
 			continue
@@ -136,7 +137,7 @@ func (p Publishes) otherOrderAtPosition(x *Exchange, order string) string {
 // the connection received the reply to the first event before it sent the second. For Kafka and SQS, both events
 // only need to use the same connection, because these clients close a connection that gets no reply. Two events in
 // the same batch also only need to use the same connection.
-func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *Exchange) {
+func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *history.Exchange) {
 	if p.view.Trial.IsDisturbed() {
 		return nil, nil
 	}
@@ -144,7 +145,7 @@ func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *Exchange) {
 		if p.log.hasEventsOf(x, order) {
 			continue
 		}
-		if earlier := x.earlierPublishWithSameKey(); earlier != nil && earlier.HasOrder(order) && p.log.hasEventsOf(earlier, order) {
+		if earlier := x.EarlierPublishWithSameKey(); earlier != nil && earlier.HasOrder(order) && p.log.hasEventsOf(earlier, order) {
 			return x, earlier
 		}
 		if x.Position == 0 && x.BrokerMessageID() == "" || x.Request == nil || !x.IsPublish() || !x.Acknowledged() {
@@ -155,7 +156,7 @@ func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *Exchange) {
 			samePlace = p.exchangesByBrokerID[x.BrokerMessageID()]
 		}
 		for _, earlier := range samePlace {
-			if earlier.conn == x.conn && earlier.Position == x.Position && earlier.BrokerMessageID() == x.BrokerMessageID() && earlier.IsPublish() && earlier.Acknowledged() &&
+			if earlier.Conn == x.Conn && earlier.Position == x.Position && earlier.BrokerMessageID() == x.BrokerMessageID() && earlier.IsPublish() && earlier.Acknowledged() &&
 				(x.BrokerMessageID() != "" || earlier.Answer.Seq < x.Request.Seq) && p.log.hasEventsOf(earlier, order) {
 				return x, earlier
 			}
@@ -169,7 +170,7 @@ func (p Publishes) DroppedAsDuplicate(order string) (dropped, kept *Exchange) {
 func (p Publishes) StoredSeqByEvent() map[history.Carried]int {
 	since := map[history.Carried]int{}
 	note := func(event history.Carried, seq int) { since[event] = min(seq, cmp.Or(since[event], seq)) }
-	for _, x := range p.traffic.Where((*Exchange).IsPublish) {
+	for _, x := range p.traffic.Where((*history.Exchange).IsPublish) {
 		for _, event := range x.CarriedEvents {
 			note(event, p.storedSeq(x, event))
 		}
@@ -186,12 +187,12 @@ func (p Publishes) StoredSeqByEvent() map[history.Carried]int {
 // it did not. Normally the event counts as stored when the broker sends its acknowledgement, even if the client
 // never receives it. If the client expects no acknowledgement, the event counts as stored when the publish arrives
 // at the broker. The same holds if no acknowledgement was seen but the event reached the broker's log.
-func (p Publishes) storedSeq(x *Exchange, event history.Carried) int {
+func (p Publishes) storedSeq(x *history.Exchange, event history.Carried) int {
 	mayBeInLog := p.log.HasLostMessages || p.log.HasEvent(event)
 	switch {
-	case x.batch.confirmation() != nil:
-		return x.batch.confirmation().Seq
-	case x.batch != nil:
+	case x.Batch.Confirmation() != nil:
+		return x.Batch.Confirmation().Seq
+	case x.Batch != nil:
 		if mayBeInLog {
 			return cmp.Or(x.Request, x.OneWay).Seq
 		}
@@ -203,4 +204,46 @@ func (p Publishes) storedSeq(x *Exchange, event history.Carried) int {
 		return x.Request.Seq
 	}
 	return math.MaxInt
+}
+
+// batchNotes returns notes that say why the broker did not store the order's batched publishes.
+func (p Publishes) batchNotes(order string) (notes []string) {
+	for _, x := range p.traffic.CarriersOf(order) {
+		entry := x.Batch
+		if entry == nil || entry.Confirmation() != nil {
+			continue
+		}
+		why := "never confirmed the batch up to that message: an earlier reply guarantees nothing"
+		if entry.DuplicateOf != nil {
+			why = "dropped it as a duplicate of " + entry.DuplicateOf.Name() + ", which has the same Nats-Msg-Id"
+		} else if entry.Report != nil {
+			why = "refused it: " + entry.Report.Wire.Error
+		}
+		notes = append(notes, fmt.Sprintf("%s was message %d of a batch, and the broker %s", x.Name(), entry.First, why))
+	}
+	return notes
+}
+
+// uncommittedPublishNotes returns a note for each publish of the order that RabbitMQ discarded because the transaction
+// did not commit. RabbitMQ confirms nothing inside a transaction, so these publishes have no answer.
+func (p Publishes) uncommittedPublishNotes(order string) (notes []string) {
+	for _, x := range p.traffic.PublishesOf(order) {
+		if x.OneWay == nil || x.BrokerTransaction == "" {
+			continue
+		}
+		why := "no tx.commit for it reached the broker"
+		for _, end := range x.AllOnConn() {
+			switch {
+			case end.BrokerTransaction != x.BrokerTransaction || end.Request == nil:
+			case end.Kind == label.KindAMQPRollback:
+				why = "the client rolled it back"
+			case end.Kind == label.KindAMQPCommit:
+				why = ""
+			}
+		}
+		if why != "" {
+			notes = append(notes, fmt.Sprintf("%s was in a broker transaction that did not commit: %s", x.Name(), why))
+		}
+	}
+	return notes
 }

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"sort"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -23,7 +22,7 @@ type Replication struct {
 	Rows, Confirmations []SlotPosition
 	// FirstSlotAdvanceBySQL is the first call of an SQL function that moves a slot's position. The proxy cannot
 	// see the new position.
-	FirstSlotAdvanceBySQL *Exchange
+	FirstSlotAdvanceBySQL *history.Exchange
 
 	progressByInstance map[string][]streamProgress
 	firstRowByReceiver map[rowReceiver]*SlotPosition
@@ -48,7 +47,7 @@ type slotIdentity struct {
 // SlotPosition is a WAL position on the stream of a slot. For a row, it is where the row's
 // transaction committed. For a status update, it is the position that the client confirms.
 type SlotPosition struct {
-	Exchange *Exchange
+	Exchange *history.Exchange
 	Slot     string
 	Position uint64
 	Orders   []string // the orders that a row names
@@ -72,11 +71,11 @@ func (t *Traffic) Replication() *Replication {
 				r.WhyUnreadableByInstance[x.Instance()] = e.Wire.Unread
 			}
 		}
-		switch calls := func(name string) bool { return strings.Contains(string(x.Label), name) }; {
+		switch {
 		case x.Request == nil:
-		case (x.Label.CreatesReplicationSlot() || calls("drop_replication_slot")) && !x.Refused():
+		case (x.Label.CreatesReplicationSlot() || x.Label.DropsReplicationSlot()) && !x.Refused():
 			recreatedSeqs = append(recreatedSeqs, x.Request.Seq)
-		case calls("pg_replication_slot_advance") || calls("pg_logical_slot_get_"):
+		case x.Label.AdvancesSlotBySQL():
 			r.FirstSlotAdvanceBySQL = cmp.Or(r.FirstSlotAdvanceBySQL, x)
 		}
 		if answer := x.Answer; answer != nil && (answer.Wire.Slot != "" || answer.Wire.Unread != "") {
@@ -84,7 +83,7 @@ func (t *Traffic) Replication() *Replication {
 			r.StreamCount++
 		}
 	}
-	positions := func(message func(*Exchange) *history.Event) (list []SlotPosition) {
+	positions := func(message func(*history.Exchange) *history.Event) (list []SlotPosition) {
 		for _, x := range t.Exchanges {
 			slot, isStream := slots[x.Conn]
 			if e := message(x); isStream && e != nil && e.Wire.Position != 0 {
@@ -95,8 +94,8 @@ func (t *Traffic) Replication() *Replication {
 		slices.SortStableFunc(list, func(a, b SlotPosition) int { return a.Seq - b.Seq })
 		return list
 	}
-	r.Rows = positions(func(x *Exchange) *history.Event { return x.Push })
-	r.Confirmations = positions(func(x *Exchange) *history.Event { return x.OneWay })
+	r.Rows = positions(func(x *history.Exchange) *history.Event { return x.Push })
+	r.Confirmations = positions(func(x *history.Exchange) *history.Event { return x.OneWay })
 	r.indexPositions()
 	return r
 }

@@ -59,7 +59,7 @@ func (r Restarts) DescribeLossFromQueue(eventID, consumer string) string {
 		return ""
 	}
 	publishedSeq := entries[0].FirstReading.Seq
-	if publishes := filter(r.traffic.CarriersOfEvent(eventID), (*Exchange).IsPublish); len(publishes) > 0 {
+	if publishes := filter(r.traffic.CarriersOfEvent(eventID), (*history.Exchange).IsPublish); len(publishes) > 0 {
 		publishedSeq = min(publishedSeq, publishes[0].First.Seq)
 	}
 	mayBeOwn := func(queue string) bool { return r.deliveries.mayBeBrokerNameOfConsumer(queue, consumer) }
@@ -92,8 +92,8 @@ func (r Restarts) hasReachedConsumer(eventID, consumer string, restartSeq int) b
 		if delivery == nil || x.IsPublish() || x.Role() != faults.Consumer || !r.deliveries.mayBeBrokerNameOfConsumer(delivery.Wire.Consumer, consumer) {
 			continue
 		}
-		if delivery.Seq > restartSeq || slices.ContainsFunc(r.traffic.Exchanges, func(ack *Exchange) bool {
-			return ack.conn == x.conn && ack.OneWay != nil && ack.Label == label.Ack && ack.OneWay.Wire.Tag == delivery.Wire.Tag
+		if delivery.Seq > restartSeq || slices.ContainsFunc(r.traffic.Exchanges, func(ack *history.Exchange) bool {
+			return ack.Conn == x.Conn && ack.OneWay != nil && ack.Kind == label.KindAck && ack.OneWay.Wire.Tag == delivery.Wire.Tag
 		}) {
 			return true
 		}

@@ -1,7 +1,6 @@
 package facts
 
 import (
-	"regexp"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -13,16 +12,9 @@ import (
 // row may have been deleted before the harness read it. But if the transaction wrote only the event, for example,
 // the event is a ghost.
 
-var (
-	// writeStatement matches a statement that changes only the table in its label.
-	writeStatement = regexp.MustCompile(`^(insert|update|delete) ([a-z0-9_]+)$`)
-	// readOnlyStatement matches a statement that writes no row, and calls nothing that could.
-	readOnlyStatement = regexp.MustCompile(`^(connect|begin|start|set|show|listen|unlisten|notify|savepoint|release|commit|end|deallocate|discard|select( [a-z0-9_]+)?)$`)
-)
-
 // transactionStatements returns the statements of the transaction that the exchange ended, in no particular order.
-func transactionStatements(lastExchange *Exchange) (statements []label.Label) {
-	for _, x := range slices.Backward(lastExchange.conn.exchanges[:lastExchange.indexInConn+1]) {
+func transactionStatements(lastExchange *history.Exchange) (statements []label.Label) {
+	for _, x := range slices.Backward(lastExchange.SoFarOnConn()) {
 		if x.Request == nil {
 			continue
 		}
@@ -36,22 +28,22 @@ func transactionStatements(lastExchange *Exchange) (statements []label.Label) {
 
 // WritesOrderTable reports whether the transaction that the exchange ended has an insert or an
 // update on the orders table.
-func (o *Orders) WritesOrderTable(transactionEnd *Exchange) bool {
+func (o *Orders) WritesOrderTable(transactionEnd *history.Exchange) bool {
 	return slices.ContainsFunc(transactionStatements(transactionEnd), func(s label.Label) bool {
-		m := writeStatement.FindStringSubmatch(string(s))
-		return m != nil && s.Verb() != label.Delete && m[2] == o.view.Trial.OrderTable
+		table := s.OnlyWrittenTable()
+		return table != "" && s.Kind() != label.KindDelete && table == o.view.Trial.OrderTable
 	})
 }
 
 // CannotChangeOrderTable reports whether every statement of the transaction that the exchange ended
 // is read-only or changes another table. Such a transaction has committed no order, provided that
 // [Orders.AreWrittenByDirectSQL] is true.
-func (o *Orders) CannotChangeOrderTable(transactionEnd *Exchange) bool {
+func (o *Orders) CannotChangeOrderTable(transactionEnd *history.Exchange) bool {
 	return !slices.ContainsFunc(transactionStatements(transactionEnd), func(s label.Label) bool {
-		if m := writeStatement.FindStringSubmatch(string(s)); m != nil {
-			return m[2] == o.view.Trial.OrderTable
+		if table := s.OnlyWrittenTable(); table != "" {
+			return table == o.view.Trial.OrderTable
 		}
-		return !readOnlyStatement.MatchString(string(s))
+		return !s.IsReadOnly()
 	})
 }
 

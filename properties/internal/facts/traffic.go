@@ -14,50 +14,29 @@ import (
 // Traffic is what the proxies saw, and what they could not see.
 type Traffic struct {
 	// Exchanges lists all exchanges in the order in which they reached the proxies.
-	Exchanges []*Exchange
+	Exchanges []*history.Exchange
 	// BypassingConnections lists the connections to a server that did not go through a proxy.
 	BypassingConnections []string
 
-	exchangeByKey       map[history.ExchangeKey]*Exchange
 	whyUnreadableByLink map[string]string // why the proxy could not decode all of the link's traffic
 	linksWithMessages   map[string]bool
 	firstDeleteRequest  string
 	// A carrier is an exchange whose message carries an event. [Traffic.indexCarriers] fills these two maps.
-	carriersByOrder, carriersByEventID map[string][]*Exchange
+	carriersByOrder, carriersByEventID map[string][]*history.Exchange
 }
 
 func newTraffic(view *history.View) *Traffic {
-	t := &Traffic{exchangeByKey: map[history.ExchangeKey]*Exchange{}, whyUnreadableByLink: map[string]string{}, linksWithMessages: map[string]bool{}}
-	for _, plain := range view.Exchanges() {
-		x := &Exchange{Exchange: plain, Label: label.Of(plain.Label)}
-		t.Exchanges, t.exchangeByKey[history.ExchangeKeyOf(x.First.Wire)] = append(t.Exchanges, x), x
+	t := &Traffic{Exchanges: view.Exchanges(), whyUnreadableByLink: map[string]string{}, linksWithMessages: map[string]bool{}}
+	for _, x := range t.Exchanges {
 		if x.Arrival() != nil {
-			t.linksWithMessages[x.Link] = true
+			t.linksWithMessages[x.LinkName] = true
 		}
 	}
-	// Process the events in history order, because the state of a transaction or a batch depends on several
-	// exchanges.
-	conns := map[int]*connection{}
-	batches := batchTracker{unconfirmedByBatchID: map[string][]*Exchange{}, storedPublishByDedupKey: map[string]*Exchange{}}
 	for i := range view.Events {
-		e, w := &view.Events[i], view.Events[i].Wire
-		if w == nil {
-			continue
-		}
-		if conns[w.Conn] == nil {
-			conns[w.Conn] = &connection{firstSeq: e.Seq}
-		}
-		switch w.What {
-		case history.WireOpen, history.WireClose:
-		case history.WireOpaque:
+		if w := view.Events[i].Wire; w != nil && w.What == history.WireOpaque {
 			t.whyUnreadableByLink[w.Link] = cmp.Or(t.whyUnreadableByLink[w.Link], w.Error)
-		default:
-			x := t.exchangeByKey[history.ExchangeKeyOf(w)]
-			conns[w.Conn].add(x, e)
-			batches.add(x, e)
 		}
 	}
-	markAbortedPublishes(t.Exchanges)
 	t.firstDeleteRequest = findDeleteRequest(t.Exchanges)
 	for _, e := range view.Readings(history.LedgerBackends) {
 		t.BypassingConnections = append(t.BypassingConnections, e.Ledger.Bypassed...)
@@ -65,36 +44,15 @@ func newTraffic(view *history.View) *Traffic {
 	return t
 }
 
-// add updates the connection and the exchange x with the next wire event.
-func (c *connection) add(x *Exchange, e *history.Event) {
-	w := e.Wire
-	if e == x.First {
-		x.conn, x.indexInConn, c.exchanges = c, len(c.exchanges), append(c.exchanges, x)
-	}
-	if carried := w.Carried(); len(carried) > 0 {
-		x.CarriedEvents = carried
-	}
-	x.Position, x.Tag, x.brokerTransactionID = cmp.Or(w.Position, x.Position), cmp.Or(w.Tag, x.Tag), cmp.Or(w.Transaction, x.brokerTransactionID)
-	switch {
-	case e == x.Request:
-		x.isInTransaction = c.isInTransaction
-	case e != x.Answer && e != x.Reply:
-	case w.Ended != "":
-		c.isInTransaction = false
-	case w.Error == "" && (x.Label.Verb() == label.Begin || x.Label.Verb() == "start"):
-		c.isInTransaction = true
-	}
-}
-
 // Where returns a new list of the exchanges that match.
-func (t *Traffic) Where(matches func(*Exchange) bool) []*Exchange {
+func (t *Traffic) Where(matches func(*history.Exchange) bool) []*history.Exchange {
 	return filter(t.Exchanges, matches)
 }
 
-// indexCarriers replaces each name of an order in [Exchange.CarriedEvents] by what rename returns. It then lists the
+// indexCarriers replaces each name of an order in [history.Exchange.CarriedEvents] by what rename returns. It then lists the
 // exchanges by the events that they carry.
 func (t *Traffic) indexCarriers(rename func(name string) string) {
-	t.carriersByOrder, t.carriersByEventID = map[string][]*Exchange{}, map[string][]*Exchange{}
+	t.carriersByOrder, t.carriersByEventID = map[string][]*history.Exchange{}, map[string][]*history.Exchange{}
 	for _, x := range t.Exchanges {
 		for i := range x.CarriedEvents {
 			c := &x.CarriedEvents[i]
@@ -109,14 +67,14 @@ func (t *Traffic) indexCarriers(rename func(name string) string) {
 }
 
 // CarriersOf returns the exchanges that carry an event of the order, such as its publishes and deliveries.
-func (t *Traffic) CarriersOf(order string) []*Exchange { return t.carriersByOrder[order] }
+func (t *Traffic) CarriersOf(order string) []*history.Exchange { return t.carriersByOrder[order] }
 
 // CarriersOfEvent returns the exchanges that carry the event with this id.
-func (t *Traffic) CarriersOfEvent(id string) []*Exchange { return t.carriersByEventID[id] }
+func (t *Traffic) CarriersOfEvent(id string) []*history.Exchange { return t.carriersByEventID[id] }
 
 // PublishesOf returns the publishes that carry an event of the order.
-func (t *Traffic) PublishesOf(order string) []*Exchange {
-	return filter(t.CarriersOf(order), (*Exchange).IsPublish)
+func (t *Traffic) PublishesOf(order string) []*history.Exchange {
+	return filter(t.CarriersOf(order), (*history.Exchange).IsPublish)
 }
 
 // HasMessageBetween reports whether any message was delivered on a link from the role to the server.
@@ -158,13 +116,10 @@ func (t *Traffic) WhyBypassed() string {
 // change how long it keeps them. It returns "" if there is no such request.
 func (t *Traffic) FirstDeleteRequest() string { return t.firstDeleteRequest }
 
-func findDeleteRequest(exchanges []*Exchange) string {
+func findDeleteRequest(exchanges []*history.Exchange) string {
 	for _, x := range exchanges {
-		switch x.Label {
-		case "api stream.msg.delete", "api stream.purge", "api stream.delete", "api stream.update":
-			if x.Request != nil || x.OneWay != nil {
-				return x.Name()
-			}
+		if x.Kind == label.KindStreamChange && (x.Request != nil || x.OneWay != nil) {
+			return x.Name()
 		}
 	}
 	return ""

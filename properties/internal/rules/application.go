@@ -50,17 +50,17 @@ func (a expectedEffect) violation(summary, order string) Violation {
 	return Violation{Summary: summary, Order: order, EventID: a.event.EventID, Consumer: a.consumer}
 }
 
-func (a expectedEffect) evidenceLines(order string, extra ...*facts.Exchange) []string {
+func (a expectedEffect) evidenceLines(order string, extra ...*history.Exchange) []string {
 	return evidence.Lines(a.facts, order, a.event.EventID, a.evidenceNotes(), extra...)
 }
 
 // ackOfLaterMessage returns the consumer's first acknowledgement of a later message, if the consumer never acknowledged the
 // event itself. The consumer or the broker may have treated that acknowledgement as covering all earlier messages.
-func (a expectedEffect) ackOfLaterMessage() (later []*facts.Exchange) {
+func (a expectedEffect) ackOfLaterMessage() (later []*history.Exchange) {
 	entries := a.facts.Log.EntriesWithID(a.event.EventID)
 	for _, x := range a.facts.Traffic.Exchanges {
 		switch {
-		case x.OneWay == nil || x.Label != label.Ack || x.OneWay.Wire.Consumer != a.consumer:
+		case x.OneWay == nil || x.Kind != label.KindAck || x.OneWay.Wire.Consumer != a.consumer:
 		case slices.ContainsFunc(entries, func(e facts.LogEntry) bool { return e.Position == x.OneWay.Wire.Position }):
 			return nil
 		case later == nil && x.OneWay.Wire.Position > a.event.Position:
@@ -109,7 +109,7 @@ func (a expectedEffect) stuckConsumerNotes() []string {
 	}
 	notes := []string{fmt.Sprintf("%s has applied nothing for %v while everything was healthy, and all redelivery timers of the broker have expired",
 		a.consumer, f.History.Drain.Drain.Stuck.Round(time.Second))}
-	deliveries := f.Traffic.Where(func(x *facts.Exchange) bool {
+	deliveries := f.Traffic.Where(func(x *history.Exchange) bool {
 		return len(x.CarriedEvents) > 0 && f.Deliveries.MayBeDeliveryTo(x, a.consumer)
 	})
 	if len(deliveries) == 0 {

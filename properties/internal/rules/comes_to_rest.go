@@ -25,7 +25,7 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 	}
 	id, healthySince := f.History.Drain.Drain.Restless, f.Health.LastDisturbanceSeq()
 	entries := f.Log.EntriesWithID(id)
-	duplicates := f.Traffic.Where(func(x *facts.Exchange) bool {
+	duplicates := f.Traffic.Where(func(x *history.Exchange) bool {
 		return len(entries) > 0 && x.IsPublish() && x.HasEvent(id) && x.First.Seq > max(healthySince, entries[0].FirstReading.Seq)
 	})
 	why := f.Health.WhyWorkMayContinue(f.History.Publisher())

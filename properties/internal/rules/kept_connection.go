@@ -14,7 +14,7 @@ func hasFailedOver(f *facts.Facts) bool {
 	return slices.ContainsFunc(f.History.Faults, func(fault history.FaultRecord) bool { return fault.Fired != nil && fault.Kind == faults.Failover })
 }
 
-func isReadOnlyError(x *facts.Exchange) bool {
+func isReadOnlyError(x *history.Exchange) bool {
 	return x.Refused() && strings.HasPrefix(x.Answer.Wire.Error, string(faults.ReadOnlyTransaction))
 }
 
@@ -25,7 +25,7 @@ func (r *Finding) judgeKeptConnection(f *facts.Facts) {
 	if f.Trial.IsPooled(faults.App) {
 		return
 	}
-	firstErrorByConn := map[int]*facts.Exchange{}
+	firstErrorByConn := map[int]*history.Exchange{}
 	for _, x := range f.Traffic.Exchanges {
 		if x.IsBetween(faults.App, faults.Postgres) && isReadOnlyError(x) && firstErrorByConn[x.Conn] == nil {
 			firstErrorByConn[x.Conn] = x

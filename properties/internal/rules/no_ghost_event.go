@@ -74,7 +74,7 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 // a refused request shows a ghost too: the receiver has seen the event, and only its own error kept it from acting.
 func (r *Finding) judgeRefusedGhost(f *facts.Facts, order string) {
 	publishes := f.Traffic.PublishesOf(order)
-	i := slices.IndexFunc(publishes, func(x *facts.Exchange) bool { return x.Refused() })
+	i := slices.IndexFunc(publishes, func(x *history.Exchange) bool { return x.Refused() })
 	if f.Trial.Destination == "" || i < 0 || f.History.Call(order) == nil || f.History.IsUndone(order) {
 		return
 	}

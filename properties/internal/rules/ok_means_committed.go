@@ -67,7 +67,7 @@ func wasAppDisturbed(f *facts.Facts) bool {
 		slices.ContainsFunc(f.History.FiredFaults, func(e *history.Event) bool {
 			return history.RoleOf(e.Fault.On) == faults.App || e.Fault.InterruptedServer() == faults.Postgres
 		}) ||
-		slices.ContainsFunc(f.Traffic.Exchanges, func(x *facts.Exchange) bool { return x.IsBetween(faults.App, faults.Postgres) && x.Refused() })
+		slices.ContainsFunc(f.Traffic.Exchanges, func(x *history.Exchange) bool { return x.IsBetween(faults.App, faults.Postgres) && x.Refused() })
 }
 
 // whyOrderMayHaveCommitted returns a reason why an order may have committed although it has neither a row nor an event.

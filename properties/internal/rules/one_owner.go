@@ -57,7 +57,7 @@ func judgeOwners(f *facts.Facts) (r Finding) {
 type ownerJudge struct {
 	facts *facts.Facts
 	// readsByRelay holds the exchanges in which Postgres gave a relay rows or told it of rows, sorted by their end.
-	readsByRelay map[string][]*facts.Exchange
+	readsByRelay map[string][]*history.Exchange
 	lease        time.Duration
 }
 
@@ -66,33 +66,33 @@ func newOwnerJudge(f *facts.Facts) ownerJudge {
 	if f.Trial.Waits != nil {
 		deadline = f.Trial.Waits.Deadline.Time // a recheck shortens the other one
 	}
-	j := ownerJudge{f, map[string][]*facts.Exchange{}, min(shortestLease, deadline/2)}
+	j := ownerJudge{f, map[string][]*history.Exchange{}, min(shortestLease, deadline/2)}
 	for _, x := range f.Traffic.Exchanges {
 		// A pool's ping returns a row too, but it names no table.
-		hasRows := x.Reply != nil && x.Reply.Wire.Rows > 0 && x.Label.WordsAfterVerb() != ""
+		hasRows := x.Reply != nil && x.Reply.Wire.Rows > 0 && x.Label.HasObject()
 		if x.IsBetween(faults.Relay, faults.Postgres) && (hasRows || x.Push != nil) {
 			j.readsByRelay[x.Instance()] = append(j.readsByRelay[x.Instance()], x)
 		}
 	}
 	for _, reads := range j.readsByRelay {
-		slices.SortFunc(reads, func(a, b *facts.Exchange) int { return endOfRead(a).Seq - endOfRead(b).Seq })
+		slices.SortFunc(reads, func(a, b *history.Exchange) int { return endOfRead(a).Seq - endOfRead(b).Seq })
 	}
 	return j
 }
 
-func endOfRead(x *facts.Exchange) *history.Event { return cmp.Or(x.Reply, x.Push) }
+func endOfRead(x *history.Exchange) *history.Event { return cmp.Or(x.Reply, x.Push) }
 
 // findRivalPublishes returns two publishes of one event of the order whose relays held the row at once, or nil.
-func (j ownerJudge) findRivalPublishes(order string) (first, second *facts.Exchange, eventID string) {
+func (j ownerJudge) findRivalPublishes(order string) (first, second *history.Exchange, eventID string) {
 	type copyOfEvent struct{ eventID, route string }
-	firstByRelay := map[copyOfEvent][]*facts.Exchange{}
+	firstByRelay := map[copyOfEvent][]*history.Exchange{}
 	for _, x := range j.facts.Traffic.PublishesOf(order) {
 		if x.Role() != faults.Relay || !x.Acknowledged() && x.OneWay == nil {
 			continue
 		}
 		for _, event := range x.CarriedEvents {
 			key := copyOfEvent{event.EventID, x.Sent().Wire.Route}
-			if event.Order != order || slices.ContainsFunc(firstByRelay[key], func(earlier *facts.Exchange) bool { return earlier.Instance() == x.Instance() }) {
+			if event.Order != order || slices.ContainsFunc(firstByRelay[key], func(earlier *history.Exchange) bool { return earlier.Instance() == x.Instance() }) {
 				continue
 			}
 			for _, earlier := range firstByRelay[key] {
@@ -108,7 +108,7 @@ func (j ownerJudge) findRivalPublishes(order string) (first, second *facts.Excha
 
 // mayBeTakeover reports whether one of the two relays may have taken the row after the other had lost it. Either of them
 // may be the one that lost it, because a relay that was slow publishes late.
-func (j ownerJudge) mayBeTakeover(first, second *facts.Exchange, order string) bool {
+func (j ownerJudge) mayBeTakeover(first, second *history.Exchange, order string) bool {
 	a, b := j.readsOf(first, order), j.readsOf(second, order)
 	hasFirstEnded := j.facts.Health.ProcessEndSeqAfter(first.Instance(), first.First.Seq) < second.First.Seq
 	return hasFirstEnded || b.latest-a.earliest >= j.lease || a.latest-b.earliest >= j.lease
@@ -118,7 +118,7 @@ func (j ownerJudge) mayBeTakeover(first, second *facts.Exchange, order string) b
 type readSpan struct{ earliest, latest time.Duration }
 
 // readsOf returns the span of the relay's reads between the call for the order and the publish.
-func (j ownerJudge) readsOf(publish *facts.Exchange, order string) readSpan {
+func (j ownerJudge) readsOf(publish *history.Exchange, order string) readSpan {
 	reads, call := j.readsByRelay[publish.Instance()], cmp.Or(j.facts.History.Call(order), &history.Event{})
 	indexAfter := func(e *history.Event) int {
 		return sort.Search(len(reads), func(i int) bool { return endOfRead(reads[i]).Seq > e.Seq })

@@ -200,11 +200,11 @@ func commitOrderNote(first, second *committedOrder) string {
 // of the last transaction that wrote to the orders table while the app placed the order.
 func firstProofOfCommit(f *facts.Facts, order string) *history.Event {
 	reading, commits := f.Orders.Committed[order].FirstReading, f.Orders.WireCommits(order)
-	own := slices.DeleteFunc(commits.Confirmed, func(x *facts.Exchange) bool { return !f.Orders.WritesOrderTable(x) })
+	own := slices.DeleteFunc(commits.Confirmed, func(x *history.Exchange) bool { return !f.Orders.WritesOrderTable(x) })
 	if len(own) == 0 || len(commits.Unanswered) > 0 {
 		return reading
 	}
-	if last := slices.MaxFunc(own, func(a, b *facts.Exchange) int { return a.Answer.Seq - b.Answer.Seq }); last.Answer.Seq < reading.Seq {
+	if last := slices.MaxFunc(own, func(a, b *history.Exchange) int { return a.Answer.Seq - b.Answer.Seq }); last.Answer.Seq < reading.Seq {
 		return last.Answer
 	}
 	return reading

@@ -56,7 +56,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	}
 	j := newPositionJudge(f, replication)
 	isSeen, isReported := map[history.Carried]bool{}, map[string]bool{}
-	for _, publish := range f.Traffic.Where((*facts.Exchange).IsPublish) {
+	for _, publish := range f.Traffic.Where((*history.Exchange).IsPublish) {
 		for _, event := range publish.CarriedEvents {
 			if !isSeen[event] && !isReported[event.Order] && event.Order != "" && f.History.Call(event.Order) != nil && !f.History.Excuses.Cover(event.Order) && !f.IsGivenUp[event.Order] {
 				isReported[event.Order] = j.judgeFirstPublish(&r, publish, event)
@@ -95,7 +95,7 @@ func newPositionJudge(f *facts.Facts, replication *facts.Replication) positionJu
 		if x.Server() == faults.Broker {
 			input = x.Push
 		}
-		if input != nil && (input == x.Push && x.Label != label.BatchAck || input.Wire.Rows > 0) {
+		if input != nil && (input == x.Push && x.Kind != label.KindBatchAck || input.Wire.Rows > 0) {
 			j.inputSeqsByInstance[x.Instance()] = append(j.inputSeqsByInstance[x.Instance()], input.Seq)
 		}
 	}
@@ -107,7 +107,7 @@ func newPositionJudge(f *facts.Facts, replication *facts.Replication) positionJu
 
 // judgeFirstPublish checks that the relay did not confirm the event's transaction before the broker had the event. It
 // reports whether it has added a violation to r.
-func (j positionJudge) judgeFirstPublish(r *Finding, publish *facts.Exchange, event history.Carried) bool {
+func (j positionJudge) judgeFirstPublish(r *Finding, publish *history.Exchange, event history.Carried) bool {
 	f, replication, storedSeqByEvent := j.facts, j.replication, j.storedSeqByEvent
 	newestRows, orderRow := replication.ReceivedRows(publish.Instance(), publish.First.Seq, event.Order)
 	confirmation, row, confirmed := replication.ConfirmationCoveringRows(newestRows)
@@ -149,7 +149,7 @@ func (j positionJudge) judgeFirstPublish(r *Finding, publish *facts.Exchange, ev
 // After receiving that row and before publishing, the relay may have read a table or received a message. The event
 // may then come from that table or message, and not from the replication slot. In that case the result is 1 if the
 // target claims the property, and 0 if it does not.
-func (j positionJudge) eventsRequiredBeforeConfirm(publish *facts.Exchange, order string, rowSeq int) int {
+func (j positionJudge) eventsRequiredBeforeConfirm(publish *history.Exchange, order string, rowSeq int) int {
 	f, inputs := j.facts, j.inputSeqsByInstance[publish.Instance()]
 	next, _ := slices.BinarySearch(inputs, rowSeq+1)
 	hadOtherSource := next < len(inputs) && inputs[next] < publish.First.Seq

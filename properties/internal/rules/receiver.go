@@ -10,7 +10,7 @@ import (
 // wasGivenToReceiver reports whether the destination has called the consumer with the event. The consumer may then have
 // applied it, although its answer was lost and the event never joined the log.
 func wasGivenToReceiver(f *facts.Facts, eventID string) bool {
-	return f.Trial.CallsConsumer() && slices.ContainsFunc(f.Traffic.CarriersOfEvent(eventID), func(x *facts.Exchange) bool { return x.Push != nil })
+	return f.Trial.CallsConsumer() && slices.ContainsFunc(f.Traffic.CarriersOfEvent(eventID), func(x *history.Exchange) bool { return x.Push != nil })
 }
 
 // wasAppliedWithoutAnswer reports whether every consumer has applied the order's only event, and has not been seen to
@@ -20,7 +20,7 @@ func wasAppliedWithoutAnswer(f *facts.Facts, order string) bool {
 		slices.ContainsFunc(f.History.Probes, func(e *history.Event) bool { return e.Probe.WithConsumer }) {
 		return false
 	}
-	return slices.ContainsFunc(f.Traffic.PublishesOf(order), func(x *facts.Exchange) bool {
+	return slices.ContainsFunc(f.Traffic.PublishesOf(order), func(x *history.Exchange) bool {
 		return slices.ContainsFunc(x.CarriedEvents, func(event history.Carried) bool {
 			return event.Order == order && !slices.ContainsFunc(f.Trial.Consumers, func(name string) bool { return f.Effects.Count(event.EventID, name) != 1 })
 		})

@@ -68,9 +68,9 @@ func whyStateProvesNothing(f *facts.Facts) string {
 }
 
 // lastDeliveries returns the last deliveries of events, because no order is known to be the one that spoiled the state.
-func lastDeliveries(f *facts.Facts) []*facts.Exchange {
+func lastDeliveries(f *facts.Facts) []*history.Exchange {
 	const maxCount = 30
-	list := f.Traffic.Where(func(x *facts.Exchange) bool { return x.Role() == faults.Consumer && len(x.CarriedEvents) > 0 })
+	list := f.Traffic.Where(func(x *history.Exchange) bool { return x.Role() == faults.Consumer && len(x.CarriedEvents) > 0 })
 	return list[max(0, len(list)-maxCount):]
 }
 

@@ -35,9 +35,9 @@ func judgeOrdersTaken(f *facts.Facts) (r Finding) {
 		}
 		var why string
 		switch requests := f.Orders.AppRequestsDuring(order); {
-		case slices.ContainsFunc(requests, func(x *facts.Exchange) bool { return history.IsIDOutOfRange(f.Trial, x.Exchange) }):
+		case slices.ContainsFunc(requests, func(x *history.Exchange) bool { return x.IsIDOutOfRange(f.Trial) }):
 			why = "an id was out of range"
-		case slices.ContainsFunc(requests, func(x *facts.Exchange) bool { return history.IsStatementLostInPool(f.Trial, x.Exchange) }):
+		case slices.ContainsFunc(requests, func(x *history.Exchange) bool { return x.IsStatementLostInPool(f.Trial) }):
 			why = "a prepared statement does not work behind the pooler"
 		case f.Trial.Sequences != 0 && len(f.History.FiredFaults) == 0:
 			r.addUnknownReason(facts.WithReason("the app did not take "+order+", and the large ids may be the reason", answer.Answer.Error))

@@ -83,7 +83,7 @@ func findBrokerOutages(f *facts.Facts) (list []brokerOutage) {
 		if facts.HappenedAfter(fault.Healed, fault.Fired) && !isSilence {
 			outage.endSeq = fault.Healed.Seq
 		}
-		i := slices.IndexFunc(f.Traffic.Exchanges, func(x *facts.Exchange) bool { return x.Link == fault.On && x.ConnectedSeq() > fault.Fired.Seq })
+		i := slices.IndexFunc(f.Traffic.Exchanges, func(x *history.Exchange) bool { return x.LinkName == fault.On && x.ConnectedSeq() > fault.Fired.Seq })
 		if i >= 0 && (traits.Ends == faults.AtReconnect || isSilence) {
 			outage.endSeq = min(outage.endSeq, f.Traffic.Exchanges[i].First.Seq)
 		}

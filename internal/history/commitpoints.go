@@ -1,14 +1,14 @@
-package traffic
+package history
 
 import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// Commit is the exchange with which an app commits an order.
-type Commit struct {
+// CommitPoints names the exchange with which an app commits an order.
+type CommitPoints struct {
 	// Before and After are the points just before and just after the commit. Their labels may differ, because the
 	// reply can change the label of an exchange.
 	Before, After *faults.Point
@@ -19,18 +19,18 @@ type Commit struct {
 // HoldsToCommitBetween returns holds that make the commit happen between another instance's read and its next
 // action. That instance then acts on outdated data. The argument read may be nil if the workload already delays
 // the commit until after the read.
-func (c *Commit) HoldsToCommitBetween(read, action *faults.Point) (holds []faults.Fault) {
+func (c *CommitPoints) HoldsToCommitBetween(read, action *faults.Point) (holds []faults.Fault) {
 	if read != nil {
-		holds = append(holds, Hold(c.Before, read))
+		holds = append(holds, HoldUntil(c.Before, read))
 	}
-	return append(holds, Hold(action, c.After))
+	return append(holds, HoldUntil(action, c.After))
 }
 
 // NextCommit returns the first commit that an app instance requests at or after a history index, or nil. An empty
 // instance means any instance. If the write-ahead log (WAL) shows no order at all, every COMMIT counts as the
 // commit of an order.
-func (t *Traffic) NextCommit(from int, instance string) *Commit {
-	ofOrder := map[*history.Event]history.Transaction{} // by request
+func (t *Traffic) NextCommit(from int, instance string) *CommitPoints {
+	ofOrder := map[*Event]Transaction{} // by request
 	for _, tx := range t.View.Commits() {
 		if tx.CommittedBy.ArrivedFrom(faults.App) && len(tx.Rows) > 0 {
 			ofOrder[tx.CommittedBy.Request] = tx
@@ -40,7 +40,7 @@ func (t *Traffic) NextCommit(from int, instance string) *Commit {
 	for i := from; i < len(h); i++ {
 		w := h[i].Wire
 		tx, logged := ofOrder[&h[i]]
-		if w == nil || w.What != history.WireRequest || !logged && (len(ofOrder) > 0 || !history.IsCommitOnlyLabel(w.Label)) {
+		if w == nil || w.What != WireRequest || !logged && (len(ofOrder) > 0 || !label.Of(w.Label).IsCommitOnly()) {
 			continue
 		}
 		link, err := faults.ParseLink(w.Link)
@@ -50,9 +50,9 @@ func (t *Traffic) NextCommit(from int, instance string) *Commit {
 		answer := w
 		if logged && tx.CommittedBy.Answer != nil {
 			answer = tx.CommittedBy.Answer.Wire
-			i += max(0, slices.IndexFunc(h[i+1:], func(e history.Event) bool { return e.At >= tx.At }))
+			i += max(0, slices.IndexFunc(h[i+1:], func(e Event) bool { return e.At >= tx.At }))
 		}
-		return &Commit{
+		return &CommitPoints{
 			Before:       &faults.Point{Link: link, Label: w.Label, N: w.N, Moment: faults.Before},
 			After:        &faults.Point{Link: link, Label: answer.Label, N: answer.N, Moment: faults.After},
 			HistoryIndex: i,
@@ -64,21 +64,21 @@ func (t *Traffic) NextCommit(from int, instance string) *Commit {
 // committingExchanges returns the exchanges that committed work according to the write-ahead log (WAL), whatever
 // their replies say. A poll that only writes a heartbeat does not count. Such a poll is recognized because it
 // mentions no order and happens more often than orders do.
-func committingExchanges(v *history.View) map[history.ExchangeKey]bool {
+func (v *View) committingExchanges() map[ExchangeKey]bool {
 	replies := map[[2]string]int{} // by link and label
 	for _, e := range v.Events {
-		if w := e.Wire; w != nil && w.What == history.WireReply {
+		if w := e.Wire; w != nil && w.What == WireReply {
 			replies[[2]string{w.Link, w.Label}]++
 		}
 	}
 	appNeverPolls := v.Publisher() == faults.Relay
-	found := map[history.ExchangeKey]bool{}
+	found := map[ExchangeKey]bool{}
 	for _, tx := range v.Commits() {
 		if tx.CommittedBy.Answer == nil {
 			continue
 		}
 		if w := tx.CommittedBy.Answer.Wire; len(tx.Rows) > 0 || replies[[2]string{w.Link, w.Label}] <= len(v.Calls) || tx.CommittedBy.ArrivedFrom(faults.App) && appNeverPolls {
-			found[history.ExchangeKeyOf(w)] = true
+			found[ExchangeKeyOf(w)] = true
 		}
 	}
 	return found

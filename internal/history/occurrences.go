@@ -1,9 +1,8 @@
-package traffic
+package history
 
 import (
 	"slices"
 
-	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -13,21 +12,21 @@ type roleOccurrence struct {
 	n      int
 }
 
-// occurrenceCounter computes [Exchange.OccurrenceInRole]. A history numbers an exchange only on its own link, but a
+// occurrenceCounter computes [FaultSite.NInRole]. A history numbers an exchange only on its own link, but a
 // point such as relay.* counts the exchanges of all replicas. The rules are those of the proxies:
 //   - A request takes the lowest free number.
 //   - A request that turns out to be idle frees its number and takes a number of the label's idle variant.
 //   - A begin frees its number if its transaction did nothing.
 type occurrenceCounter struct {
 	usedOccurrencesBySeries map[Series][]bool
-	occurrenceByExchange    map[history.ExchangeKey]roleOccurrence
+	occurrenceByExchange    map[ExchangeKey]roleOccurrence
 	emptyTxBeginByConn      map[int]roleOccurrence // the number of each connection's BEGIN, while the transaction has done nothing
 }
 
 // roleOccurrenceByExchange returns the final occurrence number of each exchange, counted over all replicas of the
 // exchange's role.
-func roleOccurrenceByExchange(h []history.Event) map[history.ExchangeKey]roleOccurrence {
-	c := &occurrenceCounter{usedOccurrencesBySeries: map[Series][]bool{}, occurrenceByExchange: map[history.ExchangeKey]roleOccurrence{}, emptyTxBeginByConn: map[int]roleOccurrence{}}
+func roleOccurrenceByExchange(h []Event) map[ExchangeKey]roleOccurrence {
+	c := &occurrenceCounter{usedOccurrencesBySeries: map[Series][]bool{}, occurrenceByExchange: map[ExchangeKey]roleOccurrence{}, emptyTxBeginByConn: map[int]roleOccurrence{}}
 	for _, e := range h {
 		if w := e.Wire; w != nil && w.Exchange != 0 && w.Label != "" && w.N != 0 {
 			c.addEvent(w)
@@ -37,11 +36,11 @@ func roleOccurrenceByExchange(h []history.Event) map[history.ExchangeKey]roleOcc
 }
 
 // addEvent updates the occurrence numbers with the next network event of the history.
-func (c *occurrenceCounter) addEvent(w *history.Wire) {
-	key, l := history.ExchangeKeyOf(w), label.Of(w.Label)
-	series := Series{history.RoleOf(w.Link), history.ServerOf(w.Link), l}
+func (c *occurrenceCounter) addEvent(w *Wire) {
+	key, l := ExchangeKeyOf(w), label.Of(w.Label)
+	series := Series{RoleOf(w.Link), ServerOf(w.Link), l}
 	switch old, known := c.occurrenceByExchange[key]; {
-	case !known && l == label.Begin:
+	case !known && l.Kind() == label.KindBegin:
 		c.releaseEmptyTxOccurrence(w.Conn)
 		c.occurrenceByExchange[key] = c.takeLowestFreeOccurrence(series)
 		c.emptyTxBeginByConn[w.Conn] = c.occurrenceByExchange[key]
@@ -56,7 +55,7 @@ func (c *occurrenceCounter) addEvent(w *history.Wire) {
 		c.releaseOccurrence(old)
 		c.occurrenceByExchange[key] = c.takeLowestFreeOccurrence(series)
 	}
-	if w.What == history.WireReply && l != label.Begin && !l.IsIdle() {
+	if w.What == WireReply && l.Kind() != label.KindBegin && !l.IsIdle() {
 		delete(c.emptyTxBeginByConn, w.Conn)
 	}
 }
