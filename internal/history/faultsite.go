@@ -56,8 +56,9 @@ func (x *Exchange) Series() Series { return Series{x.Role(), x.Link.Server, x.La
 // IsIdle reports whether the exchange found no data and changed no data, like a poll that returned no row.
 func (x *Exchange) IsIdle() bool { return !x.CommitsWork && x.Label.IsIdle() }
 
-// IsRepeatedPoll reports whether the exchange is idle and is not the first with its label.
-func (x *Exchange) IsRepeatedPoll() bool { return x.IsIdle() && x.N > 1 }
+// IsRepeatedIdle reports whether the exchange is idle and is not the first with its label. Besides a [Poll], that may
+// be an empty fetch from the broker.
+func (x *Exchange) IsRepeatedIdle() bool { return x.IsIdle() && x.N > 1 }
 
 // IsWork reports whether the exchange is neither idle nor part of the setup of a connection.
 func (x *Exchange) IsWork() bool { return !x.IsIdle() && !x.Label.IsConnectionSetup() }

@@ -1,34 +1,77 @@
 package history
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// CountPolls returns the number of polls that the busiest publisher made between two times. The count shows that a
-// relay is alive even if none of its polls is empty. For example, the relay may read a stuck row repeatedly, or
-// its query may always return a row.
+// Poll is one run of a statement with which a role may have looked for work. Nothing on the wire marks a statement as
+// a poll, so every completed exchange with Postgres may be one, except for the handshake. A poll counts even if it finds
+// a row, because a relay may read a row again and again that it does not publish.
 //
-// The function counts the replies from Postgres separately for each statement label on each link, and returns the
-// largest count. So a poll that consists of several statements counts once.
-func CountPolls(h []Event, publisher faults.Role, from, until time.Duration) int {
-	type request struct {
-		link  string
-		label label.Label
-	}
-	replies := map[request]int{}
-	most := 0
+// This wide definition is the one for waits and verdicts. Code that names the poll to a person narrows it with
+// [Poll.CanFindRows] or [Poll.ReadsOrClaimsRows].
+type Poll struct {
+	PollStatement
+	// FoundNothing means that the statement neither found nor changed anything new.
+	FoundNothing bool
+}
+
+// PollStatement is what the runs of one statement on one link have in common.
+type PollStatement struct {
+	Link  string
+	Label label.Label // without the idle suffix
+	SQL   uint32      // see [Wire.SQL]
+}
+
+// IsPoll reports whether the event, which completes an exchange, may be the end of a [Poll].
+func IsPoll(w *Wire) bool {
+	return ServerOf(w.Link) == faults.Postgres && label.KindOf(w.Label) != label.KindConnect
+}
+
+// PollOf returns the poll that the event completes.
+func PollOf(w *Wire) Poll {
+	l := label.Of(w.Label)
+	return Poll{PollStatement{w.Link, l.WithoutIdle(), w.SQL}, l.IsIdle()}
+}
+
+// Poll returns the exchange as a poll, and whether it may be one. An exchange without an answer has no SQL digest.
+func (x *Exchange) Poll() (Poll, bool) {
+	w := *cmp.Or(x.Answer, x.First).Wire
+	w.Label = string(x.Label) // an answer may leave the label out
+	return PollOf(&w), IsPoll(&w)
+}
+
+// WithAnySQL returns the statement that stands for all statements with the same label on the link.
+func (s PollStatement) WithAnySQL() PollStatement {
+	s.SQL = 0
+	return s
+}
+
+// CanFindRows reports whether the statement is neither an insert, nor the beginning or the end of a transaction.
+func (p Poll) CanFindRows() bool { return p.Label.CanFindRows() }
+
+// ReadsOrClaimsRows reports whether the statement selects from, or updates, a table or a function.
+func (p Poll) ReadsOrClaimsRows() bool {
+	kind := p.Label.Kind()
+	return (kind == label.KindSelect || kind == label.KindUpdate) && p.Label.HasObject()
+}
+
+// CountPolls returns the number of polls that the busiest publisher made between two times. The count shows that a
+// relay is alive even if none of its polls is empty.
+//
+// The result is the count of the most frequent statement, so a poll that consists of several statements counts once.
+// It serves histories without probes, whose releases told statements apart only by their labels.
+func CountPolls(h []Event, publisher faults.Role, from, until time.Duration) (most int) {
+	counts := map[PollStatement]int{}
 	for _, e := range h {
-		w := e.Wire
-		if w == nil || e.At < from || e.At > until || w.What != WireReply || label.KindOf(w.Label) == label.KindConnect {
-			continue
-		}
-		if IsLinkBetween(w.Link, publisher, faults.Postgres) {
-			r := request{w.Link, label.Of(w.Label).WithoutIdle()}
-			replies[r]++
-			most = max(most, replies[r])
+		if w := e.Wire; w != nil && e.At >= from && e.At <= until && w.What == WireReply && RoleOf(w.Link) == publisher && IsPoll(w) {
+			statement := PollOf(w).WithAnySQL()
+			counts[statement]++
+			most = max(most, counts[statement])
 		}
 	}
 	return most
@@ -62,7 +105,7 @@ func hasStoppedPolling(h []Event, stalls []Stall, publisher faults.Role, p Promi
 			continue
 		}
 		lastMessage = e.At
-		if w.What == WireReply && label.Of(w.Label).IsIdle() && ServerOf(w.Link) == faults.Postgres {
+		if w.What == WireReply && IsPoll(w) && PollOf(w).FoundNothing {
 			if lastPoll > 0 {
 				pause = max(pause, e.At-lastPoll)
 			}

@@ -26,8 +26,8 @@ func relayStatements(v *history.View) (statements []*history.Exchange) {
 		}
 	}
 	for _, x := range v.Exchanges() {
-		if x.Request != nil && x.ReplyDelivered() && x.IsBetween(publisher, faults.Postgres) &&
-			!isDuringCall[x.Request] && x.Label.CanFindRows() {
+		poll, isPoll := x.Poll()
+		if isPoll && poll.CanFindRows() && x.Role() == publisher && x.Request != nil && x.ReplyDelivered() && !isDuringCall[x.Request] {
 			statements = append(statements, x)
 		}
 	}
@@ -40,8 +40,8 @@ func relayStatements(v *history.View) (statements []*history.Exchange) {
 func pollStatements(v *history.View) (label.Label, map[*history.Event]*history.Exchange) {
 	statements, idleCount := relayStatements(v), map[label.Label]int{}
 	for _, x := range statements {
-		if l := x.Label; l.IsIdle() {
-			idleCount[l.WithoutIdle()]++
+		if poll, _ := x.Poll(); poll.FoundNothing {
+			idleCount[poll.Label]++
 		}
 	}
 	tables := newTraffic(v.Events).summarizeBetween(faults.App, faults.Postgres).writtenTables
@@ -114,7 +114,7 @@ func idlePeriods(v *history.View) (periods []idlePeriod) {
 			}
 		case e.Answer != nil:
 			lastAnswerAt = e.At
-		case e.Wire != nil && e.Wire.What == history.WireRequest && label.Of(e.Wire.Label).WithoutIdle() == poll:
+		case e.Wire != nil && e.Wire.What == history.WireRequest && history.PollOf(e.Wire).Label == poll:
 			endPeriod(history.InstanceOf(e.Wire.Link), e.At) // this may be a poll, or a part of an order
 		case e.Wire != nil && (e.Wire.What == history.WirePush || label.KindOf(e.Wire.Label).IsPublish()):
 			endPeriod(history.InstanceOf(e.Wire.Link), e.At)

@@ -40,8 +40,8 @@ func (c backlogChecks) pollKeepsTimingOut() bool {
 	}
 	timeouts := map[label.Label][]*history.Exchange{} // since the statement last succeeded
 	for _, x := range t.exchanges {
-		switch isPoll := x.IsStatement(label.KindSelect) || x.IsStatement(label.KindUpdate); {
-		case !isPoll || !x.ArrivedFrom(p.role) || !p.usesOutboxTable(x):
+		switch poll, isPoll := x.Poll(); {
+		case !isPoll || !poll.ReadsOrClaimsRows() || !x.ArrivedFrom(p.role) || !p.usesOutboxTable(x):
 		case x.Succeeded():
 			delete(timeouts, x.SentLabel())
 		case x.Answer == nil || x.ErrorCode() == queryCanceledCode && x.Answer.Wire.RefusedWith == "":

@@ -128,7 +128,8 @@ func (p publisherChecks) polledAfterOrderCommit(newer string) bool {
 		}
 	}
 	isPoll := func(x *history.Exchange) bool {
-		return x.ArrivedFrom(p.role) && p.usesOutboxTable(x) && x.SentKind() != label.KindInsert
+		_, mayBePoll := x.Poll()
+		return mayBePoll && x.ArrivedFrom(p.role) && p.usesOutboxTable(x) && x.Kind != label.KindInsert
 	}
 	if !t.exchanges.Any(isPoll) {
 		isPoll = func(x *history.Exchange) bool {

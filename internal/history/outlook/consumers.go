@@ -43,7 +43,7 @@ func (c *consumers) observe(e *history.Event) {
 	}
 	w := e.Wire
 	if w != nil && w.What == history.WireReply && history.IsLinkBetween(w.Link, faults.Consumer, faults.Postgres) {
-		c.statements.add(e.At, w)
+		c.statements.add(e.At, w) // unlike a relay's, a consumer's handshakes count too
 	}
 	if w == nil || !history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker) {
 		return

@@ -8,23 +8,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// polls tracks when the instances of a role ran each statement. A poll may consist of several statements, and a relay may run
-// other statements beside it, so the number of polls is the count of the most frequent statement. A poll counts
-// even if it finds a row, because a relay may read a row again and again that it does not publish.
+// polls tracks the runs of each [history.PollStatement] of a role. A poll may consist of several statements, and a relay
+// may run other statements beside it, so the number of polls is the count of the most frequent statement.
 type polls struct {
-	byStatement map[statement]*runs
+	byStatement map[history.PollStatement]*runs
 	lastAt      time.Duration
 	// lastLookAt is when a statement that names a table or a function last ended. A pool's ping names neither.
 	lastLookAt time.Duration
 	// interval is the longest pause between two idle polls of one relay that no fault or restart explains.
 	interval             time.Duration
 	lastIdleAtByInstance map[string]time.Duration
-}
-
-type statement struct {
-	link  string
-	label label.Label
-	sql   uint32
 }
 
 // runs are the times at which one statement ended.
@@ -37,24 +30,23 @@ type runs struct {
 }
 
 func newPolls() polls {
-	return polls{byStatement: map[statement]*runs{}, lastIdleAtByInstance: map[string]time.Duration{}}
+	return polls{byStatement: map[history.PollStatement]*runs{}, lastIdleAtByInstance: map[string]time.Duration{}}
 }
 
 func (p *polls) add(at time.Duration, w *history.Wire) {
-	name := label.Of(w.Label)
-	key := statement{w.Link, name.WithoutIdle(), w.SQL}
-	s := p.byStatement[key]
+	poll := history.PollOf(w)
+	s := p.byStatement[poll.PollStatement]
 	if s == nil {
 		s = &runs{}
-		p.byStatement[key] = s
+		p.byStatement[poll.PollStatement] = s
 	} else if !s.isInterrupted {
 		s.period = at - s.times[len(s.times)-1]
 	}
 	s.times, s.isInterrupted, p.lastAt = append(s.times, at), false, at
-	if s.wasIdle = name.IsIdle(); name.HasObject() {
+	if s.wasIdle = poll.FoundNothing; poll.Label.HasObject() {
 		p.lastLookAt = at
 	}
-	if instance := history.InstanceOf(w.Link); name.IsIdle() && w.What == history.WireReply {
+	if instance := history.InstanceOf(w.Link); poll.FoundNothing && w.What == history.WireReply {
 		if last, known := p.lastIdleAtByInstance[instance]; known {
 			p.interval = max(p.interval, at-last)
 		}
@@ -65,7 +57,7 @@ func (p *polls) add(at time.Duration, w *history.Wire) {
 // interrupt notes that the next pause of an instance, or of all if the name is empty, is not its poll interval.
 func (p *polls) interrupt(instance string) {
 	for key, s := range p.byStatement {
-		if name := history.InstanceOf(key.link); instance == "" || name == instance {
+		if name := history.InstanceOf(key.Link); instance == "" || name == instance {
 			s.isInterrupted = true
 			delete(p.lastIdleAtByInstance, name)
 		}
@@ -86,7 +78,7 @@ func (p *polls) endOfNextRound(since time.Duration) time.Duration {
 	end := since
 	for key, s := range p.byStatement {
 		switch next, _ := slices.BinarySearch(s.times, since+1); {
-		case s.period == 0 || key.label.Kind() == label.KindStatus:
+		case s.period == 0 || key.Label.Kind() == label.KindStatus:
 		case next < len(s.times):
 			end = max(end, s.times[next])
 		default:

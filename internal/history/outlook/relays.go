@@ -144,7 +144,7 @@ func (r *relays) observeWire(at time.Duration, w *history.Wire) {
 func (r *relays) observeCompletedExchange(at time.Duration, w *history.Wire, in *relay) {
 	name, toPostgres := label.Of(w.Label), history.ServerOf(w.Link) == faults.Postgres
 	r.firstReplyAt = cmp.Or(r.firstReplyAt, at)
-	if toPostgres && name.Kind() != label.KindConnect {
+	if history.IsPoll(w) {
 		r.polls.add(at, w)
 	}
 	r.wasAnsweredByPostgres = r.wasAnsweredByPostgres || toPostgres

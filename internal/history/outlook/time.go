@@ -110,9 +110,9 @@ func (p probeRules) awaitTimers() {
 	for key, s := range polls.byStatement {
 		isAboutMovedTable := slices.ContainsFunc(first.Columns, func(column string) bool {
 			table, _, _ := strings.Cut(column, ".")
-			return strings.Contains(key.label.WordsAfterVerb(), table)
+			return strings.Contains(key.Label.WordsAfterVerb(), table)
 		})
-		if wait := timeForSecondRun(key.label); s.period == 0 && s.wasIdle && isAboutMovedTable && !p.Limits.Recheck {
+		if wait := timeForSecondRun(key.Label); s.period == 0 && s.wasIdle && isAboutMovedTable && !p.Limits.Recheck {
 			p.until(max(s.times[len(s.times)-1], since)+wait, why)
 		}
 	}

@@ -183,7 +183,7 @@ func (d *cellBuilder) addConnectionBreaks(kind faults.Kind, i int, e *history.Ex
 	for _, m := range e.Moments() {
 		f := faults.Fault{At: d.run.faultPoint(e, m), Do: kind}
 		switch {
-		case e.IsRepeatedPoll():
+		case e.IsRepeatedIdle():
 			d.omitFault(f, ReasonIdle)
 		case isSessionSetup(e) && e.N > 1:
 			d.omitFault(f, ReasonSetup)

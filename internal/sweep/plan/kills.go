@@ -18,7 +18,7 @@ func (d *cellBuilder) addKills(i int, e *history.Exchange) {
 		f := faults.Fault{At: d.run.faultPoint(e, m), Do: faults.Kill}
 		processed := m == e.ProcessedMoment()
 		switch {
-		case e.IsRepeatedPoll():
+		case e.IsRepeatedIdle():
 			d.omitFault(f, ReasonIdle)
 		case processed && e.N == 1, e.MayChangeServerState() && (processed || m == faults.Before && !d.wantsKillAtPreviousExchange(i)):
 			d.addKillVariants(i, e, f)

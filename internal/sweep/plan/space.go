@@ -63,7 +63,7 @@ func NewSpace(shape TargetShape, recordings []Recording, maxRelays int, kinds []
 			if e.Link.Is(faults.Relay) { // with several relays, a fault hits the first relay that makes the exchange
 				link.Index, occurrence = 0, e.NInRole
 			}
-			if link.Index > 0 || e.IsRepeatedPoll() { // not every scenario has a second app
+			if link.Index > 0 || e.IsRepeatedIdle() { // not every scenario has a second app
 				continue
 			}
 			key := fmt.Sprint(link, e.Label, e.Moments())

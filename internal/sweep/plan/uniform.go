@@ -33,7 +33,7 @@ func newUniformSpace(recordings []Recording) (u uniformSpace) {
 		}
 		u.lastExchangeTime = max(u.lastExchangeTime, rec.History[e.DoneIndex].At-start)
 		u.links, u.instances = appendUnique(u.links, e.Link), appendUnique(u.instances, e.Link.Instance)
-		if e.IsRepeatedPoll() { // a relay polls a different number of times in every run
+		if e.IsRepeatedIdle() { // a relay polls a different number of times in every run
 			continue
 		}
 		for _, m := range e.Moments() {
