@@ -1,11 +1,9 @@
 package history
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // InstanceOf returns the instance part of a link's name. For example, both relay.0/postgres and relay.0 give
@@ -31,12 +29,4 @@ func ServerOf(link string) faults.Server {
 // IsLinkBetween reports whether the link connects an instance of the role to the server.
 func IsLinkBetween(link string, role faults.Role, server faults.Server) bool {
 	return RoleOf(link) == role && ServerOf(link) == server
-}
-
-// AppSendsToDestination reports whether the app itself has published to a destination at which messages end. A relay
-// that only sends what the app could not send then need not have connected, because its client does so on demand.
-func AppSendsToDestination(v *View) bool {
-	return v.Trial.Destination != "" && slices.ContainsFunc(v.Events, func(e Event) bool {
-		return e.Wire != nil && label.KindOf(e.Wire.Label).IsPublish() && IsLinkBetween(e.Wire.Link, faults.App, faults.Broker)
-	})
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // View is a history whose events are grouped by topic. All code that analyzes a history reads it through a View,
@@ -223,4 +224,12 @@ func (v *View) FinalReading(ledger string) *Ledger {
 		}
 	}
 	return nil
+}
+
+// AppSendsToDestination reports whether the app itself has published to a destination at which messages end. A relay
+// that only sends what the app could not send then need not have connected, because its client does so on demand.
+func (v *View) AppSendsToDestination() bool {
+	return v.Trial.Destination != "" && slices.ContainsFunc(v.Events, func(e Event) bool {
+		return e.Wire != nil && label.KindOf(e.Wire.Label).IsPublish() && IsLinkBetween(e.Wire.Link, faults.App, faults.Broker)
+	})
 }

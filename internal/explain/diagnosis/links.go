@@ -93,7 +93,7 @@ func (o *observation) mustConnect(role faults.Role, server faults.Server) bool {
 	if server == faults.Broker && o.view.Trial.HasHandlers() {
 		return false
 	}
-	if role == faults.Relay && server == faults.Broker && history.AppSendsToDestination(o.view) {
+	if role == faults.Relay && server == faults.Broker && o.view.AppSendsToDestination() {
 		return false
 	}
 	return o.view.HasRole(role) && (role == o.view.Publisher() || role == faults.App && server == faults.Postgres || role == faults.Consumer && server == faults.Broker)

@@ -130,7 +130,7 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 	case (next.Kind == history.ProbeOrder || f.Limits.Stated) && role == faults.Consumer && f.consumers.shortenedAckTimeout > 0:
 		o.Step, o.Why = GiveUp, "the harness forced a redelivery before the consumer's acknowledgement timeout"
 	default:
-		next.Decided, next.WithConsumer = o.Decided, role == f.publisher && suspectsReceiver(f, q)
+		next.Decided, next.WithConsumer = o.Decided, role == f.publisher && f.suspectsReceiver(q)
 		o.Step, o.Probe, o.Customer = Probe, next, f.ledgers.customerOf(f.ledgers.debtsOf(role).sortedMissing()[0])
 	}
 }

@@ -51,7 +51,7 @@ func (r *receiver) observe(e *history.Event) {
 
 // suspectsReceiver reports whether the probes on the publisher have to include the consumer. They do so if the consumer
 // leaves a request unanswered, or has not accepted a missing event although everything was healthy.
-func suspectsReceiver(f *Fold, q *inquiry) bool {
+func (f *Fold) suspectsReceiver(q *inquiry) bool {
 	if f.receiver == nil {
 		return false
 	}

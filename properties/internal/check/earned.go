@@ -237,7 +237,7 @@ func unobservedLinkReasons(f *facts.Facts) (list reasons) {
 	if publisher != faults.App {
 		expect(publisher, faults.Postgres)
 	}
-	if !history.AppSendsToDestination(f.History) && !f.Trial.HasHandlers() {
+	if !f.History.AppSendsToDestination() && !f.Trial.HasHandlers() {
 		expect(publisher, faults.Broker)
 	}
 	if f.History.HasRole(faults.Consumer) {
