@@ -58,6 +58,8 @@ func (r *Run) runContest(ctx context.Context) error {
 // readsReplicationSlot reports whether the target streams from a slot. PostgreSQL lets only one client do so at a time.
 func readsReplicationSlot(recordings []plan.Recording) bool {
 	return slices.ContainsFunc(recordings, func(rec plan.Recording) bool {
-		return slices.ContainsFunc(rec.History, func(e properties.Event) bool { return e.Wire != nil && label.Of(e.Wire.Label) == label.XLogData })
+		return slices.ContainsFunc(rec.History, func(e properties.Event) bool {
+			return e.Wire != nil && label.KindOf(e.Wire.Label) == label.KindXLogData
+		})
 	})
 }

@@ -80,7 +80,7 @@ func (w *loginWatcher) observe(o wire.Observation) {
 	const maxChanceHangUps = 2
 	switch {
 	case w == nil:
-	case o.Kind == wire.Reply && label.Of(o.Label) == label.Connect:
+	case o.Kind == wire.Reply && label.KindOf(o.Label) == label.KindConnect:
 		w.hasLoggedIn[o.Link] = true
 	case o.Kind == wire.Close && strings.Contains(o.Event.Error, "MD5"):
 		if w.hangUpCount++; !w.hasLoggedIn[o.Link] || w.hangUpCount > maxChanceHangUps {

@@ -2,10 +2,10 @@ package trial
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // tableUse says which side of the broker uses each table of the target.
@@ -22,7 +22,7 @@ func findTableUse(view *history.View, commits []history.Commit) tableUse {
 	usedBy := map[faults.Role]map[string]bool{faults.Consumer: use.usedByConsumer, view.Publisher(): use.usedByPublisher}
 	for _, e := range view.Events {
 		if w := e.Wire; w != nil && w.What == history.WireRequest && history.ServerOf(w.Link) == faults.Postgres && usedBy[history.RoleOf(w.Link)] != nil {
-			for _, word := range strings.FieldsFunc(w.Label, func(r rune) bool { return strings.ContainsRune(" .;", r) }) {
+			for _, word := range label.Of(w.Label).Words() {
 				usedBy[history.RoleOf(w.Link)][word] = true
 			}
 		}

@@ -134,7 +134,7 @@ type numberedEvent struct {
 // event that neither starts nor ends a request.
 func (c *conn) assignRequestNumber(e frame.Event) (m numberedEvent, moment faults.Moment, ok bool) {
 	m.event, moment = e, faults.Before
-	if isOther := c.board.options.IsOtherMessage; isOther != nil && e.Message != nil && e.Kind != frame.Reply && label.Of(e.Label) == label.Publish && isOther(c.link.name, e.Message) {
+	if isOther := c.board.options.IsOtherMessage; isOther != nil && e.Message != nil && e.Kind != frame.Reply && label.KindOf(e.Label) == label.KindPublish && isOther(c.link.name, e.Message) {
 		e.Label = string(label.PublishOther) // m.event keeps the codec's label
 	}
 	switch e.Kind {

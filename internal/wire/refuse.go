@@ -44,7 +44,7 @@ func (f *armedFault) endRefusal() bool {
 // and the history shows it without the mark of an injected error.
 func (c *conn) refusePoison(m *numberedEvent) {
 	refusalOf := c.board.options.PoisonRefusal
-	if refusalOf == nil || m.event.Message == nil || label.Of(m.label) != label.Publish {
+	if refusalOf == nil || m.event.Message == nil || label.KindOf(m.label) != label.KindPublish {
 		return
 	}
 	if with := refusalOf(c.link.name, m.event.Message); with != "" {

@@ -85,7 +85,7 @@ func (f *armedFault) whyNotFired() string {
 		text = fmt.Sprintf("%q was seen on %s only before the fault's turn, %s", p.Label, p.Link, formatOccurrenceCount(c.usedNumberCount()))
 	case c.usedNumberCount()-f.earlierRequestsToIgnore < p.N:
 		text = fmt.Sprintf("%q was seen %s on %s, and #%d never came", p.Label, formatOccurrenceCount(c.usedNumberCount()-f.earlierRequestsToIgnore), p.Link, p.N)
-	case name.IsIdle() && p.Moment == faults.Before && !name.EndsTransaction() && name.WithoutIdle() != label.Sync:
+	case name.IsIdleOnlyByReply() && p.Moment == faults.Before:
 		text = fmt.Sprintf("only the reply tells that %q is idle: it has no moment before", name.WithoutIdle())
 	default:
 		text = fmt.Sprintf("%q #%d came on %s, and its moment %s did not", p.Label, p.N, p.Link, p.Moment)

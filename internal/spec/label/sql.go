@@ -29,6 +29,11 @@ func (l Label) NamesTable(table string) bool {
 	return slices.Contains(strings.FieldsFunc(string(l), func(r rune) bool { return r == ' ' || r == ',' || r == ';' }), table)
 }
 
+// Words returns the verbs and the names of all statements. A qualified name gives a word for each of its parts.
+func (l Label) Words() []string {
+	return strings.FieldsFunc(string(l), func(r rune) bool { return strings.ContainsRune(" .;", r) })
+}
+
 // LastWord returns the table of the last statement, or its verb if it has no table.
 func (l Label) LastWord() string { return string(l[strings.LastIndexByte(string(l), ' ')+1:]) }
 
@@ -87,6 +92,17 @@ func (l Label) IsCommitOnly() bool { return l == Commit || l == CommitPrepared }
 // hide such a statement.
 func (l Label) MayCommitBlock() bool {
 	return slices.ContainsFunc(l.Statements(), func(s Label) bool { return slices.Contains([]Label{Commit, "end", "prepare", cutMark}, s.verb()) })
+}
+
+// MayPrepareTransaction reports whether a statement of the request may be a PREPARE TRANSACTION. A shortened label may
+// hide that statement.
+func (l Label) MayPrepareTransaction() bool {
+	return l.contains(string(PrepareTransaction)) || strings.HasSuffix(string(l), "; "+cutMark)
+}
+
+// IsIdleOnlyByReply reports whether the label is idle, and the proxy cannot know that before the reply.
+func (l Label) IsIdleOnlyByReply() bool {
+	return l.IsIdle() && !l.EndsTransaction() && l.WithoutIdle() != Sync
 }
 
 // TakesAdvisoryLock reports whether the request asks for an advisory lock that lasts as long as its session.

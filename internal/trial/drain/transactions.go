@@ -3,7 +3,6 @@ package drain
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/trial/connections"
@@ -44,8 +43,6 @@ func (t *transactionWatch) read(ctx context.Context, rec *recorder.Recorder, con
 	return true, nil
 }
 
-// mayPrepareTransaction reports whether the event may be a PREPARE TRANSACTION. The label of a long request is
-// truncated, and the removed part may contain that statement.
 func mayPrepareTransaction(e properties.Event) bool {
-	return e.Wire != nil && (strings.Contains(e.Wire.Label, string(label.PrepareTransaction)) || strings.HasSuffix(e.Wire.Label, "; ..."))
+	return e.Wire != nil && label.Of(e.Wire.Label).MayPrepareTransaction()
 }

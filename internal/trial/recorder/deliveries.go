@@ -150,13 +150,13 @@ func (r *retryTopics) observe(o wire.Observation) {
 	if r.publishedTopics == nil {
 		r.publishedTopics, r.fetchedTopics, r.missingTopicsByLink = map[string]bool{}, map[string]bool{}, map[faults.Link][]string{}
 	}
-	if m := o.Event.Message; m != nil && label.Of(o.Label) == label.Publish && o.Link.Is(faults.Consumer) {
+	if m := o.Event.Message; m != nil && label.KindOf(o.Label) == label.KindPublish && o.Link.Is(faults.Consumer) {
 		r.publishedTopics[m.Subject] = true
 	}
 	if m := o.Event.Message; m != nil {
 		r.longestRetryDelay = max(r.longestRetryDelay, m.RedeliveryDelay)
 	}
-	if label.Of(o.Label) == label.Pull {
+	if label.KindOf(o.Label) == label.KindPull {
 		r.missingTopicsByLink[o.Link] = o.Event.MissingTopics
 	}
 	if f := o.Event.Fetch; f != nil {

@@ -40,10 +40,10 @@ func (p publishResults) observe(o wire.Observation) {
 	}
 	switch o.Kind {
 	case wire.Request, wire.OneWay:
-		if m := o.Event.Message; m != nil && label.Of(o.Event.Label) == label.Publish {
+		if m := o.Event.Message; m != nil && label.KindOf(o.Event.Label) == label.KindPublish {
 			p.notePublish(o, m)
 		} else if t := p.transactionsByConn[o.ConnID][o.Event.BrokerTransactionID]; t != nil {
-			t.wasCommitSent = o.Event.Label == amqpwire.CommitLabel
+			t.wasCommitSent = label.KindOf(o.Event.Label) == label.KindAMQPCommit
 		}
 	case wire.Reply, wire.Answered:
 		if report := p.unconfirmedPublishesByConn[o.ConnID][o.ExchangeID]; report != nil {

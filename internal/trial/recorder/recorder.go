@@ -219,7 +219,7 @@ func (r *Recorder) Observe(o wire.Observation) {
 	w := r.toWireEvent(o)
 	// The proxies forward nothing until Observe returns, so the stream learns of a nack before its redelivery.
 	// The stream asks its server at most once in a trial, on a connection that passes no proxy.
-	if m := o.Event.Message; r.nackObserver != nil && label.Of(o.Event.Label) == label.Nack && m != nil && m.Header["requeue"] != nil {
+	if m := o.Event.Message; r.nackObserver != nil && label.KindOf(o.Event.Label) == label.KindNack && m != nil && m.Header["requeue"] != nil {
 		r.nackObserver.ObserveNack()
 	}
 	r.mu.Lock()
@@ -247,7 +247,7 @@ func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 	}
 	if m := o.Event.Message; m != nil {
 		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.DeliveryTag
-		if l := label.Of(o.Label); l == label.Publish || l == label.Deliver || l == label.Get {
+		if kind := label.KindOf(o.Label); kind == label.KindPublish || kind == label.KindDeliver || kind == label.KindGet {
 			w.Carry(r.eventsIn(m))
 		}
 		if IsPublish(o) {

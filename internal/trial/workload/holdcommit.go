@@ -57,7 +57,7 @@ func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, 
 		*h.CommitStyle = seen
 	}
 	style := *h.CommitStyle
-	serverCanHold := label.Of(style.commitLabel) == label.Commit && style.changedTable != ""
+	serverCanHold := label.KindOf(style.commitLabel) == label.KindCommit && style.changedTable != ""
 	inServer := serverCanHold && style.isConfirmed && style.otherConnSendsSameRequest
 	if serverCanHold && crossed && !inServer {
 		if inServer, err = h.DB.HasDeferredTriggers(ctx); err != nil {

@@ -38,9 +38,6 @@ const (
 	txRollback          method = 90<<16 | 30
 )
 
-// CommitLabel is the label of the request that commits an AMQP transaction.
-const CommitLabel = "tx.commit"
-
 // methodSpec describes an AMQP method that the client sends and the server answers.
 type methodSpec struct {
 	label       string
@@ -101,7 +98,7 @@ func specOfMethod(m method) methodSpec {
 	case txSelect:
 		return methodSpec{label: "tx.select", replyMethod: ok}
 	case txCommit:
-		return methodSpec{label: CommitLabel, replyMethod: ok}
+		return methodSpec{label: "tx.commit", replyMethod: ok}
 	case txRollback:
 		return methodSpec{label: "tx.rollback", replyMethod: ok}
 	}

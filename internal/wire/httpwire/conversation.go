@@ -109,7 +109,7 @@ func (c *Conversation) readResponse(status int) {
 	if status >= http.StatusMultipleChoices {
 		reply.Error = fmt.Sprintf("%d: %s", status, http.StatusText(status))
 	}
-	reply.Kind, reply.Rows, reply.ChangedRows = frame.Reply, -1, label.Of(reply.Label) == label.Publish && reply.Error == ""
+	reply.Kind, reply.Rows, reply.ChangedRows = frame.Reply, -1, label.KindOf(reply.Label) == label.KindPublish && reply.Error == ""
 	c.events.Add(reply)
 }
 

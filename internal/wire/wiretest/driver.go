@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
@@ -73,7 +74,7 @@ func (d *Driver) forwardToServer(f []byte) error {
 		return err
 	}
 	for _, e := range slices.Clone(events) {
-		if e.Label != "publish" || e.Message == nil {
+		if label.KindOf(e.Label) != label.KindPublish || e.Message == nil {
 			continue
 		}
 		if with, isRefused := bytes.CutPrefix(e.Message.Data, []byte("!")); isRefused {
@@ -99,7 +100,7 @@ func (d *Driver) forwardToClient(frames []byte) error {
 			return err
 		}
 		for _, e := range events {
-			if e.Kind == frame.Reply && e.Label == "publish" {
+			if e.Kind == frame.Reply && label.KindOf(e.Label) == label.KindPublish {
 				d.Replies = append(d.Replies, describeReply(e))
 			}
 		}

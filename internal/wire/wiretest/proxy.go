@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -57,7 +58,7 @@ func (p *Proxy) observe(o wire.Observation) {
 	switch {
 	case o.Kind == wire.Opaque:
 		p.outcomes = append(p.outcomes, "opaque")
-	case o.Kind != wire.Reply || o.Label != "publish":
+	case o.Kind != wire.Reply || label.KindOf(o.Label) != label.KindPublish:
 	case o.Event.Error == "":
 		p.outcomes = append(p.outcomes, "ok")
 	case o.Event.RefusedWith == "":
