@@ -85,3 +85,16 @@ func TestALostAnswerIsExcusedOnlyByAnEffect(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAppsOwnWordsAreQuotedAsTheyAre(t *testing.T) {
+	const own = "the broker of this trade is unknown"
+	h := refusedBeforeRollback().drain(BasisComplete).end()
+	for _, e := range h {
+		if e.Answer != nil && e.Answer.Order == "o2" {
+			e.Answer.Error = own
+		}
+	}
+	if text := render(Judge(h)); !strings.Contains(text, own) || !strings.Contains(text, "the endpoint got and refused") {
+		t.Errorf("want the app's error unchanged, in a violation about the endpoint:\n%s", text)
+	}
+}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/properties/internal/check"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 	"github.com/outboxtest/outboxtest/properties/internal/rules"
@@ -98,31 +97,6 @@ type Judgement struct {
 // Judge checks the history against every property. It has no side effects, accepts any events, and never panics. A
 // property that Judge cannot decide gets the verdict unknown, with a reason.
 func Judge(h []Event) Judgement {
-	j := judgeAsBroker(h)
-	if len(h) > 0 && h[0].Trial != nil {
-		j.reword(brokers.Of(h[0].Trial.Destination))
-	}
-	return j
-}
-
-// reword puts the judgement into the words of its destination.
-func (j *Judgement) reword(d brokers.Descriptor) {
-	j.Blame = d.Reword(j.Blame)
-	d.RewordAll(j.Why)
-	for i := range j.Notes {
-		j.Notes[i].Text = d.Reword(j.Notes[i].Text)
-	}
-	for _, r := range j.Results {
-		d.RewordAll(r.Why)
-		for i := range r.Violations {
-			r.Violations[i].Summary = d.Reword(r.Violations[i].Summary)
-			d.RewordAll(r.Violations[i].Evidence)
-		}
-	}
-}
-
-// judgeAsBroker returns the judgement, in which every destination is called the broker.
-func judgeAsBroker(h []Event) Judgement {
 	var claims []string
 	hasProbes, hasHandlers := true, false
 	if len(h) > 0 && h[0].Trial != nil {
@@ -199,9 +173,7 @@ func Earned(h []Event) []string {
 	if f == nil {
 		return invalid
 	}
-	reasons := reasonsNotToPass(f)
-	brokers.Of(f.Trial.Destination).RewordAll(reasons)
-	return reasons
+	return reasonsNotToPass(f)
 }
 
 // BaselineOf returns the baseline of a fault-free history, or nil if the history does not pass.

@@ -151,7 +151,7 @@ func TestANoteSaysWhatBecameOfPoison(t *testing.T) {
 			t.Errorf("the notes are %v, want %q", j.Notes, c.want)
 		}
 	}
-	got := history.DescribeFates([]history.PoisonFate{{Fate: history.FateNeverTried}, {Fate: history.FateRetried}, {Fate: history.FateRetried}})
+	got := history.DescribeFates([]history.PoisonFate{{Fate: history.FateNeverTried}, {Fate: history.FateRetried}, {Fate: history.FateRetried}}, "")
 	if want := "Of the 3 poison events, 2 were still retried and 1 was never tried."; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -5,12 +5,14 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 // Fate is what the target was seen to do with a poison event.
 type Fate string
 
-// These constants are the values of [Fate]. Each of them can follow the word "was".
+// These constants are the values of [Fate]. [Fate.describe] puts them into words.
 const (
 	// FateRetried means that the publisher was still trying to publish the event when the wait for the outbox ended.
 	FateRetried Fate = "still retried"
@@ -26,8 +28,16 @@ const (
 	// FateNeverTried means that no publish of the event was seen.
 	FateNeverTried Fate = "never tried"
 	// FateStored means that the event is in the broker's log, so the broker did not refuse it as planned.
-	FateStored Fate = "stored by the broker"
+	FateStored Fate = "stored"
 )
+
+// describe returns a phrase that can follow the word "was".
+func (f Fate) describe(destination brokers.Noun) string {
+	if f == FateStored {
+		return "stored by " + destination.The()
+	}
+	return string(f)
+}
 
 // PoisonFate says what became of the event of one poison order.
 type PoisonFate struct {
@@ -155,12 +165,12 @@ func (p poisonEvidence) isStillRetried(attempts []time.Duration) bool {
 }
 
 // DescribeFates returns one sentence about the fates, or "" if there are none.
-func DescribeFates(fates []PoisonFate) string {
+func DescribeFates(fates []PoisonFate, destination brokers.Noun) string {
 	switch len(fates) {
 	case 0:
 		return ""
 	case 1:
-		return fmt.Sprintf("The poison event was %s.", fates[0].Fate)
+		return fmt.Sprintf("The poison event was %s.", fates[0].Fate.describe(destination))
 	}
 	countByFate := map[Fate]int{}
 	for _, f := range fates {
@@ -171,11 +181,11 @@ func DescribeFates(fates []PoisonFate) string {
 		switch n := countByFate[fate]; n {
 		case 0:
 		case len(fates):
-			return fmt.Sprintf("All %d poison events were %s.", n, fate)
+			return fmt.Sprintf("All %d poison events were %s.", n, fate.describe(destination))
 		case 1:
-			parts = append(parts, "1 was "+string(fate))
+			parts = append(parts, "1 was "+fate.describe(destination))
 		default:
-			parts = append(parts, fmt.Sprintf("%d were %s", n, fate))
+			parts = append(parts, fmt.Sprintf("%d were %s", n, fate.describe(destination)))
 		}
 	}
 	last := len(parts) - 1

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -19,6 +20,8 @@ type View struct {
 	Events []Event
 	// Trial is never nil: a history without a trial event has an empty one.
 	Trial *Trial
+	// Noun is what messages call the trial's destination.
+	Noun brokers.Noun
 	// Calls are the requests to the app.
 	Calls []*Event
 	// Processes lists the events in which a process started, became ready or ended.
@@ -79,6 +82,7 @@ func NewView(events []Event) *View {
 		v.Excuses.Observe(&events[i])
 	}
 	v.Trial = cmp.Or(v.Trial, &Trial{})
+	v.Noun = brokers.Of(v.Trial.Destination).Noun
 	v.traffic = sync.OnceValue(v.readTraffic)
 	return v
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/connections"
 	"github.com/outboxtest/outboxtest/internal/trial/drain"
@@ -51,7 +52,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 		t.commitLog.Names = ledger.NewRowNames(l.Target.Committed, t.limits.HasFaults)
 	}
 	t.instances, err = target.NewGroup(ctx, l.Target.App)
-	t.instances.OnServiceExit = t.cancel
+	t.instances.OnServiceExit, t.instances.Noun = t.cancel, brokers.Of(l.Target.Broker.Kind).Noun
 	return err
 }
 
@@ -100,7 +101,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, AppliedQuery: appliedQuery, PendingQuery: l.Target.Pending,
 		Consumers: consumers, EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
 		Names: t.commitLog.Names, Commits: t.commitLog, GivesUpQuery: l.Target.Limits.GivesUp,
-		State: ledger.NewStateReader(l.Target.State), Handlers: l.Target.Handlers,
+		State: ledger.NewStateReader(l.Target.State), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
 	})
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	t.nemesis = nemesis.New(nemesis.Config{

@@ -62,7 +62,7 @@ func (o *observation) checkOrderAccepted() Step {
 	}
 	a, took := o.answer.Answer, roundDuration(o.answer.At-o.call.At)
 	sinceCall := o.trafficSinceCall()
-	log := slices.Concat(sinceCall.errorEvidence(faults.App, faults.Postgres), sinceCall.errorEvidence(faults.App, faults.Broker), o.facts.logEvidence(faults.App))
+	log := slices.Concat(sinceCall.errorEvidence(faults.App, faults.Postgres, o.noun), sinceCall.errorEvidence(faults.App, faults.Broker, o.noun), o.facts.logEvidence(faults.App))
 	switch {
 	case a.Outcome == history.OK && a.Accepted:
 		return okStep(fmt.Sprintf("the app accepted %s (HTTP 202), and it was committed after %s", o.order, took))
@@ -124,18 +124,18 @@ func (o *observation) checkCommittedQuery() Step {
 		}
 	}
 	why, fix := o.whyNotCommitted()
-	evidence := append(o.ledgers.rowEvidence(o.manifest.Committed), o.traffic.evidence(faults.App, faults.Postgres)...)
+	evidence := append(o.ledgers.rowEvidence(o.manifest.Committed), o.traffic.evidence(faults.App, faults.Postgres, o.noun)...)
 	return o.facts.failedStepIfTrialEnded(fmt.Sprintf("the app answered ok, but committed does not show %s: %s", o.order, why), fix, evidence...).markCertainIf(o.committedBeforeAnswer())
 }
 
 func (o *observation) whyNotCommitted() (why, fix string) {
 	const commitFirst = "commit before the app answers; an app that commits later must answer with HTTP 202"
 	const readOrders = "make committed read the table that holds the orders"
-	failedLogin, hasFailedLogin := findFailedLogin(o.traffic.eventsBetween(faults.App, faults.Postgres))
+	failedLogin, hasFailedLogin := findFailedLogin(o.traffic.eventsBetween(faults.App, faults.Postgres), o.noun)
 	sinceStart := o.traffic.summarizeBetween(faults.App, faults.Postgres)
 	switch db, table := o.trafficSinceCall().summarizeBetween(faults.App, faults.Postgres), o.view.Trial.OrderTable; {
 	case sinceStart.isUnreadable:
-		return "the app's connection to Postgres cannot be read (" + sinceStart.whyUnreadable + ")", unreadableTrafficAdvice(sinceStart.whyUnreadable)
+		return "the app's connection to Postgres cannot be read (" + sinceStart.whyUnreadable + ")", unreadableTrafficAdvice(sinceStart.whyUnreadable, o.noun)
 	case hasFailedLogin:
 		return "the app " + failedLogin.what, failedLogin.fix
 	case !sinceStart.hasTraffic:

@@ -33,14 +33,14 @@ type missingEffect struct {
 
 func (e missingEffect) wrongStep(why, fix string) Step {
 	o := e.observation
-	backlog := formatFirstItems(o.view.LatestReading(history.LedgerBroker).Broker, "the broker knows no consumer", func(b history.Backlog) string {
-		return fmt.Sprintf("the broker's consumer %s: %d not delivered yet, %d delivered and not acknowledged", truncate(b.Consumer), b.Pending, b.Unacked)
+	backlog := formatFirstItems(o.view.LatestReading(history.LedgerBroker).Broker, o.noun.The()+" knows no consumer", func(b history.Backlog) string {
+		return fmt.Sprintf("the %s's consumer %s: %d not delivered yet, %d delivered and not acknowledged", o.noun, truncate(b.Consumer), b.Pending, b.Unacked)
 	})
 	if len(o.view.Trial.Consumers) > 0 {
 		backlog = append(o.ledgers.effectEvidence(), backlog...)
 	}
 	evidence := slices.Concat(backlog,
-		o.traffic.evidence(faults.Consumer, faults.Broker), o.traffic.evidence(faults.Consumer, faults.Postgres), o.facts.logEvidence(faults.Consumer))
+		o.traffic.evidence(faults.Consumer, faults.Broker, o.noun), o.traffic.evidence(faults.Consumer, faults.Postgres, o.noun), o.facts.logEvidence(faults.Consumer))
 	what := fmt.Sprintf("no effect of %s is seen: %s", strings.Join(e.consumers, ", "), why)
 	return o.facts.failedStepIfTrialEnded(what, fix, evidence...).markCertainIf(!o.facts.isTrialRunning && o.manifest.Consumer != nil)
 }
@@ -69,21 +69,21 @@ func (e missingEffect) explain() Step {
 // explainByTraffic looks for the step at which a message's way into the consumer's tables ended.
 func (e missingEffect) explainByTraffic() (Step, bool) {
 	o := e.observation
-	if failed, found := o.traffic.findFailedHandshake(faults.Consumer); found {
+	if failed, found := o.traffic.findFailedHandshake(faults.Consumer, o.noun); found {
 		return e.wrongStep("the consumer "+failed.what, failed.fix).markCertainIf(failed.isPermanent || !o.facts.isTrialRunning), true
 	}
 	if advice := o.facts.BrokerKey.AdviceForFailure(faults.Consumer); advice != "" {
-		return e.wrongStep("the broker refused a request of the consumer", advice), true
+		return e.wrongStep(o.noun.The()+" refused a request of the consumer", advice), true
 	}
 	const readLog = "read the consumer's log to see what happened to the message"
 	db, broker := o.traffic.summarizeBetween(faults.Consumer, faults.Postgres), o.traffic.summarizeBetween(faults.Consumer, faults.Broker)
 	switch {
 	case broker.wasConnected && !broker.hasTraffic:
-		return e.wrongStep("the consumer "+sentNoRequest, sentNoRequestAdvice), true
+		return e.wrongStep(sentNoRequest("the consumer", o.noun)), true
 	case !broker.hasTraffic:
-		return e.wrongStep("nothing passed between the consumer and its proxy to the broker"+o.ledgers.bypassNote(), o.adviceForUnusedProxy(faults.Consumer, faults.Broker)), true
+		return e.wrongStep("nothing passed between the consumer and its proxy to "+o.noun.The()+o.ledgers.bypassNote(), o.adviceForUnusedProxy(faults.Consumer, faults.Broker)), true
 	case broker.countByKind[label.KindDeliver] == 0:
-		return e.wrongStep("the consumer talked to the broker, and no message was delivered to it", subscriptionAdvice(brokers.Of(o.manifest.Broker.Kind))), true
+		return e.wrongStep(fmt.Sprintf("the consumer talked to the %s, and no message was delivered to it", o.noun), subscriptionAdvice(brokers.Of(o.manifest.Broker.Kind))), true
 	case !db.hasTraffic:
 		return e.wrongStep("a message was delivered, and nothing passed between the consumer and its proxy to Postgres"+o.ledgers.bypassNote(), proxyAddressAdvice(faults.Consumer, faults.Postgres)), true
 	case !db.hasWrite && !db.hasCommit:
@@ -106,7 +106,7 @@ func (e missingEffect) explainBuiltinConsumer() Step {
 		return e.wrongStep(subject+"Postgres answered it with an error", readLog)
 	case broker.countByKind[label.KindDeliver] == 0 && hasNoBacklog:
 		_, fix := o.facts.BrokerKey.Advice(o.view.Publisher())
-		return e.wrongStep(subject+"the broker has no message for it", cmp.Or(fix, "check that broker.topics names the destination of the events"))
+		return e.wrongStep(subject+o.noun.The()+" has no message for it", cmp.Or(fix, "check that broker.topics names the destination of the events"))
 	}
 	return e.wrongStep(subject+"it did not finish in time", readLog+"; if they show nothing wrong, try again when the machine is less busy")
 }
@@ -126,7 +126,7 @@ func (e missingEffect) explainUnknownConsumerOrEventID() (Step, bool) {
 	}
 	for _, effect := range l.effects {
 		if slices.Contains(e.consumers, effect.Consumer) && !l.isInLog(effect.EventID) {
-			return e.wrongStep(fmt.Sprintf("the applied query returns the event id %q, but the broker's log has %q", truncate(effect.EventID), truncate(l.brokerLog[0].EventID)),
+			return e.wrongStep(fmt.Sprintf("the applied query returns the event id %q, but the %s's log has %q", truncate(effect.EventID), e.observation.noun, truncate(l.brokerLog[0].EventID)),
 				"make the first column of the applied query the value that event.id finds: "+e.observation.manifest.Event.ID), true
 		}
 	}

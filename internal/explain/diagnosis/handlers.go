@@ -77,7 +77,7 @@ func (o *observation) wrongHandlerStep(what, fix string) Step {
 		}
 		return "applied returned an effect: " + truncate(m.Order+" | "+m.Handler)
 	})
-	return o.facts.failedStepIfTrialEnded(what, fix, slices.Concat(effects, o.traffic.evidence(role, faults.Postgres), o.facts.logEvidence(role))...)
+	return o.facts.failedStepIfTrialEnded(what, fix, slices.Concat(effects, o.traffic.evidence(role, faults.Postgres, o.noun), o.facts.logEvidence(role))...)
 }
 
 // ordersWithEffects returns the orders for which the event, if it is a reading of the log, shows an effect of a handler.

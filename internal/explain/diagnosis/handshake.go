@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -20,7 +21,7 @@ type failedHandshake struct {
 // AdviceForFailedHandshake returns the reason and the fix if the role could not set up a connection to one of its
 // servers. Otherwise it returns "". Many programs exit, or never become ready, after such a failure.
 func AdviceForFailedHandshake(h []history.Event, role faults.Role) string {
-	if failed, found := newTraffic(h).findFailedHandshake(role); found {
+	if failed, found := newTraffic(h).findFailedHandshake(role, history.NewView(h).Noun); found {
 		return fmt.Sprintf("the %s %s; %s", role, failed.what, failed.fix)
 	}
 	return ""
@@ -28,7 +29,7 @@ func AdviceForFailedHandshake(h []history.Event, role faults.Role) string {
 
 // HasHandshakeFailedPermanently reports whether more attempts cannot give the role a usable connection to a server.
 func HasHandshakeFailedPermanently(h []history.Event, role faults.Role) bool {
-	failed, found := newTraffic(h).findFailedHandshake(role)
+	failed, found := newTraffic(h).findFailedHandshake(role, "") // the text is not used
 	return found && failed.isPermanent
 }
 
@@ -44,19 +45,19 @@ func WithPlainHTTPAdvice(what, fix string, refusedTLS []string) (string, string)
 
 // findFailedHandshake looks for a server that the role reached through its proxy, but with which it shares no
 // protocol, no encryption setting or no login.
-func (t traffic) findFailedHandshake(role faults.Role) (failedHandshake, bool) {
+func (t traffic) findFailedHandshake(role faults.Role, noun brokers.Noun) (failedHandshake, bool) {
 	for _, server := range []faults.Server{faults.Postgres, faults.Broker} {
 		if s := t.summarizeBetween(role, server); s.isUnreadable {
-			return failedHandshake{fmt.Sprintf("sends traffic to %s that the proxy cannot read (%s)", serverName(server), s.whyUnreadable), unreadableTrafficAdvice(s.whyUnreadable), true}, true
+			return failedHandshake{fmt.Sprintf("sends traffic to %s that the proxy cannot read (%s)", serverName(server, noun), s.whyUnreadable), unreadableTrafficAdvice(s.whyUnreadable, noun), true}, true
 		}
 	}
-	return findFailedLogin(t.eventsBetween(role, faults.Postgres))
+	return findFailedLogin(t.eventsBetween(role, faults.Postgres), noun)
 }
 
 // findFailedLogin reports whether a client tried to log in to Postgres and never succeeded. A single success clears
 // the client, because some drivers first try TLS, hang up, and then connect without it. A refusal by the server
 // explains more than a hang-up, which may also be the end of the process.
-func findFailedLogin(events []*history.Wire) (failed failedHandshake, found bool) {
+func findFailedLogin(events []*history.Wire, noun brokers.Noun) (failed failedHandshake, found bool) {
 	// A pool opens many connections at once. An attempt counts as a retry only if it began after the last failure.
 	attempts, isRetry, wasRefused := 0, map[int]bool{}, false
 	for _, w := range events {
@@ -73,7 +74,7 @@ func findFailedLogin(events []*history.Wire) (failed failedHandshake, found bool
 		case w.What != history.WireClose || w.Error == "" || wasRefused:
 			continue
 		case !found || !strings.Contains(w.Error, "TLS"): // a client that has got past TLS before does not require it
-			failed = failedHandshake{what: "did not log in to Postgres (" + w.Error + ")", fix: abandonedLoginAdvice(w.Error)}
+			failed = failedHandshake{what: "did not log in to Postgres (" + w.Error + ")", fix: abandonedLoginAdvice(w.Error, noun)}
 		}
 		if found = true; isRetry[w.Conn] {
 			attempts++
@@ -92,19 +93,22 @@ func isWrongLoginError(err string) bool {
 }
 
 const (
-	disableTLSAdvice     = "turn TLS off for the trial (sslmode=disable, and no tls://, amqps:// or https:// for the broker): the proxies listen on loopback and must be able to read the traffic"
 	disableMailTLSAdvice = "turn STARTTLS and SSL off in the mail client for the trial, because the server offers neither"
 	disableGSSAdvice     = "turn GSS encryption off for the trial (gssencmode=disable): the proxies must be able to read the traffic"
 	refusedLoginAdvice   = "log in with the user, the password and the database of {{.Postgres.URL}}; they are also available as {{.Postgres.User}}, {{.Postgres.Password}} and {{.Postgres.Database}}"
 )
 
+func disableTLSAdvice(noun brokers.Noun) string {
+	return fmt.Sprintf("turn TLS off for the trial (sslmode=disable, and no tls://, amqps:// or https:// for the %s): the proxies listen on loopback and must be able to read the traffic", noun)
+}
+
 // unreadableTrafficAdvice returns the fix for the reason that a proxy gave when it stopped decoding a connection.
-func unreadableTrafficAdvice(reason string) string {
+func unreadableTrafficAdvice(reason string, noun brokers.Noun) string {
 	switch {
 	case strings.Contains(reason, "STARTTLS"):
 		return disableMailTLSAdvice
 	case strings.Contains(reason, "TLS"):
-		return disableTLSAdvice
+		return disableTLSAdvice(noun)
 	case strings.Contains(reason, "GSS"):
 		return disableGSSAdvice
 	case strings.Contains(reason, "HTTP/2"):
@@ -112,14 +116,14 @@ func unreadableTrafficAdvice(reason string) string {
 	case strings.Contains(reason, "speaks version 1.0"):
 		return "use a client of AMQP 0-9-1, because outboxtest does not support AMQP 1.0"
 	}
-	return "check that the client is given the address of the right server, and that broker.kind names the broker whose protocol it speaks"
+	return fmt.Sprintf("check that the client is given the address of the right server, and that broker.kind names the %s whose protocol it speaks", noun)
 }
 
 // abandonedLoginAdvice returns the fix for the reason that a proxy gave when a client hung up before its login.
-func abandonedLoginAdvice(reason string) string {
+func abandonedLoginAdvice(reason string, noun brokers.Noun) string {
 	switch {
 	case strings.Contains(reason, "TLS"):
-		return disableTLSAdvice + "; a client that requires channel binding needs TLS too, so set channel_binding=disable"
+		return disableTLSAdvice(noun) + "; a client that requires channel binding needs TLS too, so set channel_binding=disable"
 	case strings.Contains(reason, "GSS"):
 		return disableGSSAdvice
 	case strings.Contains(reason, "SCRAM"):

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -14,6 +15,7 @@ type observation struct {
 	view     *history.View
 	facts    Facts
 	manifest targets.Manifest
+	noun     brokers.Noun
 	traffic  traffic
 	ledgers  ledgers
 	order    string
@@ -27,7 +29,7 @@ func observe(h []history.Event, f Facts) *observation {
 	if len(v.Trial.Orders) > 0 {
 		order = v.Trial.Orders[0]
 	}
-	return &observation{v, f, f.Manifest, newTraffic(h), readLedgers(v), order, v.Call(order), v.Answer(order)}
+	return &observation{v, f, f.Manifest, brokers.Of(f.Manifest.Broker.Kind).Noun, newTraffic(h), readLedgers(v), order, v.Call(order), v.Answer(order)}
 }
 
 // allEventsPublished reports whether the relays are idle, and the broker's log has as many messages as there are committed orders.

@@ -51,8 +51,9 @@ type missingEvent struct {
 }
 
 func (e missingEvent) wrongStep(why, fix string) Step {
-	evidence := slices.Concat(e.observation.traffic.evidence(e.publisher, faults.Postgres), e.observation.traffic.evidence(e.publisher, faults.Broker), e.observation.facts.logEvidence(e.publisher))
-	return e.observation.facts.failedStepIfTrialEnded("no event reached the broker's log: "+why, fix, evidence...)
+	o := e.observation
+	evidence := slices.Concat(o.traffic.evidence(e.publisher, faults.Postgres, o.noun), o.traffic.evidence(e.publisher, faults.Broker, o.noun), o.facts.logEvidence(e.publisher))
+	return o.facts.failedStepIfTrialEnded("no event reached "+o.noun.The()+"'s log: "+why, fix, evidence...)
 }
 
 // unconnectedStep is the failed step for a publisher that works with Postgres and has not connected to its broker proxy.
@@ -75,7 +76,7 @@ func (e missingEvent) explain() Step {
 		relay = "the app, which is also the relay,"
 	}
 	hasTrialEnded := !o.facts.isTrialRunning
-	if failed, found := o.traffic.findFailedHandshake(e.publisher); found {
+	if failed, found := o.traffic.findFailedHandshake(e.publisher, o.noun); found {
 		return e.wrongStep(relay+" "+failed.what, failed.fix).markCertainIf(failed.isPermanent || o.facts.AreRelaysIdle)
 	}
 	if what, fix := o.facts.BrokerKey.Advice(e.publisher); what != "" {
@@ -87,9 +88,9 @@ func (e missingEvent) explain() Step {
 	case slices.ContainsFunc(e.brokerTraffic.errors, isSubjectsOverlapError):
 		return e.wrongStep(relay+" could not create its stream", streamConflictAdvice)
 	case slices.ContainsFunc(e.brokerTraffic.errors, isBrokerLoginError) && e.brokerTraffic.countByKind[label.KindPublish]+e.brokerTraffic.countByKind[label.KindPublishOther] == 0: // checked first, because the relay may connect to Postgres only afterwards
-		return e.wrongStep(relay+" connected to the broker, but the broker did not accept it", brokerLoginAdvice(brokers.Of(o.manifest.Broker.Kind)))
+		return e.wrongStep(fmt.Sprintf("%s connected to the %s, but the %s did not accept it", relay, o.noun, o.noun), brokerLoginAdvice(brokers.Of(o.manifest.Broker.Kind)))
 	case e.brokerTraffic.wasConnected && !e.brokerTraffic.hasTraffic:
-		return e.wrongStep(relay+" "+sentNoRequest, sentNoRequestAdvice).markCertainIf(e.keepsFindingRows())
+		return e.wrongStep(sentNoRequest(relay, o.noun)).markCertainIf(e.keepsFindingRows())
 	case !e.postgresTraffic.hasTraffic && !e.brokerTraffic.hasTraffic:
 		fix := fmt.Sprintf("connect the %s to the addresses that it is given: %s; and %s", e.publisher, whereToFindAddress(faults.Postgres), whereToFindAddress(faults.Broker))
 		if bypassed == "" {
@@ -100,7 +101,7 @@ func (e missingEvent) explain() Step {
 		return e.wrongStep("nothing passed between "+relay+" and its proxy to Postgres"+bypassed,
 			o.adviceForUnusedProxy(e.publisher, faults.Postgres)).markCertainIf(bypassed != "" || hasTrialEnded)
 	case !e.brokerTraffic.wasConnected && (bypassed != "" || e.keepsFindingRows()):
-		return e.unconnectedStep(relay+" talked to Postgres and never connected to the broker through its proxy"+bypassed,
+		return e.unconnectedStep(relay+" talked to Postgres and never connected to "+o.noun.The()+" through its proxy"+bypassed,
 			"if it found the event, "+proxyAddressAdvice(e.publisher, faults.Broker)+"; otherwise check what its query excludes").markCertainIf(true)
 	case !e.brokerTraffic.wasConnected: // many clients connect only at their first publish
 		return e.unconnectedStep(relay+" talked to Postgres and published nothing through its proxy",
@@ -109,7 +110,7 @@ func (e missingEvent) explain() Step {
 	fix := e.adviceForUnreadEvent()
 	// A mail client that requires STARTTLS does not send that command, because the server's greeting does not offer it.
 	if greetings := e.brokerTraffic.countByKind[label.KindConnect]; brokers.Of(o.manifest.Broker.Kind).Kind == brokers.SMTP && greetings > 0 && len(e.brokerTraffic.errors) == 0 {
-		step := e.wrongStep(relay+" greeted the broker "+plural(greetings, "time")+" and sent no mail", disableMailTLSAdvice+"; if the client does not use them, "+fix)
+		step := e.wrongStep(relay+" greeted "+o.noun.The()+" "+plural(greetings, "time")+" and sent no mail", disableMailTLSAdvice+"; if the client does not use them, "+fix)
 		if greetings >= minFailuresToGiveUp && e.keepsFindingRows() {
 			return step.markCertainIf(true)
 		}
@@ -119,7 +120,7 @@ func (e missingEvent) explain() Step {
 		fix = "it asked for the list of topics, so if it expects its topic to exist, name that topic in broker.topics; otherwise " + fix
 	}
 	if len(e.brokerTraffic.errors) > 0 {
-		fix = "check whether an error of the broker stopped it; otherwise " + fix
+		fix = "check whether an error of " + o.noun.The() + " stopped it; otherwise " + fix
 	}
 	return e.wrongStep(relay+" talked to both servers and published nothing", fix).markPossibleOutboxBug()
 }
@@ -133,15 +134,14 @@ func isBrokerLoginError(err string) bool {
 		func(word string) bool { return strings.Contains(err, word) })
 }
 
-// These texts describe a client that hangs up at the broker's greeting. A NATS client does so if it requires TLS.
-const (
-	sentNoRequest       = "opened a connection to the broker and sent no request"
-	sentNoRequestAdvice = "read its log; if it requires TLS, " + disableTLSAdvice
-)
+// sentNoRequest describes a client that hangs up at the broker's greeting. A NATS client does so if it requires TLS.
+func sentNoRequest(client string, noun brokers.Noun) (what, fix string) {
+	return client + " opened a connection to " + noun.The() + " and sent no request", "read its log; if it requires TLS, " + disableTLSAdvice(noun)
+}
 
 // brokerLoginAdvice returns the fix for a client that the broker did not accept.
 func brokerLoginAdvice(broker brokers.Descriptor) string {
-	fix := "read its log; the broker needs the user and the password from " + whereToFindAddress(faults.Broker) +
+	fix := "read its log; " + broker.Noun.The() + " needs the user and the password from " + whereToFindAddress(faults.Broker) +
 		"; some clients do not read them from the URL, so pass {{.Broker.User}} and {{.Broker.Password}}"
 	if broker.HasVirtualHosts {
 		fix += "; the virtual host is {{.Stream}}, not /"
@@ -176,9 +176,9 @@ func (e missingEvent) explainPublishedButNotStored() Step {
 		return e.wrongStep(fmt.Sprintf("a message of %s was published to the subject %s, and the trial's stream takes %s", from, subjects, quoteAll(f.Subjects)),
 			fixTopics("subjects", subjects)).markCertainIf(e.isRoutingMistakeCertain(misrouted))
 	}
-	subjects, fix := quoteAll(subjectsOf(f.PublishedMessages)), "check what the broker answered"
+	subjects, fix := quoteAll(subjectsOf(f.PublishedMessages)), fmt.Sprintf("check what the %s answered", e.observation.noun)
 	// On RabbitMQ, the exchange or the queue may be missing only because the consumer could not declare it.
-	if failed, found := e.observation.traffic.findFailedHandshake(faults.Consumer); found && brokers.Of(f.Manifest.Broker.Kind).HasExchanges {
+	if failed, found := e.observation.traffic.findFailedHandshake(faults.Consumer, e.observation.noun); found && brokers.Of(f.Manifest.Broker.Kind).HasExchanges {
 		return e.wrongStep("a message was published to "+subjects+", but the consumer "+failed.what, failed.fix).markCertainIf(failed.isPermanent)
 	}
 	hasExchanges := brokers.Of(f.Manifest.Broker.Kind).HasExchanges
@@ -194,7 +194,7 @@ func (e missingEvent) explainPublishedButNotStored() Step {
 	if hasExchanges {
 		fix = "bind a queue to the exchange, because RabbitMQ drops a message that no queue takes: name the queues that exist in production, broker: {queues: [...]}, or let the consumer declare and bind its own before the relay starts"
 	}
-	return e.wrongStep("a message was published to "+subjects+", and the broker did not keep it", fix)
+	return e.wrongStep("a message was published to "+subjects+", and "+e.observation.noun.The()+" did not keep it", fix)
 }
 
 // isRoutingMistakeCertain reports whether the misrouted messages name the order. In addition, the relays must be idle,

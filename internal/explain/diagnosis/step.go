@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -110,11 +109,6 @@ func Steps(h []history.Event, f Facts) (steps []Step) {
 	}
 	if _, found := FirstWrongStep(steps); !found && f.HasTrialEnded {
 		f.explainUntriedSteps(steps)
-	}
-	d := brokers.Of(f.Manifest.Broker.Kind)
-	for i := range steps {
-		steps[i].What, steps[i].Mend = d.Reword(steps[i].What), d.Reword(steps[i].Mend)
-		d.RewordAll(steps[i].Evidence)
 	}
 	return steps
 }

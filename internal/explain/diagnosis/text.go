@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -35,11 +36,11 @@ func whereToFindAddress(server faults.Server) string {
 	return "{{.Broker.URL}} in the role's env or start, or the variable " + targets.EnvBrokerURL
 }
 
-func serverName(server faults.Server) string {
+func serverName(server faults.Server, noun brokers.Noun) string {
 	if server == faults.Postgres {
 		return "Postgres"
 	}
-	return "the broker"
+	return noun.The()
 }
 
 // formatFirstItems formats the first few items of a list, or returns the line ifEmpty.

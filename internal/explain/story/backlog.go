@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -85,9 +86,9 @@ func pollOutgrowsTimeout() Cause {
 		"Make a poll's cost independent of the backlog: read a limited number of rows in the order of a partial index, without a subquery for each row."}
 }
 
-func bundleTooLarge() Cause {
-	return Cause{"bundle-too-large", "The relay bundles several events into one request, and the broker refuses that request as too large.",
-		"Limit a bundle by its bytes as well as by its count, and split a bundle that the broker refuses."}
+func bundleTooLarge(noun brokers.Noun) Cause {
+	return Cause{"bundle-too-large", fmt.Sprintf("The relay bundles several events into one request, and the %s refuses that request as too large.", noun),
+		fmt.Sprintf("Limit a bundle by its bytes as well as by its count, and split a bundle that the %s refuses.", noun)}
 }
 
 func deletedByOtherRole() Cause {

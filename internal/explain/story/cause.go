@@ -1,11 +1,13 @@
 package story
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -18,6 +20,7 @@ type Cause struct {
 
 // causeChecks holds the checks of all roles for one violation.
 type causeChecks struct {
+	noun      brokers.Noun
 	app       appChecks
 	publisher publisherChecks
 	consumer  consumerChecks
@@ -33,8 +36,9 @@ type causeChecks struct {
 }
 
 func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) causeChecks {
-	c := causeChecks{app: appChecks{t}, publisher: newPublisherChecks(t), consumer: newConsumerChecks(t, v), probes: probes}
+	c := causeChecks{noun: t.view.Noun, app: appChecks{t}, publisher: newPublisherChecks(t), consumer: newConsumerChecks(t, v), probes: probes}
 	c.errors = errorChecks{t, c.publisher, c.consumer, findServerError(t, c)}
+	c.errors.noun = c.noun
 	c.backlog = backlogChecks{c.errors}
 	c.recovery = recoveryChecks{c.publisher, probes}
 	c.restart = restartChecks{t, probes}
@@ -83,7 +87,7 @@ func generalRules(c causeChecks) []causeRule {
 	const useOneTransaction = "Write the order and its outbox row in one transaction, and publish from that row."
 	const recordWithEffect = "Insert the event's own id and the consumer's name under a unique key, in the same transaction as the effect."
 	timeout := noTimeoutCause()
-	position := Cause{"position-before-publish", "The relay confirms the slot's position before the broker has the event.", "Confirm a transaction only when the broker has acknowledged all of its events."}
+	position := Cause{"position-before-publish", fmt.Sprintf("The relay confirms the slot's position before the %s has the event.", c.noun), fmt.Sprintf("Confirm a transaction only when the %s has acknowledged all of its events.", c.noun)}
 	loop := crashLoopCause()
 	gaveUp := Cause{gaveUpAfterError, "The role gives up on the event after a server's error, and never tries it again.", "Check the status of every answer, and retry after every error that can pass. Set aside only an event that can never succeed."}
 	keepsFailing := Cause{requestKeepsFailing, "The server refuses the same request again and again, so the role makes no progress.", "Change the request so that it can succeed in this state. Repeating it is not enough."}
@@ -105,15 +109,15 @@ func generalRules(c causeChecks) []causeRule {
 		// The worker's own report is better evidence than its traffic. No earlier release had such a report.
 		{lost, func() bool { return c.probes.failureOfRestartedTask() != "" }, taskFailedCause()},
 		{lost, publisher.inCrashLoop, loop},
-		{lost, c.restart.hasNoQueueLeft, notMadeAgainCause()},
+		{lost, c.restart.hasNoQueueLeft, notMadeAgainCause(c.noun)},
 		{lost, c.restart.stoppedWorking, stoppedAfterRestartCause()},
-		{lost, publisher.droppedAsDuplicate, Cause{"taken-for-a-repeat", "The broker treats the event as a duplicate of another message, so it acknowledges and drops it.", "Give each event its own deduplication id or sequence number. Do not share one within a batch or a customer."}},
+		{lost, publisher.droppedAsDuplicate, Cause{"taken-for-a-repeat", fmt.Sprintf("The %s treats the event as a duplicate of another message, so it acknowledges and drops it.", c.noun), "Give each event its own deduplication id or sequence number. Do not share one within a batch or a customer."}},
 		{lost, app.omittedOutboxRow, Cause{rowLeftOut, "The order commits without the outbox row that other orders have.", "Fail the order if its row is not written, for example after a caught error, an inner rollback, or an insert that adds nothing."}},
 		{lost, app.hasNoOutbox, Cause{"no-outbox-row", "The order commits without an outbox row, so the unsent event exists only in the app's memory.", useOneTransaction}},
-		{lost, publisher.markedSentBeforePublish, Cause{"marked-before-publish", "The row is marked as sent before the broker has the event.", "Publish, wait for the acknowledgement, then mark the row. A claim on a row must expire."}},
-		{lost, publisher.markedSentBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked as sent while its event is still in an open broker transaction.", "Commit the broker transaction first, then mark the row."}},
+		{lost, publisher.markedSentBeforePublish, Cause{"marked-before-publish", fmt.Sprintf("The row is marked as sent before the %s has the event.", c.noun), "Publish, wait for the acknowledgement, then mark the row. A claim on a row must expire."}},
+		{lost, publisher.markedSentBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked as sent while its event is still in an open broker transaction.", fmt.Sprintf("Commit the %s transaction first, then mark the row.", c.noun)}},
 		{lost, c.errors.publisherGaveUpAfterRefusal, gaveUp}, // only an injected error matches, so no earlier violation changes its cause
-		{lost, publisher.markedSentWithoutAck, Cause{markedWithoutAck, "The row is marked as sent although the broker never acknowledged the event.", "Mark only the rows that the broker has acknowledged, and retry the others."}},
+		{lost, publisher.markedSentWithoutAck, Cause{markedWithoutAck, fmt.Sprintf("The row is marked as sent although the %s never acknowledged the event.", c.noun), fmt.Sprintf("Mark only the rows that the %s has acknowledged, and retry the others.", c.noun)}},
 		{lost, publisher.rowLeaseNeverExpires, Cause{"claim-never-ends", "A relay claimed the row before the fault, and no relay picks it up again.", "Let claims expire, in a loop that continues after errors. Do not let a crash use up the last attempt."}},
 		{lost, publisher.skippedLateCommit, Cause{"late-commit-skipped", "The relay skips a row that commits after a newer row.", "Select all rows that are not marked as sent. Ids and timestamps are not in commit order."}},
 		{lost, publisher.confirmedPositionPastOrder, position},
@@ -121,7 +125,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, publisher.waitsOnSilentLink, timeout},
 		{lost, publisher.stoppedPolling, Cause{stoppedForGood, "After a broken connection the relay keeps running, but never queries Postgres again.", "Do not let an error end or block the polling loop. Release what the loop holds and poll again, or exit the process."}},
 		{lost, c.backlog.pollKeepsTimingOut, pollOutgrowsTimeout()},
-		{lost, c.backlog.bundleIsTooLarge, bundleTooLarge()},
+		{lost, c.backlog.bundleIsTooLarge, bundleTooLarge(c.noun)},
 		{lost, c.errors.publisherGaveUp, gaveUp},
 		{lost, c.errors.staysInAbortedTransaction, aborted},
 		{lost, c.errors.publisherKeepsFailing, keepsFailing},
@@ -133,23 +137,23 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, c.recovery.waitsForLockOfDeadProcess, Cause{"lock-never-released", "A killed relay leaves a lock in a table, and no relay can take that lock again.", "Let the lock expire, or use an advisory lock, which ends with its session."}},
 		{lost, idlesAfterRefusal, idle},
 		{lost, c.backlog.otherRoleDeletedRow, deletedByOtherRole()},
-		{lost, c.recovery.staysBlocked, blockedForGood()},
+		{lost, c.recovery.staysBlocked, blockedForGood(c.noun)},
 		{ghost, app.committedRowBeforePublish, rowWithoutOrder()},
 		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
 		{once, c.probes.cameWhenDue, late},
 		{once, consumer.inCrashLoop, loop},
-		{once, func() bool { return c.restart.hasNoSubscriptionLeft(consumer) }, notMadeAgainCause()},
+		{once, func() bool { return c.restart.hasNoSubscriptionLeft(consumer) }, notMadeAgainCause(c.noun)},
 		{once, c.restart.stoppedWorking, stoppedAfterRestartCause()},
 		{once, func() bool { return (consumer.name == "" || storedNewID()) && app.wroteRowTwice() }, Cause{"row-written-twice", "The app retries a transaction that had already committed, and adds a second outbox row for the order.", "Add the outbox row only if the order's row is new, or derive the event's id from the order."}},
 		{once, func() bool { return consumer.name == "" && publisher.republishedWithNewID() || storedNewID() }, Cause{"new-id-for-a-repeat", "A republished event gets a new id, so no consumer can recognize it as a duplicate.", "Create the id when the row is written, and send the same id every time, even from a copy of the row."}},
 		{once, consumer.deletedDedupRecord, Cause{"record-deleted", "The consumer deletes its deduplication record, and then handles a duplicate of the event.", "Keep the record as long as the event can be redelivered, including at startup and after an error."}},
-		{once, consumer.appliedAgainAfterRedelivery, Cause{repeatApplied, "The consumer does not recognize a duplicate event, and applies it again.", "Deduplicate by the event's own id, not by the id that the broker gives each copy, and not in memory. Insert that id and the consumer's name under a unique key, in the same transaction as the effect."}},
+		{once, consumer.appliedAgainAfterRedelivery, Cause{repeatApplied, "The consumer does not recognize a duplicate event, and applies it again.", fmt.Sprintf("Deduplicate by the event's own id, not by the id that the %s gives each copy, and not in memory. Insert that id and the consumer's name under a unique key, in the same transaction as the effect.", c.noun)}},
 		{once, consumer.sharesDedupRecord, Cause{"record-shared", "The consumer mistakes another consumer's deduplication record for its own, and skips the event.", recordWithEffect}},
 		{once, consumer.wroteDedupRecordBeforeEffect, Cause{"recorded-before-effect", "The consumer records the event as seen in one transaction, and applies it in another.", recordWithEffect}},
 		{once, c.errors.consumerGaveUpAfterRefusal, gaveUp},
 		{once, consumer.ackedBeforeEffect, Cause{ackBeforeEffect, "The consumer acknowledges the message although its effect has not committed.", "Commit the effect first, then acknowledge. Never acknowledge after an error."}},
 		{once, consumer.waitsOnSilentLink, timeout},
-		{once, consumer.wasRemovedByBroker, Cause{"consumer-removed", "The broker has removed the consumer's subscription, and the running process does not subscribe again.", "Subscribe again when the broker no longer knows the consumer. Keep the subscription for longer than any outage; in JetStream, that is inactive_threshold."}},
+		{once, consumer.wasRemovedByBroker, Cause{"consumer-removed", fmt.Sprintf("The %s has removed the consumer's subscription, and the running process does not subscribe again.", c.noun), fmt.Sprintf("Subscribe again when the %s no longer knows the consumer. Keep the subscription for longer than any outage; in JetStream, that is inactive_threshold.", c.noun)}},
 		{once, c.errors.consumerGaveUp, gaveUp},
 		{once, c.errors.staysInAbortedTransaction, aborted},
 		{once, c.errors.consumerKeepsFailing, keepsFailing},
@@ -164,7 +168,7 @@ func generalRules(c causeChecks) []causeRule {
 	}
 	// Poison explains more than the server's error that it brings about. No earlier release had poison orders.
 	firstAboutErrors := slices.IndexFunc(rules, func(r causeRule) bool { return r.Name == gaveUpAfterError })
-	return append(slices.Insert(rules, firstAboutErrors, c.poison.causeRules()...), c.rows.causeRules()...)
+	return append(slices.Insert(rules, firstAboutErrors, c.poison.causeRules(c.noun)...), c.rows.causeRules()...)
 }
 
 func noTimeoutCause() Cause {

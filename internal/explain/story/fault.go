@@ -10,8 +10,8 @@ import (
 
 // describeFault returns a phrase that says what a fault did to its instance, such as "was killed". For a kind of
 // fault without its own phrase, the result contains the name of the kind.
-func describeFault(f *history.Fault) string {
-	server := map[faults.Server]string{faults.Postgres: "Postgres", faults.Broker: "the broker", "": "its servers"}[history.ServerOf(f.On)]
+func describeFault(f *history.Fault, noun brokers.Noun) string {
+	server := map[faults.Server]string{faults.Postgres: "Postgres", faults.Broker: noun.The(), "": "its servers"}[history.ServerOf(f.On)]
 	plan := parseFault(f)
 	switch faults.Kind(f.Do) {
 	case faults.Kill:

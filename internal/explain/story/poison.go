@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -19,10 +20,10 @@ const (
 type poisonChecks struct{ trace *orderTrace }
 
 // causeRules returns rules that match only in a trial with poison orders.
-func (c poisonChecks) causeRules() []causeRule {
+func (c poisonChecks) causeRules(noun brokers.Noun) []causeRule {
 	const lost = properties.NoLostEvent
 	return []causeRule{
-		{lost, c.isRefusedWithPoison, Cause{RefusedWithItsBatch, "The event is always sent together with one that the broker never takes, and is refused with it.",
+		{lost, c.isRefusedWithPoison, Cause{RefusedWithItsBatch, fmt.Sprintf("The event is always sent together with one that the %s never takes, and is refused with it.", noun),
 			"After a batch has failed, send its events one by one, so that only the event at fault stays behind."}},
 		{lost, func() bool { return c.countBlockingEvents() > c.countPublishers() }, Cause{PoisonFillsThePoll, "Rows that can never be sent fill every poll, so the relay never reaches the rows behind them.",
 			"Count a row's failures, and take the rows with the fewest first, or give a failed row a time for its next attempt. Set aside a row that can never be sent, and raise an alert."}},
@@ -99,7 +100,7 @@ func (c poisonChecks) sentence() string {
 	case 0:
 		return ""
 	case 1:
-		return fmt.Sprintf("The broker refused one poison event, %s.", formatRepeatCount(attempts))
+		return fmt.Sprintf("The %s refused one poison event, %s.", c.trace.view.Noun, formatRepeatCount(attempts))
 	}
-	return fmt.Sprintf("The broker refused %d poison events, %s in all.", tried, formatRepeatCount(attempts))
+	return fmt.Sprintf("The %s refused %d poison events, %s in all.", c.trace.view.Noun, tried, formatRepeatCount(attempts))
 }

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -51,8 +52,8 @@ func taskFailedCause() Cause {
 		"Watch GET /connectors/NAME/status, and restart a FAILED task automatically. Do not set errors.tolerance to all, which skips the event."}
 }
 
-func blockedForGood() Cause {
-	return Cause{"blocked-for-good", "After the broker has blocked its connection for a time, the role keeps running, but publishes nothing until it is restarted.",
+func blockedForGood(noun brokers.Noun) Cause {
+	return Cause{"blocked-for-good", fmt.Sprintf("After the %s has blocked its connection for a time, the role keeps running, but publishes nothing until it is restarted.", noun),
 		"Publish again after connection.unblocked, and also on a new connection, which never gets that notice. Do not let a timeout end the task that publishes."}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/loss"
 )
@@ -18,8 +19,8 @@ func stoppedAfterRestartCause() Cause {
 		"Treat a server's shutdown like any broken connection: connect and subscribe again, or exit the process."}
 }
 
-func notMadeAgainCause() Cause {
-	return Cause{"not-made-again", "A queue or a subscription is gone after the broker's restart, and the running process does not create it again.",
+func notMadeAgainCause(noun brokers.Noun) Cause {
+	return Cause{"not-made-again", fmt.Sprintf("A queue or a subscription is gone after the %s's restart, and the running process does not create it again.", noun),
 		"Declare the queue, its bindings and the subscription after every new connection. Make them durable, so that they miss no event meanwhile."}
 }
 
@@ -39,8 +40,8 @@ func describeRestart(plan faults.Fault) string {
 }
 
 // subjectOf returns the name of what a fault acted on, as the subject of a sentence.
-func subjectOf(f *history.Fault) string {
-	return cmp.Or(map[faults.Server]string{faults.Postgres: "Postgres", faults.Broker: "the broker"}[f.Server()], history.InstanceOf(f.On))
+func subjectOf(f *history.Fault, noun brokers.Noun) string {
+	return cmp.Or(map[faults.Server]string{faults.Postgres: "Postgres", faults.Broker: noun.The()}[f.Server()], history.InstanceOf(f.On))
 }
 
 // restartChecks holds the checks for bugs in how a role gets over the restart of a server.

@@ -51,7 +51,7 @@ func (n narrator) faultSentence(actions, processActions []action) string {
 		return n.noFaultSentence(processActions)
 	}
 	first, last, earliest := t.faults[0], t.faults[len(t.faults)-1], t.view.FiredFaults[0]
-	who, lastEffect := subjectOf(first.Fault), ""
+	who, lastEffect := subjectOf(first.Fault, t.view.Noun), ""
 	for _, a := range actions {
 		if a.Who == who && a.serverChange != "" && a.At <= first.At {
 			if lastEffect = ", after it had " + a.serverChange; strings.HasSuffix(a.Text, replyLostSuffix) && faults.Kind(first.Fault.Do) != faults.Kill {
@@ -63,12 +63,12 @@ func (n narrator) faultSentence(actions, processActions []action) string {
 	if t.ledgers.isCommitted[t.order] && first.At < t.orderCommit.At {
 		opening = "Before that, at"
 	}
-	text := fmt.Sprintf("%s %s %s %s%s", opening, timestamp(first.At), who, describeFault(first.Fault), lastEffect)
+	text := fmt.Sprintf("%s %s %s %s%s", opening, timestamp(first.At), who, describeFault(first.Fault, t.view.Noun), lastEffect)
 	if last != first {
-		text += fmt.Sprintf("; at %s %s %s", timestamp(last.At), subjectOf(last.Fault), describeFault(last.Fault))
+		text += fmt.Sprintf("; at %s %s %s", timestamp(last.At), subjectOf(last.Fault, t.view.Noun), describeFault(last.Fault, t.view.Noun))
 	}
 	if earliest.At < min(first.At, t.orderRequestedAt) {
-		text += fmt.Sprintf("; earlier, at %s, %s %s", timestamp(earliest.At), subjectOf(earliest.Fault), describeFault(earliest.Fault))
+		text += fmt.Sprintf("; earlier, at %s, %s %s", timestamp(earliest.At), subjectOf(earliest.Fault, t.view.Noun), describeFault(earliest.Fault, t.view.Noun))
 	}
 	return text + "."
 }
@@ -107,15 +107,15 @@ func (n narrator) outcomeSentence() string {
 	case consumer.inCrashLoop():
 		return fmt.Sprintf("From then on %s exited after every start, and %s.", t.drain.Looping, n.violationSummary)
 	case lost && publisher.droppedAsDuplicate():
-		return fmt.Sprintf("%s's event was published, but the broker dropped it as a duplicate of another event.", t.order)
+		return fmt.Sprintf("%s's event was published, but the %s dropped it as a duplicate of another event.", t.order, t.view.Noun)
 	case lost && (!t.ledgers.hasEvent(t.order) || t.drain.Basis != history.BasisComplete):
 		return n.lossSentence()
 	case t.property == properties.NoGhostEvent && t.handler != "":
 		return "But the handler " + t.handler + " left an effect for " + t.order + "."
 	case t.property == properties.NoGhostEvent && !t.ledgers.hasEvent(t.order) && t.view.Trial.Destination != "":
-		return "But " + t.order + "'s event was sent, and only the broker's error kept it from being accepted."
+		return "But " + t.order + "'s event was sent, and only " + t.view.Noun.The() + "'s error kept it from being accepted."
 	case t.property == properties.NoGhostEvent:
-		return "But " + t.order + "'s event is in the broker's log."
+		return "But " + t.order + "'s event " + t.view.Noun.IsInLog() + "."
 	case t.property == properties.AppliedOnce && consumer.name != "" && len(consumer.deliveries) > 0:
 		applied := "did not apply it"
 		if consumer.effectCount > 0 {
@@ -190,7 +190,7 @@ func (n narrator) missingEventSentence() string {
 		}
 		return "the events " + list
 	}
-	text := fmt.Sprintf("Of %s, the broker's log holds only %s", t.order, describe(arrived))
+	text := fmt.Sprintf("Of %s, %s only %s", t.order, t.view.Noun.LogHolds(), describe(arrived))
 	if len(missing) > 0 {
 		text += fmt.Sprintf("; it lacks %s, which the %s tried to publish", describe(missing), t.owingRole)
 	}
@@ -217,7 +217,7 @@ func (n narrator) delaySentence() string {
 		text += fmt.Sprintf("the consumer %s had not yet applied %s", consumer.name, event)
 	}
 	if consumer.wasRemovedByBroker() {
-		text += "; the broker no longer knew that consumer"
+		text += fmt.Sprintf("; the %s no longer knew that consumer", t.view.Noun)
 	}
 	return text + "."
 }

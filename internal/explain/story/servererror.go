@@ -26,6 +26,7 @@ type serverError struct {
 	count int
 	// hitOtherWork is true for an injected error that the role did not get while it worked on the order.
 	hitOtherWork bool
+	noun         brokers.Noun
 }
 
 func (e serverError) exists() bool { return e.count > 0 }
@@ -107,7 +108,7 @@ func (e serverError) server() string {
 	if e.Server() == faults.Postgres {
 		return "Postgres"
 	}
-	return "the broker"
+	return e.noun.The()
 }
 
 // addTo adds the error to a cause that depends on it, with advice for the errors that outboxes often meet.

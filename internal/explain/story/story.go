@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -49,21 +48,8 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 		ledgers = readLedgers(history.NewView(h)) // the accounts show the real end, at which a stalled event has arrived
 	}
 	steps, omitted := d.selectSteps(actions, c.probes.steps())
-	s := &Story{
+	return &Story{
 		Sentences: slices.DeleteFunc(sentences, func(s string) bool { return s == "" }),
 		Cause:     findCause(t, c), Steps: steps, OmittedSteps: omitted, Ledgers: ledgers.summarizeOrdersAround(v.Order),
-	}
-	s.reword(brokers.Of(h[0].Trial.Destination))
-	return s
-}
-
-// reword puts the story into the words of its destination.
-func (s *Story) reword(d brokers.Descriptor) {
-	d.RewordAll(s.Sentences)
-	if s.Cause != nil {
-		s.Cause.What, s.Cause.Mend = d.Reword(s.Cause.What), d.Reword(s.Cause.Mend)
-	}
-	for i := range s.Steps {
-		s.Steps[i].Text = d.Reword(s.Steps[i].Text)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 // overallTimeout returns how long a wait may go on without any progress. It is longer than all reasons that have an
@@ -81,7 +82,7 @@ func (f *Fold) describeWait(o Outlook, now time.Duration) history.Drain {
 func (f *Fold) measureWait(since, now time.Duration) history.Drain {
 	l := &f.ledgers
 	d := history.Drain{
-		Basis: history.BasisComplete, Polls: f.relays.polls.countSince(since), Time: max(0, now-since), Grace: l.describeBacklog(),
+		Basis: history.BasisComplete, Polls: f.relays.polls.countSince(since), Time: max(0, now-since), Grace: l.describeBacklog(f.noun),
 		Healthy: f.health.whyUnhealthy(now, f.Limits.DryRun) == "" && f.relays.hasAnyExchange && !f.health.isStarting(f.publisher),
 	}
 	switch {
@@ -90,7 +91,7 @@ func (f *Fold) measureWait(since, now time.Duration) history.Drain {
 	case len(l.events.missing) > 0:
 		d.Basis = history.BasisPromise
 	case len(l.effects.missing) > 0 && l.isBacklogEmpty():
-		d.Consumers, d.Grace = true, "the broker held nothing for the consumers, and their time to apply the events had passed"
+		d.Consumers, d.Grace = true, f.noun.The()+" held nothing for the consumers, and their time to apply the events had passed"
 	case len(l.effects.missing) > 0:
 		d.Stuck = max(0, now-max(since, l.effects.changedAt))
 	}
@@ -98,7 +99,7 @@ func (f *Fold) measureWait(since, now time.Duration) history.Drain {
 }
 
 // describeBacklog says what the broker still holds for each consumer. It is empty if the broker holds nothing.
-func (l *ledgers) describeBacklog() string {
+func (l *ledgers) describeBacklog(noun brokers.Noun) string {
 	var list []string
 	for _, b := range l.broker.Broker {
 		if b.Holds() {
@@ -108,7 +109,7 @@ func (l *ledgers) describeBacklog() string {
 	if len(list) == 0 {
 		return ""
 	}
-	return "the broker still held " + strings.Join(list, ", ")
+	return noun.The() + " still held " + strings.Join(list, ", ")
 }
 
 // LiveSince returns the time after which a timestamp in a row was written by a living process of the role: the last

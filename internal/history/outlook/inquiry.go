@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -188,7 +189,7 @@ func (p probeRules) awaitWork() {
 	}
 	since := max(p.calmSince(p.now), p.health.atWorkSince(p.role), p.ledgers.debtsOf(p.role).changedAt)
 	quiet, polls := p.Limits.shorten(quietTime), deadlinesAfterProbe*p.Limits.Deadline.Polls
-	p.while(p.ledgers.hasOpenBrokerTransaction, "an open transaction at the broker may hide events")
+	p.while(p.ledgers.hasOpenBrokerTransaction, fmt.Sprintf("an open transaction at the %s may hide events", p.noun))
 	switch {
 	case p.role == faults.Consumer && p.ledgers.isBacklogEmpty():
 		since = max(since, p.consumersAvailableSince(p.now))

@@ -1,6 +1,7 @@
 package outlook
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -11,7 +12,7 @@ func (w waitRules) awaitMissing(role faults.Role, n int) {
 	w.awaitHealth()
 	w.awaitPreparedTransactions()
 	w.while(w.health.isStarting(role), "the "+string(role)+" is not ready")
-	w.while(w.ledgers.hasOpenBrokerTransaction, "an open transaction at the broker may hide events")
+	w.while(w.ledgers.hasOpenBrokerTransaction, fmt.Sprintf("an open transaction at the %s may hide events", w.noun))
 	since := max(w.calmSince(w.now), w.ledgers.debtsOf(role).changedAt, w.ledgers.brokerTransactionEndedAt)
 	w.until(w.calmSince(w.now)+w.Limits.shorten(w.health.timeToNoticeSilence(role)), "the "+string(role)+" may still notice that a connection is silent")
 	if role == faults.Consumer {
@@ -65,7 +66,7 @@ func (w waitRules) awaitEvents(since time.Duration, n int) {
 	w.until(w.pollsDoneAt(since, polls), "the relays have not polled as often as drain.polls says")
 	w.until(min(w.pollsDoneAt(since, n*polls), since+w.Limits.shorten(slowTimerTime)), "the relays have not polled often enough")
 	if sentAt, found := w.relays.lastOpenRequest(faults.Broker); found {
-		w.until(min(sentAt, since+wait)+w.Limits.deadlines(1), "a request to the broker is in flight")
+		w.until(min(sentAt, since+wait)+w.Limits.deadlines(1), fmt.Sprintf("a request to the %s is in flight", w.noun))
 	}
 }
 
@@ -99,7 +100,7 @@ func (w waitRules) awaitEffects(since time.Duration, n int) {
 	if w.Limits.Recheck || w.consumers.shortenedAckTimeout > 0 { // another trial has proved the violation, or has to
 		timeout /= recheckDivisor
 	}
-	w.until(since+timeout+l.broker.Delay, "the broker may still deliver an event, or a consumer's lease on it may end")
+	w.until(since+timeout+l.broker.Delay, w.noun.The()+" may still deliver an event, or a consumer's lease on it may end")
 }
 
 // whyNeverAtWork returns a reason if the role has never reached its server although no fault kept it from doing so.
@@ -109,7 +110,7 @@ func (f *Fold) whyNeverAtWork(role faults.Role, now time.Duration) string {
 	case f.health.wasHitByFault[role] || now < max(f.calmSince(now), f.health.atWorkSince(role))+f.Limits.Deadline.Time:
 		return ""
 	case role == faults.Consumer && len(f.consumers.connsByInstance) == 0:
-		return "no consumer has connected to the broker through its proxy: the consumer is still starting (raise consumer.ready-within), or it does not use the address that the harness gave it"
+		return fmt.Sprintf("no consumer has connected to the %s through its proxy: the consumer is still starting (raise consumer.ready-within), or it does not use the address that the harness gave it", f.noun)
 	case role != faults.Consumer && !f.relays.wasAnsweredByPostgres:
 		return "no relay has talked to Postgres through its proxy: the relay is still starting (raise relay.ready-within), or it does not use the addresses that the harness gave it"
 	}

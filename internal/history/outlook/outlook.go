@@ -16,6 +16,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 // Step is what a trial has to do next.
@@ -130,6 +131,7 @@ type Fold struct {
 	Limits Limits
 
 	publisher faults.Role
+	noun      brokers.Noun
 	seq       int
 	health    health
 	relays    relays
@@ -153,7 +155,7 @@ func (f *Fold) Observe(e *history.Event) {
 	f.seq = e.Seq
 	switch {
 	case e.Trial != nil:
-		f.Limits, f.publisher = LimitsOf(e.Trial), e.Trial.Publisher()
+		f.Limits, f.publisher, f.noun = LimitsOf(e.Trial), e.Trial.Publisher(), brokers.Of(e.Trial.Destination).Noun
 		f.ledgers.observeHeader(e.Trial)
 		if e.Trial.CallsConsumer() {
 			f.receiver, f.health.callerOfConsumer, f.ledgers.hasNoBacklog = newReceiver(), f.publisher, true

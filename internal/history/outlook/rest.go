@@ -108,5 +108,5 @@ func (w waitRules) awaitRedeliveries() {
 	if w.ledgers.broker.Redelivered > 0 {
 		timeout = max(timeout, w.Limits.TenDeadlines())
 	}
-	w.until(w.consumersAvailableSince(w.now)+max(timeout, applyTime), "the broker may still deliver a message to a consumer")
+	w.until(w.consumersAvailableSince(w.now)+max(timeout, applyTime), w.noun.The()+" may still deliver a message to a consumer")
 }

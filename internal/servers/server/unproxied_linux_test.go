@@ -101,7 +101,7 @@ func listen(t *testing.T, network, at string) string {
 
 func expectStrangers(t *testing.T, addr string, want ...string) {
 	t.Helper()
-	if got, err := UnproxiedConnections(addr); err != nil || !slices.Equal(got, want) {
+	if got, err := UnproxiedConnections(addr, ""); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }

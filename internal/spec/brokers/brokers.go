@@ -22,8 +22,8 @@ type Descriptor struct {
 	Kind Kind
 	// DisplayName is the product's name as it is shown to users, for example "RabbitMQ".
 	DisplayName string
-	// Noun is what reports call a destination that is no broker, for example "endpoint". See [Descriptor.Reword].
-	Noun string
+	// Noun is set for a destination that is no broker.
+	Noun Noun
 	// ServerURLScheme is the scheme of the URL that a user passes to --broker to use a running server. It is empty if
 	// only the harness itself can be the server.
 	ServerURLScheme string

@@ -9,7 +9,7 @@ import (
 func TestDescriptorsAreCompleteAndDistinct(t *testing.T) {
 	seen := map[string]bool{}
 	for _, d := range All() {
-		fields := map[string]string{"Kind": string(d.Kind), "Title": d.DisplayName, "Noun": d.Noun}
+		fields := map[string]string{"Kind": string(d.Kind), "Title": d.DisplayName, "Noun": string(d.Noun)}
 		if d.IsAbsent { // there is nothing for a report to name
 			delete(fields, "Noun")
 		}
@@ -54,12 +54,14 @@ func TestCheckTopic(t *testing.T) {
 	}
 }
 
-func TestRewordKeepsNames(t *testing.T) {
-	const text = "The broker's log holds o1, which the broker got on relay.0/broker; see broker.topics"
-	if got := Of(NATS).Reword(text); got != text {
-		t.Errorf("for a broker: %s", got)
-	}
-	if got, want := Of(HTTP).Reword(text), "The endpoint has accepted o1, which the endpoint got on relay.0/broker; see broker.topics"; got != want {
-		t.Errorf("got %s, want %s", got, want)
+func TestTheNounOfADestination(t *testing.T) {
+	for kind, want := range map[Kind][4]string{
+		NATS: {"the broker", "the broker's log holds", "is in the broker's log", "its event never reached the broker's log"},
+		HTTP: {"the endpoint", "the endpoint has accepted", "was accepted by the endpoint", "the endpoint never accepted its event"},
+	} {
+		n := Of(kind).Noun
+		if got := [4]string{n.The(), n.LogHolds(), n.IsInLog(), n.NeverGotEvent()}; got != want {
+			t.Errorf("%s: got %q, want %q", kind, got, want)
+		}
 	}
 }

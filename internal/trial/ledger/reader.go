@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -28,6 +29,7 @@ import (
 type Config struct {
 	DB     *postgres.Database
 	Stream broker.Stream
+	Noun   brokers.Noun
 	// These are the manifest's queries. PendingQuery may be empty.
 	CommittedQuery, AppliedQuery, PendingQuery string
 	// GivesUpQuery is the manifest's limits.gives-up, and may be empty.
@@ -264,7 +266,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 	l := &r.LastSnapshot
 	log, err := r.Stream.Log(ctx, l.lastBrokerLogPosition+1)
 	if err != nil {
-		return fmt.Errorf("read the broker's log: %w", err)
+		return fmt.Errorf("read the %s's log: %w", r.Noun, err)
 	}
 	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.LastSequence, log.IsIncomplete
 	l.messagesLostByBroker += len(log.MissingSequences)
@@ -287,7 +289,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 			}
 		}
 		if l.BrokerLog = append(l.BrokerLog, events...); len(l.BrokerLog) > maxRows {
-			return &target.TargetError{Stage: target.StageLog, What: fmt.Sprintf("the broker's log holds more than %d events of one trial", maxRows)}
+			return &target.TargetError{Stage: target.StageLog, What: fmt.Sprintf("%s more than %d events of one trial", r.Noun.LogHolds(), maxRows)}
 		}
 	}
 	for _, m := range log.Unroutable {
@@ -348,7 +350,7 @@ func (r *Reader) readBacklog(ctx context.Context) error {
 	}
 	consumers, err := r.Stream.Consumers(ctx)
 	if err != nil {
-		return fmt.Errorf("read what the broker still holds: %w", err)
+		return fmt.Errorf("read what the %s still holds: %w", r.Noun, err)
 	}
 	l.Backlog, l.RedeliveredMessageCount, l.LongestDeliveryDelay = nil, 0, max(l.LongestDeliveryDelay, deliveries.LongestRetryDelay())
 	for _, c := range consumers {

@@ -15,6 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/trial/receiver"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
@@ -43,6 +44,8 @@ type Group struct {
 	// OnServiceExit is told when a side service exits by itself. The function may be nil.
 	OnServiceExit func(error)
 	Health        Health
+	// Noun is what errors call the destination.
+	Noun brokers.Noun
 	// HasFaults is true if the scenario has a fault.
 	HasFaults bool
 	Log       *slog.Logger
@@ -212,7 +215,7 @@ func (g *Group) AwaitDisconnected(dead []*Instance) error {
 				select {
 				case <-changed:
 				case <-timedOut:
-					name := map[faults.Server]string{faults.Postgres: "PostgreSQL", faults.Broker: "the broker"}[server]
+					name := map[faults.Server]string{faults.Postgres: "PostgreSQL", faults.Broker: g.Noun.The()}[server]
 					return in.NewError(StageExit, fmt.Sprintf("left a process behind that holds its connections: those to %s were still open %v after it was dead", name, timeout), FixRunInForeground)
 				case <-g.ctx.Done():
 					return g.ctx.Err()

@@ -52,7 +52,7 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance) (postgresAddr, br
 		return postgresAddr, "", nil
 	}
 	if brokerAddr, err = add(faults.Broker, brokers.Of(l.Target.Broker.Kind).DefaultPort, l.Stack.Broker.Addr(), l.brokerCodec()); err != nil {
-		return "", "", fmt.Errorf("make the proxy of %s to the broker: %w", in.ID, err)
+		return "", "", fmt.Errorf("make the proxy of %s to the %s: %w", in.ID, l.Stack.Broker.Descriptor().Noun, err)
 	}
 	return postgresAddr, brokerAddr, nil
 }

@@ -50,13 +50,13 @@ func DescribeBrokerLoss(f *facts.Facts) string {
 	switch {
 	case f.Traffic.FirstDeleteRequest() != "":
 	case len(acknowledged) > 0:
-		return "the broker: it acknowledged the event of " + listOrders(acknowledged) + " and does not hold it"
+		return f.Noun.The() + ": it acknowledged the event of " + listOrders(acknowledged) + " and does not hold it"
 	case len(vanished) > 0:
-		return "the broker: it held the event of " + listOrders(facts.Unique(vanished)) + " and no longer does"
+		return f.Noun.The() + ": it held the event of " + listOrders(facts.Unique(vanished)) + " and no longer does"
 	case len(f.Log.VanishedMessages) > 0:
-		return "the broker: it held messages and no longer does"
+		return f.Noun.The() + ": it held messages and no longer does"
 	case f.Log.HasLostMessages:
-		return "the broker: its log lacks messages that it had accepted"
+		return f.Noun.The() + ": its log lacks messages that it had accepted"
 	}
 	return ""
 }

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -71,12 +72,12 @@ func whyPoisonWasNotRefused(f *facts.Facts) string {
 	wasTried := false
 	for _, order := range f.Trial.Poison {
 		if len(f.Log.EntriesByOrder[order]) > 0 {
-			return "the broker was to refuse the event of " + order + " for ever, but its log holds that event"
+			return f.Noun.The() + " was to refuse the event of " + order + " for ever, but its log holds that event"
 		}
 		wasTried = wasTried || len(f.Traffic.PublishesOf(order)) > 0
 	}
 	if len(f.Trial.Poison) > 0 && !wasTried {
-		return "no poison event was published, so the broker refused none"
+		return fmt.Sprintf("no poison event was published, so the %s refused none", f.Noun)
 	}
 	return ""
 }
@@ -129,11 +130,11 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	case len(f.Trial.Poison) > 0 && slices.ContainsFunc(f.Trial.Orders, func(order string) bool { return !f.History.Excuses.Cover(order) }):
 		// The poison may have blocked the other events, which no-lost-event reports.
 	case len(f.Trial.Poison) > 0:
-		list.add("the broker's log is empty, and no event was due: add an ordinary order of a customer who has no poison order")
+		list.add(f.Noun.The() + "'s log is empty, and no event was due: add an ordinary order of a customer who has no poison order")
 	case f.Log.IgnoredMessageCount > 0:
-		list.addf("event.when in the manifest excludes all %d messages of the broker's log: no event was read", f.Log.IgnoredMessageCount)
+		list.addf("event.when in the manifest excludes all %d messages of the %s's log: no event was read", f.Log.IgnoredMessageCount, f.Noun)
 	default:
-		list.add("the broker's log is empty: " + whyLogIsEmpty(f))
+		list.add(f.Noun.The() + "'s log is empty: " + whyLogIsEmpty(f))
 	}
 	list.add(f.Log.WhyUnreadable())
 	for _, consumer := range f.Trial.Consumers {
@@ -175,7 +176,7 @@ func whyLogIsEmpty(f *facts.Facts) string {
 	case len(publishes) == 0:
 		return "no publish was seen on any link"
 	case !slices.ContainsFunc(publishes, func(x *history.Exchange) bool { return !x.Refused() }):
-		return "the broker refused every publish, the first with the error " + publishes[0].Answer.Wire.Error
+		return f.Noun.The() + " refused every publish, the first with the error " + publishes[0].Answer.Wire.Error
 	}
 	return "no event reached the destination that the manifest names"
 }
@@ -194,7 +195,7 @@ func missingOrderReasons(f *facts.Facts) (list reasons) {
 			list.add(order + " was answered ok, but the committed query never found it: the query is wrong, the app answers before it commits, or the row was deleted before it could be read")
 		case f.Trial.HasHandlers(): // no-lost-event has a violation or a reason for each missing effect
 		case len(f.Log.EntriesByOrder[order]) == 0 && !isLost[order] && !f.History.Excuses.Cover(order):
-			list.add(order + " was answered ok, but no event of it could be read from the broker's log")
+			list.add(order + " was answered ok, but no event of it could be read from " + f.Noun.The() + "'s log")
 		}
 	}
 	if !slices.ContainsFunc(f.Trial.Orders, f.Orders.AnsweredOK) {
@@ -228,9 +229,13 @@ func unobservedLinkReasons(f *facts.Facts) (list reasons) {
 		case role == publisher && f.Traffic.HasMessageBetween(role, faults.Postgres) && len(f.Log.Entries)+f.Log.IgnoredMessageCount == 0:
 			// Some clients connect to the broker only when they first publish. The broker's log is empty, so this
 			// client did not bypass the proxy.
-			list.addf("the %s talked to Postgres and never to the broker: it found nothing to publish, or it publishes to another broker", role)
+			list.addf("the %s talked to Postgres and never to the %s: it found nothing to publish, or it publishes to another broker", role, f.Noun)
 		default:
-			list.addf("nothing passed between the %s and the %s proxy: the process did not run, or it uses another address", role, server)
+			proxy := string(server)
+			if server == faults.Broker {
+				proxy = f.Noun.String()
+			}
+			list.addf("nothing passed between the %s and the %s proxy: the process did not run, or it uses another address", role, proxy)
 		}
 	}
 	expect(faults.App, faults.Postgres)
@@ -266,7 +271,7 @@ func bypassedProxyReasons(f *facts.Facts) (list reasons) {
 	}
 	for _, order := range f.Orders.All {
 		if len(f.Log.EntriesByOrder[order]) > 0 && len(f.Traffic.PublishesOf(order)) == 0 && !f.Trial.HasHandlers() {
-			list.add("an event of " + order + " is in the broker's log but was seen on no link: it was published past the proxies")
+			list.add("an event of " + order + " " + f.Noun.IsInLog() + " but was seen on no link: it was published past the proxies")
 		}
 	}
 	return list

@@ -26,7 +26,7 @@ func DescribeUndoneOrders(f *facts.Facts) string {
 	case f.Trial.HasHandlers():
 		events = "no effect of them is left"
 	case len(published) > 0:
-		events = "the broker holds the event of " + listOrders(published)
+		events = f.Noun.The() + " holds the event of " + listOrders(published)
 	}
 	return "PostgreSQL's asynchronous replication: the standby lacked " + listOrders(undone) + ", which the old primary had committed; " + events
 }

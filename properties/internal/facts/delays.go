@@ -1,6 +1,8 @@
 package facts
 
 import (
+	"fmt"
+
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 )
@@ -43,7 +45,7 @@ func (d Delays) OutcomeOfMissing(item outlook.Item) (outcome history.Delivery, w
 	case drain.Drain.Basis == history.BasisNone:
 		return "", WithReason("the wait for the outbox ended without evidence", drain.Drain.Why)
 	case drain.Drain.Basis == history.BasisComplete && len(d.view.Probes) == 0 && item.Order != "":
-		return "", "nothing was missing when the wait for the outbox ended: the order committed later, or the broker lost the event"
+		return "", fmt.Sprintf("nothing was missing when the wait for the outbox ended: the order committed later, or the %s lost the event", d.view.Noun)
 	}
 	return "", "the wait for the outbox ended before the harness had probed for it"
 }

@@ -10,6 +10,7 @@ package facts
 
 import (
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 // Facts holds everything that is known about one trial, grouped by topic. The value does not change after [New]
@@ -17,6 +18,7 @@ import (
 type Facts struct {
 	History        *history.View
 	Trial          *history.Trial
+	Noun           brokers.Noun
 	Traffic        *Traffic
 	Orders         *Orders
 	Commits        *Commits
@@ -44,7 +46,7 @@ func New(events []history.Event) *Facts {
 	giveUps := history.GiveUpsOf(events)
 	return &Facts{
 		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil),
-		History: view, Trial: view.Trial, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
+		History: view, Trial: view.Trial, Noun: view.Noun, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
 		Delays:         newDelays(view, orders),
 		Effects:        newEffects(view),
 		Publishes:      newPublishes(view, traffic, log, health),

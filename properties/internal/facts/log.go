@@ -169,7 +169,7 @@ func (l *Log) WhyUnreadable() string {
 	if len(l.unreadableMessages) == 0 {
 		return ""
 	}
-	return "the broker's log holds messages whose order could not be read: " + strings.ReplaceAll(l.unreadableMessages[0].Unread, "\n", "; ") +
+	return l.view.Noun.LogHolds() + " messages whose order could not be read: " + strings.ReplaceAll(l.unreadableMessages[0].Unread, "\n", "; ") +
 		"; if they are no events, leave them out with event.when"
 }
 
@@ -180,9 +180,9 @@ func (l *Log) WhyIncomplete() string {
 	case !l.HasLostMessages:
 		return ""
 	case request != "":
-		return "messages have disappeared from the broker's log, and the target's request " + request + " may have deleted them"
+		return "messages have disappeared from " + l.view.Noun.The() + "'s log, and the target's request " + request + " may have deleted them"
 	}
-	return "messages have disappeared from the broker's log: the broker lost them"
+	return fmt.Sprintf("messages have disappeared from the %s's log: the %s lost them", l.view.Noun, l.view.Noun)
 }
 
 // WhyEventMayBeHidden says why the order's event may be in the log although the harness did not find it.
@@ -193,11 +193,11 @@ func (l *Log) WhyEventMayBeHidden(order string) string {
 	case len(l.unreadableMessages) > 0:
 		return l.WhyUnreadable()
 	case len(l.EntriesByOrder) == 0 && l.IgnoredMessageCount > 0 && (baseline == nil || baseline.Events[order] == 0):
-		return fmt.Sprintf("event.when in the manifest excludes all %d messages of the broker's log", l.IgnoredMessageCount)
+		return fmt.Sprintf("event.when in the manifest excludes all %d messages of the %s's log", l.IgnoredMessageCount, l.view.Noun)
 	case l.view.FinalReading(history.LedgerLog).Open:
-		return "a transaction was still open at the broker, and it hides all later messages"
+		return fmt.Sprintf("a transaction was still open at the %s, and it hides all later messages", l.view.Noun)
 	case len(l.UnknownOrders) > 0:
-		return "the broker's log holds events that name neither an order of the trial nor the id of a committed row"
+		return l.view.Noun.LogHolds() + " events that name neither an order of the trial nor the id of a committed row"
 	}
 	return ""
 }

@@ -68,7 +68,7 @@ func (p Publishes) NotStoredNotes(order string) (notes []string) {
 			notes = append(notes, note)
 		}
 		if x.IsAborted {
-			notes = append(notes, fmt.Sprintf("the broker acknowledged %s in the transaction %q, which did not commit", x.Name(), x.BrokerTransaction))
+			notes = append(notes, fmt.Sprintf("the %s acknowledged %s in the transaction %q, which did not commit", p.view.Noun, x.Name(), x.BrokerTransaction))
 		}
 	}
 	return slices.Concat(notes, p.uncommittedPublishNotes(order), p.batchNotes(order))
@@ -82,10 +82,10 @@ func (p Publishes) duplicateNote(x *history.Exchange, order string) string {
 		return ""
 	}
 	if other := p.otherMessageWithSameBrokerID(x); other != "" {
-		return fmt.Sprintf("the broker acknowledged %s as %s, which is %s: the broker dropped it as a duplicate, because %s", x.Name(), x.BrokerMessageID(), other, SameDeduplicationKeyReason)
+		return fmt.Sprintf("the %s acknowledged %s as %s, which is %s: the %s dropped it as a duplicate, because %s", p.view.Noun, x.Name(), x.BrokerMessageID(), other, p.view.Noun, SameDeduplicationKeyReason)
 	}
 	if other := p.otherOrderAtPosition(x, order); other != "" {
-		return fmt.Sprintf("the broker acknowledged %s with the position of the event of %s: the broker dropped it as a duplicate", x.Name(), other)
+		return fmt.Sprintf("the %s acknowledged %s with the position of the event of %s: the %s dropped it as a duplicate", p.view.Noun, x.Name(), other, p.view.Noun)
 	}
 	return ""
 }
@@ -219,7 +219,7 @@ func (p Publishes) batchNotes(order string) (notes []string) {
 		} else if entry.Report != nil {
 			why = "refused it: " + entry.Report.Wire.Error
 		}
-		notes = append(notes, fmt.Sprintf("%s was message %d of a batch, and the broker %s", x.Name(), entry.First, why))
+		notes = append(notes, fmt.Sprintf("%s was message %d of a batch, and the %s %s", x.Name(), entry.First, p.view.Noun, why))
 	}
 	return notes
 }
@@ -231,7 +231,7 @@ func (p Publishes) uncommittedPublishNotes(order string) (notes []string) {
 		if x.OneWay == nil || x.BrokerTransaction == "" {
 			continue
 		}
-		why := "no tx.commit for it reached the broker"
+		why := "no tx.commit for it reached " + p.view.Noun.The()
 		for _, end := range x.AllOnConn() {
 			switch {
 			case end.BrokerTransaction != x.BrokerTransaction || end.Request == nil:

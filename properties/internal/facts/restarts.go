@@ -29,7 +29,7 @@ func (r Restarts) readings() []*history.Event {
 func (r Restarts) describeFirst(matches func(loss.Loss) bool) string {
 	for _, e := range r.readings() {
 		if i := slices.IndexFunc(e.Ledger.Restart.Losses, matches); i >= 0 {
-			return describeLoss(e.Ledger.Restart.Losses[i])
+			return r.describeLoss(e.Ledger.Restart.Losses[i])
 		}
 	}
 	return ""
@@ -74,12 +74,12 @@ func (r Restarts) DescribeLossFromQueue(eventID, consumer string) string {
 			// back, that is its own fault.
 			wasMissed := !wasPublished && l.Kind == loss.Queue && publishedSeq < r.resubscriptionSeq(reading.Seq, l.Name)
 			if (wasQueued || wasMissed) && mayBeOwn(l.Name) {
-				return describeLoss(l)
+				return r.describeLoss(l)
 			}
 		}
 		mayStillWait := slices.ContainsFunc(r.view.LatestReading(history.LedgerBroker).Broker, func(b history.Backlog) bool { return b.Holds() && mayBeOwn(b.Consumer) })
 		if wasPublished && slices.ContainsFunc(restart.FilledQueues, mayBeOwn) && !mayStillWait {
-			return describeLoss(loss.Loss{Kind: loss.Messages})
+			return r.describeLoss(loss.Loss{Kind: loss.Messages})
 		}
 	}
 	return ""
@@ -128,20 +128,20 @@ func (r Restarts) wasListedBefore(queue string, seq int) bool {
 }
 
 // describeLoss names no stream and no queue, because a generated name differs in every trial.
-func describeLoss(l loss.Loss) string {
+func (r Restarts) describeLoss(l loss.Loss) string {
 	switch {
 	case l.Kind == loss.Commits:
 		return "the setting synchronous_commit = off: PostgreSQL lost committed transactions in its crash (leave it on for orders, outbox rows and effects)"
 	case l.Kind == loss.Rows:
 		return fmt.Sprintf("the unlogged table %s: PostgreSQL emptied it after its crash (make it an ordinary table)", l.Name)
 	case !l.IsBySetting && l.Kind == loss.Messages:
-		return "the broker: it lost queued messages in its restart"
+		return r.view.Noun.The() + ": it lost queued messages in its restart"
 	case !l.IsBySetting:
-		return fmt.Sprintf("the broker: it lost a durable %s in its restart", l.Kind)
+		return fmt.Sprintf("the %s: it lost a durable %s in its restart", r.view.Noun, l.Kind)
 	case l.Kind == loss.Stream:
-		return "the stream's memory storage: the broker lost the stream in its restart (give it file storage)"
+		return fmt.Sprintf("the stream's memory storage: the %s lost the stream in its restart (give it file storage)", r.view.Noun)
 	case l.Kind == loss.Queue:
-		return "a queue that is not durable: the broker lost it in its restart (declare it durable, and neither exclusive nor auto-delete)"
+		return fmt.Sprintf("a queue that is not durable: the %s lost it in its restart (declare it durable, and neither exclusive nor auto-delete)", r.view.Noun)
 	}
-	return "transient messages: the broker lost them in its restart (publish them as persistent, with delivery mode 2)"
+	return fmt.Sprintf("transient messages: the %s lost them in its restart (publish them as persistent, with delivery mode 2)", r.view.Noun)
 }

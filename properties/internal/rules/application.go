@@ -33,9 +33,9 @@ func (a expectedEffect) outcomeOfMissingEffect() (outcome history.Delivery, why 
 	isLooping = isLooping && a.event.FirstReading.At <= f.History.Drain.At-loop.Duration/2
 	switch lossFromQueue := f.Restarts.DescribeLossFromQueue(a.event.EventID, a.consumer); {
 	case !f.Log.HasAtEnd(a.event.EventID):
-		return "", "the event has disappeared from the broker's log: the broker lost it"
+		return "", fmt.Sprintf("the event has disappeared from the %s's log: the %s lost it", a.facts.Noun, a.facts.Noun)
 	case lossFromQueue != "":
-		return "", "the broker lost the event before the consumer had it"
+		return "", a.facts.Noun.The() + " lost the event before the consumer had it"
 	case f.Delays.AreProbed() && isLooping:
 		return history.Stuck, ""
 	case f.Delays.AreProbed():
@@ -89,7 +89,7 @@ func (a expectedEffect) evidenceNotes() []string {
 	}
 	notes = slices.Concat(notes, a.stuckConsumerNotes(), f.Health.CrashLoopNotes(faults.Consumer))
 	for _, b := range f.History.LatestReading(history.LedgerBroker).Broker {
-		notes = append(notes, fmt.Sprintf("the broker holds %d waiting and %d unacknowledged messages for %s", b.Pending, b.Unacked, b.Consumer))
+		notes = append(notes, fmt.Sprintf("the %s holds %d waiting and %d unacknowledged messages for %s", a.facts.Noun, b.Pending, b.Unacked, b.Consumer))
 		if b.PassedOver > 0 {
 			notes = append(notes, fmt.Sprintf("%s skipped %d messages that its dead process should have consumed: the process had committed no offset, and without one the consumer starts at the newest message (auto.offset.reset=latest, or the same setting of its client)", b.Consumer, b.PassedOver))
 		}
@@ -107,8 +107,8 @@ func (a expectedEffect) stuckConsumerNotes() []string {
 	if !isStuck {
 		return nil
 	}
-	notes := []string{fmt.Sprintf("%s has applied nothing for %v while everything was healthy, and all redelivery timers of the broker have expired",
-		a.consumer, f.History.Drain.Drain.Stuck.Round(time.Second))}
+	notes := []string{fmt.Sprintf("%s has applied nothing for %v while everything was healthy, and all redelivery timers of the %s have expired",
+		a.consumer, f.History.Drain.Drain.Stuck.Round(time.Second), a.facts.Noun)}
 	deliveries := f.Traffic.Where(func(x *history.Exchange) bool {
 		return len(x.CarriedEvents) > 0 && f.Deliveries.MayBeDeliveryTo(x, a.consumer)
 	})

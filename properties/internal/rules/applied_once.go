@@ -42,9 +42,9 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 	}
 	for _, entry := range f.Log.EntriesWithID("") {
 		if entry.Unread != "" {
-			r.addUnknownReason("the broker's log holds messages that the manifest's event rules cannot read")
+			r.addUnknownReason(f.Noun.LogHolds() + " messages that the manifest's event rules cannot read")
 		} else {
-			r.addUnknownReason("the broker's log holds events in which the manifest's id rule finds no id")
+			r.addUnknownReason(f.Noun.LogHolds() + " events in which the manifest's id rule finds no id")
 		}
 	}
 	whyLedgerIsDoubtful, areOrdersToldApart := r.checkAppliedLedger(f), idsTellOrdersApart(f)
@@ -86,7 +86,7 @@ func (r *Finding) checkAppliedLedger(f *facts.Facts) (why string) {
 			why = unknownEffects
 		}
 		if (effect.EventID == "" || len(f.Log.EntriesWithID(effect.EventID)) == 0) && !f.Log.HasLostMessages && !wasGivenToReceiver(f, effect.EventID) {
-			mismatch := "the applied query returns event ids that are not in the broker's log: the manifest's id rule and its applied query do not agree"
+			mismatch := fmt.Sprintf("the applied query returns event ids that are not in the %s's log: the manifest's id rule and its applied query do not agree", f.Noun)
 			if f.Log.IgnoredMessageCount > 0 {
 				mismatch += ", or the query must exclude the effects of the messages that event.when excludes"
 			}

@@ -30,7 +30,7 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 	})
 	why := f.Health.WhyWorkMayContinue(f.History.Publisher())
 	if why == "" && len(duplicates) < history.MinFailedAttempts {
-		why = "it was published only a few times after it reached the broker's log and everything was healthy"
+		why = fmt.Sprintf("it was published only a few times after it reached the %s's log and everything was healthy", f.Noun)
 	}
 	if why != "" {
 		return unknownFinding("an event was still being republished when the wait for the outbox ended, but " + why)
@@ -44,7 +44,7 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 		notes = append(notes, fmt.Sprintf("the pending query returns %d at the end", *final.Pending))
 	}
 	r.addViolation(Violation{
-		Summary: "the event of " + order + " has reached the broker, and is still published again and again",
+		Summary: "the event of " + order + " has reached " + f.Noun.The() + ", and is still published again and again",
 		Order:   order, EventID: id,
 	}, func() []string {
 		return evidence.Lines(f, "", "", notes, append(evidence.ExchangesStartingAt(f, duplicates[0]), last)...)

@@ -34,7 +34,7 @@ func judgeEventsAgainstRows(f *facts.Facts) (r Finding) {
 		r.addViolation(Violation{Summary: summary, Order: m.Order, EventID: m.EventID}, func() []string {
 			return evidence.Lines(f, m.Order, m.EventID, []string{
 				fmt.Sprintf("the row in %s has %s under %s", cmp.Or(m.Table, "the log of Postgres"), m.InRow, m.Key),
-				"the event in the broker's log has " + m.InEvent,
+				"the event in " + f.Noun.The() + "'s log has " + m.InEvent,
 			})
 		})
 	}

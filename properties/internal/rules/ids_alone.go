@@ -13,7 +13,7 @@ func IDOnlyNote(f *facts.Facts) string {
 	if !f.Trial.EndsAtDestination() || f.Trial.HasHandlers() {
 		return ""
 	}
-	return "applied-once has checked only that each event keeps an id of its own: the events end at the broker, and the manifest has no consumer whose effects could be read"
+	return fmt.Sprintf("applied-once has checked only that each event keeps an id of its own: the events end at the %s, and the manifest has no consumer whose effects could be read", f.Noun)
 }
 
 // judgeIDsAlone judges an id that the events of several orders share, in a trial that has no consumer. A receiver that

@@ -31,9 +31,9 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 	}
 	for _, name := range f.Log.UnknownOrders {
 		if f.Orders.IsPlanned(name) {
-			r.addUnknownReason(fmt.Sprintf("the broker's log holds an event of %s, but the app was never asked for that order", name))
+			r.addUnknownReason(fmt.Sprintf("%s an event of %s, but the app was never asked for that order", f.Noun.LogHolds(), name))
 		} else {
-			r.addUnknownReason("the broker's log holds an event that names neither an order of the trial nor the id of a committed row")
+			r.addUnknownReason(f.Noun.LogHolds() + " an event that names neither an order of the trial nor the id of a committed row")
 		}
 	}
 	r.addUnknownReason(f.Log.WhyUnreadable())
@@ -47,7 +47,7 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 		}
 		switch why, rowDeleted := whyNotGhost(f, order); {
 		case f.History.IsUndone(order):
-			summary := "the broker's log holds an event of " + order + ", which a failover took away"
+			summary := f.Noun.LogHolds() + " an event of " + order + ", which a failover took away"
 			r.addViolation(Violation{Summary: summary, Order: order, EventID: f.Log.EntriesByOrder[order][0].EventID}, func() []string {
 				return evidence.Lines(f, order, "", []string{
 					"the old primary had committed " + order + ", and the standby lacked it when it was promoted",
@@ -56,11 +56,11 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 			})
 		case rowDeleted:
 		case why != "":
-			r.addUnknownReason(fmt.Sprintf("the broker's log holds an event of %s and the committed query never found that order, but %s", order, why))
+			r.addUnknownReason(fmt.Sprintf("%s an event of %s and the committed query never found that order, but %s", f.Noun.LogHolds(), order, why))
 		default:
-			summary := "the broker's log holds an event of " + order + ", which never committed"
+			summary := f.Noun.LogHolds() + " an event of " + order + ", which never committed"
 			if f.History.Call(order).Call.Op == history.OpAbort {
-				summary = "the broker's log holds an event of " + order + ", which the business rolled back"
+				summary = f.Noun.LogHolds() + " an event of " + order + ", which the business rolled back"
 			}
 			r.addViolation(Violation{Summary: summary, Order: order, EventID: f.Log.EntriesByOrder[order][0].EventID}, func() []string {
 				return evidence.Lines(f, order, "", ghostNotes(f, order))
@@ -78,7 +78,7 @@ func (r *Finding) judgeRefusedGhost(f *facts.Facts, order string) {
 	if f.Trial.Destination == "" || i < 0 || f.History.Call(order) == nil || f.History.IsUndone(order) {
 		return
 	}
-	const what = "the broker got and refused an event of "
+	what := f.Noun.The() + " got and refused an event of "
 	switch why, rowDeleted := whyNotGhost(f, order); {
 	case rowDeleted:
 	case why != "":

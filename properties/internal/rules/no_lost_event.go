@@ -53,10 +53,10 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 			r.addUnknownReason(fmt.Sprintf("the event of %s is missing, but %s", order, why))
 			continue
 		}
-		summary := order + " was committed and its event never reached the broker's log"
+		summary := order + " was committed and " + f.Noun.NeverGotEvent()
 		notes := []string{evidence.CommittedNote(f, order), evidence.FinalLogNote(f)}
 		if missing > 0 {
-			summary = fmt.Sprintf("%s was committed and %d of its %d events never reached the broker's log", order, missing, expected)
+			summary = fmt.Sprintf("%s was committed and %d of its %d events never reached the %s's log", order, missing, expected, f.Noun)
 			notes = append(notes, fmt.Sprintf("the log holds %d event ids of %s; without faults it holds %d of every order; if one event may replace another, use event.when to select the required ones",
 				expected-missing, order, f.Trial.Baseline.Each))
 		}
@@ -78,11 +78,11 @@ func (r *Finding) judgeDroppedAsDuplicate(f *facts.Facts, order string) {
 	if dropped.BrokerMessageID() != "" {
 		cause = facts.SameDeduplicationKeyReason
 	}
-	summary := order + " was committed, and the broker dropped one of its events as a duplicate of another"
+	summary := order + " was committed, and " + f.Noun.The() + " dropped one of its events as a duplicate of another"
 	r.addViolation(Violation{Summary: summary, Order: order, Outcome: lostIfProbed(f)}, func() []string {
 		return evidence.Lines(f, order, "", []string{
 			evidence.CommittedNote(f, order), evidence.FinalLogNote(f),
-			fmt.Sprintf("the broker acknowledged %s with the position of %s, which has another event id: %s", dropped.Name(), kept.Name(), cause),
+			fmt.Sprintf("the %s acknowledged %s with the position of %s, which has another event id: %s", f.Noun, dropped.Name(), kept.Name(), cause),
 		})
 	})
 }
@@ -103,12 +103,12 @@ func whyNotLostByTarget(f *facts.Facts, order string) string {
 	}
 	switch lostByBroker, deletion := f.Publishes.LostByBroker(order), f.Traffic.FirstDeleteRequest(); {
 	case lostByBroker && deletion != "":
-		return "the broker acknowledged it and does not hold it, and the target's request " + deletion + " may have deleted it"
+		return f.Noun.The() + " acknowledged it and does not hold it, and the target's request " + deletion + " may have deleted it"
 	case lostByBroker:
-		return "the broker acknowledged it and does not hold it: the broker lost it"
+		return fmt.Sprintf("the %s acknowledged it and does not hold it: the %s lost it", f.Noun, f.Noun)
 	}
 	if why := f.Traffic.WhyUnreadable("", faults.Broker); why != "" {
-		return why + ", so the broker may have acknowledged it"
+		return why + ", so " + f.Noun.The() + " may have acknowledged it"
 	}
 	return ""
 }
@@ -149,7 +149,7 @@ func publishNotes(f *facts.Facts, order string) []string {
 		notes = append(notes, f.Health.CrashLoopNotes(faults.Consumer)...)
 	}
 	if f.Log.UnroutableCountByOrder[order] > 0 {
-		notes = append(notes, "the broker accepted an event of "+order+" and had no queue for it: the broker confirms such a message and discards it")
+		notes = append(notes, f.Noun.The()+" accepted an event of "+order+" and had no queue for it: "+f.Noun.The()+" confirms such a message and discards it")
 	}
 	if len(f.Traffic.PublishesOf(order)) == 0 {
 		note := "no publish of " + order + " was seen on any link"

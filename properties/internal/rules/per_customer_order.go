@@ -77,7 +77,7 @@ func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 	orders := committedOrders(f)
 	r.checkCommitTimesAreKnown(orders)
 	if f.Log.HasLostMessages && slices.ContainsFunc(orders, (*committedOrder).isComparableWithEarlier) {
-		r.addUnknownReason("messages have disappeared from the broker's log, so the first event of each order is not known")
+		r.addUnknownReason(fmt.Sprintf("messages have disappeared from the %s's log, so the first event of each order is not known", f.Noun))
 		return r
 	}
 	for _, o := range orders {

@@ -11,7 +11,7 @@ import (
 // PoisonNotes says what became of the poison events, and of the events behind them. No rule judges either.
 func PoisonNotes(f *facts.Facts) (notes []string) {
 	if fates := f.History.PoisonFates(); len(fates) > 0 {
-		notes = append(notes, history.DescribeFates(fates))
+		notes = append(notes, history.DescribeFates(fates, f.Noun))
 	}
 	heldBack, excuses := 0, &f.History.Excuses
 	for _, order := range f.Orders.All {

@@ -68,7 +68,7 @@ func judgeSlotPositions(f *facts.Facts) (r Finding) {
 	switch {
 	case !faultFree || len(r.Violations) > 0:
 	case !replication.HasConfirmationSinceFirstStoredEvent(j.storedSeqByEvent):
-		r.addUnknownReason("no position was confirmed within ten times the delivery deadline after an event reached the broker: check that the relay also confirms positions while it is idle")
+		r.addUnknownReason(fmt.Sprintf("no position was confirmed within ten times the delivery deadline after an event reached the %s: check that the relay also confirms positions while it is idle", f.Noun))
 	case len(replication.Rows) > 0 && !slices.ContainsFunc(replication.Rows, func(row facts.SlotPosition) bool { return len(row.Orders) > 0 }):
 		r.addUnknownReason("no row of the stream names an order, so no event can be traced to the stream: add a column with the order's token or its UUID")
 	}
@@ -123,9 +123,9 @@ func (j positionJudge) judgeFirstPublish(r *Finding, publish *history.Exchange, 
 	if stored >= j.eventsRequiredBeforeConfirm(publish, event.Order, orderRow.Seq) {
 		return false
 	}
-	outcome := "the event reached the broker only after that confirmation"
+	outcome := fmt.Sprintf("the event reached the %s only after that confirmation", j.facts.Noun)
 	if storedSeqByEvent[event] == math.MaxInt {
-		outcome = "nothing shows that the event ever reached the broker"
+		outcome = "nothing shows that the event ever reached " + j.facts.Noun.The()
 	}
 	notes := []string{
 		fmt.Sprintf("when %s was sent, the newest transaction that %s had received from its slot %s was the one that committed at %s; a row of it arrived in %s",
@@ -134,7 +134,7 @@ func (j positionJudge) judgeFirstPublish(r *Finding, publish *history.Exchange, 
 		outcome,
 	}
 	r.addViolation(Violation{
-		Summary: "a slot's confirmed position passed the commit of " + event.Order + " before its event reached the broker",
+		Summary: "a slot's confirmed position passed the commit of " + event.Order + " before its event reached " + j.facts.Noun.The(),
 		Order:   event.Order, EventID: event.EventID,
 	}, func() []string {
 		return evidence.Lines(f, event.Order, event.EventID, notes, orderRow.Exchange, row.Exchange, confirmation.Exchange)

@@ -60,7 +60,7 @@ func whyStateProvesNothing(f *facts.Facts) string {
 	case f.Trial.Baseline == nil && mayHaveWritten && !history.HasStateEverAgreed(f.History.Readings(history.LedgerState)):
 		return "the two queries have never agreed after an order, so they may not describe the same thing"
 	case f.Log.HasLostMessages || len(f.Log.VanishedMessages) > 0 || f.DescribeLossBeforeState() != "":
-		return "the broker has lost messages"
+		return f.Noun.The() + " has lost messages"
 	case f.MayStateComeFromMovedTime():
 		return "it changed when the harness had moved the time in the rows"
 	}

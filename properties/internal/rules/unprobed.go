@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -53,7 +54,7 @@ func whyEventMayStillCome(f *facts.Facts) string {
 			return waitTooShortReason + " " + sinceReconnect
 		}
 	case history.BasisComplete:
-		return "nothing was missing when the wait for the outbox ended: the order committed later, or the broker lost the event"
+		return fmt.Sprintf("nothing was missing when the wait for the outbox ended: the order committed later, or the %s lost the event", f.Noun)
 	default:
 		return facts.WithReason("the wait for the outbox ended without evidence", h.Drain.Drain.Why)
 	}
@@ -103,13 +104,13 @@ func (a expectedEffect) whyMayBeInBacklog() string {
 	hasOwn := slices.ContainsFunc(last.Broker, isOwn)
 	switch {
 	case len(last.Broker) == 0:
-		return "the harness could not read the consumer's backlog at the broker"
+		return "the harness could not read the consumer's backlog at " + a.facts.Noun.The()
 	case !last.Final && readings[len(readings)-1].Seq < a.reachedBrokerSeq():
-		return "the event reached the broker after the harness last read the consumer's backlog"
+		return fmt.Sprintf("the event reached the %s after the harness last read the consumer's backlog", a.facts.Noun)
 	case !hasOwn && slices.ContainsFunc(last.Broker, func(b history.Backlog) bool { return slices.Contains(a.facts.Trial.Consumers, b.Consumer) }):
-		return "this consumer has not subscribed yet: the broker knows only the other consumers by name"
+		return fmt.Sprintf("this consumer has not subscribed yet: the %s knows only the other consumers by name", a.facts.Noun)
 	case slices.ContainsFunc(last.Broker, func(b history.Backlog) bool { return (!hasOwn || isOwn(b)) && b.Holds() }):
-		return "the broker still holds messages for the consumer"
+		return a.facts.Noun.The() + " still holds messages for the consumer"
 	}
 	return ""
 }

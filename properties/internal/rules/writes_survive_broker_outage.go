@@ -36,7 +36,7 @@ func judgeWritesDuringOutage(f *facts.Facts) (r Finding) {
 			continue
 		}
 		if why := whyMayHaveCommitted(f, order); why != "" {
-			r.addUnknownReason(fmt.Sprintf("%s was not written while the broker was unreachable, but %s", order, why))
+			r.addUnknownReason(fmt.Sprintf("%s was not written while the %s was unreachable, but %s", order, f.Noun, why))
 			continue
 		}
 		outage := outages[i]
@@ -46,7 +46,7 @@ func judgeWritesDuringOutage(f *facts.Facts) (r Finding) {
 			"the committed query never found " + order,
 			"no fault touched the app's process or its link to Postgres",
 		}
-		r.addViolation(Violation{Summary: order + " was refused while the broker was unreachable", Order: order}, func() []string {
+		r.addViolation(Violation{Summary: order + " was refused while " + f.Noun.The() + " was unreachable", Order: order}, func() []string {
 			return evidence.Lines(f, order, "", notes)
 		})
 	}

@@ -42,7 +42,7 @@ func (b *Base) UnproxiedConnections(context.Context, []uint64) ([]string, error)
 	if !b.IsManaged() {
 		return nil, fmt.Errorf("list the connections of the broker at %s: %w", b.Addr(), server.ErrUnknown)
 	}
-	return server.UnproxiedConnections(b.Addr())
+	return server.UnproxiedConnections(b.Addr(), b.Descriptor().Noun)
 }
 
 // ReserveStreamName returns the name for a stream that the caller is about to create. See

@@ -147,7 +147,7 @@ func (s *SQS) UnproxiedConnections(ctx context.Context, proxiedIDs []uint64) ([]
 	if err != nil {
 		return nil, err
 	}
-	atEmulator, err := server.UnproxiedConnections(s.client.addr)
+	atEmulator, err := server.UnproxiedConnections(s.client.addr, s.Descriptor().Noun)
 	return append(atGateway, atEmulator...), err
 }
 
