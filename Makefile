@@ -84,10 +84,10 @@ sweep-reference: build ## a full sweep of the reference outbox, which must pass:
 
 .PHONY: test-containers
 test-containers: ## the tests that need a container engine: servers and roles in containers
-	go vet -tags containers $(CONTAINERS) ./cmd/outboxtest
+	go vet -tags containers $(CONTAINERS) ./test/command
 	go test -tags containers -count=1 -timeout 20m -run Container $(TESTFLAGS) $(CONTAINERS)
 	@# This package runs alone: its tests leave dead runs for doctor --clean, and other tests would remove them.
-	go test -tags containers -count=1 -timeout 20m -run Container $(TESTFLAGS) ./cmd/outboxtest
+	go test -tags containers -count=1 -timeout 20m -run Container $(TESTFLAGS) ./test/command
 
 .PHONY: test-container-servers
 test-container-servers: ## only the container tests with Postgres, NATS and RabbitMQ in containers

@@ -26,7 +26,7 @@ event: {order: 'body:$.order', id: 'header:Event-Id'}
 `
 
 var (
-	// Other tests execute these commands: testdata/servers/init_python.txtar runs init, make
+	// Other tests execute these commands: testdata/whole/init_python.txtar runs init, make
 	// test-containers runs --clean and containers, and make findings replays the libraries.
 	executedElsewhere = regexp.MustCompile(`^make | init\b|--clean|--broker container|targets/thirdparty`)
 	findsAViolation   = regexp.MustCompile(`save-then-send|mark-before-publish|late-commit`)

@@ -78,7 +78,9 @@ func TestKafka(t *testing.T) {
 // broken connection.
 func TestSQS(t *testing.T) {
 	s := sessionOnBroker(t, "sqs")
-	t.Run("deduplication", func(t *testing.T) { testDeduplication(t, s) })
+	if whole {
+		t.Run("deduplication", func(t *testing.T) { testDeduplication(t, s) })
+	}
 	runBrokerCases(t, s, []brokerCase{
 		{"polling-batches", `0/broker "publish"`, ""},
 		// A message that one queue refused still reaches the log through the other queue.

@@ -3,10 +3,12 @@
 package e2e
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -75,5 +77,49 @@ func TestTheLateCommitHasItsEvent(t *testing.T) {
 				wantViolated(t, v, err, strings.Fields(violated)...)
 			}
 		})
+	}
+}
+
+// Without logical decoding, a trial passes only if its overlap really happened. The judgement notes that its
+// evidence is limited.
+func TestAServerWithoutLogicalDecoding(t *testing.T) {
+	takeTurn(t)
+	s := openWith(t, map[string]string{"wal_level": "replica"})
+	for want, committed := range map[properties.Verdict]string{properties.Pass: "SELECT ref FROM orders", properties.UnknownResult: committedWithOutboxIDs} {
+		target := scriptedTarget(t, `SELECT place('$order')`)
+		target.Committed = committed // with a join, the harness cannot tell in which table to hold the commit
+		v := runTrials(t, s, target, parseScenario(t, overlapWorkload), 1)[0]
+		if j := v.Judgement; j.Verdict != want || !strings.Contains(j.Caveat, "has only the SQL text and its replies") {
+			t.Errorf("%s, want %s, with the note %q: %s", j.Verdict, want, j.Caveat, judgementText(v))
+		}
+	}
+}
+
+// If two connections take turns to commit first, counting commits cannot identify the event's commit. The overlap
+// must still hold it.
+func TestAnOverlapHoldsTheEventWhicheverConnectionCommitsFirst(t *testing.T) {
+	target := variation(t, "app-commits-on-two-connections")
+	target.App.Env = map[string]string{swapVariable: "1"}
+	v := runTrials(t, borrowSession(t), target, parseScenario(t, "workload: [{overlap: [{order: o1}, {order: o2}]}, {overlap: [{order: o3}, {order: o4}]}]\n"), 1)[0]
+	var events []string
+	for _, commit := range history.NewView(v.History).LatestReading(history.LedgerCommits).Commits {
+		if at := slices.IndexFunc(commit.Rows, func(r properties.Changed) bool { return r.Table == "outbox" && r.Adds() }); at >= 0 {
+			events = append(events, commit.Rows[at].Orders...)
+		}
+	}
+	if v.Judgement.Verdict != properties.Pass || !slices.Equal(events, []string{"o2", "o1", "o4", "o3"}) {
+		t.Errorf("%s, with the events committed in the order %v: %s", v.Judgement.Verdict, events, judgementText(v))
+	}
+}
+
+// The app's first COMMIT is not the order's, and no earlier order shows that. The harness learns it from the
+// trial, and retries with the second COMMIT held.
+func TestAnOverlapThatHeldTheWrongCommitIsRetried(t *testing.T) {
+	target := scriptedTarget(t, "BEGIN", "SELECT count(*) FROM orders", "COMMIT", "BEGIN", insertOrder, insertEvent, "COMMIT")
+	v := runTrials(t, borrowSession(t), target, parseScenario(t, "workload:\n  - overlap: [{order: o1}, {order: o2}]\n"), 1)[0]
+	if v.Judgement.Verdict != properties.Pass || !slices.ContainsFunc(v.History, func(e properties.Event) bool {
+		return e.Wire != nil && e.Wire.What == properties.WireHeld && e.Wire.N == 2
+	}) {
+		t.Errorf("%s, want a pass with the second commit held: %s", v.Judgement.Verdict, judgementText(v))
 	}
 }

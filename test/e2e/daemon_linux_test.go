@@ -2,14 +2,12 @@ package e2e
 
 import (
 	"context"
-	"maps"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
-	"github.com/outboxtest/outboxtest/targets"
 )
 
 // A role that starts a process which a kill cannot reach is bad input. The fault-free run reports that, with the
@@ -18,15 +16,6 @@ func TestTheFaultFreeRunReportsADaemon(t *testing.T) {
 	r := prepareRun(t, borrowSession(t), variation(t, "relay-daemonizes"))
 	_, err := r.try(t.Context(), 0, parseScenario(t, oneOrder))
 	wantTargetError(t, err, "relay.0 left a process behind that holds its connections", "start it in the foreground")
-}
-
-// The first process of most daemons ends at once.
-func TestADaemonWhoseParentExitsIsReportedWithAFix(t *testing.T) {
-	target := reference(t)
-	target.Relay.Start, target.Go = []string{"sh", "-c", "setsid sleep 1 &"}, maps.Clone(target.Go)
-	delete(target.Go, targets.RoleRelay)
-	_, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, parseScenario(t, oneOrder))
-	wantTargetError(t, err, "relay.0 exited by itself", "start it in the foreground")
 }
 
 // targetErrorJob is a job that returns a TargetError for every chain.

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // If only a trial with faults reveals the daemon, the trial is unknown because of the daemon, and not because of a
@@ -54,4 +56,13 @@ func TestATargetErrorInAChainIsReported(t *testing.T) {
 	if _, undecided := r.Findings.Counts(); undecided != 1 {
 		t.Error("the chain's TargetError is not counted as an unknown trial")
 	}
+}
+
+// The first process of most daemons ends at once.
+func TestADaemonWhoseParentExitsIsReportedWithAFix(t *testing.T) {
+	target := reference(t)
+	target.Relay.Start, target.Go = []string{"sh", "-c", "setsid sleep 1 &"}, maps.Clone(target.Go)
+	delete(target.Go, targets.RoleRelay)
+	_, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, parseScenario(t, oneOrder))
+	wantTargetError(t, err, "relay.0 exited by itself", "start it in the foreground")
 }

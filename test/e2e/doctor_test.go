@@ -132,7 +132,7 @@ func useSQLApp(t *targets.Target, statements ...string) {
 func TestDoctorFindsManifestMistakes(t *testing.T) {
 	t.Parallel()
 	for _, c := range manifestMistakes {
-		if leftToWhole(c.name, "SQL that Postgres does not know", "an app that ends at once", "a path that the app does not serve", "a committed query on another table", "a relay that publishes to another subject", "a relay with an address of its own for the broker", "an order rule for another field", "an applied query that names others") {
+		if leftToWhole(c.name, "SQL that Postgres does not know", "a committed query on another table", "a relay that publishes to another subject") {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
@@ -295,7 +295,7 @@ func TestDoctorPassesACorrectTarget(t *testing.T) {
 		"a lease of 2 s": leasingTarget(t),
 		"two of a relay": findBuiltin(t, "polling").Target,
 	} {
-		if leftToWhole(name, "polling", "an app by HTTP") {
+		if leftToWhole(name, "polling") {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {

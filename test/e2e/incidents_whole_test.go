@@ -37,6 +37,7 @@ func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 	t.Helper()
 	// These relays always take the oldest rows first, so they block behind a poison event.
 	blocksBehindPoison := slices.Contains([]string{"polling-in-order", "polling-transactions"}, reference)
+	hasBroker := broker != string(brokers.None)
 	o := harness.Options{Incidents: true, Out: t.TempDir()}
 	result, err := openUntilCleanup(t, session.Options{Broker: broker, JobCount: 4, CanAddJobs: true}).Run(t.Context(), findBuiltin(t, reference).Target, o)
 	var text strings.Builder
@@ -46,6 +47,8 @@ func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 	for _, in := range result.Incidents {
 		want := harness.VariantSurvived
 		switch {
+		case !hasBroker && slices.Contains([]string{"broker-restart", "long-outage", "poison"}, in.Name):
+			want = harness.VariantNotApplicable
 		case in.Name == "poison" && blocksBehindPoison:
 			want = harness.VariantWarning
 		case in.Name == "broker-restart" && brokers.Of(broker).IsEmulatedInMemory:
@@ -53,6 +56,9 @@ func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 		}
 		if in.Status != want {
 			t.Errorf("%s is %s, want %s: %+v", in.Name, in.Status, want, in.Variants)
+		}
+		if want == harness.VariantNotApplicable {
+			continue
 		}
 		if v := in.Variants[0]; in.Name == "long-outage" && (v.Orders == nil || v.Orders.Taken != 1400) || in.Name == "poison" && len(v.Notes) == 0 {
 			t.Errorf("%s does not say what became of its orders: %+v", in.Name, v)

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -75,27 +73,4 @@ func TestACommandPlacesOrdersInTheAppsNamespace(t *testing.T) {
 	curl := []string{"curl", "--disable", "--silent", "--show-error", "--fail", "--noproxy", "*", "--data", "@-", "http://127.0.0.1:{{.Port}}/orders"}
 	target.App.Place = []targets.Request{{Run: curl, Body: `{"quantity": 2}`, ID: "body:$.id"}}
 	wantUnansweredOrderIsFound(t, target)
-}
-
-func TestTheDoctorListsWhatWasRefusedAlthoughAllStepsPass(t *testing.T) {
-	target := isolatedOnNATS(variation(t, "relay-sends-telemetry"))
-	target.Relay.Env[envTelemetryURL] = "http://telemetry.test:4318/"
-	r := prepareRun(t, borrowSession(t), target)
-	e, err := doctor.DryRun(t.Context(), r.Run, func(...harness.Step) {})
-	if err != nil || e.Wrong() != nil || len(e.Refused) != 1 || !strings.HasPrefix(e.Refused[0], "relay.0 tried to reach telemetry.test:4318,") {
-		t.Errorf("%v: the refusals are %q, and the steps are\n%s", err, e.Refused, stepsText(e.Steps))
-	}
-}
-
-func TestARefusalDoesNotDisplaceTheAdviceForAFailedRole(t *testing.T) {
-	target := isolatedOnNATS(reference(t))
-	target.App.Start = []string{"bash", "-c", `exec 3<>/dev/tcp/telemetry.test/4318; echo hello >&3; read -r <&3; exit 7`}
-	e := runDoctor(t, borrowSession(t), target)
-	wrong := e.Wrong()
-	if wrong == nil || strings.Contains(wrong.What+wrong.Mend, "telemetry") || !strings.Contains(wrong.Mend, "log") {
-		t.Errorf("want the ordinary advice, but the step is %+v", wrong)
-	}
-	if len(e.Refused) != 1 || !strings.HasPrefix(e.Refused[0], "app.0 tried to reach telemetry.test:4318,") {
-		t.Errorf("the refusals are %q", e.Refused)
-	}
 }

@@ -3,8 +3,11 @@
 package e2e
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -27,4 +30,27 @@ func TestAnIsolatedMigrationKeepsItsAddressAndItsOwner(t *testing.T) {
 	target.Schema.Run = []string{"psql", "--no-psqlrc", ownPostgresURL, "-c", `CREATE TABLE migrated (); ALTER TABLE migrated OWNER TO shop; GRANT ALL ON DATABASE shop TO shop`}
 	target.Committed = "SELECT * FROM (" + target.Committed + ") c WHERE NOT EXISTS (SELECT FROM migrated)"
 	wantPass(t, borrowSession(t), target, oneOrder)
+}
+
+func TestTheDoctorListsWhatWasRefusedAlthoughAllStepsPass(t *testing.T) {
+	target := isolatedOnNATS(variation(t, "relay-sends-telemetry"))
+	target.Relay.Env[envTelemetryURL] = "http://telemetry.test:4318/"
+	r := prepareRun(t, borrowSession(t), target)
+	e, err := doctor.DryRun(t.Context(), r.Run, func(...harness.Step) {})
+	if err != nil || e.Wrong() != nil || len(e.Refused) != 1 || !strings.HasPrefix(e.Refused[0], "relay.0 tried to reach telemetry.test:4318,") {
+		t.Errorf("%v: the refusals are %q, and the steps are\n%s", err, e.Refused, stepsText(e.Steps))
+	}
+}
+
+func TestARefusalDoesNotDisplaceTheAdviceForAFailedRole(t *testing.T) {
+	target := isolatedOnNATS(reference(t))
+	target.App.Start = []string{"bash", "-c", `exec 3<>/dev/tcp/telemetry.test/4318; echo hello >&3; read -r <&3; exit 7`}
+	e := runDoctor(t, borrowSession(t), target)
+	wrong := e.Wrong()
+	if wrong == nil || strings.Contains(wrong.What+wrong.Mend, "telemetry") || !strings.Contains(wrong.Mend, "log") {
+		t.Errorf("want the ordinary advice, but the step is %+v", wrong)
+	}
+	if len(e.Refused) != 1 || !strings.HasPrefix(e.Refused[0], "app.0 tried to reach telemetry.test:4318,") {
+		t.Errorf("the refusals are %q", e.Refused)
+	}
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -54,6 +53,9 @@ func TestBulkPlacesPaddedOrdersWithEveryKindOfApp(t *testing.T) {
 	for name, target := range map[string]targets.Target{
 		"stdio": reference(t), "sql": bySQL, "http": byRequest("app-by-http"), "http 202": byRequest("app-by-http-commits-later"),
 	} {
+		if leftToWhole(name, "stdio") {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			needsPadding(&target)
 			target.Claims = []string{properties.PerCustomerOrder}
@@ -121,27 +123,6 @@ func TestADowntimeLastsForTheWorkload(t *testing.T) {
 			}
 			if restart.Seq < last.Seq || slices.ContainsFunc(view.ProcessRuns, restarted) {
 				t.Errorf("the relay was back at %v, and the last order ended at %v", restart.At, last.At)
-			}
-		})
-	}
-}
-
-// The consumer is killed between its commit and its acknowledgement, and is down for a week.
-func TestAConsumerMustRememberItsEventsAcrossADowntime(t *testing.T) {
-	sc := parseScenario(t, withFaults(oneOrder, `{at: 'consumer.0/broker "ack" #1 before', do: kill, for: the workload}`, `{do: elapse 168h}`))
-	for retention, want := range map[string][]string{"6 days": {properties.AppliedOnce}, "8 days": nil} {
-		t.Run(retention, func(t *testing.T) {
-			target := tidying(t, "DELETE FROM deduplication WHERE seen_at < now() - interval '"+retention+"'")
-			v, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, sc)
-			if wantViolated(t, v, err, want...); t.Failed() {
-				return
-			}
-			all := history.NewView(v.History).Faults
-			if kill, elapse := all[0], all[1]; elapse.Kind != faults.Elapse || elapse.Fired.Seq < kill.Fired.Seq || elapse.Healed.Seq > kill.Healed.Seq {
-				t.Errorf("the time did not pass during the downtime: %+v", all)
-			}
-			if want != nil {
-				wantCauseOf(t, v, properties.AppliedOnce, "record-deleted")
 			}
 		})
 	}

@@ -143,3 +143,24 @@ func TestABulkStepGivesUpOnAnAppThatHangs(t *testing.T) {
 		t.Errorf("%s: %v\n%s", v.Judgement.Verdict, err, judgementText(v))
 	}
 }
+
+// The consumer is killed between its commit and its acknowledgement, and is down for a week.
+func TestAConsumerMustRememberItsEventsAcrossADowntime(t *testing.T) {
+	sc := parseScenario(t, withFaults(oneOrder, `{at: 'consumer.0/broker "ack" #1 before', do: kill, for: the workload}`, `{do: elapse 168h}`))
+	for retention, want := range map[string][]string{"6 days": {properties.AppliedOnce}, "8 days": nil} {
+		t.Run(retention, func(t *testing.T) {
+			target := tidying(t, "DELETE FROM deduplication WHERE seen_at < now() - interval '"+retention+"'")
+			v, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, sc)
+			if wantViolated(t, v, err, want...); t.Failed() {
+				return
+			}
+			all := history.NewView(v.History).Faults
+			if kill, elapse := all[0], all[1]; elapse.Kind != faults.Elapse || elapse.Fired.Seq < kill.Fired.Seq || elapse.Healed.Seq > kill.Healed.Seq {
+				t.Errorf("the time did not pass during the downtime: %+v", all)
+			}
+			if want != nil {
+				wantCauseOf(t, v, properties.AppliedOnce, "record-deleted")
+			}
+		})
+	}
+}

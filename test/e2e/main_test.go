@@ -236,7 +236,7 @@ type run struct {
 // newRun makes the jobs for a target, without building it.
 func newRun(t testing.TB, s *harness.Session, target targets.Target) (*run, error) {
 	t.Helper()
-	o := sweep.Options{Orders: 3, OutputDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	o := sweep.Options{Orders: 3, MaxChainLength: 32, OutputDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	r, err := serversOf(s).NewRun(t.Context(), serversOf(s).OnChosenBroker(target), o, time.Now())
 	return &run{r, s}, err
 }

@@ -78,10 +78,3 @@ func TestOrdersByGRPCAfterASetup(t *testing.T) {
 	target.App.Place, target.App.AbortBy = []targets.Request{create}, nil
 	wantUnansweredOrderIsFound(t, target)
 }
-
-// The manifest names no .proto file, so the app is asked for the method's types.
-func TestOrdersByGRPCReflection(t *testing.T) {
-	target := cloneTarget(variation(t, "named-by-grpc-with-reflection"))
-	target.App.Place, target.App.AbortBy = []targets.Request{{GRPC: "shop.Orders/Create", Body: `{"quantity": 2}`, ID: "body:$.id"}}, nil
-	wantUnansweredOrderIsFound(t, target)
-}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 func TestQuickJudgesOrdersThatTheAnswerNames(t *testing.T) {
@@ -35,4 +36,11 @@ func TestQuickJudgesOrdersThatTheAnswerNames(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The manifest names no .proto file, so the app is asked for the method's types.
+func TestOrdersByGRPCReflection(t *testing.T) {
+	target := cloneTarget(variation(t, "named-by-grpc-with-reflection"))
+	target.App.Place, target.App.AbortBy = []targets.Request{{GRPC: "shop.Orders/Create", Body: `{"quantity": 2}`, ID: "body:$.id"}}, nil
+	wantUnansweredOrderIsFound(t, target)
 }

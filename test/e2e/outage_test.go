@@ -3,14 +3,12 @@ package e2e
 import (
 	"context"
 	"os"
-	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
-	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -71,14 +69,6 @@ func connectForSeconds(ctx context.Context) error {
 		}
 		return publishAndMark(ctx, conn, &broker, rows)
 	})
-}
-
-// A relay that is still connecting has not lost the event, however short its delivery deadline is.
-func TestARelayThatStillConnectsHasLostNothing(t *testing.T) {
-	v := runTrials(t, borrowSession(t), variation(t, "relay-connects-for-seconds"), parseScenario(t, oneOrder), 1)[0]
-	if v.Judgement.Verdict != properties.Pass {
-		t.Error(judgementText(v))
-	}
 }
 
 // claimAndReap claims rows, and a second loop frees the expired claims. With givesUp it has a bug: that loop ends

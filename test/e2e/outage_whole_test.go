@@ -97,3 +97,11 @@ func TestAnOutageEndsTheReaper(t *testing.T) {
 		})
 	}
 }
+
+// A relay that is still connecting has not lost the event, however short its delivery deadline is.
+func TestARelayThatStillConnectsHasLostNothing(t *testing.T) {
+	v := runTrials(t, borrowSession(t), variation(t, "relay-connects-for-seconds"), parseScenario(t, oneOrder), 1)[0]
+	if v.Judgement.Verdict != properties.Pass {
+		t.Error(judgementText(v))
+	}
+}

@@ -3,14 +3,12 @@ package e2e
 import (
 	"context"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling/parts"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
-	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -103,18 +101,5 @@ func TestARelayThatOnlyARestartRevivesHasStalled(t *testing.T) {
 				t.Errorf("%s with %q, want %q: %v\n%s", v.Judgement.Verdict, got, want, err, judgementText(v))
 			}
 		})
-	}
-}
-
-// A manifest without a drain has promised nothing, so a lease of minutes passes. The trial does not wait for it.
-func TestALongLeaseIsOnlyLate(t *testing.T) {
-	target := claimingTarget(t, "relay-claims-by-function", claimFunction("", leaseHasEnded))
-	target.Drain = targets.Drain{}
-	sc := parseScenario(t, withFaults(oneOrder, faultAt(`relay.0/broker "publish" #1 before`, "kill")))
-	v, err := prepareRun(t, borrowSession(t), target).Worker(0).Execute(t.Context(), sc, trial.Options{MoveTimeEarly: true})
-	wantViolated(t, v, err)
-	const want = "minutes late: it came when the time in outbox.due_at had passed"
-	if notes := v.Judgement.Notes; len(notes) != 1 || notes[0].Outcome != properties.Late || !strings.Contains(notes[0].Text, want) {
-		t.Errorf("the notes are %+v, want one that says %q", notes, want)
 	}
 }

@@ -79,16 +79,6 @@ func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
 	}
 }
 
-// If a target is not ready in time without a fault, the error says what the harness observed.
-func TestATargetThatIsNotReady(t *testing.T) {
-	s := borrowSession(t)
-	target := reference(t)
-	target.App.Ready, target.App.ReadyWithin = targets.Ready{Get: "/up"}, 0.5
-	r := prepareRun(t, s, target)
-	_, err := r.try(t.Context(), 0, parseScenario(t, oneOrder))
-	wantTargetError(t, err, "app.0 was not ready within 500ms", "GET /up", "connection refused", "app.ready-within")
-}
-
 // startedTwice is a committed query that finds orders only where the app has been started
 // more than once: in the template, and in the trial.
 const startedTwice = `SELECT ref, id FROM orders WHERE (SELECT count(*) FROM starts) > 1`

@@ -2,11 +2,9 @@ package e2e
 
 import (
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -86,12 +84,5 @@ func TestTheConsumerIsTheReceiver(t *testing.T) {
 				wantCauseOf(t, v, c.property, c.cause)
 			}
 		})
-	}
-}
-
-func TestDoctorSaysThatTheReceiverRefuses(t *testing.T) {
-	out := runDoctor(t, borrowSession(t), receiverTarget(t, "receiver-refuses-everything"))
-	if !slices.ContainsFunc(out.Steps, func(s diagnosis.Step) bool { return strings.Contains(s.What, "the consumer did not answer with a 2xx") }) {
-		t.Errorf("no step blames the consumer:\n%s", stepsText(out.Steps))
 	}
 }

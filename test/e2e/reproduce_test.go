@@ -25,7 +25,7 @@ func TestViolationsOfMutantsAreReproducible(t *testing.T) {
 		if b.ExpectedViolation == "" || b.ReferenceName != "polling" || b.Brokers != nil {
 			continue
 		}
-		if leftToWhole(b.Name, "mark-before-publish", "send-then-save", "effect-outside-dedupe-transaction") {
+		if leftToWhole(b.Name, "send-then-save", "effect-outside-dedupe-transaction") {
 			continue
 		}
 		t.Run(b.Name, func(t *testing.T) {

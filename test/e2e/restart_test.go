@@ -1,14 +1,10 @@
 package e2e
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
@@ -16,7 +12,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
-	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -110,28 +105,4 @@ func TestARestartKeepsTheMomentOfItsPoint(t *testing.T) {
 			t.Errorf("%s: the app got no notice", moment)
 		}
 	}
-}
-
-func TestATrialThatIsCancelledDuringADowntimeLeavesTheServersRunning(t *testing.T) {
-	s := borrowSession(t)
-	r, stack := prepareRun(t, s, reference(t)), serversOf(s).Stacks[0]
-	for name, addr := range map[string]string{"postgres": stack.Postgres.Addr(), "broker": stack.Broker.Addr()} {
-		ctx, cancel := context.WithCancel(t.Context())
-		go func() {
-			defer cancel()
-			for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
-				conn, err := net.Dial("tcp", addr)
-				if err != nil {
-					return
-				}
-				conn.Close()
-			}
-		}()
-		_, err := r.Pool.Jobs[0].Execute(ctx, restartScenario(t, "restart "+name+" at clock 0s, for 1m"), nil, trial.Options{})
-		if cancel(); !errors.Is(err, context.Canceled) || stack.Check() != nil {
-			t.Fatalf("%s: the trial ended with %v, and the servers are in the state %v", name, err, stack.Check())
-		}
-	}
-	v, err := r.try(t.Context(), 0, restartScenario(t, `cut at relay.0/broker "publish" #1 before`))
-	wantViolated(t, v, err)
 }

@@ -3,11 +3,16 @@
 package e2e
 
 import (
+	"context"
+	"errors"
+	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -74,4 +79,28 @@ func TestAWaitingPullIsToldOfTheShutdown(t *testing.T) {
 			wantViolated(t, v, err, want...)
 		})
 	}
+}
+
+func TestATrialThatIsCancelledDuringADowntimeLeavesTheServersRunning(t *testing.T) {
+	s := borrowSession(t)
+	r, stack := prepareRun(t, s, reference(t)), serversOf(s).Stacks[0]
+	for name, addr := range map[string]string{"postgres": stack.Postgres.Addr(), "broker": stack.Broker.Addr()} {
+		ctx, cancel := context.WithCancel(t.Context())
+		go func() {
+			defer cancel()
+			for ; ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+				conn, err := net.Dial("tcp", addr)
+				if err != nil {
+					return
+				}
+				conn.Close()
+			}
+		}()
+		_, err := r.Pool.Jobs[0].Execute(ctx, restartScenario(t, "restart "+name+" at clock 0s, for 1m"), nil, trial.Options{})
+		if cancel(); !errors.Is(err, context.Canceled) || stack.Check() != nil {
+			t.Fatalf("%s: the trial ended with %v, and the servers are in the state %v", name, err, stack.Check())
+		}
+	}
+	v, err := r.try(t.Context(), 0, restartScenario(t, `cut at relay.0/broker "publish" #1 before`))
+	wantViolated(t, v, err)
 }

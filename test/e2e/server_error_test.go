@@ -10,7 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/sweep"
-	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -50,41 +49,6 @@ func killsOfPublish(t *testing.T, target targets.Target) *run {
 	r := prepareRun(t, borrowSession(t), target)
 	r.Options.Orders, r.Options.Faults, r.Options.PointFilter, r.Options.Depth = 1, []faults.Kind{faults.Kill}, `relay.0/broker "publish" #1`, harness.DepthSingle
 	return r
-}
-
-// If the broker dies in the middle of a run, the run ends with an error and the verdict is unknown.
-func TestADeadBrokerEndsTheRun(t *testing.T) {
-	takeTurn(t)
-	s, err := openSession(t.Context(), session.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := s.Close(); err != nil {
-			t.Logf("close: %v", err) // the broker is dead
-		}
-	}()
-	killed := false
-	result, err := s.Run(t.Context(), reference(t), harness.Options{
-		Out: t.TempDir(), Orders: 1, Points: "relay.0/broker", Chain: 1,
-		Progress: func(p harness.Progress) {
-			if p.Phase == "sweep" && p.Done > 0 && !killed {
-				killed = true
-				if err := serversOf(s).Stacks[0].Broker.Kill(); err != nil {
-					t.Error(err)
-				}
-			}
-		},
-	})
-	if !killed {
-		t.Fatal("the sweep did not begin")
-	}
-	if err == nil || !strings.Contains(err.Error(), "not even one without a fault") {
-		t.Errorf("the run ended with %v", err)
-	}
-	if result.Verdict != properties.UnknownResult || result.Points.Exercised == 0 || len(result.Unreached) > 0 {
-		t.Errorf("the verdict is %s: %+v, %+v", result.Verdict, result.Points, result.Unreached)
-	}
 }
 
 // A server error in a random scenario leaves the run unknown.

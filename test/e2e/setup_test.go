@@ -116,14 +116,6 @@ func TestLargeIDs(t *testing.T) {
 	})
 }
 
-func TestALargeIDInJSONStaysExact(t *testing.T) {
-	target := reference(t)
-	target.Committed = "SELECT ref, to_jsonb(id) FROM orders"
-	v := runTrials(t, borrowSession(t), target, parseScenario(t, "sequences: 9007199254740993\n"+oneOrder), 1)[0]
-	wantViolated(t, v, nil)
-	hasRowID("9007199254740993")(t, v)
-}
-
 func TestRolesBehindAPooler(t *testing.T) {
 	const (
 		relay    = "pooler: [relay]\n" + oneOrder

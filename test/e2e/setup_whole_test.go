@@ -27,3 +27,11 @@ func TestAPoolerDoesNotApplyToReplication(t *testing.T) {
 		t.Errorf("the manifest's pooler gives %v", err)
 	}
 }
+
+func TestALargeIDInJSONStaysExact(t *testing.T) {
+	target := reference(t)
+	target.Committed = "SELECT ref, to_jsonb(id) FROM orders"
+	v := runTrials(t, borrowSession(t), target, parseScenario(t, "sequences: 9007199254740993\n"+oneOrder), 1)[0]
+	wantViolated(t, v, nil)
+	hasRowID("9007199254740993")(t, v)
+}

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/properties"
@@ -105,32 +103,6 @@ func changeStates(h []properties.Event, change func(*properties.State)) {
 			h[i].Ledger = new(*e.Ledger)
 			h[i].Ledger.State = new(*e.Ledger.State)
 			change(h[i].Ledger.State)
-		}
-	}
-}
-
-func TestTheDoctorChecksTheStateQueries(t *testing.T) {
-	s := borrowSession(t)
-	for _, c := range []struct{ expected, actual, says string }{
-		{"SELECT 1", "SELECT 1 AS one", "did not change"},
-		{"SELECT customer, now() AS at FROM orders", "SELECT customer, now() FROM kept", "the column at of state.expected is a time"},
-		{expectedCounts, "SELECT customer, n + 1 FROM kept", "state.actual returns (c1,2)"},
-		{expectedCounts, "SELECT customer FROM kept", "state.expected returns 2 columns, and state.actual returns 1"},
-		{expectedCounts, "SELECT customer, n::text FROM kept", "cannot be compared"},
-		{expectedCounts, "DELETE FROM kept RETURNING *", "the query state.actual fails"},
-	} {
-		if leftToWhole(c.says, "did not change") {
-			continue
-		}
-		target := stateTarget(t, "consumer-keeps-state", c.expected, addsOne)
-		target.State.Actual = c.actual
-		e, err := s.Examine(t.Context(), target, harness.Options{}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		step, _ := diagnosis.FirstWrongStep(e.Steps)
-		if text := step.What + strings.Join(step.Evidence, "\n"); step.Name != diagnosis.Applied || !strings.Contains(text, c.says) {
-			t.Errorf("%s: the wrong step is %+v, want one that says %q", c.actual, step, c.says)
 		}
 	}
 }
