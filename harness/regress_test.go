@@ -13,7 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets/reference/polling"
 )
 
-func TestMain(m *testing.M) { Main(m, builtin.TargetsWithoutManifests()...) }
+func TestMain(m *testing.M) { Main(m, append(builtin.TargetsWithoutManifests(), polling.Target())...) }
 
 func TestScenarioFilesAreThoseOfTheFolder(t *testing.T) {
 	dir := t.TempDir()
