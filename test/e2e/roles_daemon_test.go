@@ -7,24 +7,21 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
-const (
-	// daemonVariable is set in the process that does the work of daemonize.
-	daemonVariable = "ACCEPTANCE_DAEMON"
-	// daemonLifetime is how long the daemon outlives its parent. That is longer than the harness waits for it.
-	daemonLifetime = 20 * time.Second
-)
+// daemonVariable is set in the process that does the work of daemonize.
+const daemonVariable = "ACCEPTANCE_DAEMON"
 
 // daemonize runs the relay in a new process session, without the environment variables that identify its owner. So
 // a kill cannot find that process.
 func daemonize(ctx context.Context) error {
 	if os.Getenv(daemonVariable) != "" {
-		go exitAfterParent(os.Getppid())
-		return polling.Relay(ctx)
+		return relayUntilProxyCloses(ctx)
 	}
 	exe, err := os.Executable()
 	if err != nil {
@@ -42,11 +39,16 @@ func daemonize(ctx context.Context) error {
 	return daemon.Process.Kill()
 }
 
-// exitAfterParent ends this process some time after its parent.
-func exitAfterParent(parent int) {
-	for os.Getppid() == parent {
-		time.Sleep(100 * time.Millisecond)
+// relayUntilProxyCloses runs the relay, and exits when the trial closes its proxy. A relay that went on reconnecting would
+// reach the proxy of another test, as soon as the system has given that proxy the same port.
+func relayUntilProxyCloses(ctx context.Context) error {
+	idle, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL))
+	if err != nil {
+		return err
 	}
-	time.Sleep(daemonLifetime)
-	os.Exit(0)
+	go func() {
+		_, _ = idle.WaitForNotification(ctx)
+		os.Exit(0)
+	}()
+	return polling.Relay(ctx)
 }
