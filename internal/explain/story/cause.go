@@ -43,7 +43,7 @@ func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) 
 	c.recovery = recoveryChecks{c.publisher, probes}
 	c.restart = restartChecks{t, probes}
 	c.poison, c.rows = poisonChecks{t}, rowChecks{c.publisher}
-	c.setup = setupChecks{t, c.publisher}
+	c.setup = setupChecks{t, c.publisher, c.errors}
 	c.handlers = handlerChecks{t, c.publisher, t.view.FindEffectWrites()}
 	return c
 }

@@ -26,6 +26,7 @@ func describeSetup(t *history.Trial) (text string) {
 type setupChecks struct {
 	trace     *orderTrace
 	publisher publisherChecks
+	errors    errorChecks
 }
 
 // rulesFirst returns the rules whose evidence explains a violation better than the general rules do. They match only
@@ -59,11 +60,15 @@ func (s setupChecks) rulesLast() (rules []causeRule) {
 }
 
 // endedWithError reports whether the role's work on the order ended with an error of the given kind. An error that a
-// later success of the same statement follows explains nothing, unless the role keeps exiting.
+// later success of the same statement follows explains nothing, unless the role keeps exiting or has given up on the
+// event: the success then belongs to another event.
 func (s setupChecks) endedWithError(isOfKind func(*history.Exchange, *history.Trial) bool) bool {
 	t := s.trace
 	if t.property == properties.TakesOrders {
 		return appChecks{t}.statementsOfCall().Any(func(x *history.Exchange) bool { return isOfKind(x, t.view.Trial) })
+	}
+	if t.property == properties.AppliedOnce && s.errors.consumerGaveUp() && isOfKind(s.errors.Exchange, t.view.Trial) {
+		return true
 	}
 	hasSucceededLater := map[label.Label]bool{}
 	for _, x := range slices.Backward(t.exchanges) {

@@ -34,6 +34,13 @@ func TestCausesBehindAPooler(t *testing.T) {
 	expect(t, "a named statement", tell(scriptWith(0, faults.Relay).place("o1").repeat(fails)), "prepared-behind-pooler", missing)
 	expect(t, "without a pooler", tell(scriptWith(0).place("o1").repeat(fails)), "request-keeps-failing")
 	expect(t, "it works afterwards", tell(scriptWith(0, faults.Relay).place("o1").ask(relayDB, "select outbox", missing).repeat(polls)), "")
+
+	dropped := func(s *script) *Story {
+		s.place("o1").publish("o1", "").deliver("o1").ask(consumerDB, "insert effects", missing).settle("term")
+		return s.ask(consumerDB, "insert effects", "").tell(properties.AppliedOnce, "billing", history.Lost)
+	}
+	expect(t, "it works for the next event", dropped(scriptWith(0, faults.Consumer)), "prepared-behind-pooler", missing)
+	expect(t, "it is dropped without a pooler", dropped(scriptWith(0)), "gave-up-after-error")
 }
 
 func TestCausesOfLargeIDs(t *testing.T) {
