@@ -18,8 +18,9 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// parkIn is a consumer that copies each event to a topic. It applies the events in the topic "again" after twice
-// the trial's timeout.
+// parkIn is a consumer that applies its first event, and copies each later event to a topic. It applies the events in
+// the topic "again" after twice the trial's timeout. Without the first effect, a trial could not tell a lost event from
+// a wrong applied query.
 func parkIn(topic string) targets.RoleFunc {
 	return func(ctx context.Context) error {
 		db, err := pgx.Connect(ctx, os.Getenv(targets.EnvPostgresURL))
@@ -34,10 +35,14 @@ func parkIn(topic string) targets.RoleFunc {
 		defer c.Close()
 		_, err = kadm.NewClient(c).CreateTopics(ctx, 1, 1, nil, "again", "dead")
 		c.AddConsumeTopics(os.Getenv(targets.EnvTopic), "again")
+		isFirst := true
 		for err == nil && ctx.Err() == nil {
 			for _, r := range c.PollRecords(ctx, 1).Records() {
 				if r.Topic == "again" {
 					time.Sleep(2 * time.Second)
+				}
+				if r.Topic == "again" || isFirst {
+					isFirst = false
 					_, err = db.Exec(ctx, `INSERT INTO effects (event_id, consumer, order_ref) VALUES ($1, 'kitchen', '')`, string(r.Headers[0].Value))
 				} else {
 					err = c.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: r.Value, Headers: r.Headers}).FirstErr()
@@ -58,7 +63,7 @@ func testParked(t *testing.T, s *harness.Session) {
 		target := variation(t, name)
 		target.Broker = targets.Broker{Kind: "kafka", Topics: []string{"orders"}}
 		target.Consumer.Names, target.Drain.Seconds = []string{"kitchen"}, 0.1
-		v := runTrials(t, s, target, parseScenario(t, oneOrder), 1)[0]
+		v := runTrials(t, s, target, parseScenario(t, "workload: [place: {order: o1}, place: {order: o2}]"), 1)[0]
 		if v.Judgement.Verdict != want || slices.Contains(triage.ViolatedProperties(v.Judgement), properties.AppliedOnce) != (want == properties.Fail) {
 			t.Errorf("%s: %s, want %s: %s", name, v.Judgement.Verdict, want, judgementText(v))
 		}

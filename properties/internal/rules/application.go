@@ -109,14 +109,18 @@ func (a expectedEffect) stuckConsumerNotes() []string {
 	}
 	notes := []string{fmt.Sprintf("%s has applied nothing for %v while everything was healthy, and all redelivery timers of the %s have expired",
 		a.consumer, f.History.Drain.Drain.Stuck.Round(time.Second), a.facts.Noun)}
+	// The harness places a probe's order only after the consumer is stuck, so that order does not show where it stopped.
 	deliveries := f.Traffic.Where(func(x *history.Exchange) bool {
-		return len(x.CarriedEvents) > 0 && f.Deliveries.MayBeDeliveryTo(x, a.consumer)
+		return len(x.CarriedEvents) > 0 && f.Deliveries.MayBeDeliveryTo(x, a.consumer) && !f.History.IsProbeOrder(x.CarriedEvents[0].Order)
 	})
 	if len(deliveries) == 0 {
 		return notes
 	}
 	last := deliveries[len(deliveries)-1]
 	note := fmt.Sprintf("the last delivery to %s was the event of %s, at %s", last.Instance(), last.CarriedEvents[0].Order, evidence.FormatTime(last.Push.At))
+	if slices.ContainsFunc(f.History.Probes, func(e *history.Event) bool { return e.Probe.Kind == history.ProbeOrder }) {
+		note = "apart from the extra order, " + note
+	}
 	if times := f.Deliveries.CountWhileHealthy(last.CarriedEvents[0].EventID, a.consumer); times > 1 {
 		note += fmt.Sprintf("; that event was delivered %d times in all", times)
 	}
