@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -63,4 +64,37 @@ func anchors(t *testing.T, path string) map[string]bool {
 		list[strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-")] = true
 	}
 	return list
+}
+
+// A message, a help text, a comment or a script names a page by its path from the top of the repository. The files of
+// the third-party targets name the pages of other projects.
+func TestThePagesThatTheCodeNamesExist(t *testing.T) {
+	dependOnAllFolders(t)
+	pagePath := regexp.MustCompile(`\b((?:docs|targets/thirdparty)/[\w./-]*\.md)(?:#([\w-]+))?`)
+	sources := []string{".go", ".html", ".js", ".json", ".yaml", ".yml", ".sh", ""}
+	named := 0
+	err := filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && slices.Contains([]string{".git", ".outboxtest", "dist", "testdata", "thirdparty"}, d.Name()) && path != "tools/thirdparty":
+			return fs.SkipDir
+		case !d.Type().IsRegular() || path == "outboxtest" || !slices.Contains(sources, filepath.Ext(path)) || strings.HasSuffix(path, "_test.go"):
+			return nil
+		}
+		text, err := os.ReadFile(path)
+		for _, match := range pagePath.FindAllStringSubmatch(string(text), -1) {
+			named++
+			page, anchor := match[1], match[2]
+			if _, err := os.Stat(page); err != nil {
+				t.Errorf("%s names %s, which does not exist", path, page)
+			} else if anchor != "" && !anchors(t, page)[anchor] {
+				t.Errorf("%s names %s, and that page has no such heading", path, match[0])
+			}
+		}
+		return err
+	})
+	if err != nil || named < 15 {
+		t.Errorf("%d pages were checked: %v", named, err)
+	}
 }

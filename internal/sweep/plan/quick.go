@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// The quick plan has one cell of each kind that a known bug needs; docs/guides/quick.md lists the kinds and their bugs.
+// The quick plan has a few cells of the kinds that catch most known bugs; docs/guides/quick.md lists the kinds.
 // Process starts are the cost that counts. So most cells strike the second order, where they can share a chain,
 // and a process is killed only after a change that outlives it.
 
