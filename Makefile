@@ -9,7 +9,7 @@ FUZZTIME ?= 20s
 # OUTBOXTEST_TEST_NATS_IMAGE, ..._RABBITMQ_IMAGE and ..._KAFKA_IMAGE. The default is the official images.
 CONTAINERS := ./test/e2e ./internal/host/engine ./internal/servers/...
 # The packages that `make test` runs with the race detector: the proxies, the processes and the worker pool. The detector
-# needs a second build of every dependency, and these packages have few. `make whole` uses it on all packages.
+# needs a second build of every dependency, and these packages have few. The night uses it on all packages.
 RACE := ./internal/wire ./internal/host/proc ./internal/host/parallel
 # The parts of `make whole`; .ci/whole says what each one runs. The default is all.
 PARTS ?=
@@ -67,7 +67,7 @@ test: ## the tests on real servers; installs what they need
 	.ci/go-test -race $(TESTFLAGS) $(RACE)
 
 .PHONY: whole
-whole: ## all tests with their variants and the race detector, as every night; PARTS=command for one part
+whole: ## all tests with their variants; PARTS=command for one part, TESTFLAGS=-race as every night
 	@.ci/needs
 	TESTFLAGS='$(TESTFLAGS)' .ci/whole $(PARTS)
 

@@ -60,7 +60,7 @@ jobs:
           go-version-file: go.mod
       - run: .ci/needs
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0 # the tests of isolate need user namespaces
-      - run: make whole PARTS=${{ matrix.part }}
+      - run: make whole PARTS=${{ matrix.part }} TESTFLAGS=-race
 
   third-party-names:
     runs-on: ubuntu-24.04
