@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -164,6 +165,9 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 	name := cmp.Or(c.targetOverride, sc.Target)
 	if name == "" {
 		return target, sc, exit.BadInput("%s names no target: add a line target: NAME to it, or give --target NAME", source)
+	}
+	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) && c.targetOverride == "" && looksLikePath(name) {
+		return target, sc, exit.BadInput("%s names the manifest %s, which does not exist; if the scenario was moved, give --target MANIFEST or correct its key target", source, name)
 	}
 	target, err = findTarget(name)
 	return target, sc, err

@@ -28,7 +28,7 @@ func violationExplanationLines(indent string, s *story.Story, replay ...string) 
 		lines = append(lines, fmt.Sprintf("%s%*dms %s %s", indent, timeWidth, step.At.Milliseconds(), drawArrow(step), replaceControlChars(step.Caption())))
 	}
 	if s.OmittedSteps > 0 {
-		lines = append(lines, fmt.Sprintf("%sThe timeline has no room for %d more.", indent, s.OmittedSteps))
+		lines = append(lines, fmt.Sprintf("%sThe timeline has no room for %d more of its lines.", indent, s.OmittedSteps))
 	}
 	return lines
 }
