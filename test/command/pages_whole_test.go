@@ -27,8 +27,9 @@ event: {order: 'body:$.order', id: 'header:Event-Id'}
 
 var (
 	// Other tests execute these commands: testdata/whole/init_python.txtar runs init, make
-	// test-containers runs --clean and containers, and make findings replays the libraries.
-	executedElsewhere = regexp.MustCompile(`^make | init\b|--clean|--broker container|targets/thirdparty`)
+	// test-containers runs --clean and containers, and make findings replays the libraries
+	// and the error of Kafka that fails a task of Debezium.
+	executedElsewhere = regexp.MustCompile(`^make | init\b|--clean|--broker container|targets/thirdparty|UNKNOWN_SERVER_ERROR`)
 	findsAViolation   = regexp.MustCompile(`save-then-send|mark-before-publish|late-commit`)
 )
 
