@@ -25,6 +25,7 @@ import (
 func testCrash(t *testing.T, r *RabbitMQ, g *proc.Guard) {
 	s := freshStream(t, r, broker.Layout{Queues: []string{"q"}})
 	publish(t, client(t, s), "events", "", "before")
+	logOf(t, s, 0) // a trace that is still on its way would die with the server, and leave only the gap
 	addr := r.Addr()
 	if err := r.Kill(); err != nil {
 		t.Fatal(err)
