@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -99,6 +100,9 @@ func (c *doctorCommand) examineTarget(cmd *cobra.Command, targetName string) (fo
 	}
 	if err != nil {
 		return found, err
+	}
+	if names := unappliedSystemSettings(target); len(names) > 0 {
+		notes.printLabeledLine("left out", "ALTER SYSTEM for %s: set what your service depends on in the manifest's postgres.settings", strings.Join(names, ", "))
 	}
 	o.Progress = c.app.progressMeter.CallbackForTarget(target.Ref)
 	sessionOptions := o

@@ -2,7 +2,9 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,7 +13,9 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/trial/sqlfile"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // labeledLinePrinter prints the output lines of the subcommands doctor and init. Each line has a label and a text.
@@ -188,4 +192,16 @@ func roundDurationForDisplay(d time.Duration) time.Duration {
 		return d.Round(100 * time.Millisecond)
 	}
 	return d.Round(time.Millisecond)
+}
+
+// unappliedSystemSettings returns the settings that the schema files change with ALTER SYSTEM, and that a run does not get
+// in another way.
+func unappliedSystemSettings(t targets.Target) (names []string) {
+	for _, sql := range t.SchemaSQL {
+		names = append(names, sqlfile.SystemSettings(sql)...)
+	}
+	applied := append(slices.Collect(maps.Keys(t.Postgres.Settings)), "wal_level")
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool {
+		return slices.ContainsFunc(applied, func(other string) bool { return strings.EqualFold(name, other) })
+	})
 }

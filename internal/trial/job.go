@@ -125,7 +125,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 		return Outcome{}, err
 	}
 	defer func() {
-		err = errors.Join(err, t.instances.Release())
+		err = errors.Join(err, t.instances.Release(), j.launcher.RemoveDataFolder())
 		out.OrdersFailedToOverlap = out.OrdersFailedToOverlap && err == nil
 	}()
 	defer func() { err = errors.Join(err, t.dropResources(context.WithoutCancel(ctx))) }()
@@ -147,13 +147,19 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	return out, err
 }
 
-// createResources creates the trial's database and stream.
+// createResources creates the trial's data folder, database and stream.
 func (t *trial) createResources(ctx context.Context) (err error) {
+	if err := t.launcher.CreateDataFolder(); err != nil {
+		return err
+	}
 	servers := t.launcher.Stack
 	if t.db, err = servers.Postgres.NewDatabase(ctx); err != nil {
 		return fmt.Errorf("make the trial's database: %w", err)
 	}
 	t.commitLog.DB = t.db
+	if err := t.launcher.CreateSchemaSlots(ctx, t.db); err != nil {
+		return err
+	}
 	stream, err := servers.Broker.NewStream(ctx, t.launcher.BrokerLayout())
 	if err != nil {
 		return fmt.Errorf("make the trial's stream: %w", err)
@@ -162,7 +168,7 @@ func (t *trial) createResources(ctx context.Context) (err error) {
 	return nil
 }
 
-// dropResources drops what [trial.createResources] has created.
+// dropResources drops what [trial.createResources] has created on the servers.
 func (t *trial) dropResources(ctx context.Context) (err error) {
 	if t.stream != nil {
 		err = t.stream.Drop(ctx)

@@ -120,6 +120,7 @@ func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err
 		if in.untriedSchemas = in.untriedSchemas[1:]; len(next.Schema.Run) == 0 || in.Draft.Manifest.Isolate {
 			maps.DeleteFunc(next.Schema.Env, func(name, _ string) bool { return in.env()[name].value != "" }) // the service's own value has worked
 			in.Draft.Manifest.Schema, in.ownEnvByRole[string(Schema)] = next.Schema, next.Schema.Env
+			in.leftOutMigrations = next.LeftOut
 			in.Draft.Note(Schema.Key(), "The service did not create its tables. This comes from %s.", next.Source)
 			creator := cmp.Or(strings.Join(next.Schema.Run, " "), strings.TrimSuffix(next.Source, ":1"))
 			if files := next.Schema.Files; len(files) > 1 {
@@ -129,6 +130,9 @@ func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err
 		}
 	}
 	f.Failure.Fix = "the service needs its tables: give its SQL files in their order, or its migration command, with --schema"
+	if fix := fixForMissingSchema(cmp.Or(f.MissingTableError, f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"))); fix != "" {
+		f.Failure.Fix = "the service needs its schema: " + fix
+	}
 	if f.MissingTableError != "" {
 		f.Failure.Fix = fmt.Sprintf("PostgreSQL answered %s, so %s", f.MissingTableError, f.Failure.Fix)
 	}

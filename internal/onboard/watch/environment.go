@@ -92,10 +92,11 @@ func (in *Init) addAddressVariables() (names []string) {
 }
 
 var (
-	wordPattern       = regexp.MustCompile(`[A-Za-z][A-Za-z0-9_]+`)
-	secretNamePattern = regexp.MustCompile(`(?i)secret|pass|token|key|credential`)
-	loginInURLPattern = regexp.MustCompile(`://[^/]*@`)
-	passwordPattern   = regexp.MustCompile(`(?i)\b(password|pwd)=[^&; ]*`)
+	wordPattern         = regexp.MustCompile(`[A-Za-z][A-Za-z0-9_]+`)
+	secretNamePattern   = regexp.MustCompile(`(?i)secret|pass|token|key|credential`)
+	loginInURLPattern   = regexp.MustCompile(`://[^/]*@`)
+	postgresUserPattern = regexp.MustCompile(`^[\w:]*postgres[\w+]*://([^:/@]+)(?::[^/]*)?@`)
+	passwordPattern     = regexp.MustCompile(`(?i)\b(password|pwd)=[^&; ]*`)
 )
 
 // exampleValue returns a setting's value for the manifest. A secret is replaced, because the manifest will be committed.
@@ -103,8 +104,11 @@ func exampleValue(s hints.Setting) string {
 	if secretNamePattern.MatchString(s.Name) {
 		return "not-a-secret-only-for-outboxtest"
 	}
-	value := passwordPattern.ReplaceAllString(loginInURLPattern.ReplaceAllString(s.Value, "://outboxtest:outboxtest@"), "$1=outboxtest")
-	return manifest.Escape(value)
+	login := "://outboxtest:outboxtest@" // a broker's user may be a token
+	if role := postgresUserPattern.FindStringSubmatch(s.Value); role != nil {
+		login = "://" + role[1] + ":outboxtest@" // the role may have settings
+	}
+	return manifest.Escape(passwordPattern.ReplaceAllString(loginInURLPattern.ReplaceAllLiteralString(s.Value, login), "$1=outboxtest"))
 }
 
 // addVariablesThatLogNames sets the variables that a failed process has named in its log. It returns the new names.

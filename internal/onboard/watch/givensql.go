@@ -1,9 +1,12 @@
 package watch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
@@ -16,17 +19,17 @@ import (
 func (in *Init) parseSchema(text string) error {
 	schema := &in.Draft.Manifest.Schema
 	if !in.isGiven[Schema.Key()] || text == "none" {
-		*schema = manifest.Schema{}
+		*schema, in.leftOutMigrations = manifest.Schema{}, nil
 	}
-	files, err := findSQLFiles(manifest.Folder(in.dir), text)
+	found, err := findSQLFiles(manifest.Folder(in.dir), text)
 	switch {
 	case err != nil || text == "none":
 	case len(schema.Run) > 0 || schema.ByApp:
 		err = errors.New("only SQL files can come before another --schema: join two commands with &&, or load rows with --setup")
 	case text == "by app":
 		schema.ByApp = true
-	case len(files) > 0:
-		schema.Files = append(schema.Files, files...)
+	case len(found.Files) > 0:
+		schema.Files, in.leftOutMigrations = append(schema.Files, found.Files...), append(in.leftOutMigrations, found.LeftOut...)
 	default:
 		schema.Run, schema.Env, err = request.SplitCommand(text)
 	}
@@ -39,15 +42,15 @@ func parseSetup(folder fs.FS, text string) (steps []manifest.SetupStep, _ error)
 	if sql, isSQL := strings.CutPrefix(text, "sql "); isSQL {
 		return []manifest.SetupStep{{SQL: sql}}, nil
 	}
-	files, err := findSQLFiles(folder, text)
+	found, err := findSQLFiles(folder, text)
 	if err != nil {
 		return nil, err
 	}
-	if len(files) == 0 {
+	if len(found.Files) == 0 {
 		parsed, err := request.Parse(text)
 		return []manifest.SetupStep{{Request: parsed.Request}}, err
 	}
-	for _, file := range files {
+	for _, file := range found.Files {
 		sql, err := fs.ReadFile(folder, file)
 		if err != nil {
 			return nil, err
@@ -59,19 +62,47 @@ func parseSetup(folder fs.FS, text string) (steps []manifest.SetupStep, _ error)
 
 // findSQLFiles returns the files of a text whose words are all SQL files, patterns for them, or folders with them.
 // For any other text it returns no file.
-func findSQLFiles(folder fs.FS, text string) (files []string, err error) {
+func findSQLFiles(folder fs.FS, text string) (all hints.Migrations, err error) {
 	for _, word := range request.SplitPaths(text) {
-		found := hints.SQLFiles(folder, word)
-		switch isSQL := strings.HasSuffix(strings.ToLower(word), ".sql"); {
-		case isSQL && !strings.ContainsAny(word, "*?["):
-			files = append(files, word) // the manifest reports a missing file
-		case len(found) > 0:
-			files = append(files, found...)
+		isSQL := strings.HasSuffix(strings.ToLower(word), ".sql")
+		if isSQL && !strings.ContainsAny(word, "*?[") {
+			all.Files = append(all.Files, word) // the manifest reports a missing file
+			continue
+		}
+		found := hints.FindMigrations(folder, word)
+		switch info, statErr := fs.Stat(folder, word); {
+		case len(found.Files) > 0:
+			all.Files, all.LeftOut = append(all.Files, found.Files...), append(all.LeftOut, found.LeftOut...)
 		case isSQL:
 			err = fmt.Errorf("no SQL file in the service's folder matches %s", word)
+		case statErr == nil && info.IsDir() && strings.Contains(word, "/"): // a bare word may also name a program
+			err = fmt.Errorf("the folder %s has no SQL file to apply: give the command that runs its migrations", word)
 		default:
-			return nil, nil
+			return hints.Migrations{}, nil
 		}
 	}
-	return files, err
+	return all, err
+}
+
+// noteLeftOutMigrations names the files that init has found and not listed, so that the user can check that choice.
+func (in *Init) noteLeftOutMigrations() {
+	if len(in.leftOutMigrations) == 0 {
+		return
+	}
+	note := "These files undo a migration, are not needed for an empty database, or are not SQL, so they are left out: " + strings.Join(in.leftOutMigrations, ", ")
+	if notes := in.Draft.Notes[Schema.Key()]; !slices.Contains(notes, note) {
+		in.Draft.Notes[Schema.Key()] = append(notes, note)
+	}
+}
+
+var missingSchemaPattern = regexp.MustCompile(`schema ("[^"]+") does not exist|no schema has been selected to create in`)
+
+// fixForMissingSchema returns the fix if an error says that a PostgreSQL schema is missing, and otherwise "". An operator
+// often creates that schema, so no migration does.
+func fixForMissingSchema(errorText string) string {
+	match := missingSchemaPattern.FindStringSubmatch(errorText)
+	if match == nil {
+		return ""
+	}
+	return fmt.Sprintf("put CREATE SCHEMA %s; into an SQL file, and give that file as the first --schema", cmp.Or(match[1], "NAME"))
 }

@@ -39,6 +39,7 @@ type Init struct {
 	port              int // the port in the user's request, or 0
 	createsTopicsLate bool
 	untriedSchemas    []hints.Schema
+	leftOutMigrations []string
 	untriedRelays     []hints.Proposal
 	hasSeenBroker     bool
 	// triedKinds are the final destinations that init has changed to.
@@ -230,6 +231,7 @@ func (f *Findings) Differences(m manifest.Manifest) (list []Difference) {
 func (in *Init) Finish() (missing []draft.Key) {
 	m, d := &in.Draft.Manifest, &in.Draft
 	in.applyEnv()
+	in.noteLeftOutMigrations()
 	d.Missing = map[draft.Key]string{}
 	mark := func(key draft.Key, isMissing bool, what string) {
 		if isMissing {

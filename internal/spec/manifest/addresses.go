@@ -26,6 +26,8 @@ type Addresses struct {
 	Port string
 	// Files is the folder with the instance's files, without a trailing slash.
 	Files string
+	// Data is the folder that the roles of a trial share, without a trailing slash.
+	Data string
 	// Order and Customer are set only when the template belongs to an order's SQL statement or HTTP request.
 	Order, Customer string
 	// Padding is the order's filler text, see [Padding]. It is empty unless the scenario gives the order a padding.

@@ -21,6 +21,15 @@ const maxReadyWithinSeconds = 600
 // command and a container. A role that is a Go function must not have a command or a container.
 func checkProcess(t Target, role string, p Process, f *problemList) {
 	checkProcessInScope(t, role, p, processTemplateScope(p), f)
+	if p.InContainer() && usesDataFolder(p) {
+		f.add(role, "{{.Data}} is a folder of this machine, which a container cannot see; use a path in the container, or run the role without one")
+	}
+}
+
+func usesDataFolder(p Process) bool {
+	return slices.ContainsFunc(slices.Concat(p.Start, slices.Collect(maps.Values(p.Env)), slices.Collect(maps.Values(p.Files))), func(text string) bool {
+		return templateDependsOn(text, nil, func(a *Addresses, word string) { a.Data = word })
+	})
 }
 
 // checkProcessInScope checks a role or a side service, whose templates may use the known names.
@@ -131,7 +140,7 @@ func rejectAddressTemplate(key, text string, f *problemList) {
 	usesAddress := templateDependsOn(text, nil, func(a *Addresses, w string) {
 		a.Postgres = PostgresAddress{w, w, w, w, w, w}
 		a.Broker = BrokerAddress{w, w, w, w, w, w, w}
-		a.Topic, a.Stream, a.Instance, a.Port, a.Files = w, w, w, w, w
+		a.Topic, a.Stream, a.Instance, a.Port, a.Files, a.Data = w, w, w, w, w, w
 		a.Services = map[string]ServiceAddress{}
 		for _, name := range f.serviceNames {
 			a.Services[name] = ServiceAddress{w, w, w}

@@ -51,6 +51,11 @@ func (d Folder) ReadFile(name string) ([]byte, error) {
 	return os.ReadFile(yamlfile.ResolvePath(string(d), name))
 }
 
+// ReadDir lists a folder inside or outside the folder.
+func (d Folder) ReadDir(name string) ([]fs.DirEntry, error) {
+	return os.ReadDir(yamlfile.ResolvePath(string(d), name))
+}
+
 // Stat describes a file inside or outside the folder.
 func (d Folder) Stat(name string) (fs.FileInfo, error) {
 	return os.Stat(yamlfile.ResolvePath(string(d), name))

@@ -159,8 +159,8 @@ func setupTemplateScope(saved []string) templateScope {
 	return newTemplateScope(struct {
 		commonTemplateFields
 		serviceTemplateFields
-		Port  string
-		Saved map[string]string
+		Port, Data string
+		Saved      map[string]string
 	}{Saved: placeholdersForSavedNames(saved)}, saved)
 }
 

@@ -59,11 +59,12 @@ type templateScope struct {
 }
 
 // migrationTemplateScope returns the names that the templates of a migration command may use. A migration command can only
-// use the addresses of the template database and of the side services.
+// use the addresses of the template database and of the side services, and the data folder.
 func migrationTemplateScope() templateScope {
 	return newTemplateScope(struct {
 		Postgres PostgresAddress
 		serviceTemplateFields
+		Data string
 	}{}, nil)
 }
 
@@ -80,7 +81,7 @@ func processTemplateScope(p Process) templateScope {
 	type process struct {
 		commonTemplateFields
 		serviceTemplateFields
-		Port string
+		Port, Data string
 	}
 	if len(p.Files) == 0 {
 		return newTemplateScope(process{}, nil)
@@ -108,7 +109,7 @@ func requestTemplateScope(saved []string) templateScope {
 	type request struct {
 		commonTemplateFields
 		serviceTemplateFields
-		Port string
+		Port, Data string
 		orderTemplateFields
 		Saved map[string]string
 	}

@@ -9,11 +9,32 @@ import (
 	"unicode/utf8"
 )
 
-// Part is SQL to send in one request. What is left out of it has become spaces, so a position in it, plus Offset, is a
-// position in the file. Both count characters.
-type Part struct {
-	SQL    string
-	Offset int
+// Kind says how a statement has to be sent.
+type Kind int
+
+const (
+	Ordinary Kind = iota
+	// TransactionControl begins or ends a transaction, or a savepoint.
+	TransactionControl
+	// CopyFromStdin needs its [Statement.Rows].
+	CopyFromStdin
+	// CreateRole makes something that outlasts the database.
+	CreateRole
+)
+
+// Statement is SQL to send in one request. What is left out of it has become spaces, so a position in it, plus Offset, is
+// a position in the file. Both count characters.
+type Statement struct {
+	Kind      Kind
+	SQL, Rows string
+	Offset    int
+}
+
+// Server describes where a file is applied.
+type Server struct {
+	Roles []string
+	// IsManaged is false for a user's own server, whose other databases are real.
+	IsManaged bool
 }
 
 // Problem is something in a file that cannot be applied. Position counts characters from 1.
@@ -23,17 +44,28 @@ type Problem struct {
 }
 
 var (
-	// sectionMarkerPattern matches the comments of goose, sql-migrate, dbmate and node-pg-migrate that begin a section.
-	sectionMarkerPattern = regexp.MustCompile(`(?i)^--\s*(?:(?:\+goose\s+|\+migrate\s+|migrate:)(up|down)\b|(up|down) migration\s*$)`)
+	// sectionMarkerPattern matches the comments of goose, sql-migrate, dbmate, node-pg-migrate and tern that begin a section.
+	sectionMarkerPattern = regexp.MustCompile(`(?i)^--\s*(?:(?:\+goose\s+|\+migrate\s+|migrate:)(up|down)\b|(up|down) migration\s*$|-- create above / drop below ----)`)
 	// aboutDatabasePattern matches a statement about a database by its name. The trial's database has another name, and
 	// no other database may be touched.
 	aboutDatabasePattern = regexp.MustCompile(
-		`(?i)^((create|drop) database|comment on database|alter database .* owner to|(grant|revoke) [a-z, ]* on database) `)
+		`(?i)^((create|drop) database|comment on database|alter database .* owner to|(grant|revoke) [a-z, ]* on database)[ "]`)
 	createDatabaseQueryPattern = regexp.MustCompile(`(?i)^select 'create database `)
-	alterDatabasePattern       = regexp.MustCompile(`(?i)^alter database `)
+	alterDatabasePattern       = regexp.MustCompile(`(?i)^alter database[ "]`)
 	copyFromStdinPattern       = regexp.MustCompile(`(?i)^copy .* from stdin\b`)
-	// outsideTransactionPattern matches a statement that PostgreSQL refuses if the request has other statements too.
-	outsideTransactionPattern = regexp.MustCompile(`(?i)^((create( unique)?|drop) index concurrently|vacuum)\b`)
+	transactionControlPattern  = regexp.MustCompile(`(?i)^(begin|start transaction|commit|end|rollback|abort|savepoint|release|prepare transaction)\b`)
+	// aboutServerPattern matches a statement that would outlast the run and reach other trials, or another server. The
+	// copies of a database have none of its subscriptions anyway.
+	aboutServerPattern = regexp.MustCompile(`(?i)^(alter system|(create|alter|drop|comment on) subscription)\b`)
+	alterSystemPattern = regexp.MustCompile(`(?i)^alter system set ?"?([\w.]+)`)
+	tablespacePattern  = regexp.MustCompile(`(?i)^(create|drop) tablespace\b`)
+	// newerDumpPattern matches what pg_dump writes for its own version. An older server refuses it, and no schema depends on it.
+	newerDumpPattern = regexp.MustCompile(
+		`(?i)^(set (transaction_timeout = 0|default_toast_compression = '?\w+'?)$|select \* from pg_catalog\.pg_restore_(relation|attribute)_stats\()`)
+	// roleInDatabasePattern matches a role's setting for one database. Its group is the clause that names the database.
+	roleInDatabasePattern = regexp.MustCompile(`(?i)^alter\s+(?:role|user)\s+(?:"[^"]+"|[^\s"]+)\s+(in\s+database\s+(?:"[^"]+"|[^\s"]+))`)
+	roleDefinitionPattern = regexp.MustCompile(`(?i)^create (role|user|group) `)
+	userMappingPattern    = regexp.MustCompile(`(?i)^create user mapping `)
 	// privilegePattern matches a statement that only gives or takes rights. Its group is the list of roles.
 	privilegePattern = regexp.MustCompile(`(?i)^(?:alter \w+ [^,]*?(?:\(.*\) )?owner to|(?:grant|revoke|alter default privileges) .* (?:to|from)) ` +
 		`([^ ,]+(?: ?, ?[^ ,]+)*)(?: with .*| cascade| restrict)?$`)
@@ -42,77 +74,108 @@ var (
 	createRolePattern             = regexp.MustCompile(`(?i)\bcreate\s+(?:role|user|group)\s+("[^"]+"|\w+)`)
 )
 
-// Parts returns what to send for a file. It leaves out Down sections, statements about databases, harmless commands of
-// psql, and the ownerships and privileges of roles that neither exist nor are created by the file.
-func Parts(sql string, existingRoles []string) ([]Part, *Problem) {
+// Read returns what to send for a file. It leaves out Down sections, statements about databases and about the server,
+// harmless commands of psql, and the ownerships and privileges of roles that neither exist nor are created by the file.
+func Read(sql string, server Server) (statements []Statement, _ *Problem) {
 	if strings.HasPrefix(sql, "#!") {
 		return nil, &Problem{1, "it is a script, and not SQL", "put its SQL into a file, or run it with schema.run"}
 	}
-	f := file{sql: sql, roles: slices.Concat(existingRoles, []string{"public", "current_user", "current_role", "session_user"})}
+	f := file{sql: sql, isServerManaged: server.IsManaged, roles: slices.Concat(server.Roles, []string{"public", "current_user", "current_role", "session_user"})}
 	for _, match := range createRolePattern.FindAllStringSubmatch(sql, -1) {
 		f.roles = append(f.roles, roleName(match[1]))
 	}
-	isDown, pieces := false, splitIntoPieces(sql)
+	pieces, countedBytes, offset := upPieces(sql), 0, 0
 	for i, p := range pieces {
-		if marker := sectionMarkerPattern.FindStringSubmatch(p.text); marker != nil {
-			isDown = strings.EqualFold(marker[1]+marker[2], "down")
-		}
 		switch {
-		case p.kind == lineComment:
-		case isDown, p.kind == statement && f.isNeedless(p.text):
-			f.leaveOut(p)
 		case p.kind == psqlCommand:
 			if problem := f.checkCommand(p, pieces[max(i-1, 0)]); problem != nil {
 				return nil, problem
 			}
-			f.leaveOut(p)
-		case alterDatabasePattern.MatchString(p.text):
-			return nil, f.problem(p, "ALTER DATABASE names a database that the trials do not use", "write the setting into postgres.settings in the manifest")
-		case copyFromStdinPattern.MatchString(p.text):
-			return nil, f.problem(p, "COPY FROM stdin works only in psql", "dump the database with --schema-only or with --inserts")
-		case outsideTransactionPattern.MatchString(p.text):
-			f.endPart(p.start)
-			f.endPart(p.end)
+		case !f.isNeedless(p.text):
+			if problem := f.checkStatement(p); problem != nil {
+				return nil, problem
+			}
+			countedBytes, offset = p.start, offset+utf8.RuneCountInString(sql[countedBytes:p.start])
+			statements = append(statements, Statement{Kind: kindOf(p.text), SQL: withoutDatabaseClause(sql[p.start:p.end]), Rows: p.rows, Offset: offset})
 		}
 	}
-	f.endPart(len(sql))
-	return f.parts, nil
+	return statements, nil
 }
 
-// file is the state of [Parts].
-type file struct {
-	sql      string
-	roles    []string
-	database string // the one that the file has connected to
-
-	parts  []Part
-	open   strings.Builder // the next part, up to the byte done of the file
-	done   int
-	offset int // of the next part
-}
-
-func (f *file) leaveOut(p piece) {
-	f.open.WriteString(f.sql[f.done:p.start] + strings.Repeat(" ", utf8.RuneCountInString(f.sql[p.start:p.end])))
-	f.done = p.end
-}
-
-func (f *file) endPart(end int) {
-	text := f.open.String() + f.sql[f.done:end]
-	if strings.TrimSpace(text) != "" {
-		f.parts = append(f.parts, Part{text, f.offset})
+// SystemSettings returns the names of the settings that a file changes with ALTER SYSTEM, which [Read] leaves out.
+func SystemSettings(sql string) (names []string) {
+	for _, p := range upPieces(sql) {
+		if match := alterSystemPattern.FindStringSubmatch(p.text); match != nil {
+			names = append(names, strings.ToLower(match[1]))
+		}
 	}
-	f.open.Reset()
-	f.done, f.offset = end, f.offset+utf8.RuneCountInString(text)
+	return names
+}
+
+// upPieces returns the statements and the commands of psql that stand outside the Down sections.
+func upPieces(sql string) (pieces []piece) {
+	isDown := false
+	for _, p := range splitIntoPieces(sql) {
+		if marker := sectionMarkerPattern.FindStringSubmatch(p.text); marker != nil {
+			isDown = !strings.EqualFold(marker[1]+marker[2], "up")
+		}
+		if !isDown && p.kind != lineComment {
+			pieces = append(pieces, p)
+		}
+	}
+	return pieces
+}
+
+func kindOf(text string) Kind {
+	switch {
+	case transactionControlPattern.MatchString(text):
+		return TransactionControl
+	case copyFromStdinPattern.MatchString(text):
+		return CopyFromStdin
+	case roleDefinitionPattern.MatchString(text) && !userMappingPattern.MatchString(text):
+		return CreateRole
+	}
+	return Ordinary
+}
+
+// withoutDatabaseClause makes a role's setting hold in every database, because that of a trial has another name.
+func withoutDatabaseClause(sql string) string {
+	at := roleInDatabasePattern.FindStringSubmatchIndex(sql)
+	if at == nil {
+		return sql
+	}
+	return sql[:at[2]] + strings.Repeat(" ", utf8.RuneCountInString(sql[at[2]:at[3]])) + sql[at[3]:]
+}
+
+// file is the state of [Read].
+type file struct {
+	sql             string
+	isServerManaged bool
+	roles           []string
+	database        string // the one that the file has connected to
+}
+
+// checkStatement returns a problem if the statement matters, and would change something that is not the run's own.
+func (f *file) checkStatement(p piece) *Problem {
+	switch {
+	case alterDatabasePattern.MatchString(p.text):
+		return f.problem(p, "ALTER DATABASE names a database that the trials do not use", "write the setting into postgres.settings in the manifest")
+	case tablespacePattern.MatchString(p.text):
+		return f.problem(p, "a tablespace belongs to the whole server", "remove the tablespaces from the file, or dump the database with --no-tablespaces")
+	case !f.isServerManaged && roleInDatabasePattern.MatchString(p.text):
+		return f.problem(p, "IN DATABASE names a database of your own server, which the trials do not use", "remove the statement, or leave out the URL of --postgres")
+	}
+	return nil
 }
 
 func (f *file) problem(p piece, what, fix string) *Problem {
 	return &Problem{utf8.RuneCountInString(f.sql[:p.start]) + 1, what, fix}
 }
 
-// isNeedless reports whether a statement is about a database, or about the rights of a role that does not exist. The
-// target logs in as the owner of everything, so it needs no such rights.
+// isNeedless reports whether a statement is about a database or the server, or about the rights of a role that does not
+// exist. The target logs in as the owner of everything, so it needs no such rights.
 func (f *file) isNeedless(text string) bool {
-	if aboutDatabasePattern.MatchString(text) || createDatabaseQueryPattern.MatchString(text) {
+	if aboutDatabasePattern.MatchString(text) || createDatabaseQueryPattern.MatchString(text) || aboutServerPattern.MatchString(text) || newerDumpPattern.MatchString(text) {
 		return true
 	}
 	match := privilegePattern.FindStringSubmatch(text)

@@ -6,37 +6,55 @@ import (
 	"unicode/utf8"
 )
 
-// cases has files with what is sent for them. A bar separates two parts, and "same" means the whole file.
+// cases has files with what is sent for them. A bar separates two statements, and a < stands before the rows of a COPY.
 var cases = []struct{ name, file, want string }{
-	{"plain", "CREATE TABLE a (owner text); GRANT ALL ON a TO PUBLIC; ALTER TABLE a OWNER TO Me; ALTER TABLE a RENAME owner TO boss", "same"},
-	{"renamed column", "ALTER TABLE a RENAME COLUMN owner TO boss;", "same"},
-	{"quotes", "SELECT '\\c a;', E'\\'; \\i', $f$\n-- +goose Down\n; DROP DATABASE b; $f$, a$b$ /* /* */ \\x */; SELECT 2", "same"},
-	{"goose", "-- +goose Up\nCREATE TABLE a ();\n-- +goose Down\nDROP TABLE a;", "-- +goose Up CREATE TABLE a (); -- +goose Down"},
-	{"dbmate", "-- migrate:up\r\nCREATE TABLE a ()\r\n-- migrate:down\r\nDROP TABLE a", "-- migrate:up CREATE TABLE a () -- migrate:down"},
-	{"node-pg-migrate", "-- Up Migration\nSELECT 1;\n-- Down Migration\nDROP TABLE a;", "-- Up Migration SELECT 1; -- Down Migration"},
-	{"a remark on Down sections", "-- down migration is in another file\nSELECT 1;", "same"},
-	{"sql-migrate", "-- +migrate Down\nDROP TABLE ä;\n-- +migrate Up notransaction\nSELECT 1;", "-- +migrate Down -- +migrate Up notransaction SELECT 1;"},
-	{"concurrently", "SELECT 1; CREATE INDEX CONCURRENTLY i ON a (b); SELECT 2;", "SELECT 1;|CREATE INDEX CONCURRENTLY i ON a (b);|SELECT 2;"},
+	{"plain", "CREATE TABLE a (owner text); GRANT ALL ON a TO PUBLIC;; ALTER TABLE a OWNER TO Me; ALTER TABLE a RENAME owner TO boss",
+		"CREATE TABLE a (owner text);|GRANT ALL ON a TO PUBLIC;|ALTER TABLE a OWNER TO Me;|ALTER TABLE a RENAME owner TO boss"},
+	{"renamed column", "ALTER TABLE a RENAME COLUMN owner TO boss;", "ALTER TABLE a RENAME COLUMN owner TO boss;"},
+	{"quotes", "SELECT '\\c a;', E'\\'; \\i', $f$\n-- +goose Down\n; DROP DATABASE b; $f$, a$b$ /* /* */ \\x */; SELECT 2",
+		"SELECT '\\c a;', E'\\'; \\i', $f$ -- +goose Down ; DROP DATABASE b; $f$, a$b$ /* /* */ \\x */;|SELECT 2"},
+	{"goose", "-- +goose Up\nCREATE TABLE a ();\n-- +goose Down\nDROP TABLE a;", "CREATE TABLE a ();"},
+	{"dbmate", "-- migrate:up\r\nCREATE TABLE a ()\r\n-- migrate:down\r\nDROP TABLE a", "CREATE TABLE a ()"},
+	{"node-pg-migrate", "-- Up Migration\nSELECT 1;\n-- Down Migration\nDROP TABLE a;", "SELECT 1;"},
+	{"a remark on Down sections", "-- down migration is in another file\nSELECT 1;", "SELECT 1;"},
+	{"sql-migrate", "-- +migrate Down\nDROP TABLE ä;\n-- +migrate Up notransaction\nSELECT 1;", "SELECT 1;"},
+	{"tern", "SELECT 1\n---- create above / drop below ----\nDROP TABLE a;", "SELECT 1"},
+	{"another ruler", "SELECT 1;\n---- tables above ----\nDROP TABLE a;", "SELECT 1;|DROP TABLE a;"},
+	{"a rule", "CREATE RULE r AS ON INSERT TO a DO (NOTIFY x; NOTIFY y); SELECT 2", "CREATE RULE r AS ON INSERT TO a DO (NOTIFY x; NOTIFY y);|SELECT 2"},
+	{"a function's body", "CREATE PROCEDURE p() BEGIN ATOMIC SELECT CASE WHEN a.end THEN 1 END AS case; SELECT 2; END; SELECT 3",
+		"CREATE PROCEDURE p() BEGIN ATOMIC SELECT CASE WHEN a.end THEN 1 END AS case; SELECT 2; END;|SELECT 3"},
+	{"a transaction", "BEGIN; SELECT 1; END;", "BEGIN;|SELECT 1;|END;"},
+	{"rows", "COPY a (b) FROM stdin;\nit's;\n\\N\n\\.\r\nSELECT 1;", "COPY a (b) FROM stdin;<it's;\n\\N\n|SELECT 1;"},
+	{"the server", `ALTER /* all */ SYSTEM SET fsync = on; DROP DATABASE"a"; CREATE SUBSCRIPTION s CONNECTION '' PUBLICATION p; ALTER TABLE system ADD b int`, "ALTER TABLE system ADD b int"},
+	{"a newer pg_dump", "SET transaction_timeout = 0; SET lock_timeout = 0;", "SET lock_timeout = 0;"},
+	{"a role in a database", `ALTER ROLE me IN DATABASE "ä b" SET search_path = a`, "ALTER ROLE me SET search_path = a"},
 	{"pg_dump", "\\restrict k\nCREATE DATABASE shop; ALTER DATABASE shop OWNER TO me;\n\\connect shop\nSELECT 1; ALTER FUNCTION f(a int, b int) OWNER TO shop;" +
 		"GRANT ALL ON a TO me, shop WITH GRANT OPTION; ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT ALL ON TABLES TO me;\n\\unrestrict k", "SELECT 1;"},
 	{"init script", "SELECT 'CREATE DATABASE shop' WHERE true\\gexec\nGRANT ALL PRIVILEGES ON DATABASE shop TO me;\n\\c shop;\nCREATE USER shop; GRANT ALL ON a TO shop;",
-		"CREATE USER shop; GRANT ALL ON a TO shop;"},
+		"CREATE USER shop;|GRANT ALL ON a TO shop;"},
 }
 
-func TestParts(t *testing.T) {
+func TestRead(t *testing.T) {
 	for _, c := range cases {
-		parts, problem := Parts(c.file, []string{"me"})
+		statements, problem := Read(c.file, Server{Roles: []string{"me"}, IsManaged: true})
 		var texts []string
-		for _, p := range parts {
-			texts = append(texts, strings.Join(strings.Fields(p.SQL), " "))
+		for _, s := range statements {
+			text := strings.Join(strings.Fields(s.SQL), " ")
+			if s.Kind == CopyFromStdin {
+				text += "<" + s.Rows
+			}
+			texts = append(texts, text)
 		}
-		got := strings.Join(texts, "|")
-		if len(parts) == 1 && parts[0].SQL == c.file {
-			got = "same"
-		}
-		if got != c.want || problem != nil {
+		if got := strings.Join(texts, "|"); got != c.want || problem != nil {
 			t.Errorf("%s: got %q, want %q; the problem is %+v", c.name, got, c.want, problem)
 		}
+	}
+}
+
+func TestSystemSettings(t *testing.T) {
+	got := SystemSettings("alter system set Work_Mem='1MB'; SET jit = off;\n-- +goose Down\nALTER SYSTEM SET fsync = on")
+	if len(got) != 1 || got[0] != "work_mem" {
+		t.Errorf("got %q, want only work_mem", got)
 	}
 }
 
@@ -47,27 +65,28 @@ func TestProblems(t *testing.T) {
 		"\\i other.sql":                          "list that file",
 		"\\set name 1":                           "ON_ERROR_STOP=1",
 		"SELECT 'DROP TABLE a' \\gexec":          `\gexec works only in psql`,
-		"COPY a (b) FROM stdin;\nit's\n\\.":      "--inserts",
+		"CREATE TABLESPACE t LOCATION '/t'":      "--no-tablespaces",
+		"ALTER USER a IN DATABASE b RESET ALL":   "your own server",
 		"ALTER DATABASE a SET timezone TO 'UTC'": "postgres.settings",
 	} {
-		if _, problem := Parts(file, nil); problem == nil || !strings.Contains(problem.What+problem.Fix, want) {
+		if _, problem := Read(file, Server{}); problem == nil || !strings.Contains(problem.What+problem.Fix, want) {
 			t.Errorf("%q: got %+v, want %q", file, problem, want)
 		}
 	}
 }
 
-// Each character of a part is a space, or the character that the file has at that position.
-func FuzzParts(f *testing.F) {
+// Each character of a statement is a space, or the character that the file has at that position.
+func FuzzRead(f *testing.F) {
 	for _, c := range cases {
 		f.Add(c.file)
 	}
 	f.Fuzz(func(t *testing.T, sql string) {
-		parts, _ := Parts(sql, nil)
+		statements, _ := Read(sql, Server{IsManaged: true})
 		if !utf8.ValidString(sql) {
 			return
 		}
 		file := []rune(sql)
-		for _, p := range parts {
+		for _, p := range statements {
 			for i, r := range []rune(p.SQL) {
 				if at := p.Offset + i; at >= len(file) || r != ' ' && r != file[at] {
 					t.Fatalf("%+v differs from the file at %d", p, at)

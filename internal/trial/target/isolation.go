@@ -29,12 +29,14 @@ const defaultIsolatedPort = 14431
 // isolation is the network namespace of one instance or command, with the proxies to which it leads. The methods open,
 // close, attempts and explain do nothing on a nil isolation.
 type isolation struct {
-	launcher  *Launcher
-	name      string // of the instance or the command
-	role      string
-	port      int
-	entrances map[faults.Server]wire.Entrance
-	namespace *isolate.Namespace // nil until open
+	launcher *Launcher
+	name     string // of the instance or the command
+	role     string
+	port     int
+	// createsSchema is true for the migration command, and for the app on the template database.
+	createsSchema bool
+	entrances     map[faults.Server]wire.Entrance
+	namespace     *isolate.Namespace // nil until open
 }
 
 // checkIsolation returns an error if the manifest has isolate, and this machine or its PostgreSQL does not allow that.
@@ -54,7 +56,7 @@ func newIsolation(l *Launcher, in *Instance) *isolation {
 	if builtin, _ := l.builtinRole(in.ID); !l.Target.Isolate || builtin != "" || in.container != nil {
 		return nil
 	}
-	return &isolation{launcher: l, name: in.ID.String(), role: in.ID.Role, port: cmp.Or(l.Target.Process(in.ID.Role).Port, defaultIsolatedPort), entrances: map[faults.Server]wire.Entrance{}}
+	return &isolation{launcher: l, name: in.ID.String(), role: in.ID.Role, createsSchema: in.group == nil, port: cmp.Or(l.Target.Process(in.ID.Role).Port, defaultIsolatedPort), entrances: map[faults.Server]wire.Entrance{}}
 }
 
 // addProxy returns the address of the new proxy in the namespace.
@@ -73,14 +75,10 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 		return nil
 	}
 	l := s.launcher
-	toPostgres := login.Postgres(login.Account{User: a.Postgres.User, Password: a.Postgres.Password, Database: a.Postgres.Database}, func(user, database string) {
-		if schema := l.Target.Schema; len(l.Target.SchemaSQL) > 0 && len(schema.Run) == 0 && !schema.ByApp {
-			database = "" // no migration needs it, and creating it may outlast the timeout of a trial's first login
-		}
-		if err := l.Stack.Postgres.CreateLoginNames(ctx, user, database); err != nil {
-			l.Log.Debug("the names of a login were not created", "err", err) // only a statement that uses them will fail
-		}
-	})
+	toPostgres, err := s.postgresLogin(ctx, a.Postgres)
+	if err != nil {
+		return err
+	}
 	toBroker := brokerLogin(s.brokerKind(), a.Broker)
 	routes := isolate.Routes{HandOver: func(ledTo string, client *net.TCPConn, firstBytes []byte) {
 		if ledTo == isolate.LedToPostgres {
@@ -100,6 +98,34 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	}
 	spec.Launch, spec.Env = s.namespace.Launch, slices.DeleteFunc(spec.Env, isInheritedProxySetting)
 	return nil
+}
+
+// postgresLogin returns what replaces a client's login to PostgreSQL, and keeps the settings of that login.
+func (s *isolation) postgresLogin(ctx context.Context, a manifest.PostgresAddress) (login.Handshake, error) {
+	l, db := s.launcher, s.launcher.Stack.Postgres
+	// A trial's logins cannot ask the server, which a fault may have taken away.
+	atStart, err := db.ReadLoginSettings(ctx, a.Database)
+	if err != nil {
+		return nil, err
+	}
+	return login.Postgres(login.Account{User: a.User, Password: a.Password, Database: a.Database}, func(user, database string) []string {
+		databaseToCreate := database
+		if schema := l.Target.Schema; len(l.Target.SchemaSQL) > 0 && len(schema.Run) == 0 && !schema.ByApp {
+			databaseToCreate = "" // no migration needs it, and creating it may outlast the timeout of a trial's first login
+		}
+		settings, err := atStart, db.CreateLoginNames(ctx, user, databaseToCreate)
+		if err == nil && s.createsSchema { // a migration may change its role, and log in again
+			settings, err = db.ReadLoginSettings(ctx, a.Database)
+		}
+		if err != nil {
+			l.Log.Debug("a login was not prepared", "err", err) // only a statement that depends on its names will fail
+		}
+		// The harness's own user has its settings anyway. PgBouncer would turn a login with settings away.
+		if user == a.User || !s.createsSchema && l.Target.Process(s.role).Pooler != "" {
+			return nil
+		}
+		return settings.For(user, database)
+	}), nil
 }
 
 func (s *isolation) brokerKind() brokers.Kind { return s.launcher.Stack.Broker.Descriptor().Kind }
@@ -160,7 +186,7 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 // migrateInIsolation runs the migration command in a namespace that leads to PostgreSQL and to the side services.
 func (l *Launcher) migrateInIsolation(ctx context.Context, a manifest.Addresses, spec proc.Spec) (err error) {
 	board := wire.New(wire.Options{Log: l.Log})
-	s := &isolation{launcher: l, name: spec.Name, entrances: map[faults.Server]wire.Entrance{}}
+	s := &isolation{launcher: l, name: spec.Name, createsSchema: true, entrances: map[faults.Server]wire.Entrance{}}
 	defer func() { err = errors.Join(err, board.Close(), s.close()) }()
 	if _, err := s.addProxy(board, faults.App.Instance(0).To(faults.Postgres), l.Stack.Postgres.Addr(), nil); err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -36,7 +37,8 @@ type Launcher struct {
 	Containers              *Containers
 	Log                     *slog.Logger
 
-	connectWorker *debezium.Worker // set by Prepare if the relay is a Kafka Connect worker
+	connectWorker *debezium.Worker       // set by Prepare if the relay is a Kafka Connect worker
+	schemaSlots   []postgres.LogicalSlot // set by Prepare
 }
 
 // Prepare builds the target's images and creates its schema in the template database.
@@ -50,7 +52,7 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if err := l.PrepareImages(ctx); err != nil {
 		return err
 	}
-	if err := l.Stack.Postgres.SetTemplate(ctx, l.createSchema); err != nil {
+	if err := l.keepDataOf(func() error { return l.Stack.Postgres.SetTemplate(ctx, l.createSchema) }); err != nil {
 		return fmt.Errorf("prepare the template database: %w", err)
 	}
 	return l.installConnectWorker(ctx)

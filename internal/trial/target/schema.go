@@ -35,10 +35,8 @@ const (
 
 // createSchema creates the schema in the template database, of which each trial gets a copy.
 func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
-	for i := range l.Target.SchemaSQL {
-		if err := applySchemaFile(ctx, conn, l.Target, i); err != nil {
-			return err
-		}
+	if err := l.applySchemaFiles(ctx, conn); err != nil {
+		return err
 	}
 	if schema := l.Target.Schema; len(schema.Run) > 0 || schema.ByApp {
 		if err := l.runSchemaProgram(ctx, conn); err != nil {
@@ -84,7 +82,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string, services 
 	if l.Target.Isolate {
 		addr = isolate.PostgresAddr
 	}
-	a := manifest.Addresses{Postgres: l.databaseAddress(database, addr)}
+	a := manifest.Addresses{Postgres: l.databaseAddress(database, addr), Data: l.dataDir()}
 	if a.Services, err = services.addressesFor(nil); err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func (l *Launcher) instanceAddresses(id faults.Instance, database, postgresAddr,
 	host, port, _ := net.SplitHostPort(brokerAddr)
 	b := stream.Address(brokerAddr)
 	return manifest.Addresses{
-		Instance: id.String(), Postgres: l.databaseAddress(database, postgresAddr), Topic: stream.Topic(), Stream: stream.Name(),
+		Instance: id.String(), Postgres: l.databaseAddress(database, postgresAddr), Topic: stream.Topic(), Stream: stream.Name(), Data: l.dataDir(),
 		Broker: manifest.BrokerAddress{URL: b.URL, Addr: brokerAddr, Host: host, Port: port, User: b.User, Password: b.Password},
 	}
 }

@@ -35,10 +35,14 @@ func handshakeCases() []handshakeCase {
 	replaced := message("", "\x00\x03\x00\x00user\x00trial\x00database\x00db1\x00TimeZone\x00UTC\x00\x00")
 	ok, refusal := message("R", "\x00\x00\x00\x00"), message("E", "SFATAL\x00\x00")
 	startAndTune, tuneOK := method(10<<16|10, "start")+method(10<<16|30, "tune"), method(10<<16|31, "tune")
-	postgres := Postgres(trialAccount(), func(_, _ string) {})
+	postgres := Postgres(trialAccount(), settingsOfClerk)
 	return []handshakeCase{
 		{"PostgreSQL asks for the password", postgres, askForTLS + own, message("R", "\x00\x00\x00\x03") + ok, "N" + ok, replaced + message("p", "word\x00")},
 		{"PostgreSQL refuses", postgres, own, refusal, refusal, replaced},
+		{
+			"the role has settings", postgres, message("", "\x00\x03\x00\x00options\x00-c jit=on\x00user\x00clerk\x00\x00"), ok,
+			ok, message("", "\x00\x03\x00\x00user\x00trial\x00database\x00db1\x00options\x00-c search_path=a,\\ b\\\\ -c jit=off -c jit=on\x00\x00"),
+		},
 		{"a cancellation", postgres, cancel, "", "", cancel},
 		{
 			"NATS", NATS(trialAccount()), "CONNECT {\"jwt\":\"j\",\"protocol\":1}\r\nPING\r\n", "INFO {\"max_payload\":1048576}\r\n",
@@ -50,6 +54,13 @@ func handshakeCases() []handshakeCase {
 		},
 		{"AMQP 1.0", AMQP(trialAccount()), "AMQP\x00\x01\x00\x00", "", "", "AMQP\x00\x01\x00\x00"},
 	}
+}
+
+func settingsOfClerk(user, database string) []string {
+	if user != "clerk" || database != "clerk" {
+		return nil
+	}
+	return []string{`search_path=a, b\`, "jit=off"}
 }
 
 func TestAHandshakeReplacesOnlyTheLogin(t *testing.T) {
@@ -77,7 +88,7 @@ func FuzzHandshakes(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, fromClient, fromServer string) {
 		a := Account{User: "trial", Password: "a password that no fuzzer guesses", Database: "db1"}
-		for _, h := range []Handshake{Postgres(a, func(_, _ string) {}), NATS(a), AMQP(a)} {
+		for _, h := range []Handshake{Postgres(a, settingsOfClerk), NATS(a), AMQP(a)} {
 			if toClient, _, _ := exchange(h, fromClient, fromServer); strings.Contains(toClient, a.Password) && !strings.Contains(fromServer, a.Password) {
 				t.Errorf("the client got %q", toClient)
 			}

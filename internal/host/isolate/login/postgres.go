@@ -2,12 +2,14 @@ package login
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/md5"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 )
 
 // These numbers come from the chapter "Message Formats" of PostgreSQL's manual.
@@ -25,8 +27,9 @@ const (
 )
 
 // Postgres returns a handshake that logs in with the account, whichever user and database the client names. The client
-// is asked for no password, and is offered no encryption. The function onLogin is told the client's own names first.
-func Postgres(a Account, onLogin func(user, database string)) Handshake {
+// is asked for no password, and is offered no encryption. The function onLogin is told the client's own names first,
+// and returns the session's default settings as NAME=value.
+func Postgres(a Account, onLogin func(user, database string) (settings []string)) Handshake {
 	return func(client, server io.ReadWriter) error {
 		for {
 			startup, err := readSized(client, nil)
@@ -44,9 +47,7 @@ func Postgres(a Account, onLogin func(user, database string)) Handshake {
 			case cancelRequest:
 				return write(server, startup)
 			default:
-				startup, own := replaceNames(startup, a)
-				onLogin(own.User, own.Database)
-				if err := write(server, startup); err != nil {
+				if err := write(server, rewriteStartup(startup, a, onLogin)); err != nil {
 					return err
 				}
 				return authenticate(client, server, a)
@@ -68,20 +69,44 @@ func sized(body []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(4+len(body))), body...)
 }
 
-// replaceNames returns the startup message with the account's user and database, and the names that it had.
-func replaceNames(startup []byte, a Account) (replaced []byte, own Account) {
+// rewriteStartup returns the startup message with the account's user and database, and with the settings for the names that
+// it had.
+func rewriteStartup(startup []byte, a Account, settingsFor func(user, database string) []string) []byte {
 	body := slices.Concat(startup[4:8], []byte("user\x00"+a.User+"\x00database\x00"+a.Database+"\x00"))
+	var user, database string
+	var options []string
 	for fields := bytes.Split(startup[8:], []byte{0}); len(fields) >= 2 && len(fields[0]) > 0; fields = fields[2:] {
 		switch name, value := string(fields[0]), string(fields[1]); name {
 		case "user":
-			own.User = value
+			user = value
 		case "database":
-			own.Database = value
+			database = value
+		case "options":
+			options = []string{value}
 		default:
 			body = append(body, name+"\x00"+value+"\x00"...)
 		}
 	}
-	return sized(append(body, 0)), own
+	// The server reads the options from left to right, and the other parameters after them. So whatever the client sets
+	// overrides these settings, as it overrides those of a role.
+	if options = append(asOptions(settingsFor(user, cmp.Or(database, user))), options...); len(options) > 0 {
+		body = append(body, "options\x00"+strings.Join(options, " ")+"\x00"...)
+	}
+	return sized(append(body, 0))
+}
+
+func asOptions(settings []string) (options []string) {
+	for _, setting := range settings {
+		option := []byte("-c ")
+		for _, b := range []byte(setting) {
+			if b <= ' ' || b == '\\' {
+				option = append(option, '\\')
+			}
+			option = append(option, b)
+		}
+		options = append(options, string(option))
+	}
+	return options
 }
 
 // authenticate answers the server's requests for the password, and passes everything else on to the client.

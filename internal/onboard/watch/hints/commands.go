@@ -92,56 +92,50 @@ func (r *reader) findSchemaFiles() {
 			}
 		}
 		slices.SortFunc(files, func(a, b string) int { return r.compareNaturally(targets[a], targets[b]) })
-		r.addFiles(files, r.source(s.file, s.Name+":", "/docker-entrypoint-initdb.d"))
+		r.addMigrations(r.separateMigrations(files), r.source(s.file, s.Name+":", "/docker-entrypoint-initdb.d"))
 	}
 	// Flyway and Liquibase refuse tables that they did not make, and Spring Boot runs them when it starts.
 	if files := r.files(`src/main/resources/(db/(migration|changelog)|schema\.sql)`); len(files) > 0 {
-		r.Schemas = append(r.Schemas, Schema{manifest.Schema{ByApp: true}, files[0] + ":1"})
+		r.Schemas = append(r.Schemas, Schema{Schema: manifest.Schema{ByApp: true}, Source: files[0] + ":1"})
 	}
-	for _, file := range r.files(`\.sql$`) {
+	for _, file := range r.files(sqlFile) {
 		if folder := r.compiled(`(?i)^(.*?/)??[\w-]*(migrat\w+|changelog|drizzle)/|^((db|database)/)?(sql|schema)/`).FindString(file); folder != "" && !isRead[folder] {
 			isRead[folder] = true
-			r.addFiles(slices.SortedFunc(slices.Values(r.files(`^`+regexp.QuoteMeta(strings.ToValidUTF8(folder, "?"))+`.*\.sql$`)), r.compareNaturally), "")
+			r.addMigrations(r.sortMigrations(r.files(`^`+regexp.QuoteMeta(strings.ToValidUTF8(folder, "?")))), "")
 		}
 	}
 	for _, file := range r.files(`(^|[/_.-])(schema|init|structure)[\w-]*\.sql$`) {
-		r.addFiles([]string{file}, "")
+		r.addMigrations(r.separateMigrations([]string{file}), "")
 	}
 }
 
-// compareNaturally orders V2 before V10. Among files without a number, those that create come before those that alter.
-func (p patterns) compareNaturally(a, b string) int {
-	key := func(name string) string {
-		name = p.compiled(`/(create|init|schema)([^/]*)$`).ReplaceAllString(strings.ReplaceAll(name, "__", " "), "/:$1$2")
-		return p.compiled(`\d+`).ReplaceAllStringFunc(name, func(n string) string { return strings.Repeat("0", max(0, 20-len(n))) + n })
+// findOtherSQLFiles proposes the SQL files that neither their names nor their folders mark as a schema. Those of one
+// folder belong together if they are numbered.
+func (r *reader) findOtherSQLFiles() {
+	const maxSchemas = 6 // each costs a start of the service
+	all := r.files(sqlFile)
+	for _, file := range all {
+		isProposed := func(s Schema) bool { return slices.Contains(slices.Concat(s.Schema.Files, s.LeftOut), file) }
+		if len(r.Schemas) >= maxSchemas || slices.ContainsFunc(r.Schemas, isProposed) || !r.createsTable(file) {
+			continue
+		}
+		r.addMigrations(r.sortMigrations(slices.DeleteFunc(slices.Clone(all), func(other string) bool {
+			return other != file && (path.Dir(other) != path.Dir(file) || !r.matches(numberedFile, file) || !r.matches(numberedFile, other))
+		})), "")
 	}
-	return strings.Compare(key(a), key(b))
 }
 
-// isNoMigration reports whether a file is not SQL, or undoes a migration.
-func (p patterns) isNoMigration(file string) bool {
-	return path.Ext(file) != ".sql" || p.matches(`(?i)[/._-](down|undo|rollback)(\.sql$|/)|/U\d+__`, file)
+func (r *reader) createsTable(file string) bool {
+	return r.matches(`(?i)create\s+(\w+\s+)?table`, r.text(file))
 }
 
-// SQLFiles returns the migrations that match a pattern, or that are in a folder or in its subfolders, in their order.
-func SQLFiles(folder fs.FS, pattern string) (files []string) {
-	for _, below := range []string{"", "*", "*/*"} {
-		found, _ := fs.Glob(folder, path.Join(pattern, below)) // a bad pattern matches nothing
-		files = append(files, found...)
-	}
-	p := patterns{}
-	return slices.SortedFunc(slices.Values(slices.DeleteFunc(files, p.isNoMigration)), p.compareNaturally)
-}
-
-// addFiles proposes SQL files that create a table. A trial leaves out the Down section of such a file.
-func (r *reader) addFiles(files []string, source string) {
-	files = slices.DeleteFunc(slices.Clone(files), r.isNoMigration)
-	createsTable := func(file string) bool { return r.matches(`(?i)create\s+(\w+\s+)?table`, r.text(file)) }
+// addMigrations proposes SQL files if one of them creates a table. A trial leaves out the Down section of such a file.
+func (r *reader) addMigrations(m Migrations, source string) {
 	isKnown := func(s Schema) bool {
-		return len(files) <= len(s.Schema.Files) && slices.Contains(s.Schema.Files, files[0])
+		return len(m.Files) <= len(s.Schema.Files) && slices.Contains(s.Schema.Files, m.Files[0])
 	}
-	if slices.ContainsFunc(files, createsTable) && !slices.ContainsFunc(r.Schemas, isKnown) {
-		r.Schemas = append(r.Schemas, Schema{manifest.Schema{Files: files}, cmp.Or(source, files[0]+":1")})
+	if slices.ContainsFunc(m.Files, r.createsTable) && !slices.ContainsFunc(r.Schemas, isKnown) {
+		r.Schemas = append(r.Schemas, Schema{manifest.Schema{Files: m.Files}, cmp.Or(source, m.Files[0]+":1"), m.LeftOut})
 	}
 }
 
@@ -153,7 +147,7 @@ func (r *reader) addCommand(source, program string, args ...string) {
 			env[s.Name] = s.Template
 		}
 	}
-	r.Schemas = append(r.Schemas, Schema{manifest.Schema{Run: append([]string{r.installed(program)}, args...), Env: env}, source})
+	r.Schemas = append(r.Schemas, Schema{Schema: manifest.Schema{Run: append([]string{r.installed(program)}, args...), Env: env}, Source: source})
 }
 
 func (r *reader) findMigrationCommands() {

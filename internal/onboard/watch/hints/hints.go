@@ -38,6 +38,8 @@ type Proposal struct{ Text, Source string }
 type Schema struct {
 	Schema manifest.Schema
 	Source string
+	// LeftOut is explained at [Migrations].
+	LeftOut []string
 }
 
 // Read returns the hints of a folder. It passes over a file that it cannot read or understand.
@@ -63,6 +65,7 @@ func Read(ctx context.Context, folder fs.FS) (Folder, error) {
 	r.findCommands()
 	r.findSchemaFiles()
 	r.findMigrationCommands()
+	r.findOtherSQLFiles()
 	return r.Folder, ctx.Err()
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/magiconair/properties"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest/compose"
 )
 
 // Setting is an environment variable that the service may read. Its Value may be a secret.
@@ -70,8 +69,8 @@ func (r *reader) findSettings() {
 	all, indexByName := append(all, r.impliedSettings()...), map[string]int{}
 	isNode := r.Broker == brokers.NATS && r.matches(`"(nats|@nats-io/.*)"`, r.text("package.json"))
 	for _, s := range all {
-		if s.Template = r.template(s.Name, s.Value, r.Broker); isNode && s.Template == brokerURL {
-			s.Template = "nats://" + brokerAddr // nats.js cannot read a login in a URL
+		if s.Template = r.template(s.Name, s.Value, r.Broker); isNode {
+			s.Template = strings.Replace(s.Template, brokerURL, "nats://"+brokerAddr, 1) // nats.js cannot read a login in a URL
 		}
 		s.PointsOutside = r.pointsOutside(s)
 		if i, ok := indexByName[s.Name]; !ok && r.matches(`^[A-Za-z_]\w*$`, s.Name) {
@@ -197,7 +196,7 @@ func (p patterns) template(name, value string, kind brokers.Kind) string {
 	case owner == brokers.Kafka && p.matches(`^\w+://`, value):
 		return value[:strings.Index(value, "://")] + "://" + brokerAddr
 	case isURL || owner != postgres && owner != brokers.Kafka && is(addressName) && (value == "" || is(`^SPRING_RABBITMQ`)):
-		return brokerURL
+		return brokerURL + p.brokerParameters(value)
 	case hasPort && !is(`PASS|PWD`) || owner == brokers.Kafka && is(addressName):
 		return of + "Host}}:" + of + "Port}}"
 	case is(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`):
@@ -215,20 +214,6 @@ func (p patterns) template(name, value string, kind brokers.Kind) string {
 		return "disable"
 	}
 	return ""
-}
-
-func (p patterns) postgresTemplate(name, value string) string {
-	switch {
-	case value == "" && p.matches(`DATASOURCE|JDBC`, name):
-		value = "jdbc:postgresql://host"
-	case value == "" || p.matches(`^postgres://[^?]*(\?sslmode=[\w-]+)?$`, value): // postgresql:// has to stay, because SQLAlchemy refuses the short scheme
-		return "{{.Postgres.URL}}"
-	case p.matches(`(^| )dbname=`, value):
-		return "host={{.Postgres.Host}} port={{.Postgres.Port}} dbname={{.Postgres.Database}} user={{.Postgres.User}} password={{.Postgres.Password}} sslmode=disable"
-	}
-	// JDBC takes no login before the host. Any other client needs ours, also if the user's server wanted none.
-	login := map[bool]string{false: "user@"}[strings.HasPrefix(value, "jdbc:")]
-	return compose.PostgresURLTemplate(p.compiled(`^([\w+:]+://)[^/?]*`).ReplaceAllString(value, "${1}"+login+"host"))
 }
 
 func (p patterns) pointsOutside(s Setting) bool {

@@ -34,3 +34,18 @@ func CountOtherSessions(ctx context.Context, conn *pgx.Conn) (n int, err error) 
 		AND pid <> pg_backend_pid() AND backend_type IN ('client backend', 'walsender')`).Scan(&n)
 	return n, err
 }
+
+// LogicalSlot is what is needed to create a logical replication slot again.
+type LogicalSlot struct{ Name, Plugin string }
+
+// ListLogicalSlots returns the lasting replication slots of the connection's database. Its copies will lack them.
+func ListLogicalSlots(ctx context.Context, conn *pgx.Conn) (slots []LogicalSlot, err error) {
+	rows, err := conn.Query(ctx, `SELECT slot_name, plugin FROM pg_catalog.pg_replication_slots WHERE database = pg_catalog.current_database() AND NOT temporary`)
+	if err == nil {
+		slots, err = pgx.CollectRows(rows, pgx.RowToStructByPos[LogicalSlot])
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the replication slots of the schema: %w", err)
+	}
+	return slots, nil
+}

@@ -26,6 +26,19 @@ func (d *Database) Slots(ctx context.Context) ([]Slot, error) {
 		FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, commitSlotPrefix+d.Name)
 }
 
+// CreateSlot creates a replication slot in the database. [Database.Drop] removes it.
+func (d *Database) CreateSlot(ctx context.Context, slot LogicalSlot) error {
+	conn, err := d.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeConn(conn)
+	if _, err := conn.Exec(ctx, "SELECT pg_create_logical_replication_slot($1, $2)", slot.Name, slot.Plugin); err != nil {
+		return fmt.Errorf("create the replication slot %s: %w", slot.Name, err)
+	}
+	return nil
+}
+
 // scratchDatabase is an extra database that no trial uses. It is created on first use.
 type scratchDatabase struct {
 	mu       sync.Mutex

@@ -149,7 +149,7 @@ func PostgresURLTemplate(value string) string {
 	return template
 }
 
-// rewriteURLQueryForHarnessServer replaces the credentials in a URL's query. It also turns TLS off, because the
+// rewriteURLQueryForHarnessServer replaces the address and the credentials in a URL's query. It also turns TLS off, because the
 // harness's servers have none.
 func rewriteURLQueryForHarnessServer(query string) string {
 	if query == "" {
@@ -162,6 +162,14 @@ func rewriteURLQueryForHarnessServer(query string) string {
 			parts[i] = "user={{urlquery .Postgres.User}}"
 		case "password":
 			parts[i] = "password={{urlquery .Postgres.Password}}"
+		case "host":
+			parts[i] = "host={{.Postgres.Host}}"
+		case "port":
+			parts[i] = "port={{.Postgres.Port}}"
+		case "dbname":
+			parts[i] = "dbname={{.Postgres.Database}}"
+		case "channel_binding":
+			parts[i] = "channel_binding=disable"
 		case "sslmode":
 			parts[i] = "sslmode=disable"
 		case "ssl":

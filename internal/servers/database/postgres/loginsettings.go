@@ -1,0 +1,62 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// LoginSettings holds what PostgreSQL would set for a session because of the names in its login.
+type LoginSettings struct {
+	stored     []storedSetting // those that override others come last
+	schemas    []string
+	searchPath string // the server's own
+}
+
+// storedSetting is the result of ALTER ROLE or ALTER DATABASE. An empty name stands for all roles or all databases.
+type storedSetting struct{ Role, Database, Assignment string }
+
+// ReadLoginSettings returns the settings for the logins that are led to a database.
+func (p *Server) ReadLoginSettings(ctx context.Context, database string) (s LoginSettings, err error) {
+	conn, err := connect(ctx, p.connConfigForDatabase(database))
+	if err != nil {
+		return s, err
+	}
+	defer closeConn(conn)
+	// The settings for all roles in all databases reach any session by themselves.
+	rows, err := conn.Query(ctx, `SELECT coalesce(rolname, ''), coalesce(nullif(datname, current_database()), ''), unnest(setconfig)
+		FROM pg_db_role_setting LEFT JOIN pg_roles ON pg_roles.oid = setrole LEFT JOIN pg_database ON pg_database.oid = setdatabase
+		WHERE setrole <> 0 OR setdatabase <> 0 AND datname <> current_database() ORDER BY setrole <> 0, setdatabase <> 0`)
+	if err == nil {
+		s.stored, err = pgx.CollectRows(rows, pgx.RowToStructByPos[storedSetting])
+	}
+	if err == nil {
+		err = conn.QueryRow(ctx, "SELECT array_agg(nspname::text), current_setting('search_path') FROM pg_namespace").Scan(&s.schemas, &s.searchPath)
+	}
+	if err != nil {
+		return s, fmt.Errorf("read the settings of PostgreSQL's roles: %w", err)
+	}
+	return s, nil
+}
+
+// For returns the settings, as NAME=value, that make a session of another user behave like one of this login. A later one
+// overrides an earlier one.
+func (s LoginSettings) For(user, database string) (assignments []string) {
+	const searchPathIs, ownSchema = "search_path=", `"$user"`
+	searchPath := s.searchPath
+	for _, stored := range s.stored {
+		if (stored.Role == "" || stored.Role == user) && (stored.Database == "" || stored.Database == database) {
+			assignments = append(assignments, stored.Assignment)
+			if value, ok := strings.CutPrefix(stored.Assignment, searchPathIs); ok {
+				searchPath = value
+			}
+		}
+	}
+	if strings.Contains(searchPath, ownSchema) && slices.Contains(s.schemas, user) {
+		assignments = append(assignments, searchPathIs+strings.ReplaceAll(searchPath, ownSchema, pgx.Identifier{user}.Sanitize()))
+	}
+	return assignments
+}
