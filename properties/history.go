@@ -124,6 +124,7 @@ const (
 	LedgerCommits      = history.LedgerCommits
 	LedgerGivenUp      = history.LedgerGivenUp
 	LedgerRestart      = history.LedgerRestart
+	LedgerOverlooked   = history.LedgerOverlooked
 )
 
 // These constants are the values of a [Wire]'s What field.

@@ -22,6 +22,7 @@ type (
 	Postgres   = manifest.Postgres   // the settings of the PostgreSQL server
 	Broker     = manifest.Broker     // the kind of broker and its topics
 	Queue      = manifest.Queue      // the settings of a RabbitMQ queue
+	Answer     = manifest.Answer     // how an HTTP endpoint answers an event
 	Process    = manifest.Process    // how a role is started
 	Container  = manifest.Container  // the optional container that a role runs in
 	Ready      = manifest.Ready      // how the harness detects that a role is ready

@@ -27,9 +27,10 @@ type initPart struct {
 func initParts() []initPart {
 	return []initPart{
 		{watch.Start, "the `COMMAND` that starts the service", "Which command starts the service?", "./service"},
+		// The setup is read first, because a request may use its answers.
+		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
 		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command", "Which request places one order?",
 			`curl -X POST localhost:8080/orders -d '{"sku":"a","note":"x"}'`},
-		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
 		{watch.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
 		{watch.Service, "a side service such as a cache, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
 		{watch.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},

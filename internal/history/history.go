@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -207,6 +208,19 @@ type Answer struct {
 	Accepted bool `json:"accepted,omitempty"`
 	// ID is the id that the answer gave the order, if the manifest says where to find it.
 	ID string `json:"id,omitempty"`
+	// Status is the status of the response, such as "HTTP 201". Body is the start of the response's body without secrets,
+	// unless Error has it. Both are empty if the app takes no requests.
+	Status string `json:"status,omitempty"`
+	Body   string `json:"body,omitempty"`
+}
+
+// DescribeResponse returns the status and the body of an answer without an error, in brackets and after a space. It is
+// empty for any other answer.
+func (a *Answer) DescribeResponse() string {
+	if a.Status == "" || a.Error != "" {
+		return ""
+	}
+	return " (" + strings.TrimSuffix(a.Status+": "+a.Body, ": ") + ")"
 }
 
 // Skip lists planned orders that the app was never asked for. Why is the reason, as a sentence without a full stop.

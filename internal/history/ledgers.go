@@ -22,6 +22,7 @@ const (
 	LedgerCommits      = "commits"      // the committed transactions, read from the Postgres WAL
 	LedgerGivenUp      = "given-up"     // the manifest's query limits.gives-up
 	LedgerRestart      = "restart"      // what a server has lost in a restart
+	LedgerOverlooked   = "overlooked"   // the parts of the log's newest messages that name an order and that no rule reads
 )
 
 // Ledger is a snapshot of one source of facts, such as the committed orders or the broker's log. Final is true if
@@ -60,6 +61,8 @@ type Ledger struct {
 	// Unroutable are the events that the broker accepted but had no queue for. No reader of the log will ever see
 	// them.
 	Unroutable []Message `json:"unroutable,omitempty"`
+	// Overlooked has the position of each message, the order that it names, and in Unread the fix.
+	Overlooked []Message `json:"overlooked,omitempty"`
 	// Other is the number of messages in the broker's log that the manifest's event.when excludes.
 	Other int `json:"other,omitempty"`
 	// Slots are the replication slots. Written is the WAL position up to which the harness has written to its own
@@ -146,6 +149,9 @@ type Message struct {
 	Content string `json:"content,omitempty"`
 	Unread  string `json:"unread,omitempty"`
 }
+
+// FixForUnreadableMessage names the keys that may help with a [Message] in which no order was found.
+const FixForUnreadableMessage = "set event.format for a body that is encoded, event.each for a batch, or event.when to leave out what is no event"
 
 // Effect records how often a consumer applied an event.
 type Effect struct {

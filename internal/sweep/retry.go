@@ -64,7 +64,7 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 	// A fault that is meant for an event must not hit a heartbeat. Recordings and the faults that are planned from them
 	// count alike. Any other faults keep the numbers that they were written with.
 	if len(s.AllFaults()) == 0 || p != purposeReplay && p != purposeGeneral {
-		s.CountOnlyEvents = r.Target.Event.When != ""
+		s.CountOnlyEvents = r.Target.Event.ExcludesMessages()
 	}
 	// If similar faults have already caused well-known violations, this trial may report a missing event after a
 	// much shorter wait.

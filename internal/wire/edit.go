@@ -9,8 +9,8 @@ import (
 // editor lets the codec of a connection change frames, which it does to refuse requests. The zero value changes
 // nothing.
 type editor struct {
-	codec      frame.Refuser // nil if the connection's codec cannot refuse
-	hasRefused bool          // the codec has refused a request on this connection
+	codec        frame.Refuser // nil if the connection's codec cannot refuse
+	editsReplies bool          // the codec has refused a request on this connection, or has owed a prompt
 	// editedReplyBytes is how many bytes for the client the codec has returned and not yet decoded.
 	editedReplyBytes int
 }
@@ -20,13 +20,17 @@ func (e *editor) editRequest(f []byte) []byte {
 	if e.codec == nil {
 		return f
 	}
-	return e.codec.Edit(frame.FromClient, f)
+	f = e.codec.Edit(frame.FromClient, f)
+	if prompter, ok := e.codec.(frame.Prompter); ok && prompter.OwesPrompt() {
+		e.editsReplies = true
+	}
+	return f
 }
 
 // editReplyAt returns the buffer with the client's next frame at the offset, in place of the server's. If the codec
 // drops a frame, the next frame is edited too. The bytes in buffer stay as they are, because a write may still use them.
 func (e *editor) editReplyAt(buffer []byte, off int) []byte {
-	for e.hasRefused && e.editedReplyBytes == 0 {
+	for e.editsReplies && e.editedReplyBytes == 0 {
 		replaced, edited := 0, e.insertedFrames(frame.FromServer)
 		if len(edited) == 0 {
 			if off >= len(buffer) {
@@ -54,7 +58,7 @@ func (e *editor) markDecoded(dir frame.Direction, n int) {
 
 // mayInsert reports whether the codec may have frames of its own to send.
 func (e *editor) mayInsert() bool {
-	if !e.hasRefused {
+	if !e.editsReplies {
 		return false
 	}
 	_, ok := e.codec.(frame.Inserter)

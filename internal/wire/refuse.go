@@ -91,7 +91,7 @@ func (c *conn) refuse(m *numberedEvent, r frame.Refusal) error {
 	if err := c.editor.codec.Refuse(m.event, r); err != nil {
 		return err
 	}
-	c.editor.hasRefused, m.event.RefusedWith = true, r.With
+	c.editor.editsReplies, m.event.RefusedWith = true, r.With
 	if m.exchange != nil {
 		m.exchange.refusedWith = faults.Refusal(r.With)
 	}

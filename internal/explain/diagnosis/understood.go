@@ -13,6 +13,10 @@ func (o *observation) checkEventIsReadable() Step {
 	wrongStep := func(what, fix string) Step {
 		return o.facts.failedStepIfTrialEnded(what, fix, messageEvidence(o.facts.StoredMessages)...).markCertainIf(o.allEventsPublished())
 	}
+	if len(log) == 0 && rules.When == "" && rules.ExcludesMessages() {
+		return wrongStep(fmt.Sprintf("by the registry's header, none of the log's %s is a %s", plural(o.ledgers.ignoredMessageCount, "message"), rules.Format.Message),
+			"correct event.format.message, or let the .proto file declare its messages in the same order as the registered schema")
+	}
 	if len(log) == 0 {
 		return wrongStep(fmt.Sprintf("the when rule, %s, excludes all %s of the log", rules.When, plural(o.ledgers.ignoredMessageCount, "message")),
 			"correct event.when: a message counts as an event only if the condition holds")

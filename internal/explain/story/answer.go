@@ -81,7 +81,7 @@ func (n narrator) answerSentence() string {
 	if call == nil || answer == nil {
 		return "In the end " + n.violationSummary + "."
 	}
-	text := fmt.Sprintf("But %s answered ok for it at %s", call.Call.Instance, timestamp(answer.At))
+	text := fmt.Sprintf("But %s answered ok for it at %s%s", call.Call.Instance, timestamp(answer.At), answer.Answer.DescribeResponse())
 	if failure := n.checks.app.failureBeforeAnswer(); failure != "" {
 		text += ", after " + failure
 	} else if n.checks.app.answeredBeforeCommit() {

@@ -78,6 +78,7 @@ type ledgers struct {
 
 	events, effects debts
 	poison          poison
+	unread          unread
 	state           state
 	giveUps         history.GiveUps
 	isGivenUp       map[string]bool // by order, at the last reading
@@ -129,6 +130,7 @@ func (l *ledgers) observe(e *history.Event) {
 		l.probeOrders[e.Probe.Order] = true
 	case e.Ledger != nil:
 		l.observeReading(e.At, e.Ledger)
+		l.unread.observe(e.Ledger)
 		l.excuseGivenUp(e.At)
 	}
 	l.observeState(e)

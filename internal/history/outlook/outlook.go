@@ -221,10 +221,12 @@ func (f *Fold) decideVerdictWait(o *Outlook, r *reasons, q Question) {
 
 // endWaitIfOver ends a wait that has no reason left, or that has lasted too long.
 func (f *Fold) endWaitIfOver(o *Outlook, q Question) {
-	switch {
+	switch whyUnread := (waitRules{f, &reasons{now: q.Now}}).whyWaitingProvesNothing(); {
 	// A stall that the probes have shown stands, even if the target does not come to rest afterwards.
 	case len(o.Reasons) == 0, !o.IsAnythingMissing && f.firstExperiment() != nil && f.hasTimedOut(q.Now):
 		o.Step, o.IsComplete = Finish, !o.IsAnythingMissing && f.firstExperiment() == nil
+	case q.Purpose == ForVerdict && whyUnread != "":
+		o.Step, o.Why = GiveUp, whyUnread
 	case waitRules{Fold: f}.hasStalledTooOften():
 		o.Step, o.Why = GiveUp, "the harness stalled many times for more than "+history.StallThreshold.String()+": the machine is too busy"
 	case q.Purpose == ForNextStep && f.Pace().isNextStepDue(q.Now):

@@ -65,7 +65,7 @@ func (x *examiner) estimateBothDepths(r *sweep.Run) {
 // reported, because the sweep will find it.
 func measureDelayAfterRelayKill(ctx context.Context, r *sweep.Run, pace *diagnosis.Pace) error {
 	s := oneOrderScenario(r.Target)
-	s.CountOnlyEvents = r.Target.Event.When != ""
+	s.CountOnlyEvents = r.Target.Event.ExcludesMessages()
 	s.Faults = []faults.Fault{{Do: faults.Kill, At: &faults.Point{Link: diagnosis.PublisherRole(r.Target.Manifest).Instance(0).To(faults.Broker), Label: string(label.Publish), N: 1, Moment: faults.Before}}}
 	if r.Target.Handlers != nil { // the write of the first effect stands for the publish
 		sites := plan.NewLocator(r.Recorder.Recordings[0], plan.Options{}).Sites(plan.FirstPublish)

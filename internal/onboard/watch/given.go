@@ -76,7 +76,7 @@ func (in *Init) parse(part Part, text string) (err error) {
 	case Request, Order:
 		return in.parseOrder(text)
 	case Setup:
-		steps, err := parseSetup(manifest.Folder(in.dir), text)
+		steps, err := in.parseSetup(text)
 		if err != nil {
 			return err
 		}
@@ -136,13 +136,20 @@ func (in *Init) parseOrder(text string) error {
 	if statements, isSQL := strings.CutPrefix(text, "sql "); isSQL {
 		app.SQL = sqlfile.Statements(statements)
 	} else if !app.Stdio {
-		parsed, err := request.Parse(text)
+		parsed, err := in.parseRequest(text)
 		if err != nil {
 			return err
 		}
 		app.Place, in.port = []manifest.Request{parsed.Request}, parsed.Port
 	}
 	return nil
+}
+
+// parseRequest reads a request that comes after the setup steps which were given so far.
+func (in *Init) parseRequest(text string) (request.Parsed, error) {
+	parsed, err := request.Parse(text, request.Options{Folder: manifest.Folder(in.dir), HasEarlierAnswers: len(in.Draft.Manifest.Setup) > 0})
+	in.quotedNames = append(in.quotedNames, parsed.QuotedNames...)
+	return parsed, err
 }
 
 func parseReady(text string) (manifest.Ready, error) {

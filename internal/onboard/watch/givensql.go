@@ -38,7 +38,8 @@ func (in *Init) parseSchema(text string) error {
 }
 
 // parseSetup returns the steps of one --setup, which is SQL, SQL files, or a request.
-func parseSetup(folder fs.FS, text string) (steps []manifest.SetupStep, _ error) {
+func (in *Init) parseSetup(text string) (steps []manifest.SetupStep, _ error) {
+	folder := manifest.Folder(in.dir)
 	if sql, isSQL := strings.CutPrefix(text, "sql "); isSQL {
 		return []manifest.SetupStep{{SQL: sql}}, nil
 	}
@@ -47,7 +48,7 @@ func parseSetup(folder fs.FS, text string) (steps []manifest.SetupStep, _ error)
 		return nil, err
 	}
 	if len(found.Files) == 0 {
-		parsed, err := request.Parse(text)
+		parsed, err := in.parseRequest(text)
 		return []manifest.SetupStep{{Request: parsed.Request}}, err
 	}
 	for _, file := range found.Files {

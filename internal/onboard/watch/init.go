@@ -42,6 +42,7 @@ type Init struct {
 	leftOutMigrations []string
 	untriedRelays     []hints.Proposal
 	hasSeenBroker     bool
+	quotedNames       []string // see [Options.QuotedNames]
 	// triedKinds are the final destinations that init has changed to.
 	triedKinds []brokers.Kind
 }
@@ -95,7 +96,7 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 			return nil, err
 		}
 		in.Tell("watch", "starting the service, with PostgreSQL and "+brokers.Of(target.Broker.Kind).DisplayName)
-		o := Options{Target: target, Setup: in.Draft.Manifest.Setup, MayChangeRequest: true, ShouldStop: in.shouldRestart, OnProgress: func(text string) { in.Tell("watch", text) }}
+		o := Options{Target: target, Setup: in.Draft.Manifest.Setup, QuotedNames: in.quotedNames, MayChangeRequest: true, ShouldStop: in.shouldRestart, OnProgress: func(text string) { in.Tell("watch", text) }}
 		o.OtherDestination = func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
 			kind, _ := in.finalDestination(attempts, f)
 			return kind

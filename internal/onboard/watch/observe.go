@@ -44,6 +44,8 @@ type Options struct {
 	Target targets.Target
 	// Setup are steps that come before the first order. They may use values of earlier answers that no rule saves yet.
 	Setup []manifest.SetupStep
+	// QuotedNames are the variables that the requests have in single quotes.
+	QuotedNames []string
 	// MayChangeRequest allows the search for a field that can carry the token. Otherwise the request must name the order.
 	MayChangeRequest bool
 	// OrderRule is [infer.Seen.OrderRule].

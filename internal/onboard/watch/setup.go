@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
@@ -34,6 +35,11 @@ func (w *watcher) runSetup(ctx context.Context) error {
 				continue
 			}
 			step, field, ok := infer.SavedValue(name, answers)
+			// A name in capitals is meant as a variable, so the user has to learn that it has no value.
+			if !ok && slices.Contains(w.QuotedNames, name) && name != strings.ToUpper(name) {
+				next.Request = w.keepAsText(i, name)
+				continue
+			}
 			if !ok {
 				return &target.TargetError{Stage: target.StageOrder, What: fmt.Sprintf("no earlier answer has a field that is named like $%s", name),
 					Mend: "name the variable after the field of the answer that has its value; to load rows, give --setup an SQL file in place of a psql command"}
@@ -52,6 +58,20 @@ func (w *watcher) runSetup(ctx context.Context) error {
 		answers = append(answers, answer)
 	}
 	return nil
+}
+
+// keepAsText puts the text $name back into a request, and returns that request. The index counts the steps of the setup,
+// and then the requests of an order.
+func (w *watcher) keepAsText(index int, name string) manifest.Request {
+	var r *manifest.Request
+	if index < len(w.found.Setup) {
+		r = &w.found.Setup[index].Request
+	} else {
+		w.Target.App.Place = slices.Clone(w.Target.App.Place)
+		r = &w.Target.App.Place[index-len(w.found.Setup)]
+	}
+	*r = request.WithSaved(*r, map[string]string{name: "$" + name})
+	return *r
 }
 
 func (w *watcher) runSetupStep(ctx context.Context, step manifest.SetupStep) (infer.Answer, error) {

@@ -155,7 +155,7 @@ func sqsRefusals() []Refusal {
 
 // httpRefusals leaves out 410, which asks a sender to switch the endpoint off, and so is no passing error.
 func httpRefusals() []Refusal {
-	sent := requirement{Acknowledged, "a request that does not both come in chunks and have the header Expect"}
+	sent := requirement{Acknowledged, "a request that carries an event"}
 	return []Refusal{
 		{Name: ServiceUnavailable, needs: sent, About: "The endpoint answers with 503 Service Unavailable, as a load balancer does during a deployment"},
 		{Name: InternalServerError, needs: sent, About: "The endpoint answers with 500 Internal Server Error"},

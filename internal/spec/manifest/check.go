@@ -56,6 +56,7 @@ func checkTarget(t Target, f *problemList) {
 	checkSchema(t, f)
 	checkPostgres(t.Postgres, f)
 	checkBroker(t.Broker, f)
+	checkAnswer(t, f)
 	checkApp(t, f)
 	checkRelay(t, f)
 	checkConsumer(t, f)

@@ -3,6 +3,7 @@ package manifest
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"reflect"
 	"regexp"
 	"slices"
@@ -78,6 +79,21 @@ func checkBroker(b Broker, f *problemList) {
 			f.add(key, "the queue is listed twice; leave one out")
 		}
 		checkQueue(key, queue, f)
+	}
+}
+
+func checkAnswer(t Target, f *problemList) {
+	const key = "broker.answer"
+	switch a := t.Broker.Answer; {
+	case a == Answer{}:
+	case brokers.Of(t.Broker.Kind).Kind != brokers.HTTP:
+		f.add(key, "only an HTTP endpoint has an answer to set; write kind: http, or leave this key out")
+	case t.Consumer != nil:
+		f.add(key, "your consumer answers the requests; leave this key out")
+	case a.Status != 0 && a.Status/100 != 2:
+		f.add(key+".status", "%d does not accept an event; write 200 to 299, and let the fault refuse send the errors", a.Status)
+	case a.Status == http.StatusNoContent && a.Body != "":
+		f.add(key+".body", "the status 204 has no body; leave one of them out")
 	}
 }
 

@@ -129,6 +129,9 @@ func checkRequest(at string, r Request, known templateScope, f *problemList) {
 	if _, err := fieldrule.CompileForResponse(r.ID); r.ID != "" && err != nil {
 		f.add(at+".id", "%v", err)
 	}
+	if _, err := compileSuccess(r); err != nil {
+		f.add(at+".success", "%v", err)
+	}
 }
 
 // checkRequestKind checks that the request has one kind, and only the keys of that kind.

@@ -20,7 +20,7 @@ type Format struct {
 	Registry bool `yaml:"registry,omitempty"`
 	// Avro is the path of the schema that the data was written with.
 	Avro string `yaml:"avro,omitempty"`
-	// Protobuf is the path of a .proto file or of a descriptor set. Message names the body's type in it.
+	// Protobuf is the path of a .proto file or of a descriptor set. Message names the body's type in it, or in Avro's file.
 	Protobuf string `yaml:"protobuf,omitempty"`
 	Message  string `yaml:"message,omitempty"`
 	// Form means that the body is encoded as an HTML form.
@@ -42,8 +42,8 @@ func checkFormat(format Format, f *problemList) {
 	if len(encodings) > 1 {
 		f.add("event.format."+encodings[1], "a body cannot be both %s and %s; leave one of them out", encodings[0], encodings[1])
 	}
-	if format.Message != "" && format.Protobuf == "" {
-		f.add("event.format.message", "the key names a type of Protobuf; add protobuf with the file that declares the type, or leave the key out")
+	if format.Message != "" && !format.HasSchema() {
+		f.add("event.format.message", "the key names a type of Protobuf or Avro; add protobuf or avro with the file that declares the type, or leave the key out")
 	}
 }
 
@@ -74,6 +74,15 @@ func (t Target) EventWithAbsolutePaths() EventRules {
 
 // Message is one message in a broker's log.
 type Message = fieldrule.Message
+
+// ErrOtherType is the error of [EventReader.DecodeBody] for a body which says that it is not of the type in
+// [Format.Message]. Such a message is no event.
+var ErrOtherType = errors.New("it is a message of another type")
+
+// ExcludesMessages reports whether the rules may say of a message that it is no event.
+func (r EventRules) ExcludesMessages() bool {
+	return r.When != "" || r.Format.Protobuf != "" && r.Format.Registry && r.Format.Message != ""
+}
 
 // EventFields holds the values that the manifest's event rules extracted from one event.
 type EventFields struct {
@@ -156,34 +165,43 @@ func (r *EventReader) Decode(m Message) Message {
 }
 
 // Events returns the events in a message, in order. A message normally holds one event. If the manifest sets
-// `event.each`, each element of the selected array is one event. Events that do not match `event.when` are left
-// out. If the message cannot be read at all, the result is one EventReading whose field Err is set and whose field
-// Event is false.
+// `event.each`, each element of the selected array is one event, and so is each line of a body in NDJSON. Events that do
+// not match `event.when` are left out. If the message cannot be read at all, the result is one EventReading whose field
+// Err is set and whose field Event is false.
 func (r *EventReader) Events(m Message) []EventReading {
-	whole := &fieldrule.Input{Message: r.Decode(m)}
-	if r.eventArrayRule == nil {
-		return r.readEvent(whole)
-	}
-	// Check the conditions on the headers, key and topic first. A message that fails them is not an event, and
-	// might lack the array that `event.each` selects.
-	matches, err := r.eventConditions.WithoutBodyConditions().Match(whole)
-	var elements []*fieldrule.Input
-	if matches {
-		elements, err = r.eventArrayRule.ArrayElements(whole)
-	}
+	elements, err := r.split(m)
 	if err != nil {
 		return []EventReading{{Err: fmt.Errorf("which are its events: %w", err)}}
 	}
 	var readings []EventReading
 	for i, element := range elements {
 		for _, e := range r.readEvent(element) {
-			if e.Err != nil {
+			if e.Err != nil && (r.eventArrayRule != nil || len(elements) > 1) {
 				e.Err = fmt.Errorf("event %d of %d: %w", i+1, len(elements), e.Err)
 			}
 			readings = append(readings, e)
 		}
 	}
 	return readings
+}
+
+// split returns the parts of a message that may each be one event.
+func (r *EventReader) split(m Message) ([]*fieldrule.Input, error) {
+	whole := &fieldrule.Input{Message: r.Decode(m)}
+	switch {
+	case errors.Is(whole.DecodeErr, ErrOtherType):
+		return nil, nil
+	case r.eventArrayRule != nil:
+		// Check the conditions on the headers, key and topic first. A message that fails them is not an event, and
+		// might lack the array that `event.each` selects.
+		if matches, err := r.eventConditions.WithoutBodyConditions().Match(whole); !matches {
+			return nil, err
+		}
+		return r.eventArrayRule.ArrayElements(whole)
+	case r.orderRule != nil && r.orderRule.ReadsJSON() && r.eventIDRule.ReadsJSON(): // a header's value would be the same for all lines
+		return whole.Lines(), nil
+	}
+	return []*fieldrule.Input{whole}, nil
 }
 
 // readEvent returns a slice with one EventReading, or nil if the input does not match `event.when`.

@@ -195,6 +195,8 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 		among(deduplicationScopes()...)
 	case "Process.pooler":
 		among(PoolerTransaction)
+	case "Answer.status":
+		value["minimum"], value["maximum"] = 200, 299
 	case "Queue.type":
 		among(QueueTypes()...)
 	case "Queue.delivery-limit":

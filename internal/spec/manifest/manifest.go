@@ -76,6 +76,14 @@ type Broker struct {
 	Queues []string `yaml:"queues,omitempty"`
 	// QueuesAs is like Queues, but is a map from each queue's name to its settings.
 	QueuesAs map[string]Queue `yaml:"queues,omitempty" hint:"write the names: [kitchen]; or what each of them is: {kitchen: quorum}"`
+	// Answer is how an HTTP endpoint answers an event that it accepts.
+	Answer Answer `yaml:"answer,omitempty"`
+}
+
+// Answer is a response of the HTTP endpoint. The default is the status 200 with an empty JSON object.
+type Answer struct {
+	Status int    `yaml:"status,omitempty"`
+	Body   string `yaml:"body,omitempty"`
 }
 
 // Queue holds the settings that a RabbitMQ queue has in production.

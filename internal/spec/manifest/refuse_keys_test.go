@@ -116,7 +116,7 @@ m.yaml:7:94: app.place.save.e: the key is missing; write where the response has 
 	{"two encodings", "event: {", "event: {format: {avro: schema.sql, form: true}, ",
 		`m.yaml:14:42: event.format.form: a body cannot be both avro and form; leave one of them out`},
 	{"a message without its file", "event: {", "event: {format: {message: Order}, ",
-		`m.yaml:14:27: event.format.message: the key names a type of Protobuf; add protobuf with the file that declares the type, or leave the key out`},
+		`m.yaml:14:27: event.format.message: the key names a type of Protobuf or Avro; add protobuf or avro with the file that declares the type, or leave the key out`},
 	{"each that finds no array", "event: {", "event: {each: 'header:Events', ",
 		`m.yaml:14:15: event.each: "header:Events" finds no array; write body:$.path, or body:$ if the whole body is an array`},
 	{"a pattern with two groups", "'body:$.order'", "'subject ~ (a)(b)'",

@@ -31,6 +31,9 @@ type Request struct {
 	// Accepted is the list of HTTP statuses, gRPC codes or exit statuses that mean success. The default is any 2xx
 	// for HTTP, and otherwise 0.
 	Accepted []int `yaml:"accepted,omitempty"`
+	// Success says what a response with an accepted status must also have: a field rule that finds a value, or conditions
+	// as in `event.when`. The word "status" asks for nothing more. By default, only the errors of GraphQL are a failure.
+	Success string `yaml:"success,omitempty"`
 	// Save is a map from a name to a field rule (header: or body:) that selects a value in the response. Later
 	// requests use the value as {{.Saved.NAME}}.
 	Save map[string]string `yaml:"save,omitempty"`
@@ -146,9 +149,10 @@ func NewCall(r Request, a Addresses) (Call, error) {
 type ResponseReader struct {
 	ruleBySavedName map[string]fieldrule.Rule
 	idRule          *fieldrule.Rule // nil unless the response names the order
+	success         successRule
 }
 
-// CompileSave checks the rules in a request's Save and ID, and returns a reader for them.
+// CompileSave checks the rules in a request's Save, ID and Success, and returns a reader for them.
 func CompileSave(r Request) (*ResponseReader, error) {
 	reader := ResponseReader{ruleBySavedName: map[string]fieldrule.Rule{}}
 	var errs []error
@@ -164,6 +168,10 @@ func CompileSave(r Request) (*ResponseReader, error) {
 		if reader.idRule = &compiled; err != nil {
 			errs = append(errs, fmt.Errorf("id: %w", err))
 		}
+	}
+	var err error
+	if reader.success, err = compileSuccess(r); err != nil {
+		errs = append(errs, fmt.Errorf("success: %w", err))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err

@@ -93,3 +93,11 @@ func TestNamesAreThere(t *testing.T) {
 		}
 	}
 }
+
+func TestSuccessIsChecked(t *testing.T) {
+	for text, isValid := range map[string]bool{"status": true, "body:$.id": true, "header:A == b and body:$.id": true, "topic == a": false, "body:$.ok ==": false, "ok": false} {
+		if _, err := CompileSave(Request{HTTP: "POST /", Success: text}); (err == nil) != isValid {
+			t.Errorf("%s: got %v", text, err)
+		}
+	}
+}

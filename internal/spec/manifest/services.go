@@ -174,7 +174,7 @@ func checkSetup(t Target, f *problemList) {
 			f.add(at+".once", "a setup step runs once in each trial; leave the key out, or move the request to app.place")
 		case step.ID != "":
 			f.add(at+".id", "a setup step places no order; leave the key out, or keep the value with save")
-		case step.SQL != "" && (isRequest || step.Body != "" || step.Proto != "" || len(step.Headers)+len(step.Accepted) > 0):
+		case step.SQL != "" && (isRequest || step.Body != "" || step.Proto != "" || step.Success != "" || len(step.Headers)+len(step.Accepted) > 0):
 			f.add(at, "the step has sql and the keys of a request; write them as two steps")
 		case step.SQL != "":
 			requireNonBlank(f, at+".sql", step.SQL, "a statement")

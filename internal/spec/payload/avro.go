@@ -2,51 +2,56 @@ package payload
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math/big"
-	"os"
 	"time"
 
 	"github.com/twmb/avro"
-
-	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
-type avroSchema struct{ *avro.Schema }
+// avroSchemas lists the schemas that a body may have been written with, the likeliest first.
+type avroSchemas []avroSchema
 
-func readAvroSchema(path string) (avroSchema, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return avroSchema{}, err
-	}
-	schema, err := avro.Parse(string(yamlfile.ToUTF8(text)))
-	if err != nil {
-		return avroSchema{}, fmt.Errorf("%s is no Avro schema: %w; name one .avsc file that declares all the types that it uses", path, err)
-	}
-	return avroSchema{schema}, nil
+type avroSchema struct {
+	*avro.Schema
+	// unionIndex is what stands before the value if it was written as one branch of a union.
+	unionIndex []byte
 }
 
-// toJSON relies on the library to compare each claimed length with the bytes that remain, before it allocates.
-func (s avroSchema) toJSON(data []byte) ([]byte, error) {
+// toJSON returns the error of the first schema if none fits.
+func (all avroSchemas) toJSON(data []byte) (_ []byte, firstErr error) {
 	if bytes.HasPrefix(data, []byte("Obj\x01")) {
 		return nil, errors.New("it is a container file, and outboxtest reads only single values")
 	}
-	var value any
-	// Avro's single-object encoding, which Java's generated classes write, is recognized by the schema's fingerprint.
-	rest, err := s.DecodeSingleObject(data, &value)
-	if err != nil {
-		rest, err = s.Decode(data, &value)
+	for _, schema := range all {
+		rest, hasIndex := bytes.CutPrefix(data, schema.unionIndex)
+		if !hasIndex {
+			continue
+		}
+		value, err := decodeAvro(schema.Schema, rest)
+		if err == nil {
+			return marshal(avroAsJSON(value))
+		}
+		firstErr = cmp.Or(firstErr, err)
 	}
+	return nil, firstErr
+}
+
+// decodeAvro relies on the library to compare each claimed length with the bytes that remain, before it allocates.
+func decodeAvro(schema *avro.Schema, data []byte) (value any, _ error) {
+	// Avro's single-object encoding, which Java's generated classes write, is recognized by the schema's fingerprint.
+	rest, err := schema.DecodeSingleObject(data, &value)
 	if err != nil {
-		return nil, err
+		rest, err = schema.Decode(data, &value)
 	}
 	// Avro's data has no field names, so this is often the only sign that it was written with another schema.
-	if len(rest) > 0 {
+	if err == nil && len(rest) > 0 {
 		return nil, fmt.Errorf("the schema's value ends after %d of its %d bytes", len(data)-len(rest), len(data))
 	}
-	return marshal(avroAsJSON(value))
+	return value, err
 }
 
 // avroAsJSON replaces the values that package json cannot write, or would write in a form that no rule could use.

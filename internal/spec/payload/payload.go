@@ -54,11 +54,11 @@ func layersOf(ctx context.Context, f manifest.Format) (all layers, err error) {
 	}
 	switch {
 	case f.Avro != "":
-		schema, err := readAvroSchema(f.Avro)
+		schemas, err := readAvroSchemas(f.Avro, f.Message)
 		if err != nil {
 			return nil, fmt.Errorf("event.format.avro: %w", err)
 		}
-		all = append(all, layer{"Avro", schema.toJSON})
+		all = append(all, layer{"Avro", schemas.toJSON})
 	case f.Protobuf != "":
 		schema, err := readProtobufSchema(ctx, f)
 		if err != nil {

@@ -88,8 +88,8 @@ func descriptorSet(t *testing.T, omitted int) string {
 }
 
 func TestBodiesBecomeJSON(t *testing.T) {
-	schema, _ := readAvroSchema(avsc)
-	fingerprint := binary.LittleEndian.AppendUint64(nil, binary.BigEndian.Uint64(rabinOf(schema)))
+	schemas, _ := readAvroSchemas(avsc, "")
+	fingerprint := binary.LittleEndian.AppendUint64(nil, binary.BigEndian.Uint64(rabinOf(schemas[0])))
 	placed, envelope := format{Protobuf: eventsProto, Message: "shop.OrderPlaced"}, format{Protobuf: eventsProto, Message: "Envelope"}
 	for name, c := range map[string]struct {
 		format     format
@@ -237,4 +237,18 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("%q became %q, and then %q", original, got, again)
 		}
 	})
+}
+
+func TestTheRegistrysHeaderSaysWhetherAMessageIsAnEvent(t *testing.T) {
+	file := writeFile(t, "a.proto", []byte(`syntax = "proto3"; message Audited { string order = 1; } message Placed { string order = 1; }`))
+	reader, err := NewEventReader(t.Context(), manifest.EventRules{Order: "key", ID: "key", Format: format{Protobuf: file, Registry: true, Message: "Placed"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := func(index int64) []manifest.EventReading {
+		return reader.Events(manifest.Message{Key: "o1", Body: []byte(registryHeader + avroLong(1) + avroLong(index) + field(1, "o1"))})
+	}
+	if placed, audited := read(1), read(0); len(placed) != 1 || placed[0].Order != "o1" || audited != nil {
+		t.Errorf("Placed is read as %+v, and Audited as %+v", placed, audited)
+	}
 }

@@ -21,7 +21,7 @@ import (
 )
 
 type protobufSchema struct {
-	// file is the user's own file, and not one of its imports.
+	// file is where the registry's header counts the messages: the file that declares message, or else the user's own.
 	file  protoreflect.FileDescriptor
 	types *dynamicpb.Types
 	// message is nil if the registry's header chooses among the messages of the file.
@@ -47,7 +47,7 @@ func readProtobufSchema(ctx context.Context, f manifest.Format) (protobufSchema,
 		// The package's name may be left out.
 		for _, name := range []string{f.Message, string(s.file.Package()) + "." + f.Message} {
 			if found, err := s.types.FindMessageByName(protoreflect.FullName(name)); err == nil {
-				s.message = found.Descriptor()
+				s.message, s.file = found.Descriptor(), found.Descriptor().ParentFile()
 				return s, nil
 			}
 		}
@@ -93,11 +93,15 @@ func (s protobufSchema) toJSON(data []byte) (_ []byte, err error) {
 	message := s.message
 	if s.hasRegistryHeader {
 		var indexes []int64
-		if indexes, data, err = cutProtobufRegistryHeader(data); err == nil && message == nil {
+		if indexes, data, err = cutProtobufRegistryHeader(data); err == nil {
 			message, err = s.messageAt(indexes)
 		}
 		if err != nil {
 			return nil, err
+		}
+		// Protobuf's data has no names, so a message of another type would often be read without an error.
+		if s.message != nil && message.FullName() != s.message.FullName() {
+			return nil, manifest.ErrOtherType
 		}
 	}
 	document, err := (&protobufConverter{types: s.types}).decode(message, data, 0)

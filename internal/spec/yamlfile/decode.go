@@ -1,4 +1,4 @@
-// Package yamlfile decodes the YAML files that users write. It rejects unknown keys, limits a file's size and
+// Package yamlfile decodes the YAML files that users write. It rejects unknown keys, limits a file's size, width and
 // nesting depth, and recovers from panics of the YAML library. [Decoder] reports every mistake with its line and
 // column. [Unmarshal] stops at the first mistake.
 package yamlfile
@@ -70,6 +70,9 @@ func (d *Decoder) Decode(text []byte, into any) bool {
 	}
 	if len(text) > MaxFileBytes {
 		return fail(start, "the file is %d bytes long; the limit is %d", len(text), MaxFileBytes)
+	}
+	if at, err := CheckWidth(text); err != nil {
+		return fail(at, "%v", err)
 	}
 	file, err := parseSyntaxTree(text)
 	if syntax, ok := errors.AsType[yaml.Error](err); ok {

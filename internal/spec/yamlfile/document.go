@@ -24,6 +24,9 @@ func Unmarshal(text []byte, into any, options ...yaml.DecodeOption) (err error) 
 	if line, _, deep := TooDeep(text); deep {
 		return fmt.Errorf("line %d: "+tooDeepMessageFormat, line, MaxDepth)
 	}
+	if at, err := CheckWidth(text); err != nil {
+		return fmt.Errorf("line %d: %w", at.Line, err)
+	}
 	documents := yaml.NewDecoder(bytes.NewReader(text), append(options, yaml.Strict())...)
 	if err := documents.Decode(into); err != nil && !errors.Is(err, io.EOF) {
 		return errors.New(strings.TrimSpace(yaml.FormatError(err, false, true)))

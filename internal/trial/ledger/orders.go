@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -98,6 +99,18 @@ func (r *Reader) toLogEntry(from broker.Message, part int, e manifest.EventReadi
 	return m
 }
 
+// overlookedIn returns an entry for each part of the message that names an order, and that the rules do not read.
+func (r *Reader) overlookedIn(from broker.Message, decoded manifest.Message) (list []properties.Message) {
+	for _, o := range r.EventReader.Overlooked(decoded, r.OrderFinder, r.OrderToken) {
+		fix := "if the body holds several events, set event.format so that it becomes JSON, and event.each to their array"
+		if o.Array != "" {
+			fix = fmt.Sprintf("if that array holds events, set event.each to '%s', and write the other rules for one element", o.Array)
+		}
+		list = append(list, properties.Message{Position: from.Sequence, Order: o.Order, Unread: cmp.Or(o.Array, "the body") + " is not read: " + fix})
+	}
+	return list
+}
+
 // OrderToken returns the token (such as "o1") of the order that the value refers to. An ambiguous value is returned
 // unchanged.
 func (r *Reader) OrderToken(value string) string {
@@ -120,7 +133,7 @@ func (r *Reader) ResolveOrderTokens(e properties.Event) {
 	if e.Ledger == nil {
 		return
 	}
-	for _, list := range [][]properties.Message{e.Ledger.Log, e.Ledger.Unroutable} {
+	for _, list := range [][]properties.Message{e.Ledger.Log, e.Ledger.Unroutable, e.Ledger.Overlooked} {
 		for i := range list {
 			m := &list[i]
 			token, err := r.orders.resolveOrderToken(m.Order, r.orderByRowID)

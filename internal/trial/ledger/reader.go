@@ -184,6 +184,7 @@ func (r *Reader) readAndRecord(ctx context.Context, final bool) error {
 			r.Recorder.AddLedger(l)
 		}
 	}
+	r.LastSnapshot.overlooked = nil
 	return nil
 }
 
@@ -278,6 +279,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		m.Data = decoded.Body
 		r.Notes.AddStoredMessage(m)
 		events := r.eventsIn(m, decoded)
+		l.overlooked = append(l.overlooked, r.overlookedIn(m, decoded)...)
 		if len(events) == 0 {
 			l.nonEventMessageCount++
 		} else if len(events) == 1 && events[0].Unread == "" {

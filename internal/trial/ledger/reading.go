@@ -40,6 +40,7 @@ type Snapshot struct {
 	givenUpOrders         []string             // nil if the manifest has no query for them
 	nonEventMessageCount  int                  // messages that contain no event
 	unroutableEvents      []properties.Message // events for which the broker had no queue
+	overlooked            []properties.Message // only what has not been recorded yet
 }
 
 // forgetBrokerLog makes the next read of the broker's log start at its beginning.
@@ -66,6 +67,9 @@ func (r *Snapshot) toHistoryLedgers() []properties.Ledger {
 			Name: properties.LedgerBroker, Broker: slices.Clone(r.Backlog),
 			AckTimeout: r.LongestAckTimeout, Backoff: r.LongestRedeliveryBackoff, Delay: r.LongestDeliveryDelay, Redelivered: r.RedeliveredMessageCount,
 		},
+	}
+	if r.overlooked != nil {
+		list = append(list, properties.Ledger{Name: properties.LedgerOverlooked, Overlooked: r.overlooked})
 	}
 	if r.givenUpOrders != nil {
 		list = append(list, properties.Ledger{Name: properties.LedgerGivenUp, GivenUp: r.givenUpOrders})

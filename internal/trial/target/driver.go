@@ -44,6 +44,9 @@ type Answer struct {
 	// Response is what the app answered to the last request that was sent, also after a failure. It is the zero
 	// value if that request got no answer, or if the app takes its orders on its standard input.
 	Response Response
+	// Status describes the response's status, such as "HTTP 201". BodyExcerpt is the start of its body without secrets, unless
+	// Reason has it.
+	Status, BodyExcerpt string
 	// OrderID is the id that the response gives the order. It is empty unless the manifest's request has `id`.
 	OrderID string
 }

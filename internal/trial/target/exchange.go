@@ -31,7 +31,7 @@ type notSentError struct{ why, fix string }
 
 func (e *notSentError) Error() string { return e.why }
 
-// send sends the request and judges the status of its response.
+// send sends the request and judges its response.
 func (e exchange) send(ctx context.Context) Answer {
 	response, stderr, err := e.roundTrip(ctx)
 	var a Answer
@@ -43,7 +43,7 @@ func (e exchange) send(ctx context.Context) Answer {
 		reason := fmt.Sprintf("no answer to %s: %s", e.Name(), e.mask(connectionFailureReason(err)))
 		a = e.fail(properties.Unknown, reason, "gave "+reason, "")
 	case e.isSuccessStatus(response.Status):
-		a.Outcome = properties.OK
+		a = e.judgeBody(response)
 	default:
 		text := e.describeStatus(response)
 		if body := cmp.Or(e.excerpt([]byte(cmp.Or(logcause.Find(logcause.Clean(stderr)).Text, lastLineOf(stderr)))), e.excerpt(response.Body)); body != "" {
@@ -51,8 +51,27 @@ func (e exchange) send(ctx context.Context) Answer {
 		}
 		a = e.fail(properties.Failed, text, fmt.Sprintf("answered %s with %s", e.Name(), text), e.fixForStatus(response))
 	}
-	a.Response = response
+	if a.Response = response; err == nil {
+		a.Status = e.describeStatus(response)
+	}
 	return a
+}
+
+// judgeBody returns the answer for a response whose status is accepted.
+func (e exchange) judgeBody(response Response) Answer {
+	body := e.excerptWithoutCredentials(response.Body)
+	isSuccess, err := e.responseReader.ShowsSuccess(response.Status, response.Header, response.Body)
+	if isSuccess {
+		return Answer{Outcome: properties.OK, BodyExcerpt: body}
+	}
+	outcome, what, fix := properties.Failed, "a response that does not meet "+e.Success, "correct the request, or its success"
+	if err != nil {
+		outcome, what = properties.Unknown, "a body that is not JSON"
+	} else if e.Success == "" {
+		what, fix = "errors", "correct the request, or write success: status if it has worked all the same"
+	}
+	text := fmt.Sprintf("%s and %s: %s", e.describeStatus(response), what, cmp.Or(body, "the body is empty"))
+	return e.fail(outcome, text, fmt.Sprintf("answered %s with %s", e.Name(), text), fix)
 }
 
 // roundTrip sends the request. The result stderr is the end of a command's standard error.
@@ -137,7 +156,7 @@ func (e exchange) readSaved(response Response) (map[string]string, *Answer) {
 	}
 	text := fmt.Sprintf("%s with %s: %v", e.Name(), e.describeStatus(response), err)
 	a := e.fail(properties.Failed, "the answer to "+text, "answered "+text, "correct the request's save")
-	a.Response = response
+	a.Response, a.Status = response, e.describeStatus(response)
 	return nil, &a
 }
 
@@ -150,7 +169,7 @@ func (e exchange) withOrderID(a Answer) Answer {
 	}
 	text := fmt.Sprintf("%s with %s and no id: %v", e.Name(), e.describeStatus(a.Response), err)
 	failed := e.fail(properties.Unknown, "the answer to "+text, "answered "+text, "correct the request's id")
-	failed.Response = a.Response
+	failed.Response, failed.Status = a.Response, a.Status
 	return failed
 }
 

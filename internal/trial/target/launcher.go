@@ -112,6 +112,7 @@ func (l *Launcher) BrokerLayout() broker.Layout {
 	layout := broker.Layout{
 		Topics: b.Topics, TargetStreamName: b.Stream, ExistingStreamName: b.ExistingStream,
 		ExchangeType: b.ExchangeType, Queues: slices.Clone(b.Queues), DeduplicationScope: b.DeduplicationScope,
+		AnswerStatus: b.Answer.Status, AnswerBody: b.Answer.Body,
 	}
 	if l.Target.HasBuiltinConsumer() {
 		layout.Queues, layout.BuiltinConsumerQueue = append(layout.Queues, roles.ConsumerName), roles.ConsumerName

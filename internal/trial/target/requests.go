@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,7 +53,11 @@ func (r request) isAcceptedForLater(status int) bool {
 // newAppRequests compiles the app's requests from the manifest.
 func newAppRequests(app targets.App) (*appRequests, error) {
 	place, placeErr := compileRequests("app.place", app.Place, func(i, status int) bool { return app.Place[i].Accepts(status) })
-	abort, abortErr := compileRequests("app.abort", app.AbortBy, app.AbortAccepts)
+	abortBy := slices.Clone(app.AbortBy)
+	if last := len(abortBy) - 1; last >= 0 { // this request is meant to fail, so errors in its body are expected
+		abortBy[last].Success = cmp.Or(abortBy[last].Success, manifest.SuccessByStatus)
+	}
+	abort, abortErr := compileRequests("app.abort", abortBy, app.AbortAccepts)
 	return &appRequests{place: place, abort: abort, savedBySetup: map[string]string{}, savedValuesByCustomer: map[string]map[string]string{}}, errors.Join(placeErr, abortErr)
 }
 

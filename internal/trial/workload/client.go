@@ -31,16 +31,16 @@ func (c *client) call(ctx context.Context, app faults.Instance, r request) {
 	a := c.send(ctx, c.Instances.Get(app), r)
 	if a.WasOrderAccepted {
 		_, err := c.awaitCommitted(ctx, app, r.order.Order)
-		id := a.OrderID
+		accepted := a
 		a = answerToAcceptedOrder(err)
-		a.OrderID = id
+		a.OrderID, a.Status, a.BodyExcerpt = accepted.OrderID, accepted.Status, accepted.BodyExcerpt
 	}
 	c.recordAnswer(r, a)
 }
 
 func (c *client) recordAnswer(r request, a target.Answer) {
 	c.Recorder.Add(properties.Event{Kind: properties.KindAnswer, Answer: &properties.Answer{
-		Op: r.op, Order: r.order.Order, Outcome: a.Outcome, Error: a.Reason, Accepted: a.WasOrderAccepted, ID: a.OrderID}})
+		Op: r.op, Order: r.order.Order, Outcome: a.Outcome, Error: a.Reason, Accepted: a.WasOrderAccepted, ID: a.OrderID, Status: a.Status, Body: a.BodyExcerpt}})
 }
 
 func (c *client) send(ctx context.Context, in *target.Instance, r request) target.Answer {

@@ -42,6 +42,14 @@ type Inserter interface {
 	Insert(dir Direction) []byte
 }
 
+// Prompter is an [Inserter] whose client may wait for a frame before it sends the rest of a request.
+type Prompter interface {
+	Inserter
+	// OwesPrompt is asked after each Edit of a client's frame. Once it is true, the proxy calls Insert and Edit as it does
+	// after a refusal.
+	OwesPrompt() bool
+}
+
 // RefusalEnder is a [Refuser] with a refusal that it has to undo, such as a blocked connection.
 type RefusalEnder interface {
 	// EndRefusal is called on every connection of the link when a fault with that error is healed.

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -46,10 +47,9 @@ type Head struct {
 	Header  http.Header
 }
 
-// WaitsForContinue reports whether the client sends the chunks of its request only after the server has seen the head.
-// Such a request can be neither kept back nor changed.
-func (h Head) WaitsForContinue() bool {
-	return h.BodyLength < 0 && h.Request.Header.Get("Expect") != ""
+// waitsForContinue reports whether the client sends the body of its request only after the answer 100 Continue.
+func (h Head) waitsForContinue() bool {
+	return h.Request != nil && h.BodyLength != 0 && h.Request.ProtoMinor > 0 && strings.EqualFold(h.Request.Header.Get("Expect"), "100-continue")
 }
 
 // ParseHead parses the head at the start of p. It keeps no reference to p. A response must not be one to a HEAD request.

@@ -88,9 +88,7 @@ func (c *Conversation) readRequest(m *http1.Message) {
 	e := c.events.BeginExchange(frame.Request, "api "+frame.OneLine(strings.ToLower(r.Method), maxMethodBytes), nil)
 	switch {
 	case IsPublish(r, c.paths):
-		if e.Label = string(label.Publish); !m.WaitsForContinue() {
-			e.Answers = brokers.Acknowledged
-		}
+		e.Label, e.Answers = string(label.Publish), brokers.Acknowledged
 		if !m.IsTruncated {
 			e.Message = &frame.Message{Subject: PathOf(r), Key: r.URL.RawQuery, Header: r.Header, Data: bytes.Clone(m.Body)}
 		}
@@ -132,3 +130,9 @@ func (c *Conversation) Edit(dir frame.Direction, f []byte) []byte {
 	}
 	return f
 }
+
+// OwesPrompt implements [frame.Prompter].
+func (c *Conversation) OwesPrompt() bool { return c.reader.OwesContinue() }
+
+// Insert implements [frame.Inserter].
+func (c *Conversation) Insert(dir frame.Direction) []byte { return c.reader.TakeContinue(dir) }

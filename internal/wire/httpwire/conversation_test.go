@@ -87,10 +87,10 @@ func TestOnlyARefusedRequestGetsTheHeader(t *testing.T) {
 		{request("POST /", "!503"), "503"},
 		{request("POST /", "x"), ""},
 		{inChunks("", "!slow"), "slow"},
-		{inChunks("Expect: 100-continue\r\n", "!503"), ""},
+		{inChunks("Expect: 100-continue\r\n", "!503"), "503"},
 		{request("POST /", "!nack"), ""},
 	} {
-		want := c.request
+		want := strings.Replace(c.request, "Expect: 100-continue\r\n", "", 1)
 		if c.with != "" {
 			want = strings.Replace(want, "\r\n", "\r\n"+RefusalHeader+": "+c.with+"\r\n", 1)
 		}
@@ -101,20 +101,21 @@ func TestOnlyARefusedRequestGetsTheHeader(t *testing.T) {
 			t.Errorf("the endpoint gets %q, want %q", got, want)
 		}
 	}
-	if len(d.WhyNotRefused) != 2 {
-		t.Errorf("want two reasons: %q", d.WhyNotRefused)
+	if len(d.WhyNotRefused) != 1 {
+		t.Errorf("want one reason: %q", d.WhyNotRefused)
 	}
 }
 
 func FuzzConversation(f *testing.F) {
 	f.Add(request("POST /hooks", "!429")+request("HEAD /", ""), ok+ok)
 	f.Add(inChunks("", "!slow"), "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 500 A\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\nA: b\r\n\r\n")
+	f.Add("POST /hooks HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n!503"+request("GET /", ""), ok+ok)
 	f.Fuzz(func(t *testing.T, requests, responses string) {
 		d := &wiretest.Driver{Codec: New([]string{"/hooks*"})}
 		if d.Send(frame.FromClient, []byte(requests)) == nil {
 			_ = d.Send(frame.FromServer, []byte(responses)) // an error is fine, and a panic is not
 		}
-		if got := d.Take(frame.FromClient); !strings.Contains(requests, "!") && !strings.HasPrefix(requests, got) {
+		if got := d.Take(frame.FromClient); !strings.Contains(requests, "!") && !strings.Contains(requests, "100-") && !strings.HasPrefix(requests, got) {
 			t.Errorf("nothing was refused, and the endpoint gets %q", got)
 		}
 	})

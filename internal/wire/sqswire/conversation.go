@@ -99,7 +99,7 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 		return errors.New("a request HEAD cannot be followed")
 	default:
 		isFirst := c.events.LastExchangeID == 0
-		c.readRequest(parseRequest(m.Request, m.Body, !m.IsTruncated), !m.WaitsForContinue())
+		c.readRequest(parseRequest(m.Request, m.Body, !m.IsTruncated))
 		if isFirst && len(c.events.Events) > 0 {
 			c.events.Events[0].Client = m.Library()
 		}
@@ -107,10 +107,10 @@ func (c *Conversation) read(dir frame.Direction, f []byte) error {
 	return nil
 }
 
-func (c *Conversation) readRequest(r request, isRefusable bool) {
+func (c *Conversation) readRequest(r request) {
 	p := pendingRequest{label: labelOf(r), queueName: r.queueName, firstExchangeID: c.events.LastExchangeID + 1}
 	var answers brokers.Answers
-	if p.label == publishLabel && isRefusable {
+	if p.label == publishLabel {
 		answers = brokers.Acknowledged
 	}
 	if p.label == pullLabel {

@@ -84,3 +84,9 @@ func (c *Conversation) Edit(dir frame.Direction, f []byte) []byte {
 	c.latestRefusals = nil
 	return http1.WithHeader(f, refusalHeader, values.Encode())
 }
+
+// OwesPrompt implements [frame.Prompter].
+func (c *Conversation) OwesPrompt() bool { return c.reader.OwesContinue() }
+
+// Insert implements [frame.Inserter].
+func (c *Conversation) Insert(dir frame.Direction) []byte { return c.reader.TakeContinue(dir) }

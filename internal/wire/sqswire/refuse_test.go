@@ -35,7 +35,7 @@ func TestTheGatewayIsToldWhatToRefuse(t *testing.T) {
 		"too large in FIFO": {ask("SendMessageBatch", batchFor("q.fifo", "!too-large", "a", "b")).text, Refusals{"0": "too-large"}, ""},
 		"one message":       {query("/0/q", "Action", "SendMessage", "MessageBody", "!too-large").text, Refusals{"": "too-large"}, ""},
 		"chunks":            {chunked(batchHead, body[:9], body[9:]), Refusals{"1": "batch-entry"}, ""},
-		"chunks that wait":  {chunked(batchHead+lineEnd+"Expect: 100-continue", body), nil, "only an entry"},
+		"chunks that wait":  {chunked(batchHead+lineEnd+"Expect: 100-continue", body), Refusals{"1": "batch-entry"}, ""},
 		"no batch":          {ask("SendMessage", `{"MessageBody":"!batch-entry"}`).text, nil, "only an entry of SendMessageBatch"},
 	} {
 		d := &wiretest.Driver{Codec: New()}
@@ -47,7 +47,7 @@ func TestTheGatewayIsToldWhatToRefuse(t *testing.T) {
 		if err != nil || h.Length == 0 {
 			t.Fatalf("%s: the gateway gets %q: %v", name, got, err)
 		}
-		_, afterStartLine, _ := strings.Cut(c.request, lineEnd)
+		_, afterStartLine, _ := strings.Cut(strings.Replace(c.request, "Expect: 100-continue"+lineEnd, "", 1), lineEnd)
 		if !maps.Equal(RefusalsIn(h.Request.Header), c.want) || !strings.HasSuffix(got, afterStartLine) || !strings.Contains(fmt.Sprint(d.WhyNotRefused), c.reason) {
 			t.Errorf("%s: the gateway gets %q, with the reasons %q", name, got, d.WhyNotRefused)
 		}

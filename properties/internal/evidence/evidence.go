@@ -25,7 +25,7 @@ func Lines(f *facts.Facts, order, eventID string, notes []string, extra ...*hist
 	lines := timeline{}
 	lines.addCall(f.History.Call(order))
 	if e := f.History.Answer(order); e != nil {
-		lines.add(e, facts.WithReason(fmt.Sprintf("the app's answer for %s: %s", order, e.Answer.Outcome), e.Answer.Error))
+		lines.add(e, facts.WithReason(fmt.Sprintf("the app's answer for %s: %s%s", order, e.Answer.Outcome, e.Answer.DescribeResponse()), e.Answer.Error))
 	}
 	lines.addExchanges(slices.Concat(exchangesOf(f, order, eventID), extra))
 	important := slices.Collect(maps.Keys(lines))

@@ -33,6 +33,7 @@ type Log struct {
 	traffic            *Traffic
 	orders             *Orders
 	unreadableMessages []history.Message // the messages in which the manifest's rule found no order
+	whyOverlooked      map[string]string // by order: a message names it in a part that the rules did not read
 	entriesByID        map[string][]LogEntry
 	idCountByOrder     map[string]int // the number of different event ids
 	isPresent          map[history.Carried]bool
@@ -74,6 +75,12 @@ func newLog(view *history.View, traffic *Traffic, orders *Orders) *Log {
 			l.unreadableMessages = append(l.unreadableMessages, m)
 		} else {
 			l.UnroutableCountByOrder[orders.TokenForName(m.Order)]++
+		}
+	}
+	l.whyOverlooked = map[string]string{}
+	for _, reading := range view.Readings(history.LedgerOverlooked) {
+		for _, m := range reading.Ledger.Overlooked {
+			l.whyOverlooked[orders.TokenForName(m.Order)] = m.Unread
 		}
 	}
 	traffic.indexCarriers(orders.TokenForName)
@@ -192,6 +199,8 @@ func (l *Log) WhyEventMayBeHidden(order string) string {
 		return "the trial never placed that order"
 	case len(l.unreadableMessages) > 0:
 		return l.WhyUnreadable()
+	case l.whyOverlooked[order] != "":
+		return "a message names it, and " + l.whyOverlooked[order]
 	case len(l.EntriesByOrder) == 0 && l.IgnoredMessageCount > 0 && (baseline == nil || baseline.Events[order] == 0):
 		return fmt.Sprintf("event.when in the manifest excludes all %d messages of the %s's log", l.IgnoredMessageCount, l.view.Noun)
 	case l.view.FinalReading(history.LedgerLog).Open:

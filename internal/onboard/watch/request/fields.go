@@ -26,6 +26,7 @@ type Field struct {
 var (
 	anyTemplate = regexp.MustCompile(`\{\{.*?\}\}`)
 	namesOrder  = regexp.MustCompile(`\{\{[^{}]*[ ({]?\.(Order|UUID|Number)\b[^{}]*\}\}`)
+	formField   = regexp.MustCompile(`(?i:Content-Disposition): form-data; name="([^"]*)".*\r\n(?:.+\r\n)*?\r\n((?s:.*?))\r\n--`)
 	pair        = regexp.MustCompile(`(?:--(\w[\w-]*) +|([\w.%\[\]-]+)=)('[^']*'|"[^"]*"|[^&\s'";|]*(?:'\w+)?)|([A-Za-z]\w*[A-Za-z])/([\w-]*\d[\w-]*)`)
 )
 
@@ -92,16 +93,27 @@ func Fields(r manifest.Request) (fields []Field) {
 				fields = append(fields, f)
 			}
 		}
+		addJSON := func(name string, from int) {
+			decoder := json.NewDecoder(strings.NewReader(masked[from:]))
+			decoder.UseNumber()
+			walkJSON(decoder, masked[from:], name, func(name string, start, end int) { add("field", name, from+start, from+end) })
+		}
 		switch word, brace := i-2, strings.IndexAny(masked, "{["); {
 		case word >= len(r.Run):
 			if name := headers[word-len(r.Run)]; !matches(`(?i)^(authorization|content-.*|accept.*|cookie|host|origin|referer|user-agent|sec-.*)$`, name) {
 				add("header", name, 0, len(text))
 			}
 		case word == 0:
+		case i == 1 && formField.MatchString(masked):
+			for _, at := range formField.FindAllStringSubmatchIndex(masked, -1) {
+				if start, name := at[4], text[at[2]:at[3]]; matches(`^[\[{\s]+"`, masked[start:at[5]]) {
+					addJSON(name, start)
+				} else if !strings.Contains(text[at[0]:start], "filename=") {
+					add("field", name, start, at[5])
+				}
+			}
 		case i > 0 && brace >= 0 && matches(`^[\[{\s]+"`, masked[brace:]):
-			decoder := json.NewDecoder(strings.NewReader(masked[brace:]))
-			decoder.UseNumber()
-			walkJSON(decoder, masked[brace:], "", func(name string, start, end int) { add("field", name, brace+start, brace+end) })
+			addJSON("", brace)
 		case word < 0 || strings.ContainsAny(text, "=/") || r.Run[word-1] == "-c":
 			for _, at := range pair.FindAllStringSubmatchIndex(masked, -1) {
 				if at[6] >= 0 {

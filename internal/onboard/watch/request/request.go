@@ -3,18 +3,15 @@ package request
 
 import (
 	"cmp"
-	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
-	"net/url"
+	"io/fs"
 	"path"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/spf13/pflag"
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
 
@@ -25,21 +22,30 @@ import (
 type Parsed struct {
 	Request manifest.Request
 	Port    int // the port in the user's URL, or 0 if the text names none
+	// QuotedNames are the variables that stand in single quotes, and may therefore be plain text.
+	QuotedNames []string
+}
+
+// Options say what a request can refer to.
+type Options struct {
+	// Folder has the files that curl reads.
+	Folder fs.FS
+	// HasEarlierAnswers means that a setup step comes before the request.
+	HasEarlierAnswers bool
 }
 
 const runAsCommand = `to run it as a command instead, write sh -c "..."`
 
 var (
 	ownTemplate = regexp.MustCompile(`\{\{ *(?:(?:json|urlquery) )?\.[A-Z][\w.]* *\}\}`)
-	expansion   = regexp.MustCompile(`[\\$]\$|\B\$[A-Za-z_]\w*|\$\{[A-Za-z_]\w*\}|\$\((?:uuidgen[^()]*|date \+%s[%\dN]*)\)`)
 	requestLine = regexp.MustCompile(`(?s)^([A-Z]+) +((?:/|https?://)(?:\{\{.*?\}\}|\S)*)\s*(.*)$`)
 	ownAddress  = regexp.MustCompile(`^(?i:http://)?(?:(?i:localhost)|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]|\{\{\.Saved\.\w+\}\}|)(?::(\d{1,5})|:\{\{[\w.]+\}\})?([/?][^#]*)?(?:#.*)?$`)
 	localURL    = regexp.MustCompile(`http://(?:localhost|127\.0\.0\.1):(\d{1,5})\b`)
 )
 
 // Parse reads a curl or grpcurl command, a line such as POST /orders {}, or any other command. No error shows a secret.
-func Parse(text string) (p Parsed, err error) {
-	text = replaceVariables(strings.TrimPrefix(strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")), "$ "))
+func Parse(text string, o Options) (p Parsed, err error) {
+	text, p.QuotedNames = replaceVariables(strings.TrimPrefix(strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")), "$ "), o.HasEarlierAnswers)
 	c, err := parseCommand(text)
 	switch line := requestLine.FindStringSubmatch(escape(text)); {
 	case line != nil:
@@ -58,7 +64,7 @@ func Parse(text string) (p Parsed, err error) {
 	case c.needsShell:
 		err = fmt.Errorf("the %s command needs a shell; put its URL in quotes, and write out what comes from a file or another command; %s", c.program, runAsCommand)
 	default:
-		err = p.readCurl(c.program, c.words[1:])
+		err = p.readCurl(c.program, c.words[1:], o.Folder)
 	}
 	return p, err
 }
@@ -132,25 +138,6 @@ func parseCommand(text string) (c command, err error) {
 	return c, nil
 }
 
-// replaceVariables puts templates in place of a shell's variables, whatever their quotes. It leaves a name that the
-// text defines itself: a script's variable, a parameter of GraphQL, or a JSON key such as "$type".
-func replaceVariables(text string) string {
-	return expansion.ReplaceAllStringFunc(text, func(found string) string {
-		switch name := strings.Trim(found, `\${}`); {
-		case strings.HasPrefix(name, "(uuidgen"):
-			return uuidTemplate
-		case strings.HasPrefix(name, "(date") || name == "RANDOM":
-			return numberTemplate
-		case matches(`^(|HOME|PATH|PWD)$`, name) || matches(`(^|; *)`+name+`=|\$`+name+`(: |":|:[A-Z\[])`, text):
-			return found
-		case name == manifest.EnvPort:
-			return "{{.Port}}"
-		default:
-			return "{{.Saved." + name + "}}"
-		}
-	})
-}
-
 // escape returns a template in which only our own templates have a meaning.
 func escape(text string) string { return changeOutsideTemplates(text, manifest.Escape) }
 
@@ -171,77 +158,4 @@ func (p *Parsed) setURL(method, address string) error {
 	}
 	p.Request.HTTP = method + " /" + changeOutsideTemplates(strings.TrimPrefix(parts[2], "/"), strings.NewReplacer(" ", "%20").Replace)
 	return nil
-}
-
-// readCurl reads the arguments of curl, or those of grpcurl, which has the same flags for the body and the headers.
-func (p *Parsed) readCurl(program string, args []string) (err error) {
-	flags := pflag.NewFlagSet(program, pflag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	define := func(names, valueIfNone string, use func(string)) {
-		for name := range strings.FieldsSeq(names) {
-			long, short, _ := strings.Cut(name, "/")
-			flags.FuncP(long, short, "", func(value string) error { use(value); return nil })
-			flags.Lookup(long).NoOptDefVal = valueIfNone
-		}
-	}
-	refuse := func(isWrong bool, message string) {
-		if isWrong && err == nil {
-			err = errors.New(message)
-		}
-	}
-	header := func(line string) {
-		name, value, ok := strings.Cut(line, ":")
-		refuse(!ok, `a header has no colon; write it as -H 'Name: value'`)
-		if value = strings.TrimSpace(value); value != "" && !matches(`(?i)^(content-length|accept-encoding|connection)$`, name) { // our client sets these
-			separator := map[bool]string{true: "; ", false: ", "}[strings.EqualFold(name, "Cookie")]
-			p.Request.Headers[name] = strings.TrimPrefix(p.Request.Headers[name]+separator, separator) + value
-		}
-	}
-	const fromFile = "the request takes its body or its cookies from a file; write the file's content into the command"
-	var data []string
-	p.Request.Headers = map[string]string{}
-	define("silent/s show-error/S include/i verbose/v location/L insecure/k fail/f globoff/g no-buffer/N ipv4/4 progress-bar/# compressed fail-with-body http1.1 no-progress-meter basic plaintext emit-defaults vv", "true", func(string) {})
-	define("output/o write-out/w max-time/m dump-header/D cookie-jar/c user-agent/A referer/e connect-timeout retry noproxy", "", func(string) {})
-	define("header/H rpc-header", "", header)
-	define("cookie/b", "", func(cookie string) { refuse(!matches(`=|\{\{`, cookie), fromFile); header("Cookie:" + cookie) })
-	define("data/d data-raw data-binary data-ascii json", "", func(text string) { refuse(strings.HasPrefix(text, "@"), fromFile); data = append(data, text) })
-	define("user/u", "", func(login string) {
-		refuse(strings.Contains(login, "{{"), "the login of -u cannot have a variable; write it out, or give the header Authorization")
-		header("Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(login)))
-	})
-	define("data-urlencode", "", func(text string) {
-		name := text[:strings.IndexByte(text, '=')+1]
-		refuse(name == "" && strings.Contains(text, "@"), fromFile)
-		data = append(data, name+changeOutsideTemplates(text[len(name):], url.QueryEscape))
-	})
-	method, isQuery, urls := flags.StringP("request", "X", "", ""), flags.BoolP("get", "G", false, ""), flags.StringArray("url", nil, "")
-	proto, protoFolder := flags.String("proto", "", ""), flags.String("import-path", "", "")
-	for i := 0; i < len(args) && program == "grpcurl"; i++ {
-		args[i] = regexp.MustCompile(`^-\w\w`).ReplaceAllString(args[i], "-$0") // its long flags have one dash
-	}
-	if err := flags.Parse(args); err != nil { // the end of the error repeats the whole word, which may hold a value
-		return fmt.Errorf("init cannot read this %s command (%s); leave the flag out; %s", program, strings.SplitN(err.Error(), " in -", 2)[0], runAsCommand)
-	}
-	// A line continuation that was pasted on one line leaves a blank word.
-	words := slices.DeleteFunc(append(*urls, flags.Args()...), func(word string) bool { return strings.TrimSpace(word) == "" })
-	body, address := strings.Join(data, "&"), strings.TrimSpace(append(words, "")[0])
-	if p.Request.Body = body; program == "grpcurl" {
-		refuse(len(words) != 2 || !matches(`\w[./]\w+$`, words[1]), "the grpcurl command must end with the address and the method, such as localhost:50051 shop.Orders/Create")
-		err = cmp.Or(err, p.setURL("", address))
-		p.Request.HTTP, p.Request.GRPC = "", regexp.MustCompile(`\.(\w+)$`).ReplaceAllString(append(words, "", "")[1], "/$1")
-		if *proto != "" {
-			p.Request.Proto = path.Join(*protoFolder, *proto)
-		}
-		return err
-	}
-	refuse(len(words) != 1, "the curl command must have exactly one URL; put the URL and the body in quotes")
-	if *isQuery && body != "" {
-		p.Request.Body, address = "", address+map[bool]string{false: "?", true: "&"}[strings.Contains(address, "?")]+body
-	} else if data != nil {
-		*method = cmp.Or(*method, "POST")
-	}
-	if matches(`^\s*[^\s{\[]`, p.Request.Body) && !flags.Changed("json") && !matches(`(?i)content-type:`, fmt.Sprint(p.Request.Headers)) {
-		header("Content-Type: application/x-www-form-urlencoded")
-	}
-	return cmp.Or(err, p.setURL(strings.ToUpper(cmp.Or(*method, "GET")), address))
 }

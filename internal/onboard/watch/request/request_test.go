@@ -8,12 +8,19 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"pgregory.net/rapid"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
+
+var folder = fstest.MapFS{"order.json": {Data: []byte("{\"a\":\r\n\"$b {{c\"}\n")}, "note.txt": {Data: []byte("x y")}, "logo.png": {Data: []byte("\x89PNG")}}
+
+func parse(text string) (request.Parsed, error) {
+	return request.Parse(text, request.Options{Folder: folder, HasEarlierAnswers: true})
+}
 
 // summary writes the parts of a parsed request that are set.
 func summary(p request.Parsed) string {
@@ -34,6 +41,13 @@ var readable = [][2]string{
 	{"$ curl -sSiLk -XPUT \\\r\n --url \"http://127.0.0.1:81/a?b=1&c\" \\\n -H 'A: 1' -H A:2 -H 'Content-Length: 2' --data-raw \"{\\\"a\\\":1}\" | jq .", `81 | PUT /a?b=1&c | [A:1, 2] | {"a":1}`},
 	{`curl \ 'http://[::1]' \  --json $'{"a":"it\'s 100%\\n"}'`, `0 | POST / | {"a":"it's 100%\n"}`},
 	{`curl 0.0.0.0:1/o -d a=1 --data-urlencode 'b=x y{{.Order}}' -u me:pw -b s=1 -b t=2`, `1 | POST /o | [Authorization:Basic bWU6cHc= Content-Type:application/x-www-form-urlencoded Cookie:s=1; t=2] | a=1&b=x+y{{.Order}}`},
+	{`curl http://localhost:81/o -H 'origin: http://localhost:81'`, `81 | GET /o | [Host:localhost:81 origin:http://localhost:81]`},
+	{`curl localhost:81 -H 'Origin: http://a.test' -H 'host: a.test'`, `81 | GET / | [Origin:http://a.test host:a.test]`},
+	{`curl 'localhost/o?a\[0\]=\{b\}'`, `0 | GET /o?a[0]={b}`},
+	{`curl --globoff 'localhost/o?a[0]=\['`, `0 | GET /o?a[0]=\[`},
+	{`curl localhost -d @order.json`, `0 | POST / | {"a":"$b {{"{{"}}c"}`},
+	{`curl localhost --json @order.json`, "0 | POST / | {\"a\":\r\n\"$b {{\"{{\"}}c\"}\n"},
+	{`curl localhost --data-raw @order.json --data-urlencode a@note.txt`, `0 | POST / | ` + form + ` | @order.json&a=x+y`},
 	{`curl -G localhost/o?a=1 -d b=2`, `0 | GET /o?a=1&b=2`},
 	{`curl localhost/o -H 'content-type: text/plain' -d hello`, `0 | POST /o | [content-type:text/plain] | hello`},
 	{`curl localhost/o -d ref=$(uuidgen) -d n=$RANDOM`, `0 | POST /o | ` + form + ` | ref={{.UUID}}&n={{.Number}}`},
@@ -50,7 +64,7 @@ var readable = [][2]string{
 
 func TestParse(t *testing.T) {
 	for _, c := range readable {
-		if p, err := request.Parse(c[0]); err != nil || summary(p) != c[1] {
+		if p, err := parse(c[0]); err != nil || summary(p) != c[1] {
 			t.Errorf("%s\ngot  %s (error: %v)\nwant %s", c[0], summary(p), err, c[1])
 		}
 	}
@@ -68,9 +82,12 @@ func TestParseNamesTheFixAndNoSecret(t *testing.T) {
 		`grpcurl shop.example:1 a.B/C`:              "http://localhost:PORT",
 		`curl localhost:99999`:                      "http://localhost:PORT",
 		`grpcurl localhost:1 list`:                  "the address and the method",
-		`curl localhost -d @secret.json`:            "file's content",
+		`curl localhost -d @secret.json`:            "a file that is missing",
+		`curl localhost -d @logo.png`:               "not readable text",
 		`curl localhost -b jar`:                     "file's content",
-		`curl localhost -Fa=secret`:                 "'F'",
+		`curl localhost -Fsecret`:                   "has no value",
+		`curl localhost -Fa=secret -d b`:            "leave one of them out",
+		`curl localhost -Tsecret`:                   "'T'",
 		`curl localhost --cert=secret`:              "--cert",
 		`curl localhost -H secret`:                  "no colon",
 		`curl localhost -u me:$PASS`:                "Authorization",
@@ -78,7 +95,7 @@ func TestParseNamesTheFixAndNoSecret(t *testing.T) {
 		`curl localhost -d "$(cat secret)"`:         "needs a shell",
 		`curl -d secret`:                            "exactly one URL",
 	} {
-		if _, err := request.Parse(text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
+		if _, err := parse(text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: got %v, want %q and no secret", text, err, want)
 		}
 	}
@@ -113,7 +130,7 @@ func TestFieldsAreRankedAndKeepTheirForm(t *testing.T) {
 		{`python3 place.py --sku=a --note 'x y' '{"id":"12"}'`, "field id, argument --note, parameter sku", `0 | python3·place.py·--sku={{.Order}}·--note·{{.Order}}·{"id":"{{.Number}}"}`},
 		{`cd a && ./place --ref 'x y' --sku=b`, "parameter ref, parameter sku", `0 | sh·-c·cd a && ./place --ref '{{.Order}}' --sku={{.Order}}`},
 	} {
-		p, _ := request.Parse(c.text)
+		p, _ := parse(c.text)
 		before, fields := summary(p), request.Fields(p.Request)
 		var names []string
 		for _, f := range fields {
@@ -140,7 +157,7 @@ func TestAJSONBodyIsSentAsTypedButForOneFreshValue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		values := rapid.MapOfN(text, rapid.SliceOfN(text, 1, 2), 1, 3).Draw(t, "values")
 		body, _ := json.MarshalIndent(values, "", " ")
-		p, err := request.Parse("curl localhost/o -d '" + strings.ReplaceAll(string(body), "'", `'\''`) + "'")
+		p, err := parse("curl localhost/o -d '" + strings.ReplaceAll(string(body), "'", `'\''`) + "'")
 		if sent, _ := manifest.Expand(p.Request.Body, manifest.Addresses{}); err != nil || sent != string(body) {
 			t.Fatalf("%s is sent as %s (error: %v)", body, sent, err)
 		}
@@ -157,11 +174,12 @@ func FuzzParse(f *testing.F) {
 	for _, c := range readable {
 		f.Add(c[0])
 	}
+	f.Add(`curl localhost -F 'a="b";type=c' -F d=@note.txt -F 'e={"f":"g"}'`)
 	f.Fuzz(func(t *testing.T, text string) {
 		if argv, _, err := request.SplitCommand(text); err == nil && len(argv) == 0 {
 			t.Error("the command has no words")
 		}
-		if p, err := request.Parse(text); err == nil {
+		if p, err := parse(text); err == nil {
 			if p.Request.Kind() == "" {
 				t.Errorf("the request has no kind: %+v", p)
 			}
@@ -171,13 +189,13 @@ func FuzzParse(f *testing.F) {
 }
 
 func TestANumberNamesTheOrder(t *testing.T) {
-	if p, err := request.Parse(`POST /orders {"no":{{.Number}}}`); err != nil || !request.NamesOrder(p.Request) {
+	if p, err := parse(`POST /orders {"no":{{.Number}}}`); err != nil || !request.NamesOrder(p.Request) {
 		t.Errorf("%+v does not name the order (%v)", p.Request, err)
 	}
 }
 
 func TestSavedValuesReplaceTheirNames(t *testing.T) {
-	p, err := request.Parse(`POST /o/$ID {"a":{{json .Saved.ID2}}}`)
+	p, err := parse(`POST /o/$ID {"a":{{json .Saved.ID2}}}`)
 	r := request.WithSaved(p.Request, map[string]string{"ID": "1", "ID2": `$1"`})
 	if err != nil || r.HTTP != `POST /o/{{"1"}}` || r.Body != `{"a":{{json "$1\""}}}` {
 		t.Errorf("the request is %+v (%v)", r, err)

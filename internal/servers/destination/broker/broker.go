@@ -72,6 +72,9 @@ type Layout struct {
 	// DeliveryLimitByQuorumQueue is a map from the name of each quorum queue to its delivery limit. A limit of 0 means the default
 	// limit of RabbitMQ 4.
 	DeliveryLimitByQuorumQueue map[string]int
+	// AnswerStatus and AnswerBody replace the defaults with which an HTTP endpoint accepts an event.
+	AnswerStatus int
+	AnswerBody   string
 }
 
 // BuiltinConsumerReads reports whether the built-in consumer is to get the messages that are published to a topic.

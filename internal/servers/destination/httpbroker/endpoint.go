@@ -62,7 +62,7 @@ func (e *Endpoint) newestStream() *Stream {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if len(e.streams) == 0 {
-		return &Stream{endpoint: e}
+		return &Stream{endpoint: e, eventAnswer: eventAnswerOf(broker.Layout{})}
 	}
 	return e.streams[len(e.streams)-1]
 }
@@ -85,13 +85,15 @@ type Stream struct {
 	endpoint *Endpoint
 	// paths are the patterns of the layout. Without any, every path counts.
 	paths []string
+	// eventAnswer is the answer to an event if the target has no consumer.
+	eventAnswer broker.Answer
 	// consumer is nil unless the target's consumer answers the requests.
 	consumer atomic.Pointer[broker.ConsumerCall]
 }
 
 // NewStream returns an empty log, which gets the requests of all connections from now on.
 func (e *Endpoint) NewStream(_ context.Context, l broker.Layout) (broker.Stream, error) {
-	s := &Stream{Names: l.Topics, endpoint: e, paths: l.Topics}
+	s := &Stream{Names: l.Topics, endpoint: e, paths: l.Topics, eventAnswer: eventAnswerOf(l)}
 	if len(l.Topics) == 0 {
 		s.Names = broker.Names{defaultPath, "/*"}
 	}

@@ -137,3 +137,56 @@ func TestAConnectionOfOneTrialDoesNotReachTheNext(t *testing.T) {
 		t.Errorf("the next trial's log is %q", describeLog(t, next, 0))
 	}
 }
+
+func TestTheLayoutSetsTheAnswerToEvents(t *testing.T) {
+	e, _ := start(t)
+	for _, c := range []struct {
+		layout     broker.Layout
+		path, want string
+	}{
+		{broker.Layout{}, "/events", "200 application/json {}"},
+		{broker.Layout{AnswerStatus: 202, AnswerBody: `{"ok":true}`}, "/events", `202 application/json {"ok":true}`},
+		{broker.Layout{AnswerBody: "ok"}, "/events", "200 text/plain; charset=utf-8 ok"},
+		{broker.Layout{AnswerStatus: 204}, "/events", "204 application/json "},
+		{broker.Layout{AnswerStatus: 202, Topics: []string{"/events"}}, "/login", "200 application/json {}"},
+	} {
+		must(e.NewStream(t.Context(), c.layout))
+		request := must(http.NewRequestWithContext(t.Context(), "POST", e.URL()+c.path, nil))
+		request.Close = true // a connection keeps its stream
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprintf("%d %s %s", response.StatusCode, response.Header.Get("Content-Type"), must(io.ReadAll(response.Body))); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+		_ = response.Body.Close()
+	}
+}
+
+func TestASenderThatWaitsFor100ContinueIsServedAndCanBeRefused(t *testing.T) {
+	e, stream := start(t)
+	conn := must(net.Dial("tcp", startProxy(t, e, "#2 before, with 503", "#4 before, with 500").Addr))
+	defer conn.Close()
+	in := bufio.NewReader(conn)
+	var statuses []int
+	write := func(text string) {
+		must(io.WriteString(conn, text))
+		response, err := http.ReadResponse(in, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		statuses = append(statuses, response.StatusCode)
+		_ = response.Body.Close()
+	}
+	for _, c := range [][2]string{
+		{"Content-Length: 1", "a"}, {"Content-Length: 1", "b"},
+		{"Transfer-Encoding: chunked", "1\r\nc\r\n0\r\n\r\n"}, {"Content-Length: 3000000", strings.Repeat("d", 3_000_000)},
+	} {
+		write("POST / HTTP/1.1\r\nHost: a.test\r\nexpect: 100-Continue\r\n" + c[0] + "\r\n\r\n")
+		write(c[1])
+	}
+	if got, log := fmt.Sprint(statuses), describeLog(t, stream, 0); got != "[100 200 100 503 100 200 100 500]" || log != "1 / a, 2 / c" {
+		t.Errorf("the answers are %s, and the log is %.40q", got, log)
+	}
+}

@@ -1,7 +1,9 @@
 package httpbroker
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"maps"
 	"net/http"
 
@@ -12,10 +14,12 @@ import (
 func (s *Stream) CallConsumerWith(call broker.ConsumerCall) { s.consumer.Store(&call) }
 
 // askConsumer returns the consumer's answer to a request, or 502 if it gives none, as a gateway does. A target without a
-// consumer gets 200. The call outlasts a sender that hangs up, because the consumer may still accept the event.
+// consumer gets 2xx. The call outlasts a sender that hangs up, because the consumer may still accept the event.
 func (s *Stream) askConsumer(r *http.Request, body []byte, event *broker.Message) broker.Answer {
 	call := s.consumer.Load()
-	if call == nil {
+	if call == nil && event != nil {
+		return s.eventAnswer
+	} else if call == nil {
 		return ownAnswer(http.StatusOK)
 	}
 	answer, err := (*call)(context.WithoutCancel(r.Context()), r, body, event)
@@ -28,6 +32,17 @@ func (s *Stream) askConsumer(r *http.Request, body []byte, event *broker.Message
 // ownAnswer has an empty JSON object as its body, because some senders parse every answer.
 func ownAnswer(status int) broker.Answer {
 	return broker.Answer{Status: status, Header: http.Header{"Content-Type": {"application/json"}}, Body: []byte("{}")}
+}
+
+func eventAnswerOf(l broker.Layout) broker.Answer {
+	answer := ownAnswer(cmp.Or(l.AnswerStatus, http.StatusOK))
+	if l.AnswerBody != "" {
+		answer.Body = []byte(l.AnswerBody)
+	}
+	if !json.Valid(answer.Body) {
+		answer.Header.Set("Content-Type", http.DetectContentType(answer.Body))
+	}
+	return answer
 }
 
 func writeAnswer(w http.ResponseWriter, answer broker.Answer) {

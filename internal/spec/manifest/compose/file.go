@@ -68,6 +68,9 @@ func Parse(text []byte, dir string, lookupVariable template.Mapping) (c *File, e
 	if line, column, deep := yamlfile.TooDeep(text); deep || len(text) > yamlfile.MaxFileBytes {
 		return nil, fmt.Errorf("the file is too long or nested too deeply (line %d, column %d)", line, column)
 	}
+	if at, err := yamlfile.CheckWidth(text); err != nil {
+		return nil, fmt.Errorf("line %d: %w", at.Line, err)
+	}
 	c = &File{dir: dir, lookupVariable: lookupVariable, entriesBySection: map[string]map[string]any{}}
 	var root map[string]any
 	if err := yaml.Unmarshal(text, &root); err != nil {

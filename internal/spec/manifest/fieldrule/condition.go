@@ -12,7 +12,7 @@ import (
 type condition struct {
 	fieldRule     Rule
 	isNegated     bool
-	comparedValue string
+	comparedValue string // empty if any value meets the condition
 }
 
 // Conditions is the compiled form of the manifest's `event.when`. A message matches if it meets all conditions.
@@ -25,12 +25,29 @@ const (
 
 // CompileConditions parses comparisons that are joined by "and". An "and" that is not followed by a comparison is
 // part of the preceding value, as in `body:$.dish == fish and chips`.
-func CompileConditions(text string) (Conditions, error) {
+func CompileConditions(text string) (Conditions, error) { return compileEach(text, compileCondition) }
+
+// CompileResponseConditions parses the conditions for a response. A rule without a comparison asks for any value.
+func CompileResponseConditions(text string) (Conditions, error) {
+	return compileEach(text, func(one string) (c condition, err error) {
+		if strings.Contains(one, "==") || strings.Contains(one, "!=") {
+			c, err = compileCondition(one)
+		} else {
+			c.fieldRule, err = Compile(strings.TrimSpace(one))
+		}
+		if err == nil {
+			_, err = CompileForResponse(c.fieldRule.originalText)
+		}
+		return c, err
+	})
+}
+
+func compileEach(text string, compile func(string) (condition, error)) (Conditions, error) {
 	var list Conditions
 	for rest, more := text, true; more; {
 		var one string
 		one, rest, more = cutAtAndKeyword(rest)
-		c, err := compileCondition(one)
+		c, err := compile(one)
 		if err != nil {
 			return nil, err
 		}
@@ -115,7 +132,7 @@ func (c condition) matches(m *Input) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return (value == c.comparedValue) != c.isNegated, nil
+	return c.comparedValue == "" || (value == c.comparedValue) != c.isNegated, nil
 }
 
 // WithoutBodyConditions returns only the conditions on the headers, the key and the topic. These fields are the

@@ -20,9 +20,14 @@ type Field struct {
 const maxListedDepth = 8
 
 // List returns every value of the message that a rule can select: those in the body, the headers, the key and the topic.
-// A body that is no JSON object or array counts as one value.
+// A body in NDJSON counts as an array. Any other body that is no JSON object or array counts as one value.
 func List(m Message) (list []Field) {
 	document, err := parseJSON(m.Body)
+	if err != nil {
+		if lines := parseJSONLines(m.Body); lines != nil {
+			document, err = lines, nil
+		}
+	}
 	if list = listJSON(nil, "", document); err != nil || len(list) == 0 {
 		list = []Field{{sourceWholeBody, sourceWholeBody, string(m.Body)}}
 	}

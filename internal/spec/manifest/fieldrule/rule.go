@@ -166,19 +166,29 @@ func (m *Input) bodyAsJSON() (any, error) {
 }
 
 // ArrayElements returns one input for each element of the array that the rule finds. Each input has
-// the element as its body, and the headers, key and topic of the whole message.
-func (r Rule) ArrayElements(m *Input) ([]*Input, error) {
-	document, err := m.bodyAsJSON()
-	if err == nil {
-		document, err = r.path.findValue(document)
+// the element as its body, and the headers, key and topic of the whole message. In NDJSON the rule applies to each line.
+func (r Rule) ArrayElements(m *Input) (elements []*Input, _ error) {
+	for _, line := range m.Lines() {
+		document, err := line.bodyAsJSON()
+		if err == nil {
+			document, err = r.path.findValue(document)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("looked for %s, %w", r.originalText, err)
+		}
+		array, isArray := parseEmbeddedJSON(document).([]any)
+		if _, isObject := document.(map[string]any); isObject && len(r.path) == 0 { // NDJSON, which may have only one line
+			array = []any{document}
+		} else if !isArray {
+			return nil, fmt.Errorf("looked for %s, %s is %s, and an array is wanted", r.originalText, r.path.describe(), describeJSONType(document))
+		}
+		elements = append(elements, m.withBodies(array)...)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("looked for %s, %w", r.originalText, err)
-	}
-	array, ok := parseEmbeddedJSON(document).([]any)
-	if !ok {
-		return nil, fmt.Errorf("looked for %s, %s is %s, and an array is wanted", r.originalText, r.path.describe(), describeJSONType(document))
-	}
+	return elements, nil
+}
+
+// withBodies returns a copy of the input for each of the JSON values.
+func (m *Input) withBodies(array []any) []*Input {
 	inputs := make([]*Input, len(array))
 	for i, element := range array {
 		inputs[i] = &Input{Message: m.Message, isBodyParsed: true, parsedBody: element}
@@ -188,7 +198,7 @@ func (r Rule) ArrayElements(m *Input) ([]*Input, error) {
 			inputs[i].Body, _ = json.Marshal(element) // the element was parsed from JSON, so this cannot fail
 		}
 	}
-	return inputs, nil
+	return inputs
 }
 
 // FindValue returns the value that the rule selects. The value is never empty.
