@@ -39,7 +39,7 @@ func TestEachHandlerIsJudgedByItself(t *testing.T) {
 		{"a second effect does not make up for it", func(b *builder) { b.place("o2").handle("o2", "email", "email") }, Fail, "the handler invoice left no effect"},
 		{"one handler runs twice", func(b *builder) { both(b).handle("o2", "invoice") }, Fail, "the handler invoice left more than one effect for o2"},
 		{"it runs twice after a probe has moved the time", func(b *builder) {
-			both(b).add(Event{Kind: KindProbe, Probe: &Probe{Kind: ProbeTime, Role: "relay", Columns: []string{"seen.at"}}}).handle("o2", "invoice")
+			both(b).moveTime("seen.at").handle("o2", "invoice")
 		}, UnknownResult, "the harness had moved the time"},
 		{"an effect of a rolled back order", func(b *builder) { rolledBack(b).handle("o2", "email") }, Fail, "the handler email left an effect for o2, which the business rolled back"},
 		{"that effect has only the row's id", func(b *builder) { rolledBack(b).handle("17", "email") }, Fail, "the handler email left an effect for o2"},

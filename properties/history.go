@@ -48,6 +48,8 @@ type (
 	Skip          = history.Skip          // planned orders that the harness gave up on
 	Stall         = history.Stall         // a period in which the harness did not run
 	Probe         = history.Probe         // an experiment that shows why an event or an effect is missing
+	RealWait      = history.RealWait      // a wait in real time before the first probe
+	UnmovedTime   = history.UnmovedTime   // a time in a row that a probe could not move
 	ServiceTimers = history.ServiceTimers // when the keys of a side service expire
 	ProbeKind     = history.ProbeKind     // time, order or restart
 	Decision      = history.Decision      // the point of a history at which the harness decided something

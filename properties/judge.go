@@ -92,6 +92,9 @@ type Judgement struct {
 	Caveat string `json:"caveat,omitempty"`
 	// Notes say what the user should know about the trial, although it breaks no rule.
 	Notes []Note `json:"notes,omitempty"`
+	// RealTimeToConfirm is set if a claimed property or a warning is unknown because a probe had moved the time before the
+	// violation. A trial that waits so long before it moves the time can decide.
+	RealTimeToConfirm RealWait `json:"-"`
 }
 
 // Judge checks the history against every property. It has no side effects, accepts any events, and never panics. A
@@ -104,6 +107,7 @@ func Judge(h []Event) Judgement {
 	}
 	j := Judgement{Verdict: Pass, Caveat: unreadPostgresLogCaveat(history.NewView(h))}
 	f, invalid := factsOf(h)
+	review := rules.NewMoveReview(f)
 	for _, rule := range rules.All() {
 		if rule.NeedsProbes && !hasProbes || rule.NeedsBroker && hasHandlers {
 			continue
@@ -113,7 +117,7 @@ func Judge(h []Event) Judgement {
 		if f == nil {
 			finding.UnknownReasons = []string{"nothing can be judged: " + invalid[0]}
 		} else {
-			finding = applyRule(rule, f)
+			finding = applyRule(rule, review)
 			if what := f.Restarts.DescribeSweepingLoss(); what != "" && len(finding.Violations) > 0 {
 				finding.UnknownReasons = append(finding.UnknownReasons, finding.Violations[0].Summary+", but a server lost data in its restart")
 				finding.Violations, j.Blame = nil, what
@@ -160,6 +164,9 @@ func (j *Judgement) add(rule rules.Rule, claimed bool, finding rules.Finding) {
 		r.Verdict, r.Violations = Fail, append(r.Violations, Violation(v))
 	}
 	r.Warning = rule.Warns && !claimed && r.Verdict == Fail
+	if claimed || rule.Warns {
+		j.RealTimeToConfirm = cmp.Or(j.RealTimeToConfirm, finding.RealTime)
+	}
 	if j.Results = append(j.Results, r); claimed {
 		j.Verdict = j.Verdict.Worse(r.Verdict)
 	}
@@ -204,8 +211,8 @@ func factsOf(h []Event) (f *facts.Facts, invalid []string) {
 	return f, append(invalid, crash...)
 }
 
-func applyRule(rule rules.Rule, f *facts.Facts) (finding rules.Finding) {
-	crash := runCatchingPanic("judging "+rule.Name, func() { finding = rule.Judge(f) })
+func applyRule(rule rules.Rule, review rules.MoveReview) (finding rules.Finding) {
+	crash := runCatchingPanic("judging "+rule.Name, func() { finding = review.Judge(rule) })
 	finding.UnknownReasons = append(finding.UnknownReasons, crash...)
 	return finding
 }

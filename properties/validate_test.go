@@ -133,7 +133,7 @@ func TestBrokenAssumptions(t *testing.T) {
 func TestPanickingRule(t *testing.T) {
 	rule := rules.Rule{Name: "panics", Judge: func(*facts.Facts) rules.Finding { panic("index 3") }}
 	var j Judgement
-	j.add(rule, true, applyRule(rule, facts.New(complete("o1").end())))
+	j.add(rule, true, applyRule(rule, rules.NewMoveReview(facts.New(complete("o1").end()))))
 	if r := j.Results[0]; r.Verdict != UnknownResult || !has(r.Why, "judging panics failed, which is a defect of outboxtest: index 3") {
 		t.Errorf("%+v", r)
 	}

@@ -157,6 +157,8 @@ type Waits struct {
 	FullAckTimeout bool `json:"full_ack_timeout,omitempty"`
 	// MoveTimeEarly means that the trial moves the database's time after one deadline, and cannot prove a loss.
 	MoveTimeEarly bool `json:"move_time_early,omitempty"`
+	// RealTime is set if the trial tests whether a violation also happens without moved timestamps.
+	RealTime RealWait `json:"real_time,omitzero"`
 	// ConnectsOnDemand means that the broker's clients connect only when they have something to send.
 	ConnectsOnDemand bool `json:"connects_on_demand,omitempty"`
 	// DryRun means that the trial only checks the target's setup, and gets no verdict.
@@ -281,6 +283,8 @@ type Fault struct {
 	// Impossible is set on a fault that did not fire and never can with this target, such as an elapse that would make a
 	// trigger fire.
 	Impossible bool `json:"impossible,omitempty"`
+	// Unmoved is set when an elapse is healed. It names the columns whose times it could not move, separated by commas.
+	Unmoved string `json:"unmoved,omitempty"`
 }
 
 // Basis is the reason why the harness stopped waiting for the outbox to drain.

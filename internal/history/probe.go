@@ -40,8 +40,34 @@ type Probe struct {
 	Due time.Duration `json:"due_ns,omitempty"`
 	// Refused says why a [ProbeTime] could not move the timestamps.
 	Refused string `json:"refused,omitempty"`
+	// Unmoved lists the times in the rows of the missing events or effects that a [ProbeTime] could not move.
+	Unmoved []UnmovedTime `json:"unmoved,omitempty"`
 	// Services says what could still run out in each side service at a [ProbeTime], which does not move their time.
 	Services []ServiceTimers `json:"services,omitempty"`
+}
+
+// RealWait says how long a role must owe an event or an effect before the harness moves the time in its rows.
+type RealWait struct {
+	Role faults.Role   `json:"role"`
+	For  time.Duration `json:"for_ns"`
+}
+
+// UnmovedTime is a time that the harness cannot move, such as one inside JSON. A role may be waiting for it.
+type UnmovedTime struct {
+	Column string `json:"column"`
+	// Due is how far in the future the column's latest such time was, or 0 if it was in the past.
+	Due time.Duration `json:"due_ns,omitempty"`
+}
+
+// WhyElapseWasPartial returns a reason if an elapse has left times as they were. The target has then not shown that it
+// survives the elapse.
+func WhyElapseWasPartial(h []Event) string {
+	for _, e := range h {
+		if e.Fault != nil && e.Fault.Unmoved != "" {
+			return e.Fault.Text + " could not move the time in " + e.Fault.Unmoved + ", so a cleanup or an expiry that reads it was not tested"
+		}
+	}
+	return ""
 }
 
 // ServiceTimers says when the keys of a side service expire. Such a key may be a lease or a lock.
@@ -87,6 +113,13 @@ func BeforeProbes(h []Event) []Event {
 	if first < 0 {
 		return h
 	}
+	return endBefore(h, first)
+}
+
+// Before returns a valid history as it would have ended just before its event seq, which must not be the first.
+func Before(h []Event, seq int) []Event { return endBefore(h, seq-1) }
+
+func endBefore(h []Event, first int) []Event {
 	before, whole := NewView(h[:first]), NewView(h)
 	cut, end := slices.Clone(h[:first]), h[first].At
 	add := func(e Event) {
@@ -111,7 +144,7 @@ func BeforeProbes(h []Event) []Event {
 	add(Event{Kind: KindEnd})
 	if cut[0].Trial != nil {
 		head := *cut[0].Trial
-		head.Orders = slices.DeleteFunc(slices.Clone(head.Orders), whole.IsProbeOrder)
+		head.Orders = slices.DeleteFunc(slices.Clone(head.Orders), func(order string) bool { return whole.IsProbeOrder(order) && !before.IsProbeOrder(order) })
 		cut[0].Trial = &head
 	}
 	return cut

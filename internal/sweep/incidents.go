@@ -162,14 +162,14 @@ func (p *incidentPlayer) playCase(ctx context.Context, w Worker, c *incidentCase
 	return w.Triage(ctx, t, "incident "+c.Name)
 }
 
-// whyFaultIsImpossible returns the reason why the target rules out one of the trial's faults, or "".
+// whyFaultIsImpossible returns the reason why the target rules out one of the trial's faults or a part of it, or "".
 func whyFaultIsImpossible(t triage.Trial) string {
 	for _, e := range t.History {
 		if e.Fault != nil && e.Fault.Impossible {
 			return e.Fault.Why
 		}
 	}
-	return ""
+	return history.WhyElapseWasPartial(t.History)
 }
 
 // describeTrial writes what a variant's trial has shown into the variant's entry.

@@ -47,6 +47,7 @@ func (p trialPurpose) isChain(s scenario.Scenario) bool {
 //
 // A round of attempts ends with a judgement. Within a round, a trial is retried:
 //   - after the servers failed, MaxTries-1 times;
+//   - after a violation that moved timestamps may have caused, once, with a wait in real time;
 //   - after the database's time was moved early and the trial did not pass, once;
 //   - after a forced early redelivery left a consumer's verdict unknown, once.
 //
@@ -57,7 +58,7 @@ func (p trialPurpose) isChain(s scenario.Scenario) bool {
 //   - after a replay's fault did not fire, once;
 //   - after an incident's verdict was unknown, once, unless the target rules its fault out.
 //
-// So there are at most 4 rounds, each with at most 5 attempts and one health check. If two
+// So there are at most 4 rounds, each with at most 6 attempts and one health check. If two
 // transactions did not overlap as planned, the attempt is repeated once, and the two count as one attempt.
 func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p trialPurpose, o trial.Options) (triage.Trial, error) {
 	r := w.run
@@ -93,6 +94,10 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 			if err := w.checkServers(ctx, t); err != nil {
 				return t, err
 			}
+		case o.RealTime.For == 0 && t.Judgement.RealTimeToConfirm.For > 0 && !r.Target.Drain.IsStated():
+			o.RealTime, o.MoveTimeEarly, o.TreatDeliveryAsOverdue = t.Judgement.RealTimeToConfirm, false, true
+			r.Options.Log.Debug("trial retried with a wait in real time", "why", t.UnknownReasons())
+			continue
 		case o.MoveTimeEarly && needsRetryWithFullWait(t, p):
 			o.MoveTimeEarly, o.TreatDeliveryAsOverdue = false, true
 			r.Options.Log.Debug("trial retried with the full wait before the time is moved", "why", t.UnknownReasons())
@@ -108,7 +113,7 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 		switch rounds++; {
 		case rounds == 1 && shortWaits && !r.Findings.AcceptsShortenedTrial(t, p == purposeExplore):
 			o = trial.Options{TreatDeliveryAsOverdue: true}
-		case whyFaultIsImpossible(t) != "": // another attempt would end in the same way
+		case whyFaultIsImpossible(t) != "", o.RealTime.For > 0 && t.Judgement.RealTimeToConfirm.For > 0: // another attempt would end in the same way
 			r.learnFrom(t, p, o)
 			return t, nil
 		case p.testsOneCell() && retries < MaxTries-1 && t.InfraErr == nil && verdict != properties.Fail && (unknown || !t.AllFaultsFired()):

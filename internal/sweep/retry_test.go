@@ -26,6 +26,7 @@ func describeCalls(calls []call) string {
 		for name, set := range map[string]bool{
 			"short": c.options.IsRecheck, "ackwait": c.options.UseFullAckTimeout, "poll": c.options.WaitForFirstPoll,
 			"early": c.options.MoveTimeEarly, "overdue": c.options.TreatDeliveryAsOverdue, "faultfree": len(c.scenario.Faults) == 0,
+			"realtime": c.options.RealTime.For > 0,
 		} {
 			if set {
 				names = append(names, name)

@@ -206,6 +206,9 @@ type Options struct {
 	// target that is known to store a lease or a retry delay in its rows. Such a trial can pass, but it cannot prove
 	// that an event or an effect is missing: its verdict is then unknown.
 	MoveTimeEarly bool
+	// RealTime puts off the first probe of a role. Use this option to confirm a violation that a moved timestamp may have
+	// caused.
+	RealTime properties.RealWait
 	// WaitForFirstPoll delays the first order until the relays have polled, as in the recorded fault-free run. Use
 	// this option to retry a scenario whose fault did not fire. A relay that finds rows at startup may send
 	// different requests than in the recorded run.

@@ -36,7 +36,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	t.launcher = l
 	t.limits = outlook.Limits{HasFaults: len(t.scenario.AllFaults())+len(t.scenario.PoisonOrders()) > 0, Waits: history.Waits{
 		Deadline: history.Promise{Polls: l.Target.Drain.Polls, Time: l.Target.Drain.Time()}, Stated: l.Target.Drain.IsStated(),
-		Recheck: t.options.IsRecheck, FullAckTimeout: t.options.UseFullAckTimeout, MoveTimeEarly: t.options.MoveTimeEarly,
+		Recheck: t.options.IsRecheck, FullAckTimeout: t.options.UseFullAckTimeout, MoveTimeEarly: t.options.MoveTimeEarly, RealTime: t.options.RealTime,
 		ConnectsOnDemand: l.Stack.Broker.Descriptor().ConnectsOnDemand, DryRun: t.dryRun != nil, HasBulk: t.scenario.HasBulk(),
 	}}
 	if t.limits.DryRun || j.cannotBeJudged != nil && !t.limits.HasFaults {
@@ -105,8 +105,8 @@ func (t *trial) createRemainingComponents(j *Job) {
 	})
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	t.nemesis = nemesis.New(nemesis.Config{
-		FailOver: t.cluster.FailOver,
-		Limits:   t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
+		FailOver: t.cluster.FailOver, PassTime: t.passTime,
+		Limits: t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
 		Board: t.proxyBoard, Instances: g, Health: t.health, Recorder: t.recorder, BackendMonitor: t.connections, WorkloadProgress: progress,
 		Stack: l.Stack, DB: t.db, Stream: t.stream,
 	})

@@ -15,6 +15,9 @@ func PlannedStarts(t targets.Target, s scenario.Scenario) map[faults.Role]int {
 			starts[faults.Role(role)] += InstanceCountByRole(t, scenario.Scenario{Replicas: s.Replicas})[role]
 		}
 	}
+	if t.Relay.Debezium.IsSet() { // its first deployment
+		starts[faults.Relay]++
+	}
 	for _, segment := range s.Segments {
 		if segment.Pace == scenario.Batch {
 			starts[faults.Relay] += instances[targets.RoleRelay]

@@ -25,7 +25,7 @@ func (e *PreparationError) Error() string { return e.Err.Error() }
 func (e *PreparationError) Unwrap() error { return e.Err }
 
 // prepare does everything that comes before the history: it creates the database and the stream, starts the side
-// services, runs the setup, and creates the remaining components. If the setup fails, out gets the setup's history.
+// services, deploys a connector, runs the setup, and creates the remaining components. If the setup fails, out gets the setup's history.
 func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	if err := t.createResources(ctx); err != nil {
 		return err
@@ -33,9 +33,14 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	if err := t.launcher.StartServices(t.instances, out.LogsDir); err != nil {
 		return &PreparationError{err}
 	}
+	if t.launcher.Target.Relay.Debezium.IsSet() {
+		if err := j.runBeforeHistory(ctx, t, out, phaseDeployment); err != nil {
+			return &PreparationError{err}
+		}
+	}
 	hasSetup := len(t.launcher.Target.Setup) > 0
 	if hasSetup {
-		if err := j.runSetup(ctx, t, out); err != nil {
+		if err := j.runBeforeHistory(ctx, t, out, phaseSetup); err != nil {
 			return &PreparationError{err}
 		}
 	}
@@ -54,13 +59,21 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	return nil
 }
 
-// runSetup runs the setup steps in a fault-free trial of their own, on the same database, stream and side services. Its
+// earlyPhase is something that the target does before the history begins. Its value names the folder of its logs.
+type earlyPhase string
+
+const (
+	phaseDeployment earlyPhase = "deployment" // a Debezium connector gets its slot and its first offset
+	phaseSetup      earlyPhase = "setup"      // the manifest's setup steps run
+)
+
+// runBeforeHistory runs a phase in a fault-free trial of its own, on the same database, stream and side services. Its
 // processes end before those of the trial itself start. So no fault meets a step, no request of a step is numbered, and a
 // scenario can still inject a fault into a role while it starts, or start the relays late.
-func (j *Job) runSetup(ctx context.Context, t *trial, out *Outcome) (err error) {
-	logs := filepath.Join(out.LogsDir, "setup")
+func (j *Job) runBeforeHistory(ctx context.Context, t *trial, out *Outcome, phase earlyPhase) (err error) {
+	logs := filepath.Join(out.LogsDir, string(phase))
 	if err := os.MkdirAll(logs, 0o755); err != nil {
-		return fmt.Errorf("make a folder for the logs of the setup: %w", err)
+		return fmt.Errorf("make a folder for the logs of the %s: %w", phase, err)
 	}
 	s := &trial{scenario: scenario.Scenario{Replicas: t.scenario.Replicas}, dryRun: t.dryRun, cancel: t.cancel, loginWatcher: t.loginWatcher, db: t.db, stream: t.stream}
 	if err := s.createComponentsWithoutServers(ctx, j); err != nil {
@@ -75,7 +88,11 @@ func (j *Job) runSetup(ctx context.Context, t *trial, out *Outcome) (err error) 
 	}()
 	s.createRemainingComponents(j)
 	s.recordHistoryHeader()
-	if err := s.runWithTargetProcesses(ctx, logs, s.playSetup); err != nil {
+	play := s.playSetup
+	if phase == phaseDeployment {
+		play, s.instances.IsFirstDeployment = s.playDeployment, true
+	}
+	if err := s.runWithTargetProcesses(ctx, logs, play); err != nil {
 		return err
 	}
 	t.instances.AdoptSetup(s.instances)
@@ -86,6 +103,17 @@ func (j *Job) runSetup(ctx context.Context, t *trial, out *Outcome) (err error) 
 		}
 	}
 	return s.connections.AwaitNoOpenTransactions(ctx)
+}
+
+// playDeployment runs the relay until it is ready, and shuts it down.
+func (t *trial) playDeployment(ctx context.Context) error {
+	if err := t.instances.Start(faults.Relay); err != nil {
+		return err
+	}
+	if err := t.awaitReady(ctx, faults.Relay); err != nil {
+		return err
+	}
+	return t.instances.ShutDown(ctx)
 }
 
 // setupNeedsProcesses reports whether a setup step is a request or a command. SQL needs the roles only afterwards, if it may

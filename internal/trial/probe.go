@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -86,9 +87,10 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 	}
 	use := findTableUse(history.NewView(p.Recorder.History()), commits)
 	liveSince := recorder.Ask(p.Recorder, func(f *outlook.Fold, now time.Duration) time.Duration { return f.LiveSince(probe.Role, now) })
+	skip := func(table string) bool { return !probe.WithConsumer && use.belongsToOtherSide(probe.Role, table) }
 	moved, err := p.DB.MoveTimeBack(ctx, postgres.TimeShift{
 		By: probe.Moved, LiveSince: p.Recorder.StartTime.Add(liveSince),
-		Skip: func(table string) bool { return !probe.WithConsumer && use.belongsToOtherSide(probe.Role, table) },
+		Skip: skip,
 		HoldsEvents: func(table string) bool {
 			return probe.Role == faults.Consumer || probe.WithConsumer && use.usedByConsumer[table] || !p.Commits.IsAvailable || use.holdsEvents[table]
 		},
@@ -97,7 +99,34 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 		return fmt.Errorf("move the database's time: %w", err)
 	}
 	probe.Columns, probe.Future, probe.Due, probe.Refused = moved.Columns, moved.Future, moved.Due, moved.Refused
+	isOfMissing := p.rowsOfMissing(probe.Role, use)
+	probe.Unmoved, err = p.Commits.FindUnmovedTimes(ctx, func(row history.Changed, text string) bool { return !skip(row.Table) && isOfMissing(row, text) })
+	if err != nil {
+		return fmt.Errorf("find the times that were not moved: %w", err)
+	}
 	probe.Services = p.ServiceTimers(ctx, outlook.LongestLease)
 	p.record(probe)
 	return nil
+}
+
+// rowsOfMissing returns a filter for the rows that may belong to what the role owes. The times in other rows, such as the
+// due date of another order's invoice, say nothing about it.
+func (p *prober) rowsOfMissing(role faults.Role, use tableUse) ledger.RowFilter {
+	const minDistinctIDLength = 8 // a shorter id is part of too many other values
+	var orders, eventIDs []string
+	isStateWrong := recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) (isWrong bool) {
+		for item := range f.Missing() {
+			orders, isWrong = append(orders, f.OrdersOf(item)...), isWrong || item.IsState()
+			if len(item.EventID) >= minDistinctIDLength {
+				eventIDs = append(eventIDs, item.EventID)
+			}
+		}
+		return isWrong
+	})
+	return func(row history.Changed, text string) bool {
+		if len(row.Orders) > 0 {
+			return isStateWrong || slices.ContainsFunc(row.Orders, func(order string) bool { return slices.Contains(orders, order) })
+		}
+		return role != faults.Consumer && use.holdsEvents[row.Table] || slices.ContainsFunc(eventIDs, func(id string) bool { return strings.Contains(text, id) })
+	}
 }

@@ -46,6 +46,22 @@ func TestDebeziumOnKafkaConnect(t *testing.T) {
 			t.Errorf("no event is lost: %s", judgementText(v))
 		}
 	})
+	deletingWith := func(settings string) targets.Target {
+		target := targetWith(settings)
+		target.App.SQL = append(target.App.SQL, "DELETE FROM outbox")
+		return target
+	}
+	// The worker is away while the order commits, and dies before it has stored the offset of any event.
+	t.Run("a deleted row comes from the slot", func(t *testing.T) {
+		sc := parseScenario(t, "pace: batch\n"+withFaults(oneOrder, faultAt(`relay.0/broker "publish" #1 before`, "kill")))
+		wantViolated(t, runTrials(t, s, deletingWith(""), sc, 1)[0], nil)
+	})
+	t.Run("a snapshot at each start skips a deleted row", func(t *testing.T) {
+		v := runTrials(t, s, deletingWith(`"snapshot.mode": "always",`), parseScenario(t, atSecondPublish("do: kill")), 1)[0]
+		if !slices.Contains(triage.ViolatedProperties(v.Judgement), properties.NoLostEvent) {
+			t.Errorf("no event is lost: %s", judgementText(v))
+		}
+	})
 	t.Run("a task that fails without a fault ends the run", func(t *testing.T) {
 		_, err := s.Run(t.Context(), targetWith(`"transforms.outbox.table.field.event.payload": "body",`), harness.Options{Out: t.TempDir(), Orders: 1, SkipSweep: true})
 		if _, isTargetError := errors.AsType[*trial.TargetError](err); !isTargetError || !strings.Contains(err.Error(), "FAILED without a fault") {

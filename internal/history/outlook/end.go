@@ -17,7 +17,7 @@ func (f *Fold) overallTimeout() time.Duration {
 	h, broker := &f.health, &f.ledgers.broker
 	timeout := max(minOverallTime, 2*f.Limits.TenDeadlines(), 3*broker.AckTimeout) + h.longestStartTimeout() + h.crashLoopTime
 	timeout += min(broker.Delay, LongestRealWait) + min(time.Duration(f.Limits.Deadline.Polls)*f.relays.polls.interval, LongestRealWait)
-	timeout += outageBackoffFactor*h.longestOutage + max(h.timeToNoticeSilence(f.publisher), h.timeToNoticeSilence(faults.Consumer))
+	timeout += f.Limits.RealTime.For + outageBackoffFactor*h.longestOutage + max(h.timeToNoticeSilence(f.publisher), h.timeToNoticeSilence(faults.Consumer))
 	if f.ledgers.hasOpenBrokerTransaction {
 		timeout += brokerTransactionTime
 	}

@@ -36,6 +36,8 @@ type probeRules struct {
 type probe struct {
 	history.Probe
 	at time.Duration
+	// missing holds what was missing at the probe. It is set if the probe has changed a value.
+	missing map[Item]bool
 }
 
 func (q *inquiry) find(kind history.ProbeKind) *probe {
@@ -89,7 +91,11 @@ func (f *Fold) observeProbe(e *history.Event) {
 		q.mayRememberTime = slices.ContainsFunc(f.health.running(role), func(p *process) bool { return p.hasOutlivedElapse })
 		q.wait = f.measureWait(q.beganAt, e.At)
 	}
-	q.probes = append(q.probes, probe{*e.Probe, e.At})
+	p := probe{Probe: *e.Probe, at: e.At}
+	if len(p.Columns) > 0 {
+		p.missing = f.Missing()
+	}
+	q.probes = append(q.probes, p)
 }
 
 // inquire decides the next step for what the role owes. It changes neither argument if the role owes nothing, or if
@@ -109,6 +115,7 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 		waitRules{f, r}.awaitMissing(role, 1)
 	case q == nil:
 		waitRules{f, r}.awaitMissing(role, deadlinesUntilProbe)
+		waitRules{f, r}.awaitRealTime(role)
 	case q.find(history.ProbeOrder) == nil:
 		next = probeRules{waitRules{f, r}, q}.afterTimeProbe()
 	default:
@@ -117,14 +124,15 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 	if q != nil {
 		waitRules{f, r}.awaitProgress(role)
 	}
-	var leaseInService string
-	// The rows must not grow much older while a lease in a side service keeps the role from them: they might expire.
+	var whyMayStillCome string
+	// The rows must not grow much older while a time that no probe moves keeps the role from them: they might expire.
 	if q != nil && len(q.lastRound()) > 0 && (next.Kind != history.ProbeTime || q.movedInLastRound() >= LongestLease) {
-		leaseInService = probeRules{waitRules{f, r}, q}.awaitSideServices()
+		rules := probeRules{waitRules{f, r}, q}
+		whyMayStillCome = cmp.Or(rules.awaitSideServices(), rules.awaitUnmovedTimes())
 	}
 	switch {
-	case r.isEmpty() && leaseInService != "" && next.Kind != history.ProbeTime:
-		o.Step, o.Why = GiveUp, leaseInService
+	case r.isEmpty() && whyMayStillCome != "" && next.Kind != history.ProbeTime:
+		o.Step, o.Why = GiveUp, whyMayStillCome
 	case !r.isEmpty() || next.Kind == "":
 	case next.Kind == history.ProbeOrder && f.movesTimeEarly(role):
 		o.Step, o.Why = GiveUp, "the harness moved the database's time before the delivery deadline had passed ten times"

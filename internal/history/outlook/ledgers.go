@@ -297,16 +297,6 @@ func (l *ledgers) updateEffects(at time.Duration, eventID string) {
 	}
 }
 
-func (l *ledgers) repeatedEffects() map[Item]bool {
-	repeated := map[Item]bool{}
-	for item, n := range l.effectCounts {
-		if n > 1 {
-			repeated[item] = true
-		}
-	}
-	return repeated
-}
-
 func (l *ledgers) isAnythingMissing() bool { return len(l.events.missing)+len(l.effects.missing) > 0 }
 
 func (l *ledgers) isNothingPending() bool { return l.pending != nil && *l.pending == 0 }

@@ -51,10 +51,8 @@ type Conclusion struct {
 	// WhyTooEarly is set if the harness probed a role, or stopped waiting, while something could still happen. The
 	// delays then prove nothing.
 	WhyTooEarly string
-	// HasMovedConsumerTime is true if a probe has changed a timestamp in the consumers' tables. AppliedTwiceBefore holds
-	// the effects that had happened more than once before that.
-	HasMovedConsumerTime bool
-	AppliedTwiceBefore   map[Item]bool
+	// Moves lists the moves of the time, in the order of the inquiries.
+	Moves []Move
 }
 
 // Conclude folds a finished history, and checks that the trial followed the outlook at each of its decisions.
@@ -73,9 +71,6 @@ func Conclude(h []history.Event) (c Conclusion) {
 	f, end := New(nil), waitEnd{at: Indefinitely, hasOutcome: map[faults.Role]bool{}}
 	for i := range h {
 		e := &h[i]
-		if p := e.Probe; p != nil && (p.Role == faults.Consumer || p.WithConsumer) && len(p.Columns) > 0 && !c.HasMovedConsumerTime {
-			c.HasMovedConsumerTime, c.AppliedTwiceBefore = true, f.ledgers.repeatedEffects()
-		}
 		if e.Drain != nil && e.Drain.Looping != "" { // the role has been restarted many times
 			role := history.RoleOf(e.Drain.Looping)
 			if end.hasOutcome[role] = true; role == faults.Consumer && f.receiver != nil {
@@ -92,6 +87,9 @@ func Conclude(h []history.Event) (c Conclusion) {
 		}
 	}
 	for _, q := range f.inquiries {
+		if move, hasMoved := (inquiryReview{q, f, end}).describeMove(); hasMoved {
+			c.Moves = append(c.Moves, move)
+		}
 		for _, item := range slices.SortedFunc(maps.Keys(q.items), compareItems) {
 			if d := (inquiryReview{q, f, end}).delayOf(item); d.Outcome != "" {
 				c.Delays = append(c.Delays, d)
@@ -184,6 +182,11 @@ func (v inquiryReview) latenessOf(arrivedAt time.Duration) Lateness {
 			l.Due, l.DueColumns = p.at+p.Due-v.beganAt, p.Future
 			if passedAt == p.at {
 				l.Due += l.Moved
+			}
+		}
+		for _, u := range p.Unmoved {
+			if delay := arrivedAt - p.at - u.Due; u.Due > 0 && delay >= 0 && delay <= max(quietTime, deadlinesAfterProbe*v.fold.Limits.Deadline.Time) {
+				l.Due, l.DueColumns = p.at+u.Due-v.beganAt, []string{u.Column}
 			}
 		}
 		for _, s := range p.Services {

@@ -123,7 +123,7 @@ func (p probeRules) awaitTimers() {
 func (p probeRules) awaitSideServices() (whyUnknown string) {
 	first := p.lastRound()[0]
 	// A role that owes nothing by its own account may still have a job under a short lock, as job queues in Redis do.
-	mayBeOwing := p.role != faults.Consumer && !p.ledgers.isNothingPending() || p.role == faults.Consumer && !p.ledgers.isBacklogEmpty()
+	mayBeOwing := p.mayBeOwing()
 	for _, s := range first.Services {
 		if !s.WasRead && mayBeOwing {
 			p.until(first.at+p.Limits.shorten(slowTimerTime), "a lease in the side service "+s.Service+" may still end")

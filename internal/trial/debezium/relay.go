@@ -65,11 +65,20 @@ func (l launch) run(ctx context.Context, log io.Writer) error {
 			end(err)
 		}
 	})
+	endFirstDeployment := sync.OnceFunc(func() {
+		if err := finishFirstDeployment(ctx, api); err != nil {
+			end(err)
+			return
+		}
+		fmt.Fprintln(log, connector.StreamingLine)
+	})
 	for lines := bufio.NewReader(output); err == nil; {
 		var line string
 		line, err = lines.ReadString('\n')
 		fmt.Fprint(log, line)
 		switch {
+		case streamingLogLine.MatchString(line) && l.IsFirstDeployment:
+			helpers.Go(endFirstDeployment)
 		case streamingLogLine.MatchString(line):
 			fmt.Fprintln(log, connector.StreamingLine)
 		case failureLogLine.MatchString(line) && l.ExitsOnFailure:

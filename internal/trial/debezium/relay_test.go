@@ -26,6 +26,8 @@ const (
 type fakeWorker struct {
 	launch
 	deployments atomic.Int32
+	// offsetRequests counts the requests for the offsets. requestsAtRemoval is that count when the connector was deleted.
+	offsetRequests, requestsAtRemoval atomic.Int32
 
 	mu  sync.Mutex
 	log strings.Builder
@@ -42,6 +44,11 @@ func newFakeWorker(t *testing.T, output string, statuses ...int) *fakeWorker {
 			http.Error(answer, `{"message": "no such\nslot"}`, statuses[n-1])
 		}
 	})
+	mux.HandleFunc("GET /connectors/shop/offsets", func(answer http.ResponseWriter, _ *http.Request) {
+		offsets := []string{``, `{"offset": {"lsn": 7, "snapshot": "INITIAL", "snapshot_completed": false}}`, `{"offset": {"lsn": 7}}`}
+		fmt.Fprintf(answer, `{"offsets": [%s]}`, offsets[min(int(w.offsetRequests.Add(1)), len(offsets))-1])
+	})
+	mux.HandleFunc("DELETE /connectors/shop", func(http.ResponseWriter, *http.Request) { w.requestsAtRemoval.Store(w.offsetRequests.Load()) })
 	api := httptest.NewServer(mux)
 	t.Cleanup(api.Close)
 	const script = `cd "$1"; until [ -e deployed ]; do sleep 0.02; done; echo "$2"; until [ -e reported ]; do sleep 0.02; done; rm reported`
@@ -70,6 +77,17 @@ func TestTheConnectorIsDeployedUntilAcceptedAndNotAfterARestart(t *testing.T) {
 	}
 	if n := w.deployments.Load(); n != 2 || strings.Count(w.log.String(), connector.StreamingLine) != 2 {
 		t.Errorf("%d deployments, and the log:\n%s", n, &w.log)
+	}
+}
+
+func TestOnlyTheFirstDeploymentWaitsForAnOffsetAndRemovesTheConnector(t *testing.T) {
+	t.Parallel()
+	for isFirst, want := range map[bool]int32{true: 3, false: 0} {
+		w := newFakeWorker(t, streamingOutput)
+		w.IsFirstDeployment = isFirst
+		if err := w.run(t.Context(), w); err != nil || w.requestsAtRemoval.Load() != want {
+			t.Errorf("first %t: %v, and the connector was removed after %d requests, want %d", isFirst, err, w.requestsAtRemoval.Load(), want)
+		}
 	}
 }
 

@@ -78,6 +78,40 @@ func (c restClient) deploy(ctx context.Context, settings map[string]string) erro
 	return fmt.Errorf("status %d: %s", status, reason)
 }
 
+// hasStoredOffset reports whether Kafka holds an offset of the connector from the time after its snapshot.
+func (c restClient) hasStoredOffset(ctx context.Context) bool {
+	var stored struct {
+		Offsets []struct {
+			Offset struct {
+				Snapshot    any
+				IsCompleted bool `json:"snapshot_completed"`
+			}
+		}
+	}
+	_, answer, err := c.call(ctx, http.MethodGet, c.connectorPath+"/offsets", nil)
+	if err != nil || json.Unmarshal(answer, &stored) != nil || len(stored.Offsets) == 0 {
+		return false
+	}
+	return stored.Offsets[0].Offset.Snapshot == nil || stored.Offsets[0].Offset.IsCompleted
+}
+
+// remove deletes the connector. A worker answers with a conflict while it rebalances.
+func (c restClient) remove(ctx context.Context) error {
+	for {
+		switch status, answer, err := c.call(ctx, http.MethodDelete, c.connectorPath, nil); {
+		case err != nil:
+			return fmt.Errorf("remove the connector: %w", err)
+		case status/100 == 2:
+			return nil
+		case status != http.StatusConflict:
+			return fmt.Errorf("remove the connector: status %d: %s", status, answer)
+		}
+		if err := pause(ctx); err != nil {
+			return err
+		}
+	}
+}
+
 // describeFailure returns the exceptions that the worker reports for the connector or its task, in one line.
 func (c restClient) describeFailure(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)

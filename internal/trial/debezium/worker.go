@@ -63,6 +63,8 @@ type relay struct {
 	// ExitsOnFailure ends the relay if its connector is refused or fails. Without faults, the cause is a mistake in
 	// the configuration, which the user should see at once.
 	ExitsOnFailure bool
+	// IsFirstDeployment is set by [relay.forFirstDeployment]. Such a relay is ready once its connector is gone again.
+	IsFirstDeployment bool
 }
 
 // launch is what [Main] needs to run a relay.
@@ -71,16 +73,21 @@ type launch struct {
 	Dir, Properties, RESTAddr string
 	Connector                 connector.Connector
 	ExitsOnFailure            bool
+	IsFirstDeployment         bool
 }
 
 // EnvFor returns the environment entry with which [Main] runs an instance of the target's relay. The arguments are
 // explained at the fields of relay.
-func (w *Worker) EnvFor(t manifest.Target, a manifest.Addresses, dir string, exitsOnFailure bool) (string, error) {
+func (w *Worker) EnvFor(t manifest.Target, a manifest.Addresses, dir string, exitsOnFailure, isFirstDeployment bool) (string, error) {
 	c, err := connector.Parse([]byte(t.ConnectorJSON))
 	if err != nil {
 		return "", fmt.Errorf("read the connector of %s: %w", t.Name, err)
 	}
-	return w.launchEnv(relay{Connector: c, WorkerSettings: t.Relay.Debezium.Worker, Addresses: a, Dir: dir, ExitsOnFailure: exitsOnFailure})
+	r := relay{Connector: c, WorkerSettings: t.Relay.Debezium.Worker, Addresses: a, Dir: dir, ExitsOnFailure: exitsOnFailure}
+	if isFirstDeployment {
+		r = r.forFirstDeployment()
+	}
+	return w.launchEnv(r)
 }
 
 // launchEnv returns the environment entry with the relay's [launch]. The flags are passed to Java.
@@ -91,6 +98,7 @@ func (w *Worker) launchEnv(r relay, flags ...string) (string, error) {
 	text, err := json.Marshal(launch{
 		Argv: w.installation.Command(flags, "org.apache.kafka.connect.cli.ConnectDistributed", propertiesPath(r.Dir)),
 		Dir:  r.Dir, Properties: propertiesText(workerSettings(r)), RESTAddr: net.JoinHostPort(loopbackHost, a.Port), ExitsOnFailure: r.ExitsOnFailure,
+		IsFirstDeployment: r.IsFirstDeployment,
 		Connector: connector.Connector{Name: r.Connector.Name, Settings: r.Connector.PointedAt(connector.Servers{
 			PostgresHost: a.Postgres.Host, PostgresPort: a.Postgres.Port, User: a.Postgres.User, Password: a.Postgres.Password,
 			Database: a.Postgres.Database, KafkaAddr: a.Broker.Addr,

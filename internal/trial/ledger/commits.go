@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
@@ -26,6 +27,8 @@ type CommitLog struct {
 	IsAvailable bool
 
 	startErr error // why the log is not available
+	// reading keeps two goroutines from reading at once, because a slot has only one reader at a time.
+	reading sync.Mutex
 }
 
 // Start tells PostgreSQL to retain all later commits for logical decoding.
@@ -47,7 +50,9 @@ func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, 
 	if !c.IsAvailable {
 		return nil, nil, nil
 	}
+	c.reading.Lock()
 	decoded, err := c.DB.Commits(ctx)
+	c.reading.Unlock()
 	if err != nil {
 		return nil, nil, err
 	}

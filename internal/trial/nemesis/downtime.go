@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -90,29 +91,44 @@ func leastDowntime(f faults.Fault, elapse time.Duration) time.Duration {
 // the proxies still hold the clients' requests.
 func (k *timekeeper) elapseAfterRestart(ctx context.Context, f wire.FiredFault) {
 	if elapse, exists := k.nemesis.Board.ElapseDuring(f.FaultIndex); exists && f.Fault.Server == faults.Postgres {
-		k.settleElapse(ctx, elapse, k.nemesis.DB.PassTime(ctx, elapse.Fault.Elapse, lockPatience))
+		unmoved, err := k.nemesis.PassTime(ctx, elapse.Fault.Elapse, lockPatience)
+		k.settleElapse(ctx, elapse, elapseResult{unmoved, err})
 	}
 }
 
 // elapseAtPoint carries out an elapse that has a point of its own. The client of that point may have a transaction open
 // that cannot end while the proxy holds its message. The time then passes right after that transaction.
 func (k *timekeeper) elapseAtPoint(ctx context.Context, f wire.FiredFault) {
-	err := k.passTime(ctx, f, lockPatienceAtPoint)
+	result := k.passTime(ctx, f, lockPatienceAtPoint)
 	k.nemesis.Board.Heal(f.FaultIndex)
-	if errors.Is(err, postgres.ErrTablesLocked) {
-		err = k.passTime(ctx, f, lockPatience)
+	if errors.Is(result.err, postgres.ErrTablesLocked) {
+		result = k.passTime(ctx, f, lockPatience)
 	}
-	k.settleElapse(ctx, f, err)
-	k.nemesis.recordFaultEnd(f, history.FaultHealed, "")
+	k.settleElapse(ctx, f, result)
+	k.nemesis.recordEndOfActiveFault(f, result.healed())
 }
 
-func (k *timekeeper) passTime(ctx context.Context, elapse wire.FiredFault, patience time.Duration) error {
-	return k.nemesis.Health.Uptime.Use(ctx, func(ctx context.Context) error { return k.nemesis.DB.PassTime(ctx, elapse.Fault.Elapse, patience) }, faults.Postgres)
+// elapseResult is what [Config.PassTime] has returned.
+type elapseResult struct {
+	unmoved []string
+	err     error
+}
+
+func (r elapseResult) healed() properties.Fault {
+	return properties.Fault{What: history.FaultHealed, Unmoved: strings.Join(r.unmoved, ", ")}
+}
+
+func (k *timekeeper) passTime(ctx context.Context, elapse wire.FiredFault, patience time.Duration) (r elapseResult) {
+	r.err = k.nemesis.Health.Uptime.Use(ctx, func(ctx context.Context) (err error) {
+		r.unmoved, err = k.nemesis.PassTime(ctx, elapse.Fault.Elapse, patience)
+		return err
+	}, faults.Postgres)
+	return r
 }
 
 // settleElapse records the result of an elapse, and reports whether the time has passed.
-func (k *timekeeper) settleElapse(ctx context.Context, elapse wire.FiredFault, err error) (hasPassed bool) {
-	n := k.nemesis
+func (k *timekeeper) settleElapse(ctx context.Context, elapse wire.FiredFault, result elapseResult) (hasPassed bool) {
+	n, err := k.nemesis, result.err
 	switch isImpossible := errors.Is(err, postgres.ErrTimeIsFixed); {
 	case isImpossible, errors.Is(err, postgres.ErrTablesLocked):
 		n.Board.MarkNotElapsed(elapse.FaultIndex, err.Error(), isImpossible)
@@ -120,7 +136,7 @@ func (k *timekeeper) settleElapse(ctx context.Context, elapse wire.FiredFault, e
 		n.Health.Fail(fmt.Errorf("%s: %w", elapse.Fault.Action(), err))
 	case err == nil && elapse.Fault.IsDuringPrevious():
 		n.recordFaultEvent(elapse, properties.Fault{What: history.FaultFired})
-		n.recordFaultEvent(elapse, properties.Fault{What: history.FaultHealed})
+		n.recordFaultEvent(elapse, result.healed())
 		n.Board.MarkElapsed(elapse.FaultIndex)
 	}
 	return err == nil

@@ -32,6 +32,8 @@ type Config struct {
 	PublisherRole faults.Role
 	// FailOver promotes the standby of PostgreSQL.
 	FailOver func(context.Context, wire.FiredFault) error
+	// PassTime is like [postgres.Database.PassTime], and also returns the columns whose times it could not move.
+	PassTime func(ctx context.Context, by, patience time.Duration) (unmoved []string, err error)
 
 	Stack            *stack.Stack
 	DB               *postgres.Database
@@ -126,12 +128,16 @@ func (n *Nemesis) OnHoldReleased(f wire.FiredFault) { n.recordFaultEnd(f, histor
 
 // recordFaultEnd records the end of a fault in the history, unless the fault has already ended.
 func (n *Nemesis) recordFaultEnd(f wire.FiredFault, what, why string) {
+	n.recordEndOfActiveFault(f, properties.Fault{What: what, Why: why})
+}
+
+func (n *Nemesis) recordEndOfActiveFault(f wire.FiredFault, end properties.Fault) {
 	h := n.Health
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, active := h.activeFaultByIndex[f.FaultIndex]; active {
 		delete(h.activeFaultByIndex, f.FaultIndex)
-		n.recordFaultEvent(f, properties.Fault{What: what, Why: why})
+		n.recordFaultEvent(f, end)
 	}
 }
 

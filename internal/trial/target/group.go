@@ -48,7 +48,9 @@ type Group struct {
 	Noun brokers.Noun
 	// HasFaults is true if the scenario has a fault.
 	HasFaults bool
-	Log       *slog.Logger
+	// IsFirstDeployment is true if the group only runs a Debezium connector until it has a slot and an offset.
+	IsFirstDeployment bool
+	Log               *slog.Logger
 	// ExitedInstances is a channel that receives each instance that exits without being killed or stopped by the
 	// harness. [NewGroup] creates the channel.
 	ExitedInstances chan *Instance

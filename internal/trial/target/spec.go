@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/connector"
 	"github.com/outboxtest/outboxtest/internal/trial/debezium"
 	"github.com/outboxtest/outboxtest/internal/trial/roles"
 )
@@ -69,9 +70,12 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		l.useHarnessBinary(s, builtin)
 		s.Env = append(s.Env, roles.SettingsEnvVar+"="+string(text))
 	case in.ID.Is(faults.Relay) && l.connectWorker != nil:
-		settings, err := l.connectWorker.EnvFor(l.Target, a, filesDir, !in.group.HasFaults)
+		settings, err := l.connectWorker.EnvFor(l.Target, a, filesDir, !in.group.HasFaults, in.group.IsFirstDeployment)
 		if err != nil {
 			return err
+		}
+		if in.group.IsFirstDeployment { // the manifest's own rule would not wait for the offset
+			in.ReadyRule = manifest.Ready{Log: connector.ReadyPattern}
 		}
 		argv, env := l.SelfCommand(debezium.Role)
 		s.Argv, s.Env, in.taskWatcher = argv, append(append(s.Env, env...), settings), &debezium.TaskWatcher{}

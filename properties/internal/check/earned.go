@@ -15,7 +15,7 @@ import (
 // produced all the data that the rules read. A run with faults must have injected every planned fault.
 func ReasonsNotToPass(f *facts.Facts) []string {
 	list := faultNotInjectedReasons(f)
-	list.add(f.Log.WhyIncomplete(), whyPoisonWasNotRefused(f))
+	list.add(f.Log.WhyIncomplete(), whyPoisonWasNotRefused(f), history.WhyElapseWasPartial(f.History.Events))
 	if len(f.Trial.Faults) == 0 {
 		return slices.Concat(list, emptyLedgerReasons(f), missingOrderReasons(f), unobservedLinkReasons(f), bypassedProxyReasons(f))
 	}

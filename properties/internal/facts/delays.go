@@ -2,6 +2,8 @@ package facts
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
@@ -25,6 +27,13 @@ func newDelays(view *history.View, orders *Orders) Delays {
 			delay.Order = orders.TokenForName(delay.Order)
 		}
 		d.byItem[delay.Item] = *delay
+	}
+	for _, move := range d.Moves {
+		for _, item := range slices.Collect(maps.Keys(move.Missing)) {
+			if item.Order != "" {
+				move.Missing[outlook.Item{Order: orders.TokenForName(item.Order)}] = true
+			}
+		}
 	}
 	return d
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/properties/internal/evidence"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
@@ -108,8 +107,8 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	case n == 1, n == 0 && wasReleasedTooLate(a.facts, a.event):
 		return
 	case n > 1:
-		if why := cmp.Or(forced, a.whyProbeMayHaveCausedDuplicate()); why != "" {
-			r.addUnknownReason(v.Summary + ", but " + why)
+		if forced != "" {
+			r.addUnknownReason(v.Summary + ", but " + forced)
 			return
 		}
 	default:
@@ -128,15 +127,6 @@ func describeEvent(order string) string {
 		return "an event whose order could not be read"
 	}
 	return "the event of " + order
-}
-
-// whyProbeMayHaveCausedDuplicate returns a reason if the second effect came after a probe had moved the time in the
-// consumers' tables. A correct consumer may then have deleted its record of the event.
-func (a expectedEffect) whyProbeMayHaveCausedDuplicate() string {
-	if delays := a.facts.Delays; delays.HasMovedConsumerTime && !delays.AppliedTwiceBefore[outlook.Item{EventID: a.event.EventID, Consumer: a.consumer}] {
-		return "the harness had moved the time in the consumer's tables"
-	}
-	return ""
 }
 
 // whyRedeliveryWasEarly returns a reason if the harness forced a redelivery before the consumer's acknowledgement

@@ -101,11 +101,6 @@ func judgeRepeatedEffects(f *facts.Facts) (r Finding) {
 				continue
 			}
 			summary := fmt.Sprintf("the handler %s left more than one effect for %s", handler, order)
-			// A correct handler may have deleted its record of the event when that record seemed old.
-			if slices.ContainsFunc(f.History.Probes, func(e *history.Event) bool { return len(e.Probe.Columns) > 0 && e.Seq < effects[1].FirstReading.Seq }) {
-				r.addUnknownReason(summary + ", but the harness had moved the time in the database")
-				continue
-			}
 			notes := []string{effectsNote(f, order)}
 			if rows := f.Orders.CountFinalRows(order); rows > 1 {
 				notes = append(notes, fmt.Sprintf("the committed query returns %d rows of %s at the end", rows, order))

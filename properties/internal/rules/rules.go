@@ -68,6 +68,8 @@ type Finding struct {
 	UnknownReasons []string
 	// NotApplicable means that the trial had nothing that an optional rule could judge.
 	NotApplicable bool
+	// RealTime is set by [MoveReview.Judge]. A trial with this wait can confirm a violation that was left out.
+	RealTime history.RealWait
 
 	isReasonListed map[string]bool
 }

@@ -31,6 +31,7 @@ func TestMoveTimeBack(t *testing.T) {
 		"failing updates": testFailingUpdates,
 		"all or none":     testTimePassesForAllOrNone,
 		"open writers":    testTimePassesAfterOpenTransactions,
+		"unmoved forms":   testUnmovedTimesStayStored,
 		"commits":         testMoveIsNoCommit,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, freshDatabase(t, p)) })
@@ -298,4 +299,32 @@ func testTimePassesAfterOpenTransactions(t *testing.T, db *Database) {
 		t.Fatal(err)
 	}
 	wantTrue(t, db, "count(*) = 4 FROM (TABLE a_first UNION ALL TABLE jobs) rows WHERE due BETWEEN now() - interval '10 min' AND now()")
+}
+
+func testUnmovedTimesStayStored(t *testing.T, db *Database) {
+	write(t, db, `CREATE TABLE jobs (made timestamptz, due timestamptz, day date, meta jsonb, raw bytea, near bigint, far bigint, t int) PARTITION BY RANGE (made);
+		CREATE TABLE rest PARTITION OF jobs DEFAULT; CREATE TABLE other AS SELECT current_date;
+		INSERT INTO jobs SELECT now(), now(), now(), jsonb_build_object('at', now()), convert_to(now()::text, 'UTF8'), e, e + 3 * 86400, 42
+			FROM date_part('epoch', now()) e`)
+	read := func() map[StoredTime]bool {
+		times, err := db.StoredTimes(t.Context(), func(table string) bool { return table == "jobs" })
+		if err != nil {
+			t.Fatal(err)
+		}
+		return times
+	}
+	before := read()
+	moveTime(t, db, TimeShift{}, "rest.due", "rest.near")
+	var stayed, moved []string
+	after := read()
+	for s := range before {
+		if after[s] {
+			stayed = append(stayed, s.Name())
+		} else if after[s.MovedBack(tenMinutes)] {
+			moved = append(moved, s.Name())
+		}
+	}
+	if got := fmt.Sprint(sortedSet(stayed), sortedSet(moved)); got != "[jobs.day jobs.far jobs.made jobs.meta jobs.raw] [jobs.due jobs.near]" {
+		t.Errorf("the columns that stayed and those that moved are %s", got)
+	}
 }

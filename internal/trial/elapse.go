@@ -1,0 +1,40 @@
+package trial
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+)
+
+// passTime carries out an elapse. It returns the columns in the tables of the publisher and the consumers for which the
+// time has not passed, because they hold it in a form that cannot be moved.
+func (t *trial) passTime(ctx context.Context, by, patience time.Duration) (unmoved []string, err error) {
+	commits, err := t.commitLog.Read(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("find the tables of the roles: %w", err)
+	}
+	use := findTableUse(history.NewView(t.recorder.History()), commits)
+	isUsed := func(table string) bool { return use.usedByPublisher[table] || use.usedByConsumer[table] }
+	before, err := t.db.StoredTimes(ctx, isUsed)
+	if err != nil {
+		return nil, err
+	}
+	if err := t.db.PassTime(ctx, by, patience); err != nil {
+		return nil, err
+	}
+	after, err := t.db.StoredTimes(ctx, isUsed)
+	// A column counts only if all its times have stayed. In a column that moves, one row may get another row's former time.
+	hasMoved, end := map[string]bool{}, time.Now().Add(by)
+	for s := range before {
+		hasMoved[s.Name()] = hasMoved[s.Name()] || !after[s] && after[s.MovedBack(by)]
+	}
+	for s := range before {
+		if after[s] && !hasMoved[s.Name()] && s.At.Before(end) {
+			unmoved = append(unmoved, s.Name())
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(unmoved))), err
+}
