@@ -26,6 +26,7 @@ type InputError = sweep.InputError
 type (
 	Points      = report.Points
 	Quick       = report.Quick
+	PathStep    = report.PathStep
 	Property    = report.Property
 	Violation   = report.Violation
 	More        = report.More

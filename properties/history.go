@@ -127,6 +127,7 @@ const (
 	LedgerGivenUp      = history.LedgerGivenUp
 	LedgerRestart      = history.LedgerRestart
 	LedgerOverlooked   = history.LedgerOverlooked
+	LedgerControl      = history.LedgerControl
 )
 
 // These constants are the values of a [Wire]'s What field.

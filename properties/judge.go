@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties/internal/check"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 	"github.com/outboxtest/outboxtest/properties/internal/rules"
@@ -188,7 +189,10 @@ func BaselineOf(h []Event) *Baseline {
 	if Judge(h).Verdict != Pass || len(h[0].Trial.Faults) > 0 {
 		return nil
 	}
-	return facts.New(h).Baseline()
+	f := facts.New(h)
+	baseline := f.Baseline()
+	baseline.Outbox = eventpath.NewFinder(f.History).Tables()
+	return baseline
 }
 
 // PositionShown reports whether a relay confirmed a slot's WAL position at some time after the broker had stored

@@ -18,6 +18,7 @@ const (
 	WALIsBounded                = rules.WALIsBounded                // "wal-is-bounded"
 	OneOwner                    = rules.OneOwner                    // "one-owner"
 	EventMatchesRow             = rules.EventMatchesRow             // "event-matches-row"
+	EventInTransaction          = rules.EventInTransaction          // "event-in-transaction"
 )
 
 // Rule describes one property that [Judge] checks.

@@ -81,6 +81,10 @@ func (n labeledLinePrinter) printSummary(target string, e harness.Examination) {
 			n.printLabeledLine("", "%s", line)
 		}
 	}
+	if len(e.Result.Path) > 0 {
+		n.printLabeledLine("path", "an event takes these steps:")
+		output.PrintLines(n.out, report.PathLines(e.Result.Path, false))
+	}
 	if e.Result.Caveat != "" {
 		n.printLabeledLine("note", "%s", e.Result.Caveat)
 	}

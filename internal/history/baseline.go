@@ -27,6 +27,8 @@ type Baseline struct {
 	Later time.Duration `json:"later_ns,omitempty"`
 	// Told means that the Postgres WAL showed every committed order as a row of the orders table.
 	Told bool `json:"told,omitempty"`
+	// Outbox names the tables on the path of an event. It is empty if the publisher changed no row of an order.
+	Outbox []string `json:"outbox,omitempty"`
 	// Altered means that an event had another value than its outbox row.
 	Altered bool `json:"altered,omitempty"`
 }

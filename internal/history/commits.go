@@ -36,8 +36,8 @@ type Changed struct {
 	// Consumer is the consumer whose name appears as a value in the row. The field is set only if the target has
 	// several consumers. No verdict depends on this field.
 	Consumer string `json:"consumer,omitempty"`
-	// AddedWith is set on updates of rows that name no order. It lists the orders whose commits added these rows. No
-	// verdict depends on this field.
+	// AddedWith is set on updates and deletes of rows that name no order. It lists the orders whose commits added these
+	// rows, or that the rows named earlier.
 	AddedWith []string `json:"added_with,omitempty"`
 }
 

@@ -25,6 +25,20 @@ func (x *Exchange) AllOnConn() Exchanges { return x.conn.exchanges }
 // SoFarOnConn returns the exchanges of the connection up to and including this one.
 func (x *Exchange) SoFarOnConn() Exchanges { return x.conn.exchanges[:x.indexInConn+1] }
 
+// TransactionSoFar returns the exchanges of the exchange's transaction, up to and including this one.
+func (x *Exchange) TransactionSoFar() Exchanges {
+	list, first := x.SoFarOnConn(), x.indexInConn
+	for first > 0 && list[first].ArrivedInTx {
+		first--
+	}
+	return list[first:]
+}
+
+// EndOfTransaction returns the answered exchange with which the exchange's transaction ended, or nil.
+func (x *Exchange) EndOfTransaction() *Exchange {
+	return x.AllOnConn()[x.indexInConn:].First(func(later *Exchange) bool { return later.Answer != nil && later.Answer.Wire.Ended != "" })
+}
+
 // groupExchanges builds the exchanges of a history. It lists them in the order in which they came to the proxies, and in
 // the order of [Exchange.Sent].
 func groupExchanges(h []Event) (received, sent Exchanges) {

@@ -23,6 +23,7 @@ const (
 	LedgerGivenUp      = "given-up"     // the manifest's query limits.gives-up
 	LedgerRestart      = "restart"      // what a server has lost in a restart
 	LedgerOverlooked   = "overlooked"   // the parts of the log's newest messages that name an order and that no rule reads
+	LedgerControl      = "control"      // what the manifest's queries return at a [ControlStop]
 )
 
 // Ledger is a snapshot of one source of facts, such as the committed orders or the broker's log. Final is true if
@@ -77,6 +78,8 @@ type Ledger struct {
 	Checkpointed bool     `json:"checkpointed,omitempty"`
 	// GivenUp lists the orders whose event the sender says it has given up. A value that names no order stands as it is.
 	GivenUp []string `json:"given_up,omitempty"`
+	// Stop is set in a control. Committed and Applied then hold only what should not be there yet.
+	Stop ControlStop `json:"stop,omitempty"`
 	// Restart is set in the reading that follows the restart of a server.
 	Restart *Restart `json:"restart,omitempty"`
 	// Commits lists the committed transactions in the order in which they became visible.

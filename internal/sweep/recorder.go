@@ -128,7 +128,7 @@ func (rec *Recorder) record(ctx context.Context, worker int, run plan.Run, retry
 	if w.shouldGiveUp != nil && r.Budget.isUsedUp() {
 		return nil
 	}
-	t, err := w.executeWithRetries(ctx, run.Scenario, purposeRecording, trial.Options{})
+	t, err := w.executeWithRetries(ctx, run.Scenario, purposeRecording, trial.Options{ReadsControls: run.Name == plan.RunStepwise || run.Name == plan.RunBatch})
 	if mayComeFromOverload(t, err) && !r.Budget.isUsedUp() && retryLater() {
 		r.Options.Log.Debug("a fault-free run is retried alone", "run", run.Name, "why", t.UnknownReasons(), "error", err)
 		return nil

@@ -50,6 +50,13 @@ func (r *Run) Result() report.Result {
 	} else if out.Idle() {
 		out.Why = append(out.Why, "no fault has fired, so the run shows no more than a fault-free run")
 	}
+	out.Path = r.pathWithFaults()
+	if out.Verdict == properties.Pass && out.Complete() && r.Options.Quick && r.Options.Faults == nil && out.Shard == nil {
+		out.Why = append(out.Why, report.UntestedStepReasons(out.Path)...)
+	}
+	if why := r.pendingControl.whyUnproven(); why != "" && out.Verdict == properties.Pass {
+		out.Why = append(out.Why, why)
+	}
 	if out.Seconds > 0 {
 		out.TrialsPerSecond = float64(out.Trials) / out.Seconds
 	}

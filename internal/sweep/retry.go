@@ -74,7 +74,9 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 	// A target with a lease would otherwise spend ten deadlines in each trial that interrupts its work.
 	o.MoveTimeEarly = (p.testsOneCell() || p == purposeChain || p == purposeIncident) && !shortWaits && (r.hasSeenLateDelivery.Load() || r.hasWaitedOutLease.Load())
 	overlapRetried, serverFailures, rounds, retries := false, 0, 0, 0
+	readsControls := o.ReadsControls
 	for {
+		o.ReadsControls = readsControls // a retry begins with new options
 		out, err := w.executeOnce(ctx, s, o)
 		// The two transactions did not overlap as planned. The failed attempt has shown which request commits an
 		// order, so try once more.

@@ -59,6 +59,7 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 	}
 	o.OnWait, o.OnWork = w.run.progress.reportWait, w.run.progress.reportWork
 	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
+	w.run.pendingControl.addTrial(out.History)
 	w.run.progress.countStarts(report.StartsOf(out.History))
 	return out, err
 }

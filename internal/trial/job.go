@@ -213,6 +213,9 @@ type Options struct {
 	// this option to retry a scenario whose fault did not fire. A relay that finds rows at startup may send
 	// different requests than in the recorded run.
 	WaitForFirstPoll bool
+	// ReadsControls makes a fault-free trial read the manifest's queries at moments at which their right result is known.
+	// The trial holds back its first event for that.
+	ReadsControls bool
 	// ShouldRunSegment is an optional function that decides whether to run a segment. The trial calls the function
 	// before each element of the scenario's Segments, with that element's index. If the function is set, the last
 	// faults of a segment are taken out of it if they do not fire. See [Outcome.PlayedScenario].

@@ -65,6 +65,9 @@ func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) 
 	if err == nil {
 		err = t.workload.Run(ctx, s)
 	}
+	if err == nil && s.Pace.PilesUpOrders() && t.readsControls() && len(t.instances.WithRole(faults.Relay)) > 0 {
+		err = t.ledgers.RecordControl(ctx, history.StopAtRelays, nil)
+	}
 	if err := errors.Join(err, releaseRelays()); err != nil || !s.Pace.PilesUpOrders() {
 		return err
 	}

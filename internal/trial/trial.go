@@ -77,6 +77,7 @@ func (t *trial) run(ctx context.Context, logs string) error {
 		if t.live != nil {
 			return t.live.play(ctx, t)
 		}
+		defer t.startControls(ctx)()
 		if t.dryRun != nil {
 			return t.playDryRun(ctx)
 		}

@@ -57,6 +57,7 @@ type Board struct {
 	faults             []*armedFault
 	serverFaults       []*armedFault // the faults on a server that have fired and are not healed
 	triggers           triggerIndex
+	messageHolds       []*MessageHold
 	blackHoles         []*blackHole // they stay open until Close
 }
 

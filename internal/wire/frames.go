@@ -109,7 +109,7 @@ func (h *connDirection) fireFaultsForFrame(w *queuedFrame) {
 		}
 		w.numberedEvents = append(w.numberedEvents, m)
 		fires = append(fires, hits...)
-		w.holdingFaults = append(w.holdingFaults, holders...)
+		w.holdingFaults = append(append(w.holdingFaults, holders...), c.holdersOfMessage(&m)...)
 	}
 	if c.isBlocked() || w.isHeldByFault() {
 		w.wasReportedAsHeld = true

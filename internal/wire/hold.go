@@ -1,6 +1,12 @@
 package wire
 
-import "github.com/outboxtest/outboxtest/faults"
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+)
 
 // RequestHold holds back the next request with a given label on a link. Workloads use such a hold to make two
 // transactions run concurrently. The hold does not count as a fault of the scenario.
@@ -43,4 +49,54 @@ func (h *RequestHold) Release() {
 	}
 	b.notifyChange()
 	b.network.wakeForwarders()
+}
+
+// MessageHold holds back the broker messages that a function selects, on all links. The hold does not count as a fault of
+// the scenario.
+type MessageHold struct {
+	board   *Board
+	selects func(faults.Link, label.Kind, *frame.Message) bool
+	// fault makes the frames wait in the same way as a hold fault does.
+	fault      *armedFault
+	heldSignal chan struct{}
+}
+
+// HoldMessages holds back every message that the function selects, until Release is called. A connection on which a
+// message waits forwards nothing else in that direction. The Board calls the function while it holds its lock.
+func (b *Board) HoldMessages(selects func(faults.Link, label.Kind, *frame.Message) bool) *MessageHold {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	h := &MessageHold{board: b, selects: selects, heldSignal: make(chan struct{})}
+	h.fault = &armedFault{board: b, index: -1, fault: faults.Fault{Do: faults.Hold}, state: StateArmed}
+	b.messageHolds = append(b.messageHolds, h)
+	return h
+}
+
+// Held returns a channel that is closed when the proxies hold back the first message.
+func (h *MessageHold) Held() <-chan struct{} { return h.heldSignal }
+
+// Release lets the held messages continue, and ends the hold. A second call does nothing.
+func (h *MessageHold) Release() {
+	b := h.board
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	h.fault.state = StateHealed
+	b.messageHolds = slices.DeleteFunc(b.messageHolds, func(other *MessageHold) bool { return other == h })
+	b.notifyChange()
+	b.network.wakeForwarders()
+}
+
+// holdersOfMessage returns the holds that select the message of an event. The caller must hold Board.mu.
+func (c *conn) holdersOfMessage(m *numberedEvent) (holders []*armedFault) {
+	for _, h := range c.board.messageHolds {
+		if m.event.Message == nil || !h.selects(c.link.name, label.KindOf(m.label), m.event.Message) {
+			continue
+		}
+		if h.fault.state == StateArmed {
+			h.fault.state = StateFired
+			close(h.heldSignal)
+		}
+		holders = append(holders, h.fault)
+	}
+	return holders
 }

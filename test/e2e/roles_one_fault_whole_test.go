@@ -47,6 +47,15 @@ func wholeVariations() (list []targets.Target) {
 		{"app-names-no-statement", targets.RoleApp, placeInMode(pgx.QueryExecModeExec)},
 		{"consumer-names-its-statement", targets.RoleConsumer, applyByStatement(true)},
 		{"consumer-names-no-statement", targets.RoleConsumer, applyByStatement(false)},
+		{"jobs-are-worked-off", targets.RoleRelay, workOffJobs(noJobQueueBug)},
+		{"jobs-stay-claimed", targets.RoleRelay, workOffJobs(keepsClaimsForEver)},
+		{"jobs-stop-at-a-failed-mark", targets.RoleRelay, workOffJobs(stopsAtAFailedMark)},
+		{"app-commits-together", targets.RoleApp, placeByStatements("BEGIN", "ORDER", "EVENT", "COMMIT", "UPDATE orders SET customer = customer")},
+		{"app-commits-the-event-later", targets.RoleApp, placeByStatements("ORDER", "EVENT")},
+		{"app-commits-the-event-earlier", targets.RoleApp, placeByStatements("EVENT", "ORDER")},
+		{"app-rolls-back-a-second-event", targets.RoleApp, placeByStatements("BEGIN", "ORDER", "EVENT", "COMMIT", "BEGIN", "EVENT", "ROLLBACK")},
+		{"app-ignores-a-failed-event", targets.RoleApp, placeByStatements("BEGIN", "ORDER", "EVENT", "COMMIT", "INSERT INTO outbox (event_id) VALUES (NULL)")},
+		{"app-retries-a-rolled-back-step", targets.RoleApp, placeByStatements("BEGIN", "EVENT", "ROLLBACK", "BEGIN", "ORDER", "EVENT", "COMMIT")},
 	} {
 		t := reference
 		t.Name, t.Relay.Replicas, t.Go = v.name, 1, maps.Clone(t.Go)

@@ -16,6 +16,13 @@ import (
 // checkEventApplied checks that each consumer applied an event of the broker's log.
 func (o *observation) checkEventApplied() Step {
 	consumers := o.view.Trial.Consumers
+	if control := o.view.EffectBeforeDelivery(); control != nil && o.manifest.Consumer != nil {
+		effect := control.Applied[0]
+		return o.facts.failedStepIfTrialEnded(
+			fmt.Sprintf("the applied query returns an effect of %s while the event is held back at its %s, so it cannot show a missing effect", effect.Consumer, control.Stop),
+			"make consumer.applied count only what the consumer writes. If the consumer updates a row, test the new value with WHERE: "+truncate(o.manifest.Consumer.Applied),
+			fmt.Sprintf("before any delivery, applied returned: %s | %s | %d", truncate(effect.EventID), truncate(effect.Consumer), effect.Count)).markCertainIf(true)
+	}
 	if missing := slices.DeleteFunc(slices.Clone(consumers), o.ledgers.hasApplied); len(missing) > 0 {
 		return missingEffect{o, missing}.explain()
 	}

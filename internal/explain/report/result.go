@@ -25,6 +25,8 @@ type Result struct {
 	Points          Points             `json:"points"`
 	// Quick is set if the run had the small plan of --quick. Points and Matrix then have only the cells of that plan.
 	Quick *Quick `json:"quick,omitempty"`
+	// Path lists the steps of one order's event in the stepwise run. It is empty if that run got no cells.
+	Path []PathStep `json:"path,omitempty"`
 	// Incidents is set if the run had incidents in place of a sweep. There is no Matrix then, and Points counts variants.
 	Incidents []Incident `json:"incidents,omitempty"`
 	// RunsNotRecorded names the fault-free runs that the run ended before. Their cells are unknown, so Points and

@@ -42,6 +42,10 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	if p := r.Recovery; p != nil {
 		writeParagraph(&b, "", secondFaultCoverageText(*p))
 	}
+	if len(r.Path) > 0 {
+		b.WriteString("\nthe path of an event, and the faults that each step got:\n")
+		writeLines(&b, PathLines(r.Path, true))
+	}
 	if lines := r.gapLines(ReasonStopped); len(lines) > 0 {
 		b.WriteString("\n")
 		writeLines(&b, wrapEach("", lines...))

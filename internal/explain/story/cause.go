@@ -42,7 +42,7 @@ func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) 
 	c.backlog = backlogChecks{c.errors}
 	c.recovery = recoveryChecks{c.publisher, probes}
 	c.restart = restartChecks{t, probes}
-	c.poison, c.rows = poisonChecks{t}, rowChecks{c.publisher}
+	c.poison, c.rows = poisonChecks{t}, rowChecks{c.publisher, v.Summary}
 	c.setup = setupChecks{t, c.publisher, c.errors}
 	c.handlers = handlerChecks{t, c.publisher, t.view.FindEffectWrites()}
 	return c
@@ -54,6 +54,7 @@ const (
 	stoppedForGood      = "stopped-for-good"
 	crashLoop           = "crash-loop"
 	rowLeftOut          = "row-left-out"
+	noOutboxRow         = "no-outbox-row"
 	markedWithoutAck    = "marked-without-ack"
 	ackBeforeEffect     = "ack-before-effect"
 	gaveUpAfterError    = "gave-up-after-error"
@@ -95,6 +96,7 @@ func generalRules(c causeChecks) []causeRule {
 	aborted := Cause{noRollback, "After an error the role goes on in the aborted transaction, in which Postgres refuses every statement with the error 25P02.", "Roll back after every error, or close the connection."}
 	idle := Cause{idleAfterError, "After a server's error the role keeps running, but does not take up its work until it is restarted.", "Do not let an error end the loop or the task. Try again, or exit the process when that task ends."}
 	late := Cause{"due-too-late", "A lease or a retry delay in a row ends long after the delivery deadline.", "Shorten the lease or the delay, or state a longer drain in the manifest."}
+	noRow := Cause{noOutboxRow, "The order commits without an outbox row, so the unsent event exists only in the app's memory.", useOneTransaction}
 	hangs := func() bool {
 		return c.probes.cameAfterRestart() && app.trace.neverRepeatsSilencedRequest()
 	}
@@ -113,7 +115,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, c.restart.stoppedWorking, stoppedAfterRestartCause()},
 		{lost, publisher.droppedAsDuplicate, Cause{"taken-for-a-repeat", fmt.Sprintf("The %s treats the event as a duplicate of another message, so it acknowledges and drops it.", c.noun), "Give each event its own deduplication id or sequence number. Do not share one within a batch or a customer."}},
 		{lost, app.omittedOutboxRow, Cause{rowLeftOut, "The order commits without the outbox row that other orders have.", "Fail the order if its row is not written, for example after a caught error, an inner rollback, or an insert that adds nothing."}},
-		{lost, app.hasNoOutbox, Cause{"no-outbox-row", "The order commits without an outbox row, so the unsent event exists only in the app's memory.", useOneTransaction}},
+		{lost, app.hasNoOutbox, noRow},
 		{lost, publisher.markedSentBeforePublish, Cause{"marked-before-publish", fmt.Sprintf("The row is marked as sent before the %s has the event.", c.noun), "Publish, wait for the acknowledgement, then mark the row. A claim on a row must expire."}},
 		{lost, publisher.markedSentBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked as sent while its event is still in an open broker transaction.", fmt.Sprintf("Commit the %s transaction first, then mark the row.", c.noun)}},
 		{lost, c.errors.publisherGaveUpAfterRefusal, gaveUp}, // only an injected error matches, so no earlier violation changes its cause
@@ -138,6 +140,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, idlesAfterRefusal, idle},
 		{lost, c.backlog.otherRoleDeletedRow, deletedByOtherRole()},
 		{lost, c.recovery.staysBlocked, blockedForGood(c.noun)},
+		{lost, publisher.pollsTablesWithoutRows, noRow},
 		{ghost, app.committedRowBeforePublish, rowWithoutOrder()},
 		{ghost, app.publishedBeforeCommit, Cause{"published-uncommitted", "The app publishes an event whose order has not committed.", useOneTransaction}},
 		{once, c.probes.cameWhenDue, late},
@@ -248,6 +251,11 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	switch cause.Name {
 	case noTimeout:
 		cause.Mend = strings.TrimSpace(cause.Mend + " " + t.silentClientAdvice())
+	case noOutboxRow:
+		if !c.app.hasNoOutbox() {
+			cause.What = "No transaction writes a row for the order into a table that the relay polls."
+			cause.Mend = "Write the outbox row in the transaction of the order, or in the one that takes the event from an earlier table. Check that this write is saved."
+		}
 	case taskFailed:
 		cause.What += " The worker reports: " + c.probes.failureOfRestartedTask()
 	case stoppedAfterRestart:

@@ -2,6 +2,7 @@ package story
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,8 +18,8 @@ type publisherChecks struct {
 	role  faults.Role
 	// firstFault is the first fault on the role, or nil.
 	firstFault *history.Event
-	// outboxTables are the tables to which the order's commit added a row. The orders table is one of them only if there
-	// is no other.
+	// outboxTables are the tables on the event's path in the fault-free run. Without that run, they are the tables to which
+	// the order's commit added a row. The orders table is then one of them only if there is no other.
 	outboxTables []string
 	// outboxRowUpdates are the role's commits that updated or deleted the order's outbox row. lastUpdate is the last of them.
 	outboxRowUpdates []history.Transaction
@@ -35,12 +36,16 @@ func newPublisherChecks(t *orderTrace) publisherChecks {
 	if len(p.outboxTables) == 0 {
 		p.outboxTables = []string{t.view.Trial.OrderTable}
 	}
-	// The Postgres WAL does not say which order a deleted row belonged to. Assume that the row was this order's if
-	// there is no other order, or if no row is pending.
+	holdsEvent := func(table string) bool { return addsRowTo(t.orderCommit, table) }
+	if baseline := t.view.Trial.Baseline; baseline != nil && len(baseline.Outbox) > 0 {
+		p.outboxTables, holdsEvent = baseline.Outbox, func(table string) bool { return slices.Contains(baseline.Outbox, table) }
+	}
+	// In a table without a key, the Postgres WAL does not say which order a deleted row belonged to. Assume that the row
+	// was this order's if there is no other order, or if no row is pending.
 	ownsDeletedRows := len(t.ledgers.isCommitted) == 1 || t.ledgers.nothingPending()
 	updatesRow := func(r history.Changed) bool {
-		own := slices.Contains(r.Orders, t.order) || slices.Contains(r.AddedWith, t.order) || r.Kind == history.ChangeDelete && r.Orders == nil && ownsDeletedRows
-		return own && !r.Adds() && addsRowTo(t.orderCommit, r.Table)
+		own := slices.Contains(r.Orders, t.order) || slices.Contains(r.AddedWith, t.order) || r.Kind == history.ChangeDelete && r.Orders == nil && r.AddedWith == nil && ownsDeletedRows
+		return own && !r.Adds() && holdsEvent(r.Table)
 	}
 	for _, c := range t.view.Commits() {
 		if c.At > t.orderCommit.At && c.CommittedBy.ArrivedFrom(p.role) && slices.ContainsFunc(c.Changes(), updatesRow) {
@@ -93,11 +98,11 @@ func (p publisherChecks) markedSentWithoutAck() bool {
 }
 
 // rowLeaseNeverExpires reports whether a relay's lease on the row never expired. In that case the row was updated
-// once before the connections broke or a request was refused, and is still pending although the polls find nothing.
+// only before the connections broke or a request was refused, and is still pending although the polls find nothing.
 func (p publisherChecks) rowLeaseNeverExpires() bool {
 	t := p.trace
 	e := t.firstFault(p.role, faults.KindsWhere(func(f faults.Traits) bool { return f.BreaksConnections || f.NeedsRefusal })...)
-	if len(p.outboxRowUpdates) != 1 || e == nil || p.lastUpdate.At > e.At {
+	if len(p.outboxRowUpdates) == 0 || e == nil || p.lastUpdate.At > e.At {
 		return false
 	}
 	// A relay that has not reached the broker since the fault may still be working on the row.
@@ -139,6 +144,22 @@ func (p publisherChecks) polledAfterOrderCommit(newer string) bool {
 	return t.exchanges.Any(func(x *history.Exchange) bool {
 		return x.SentAt() > t.orderCommit.At && x.ReplyDelivered() && x.Succeeded() && isPoll(x)
 	})
+}
+
+// pollsTablesWithoutRows reports whether, without any fault, no transaction has added a row to a table that the publisher
+// polls. The pending query must never have counted one either, which rules out a poll through a view or a function.
+func (p publisherChecks) pollsTablesWithoutRows() bool {
+	t, polled := p.trace, map[label.Label]bool{}
+	for _, x := range t.exchanges {
+		if _, mayBePoll := x.Poll(); mayBePoll && x.ArrivedFrom(p.role) && x.SentLabel().HasObject() {
+			polled[x.SentLabel()] = true
+		}
+	}
+	isPolled := func(r history.Changed) bool {
+		return r.Adds() && slices.ContainsFunc(slices.Collect(maps.Keys(polled)), func(l label.Label) bool { return l.NamesTable(r.Table) })
+	}
+	return len(polled) > 0 && len(t.publishes)+len(t.view.Trial.Faults) == 0 && t.ledgers.nothingPending() && !history.HasPendingEvents(t.view.Events) && !t.exchanges.UseReplication() &&
+		!t.anyCommit(func(c history.Transaction) bool { return slices.ContainsFunc(c.Changes(), isPolled) })
 }
 
 func (p publisherChecks) usesOutboxTable(x *history.Exchange) bool {

@@ -6,18 +6,33 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// rowChecks holds the checks for bugs in how relays share an outbox row, and in how they turn it into an event.
-type rowChecks struct{ publisher publisherChecks }
+// rowChecks holds the checks for bugs in how the app writes an outbox row, in how relays share it, and in how they turn it
+// into an event.
+type rowChecks struct {
+	publisher publisherChecks
+	// violationSummary tells apart the violations of one order.
+	violationSummary string
+}
 
 func (c rowChecks) causeRules() []causeRule {
-	const owner, matches = properties.OneOwner, properties.EventMatchesRow
+	const owner, matches, inTransaction = properties.OneOwner, properties.EventMatchesRow, properties.EventInTransaction
 	isAltered := func(how history.Alteration) func() bool {
 		return func() bool { return c.mismatch().How == how }
 	}
+	isSplit := func(kind eventpath.SplitKind) func() bool {
+		return func() bool { return c.split().Kind == kind }
+	}
 	return []causeRule{
+		{inTransaction, isSplit(eventpath.CommittedApart), Cause{"two-transactions", "The request commits its change and its outbox row apart, so a crash between the two leaves one without the other.",
+			"Write both on one connection, in one transaction."}},
+		{inTransaction, isSplit(eventpath.WriteFailed), Cause{"outbox-write-fails", "The write of an outbox row fails outside the transaction of a change, so nothing else fails with it.",
+			"Correct the write, and fail the request if its event cannot be stored."}},
+		{inTransaction, isSplit(eventpath.WriteRolledBack), Cause{"outbox-write-rolled-back", "The request writes an outbox row in a transaction that it never commits.",
+			"Write the row in the transaction of its change, before that commits."}},
 		{owner, func() bool { return c.haveRivalsClaimed(false) }, Cause{"row-not-claimed", "Several relays read the same row, because reading it does not keep the others away until it is marked.",
 			"Select the rows with FOR UPDATE SKIP LOCKED, and mark them in the same transaction. If only one relay may ever run, write limits: {replicas: 1} in the manifest."}},
 		{owner, func() bool { return c.haveRivalsClaimed(true) }, Cause{"claim-not-exclusive", "Several relays write their claim to the outbox, and each of them then publishes the same row.",
@@ -29,6 +44,15 @@ func (c rowChecks) causeRules() []causeRule {
 		{matches, isAltered(history.AlterationOther), Cause{"value-changed", "A value of the row is replaced or damaged before the event is published.",
 			"Publish the payload as the text that was stored. If the relay changes the value on purpose, give the new value another key."}},
 	}
+}
+
+// split returns the zero value if the violation is not about a request that separates its outbox row from its change.
+func (c rowChecks) split() eventpath.Split {
+	splits := eventpath.NewFinder(history.NewView(c.publisher.trace.wholeHistory)).Splits()
+	if i := slices.IndexFunc(splits, func(s eventpath.Split) bool { return s.String() == c.violationSummary }); i >= 0 {
+		return splits[i]
+	}
+	return eventpath.Split{}
 }
 
 // mismatch returns the zero value if the order's event matches its row.

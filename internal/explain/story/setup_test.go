@@ -43,6 +43,16 @@ func TestCausesBehindAPooler(t *testing.T) {
 	expect(t, "it is dropped without a pooler", dropped(scriptWith(0)), "gave-up-after-error")
 }
 
+func TestAnOutboxRowThatIsNeverWritten(t *testing.T) {
+	tell := func(pending int64, table string) *Story {
+		s := newScript().call("o1").commit(appDB, "o1", "insert orders", "insert "+table).answer("o1", history.OK).seeCommitted("o1").pending(pending)
+		return s.repeat(func(s *script) { s.ask(relayDB, "select outbox idle", "") }).tell(properties.NoLostEvent, "", history.Lost)
+	}
+	expect(t, "the row is in another table", tell(0, "staged"), "no-outbox-row", "a table that the relay polls")
+	expect(t, "the row is in the outbox", tell(0, "outbox"), "")
+	expect(t, "the outbox may be a view", tell(1, "staged"), "")
+}
+
 func TestCausesOfLargeIDs(t *testing.T) {
 	const runOut = "2200H: nextval: reached maximum value"
 	refused := func(failure string) *Story {

@@ -26,7 +26,7 @@ const (
 func ClaimNames() []string {
 	return []string{
 		"writes-survive-broker-outage", "survives-silent-connections", perCustomerOrderClaim, "position-never-passes-delivery", "wal-is-bounded",
-		oneOwnerClaim, "event-matches-row",
+		oneOwnerClaim, "event-matches-row", "event-in-transaction",
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -13,9 +14,9 @@ import (
 // and a process is killed only after a change that outlives it.
 
 const (
-	// maxQuickKills is the largest number of kills of one role in the quick plan's chain.
+	// maxQuickKills is the largest number of kills of one role in the quick plan's chain, unless more are on the event's path.
 	maxQuickKills = 6
-	// maxQuickCuts is the largest number of cuts of one role in the quick plan's chain.
+	// maxQuickCuts is the same limit for cuts.
 	maxQuickCuts = 24
 	// maxQuickSecondFaults is the largest number of second faults after the cut at the first publish.
 	maxQuickSecondFaults = 5
@@ -108,9 +109,12 @@ func (d *cellBuilder) addQuickCutAtSubscription() {
 	}
 }
 
-// addQuickCellsOfEachOrder adds cuts and kills at the exchanges that every order causes.
+// addQuickCellsOfEachOrder adds cuts and kills at the exchanges that every order causes. The limits never drop a cell on
+// the event's path.
 func (d *cellBuilder) addQuickCellsOfEachOrder() {
-	exchanges := d.run.exchangesOfOneOrder()
+	finder := eventpath.NewFinder(d.run.traffic.View)
+	path := d.run.typicalPath(finder)
+	exchanges, isOnPath := d.run.withExchangesOfPath(d.run.exchangesOfOneOrder(), path)
 	// The limits must not drop the lasting changes, so these come first.
 	lasting := slices.DeleteFunc(slices.Clone(exchanges), func(e *history.Exchange) bool { return !makesLastingChange(e) })
 	others := slices.DeleteFunc(exchanges, makesLastingChange)
@@ -118,12 +122,12 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 	firstPublish := slices.IndexFunc(lasting, func(e *history.Exchange) bool { return e.Link.Is(d.run.publisherRole) && e.Kind == label.KindPublish })
 	kills, cuts := map[faults.Role]int{}, map[faults.Role]int{}
 	addCut := func(e *history.Exchange, m faults.Moment) {
-		if cuts[e.Role()]++; cuts[e.Role()] <= maxQuickCuts {
+		if cuts[e.Role()]++; isOnPath[e] || cuts[e.Role()] <= maxQuickCuts {
 			d.addQuickCut(e, m)
 		}
 	}
 	for i, e := range lasting {
-		if kills[e.Role()]++; kills[e.Role()] <= maxQuickKills && i != firstPublish {
+		if kills[e.Role()]++; (isOnPath[e] || kills[e.Role()] <= maxQuickKills) && i != firstPublish {
 			d.addQuickKill(e)
 		}
 		// The client must handle a change that failed, one that it cannot be sure of, and a connection that breaks
@@ -135,6 +139,18 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 	for _, e := range others {
 		addCut(e, e.ProcessedMoment())
 	}
+	d.addQuickKillsBetweenSteps(path, finder)
+}
+
+// addQuickKillsBetweenSteps adds a kill just before a step, if the kill after the role's previous step may hit another
+// transaction. Every COMMIT has the same label, so a heartbeat shifts their numbers. A statement names its table.
+func (d *cellBuilder) addQuickKillsBetweenSteps(path []eventpath.Step, finder *eventpath.Finder) {
+	for i := 1; i < len(path) && d.options.wantsFaultKind(faults.Kill); i++ {
+		commit, next := path[i-1].Last(), path[i].Exchanges[0]
+		if commit.Kind == label.KindCommit && commit.Role() == next.Role() && path[i-1].Kind != eventpath.Effect && d.run.sharesNumbersWithBackground(commit, finder) {
+			d.addCell(faults.Fault{At: d.pointOnAnyReplica(next, next.Moments()[0]), Do: faults.Kill}, rankKillBetweenEffects)
+		}
+	}
 }
 
 // makesLastingChange reports whether an exchange changes a server in a way that outlives the client's death.
@@ -142,9 +158,8 @@ func makesLastingChange(e *history.Exchange) bool {
 	return e.CommitsWork || e.HasVisibleEffect() && !e.InTx && e.Kind != label.KindRollback
 }
 
-// exchangesOfOneOrder returns the exchanges that a run makes for its second order. With fewer than three orders it
-// takes the first, because the order that is rolled back comes next. It counts the exchanges of each kind instead
-// of looking at their times, so that the result does not depend on the speed of the machine.
+// exchangesOfOneOrder returns the exchanges that a run makes for one order, see [indexOfTypicalOrder].
+// It counts the exchanges of each kind instead of looking at their times, so that the result does not depend on the speed of the machine.
 //
 // A kind with fewer exchanges than orders belongs to the start or to a timer, and is left out. So are
 // the confirmations on a replication stream, which most clients send on a timer. A read that finds nothing counts,
@@ -170,9 +185,7 @@ func (r *parsedRun) exchangesOfOneOrder() (list history.Exchanges) {
 			limit = 2
 		}
 		slices.SortFunc(all, history.CompareBySendTime) // timing decides which of two connections gets its reply first
-		if len(placed) >= 3 {
-			all = all[perOrder:]
-		}
+		all = all[perOrder*indexOfTypicalOrder(len(placed)):]
 		list = append(list, all[:min(perOrder, limit)]...)
 	}
 	slices.SortFunc(list, history.CompareBySendTime)

@@ -109,7 +109,7 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 	if reading.Commits, printed, err = c.readWithValues(ctx); err != nil {
 		return err
 	}
-	if hasUnnamedUpdate(reading.Commits) {
+	if hasUnnamedChange(reading.Commits) {
 		keys, err := c.DB.PrimaryKeys(ctx)
 		if err != nil {
 			return err

@@ -51,7 +51,7 @@ type Config struct {
 }
 
 // Reader reads the ledgers. It adds a ledger's content to the history whenever that content is new. Only
-// [Reader.CommittedRows] may be called concurrently with other methods.
+// [Reader.CommittedRows], [Reader.PendingCount] and [Reader.RecordControl] may be called concurrently with other methods.
 type Reader struct {
 	Config
 	// LastSnapshot is the content of the ledgers when they were last read.
@@ -202,7 +202,7 @@ func (r *Reader) isNewContent(l properties.Ledger) bool {
 // readAllLedgers reads all ledgers. A result of 0 from the manifest's `pending` query is valid only if the query
 // returns 0 both before and after the other ledgers are read.
 func (r *Reader) readAllLedgers(ctx context.Context) error {
-	before, err := r.readPendingCount(ctx)
+	before, err := r.PendingCount(ctx)
 	if err != nil {
 		return err
 	}
@@ -215,7 +215,7 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 	if r.LastSnapshot.PendingCount = before; before == nil || *before > 0 {
 		return nil
 	}
-	r.LastSnapshot.PendingCount, err = r.readPendingCount(ctx)
+	r.LastSnapshot.PendingCount, err = r.PendingCount(ctx)
 	return err
 }
 
@@ -318,19 +318,24 @@ func (r *Reader) readAppliedEffects(ctx context.Context) error {
 	if r.AppliedQuery == "" {
 		return nil
 	}
+	effects, err := r.queryEffects(ctx)
+	r.LastSnapshot.AppliedEffects = r.setup.withoutEffects(effects, r.LastSnapshot.BrokerLog)
+	return r.Notes.CollectErrorInDryRun(err)
+}
+
+func (r *Reader) queryEffects(ctx context.Context) ([]properties.Effect, error) {
 	q := query{target.StageApplied, r.AppliedQuery, 3, 3, "event id, consumer and the number of effects"}
-	effects, err := r.effectCache.read(ctx, r.DB.Conn(), q, func(values []any) (properties.Effect, error) {
+	return r.effectCache.read(ctx, r.DB.Conn(), q, func(values []any) (properties.Effect, error) {
 		n, ok := columnValueAsCount(values[2])
 		if !ok {
 			return properties.Effect{}, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("the applied query's third column is %v, which is not a number of effects", values[2])}
 		}
 		return properties.Effect{EventID: columnValueAsText(values[0]), Consumer: columnValueAsText(values[1]), Count: int(n)}, nil
 	})
-	r.LastSnapshot.AppliedEffects = r.setup.withoutEffects(effects, r.LastSnapshot.BrokerLog)
-	return r.Notes.CollectErrorInDryRun(err)
 }
 
-func (r *Reader) readPendingCount(ctx context.Context) (*int64, error) {
+// PendingCount runs the manifest's `pending` query. The result is nil if there is none.
+func (r *Reader) PendingCount(ctx context.Context) (*int64, error) {
 	if r.PendingQuery == "" {
 		return nil, nil
 	}

@@ -8,14 +8,18 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
-func hasUnnamedUpdate(commits []history.Commit) bool {
+func hasUnnamedChange(commits []history.Commit) bool {
 	return slices.ContainsFunc(commits, func(c history.Commit) bool {
-		return slices.ContainsFunc(c.Others, func(r history.Changed) bool { return r.Kind == history.ChangeUpdate })
+		return slices.ContainsFunc(c.Others, changesOldRow)
 	})
 }
 
+func changesOldRow(r history.Changed) bool {
+	return r.Kind == history.ChangeUpdate || r.Kind == history.ChangeDelete
+}
+
 // attributeUpdates sets [history.Changed.AddedWith]. Many outbox rows hold only the id of the order's row, and not the
-// order's token. Only the primary key then shows whose row the relay has marked.
+// order's token, and a deleted row has nothing but its key. Only the primary key then shows whose row the relay has marked.
 func attributeUpdates(commits []history.Commit, printed [][]printedChange, keysByTable map[string][]string) {
 	identityOf := func(c printedChange) string {
 		key := slices.DeleteFunc(c.row(), func(column outboxrow.Column) bool { return !slices.Contains(keysByTable[c.Table], column.Name) })
@@ -30,21 +34,20 @@ func attributeUpdates(commits []history.Commit, printed [][]printedChange, keysB
 			orderByRow[identityOf(c)] = order
 		}
 	}
-	delete(orderByRow, "")
+	type tableAndKind struct{ table, kind string }
 	for i, changes := range printed {
-		ordersByTable := map[string][]string{}
+		orders := map[tableAndKind][]string{}
 		for _, c := range changes {
-			if c.Kind != history.ChangeUpdate || len(c.Orders) > 0 {
-				continue
-			}
-			if order, isKnown := orderByRow[identityOf(c)]; isKnown {
-				ordersByTable[c.Table] = append(ordersByTable[c.Table], order)
+			switch id := identityOf(c); {
+			case id == "":
+			case len(c.Orders) == 1: // a later transaction may add the outbox row
+				orderByRow[id] = c.Orders[0]
+			case len(c.Orders) == 0 && changesOldRow(c.Changed) && orderByRow[id] != "":
+				orders[tableAndKind{c.Table, c.Kind}] = append(orders[tableAndKind{c.Table, c.Kind}], orderByRow[id])
 			}
 		}
 		for j, r := range commits[i].Others {
-			if r.Kind == history.ChangeUpdate {
-				commits[i].Others[j].AddedWith = slices.Compact(slices.Sorted(slices.Values(ordersByTable[r.Table])))
-			}
+			commits[i].Others[j].AddedWith = slices.Compact(slices.Sorted(slices.Values(orders[tableAndKind{r.Table, r.Kind}])))
 		}
 	}
 }

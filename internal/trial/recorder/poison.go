@@ -25,7 +25,7 @@ func (r *Recorder) RefusalOfPoison(isPoison map[string]bool, refusal faults.Refu
 // carriesOneOf reports whether the message holds an event of one of the orders. An event may name its order by the id
 // of a row, which is not known yet. Then every order counts that the message mentions anywhere.
 func (r *Recorder) carriesOneOf(m *frame.Message, isAmong map[string]bool) bool {
-	for _, e := range r.eventsIn(m) {
+	for _, e := range r.EventsIn(m) {
 		orders := r.OrdersIn(e.Order)
 		if len(orders) == 0 {
 			orders = r.OrdersIn(m.Key + " " + string(r.eventReader.Decode(manifest.Message{Body: m.Data}).Body))

@@ -248,7 +248,7 @@ func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 	if m := o.Event.Message; m != nil {
 		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.DeliveryTag
 		if kind := label.KindOf(o.Label); kind == label.KindPublish || kind == label.KindDeliver || kind == label.KindGet {
-			w.Carry(r.eventsIn(m))
+			w.Carry(r.EventsIn(m))
 		}
 		if IsPublish(o) {
 			digest := sha256.Sum256([]byte(m.Subject + "\x00" + m.Key))
@@ -279,7 +279,8 @@ func (r *Recorder) IsOtherMessage(link faults.Link, m *frame.Message) bool {
 	return rules != nil && !link.Is(faults.Consumer) && len(rules.Events(MessageOf(m))) == 0
 }
 
-func (r *Recorder) eventsIn(m *frame.Message) (events []properties.Carried) {
+// EventsIn returns the events of the trial that a message carries.
+func (r *Recorder) EventsIn(m *frame.Message) (events []properties.Carried) {
 	message := r.eventReader.Decode(MessageOf(m))
 	if r.IsFromSetup != nil && r.IsFromSetup(message) {
 		return nil

@@ -17,7 +17,7 @@ func ReasonsNotToPass(f *facts.Facts) []string {
 	list := faultNotInjectedReasons(f)
 	list.add(f.Log.WhyIncomplete(), whyPoisonWasNotRefused(f), history.WhyElapseWasPartial(f.History.Events))
 	if len(f.Trial.Faults) == 0 {
-		return slices.Concat(list, emptyLedgerReasons(f), missingOrderReasons(f), unobservedLinkReasons(f), bypassedProxyReasons(f))
+		return slices.Concat(list, emptyLedgerReasons(f), missingOrderReasons(f), failedControlReasons(f), unobservedLinkReasons(f), bypassedProxyReasons(f))
 	}
 	if refusal := firstAppErrorClause(f); len(list) > 0 && len(f.Orders.Committed) == 0 && refusal != "" {
 		list.add("no order was committed" + refusal)
@@ -153,6 +153,19 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 	}
 	if len(f.Trial.Consumers) == 0 && f.Trial.StateKeeper == "" && !f.Trial.EndsAtDestination() {
 		list.add("no consumer's effects were read")
+	}
+	return list
+}
+
+// failedControlReasons names the queries that had their final result before the target had done its work. Such a query
+// cannot fail.
+func failedControlReasons(f *facts.Facts) (list reasons) {
+	if control := f.History.RowBeforeOrder(); control != nil {
+		list.addf("the committed query returned %s before that order was placed: make committed in the manifest read the rows that the app writes", control.Committed[0].Order)
+	}
+	if control := f.History.EffectBeforeDelivery(); control != nil {
+		list.addf("the applied query returned an effect of %s while the event was held back at its %s, so it cannot show a missing effect: "+
+			"make consumer.applied in the manifest count only what the consumer writes", control.Applied[0].Consumer, control.Stop)
 	}
 	return list
 }

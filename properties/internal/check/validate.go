@@ -237,7 +237,7 @@ func validateReadings(h []history.Event) (list reasons) {
 					report("has a slot that keeps a negative number of bytes")
 				}
 			}
-		case history.LedgerGivenUp, history.LedgerOverlooked:
+		case history.LedgerGivenUp, history.LedgerOverlooked, history.LedgerControl:
 		case history.LedgerCommitted, history.LedgerBroker, history.LedgerBackends, history.LedgerCommits, history.LedgerUndone, history.LedgerTransactions, history.LedgerRestart:
 		default:
 			report("is unknown to this checker")

@@ -25,6 +25,7 @@ const (
 	WALIsBounded                = "wal-is-bounded"
 	OneOwner                    = "one-owner"
 	EventMatchesRow             = "event-matches-row"
+	EventInTransaction          = "event-in-transaction"
 )
 
 // Rule is a property and the function that judges it.
@@ -49,7 +50,7 @@ func All() []Rule {
 	return []Rule{
 		noLostEvent(), noGhostEvent(), appliedOnce(), noStall(), okMeansCommitted(), comesToRest(), takesOrders(),
 		survivesSilentConnections(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded(),
-		oneOwner(), eventMatchesRow(),
+		oneOwner(), eventMatchesRow(), eventInTransaction(),
 	}
 }
 

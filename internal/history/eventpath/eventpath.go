@@ -1,0 +1,160 @@
+// Package eventpath finds the rows and the exchanges that carry an order's event in a fault-free history. All other traffic
+// is background.
+//
+// The package follows rows, and not the text of statements. The Postgres WAL says which rows a transaction changed, and
+// the wire says who committed it and when. An outbox row is added before the publish, and the publisher changes it
+// afterwards. In a log with a cursor, no row of the order changes, and the cursor does.
+package eventpath
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// Kind says what a step does for the event.
+type Kind string
+
+// These constants are the kinds of step, in the order in which an event passes them.
+const (
+	Commit          Kind = "commit"       // the order's row changes, usually together with the outbox row
+	Write           Kind = "outbox write" // a transaction that leaves the order's row alone adds an outbox row
+	Claim           Kind = "claim"        // the publisher reads the outbox row, or changes it before the publish
+	Publish         Kind = "publish"
+	Mark            Kind = "mark" // the publisher changes the outbox row, or moves its cursor
+	Delivery        Kind = "delivery"
+	Effect          Kind = "effect"
+	Acknowledgement Kind = "acknowledgement"
+)
+
+// Step is one transaction or one message on the path.
+type Step struct {
+	Kind Kind
+	// Exchanges are the statements that name the step's tables, and then the exchange that completes the step.
+	Exchanges history.Exchanges
+	// Changes says what the step's transaction did, as in "insert orders, insert outbox". It is empty for a message or a read.
+	Changes string
+}
+
+// Last returns the exchange that completes the step.
+func (s Step) Last() *history.Exchange { return s.Exchanges[len(s.Exchanges)-1] }
+
+// Of returns the steps of an order's first event, with those of every consumer. It returns nil if that event was never
+// published. The orders must have been placed one after another.
+func (f *Finder) Of(order string) (steps []Step) {
+	t := f.traceByOrder[order]
+	if t == nil {
+		return nil
+	}
+	var marks []Step
+	for _, tx := range t.commits {
+		changes := f.changesOnPath(t, tx)
+		switch {
+		case len(changes) == 0:
+		case t.isAfterPublish(tx):
+			marks = append(marks, stepOf(Mark, tx, changes))
+		default:
+			steps = append(steps, stepOf(f.kindBeforePublish(changes), tx, changes))
+		}
+	}
+	if read := f.lastRead(t); read != nil && !slices.ContainsFunc(steps, func(s Step) bool { return s.Kind == Claim }) {
+		steps = append(steps, Step{Kind: Claim, Exchanges: history.Exchanges{read}})
+	}
+	publish := Step{Kind: Publish, Exchanges: history.Exchanges{t.publish}}
+	if f.view.Trial.HasHandlers() {
+		publish.Kind = Effect
+	}
+	return slices.Concat(steps, []Step{publish}, marks, t.consumerSteps())
+}
+
+// changesOnPath returns those changes of a transaction that move the order's event along.
+func (f *Finder) changesOnPath(t *trace, tx history.Transaction) []history.Changed {
+	if t.isAfterPublish(tx) && !t.mayBeMark(tx) || tx.CommittedBy.ArrivedFrom(faults.Consumer) {
+		return nil
+	}
+	return slices.DeleteFunc(tx.Changes(), func(r history.Changed) bool {
+		switch {
+		case f.IsOutbox(r.Table) || r.Kind == history.ChangeMessage:
+			return !t.owns(tx, r) && !(f.isUnnamed && len(r.Orders)+len(r.AddedWith) == 0)
+		case r.Table == f.cursor:
+			return !t.isAfterPublish(tx)
+		}
+		return t.isAfterPublish(tx) || !f.isOrderRow(r) || !t.owns(tx, r)
+	})
+}
+
+// isOrderRow takes any row that names an order for the order's own, if the committed query reads several tables.
+func (f *Finder) isOrderRow(r history.Changed) bool {
+	table := f.view.Trial.OrderTable
+	return r.Table == table || table == "" && len(r.Orders) > 0 && !f.IsOutbox(r.Table)
+}
+
+func (f *Finder) kindBeforePublish(changes []history.Changed) Kind {
+	switch {
+	case slices.ContainsFunc(changes, func(r history.Changed) bool { return f.isOrderRow(r) && (r.Adds() || !f.IsOutbox(r.Table)) }):
+		return Commit
+	case slices.ContainsFunc(changes, history.Changed.Adds):
+		return Write
+	}
+	return Claim
+}
+
+// lastRead returns the last exchange before the publish that gave the publisher rows of the outbox, or nil.
+func (f *Finder) lastRead(t *trace) *history.Exchange {
+	return t.exchanges.Last(func(x *history.Exchange) bool {
+		if x.Sent().Seq > t.publish.First.Seq || x.Instance() != t.publish.Instance() {
+			return false
+		}
+		if x.Kind == label.KindXLogData {
+			return slices.Contains(x.Message().Orders, t.order)
+		}
+		return x.Server() == faults.Postgres && x.Kind != label.KindInsert && x.Succeeded() && !x.Label.IsIdle() && slices.ContainsFunc(f.tables, x.Label.NamesTable)
+	})
+}
+
+// stepOf returns the step of a transaction.
+func stepOf(kind Kind, tx history.Transaction, changes []history.Changed) Step {
+	step := Step{Kind: kind, Changes: history.DescribeChanges(history.Commit{Rows: changes})}
+	for _, x := range tx.CommittedBy.TransactionSoFar() {
+		if x == tx.CommittedBy || !x.Label.IsIdle() && slices.ContainsFunc(changes, func(r history.Changed) bool { return x.Label.NamesTable(r.Table) }) {
+			step.Exchanges = append(step.Exchanges, x)
+		}
+	}
+	return step
+}
+
+// consumerSteps returns the deliveries of the event, the consumers' transactions for it, and their acknowledgements.
+func (t *trace) consumerSteps() (steps []Step) {
+	deliveryCount, firstDelivery := 0, (*history.Exchange)(nil)
+	var acknowledgements []Step
+	for _, x := range t.exchanges {
+		switch {
+		case x.Role() != faults.Consumer:
+		case x.SentKind() == label.KindDeliver && t.isCarriedBy(x):
+			if deliveryCount++; firstDelivery == nil {
+				firstDelivery = x
+			}
+			steps = append(steps, Step{Kind: Delivery, Exchanges: history.Exchanges{x}})
+		case x.SentKind() == label.KindAck && len(acknowledgements) < deliveryCount:
+			acknowledgements = append(acknowledgements, Step{Kind: Acknowledgement, Exchanges: history.Exchanges{x}})
+		}
+	}
+	if firstDelivery == nil {
+		return nil
+	}
+	effects := slices.DeleteFunc(slices.Clone(t.commits), func(tx history.Transaction) bool {
+		return !tx.CommittedBy.ArrivedFrom(faults.Consumer) || tx.At < firstDelivery.Sent().At
+	})
+	// A row that holds only the event's id names no order. The first transaction after each delivery then stands for the effect.
+	if namesOrder := func(tx history.Transaction) bool { return tx.Names(t.order) }; slices.ContainsFunc(effects, namesOrder) {
+		effects = slices.DeleteFunc(effects, func(tx history.Transaction) bool { return !namesOrder(tx) })
+	} else {
+		effects = effects[:min(len(effects), deliveryCount)]
+	}
+	for _, tx := range effects {
+		steps = append(steps, stepOf(Effect, tx, tx.Changes()))
+	}
+	return append(steps, acknowledgements...)
+}

@@ -1,0 +1,205 @@
+package eventpath
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// maxOrders is how many of a history's first orders a [Finder] follows. Each takes a pass over the history.
+const maxOrders = 10
+
+// Finder knows which tables of one history hold the events.
+type Finder struct {
+	view         *history.View
+	traces       []*trace
+	traceByOrder map[string]*trace
+	// tables are the outbox's tables, with those of the stages before it.
+	tables []string
+	// isUnnamed means that the outbox's rows name no order, and are not added together with a row that does.
+	isUnnamed bool
+	// cursor is the table that holds the publisher's position, if the outbox is a log.
+	cursor string
+}
+
+// NewFinder reads a fault-free history.
+func NewFinder(v *history.View) *Finder {
+	f := &Finder{view: v, traceByOrder: map[string]*trace{}}
+	for i, call := range v.Calls[:min(len(v.Calls), maxOrders)] {
+		if t := newTrace(v, i); t.publish != nil {
+			f.traces, f.traceByOrder[call.Call.Order] = append(f.traces, t), t
+		}
+	}
+	if f.tables = f.tablesOfChangedRows((*trace).mayBeMark); len(f.tables) == 0 {
+		f.tables = f.tablesOfChangedRows((*trace).mayBeClaim) // a relay may be done with the row before it publishes
+	}
+	if len(f.tables) == 0 && !v.Exchanges().UseReplication() {
+		f.findUnnamedTable()
+	}
+	f.addEarlierStages()
+	return f
+}
+
+// IsOutbox reports whether the table holds events that are on their way to the destination.
+func (f *Finder) IsOutbox(table string) bool { return slices.Contains(f.tables, table) }
+
+// Tables returns the tables that hold the events, if the history shows them.
+func (f *Finder) Tables() []string { return slices.Clone(f.tables) }
+
+// Orders returns the orders that have a path.
+func (f *Finder) Orders() (orders []string) {
+	for _, t := range f.traces {
+		orders = append(orders, t.order)
+	}
+	return orders
+}
+
+// tablesOfChangedRows returns the tables in which an order got a row before its publish, and in which one of the selected
+// transactions then changed a row of that order.
+func (f *Finder) tablesOfChangedRows(selects func(*trace, history.Transaction) bool) []string {
+	isFound := map[string]bool{}
+	for _, t := range f.traces {
+		wasAdded := map[string]bool{}
+		for _, tx := range f.view.Commits() {
+			changes := slices.DeleteFunc(tx.Changes(), func(r history.Changed) bool { return !t.owns(tx, r) })
+			for _, r := range changes {
+				if wasAdded[r.Table] && !r.Adds() && selects(t, tx) {
+					isFound[r.Table] = true
+				}
+			}
+			for _, r := range changes {
+				wasAdded[r.Table] = wasAdded[r.Table] || r.Adds() && !t.isAfterPublish(tx)
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(isFound))
+}
+
+// findUnnamedTable looks for a table that the publisher changes after every publish, in rows of no known order. That is an
+// outbox if it also gets a row before every publish, and otherwise a cursor. A heartbeat changes its table after every
+// publish too, so the table with the fewest changes wins.
+func (f *Finder) findUnnamedTable() {
+	var candidates []string
+	markCount, addCount := map[string]int{}, map[string]int{}
+	for _, t := range f.traces {
+		for _, table := range t.tablesWhere(func(tx history.Transaction, r history.Changed) bool { return t.mayBeMark(tx) && !r.Adds() }) {
+			if markCount[table]++; markCount[table] == len(f.traces) {
+				candidates = append(candidates, table)
+			}
+		}
+		for _, table := range t.tablesWhere(func(tx history.Transaction, r history.Changed) bool { return !t.isAfterPublish(tx) && r.Adds() }) {
+			addCount[table]++
+		}
+	}
+	changeCount := map[string]int{}
+	for _, tx := range f.view.Commits() {
+		for _, r := range tx.Others {
+			changeCount[r.Table]++
+		}
+	}
+	slices.SortStableFunc(candidates, func(a, b string) int { return changeCount[a] - changeCount[b] })
+	if i := slices.IndexFunc(candidates, func(table string) bool { return addCount[table] == len(f.traces) }); i >= 0 {
+		f.tables, f.isUnnamed = candidates[i:i+1], true
+	} else if len(candidates) > 0 {
+		f.cursor = candidates[0]
+	}
+}
+
+// addEarlierStages adds the tables from which a transaction hands an event over to the outbox: it changes the order's row
+// in the one, and adds a row to the other.
+func (f *Finder) addEarlierStages() {
+	for i := 0; i < len(f.tables); i++ {
+		for _, t := range f.traces {
+			addsRow := func(tx history.Transaction) bool {
+				return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return r.Adds() && r.Table == f.tables[i] })
+			}
+			for _, tx := range t.commits {
+				for _, r := range tx.Changes() {
+					if !r.Adds() && t.owns(tx, r) && r.Table != f.view.Trial.OrderTable && !f.IsOutbox(r.Table) && !t.isAfterPublish(tx) && addsRow(tx) {
+						f.tables = append(f.tables, r.Table)
+					}
+				}
+			}
+		}
+	}
+}
+
+// trace is what happened from the call for one order until the next call.
+type trace struct {
+	order     string
+	view      *history.View
+	exchanges history.Exchanges
+	// commits holds only the transactions that went through a proxy.
+	commits []history.Transaction
+	// publish is the order's first publish at any time, or the first write of an effect if there is no broker. It may be nil.
+	publish *history.Exchange
+}
+
+func newTrace(v *history.View, callIndex int) *trace {
+	call, end := v.Calls[callIndex], time.Duration(math.MaxInt64)
+	if callIndex+1 < len(v.Calls) {
+		end = v.Calls[callIndex+1].At
+	}
+	t := &trace{order: call.Call.Order, view: v}
+	for _, x := range v.ExchangesAsSent() {
+		if x.Arrival() != nil && x.SentAt() >= call.At && x.SentAt() < end {
+			t.exchanges = append(t.exchanges, x)
+		}
+	}
+	for _, tx := range v.Commits() {
+		if tx.CommittedBy.Request != nil && tx.At >= call.At && tx.At < end {
+			t.commits = append(t.commits, tx)
+		}
+	}
+	if v.Trial.HasHandlers() && call.Call.Op == history.OpPlace {
+		t.publish = t.exchanges.First(v.FindEffectWrites().IsWrite)
+	} else {
+		t.publish = v.ExchangesAsSent().First(func(x *history.Exchange) bool {
+			return x.SentKind() == label.KindPublish && x.Role() != faults.Consumer && x.Arrival() != nil && t.isCarriedBy(x)
+		})
+	}
+	return t
+}
+
+func (t *trace) isCarriedBy(x *history.Exchange) bool {
+	return slices.ContainsFunc(x.CarriedEvents, func(c history.Carried) bool { return c.Order == t.order })
+}
+
+// owns reports whether the row names the order, or was added together with a row that does.
+func (t *trace) owns(tx history.Transaction, r history.Changed) bool {
+	return slices.Contains(r.Orders, t.order) || slices.Contains(r.AddedWith, t.order) || r.Adds() && len(r.Orders) == 0 && tx.Names(t.order)
+}
+
+// isAfterPublish compares the places in the history, because the server's clock and the harness's may differ a little.
+func (t *trace) isAfterPublish(tx history.Transaction) bool {
+	return tx.CommittedBy.Request != nil && tx.CommittedBy.Request.Seq >= t.publish.Sent().Seq
+}
+
+// mayBeMark reports whether a relay, or the role that has published the event, commits after the publish.
+func (t *trace) mayBeMark(tx history.Transaction) bool {
+	return t.isAfterPublish(tx) && (tx.CommittedBy.ArrivedFrom(t.publish.Role()) || tx.CommittedBy.ArrivedFrom(faults.Relay))
+}
+
+// mayBeClaim reports whether the role that publishes the event commits before that, and leaves the order's own row alone.
+func (t *trace) mayBeClaim(tx history.Transaction) bool {
+	return !t.isAfterPublish(tx) && tx.CommittedBy.ArrivedFrom(t.publish.Role()) && !slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
+		return r.Adds() || r.Table == t.view.Trial.OrderTable && t.publish.Role() == faults.App
+	})
+}
+
+// tablesWhere returns the tables of the changes that match and name no order, each once, in the order of the commits.
+func (t *trace) tablesWhere(matches func(history.Transaction, history.Changed) bool) (tables []string) {
+	for _, tx := range t.commits {
+		for _, r := range tx.Others {
+			if matches(tx, r) && !slices.Contains(tables, r.Table) {
+				tables = append(tables, r.Table)
+			}
+		}
+	}
+	return tables
+}

@@ -1,0 +1,159 @@
+package eventpath
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// SplitKind says how a request has separated its outbox row from its change.
+type SplitKind int
+
+// These constants are the values of [SplitKind].
+const (
+	CommittedApart SplitKind = iota + 1
+	WriteFailed
+	WriteRolledBack
+)
+
+// Split is a request whose outbox row does not share the fate of its change.
+type Split struct {
+	Kind         SplitKind
+	Order, Table string
+	// Exchanges are the write and the end of its transaction, or the two commits.
+	Exchanges history.Exchanges
+	// Commits holds the two transactions of a request that committed apart, the earlier one first.
+	Commits []history.Transaction
+}
+
+// String returns one sentence without ids or times, so a replay gives the same.
+func (s Split) String() string {
+	switch s.Kind {
+	case WriteFailed:
+		return fmt.Sprintf("the request for %s could not write its row in %s, and Postgres answered with the error %s", s.Order, s.Table, s.Exchanges[0].ErrorCode())
+	case WriteRolledBack:
+		return fmt.Sprintf("the request for %s was answered ok, but its row in %s was rolled back", s.Order, s.Table)
+	default:
+		return fmt.Sprintf("the request for %s committed its change and its row in %s in two transactions", s.Order, s.Table)
+	}
+}
+
+// uniqueViolationCode is the error with which an app may recognize an event that it has written before.
+const uniqueViolationCode = "23505"
+
+// Splits returns the first split of each kind.
+func (f *Finder) Splits() (splits []Split) {
+	var apart []Split
+	placedCount := 0
+	for _, r := range f.soleRequests() {
+		if split, found := f.findLostWrite(r); found && !slices.ContainsFunc(splits, func(s Split) bool { return s.Kind == split.Kind }) {
+			splits = append(splits, split)
+		}
+		if r.isOK {
+			placedCount++
+			if split, found := f.findSeparateCommits(r); found {
+				apart = append(apart, split)
+			}
+		}
+	}
+	// A loop of the app that copies orders to the outbox may run during one request by chance, but not during all.
+	if placedCount > 0 && len(apart) == placedCount {
+		splits = append(splits, apart[0])
+	}
+	return splits
+}
+
+// request is the traffic between an app instance and Postgres during a call that overlaps no other.
+type request struct {
+	order     string
+	isOK      bool // an order was placed, and answered ok
+	exchanges history.Exchanges
+}
+
+func (f *Finder) soleRequests() (requests []request) {
+	v, lastAnswerSeq := f.view, 0
+	for i, call := range v.Calls[:min(len(v.Calls), maxOrders)] {
+		answer := v.Answer(call.Call.Order)
+		if answer == nil {
+			break
+		}
+		overlaps := lastAnswerSeq > call.Seq || i+1 < len(v.Calls) && v.Calls[i+1].Seq < answer.Seq
+		if lastAnswerSeq = max(lastAnswerSeq, answer.Seq); overlaps {
+			continue
+		}
+		r := request{order: call.Call.Order, isOK: call.Call.Op == history.OpPlace && answer.Answer.Outcome == history.OK}
+		for _, x := range v.ExchangesAsSent() {
+			if x.Request != nil && x.Request.Seq > call.Seq && x.Request.Seq < answer.Seq && x.Instance() == call.Call.Instance && x.Server() == faults.Postgres {
+				r.exchanges = append(r.exchanges, x)
+			}
+		}
+		requests = append(requests, r)
+	}
+	return requests
+}
+
+// findSeparateCommits looks for a commit that changes the order and adds no event, and one that does nothing but add an event.
+func (f *Finder) findSeparateCommits(r request) (_ Split, found bool) {
+	addsEvent := func(c history.Changed) bool { return c.Adds() && f.IsOutbox(c.Table) }
+	changesOrder := func(c history.Changed) bool {
+		return c.Table == f.view.Trial.OrderTable && (slices.Contains(c.Orders, r.order) || slices.Contains(c.AddedWith, r.order))
+	}
+	isOwnEvent := func(c history.Changed) bool {
+		return addsEvent(c) && (f.isUnnamed || slices.Contains(c.Orders, r.order))
+	}
+	var change, event []history.Transaction
+	for _, tx := range f.view.Commits() {
+		switch changes := tx.Changes(); {
+		case !slices.Contains(r.exchanges, tx.CommittedBy) || tx.CommittedBy.IsCommitPrepared(): // a coordinator may keep two transactions together
+		case slices.ContainsFunc(changes, changesOrder) && !slices.ContainsFunc(changes, addsEvent):
+			change = append(change, tx)
+		case slices.ContainsFunc(changes, isOwnEvent) && !slices.ContainsFunc(changes, func(c history.Changed) bool { return !addsEvent(c) }):
+			event = append(event, tx)
+		}
+	}
+	// If the publisher marks the order's own row, that row can bring a lost event back.
+	if len(change) == 0 || len(event) == 0 || f.IsOutbox(f.view.Trial.OrderTable) {
+		return Split{}, false
+	}
+	commits := []history.Transaction{change[0], event[0]}
+	if event[0].Position < change[0].Position {
+		slices.Reverse(commits)
+	}
+	return Split{CommittedApart, r.order, event[0].Changes()[0].Table, history.Exchanges{commits[0].CommittedBy, commits[1].CommittedBy}, commits}, true
+}
+
+// findLostWrite checks whether the request's last insert into the outbox was undone, and nothing else with it. An earlier
+// insert that failed was retried.
+func (f *Finder) findLostWrite(r request) (_ Split, found bool) {
+	write := r.exchanges.Last(func(x *history.Exchange) bool {
+		return slices.ContainsFunc(x.SentLabel().WritingStatements(), f.insertsEvent)
+	})
+	if write == nil || write.Answer == nil || write.InsertsNothing() {
+		return Split{}, false
+	}
+	end := write.EndOfTransaction()
+	if end == nil || end.TransactionSoFar().Any(f.writesOtherTable) {
+		return Split{}, false
+	}
+	split := Split{Order: r.order, Table: write.SentLabel().WritingStatements()[0].WordsAfterVerb(), Exchanges: history.Exchanges{write, end}}
+	switch {
+	// A request that is refused may stop at its first statement, and that leaves nothing behind.
+	case write.Refused() && write.ErrorCode() != uniqueViolationCode && (r.isOK || !write.ArrivedInTx):
+		split.Kind = WriteFailed
+	case write.Succeeded() && r.isOK && end.Answer.Wire.Ended == history.EndedRollback:
+		split.Kind = WriteRolledBack
+	}
+	return split, split.Kind != 0
+}
+
+func (f *Finder) insertsEvent(statement label.Label) bool {
+	table := statement.OnlyWrittenTable()
+	return statement.Kind() == label.KindInsert && f.IsOutbox(table) && table != f.view.Trial.OrderTable
+}
+
+func (f *Finder) writesOtherTable(x *history.Exchange) bool {
+	return slices.ContainsFunc(x.SentLabel().WritingStatements(), func(s label.Label) bool { return !f.insertsEvent(s) })
+}

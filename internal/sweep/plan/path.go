@@ -1,0 +1,137 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// PathStep is a step on the path of an event, with the places at which a fault hits it.
+type PathStep struct {
+	eventpath.Step
+	// points has a point without a moment for each exchange of this step, for every order and every consumer.
+	points map[faults.Point]bool
+	// series has the series of the exchanges for which one of their kind is enough, see [needsOwnCells].
+	series map[history.Series]bool
+}
+
+// IsHitBy reports whether the fault fires at the step, for any order.
+func (s PathStep) IsHitBy(f faults.Fault) bool {
+	if f.At == nil {
+		return false
+	}
+	at := *f.At
+	at.Moment = ""
+	return s.points[at] || s.series[history.SeriesOf(at)]
+}
+
+// Path returns the path of an event in a stepwise run. It leaves out the steps of a role that the harness plays.
+func Path(rec Recording) (path []PathStep) {
+	run := parseRecording(rec)
+	finder := eventpath.NewFinder(run.traffic.View)
+	for _, step := range run.typicalPath(finder) {
+		path = append(path, PathStep{step, map[faults.Point]bool{}, map[history.Series]bool{}})
+	}
+	for _, order := range finder.Orders() {
+		isTaken := make([]bool, len(path))
+		for _, step := range run.completedSteps(finder.Of(order)) {
+			isLike := func(known PathStep) bool { return known.Kind == step.Kind && known.Changes == step.Changes }
+			// Two marks of one order may look alike, and so do the steps of two consumers, of which the path has one.
+			at := slices.IndexFunc(path, isLike)
+			for at >= 0 && isTaken[at] && at+1 < len(path) && isLike(path[at+1]) {
+				at++
+			}
+			if at < 0 {
+				continue
+			}
+			isTaken[at] = true
+			for _, e := range step.Exchanges {
+				path[at].points[*e.Point("", false)], path[at].points[*e.Point("", true)] = true, true
+				path[at].series[e.Series()] = !needsOwnCells(e)
+			}
+		}
+	}
+	return path
+}
+
+// typicalPath returns the path of the order that [parsedRun.exchangesOfOneOrder] takes, for one consumer.
+func (r *parsedRun) typicalPath(finder *eventpath.Finder) (path []eventpath.Step) {
+	placed, _ := r.Scenario.Orders()
+	if len(placed) == 0 {
+		return nil
+	}
+	for _, step := range r.completedSteps(finder.Of(placed[indexOfTypicalOrder(len(placed))])) {
+		isRepeat := slices.ContainsFunc(path, func(known eventpath.Step) bool { return known.Kind == step.Kind && known.Changes == step.Changes })
+		if !isRepeat || step.Last().Role() != faults.Consumer {
+			path = append(path, step)
+		}
+	}
+	return path
+}
+
+// indexOfTypicalOrder prefers the second order, because the first may still set things up. With fewer than three orders it
+// takes the first, because the order that is rolled back comes next.
+func indexOfTypicalOrder(orders int) int {
+	if orders >= 3 {
+		return 1
+	}
+	return 0
+}
+
+// completedSteps replaces the exchanges of the steps by those at which a fault can fire, and drops a step that has none.
+func (r *parsedRun) completedSteps(steps []eventpath.Step) (completed []eventpath.Step) {
+	for _, step := range steps {
+		var sites history.Exchanges
+		for _, e := range step.Exchanges {
+			if site := r.exchanges.First(func(x *history.Exchange) bool { return x.First.Seq == e.First.Seq }); site != nil {
+				sites = append(sites, site)
+			}
+		}
+		if step.Exchanges = sites; len(sites) > 0 {
+			completed = append(completed, step)
+		}
+	}
+	return completed
+}
+
+// needsOwnCells reports whether a cell at a similar exchange cannot stand for one at this exchange of the path. A claim and a
+// mark may look alike. For a read, and for the consumers, one of its kind is enough.
+func needsOwnCells(e *history.Exchange) bool {
+	return e.Role() != faults.Consumer && e.HasVisibleEffect()
+}
+
+// withExchangesOfPath adds the exchanges of a path to a list, and says which of the result are on the path.
+func (r *parsedRun) withExchangesOfPath(list history.Exchanges, path []eventpath.Step) (_ history.Exchanges, isOnPath map[*history.Exchange]bool) {
+	isOnPath = map[*history.Exchange]bool{}
+	labelOf := func(e *history.Exchange) label.Label { return r.distinctLabelAt(slices.Index(r.exchanges, e)) }
+	for _, step := range path {
+		for _, e := range step.Exchanges {
+			known := list.First(func(x *history.Exchange) bool {
+				return x == e || !needsOwnCells(e) && x.Series() == e.Series() && labelOf(x) == labelOf(e)
+			})
+			if known == nil {
+				known, list = e, append(list, e)
+			}
+			isOnPath[known] = true
+		}
+	}
+	slices.SortFunc(list, history.CompareBySendTime)
+	return list, isOnPath
+}
+
+// sharesNumbersWithBackground reports whether an exchange that is on no order's path has the same label on the same
+// server. A timer may then give the exchange another number in another trial.
+func (r *parsedRun) sharesNumbersWithBackground(e *history.Exchange, finder *eventpath.Finder) bool {
+	isOnPath := map[int]bool{}
+	for _, order := range finder.Orders() {
+		for _, step := range finder.Of(order) {
+			isOnPath[step.Last().First.Seq] = true
+		}
+	}
+	return len(r.steps) > 0 && r.exchanges.Any(func(x *history.Exchange) bool {
+		return x.Series() == e.Series() && x.DoneIndex > r.steps[0].startIndex && !isOnPath[x.First.Seq]
+	})
+}
