@@ -191,7 +191,8 @@ func BaselineOf(h []Event) *Baseline {
 	}
 	f := facts.New(h)
 	baseline := f.Baseline()
-	baseline.Outbox = eventpath.NewFinder(f.History).Tables()
+	finder := eventpath.NewFinder(f.History)
+	baseline.Outbox, baseline.Cursor = finder.Tables(), finder.Cursor()
 	return baseline
 }
 

@@ -29,6 +29,8 @@ type Baseline struct {
 	Told bool `json:"told,omitempty"`
 	// Outbox names the tables on the path of an event. It is empty if the publisher changed no row of an order.
 	Outbox []string `json:"outbox,omitempty"`
+	// Cursor names the table in which the publisher keeps its position, if the outbox is a log.
+	Cursor string `json:"cursor,omitempty"`
 	// Altered means that an event had another value than its outbox row.
 	Altered bool `json:"altered,omitempty"`
 }

@@ -118,6 +118,17 @@ type Trial struct {
 	// Waits holds the settings that decided how long the trial waited. It is nil in the history of a release that had
 	// no probes.
 	Waits *Waits `json:"waits,omitempty"`
+	// Outbox holds the tables that the manifest names as the outbox.
+	Outbox []string `json:"outbox,omitempty"`
+}
+
+// KnownOutbox returns the tables that hold the events, according to the manifest or to the fault-free run. It returns nil
+// if neither says so.
+func (t *Trial) KnownOutbox() []string {
+	if len(t.Outbox) == 0 && t.Baseline != nil {
+		return t.Baseline.Outbox
+	}
+	return t.Outbox
 }
 
 // Publisher returns the role that takes events from the outbox to the broker: the relay, or the app if the target has

@@ -16,8 +16,12 @@ type Tables struct {
 	OrdersText, PublisherText string
 }
 
-// Tables finds the tables in the manifest's committed and pending queries, and in the requests of the publisher.
+// Tables takes the orders from the manifest's committed query. If the outbox is not known, every table in the pending
+// query and in the requests of the publisher may be a part of it.
 func (v *View) Tables(committedQuery, pendingQuery string) Tables {
+	if v.Trial != nil && len(v.Trial.KnownOutbox()) > 0 {
+		return Tables{committedQuery, strings.Join(v.Trial.KnownOutbox(), " ")}
+	}
 	asked, publisher := []string{pendingQuery}, v.Publisher()
 	for _, e := range v.Events {
 		w := e.Wire

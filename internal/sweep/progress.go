@@ -29,6 +29,8 @@ type Progress struct {
 	// Waiting says why a trial still waits for an overdue event or effect, and for how long at most. It is set only
 	// while the run makes no other progress.
 	Waiting string
+	// Found describes a new violation. It is set in only one report, which comes before the violation is replayed.
+	Found string
 }
 
 // These are the names of the phases that are used in more than one file.
@@ -87,6 +89,15 @@ func (m *progressMeter) update(change func(*Progress)) {
 	change(&m.current)
 	m.changedAt = time.Now()
 	m.report(m.current)
+}
+
+// reportFinding tells the user of a violation at once, because its replays and the rest of the run may take minutes.
+func (m *progressMeter) reportFinding(text string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	p := m.current
+	p.Found = report.PrintableLine(text)
+	m.report(p)
 }
 
 // reportWait tells the user why a trial waits, so that a run that stands still does not look broken.

@@ -173,6 +173,18 @@ func (s *scheduler) setCellStatus(c plan.Cell, status report.Status, reason stri
 		s.run.coverage.setCellStatus(c, status, reason)
 	})
 	s.countCellAsDone(c)
+	if status == report.NotApplicable {
+		s.takeOutOfProgress(c)
+	}
+}
+
+// takeOutOfProgress removes a finished cell from both numbers of the progress, as the report leaves it out of its total.
+func (s *scheduler) takeOutOfProgress(c plan.Cell) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.progressOf(c)
+	p.Done, p.Total = p.Done-1, p.Total-1
+	s.reportProgress(p)
 }
 
 // countCellAsDone counts a cell as done, at most once. A cell in a chain counts as soon as its segment starts, before
@@ -184,11 +196,21 @@ func (s *scheduler) countCellAsDone(c plan.Cell) {
 		return
 	}
 	s.isCountedAsDone[c.String()] = true
-	p := &s.firstFaultProgress
+	p := s.progressOf(c)
+	p.Done++
+	s.reportProgress(p)
+}
+
+func (s *scheduler) progressOf(c plan.Cell) *Progress {
 	if c.IsSecondFault {
-		p = &s.secondFaultProgress
+		return &s.secondFaultProgress
 	}
-	if p.Done++; s.firstFaultProgress.Done < s.firstFaultProgress.Total {
+	return &s.firstFaultProgress
+}
+
+// reportProgress shows the first faults until all of them are done. The caller holds the lock.
+func (s *scheduler) reportProgress(p *Progress) {
+	if s.firstFaultProgress.Done < s.firstFaultProgress.Total {
 		p = &s.firstFaultProgress
 	}
 	s.run.ReportProgress(p.Phase, p.Done, p.Total)

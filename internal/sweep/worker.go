@@ -117,7 +117,8 @@ func (w Worker) newTriager() *triage.Triager {
 	if shouldGiveUp := w.shouldGiveUp; shouldGiveUp != nil {
 		w.shouldGiveUp = func(bool) bool { return shouldGiveUp(false) }
 	}
-	return &triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, IsQuick: o.Quick, Log: o.Log}
+	return &triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, IsQuick: o.Quick, Log: o.Log,
+		OnFinding: w.run.progress.reportFinding}
 }
 
 // RunInParallel implements [triage.Executor].

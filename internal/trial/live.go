@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -66,6 +68,37 @@ func (l *Live) Err() error { return l.trial.health.Err() }
 
 // History returns what was recorded so far.
 func (l *Live) History() []properties.Event { return l.trial.recorder.History() }
+
+// Origin says who made a transaction, and when.
+type Origin struct {
+	// Role is empty if the transaction bypassed the proxies.
+	Role faults.Role
+	// EarlierPublishes is the number of messages that the target had sent before it asked for the commit.
+	EarlierPublishes int
+}
+
+// OriginsOf returns the origin of each of the database's commits.
+func (l *Live) OriginsOf(decoded []postgres.Commit) (origins []Origin) {
+	commits := make([]history.Commit, len(decoded))
+	for i, tx := range decoded {
+		commits[i].At = l.trial.recorder.TimeSinceTrialStart(tx.CommittedAt)
+		for _, change := range tx.Changes {
+			commits[i].Others = append(commits[i].Others, history.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind)})
+		}
+	}
+	view := history.NewView(l.History())
+	var publishTimes []time.Duration
+	for _, x := range view.ExchangesAsSent() {
+		if x.SentKind() == label.KindPublish && x.Role() != faults.Consumer {
+			publishTimes = append(publishTimes, x.SentAt())
+		}
+	}
+	for _, tx := range view.MatchCommitsToExchanges(commits) {
+		count, _ := slices.BinarySearch(publishTimes, tx.At)
+		origins = append(origins, Origin{tx.CommittedBy.Role(), count})
+	}
+	return origins
+}
 
 // Place asks the app for an order, and returns the answer. An order that the app refuses does not end the trial.
 func (l *Live) Place(ctx context.Context, o scenario.Order) target.Answer {

@@ -19,6 +19,9 @@ type tableUse struct {
 // functions and triggers write.
 func findTableUse(view *history.View, commits []history.Commit) tableUse {
 	use := tableUse{map[string]bool{}, map[string]bool{}, map[string]bool{}}
+	for _, table := range view.Trial.KnownOutbox() {
+		use.holdsEvents[table], use.usedByPublisher[table] = true, true
+	}
 	usedBy := map[faults.Role]map[string]bool{faults.Consumer: use.usedByConsumer, view.Publisher(): use.usedByPublisher}
 	for _, e := range view.Events {
 		if w := e.Wire; w != nil && w.What == history.WireRequest && history.ServerOf(w.Link) == faults.Postgres && usedBy[history.RoleOf(w.Link)] != nil {

@@ -176,6 +176,7 @@ func (t *trial) recordHistoryHeader() {
 	if d := t.launcher.Stack.Broker.Descriptor(); d.IsFinal {
 		head.Destination = d.Kind
 	}
+	head.Outbox = m.OutboxTables()
 	head.GivesUp = m.Limits.GivesUp != ""
 	if m.State != nil && m.Handlers != nil {
 		head.StateKeeper = t.launcher.PublisherRole()

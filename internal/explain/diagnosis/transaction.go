@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -37,6 +38,9 @@ const (
 func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 	o := observe(h, Facts{Manifest: m})
 	commits, tables := o.commitsUntilPublish(), o.view.Tables(m.Committed, m.Pending)
+	if outbox := eventpath.NewFinder(o.view).Tables(); len(outbox) > 0 {
+		tables.PublisherText = strings.Join(outbox, " ")
+	}
 	changesOrder := func(c history.Transaction) bool { return slices.ContainsFunc(c.Rows, tables.InOrdersTable) }
 	insertsOrder := func(c history.Transaction) bool {
 		return slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && tables.InOrdersTable(r) })

@@ -12,6 +12,9 @@ import (
 // maxLineWidth is the width at which reports wrap their text.
 const maxLineWidth = 100
 
+// PrintableLine returns a text, which may come from the target, as one line that a terminal shows as it is.
+func PrintableLine(text string) string { return replaceControlChars(text) }
+
 // replaceControlChars makes a text safe to print. Reports include output from targets and servers, and that output
 // may contain terminal escape sequences.
 func replaceControlChars(text string) string {

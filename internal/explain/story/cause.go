@@ -171,7 +171,7 @@ func generalRules(c causeChecks) []causeRule {
 	}
 	// Poison explains more than the server's error that it brings about. No earlier release had poison orders.
 	firstAboutErrors := slices.IndexFunc(rules, func(r causeRule) bool { return r.Name == gaveUpAfterError })
-	return append(slices.Insert(rules, firstAboutErrors, c.poison.causeRules(c.noun)...), c.rows.causeRules()...)
+	return slices.Concat(slices.Insert(rules, firstAboutErrors, c.poison.causeRules(c.noun)...), c.rows.causeRules(), pathChecks{publisher}.causeRules(noRow))
 }
 
 func noTimeoutCause() Cause {
@@ -252,7 +252,7 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	case noTimeout:
 		cause.Mend = strings.TrimSpace(cause.Mend + " " + t.silentClientAdvice())
 	case noOutboxRow:
-		if !c.app.hasNoOutbox() {
+		if c.publisher.pollsTablesWithoutRows() {
 			cause.What = "No transaction writes a row for the order into a table that the relay polls."
 			cause.Mend = "Write the outbox row in the transaction of the order, or in the one that takes the event from an earlier table. Check that this write is saved."
 		}

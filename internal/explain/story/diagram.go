@@ -65,6 +65,8 @@ type action struct {
 	// isRelevant is true if the action is a fault, changes the state of a process, or concerns the order in the
 	// violation.
 	isRelevant bool
+	// isBackground is true for a transaction that has nothing to do with any event, such as a heartbeat.
+	isBackground bool
 	// isQuoted is true if the action got the error that the sentences quote.
 	isQuoted bool
 }
@@ -82,7 +84,7 @@ type diagram struct {
 // The result omitted counts the actions for which no step stands.
 func (d diagram) selectSteps(actions []action, probes []Step) (steps []Step, omitted int) {
 	steps = slices.Clone(probes)
-	actions = mergeRepeats(actions)
+	actions = mergeRepeats(withoutBackground(actions))
 	anchors := []time.Duration{d.trace.orderRequestedAt}
 	for _, e := range d.trace.faults {
 		anchors = append(anchors, e.At)
@@ -113,6 +115,18 @@ func (d diagram) selectSteps(actions []action, probes []Step) (steps []Step, omi
 	}
 	slices.SortStableFunc(steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return steps, omitted
+}
+
+// withoutBackground keeps a background transaction only if a fault follows it at once, because it may have taken a lock.
+func withoutBackground(actions []action) (kept []action) {
+	for i, a := range actions {
+		if !a.isBackground {
+			kept = append(kept, a)
+		} else if next := slices.IndexFunc(actions[i+1:], func(later action) bool { return later.Who == a.Who }); next >= 0 && actions[i+1+next].Mark == Fault {
+			kept = append(kept, a)
+		}
+	}
+	return kept
 }
 
 // mergeRepeats replaces each run of equal actions by its first one.

@@ -31,7 +31,7 @@ func (d diagram) commitAction(c history.Transaction) action {
 		effect += " by COMMIT PREPARED" // another process may have written the rows
 	}
 	a := action{Step: Step{At: c.At, Who: c.CommittedBy.Instance(), From: string(c.CommittedBy.Role()), To: string(faults.Postgres), Text: effect}, serverChange: effect, isRelevant: relevant}
-	if !c.CommittedBy.ReplyDelivered() {
+	if a.isBackground = d.trace.isBackground(c); !c.CommittedBy.ReplyDelivered() {
 		a.Text += replyLostSuffix
 	}
 	return a

@@ -37,8 +37,8 @@ func newPublisherChecks(t *orderTrace) publisherChecks {
 		p.outboxTables = []string{t.view.Trial.OrderTable}
 	}
 	holdsEvent := func(table string) bool { return addsRowTo(t.orderCommit, table) }
-	if baseline := t.view.Trial.Baseline; baseline != nil && len(baseline.Outbox) > 0 {
-		p.outboxTables, holdsEvent = baseline.Outbox, func(table string) bool { return slices.Contains(baseline.Outbox, table) }
+	if known := t.view.Trial.KnownOutbox(); len(known) > 0 {
+		p.outboxTables, holdsEvent = known, func(table string) bool { return slices.Contains(known, table) }
 	}
 	// In a table without a key, the Postgres WAL does not say which order a deleted row belonged to. Assume that the row
 	// was this order's if there is no other order, or if no row is pending.

@@ -103,6 +103,10 @@ func (f *Finder) kindBeforePublish(changes []history.Changed) Kind {
 
 // lastRead returns the last exchange before the publish that gave the publisher rows of the outbox, or nil.
 func (f *Finder) lastRead(t *trace) *history.Exchange {
+	tables := f.tables
+	if len(tables) == 0 && f.cursor != "" { // the orders are the log
+		tables = []string{f.view.Trial.OrderTable}
+	}
 	return t.exchanges.Last(func(x *history.Exchange) bool {
 		if x.Sent().Seq > t.publish.First.Seq || x.Instance() != t.publish.Instance() {
 			return false
@@ -110,7 +114,7 @@ func (f *Finder) lastRead(t *trace) *history.Exchange {
 		if x.Kind == label.KindXLogData {
 			return slices.Contains(x.Message().Orders, t.order)
 		}
-		return x.Server() == faults.Postgres && x.Kind != label.KindInsert && x.Succeeded() && !x.Label.IsIdle() && slices.ContainsFunc(f.tables, x.Label.NamesTable)
+		return x.Server() == faults.Postgres && x.Kind != label.KindInsert && x.Succeeded() && !x.Label.IsIdle() && slices.ContainsFunc(tables, x.Label.NamesTable)
 	})
 }
 

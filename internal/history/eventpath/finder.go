@@ -35,6 +35,10 @@ func NewFinder(v *history.View) *Finder {
 			f.traces, f.traceByOrder[call.Call.Order] = append(f.traces, t), t
 		}
 	}
+	if len(v.Trial.Outbox) > 0 {
+		f.takeNamedTables()
+		return f
+	}
 	if f.tables = f.tablesOfChangedRows((*trace).mayBeMark); len(f.tables) == 0 {
 		f.tables = f.tablesOfChangedRows((*trace).mayBeClaim) // a relay may be done with the row before it publishes
 	}
@@ -44,6 +48,24 @@ func NewFinder(v *history.View) *Finder {
 	f.addEarlierStages()
 	return f
 }
+
+// takeNamedTables takes the outbox from the manifest. The history still has to show whether it has a cursor.
+func (f *Finder) takeNamedTables() {
+	named := f.view.Trial.Outbox
+	isMarked := slices.ContainsFunc(f.tablesOfChangedRows((*trace).mayBeMark), func(table string) bool { return slices.Contains(named, table) })
+	if !isMarked && !f.view.Exchanges().UseReplication() {
+		f.findUnnamedTable()
+	}
+	f.tables = named
+	f.isUnnamed = !slices.ContainsFunc(f.traces, func(t *trace) bool {
+		return slices.ContainsFunc(t.commits, func(tx history.Transaction) bool {
+			return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return f.IsOutbox(r.Table) && t.owns(tx, r) })
+		})
+	})
+}
+
+// Cursor returns the table that holds the publisher's position, or "" if the outbox is no log.
+func (f *Finder) Cursor() string { return f.cursor }
 
 // IsOutbox reports whether the table holds events that are on their way to the destination.
 func (f *Finder) IsOutbox(table string) bool { return slices.Contains(f.tables, table) }

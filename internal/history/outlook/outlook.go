@@ -157,6 +157,7 @@ func (f *Fold) Observe(e *history.Event) {
 	case e.Trial != nil:
 		f.Limits, f.publisher, f.noun = LimitsOf(e.Trial), e.Trial.Publisher(), brokers.Of(e.Trial.Destination).Noun
 		f.ledgers.observeHeader(e.Trial)
+		f.relays.polls.outbox = e.Trial.KnownOutbox()
 		if e.Trial.CallsConsumer() {
 			f.receiver, f.health.callerOfConsumer, f.ledgers.hasNoBacklog = newReceiver(), f.publisher, true
 		}

@@ -18,6 +18,10 @@ type polls struct {
 	// interval is the longest pause between two idle polls of one relay that no fault or restart explains.
 	interval             time.Duration
 	lastIdleAtByInstance map[string]time.Duration
+	// outbox holds the tables on the path of an event. Once the role is seen to poll one of them, its other statements are
+	// background, such as a heartbeat, and no longer count as polls.
+	outbox      []string
+	pollsOutbox bool
 }
 
 // runs are the times at which one statement ended.
@@ -42,16 +46,25 @@ func (p *polls) add(at time.Duration, w *history.Wire) {
 	} else if !s.isInterrupted {
 		s.period = at - s.times[len(s.times)-1]
 	}
-	s.times, s.isInterrupted, p.lastAt = append(s.times, at), false, at
+	s.times, s.isInterrupted = append(s.times, at), false
 	if s.wasIdle = poll.FoundNothing; poll.Label.HasObject() {
 		p.lastLookAt = at
 	}
+	p.pollsOutbox = p.pollsOutbox || poll.FoundNothing && poll.ReadsOrClaimsRows() && slices.ContainsFunc(p.outbox, poll.Label.NamesTable)
+	if p.isBackground(poll.PollStatement) {
+		return
+	}
+	p.lastAt = at
 	if instance := history.InstanceOf(w.Link); poll.FoundNothing && w.What == history.WireReply {
 		if last, known := p.lastIdleAtByInstance[instance]; known {
 			p.interval = max(p.interval, at-last)
 		}
 		p.lastIdleAtByInstance[instance] = at
 	}
+}
+
+func (p *polls) isBackground(s history.PollStatement) bool {
+	return p.pollsOutbox && !slices.ContainsFunc(p.outbox, s.Label.NamesTable)
 }
 
 // interrupt notes that the next pause of an instance, or of all if the name is empty, is not its poll interval.
@@ -66,9 +79,10 @@ func (p *polls) interrupt(instance string) {
 
 // countSince returns the number of polls that the busiest relay has made after the given time.
 func (p *polls) countSince(since time.Duration) (most int) {
-	for _, s := range p.byStatement {
-		first, _ := slices.BinarySearch(s.times, since+1)
-		most = max(most, len(s.times)-first)
+	for key, s := range p.byStatement {
+		if first, _ := slices.BinarySearch(s.times, since+1); len(s.times)-first > most && !p.isBackground(key) {
+			most = len(s.times) - first
+		}
 	}
 	return most
 }

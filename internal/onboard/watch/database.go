@@ -22,7 +22,7 @@ func (w *watcher) readTables(ctx context.Context) (map[string]*infer.Table, erro
 		if tables[t.RootSQLName] == nil {
 			tables[t.RootSQLName] = &infer.Table{
 				Name: strings.TrimPrefix(t.RootSQLName, "public."), SQLByColumn: t.SQLByColumn, Key: t.Key, Unique: t.Unique,
-				IsPolled: w.traffic.hasUse(w.live.Publisher, t.RootName, true), IsWrittenByConsumer: w.traffic.hasUse(faults.Consumer, t.RootName, false),
+				IsPolled: w.traffic.hasPolled(w.live.Publisher, t.RootName),
 			}
 		}
 		tables[t.SQLName] = tables[t.RootSQLName]
@@ -44,9 +44,11 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 		return seen, err
 	}
 	tables, err := w.readTables(ctx)
+	origins := w.live.OriginsOf(commits)
 	for i, commit := range commits {
 		for j, c := range commit.Changes {
-			change := infer.Change{Table: tables[c.SQLName], Kind: infer.ChangeKind(c.Kind), Row: outboxrow.Parse(c.RowText), Transaction: i}
+			change := infer.Change{Table: tables[c.SQLName], Kind: infer.ChangeKind(c.Kind), Row: outboxrow.Parse(c.RowText), Transaction: i,
+				IsByConsumer: origins[i].Role == faults.Consumer, EarlierPublishes: origins[i].EarlierPublishes}
 			if change.Table == nil {
 				continue
 			}
@@ -62,6 +64,6 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 
 // endLeases lets time pass in the database, so that a claim of the killed publisher does not delay the duplicate.
 func (w *watcher) endLeases(ctx context.Context) error {
-	_, err := w.live.DB.MoveTimeBack(ctx, postgres.TimeShift{By: 10 * time.Minute, Skip: func(table string) bool { return !w.traffic.hasUse(w.live.Publisher, table, true) }})
+	_, err := w.live.DB.MoveTimeBack(ctx, postgres.TimeShift{By: 10 * time.Minute, Skip: func(table string) bool { return !w.traffic.hasPolled(w.live.Publisher, table) }})
 	return err
 }

@@ -206,7 +206,7 @@ func (w *watcher) watch(ctx context.Context) error {
 		return err
 	}
 	if w.found.Keys = seen.Infer(w.found.Place.ID != ""); w.Target.Consumer != nil && w.found.Applied.Value == "" {
-		return w.live.Instances.Get(faults.Consumer.Instance(0)).NewError(target.StageApplied, "added no row that names an event",
+		return w.live.Instances.Get(faults.Consumer.Instance(0)).NewError(target.StageApplied, "changed no row that names an event",
 			"look for an error in its log; if its effect is no such row, write consumer.applied or state by hand, or leave out --consumer")
 	}
 	return nil

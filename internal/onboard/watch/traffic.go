@@ -25,7 +25,7 @@ type traffic struct {
 
 	mu       sync.Mutex
 	messages []publish
-	// uses holds the tables that each role has polled or added rows to.
+	// uses holds the tables that each role has polled.
 	uses map[tableUse]bool
 	// readCounts says how often each role has used a table since the last order, other than to add rows.
 	readCounts map[tableUse]int
@@ -43,9 +43,8 @@ type publish struct {
 }
 
 type tableUse struct {
-	role   faults.Role
-	table  string
-	isPoll bool
+	role  faults.Role
+	table string
 }
 
 func (t *traffic) observe(o wire.Observation) {
@@ -63,11 +62,9 @@ func (t *traffic) observe(o wire.Observation) {
 			t.readCounts = map[tableUse]int{}
 		}
 		for _, s := range l.Statements() {
-			if s.Kind() != label.KindInsert {
-				t.readCounts[tableUse{role, s.WordsAfterVerb(), true}]++
-			}
-			if isPoll := s.Kind() != label.KindInsert; !isPoll || l.IsIdle() && !(t.isPlacing && role == faults.App) {
-				t.uses[tableUse{role, s.WordsAfterVerb(), isPoll}] = true
+			if use := (tableUse{role, s.WordsAfterVerb()}); s.Kind() != label.KindInsert {
+				t.readCounts[use]++
+				t.uses[use] = t.uses[use] || l.IsIdle() && !(t.isPlacing && role == faults.App)
 			}
 		}
 	}
@@ -90,8 +87,8 @@ func (t *traffic) withLock(do func()) {
 	do()
 }
 
-func (t *traffic) hasUse(role faults.Role, table string, isPoll bool) (has bool) {
-	t.withLock(func() { has = t.uses[tableUse{role, strings.ToLower(table), isPoll}] })
+func (t *traffic) hasPolled(role faults.Role, table string) (has bool) {
+	t.withLock(func() { has = t.uses[tableUse{role, strings.ToLower(table)}] })
 	return has
 }
 
@@ -102,7 +99,7 @@ func (t *traffic) isAnyTablePolled(role faults.Role, seen infer.Seen) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.ContainsFunc(seen.Changes, func(c infer.Change) bool {
-		return c.Table.IsPolled || t.readCounts[tableUse{role, strings.ToLower(bareTableName(c.Table.Name)), true}] >= minBusyPolls
+		return c.Table.IsPolled || t.readCounts[tableUse{role, strings.ToLower(bareTableName(c.Table.Name))}] >= minBusyPolls
 	})
 }
 
@@ -114,7 +111,7 @@ func bareTableName(name string) string {
 // forgetPolls forgets what the roles have read so far. A migration reads tables that nobody polls.
 func (t *traffic) forgetPolls() {
 	t.withLock(func() {
-		maps.DeleteFunc(t.uses, func(u tableUse, _ bool) bool { return u.isPoll && u.role == faults.App })
+		maps.DeleteFunc(t.uses, func(u tableUse, _ bool) bool { return u.role == faults.App })
 	})
 }
 

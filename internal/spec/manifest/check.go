@@ -57,6 +57,7 @@ func checkTarget(t Target, f *problemList) {
 	checkPostgres(t.Postgres, f)
 	checkBroker(t.Broker, f)
 	checkAnswer(t, f)
+	checkOutbox(t.Manifest, f)
 	checkApp(t, f)
 	checkRelay(t, f)
 	checkConsumer(t, f)

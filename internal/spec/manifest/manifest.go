@@ -43,6 +43,8 @@ type Manifest struct {
 	// Committed is an SQL query that returns the committed orders. The query selects the order's name, such as o1,
 	// and optionally the row's own id.
 	Committed string `yaml:"committed"`
+	// Outbox names the tables that hold the events. It is needed only if a run does not find them by itself.
+	Outbox []string `yaml:"outbox,omitempty"`
 	// Pending is a query that counts the events that the relay has not published yet.
 	Pending string     `yaml:"pending,omitempty"`
 	Event   EventRules `yaml:"event,omitempty"`

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -45,7 +46,7 @@ const (
 const (
 	// maxClaimCommits is the maximum number of points per role for [ClaimCommit] and [UnmarkedEffect].
 	maxClaimCommits = 3
-	// maxCalls is the maximum number of points per link for [EachCall]. It is also the maximum number of consumer
+	// maxCalls is the maximum number of points per link for [EachCall], unless more are on the path. It is also the maximum number of consumer
 	// writes for [EventInProgress].
 	maxCalls = 16
 )
@@ -144,15 +145,16 @@ func (l *anchorLocator) firstRouteSites() []anchorSite {
 }
 
 func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
-	delivered, firstConn := false, 0
+	delivered, firstConn, mayBeEffect := false, 0, l.run.mayBelongTo(eventpath.Effect)
 	for _, e := range l.run.exchanges {
 		switch {
 		case !e.Link.Is(faults.Consumer):
 		case e.Kind == label.KindDeliver:
 			delivered = true
 		case !delivered || e.Link.Server != faults.Postgres || !e.HasVisibleEffect() || e.InTx:
-		case len(sites) == 0:
+		case len(sites) == 0 && mayBeEffect(e):
 			sites, firstConn = append(sites, siteBefore(e)), e.Conn
+		case len(sites) == 0:
 		case e.Link == sites[0].link && e.Conn != firstConn:
 			return append(sites, siteBefore(e))
 		}
@@ -160,18 +162,22 @@ func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 	return sites
 }
 
-// claimCommitSites returns the publisher's last commits before its first publish, and a consumer's first commits
-// after a delivery. It returns only one site for each kind of commit.
+// claimCommitSites returns the claims on the first event's path, then the publisher's other last commits before that
+// publish, which may take a lock, and a consumer's first commits after a delivery.
+// It returns only one site for each kind of commit.
 func (l *anchorLocator) claimCommitSites() []anchorSite {
 	all := l.run.exchanges
 	starts, seen := l.workStartIndexByRole(all), map[history.Series]bool{}
 	firstPublish := slices.IndexFunc(all, l.isPublish)
 	delivery, consumes := starts[faults.Consumer]
-	var ofPublisher, ofConsumer []anchorSite
+	var ofClaim, ofPublisher, ofConsumer []anchorSite
+	isClaim := l.run.exchangesOnPaths(eventpath.Claim)
 	for i, e := range all {
 		kind := history.Series{Role: e.Role(), Label: l.run.distinctLabelAt(i)}
 		commits := e.CommitsWork || e.EndsTx() && (e.Writes() || e.Kind == label.KindCommit)
 		switch {
+		case commits && isClaim[e] && i < firstPublish:
+			seen[kind], ofClaim = true, append(ofClaim, l.siteOnAnyReplica(e, faults.Unanswered))
 		case !commits || seen[kind] || e.Link.Server != faults.Postgres:
 		case e.Link.Is(l.run.publisherRole) && i < firstPublish && e.DoneIndex >= starts[l.run.publisherRole]:
 			seen[kind], ofPublisher = true, append(ofPublisher, l.siteOnAnyReplica(e, faults.Unanswered))
@@ -179,7 +185,8 @@ func (l *anchorLocator) claimCommitSites() []anchorSite {
 			seen[kind], ofConsumer = true, append(ofConsumer, l.siteOnAnyReplica(e, faults.Unanswered))
 		}
 	}
-	return append(ofPublisher[max(0, len(ofPublisher)-maxClaimCommits):], ofConsumer[:min(len(ofConsumer), maxClaimCommits)]...)
+	otherCount := min(len(ofPublisher), max(0, maxClaimCommits-len(ofClaim)))
+	return slices.Concat(ofClaim, ofPublisher[len(ofPublisher)-otherCount:], ofConsumer[:min(len(ofConsumer), maxClaimCommits)])
 }
 
 // unmarkedEffectSites returns no site if a role reads a replication slot, because no time can pass unseen there. The last
@@ -234,7 +241,7 @@ func (l *anchorLocator) eventInProgressSites() (sites []anchorSite) {
 // second Postgres request of each kind, because claiming a row and marking it may have the same label.
 func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
 	starts, steps := l.workStartIndexByRole(l.exchangesBySendTime), l.run.steps
-	ofLink, ofSeries := map[history.Series]int{}, map[history.Series]int{}
+	ofLink, ofSeries, isOnPath := map[history.Series]int{}, map[history.Series]int{}, l.run.exchangesOnPaths()
 	for _, e := range l.exchangesBySendTime {
 		worksOnOrder, maxOfSeries := l.carriesEvent(e) || e.Kind == label.KindAck && e.IsTwoWay(), 1
 		if e.Link.Server == faults.Postgres {
@@ -244,7 +251,8 @@ func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
 			}
 		}
 		link := history.Series{Role: e.Role(), Server: e.Link.Server}
-		if worksOnOrder && ofLink[link] < l.maxFaultPointsPerLink(e.Role()) && ofSeries[e.Series()] < maxOfSeries {
+		limit := l.maxFaultPointsPerLink(e.Role())
+		if worksOnOrder && (ofLink[link] < limit || limit == maxCalls && isOnPath[e]) && ofSeries[e.Series()] < maxOfSeries {
 			ofLink[link]++
 			ofSeries[e.Series()]++
 			sites = append(sites, l.siteOnAnyReplica(e, e.ProcessedMoment()))

@@ -74,7 +74,7 @@ func (l CellChain) Baseline(ofRun *history.Baseline) *history.Baseline {
 	if ofRun == nil {
 		return nil
 	}
-	b := &history.Baseline{Events: map[string]int{}, Apart: ofRun.Apart, Later: ofRun.Later, Told: ofRun.Told, Altered: ofRun.Altered, Outbox: ofRun.Outbox}
+	b := &history.Baseline{Events: map[string]int{}, Apart: ofRun.Apart, Later: ofRun.Later, Told: ofRun.Told, Altered: ofRun.Altered, Outbox: ofRun.Outbox, Cursor: ofRun.Cursor}
 	for order, original := range l.OriginalByOrder {
 		if n, known := ofRun.Events[original]; known {
 			b.Events[order] = n

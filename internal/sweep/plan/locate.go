@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
@@ -16,7 +17,7 @@ import (
 const (
 	// OrderCommit is the request with which the app commits the first order.
 	OrderCommit Anchor = "order-commit"
-	// FirstMark is the publisher's first write or commit after a publish. For a relay that reads a replication stream,
+	// FirstMark is the first write or commit of the mark on an event's path. For a relay that reads a replication stream,
 	// that is the confirmation of its position.
 	FirstMark Anchor = "first-mark"
 	// FirstAck is the moment before a consumer first acknowledges a delivery.
@@ -67,13 +68,18 @@ func (l *Locator) findSites(a Anchor) []anchorSite {
 	run := l.anchors.run
 	switch a {
 	case OrderCommit:
+		isOfCommit := run.exchangesOnPaths(eventpath.Commit)
+		if e := run.exchanges.First(func(e *history.Exchange) bool { return isOfCommit[e] && e.CommitsOrder }); e != nil {
+			return []anchorSite{siteBefore(e)}
+		}
 		if commit := run.traffic.NextCommit(run.firstCallIndex(), ""); commit != nil {
 			return []anchorSite{{faultPoint: &faults.Point{Link: commit.After.Link, Label: commit.After.Label, N: commit.After.N, Moment: faults.Before}}}
 		}
 		return nil
 	case FirstMark:
+		mayBeMark := run.mayBelongTo(eventpath.Mark)
 		return l.firstSiteAfter(l.anchors.isPublish, func(e *history.Exchange) bool {
-			return e.IsBetween(run.publisherRole, faults.Postgres) && e.HasVisibleEffect()
+			return e.IsBetween(run.publisherRole, faults.Postgres) && e.HasVisibleEffect() && mayBeMark(e)
 		})
 	case FirstAck:
 		isDelivery := func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && l.anchors.carriesEvent(e) }

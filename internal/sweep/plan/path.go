@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -31,8 +32,8 @@ func (s PathStep) IsHitBy(f faults.Fault) bool {
 // Path returns the path of an event in a stepwise run. It leaves out the steps of a role that the harness plays.
 func Path(rec Recording) (path []PathStep) {
 	run := parseRecording(rec)
-	finder := eventpath.NewFinder(run.traffic.View)
-	for _, step := range run.typicalPath(finder) {
+	finder := run.finder()
+	for _, step := range run.typicalPath() {
 		path = append(path, PathStep{step, map[faults.Point]bool{}, map[history.Series]bool{}})
 	}
 	for _, order := range finder.Orders() {
@@ -58,12 +59,12 @@ func Path(rec Recording) (path []PathStep) {
 }
 
 // typicalPath returns the path of the order that [parsedRun.exchangesOfOneOrder] takes, for one consumer.
-func (r *parsedRun) typicalPath(finder *eventpath.Finder) (path []eventpath.Step) {
+func (r *parsedRun) typicalPath() (path []eventpath.Step) {
 	placed, _ := r.Scenario.Orders()
 	if len(placed) == 0 {
 		return nil
 	}
-	for _, step := range r.completedSteps(finder.Of(placed[indexOfTypicalOrder(len(placed))])) {
+	for _, step := range r.completedSteps(r.finder().Of(placed[indexOfTypicalOrder(len(placed))])) {
 		isRepeat := slices.ContainsFunc(path, func(known eventpath.Step) bool { return known.Kind == step.Kind && known.Changes == step.Changes })
 		if !isRepeat || step.Last().Role() != faults.Consumer {
 			path = append(path, step)
@@ -86,7 +87,7 @@ func (r *parsedRun) completedSteps(steps []eventpath.Step) (completed []eventpat
 	for _, step := range steps {
 		var sites history.Exchanges
 		for _, e := range step.Exchanges {
-			if site := r.exchanges.First(func(x *history.Exchange) bool { return x.First.Seq == e.First.Seq }); site != nil {
+			if site := r.completedExchange(e); site != nil {
 				sites = append(sites, site)
 			}
 		}
@@ -103,11 +104,12 @@ func needsOwnCells(e *history.Exchange) bool {
 	return e.Role() != faults.Consumer && e.HasVisibleEffect()
 }
 
-// withExchangesOfPath adds the exchanges of a path to a list, and says which of the result are on the path.
-func (r *parsedRun) withExchangesOfPath(list history.Exchanges, path []eventpath.Step) (_ history.Exchanges, isOnPath map[*history.Exchange]bool) {
-	isOnPath = map[*history.Exchange]bool{}
+// exchangesOfOneOrderAndPath adds the exchanges of the order's path to [parsedRun.exchangesOfOneOrder], and says which
+// of the result are on that path.
+func (r *parsedRun) exchangesOfOneOrderAndPath() (list history.Exchanges, isOnPath map[*history.Exchange]bool) {
+	list, isOnPath = r.exchangesOfOneOrder(), map[*history.Exchange]bool{}
 	labelOf := func(e *history.Exchange) label.Label { return r.distinctLabelAt(slices.Index(r.exchanges, e)) }
-	for _, step := range path {
+	for _, step := range r.typicalPath() {
 		for _, e := range step.Exchanges {
 			known := list.First(func(x *history.Exchange) bool {
 				return x == e || !needsOwnCells(e) && x.Series() == e.Series() && labelOf(x) == labelOf(e)
@@ -124,14 +126,56 @@ func (r *parsedRun) withExchangesOfPath(list history.Exchanges, path []eventpath
 
 // sharesNumbersWithBackground reports whether an exchange that is on no order's path has the same label on the same
 // server. A timer may then give the exchange another number in another trial.
-func (r *parsedRun) sharesNumbersWithBackground(e *history.Exchange, finder *eventpath.Finder) bool {
-	isOnPath := map[int]bool{}
-	for _, order := range finder.Orders() {
-		for _, step := range finder.Of(order) {
-			isOnPath[step.Last().First.Seq] = true
+func (r *parsedRun) sharesNumbersWithBackground(e *history.Exchange) bool {
+	isOnPath := r.exchangesOnPaths()
+	return len(r.steps) > 0 && r.exchanges.Any(func(x *history.Exchange) bool {
+		return x.Series() == e.Series() && x.DoneIndex > r.steps[0].startIndex && !isOnPath[x]
+	})
+}
+
+// exchangesOnPaths returns the exchanges of every order's steps, or only of the steps of some kinds. It returns none
+// outside the stepwise run, because the paths of orders that overlap cannot be told apart.
+func (r *parsedRun) exchangesOnPaths(kinds ...eventpath.Kind) map[*history.Exchange]bool {
+	isOnPath := map[*history.Exchange]bool{}
+	if r.Name != RunStepwise {
+		return isOnPath
+	}
+	for _, order := range r.finder().Orders() {
+		for _, step := range r.completedSteps(r.finder().Of(order)) {
+			for _, e := range step.Exchanges {
+				isOnPath[e] = isOnPath[e] || len(kinds) == 0 || slices.Contains(kinds, step.Kind)
+			}
 		}
 	}
-	return len(r.steps) > 0 && r.exchanges.Any(func(x *history.Exchange) bool {
-		return x.Series() == e.Series() && x.DoneIndex > r.steps[0].startIndex && !isOnPath[x.First.Seq]
+	maps.DeleteFunc(isOnPath, func(_ *history.Exchange, isOn bool) bool { return !isOn })
+	return isOnPath
+}
+
+// mayBelongTo returns a filter for the exchanges of one kind of step. It lets all pass if the run shows no such step.
+func (r *parsedRun) mayBelongTo(kind eventpath.Kind) func(*history.Exchange) bool {
+	isOfStep := r.exchangesOnPaths(kind)
+	return func(e *history.Exchange) bool { return len(isOfStep) == 0 || isOfStep[e] }
+}
+
+// withKillInSplitFirst puts the kill between the two commits of a request before all other cells, if the run shows that the
+// request commits its change and its outbox row apart.
+func withKillInSplitFirst(cells []Cell, run *parsedRun, o Options) []Cell {
+	if run.Name != RunStepwise || !o.wantsFaultKind(faults.Kill) {
+		return cells
+	}
+	d := newCellBuilder(run, o)
+	for _, split := range run.finder().Splits() {
+		if first := run.completedExchange(split.Exchanges[0]); split.Kind == eventpath.CommittedApart && first != nil {
+			d.addCell(faults.Fault{At: run.faultPoint(first, first.ProcessedMoment()), Do: faults.Kill}, rankKillInSplit)
+		}
+	}
+	others := slices.DeleteFunc(cells, func(c Cell) bool {
+		return slices.ContainsFunc(d.cells, func(first Cell) bool { return first.String() == c.String() })
 	})
+	return append(WithoutChains(d.cells...), others...)
+}
+
+// completedExchange returns the run's own copy of an exchange, or nil if no fault can fire at it.
+func (r *parsedRun) completedExchange(e *history.Exchange) *history.Exchange {
+	return r.exchanges.First(func(x *history.Exchange) bool { return x.First.Seq == e.First.Seq })
 }

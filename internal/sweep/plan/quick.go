@@ -40,7 +40,7 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 	}
 	d.assignSegments()
 	SortByRank(d.cells)
-	cells := append(quickCatalogueCells(whole.Cells), d.cells...)
+	cells := withKillInSplitFirst(append(quickCatalogueCells(whole.Cells), d.cells...), run, o)
 	isQuick := map[string]bool{}
 	for _, c := range cells {
 		isQuick[c.String()] = true
@@ -112,9 +112,7 @@ func (d *cellBuilder) addQuickCutAtSubscription() {
 // addQuickCellsOfEachOrder adds cuts and kills at the exchanges that every order causes. The limits never drop a cell on
 // the event's path.
 func (d *cellBuilder) addQuickCellsOfEachOrder() {
-	finder := eventpath.NewFinder(d.run.traffic.View)
-	path := d.run.typicalPath(finder)
-	exchanges, isOnPath := d.run.withExchangesOfPath(d.run.exchangesOfOneOrder(), path)
+	exchanges, isOnPath := d.run.exchangesOfOneOrderAndPath()
 	// The limits must not drop the lasting changes, so these come first.
 	lasting := slices.DeleteFunc(slices.Clone(exchanges), func(e *history.Exchange) bool { return !makesLastingChange(e) })
 	others := slices.DeleteFunc(exchanges, makesLastingChange)
@@ -139,15 +137,15 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 	for _, e := range others {
 		addCut(e, e.ProcessedMoment())
 	}
-	d.addQuickKillsBetweenSteps(path, finder)
+	d.addQuickKillsBetweenSteps(d.run.typicalPath())
 }
 
 // addQuickKillsBetweenSteps adds a kill just before a step, if the kill after the role's previous step may hit another
 // transaction. Every COMMIT has the same label, so a heartbeat shifts their numbers. A statement names its table.
-func (d *cellBuilder) addQuickKillsBetweenSteps(path []eventpath.Step, finder *eventpath.Finder) {
+func (d *cellBuilder) addQuickKillsBetweenSteps(path []eventpath.Step) {
 	for i := 1; i < len(path) && d.options.wantsFaultKind(faults.Kill); i++ {
 		commit, next := path[i-1].Last(), path[i].Exchanges[0]
-		if commit.Kind == label.KindCommit && commit.Role() == next.Role() && path[i-1].Kind != eventpath.Effect && d.run.sharesNumbersWithBackground(commit, finder) {
+		if commit.Kind == label.KindCommit && commit.Role() == next.Role() && path[i-1].Kind != eventpath.Effect && d.run.sharesNumbersWithBackground(commit) {
 			d.addCell(faults.Fault{At: d.pointOnAnyReplica(next, next.Moments()[0]), Do: faults.Kill}, rankKillBetweenEffects)
 		}
 	}

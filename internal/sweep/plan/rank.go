@@ -22,6 +22,9 @@ const (
 	rankOmitted       // a cell that exists only with [Options.IncludeOmitted]
 )
 
+// rankKillInSplit is the rank of a kill between a request's change and its outbox row, which a fault-free run has seen commit apart.
+const rankKillInSplit = rankKillBetweenEffects - 1
+
 // rankRefusal is the rank of a refusal. Like a connection that breaks during a change, it tests how a role handles an error.
 const rankRefusal = rankUnknownOutcome
 

@@ -2,10 +2,12 @@ package plan
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -85,6 +87,8 @@ type parsedRun struct {
 	hasReplicas map[faults.Role]bool
 	// usesReplicationStream is true if a role reads a replication stream.
 	usesReplicationStream bool
+	// finder follows the events through the run. Most runs never need it.
+	finder func() *eventpath.Finder
 }
 
 // stepSpan is the part of a history that belongs to one step of the workload. It lasts from the step's call to the
@@ -97,6 +101,7 @@ type stepSpan struct {
 func parseRecording(rec Recording) *parsedRun {
 	t := history.ReadTraffic(rec.History)
 	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), publisherRole: t.View.Publisher(), hasReplicas: map[faults.Role]bool{}}
+	r.finder = sync.OnceValue(func() *eventpath.Finder { return eventpath.NewFinder(t.View) })
 	for _, e := range r.exchanges {
 		r.hasReplicas[e.Role()] = r.hasReplicas[e.Role()] || e.Link.Index > 0
 		r.usesReplicationStream = r.usesReplicationStream || e.Kind == label.KindXLogData

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
@@ -14,7 +15,8 @@ import (
 // comes alone: a read-only server also refuses the write with which a role sets a message aside. The error 53300 comes
 // only when a client connects, so its cell would need a process start.
 
-// maxRefusedKinds is the largest number of kinds of request that a sweep refuses for one role.
+// maxRefusedKinds is the largest number of kinds of request that a sweep refuses for one role, unless more are on the
+// path of an event.
 const maxRefusedKinds = 16
 
 // refusedRequest is a request, and the error with which a cell refuses it.
@@ -94,7 +96,8 @@ func (c refusalChooser) forWholeSweep() (list []refusedRequest) {
 		}
 	default:
 		for _, role := range faults.Roles() {
-			list = append(list, c.spreadRefusals(c.refusableRequestsOf(role))...)
+			requests, _ := c.refusableRequestsOf(role)
+			list = append(list, c.spreadRefusals(requests)...)
 		}
 	}
 	return list
@@ -108,17 +111,26 @@ func (c refusalChooser) withEveryRefusal(e *history.Exchange) (list []refusedReq
 }
 
 // refusableRequestsOf returns one request of each kind that a role sends for an order and that a server may refuse. The
-// whole sweep adds the first of each write that only some orders cause, such as the insert of a new customer.
-func (c refusalChooser) refusableRequestsOf(role faults.Role) history.Exchanges {
-	list := c.run.exchangesOfOneOrder()
+// whole sweep adds the first of each write that only some orders cause, such as the insert of a new customer. The second
+// result holds those of the requests that are on the path of an event.
+func (c refusalChooser) refusableRequestsOf(role faults.Role) (all, onPath history.Exchanges) {
+	list, isOnPath := c.run.exchangesOfOneOrderAndPath()
 	for _, e := range c.run.exchanges {
 		isListed := slices.ContainsFunc(list, func(x *history.Exchange) bool { return x.Series() == e.Series() })
 		if !c.options.Quick && !isListed && e.Writes() && c.run.stepOf(e) >= 0 {
 			list = append(list, e)
 		}
 	}
-	list = slices.DeleteFunc(list, func(e *history.Exchange) bool { return e.Role() != role || len(c.refusalsOf(e)) == 0 })
-	return list[:min(len(list), maxRefusedKinds)]
+	for _, e := range list {
+		switch {
+		case e.Role() != role || len(c.refusalsOf(e)) == 0:
+		case isOnPath[e]:
+			all, onPath = append(all, e), append(onPath, e)
+		case len(all) < maxRefusedKinds:
+			all = append(all, e)
+		}
+	}
+	return all, onPath
 }
 
 // spreadRefusals gives each of a role's requests its likeliest error. Each error that the role has not met then goes
@@ -138,10 +150,15 @@ func (c refusalChooser) spreadRefusals(requests history.Exchanges) (list []refus
 }
 
 // forQuickPlan chooses the likeliest refusals: at the publisher's first publish and last write, at the app's commit,
-// and at the consumer's last write and last commit. An app that sends no COMMIT has its last write refused.
+// and at the consumer's last write and last commit. An app that sends no COMMIT has its last write refused. So has an
+// outbox row in a transaction of its own. A role's other traffic counts only if none of its requests is on the path.
 func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
+	isOutboxWrite := c.run.exchangesOnPaths(eventpath.Write)
 	for _, role := range faults.Roles() {
-		requests := c.refusableRequestsOf(role)
+		requests, onPath := c.refusableRequestsOf(role)
+		if len(onPath) > 0 {
+			requests = onPath
+		}
 		publish := requests.First((*history.Exchange).PublishesOrWritesEffect)
 		commit := requests.Last(func(e *history.Exchange) bool { return e.Kind == label.KindCommit })
 		write := requests.Last(func(e *history.Exchange) bool { return c.refusalsOf(e)[0] == faults.DeadlockDetected })
@@ -153,7 +170,8 @@ func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
 		case role == faults.App && commit != nil:
 			write = nil
 		}
-		for _, e := range []*history.Exchange{publish, write, commit} {
+		outboxWrite := requests.First(func(e *history.Exchange) bool { return isOutboxWrite[e] })
+		for _, e := range slices.Compact(history.Exchanges{publish, outboxWrite, write, commit}) {
 			if e != nil {
 				list = append(list, c.withEveryRefusal(e)[0])
 			}

@@ -34,6 +34,8 @@ type Triager struct {
 	// IsQuick is true if the run has the quick plan, whose user waits for the verdict.
 	IsQuick bool
 	Log     *slog.Logger
+	// OnFinding gets one line for each new violation, before it is replayed. It may be nil.
+	OnFinding func(text string)
 }
 
 // Executor executes trials for a [Triager]. It is the Triager's only access to the target, the servers and the
@@ -90,6 +92,7 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 			if record := tr.reportEntryIfNewViolation(t.reportedName(p), t); record != nil {
 				record.Sighting = sighting
 				added = append(added, tr.addFinding(t, p, explained, record))
+				tr.announce(t.reportedName(p), p, violation)
 			}
 		}
 	}
@@ -99,6 +102,17 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 		}
 	}
 	return nil
+}
+
+// announce leaves out a violation that is only for information.
+func (tr *Triager) announce(property string, p properties.Result, v properties.Violation) {
+	switch {
+	case tr.OnFinding == nil:
+	case p.Warning:
+		tr.OnFinding(fmt.Sprintf("warning, %s: %s", property, v.Summary))
+	case p.Claimed:
+		tr.OnFinding(fmt.Sprintf("violation of %s: %s", property, v.Summary))
+	}
 }
 
 // violationsWorthExplaining returns the first violations, and each later one that has a new outcome, consumer or fault. An

@@ -167,6 +167,16 @@ func failedControlReasons(f *facts.Facts) (list reasons) {
 		list.addf("the applied query returned an effect of %s while the event was held back at its %s, so it cannot show a missing effect: "+
 			"make consumer.applied in the manifest count only what the consumer writes", control.Applied[0].Consumer, control.Stop)
 	}
+	if handler := f.Log.HandlerWithEffectOfOrderAlone(); handler != "" {
+		list.addf("the applied query returned an effect of %s when only the order's own transaction had committed, so it cannot show a missing effect: "+
+			"make handlers.applied in the manifest count only what the handler writes", handler)
+	}
+	for _, table := range f.Trial.Outbox {
+		isNewRow := func(r history.Changed) bool { return r.Adds() && r.Table == table }
+		if commits := f.History.Commits(); len(commits) > 0 && !slices.ContainsFunc(commits, func(tx history.Transaction) bool { return slices.ContainsFunc(tx.Changes(), isNewRow) }) {
+			list.addf("no transaction added a row to %s: correct outbox in the manifest, or remove that key", table)
+		}
+	}
 	return list
 }
 
@@ -208,7 +218,7 @@ func missingOrderReasons(f *facts.Facts) (list reasons) {
 			list.add(order + " was answered ok, but the committed query never found it: the query is wrong, the app answers before it commits, or the row was deleted before it could be read")
 		case f.Trial.HasHandlers(): // no-lost-event has a violation or a reason for each missing effect
 		case len(f.Log.EntriesByOrder[order]) == 0 && !isLost[order] && !f.History.Excuses.Cover(order):
-			list.add(order + " was answered ok, but no event of it could be read from " + f.Noun.The() + "'s log")
+			list.add(facts.WithReason(order+" was answered ok, but no event of it could be read from "+f.Noun.The()+"'s log", f.Log.WhyOverlooked(order)))
 		}
 	}
 	if !slices.ContainsFunc(f.Trial.Orders, f.Orders.AnsweredOK) {

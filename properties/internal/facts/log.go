@@ -200,7 +200,7 @@ func (l *Log) WhyEventMayBeHidden(order string) string {
 	case len(l.unreadableMessages) > 0:
 		return l.WhyUnreadable()
 	case l.whyOverlooked[order] != "":
-		return "a message names it, and " + l.whyOverlooked[order]
+		return l.WhyOverlooked(order)
 	case len(l.EntriesByOrder) == 0 && l.IgnoredMessageCount > 0 && (baseline == nil || baseline.Events[order] == 0):
 		return fmt.Sprintf("event.when in the manifest excludes all %d messages of the %s's log", l.IgnoredMessageCount, l.view.Noun)
 	case l.view.FinalReading(history.LedgerLog).Open:
@@ -269,4 +269,31 @@ func (l *Log) replaceOrderNames(orderByName map[string]string) {
 		}
 	}
 	l.traffic.indexCarriers(func(name string) string { return cmp.Or(orderByName[name], name) })
+}
+
+// WhyOverlooked returns a reason with a fix if a message names the order in a part that the rules did not read, and otherwise "".
+func (l *Log) WhyOverlooked(order string) string {
+	if l.whyOverlooked[order] == "" {
+		return ""
+	}
+	return "a message names it, and " + l.whyOverlooked[order]
+}
+
+// HandlerWithEffectOfOrderAlone returns a handler whose effect was read before any transaction could have written it,
+// other than the one that committed the order. It returns "" if there is none.
+func (l *Log) HandlerWithEffectOfOrderAlone() string {
+	commits, writes := l.view.Commits(), l.view.FindEffectWrites()
+	for _, e := range l.Entries {
+		ofOrder := slices.IndexFunc(commits, func(tx history.Transaction) bool { return tx.Names(e.Order) })
+		if e.Handler == "" || ofOrder < 0 {
+			continue
+		}
+		if !slices.ContainsFunc(commits[ofOrder+1:], func(tx history.Transaction) bool {
+			request := tx.CommittedBy.Request
+			return (request == nil || request.Seq < e.FirstReading.Seq) && (tx.Names(e.Order) || writes.AreIn(tx))
+		}) {
+			return e.Handler
+		}
+	}
+	return ""
 }

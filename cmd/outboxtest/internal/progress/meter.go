@@ -67,6 +67,11 @@ func (m *Meter) show(target string, p harness.Progress) {
 	if m.target != target || m.phase != p.Phase {
 		m.target, m.phase, m.phaseStartTime, m.trialCountAtPhaseStart = target, p.Phase, now, p.Trials
 	}
+	if p.Found != "" {
+		m.eraseStatusLine()
+		fmt.Fprintf(m.w, "%s: %s\n", target, p.Found)
+		return
+	}
 	interval := min(max(minLogInterval, 2*m.lastPrintInterval), maxLogInterval)
 	if m.useStatusLine {
 		interval = redrawInterval
@@ -92,6 +97,11 @@ func (m *Meter) show(target string, p harness.Progress) {
 func (m *Meter) ClearStatusLine() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.eraseStatusLine()
+}
+
+// eraseStatusLine is [Meter.ClearStatusLine] for a caller that holds the lock.
+func (m *Meter) eraseStatusLine() {
 	if m.isStatusLineOnScreen {
 		fmt.Fprint(m.w, eraseLineSequence)
 		m.isStatusLineOnScreen = false

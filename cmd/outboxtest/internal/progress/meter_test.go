@@ -84,3 +84,15 @@ func TestTheMeterTellsWhatCameToNoVerdict(t *testing.T) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }
+
+func TestAViolationIsShownAtOnceAndStays(t *testing.T) {
+	m, printed, advance := meterWithFakeClock(true)
+	show := m.CallbackForTarget("shop")
+	advance(time.Second)
+	show(harness.Progress{Phase: "sweep"})
+	show(harness.Progress{Phase: "sweep", Found: "violation of no-lost-event: o1 has no event"})
+	m.ClearStatusLine()
+	if want := "\r\x1b[2Kshop: sweep 0\r\x1b[2Kshop: violation of no-lost-event: o1 has no event\n"; printed.String() != want {
+		t.Errorf("got  %q\nwant %q", printed, want)
+	}
+}

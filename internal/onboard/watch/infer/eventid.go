@@ -18,7 +18,7 @@ type idSearch struct {
 }
 
 // idNamePattern matches the plain names that publishers give to an event's own id.
-var idNamePattern = regexp.MustCompile(`(event|message|msg|outbox|webhook|delivery|^ce|^cloudevents:?)(uu)?id$|idempotency|dedup`)
+var idNamePattern = regexp.MustCompile(`(event|message|msg|outbox|webhook|delivery|^ce|^cloudevents:?)(uu)?id$|idempoten|dedup`)
 
 // isNamedLikeID leaves out a header that is called id, because some frameworks add one to every message that they send.
 func isNamedLikeID(f fieldrule.Field) bool {
@@ -116,46 +116,4 @@ func (s idSearch) choose() (id Key, finding string) {
 	}
 	finding = "An event has no id of its own. A consumer can recognize a duplicate only by " + rule + "."
 	return Key{rule, finding}, finding
-}
-
-// findEffects finds the tables to which a consumer adds one row for each event. A table whose unique index has the
-// event's id is the consumer's record of duplicates, and could not show an event that was applied twice.
-func (s Seen) findEffects(k *Keys, n naming) {
-	rules := []string{k.ID.Value}
-	if len(n.events) == len(firstOfEachOrder(n.events)) { // then the order identifies the event just as well
-		rules = append(rules, n.field.Rule)
-		for _, f := range (idSearch{naming: n}).uniqueFields() {
-			rules = append(rules, f.Rule)
-		}
-	}
-	for _, allowsUnique := range []bool{false, true} {
-		for _, rule := range rules {
-			ids := idSearch{naming: n}.values(rule)
-			var queries []string
-			for _, c := range s.inserts(func(c Change) bool { return c.Table.IsWrittenByConsumer }) {
-				for _, column := range c.Row {
-					name := strings.ReplaceAll(c.Table.Name, `"`, "")
-					if column.Value == ids[0] && canBeID(column) && allowsUnique == slices.Contains(c.Table.Unique, column.Name) && !slices.Contains(k.Consumers, name) &&
-						all(ids, func(id string) bool {
-							return len(s.inserts(func(e Change) bool { return e.Table == c.Table && valueOf(e.Row, column.Name) == id })) == 1
-						}) {
-						k.Consumers = append(k.Consumers, name)
-						queries = append(queries, fmt.Sprintf("SELECT %s, '%s', count(*) FROM %s GROUP BY 1", c.Table.sql(column.Name)+"::text", strings.ReplaceAll(name, "'", "''"), c.Table.Name))
-					}
-				}
-			}
-			if len(queries) == 0 {
-				continue
-			}
-			k.Applied = Key{strings.Join(queries, " UNION ALL "), "The consumer added one row for each event to " + strings.Join(k.Consumers, " and ") + "."}
-			if allowsUnique {
-				k.Applied.Why += " A unique index allows no second row, so this query cannot show an event that was applied twice. Count the real effect if there is one."
-			}
-			if rule != k.ID.Value {
-				k.ID = Key{rule, "The consumer's rows name their event by this value, and each order had one event. " + k.Finding}
-			}
-			return
-		}
-	}
-	k.Applied.Why = "The consumer added no row that names an event."
 }

@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -48,9 +49,29 @@ func (s Seen) Infer(byAnswer bool) (k Keys) {
 	if !ok {
 		return k
 	}
+	k = s.inferWithBundles(rows, s.findBundles(rows))
+	// A batch has only one event if the publisher was faster than the orders.
+	if array := arrayOf(k.Order.Value); k.Each.Value == "" && array != "" && array == arrayOf(k.ID.Value) {
+		return s.inferWithBundles(rows, Key{array, "An element of this array held the order and the id of an event, so a message may have several."})
+	}
+	return k
+}
+
+// arrayOf returns the rule for the first array whose element a rule reads, or "".
+func arrayOf(rule string) string {
+	if match := firstIndexPattern.FindStringSubmatch(rule); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
+func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	outbox := s.outboxRows(rows)
 	k.Committed, k.Pending = s.committed(rows, rows.Column), s.pending(outbox)
-	k.Each = s.findBundles(rows)
+	if k.Pending.Value == "" {
+		k.Pending = cmp.Or(s.pendingBehindCursor(rows), k.Pending)
+	}
+	k.Each = each
 	messages := split(s.Messages, k.Each.Value)
 	n, isEvent := s.findOutboxEvents(rows, outbox, messages, k.Each.Value)
 	// Without a sign, a message counts as the event only once the relay has finished with the row.
@@ -143,16 +164,16 @@ func (s Seen) findBundles(rows OrderRows) Key {
 	for _, m := range s.Messages {
 		orderByArray := map[string]int{}
 		for _, f := range fieldrule.List(m) {
-			array := firstIndexPattern.FindStringSubmatch(f.Rule)
+			array := arrayOf(f.Rule)
 			for _, column := range rows.idColumns() {
 				order := s.orderNamedBy(rows, column, f.Value)
-				if array == nil || order < 0 {
+				if array == "" || order < 0 {
 					continue
 				}
-				if other, has := orderByArray[array[1]]; has && other != order || array[1] == "body:$" {
-					return Key{array[1], "A message held its events in this array."}
+				if other, has := orderByArray[array]; has && other != order || array == "body:$" {
+					return Key{array, "A message held its events in this array."}
 				}
-				orderByArray[array[1]] = order
+				orderByArray[array] = order
 			}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 // its row, EVENT for the id of its outbox row, and FRESH for a value that is new each time.
 type service struct {
 	// changes are lines such as "INSERT orders id[bigint]:ROW". A line that begins with a comma continues a transaction.
+	// The consumer makes the changes to inbox and tickets, and those after "consumer ". The messages go out at the line "publish".
 	changes []string
 	// messages are lines of the form "topic|key|header=value|body".
 	messages    []string
@@ -28,14 +29,16 @@ func tables() map[string]*Table {
 		"requests": {Name: "idempotency_keys", Key: []string{"key"}, Unique: []string{"key"}},
 		"outbox":   {Name: "outbox", Key: []string{"id"}, Unique: []string{"id"}, IsPolled: true},
 		"jobs":     {Name: "jobs", Key: []string{"id", "status"}, Unique: []string{"id", "status"}, IsPolled: true},
-		"inbox":    {Name: "inbox", Key: []string{"event"}, Unique: []string{"event"}, IsWrittenByConsumer: true},
-		"tickets":  {Name: "tickets", IsWrittenByConsumer: true},
+		"inbox":    {Name: "inbox", Key: []string{"event"}, Unique: []string{"event"}},
+		"mails":    {Name: "mails", Key: []string{"id"}, Unique: []string{"id"}},
+		"readers":  {Name: "readers", Key: []string{"name"}, Unique: []string{"name"}},
+		"tickets":  {Name: "tickets"},
 	}
 }
 
 // watch returns what is seen of three orders, and of a fourth whose first message is published twice.
 func (s service) watch() (seen Seen) {
-	tableByName, freshCount, transaction := tables(), 0, 0
+	tableByName, freshCount, transaction, publishCount := tables(), 0, 0, 0
 	for n := 1; n <= 4; n++ {
 		token := fmt.Sprint("o", n)
 		fill := func(text string) string {
@@ -55,12 +58,18 @@ func (s service) watch() (seen Seen) {
 		}
 		seen.Orders = append(seen.Orders, Order{Token: token, Answer: Message{Body: []byte(fill(s.answer))}})
 		for _, line := range s.changes {
+			if line == "publish" {
+				publishCount++
+				continue
+			}
+			line, isByConsumer := strings.CutPrefix(line, "consumer ")
 			line, continues := strings.CutPrefix(line, ",")
 			if !continues {
 				transaction++
 			}
 			parts := strings.SplitN(fill(line), " ", 3)
-			seen.Changes = append(seen.Changes, Change{Table: tableByName[parts[1]], Kind: ChangeKind(parts[0]), Row: outboxrow.Parse(parts[2]), Transaction: transaction})
+			seen.Changes = append(seen.Changes, Change{Table: tableByName[parts[1]], Kind: ChangeKind(parts[0]), Row: outboxrow.Parse(parts[2]), Transaction: transaction,
+				IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount})
 		}
 		for _, line := range s.messages {
 			seen.Messages = append(seen.Messages, message(line))

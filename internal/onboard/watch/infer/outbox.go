@@ -10,7 +10,7 @@ import (
 )
 
 // outboxRows returns the rows that were written with the orders, or about them, into the table that holds the events.
-// That may be the orders' own table.
+// That may be the orders' own table. Until the events are out and their rows have changed, only its use and its name tell.
 func (s Seen) outboxRows(o OrderRows) []Change {
 	var names []string
 	for _, column := range o.idColumns() {
@@ -20,11 +20,28 @@ func (s Seen) outboxRows(o OrderRows) []Change {
 		return slices.ContainsFunc(o.rows, func(order Change) bool { return order.Transaction == c.Transaction }) ||
 			slices.ContainsFunc(valuesIn(c.Row), func(value string) bool { return slices.Contains(names, value) })
 	})
-	rows = keep(rows, func(c Change) bool { return c.Table.isOutbox() || c.Table != o.Table && c.Row.HasDocument() })
+	isOnPath := map[*Table]bool{}
+	for _, c := range rows {
+		wasOnPath, isKnown := isOnPath[c.Table]
+		isOnPath[c.Table] = (wasOnPath || !isKnown) && c.Table != o.Table && s.changesAfterPublish(c)
+	}
+	rows = keep(rows, func(c Change) bool {
+		return isOnPath[c.Table] || c.Table.isOutbox() || c.Table != o.Table && c.Row.HasDocument()
+	})
 	first, _ := best(rows, func(c Change) []bool {
-		return []bool{c.Table.IsPolled, outboxNamePattern.MatchString(c.Table.Name), len(s.laterVersions(c)) > 0, c.Table != o.Table}
+		return []bool{isOnPath[c.Table], c.Table.IsPolled, outboxNamePattern.MatchString(c.Table.Name), len(s.laterVersions(c)) > 0, c.Table != o.Table}
 	})
 	return keep(rows, func(c Change) bool { return c.Table == first.Table })
+}
+
+// changesAfterPublish reports whether the row stayed until a message went out, and then changed or went away.
+func (s Seen) changesAfterPublish(inserted Change) bool {
+	return slices.ContainsFunc(s.laterVersions(inserted), func(c Change) bool { return !c.IsByConsumer && c.EarlierPublishes > inserted.EarlierPublishes })
+}
+
+// versionsOf returns an inserted row and its updates.
+func (s Seen) versionsOf(inserted Change) []Change {
+	return append([]Change{inserted}, keep(s.laterVersions(inserted), func(c Change) bool { return c.Kind == Update })...)
 }
 
 // laterVersions returns the updates and the deletion of an inserted row.
@@ -52,20 +69,25 @@ func (s Seen) pending(rows []Change) Key {
 	if s.areDeleted(rows) {
 		return Key{query, fmt.Sprintf("Each order added a row to %s, and the row was deleted when its event was out.", table.Name)}
 	}
-	marks := keep(s.finalMarks(rows[0]), func(m mark) bool {
-		return all(rows, func(c Change) bool { return slices.Contains(s.finalMarks(c), m) })
-	})
-	m, ok := best(marks, func(m mark) []bool { return []bool{markNamePattern.MatchString(m.column), m.isState} })
+	m, ok := bestCommonMark(rows, s.versionsOf)
 	if !ok {
 		return Key{Why: fmt.Sprintf("Each order added a row to %s, but no column showed whether its event was out.", table.Name)}
 	}
 	return Key{query + " WHERE " + m.unmarked, fmt.Sprintf("Each order added a row to %s, and its column %s changed when its event was out.", table.Name, m.column)}
 }
 
-// mark is a change of a column that may say that a row's event is out. The condition unmarked selects the other rows.
+// mark is a change of a column that may say that the work on a row is done. The two conditions select the rows with and without it.
 type mark struct {
-	column, unmarked string
-	isState          bool
+	column, marked, unmarked string
+	isState                  bool
+}
+
+// bestCommonMark returns a mark that all rows have in the last of their versions.
+func bestCommonMark(rows []Change, versionsOf func(Change) []Change) (mark, bool) {
+	marks := keep(finalMarks(versionsOf(rows[0])), func(m mark) bool {
+		return all(rows, func(c Change) bool { return slices.Contains(finalMarks(versionsOf(c)), m) })
+	})
+	return best(marks, func(m mark) []bool { return []bool{markNamePattern.MatchString(m.column), m.isState} })
 }
 
 var (
@@ -76,20 +98,23 @@ var (
 
 // finalMarks returns the columns to which the last update of a row gave a value of a new kind. A claim comes before
 // that update, and a claimed row is still pending.
-func (s Seen) finalMarks(inserted Change) (marks []mark) {
-	versions := append([]Change{inserted}, keep(s.laterVersions(inserted), func(c Change) bool { return c.Kind == Update })...)
+func finalMarks(versions []Change) (marks []mark) {
+	if len(versions) < 2 {
+		return nil
+	}
 	last, earlier := versions[len(versions)-1], versions[:len(versions)-1]
-	for _, c := range keep(last.Row, func(c outboxrow.Column) bool { return !c.IsNull && len(earlier) > 0 }) {
-		name := inserted.Table.sql(c.Name)
+	for _, c := range keep(last.Row, func(c outboxrow.Column) bool { return !c.IsNull }) {
+		name := last.Table.sql(c.Name)
 		switch isNew := all(earlier, func(v Change) bool { return valueOf(v.Row, c.Name) != c.Value }); {
 		case isNew && c.Type == "boolean":
-			marks = append(marks, mark{c.Name, fmt.Sprintf("%s IS NOT %s", name, strings.ToUpper(c.Value)), true})
+			marks = append(marks, mark{c.Name, name + " IS " + strings.ToUpper(c.Value), name + " IS NOT " + strings.ToUpper(c.Value), true})
 		case isNew && !strings.Contains(c.Type, "time") && (wordPattern.MatchString(c.Value) || stateNamePattern.MatchString(c.Name)):
-			marks = append(marks, mark{c.Name, fmt.Sprintf("%s IS DISTINCT FROM '%s'", name, strings.ReplaceAll(c.Value, "'", "''")), true})
+			value := "'" + strings.ReplaceAll(c.Value, "'", "''") + "'"
+			marks = append(marks, mark{c.Name, name + " = " + value, name + " IS DISTINCT FROM " + value, true})
 		case all(earlier, func(v Change) bool {
 			return slices.Contains(v.Row, outboxrow.Column{Name: c.Name, Type: c.Type, IsNull: true})
 		}):
-			marks = append(marks, mark{c.Name, name + " IS NULL", false})
+			marks = append(marks, mark{c.Name, name + " IS NOT NULL", name + " IS NULL", false})
 		}
 	}
 	return marks

@@ -76,7 +76,7 @@ func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bo
 func (s Seen) bestRows(found []OrderRows) (OrderRows, bool) {
 	return best(found, func(o OrderRows) []bool {
 		withEvent := s.inserts(func(c Change) bool { return c.Transaction == o.rows[0].Transaction && c.Table.isOutbox() })
-		return []bool{!o.Table.IsWrittenByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(), slices.Contains(o.Table.Key, o.Column)}
+		return []bool{!o.rows[0].IsByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(), slices.Contains(o.Table.Key, o.Column)}
 	})
 }
 

@@ -41,8 +41,7 @@ type Table struct {
 	// Key lists the columns of the primary key. Unique lists the columns that are part of any unique index.
 	Key, Unique []string
 	// IsPolled means that the publisher looks into the table while nobody places an order.
-	IsPolled            bool
-	IsWrittenByConsumer bool
+	IsPolled bool
 }
 
 // ChangeKind says what happened to a row.
@@ -61,6 +60,9 @@ type Change struct {
 	Kind        ChangeKind
 	Row         outboxrow.Row
 	Transaction int
+	// IsByConsumer means that the consumer committed the change. EarlierPublishes is the number of messages before that commit.
+	IsByConsumer     bool
+	EarlierPublishes int
 }
 
 // Message is a message that the service sent to the broker.

@@ -1,0 +1,71 @@
+package infer
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+)
+
+// pendingBehindCursor returns the query for an outbox that is a log. No row of the log changes when its event is out.
+// Instead, the publisher saves that row's position in another table. The key has no value if there is no such cursor.
+func (s Seen) pendingBehindCursor(o OrderRows) Key {
+	newest := o.rows[len(o.rows)-1]
+	for _, entry := range s.inserts(func(c Change) bool { return c.Transaction == newest.Transaction }) {
+		for _, position := range keep(entry.Row, func(c outboxrow.Column) bool { return isPosition(entry.Table, c) }) {
+			cursor, column, ok := s.findCursor(entry, position.Value)
+			if !ok {
+				continue
+			}
+			saved := fmt.Sprintf("SELECT coalesce(max(%s), 0) FROM %s%s", cursor.Table.sql(column), cursor.Table.Name, whereKeyOf(cursor, column))
+			return Key{
+				fmt.Sprintf("SELECT count(*) FROM %s WHERE %s > (%s)", entry.Table.Name, entry.Table.sql(position.Name), saved),
+				fmt.Sprintf("Each order added a row to %s. When its event was out, the row's %s was saved in %s.", entry.Table.Name, position.Name, cursor.Table.Name),
+			}
+		}
+	}
+	return Key{}
+}
+
+func isPosition(t *Table, c outboxrow.Column) bool {
+	return strings.Contains(c.Type, "int") && slices.Contains(t.Unique, c.Name)
+}
+
+// findCursor returns an update that saves the entry's position after a publish, in a row that had another position before.
+func (s Seen) findCursor(entry Change, position string) (cursor Change, column string, ok bool) {
+	for _, c := range keep(s.Changes, func(c Change) bool { return c.Kind == Update && c.Table != entry.Table && !c.IsByConsumer }) {
+		i := slices.IndexFunc(c.Row, func(saved outboxrow.Column) bool {
+			return saved.Value == position && strings.Contains(saved.Type, "int")
+		})
+		if i < 0 || c.EarlierPublishes <= entry.EarlierPublishes {
+			continue
+		}
+		name := c.Row[i].Name
+		wasSavedEarlier := slices.ContainsFunc(s.Changes, func(other Change) bool {
+			return other.Table == c.Table && other.EarlierPublishes <= entry.EarlierPublishes && valueOf(other.Row, name) == position
+		})
+		if !wasSavedEarlier {
+			return c, name, true
+		}
+	}
+	return cursor, "", false
+}
+
+// whereKeyOf returns the clause that selects the cursor's row among those of other readers. It goes by the key's texts,
+// because a generated id differs from trial to trial.
+func whereKeyOf(cursor Change, positionColumn string) string {
+	var conditions []string
+	for _, c := range cursor.Row {
+		if slices.Contains(cursor.Table.Key, c.Name) && c.Name != positionColumn && namePattern.MatchString(c.Value) {
+			conditions = append(conditions, fmt.Sprintf("%s = '%s'", cursor.Table.sql(c.Name), c.Value))
+		}
+	}
+	if len(conditions) == 0 {
+		return ""
+	}
+	return " WHERE " + strings.Join(conditions, " AND ")
+}
+
+var namePattern = regexp.MustCompile(`^[A-Za-z_.:-]+$`)

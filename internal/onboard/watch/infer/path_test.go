@@ -1,0 +1,56 @@
+package infer
+
+import "testing"
+
+func TestPendingCountsTheRowsThatChangeAfterThePublish(t *testing.T) {
+	const mail, position = `,INSERT mails id[bigint]:EVENT`, `UPDATE readers name[text]:'mailer' seen[bigint]:EVENT`
+	for name, c := range map[string]struct {
+		changes []string
+		want    string
+	}{
+		"a table that is neither polled nor named": {[]string{mail, `,INSERT jobs id[bigint]:ROW`, "publish", `DELETE mails id[bigint]:EVENT`}, "SELECT count(*) FROM mails"},
+		"a row that goes before the publish":       {[]string{mail, `DELETE mails id[bigint]:EVENT`, "publish"}, ""},
+		"a log with a cursor": {[]string{outboxRow, "publish", position},
+			"SELECT count(*) FROM outbox WHERE id > (SELECT coalesce(max(seen), 0) FROM readers WHERE name = 'mailer')"},
+		"a position that is saved before the publish": {[]string{outboxRow, position, "publish"}, ""},
+	} {
+		if got := (service{changes: append([]string{orderRow}, c.changes...), messages: []string{plainEvent}}).watch().Infer(false).Pending; got.Value != c.want {
+			t.Errorf("%s: pending is %+v, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAppliedCountsOnlyWhatTheConsumerHasCommitted(t *testing.T) {
+	const (
+		before = `INSERT orders id[bigint]:ROW note[text]:'TOKEN' status[text]:'new' points[integer]:10 version[integer]:1`
+		record = `INSERT inbox event[text]:'EVENT'`
+	)
+	update := func(values string) string { return `UPDATE orders id[bigint]:ROW note[text]:'TOKEN' ` + values }
+	confirm := update(`status[text]:'confirmed' points[integer]:10 version[integer]:2`)
+	for name, c := range map[string]struct {
+		changes []string
+		want    string
+	}{
+		"a status":                     {[]string{"consumer " + confirm}, "SELECT note::text, 'orders', count(*) FROM orders WHERE status = 'confirmed' GROUP BY 1"},
+		"a status beside a record":     {[]string{record, "consumer ," + confirm}, "SELECT note::text, 'orders', count(*) FROM orders WHERE status = 'confirmed' GROUP BY 1"},
+		"a status that the app writes": {[]string{confirm}, ""},
+		"a counter":                    {[]string{"consumer " + update(`status[text]:'new' points[integer]:15 version[integer]:2`)}, "SELECT note::text, 'orders', (points - 10) / 5 FROM orders WHERE points <> 10"},
+		"only a version":               {[]string{"consumer " + update(`status[text]:'new' points[integer]:10 version[integer]:2`)}, ""},
+	} {
+		got := service{changes: append([]string{before, outboxRow, markAsSent}, c.changes...), messages: []string{plainEvent}}.watch().Infer(false)
+		if got.Applied.Value != c.want || got.Committed.Value != "SELECT note, id FROM orders" {
+			t.Errorf("%s: applied is %q and committed is %q, want %q and the orders", name, got.Applied.Value, got.Committed.Value, c.want)
+		}
+	}
+}
+
+func TestABatchOfOneEventIsABatch(t *testing.T) {
+	for message, want := range map[string]string{
+		`shop|||{"events":[{"event_id":EVENT,"order":"TOKEN"}]}`: "body:$.events",
+		`shop|||{"event_id":EVENT,"lines":[{"order":"TOKEN"}]}`:  "",
+	} {
+		if got := (service{changes: usualChanges(), messages: []string{message}}).watch().Infer(false); got.Each.Value != want {
+			t.Errorf("%s: each is %+v, want %q", message, got.Each, want)
+		}
+	}
+}
