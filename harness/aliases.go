@@ -4,6 +4,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -27,6 +28,7 @@ type (
 	Points      = report.Points
 	Quick       = report.Quick
 	PathStep    = report.PathStep
+	StepKind    = eventpath.Kind // what a step of the path does for the event
 	Property    = report.Property
 	Violation   = report.Violation
 	More        = report.More

@@ -52,6 +52,7 @@ type (
 	UnmovedTime   = history.UnmovedTime   // a time in a row that a probe could not move
 	ServiceTimers = history.ServiceTimers // when the keys of a side service expire
 	ProbeKind     = history.ProbeKind     // time, order or restart
+	ControlStop   = history.ControlStop   // a moment at which the right result of a query is known
 	Decision      = history.Decision      // the point of a history at which the harness decided something
 	Delivery      = history.Delivery      // lost, stuck, stalled or late
 	Drain         = history.Drain         // how the wait for the outbox ended

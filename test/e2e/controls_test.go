@@ -43,3 +43,11 @@ func TestAQueryThatCannotFailIsNoPass(t *testing.T) {
 		})
 	}
 }
+
+func wantVerdictOfResult(t *testing.T, result harness.Result, err error, want properties.Verdict) {
+	t.Helper()
+	var text strings.Builder
+	if err != nil || report.Write(&text, result, false) != nil || result.Verdict != want {
+		t.Errorf("the verdict is %s, want %s: %v\n%s", result.Verdict, want, err, &text)
+	}
+}

@@ -69,14 +69,6 @@ func wantVerdictOfRun(t *testing.T, target targets.Target, o harness.Options, wa
 	return result
 }
 
-func wantVerdictOfResult(t *testing.T, result harness.Result, err error, want properties.Verdict) {
-	t.Helper()
-	var text strings.Builder
-	if err != nil || report.Write(&text, result, false) != nil || result.Verdict != want {
-		t.Errorf("the verdict is %s, want %s: %v\n%s", result.Verdict, want, err, &text)
-	}
-}
-
 func causesIn(result harness.Result) (names []string) {
 	for _, p := range result.Properties {
 		for _, v := range p.Violations {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -137,6 +138,8 @@ type watcher struct {
 	hasRefusedGuess bool
 	// commitDelay is how long after its answer the service commits an order.
 	commitDelay time.Duration
+	// delays waits for the goroutine that holds back the events of the watched orders.
+	delays sync.WaitGroup
 }
 
 func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) error {
@@ -184,13 +187,16 @@ func (w *watcher) watch(ctx context.Context) error {
 		return err
 	}
 	w.OnProgress("placing orders, to see which row holds them")
-	orders, err := w.placeOrders(ctx)
+	defer w.delays.Wait()
+	placing, endDelays := context.WithCancel(ctx)
+	defer endDelays()
+	orders, err := w.placeOrders(placing)
 	if err != nil || w.EndsAtRows {
 		return err
 	}
 	w.OnProgress(fmt.Sprintf("waiting for the orders' events, for at most %v", eventPatience))
 	seen, err := w.awaitEvents(ctx, orders)
-	if err != nil {
+	if endDelays(); err != nil {
 		return err
 	}
 	w.found.Poll = diagnosis.SteadyPollInterval(w.live.History())

@@ -23,6 +23,8 @@ const (
 	watchedOrderCount = 3
 	// maxTriedFields limits the orders that are placed to find a field for the token, because stock or credit may run out.
 	maxTriedFields = 8
+	// publishDelay is how long the events of these orders are held back. It is below the timeouts that clients have.
+	publishDelay = 400 * time.Millisecond
 	// commitPatience is how long a service may take to commit an order that it has accepted.
 	commitPatience = 10 * time.Second
 )
@@ -91,6 +93,7 @@ func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 	w.found.Place, w.commitDelay = r, commitPatience
 	plain := r
 	plain.ID = "" // a live trial has no ledgers that the id could be given to
+	w.delays.Go(func() { w.live.DelayPublishes(ctx, watchedOrderCount, publishDelay) })
 	seen, err := w.try(ctx, plain, watchedOrderCount)
 	if err != nil {
 		return nil, err

@@ -33,24 +33,24 @@ func isPosition(t *Table, c outboxrow.Column) bool {
 	return strings.Contains(c.Type, "int") && slices.Contains(t.Unique, c.Name)
 }
 
-// findCursor returns an update that saves the entry's position after a publish, in a row that had another position before.
+// findCursor returns the update that saves the entry's position after a publish, in a row that had another position before.
+// A log may have other readers. If one of them is slow enough to look like the publisher, there is no result.
 func (s Seen) findCursor(entry Change, position string) (cursor Change, column string, ok bool) {
 	for _, c := range keep(s.Changes, func(c Change) bool { return c.Kind == Update && c.Table != entry.Table && !c.IsByConsumer }) {
 		i := slices.IndexFunc(c.Row, func(saved outboxrow.Column) bool {
 			return saved.Value == position && strings.Contains(saved.Type, "int")
 		})
-		if i < 0 || c.EarlierPublishes <= entry.EarlierPublishes {
+		if i < 0 || slices.ContainsFunc(s.Changes, func(other Change) bool {
+			return other.Table == c.Table && other.EarlierPublishes <= entry.EarlierPublishes && valueOf(other.Row, c.Row[i].Name) == position
+		}) {
 			continue
 		}
-		name := c.Row[i].Name
-		wasSavedEarlier := slices.ContainsFunc(s.Changes, func(other Change) bool {
-			return other.Table == c.Table && other.EarlierPublishes <= entry.EarlierPublishes && valueOf(other.Row, name) == position
-		})
-		if !wasSavedEarlier {
-			return c, name, true
+		if ok && c.Table != cursor.Table {
+			return Change{}, "", false
 		}
+		cursor, column, ok = c, c.Row[i].Name, true
 	}
-	return cursor, "", false
+	return cursor, column, ok
 }
 
 // whereKeyOf returns the clause that selects the cursor's row among those of other readers. It goes by the key's texts,

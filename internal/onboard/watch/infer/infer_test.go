@@ -30,6 +30,7 @@ func tables() map[string]*Table {
 		"outbox":   {Name: "outbox", Key: []string{"id"}, Unique: []string{"id"}, IsPolled: true},
 		"jobs":     {Name: "jobs", Key: []string{"id", "status"}, Unique: []string{"id", "status"}, IsPolled: true},
 		"inbox":    {Name: "inbox", Key: []string{"event"}, Unique: []string{"event"}},
+		"notes":    {Name: "notes"},
 		"mails":    {Name: "mails", Key: []string{"id"}, Unique: []string{"id"}},
 		"readers":  {Name: "readers", Key: []string{"name"}, Unique: []string{"name"}},
 		"tickets":  {Name: "tickets"},

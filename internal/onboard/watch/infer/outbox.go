@@ -46,11 +46,24 @@ func (s Seen) versionsOf(inserted Change) []Change {
 
 // laterVersions returns the updates and the deletion of an inserted row.
 func (s Seen) laterVersions(inserted Change) []Change {
+	keyColumns := inserted.Table.Key
+	if len(keyColumns) == 0 {
+		keyColumns = inserted.Table.Unique
+	}
 	// A table that is partitioned by its rows' state has that state in its key.
 	key := keep(inserted.Row, func(c outboxrow.Column) bool {
-		return slices.Contains(inserted.Table.Key, c.Name) && !stateNamePattern.MatchString(c.Name)
+		return slices.Contains(keyColumns, c.Name) && !stateNamePattern.MatchString(c.Name)
 	})
-	return keep(s.Changes, func(c Change) bool { return c.Table == inserted.Table && c.Kind != Insert && c.Row.HasKey(key) })
+	versions := keep(s.Changes, func(c Change) bool { return c.Table == inserted.Table && c.Kind != Insert && c.Row.HasKey(key) })
+	// Without a primary key, the log does not say which row was deleted. A queue deletes its oldest row first.
+	blindDeletes := keep(s.Changes, func(c Change) bool { return c.Table == inserted.Table && c.Kind == Delete && len(c.Row) == 0 })
+	age := slices.IndexFunc(s.inserts(func(c Change) bool { return c.Table == inserted.Table }), func(c Change) bool {
+		return c.Transaction == inserted.Transaction && slices.Equal(c.Row, inserted.Row)
+	})
+	if age >= 0 && age < len(blindDeletes) && blindDeletes[age].Transaction >= inserted.Transaction {
+		versions = append(versions, blindDeletes[age])
+	}
+	return versions
 }
 
 func (s Seen) areDeleted(rows []Change) bool {

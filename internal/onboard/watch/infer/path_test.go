@@ -12,6 +12,8 @@ func TestPendingCountsTheRowsThatChangeAfterThePublish(t *testing.T) {
 		"a row that goes before the publish":       {[]string{mail, `DELETE mails id[bigint]:EVENT`, "publish"}, ""},
 		"a log with a cursor": {[]string{outboxRow, "publish", position},
 			"SELECT count(*) FROM outbox WHERE id > (SELECT coalesce(max(seen), 0) FROM readers WHERE name = 'mailer')"},
+		"a queue without a key":                       {[]string{`,INSERT notes id[bigint]:EVENT`, "publish", `DELETE notes (no-tuple-data)`}, "SELECT count(*) FROM notes"},
+		"a log with two slow readers":                 {[]string{outboxRow, "publish", position, `UPDATE notes seen[bigint]:EVENT`}, ""},
 		"a position that is saved before the publish": {[]string{outboxRow, position, "publish"}, ""},
 	} {
 		if got := (service{changes: append([]string{orderRow}, c.changes...), messages: []string{plainEvent}}).watch().Infer(false).Pending; got.Value != c.want {
