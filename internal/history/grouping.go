@@ -36,6 +36,9 @@ func (x *Exchange) TransactionSoFar() Exchanges {
 
 // EndOfTransaction returns the answered exchange with which the exchange's transaction ended, or nil.
 func (x *Exchange) EndOfTransaction() *Exchange {
+	if x.Refused() && !x.ArrivedInTx && x.SentLabel().IsOneStatement() { // its own transaction has ended with the error
+		return x
+	}
 	return x.AllOnConn()[x.indexInConn:].First(func(later *Exchange) bool { return later.Answer != nil && later.Answer.Wire.Ended != "" })
 }
 

@@ -161,9 +161,13 @@ func (d diagram) actions() []action {
 			start = min(t.orderRequestedAt, call.At)
 		}
 	}
+	end := t.drainEndedAt
+	if next := slices.IndexFunc(t.view.Calls, func(e *history.Event) bool { return e.At > t.orderRequestedAt }); next >= 0 && t.property == properties.EventInTransaction {
+		end = t.view.Calls[next].At - 1 // the violation is within one request
+	}
 	hideConsumers := t.property != properties.AppliedOnce && d.consumer.firstFault == nil
 	list = slices.DeleteFunc(list, func(a action) bool {
-		return a.Mark != Fault && (hideConsumers && history.RoleOf(a.Who) == faults.Consumer || a.At > t.drainEndedAt || a.At < start && !a.isRelevant)
+		return a.Mark != Fault && (hideConsumers && history.RoleOf(a.Who) == faults.Consumer || a.At > end || a.At < start && !a.isRelevant)
 	})
 	slices.SortStableFunc(list, func(a, b action) int { return cmp.Compare(a.At, b.At) })
 	return list
@@ -178,7 +182,7 @@ func (d diagram) processActions() (list []action) {
 			list = append(list, action{Step: Step{At: e.At, Who: history.InstanceOf(who), From: lane, To: lane, Text: text, Mark: mark}, isRelevant: relevant})
 		}
 		switch p := e.Process; {
-		case e.Call != nil && (e.Call.Op == history.OpPlace || d.trace.property == properties.NoGhostEvent):
+		case e.Call != nil && (e.Call.Op == history.OpPlace || d.trace.isAboutRollbacks()):
 			add(e.Call.Instance, fmt.Sprintf("was asked to %s %s", e.Call.Op, e.Call.Order), "", e.Call.Order == d.trace.order)
 		case e.Fault != nil && e.Fault.What == history.FaultFired:
 			if endsProcess(e.Fault) {

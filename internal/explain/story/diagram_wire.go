@@ -10,7 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/properties"
 )
 
 // transactionAbortedCode is PostgreSQL's error code for a statement in a transaction that has already failed.
@@ -136,7 +135,7 @@ func (d diagram) describeServerChange(x *history.Exchange) string {
 		return "confirmed a position on its slot"
 	case l.CreatesReplicationSlot():
 		return "created a replication slot"
-	case x.Kind == label.KindRollback && (!x.ArrivedFrom(faults.App) && x.FollowsWorkToUndo || x.ArrivedFrom(faults.App) && t.property == properties.NoGhostEvent):
+	case x.Kind == label.KindRollback && (!x.ArrivedFrom(faults.App) && x.FollowsWorkToUndo || x.ArrivedFrom(faults.App) && t.isAboutRollbacks()):
 		return "rolled back"
 	case x.InsertsNothing():
 		return "added no row with " + x.Message().Label

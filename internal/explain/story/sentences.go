@@ -26,7 +26,7 @@ func (n narrator) orderSentence() string {
 	t := n.trace
 	committed, answer := t.ledgers.isCommitted[t.order], t.view.Answer(t.order)
 	switch {
-	case t.order == "":
+	case t.order == "", t.property == properties.EventInTransaction:
 		return ""
 	case !committed && t.view.IsUndone(t.order):
 		return t.order + " was committed on the old primary, and never reached the standby."
@@ -98,6 +98,8 @@ func (n narrator) outcomeSentence() string {
 		return n.stateSentence()
 	case t.property == properties.OKMeansCommitted:
 		return n.answerSentence()
+	case t.property == properties.EventInTransaction:
+		return "But " + n.violationSummary + "."
 	case t.cameInTheEnd && len(n.checks.probes.list) == 0:
 		return "In the end " + n.violationSummary + "."
 	case t.cameInTheEnd:

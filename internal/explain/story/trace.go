@@ -142,6 +142,11 @@ func (t *orderTrace) neverRepeatsSilencedRequest() bool {
 	return false
 }
 
+// isAboutRollbacks reports whether a request that the app undoes can be a part of the violation.
+func (t *orderTrace) isAboutRollbacks() bool {
+	return t.property == properties.NoGhostEvent || t.property == properties.EventInTransaction
+}
+
 // secondHalfOfWait returns the time at which half of the wait for the outbox had passed.
 func (t *orderTrace) secondHalfOfWait() time.Duration { return t.drainEndedAt - t.drain.Time/2 }
 

@@ -135,18 +135,29 @@ func (f *Finder) findLostWrite(r request) (_ Split, found bool) {
 		return Split{}, false
 	}
 	end := write.EndOfTransaction()
+	isAbandoned := end == nil && write.ArrivedInTx && f.isClosedBeforeDrain(write.Conn)
+	if all := write.AllOnConn(); isAbandoned {
+		end = all[len(all)-1]
+	}
 	if end == nil || end.TransactionSoFar().Any(f.writesOtherTable) {
 		return Split{}, false
 	}
-	split := Split{Order: r.order, Table: write.SentLabel().WritingStatements()[0].WordsAfterVerb(), Exchanges: history.Exchanges{write, end}}
+	split := Split{Order: r.order, Table: write.SentLabel().WritingStatements()[0].WordsAfterVerb(), Exchanges: slices.Compact(history.Exchanges{write, end})}
 	switch {
 	// A request that is refused may stop at its first statement, and that leaves nothing behind.
 	case write.Refused() && write.ErrorCode() != uniqueViolationCode && (r.isOK || !write.ArrivedInTx):
 		split.Kind = WriteFailed
-	case write.Succeeded() && r.isOK && end.Answer.Wire.Ended == history.EndedRollback:
+	case write.Succeeded() && r.isOK && (isAbandoned || end.Answer.Wire.Ended == history.EndedRollback):
 		split.Kind = WriteRolledBack
 	}
 	return split, split.Kind != 0
+}
+
+// isClosedBeforeDrain reports whether the target has closed the connection, and not the harness at the trial's end.
+func (f *Finder) isClosedBeforeDrain(conn int) bool {
+	return f.view.Drain != nil && slices.ContainsFunc(f.view.Events[:f.view.IndexOf(f.view.Drain)], func(e history.Event) bool {
+		return e.Wire != nil && e.Wire.Conn == conn && e.Wire.What == history.WireClose
+	})
 }
 
 func (f *Finder) insertsEvent(statement label.Label) bool {
