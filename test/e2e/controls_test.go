@@ -23,6 +23,13 @@ func TestAQueryThatCannotFailIsNoPass(t *testing.T) {
 		{"right queries", func(*targets.Target) {}, ""},
 		{"applied counts the app's rows", func(t *targets.Target) { t.Consumer.Applied = eachConsumer }, "held back at its publish"},
 		{"pending is always 0", func(t *targets.Target) { t.Pending = `SELECT count(*) FROM outbox WHERE created_at IS NULL` }, "the pending query returned 0 in every trial"},
+		{"outbox names the outbox", func(t *targets.Target) { t.Outbox = []string{"public.outbox"} }, ""},
+		{"outbox names no table", func(t *targets.Target) { t.Outbox = []string{"out_box"} }, "no transaction added a row to out_box"},
+		{"the handlers' query is right", func(target *targets.Target) { *target = cloneTarget(findBuiltin(t, "handlers").Target) }, ""},
+		{"the handlers' query counts the app's rows", func(target *targets.Target) {
+			*target = cloneTarget(findBuiltin(t, "handlers").Target)
+			target.Handlers = &targets.Handlers{Names: []string{"mail"}, Applied: `SELECT ref, 'mail', 1 FROM orders`}
+		}, "when only the order's own transaction had committed"},
 		{"committed knows the order in advance", func(t *targets.Target) { t.Committed = `SELECT 'o1'` }, "the committed query returned o1 before that order was placed"},
 	} {
 		if leftToWhole(c.name, "applied counts the app's rows", "pending is always 0") {

@@ -3,7 +3,9 @@
 package e2e
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness"
@@ -56,5 +58,20 @@ func TestAnEventOutsideItsTransactionIsAWarning(t *testing.T) {
 				t.Errorf("the causes are %q, want %q", causes, want)
 			}
 		})
+	}
+}
+
+func TestTheKillBetweenTwoCommitsComesFirst(t *testing.T) {
+	t.Parallel()
+	var found []string
+	o := harness.Options{Out: t.TempDir(), Quick: true, StopAtFirst: true, Replays: 1, Progress: func(p harness.Progress) {
+		if p.Found != "" {
+			found = append(found, fmt.Sprint(p.Phase, " ", p.Found))
+		}
+	}}
+	result, err := borrowSession(t).Run(t.Context(), variation(t, "app-commits-the-event-later"), o)
+	wantVerdictOfResult(t, result, err, properties.Fail)
+	if len(found) < 2 || !strings.HasPrefix(found[0], "recording warning, event-in-transaction") || !strings.Contains(found[1], "violation of no-lost-event: o1 ") {
+		t.Errorf("the progress showed %q, want the warning during the recording, and then the loss of o1", found)
 	}
 }

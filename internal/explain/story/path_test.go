@@ -1,0 +1,53 @@
+package story
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+func scriptAfterRun(baseline history.Baseline) *script {
+	s := newScript()
+	s.events[0].Trial.Baseline = &baseline
+	return s
+}
+
+func TestALossBeforeTheOutboxRowHasACause(t *testing.T) {
+	tell := func(outboxRowOf ...string) *Story {
+		s := scriptAfterRun(history.Baseline{Outbox: []string{"jobs"}}).call("o1").commit(appDB, "o1", "insert orders", "insert addresses").seeCommitted("o1")
+		for _, order := range outboxRowOf {
+			s.commit(appDB, order, "insert jobs")
+		}
+		return s.fault(faults.Kill, "app.0").tell(properties.NoLostEvent, "", history.Lost)
+	}
+	expect(t, "no row", tell(), "no-outbox-row", "only in the app's memory")
+	expect(t, "the row of another order", tell("o2"), "no-outbox-row")
+	expect(t, "its own row", tell("o1"), "")
+	expect(t, "a row that names no order", tell(""), "")
+}
+
+func TestACursorThatMovesWithoutTheEventIsTheCause(t *testing.T) {
+	tell := func(change string) *Story {
+		s := scriptAfterRun(history.Baseline{Cursor: "position"}).place("o1").commit(relayDB, "", change)
+		return s.fault(faults.Kill, "relay.0").tell(properties.NoLostEvent, "", history.Lost)
+	}
+	expect(t, "the cursor", tell("update position"), "cursor-moved-without-event")
+	expect(t, "a heartbeat", tell("update heartbeat"), "")
+}
+
+func TestAStoryLeavesOutTheBackground(t *testing.T) {
+	tell := func(baseline history.Baseline) *Story {
+		s := scriptAfterRun(baseline).place("o1").commit(relayDB, "", "update heartbeat").commit(relayDB, "", "update locks")
+		return s.fault(faults.Kill, "relay.0").tell(properties.NoLostEvent, "", history.Lost)
+	}
+	expect(t, "the path is known", tell(history.Baseline{Outbox: []string{"outbox"}}), "", "!heartbeat", "relay.0 committed update locks")
+	expect(t, "the path is not known", tell(history.Baseline{}), "", "heartbeat")
+}
+
+func TestAStoryNamesTheOtherLostOrders(t *testing.T) {
+	s := newScript().place("o1").place("o2").publish("o2", "").place("o3").call("o4")
+	s.read(history.Ledger{Name: history.LedgerCommitted, Committed: []history.Row{{Order: "o1"}, {Order: "o2"}, {Order: "o3"}}})
+	expect(t, "o2 has its event, and o4 no row", s.tell(properties.NoLostEvent, "", history.Lost), "", "\no3 was committed too, and has no event either.")
+}
