@@ -81,6 +81,7 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 			})
 		}
 	}
+	s.countCellsAsOpen(slices.Concat(requeue, suspects))
 	s.queue.insert(0, requeue...)
 
 	s.keepLogsIfViolated(&chain.Trial)

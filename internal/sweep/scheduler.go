@@ -187,7 +187,7 @@ func (s *scheduler) takeOutOfProgress(c plan.Cell) {
 	s.reportProgress(p)
 }
 
-// countCellAsDone counts a cell as done, at most once. A cell in a chain counts as soon as its segment starts, before
+// countCellAsDone counts a cell as done, unless it is counted already. A cell in a chain counts as soon as its segment starts, before
 // the chain has a verdict.
 func (s *scheduler) countCellAsDone(c plan.Cell) {
 	s.mu.Lock()
@@ -199,6 +199,18 @@ func (s *scheduler) countCellAsDone(c plan.Cell) {
 	p := s.progressOf(c)
 	p.Done++
 	s.reportProgress(p)
+}
+
+// countCellsAsOpen takes back the progress of cells whose chain has given them no status.
+func (s *scheduler) countCellsAsOpen(cells []plan.Cell) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, c := range cells {
+		if s.isCountedAsDone[c.String()] {
+			delete(s.isCountedAsDone, c.String())
+			s.progressOf(c).Done--
+		}
+	}
 }
 
 func (s *scheduler) progressOf(c plan.Cell) *Progress {

@@ -84,7 +84,7 @@ type diagram struct {
 // The result omitted counts the actions for which no step stands.
 func (d diagram) selectSteps(actions []action, probes []Step) (steps []Step, omitted int) {
 	steps = slices.Clone(probes)
-	actions = mergeRepeats(withoutBackground(actions))
+	actions = mergeRepeats(actions)
 	anchors := []time.Duration{d.trace.orderRequestedAt}
 	for _, e := range d.trace.faults {
 		anchors = append(anchors, e.At)
@@ -170,7 +170,7 @@ func (d diagram) actions() []action {
 		return a.Mark != Fault && (hideConsumers && history.RoleOf(a.Who) == faults.Consumer || a.At > end || a.At < start && !a.isRelevant)
 	})
 	slices.SortStableFunc(list, func(a, b action) int { return cmp.Compare(a.At, b.At) })
-	return list
+	return withoutBackground(list)
 }
 
 // processActions lists the calls to the app, the faults, and the exits and restarts of processes.

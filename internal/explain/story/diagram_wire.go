@@ -22,7 +22,7 @@ func (d diagram) commitAction(c history.Transaction) action {
 		orders = append(orders, r.Orders...)
 	}
 	slices.Sort(orders)
-	effect, relevant := "committed "+history.DescribeChanges(c.Commit)+inParentheses(slices.Compact(orders)), c.Names(d.trace.order)
+	effect, relevant := "committed "+d.trace.describeChanges(c.Commit)+inParentheses(slices.Compact(orders)), c.Names(d.trace.order)
 	if name := consumerOf(c); name != "" {
 		effect, relevant = effect+" as "+name, name == d.consumer.name && (relevant || len(orders) == 0)
 	}
@@ -54,7 +54,7 @@ func (d diagram) exchangeAction(x *history.Exchange) (a action, show bool) {
 		a.From, a.To = a.To, a.From
 	}
 	switch {
-	case d.isNoise(x):
+	case d.isNoise(x), d.trace.isBackgroundInsert(x):
 		return a, false
 	case x.Arrival() == nil:
 		a.Text, a.Mark, a.serverChange = "lost "+strconv.Quote(sent)+inParentheses(x.MentionedOrders())+" on the way", Lost, ""

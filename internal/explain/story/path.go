@@ -19,6 +19,8 @@ func (c pathChecks) causeRules(noRow Cause) []causeRule {
 		{properties.NoLostEvent, c.lacksOutboxRow, noRow},
 		{properties.NoLostEvent, c.movedCursorWithoutEvent, Cause{"cursor-moved-without-event", "The publisher moves its cursor after the order's commit, although the event is not out.",
 			"Save the position only when the destination has acknowledged every event up to it."}},
+		{properties.NoLostEvent, c.leavesRowAfterFault, Cause{"row-not-taken-up", "The event's row is still in the outbox, but after the fault the publisher does not try to publish it.",
+			"Look for unfinished rows at startup and on a timer, whatever state they were left in. Do not rely on a retry in memory."}},
 	}
 }
 
@@ -35,6 +37,17 @@ func (c pathChecks) lacksOutboxRow() bool {
 	})
 }
 
+// leavesRowAfterFault reports whether the order's row stays pending, and no publish of its event follows the last fault.
+func (c pathChecks) leavesRowAfterFault() bool {
+	t := c.publisher.trace
+	if len(t.view.Trial.KnownOutbox()) == 0 || c.publisher.firstFault == nil || t.cameInTheEnd || c.lacksOutboxRow() {
+		return false
+	}
+	isPending := t.ledgers.pendingCount != nil && *t.ledgers.pendingCount > 0
+	lastFault := t.faults[len(t.faults)-1]
+	return isPending && !t.publishes.Any(func(x *history.Exchange) bool { return x.First.Seq > lastFault.Seq && x.Arrival() != nil })
+}
+
 func (c pathChecks) movedCursorWithoutEvent() bool {
 	t := c.publisher.trace
 	baseline := t.view.Trial.Baseline
@@ -44,15 +57,45 @@ func (c pathChecks) movedCursorWithoutEvent() bool {
 	})
 }
 
+// tablesOfPath returns the tables that an event passes, with that of its order. It returns nil if they are not known.
+func (t *orderTrace) tablesOfPath() []string {
+	tables := slices.Clone(t.view.Trial.KnownOutbox())
+	if baseline := t.view.Trial.Baseline; baseline != nil && baseline.Cursor != "" {
+		tables = append(tables, baseline.Cursor)
+	}
+	if len(tables) == 0 {
+		return nil
+	}
+	return append(tables, t.view.Trial.OrderTable)
+}
+
 // isBackground reports whether a transaction is known to have nothing to do with any order or event.
 func (t *orderTrace) isBackground(tx history.Transaction) bool {
-	path := t.view.Trial.KnownOutbox()
-	if baseline := t.view.Trial.Baseline; baseline != nil && baseline.Cursor != "" {
-		path = append(slices.Clone(path), baseline.Cursor)
-	}
-	return len(path) > 0 && !tx.CommittedBy.ArrivedFrom(faults.Consumer) && tx.CommittedBy.ReplyDelivered() && !slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
-		return slices.Contains(path, r.Table) || r.Table == t.view.Trial.OrderTable || len(r.Orders)+len(r.AddedWith) > 0
+	path := t.tablesOfPath()
+	return path != nil && !tx.CommittedBy.ArrivedFrom(faults.Consumer) && tx.CommittedBy.ReplyDelivered() && !slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
+		return slices.Contains(path, r.Table) || len(r.Orders)+len(r.AddedWith) > 0
 	})
+}
+
+// isBackgroundInsert reports whether an insert that added no row is known to have nothing to do with any event.
+func (t *orderTrace) isBackgroundInsert(x *history.Exchange) bool {
+	path := t.tablesOfPath()
+	return path != nil && x.InsertsNothing() && x.ReplyDelivered() && x.Role() != faults.Consumer && !slices.ContainsFunc(path, x.Label.NamesTable)
+}
+
+// describeChanges says what a transaction did. Of a long list it names only the changes on the path.
+func (t *orderTrace) describeChanges(c history.Commit) string {
+	const maxListed = 4
+	count := func(list string) int { return strings.Count(list, ",") + 1 }
+	isOffPath := func(r history.Changed) bool {
+		return r.Table != t.view.Trial.OrderTable && !slices.Contains(t.tablesOfPath(), r.Table)
+	}
+	all := history.DescribeChanges(c)
+	onPath := history.DescribeChanges(history.Commit{Rows: slices.DeleteFunc(slices.Concat(c.Rows, c.Others), isOffPath)})
+	if count(all) <= maxListed || onPath == "" || t.tablesOfPath() == nil || count(all)-count(onPath) < 2 {
+		return all
+	}
+	return fmt.Sprintf("%s and %d other changes", onPath, count(all)-count(onPath))
 }
 
 // otherLossesSentence names the other committed orders that have no event in the end.

@@ -37,12 +37,25 @@ func TestACursorThatMovesWithoutTheEventIsTheCause(t *testing.T) {
 	expect(t, "a heartbeat", tell("update heartbeat"), "")
 }
 
+func TestARowThatNobodyPublishesAfterAFaultIsTheCause(t *testing.T) {
+	afterKill := func() *script {
+		s := scriptAfterRun(history.Baseline{Outbox: []string{"outbox"}})
+		s.call("o1").commit(appDB, "o1", "insert orders", "insert a", "insert b", "insert c", "insert outbox").seeCommitted("o1").pending(1)
+		return s.fault(faults.Kill, "relay.0")
+	}
+	expect(t, "no publish", afterKill().tell(properties.NoLostEvent, "", history.Stuck), "row-not-taken-up", "(insert orders, insert outbox and 3 other changes)")
+	expect(t, "nothing is pending", afterKill().pending(0).tell(properties.NoLostEvent, "", history.Lost), "")
+	if got := afterKill().publish("o1", "too large").tell(properties.NoLostEvent, "", history.Stuck); nameOf(got) == "row-not-taken-up" {
+		t.Error("a row whose publish has failed counts as left alone")
+	}
+}
+
 func TestAStoryLeavesOutTheBackground(t *testing.T) {
 	tell := func(baseline history.Baseline) *Story {
 		s := scriptAfterRun(baseline).place("o1").commit(relayDB, "", "update heartbeat").commit(relayDB, "", "update locks")
 		return s.fault(faults.Kill, "relay.0").tell(properties.NoLostEvent, "", history.Lost)
 	}
-	expect(t, "the path is known", tell(history.Baseline{Outbox: []string{"outbox"}}), "", "!heartbeat", "relay.0 committed update locks")
+	expect(t, "the path is known", tell(history.Baseline{Outbox: []string{"outbox"}}), "row-not-taken-up", "!heartbeat", "relay.0 committed update locks")
 	expect(t, "the path is not known", tell(history.Baseline{}), "", "heartbeat")
 }
 

@@ -38,7 +38,7 @@ func (n narrator) orderSentence() string {
 	case !committed:
 		return t.order + " was never committed."
 	case len(t.orderCommits) > 0:
-		return fmt.Sprintf("%s was committed at %s (%s).", t.order, timestamp(t.orderCommit.At), history.DescribeChanges(t.orderCommit.Commit))
+		return fmt.Sprintf("%s was committed at %s (%s).", t.order, timestamp(t.orderCommit.At), t.describeChanges(t.orderCommit.Commit))
 	}
 	return t.order + " was committed."
 }
