@@ -125,7 +125,7 @@ func (n labeledLinePrinter) printVerdicts(r harness.Result) {
 		}
 	}
 	for _, reason := range report.UnknownReasons(r) {
-		output.PrintLines(n.out, report.Wrap("  ", "not known: "+reason))
+		n.printLabeledLine("not known", "%s", reason)
 	}
 }
 

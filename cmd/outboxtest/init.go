@@ -209,6 +209,9 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 	if found.LeftOut != "" {
 		c.linePrinter.printLabeledLine("left out", "%s", found.LeftOut)
 	}
+	if found.Unchecked != "" {
+		c.linePrinter.printLabeledLine("not checked", "%s", found.Unchecked)
+	}
 	if found.Finding != "" && !c.service.IsGiven(watch.EventID.Key()) {
 		c.linePrinter.printLabeledLine("finding", "%s", found.Finding)
 	}

@@ -24,7 +24,8 @@ func TestAQueryThatCannotFailIsNoPass(t *testing.T) {
 		{"applied counts the app's rows", func(t *targets.Target) { t.Consumer.Applied = eachConsumer }, "held back at its publish"},
 		{"pending is always 0", func(t *targets.Target) { t.Pending = `SELECT count(*) FROM outbox WHERE created_at IS NULL` }, "the pending query returned 0 in every trial"},
 		{"outbox names the outbox", func(t *targets.Target) { t.Outbox = []string{"public.outbox"} }, ""},
-		{"outbox names no table", func(t *targets.Target) { t.Outbox = []string{"out_box"} }, "no transaction added a row to out_box"},
+		{"outbox names no table", func(t *targets.Target) { t.Outbox = []string{"out_box"} }, "out_box, but no order added a row to it"},
+		{"outbox names another table", func(t *targets.Target) { t.Outbox = []string{"orders"} }, "the publisher never reads it, and the publisher marks the rows of outbox"},
 		{"the handlers' query is right", func(target *targets.Target) { *target = cloneTarget(findBuiltin(t, "handlers").Target) }, ""},
 		{"the handlers' query counts the app's rows", func(target *targets.Target) {
 			*target = cloneTarget(findBuiltin(t, "handlers").Target)

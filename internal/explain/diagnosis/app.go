@@ -169,6 +169,8 @@ func (o *observation) committedBeforeAnswer() bool {
 // checkPendingQuery checks that the pending query runs.
 func (o *observation) checkPendingQuery() Step {
 	switch pending := o.view.LatestReading(history.LedgerPending).Pending; {
+	case pending != nil && o.view.HasControlOfPending() && !history.HasPendingEvents(o.view.Events):
+		return okStep("the query runs, but has returned only 0; the verdict is unknown unless it counts an unpublished event later")
 	case pending != nil:
 		return okStep(fmt.Sprintf("the query runs, and returns %d", *pending))
 	case !o.facts.HasTrialEnded || !o.ledgers.hasCommittedQueryRun:

@@ -20,7 +20,7 @@ func (o *observation) checkEventApplied() Step {
 		effect := control.Applied[0]
 		return o.facts.failedStepIfTrialEnded(
 			fmt.Sprintf("the applied query returns an effect of %s while the event is held back at its %s, so it cannot show a missing effect", effect.Consumer, control.Stop),
-			"make consumer.applied count only what the consumer writes. If the consumer updates a row, test the new value with WHERE: "+truncate(o.manifest.Consumer.Applied),
+			"make consumer.applied count only what the consumer writes. If the consumer updates a row, test the new value, as in WHERE status = 'confirmed'",
 			fmt.Sprintf("before any delivery, applied returned: %s | %s | %d", truncate(effect.EventID), truncate(effect.Consumer), effect.Count)).markCertainIf(true)
 	}
 	if missing := slices.DeleteFunc(slices.Clone(consumers), o.ledgers.hasApplied); len(missing) > 0 {

@@ -255,6 +255,9 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 		if c.publisher.pollsTablesWithoutRows() {
 			cause.What = "No transaction writes a row for the order into a table that the relay polls."
 			cause.Mend = "Write the outbox row in the transaction of the order, or in the one that takes the event from an earlier table. Check that this write is saved."
+		} else if (pathChecks{c.publisher}).lacksOutboxRow() && len(t.faults) > 0 && t.faults[0].At > t.orderCommit.At {
+			cause.What = "The order commits first, and the fault comes before the later transaction that writes its outbox row."
+			cause.Mend = "Write the outbox row in the transaction of the order."
 		}
 	case taskFailed:
 		cause.What += " The worker reports: " + c.probes.failureOfRestartedTask()

@@ -22,7 +22,7 @@ func TestALossBeforeTheOutboxRowHasACause(t *testing.T) {
 		}
 		return s.fault(faults.Kill, "app.0").tell(properties.NoLostEvent, "", history.Lost)
 	}
-	expect(t, "no row", tell(), "no-outbox-row", "only in the app's memory")
+	expect(t, "no row", tell(), "no-outbox-row", "the fault comes before the later transaction")
 	expect(t, "the row of another order", tell("o2"), "no-outbox-row")
 	expect(t, "its own row", tell("o1"), "")
 	expect(t, "a row that names no order", tell(""), "")

@@ -1,9 +1,11 @@
 package eventpath
 
 import (
+	"fmt"
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -25,6 +27,8 @@ type Finder struct {
 	isUnnamed bool
 	// cursor is the table that holds the publisher's position, if the outbox is a log.
 	cursor string
+	// whyNamesAreWrong is explained at [Finder.WhyNamedTablesAreWrong].
+	whyNamesAreWrong string
 }
 
 // NewFinder reads a fault-free history.
@@ -35,11 +39,12 @@ func NewFinder(v *history.View) *Finder {
 			f.traces, f.traceByOrder[call.Call.Order] = append(f.traces, t), t
 		}
 	}
-	if len(v.Trial.Outbox) > 0 {
+	f.tables = f.tablesOfChangedRows((*trace).mayBeMark)
+	if f.whyNamesAreWrong = f.checkNamedTables(); len(v.Trial.Outbox) > 0 && f.whyNamesAreWrong == "" {
 		f.takeNamedTables()
 		return f
 	}
-	if f.tables = f.tablesOfChangedRows((*trace).mayBeMark); len(f.tables) == 0 {
+	if len(f.tables) == 0 {
 		f.tables = f.tablesOfChangedRows((*trace).mayBeClaim) // a relay may be done with the row before it publishes
 	}
 	if len(f.tables) == 0 && !v.Exchanges().UseReplication() {
@@ -49,10 +54,41 @@ func NewFinder(v *history.View) *Finder {
 	return f
 }
 
+// WhyNamedTablesAreWrong returns a reason if the history contradicts the manifest's key outbox. The finder then ignores that key.
+func (f *Finder) WhyNamedTablesAreWrong() string { return f.whyNamesAreWrong }
+
+// checkNamedTables must be called while f.tables holds the tables in which the publisher marks rows.
+func (f *Finder) checkNamedTables() string {
+	for _, table := range f.view.Trial.Outbox {
+		getsRows, isRead := len(f.traces) == 0 || len(f.view.Commits()) == 0, f.view.Exchanges().UseReplication()
+		for _, t := range f.traces {
+			getsRows = getsRows || slices.ContainsFunc(t.commits, func(tx history.Transaction) bool {
+				return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return r.Adds() && r.Table == table })
+			})
+			isRead = isRead || t.exchanges.Any(func(x *history.Exchange) bool {
+				return x.Role() == f.view.Publisher() && x.Kind != label.KindInsert && x.Label.NamesTable(table)
+			})
+		}
+		why := ""
+		if !getsRows {
+			why = "no order added a row to it"
+		} else if len(f.tables) > 0 && !f.IsOutbox(table) && !isRead {
+			why = "the publisher never reads it"
+		}
+		if why != "" && len(f.tables) > 0 {
+			why += ", and the publisher marks the rows of " + strings.Join(f.tables, " and ")
+		}
+		if why != "" {
+			return fmt.Sprintf("outbox in the manifest names the table %s, but %s: correct that key, or remove it", table, why)
+		}
+	}
+	return ""
+}
+
 // takeNamedTables takes the outbox from the manifest. The history still has to show whether it has a cursor.
 func (f *Finder) takeNamedTables() {
 	named := f.view.Trial.Outbox
-	isMarked := slices.ContainsFunc(f.tablesOfChangedRows((*trace).mayBeMark), func(table string) bool { return slices.Contains(named, table) })
+	isMarked := slices.ContainsFunc(f.tables, func(table string) bool { return slices.Contains(named, table) })
 	if !isMarked && !f.view.Exchanges().UseReplication() {
 		f.findUnnamedTable()
 	}

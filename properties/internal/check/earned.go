@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 	"github.com/outboxtest/outboxtest/properties/internal/rules"
 )
@@ -171,11 +172,8 @@ func failedControlReasons(f *facts.Facts) (list reasons) {
 		list.addf("the applied query returned an effect of %s when only the order's own transaction had committed, so it cannot show a missing effect: "+
 			"make handlers.applied in the manifest count only what the handler writes", handler)
 	}
-	for _, table := range f.Trial.Outbox {
-		isNewRow := func(r history.Changed) bool { return r.Adds() && r.Table == table }
-		if commits := f.History.Commits(); len(commits) > 0 && !slices.ContainsFunc(commits, func(tx history.Transaction) bool { return slices.ContainsFunc(tx.Changes(), isNewRow) }) {
-			list.addf("no transaction added a row to %s: correct outbox in the manifest, or remove that key", table)
-		}
+	if len(f.Trial.Outbox) > 0 {
+		list.add(eventpath.NewFinder(f.History).WhyNamedTablesAreWrong())
 	}
 	return list
 }

@@ -21,14 +21,13 @@ type effect struct {
 type effectKind struct {
 	// find gets the rows that name the events, one for each event, as they were inserted.
 	find func(column string, rows []Change) (effect, bool)
-	// why has a verb for the tables.
-	why string
+	// why has a verb for the tables. whyRepeatsAreHidden is empty if the query can count to two.
+	why, whyRepeatsAreHidden string
 }
 
 // effectKinds returns the kinds whose queries show the most first. A table whose unique index has the event's id is
 // likely the consumer's record of duplicates, and not its effect.
 func (s Seen) effectKinds() []effectKind {
-	const hidesRepeats = ", so this query cannot show an event that was applied twice. Count the real effect if there is one."
 	inserted := func(isUnique bool) func(string, []Change) (effect, bool) {
 		return func(column string, rows []Change) (effect, bool) {
 			isEffect := all(rows, func(c Change) bool { return c.IsByConsumer }) && isUnique == slices.Contains(rows[0].Table.Unique, column)
@@ -36,10 +35,10 @@ func (s Seen) effectKinds() []effectKind {
 		}
 	}
 	return []effectKind{
-		{inserted(false), "The consumer added one row for each event to %s."},
-		{s.findMarkedRows, "For each event, the consumer updated a row of %s. A second update leaves no trace" + hidesRepeats},
-		{s.findCounter, "For each event, the consumer added the same amount to a row of %s."},
-		{inserted(true), "The consumer added one row for each event to %s. A unique index allows no second row" + hidesRepeats},
+		{inserted(false), "The consumer added one row for each event to %s.", ""},
+		{s.findCounter, "For each event, the consumer added the same amount to a row of %s.", ""},
+		{s.findMarkedRows, "For each event, the consumer updated a row of %s.", "A second update sets the same value"},
+		{inserted(true), "The consumer added one row for each event to %s.", "A unique index allows no second row"},
 	}
 }
 
@@ -65,6 +64,10 @@ func (s Seen) findEffects(k *Keys, n naming) {
 				continue
 			}
 			k.Applied = Key{strings.Join(queries, " UNION ALL "), fmt.Sprintf(kind.why, strings.Join(k.Consumers, " and "))}
+			if kind.whyRepeatsAreHidden != "" {
+				k.Unchecked = kind.whyRepeatsAreHidden + ", so consumer.applied cannot show an event that was applied twice. Count the real effect if there is one."
+				k.Applied.Why += " " + k.Unchecked
+			}
 			if rule != k.ID.Value {
 				k.ID = Key{rule, "The consumer's rows name their event by this value, and each order had one event. " + k.Finding}
 			}
@@ -113,27 +116,29 @@ func (s Seen) findMarkedRows(column string, rows []Change) (effect, bool) {
 	return effect{rows[0].Table, column, "count(*)", " WHERE " + m.marked + " GROUP BY 1"}, ok
 }
 
-// versionNamePattern matches a number that grows with every update, even with one that changes nothing else.
-var versionNamePattern = regexp.MustCompile(`(?i)version|revision|^rev$|lock`)
+// bookkeepingNamePattern matches a number that grows with every delivery or update, even with one that changes nothing else.
+var bookkeepingNamePattern = regexp.MustCompile(`(?i)version|revision|^rev$|(^|_)lock|attempt|tries|retry|deliveries|delivery_?count|seen|received`)
 
-// findCounter looks for an integer that the consumer changes from the same value to the same value in each row.
+var numberTypePattern = regexp.MustCompile(`^(smallint|integer|bigint|numeric|real|double precision)$`)
+
+// findCounter looks for a number that the consumer changes from the same value to the same value in each row.
 func (s Seen) findCounter(column string, rows []Change) (effect, bool) {
-	for _, counter := range keep(rows[0].Row, func(c outboxrow.Column) bool {
-		return strings.Contains(c.Type, "int") && !versionNamePattern.MatchString(c.Name)
-	}) {
-		stepOf := func(inserted Change) (fromAndTo [2]int) {
-			if versions := s.versionsAroundConsumer(inserted); versions != nil {
-				from, fromErr := strconv.Atoi(valueOf(versions[len(versions)-2].Row, counter.Name))
-				to, toErr := strconv.Atoi(valueOf(versions[len(versions)-1].Row, counter.Name))
-				if fromErr == nil && toErr == nil {
-					return [2]int{from, to}
-				}
-			}
-			return fromAndTo
+	for _, counter := range rows[0].Row {
+		if !numberTypePattern.MatchString(counter.Type) || bookkeepingNamePattern.MatchString(counter.Name) || stateNamePattern.MatchString(counter.Name) {
+			continue
 		}
-		if step := stepOf(rows[0]); step[0] != step[1] && all(rows, func(c Change) bool { return stepOf(c) == step }) {
+		valuesOf := func(inserted Change) (beforeAndAfter [2]string) {
+			if versions := s.versionsAroundConsumer(inserted); versions != nil {
+				return [2]string{valueOf(versions[len(versions)-2].Row, counter.Name), valueOf(versions[len(versions)-1].Row, counter.Name)}
+			}
+			return beforeAndAfter
+		}
+		values := valuesOf(rows[0])
+		before, beforeErr := strconv.ParseFloat(values[0], 64)
+		after, afterErr := strconv.ParseFloat(values[1], 64)
+		if beforeErr == nil && afterErr == nil && before != after && all(rows, func(c Change) bool { return valuesOf(c) == values }) {
 			name := rows[0].Table.sql(counter.Name)
-			return effect{rows[0].Table, column, fmt.Sprintf("(%s - %d) / %d", name, step[0], step[1]-step[0]), fmt.Sprintf(" WHERE %s <> %d", name, step[0])}, true
+			return effect{rows[0].Table, column, fmt.Sprintf("((%s - %s) / %.12g)::int", name, values[0], after-before), fmt.Sprintf(" WHERE %s <> %s", name, values[0])}, true
 		}
 	}
 	return effect{}, false

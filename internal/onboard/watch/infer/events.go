@@ -23,6 +23,8 @@ type Keys struct {
 	Finding string
 	// LeftOut describes the messages that name an order and that When leaves out. It is empty if there are none.
 	LeftOut string
+	// Unchecked says what the query in Applied cannot show. It is empty if there is no such thing.
+	Unchecked string
 	// OrdersWithEvent is the number of orders that a message has named.
 	OrdersWithEvent int
 }

@@ -1,6 +1,9 @@
 package infer
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestPendingCountsTheRowsThatChangeAfterThePublish(t *testing.T) {
 	const mail, position = `,INSERT mails id[bigint]:EVENT`, `UPDATE readers name[text]:'mailer' seen[bigint]:EVENT`
@@ -36,11 +39,11 @@ func TestAppliedCountsOnlyWhatTheConsumerHasCommitted(t *testing.T) {
 		"a status":                     {[]string{"consumer " + confirm}, "SELECT note::text, 'orders', count(*) FROM orders WHERE status = 'confirmed' GROUP BY 1"},
 		"a status beside a record":     {[]string{record, "consumer ," + confirm}, "SELECT note::text, 'orders', count(*) FROM orders WHERE status = 'confirmed' GROUP BY 1"},
 		"a status that the app writes": {[]string{confirm}, ""},
-		"a counter":                    {[]string{"consumer " + update(`status[text]:'new' points[integer]:15 version[integer]:2`)}, "SELECT note::text, 'orders', (points - 10) / 5 FROM orders WHERE points <> 10"},
+		"a counter beside a status":    {[]string{"consumer " + update(`status[text]:'confirmed' points[integer]:15 version[integer]:2`)}, "SELECT note::text, 'orders', ((points - 10) / 5)::int FROM orders WHERE points <> 10"},
 		"only a version":               {[]string{"consumer " + update(`status[text]:'new' points[integer]:10 version[integer]:2`)}, ""},
 	} {
 		got := service{changes: append([]string{before, outboxRow, markAsSent}, c.changes...), messages: []string{plainEvent}}.watch().Infer(false)
-		if got.Applied.Value != c.want || got.Committed.Value != "SELECT note, id FROM orders" {
+		if got.Applied.Value != c.want || got.Committed.Value != "SELECT note, id FROM orders" || (got.Unchecked != "") != strings.Contains(c.want, "status") {
 			t.Errorf("%s: applied is %q and committed is %q, want %q and the orders", name, got.Applied.Value, got.Committed.Value, c.want)
 		}
 	}
