@@ -165,9 +165,10 @@ func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
 		switch {
 		case role == faults.Relay:
 			commit = nil
-		case role == faults.App && role == c.run.publisherRole: // its last commit may be that of the mark
+		case role == faults.App && (role == c.run.publisherRole || len(onPath) > 0): // a later commit may be that of an outbox row or of its mark
 			commit = requests.First(func(e *history.Exchange) bool { return e.Kind == label.KindCommit })
-		case role == faults.App && commit != nil:
+		}
+		if role == faults.App && role != c.run.publisherRole && commit != nil {
 			write = nil
 		}
 		outboxWrite := requests.First(func(e *history.Exchange) bool { return isOutboxWrite[e] })
