@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness"
-	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )

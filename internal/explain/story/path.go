@@ -25,14 +25,18 @@ func (c pathChecks) causeRules(noRow Cause) []causeRule {
 }
 
 // lacksOutboxRow reports whether no transaction has added a row to the outbox that could be the order's. A row that names
-// no order could be, unless it came before the order's call, or with or after another order.
+// no order could be, unless it came before the order's call, or with or after another order. If somebody has changed
+// another row of the order, that row may be an earlier stage of the outbox.
 func (c pathChecks) lacksOutboxRow() bool {
 	t := c.publisher.trace
 	outbox, nextCall := t.view.Trial.KnownOutbox(), slices.IndexFunc(t.view.Calls, func(e *history.Event) bool { return e.At > t.orderCommit.At })
 	return len(outbox) > 0 && len(t.publishes) == 0 && !t.anyCommit(func(tx history.Transaction) bool {
 		isOfOtherOrder := len(tx.Rows) > 0 && !tx.Names(t.order) || tx.At < t.orderRequestedAt || nextCall >= 0 && tx.At > t.view.Calls[nextCall].At
 		return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
-			return r.Adds() && slices.Contains(outbox, r.Table) && (slices.Contains(r.Orders, t.order) || len(r.Orders) == 0 && !isOfOtherOrder)
+			if !r.Adds() {
+				return tx.At > t.orderCommit.At && r.Table != t.view.Trial.OrderTable && slices.Contains(slices.Concat(r.Orders, r.AddedWith), t.order)
+			}
+			return slices.Contains(outbox, r.Table) && (slices.Contains(r.Orders, t.order) || len(r.Orders) == 0 && !isOfOtherOrder)
 		})
 	})
 }

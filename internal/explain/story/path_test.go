@@ -26,6 +26,8 @@ func TestALossBeforeTheOutboxRowHasACause(t *testing.T) {
 	expect(t, "the row of another order", tell("o2"), "no-outbox-row")
 	expect(t, "its own row", tell("o1"), "")
 	expect(t, "a row that names no order", tell(""), "")
+	staged := scriptAfterRun(history.Baseline{Outbox: []string{"jobs"}}).call("o1").commit(appDB, "o1", "insert orders", "insert staged").seeCommitted("o1")
+	expect(t, "a row in an earlier stage", staged.commit(relayDB, "o1", "update staged").fault(faults.Kill, "relay.0").tell(properties.NoLostEvent, "", history.Lost), "")
 }
 
 func TestACursorThatMovesWithoutTheEventIsTheCause(t *testing.T) {

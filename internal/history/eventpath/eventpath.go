@@ -53,6 +53,7 @@ func (f *Finder) Of(order string) (steps []Step) {
 		changes := f.changesOnPath(t, tx)
 		switch {
 		case len(changes) == 0:
+		case t.isAfterPublish(tx) && f.cursor != "" && len(marks) > 0: // a publisher may save its position after every poll
 		case t.isAfterPublish(tx):
 			marks = append(marks, stepOf(Mark, tx, changes))
 		default:

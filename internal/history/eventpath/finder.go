@@ -1,6 +1,7 @@
 package eventpath
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -50,6 +51,7 @@ func NewFinder(v *history.View) *Finder {
 	if len(f.tables) == 0 && !v.Exchanges().UseReplication() {
 		f.findUnnamedTable()
 	}
+	f.addLog()
 	f.addEarlierStages()
 	return f
 }
@@ -139,13 +141,16 @@ func (f *Finder) tablesOfChangedRows(selects func(*trace, history.Transaction) b
 }
 
 // findUnnamedTable looks for a table that the publisher changes after every publish, in rows of no known order. That is an
-// outbox if it also gets a row before every publish, and otherwise a cursor. A heartbeat changes its table after every
-// publish too, so the table with the fewest changes wins.
+// outbox if it also gets a row before every publish, and otherwise a cursor. A heartbeat may change its table after every
+// publish too. But it is seldom the first change, and otherwise the table with the fewest changes wins.
 func (f *Finder) findUnnamedTable() {
 	var candidates []string
-	markCount, addCount := map[string]int{}, map[string]int{}
+	markCount, addCount, firstCount := map[string]int{}, map[string]int{}, map[string]int{}
 	for _, t := range f.traces {
-		for _, table := range t.tablesWhere(func(tx history.Transaction, r history.Changed) bool { return t.mayBeMark(tx) && !r.Adds() }) {
+		for i, table := range t.tablesWhere(func(tx history.Transaction, r history.Changed) bool { return t.mayBeMark(tx) && !r.Adds() }) {
+			if i == 0 {
+				firstCount[table]++
+			}
 			if markCount[table]++; markCount[table] == len(f.traces) {
 				candidates = append(candidates, table)
 			}
@@ -160,7 +165,7 @@ func (f *Finder) findUnnamedTable() {
 			changeCount[r.Table]++
 		}
 	}
-	slices.SortStableFunc(candidates, func(a, b string) int { return changeCount[a] - changeCount[b] })
+	slices.SortStableFunc(candidates, func(a, b string) int { return cmp.Or(firstCount[b]-firstCount[a], changeCount[a]-changeCount[b]) })
 	if i := slices.IndexFunc(candidates, func(table string) bool { return addCount[table] == len(f.traces) }); i >= 0 {
 		f.tables, f.isUnnamed = candidates[i:i+1], true
 	} else if len(candidates) > 0 {
@@ -168,23 +173,62 @@ func (f *Finder) findUnnamedTable() {
 	}
 }
 
-// addEarlierStages adds the tables from which a transaction hands an event over to the outbox: it changes the order's row
-// in the one, and adds a row to the other.
+// addLog adds the table that a cursor runs over: it gets a row for an order, and the publisher polls it.
+func (f *Finder) addLog() {
+	for _, t := range f.traces {
+		for _, tx := range t.commits {
+			for _, r := range tx.Changes() {
+				if f.cursor != "" && r.Adds() && !t.isAfterPublish(tx) && f.mayBeStage(t, tx, r) && f.isPolledBy(t.publish.Role(), r.Table) {
+					f.tables = append(f.tables, r.Table)
+				}
+			}
+		}
+	}
+}
+
+// addEarlierStages adds the tables from which a role hands an event over to the outbox. It changes the order's row in the
+// one, and adds a row to the other. It does both in one transaction, or else it is seen to poll the earlier table.
 func (f *Finder) addEarlierStages() {
 	for i := 0; i < len(f.tables); i++ {
 		for _, t := range f.traces {
-			addsRow := func(tx history.Transaction) bool {
-				return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return r.Adds() && r.Table == f.tables[i] })
+			write := slices.IndexFunc(t.commits, func(tx history.Transaction) bool {
+				return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
+					return r.Adds() && r.Table == f.tables[i] && (f.isUnnamed || t.owns(tx, r))
+				})
+			})
+			if write < 0 {
+				continue
 			}
-			for _, tx := range t.commits {
+			writer := t.commits[write].CommittedBy.Role()
+			for j, tx := range t.commits {
 				for _, r := range tx.Changes() {
-					if !r.Adds() && t.owns(tx, r) && r.Table != f.view.Trial.OrderTable && !f.IsOutbox(r.Table) && !t.isAfterPublish(tx) && addsRow(tx) {
+					if !r.Adds() && f.mayBeStage(t, tx, r) && !t.isAfterPublish(tx) && (j == write || write > 0 && tx.CommittedBy.Role() == writer && f.isPolledBy(writer, r.Table)) {
 						f.tables = append(f.tables, r.Table)
 					}
 				}
 			}
 		}
 	}
+}
+
+// mayBeStage reports whether the row belongs to the order, in a table that is not known to be on the path yet.
+func (f *Finder) mayBeStage(t *trace, tx history.Transaction, r history.Changed) bool {
+	return t.owns(tx, r) && r.Table != f.view.Trial.OrderTable && !f.IsOutbox(r.Table)
+}
+
+// isPolledBy reports whether the role has looked into the table and found nothing, while the app had no call to answer.
+func (f *Finder) isPolledBy(role faults.Role, table string) bool {
+	return f.view.Exchanges().Any(func(x *history.Exchange) bool {
+		poll, mayBePoll := x.Poll()
+		return mayBePoll && x.Role() == role && poll.FoundNothing && poll.ReadsOrClaimsRows() && poll.Label.NamesTable(table) && (role != faults.App || !f.isDuringCall(x))
+	})
+}
+
+func (f *Finder) isDuringCall(x *history.Exchange) bool {
+	return slices.ContainsFunc(f.view.Calls, func(call *history.Event) bool {
+		answer := f.view.Answer(call.Call.Order)
+		return call.Seq < x.First.Seq && (answer == nil || x.First.Seq < answer.Seq)
+	})
 }
 
 // trace is what happened from the call for one order until the next call.

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,7 @@ func (w *watcher) readTables(ctx context.Context) (map[string]*infer.Table, erro
 // read returns all that the service has committed and published so far.
 func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
 	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule}
+	w.traffic.withLock(func() { seen.Delivered = slices.Clone(w.traffic.delivered) })
 	for _, p := range w.traffic.published() {
 		seen.Messages = append(seen.Messages, p.Message)
 		if p.role == faults.Relay {

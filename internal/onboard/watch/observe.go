@@ -285,7 +285,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 		if seen, err = w.read(ctx, orders); err != nil {
 			return false, err
 		}
-		if n := len(seen.Changes) + len(seen.Messages); n != count {
+		if n := len(seen.Changes) + len(seen.Messages) + len(seen.Delivered); n != count {
 			changedAt, count, w.found.Keys = time.Now(), n, seen.Infer(w.found.Place.ID != "")
 		}
 		return time.Since(changedAt) >= quietTime, nil

@@ -25,6 +25,8 @@ type traffic struct {
 
 	mu       sync.Mutex
 	messages []publish
+	// delivered holds the messages that the consumer has received.
+	delivered []manifest.Message
 	// uses holds the tables that each role has polled.
 	uses map[tableUse]bool
 	// readCounts says how often each role has used a table since the last order, other than to add rows.
@@ -56,6 +58,8 @@ func (t *traffic) observe(o wire.Observation) {
 	switch m := o.Event.Message; {
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < maxMessages:
 		t.messages = append(t.messages, publish{recorder.MessageOf(m), role, o.ConnID, o.Kind == wire.Request})
+	case m != nil && role == faults.Consumer && (l.Kind() == label.KindDeliver || l.Kind() == label.KindGet) && len(t.delivered) < maxMessages:
+		t.delivered = append(t.delivered, recorder.MessageOf(m))
 	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
 		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
 		if t.isPlacing || t.readCounts == nil {

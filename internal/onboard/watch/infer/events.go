@@ -136,7 +136,8 @@ func (s Seen) findNaming(rows OrderRows, messages []fieldrule.Message) (naming, 
 	return best(found, func(n naming) []bool {
 		name := plainName(n.field.Name)
 		return []bool{
-			n.field.Rule == s.OrderRule, len(firstOfEachOrder(n.events)) == len(s.Orders), n.field.Rule != "body", len(n.events) == mostEvents, n.column == rows.Column,
+			n.field.Rule == s.OrderRule, len(firstOfEachOrder(n.events)) == len(s.Orders), n.field.Rule != "body", len(n.events) == mostEvents,
+			!strings.Contains(strings.ToLower(n.events[0].Topic), "audit"), n.column == rows.Column,
 			!strings.Contains(n.field.Rule, "["), name == plainName(n.column) || strings.Contains(name, "order") || strings.Contains(name, "aggregate"),
 		}
 	})

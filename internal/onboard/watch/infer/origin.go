@@ -23,7 +23,13 @@ func (s Seen) findOutboxEvents(rows OrderRows, outbox []Change, messages []Messa
 			return slices.ContainsFunc(c.Row, func(column outboxrow.Column) bool { return isPayloadOf(column, m, names) })
 		})
 	}
+	// A message that the consumer gets is the event, whatever else the outbox has for the order.
+	delivered := split(s.Delivered, each)
+	isDelivered := func(m Message) bool {
+		return slices.ContainsFunc(delivered, func(other Message) bool { return slices.Equal(m.Body, other.Body) })
+	}
 	for _, sign := range []func(Message) bool{
+		func(m Message) bool { return isDelivered(m) && (hasPayload(m) || hasID(m)) },
 		func(m Message) bool { return hasPayload(m) && hasID(m) },
 		hasPayload,
 		hasID,

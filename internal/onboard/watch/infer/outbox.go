@@ -20,23 +20,31 @@ func (s Seen) outboxRows(o OrderRows) []Change {
 		return slices.ContainsFunc(o.rows, func(order Change) bool { return order.Transaction == c.Transaction }) ||
 			slices.ContainsFunc(valuesIn(c.Row), func(value string) bool { return slices.Contains(names, value) })
 	})
-	isOnPath := map[*Table]bool{}
+	var lastStage *Table // an earlier stage may be cleaned up after the publish too
 	for _, c := range rows {
-		wasOnPath, isKnown := isOnPath[c.Table]
-		isOnPath[c.Table] = (wasOnPath || !isKnown) && c.Table != o.Table && s.changesAfterPublish(c)
+		if ofTable := keep(rows, func(other Change) bool { return other.Table == c.Table }); c.Table != o.Table && s.isEachChangedAfterPublish(ofTable, s.laterVersions) {
+			lastStage = c.Table
+		}
 	}
 	rows = keep(rows, func(c Change) bool {
-		return isOnPath[c.Table] || c.Table.isOutbox() || c.Table != o.Table && c.Row.HasDocument()
+		return c.Table == lastStage || c.Table.isOutbox() || c.Table != o.Table && c.Row.HasDocument()
 	})
 	first, _ := best(rows, func(c Change) []bool {
-		return []bool{isOnPath[c.Table], c.Table.IsPolled, outboxNamePattern.MatchString(c.Table.Name), len(s.laterVersions(c)) > 0, c.Table != o.Table}
+		return []bool{c.Table == lastStage, c.Table.IsPolled, outboxNamePattern.MatchString(c.Table.Name), len(s.laterVersions(c)) > 0, c.Table != o.Table}
 	})
 	return keep(rows, func(c Change) bool { return c.Table == first.Table })
 }
 
-// changesAfterPublish reports whether the row stayed until a message went out, and then changed or went away.
-func (s Seen) changesAfterPublish(inserted Change) bool {
-	return slices.ContainsFunc(s.laterVersions(inserted), func(c Change) bool { return !c.IsByConsumer && c.EarlierPublishes > inserted.EarlierPublishes })
+// isEachChangedAfterPublish reports whether each transaction that inserted rows has one that stayed until a message went
+// out, and then got one of the versions. Its other rows may be jobs of another kind.
+func (s Seen) isEachChangedAfterPublish(rows []Change, versionsOf func(Change) []Change) bool {
+	return all(rows, func(row Change) bool {
+		return slices.ContainsFunc(rows, func(inserted Change) bool {
+			return inserted.Transaction == row.Transaction && slices.ContainsFunc(versionsOf(inserted), func(c Change) bool {
+				return !c.IsByConsumer && c.EarlierPublishes > inserted.EarlierPublishes
+			})
+		})
+	})
 }
 
 // versionsOf returns an inserted row and its updates.
@@ -79,10 +87,10 @@ func (s Seen) pending(rows []Change) Key {
 	}
 	table := rows[0].Table
 	query := "SELECT count(*) FROM " + table.Name
-	if s.areDeleted(rows) {
+	m, ok := bestCommonMark(rows, s.versionsOf)
+	if isCleanup := ok && s.isEachChangedAfterPublish(rows, s.versionsOf); s.areDeleted(rows) && !isCleanup {
 		return Key{query, fmt.Sprintf("Each order added a row to %s, and the row was deleted when its event was out.", table.Name)}
 	}
-	m, ok := bestCommonMark(rows, s.versionsOf)
 	if !ok {
 		return Key{Why: fmt.Sprintf("Each order added a row to %s, but no column showed whether its event was out.", table.Name)}
 	}

@@ -15,6 +15,10 @@ func TestPendingCountsTheRowsThatChangeAfterThePublish(t *testing.T) {
 		"a row that goes before the publish":       {[]string{mail, `DELETE mails id[bigint]:EVENT`, "publish"}, ""},
 		"a log with a cursor": {[]string{outboxRow, "publish", position},
 			"SELECT count(*) FROM outbox WHERE id > (SELECT coalesce(max(seen), 0) FROM readers WHERE name = 'mailer')"},
+		"a cleanup after the mark":  {[]string{outboxRow, "publish", markAsSent, `DELETE outbox id[bigint]:EVENT`}, "SELECT count(*) FROM outbox WHERE sent_at IS NULL"},
+		"a claim before the delete": {[]string{outboxRow, markAsSent, "publish", `DELETE outbox id[bigint]:EVENT`}, "SELECT count(*) FROM outbox"},
+		"the last of two stages": {[]string{outboxRow, markAsSent, `,INSERT mails id[bigint]:EVENT for[bigint]:ROW`, "publish", `DELETE mails id[bigint]:EVENT`, `DELETE outbox id[bigint]:EVENT`},
+			"SELECT count(*) FROM mails"},
 		"a queue without a key":                       {[]string{`,INSERT notes id[bigint]:EVENT`, "publish", `DELETE notes (no-tuple-data)`}, "SELECT count(*) FROM notes"},
 		"a log with two slow readers":                 {[]string{outboxRow, "publish", position, `UPDATE notes seen[bigint]:EVENT`}, ""},
 		"a position that is saved before the publish": {[]string{outboxRow, position, "publish"}, ""},
@@ -56,6 +60,20 @@ func TestABatchOfOneEventIsABatch(t *testing.T) {
 	} {
 		if got := (service{changes: usualChanges(), messages: []string{message}}).watch().Infer(false); got.Each.Value != want {
 			t.Errorf("%s: each is %+v, want %q", message, got.Each, want)
+		}
+	}
+}
+
+func TestTheEventIsTheMessageThatTheConsumerGets(t *testing.T) {
+	changes := []string{
+		orderRow, `,INSERT outbox id[bigint]:EVENT payload[jsonb]:'{"order":"TOKEN"}'`, `,INSERT outbox id[bigint]:9ROW payload[jsonb]:'{"placed":ROW}'`,
+		`DELETE outbox id[bigint]:EVENT`, `DELETE outbox id[bigint]:9ROW`,
+	}
+	for topic, want := range map[string]string{"": "body:$.order", "placed": "body:$.placed"} {
+		seen := service{changes: changes, messages: []string{plainEvent, `placed||Event-Id=9ROW|{"placed":ROW}`}}.watch()
+		seen.Delivered = keep(seen.Messages, func(m Message) bool { return m.Topic == topic })
+		if got := seen.Infer(false).Order; got.Value != want {
+			t.Errorf("the consumer reads %q: the order is in %+v, want %s", topic, got, want)
 		}
 	}
 }

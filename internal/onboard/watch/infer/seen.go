@@ -21,6 +21,8 @@ type Seen struct {
 	Messages []Message
 	// RelayMessages are those of the Messages that a separate relay has published.
 	RelayMessages []Message
+	// Delivered are the messages that the user's consumer has received.
+	Delivered []Message
 	// OrderRule is the user's rule for the order of an event, or "".
 	OrderRule string
 	// Repeat holds the message at which the publisher was killed, followed by the messages after its restart.
