@@ -17,7 +17,10 @@ func (t *trial) passTime(ctx context.Context, by, patience time.Duration) (unmov
 		return nil, fmt.Errorf("find the tables of the roles: %w", err)
 	}
 	use := findTableUse(history.NewView(t.recorder.History()), commits)
-	isUsed := func(table string) bool { return use.usedByPublisher[table] || use.usedByConsumer[table] }
+	hasPolled := use.hasPublisherLookedForEvents()
+	isUsed := func(table string) bool {
+		return use.usedByPublisher[table] || use.usedByConsumer[table] || !hasPolled && use.holdsEvents[table]
+	}
 	before, err := t.db.StoredTimes(ctx, isUsed)
 	if err != nil {
 		return nil, err

@@ -42,6 +42,16 @@ func findTableUse(view *history.View, commits []history.Commit) tableUse {
 	return use
 }
 
+// hasPublisherLookedForEvents is false until the publisher's first poll. Any table that holds events may then be its outbox.
+func (u tableUse) hasPublisherLookedForEvents() bool {
+	for table, holds := range u.holdsEvents {
+		if holds && u.usedByPublisher[table] {
+			return true
+		}
+	}
+	return false
+}
+
 // belongsToOtherSide reports whether only the other side of the broker uses the table.
 func (u tableUse) belongsToOtherSide(role faults.Role, table string) bool {
 	if role == faults.Consumer {

@@ -62,7 +62,6 @@ func TestAnEventOutsideItsTransactionIsAWarning(t *testing.T) {
 }
 
 func TestTheKillBetweenTwoCommitsComesFirst(t *testing.T) {
-	t.Parallel()
 	var found []string
 	o := harness.Options{Out: t.TempDir(), Quick: true, StopAtFirst: true, Replays: 1, Progress: func(p harness.Progress) {
 		if p.Found != "" {
