@@ -17,6 +17,8 @@ type pathChecks struct{ publisher publisherChecks }
 func (c pathChecks) causeRules(noRow Cause) []causeRule {
 	return []causeRule{
 		{properties.NoLostEvent, c.lacksOutboxRow, noRow},
+		{properties.NoLostEvent, c.endsBetweenStages, Cause{"marked-before-handover", "The event's row is marked in one table of the outbox, and the next table never gets its row.",
+			"Mark the one row and write the next in one transaction."}},
 		{properties.NoLostEvent, c.movedCursorWithoutEvent, Cause{"cursor-moved-without-event", "The publisher moves its cursor after the order's commit, although the event is not out.",
 			"Save the position only when the destination has acknowledged every event up to it."}},
 		{properties.NoLostEvent, c.leavesRowAfterFault, Cause{"row-not-taken-up", "The event's row is still in the outbox, but after the fault the publisher does not try to publish it.",
@@ -24,19 +26,33 @@ func (c pathChecks) causeRules(noRow Cause) []causeRule {
 	}
 }
 
-// lacksOutboxRow reports whether no transaction has added a row to the outbox that could be the order's. A row that names
-// no order could be, unless it came before the order's call, or with or after another order. If somebody has changed
-// another row of the order, that row may be an earlier stage of the outbox.
+// lacksOutboxRow reports whether the order has no row in the outbox. If somebody has changed another row of the order, that
+// row may be an earlier stage of the outbox which is not known.
 func (c pathChecks) lacksOutboxRow() bool {
 	t := c.publisher.trace
-	outbox, nextCall := t.view.Trial.KnownOutbox(), slices.IndexFunc(t.view.Calls, func(e *history.Event) bool { return e.At > t.orderCommit.At })
-	return len(outbox) > 0 && len(t.publishes) == 0 && !t.anyCommit(func(tx history.Transaction) bool {
+	outbox := t.view.Trial.KnownOutbox()
+	return len(outbox) > 0 && !slices.ContainsFunc(outbox, c.mayHaveRowIn) && !t.anyCommit(func(tx history.Transaction) bool {
+		return tx.At > t.orderCommit.At && slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
+			return !r.Adds() && r.Table != t.view.Trial.OrderTable && slices.Contains(slices.Concat(r.Orders, r.AddedWith), t.order)
+		})
+	})
+}
+
+// endsBetweenStages reports whether the order's row was changed in one table of the outbox, and another table got no row for it.
+func (c pathChecks) endsBetweenStages() bool {
+	lacksRow := func(table string) bool { return !c.mayHaveRowIn(table) }
+	return len(c.publisher.outboxRowUpdates) > 0 && slices.ContainsFunc(c.publisher.trace.view.Trial.KnownOutbox(), lacksRow)
+}
+
+// mayHaveRowIn reports whether the table got a row that could be the order's. A row that names no order could be, unless it
+// came before the order's call, or with or after another order.
+func (c pathChecks) mayHaveRowIn(table string) bool {
+	t := c.publisher.trace
+	nextCall := slices.IndexFunc(t.view.Calls, func(e *history.Event) bool { return e.At > t.orderCommit.At })
+	return len(t.publishes) > 0 || t.anyCommit(func(tx history.Transaction) bool {
 		isOfOtherOrder := len(tx.Rows) > 0 && !tx.Names(t.order) || tx.At < t.orderRequestedAt || nextCall >= 0 && tx.At > t.view.Calls[nextCall].At
 		return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
-			if !r.Adds() {
-				return tx.At > t.orderCommit.At && r.Table != t.view.Trial.OrderTable && slices.Contains(slices.Concat(r.Orders, r.AddedWith), t.order)
-			}
-			return slices.Contains(outbox, r.Table) && (slices.Contains(r.Orders, t.order) || len(r.Orders) == 0 && !isOfOtherOrder)
+			return r.Adds() && r.Table == table && (slices.Contains(r.Orders, t.order) || len(r.Orders) == 0 && !isOfOtherOrder)
 		})
 	})
 }

@@ -30,6 +30,15 @@ func TestALossBeforeTheOutboxRowHasACause(t *testing.T) {
 	expect(t, "a row in an earlier stage", staged.commit(relayDB, "o1", "update staged").fault(faults.Kill, "relay.0").tell(properties.NoLostEvent, "", history.Lost), "")
 }
 
+func TestAnEventThatEndsBetweenTwoStagesHasACause(t *testing.T) {
+	tell := func(handover ...string) *Story {
+		s := scriptAfterRun(history.Baseline{Outbox: []string{"deliveries", "outbox"}}).place("o1").commit(relayDB, "o1", handover...)
+		return s.fault(faults.Kill, "relay.0").tell(properties.NoLostEvent, "", history.Lost)
+	}
+	expect(t, "only the mark", tell("update outbox"), "marked-before-handover")
+	expect(t, "the mark and the next row", tell("update outbox", "insert deliveries"), "row-not-taken-up")
+}
+
 func TestACursorThatMovesWithoutTheEventIsTheCause(t *testing.T) {
 	tell := func(change string) *Story {
 		s := scriptAfterRun(history.Baseline{Cursor: "position"}).place("o1").commit(relayDB, "", change)

@@ -41,9 +41,11 @@ func Path(rec Recording) (path []PathStep) {
 		for _, step := range run.completedSteps(finder.Of(order)) {
 			isLike := func(known PathStep) bool { return known.Kind == step.Kind && known.Changes == step.Changes }
 			// Two marks of one order may look alike, and so do the steps of two consumers, of which the path has one.
-			at := slices.IndexFunc(path, isLike)
-			for at >= 0 && isTaken[at] && at+1 < len(path) && isLike(path[at+1]) {
-				at++
+			at := -1
+			for i := range path {
+				if isLike(path[i]) && (at < 0 || isTaken[at]) {
+					at = i
+				}
 			}
 			if at < 0 {
 				continue
