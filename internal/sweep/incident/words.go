@@ -40,7 +40,7 @@ func allAnchors() []anchor {
 		{name: atRest, about: "the start of the segment, when the outbox has finished all earlier work"},
 		{name: string(plan.OrderCommit), about: "the app's commit of the first order", server: faults.Postgres},
 		{name: string(plan.FirstPublish), about: "the first publish", server: faults.Broker},
-		{name: string(plan.FirstMark), about: "the publisher's first write or commit after a publish", server: faults.Postgres},
+		{name: string(plan.FirstMark), about: "the publisher's mark of the first event, or else its first write after a publish", server: faults.Postgres},
 		{name: string(plan.FirstEffect), about: "a consumer's first commit after a delivery", server: faults.Postgres},
 		{name: string(plan.FirstAck), about: "a consumer's first acknowledgement", server: faults.Broker},
 		{name: string(plan.ClaimCommit), about: "the commits by which a role claims an event", server: faults.Postgres, hasSeveralPoints: true},
