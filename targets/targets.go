@@ -28,6 +28,7 @@ type (
 	Ready      = manifest.Ready      // how the harness detects that a role is ready
 	App        = manifest.App        // the role that writes orders
 	Request    = manifest.Request    // an HTTP request, a gRPC call or a command
+	Operation  = manifest.Operation  // something else that a client does to an order
 	Relay      = manifest.Relay      // the role that publishes events
 	Debezium   = manifest.Debezium   // a relay that is a Kafka Connect worker
 	Consumer   = manifest.Consumer   // the target's own consumer

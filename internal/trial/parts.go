@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -53,7 +54,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	}
 	t.instances, err = target.NewGroup(ctx, l.Target.App)
 	t.instances.OnServiceExit, t.instances.Noun = t.cancel, brokers.Of(l.Target.Broker.Kind).Noun
-	return err
+	return cmp.Or(err, t.instances.UseOperations(l.Target.Operations))
 }
 
 // createRemainingComponents creates the components that need the trial's database or stream, and passes each component its

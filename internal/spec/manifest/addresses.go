@@ -30,6 +30,8 @@ type Addresses struct {
 	Data string
 	// Order and Customer are set only when the template belongs to an order's SQL statement or HTTP request.
 	Order, Customer string
+	// ID is the id of the order's row. It is set only for the requests of an operation on an order that exists.
+	ID string
 	// Padding is the order's filler text, see [Padding]. It is empty unless the scenario gives the order a padding.
 	Padding string
 	// Saved holds the values that earlier requests saved from their responses.

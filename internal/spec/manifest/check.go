@@ -59,6 +59,7 @@ func checkTarget(t Target, f *problemList) {
 	checkAnswer(t, f)
 	checkOutbox(t.Manifest, f)
 	checkApp(t, f)
+	checkOperations(t, f)
 	checkRelay(t, f)
 	checkConsumer(t, f)
 	checkState(t, f)

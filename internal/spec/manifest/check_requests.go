@@ -28,7 +28,7 @@ var (
 
 // checkPlaceOrderRequests checks the requests of place and abort, which may use the values named in savedBefore.
 func checkPlaceOrderRequests(a App, savedBefore []string, f *problemList) {
-	saved, savedPerCustomer := checkRequests("app.place", a.Place, savedBefore, f)
+	saved, savedPerCustomer := checkRequests("app.place", a.Place, savedBefore, requestTemplateScope, f)
 	last := len(a.Place) - 1
 	if a.Place[last].ForCustomer() {
 		f.add(f.listElementKey("app.place", last)+".once", "the last request places the order, and every order has one; put this request before it")
@@ -47,7 +47,7 @@ func checkPlaceOrderRequests(a App, savedBefore []string, f *problemList) {
 	if len(a.AbortBy) == 0 {
 		return
 	}
-	saved, _ = checkRequests("app.abort", a.AbortBy, savedPerCustomer, f)
+	saved, _ = checkRequests("app.abort", a.AbortBy, savedPerCustomer, requestTemplateScope, f)
 	for i, r := range a.AbortBy {
 		if r.Once != "" {
 			f.add(f.listElementKey("app.abort", i)+".once", "once belongs in place, whose once-per-customer requests also run before an abort; leave it out here")
@@ -80,12 +80,12 @@ func requireOrderNameInRequests(key string, requests []Request, saved []string, 
 
 // checkRequests validates a list of requests. The first result lists the names of all saved response values. The
 // second result leaves out those that are saved anew for each order. Both include savedBefore.
-func checkRequests(list string, requests []Request, savedBefore []string, f *problemList) (saved, savedPerCustomer []string) {
+func checkRequests(list string, requests []Request, savedBefore []string, scopeWith func(saved []string) templateScope, f *problemList) (saved, savedPerCustomer []string) {
 	saved, savedPerCustomer = slices.Clone(savedBefore), slices.Clone(savedBefore)
 	for i, r := range requests {
-		known := requestTemplateScope(saved)
+		known := scopeWith(saved)
 		if r.ForCustomer() {
-			known = requestTemplateScope(savedPerCustomer)
+			known = scopeWith(savedPerCustomer)
 		}
 		checkRequest(f.listElementKey(list, i), r, known, f)
 		names := checkSavedValues(f.listElementKey(list, i), r.Save, f)
@@ -195,6 +195,11 @@ func checkProtoFilesExist(t Target, dir fs.FS, f *problemList) {
 	}
 	for i, r := range t.App.AbortBy {
 		check("app.abort", i, r)
+	}
+	for _, name := range t.OperationNames() {
+		for i, r := range t.Operations[name].Request {
+			check(OperationKey(name)+".request", i, r)
+		}
 	}
 	for i, step := range t.Setup {
 		check("setup", i, step.Request)

@@ -86,7 +86,7 @@ func (r EventRules) ExcludesMessages() bool {
 
 // EventFields holds the values that the manifest's event rules extracted from one event.
 type EventFields struct {
-	Order, ID, Key, Sequence string
+	Order, ID, Key, Sequence, Type string
 	// Event is false if the manifest's `event.when` condition says that the message is not an event. The other
 	// fields are then empty.
 	Event bool
@@ -108,8 +108,8 @@ type EventReader struct {
 	DecodeBody func(body []byte) ([]byte, error)
 
 	// A rule that the manifest does not set is nil.
-	eventArrayRule, orderRule, eventIDRule, keyRule, sequenceRule *fieldrule.Rule
-	eventConditions                                               fieldrule.Conditions
+	eventArrayRule, orderRule, eventIDRule, keyRule, sequenceRule, typeRule *fieldrule.Rule
+	eventConditions                                                         fieldrule.Conditions
 }
 
 // CompileEvent checks the rules and returns a reader for them. The reader decodes no body: package payload adds the
@@ -144,6 +144,7 @@ func compileEventRules(r EventRules, report func(key, text string, err error)) *
 		eventIDRule:    compile("event.id", r.ID, required, fieldrule.CompileJoined),
 		keyRule:        compile("event.key", r.Key, optional, fieldrule.Compile),
 		sequenceRule:   compile("event.sequence", r.Sequence, optional, fieldrule.Compile),
+		typeRule:       compile("event.type", r.Type, optional, fieldrule.Compile),
 	}
 	if r.When != "" {
 		var err error
@@ -224,6 +225,9 @@ func (r *EventReader) readEvent(in *fieldrule.Input) []EventReading {
 		}
 		return value
 	}
-	fields := EventFields{Event: true, Order: find("order", r.orderRule), ID: find("id", r.eventIDRule), Key: find("key", r.keyRule), Sequence: find("sequence", r.sequenceRule)}
+	fields := EventFields{
+		Event: true, Order: find("order", r.orderRule), ID: find("id", r.eventIDRule),
+		Key: find("key", r.keyRule), Sequence: find("sequence", r.sequenceRule), Type: find("type", r.typeRule),
+	}
 	return []EventReading{{fields, errors.Join(errs...)}}
 }

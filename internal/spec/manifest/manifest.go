@@ -43,6 +43,8 @@ type Manifest struct {
 	// Committed is an SQL query that returns the committed orders. The query selects the order's name, such as o1,
 	// and optionally the row's own id.
 	Committed string `yaml:"committed"`
+	// Operations is a map from a name to something else that a client does to an order, such as a payment.
+	Operations map[string]Operation `yaml:"operations,omitempty"`
 	// Outbox names the tables that hold the events. It is needed only if a run does not find them by itself.
 	Outbox []string `yaml:"outbox,omitempty"`
 	// Pending is a query that counts the events that the relay has not published yet.
@@ -222,6 +224,8 @@ type EventRules struct {
 	Order string `yaml:"order"`
 	ID    string `yaml:"id"`
 	Key   string `yaml:"key,omitempty"`
+	// Type is the rule that selects the event's type, by which [Operation.Events] names it.
+	Type string `yaml:"type,omitempty"`
 	// Sequence is the rule that selects the event's sequence number among the events of the same order or key.
 	Sequence string `yaml:"sequence,omitempty"`
 	// When is an optional condition that selects the messages that are events, such as body:$.type == OrderPlaced.

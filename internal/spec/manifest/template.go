@@ -106,14 +106,24 @@ func sqlStatementTemplateScope() templateScope {
 // requestTemplateScope returns the names that the templates in an order's HTTP request may use. The argument saved lists
 // the names of the values that earlier requests saved from their responses.
 func requestTemplateScope(saved []string) templateScope {
-	type request struct {
-		commonTemplateFields
-		serviceTemplateFields
-		Port, Data string
-		orderTemplateFields
-		Saved map[string]string
-	}
-	return newTemplateScope(request{Saved: placeholdersForSavedNames(saved)}, saved)
+	return newTemplateScope(requestTemplateFields{Saved: placeholdersForSavedNames(saved)}, saved)
+}
+
+// operationTemplateScope is like [requestTemplateScope], for a request about an order that exists.
+func operationTemplateScope(saved []string) templateScope {
+	return newTemplateScope(struct {
+		requestTemplateFields
+		ID string
+	}{requestTemplateFields: requestTemplateFields{Saved: placeholdersForSavedNames(saved)}}, saved)
+}
+
+// requestTemplateFields holds the fields that the templates of every request can use.
+type requestTemplateFields struct {
+	commonTemplateFields
+	serviceTemplateFields
+	Port, Data string
+	orderTemplateFields
+	Saved map[string]string
 }
 
 // placeholdersForSavedNames returns a placeholder value for each name that a template can use as {{.Saved.NAME}}.

@@ -13,6 +13,17 @@ import (
 // SQLSettings holds the SQL statements that the built-in app runs for each order.
 type SQLSettings struct {
 	Statements []string `json:"statements"`
+	// StatementsByOperation holds the statements of the other operations.
+	StatementsByOperation map[string][]string `json:"operations,omitempty"`
+}
+
+// SQLSettingsOf returns the settings for a manifest.
+func SQLSettingsOf(m manifest.Manifest) SQLSettings {
+	s := SQLSettings{Statements: m.App.SQL, StatementsByOperation: map[string][]string{}}
+	for _, name := range m.OperationNames() {
+		s.StatementsByOperation[name] = m.Operations[name].SQL
+	}
+	return s
 }
 
 // RunSQLApp runs the built-in app. For each order, the app runs the manifest's SQL statements in one transaction.
@@ -27,15 +38,15 @@ func RunSQLApp(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the addresses: %w", err)
 	}
-	app := &sqlApp{addresses: manifest.WithSharedBroker(addresses), statements: s.Statements, db: lazyConn{url: addresses.Postgres.URL}}
+	app := &sqlApp{addresses: manifest.WithSharedBroker(addresses), settings: s, db: lazyConn{url: addresses.Postgres.URL}}
 	defer app.db.disconnect(context.Background())
 	return app.serve(ctx)
 }
 
 type sqlApp struct {
-	addresses  manifest.Addresses
-	statements []string
-	db         lazyConn
+	addresses manifest.Addresses
+	settings  SQLSettings
+	db        lazyConn
 }
 
 type sqlRequest struct {
@@ -82,7 +93,11 @@ func (a *sqlApp) runOrderTransaction(ctx context.Context, r sqlRequest) error {
 	}
 	addresses := a.addresses
 	addresses.Order, addresses.Customer, addresses.Padding = r.Order, r.Customer, r.Padding
-	for i, statement := range a.statements {
+	statements, isOperation := a.settings.StatementsByOperation[r.Op]
+	if !isOperation {
+		statements = a.settings.Statements
+	}
+	for i, statement := range statements {
 		sql, err := manifest.Expand(statement, addresses)
 		if err != nil {
 			return fmt.Errorf("statement %d: %w", i+1, err)

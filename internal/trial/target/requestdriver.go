@@ -118,7 +118,9 @@ func (c *requestCall) sendRequests(op string, o scenario.Order) (a Answer) {
 	app, in := c.driver.requests, c.driver.instance
 	addresses := manifest.WithSharedBroker(in.Addresses)
 	addresses.Order, addresses.Customer, addresses.Padding = o.Order, o.Customer, manifest.Padding(o.Order, o.Padding)
-	addresses.Saved = app.savedValuesFor(o.Customer)
+	known := app.valuesOfOrder(o.Order, op)
+	addresses.Saved, addresses.ID = app.savedValuesFor(o.Customer), known.id
+	maps.Copy(addresses.Saved, known.saved)
 	requests := app.requestsForOperation(op)
 	a.Outcome = properties.OK
 	for i, r := range requests {
@@ -136,14 +138,19 @@ func (c *requestCall) sendRequests(op string, o scenario.Order) (a Answer) {
 			return a
 		}
 		if i == len(requests)-1 && op != OpRegisterCustomer {
-			a.WasOrderAccepted = op == history.OpPlace && r.isAcceptedForLater(a.Response.Status)
-			return e.withOrderID(a)
+			a.WasOrderAccepted = op != history.OpAbort && r.isAcceptedForLater(a.Response.Status)
+			a = e.withOrderID(a)
+			saved, _ := r.responseReader.Read(a.Response.Header, a.Response.Body) // the request that needs a missing value reports it
+			app.rememberForOrder(o.Order, orderValues{a.OrderID, saved})
+			return a
 		}
 		saved, failed := e.readSaved(a.Response)
 		if failed != nil {
 			return *failed
 		}
-		maps.Copy(addresses.Saved, saved)
+		if maps.Copy(addresses.Saved, saved); op != OpRegisterCustomer {
+			app.rememberForOrder(o.Order, orderValues{saved: saved})
+		}
 	}
 	app.saveValuesOfCustomer(o.Customer, addresses.Saved)
 	return a

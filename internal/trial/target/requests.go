@@ -26,6 +26,8 @@ type appRequests struct {
 	mu                    sync.Mutex
 	place, abort          []request // both are empty if the app takes its orders on its standard input
 	savedBySetup          map[string]string
+	requestsByOperation   map[string][]request
+	valuesByOrder         map[string]orderValues
 	savedValuesByCustomer map[string]map[string]string // the values saved from the responses to each customer's registration requests
 }
 
@@ -58,7 +60,9 @@ func newAppRequests(app targets.App) (*appRequests, error) {
 		abortBy[last].Success = cmp.Or(abortBy[last].Success, manifest.SuccessByStatus)
 	}
 	abort, abortErr := compileRequests("app.abort", abortBy, app.AbortAccepts)
-	return &appRequests{place: place, abort: abort, savedBySetup: map[string]string{}, savedValuesByCustomer: map[string]map[string]string{}}, errors.Join(placeErr, abortErr)
+	return &appRequests{
+		place: place, abort: abort, savedBySetup: map[string]string{}, savedValuesByCustomer: map[string]map[string]string{}, valuesByOrder: map[string]orderValues{},
+	}, errors.Join(placeErr, abortErr)
 }
 
 func compileRequests(key string, list []targets.Request, accepts func(i, status int) bool) (out []request, err error) {
@@ -132,6 +136,9 @@ func (h *appRequests) placesOrders() bool {
 func (h *appRequests) requestsForOperation(op string) []request {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if list, isOperation := h.requestsByOperation[op]; isOperation {
+		return list
+	}
 	list := h.place
 	if op == history.OpAbort {
 		list = h.abort

@@ -92,7 +92,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 func (l *Launcher) builtinRole(id faults.Instance) (name string, settings any) {
 	switch {
 	case id.Is(faults.App) && len(l.Target.App.SQL) > 0:
-		return roles.SQLApp, roles.SQLSettings{Statements: l.Target.App.SQL}
+		return roles.SQLApp, roles.SQLSettingsOf(l.Target.Manifest)
 	case id.Is(faults.Consumer) && l.Target.Consumer == nil:
 		return roles.Consumer, roles.ConsumerSettings{Event: l.Target.EventWithAbsolutePaths(), Queues: l.BrokerLayout().Queues}
 	}
