@@ -32,6 +32,7 @@ type (
 	Relay      = manifest.Relay      // the role that publishes events
 	Debezium   = manifest.Debezium   // a relay that is a Kafka Connect worker
 	Consumer   = manifest.Consumer   // the target's own consumer
+	Database   = manifest.Database   // a database that a consumer has to itself
 	State      = manifest.State      // the queries that judge a consumer by the state that it keeps
 	Handlers   = manifest.Handlers   // the handlers of a target without a broker
 	Service    = manifest.Service    // a side service that the roles need

@@ -33,6 +33,9 @@ type Changed struct {
 	Table  string   `json:"table"`
 	Kind   string   `json:"kind"` // insert, update, delete, truncate or message
 	Orders []string `json:"orders,omitempty"`
+	// Database is set if the table is in a consumer's own database. It is that consumer's key in the manifest, and Table
+	// begins with it, as in consumer/orders.
+	Database string `json:"database,omitempty"`
 	// Consumer is the consumer whose name appears as a value in the row. The field is set only if the target has
 	// several consumers. No verdict depends on this field.
 	Consumer string `json:"consumer,omitempty"`

@@ -19,6 +19,15 @@ func RoleOf(link string) faults.Role {
 	return faults.Role(role)
 }
 
+// ProgramOf returns the manifest's key of the program that has a link or an instance, as [faults.Instance.Role] has it.
+func ProgramOf(link string) string {
+	instance := InstanceOf(link)
+	if i := strings.LastIndexByte(instance, '.'); i >= 0 {
+		return instance[:i]
+	}
+	return instance
+}
+
 // ServerOf returns the server part of a link's name. For example, relay.0/postgres gives postgres, and relay.0
 // gives "".
 func ServerOf(link string) faults.Server {

@@ -65,6 +65,7 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 			overlapping[x.roleAndLabel()]++
 		}
 	}
+	keepSameDatabase(commits, inFlight)
 	knownOrders, usedRequests, noExchange := map[string]bool{}, map[*Event]bool{}, &Exchange{}
 	for i, c := range commits {
 		hasNewOrder := false
@@ -77,7 +78,7 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		candidates := slices.DeleteFunc(inFlight[i], func(x *Exchange) bool { return x.Answer == nil && usedRequests[x.Request] })
 		// A consumer commits before the app does if the app publishes before its commit.
 		candidates = preferMatching(candidates, func(x *Exchange) bool {
-			return x.reportsCommit() && !usedRequests[x.Request] && !slices.ContainsFunc(c.changes(), func(r Changed) bool { return !sentLabels[x.Conn][r.Kind+" "+r.Table] })
+			return x.reportsCommit() && !usedRequests[x.Request] && !slices.ContainsFunc(c.changes(), func(r Changed) bool { return !sentLabels[x.Conn][r.Kind+" "+r.TableInSQL()] })
 		})
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return hasNewOrder && x.ArrivedFrom(faults.App) })
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
@@ -85,7 +86,7 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		candidates = preferMatching(candidates, func(x *Exchange) bool {
 			return x.reportsCommit() && slices.ContainsFunc(c.changes(), func(r Changed) bool {
 				// An insert with ON CONFLICT may update a row.
-				return sentLabels[x.Conn][r.Kind+" "+r.Table] || r.Kind == ChangeUpdate && sentLabels[x.Conn][ChangeInsert+" "+r.Table]
+				return sentLabels[x.Conn][r.Kind+" "+r.TableInSQL()] || r.Kind == ChangeUpdate && sentLabels[x.Conn][ChangeInsert+" "+r.TableInSQL()]
 			})
 		})
 		t, best := Transaction{c, noExchange}, 0.0

@@ -175,13 +175,14 @@ func planDigest(t targets.Target, o Options) (string, error) {
 	text, err := json.Marshal(struct {
 		Manifest  targets.Manifest
 		Schema    []string
+		Consumers map[string][]string `json:",omitempty"`
 		Orders    int
 		Faults    []faults.Kind
 		Points    string
 		Depth     int
 		Quick     bool                `json:",omitempty"` // a whole sweep keeps the digest that older releases gave it
 		Incidents []incident.Incident `json:",omitempty"`
-	}{t.Manifest, t.SchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth, o.Quick, o.Incidents})
+	}{t.Manifest, t.SchemaSQL, t.ConsumerSchemaSQL, o.Orders, slices.Sorted(slices.Values(o.faultKinds())), o.PointFilter, o.Depth, o.Quick, o.Incidents})
 	if err != nil {
 		return "", fmt.Errorf("compute the digest of the plan: %w", err)
 	}

@@ -37,7 +37,7 @@ func (t *trial) startControls(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var readers sync.WaitGroup
 	c := controls{t.proxyBoard, t.recorder, t.ledgers}
-	hasOwnEffects := t.launcher.Target.Consumer != nil && t.ledgers.AppliedQuery != ""
+	hasOwnEffects := !t.launcher.Target.HasBuiltinConsumer() && len(t.ledgers.Applied) > 0
 	if hasOwnEffects || t.ledgers.PendingQuery != "" {
 		readers.Go(c.holdEvents(ctx, history.StopAtPublish, func(link faults.Link, kind label.Kind) bool {
 			return kind == label.KindPublish && !link.Is(faults.Consumer)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 )
 
 // passTime carries out an elapse. It returns the columns in the tables of the publisher and the consumers for which the
@@ -16,19 +17,21 @@ func (t *trial) passTime(ctx context.Context, by, patience time.Duration) (unmov
 	if err != nil {
 		return nil, fmt.Errorf("find the tables of the roles: %w", err)
 	}
-	use := findTableUse(history.NewView(t.recorder.History()), commits)
+	use := findTableUse(history.NewView(t.recorder.History()), commits, t.db)
 	hasPolled := use.hasPublisherLookedForEvents()
 	isUsed := func(table string) bool {
 		return use.usedByPublisher[table] || use.usedByConsumer[table] || !hasPolled && use.holdsEvents[table]
 	}
-	before, err := t.db.StoredTimes(ctx, isUsed)
+	before, err := ledger.StoredTimes(ctx, t.db, isUsed)
 	if err != nil {
 		return nil, err
 	}
-	if err := t.db.PassTime(ctx, by, patience); err != nil {
-		return nil, err
+	for _, db := range t.db.All() { // the main one comes first: if it refuses, no consumer has forgotten an event
+		if err := db.PassTime(ctx, by, patience); err != nil {
+			return nil, err
+		}
 	}
-	after, err := t.db.StoredTimes(ctx, isUsed)
+	after, err := ledger.StoredTimes(ctx, t.db, isUsed)
 	// A column counts only if all its times have stayed. In a column that moves, one row may get another row's former time.
 	hasMoved, end := map[string]bool{}, time.Now().Add(by)
 	for s := range before {

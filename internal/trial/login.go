@@ -36,6 +36,9 @@ func (j *Job) prepareTarget(ctx context.Context) error {
 		return err
 	}
 	err := j.launcher.Prepare(ctx)
+	if err == nil {
+		err = j.createSchemasByConsumers(ctx)
+	}
 	if e, ok := errors.AsType[*TargetError](err); ok && method == postgres.MD5 && db.IsManaged() && strings.Contains(strings.ToLower(e.Log), "scram") {
 		j.login.needsSCRAM.Store(true)
 		return j.prepareTarget(ctx)

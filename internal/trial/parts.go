@@ -47,8 +47,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	placed, aborted := t.scenario.Orders()
 	t.orderFinder = manifest.NewOrderFinder(slices.Concat(placed, aborted, t.prober.UnusedOrders))
 	t.recorder = recorder.New(j.eventReader, t.orderFinder, time.Now)
-	consumers, _ := l.Consumers()
-	t.commitLog = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed), Consumers: consumers, Recorder: t.recorder}
+	t.commitLog = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed), Consumers: l.Consumers(), Recorder: t.recorder}
 	if l.Target.App.NamesOrders() {
 		t.commitLog.Names = ledger.NewRowNames(l.Target.Committed, t.limits.HasFaults)
 	}
@@ -76,6 +75,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 			t.notes.ObserveWire(o)
 			t.recorder.Observe(o)
 			t.cluster.Observe(o)
+			t.instances.ObserveSubscriptions(o)
 			t.observePooler(j.poolerObstacles, o)
 		},
 		OnFaultFired:   func(f wire.FiredFault) { t.nemesis.OnFaultFired(f) },
@@ -97,12 +97,11 @@ func (t *trial) createRemainingComponents(j *Job) {
 		j.startMonitor.observeProcess(t, e.Process)
 	}
 	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime, Log: l.Log}
-	consumers, appliedQuery := l.Consumers()
 	t.ledgers = ledger.NewReader(ledger.Config{
-		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, AppliedQuery: appliedQuery, PendingQuery: l.Target.Pending,
-		Consumers: consumers, EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
+		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, Applied: t.appliedQueries(), PendingQuery: l.Target.Pending,
+		Consumers: l.Consumers(), EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
 		Names: t.commitLog.Names, Commits: t.commitLog, GivesUpQuery: l.Target.Limits.GivesUp,
-		State: ledger.NewStateReader(l.Target.State), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
+		State: ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
 	})
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	t.nemesis = nemesis.New(nemesis.Config{

@@ -85,18 +85,26 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 	if err != nil {
 		return fmt.Errorf("find the tables of the %s: %w", probe.Role, err)
 	}
-	use := findTableUse(history.NewView(p.Recorder.History()), commits)
+	use := findTableUse(history.NewView(p.Recorder.History()), commits, p.DB)
 	liveSince := recorder.Ask(p.Recorder, func(f *outlook.Fold, now time.Duration) time.Duration { return f.LiveSince(probe.Role, now) })
 	skip := func(table string) bool { return !probe.WithConsumer && use.belongsToOtherSide(probe.Role, table) }
-	moved, err := p.DB.MoveTimeBack(ctx, postgres.TimeShift{
-		By: probe.Moved, LiveSince: p.Recorder.StartTime.Add(liveSince),
-		Skip: skip,
-		HoldsEvents: func(table string) bool {
-			return probe.Role == faults.Consumer || probe.WithConsumer && use.usedByConsumer[table] || !p.Commits.IsAvailable || use.holdsEvents[table]
-		},
-	})
-	if err != nil {
-		return fmt.Errorf("move the database's time: %w", err)
+	holdsEvents := func(table string) bool {
+		return probe.Role == faults.Consumer || probe.WithConsumer && use.usedByConsumer[table] || !p.Commits.IsAvailable || use.holdsEvents[table]
+	}
+	var moved postgres.MovedTime
+	for _, db := range p.DB.All() {
+		if db.Owner != "" && probe.Role != faults.Consumer && !probe.WithConsumer {
+			continue
+		}
+		more, err := db.MoveTimeBack(ctx, postgres.TimeShift{
+			By: probe.Moved, LiveSince: p.Recorder.StartTime.Add(liveSince),
+			Skip:        func(table string) bool { return skip(history.TableIn(db.Owner, table)) },
+			HoldsEvents: func(table string) bool { return holdsEvents(history.TableIn(db.Owner, table)) },
+		})
+		if err != nil {
+			return fmt.Errorf("move the database's time: %w", err)
+		}
+		moved = moved.With(more)
 	}
 	probe.Columns, probe.Future, probe.Due, probe.Refused = moved.Columns, moved.Future, moved.Due, moved.Refused
 	isOfMissing := p.rowsOfMissing(probe.Role, use)

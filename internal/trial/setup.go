@@ -18,11 +18,17 @@ func (t *trial) moveSequences(ctx context.Context) error {
 	if n == 0 {
 		return nil
 	}
-	changed, err := t.db.ContinueSequencesAt(ctx, n)
-	if err == nil && changed == 0 {
+	total := 0
+	for _, db := range t.db.All() {
+		changed, err := db.ContinueSequencesAt(ctx, n)
+		if total += changed; err != nil {
+			return err
+		}
+	}
+	if total == 0 {
 		return errors.New(noSequenceReason(n))
 	}
-	return err
+	return nil
 }
 
 func noSequenceReason(n int64) string {

@@ -114,7 +114,7 @@ func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play fu
 		t.workload.Wait()
 		t.cluster.StopFollowing()
 	}()
-	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, t.db.Name, t.stream, logs); err != nil {
+	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, t.db, t.stream, logs); err != nil {
 		return err
 	}
 	if err := t.cluster.PrepareDatabase(ctx, t.scenario.AllFaults()); err != nil {

@@ -140,6 +140,8 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"consumer-looks-and-is-told", targets.RoleConsumer, checkThenApply("")},
 		{"consumer-empties-its-inbox", targets.RoleConsumer, applyFromInbox},
 		{"consumer-claims-for-ever", targets.RoleConsumer, claimForEver},
+		{"consumer-makes-its-tables", targets.RoleConsumer, makeTablesAndConsume(polling.Consumer)},
+		{"consumer-makes-its-tables-and-repeats", targets.RoleConsumer, makeTablesAndConsume(applyEachDelivery)},
 		{"consumer-keeps-state", targets.RoleConsumer, keepState(false)},
 		{"consumer-acknowledges-and-keeps-state", targets.RoleConsumer, keepState(true)},
 		{"consumer-claims", targets.RoleConsumer, claimThenApply},

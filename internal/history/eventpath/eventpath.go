@@ -123,7 +123,7 @@ func (f *Finder) lastRead(t *trace) *history.Exchange {
 func stepOf(kind Kind, tx history.Transaction, changes []history.Changed) Step {
 	step := Step{Kind: kind, Changes: history.DescribeChanges(history.Commit{Rows: changes})}
 	for _, x := range tx.CommittedBy.TransactionSoFar() {
-		if x == tx.CommittedBy || !x.Label.IsIdle() && slices.ContainsFunc(changes, func(r history.Changed) bool { return x.Label.NamesTable(r.Table) }) {
+		if x == tx.CommittedBy || !x.Label.IsIdle() && slices.ContainsFunc(changes, func(r history.Changed) bool { return x.Label.NamesTable(r.TableInSQL()) }) {
 			step.Exchanges = append(step.Exchanges, x)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
@@ -223,6 +224,11 @@ func describeSchema(t targets.Target) string {
 		parts = append(parts, strings.Join(t.Schema.Run, " ")+" succeeded")
 	case t.Schema.ByApp:
 		parts = append(parts, "the app created the schema")
+	}
+	for _, c := range manifest.ConsumersOf(t.Manifest) {
+		if c.Database != nil {
+			parts = append(parts, c.Key+" has a database of its own")
+		}
 	}
 	return cmp.Or(strings.Join(parts, "; "), "the manifest has no schema")
 }

@@ -23,6 +23,8 @@ const (
 	KindTerm
 	KindBatchAck
 	KindSubscribe
+	KindFindConsumer // JetStream is asked to create a consumer, or to describe one
+	KindJoinGroup
 	KindQueueBind
 	KindStreamCreate
 	KindStreamChange // JetStream is asked to delete messages, or to change how long it keeps them
@@ -88,6 +90,10 @@ func (l Label) Kind() Kind {
 		return KindBatchAck
 	case BasicConsume:
 		return KindSubscribe
+	case "api consumer.create", "api consumer.durable.create", "api consumer.info":
+		return KindFindConsumer
+	case "api join group":
+		return KindJoinGroup
 	case QueueBind:
 		return KindQueueBind
 	case StreamCreate:

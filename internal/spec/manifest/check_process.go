@@ -101,12 +101,14 @@ func checkInstanceFiles(at string, files map[string]string, known templateScope,
 
 func checkReadinessProbe(role string, p Process, f *problemList) {
 	key := role + ".ready"
-	forms := len(keysThatAreSet([]manifestKeyPresence{{"get", p.Ready.Get != ""}, {"port", p.Ready.Port}, {"log", p.Ready.Log != ""}}))
+	forms := len(keysThatAreSet([]manifestKeyPresence{{"get", p.Ready.Get != ""}, {"port", p.Ready.Port}, {"subscribed", p.Ready.Subscribed}, {"log", p.Ready.Log != ""}}))
 	switch {
 	case forms > 1:
 		f.add(key, "more than one kind of check is set; %s", readyKeySyntaxHint)
 	case forms == 0 && f.isKeyInFile(key) && !f.hasProblem(key):
 		f.add(key, "nothing is written here; %s", readyKeySyntaxHint)
+	case p.Ready.Subscribed && role != RoleConsumer:
+		f.add(key, `only a consumer subscribes; write "GET /path", "port" or {log: REGEXP}`)
 	case p.Ready.Log != "":
 		if _, err := regexp.Compile(p.Ready.Log); err != nil {
 			f.add(key+".log", "%s", fieldrule.ExplainPatternError(err))
@@ -171,21 +173,28 @@ func checkCommandWords(at string, words []string, known *templateScope, f *probl
 
 func checkSchema(t Target, f *problemList) {
 	s := t.Schema
-	for i, name := range s.Files {
-		requireNonBlank(f, f.keyOfListElementInStruct("schema", "files", i), name, "a SQL file's path")
+	if s.ByConsumer {
+		f.add("schema", "a consumer creates only the tables of its own database; write this under consumer.database.schema")
 	}
 	if s.ByApp {
 		checkAppCanCreateSchema(t, f)
-		return
+		s = Schema{Files: s.Files}
+	}
+	checkSchemaFilesAndCommand("schema", s, f)
+}
+
+func checkSchemaFilesAndCommand(at string, s Schema, f *problemList) {
+	for i, name := range s.Files {
+		requireNonBlank(f, f.keyOfListElementInStruct(at, "files", i), name, "a SQL file's path")
 	}
 	known := migrationTemplateScope()
 	if len(s.Run) > 0 {
-		checkCommandWords("schema", s.Run, &known, f)
-		checkEnv("schema", s.Env, &known, f)
+		checkCommandWords(at, s.Run, &known, f)
+		checkEnv(at, s.Env, &known, f)
 		return
 	}
-	if (s.Dir != "" || len(s.Env) > 0) && !f.hasProblem("schema") {
-		f.add("schema", "dir and env belong to run, which is missing; write the migration command, or leave them out")
+	if (s.Dir != "" || len(s.Env) > 0) && !f.hasProblem(at) {
+		f.add(at, "dir and env belong to run, which is missing; write the migration command, or leave them out")
 	}
 }
 

@@ -171,6 +171,10 @@ func checkConsumer(t Target, f *problemList) {
 		return
 	}
 	checkProcess(t, RoleConsumer, c.Process, f)
+	checkConsumerDatabase(ConsumerProgram{RoleConsumer, *c}, f)
+	if c.Ready.Subscribed && t.CallsConsumer() {
+		f.add("consumer.ready", `this consumer is called by HTTP, and subscribes to nothing; write "GET /path", or leave the key out`)
+	}
 	if t.State != nil && len(c.Names) == 0 && c.Applied == "" {
 		return
 	}

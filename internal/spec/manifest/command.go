@@ -26,6 +26,8 @@ type Schema struct {
 	// ByApp means that the app creates the tables. The harness starts the app once on the template database, waits
 	// until it is ready, and stops it. The files are applied before that.
 	ByApp bool `yaml:"by-app,omitempty"`
+	// ByConsumer is like ByApp for the [Database] of a consumer. The other roles run beside that consumer.
+	ByConsumer bool `yaml:"by-consumer,omitempty"`
 }
 
 // Command returns the migration command. If there is none, the result's Run is empty.

@@ -8,11 +8,13 @@ import (
 
 // A manifest can write these words instead of a mapping, as in "schema: by app" and "ready: port".
 const (
-	schemaByAppShorthand = "by app"
-	readyPortShorthand   = "port"
+	schemaByAppShorthand      = "by app"
+	schemaByConsumerShorthand = "by consumer"
+	readyPortShorthand        = "port"
+	readySubscribedShorthand  = "subscribed"
 )
 
-const readyKeySyntaxHint = `write "GET /path" for a 2xx response, "port" for a port that accepts connections, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`
+const readyKeySyntaxHint = `write "GET /path" for a 2xx response, "port" for a port that accepts connections, "subscribed" for a consumer that has asked for messages, or {log: REGEXP} for a line in the log; leave the key out if there is nothing to wait for`
 
 // shorthandFormOf returns the shorthand that a manifest may use for a struct, such as a list or a single word
 // instead of a mapping.
@@ -24,9 +26,11 @@ func shorthandFormOf(pointer any) (form yamlfile.ShorthandForm) {
 		form.ListKey = "files"
 		form.Hint = `write a list of SQL files: [db/schema.sql], a migration command: {run: [./migrate, '{{.Postgres.URL}}']}, or "by app" if the app makes its tables when it starts`
 		form.SetFromWord = func(word string) bool {
-			v.ByApp = word == schemaByAppShorthand
-			return v.ByApp
+			v.ByApp, v.ByConsumer = word == schemaByAppShorthand, word == schemaByConsumerShorthand
+			return v.ByApp || v.ByConsumer
 		}
+	case *Database:
+		form.Hint = `say how its tables are created: {schema: [stock.sql]}, or {schema: by consumer}`
 	case *Relay:
 		form.Hint = `write "relay: app" if the app's process publishes too, or "relay: {start: [./relay]}"`
 		form.SetFromWord = func(word string) bool {
@@ -53,11 +57,11 @@ func shorthandFormOf(pointer any) (form yamlfile.ShorthandForm) {
 	case *Ready:
 		form.Hint = readyKeySyntaxHint
 		form.SetFromWord = func(word string) bool {
-			v.Port = word == readyPortShorthand
+			v.Port, v.Subscribed = word == readyPortShorthand, word == readySubscribedShorthand
 			if strings.HasPrefix(word, "GET /") && !hasSpaceOrControlChar(word[len("GET "):]) {
 				v.Get = word[len("GET "):]
 			}
-			return v.Port || v.Get != ""
+			return v.Port || v.Subscribed || v.Get != ""
 		}
 	case *Format:
 		form.Hint, form.SetFromWord = formatKeySyntaxHint, v.setFromWord

@@ -154,7 +154,7 @@ func (w *schemaWriter) forms(t reflect.Type) any {
 	case reflect.TypeFor[Relay]():
 		forms = append(forms, map[string]any{"const": RoleApp})
 	case reflect.TypeFor[Schema]():
-		forms = append(forms, map[string]any{"const": schemaByAppShorthand}, map[string]any{"type": "array", "items": aText()})
+		forms = append(forms, map[string]any{"enum": []string{schemaByAppShorthand, schemaByConsumerShorthand}}, map[string]any{"type": "array", "items": aText()})
 	case reflect.TypeFor[Command]():
 		forms = append(forms, map[string]any{"type": "array", "items": aText()})
 	case reflect.TypeFor[Format]():
@@ -166,7 +166,7 @@ func (w *schemaWriter) forms(t reflect.Type) any {
 	case reflect.TypeFor[Queue]():
 		forms = append(forms, map[string]any{"enum": QueueTypes()})
 	case reflect.TypeFor[Ready]():
-		forms = append(forms, map[string]any{"const": readyPortShorthand}, map[string]any{"type": "string", "pattern": `^GET /\S*$`})
+		forms = append(forms, map[string]any{"enum": []string{readyPortShorthand, readySubscribedShorthand}}, map[string]any{"type": "string", "pattern": `^GET /\S*$`})
 	}
 	if len(forms) == 1 {
 		return forms[0]

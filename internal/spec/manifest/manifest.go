@@ -201,6 +201,8 @@ type Consumer struct {
 	// Applied is a query that selects the event id, the consumer, and the number of effects. A manifest that has
 	// [Manifest.State] may leave out both Names and Applied.
 	Applied string `yaml:"applied,omitempty"`
+	// Database is nil unless the consumer has a database of its own. Applied and [State.Actual] then read that database.
+	Database *Database `yaml:"database,omitempty"`
 }
 
 // Handlers describes the functions that a relay calls for each event, in place of publishing it. See docs/destinations/handlers.md.
@@ -284,6 +286,8 @@ type Target struct {
 	Ref string
 	// SchemaSQL is the text of the schema files.
 	SchemaSQL []string
+	// ConsumerSchemaSQL is the same for the consumers' own databases, by the consumer's key in the manifest.
+	ConsumerSchemaSQL map[string][]string
 	// ConnectorJSON is the text of the file Relay.Debezium.Connector.
 	ConnectorJSON string
 	// Go is a map from a role's name (app, relay or consumer) to the Go function that implements the role.

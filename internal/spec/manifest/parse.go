@@ -66,7 +66,8 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 	decoder := yamlfile.Decoder{ShorthandOf: shorthandFormOf, ReportMistake: f.addAt, PositionByKey: f.positionByKey, EmptyFileHint: "write at least name, app, relay, committed and event"}
 	if decoder.Decode(text, &t.Manifest) {
 		checkTarget(t, f)
-		t.SchemaSQL = readSchemaFiles(t.Schema.Files, dir, f)
+		t.SchemaSQL = readSchemaFiles("schema", t.Schema.Files, dir, f)
+		t.ConsumerSchemaSQL = readConsumerSchemaFiles(t, dir, f)
 		t.ConnectorJSON = readConnectorFile(t.Relay, dir, f)
 		checkFoldersExist(t, dir, f)
 		checkProtoFilesExist(t, dir, f)
@@ -80,10 +81,10 @@ func parseAndCheck(source string, text []byte, dir fs.FS, t Target) (Target, err
 	return t.WithDefaults(), nil
 }
 
-func readSchemaFiles(names []string, dir fs.FS, f *problemList) []string {
+func readSchemaFiles(at string, names []string, dir fs.FS, f *problemList) []string {
 	var texts []string
 	for i, name := range names {
-		key := f.keyOfListElementInStruct("schema", "files", i)
+		key := f.keyOfListElementInStruct(at, "files", i)
 		if f.hasProblem(key) {
 			continue
 		}
@@ -162,12 +163,7 @@ func (t Target) WithDefaults() Target {
 		t.Relay.ReadyWithin = cmp.Or(t.Relay.ReadyWithin, debeziumReadyWithinSeconds)
 	}
 	if t.Consumer != nil {
-		consumer := *t.Consumer
-		consumer.Replicas = max(consumer.Replicas, 1)
-		if t.CallsConsumer() && consumer.Ready == (Ready{}) {
-			consumer.Ready.Port = true
-		}
-		t.Consumer = &consumer
+		t.Consumer = new(t.Consumer.withDefaults(brokers.Of(t.Broker.Kind)))
 	}
 	t.Services = maps.Clone(t.Services)
 	for name, s := range t.Services {

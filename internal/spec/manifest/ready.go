@@ -13,6 +13,9 @@ type Ready struct {
 	// Port means that the instance is ready when its port accepts connections. A manifest writes this as "ready:
 	// port".
 	Port bool `yaml:"-"`
+	// Subscribed means that a consumer is ready when it has asked the broker for messages. A manifest writes this as
+	// "ready: subscribed".
+	Subscribed bool `yaml:"-"`
 	// Log is a regular expression. The instance is ready when a line of its standard output or standard error
 	// matches.
 	Log string `yaml:"log"`

@@ -56,7 +56,12 @@ func (c *Cluster) PrepareDatabase(ctx context.Context, all []faults.Fault) error
 		return nil
 	}
 	c.isPrepared = true
-	return c.DB.PrepareFailover(ctx)
+	for _, db := range c.DB.All() {
+		if err := db.PrepareFailover(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Observe is called by the proxies, under their lock.

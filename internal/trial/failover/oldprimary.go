@@ -49,11 +49,13 @@ func (c *Cluster) startFollowing(ctx context.Context, standby *postgres.Standby,
 	// The old primary's connection holds its read-only mark, so nothing but stop may cancel a statement on it.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var following sync.WaitGroup
-	following.Go(func() {
-		if err := c.follow(ctx, standby, redirection); ctx.Err() == nil {
-			c.Recorder.AddProblem(err.Error()) // a client of the old primary might wait in vain
-		}
-	})
+	for _, old := range standby.OldPrimaries {
+		following.Go(func() {
+			if err := c.follow(ctx, standby, old, redirection); ctx.Err() == nil {
+				c.Recorder.AddProblem(err.Error()) // a client of the old primary might wait in vain
+			}
+		})
+	}
 	return func() {
 		cancel()
 		following.Wait()
@@ -61,9 +63,9 @@ func (c *Cluster) startFollowing(ctx context.Context, standby *postgres.Standby,
 }
 
 // follow returns only with an error.
-func (c *Cluster) follow(ctx context.Context, standby *postgres.Standby, redirection *wire.Redirection) error {
+func (c *Cluster) follow(ctx context.Context, standby *postgres.Standby, old *postgres.DemotedPrimary, redirection *wire.Redirection) error {
 	// After a second failover this server is an old primary too, and passes on the rows of the third.
-	newPrimary, err := standby.Connect(ctx)
+	newPrimary, err := standby.Connect(ctx, old)
 	if err != nil {
 		return err
 	}
@@ -71,8 +73,8 @@ func (c *Cluster) follow(ctx context.Context, standby *postgres.Standby, redirec
 	for failures := 0; ; {
 		begin := time.Now()
 		redirection.CloseOldConns(c.listeners.connIDs())
-		if err = standby.OldPrimary.EndReplication(ctx); err == nil {
-			err = standby.OldPrimary.CatchUpWith(ctx, newPrimary)
+		if err = old.EndReplication(ctx); err == nil {
+			err = old.CatchUpWith(ctx, newPrimary)
 		}
 		if failures++; err == nil {
 			failures = 0

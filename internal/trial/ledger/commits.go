@@ -33,7 +33,7 @@ type CommitLog struct {
 
 // Start tells PostgreSQL to retain all later commits for logical decoding.
 func (c *CommitLog) Start(ctx context.Context) error {
-	c.startErr = c.DB.WatchCommits(ctx)
+	c.startErr = c.DB.WatchAllCommits(ctx)
 	c.IsAvailable = c.startErr == nil
 	return ctx.Err()
 }
@@ -51,7 +51,7 @@ func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, 
 		return nil, nil, nil
 	}
 	c.reading.Lock()
-	decoded, err := c.DB.Commits(ctx)
+	decoded, err := c.DB.AllCommits(ctx)
 	c.reading.Unlock()
 	if err != nil {
 		return nil, nil, err
@@ -65,7 +65,7 @@ func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, 
 		commit := properties.Commit{Position: uint64(tx.WALPosition), At: c.Recorder.TimeSinceTrialStart(tx.CommittedAt)}
 		changes := make([]printedChange, 0, len(tx.Changes))
 		for _, change := range tx.Changes {
-			row := properties.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind), Orders: c.Recorder.OrdersIn(change.RowText), Consumer: consumerNameInRow(change.RowText, c.Consumers)}
+			row := properties.Changed{Table: history.TableIn(tx.Owner, change.Table), Database: tx.Owner, Kind: strings.ToLower(change.Kind), Orders: c.Recorder.OrdersIn(change.RowText), Consumer: consumerNameInRow(change.RowText, c.Consumers)}
 			if slices.Contains(partitions, row.Table) {
 				row.Table = c.OrderTable
 			}

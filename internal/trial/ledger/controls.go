@@ -29,7 +29,7 @@ func (r *Reader) RecordControl(ctx context.Context, stop history.ControlStop, ev
 			return err
 		}
 	}
-	if r.AppliedQuery != "" && len(events) > 0 {
+	if len(events) > 0 {
 		effects, err := r.queryEffects(ctx)
 		if err != nil {
 			return r.Notes.CollectErrorInDryRun(err)

@@ -31,11 +31,11 @@ type Config struct {
 	Stream broker.Stream
 	Noun   brokers.Noun
 	// These are the manifest's queries. PendingQuery may be empty.
-	CommittedQuery, AppliedQuery, PendingQuery string
+	CommittedQuery, PendingQuery string
+	Applied                      []*AppliedQuery
 	// GivesUpQuery is the manifest's limits.gives-up, and may be empty.
 	GivesUpQuery string
-	// State is nil unless the manifest has state queries.
-	State *StateReader
+	State        StateReader
 	// Consumers are the names of the consumers whose effects are judged.
 	Consumers   []string
 	EventReader *manifest.EventReader
@@ -63,7 +63,6 @@ type Reader struct {
 	lastRecordedByName map[string]properties.Ledger
 	rowCache           rowCache[properties.Row]
 	givenUpCache       rowCache[string]
-	effectCache        rowCache[properties.Effect]
 	handlerLog         handlerLog
 	// ledgerChangeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
 	// is the time of that read.
@@ -310,28 +309,17 @@ func (r *Reader) eventsIn(m broker.Message, decoded manifest.Message) (events []
 }
 
 func (r *Reader) readState(ctx context.Context) (err error) {
-	r.LastSnapshot.State, err = r.State.Read(ctx, r.DB.Conn())
+	r.LastSnapshot.State, err = r.State.Read(ctx)
 	return r.Notes.CollectErrorInDryRun(err)
 }
 
 func (r *Reader) readAppliedEffects(ctx context.Context) error {
-	if r.AppliedQuery == "" {
+	if len(r.Applied) == 0 {
 		return nil
 	}
 	effects, err := r.queryEffects(ctx)
 	r.LastSnapshot.AppliedEffects = r.setup.withoutEffects(effects, r.LastSnapshot.BrokerLog)
 	return r.Notes.CollectErrorInDryRun(err)
-}
-
-func (r *Reader) queryEffects(ctx context.Context) ([]properties.Effect, error) {
-	q := query{target.StageApplied, r.AppliedQuery, 3, 3, "event id, consumer and the number of effects"}
-	return r.effectCache.read(ctx, r.DB.Conn(), q, func(values []any) (properties.Effect, error) {
-		n, ok := columnValueAsCount(values[2])
-		if !ok {
-			return properties.Effect{}, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("the applied query's third column is %v, which is not a number of effects", values[2])}
-		}
-		return properties.Effect{EventID: columnValueAsText(values[0]), Consumer: columnValueAsText(values[1]), Count: int(n)}, nil
-	})
 }
 
 // PendingCount runs the manifest's `pending` query. The result is nil if there is none.

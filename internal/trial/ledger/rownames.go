@@ -52,7 +52,7 @@ func firstColumnOf(query string) string {
 // IgnoreInitialRows keeps the rows that exist now from being taken for orders, or for their effects on the state.
 // Call it before the target starts.
 func (r *Reader) IgnoreInitialRows(ctx context.Context) {
-	r.State.RememberInitial(ctx, r.DB.Conn())
+	r.State.RememberInitial(ctx)
 	if r.Names == nil {
 		return
 	}

@@ -65,7 +65,7 @@ func (r *Reader) IgnoreSetup(ctx context.Context) error {
 	for _, c := range consumers {
 		s.transientConsumers[c.Name] = !c.Durable
 	}
-	r.State.RememberInitial(ctx, r.DB.Conn())
+	r.State.RememberInitial(ctx)
 	r.setup, r.LastSnapshot, r.Recorder.IsFromSetup = s, Snapshot{}, r.isFromSetup
 	return nil
 }

@@ -25,10 +25,26 @@ func (c *CommitLog) FindUnmovedTimes(ctx context.Context, matches RowFilter) ([]
 	if len(writes) == 0 {
 		return nil, nil
 	}
-	stored, err := c.DB.StoredTimes(ctx, func(table string) bool {
+	stored, err := StoredTimes(ctx, c.DB, func(table string) bool {
 		return slices.ContainsFunc(writes, func(w timeWrite) bool { return w.table == table })
 	})
 	return unmovedTimes(writes, stored, time.Now()), err
+}
+
+// StoredTimes is [postgres.Database.StoredTimes] for all databases of a trial. Tables are named as by [history.TableIn].
+func StoredTimes(ctx context.Context, main *postgres.Database, include func(table string) bool) (map[postgres.StoredTime]bool, error) {
+	all := map[postgres.StoredTime]bool{}
+	for _, db := range main.All() {
+		times, err := db.StoredTimes(ctx, func(table string) bool { return include(history.TableIn(db.Owner, table)) })
+		if err != nil {
+			return nil, err
+		}
+		for s := range times {
+			s.Table, s.Root = history.TableIn(db.Owner, s.Table), history.TableIn(db.Owner, s.Root)
+			all[s] = true
+		}
+	}
+	return all, nil
 }
 
 // timeWrite holds the times that one change has put into a row.

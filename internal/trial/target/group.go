@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/trial/receiver"
@@ -91,7 +92,7 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 
 // AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts the side
 // services, but no instance.
-func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database string, stream broker.Stream, logsDir string) (err error) {
+func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database *postgres.Database, stream broker.Stream, logsDir string) (err error) {
 	g.requests.manifestDir = l.Target.Dir
 	g.filesDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir))
 	if err := l.StartServices(g, logsDir); err != nil {
@@ -111,7 +112,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database s
 			if err != nil {
 				return err
 			}
-			in.Addresses = l.instanceAddresses(in.ID, database, postgresAddr, brokerAddr, stream)
+			in.Addresses = l.instanceAddresses(in.ID, database.Of(in.ID.Role).Name, postgresAddr, brokerAddr, stream)
 			if in.Addresses.Broker.SharedURL, err = l.sharedURL(g, stream); err != nil {
 				return err
 			}

@@ -38,7 +38,8 @@ type Instance struct {
 	isolation *isolation // nil unless the instance has a network namespace
 	group     *Group
 	// taskWatcher is nil unless the instance is a Kafka Connect worker.
-	taskWatcher *debezium.TaskWatcher
+	taskWatcher  *debezium.TaskWatcher
+	subscription subscription
 
 	mu             sync.Mutex
 	process        Process
@@ -132,6 +133,7 @@ func (in *Instance) launchProcess() (Process, *readinessProbe, error) {
 // for this start.
 func (in *Instance) prepareStart() (proc.Spec, *readinessProbe, error) {
 	spec := in.Spec
+	in.subscription.reset()
 	if err := in.files.write(); err != nil {
 		return spec, nil, err
 	}

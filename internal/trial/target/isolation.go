@@ -110,7 +110,7 @@ func (s *isolation) postgresLogin(ctx context.Context, a manifest.PostgresAddres
 	}
 	return login.Postgres(login.Account{User: a.User, Password: a.Password, Database: a.Database}, func(user, database string) []string {
 		databaseToCreate := database
-		if schema := l.Target.Schema; len(l.Target.SchemaSQL) > 0 && len(schema.Run) == 0 && !schema.ByApp {
+		if schema, files := manifest.SchemaOf(l.Target, s.role); len(files) > 0 && len(schema.Run) == 0 && !schema.ByApp && !schema.ByConsumer {
 			databaseToCreate = "" // no migration needs it, and creating it may outlast the timeout of a trial's first login
 		}
 		settings, err := atStart, db.CreateLoginNames(ctx, user, databaseToCreate)

@@ -52,7 +52,7 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 	if err := l.PrepareImages(ctx); err != nil {
 		return err
 	}
-	if err := l.keepDataOf(func() error { return l.Stack.Postgres.SetTemplate(ctx, l.createSchema) }); err != nil {
+	if err := l.keepDataOf(func() error { return l.createTemplates(ctx) }); err != nil {
 		return fmt.Errorf("prepare the template database: %w", err)
 	}
 	return l.installConnectWorker(ctx)
@@ -93,16 +93,17 @@ func (l *Launcher) PublisherRole() faults.Role {
 	return faults.Relay
 }
 
-// Consumers returns the names of the consumers whose effects are judged, and the query that lists the effects. Both
-// are empty if messages end at the destination and the target has no consumer.
-func (l *Launcher) Consumers() (names []string, appliedQuery string) {
-	switch c := l.Target.Consumer; {
-	case c != nil:
-		return c.Names, c.Applied
-	case l.Target.HasBuiltinConsumer():
-		return []string{roles.ConsumerName}, roles.ConsumerEffectsQuery
+// Consumers returns the names of the consumers whose effects are judged. It is empty if messages end at the destination and
+// the target has no consumer.
+func (l *Launcher) Consumers() []string {
+	if l.Target.HasBuiltinConsumer() {
+		return []string{roles.ConsumerName}
 	}
-	return []string{}, "" // JSON has a list here, never null
+	names := []string{} // JSON has a list here, never null
+	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
+		names = append(names, c.Names...)
+	}
+	return names
 }
 
 // BrokerLayout returns what the broker must have before the roles start: the topics and queues of the manifest,

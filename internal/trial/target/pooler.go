@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -43,16 +44,19 @@ func (l *Launcher) checkPoolerIsInstalled() error {
 }
 
 // startPooler starts one PgBouncer for all instances of the pooled roles. It returns nil if there are none.
-func (l *Launcher) startPooler(ctx context.Context, s scenario.Scenario, database, logsDir string) (*pgbouncer.Pooler, error) {
+func (l *Launcher) startPooler(ctx context.Context, s scenario.Scenario, database *postgres.Database, logsDir string) (*pgbouncer.Pooler, error) {
 	db := l.Stack.Postgres
 	o := pgbouncer.Options{
 		Dir: filepath.Join(l.Stack.Dir(), "pgbouncer"), LogPath: filepath.Join(logsDir, "pgbouncer.log"), Guard: l.Guard,
-		ServerAddr: db.Addr(), Database: database, UsesSCRAM: db.MayRequireSCRAM(),
+		ServerAddr: db.Addr(), Database: database.Name, UsesSCRAM: db.MayRequireSCRAM(),
 	}
 	o.User, o.Password = db.Credentials()
 	for _, role := range l.PooledRoles(s) {
 		for i := range InstanceCountByRole(l.Target, s)[string(role)] {
 			o.Clients = append(o.Clients, PoolerUser(role.Instance(i)))
+		}
+		if own := database.Of(string(role)); own != database {
+			o.OtherDatabases = append(o.OtherDatabases, own.Name)
 		}
 	}
 	if len(o.Clients) == 0 {

@@ -41,6 +41,7 @@ type readinessProbe struct {
 	logPattern              *regexp.Regexp
 	port                    string
 	connect                 func(ctx context.Context) (net.Conn, error)
+	hasSubscribed           func() bool
 	logLineMatched          chan struct{} // closed by the first line that matches
 	closeLogLineMatchedOnce sync.Once
 	// lastProgress is [Group.LastStartProgress] for the probe's instance.
@@ -55,7 +56,7 @@ func newProbe(in *Instance) (*readinessProbe, error) {
 	if !in.HasReadyRule() {
 		return nil, nil
 	}
-	p := &readinessProbe{rule: in.ReadyRule, port: in.Addresses.Port, connect: in.dial, logLineMatched: make(chan struct{})}
+	p := &readinessProbe{rule: in.ReadyRule, port: in.Addresses.Port, connect: in.dial, hasSubscribed: in.HasSubscribed, logLineMatched: make(chan struct{})}
 	p.lastProgress = func() time.Duration {
 		if in.group == nil || in.group.LastStartProgress == nil {
 			return 0
@@ -97,6 +98,8 @@ func (p *readinessProbe) String() string {
 		text = fmt.Sprintf("a 2xx to GET %s on its port %s", p.rule.Get, p.port)
 	case p.rule.Port:
 		text = fmt.Sprintf("its port %s to take connections", p.port)
+	case p.rule.Subscribed:
+		text = "it to ask the broker for messages"
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -119,6 +122,8 @@ func (p *readinessProbe) pollUntilReady(ctx context.Context) error {
 	try := p.checkPort
 	if p.rule.Get != "" {
 		try = p.checkHTTPGet
+	} else if p.rule.Subscribed {
+		try = func(context.Context) (string, bool) { return "", p.hasSubscribed() }
 	}
 	for pause := minProbeInterval; ; pause = min(2*pause, maxProbeInterval) {
 		attempt, cancel := context.WithTimeout(ctx, probeTimeout)

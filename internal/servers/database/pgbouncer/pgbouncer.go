@@ -30,6 +30,8 @@ type Options struct {
 	Guard   *proc.Guard
 	// ServerAddr is the host:port of PostgreSQL. The pooler logs in there with User and Password.
 	ServerAddr, Database, User, Password string
+	// OtherDatabases are further databases that clients use. Each has a pool of its own.
+	OtherDatabases []string
 	// Clients are the user names with which clients log in to the pooler. They all have the same Password. A name of
 	// its own lets the pooler say which backend works for a client.
 	Clients []string
@@ -91,8 +93,10 @@ func Start(ctx context.Context, o Options) (_ *Pooler, err error) {
 			})
 		})
 	})
-	if err == nil {
-		err = p.fillPool(ctx)
+	for _, database := range append([]string{o.Database}, o.OtherDatabases...) {
+		if err == nil {
+			err = p.fillPool(ctx, database)
+		}
 	}
 	if err != nil {
 		return nil, errors.Join(err, p.Close())
@@ -118,7 +122,7 @@ func canTrackStatements(ctx context.Context, program string) (bool, error) {
 
 // fillPool makes the pooler open several server connections, by having as many transactions open at once. Left
 // alone, it would serve a single client from a single connection, which hides every bug.
-func (p *Pooler) fillPool(ctx context.Context) error {
+func (p *Pooler) fillPool(ctx context.Context, database string) error {
 	ctx, cancel := context.WithTimeout(ctx, server.StartTimeout)
 	defer cancel()
 	var conns []*pgconn.PgConn
@@ -128,7 +132,7 @@ func (p *Pooler) fillPool(ctx context.Context) error {
 		}
 	}()
 	for range connectionsTakingTurns {
-		conn, err := p.connect(ctx, p.options.Database)
+		conn, err := p.connect(ctx, database)
 		if err == nil {
 			conns = append(conns, conn)
 			err = conn.Exec(ctx, "BEGIN").Close()

@@ -48,6 +48,8 @@ func serverSettings() map[string]string {
 		"wal_level":                 "logical",
 		"max_prepared_transactions": "20",
 		"max_connections":           "200",
+		// The harness takes one slot for each of a trial's databases, and the target keeps the default of ten.
+		"max_replication_slots": "20",
 		// Faults kill processes and never the machine. So even without fsync, every write that the kernel has
 		// accepted survives, and no data page is half written.
 		"fsync":            "off",

@@ -26,6 +26,8 @@ type Commit struct {
 	CommittedAt time.Time
 	// Changes lists the changed rows in the order of the write-ahead log. Rows of the system catalog are left out.
 	Changes []Change
+	// Owner is the [Database.Owner] of the transaction's database.
+	Owner string
 }
 
 // Change is one row that a transaction changed.
@@ -72,7 +74,7 @@ func (d *Database) Commits(ctx context.Context) (list []Commit, err error) {
 			if current.CommittedAt, err = parseTimestamp(strings.TrimSuffix(at, ")")); err != nil {
 				return nil, fmt.Errorf("read the time of a commit of the database %s: %w", d.Name, err)
 			}
-			current.CommittedAt = current.CommittedAt.Add(-offset)
+			current.CommittedAt, current.Owner = current.CommittedAt.Add(-offset), d.Owner
 			list = append(list, current)
 		}
 		current = Commit{}

@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -19,7 +20,10 @@ import (
 type Database struct {
 	// Name is the database's name on the server.
 	Name string
+	// Owner is the program that has this database to itself. It is empty for a trial's main database.
+	Owner string
 
+	owned         []*Database // see [Server.AddTemplate]
 	server        *Server
 	cancelCleanup func()
 	conn          Conn
@@ -88,11 +92,11 @@ func connect(ctx context.Context, config *pgx.ConnConfig) (*pgx.Conn, error) {
 // use, and Drop closes it.
 func (d *Database) Conn() *Conn { return &d.conn }
 
-// queryList runs a query whose $1 is the database's name, and scans the columns of each row into the fields of T,
+// queryList runs a query on the server, and scans the columns of each row into the fields of T,
 // in order. rowsDescription is the word for the rows in an error message.
 func queryList[T any](ctx context.Context, d *Database, rowsDescription, sql string, args ...any) (list []T, err error) {
 	err = d.Primary().monitorConn.withConn(ctx, func(conn *pgx.Conn) error {
-		rows, err := conn.Query(ctx, sql, append([]any{d.Name}, args...)...)
+		rows, err := conn.Query(ctx, sql, args...)
 		if err == nil {
 			list, err = pgx.CollectRows(rows, pgx.RowToStructByPos[T])
 		}
@@ -119,13 +123,13 @@ type Backend struct {
 	Type string
 }
 
-// Backends lists the client sessions and walsenders in the database, except the harness's own.
+// Backends lists the client sessions and walsenders in the database and the owned ones, except the harness's own.
 func (d *Database) Backends(ctx context.Context) ([]Backend, error) {
 	return queryList[Backend](ctx, d, "backends", `SELECT pid, xact_start, coalesce(state, ''), greatest(coalesce(client_port, 0), 0),
 			coalesce(application_name, ''), backend_type
 		FROM pg_stat_activity
-		WHERE datname = $1 AND application_name IS DISTINCT FROM $2 AND backend_type IN ('client backend', 'walsender')
-		ORDER BY pid`, server.ClientName)
+		WHERE datname = ANY ($1) AND application_name IS DISTINCT FROM $2 AND backend_type IN ('client backend', 'walsender')
+		ORDER BY pid`, d.allNames(), server.ClientName)
 }
 
 // IsBlockedBy reports whether a session in waiters is blocked by a lock of a session in holders, directly or
@@ -148,14 +152,14 @@ type PreparedTransaction struct {
 	PreparedAt time.Time
 }
 
-// PreparedTransactions lists the database's prepared transactions. Drop rolls them back.
+// PreparedTransactions lists the prepared transactions of the database and the owned ones. Drop rolls them back.
 func (d *Database) PreparedTransactions(ctx context.Context) ([]PreparedTransaction, error) {
-	return queryList[PreparedTransaction](ctx, d, "prepared transactions", "SELECT gid, prepared FROM pg_prepared_xacts WHERE database = $1 ORDER BY prepared, gid")
+	return queryList[PreparedTransaction](ctx, d, "prepared transactions", "SELECT gid, prepared FROM pg_prepared_xacts WHERE database = ANY ($1) ORDER BY prepared, gid", d.allNames())
 }
 
 // Drop ends the database's sessions, drops its replication slots and rolls back its prepared transactions. The
-// database itself is then dropped in the background, and [Server.Close] waits for that. A second call does
-// nothing.
+// database itself is then dropped in the background, and [Server.Close] waits for that. The owned databases go with
+// it. A second call does nothing.
 func (d *Database) Drop(ctx context.Context) error {
 	if d.isDropped.Swap(true) {
 		return nil
@@ -163,6 +167,9 @@ func (d *Database) Drop(ctx context.Context) error {
 	d.conn.close()
 	err := d.server.monitorConn.withConn(ctx, func(conn *pgx.Conn) error { return clearSessionsAndSlots(ctx, conn, d.server.config, d.Name) })
 	d.server.dropper.scheduleDrop(d)
+	for _, owned := range d.owned {
+		err = errors.Join(err, owned.Drop(ctx))
+	}
 	return err
 }
 

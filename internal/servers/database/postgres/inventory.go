@@ -32,6 +32,13 @@ func (d *Database) TakeInventory(ctx context.Context) (server.LossFinder, error)
 	if err := d.Conn().QueryRow(ctx, "SELECT ("+usedUnloggedTablesSQL+"), ("+recentCommitsSQL+")").Scan(&tables, &commits); err != nil {
 		return nil, fmt.Errorf("list the last commits of the database %s: %w", d.Name, err)
 	}
+	for _, owned := range d.owned {
+		var more []string
+		if err := owned.Conn().QueryRow(ctx, usedUnloggedTablesSQL).Scan(&more); err != nil {
+			return nil, fmt.Errorf("list the unlogged tables of the database %s: %w", owned.Name, err)
+		}
+		tables = append(tables, more...)
+	}
 	return func(ctx context.Context) (r loss.Report, err error) {
 		var isAnyUndone bool
 		if err := d.Conn().QueryRow(ctx, isAnyCommitUndoneSQL, commits).Scan(&isAnyUndone); err != nil {

@@ -39,6 +39,26 @@ type MovedTime struct {
 	Refused string
 }
 
+// With returns what this move and a move in another database have done together.
+func (m MovedTime) With(other MovedTime) MovedTime {
+	var dues, unmovedDues []time.Duration
+	var reasons []string
+	for _, move := range []MovedTime{m, other} {
+		if move.Refused != "" {
+			reasons = append(reasons, move.Refused)
+		}
+		if move.Due > 0 && move.Refused != "" {
+			unmovedDues = append(unmovedDues, move.Due)
+		} else if move.Due > 0 {
+			dues = append(dues, move.Due)
+		}
+	}
+	return MovedTime{
+		Columns: sortedSet(slices.Concat(m.Columns, other.Columns)), Future: sortedSet(slices.Concat(m.Future, other.Future)),
+		Due: cmp.Or(shortest(unmovedDues), shortest(dues)), Refused: strings.Join(reasons, "; "),
+	}
+}
+
 const (
 	// moveLockTimeout is far below the server's deadlock_timeout, so the harness gives way before the server would abort
 	// a transaction of the target.

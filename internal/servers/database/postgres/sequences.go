@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
@@ -35,10 +36,12 @@ func listSequences(ctx context.Context, conn *pgx.Conn) (list []sequence, err er
 	return list, nil
 }
 
-// HasSequenceFor reports whether [Database.ContinueSequencesAt] would change a sequence in a copy of the template.
+// HasSequenceFor reports whether [Database.ContinueSequencesAt] would change a sequence in one of a trial's databases.
 func (p *Server) HasSequenceFor(n int64) bool {
 	t := p.template.Load()
-	return t != nil && slices.ContainsFunc(t.sequences, func(s sequence) bool { return s.canContinueAt(n) })
+	return t != nil && slices.ContainsFunc(append(slices.Collect(maps.Values(t.ownedByOwner)), t), func(t *template) bool {
+		return slices.ContainsFunc(t.sequences, func(s sequence) bool { return s.canContinueAt(n) })
+	})
 }
 
 // ContinueSequencesAt makes n the next value of each sequence that can take it, and returns how many there are.

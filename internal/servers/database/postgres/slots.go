@@ -23,7 +23,7 @@ type Slot struct {
 func (d *Database) Slots(ctx context.Context) ([]Slot, error) {
 	return queryList[Slot](ctx, d, "replication slots", `SELECT slot_name, active, coalesce(confirmed_flush_lsn - '0/0', 0)::bigint,
 			coalesce(restart_lsn - '0/0', 0)::bigint, coalesce(greatest(pg_current_wal_lsn() - restart_lsn, 0), 0)::bigint
-		FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, commitSlotPrefix+d.Name)
+		FROM pg_replication_slots WHERE database = $1 AND slot_name <> $2 ORDER BY slot_name`, d.Name, commitSlotPrefix+d.Name)
 }
 
 // CreateSlot creates a replication slot in the database. [Database.Drop] removes it.

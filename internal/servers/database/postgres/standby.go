@@ -25,8 +25,8 @@ const baseBackupProgram = "pg_basebackup"
 // Standby is a second server that streams from the primary of one trial's database, and can take its place. It ends with
 // the trial, so the job keeps its own server. It is not safe for concurrent use.
 type Standby struct {
-	// OldPrimary is set by [Standby.DemotePrimary].
-	OldPrimary *DemotedPrimary
+	// OldPrimaries is set by [Standby.DemotePrimary], with one entry for each database of the trial.
+	OldPrimaries []*DemotedPrimary
 
 	database *Database
 	primary  *Server
@@ -56,6 +56,12 @@ func (d *Database) Primary() *Server {
 		return promoted
 	}
 	return d.server
+}
+
+func (d *Database) setPrimary(p *Server) {
+	for _, db := range d.All() {
+		db.promoted.Store(p)
+	}
 }
 
 // StartStandby takes a base backup of the database's primary, and starts a standby on it. The caller must close the
@@ -114,9 +120,9 @@ func (s *Standby) PrimaryAddr() string { return s.primary.Addr() }
 // Addr returns the host:port of the standby.
 func (s *Standby) Addr() string { return s.server.Addr() }
 
-// Connect opens a direct connection to the database on the standby. The caller closes it.
-func (s *Standby) Connect(ctx context.Context) (*pgx.Conn, error) {
-	return connect(ctx, s.server.connConfigForDatabase(s.database.Name))
+// Connect opens a direct connection to the standby's copy of the old primary's database. The caller closes it.
+func (s *Standby) Connect(ctx context.Context, old *DemotedPrimary) (*pgx.Conn, error) {
+	return connect(ctx, s.server.connConfigForDatabase(old.config.Database))
 }
 
 // Detach stops the standby when it has everything that the primary has committed so far. It gives the standby the
@@ -175,7 +181,10 @@ func (s *Standby) primaryPath(names ...string) string {
 
 // copySlots copies the state of each slot, and the snapshots from which decoding starts.
 func (s *Standby) copySlots() error {
-	names := []string{commitSlotPrefix + s.database.Name}
+	var names []string
+	for _, name := range s.database.allNames() {
+		names = append(names, commitSlotPrefix+name)
+	}
 	for _, slot := range s.slots {
 		names = append(names, slot.Name)
 	}
@@ -231,18 +240,26 @@ func (s *Standby) copyFile(names ...string) error {
 // DemotePrimary makes the primary read-only, and detaches the standby if it is still following. The primary's clients
 // may go on when it returns.
 func (s *Standby) DemotePrimary(ctx context.Context) (err error) {
-	if s.OldPrimary, err = demote(ctx, s.primary.connConfigForDatabase(s.database.Name)); err != nil {
+	for _, name := range s.database.allNames() {
+		old, err := demote(ctx, s.primary.connConfigForDatabase(name))
+		if s.OldPrimaries = append(s.OldPrimaries, old); err != nil {
+			return err
+		}
+		if err := old.EndReplication(ctx); err != nil {
+			return err
+		}
+	}
+	if err := s.Detach(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(s.OldPrimary.EndReplication(ctx), s.Detach(ctx)); err != nil {
-		return err
-	}
-	// PostgreSQL allows COMMIT PREPARED in a read-only session. These transactions now belong to the standby.
-	if err := rollBackPrepared(ctx, s.primary.config, s.database.Name); err != nil {
-		return fmt.Errorf("roll back the prepared transactions of the old primary: %w", err)
-	}
-	if err := s.OldPrimary.claimRecovery(ctx); err != nil {
-		return err
+	for _, old := range s.OldPrimaries {
+		// PostgreSQL allows COMMIT PREPARED in a read-only session. These transactions now belong to the standby.
+		if err := rollBackPrepared(ctx, s.primary.config, old.config.Database); err != nil {
+			return fmt.Errorf("roll back the prepared transactions of the old primary: %w", err)
+		}
+		if err := old.claimRecovery(ctx); err != nil {
+			return err
+		}
 	}
 	_, err = s.flushPrimary(ctx) // so that [Database.Commits] shows all that the standby lacks
 	return err
@@ -271,7 +288,7 @@ func (s *Standby) Promote(ctx context.Context, losesSlots bool) error {
 	if err != nil {
 		return fmt.Errorf("promote the standby: %w", err)
 	}
-	s.database.promoted.Store(s.server)
+	s.database.setPrimary(s.server)
 	return s.advanceSlots(ctx)
 }
 
@@ -308,9 +325,9 @@ func (s *Standby) advanceSlots(ctx context.Context) error {
 // Close removes the standby, and gives the database back to its former primary. Several standbys of one database must
 // be closed in reverse order.
 func (s *Standby) Close(ctx context.Context) (err error) {
-	s.database.promoted.Store(s.primary)
-	if s.OldPrimary != nil {
-		err = s.OldPrimary.restore(ctx)
+	s.database.setPrimary(s.primary)
+	for _, old := range s.OldPrimaries {
+		err = errors.Join(err, old.restore(ctx))
 	}
 	if s.server != nil {
 		err = errors.Join(err, s.server.Close())

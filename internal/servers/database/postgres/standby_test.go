@@ -99,7 +99,7 @@ func testFailover(t *testing.T, p *Server) {
 	wantText(t, writer, "SELECT count(*)::text FROM pg_logical_slot_peek_changes('relay', NULL, NULL) WHERE data LIKE 'table public.orders%'", "4")
 	wantCommitCount(t, db, 4)
 
-	must(t, s.OldPrimary.CatchUpWith(ctx, writer))
+	must(t, s.OldPrimaries[0].CatchUpWith(ctx, writer))
 	wantText(t, reader, refsSQL, all)
 	wantText(t, reader, "SELECT pg_is_in_recovery()::text", "true")
 }

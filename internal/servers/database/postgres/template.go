@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,6 +23,8 @@ type template struct {
 	stopCopying   context.CancelFunc
 	copyGoroutine sync.WaitGroup
 	sequences     []sequence
+	// ownedByOwner changes only while a job prepares its target, and so before any trial reads it.
+	ownedByOwner map[string]*template
 }
 
 type copyResult struct {
@@ -31,22 +35,34 @@ type copyResult struct {
 // SetTemplate creates the database that [Server.NewDatabase] copies, and replaces any earlier template. The
 // function apply creates the schema in the empty database, and must not keep the connection.
 func (p *Server) SetTemplate(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn) error) error {
-	db, err := p.reserveDatabaseName()
-	t := &template{Database: db, readyCopies: make(chan copyResult, 1)}
-	if err == nil {
-		err = t.create(ctx, apply)
-	}
+	t, err := p.newTemplate(ctx, apply)
 	if err != nil {
-		return fmt.Errorf("make the template database %s: %w", t.Name, err)
+		return err
 	}
-	// Two copies are kept ready: one in the channel, and one that the goroutine is waiting to send.
-	copying, cancel := context.WithCancel(context.Background())
-	t.stopCopying = cancel
-	t.copyGoroutine.Go(func() { t.keepCopiesReady(copying) })
 	if old := p.template.Swap(t); old != nil {
 		old.close(true)
 	}
 	return nil
+}
+
+func (p *Server) newTemplate(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn) error) (*template, error) {
+	db, err := p.reserveDatabaseName()
+	t := &template{Database: db}
+	if err == nil {
+		err = t.create(ctx, apply)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("make the template database %s: %w", t.Name, err)
+	}
+	t.startCopying()
+	return t, nil
+}
+
+// startCopying keeps two copies ready: one in the channel, and one that the goroutine is waiting to send.
+func (t *template) startCopying() {
+	copying, cancel := context.WithCancel(context.Background())
+	t.readyCopies, t.stopCopying = make(chan copyResult, 1), cancel
+	t.copyGoroutine.Go(func() { t.keepCopiesReady(copying) })
 }
 
 func (t *template) create(ctx context.Context, apply func(ctx context.Context, conn *pgx.Conn) error) error {
@@ -69,8 +85,13 @@ func (t *template) create(ctx context.Context, apply func(ctx context.Context, c
 		_ = t.dropNow(undo, p.createConn) // if this fails, the guard process drops the database
 		return err
 	}
-	// Remove the template's replication slots and sessions. Slots are not copied, and their names must be free for
-	// the copies because slot names are global. A database with open sessions cannot be copied.
+	return t.seal(ctx)
+}
+
+// seal removes the template's replication slots and sessions. Slots are not copied, and their names must be free for
+// the copies because slot names are global. A database with open sessions cannot be copied.
+func (t *template) seal(ctx context.Context) error {
+	p := t.server
 	if err := p.createConn.withConn(ctx, func(conn *pgx.Conn) error { return clearSessionsAndSlots(ctx, conn, p.config, t.Name) }); err != nil {
 		return err
 	}
@@ -115,6 +136,21 @@ func (p *Server) NewDatabase(ctx context.Context) (*Database, error) {
 	if t == nil {
 		return nil, errors.New("make a database: there is no template yet")
 	}
+	db, err := t.takeCopy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, owner := range slices.Sorted(maps.Keys(t.ownedByOwner)) {
+		owned, err := t.ownedByOwner[owner].takeCopy(ctx)
+		if err != nil {
+			return nil, errors.Join(err, db.Drop(context.WithoutCancel(ctx)))
+		}
+		owned.Owner, db.owned = owner, append(db.owned, owned)
+	}
+	return db, nil
+}
+
+func (t *template) takeCopy(ctx context.Context) (*Database, error) {
 	select {
 	case c := <-t.readyCopies:
 		if c.database != nil {
@@ -132,6 +168,9 @@ func (p *Server) NewDatabase(ctx context.Context) (*Database, error) {
 
 // close stops creating copies. If drop is set, it also drops the unused copies and the template.
 func (t *template) close(drop bool) {
+	for _, owned := range t.ownedByOwner {
+		owned.close(drop)
+	}
 	t.stopCopying()
 	t.copyGoroutine.Wait()
 	close(t.readyCopies)

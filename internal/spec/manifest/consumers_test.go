@@ -1,0 +1,37 @@
+package manifest
+
+import (
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+// wantProblems parses a manifest with each set of keys. An empty text means that the manifest is valid.
+func wantProblems(t *testing.T, problemByKeys map[string]string) {
+	t.Helper()
+	const start = "name: t\napp: {start: [a], stdio: true}\nrelay: app\ncommitted: SELECT 1\nevent: {order: key, id: key}\n"
+	for keys, want := range problemByKeys {
+		_, err := Parse("m.yaml", []byte(start+keys), fstest.MapFS{"stock.sql": {}}, nil)
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: the error is %v, want %q", keys, err, want)
+		}
+	}
+}
+
+func TestAConsumersDatabase(t *testing.T) {
+	const consumer = "consumer: {start: [c], names: [a], applied: SELECT 3, "
+	wantProblems(t, map[string]string{
+		consumer + "database: {schema: [stock.sql]}}":                     "",
+		consumer + "database: {schema: by consumer}}":                     "",
+		consumer + "database: {schema: {run: [m, '{{.Postgres.URL}}']}}}": "",
+		consumer + "database: {schema: [other.sql]}}":                     "m.yaml:6:75: consumer.database.schema[0]: there is no file other.sql",
+		consumer + "database: {schema: {run: [m, '{{.Topic}}']}}}":        "consumer.database.schema.run[1]",
+		consumer + "database: {schema: by app}}":                          "the app cannot reach this database",
+		consumer + "database: {}}":                                        "consumer.database.schema: the key is missing",
+		consumer + "database: stock}":                                     "{schema: by consumer}",
+		"schema: by consumer":                                             "write this under consumer.database.schema",
+		consumer + "ready: subscribed}":                                   "",
+		consumer + "ready: subscribed}\nbroker: http":                     "subscribes to nothing",
+		"services: {cache: {start: [s], ready: subscribed}}":              "only a consumer subscribes",
+	})
+}

@@ -1,0 +1,87 @@
+package trial
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/ledger"
+	"github.com/outboxtest/outboxtest/internal/trial/roles"
+)
+
+// appliedQueries returns the queries for the consumers' effects, each with the database that it reads.
+func (t *trial) appliedQueries() (list []*ledger.AppliedQuery) {
+	if t.launcher.Target.HasBuiltinConsumer() {
+		return []*ledger.AppliedQuery{{SQL: roles.ConsumerEffectsQuery, DB: t.db}}
+	}
+	for _, c := range manifest.ConsumersOf(t.launcher.Target.Manifest) {
+		if c.Applied != "" {
+			list = append(list, &ledger.AppliedQuery{SQL: c.Applied, DB: t.db.Of(c.Key)})
+		}
+	}
+	return list
+}
+
+// stateQueries returns the manifest's state queries with the databases that they read.
+func (t *trial) stateQueries() (list []ledger.StateQueries) {
+	if state := t.launcher.Target.State; state != nil {
+		list = append(list, ledger.StateQueries{State: *state, ExpectedIn: t.db, ActualIn: t.db.Of(manifest.RoleConsumer)})
+	}
+	return list
+}
+
+// createSchemasByConsumers runs the target until its consumers are ready, and keeps as templates the databases in which they
+// have created their tables. The other roles run too, because a consumer may wait for the app, or for a stream that the
+// relay creates. What they write is dropped.
+func (j *Job) createSchemasByConsumers(ctx context.Context) (err error) {
+	creators := slices.DeleteFunc(manifest.ConsumersOf(j.launcher.Target.Manifest), func(c manifest.ConsumerProgram) bool {
+		return c.Database == nil || !c.Database.Schema.ByConsumer
+	})
+	if len(creators) == 0 {
+		return nil
+	}
+	logs, err := j.launcher.CreateEmptyLogFolder("template-of-consumers")
+	if err != nil {
+		return err
+	}
+	t := &trial{scenario: scenario.Scenario{Replicas: 1}}
+	ctx, t.cancel = context.WithCancelCause(ctx)
+	defer t.cancel(nil)
+	if err := t.createComponentsWithoutServers(ctx, j); err != nil {
+		return err
+	}
+	defer func() {
+		err = errors.Join(err, t.dropResources(context.WithoutCancel(ctx)), t.instances.Release(), j.launcher.RemoveDataFolder())
+	}()
+	if err := t.createResources(ctx); err != nil {
+		return err
+	}
+	t.createRemainingComponents(j)
+	t.recordHistoryHeader()
+	if err := t.runWithTargetProcesses(ctx, logs, t.playStartOfConsumers); err != nil {
+		return err
+	}
+	for _, c := range creators {
+		if err := t.db.Of(c.Key).KeepAsTemplate(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *trial) playStartOfConsumers(ctx context.Context) error {
+	started := faults.Roles()
+	if t.launcher.Target.Relay.Debezium.IsSet() { // it is slow to start, and no consumer needs it to subscribe
+		started = []faults.Role{faults.App, faults.Consumer}
+	}
+	if err := t.instances.Start(started...); err != nil {
+		return err
+	}
+	if err := t.awaitReady(ctx, faults.Consumer); err != nil {
+		return err
+	}
+	return t.instances.ShutDown(ctx)
+}

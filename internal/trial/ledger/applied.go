@@ -1,0 +1,43 @@
+package ledger
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// AppliedQuery lists the effects of one consumer program.
+type AppliedQuery struct {
+	SQL string
+	DB  *postgres.Database
+
+	cache rowCache[properties.Effect]
+}
+
+// queryEffects runs all applied queries. After an error it also returns the effects so far.
+func (r *Reader) queryEffects(ctx context.Context) (all []properties.Effect, err error) {
+	for _, a := range r.Applied {
+		effects, err := a.read(ctx)
+		if all = append(all, effects...); err != nil {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+func (a *AppliedQuery) read(ctx context.Context) ([]properties.Effect, error) {
+	q := query{target.StageApplied, a.SQL, 3, 3, "event id, consumer and the number of effects"}
+	if a.DB.Owner != "" {
+		q.expectedColumns += ", and it runs on " + a.DB.Owner + ".database, which has none of the app's tables"
+	}
+	return a.cache.read(ctx, a.DB.Conn(), q, func(values []any) (properties.Effect, error) {
+		n, ok := columnValueAsCount(values[2])
+		if !ok {
+			return properties.Effect{}, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("the applied query's third column is %v, which is not a number of effects", values[2])}
+		}
+		return properties.Effect{EventID: columnValueAsText(values[0]), Consumer: columnValueAsText(values[1]), Count: int(n)}, nil
+	})
+}

@@ -1,0 +1,43 @@
+package target
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// subscription says how far the latest process of an instance has come in asking the broker for messages.
+type subscription struct{ isOpen, hasJoinedGroup atomic.Bool }
+
+func (s *subscription) reset() {
+	s.isOpen.Store(false)
+	s.hasJoinedGroup.Store(false)
+}
+
+// ObserveSubscriptions takes what the proxies see. They call it under their lock.
+func (g *Group) ObserveSubscriptions(o wire.Observation) {
+	if o.Link.Server != faults.Broker || !o.Link.Is(faults.Consumer) || o.Event.Error != "" {
+		return
+	}
+	s := &g.Get(o.Link.Instance).subscription
+	switch kind := label.KindOf(o.Label); {
+	case kind == label.KindPull, kind == label.KindDeliver:
+		s.isOpen.Store(true)
+	case o.Kind != wire.Reply && o.Kind != wire.OneWay: // the broker may still refuse the request
+	case kind == label.KindSubscribe, kind == label.KindGet, kind == label.KindFindConsumer: // a push consumer of JetStream sends nothing else
+		s.isOpen.Store(true)
+	case kind == label.KindJoinGroup:
+		s.hasJoinedGroup.Store(true)
+	}
+}
+
+// HasSubscribed reports whether the broker keeps new messages for the instance. A member of a Kafka group fixes its position
+// only just before it fetches, and one without a partition never fetches. Another replica's fetch counts for it.
+func (in *Instance) HasSubscribed() bool {
+	return in.subscription.isOpen.Load() || in.subscription.hasJoinedGroup.Load() && slices.ContainsFunc(in.group.instances, func(other *Instance) bool {
+		return other.ID.Role == in.ID.Role && other.subscription.isOpen.Load()
+	})
+}

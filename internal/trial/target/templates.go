@@ -1,0 +1,33 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// createTemplates creates the template of the main database, and one for each consumer that has a database of its own.
+func (l *Launcher) createTemplates(ctx context.Context) error {
+	if err := l.Stack.Postgres.SetTemplate(ctx, l.createSchema); err != nil {
+		return err
+	}
+	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
+		if c.Database == nil {
+			continue
+		}
+		own := *l
+		own.Target.Schema, own.Target.SchemaSQL = manifest.SchemaOf(l.Target, c.Key)
+		own.LogsDir = filepath.Join(l.LogsDir, c.Key)
+		err := l.Stack.Postgres.AddTemplate(ctx, c.Key, own.createSchema)
+		if failed, ok := errors.AsType[*TargetError](err); ok && failed.Stage == StageSchema {
+			failed.What, failed.Mend = c.Key+".database: "+failed.What, strings.ReplaceAll(failed.Mend, "schema.run", c.SchemaKey()+".run")
+			return failed
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
