@@ -17,7 +17,7 @@ import (
 // variations returns the targets that these tests define, each with its own Go functions as roles.
 func variations() []targets.Target {
 	return slices.Concat(oneRoleVariations(polling.Target()), []targets.Target{appRelays(), scriptBesideCursor(), receiverOfOneAttempt()}, httpVariations(), namedVariations(), cdcVariations(),
-		jetStreamVariations(), restartVariations(), handlerVariations(), wholeVariations())
+		jetStreamVariations(), restartVariations(), handlerVariations(), consumerServiceVariations(), wholeVariations())
 }
 
 // oneRoleVariations returns copies of the reference, each with one role replaced.
@@ -142,6 +142,8 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"consumer-claims-for-ever", targets.RoleConsumer, claimForEver},
 		{"consumer-makes-its-tables", targets.RoleConsumer, makeTablesAndConsume(polling.Consumer)},
 		{"consumer-makes-its-tables-and-repeats", targets.RoleConsumer, makeTablesAndConsume(applyEachDelivery)},
+		{"consumer-subscribes-late", targets.RoleConsumer, subscribeLate(polling.Consumer)},
+		{"consumer-subscribes-late-to-new-events", targets.RoleConsumer, subscribeLate(consumeNewEvents)},
 		{"consumer-keeps-state", targets.RoleConsumer, keepState(false)},
 		{"consumer-acknowledges-and-keeps-state", targets.RoleConsumer, keepState(true)},
 		{"consumer-claims", targets.RoleConsumer, claimThenApply},

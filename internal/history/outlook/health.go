@@ -89,8 +89,7 @@ func (h *health) observeWire(at time.Duration, w *history.Wire) {
 	switch w.What {
 	case history.WireOpen:
 		p.lastOpenAt = at
-		// A relay may connect to the broker long before it first reads the outbox.
-		if !p.hasConnected && (p.role != faults.Relay || history.ServerOf(w.Link) == faults.Postgres) {
+		if !p.hasConnected && h.showsWork(p.role, history.ServerOf(w.Link)) {
 			p.hasConnected, p.connectedAt = true, at
 			h.slowestStartByRole[p.role] = max(h.slowestStartByRole[p.role], at-p.startedAt)
 		}
@@ -100,6 +99,18 @@ func (h *health) observeWire(at time.Duration, w *history.Wire) {
 			p.answeredAgainAt = at
 		}
 	}
+}
+
+// showsWork reports whether a connection to the server shows that a process has begun its work. A relay may connect to the
+// broker long before it first reads the outbox, and a consumer may migrate its database long before it subscribes.
+func (h *health) showsWork(role faults.Role, server faults.Server) bool {
+	switch {
+	case role == faults.Relay:
+		return server == faults.Postgres
+	case role == faults.Consumer && h.callerOfConsumer == "":
+		return server == faults.Broker
+	}
+	return true
 }
 
 func (h *health) observeProcess(at time.Duration, change *history.Process) {

@@ -26,10 +26,12 @@ const (
 	ProtocolTLS      Protocol = "tls"
 )
 
-// These are the values of [Attempt.LedTo] for the instance's two proxies.
+// These are the values of [Attempt.LedTo] for the instance's two proxies, and for a consumer's call of the app.
 const (
 	LedToPostgres = "postgres"
 	LedToBroker   = "broker"
+	// LedToApp has a space, so that it is not the name of a side service.
+	LedToApp = "the app"
 )
 
 // Attempt is a connection that a program has opened in its namespace.
@@ -38,7 +40,7 @@ type Attempt struct {
 	Host     string
 	Port     int
 	Protocol Protocol
-	// LedTo is [LedToPostgres], [LedToBroker] or the name of a side service. It is empty if the connection led nowhere.
+	// LedTo is [LedToPostgres], [LedToBroker], [LedToApp] or the name of a side service. It is empty if the connection led nowhere.
 	LedTo string
 }
 

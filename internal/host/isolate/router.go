@@ -19,6 +19,9 @@ const (
 	BrokerAddr   = "127.0.0.1:14433"
 )
 
+// AppAddr always leads to the app, in a namespace that has [Routes.DialApp].
+const AppAddr = "127.0.0.1:14434"
+
 // maxAttempts limits the list of a namespace's attempts, for each place that they lead to.
 const maxAttempts = 50
 
@@ -27,6 +30,10 @@ type Routes struct {
 	// Broker is the protocol of the broker's proxy. It is unknown if there is no such proxy.
 	Broker   Protocol
 	Services []Service
+	// DialApp is nil unless the program may call the app. Connections to AppPort on any host then lead there, unless they
+	// speak the protocol of one of the proxies.
+	DialApp func(context.Context) (net.Conn, error)
+	AppPort int
 	// HandOver takes a connection that leads to [LedToPostgres] or [LedToBroker], with the bytes that have been read from
 	// it already. It must close the connection in the end.
 	HandOver func(ledTo string, client *net.TCPConn, firstBytes []byte)
@@ -63,14 +70,17 @@ func (r *router) route(client *net.TCPConn) {
 	if service, ok := r.serviceAt(a.Port); ok {
 		a.LedTo = service.Name
 		r.record(a)
-		r.forward(client, service.Addr)
+		r.forward(client, nil, func(ctx context.Context) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", service.Addr)
+		})
 		return
 	}
+	isAtApp := r.routes.DialApp != nil && (a.Port == r.routes.AppPort || a.Port == portOf(AppAddr))
 	var firstBytes []byte
 	var isKnown bool
 	if a.Protocol, isKnown = r.protocolByAddress(a); !isKnown {
 		// A client that never speaks is listed too, unless it only checks that one of the trial's servers is up.
-		if port := strconv.Itoa(a.Port); port != "5432" && (r.routes.Broker == ProtocolUnknown || port != brokers.Of(string(r.routes.Broker)).DefaultPort) {
+		if port := strconv.Itoa(a.Port); !isAtApp && port != "5432" && (r.routes.Broker == ProtocolUnknown || port != brokers.Of(string(r.routes.Broker)).DefaultPort) {
 			r.record(a)
 		}
 		if a.Protocol, firstBytes = readProtocol(client); len(firstBytes) == 0 {
@@ -85,12 +95,18 @@ func (r *router) route(client *net.TCPConn) {
 	case r.routes.Broker:
 		a.LedTo = LedToBroker
 	}
-	r.record(a) // first, because the program may exit as soon as it is refused
-	if a.LedTo == "" {
-		reset(client)
-		return
+	if a.LedTo == "" && isAtApp {
+		a.LedTo = LedToApp
 	}
-	r.routes.HandOver(a.LedTo, client, firstBytes)
+	r.record(a) // first, because the program may exit as soon as it is refused
+	switch a.LedTo {
+	case "":
+		reset(client)
+	case LedToApp:
+		r.forward(client, firstBytes, r.routes.DialApp)
+	default:
+		r.routes.HandOver(a.LedTo, client, firstBytes)
+	}
 }
 
 func (r *router) serviceAt(port int) (Service, bool) {
@@ -137,9 +153,9 @@ func reset(client *net.TCPConn) {
 	_ = client.Close()
 }
 
-// forward copies the bytes between the client and a side service until both have finished.
-func (r *router) forward(client *net.TCPConn, addr string) {
-	conn, err := new(net.Dialer).DialContext(r.ctx, "tcp", addr)
+// forward copies the bytes between the client and a side service or the app until both have finished.
+func (r *router) forward(client *net.TCPConn, firstBytes []byte, dial func(context.Context) (net.Conn, error)) {
+	conn, err := dial(r.ctx)
 	if err != nil {
 		reset(client)
 		return
@@ -148,6 +164,9 @@ func (r *router) forward(client *net.TCPConn, addr string) {
 	closeBoth := func() { _, _ = client.Close(), service.Close() }
 	defer closeBoth()
 	defer context.AfterFunc(r.ctx, closeBoth)()
+	if _, err := service.Write(firstBytes); err != nil {
+		return
+	}
 	var copying sync.WaitGroup
 	for _, pair := range [][2]*net.TCPConn{{client, service}, {service, client}} {
 		copying.Go(func() {

@@ -15,6 +15,8 @@ import (
 type Addresses struct {
 	Postgres PostgresAddress
 	Broker   BrokerAddress
+	// App is set only for a consumer.
+	App AppAddress
 	// Services holds the address of each side service, by its name.
 	Services map[string]ServiceAddress
 	// Topic is the name of the trial's own topic. Stream is the name of the JetStream stream that stores this
@@ -50,6 +52,16 @@ type BrokerAddress struct {
 	URL, Addr, Host, Port, User, Password string
 	// SharedURL is the same for all instances of a trial. It is empty unless [Manifest.HasSharedURL].
 	SharedURL string
+}
+
+// AppAddress is the address at which a consumer reaches the app. URL begins with http:// and has no trailing slash.
+type AppAddress struct {
+	URL, Addr, Host, Port string
+}
+
+// UsesAppAddress reports whether a template of the process uses [Addresses.App].
+func UsesAppAddress(p Process) bool {
+	return p.anyTemplateDependsOn(func(a *Addresses, w string) { a.App = AppAddress{w, w, w, w} })
 }
 
 // WithSharedBroker returns the addresses for a template whose result is stored, and then used by any instance.

@@ -20,15 +20,23 @@ const maxReadyWithinSeconds = 600
 // checkProcess checks that a role has a start command, a Go function or a container. A role may have both a
 // command and a container. A role that is a Go function must not have a command or a container.
 func checkProcess(t Target, role string, p Process, f *problemList) {
-	checkProcessInScope(t, role, p, processTemplateScope(p), f)
-	if p.InContainer() && usesDataFolder(p) {
+	known := processTemplateScope(p)
+	if role == RoleConsumer {
+		known = consumerTemplateScope(p)
+	}
+	checkProcessInScope(t, role, p, known, f)
+	if len(t.App.SQL) > 0 && role == RoleConsumer && UsesAppAddress(p) {
+		f.add(role, "{{.App}} leads nowhere, because app.sql starts no app; give the app start and place, or call a side service")
+	}
+	if p.InContainer() && p.anyTemplateDependsOn(func(a *Addresses, word string) { a.Data = word }) {
 		f.add(role, "{{.Data}} is a folder of this machine, which a container cannot see; use a path in the container, or run the role without one")
 	}
 }
 
-func usesDataFolder(p Process) bool {
+// anyTemplateDependsOn is [templateDependsOn] for the command, the variables and the files of the process.
+func (p Process) anyTemplateDependsOn(vary func(a *Addresses, word string)) bool {
 	return slices.ContainsFunc(slices.Concat(p.Start, slices.Collect(maps.Values(p.Env)), slices.Collect(maps.Values(p.Files))), func(text string) bool {
-		return templateDependsOn(text, nil, func(a *Addresses, word string) { a.Data = word })
+		return templateDependsOn(text, nil, vary)
 	})
 }
 
@@ -142,6 +150,7 @@ func rejectAddressTemplate(key, text string, f *problemList) {
 	usesAddress := templateDependsOn(text, nil, func(a *Addresses, w string) {
 		a.Postgres = PostgresAddress{w, w, w, w, w, w}
 		a.Broker = BrokerAddress{w, w, w, w, w, w, w}
+		a.App = AppAddress{w, w, w, w}
 		a.Topic, a.Stream, a.Instance, a.Port, a.Files, a.Data = w, w, w, w, w, w
 		a.Services = map[string]ServiceAddress{}
 		for _, name := range f.serviceNames {

@@ -35,3 +35,12 @@ func TestAConsumersDatabase(t *testing.T) {
 		"services: {cache: {start: [s], ready: subscribed}}":              "only a consumer subscribes",
 	})
 }
+
+func TestOnlyAConsumerGetsTheAppsAddress(t *testing.T) {
+	const calls = "start: [c, '{{.App.URL}}'], env: {AT: '{{.App.Host}}:{{.App.Port}}'}"
+	wantProblems(t, map[string]string{
+		"consumer: {names: [a], applied: SELECT 3, " + calls + "}": "",
+		"services: {stub: {" + calls + "}}":                        "services.stub.start[1]",
+		"build: [[make, '{{.App.Addr}}']]":                         "a build runs before any server has an address",
+	})
+}

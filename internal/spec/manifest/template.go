@@ -75,19 +75,36 @@ type commonTemplateFields struct {
 	Topic, Stream, Instance, Index string
 }
 
+// processTemplateFields holds the fields that the templates of every role can use.
+type processTemplateFields struct {
+	commonTemplateFields
+	serviceTemplateFields
+	Port, Data string
+}
+
 // processTemplateScope returns the names that the templates in a role's command, environment and files may use. The
 // order's fields are not included, because no order exists when a process starts.
 func processTemplateScope(p Process) templateScope {
-	type process struct {
-		commonTemplateFields
-		serviceTemplateFields
-		Port, Data string
-	}
 	if len(p.Files) == 0 {
-		return newTemplateScope(process{}, nil)
+		return newTemplateScope(processTemplateFields{}, nil)
 	}
 	return newTemplateScope(struct {
-		process
+		processTemplateFields
+		Files string
+	}{}, nil)
+}
+
+// consumerTemplateScope is [processTemplateScope] with the app's address.
+func consumerTemplateScope(p Process) templateScope {
+	type consumer struct {
+		processTemplateFields
+		App AppAddress
+	}
+	if len(p.Files) == 0 {
+		return newTemplateScope(consumer{}, nil)
+	}
+	return newTemplateScope(struct {
+		consumer
 		Files string
 	}{}, nil)
 }

@@ -65,6 +65,7 @@ type Group struct {
 	setupStepsDone      int
 	lines               []switchboardLine
 	receivers           receiver.Balancer
+	appForwarders       forwarders
 	instances           []*Instance // in the order in which they start
 	watcherGoroutines   sync.WaitGroup
 }
@@ -117,6 +118,9 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database *
 				return err
 			}
 			if in.Addresses.Services, err = g.services.addressesFor(in.container); err != nil {
+				return err
+			}
+			if err := l.leadToApp(in); err != nil {
 				return err
 			}
 			if in.IsPooled {
@@ -251,6 +255,7 @@ func (g *Group) Stop() (err error) {
 func (g *Group) Release() error {
 	var errs []error
 	var containers []*container
+	g.appForwarders.close()
 	for _, in := range g.instances {
 		errs = append(errs, in.releasePort(), in.isolation.close())
 		if in.container != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -40,6 +41,8 @@ type Instance struct {
 	// taskWatcher is nil unless the instance is a Kafka Connect worker.
 	taskWatcher  *debezium.TaskWatcher
 	subscription subscription
+	// hasFinishedFirstStart is true once a process has been ready, or has missed its readiness timeout.
+	hasFinishedFirstStart atomic.Bool
 
 	mu             sync.Mutex
 	process        Process
@@ -90,6 +93,7 @@ func (in *Instance) Start() error {
 	in.group.watcherGoroutines.Go(func() { in.watchExit(p, probe, exitRecorded) })
 	if probe == nil {
 		in.isReady = true
+		in.hasFinishedFirstStart.Store(true)
 		close(in.readySignal)
 	} else {
 		in.group.watcherGoroutines.Go(func() { in.watchReadiness(p, probe) })
@@ -303,6 +307,7 @@ func (in *Instance) watchReadiness(p Process, probe *readinessProbe) {
 	if in.process == p && !in.isExitExpected {
 		in.recordProcessEvent(history.ProcessReady, "")
 		in.isReady, in.notReadyReason = true, ""
+		in.hasFinishedFirstStart.Store(true)
 		close(in.readySignal)
 	}
 	in.mu.Unlock()
@@ -331,6 +336,7 @@ func (in *Instance) reportMissedReadyTimeout(p Process, probe *readinessProbe) {
 	defer in.mu.Unlock()
 	if isCurrent() {
 		in.notReadyReason = late.What
+		in.hasFinishedFirstStart.Store(true)
 	}
 }
 

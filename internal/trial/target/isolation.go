@@ -36,7 +36,8 @@ type isolation struct {
 	// createsSchema is true for the migration command, and for the app on the template database.
 	createsSchema bool
 	entrances     map[faults.Server]wire.Entrance
-	namespace     *isolate.Namespace // nil until open
+	dialApp       func(context.Context) (net.Conn, error) // nil unless the instance may call the app
+	namespace     *isolate.Namespace                      // nil until open
 }
 
 // checkIsolation returns an error if the manifest has isolate, and this machine or its PostgreSQL does not allow that.
@@ -87,6 +88,7 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 			s.entrances[faults.Broker].Admit(client, firstBytes, toBroker)
 		}
 	}}
+	routes.DialApp, routes.AppPort = s.dialApp, l.Target.App.Port
 	if _, hasBroker := s.entrances[faults.Broker]; hasBroker {
 		routes.Broker = isolate.Protocol(s.brokerKind())
 	}
