@@ -2,7 +2,6 @@ package faults
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -53,10 +52,11 @@ func unmarshal[T any](into *T, text []byte, parse func(string) (T, error)) error
 	return err
 }
 
-// ParseInstance reads relay.0 or relay.*.
+// ParseInstance reads relay.0, relay.* or consumers.billing.0.
 func ParseInstance(text string) (Instance, error) {
-	role, index, ok := strings.Cut(text, ".")
-	if !ok || !slices.Contains(Roles(), Role(role)) {
+	dot := strings.LastIndexByte(text, '.')
+	role, index := text[:max(dot, 0)], text[dot+1:]
+	if !Role(role).IsValid() {
 		return Instance{}, fmt.Errorf("%q is not an instance: want ROLE.INDEX, such as relay.0 or relay.*", text)
 	}
 	if index == "*" {

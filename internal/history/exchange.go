@@ -82,7 +82,10 @@ type Exchange struct {
 func (x *Exchange) Name() string { return fmt.Sprintf("%s %q #%d", x.LinkName, x.Label, x.N) }
 
 // Role returns the client's role, such as relay for an exchange on relay.0/postgres.
-func (x *Exchange) Role() faults.Role { return faults.Role(x.Link.Role) }
+func (x *Exchange) Role() faults.Role { return x.Program().Base() }
+
+// Program is like [Exchange.Role], but tells several consumers apart.
+func (x *Exchange) Program() faults.Role { return faults.Role(x.Link.Role) }
 
 // Instance returns the client's instance, such as relay.0 for an exchange on relay.0/postgres.
 func (x *Exchange) Instance() string { return InstanceOf(x.LinkName) }

@@ -88,6 +88,8 @@ type Trial struct {
 	Destination brokers.Kind `json:"destination,omitempty"`
 	// Consumers lists the names of the consumers whose effects the rules check.
 	Consumers []string `json:"consumers"`
+	// Programs is set if the manifest has the key consumers. It lists which of the Consumers each of its programs has.
+	Programs map[faults.Role][]string `json:"programs,omitempty"`
 	// StateKeeper is the role that the manifest's state queries judge. It is empty if there are no such queries.
 	StateKeeper faults.Role `json:"state_keeper,omitempty"`
 	// Handlers is set only for a target without a broker. The log then holds one entry for each effect of a handler.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
 )
 
 // These constants are the values of [Ledger.Name].
@@ -202,6 +204,9 @@ type State struct {
 	// first order.
 	Digest    string `json:"digest"`
 	IsInitial bool   `json:"initial,omitempty"`
+	// Program is set if the manifest has the key consumers. Expected and Actual then describe this program, which is the first
+	// whose queries differ. Digest covers all programs, and IsInitial is true if it is for any of them.
+	Program faults.Role `json:"program,omitempty"`
 }
 
 // StateRows describes the result of one of the two queries.

@@ -13,19 +13,17 @@ func InstanceOf(link string) string {
 	return instance
 }
 
-// RoleOf returns the role part of a link's name. For example, both relay.0/postgres and relay.0 give relay.
-func RoleOf(link string) faults.Role {
-	role, _, _ := strings.Cut(InstanceOf(link), ".")
-	return faults.Role(role)
-}
+// RoleOf returns the role of a link or an instance. For example, relay.0/postgres gives relay, and consumers.billing.0 gives
+// consumer.
+func RoleOf(link string) faults.Role { return ProgramOf(link).Base() }
 
-// ProgramOf returns the manifest's key of the program that has a link or an instance, as [faults.Instance.Role] has it.
-func ProgramOf(link string) string {
+// ProgramOf is like [RoleOf], but tells several consumers apart: consumers.billing.0 gives consumers.billing.
+func ProgramOf(link string) faults.Role {
 	instance := InstanceOf(link)
 	if i := strings.LastIndexByte(instance, '.'); i >= 0 {
-		return instance[:i]
+		instance = instance[:i]
 	}
-	return instance
+	return faults.Role(instance)
 }
 
 // ServerOf returns the server part of a link's name. For example, relay.0/postgres gives postgres, and relay.0
@@ -35,7 +33,7 @@ func ServerOf(link string) faults.Server {
 	return faults.Server(server)
 }
 
-// IsLinkBetween reports whether the link connects an instance of the role to the server.
+// IsLinkBetween reports whether the link connects an instance of the role, or of one consumer program, to the server.
 func IsLinkBetween(link string, role faults.Role, server faults.Server) bool {
-	return RoleOf(link) == role && ServerOf(link) == server
+	return (RoleOf(link) == role || ProgramOf(link) == role) && ServerOf(link) == server
 }

@@ -111,7 +111,7 @@ func preferMatching(list []*Exchange, matches func(*Exchange) bool) []*Exchange 
 	return slices.DeleteFunc(list, func(x *Exchange) bool { return !matches(x) })
 }
 
-func (x *Exchange) roleAndLabel() string { return string(x.Role()) + " " + string(x.Label) }
+func (x *Exchange) roleAndLabel() string { return x.Link.Role + " " + string(x.Label) }
 
 // reportsCommit reports whether the answer itself says that work was committed.
 func (x *Exchange) reportsCommit() bool {

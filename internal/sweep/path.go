@@ -36,7 +36,7 @@ func (r *Run) describePath(countFaults func(plan.PathStep) map[faults.Kind]int) 
 		return nil
 	}
 	for _, s := range plan.Path(rec) {
-		path = append(path, report.PathStep{Step: s.Kind, Role: s.Last().Role(), What: cmp.Or(s.Changes, string(s.Last().Label)), Faults: countFaults(s)})
+		path = append(path, report.PathStep{Step: s.Kind, Role: s.Last().Program(), What: cmp.Or(s.Changes, string(s.Last().Label)), Faults: countFaults(s)})
 	}
 	return path
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
@@ -130,10 +132,12 @@ func (r *Run) planOptions() plan.Options {
 	// is the sum of the delivery deadline and the broker's acknowledgement timeout.
 	deadline := r.Target.Drain.Time()
 	leases := map[string]time.Duration{targets.RoleApp: deadline, targets.RoleRelay: deadline, targets.RoleConsumer: deadline}
-	if c := r.Target.Consumer; c != nil && c.Replicas > 1 {
-		r.Recorder.mu.Lock()
-		leases[targets.RoleConsumer] += r.Recorder.longestAckTimeout
-		r.Recorder.mu.Unlock()
+	for _, c := range manifest.ConsumersOf(r.Target.Manifest) {
+		if leases[c.Key] = deadline; c.Replicas > 1 {
+			r.Recorder.mu.Lock()
+			leases[c.Key] += r.Recorder.longestAckTimeout
+			r.Recorder.mu.Unlock()
+		}
 	}
 	return plan.Options{
 		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,

@@ -3,6 +3,8 @@ package sweep
 import (
 	"cmp"
 
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
@@ -40,6 +42,8 @@ func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	for i, f := range s.AllFaults() {
 		switch in := f.Instance(); {
 		case in.Role == "": // a fault on a server names an instance only in its point
+		case instances[in.Role] == 0 && in.Is(faults.Consumer) && (manifest.HasOwnConsumer(target.Manifest) || target.HasBuiltinConsumer()):
+			return InputErrorf("fault %d names %s, but the consumers of the target %s are %v", i+1, in, target.Name, manifest.Programs(target.Manifest, faults.Consumer))
 		case instances[in.Role] == 0 && in.Is(faults.Consumer):
 			return InputErrorf("fault %d names %s, but the target %s has no consumer, because its events end at the destination", i+1, in, target.Name)
 		case instances[in.Role] == 0:

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/history"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -19,7 +21,8 @@ func (t *trial) appliedQueries() (list []*ledger.AppliedQuery) {
 	}
 	for _, c := range manifest.ConsumersOf(t.launcher.Target.Manifest) {
 		if c.Applied != "" {
-			list = append(list, &ledger.AppliedQuery{SQL: c.Applied, DB: t.db.Of(c.Key)})
+			others := slices.DeleteFunc(t.launcher.Consumers(), func(name string) bool { return slices.Contains(c.Names, name) })
+			list = append(list, &ledger.AppliedQuery{SQL: c.Applied, DB: t.db.Of(c.Key), Program: faults.Role(c.Key), NamesOfOthers: others})
 		}
 	}
 	return list
@@ -27,10 +30,43 @@ func (t *trial) appliedQueries() (list []*ledger.AppliedQuery) {
 
 // stateQueries returns the manifest's state queries with the databases that they read.
 func (t *trial) stateQueries() (list []ledger.StateQueries) {
-	if state := t.launcher.Target.State; state != nil {
-		list = append(list, ledger.StateQueries{State: *state, ExpectedIn: t.db, ActualIn: t.db.Of(manifest.RoleConsumer)})
+	m := t.launcher.Target.Manifest
+	if m.State != nil && m.Handlers != nil {
+		return []ledger.StateQueries{{State: *m.State, ExpectedIn: t.db, ActualIn: t.db}}
+	}
+	for _, c := range manifest.ConsumersOf(m) {
+		if c.State == nil {
+			continue
+		}
+		queries := ledger.StateQueries{State: *c.State, ExpectedIn: t.db, ActualIn: t.db.Of(c.Key)}
+		if len(m.Consumers) > 0 {
+			queries.Program = faults.Role(c.Key)
+		}
+		list = append(list, queries)
 	}
 	return list
+}
+
+// writeRolesToHeader says who takes part in the trial. All consumer programs count as one role there.
+func (t *trial) writeRolesToHeader(head *history.Trial) {
+	l := t.launcher
+	for _, role := range l.TestedRoles() {
+		head.Roles = slices.Compact(append(head.Roles, string(faults.Role(role).Base())))
+	}
+	for _, role := range l.PooledRoles(t.scenario) {
+		head.Pooled = slices.Compact(append(head.Pooled, role.Base()))
+	}
+	if len(l.Target.Consumers) > 0 {
+		head.Programs = map[faults.Role][]string{}
+		for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
+			head.Programs[faults.Role(c.Key)] = append([]string{}, c.Names...) // JSON has a list here, never null
+		}
+	}
+	if len(t.ledgers.State) > 0 && l.Target.Handlers != nil {
+		head.StateKeeper = l.PublisherRole()
+	} else if len(t.ledgers.State) > 0 {
+		head.StateKeeper = faults.Consumer
+	}
 }
 
 // createSchemasByConsumers runs the target until its consumers are ready, and keeps as templates the databases in which they

@@ -32,7 +32,9 @@ func (t *trial) awaitStartup(ctx context.Context, roles ...faults.Role) error {
 			return true, nil
 		}
 		if t.cannotConnect != nil && t.recorder.Now().Sub(checkedAt) >= checkInterval {
-			unconnected := slices.DeleteFunc(starting, func(in *target.Instance) bool { return !t.cannotConnect(t.recorder.History(), faults.Role(in.ID.Role)) })
+			unconnected := slices.DeleteFunc(starting, func(in *target.Instance) bool {
+				return !t.cannotConnect(t.recorder.History(), faults.Role(in.ID.Role).Base())
+			})
 			if i := slices.IndexFunc(unconnected, func(in *target.Instance) bool { return slices.Contains(suspects, in) }); i >= 0 {
 				return false, unconnected[i].NewError(target.StageReady, "is not ready, and has no usable connection to a server", "")
 			}

@@ -27,7 +27,7 @@ func findTableUse(view *history.View, commits []history.Commit, db *postgres.Dat
 	for _, e := range view.Events {
 		if w := e.Wire; w != nil && w.What == history.WireRequest && history.ServerOf(w.Link) == faults.Postgres && usedBy[history.RoleOf(w.Link)] != nil {
 			for _, word := range label.Of(w.Label).Words() {
-				usedBy[history.RoleOf(w.Link)][history.TableIn(db.Of(history.ProgramOf(w.Link)).Owner, word)] = true
+				usedBy[history.RoleOf(w.Link)][history.TableIn(db.Of(string(history.ProgramOf(w.Link))).Owner, word)] = true
 			}
 		}
 	}

@@ -170,19 +170,15 @@ func (t *trial) recordHistoryHeader() {
 	m := t.launcher.Target
 	head := &properties.Trial{
 		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: manifest.PropertyClaims(m.Claims), Promise: t.limits.DeadlineForProof(),
-		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Roles: t.launcher.TestedRoles(), Baseline: t.baseline,
-		Waits: &t.limits.Waits, Contest: isContest(m, t.scenario), Sequences: t.scenario.Sequences, Pooled: t.launcher.PooledRoles(t.scenario),
+		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Baseline: t.baseline,
+		Waits: &t.limits.Waits, Contest: isContest(m, t.scenario), Sequences: t.scenario.Sequences,
 	}
 	if d := t.launcher.Stack.Broker.Descriptor(); d.IsFinal {
 		head.Destination = d.Kind
 	}
 	head.Outbox = m.OutboxTables()
 	head.GivesUp = m.Limits.GivesUp != ""
-	if m.State != nil && m.Handlers != nil {
-		head.StateKeeper = t.launcher.PublisherRole()
-	} else if m.State != nil {
-		head.StateKeeper = faults.Consumer
-	}
+	t.writeRolesToHeader(head)
 	if h := m.Handlers; h != nil {
 		head.Handlers, head.EffectQuery = h.Names, h.Applied
 	}

@@ -3,9 +3,13 @@ package e2e
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"os"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -102,7 +106,7 @@ func consumeNewEvents(ctx context.Context) error {
 	})
 }
 
-// consumerServiceVariations are targets whose consumer calls an app that is slow to start.
+// consumerServiceVariations are targets whose consumer calls an app that is slow to start, and targets with two programs.
 func consumerServiceVariations() (list []targets.Target) {
 	app := takeOrders(func(ctx context.Context, db *parts.ConnPool, w http.ResponseWriter, req parts.Request) {
 		respond(w, req, placeInTransaction(ctx, db, req))
@@ -112,5 +116,38 @@ func consumerServiceVariations() (list []targets.Target) {
 		t.Go[targets.RoleConsumer] = askTheApp(skipsOnError)
 		list = append(list, t)
 	}
-	return list
+	return append(list, withTwoPrograms("two-consumers", applyUnlessApplied), withTwoPrograms("two-consumers-of-which-one-repeats", applyAgain))
+}
+
+func applyAgain(ctx context.Context, conn *pgx.Conn, name, event, order string) error {
+	_, err := conn.Exec(ctx, `INSERT INTO effects (event_id, consumer, order_ref) VALUES ($1, $2, $3)`, event, name, order)
+	return err
+}
+
+type applyFunc = func(ctx context.Context, conn *pgx.Conn, name, event, order string) error
+
+// withTwoPrograms returns the reference with a correct program billing, and a program kitchen. Both have the same query.
+func withTwoPrograms(name string, kitchen applyFunc) targets.Target {
+	t := polling.Target()
+	t.Name, t.Relay.Replicas, t.Go, t.Consumers = name, 1, maps.Clone(t.Go), map[string]targets.Consumer{}
+	for name, apply := range map[string]applyFunc{"billing": applyUnlessApplied, "kitchen": kitchen} {
+		t.Consumers[name] = targets.Consumer{Applied: t.Consumer.Applied}
+		t.Go[string(faults.ConsumerNamed(name))] = func(ctx context.Context) error {
+			return (&parts.Inbox{Name: name}).Loop(ctx, func(ctx context.Context, conn *pgx.Conn, inbox *parts.Inbox) (bool, error) {
+				msg, order, err := inbox.NextOrder(ctx)
+				if err != nil || msg == nil {
+					return true, err
+				}
+				ctx, cancel := context.WithTimeout(ctx, parts.BatchTimeout)
+				defer cancel()
+				if err := apply(ctx, conn, name, msg.EventID(), order); err != nil {
+					return true, errors.Join(err, msg.Nak())
+				}
+				return true, msg.Ack()
+			})
+		}
+	}
+	t.Consumer = nil
+	delete(t.Go, targets.RoleConsumer)
+	return t
 }

@@ -34,7 +34,7 @@ type Collector struct {
 
 // Observe notes the destinations that an observation shows.
 func (c *Collector) Observe(o wire.Observation) {
-	role := faults.Role(o.Link.Role)
+	role := faults.Role(o.Link.Role).Base()
 	switch m := o.Event.Message; {
 	case o.Kind == wire.Noted:
 		for _, d := range o.Event.Destinations {

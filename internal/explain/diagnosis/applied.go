@@ -3,8 +3,11 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -16,7 +19,7 @@ import (
 // checkEventApplied checks that each consumer applied an event of the broker's log.
 func (o *observation) checkEventApplied() Step {
 	consumers := o.view.Trial.Consumers
-	if control := o.view.EffectBeforeDelivery(); control != nil && o.manifest.Consumer != nil {
+	if control := o.view.EffectBeforeDelivery(); control != nil && !o.manifest.HasBuiltinConsumer() {
 		effect := control.Applied[0]
 		return o.facts.failedStepIfTrialEnded(
 			fmt.Sprintf("the applied query returns an effect of %s while the event is held back at its %s, so it cannot show a missing effect", effect.Consumer, control.Stop),
@@ -24,12 +27,28 @@ func (o *observation) checkEventApplied() Step {
 			fmt.Sprintf("before any delivery, applied returned: %s | %s | %d", truncate(effect.EventID), truncate(effect.Consumer), effect.Count)).markCertainIf(true)
 	}
 	if missing := slices.DeleteFunc(slices.Clone(consumers), o.ledgers.hasApplied); len(missing) > 0 {
-		return missingEffect{o, missing}.explain()
+		program := o.view.Trial.ProgramWith(missing[0])
+		missing = slices.DeleteFunc(missing, func(name string) bool { return o.view.Trial.ProgramWith(name) != program })
+		return missingEffect{o.withOnlyConsumer(program), missing}.explain()
 	}
-	if o.manifest.Consumer == nil {
+	if !manifest.HasOwnConsumer(o.manifest) {
 		return okStep(strings.Join(consumers, ", ") + ", the harness's own consumer")
 	}
 	return o.checkStateAfter(strings.Join(consumers, ", "))
+}
+
+// withOnlyConsumer returns the observation as if one of several programs were the manifest's consumer. The traffic of another
+// one would hide where this one has failed.
+func (o observation) withOnlyConsumer(program faults.Role) *observation {
+	for _, c := range manifest.ConsumersOf(o.manifest) {
+		if c.Key == string(program) {
+			o.manifest.Consumer, o.manifest.State = &c.Consumer, c.State
+		}
+	}
+	o.traffic = maps.Clone(o.traffic)
+	maps.DeleteFunc(o.traffic, func(link string, _ []*history.Wire) bool { return history.IsOfOtherConsumer(link, program) })
+	o.facts.LogTailByInstance = map[string]string{faults.Consumer.Instance(0).String(): o.facts.LogTailByInstance[program.Instance(0).String()]}
+	return &o
 }
 
 // missingEffect explains why some consumers have no effect although the event could be read.
@@ -64,7 +83,7 @@ func (e missingEffect) explain() Step {
 		return step
 	}
 	query := truncate(o.manifest.Consumer.Applied)
-	others := strings.Join(slices.DeleteFunc(slices.Clone(o.view.Trial.Consumers), func(name string) bool { return slices.Contains(e.consumers, name) }), ", ")
+	others := strings.Join(slices.DeleteFunc(slices.Clone(o.manifest.Consumer.Names), func(name string) bool { return slices.Contains(e.consumers, name) }), ", ")
 	if others != "" {
 		return e.wrongStep("a message was delivered, and the applied query finds only the effect of "+others,
 			fmt.Sprintf("check why %s applies nothing while %s does, or how the applied query spells its name: %s", strings.Join(e.consumers, ", "), others, query)).markPossibleOutboxBug()

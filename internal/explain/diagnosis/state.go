@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -13,6 +14,9 @@ import (
 func (o *observation) checkStateAfter(effects string) Step {
 	readings, state := o.view.Readings(history.LedgerState), o.view.LatestReading(history.LedgerState).State
 	keeper := o.view.Trial.StateKeeper
+	if state != nil && keeper == faults.Consumer {
+		o = o.withOnlyConsumer(cmp.Or(state.Program, keeper))
+	}
 	switch {
 	case keeper == "":
 		return okStep(effects)
@@ -31,6 +35,9 @@ func (o *observation) checkStateAfter(effects string) Step {
 	if state.IsInitial {
 		what = fmt.Sprintf("the %s wrote into %s, but the result of state.actual did not change", keeper, written)
 		fix = fmt.Sprintf("make state.actual read what the %s writes: %s", keeper, truncate(o.manifest.State.Actual))
+	}
+	if state.Program != "" {
+		what = string(state.Program) + ": " + what
 	}
 	return o.facts.failedStepIfTrialEnded(what, fix, state.DescribeDifference(history.MaxStateRows)...).markCertainIf(!o.facts.isTrialRunning)
 }

@@ -6,6 +6,8 @@ package diagnosis
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -36,7 +38,7 @@ func StepNames(m targets.Manifest) []string {
 		return name == Build && len(m.Build) == 0 || name == Pending && m.Pending == "" ||
 			name == Services && len(m.Services) == 0 || name == Setup && len(m.Setup) == 0 ||
 			(name == Event || name == Understood) && m.Handlers != nil ||
-			name == Applied && m.Consumer == nil && m.Handlers == nil && !m.HasBuiltinConsumer()
+			name == Applied && !manifest.HasOwnConsumer(m) && m.Handlers == nil && !m.HasBuiltinConsumer()
 	})
 }
 

@@ -30,6 +30,9 @@ type consumerChecks struct {
 }
 
 func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
+	if program := t.view.Trial.ProgramWith(v.Consumer); program != faults.Consumer {
+		t = t.withoutOtherConsumers(program)
+	}
 	c := consumerChecks{
 		trace: t, name: v.Consumer, eventID: v.EventID,
 		effectCount: history.CountEffects(t.ledgers.effects, v.EventID, v.Consumer), firstFault: t.firstFault(faults.Consumer),
@@ -46,10 +49,11 @@ func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
 	return c
 }
 
-// hasBrokerName reports whether name is the broker's name for this consumer. If the target has only one consumer,
+// hasBrokerName reports whether name is the broker's name for this consumer. If its program has only one consumer,
 // or one request serves all of them, every name matches.
 func (c consumerChecks) hasBrokerName(name string) bool {
-	return name == c.name || c.name != "" && c.trace.view.Trial.CallsConsumer() || slices.Equal(c.trace.view.Trial.Consumers, []string{c.name})
+	trial := c.trace.view.Trial
+	return name == c.name || c.name != "" && trial.CallsConsumer() || slices.Equal(trial.ConsumersOf(trial.ProgramWith(c.name)), []string{c.name})
 }
 
 // isAck reports whether the exchange acknowledges one of the deliveries.

@@ -34,6 +34,7 @@ type orderTrace struct {
 	owingRole faults.Role
 	ledgers   ledgers
 	exchanges history.Exchanges
+	commits   []history.Transaction
 	// faults lists the faults that may have harmed the order. They fired in the order's segment or in a later
 	// segment.
 	faults []*history.Event
@@ -70,7 +71,7 @@ func newTrace(v *history.View, property string, violation properties.Violation) 
 	if v.Drain != nil {
 		t.drain, t.drainEndedAt = *v.Drain.Drain, v.Drain.At
 	}
-	t.exchanges = v.ExchangesAsSent()
+	t.exchanges, t.commits = v.ExchangesAsSent(), v.Commits()
 	for _, x := range t.exchanges {
 		if isPublish(x) && x.MentionsOrder(order) {
 			t.publishes = append(t.publishes, x)
@@ -82,6 +83,20 @@ func newTrace(v *history.View, property string, violation properties.Violation) 
 		t.orderCommit = t.orderCommits[max(0, i)]
 	}
 	return t
+}
+
+// withoutOtherConsumers returns the trace as one of several consumer programs sees it, so that it is not blamed for what
+// another one did.
+func (t orderTrace) withoutOtherConsumers(program faults.Role) *orderTrace {
+	isOther := func(link string) bool { return history.IsOfOtherConsumer(link, program) }
+	isOthersCommit := func(c history.Transaction) bool { return isOther(c.CommittedBy.LinkName) }
+	t.exchanges = slices.DeleteFunc(slices.Clone(t.exchanges), func(x *history.Exchange) bool { return isOther(x.LinkName) })
+	t.commits, t.orderCommits = slices.DeleteFunc(slices.Clone(t.commits), isOthersCommit), slices.DeleteFunc(slices.Clone(t.orderCommits), isOthersCommit)
+	t.faults = slices.DeleteFunc(slices.Clone(t.faults), func(e *history.Event) bool { return isOther(e.Fault.On) })
+	if isOther(t.drain.Looping) {
+		t.drain.Looping = ""
+	}
+	return &t
 }
 
 // faultsAffectingOrder returns the faults that may have harmed the order, starting with the order's segment. The list also
@@ -156,7 +171,7 @@ func (t *orderTrace) inCrashLoop(role faults.Role) bool {
 }
 
 func (t *orderTrace) anyCommit(condition func(history.Transaction) bool) bool {
-	return slices.ContainsFunc(t.view.Commits(), condition)
+	return slices.ContainsFunc(t.commits, condition)
 }
 
 // otherOrderCommittedEarlier returns another order that committed while this order's transaction was open, and

@@ -67,7 +67,11 @@ func (f *Finder) Of(order string) (steps []Step) {
 	if f.view.Trial.HasHandlers() {
 		publish.Kind = Effect
 	}
-	return slices.Concat(steps, []Step{publish}, marks, t.consumerSteps())
+	steps = slices.Concat(steps, []Step{publish}, marks)
+	for _, program := range f.view.Trial.ConsumerPrograms() {
+		steps = append(steps, t.consumerSteps(program)...)
+	}
+	return steps
 }
 
 // changesOnPath returns those changes of a transaction that move the order's event along.
@@ -130,13 +134,13 @@ func stepOf(kind Kind, tx history.Transaction, changes []history.Changed) Step {
 	return step
 }
 
-// consumerSteps returns the deliveries of the event, the consumers' transactions for it, and their acknowledgements.
-func (t *trace) consumerSteps() (steps []Step) {
+// consumerSteps returns the deliveries of the event to a program, its transactions for it, and its acknowledgements.
+func (t *trace) consumerSteps(program faults.Role) (steps []Step) {
 	deliveryCount, firstDelivery := 0, (*history.Exchange)(nil)
 	var acknowledgements []Step
 	for _, x := range t.exchanges {
 		switch {
-		case x.Role() != faults.Consumer:
+		case x.Program() != program:
 		case x.SentKind() == label.KindDeliver && t.isCarriedBy(x):
 			if deliveryCount++; firstDelivery == nil {
 				firstDelivery = x
@@ -150,7 +154,7 @@ func (t *trace) consumerSteps() (steps []Step) {
 		return nil
 	}
 	effects := slices.DeleteFunc(slices.Clone(t.commits), func(tx history.Transaction) bool {
-		return !tx.CommittedBy.ArrivedFrom(faults.Consumer) || tx.At < firstDelivery.Sent().At
+		return tx.CommittedBy.Program() != program || tx.At < firstDelivery.Sent().At
 	})
 	// A row that holds only the event's id names no order. The first transaction after each delivery then stands for the effect.
 	if namesOrder := func(tx history.Transaction) bool { return tx.Names(t.order) }; slices.ContainsFunc(effects, namesOrder) {

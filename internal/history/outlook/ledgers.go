@@ -57,6 +57,7 @@ func (d *debts) sortedMissing() []Item { return slices.SortedFunc(maps.Keys(d.mi
 type ledgers struct {
 	findOrder      func(value string) string
 	consumers      []string
+	hasPrograms    bool
 	eventsPerOrder int
 	handlers       handlers
 
@@ -110,7 +111,7 @@ func newLedgers(findOrder func(string) string) ledgers {
 }
 
 func (l *ledgers) observeHeader(t *history.Trial) {
-	l.state.keeper = t.StateKeeper
+	l.state.keeper, l.hasPrograms = t.StateKeeper, len(t.Programs) > 0
 	if l.consumers = t.Consumers; t.Baseline != nil {
 		l.eventsPerOrder = max(1, t.Baseline.Each)
 	}
@@ -315,6 +316,9 @@ func (l *ledgers) isBacklogEmpty() bool {
 		if slices.Contains(l.consumers, b.Consumer) {
 			known++
 		}
+	}
+	if l.hasPrograms && known > 0 { // one team may name its subscription as the manifest does, and another may not
+		return len(l.broker.Broker) >= len(l.consumers)
 	}
 	return l.hasNoBacklog || len(l.broker.Broker) > 0 && (known == 0 || known == len(l.consumers))
 }

@@ -85,10 +85,10 @@ func (m costModel) predict(s scenario.Scenario, silenceTime time.Duration) (tota
 		if n == 0 {
 			continue
 		}
-		one, restarts := m.startByRole[role], n-instances[string(role)]
+		one, restarts := m.startByRole[role.Base()], n-instances[string(role)]
 		total = total.plus(cost{time.Duration(restarts) * one.wall, time.Duration(n) * (one.processor + m.serving)})
 		firstStart = max(firstStart, one.wall)
-		if role != faults.Consumer || m.target.Consumer != nil { // otherwise the harness plays the role
+		if role != faults.Consumer || !m.target.HasBuiltinConsumer() { // otherwise the harness plays the role
 			starts += n
 		}
 	}

@@ -125,7 +125,7 @@ func (w *trialWatcher) Stopping(ctx context.Context, pidByInstance map[faults.In
 	u.processorByRole, u.jvmsByRole = map[faults.Role][]time.Duration{}, map[faults.Role][]proc.Program{}
 	var ofRoles time.Duration
 	for instance, pid := range pidByInstance {
-		role, used := faults.Role(instance.Role), proc.ProcessorTime(pid)
+		role, used := faults.Role(instance.Role).Base(), proc.ProcessorTime(pid)
 		u.processorByRole[role], ofRoles = append(u.processorByRole[role], used), ofRoles+used
 	}
 	u.serving = max(0, w.lap().processor-ofRoles)

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
+
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
@@ -61,7 +63,7 @@ func checkTarget(t Target, f *problemList) {
 	checkApp(t, f)
 	checkOperations(t, f)
 	checkRelay(t, f)
-	checkConsumer(t, f)
+	checkConsumers(t, f)
 	checkState(t, f)
 	requireNonBlank(f, "committed", t.Committed, "the query for the committed orders, such as SELECT ref, id FROM orders")
 	checkHandlers(t, f)
@@ -71,7 +73,7 @@ func checkTarget(t Target, f *problemList) {
 	checkDeliveryDeadlineAndClaims(t.Manifest, f)
 	for _, role := range slices.Sorted(maps.Keys(t.Go)) {
 		switch {
-		case !slices.Contains([]string{RoleApp, RoleRelay, RoleConsumer}, role):
+		case !slices.Contains([]string{RoleApp, RoleRelay, RoleConsumer}, role) && !slices.Contains(Programs(t.Manifest, faults.Consumer), faults.Role(role)):
 			f.add("", "there is a Go function for %q, which is not a role; known: %s, %s, %s", role, RoleApp, RoleRelay, RoleConsumer)
 		case t.Go[role] == nil:
 			f.add(role, "the role's Go function is nil")

@@ -128,8 +128,8 @@ func checkHandlers(t Target, f *problemList) {
 }
 
 func checkNothingNeedsBroker(t Target, f *problemList) {
-	if t.Consumer != nil {
-		f.add("consumer", "there is no consumer without a broker; the process that runs the handlers is the relay, and their effects go under handlers")
+	if HasOwnConsumer(t.Manifest) {
+		f.add(consumersKey(t.Manifest), "there is no consumer without a broker; the process that runs the handlers is the relay, and their effects go under handlers")
 	}
 	if !reflect.ValueOf(t.Event).IsZero() {
 		f.add("event", "there is no message to read without a broker; leave the key out")

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
+
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -29,7 +31,7 @@ func checkContainer(t Target, role string, p Process, f *problemList) {
 		f.add(role+".port", "%d is not a port; write 1 to %d", c.Port, maxPort)
 	}
 	if len(forms) == 0 {
-		if t.Isolate && slices.Contains([]string{RoleApp, RoleRelay, RoleConsumer}, role) {
+		if t.Isolate && faults.Role(role).IsValid() {
 			c.Port = 0 // an isolated role has a network of its own, as a container has
 		}
 		checkNoContainerKeys(role, c, f)

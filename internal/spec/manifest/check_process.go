@@ -21,11 +21,11 @@ const maxReadyWithinSeconds = 600
 // command and a container. A role that is a Go function must not have a command or a container.
 func checkProcess(t Target, role string, p Process, f *problemList) {
 	known := processTemplateScope(p)
-	if role == RoleConsumer {
+	if isConsumer(role) {
 		known = consumerTemplateScope(p)
 	}
 	checkProcessInScope(t, role, p, known, f)
-	if len(t.App.SQL) > 0 && role == RoleConsumer && UsesAppAddress(p) {
+	if len(t.App.SQL) > 0 && isConsumer(role) && UsesAppAddress(p) {
 		f.add(role, "{{.App}} leads nowhere, because app.sql starts no app; give the app start and place, or call a side service")
 	}
 	if p.InContainer() && p.anyTemplateDependsOn(func(a *Addresses, word string) { a.Data = word }) {
@@ -115,7 +115,7 @@ func checkReadinessProbe(role string, p Process, f *problemList) {
 		f.add(key, "more than one kind of check is set; %s", readyKeySyntaxHint)
 	case forms == 0 && f.isKeyInFile(key) && !f.hasProblem(key):
 		f.add(key, "nothing is written here; %s", readyKeySyntaxHint)
-	case p.Ready.Subscribed && role != RoleConsumer:
+	case p.Ready.Subscribed && !isConsumer(role):
 		f.add(key, `only a consumer subscribes; write "GET /path", "port" or {log: REGEXP}`)
 	case p.Ready.Log != "":
 		if _, err := regexp.Compile(p.Ready.Log); err != nil {

@@ -157,40 +157,6 @@ func readConnectorFile(r Relay, dir fs.FS, f *problemList) string {
 	return string(text)
 }
 
-func checkConsumer(t Target, f *problemList) {
-	c := t.Consumer
-	if c == nil {
-		if t.Go[RoleConsumer] != nil && !f.hasProblem("consumer") {
-			f.add("consumer", "the consumer has a Go function, but nothing to judge it by; write names and applied")
-		}
-		return
-	}
-	// A target without any server has its own advice.
-	if d := brokers.Of(t.Broker.Kind); d.IsFinal && !d.CallsConsumer && d.ClientURLScheme != "" {
-		f.add("consumer", "messages end at the %s, so a consumer would get nothing; leave the key out", d.Noun)
-		return
-	}
-	checkProcess(t, RoleConsumer, c.Process, f)
-	checkConsumerDatabase(ConsumerProgram{RoleConsumer, *c}, f)
-	if c.Ready.Subscribed && t.CallsConsumer() {
-		f.add("consumer.ready", `this consumer is called by HTTP, and subscribes to nothing; write "GET /path", or leave the key out`)
-	}
-	if t.State != nil && len(c.Names) == 0 && c.Applied == "" {
-		return
-	}
-	if len(c.Names) == 0 && !f.hasProblem("consumer.names") {
-		f.add("consumer.names", "the key is missing; list the consumers as the applied query spells them")
-	}
-	for i, name := range c.Names {
-		key := fmt.Sprintf("consumer.names[%d]", i)
-		if requireNonBlank(f, key, name, "a consumer's name") && slices.Contains(c.Names[:i], name) {
-			f.add(key, "%q is listed twice", name)
-		}
-	}
-	requireNonBlank(f, "consumer.applied", c.Applied,
-		"the query for the effects: event id, consumer, and their number, such as SELECT event_id, consumer, count(*) FROM effects GROUP BY 1, 2")
-}
-
 // forEachProcess visits each side service, and each role that has its own process, with its manifest key.
 func forEachProcess(t Target, visit func(key string, p Process)) {
 	for _, name := range t.ServiceNames() {
@@ -200,7 +166,7 @@ func forEachProcess(t Target, visit func(key string, p Process)) {
 	if !t.Relay.InApp {
 		visit(RoleRelay, t.Relay.Process)
 	}
-	if t.Consumer != nil {
-		visit(RoleConsumer, t.Consumer.Process)
+	for _, c := range ConsumersOf(t.Manifest) {
+		visit(c.Key, c.Process)
 	}
 }

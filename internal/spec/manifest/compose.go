@@ -15,9 +15,7 @@ import (
 // fillRolesFromComposeFiles fills each role that names a compose service with the settings of that service.
 func fillRolesFromComposeFiles(t *Target, f *problemList) {
 	fillRoleFromComposeFile(t, RoleApp, &t.App.Process, f)
-	if t.Consumer != nil {
-		fillRoleFromComposeFile(t, RoleConsumer, &t.Consumer.Process, f)
-	}
+	ChangeConsumers(&t.Manifest, func(key string, c *Consumer) { fillRoleFromComposeFile(t, key, &c.Process, f) })
 	fillRoleFromComposeFile(t, RoleRelay, &t.Relay.Process, f)
 	fillServicesFromComposeFiles(t, f)
 }

@@ -3,6 +3,10 @@ package manifest
 import (
 	"cmp"
 	"io/fs"
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
@@ -23,13 +27,64 @@ type ConsumerProgram struct {
 // SchemaKey returns the manifest's key for the schema of the program's own database.
 func (c ConsumerProgram) SchemaKey() string { return c.Key + ".database.schema" }
 
-// ConsumersOf returns the target's own consumers.
+// maxConsumers limits the programs under consumers. Each may take a database and a replication slot in every trial.
+const maxConsumers = 8
+
+// ConsumersOf returns the target's own consumers, sorted by their keys. A program under consumers that has an applied query
+// and no names has its own name.
 func ConsumersOf(m Manifest) (list []ConsumerProgram) {
 	if m.Consumer != nil {
-		list = append(list, ConsumerProgram{RoleConsumer, *m.Consumer})
+		c := *m.Consumer
+		c.State = cmp.Or(c.State, m.State)
+		list = append(list, ConsumerProgram{RoleConsumer, c})
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.Consumers)) {
+		c := m.Consumers[name]
+		if len(c.Names) == 0 && (c.Applied != "" || c.State == nil) {
+			c.Names = []string{name}
+		}
+		list = append(list, ConsumerProgram{string(faults.ConsumerNamed(name)), c})
 	}
 	return list
 }
+
+// HasOwnConsumer reports whether the manifest has consumer or consumers.
+func HasOwnConsumer(m Manifest) bool { return m.Consumer != nil || len(m.Consumers) > 0 }
+
+// Programs returns the keys of the programs that play a role. Only consumers can have several.
+func Programs(m Manifest, role faults.Role) (keys []faults.Role) {
+	if role != faults.Consumer || len(m.Consumers) == 0 {
+		return []faults.Role{role}
+	}
+	for _, c := range ConsumersOf(m) {
+		keys = append(keys, faults.Role(c.Key))
+	}
+	return keys
+}
+
+// ChangeConsumers calls change for each of the target's own consumers. Earlier copies of the manifest stay as they are.
+func ChangeConsumers(m *Manifest, change func(key string, c *Consumer)) {
+	if m.Consumer != nil {
+		m.Consumer = new(*m.Consumer)
+		change(RoleConsumer, m.Consumer)
+	}
+	m.Consumers = maps.Clone(m.Consumers)
+	for _, name := range slices.Sorted(maps.Keys(m.Consumers)) {
+		c := m.Consumers[name]
+		change(string(faults.ConsumerNamed(name)), &c)
+		m.Consumers[name] = c
+	}
+}
+
+// consumersKey returns the key under which the manifest has its consumers.
+func consumersKey(m Manifest) string {
+	if len(m.Consumers) > 0 {
+		return "consumers"
+	}
+	return RoleConsumer
+}
+
+func isConsumer(role string) bool { return faults.Role(role).Base() == faults.Consumer }
 
 // SchemaOf returns the schema of the database that a role uses, and the text of its files.
 func SchemaOf(t Target, role string) (Schema, []string) {
@@ -41,25 +96,10 @@ func SchemaOf(t Target, role string) (Schema, []string) {
 	return t.Schema, t.SchemaSQL
 }
 
-// withDefaults gives a ready rule to a consumer for which the harness has to wait.
-func (c Consumer) withDefaults(broker brokers.Descriptor) Consumer {
+// setDefaults gives a ready rule to a consumer for which the harness has to wait.
+func (c *Consumer) setDefaults(broker brokers.Descriptor) {
 	c.Replicas = max(c.Replicas, 1)
 	c.Ready = cmp.Or(c.Ready, Ready{Port: broker.CallsConsumer}, Ready{Subscribed: c.Database != nil && c.Database.Schema.ByConsumer})
-	return c
-}
-
-func checkConsumerDatabase(c ConsumerProgram, f *problemList) {
-	if c.Database == nil || f.hasProblem(c.Key+".database") {
-		return
-	}
-	switch key, s := c.SchemaKey(), c.Database.Schema; {
-	case s.ByApp:
-		f.add(key, "the app cannot reach this database; write %q if the consumer creates its tables when it starts", schemaByConsumerShorthand)
-	case len(s.Files)+len(s.Run) == 0 && !s.ByConsumer:
-		f.add(key, "the key is missing; write a list of SQL files: [stock.sql], a migration command: {run: [./migrate]}, or %q", schemaByConsumerShorthand)
-	default:
-		checkSchemaFilesAndCommand(key, s, f)
-	}
 }
 
 // readConsumerSchemaFiles returns the value for [Target.ConsumerSchemaSQL].

@@ -44,3 +44,20 @@ func TestOnlyAConsumerGetsTheAppsAddress(t *testing.T) {
 		"build: [[make, '{{.App.Addr}}']]":                         "a build runs before any server has an address",
 	})
 }
+
+func TestSeveralConsumerPrograms(t *testing.T) {
+	const billing, state = "billing: {start: [b], applied: SELECT 3}", "state: {expected: SELECT 1, actual: SELECT 2}"
+	with := func(other string) string { return "consumers: {" + billing + ", " + other + "}" }
+	wantProblems(t, map[string]string{
+		with("stock: {start: [s, '{{.App.URL}}'], ready: subscribed, database: {schema: [stock.sql]}, " + state + "}"): "",
+		with("stock: {start: [s]}"):                                      "consumers.stock.applied: the key is missing",
+		with("stock: {applied: SELECT 3}"):                               "consumers.stock.start: the key is missing",
+		with("stock: {start: [s], state: {expected: SELECT 1}}"):         "consumers.stock.state.actual",
+		with("stock: {start: [s], names: [billing], applied: SELECT 3}"): `consumers.billing has the name "billing" too`,
+		with("a.b: {start: [s], applied: SELECT 3}"):                     "use letters, digits, dashes and underscores",
+		"consumers: {" + billing + "}\n" + state:                         "under the consumer that keeps it",
+		"consumers: {" + billing + "}\nconsumer: {start: [c]}":           "the manifest has consumer too",
+		"consumers: {" + billing + "}\nbroker: http":                     "an HTTP endpoint has one receiver",
+		"consumers: {" + billing + "}\nbroker: smtp":                     "consumers: messages end at",
+	})
+}

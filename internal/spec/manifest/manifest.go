@@ -32,6 +32,8 @@ type Manifest struct {
 	App      App       `yaml:"app"`
 	Relay    Relay     `yaml:"relay"`
 	Consumer *Consumer `yaml:"consumer,omitempty"`
+	// Consumers takes the place of Consumer if several programs apply the events. It is a map from a program's name.
+	Consumers map[string]Consumer `yaml:"consumers,omitempty"`
 	// State holds two queries that judge a consumer by the state that it keeps. It is nil for most targets.
 	State *State `yaml:"state,omitempty"`
 	// Handlers says how to read the effects of a target without a broker. It is set only with "broker: none".
@@ -110,8 +112,11 @@ func (m Manifest) Process(role string) Process {
 		return m.App.Process
 	case role == RoleRelay:
 		return m.Relay.Process
-	case role == RoleConsumer && m.Consumer != nil:
-		return m.Consumer.Process
+	}
+	for _, c := range ConsumersOf(m) {
+		if c.Key == role {
+			return c.Process
+		}
 	}
 	return Process{}
 }
@@ -119,7 +124,7 @@ func (m Manifest) Process(role string) Process {
 // HasBuiltinConsumer reports whether the harness plays the consumer. It does so if the manifest has none, unless
 // messages end at the destination.
 func (m Manifest) HasBuiltinConsumer() bool {
-	return m.Consumer == nil && !brokers.Of(m.Broker.Kind).IsFinal
+	return !HasOwnConsumer(m) && !brokers.Of(m.Broker.Kind).IsFinal
 }
 
 // PoolerTransaction is the value of [Process.Pooler] for PgBouncer in transaction mode.
@@ -203,6 +208,8 @@ type Consumer struct {
 	Applied string `yaml:"applied,omitempty"`
 	// Database is nil unless the consumer has a database of its own. Applied and [State.Actual] then read that database.
 	Database *Database `yaml:"database,omitempty"`
+	// State is [Manifest.State] for this program alone.
+	State *State `yaml:"state,omitempty"`
 }
 
 // Handlers describes the functions that a relay calls for each event, in place of publishing it. See docs/destinations/handlers.md.
@@ -290,7 +297,7 @@ type Target struct {
 	ConsumerSchemaSQL map[string][]string
 	// ConnectorJSON is the text of the file Relay.Debezium.Connector.
 	ConnectorJSON string
-	// Go is a map from a role's name (app, relay or consumer) to the Go function that implements the role.
+	// Go is a map from a role's name (app, relay, consumer or consumers.NAME) to the Go function that implements the role.
 	Go map[string]RoleFunc
 }
 

@@ -162,9 +162,7 @@ func (t Target) WithDefaults() Target {
 		t.Relay.Ready = cmp.Or(t.Relay.Ready, Ready{Log: connector.ReadyPattern})
 		t.Relay.ReadyWithin = cmp.Or(t.Relay.ReadyWithin, debeziumReadyWithinSeconds)
 	}
-	if t.Consumer != nil {
-		t.Consumer = new(t.Consumer.withDefaults(brokers.Of(t.Broker.Kind)))
-	}
+	ChangeConsumers(&t.Manifest, func(_ string, c *Consumer) { c.setDefaults(brokers.Of(t.Broker.Kind)) })
 	t.Services = maps.Clone(t.Services)
 	for name, s := range t.Services {
 		t.Services[name] = s.withDefaults()
@@ -177,8 +175,8 @@ func (t Target) WithDefaults() Target {
 func OnBroker(t Target, kind string) Target {
 	from, to := brokers.Of(t.Broker.Kind), brokers.Of(kind)
 	if to.IsFinal && !from.IsFinal {
-		t.Consumer, t.Go = nil, maps.Clone(t.Go)
-		delete(t.Go, RoleConsumer)
+		t.Consumer, t.Consumers, t.Go = nil, nil, maps.Clone(t.Go)
+		maps.DeleteFunc(t.Go, func(role string, _ RoleFunc) bool { return isConsumer(role) })
 	}
 	t.Broker.Kind = string(to.Kind)
 	return t

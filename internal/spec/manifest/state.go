@@ -20,16 +20,22 @@ func checkState(t Target, f *problemList) {
 	if s == nil {
 		return
 	}
-	hasExpected := requireNonBlank(f, "state.expected", s.Expected, "the query for what the state should be, such as SELECT name, version FROM customers")
-	hasActual := requireNonBlank(f, "state.actual", s.Actual, "the query for the state that the consumer keeps, such as SELECT customer, version FROM latest")
-	if hasExpected && hasActual && strings.TrimSpace(s.Expected) == strings.TrimSpace(s.Actual) {
-		f.add("state.actual", "the two queries are the same, so they always agree; let expected read the app's tables, and actual the consumer's")
-	}
+	checkStateQueries("state", *s, f)
 	switch {
+	case len(t.Consumers) > 0 || t.Consumer != nil && t.Consumer.State != nil:
+		f.add("state", "write state only once for each program, under the consumer that keeps it")
 	case t.Consumer != nil || t.Handlers != nil || f.hasProblem("consumer"):
 	case brokers.Of(t.Broker.Kind).IsAbsent:
 		f.add("state", "without a broker, state cannot replace handlers; let handlers.applied show one row for each order that the worker has handled, such as its finished outbox row")
 	case !f.hasProblem("handlers"):
 		f.add("state", "no role keeps this state; add the consumer that writes it")
+	}
+}
+
+func checkStateQueries(at string, s State, f *problemList) {
+	hasExpected := requireNonBlank(f, at+".expected", s.Expected, "the query for what the state should be, such as SELECT name, version FROM customers")
+	hasActual := requireNonBlank(f, at+".actual", s.Actual, "the query for the state that the consumer keeps, such as SELECT customer, version FROM latest")
+	if hasExpected && hasActual && strings.TrimSpace(s.Expected) == strings.TrimSpace(s.Actual) {
+		f.add(at+".actual", "the two queries are the same, so they always agree; let expected read the app's tables, and actual the consumer's")
 	}
 }

@@ -74,7 +74,7 @@ func (t Target) choices(v Variant) []choice {
 		all = append(all, segment.Faults...)
 	}
 	bySite := []choice{{}}
-	if i := slices.IndexFunc(all, func(f faultfile.Fault) bool { return anchorOf(f).hasSeveralPoints }); i >= 0 {
+	if i := slices.IndexFunc(all, func(f faultfile.Fault) bool { return t.hasSeveralPoints(anchorOf(f)) }); i >= 0 {
 		for n, site := range t.Locator.Sites(plan.Anchor(anchorOf(all[i]).name)) {
 			bySite = append(bySite[:n], choice{site: n, labels: []string{site.String()}})
 		}
@@ -105,15 +105,24 @@ func anchorOf(f faultfile.Fault) anchor {
 	return a
 }
 
+func (a anchor) isOfConsumer() bool {
+	return a.name == string(plan.FirstEffect) || a.name == string(plan.FirstAck)
+}
+
+// hasSeveralPoints is also true for a consumer's anchor if several programs have it.
+func (t Target) hasSeveralPoints(a anchor) bool {
+	return a.hasSeveralPoints || a.isOfConsumer() && len(t.Locator.Programs(faults.Consumer)) > 1
+}
+
 func (t Target) site(a anchor, c choice) (plan.Site, error) {
 	sites := t.Locator.Sites(plan.Anchor(a.name))
-	switch isConsumers := a.name == string(plan.FirstEffect) || a.name == string(plan.FirstAck); {
-	case len(sites) == 0 && isConsumers && !t.Locator.HasRole(faults.Consumer):
+	switch {
+	case len(sites) == 0 && a.isOfConsumer() && !t.Locator.HasRole(faults.Consumer):
 		return plan.Site{}, missingRole(faults.Consumer)
 	case len(sites) == 0:
 		return plan.Site{}, notApplicable(fmt.Sprintf("the fault-free run does not show %s (%s)", a.about, a.name))
-	case a.hasSeveralPoints:
-		return sites[c.site], nil
+	case t.hasSeveralPoints(a):
+		return sites[min(c.site, len(sites)-1)], nil
 	}
 	return sites[0], nil
 }
@@ -196,7 +205,11 @@ func (t Target) resolve(f faultfile.Fault, c choice, isLaterSegment bool, counts
 		return []faultfile.Fault{f}, nil
 	}
 	roles, err := t.roles(word)
+	var programs []faults.Role
 	for _, role := range roles {
+		programs = append(programs, t.Locator.Programs(role)...)
+	}
+	for _, role := range programs {
 		if word == allRoles && server != "" && !t.Locator.HasTraffic(role, server) {
 			continue
 		}

@@ -109,14 +109,17 @@ func DuplicateRaceCells(rec Recording, concurrent bool) []Cell {
 
 // firstDuplicateDeliveryIndexes returns the indexes of the first two deliveries of one event to one consumer, or -1 for both.
 func firstDuplicateDeliveryIndexes(h []history.Event) (first, duplicate int) {
-	type delivery struct{ event, consumer string }
+	type delivery struct {
+		event, consumer string
+		program         faults.Role
+	}
 	seen := map[delivery]int{}
 	for i, e := range h {
 		w := e.Wire
 		if w == nil || w.EventID == "" || history.RoleOf(w.Link) != faults.Consumer {
 			continue
 		}
-		d := delivery{w.EventID, w.Consumer}
+		d := delivery{w.EventID, w.Consumer, history.ProgramOf(w.Link)}
 		if first, known := seen[d]; known {
 			return first, i
 		}

@@ -74,6 +74,10 @@ func newAnchorLocator(run *parsedRun, o Options) *anchorLocator {
 
 // findSites returns the places that match an anchor, in the order in which they occur in the run.
 func (l *anchorLocator) findSites(a Anchor) []anchorSite {
+	return l.forEachConsumer(func(l *anchorLocator) []anchorSite { return l.findSitesWithOneConsumer(a) })
+}
+
+func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 	switch a {
 	case FirstPublish:
 		return l.firstPublishSites(func(e *history.Exchange) bool { return !e.LabelDependsOnReply })
@@ -108,7 +112,7 @@ func siteBefore(e *history.Exchange) anchorSite {
 // siteOnAnyReplica returns the site for a moment of an exchange. If the role has several replicas, the site
 // matches the first replica that reaches the exchange.
 func (l *anchorLocator) siteOnAnyReplica(e *history.Exchange, m faults.Moment) anchorSite {
-	return anchorSite{faultPoint: e.Point(m, l.run.hasReplicas[e.Role()]), link: e.Link}
+	return anchorSite{faultPoint: e.Point(m, l.run.hasReplicas[e.Program()]), link: e.Link}
 }
 
 // isPublish reports whether the exchange is a publish that may belong to an order. A publish before the first order

@@ -41,6 +41,14 @@ func (l *Locator) Publisher() faults.Role { return l.anchors.run.publisherRole }
 // HasRole reports whether the role is part of the target, and not one that the harness adds.
 func (l *Locator) HasRole(role faults.Role) bool { return l.anchors.run.traffic.View.HasRole(role) }
 
+// Programs returns the programs that play a role. Only consumers can have several.
+func (l *Locator) Programs(role faults.Role) []faults.Role {
+	if role == faults.Consumer {
+		return l.anchors.run.traffic.View.Trial.ConsumerPrograms()
+	}
+	return []faults.Role{role}
+}
+
 // HasTraffic reports whether the role has talked to the server.
 func (l *Locator) HasTraffic(role faults.Role, server faults.Server) bool {
 	return slices.ContainsFunc(l.anchors.run.exchanges, func(e *history.Exchange) bool { return e.Link.Is(role) && e.Link.Server == server })
@@ -83,7 +91,9 @@ func (l *Locator) findSites(a Anchor) []anchorSite {
 		})
 	case FirstAck:
 		isDelivery := func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && l.anchors.carriesEvent(e) }
-		return l.firstSiteAfter(isDelivery, func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && e.Kind == label.KindAck })
+		return l.anchors.forEachConsumer(func(one *anchorLocator) []anchorSite {
+			return (&Locator{one}).firstSiteAfter(isDelivery, func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && e.Kind == label.KindAck })
+		})
 	}
 	return l.anchors.findSites(a)
 }
@@ -123,7 +133,7 @@ type Site struct {
 func (s Site) Link() faults.Link { return s.exchange.Link }
 
 func (s Site) String() string {
-	return fmt.Sprintf("%s/%s %q #%d %s", s.exchange.Role(), s.exchange.Link.Server, s.exchange.Label, s.exchange.NInRole, s.moment)
+	return fmt.Sprintf("%s/%s %q #%d %s", s.exchange.Program(), s.exchange.Link.Server, s.exchange.Label, s.exchange.NInRole, s.moment)
 }
 
 // Point returns the site's point at the given moment, or at the anchor's own moment if that is empty. For a message

@@ -62,9 +62,9 @@ func (o Options) wantsPoint(f faults.Fault) bool {
 // withAnyReplica turns a text such as relay.0/broker into relay.*/broker.
 func withAnyReplica(point string) string {
 	instance, rest, hasServer := strings.Cut(point, "/")
-	role, index, _ := strings.Cut(instance, ".")
-	if _, err := strconv.Atoi(index); !hasServer || err != nil {
+	dot := strings.LastIndexByte(instance, '.')
+	if _, err := strconv.Atoi(instance[dot+1:]); !hasServer || dot < 0 || err != nil {
 		return point
 	}
-	return role + ".*/" + rest
+	return instance[:dot] + ".*/" + rest
 }

@@ -39,7 +39,7 @@ func Path(rec Recording) (path []PathStep) {
 	for _, order := range finder.Orders() {
 		isTaken := make([]bool, len(path))
 		for _, step := range run.completedSteps(finder.Of(order)) {
-			isLike := func(known PathStep) bool { return known.Kind == step.Kind && known.Changes == step.Changes }
+			isLike := func(known PathStep) bool { return areAlike(known.Step, step) }
 			// Two marks of one order may look alike, and so do the steps of two consumers, of which the path has one.
 			at := -1
 			for i := range path {
@@ -60,14 +60,14 @@ func Path(rec Recording) (path []PathStep) {
 	return path
 }
 
-// typicalPath returns the path of the order that [parsedRun.exchangesOfOneOrder] takes, for one consumer.
+// typicalPath returns the path of the order that [parsedRun.exchangesOfOneOrder] takes, for one consumer of each program.
 func (r *parsedRun) typicalPath() (path []eventpath.Step) {
 	placed, _ := r.Scenario.Orders()
 	if len(placed) == 0 {
 		return nil
 	}
 	for _, step := range r.completedSteps(r.finder().Of(placed[indexOfTypicalOrder(len(placed))])) {
-		isRepeat := slices.ContainsFunc(path, func(known eventpath.Step) bool { return known.Kind == step.Kind && known.Changes == step.Changes })
+		isRepeat := slices.ContainsFunc(path, func(known eventpath.Step) bool { return areAlike(known, step) })
 		if !isRepeat || step.Last().Role() != faults.Consumer {
 			path = append(path, step)
 		}

@@ -54,7 +54,7 @@ func quickCatalogueCells(all []Cell) (cells []Cell) {
 	for _, row := range Catalogue() {
 		own := slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return !row.IsQuick || c.CatalogueRowName != row.Name })
 		if !row.HasAllCellsInQuick {
-			own = own[:min(1, len(own))]
+			own = firstCellOfEachConsumer(own)
 		}
 		cells = append(cells, own...)
 	}
@@ -64,7 +64,7 @@ func quickCatalogueCells(all []Cell) (cells []Cell) {
 // pointOnAnyReplica returns the point for a moment of an exchange. Timing decides which instance of a role gets an
 // order, so the point matches whichever does.
 func (d *cellBuilder) pointOnAnyReplica(e *history.Exchange, m faults.Moment) *faults.Point {
-	return e.Point(m, d.run.hasReplicas[e.Role()])
+	return e.Point(m, d.run.hasReplicas[e.Program()])
 }
 
 // addQuickCut adds a cut at a moment of an exchange, if the options select cuts.
@@ -120,12 +120,12 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 	firstPublish := slices.IndexFunc(lasting, func(e *history.Exchange) bool { return e.Link.Is(d.run.publisherRole) && e.Kind == label.KindPublish })
 	kills, cuts := map[faults.Role]int{}, map[faults.Role]int{}
 	addCut := func(e *history.Exchange, m faults.Moment) {
-		if cuts[e.Role()]++; isOnPath[e] || cuts[e.Role()] <= maxQuickCuts {
+		if cuts[e.Program()]++; isOnPath[e] || cuts[e.Program()] <= maxQuickCuts {
 			d.addQuickCut(e, m)
 		}
 	}
 	for i, e := range lasting {
-		if kills[e.Role()]++; (isOnPath[e] || kills[e.Role()] <= maxQuickKills) && i != firstPublish {
+		if kills[e.Program()]++; (isOnPath[e] || kills[e.Program()] <= maxQuickKills) && i != firstPublish {
 			d.addQuickKill(e)
 		}
 		// The client must handle a change that failed, one that it cannot be sure of, and a connection that breaks
@@ -145,7 +145,7 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 func (d *cellBuilder) addQuickKillsBetweenSteps(path []eventpath.Step) {
 	for i := 1; i < len(path) && d.options.wantsFaultKind(faults.Kill); i++ {
 		commit, next := path[i-1].Last(), path[i].Exchanges[0]
-		if commit.Kind == label.KindCommit && commit.Role() == next.Role() && path[i-1].Kind != eventpath.Effect && d.run.sharesNumbersWithBackground(commit) {
+		if commit.Kind == label.KindCommit && commit.Program() == next.Program() && path[i-1].Kind != eventpath.Effect && d.run.sharesNumbersWithBackground(commit) {
 			d.addCell(faults.Fault{At: d.pointOnAnyReplica(next, next.Moments()[0]), Do: faults.Kill}, rankKillBetweenEffects)
 		}
 	}
@@ -168,7 +168,7 @@ func makesLastingChange(e *history.Exchange) bool {
 func (r *parsedRun) exchangesOfOneOrder() (list history.Exchanges) {
 	ofKind, isPoll := map[history.Series]history.Exchanges{}, map[history.Series]bool{}
 	for i, e := range r.exchanges {
-		kind := history.Series{Role: e.Role(), Server: e.Link.Server, Label: r.distinctLabelAt(i)}
+		kind := history.Series{Role: e.Program(), Server: e.Link.Server, Label: r.distinctLabelAt(i)}
 		switch {
 		case len(r.steps) == 0 || e.DoneIndex < r.steps[0].startIndex:
 			isPoll[kind] = e.IsIdle()

@@ -95,7 +95,7 @@ func (c refusalChooser) forWholeSweep() (list []refusedRequest) {
 			list = append(list, c.withEveryRefusal(e)...)
 		}
 	default:
-		for _, role := range faults.Roles() {
+		for _, role := range c.run.programs() {
 			requests, _ := c.refusableRequestsOf(role)
 			list = append(list, c.spreadRefusals(requests)...)
 		}
@@ -123,7 +123,7 @@ func (c refusalChooser) refusableRequestsOf(role faults.Role) (all, onPath histo
 	}
 	for _, e := range list {
 		switch {
-		case e.Role() != role || len(c.refusalsOf(e)) == 0:
+		case e.Program() != role || len(c.refusalsOf(e)) == 0:
 		case isOnPath[e]:
 			all, onPath = append(all, e), append(onPath, e)
 		case len(all) < maxRefusedKinds:
@@ -154,7 +154,7 @@ func (c refusalChooser) spreadRefusals(requests history.Exchanges) (list []refus
 // outbox row in a transaction of its own. A role's other traffic counts only if none of its requests is on the path.
 func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
 	isOutboxWrite := c.run.exchangesOnPaths(eventpath.Write)
-	for _, role := range faults.Roles() {
+	for _, role := range c.run.programs() {
 		requests, onPath := c.refusableRequestsOf(role)
 		if len(onPath) > 0 {
 			requests = onPath

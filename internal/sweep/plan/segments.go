@@ -113,7 +113,7 @@ func (d *cellBuilder) needsEmptyTables(i int, f faults.Fault) bool {
 func (d *cellBuilder) otherCellLeavesSameState(i int, f faults.Fault) bool {
 	e := d.run.exchanges[i]
 	for j := 0; j < i && e.IsIdle(); j++ {
-		if x := d.run.exchanges[j]; x.IsIdle() && x.Role() == e.Role() && x.Link.Server == e.Link.Server && d.wantsFaultAfterProcessing(x, f.Do) && !d.isCoveredByNextExchange(j, f.Do) {
+		if x := d.run.exchanges[j]; x.IsIdle() && x.Program() == e.Program() && x.Link.Server == e.Link.Server && d.wantsFaultAfterProcessing(x, f.Do) && !d.isCoveredByNextExchange(j, f.Do) {
 			return true
 		}
 	}

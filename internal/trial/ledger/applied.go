@@ -2,7 +2,11 @@ package ledger
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -11,8 +15,12 @@ import (
 
 // AppliedQuery lists the effects of one consumer program.
 type AppliedQuery struct {
-	SQL string
-	DB  *postgres.Database
+	SQL     string
+	DB      *postgres.Database
+	Program faults.Role
+	// NamesOfOthers are the consumers of the other programs. Programs that share a table may have the same query, and its rows
+	// must not count twice.
+	NamesOfOthers []string
 
 	cache rowCache[properties.Effect]
 }
@@ -21,11 +29,20 @@ type AppliedQuery struct {
 func (r *Reader) queryEffects(ctx context.Context) (all []properties.Effect, err error) {
 	for _, a := range r.Applied {
 		effects, err := a.read(ctx)
+		effects = slices.DeleteFunc(effects, func(e properties.Effect) bool { return slices.Contains(a.NamesOfOthers, e.Consumer) })
 		if all = append(all, effects...); err != nil {
-			return all, err
+			return all, withProgram(err, a.Program)
 		}
 	}
 	return all, nil
+}
+
+// withProgram makes the error of a query say which of several consumers has the query.
+func withProgram(err error, program faults.Role) error {
+	if failed, ok := errors.AsType[*target.TargetError](err); ok && program != program.Base() {
+		failed.What = string(program) + ": " + failed.What
+	}
+	return err
 }
 
 func (a *AppliedQuery) read(ctx context.Context) ([]properties.Effect, error) {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
+
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
@@ -22,6 +24,8 @@ const maxStateRowLength = 200
 type StateQueries struct {
 	manifest.State
 	ExpectedIn, ActualIn *postgres.Database
+	// Program is the value for [history.State.Program].
+	Program faults.Role
 }
 
 // StateReader compares the manifest's state queries. It is empty for a manifest without them.
@@ -51,12 +55,24 @@ func (r StateReader) RememberInitial(ctx context.Context) {
 	}
 }
 
-// Read compares the queries. The result is nil if there are none.
-func (r StateReader) Read(ctx context.Context) (*history.State, error) {
-	if len(r) == 0 {
-		return nil, nil
+// Read compares the queries, and joins the results as [history.State.Program] describes. The result is nil if there are none.
+func (r StateReader) Read(ctx context.Context) (all *history.State, _ error) {
+	for _, c := range r {
+		next, err := c.read(ctx)
+		if err != nil {
+			return nil, withProgram(err, c.Program)
+		}
+		if all == nil {
+			all = next
+			continue
+		}
+		digest, isInitial := all.Digest+" "+next.Digest, all.IsInitial || next.IsInitial
+		if !all.Differs() && next.Differs() {
+			all = next
+		}
+		all.Digest, all.IsInitial = digest, isInitial
 	}
-	return r[0].read(ctx)
+	return all, nil
 }
 
 func (c *stateComparison) read(ctx context.Context) (*history.State, error) {
@@ -72,7 +88,7 @@ func (c *stateComparison) read(ctx context.Context) (*history.State, error) {
 			return nil, stateQueryError("state.expected", err)
 		}
 	}
-	var s history.State
+	s := history.State{Program: c.Program}
 	expected, actual := &s.Expected, &s.Actual
 	if err := c.ActualIn.Conn().QueryRow(ctx, c.sql, args...).Scan(&expected.Count, &expected.UnmatchedCount, &expected.Unmatched,
 		&actual.Count, &actual.UnmatchedCount, &actual.Unmatched, &s.Digest); err != nil {

@@ -33,7 +33,7 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		return
 	}
 	loop := history.CrashLoopOf(n.Recorder.History(), in.ID.String())
-	endless := recorder.Ask(n.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.IsEndless(loop, faults.Role(in.ID.Role)) })
+	endless := recorder.Ask(n.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.IsEndless(loop, faults.Role(in.ID.Role).Base()) })
 	if !h.recordInstanceExit(in, loop, endless) {
 		return
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history"
+
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/logcause"
 )
@@ -68,8 +70,7 @@ func (e *TargetError) withLog(l processLog) *TargetError {
 
 // Role returns the role of the instance, or an empty string if the error is not about an instance.
 func (e *TargetError) Role() string {
-	role, _, _ := strings.Cut(e.Instance, ".")
-	return role
+	return string(history.RoleOf(e.Instance))
 }
 
 // Stage names the step of a trial at which a [TargetError] happened, such as the build or the start of a process.

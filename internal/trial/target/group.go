@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
@@ -83,9 +85,10 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 	if s.Overlaps() {
 		n[targets.RoleApp] = 2
 	}
-	if t.Consumer != nil {
-		n[targets.RoleConsumer] = max(1, t.Consumer.Replicas)
-	} else if t.HasBuiltinConsumer() {
+	for _, c := range manifest.ConsumersOf(t.Manifest) {
+		n[c.Key] = max(1, c.Replicas)
+	}
+	if t.HasBuiltinConsumer() {
 		n[targets.RoleConsumer] = 1
 	}
 	return n
@@ -102,7 +105,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, database *
 	if g.Pooler, err = l.startPooler(g.ctx, s, database, logsDir); err != nil {
 		return err
 	}
-	for _, role := range []faults.Role{faults.App, faults.Consumer, faults.Relay} {
+	for _, role := range slices.Concat([]faults.Role{faults.App}, manifest.Programs(l.Target.Manifest, faults.Consumer), []faults.Role{faults.Relay}) {
 		for i := range InstanceCountByRole(l.Target, s)[string(role)] {
 			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(l.PooledRoles(s), role)}
 			g.Add(in) // add it now, so that Release can free its container and its port after an error

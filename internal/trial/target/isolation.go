@@ -216,7 +216,7 @@ func (g *Group) RefusedTLSByRole() map[faults.Role][]string {
 	addrsByRole := map[faults.Role][]string{}
 	for _, in := range g.instances {
 		if addrs := isolate.RefusedTLSAddrs(in.isolation.attempts()); len(addrs) > 0 {
-			addrsByRole[faults.Role(in.isolation.role)] = addrs
+			addrsByRole[faults.Role(in.isolation.role).Base()] = addrs
 		}
 	}
 	return addrsByRole

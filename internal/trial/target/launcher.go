@@ -72,15 +72,15 @@ func (l *Launcher) PrepareImages(ctx context.Context) error {
 	return nil
 }
 
-// TestedRoles returns the names of the roles that are under test. The result does not include the harness's
-// built-in consumer.
+// TestedRoles returns the names of the roles that are under test, with each consumer program. The result does not include
+// the harness's built-in consumer.
 func (l *Launcher) TestedRoles() []string {
 	list := []string{targets.RoleApp}
 	if !l.Target.Relay.InApp {
 		list = append(list, targets.RoleRelay)
 	}
-	if l.Target.Consumer != nil {
-		list = append(list, targets.RoleConsumer)
+	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
+		list = append(list, c.Key)
 	}
 	return list
 }

@@ -28,7 +28,7 @@ func (l *Launcher) PooledRoles(s scenario.Scenario) (pooled []faults.Role) {
 
 // IsPooledBy reports whether the scenario puts the role behind the pooler. An app that is also the relay counts as both.
 func (l *Launcher) IsPooledBy(s scenario.Scenario, role faults.Role) bool {
-	return slices.Contains(s.Pooler, role) || role == l.PublisherRole() && slices.Contains(s.Pooler, faults.Relay)
+	return slices.Contains(s.Pooler, role.Base()) || role == l.PublisherRole() && slices.Contains(s.Pooler, faults.Relay)
 }
 
 // checkPoolerIsInstalled returns an error if the manifest asks for a pooler that this machine lacks.

@@ -93,7 +93,7 @@ func (l *Launcher) builtinRole(id faults.Instance) (name string, settings any) {
 	switch {
 	case id.Is(faults.App) && len(l.Target.App.SQL) > 0:
 		return roles.SQLApp, roles.SQLSettingsOf(l.Target.Manifest)
-	case id.Is(faults.Consumer) && l.Target.Consumer == nil:
+	case id.Is(faults.Consumer) && !manifest.HasOwnConsumer(l.Target.Manifest):
 		return roles.Consumer, roles.ConsumerSettings{Event: l.Target.EventWithAbsolutePaths(), Queues: l.BrokerLayout().Queues}
 	}
 	return "", nil

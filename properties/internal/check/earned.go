@@ -146,7 +146,7 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 		case hasEffects || !hasEvents: // an empty log is already reported above, and has no event to apply
 		case !f.History.HasRole(faults.Consumer):
 			list.add(consumer + " applied nothing: it is the harness's own consumer, because the manifest has none")
-		case f.Deliveries.MayHaveHiddenEffects() || !f.Traffic.HasMessageBetween(faults.Consumer, faults.Postgres):
+		case f.Deliveries.MayHaveHiddenEffects(f.Trial.ProgramWith(consumer)) || !f.Traffic.HasMessageBetween(f.Trial.ProgramWith(consumer), faults.Postgres):
 			list.add(consumer + " applied nothing: it did not run, or the applied query does not find its effects")
 		default:
 			list.add(consumer + " applied nothing: the links show that it committed no effect")
@@ -267,7 +267,9 @@ func unobservedLinkReasons(f *facts.Facts) (list reasons) {
 		expect(publisher, faults.Broker)
 	}
 	if f.History.HasRole(faults.Consumer) {
-		expect(faults.Consumer, faults.Broker)
+		for _, program := range f.Trial.ConsumerPrograms() {
+			expect(program, faults.Broker)
+		}
 	}
 	return list
 }
@@ -283,6 +285,11 @@ func bypassedProxyReasons(f *facts.Facts) (list reasons) {
 	hasEffects := len(f.History.FinalReading(history.LedgerApplied).Applied) > 0
 	if hasEffects && f.History.HasRole(faults.Consumer) && !f.Traffic.HasMessageBetween(faults.Consumer, faults.Postgres) && appCommits <= orders {
 		list.add("the applied query finds effects, but nothing passed between the consumer and the postgres proxy: the query reads rows that another role wrote, or the consumer uses another address")
+	}
+	for _, program := range slices.Sorted(maps.Keys(f.Trial.Programs)) {
+		if !f.Traffic.HasMessageBetween(program, faults.Postgres) && appCommits <= orders {
+			list.addf("nothing passed between %s and the postgres proxy: its queries read rows that another role wrote, or it uses another address", program)
+		}
 	}
 	if f.Trial.StateKeeper == faults.Consumer && !f.Traffic.HasMessageBetween(faults.Consumer, faults.Postgres) && appCommits <= orders {
 		list.add("nothing passed between the consumer and the postgres proxy: state.actual reads rows that another role wrote, or the consumer uses another address")

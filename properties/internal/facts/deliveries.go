@@ -29,7 +29,8 @@ func newDeliveries(view *history.View, traffic *Traffic, health Health) Deliveri
 
 // MayBeDeliveryTo reports whether the exchange is a delivery that may have gone to the consumer.
 func (d Deliveries) MayBeDeliveryTo(x *history.Exchange, consumer string) bool {
-	return x.Push != nil && x.Role() == faults.Consumer && d.mayBeBrokerNameOfConsumer(x.Push.Wire.Consumer, consumer)
+	return x.Push != nil && x.Role() == faults.Consumer && !history.IsOfOtherConsumer(x.LinkName, d.view.Trial.ProgramWith(consumer)) &&
+		d.mayBeBrokerNameOfConsumer(x.Push.Wire.Consumer, consumer)
 }
 
 // mayBeBrokerNameOfConsumer reports whether a consumer name at the broker may refer to the given consumer of the manifest. The
@@ -86,17 +87,18 @@ func (d Deliveries) findStuck(consumer string) bool {
 	return true
 }
 
-// MayHaveHiddenEffects reports whether the consumers may have written effects that the manifest's applied query
-// does not find. The result is false if the proxies saw that the consumers received no event, or committed no
+// MayHaveHiddenEffects reports whether a consumer program may have written effects that the manifest's applied query
+// does not find. The result is false if the proxies saw that the program received no event, or committed no
 // write after receiving one.
-func (d Deliveries) MayHaveHiddenEffects() bool {
-	if !d.traffic.HasMessageBetween(faults.Consumer, faults.Broker) || d.traffic.WhyUnreadable(faults.Consumer, "") != "" {
+func (d Deliveries) MayHaveHiddenEffects(program faults.Role) bool {
+	if !d.traffic.HasMessageBetween(program, faults.Broker) || d.traffic.WhyUnreadable(faults.Consumer, "") != "" {
 		return true // the proxies did not see what the consumers did
 	}
 	delivered, wrote := false, map[int]bool{} // the key of wrote is the connection number
 	for _, e := range d.view.Events {
 		switch w := e.Wire; {
 		case w == nil || w.What != history.WirePush && w.What != history.WireReply && w.What != history.WireAnswered:
+		case history.IsOfOtherConsumer(w.Link, program):
 		case history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker):
 			delivered = delivered || w.What == history.WirePush || len(w.Carried()) > 0
 		case delivered && history.ServerOf(w.Link) == faults.Postgres && history.RoleOf(w.Link) != faults.Relay: // the app may write for a consumer
@@ -106,7 +108,7 @@ func (d Deliveries) MayHaveHiddenEffects() bool {
 			wrote[w.Conn] = wrote[w.Conn] && w.Ended == ""
 		}
 	}
-	return delivered && !d.traffic.HasMessageBetween(faults.Consumer, faults.Postgres) // the consumers write to another store
+	return delivered && !d.traffic.HasMessageBetween(program, faults.Postgres) // the consumers write to another store
 }
 
 // longestWriteAfterAck returns the longest time from a consumer's acknowledgement to its later write. See

@@ -140,8 +140,8 @@ func (h Health) HarnessStalledNearEndOfWait() bool {
 func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool) {
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
 	trial := h.view.Trial
-	isPlain := len(h.view.FiredFaults)+len(trial.Poison) == 0 && !trial.IsPooled(role) && trial.Sequences == 0
-	if drain == nil || history.RoleOf(drain.Drain.Looping) != role || h.describeUnhealedFault() != "" || isPlain {
+	isPlain := len(h.view.FiredFaults)+len(trial.Poison) == 0 && !trial.IsPooled(role.Base()) && trial.Sequences == 0
+	if drain == nil || history.RoleOf(drain.Drain.Looping) != role && history.ProgramOf(drain.Drain.Looping) != role || h.describeUnhealedFault() != "" || isPlain {
 		return loop, false
 	}
 	loop = h.lastCrashLoop

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
@@ -29,7 +28,7 @@ func (a expectedEffect) countEffectsOf(consumer string) int {
 // is empty in the history of a release without probes.
 func (a expectedEffect) outcomeOfMissingEffect() (outcome history.Delivery, why string) {
 	f := a.facts
-	loop, isLooping := f.Health.CrashLoop(faults.Consumer)
+	loop, isLooping := f.Health.CrashLoop(f.Trial.ProgramWith(a.consumer))
 	isLooping = isLooping && a.event.FirstReading.At <= f.History.Drain.At-loop.Duration/2
 	switch lossFromQueue := f.Restarts.DescribeLossFromQueue(a.event.EventID, a.consumer); {
 	case !f.Log.HasAtEnd(a.event.EventID):
@@ -87,7 +86,7 @@ func (a expectedEffect) evidenceNotes() []string {
 	if times := f.Deliveries.CountWhileHealthy(a.event.EventID, a.consumer); times >= history.MinFailedAttempts {
 		notes = append(notes, fmt.Sprintf("%s has received the event %d times since everything became healthy", a.consumer, times))
 	}
-	notes = slices.Concat(notes, a.stuckConsumerNotes(), f.Health.CrashLoopNotes(faults.Consumer))
+	notes = slices.Concat(notes, a.stuckConsumerNotes(), f.Health.CrashLoopNotes(f.Trial.ProgramWith(a.consumer)))
 	for _, b := range f.History.LatestReading(history.LedgerBroker).Broker {
 		notes = append(notes, fmt.Sprintf("the %s holds %d waiting and %d unacknowledged messages for %s", a.facts.Noun, b.Pending, b.Unacked, b.Consumer))
 		if b.PassedOver > 0 {

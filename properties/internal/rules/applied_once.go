@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
+
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties/internal/evidence"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
@@ -46,7 +48,7 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 			r.addUnknownReason(f.Noun.LogHolds() + " events in which the manifest's id rule finds no id")
 		}
 	}
-	whyLedgerIsDoubtful, areOrdersToldApart := r.checkAppliedLedger(f), idsTellOrdersApart(f)
+	whyDoubtfulByProgram, areOrdersToldApart := r.checkAppliedLedger(f), idsTellOrdersApart(f)
 	for _, event := range f.Log.Events() {
 		if slices.ContainsFunc(event.Orders, f.History.IsProbeOrder) {
 			// The scenario does not have the order of a probe, so its effects are not judged.
@@ -64,7 +66,7 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 			if a := (expectedEffect{f, event, consumer}); len(event.Orders) > 1 {
 				r.judgeEventIDSharedByOrders(a, areOrdersToldApart)
 			} else {
-				r.judgeEffects(a, whyLedgerIsDoubtful)
+				r.judgeEffects(a, whyDoubtfulByProgram[f.Trial.ProgramWith(consumer)])
 			}
 		}
 	}
@@ -73,13 +75,15 @@ func judgeAppliedOnce(f *facts.Facts) (r Finding) {
 	return r
 }
 
-// checkAppliedLedger makes the verdict unknown if an effect belongs to no known consumer or event. It returns a
-// reason to suspect that the manifest's applied query misses effects, or "".
-func (r *Finding) checkAppliedLedger(f *facts.Facts) (why string) {
+// checkAppliedLedger makes the verdict unknown if an effect belongs to no known consumer or event. It returns the
+// reasons to suspect that a program's applied query misses effects. One program's effects say nothing of another's query.
+func (r *Finding) checkAppliedLedger(f *facts.Facts) (whyByProgram map[faults.Role]string) {
 	const unknownEffects = "the applied query returns effects of unknown events or consumers"
-	total := 0
+	why, hasEffects := "", map[faults.Role]bool{}
 	for _, effect := range f.History.FinalReading(history.LedgerApplied).Applied {
-		total += effect.Count
+		if effect.Count > 0 {
+			hasEffects[f.Trial.ProgramWith(effect.Consumer)] = true
+		}
 		if !slices.Contains(f.Trial.Consumers, effect.Consumer) {
 			r.addUnknownReason(fmt.Sprintf("the applied query returns the consumer %q, which the manifest does not list", effect.Consumer))
 			why = unknownEffects
@@ -93,10 +97,18 @@ func (r *Finding) checkAppliedLedger(f *facts.Facts) (why string) {
 			why = unknownEffects
 		}
 	}
-	if total == 0 && f.Trial.Baseline == nil && f.Deliveries.MayHaveHiddenEffects() {
-		return "no consumer applied anything: the applied query may look in the wrong place"
+	whyByProgram = map[faults.Role]string{}
+	for _, program := range f.Trial.ConsumerPrograms() {
+		switch {
+		case hasEffects[program] || f.Trial.Baseline != nil || !f.Deliveries.MayHaveHiddenEffects(program):
+			whyByProgram[program] = why
+		case program == faults.Consumer:
+			whyByProgram[program] = "no consumer applied anything: the applied query may look in the wrong place"
+		default:
+			whyByProgram[program] = fmt.Sprintf("%s.applied returned no effect at all: it may look in the wrong place", program)
+		}
 	}
-	return why
+	return whyByProgram
 }
 
 // judgeEffects judges how often a consumer applied an event.

@@ -31,13 +31,16 @@ func (r *Finding) judgeState(f *facts.Facts) {
 		return
 	}
 	v := Violation{Summary: fmt.Sprintf("the %s's state differs from what state.expected returns", keeper), State: f.StateBeforeProbes()}
+	if v.State != nil && v.State.Program != "" {
+		keeper, v.Summary = v.State.Program, fmt.Sprintf("the state of %s differs from what its state.expected returns", v.State.Program)
+	}
 	outcome, why := history.Stuck, ""
 	if _, isLooping := f.Health.CrashLoop(keeper); i >= 0 {
 		outcome, why = f.Delays.OutcomeOfMissing(f.Delays.Delays[i].Item)
 	} else if !isLooping {
 		_, why = f.Delays.OutcomeOfMissing(outlook.Item{})
 	}
-	if why = cmp.Or(whyStateProvesNothing(f), why); why != "" {
+	if why = cmp.Or(whyStateProvesNothing(f, keeper), why); why != "" {
 		r.addUnknownReason(v.Summary + ", but " + why)
 		return
 	}
@@ -54,8 +57,8 @@ func (r *Finding) judgeState(f *facts.Facts) {
 }
 
 // whyStateProvesNothing returns a reason why the harness, the manifest or a server may be to blame for a state that differs.
-func whyStateProvesNothing(f *facts.Facts) string {
-	mayHaveWritten := f.Trial.StateKeeper != faults.Consumer || f.Deliveries.MayHaveHiddenEffects()
+func whyStateProvesNothing(f *facts.Facts, keeper faults.Role) string {
+	mayHaveWritten := keeper.Base() != faults.Consumer || f.Deliveries.MayHaveHiddenEffects(keeper)
 	switch {
 	case f.Trial.Baseline == nil && mayHaveWritten && !history.HasStateEverAgreed(f.History.Readings(history.LedgerState)):
 		return "the two queries have never agreed after an order, so they may not describe the same thing"

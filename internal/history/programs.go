@@ -1,0 +1,39 @@
+package history
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
+
+// ConsumerPrograms returns the roles of the programs that apply events, as [ProgramOf] names them.
+func (t *Trial) ConsumerPrograms() []faults.Role {
+	if len(t.Programs) == 0 {
+		return []faults.Role{faults.Consumer}
+	}
+	return slices.Sorted(maps.Keys(t.Programs))
+}
+
+// ConsumersOf returns those of [Trial.Consumers] that a program has.
+func (t *Trial) ConsumersOf(program faults.Role) []string {
+	if names, isListed := t.Programs[program]; isListed {
+		return names
+	}
+	return t.Consumers
+}
+
+// ProgramWith returns the program that has one of [Trial.Consumers].
+func (t *Trial) ProgramWith(consumer string) faults.Role {
+	for program, names := range t.Programs {
+		if slices.Contains(names, consumer) {
+			return program
+		}
+	}
+	return faults.Consumer
+}
+
+// IsOfOtherConsumer reports whether a link or an instance belongs to one of several consumers, and not to this program.
+func IsOfOtherConsumer(link string, program faults.Role) bool {
+	return program != faults.Consumer && RoleOf(link) == faults.Consumer && ProgramOf(link) != program
+}

@@ -1,0 +1,51 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+)
+
+// This file gives each of several consumer programs the cells that it would get alone.
+
+// programs returns the roles in the order in which they handle an event, with each consumer program.
+func (r *parsedRun) programs() []faults.Role {
+	return append([]faults.Role{faults.App, faults.Relay}, r.traffic.View.Trial.ConsumerPrograms()...)
+}
+
+// forEachConsumer calls find once for each consumer program, with the traffic of the others left out, and joins the sites.
+func (l *anchorLocator) forEachConsumer(find func(*anchorLocator) []anchorSite) (sites []anchorSite) {
+	programs := l.run.traffic.View.Trial.ConsumerPrograms()
+	if len(programs) == 1 {
+		return find(l)
+	}
+	for i, program := range programs {
+		alone := *l.run
+		alone.exchanges = slices.DeleteFunc(slices.Clone(alone.exchanges), func(e *history.Exchange) bool { return history.IsOfOtherConsumer(e.LinkName, program) })
+		for _, site := range find(newAnchorLocator(&alone, l.options)) {
+			if i == 0 || site.link.Is(faults.Consumer) {
+				sites = append(sites, site)
+			}
+		}
+	}
+	return sites
+}
+
+// firstCellOfEachConsumer returns the first cell. If that hits a consumer, the first cell of each other program follows.
+func firstCellOfEachConsumer(cells []Cell) (first []Cell) {
+	for i, c := range cells {
+		on := c.Fault.Target()
+		isNew := !slices.ContainsFunc(first, func(known Cell) bool { return known.Fault.Target().Role == on.Role })
+		if i == 0 || isNew && on.Is(faults.Consumer) && cells[0].Fault.Target().Is(faults.Consumer) {
+			first = append(first, c)
+		}
+	}
+	return first
+}
+
+// areAlike reports whether two steps do the same. The steps of two consumer programs never do.
+func areAlike(a, b eventpath.Step) bool {
+	return a.Kind == b.Kind && a.Changes == b.Changes && !history.IsOfOtherConsumer(a.Last().LinkName, b.Last().Program())
+}
