@@ -50,7 +50,8 @@ func newInitCommand(a *cliApp) *cobra.Command {
 		Long: `init needs the command that starts your service, and one request that places an
 order. It starts the service against its own PostgreSQL and broker, places a few
 orders, and watches: which row holds an order, which row is written with it, which
-message names it, and which value stays the same in a duplicate.
+message names it, and which value stays the same in a duplicate. Further requests,
+such as a payment or a cancellation, become operations.
 
 It writes what it saw into a manifest, marks what it could not see, and then does
 what outboxtest run --quick does. On Linux the service runs in a network of its own,
@@ -60,6 +61,9 @@ On a terminal, init asks for what it lacks. The other flags replace what it woul
 see. docs/guides/init.md has the details.`,
 		Example: `  outboxtest init
   outboxtest init --start ./service --request "curl localhost:8080/orders -d '{\"sku\":\"a\"}'"
+  outboxtest init --start ./service --request 'curl localhost:8080/orders -d sku=a' \
+    --request 'curl -X DELETE localhost:8080/orders/$ID'
+  outboxtest init --start ./service --requests checkout.har
   outboxtest init services/orders --start 'node dist/main.js' --relay 'node dist/relay.js' \
     --setup "curl localhost:3000/login -d '{\"name\":\"ann\"}'" \
     --request "curl localhost:3000/orders -H 'Authorization: Bearer \$TOKEN' -d '{\"sku\":\"a\"}'"`,
@@ -206,7 +210,7 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 			c.linePrinter.printLineToPaste(string(d.Key), d.Value)
 		}
 	}
-	if found.LeftOut != "" {
+	if c.printOperations(found); found.LeftOut != "" {
 		c.linePrinter.printLabeledLine("left out", "%s", found.LeftOut)
 	}
 	if found.Unchecked != "" {

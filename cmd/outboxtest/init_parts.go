@@ -29,8 +29,9 @@ func initParts() []initPart {
 		{watch.Start, "the `COMMAND` that starts the service", "Which command starts the service?", "./service"},
 		// The setup is read first, because a request may use its answers.
 		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
-		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command", "Which request places one order?",
+		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command; repeat the flag for each further operation, which uses a field of an earlier answer as $NAME", "Which request places one order?",
 			`curl -X POST localhost:8080/orders -d '{"sku":"a","note":"x"}'`},
+		{watch.Requests, "take the requests from the HAR `FILE` of a browser or an end-to-end test", "", ""},
 		{watch.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
 		{watch.Service, "a side service such as a cache, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
 		{watch.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},
@@ -58,6 +59,9 @@ func findInitPart(matches func(initPart) bool) (initPart, bool) {
 func (c *initCommand) setPartsFromFlags(cmd *cobra.Command) error {
 	if cmd.Flags().Changed(string(watch.Request)) && cmd.Flags().Changed(string(watch.Order)) {
 		return exit.BadInput("--request and --order both say how to place an order: leave one of them out")
+	}
+	if cmd.Flags().Changed(string(watch.Requests)) && (cmd.Flags().Changed(string(watch.Request)) || cmd.Flags().Changed(string(watch.Order))) {
+		return exit.BadInput("--requests replaces --request and --order: record all requests in the file, or give each with --request")
 	}
 	// The flag --broker replaces the manifest's broker, so the service can be watched only with that kind.
 	if given, ok := brokers.Find(func(d brokers.Descriptor) bool {

@@ -33,7 +33,7 @@ func (w *watcher) readTables(ctx context.Context) (map[string]*infer.Table, erro
 
 // read returns all that the service has committed and published so far.
 func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
-	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule}
+	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule, StepTables: w.stepTables}
 	w.traffic.withLock(func() { seen.Delivered = slices.Clone(w.traffic.delivered) })
 	for _, p := range w.traffic.published() {
 		seen.Messages = append(seen.Messages, p.Message)
@@ -52,6 +52,9 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 			change := infer.Change{Table: tables[c.SQLName], Kind: infer.ChangeKind(c.Kind), Row: outboxrow.Parse(c.RowText), Transaction: i,
 				IsByConsumer: origins[i].Role == faults.Consumer, EarlierPublishes: origins[i].EarlierPublishes}
 			if change.Table == nil {
+				if c.SQLName != "" { // the table was dropped, and its changes keep their places so that an earlier count stays right
+					seen.Changes = append(seen.Changes, infer.Change{Table: &infer.Table{}, Transaction: i})
+				}
 				continue
 			}
 			// The log shows an update that moves a row to another partition as a deletion and an insertion.

@@ -23,6 +23,7 @@ type Part string
 const (
 	Start      Part = "start"
 	Request    Part = "request"
+	Requests   Part = "requests"
 	Setup      Part = "setup"
 	Order      Part = "order"
 	Service    Part = "service"
@@ -41,7 +42,7 @@ const (
 // Key returns the manifest's key for the part.
 func (p Part) Key() draft.Key {
 	if key, ok := map[Part]draft.Key{
-		Start: "app.start", Request: "app.place", Order: "app.place", Ready: "app.ready", Broker: "broker.kind", Topic: "broker.topics",
+		Start: "app.start", Request: "app.place", Requests: "app.place", Order: "app.place", Ready: "app.ready", Broker: "broker.kind", Topic: "broker.topics",
 		Service: "services", EventOrder: "event.order", EventID: "event.id",
 	}[p]; ok {
 		return key
@@ -74,7 +75,9 @@ func (in *Init) parse(part Part, text string) (err error) {
 	case Start:
 		return in.parseCommand(manifest.RoleApp, &m.App.Process, text)
 	case Request, Order:
-		return in.parseOrder(text)
+		return in.parseOrder(text, part == Request)
+	case Requests:
+		return in.parseRecording(text)
 	case Setup:
 		steps, err := in.parseSetup(text)
 		if err != nil {
@@ -130,8 +133,13 @@ func (in *Init) parseService(text string) (err error) {
 	return nil
 }
 
-func (in *Init) parseOrder(text string) error {
+// parseOrder reads a way to place an order. It replaces the earlier ones, unless it is a request that may follow them.
+func (in *Init) parseOrder(text string, mayFollow bool) error {
 	app := &in.Draft.Manifest.App
+	if !mayFollow || text == "stdio" || strings.HasPrefix(text, "sql ") {
+		in.requests = nil
+		delete(in.Draft.Notes, operationsKey)
+	}
 	app.Place, app.SQL, app.Stdio = nil, nil, text == "stdio"
 	if statements, isSQL := strings.CutPrefix(text, "sql "); isSQL {
 		app.SQL = sqlfile.Statements(statements)
@@ -140,14 +148,14 @@ func (in *Init) parseOrder(text string) error {
 		if err != nil {
 			return err
 		}
-		app.Place, in.port = []manifest.Request{parsed.Request}, parsed.Port
+		in.addRequest(parsed)
 	}
 	return nil
 }
 
-// parseRequest reads a request that comes after the setup steps which were given so far.
+// parseRequest reads a request that comes after the setup steps and the requests which were given so far.
 func (in *Init) parseRequest(text string) (request.Parsed, error) {
-	parsed, err := request.Parse(text, request.Options{Folder: manifest.Folder(in.dir), HasEarlierAnswers: len(in.Draft.Manifest.Setup) > 0})
+	parsed, err := request.Parse(text, request.Options{Folder: manifest.Folder(in.dir), HasEarlierAnswers: len(in.Draft.Manifest.Setup)+len(in.requests) > 0})
 	in.quotedNames = append(in.quotedNames, parsed.QuotedNames...)
 	return parsed, err
 }

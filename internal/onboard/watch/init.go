@@ -37,6 +37,7 @@ type Init struct {
 	// ownEnvByRole holds the variables that stand before a role's command.
 	ownEnvByRole      map[string]map[string]string
 	port              int // the port in the user's request, or 0
+	requests          []GivenRequest
 	createsTopicsLate bool
 	untriedSchemas    []hints.Schema
 	leftOutMigrations []string
@@ -101,7 +102,10 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 			kind, _ := in.finalDestination(attempts, f)
 			return kind
 		}
-		o.OrderRule = in.Draft.Manifest.Event.Order // only the user has set it so far
+		o.OrderRule, o.IDRule = in.Draft.Manifest.Event.Order, in.Draft.Manifest.Event.ID // only the user has set them so far
+		if o.SeeksAPIDocument = true; len(in.requests) > 1 {
+			o.Requests, _ = in.requestsToApp()
+		}
 		o.MayAddTopics, o.ConfiguredTopics = !in.isGiven[Topic.Key()], in.Folder.Topics()
 		if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
 			o.UnpolledPatience = usualPollTime
@@ -140,7 +144,7 @@ func (in *Init) Target() (targets.Target, error) {
 	if m.Consumer != nil {
 		m.Consumer = &manifest.Consumer{Process: m.Consumer.Process, Names: []string{"unknown"}, Applied: "SELECT 1"}
 	}
-	if m.Setup = nil; len(m.App.Place) > 0 {
+	if m.Setup, m.Operations = nil, nil; len(m.App.Place) > 0 {
 		m.App.Place = []manifest.Request{{HTTP: "POST /{{.Order}}"}}
 	}
 	t, err := manifest.Parse("the manifest", d.Render(""), manifest.Folder(in.dir), nil)
@@ -160,7 +164,7 @@ func (in *Init) take(f *Findings) {
 		d.Note(Broker.Key(), "The service spoke to %s at %s:%d.", brokers.Of(m.Broker.Kind).DisplayName, f.Attempts[i].Host, f.Attempts[i].Port)
 	}
 	if f.PlaceWhy != "" {
-		m.App.Place = []manifest.Request{f.Place}
+		m.App.Place = append(f.PlaceSteps, f.Place)
 		d.Note(Request.Key(), "%s", f.PlaceWhy)
 	}
 	if f.Setup != nil {
@@ -178,7 +182,7 @@ func (in *Init) take(f *Findings) {
 			d.Note(k.name, "%s", k.found.Why)
 		}
 	}
-	if m.Consumer != nil {
+	if in.takeOperations(f); m.Consumer != nil {
 		m.Consumer.Names = f.Consumers
 	}
 	if f.Poll > 0 {

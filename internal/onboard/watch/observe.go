@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -45,12 +46,16 @@ type Options struct {
 	Target targets.Target
 	// Setup are steps that come before the first order. They may use values of earlier answers that no rule saves yet.
 	Setup []manifest.SetupStep
+	// Requests replace the target's app.place, if the user gave several. One of them creates the order.
+	Requests []GivenRequest
 	// QuotedNames are the variables that the requests have in single quotes.
 	QuotedNames []string
 	// MayChangeRequest allows the search for a field that can carry the token. Otherwise the request must name the order.
 	MayChangeRequest bool
-	// OrderRule is [infer.Seen.OrderRule].
-	OrderRule string
+	// OrderRule is [infer.Seen.OrderRule], and IDRule is the user's rule for the id of an event.
+	OrderRule, IDRule string
+	// SeeksAPIDocument allows requests for an OpenAPI document.
+	SeeksAPIDocument bool
 	// EndsAtRows ends the watching when the orders' rows are known.
 	EndsAtRows bool
 	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
@@ -72,6 +77,12 @@ type Findings struct {
 	// Place is the request with which the service takes one order after another, and PlaceWhy says how it was found.
 	Place    manifest.Request
 	PlaceWhy string
+	// PlaceSteps come before Place for each order.
+	PlaceSteps []manifest.Request
+	Operations Operations
+	// APIDocumentPath is where the app serves its OpenAPI document, or "".
+	APIDocumentPath string
+	apiDocument     openapi.Document
 	// Setup is [Options.Setup] with the rules that save values.
 	Setup []manifest.SetupStep
 	// Poll is the time from poll to poll, or 0 if it was not steady. Delay is the time from the last order until the events were out.
@@ -105,7 +116,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if o.OnProgress == nil {
 		o.OnProgress = func(string) {}
 	}
-	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse]bool{}}}
+	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse]bool{}, messageLimit: maxMessages * max(1, len(o.Requests))}}
 	var out trial.Outcome
 	job, err := s.NewJob(ctx, o.Target)
 	if err == nil {
@@ -128,6 +139,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 // watcher holds the state of one call of [Observe].
 type watcher struct {
 	Options
+	severalRequests
 	found   *Findings
 	live    *trial.Live
 	traffic traffic
@@ -187,6 +199,7 @@ func (w *watcher) watch(ctx context.Context) error {
 		return err
 	}
 	w.OnProgress("placing orders, to see which row holds them")
+	defer w.takeRequests()
 	defer w.delays.Wait()
 	placing, endDelays := context.WithCancel(ctx)
 	defer endDelays()
@@ -201,17 +214,29 @@ func (w *watcher) watch(ctx context.Context) error {
 	}
 	w.found.Poll = diagnosis.SteadyPollInterval(w.live.History())
 	if w.Target.Handlers != nil && w.found.Handlers.Value != "" {
+		for _, g := range w.laterRequests {
+			w.found.Operations.leaveOut(g.last(), "with broker: none, init learns only the request that places an order")
+		}
 		return nil
 	}
 	if w.found.OrdersWithEvent == 0 {
 		w.explainMissingEvents(seen)
 		return nil
 	}
+	seen, finishOperations, err := w.watchOperations(ctx, seen)
+	if err != nil {
+		return err
+	}
 	w.OnProgress(fmt.Sprintf("killing the %s after a publish, to see which value stays the same in the duplicate", w.live.Publisher))
 	if seen.Repeat, err = w.provokeDuplicate(ctx); err != nil {
 		return err
 	}
-	if w.found.Keys = seen.Infer(w.found.Place.ID != ""); w.Target.Consumer != nil && w.found.Applied.Value == "" {
+	w.found.Keys = seen.Infer(w.found.Place.ID != "")
+	w.findAPIDocument(ctx)
+	if err := finishOperations(); err != nil {
+		return err
+	}
+	if w.Target.Consumer != nil && w.found.Applied.Value == "" {
 		return w.live.Instances.Get(faults.Consumer.Instance(0)).NewError(target.StageApplied, "changed no row that names an event",
 			"look for an error in its log; if its effect is no such row, write consumer.applied or state by hand, or leave out --consumer")
 	}

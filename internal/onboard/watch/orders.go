@@ -45,7 +45,11 @@ func (w *watcher) use(r manifest.Request) error {
 	if len(place) == 0 {
 		return nil
 	}
-	place[len(place)-1] = request.WithSaved(r, w.savedValues)
+	place[len(place)-1] = r
+	place[len(place)-1].Save, place[len(place)-1].ID = nil, "" // a live trial has no ledgers that these could be given to
+	for i := range place {
+		place[i] = request.WithSaved(place[i], w.savedValues)
+	}
 	return w.live.Instances.UsePlace(place)
 }
 
@@ -71,8 +75,7 @@ func (w *watcher) try(ctx context.Context, r manifest.Request, n int) (seen infe
 			return seen, err
 		}
 		if seen.CountInserts() == before {
-			return seen, app.NewError(target.StageOrder, "accepted the request, but added no row to the trial's database",
-				"check that the request places an order, and give the service the database's address with --env 'NAME={{.Postgres.URL}}'")
+			return seen, w.errNoNewRow()
 		}
 		w.commitDelay = cmp.Or(w.commitDelay, 3*time.Since(begin)+pollInterval)
 	}
@@ -81,6 +84,11 @@ func (w *watcher) try(ctx context.Context, r manifest.Request, n int) (seen infe
 
 // placeOrders works out the request, and places the orders that are watched.
 func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
+	if len(w.Requests) > 0 {
+		if err := w.findCreator(ctx); err != nil {
+			return nil, err
+		}
+	}
 	var r manifest.Request
 	if place := w.Target.App.Place; len(place) > 0 {
 		if r = place[len(place)-1]; w.MayChangeRequest {
@@ -91,10 +99,8 @@ func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 		}
 	}
 	w.found.Place, w.commitDelay = r, commitPatience
-	plain := r
-	plain.ID = "" // a live trial has no ledgers that the id could be given to
 	w.delays.Go(func() { w.live.DelayPublishes(ctx, watchedOrderCount, publishDelay) })
-	seen, err := w.try(ctx, plain, watchedOrderCount)
+	seen, err := w.try(ctx, r, watchedOrderCount)
 	if err != nil {
 		return nil, err
 	}
@@ -102,6 +108,11 @@ func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 		return nil, w.errNoRow()
 	}
 	return seen.Orders, nil
+}
+
+func (w *watcher) errNoNewRow() *target.TargetError {
+	return w.live.Instances.Get(faults.App.Instance(0)).NewError(target.StageOrder, "accepted the request, but added no row to the trial's database",
+		"check that the request places an order, and give the service the database's address with --env 'NAME={{.Postgres.URL}}'")
 }
 
 func (w *watcher) errNoRow() error {
@@ -114,13 +125,13 @@ func (w *watcher) errNoRow() error {
 // the order's id from the answer. Fields that must be new for each order get a template too. A template that the user
 // wrote names the order only if a row stores it, because it may just keep a header new.
 func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ manifest.Request, why string, _ error) {
-	fields := request.Fields(typed)
-	always := slices.DeleteFunc(slices.Clone(fields), func(f request.Field) bool { return !f.IsIdempotencyKey })
-	fields = slices.DeleteFunc(fields, func(f request.Field) bool { return f.IsIdempotencyKey })
-	fields = fields[:min(len(fields), maxTriedFields)]
-	// The request as it was typed comes first, so that an error is about what the user knows.
-	if _, err := w.try(ctx, request.WithFresh(typed, always...), 1); err != nil {
-		return typed, "", err
+	always, fields := splitFields(typed)
+	fields, w.typedPlace = w.preferRepeatedFields(typed, fields)[:min(len(fields), maxTriedFields)], typed
+	// The request as it was typed comes first, so that an error is about what the user knows. One of several was already sent so.
+	if len(w.Requests) == 0 {
+		if _, err := w.try(ctx, request.WithFresh(typed, always...), 1); err != nil {
+			return typed, "", err
+		}
 	}
 	var fallback manifest.Request
 	var mainTable string
@@ -139,7 +150,7 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 			continue
 		}
 		if byAnswer, ok := seen.RowsByAnswer(); ok && mainTable == "" && !byAnswer.IsInOutbox() {
-			fallback, mainTable = r, byAnswer.Table.Name
+			fallback, mainTable, w.freshFields = r, byAnswer.Table.Name, fresh
 			fallback.ID = byAnswer.AnswerRule
 			why = "No field of the request could carry a token into the order's row, so the id in the answer names the order." + describeFresh(always, fresh)
 		}
@@ -150,16 +161,29 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 		stored := fmt.Sprintf("The service stored the order's token in %s.%s.%s", byToken.Table.Name, byToken.Column, describeFresh(always, fresh))
 		isUsersChoice := i == 0 && request.NamesOrder(typed)
 		if isUsersChoice || !byToken.IsInOutbox() && cmp.Or(mainTable, byToken.Table.Name) == byToken.Table.Name {
+			w.freshFields = fresh
 			return r, stored, nil
 		}
 		if why == "" {
-			fallback, why = r, stored
+			fallback, why, w.freshFields = r, stored, fresh
 		}
 	}
 	if why == "" {
 		return typed, "", w.errNoRow()
 	}
 	return fallback, why, nil
+}
+
+// splitFields returns the idempotency keys of a request, which always get new values, and its other fields.
+func splitFields(r manifest.Request) (keys, others []request.Field) {
+	for _, f := range request.Fields(r) {
+		if f.IsIdempotencyKey {
+			keys = append(keys, f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	return keys, others
 }
 
 // combinations lists the sets of fields that get new values: none, each one, each pair, and all.

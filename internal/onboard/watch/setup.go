@@ -26,8 +26,10 @@ func (w *watcher) runSetup(ctx context.Context) error {
 	w.found.Setup, w.savedValues = slices.Clone(w.Setup), map[string]string{}
 	var answers []infer.Answer
 	steps := slices.Clone(w.Setup)
-	for _, r := range w.Target.App.Place {
-		steps = append(steps, manifest.SetupStep{Request: r})
+	if len(w.Requests) == 0 { // several requests may also use each other's answers, see [watcher.bindVariables]
+		for _, r := range w.Target.App.Place {
+			steps = append(steps, manifest.SetupStep{Request: r})
+		}
 	}
 	for i, next := range steps {
 		for _, name := range request.SavedNames(next.Request) {
@@ -55,7 +57,8 @@ func (w *watcher) runSetup(ctx context.Context) error {
 		if err != nil {
 			return cmp.Or(ctx.Err(), err)
 		}
-		answers = append(answers, answer)
+		answers, w.setupExchanges = append(answers, answer), append(w.setupExchanges, exchange{&w.found.Setup[i].Request, answer})
+		maps.Copy(w.savedValues, valuesOf(w.setupExchanges[i:])) // a step from a recording has its rules already
 	}
 	return nil
 }

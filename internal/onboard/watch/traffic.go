@@ -16,12 +16,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// maxMessages limits the memory and the work for a service that publishes without a pause.
+// maxMessages limits the memory and the work for a service that publishes without a pause. It counts for each given request.
 const maxMessages = 200
 
 // traffic keeps what the proxies show of a service. It is safe for concurrent use.
 type traffic struct {
 	destinations brokerkey.Collector
+	messageLimit int
 
 	mu       sync.Mutex
 	messages []publish
@@ -56,9 +57,9 @@ func (t *traffic) observe(o wire.Observation) {
 	role, l := faults.Role(o.Link.Role), label.Of(o.Label)
 	t.noteError(cmp.Or(o.Event.PrepareError, o.Event.Error))
 	switch m := o.Event.Message; {
-	case m != nil && recorder.IsPublish(o) && len(t.messages) < maxMessages:
+	case m != nil && recorder.IsPublish(o) && len(t.messages) < t.messageLimit:
 		t.messages = append(t.messages, publish{recorder.MessageOf(m), role, o.ConnID, o.Kind == wire.Request})
-	case m != nil && role == faults.Consumer && (l.Kind() == label.KindDeliver || l.Kind() == label.KindGet) && len(t.delivered) < maxMessages:
+	case m != nil && role == faults.Consumer && (l.Kind() == label.KindDeliver || l.Kind() == label.KindGet) && len(t.delivered) < t.messageLimit:
 		t.delivered = append(t.delivered, recorder.MessageOf(m))
 	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
 		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""

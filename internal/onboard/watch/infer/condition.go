@@ -16,7 +16,7 @@ var kindNamePattern = regexp.MustCompile(`(?i)type|event|kind|pattern|name|actio
 func (s Seen) separateOthers(rows OrderRows, ids idSearch, idRule string, messages []Message, isFromOutbox func(Message) bool) (events []event, others []Message) {
 	events, hasOwnID := slices.Clone(ids.events), len(ids.ownIDs()) > 0
 	for _, m := range messages {
-		isLikeEvent := hasOwnID && slices.ContainsFunc(ids.events, func(e event) bool { return e.Topic == m.Topic })
+		isLikeEvent := hasOwnID && (s.isTopicOfOperations(m.Topic) || slices.ContainsFunc(ids.events, func(e event) bool { return e.Topic == m.Topic }))
 		if s.isReadable(m, rows, ids.naming, idRule) && (isFromOutbox == nil || isFromOutbox(m) || isLikeEvent) {
 			events = append(events, event{Message: m})
 		} else {

@@ -101,7 +101,9 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	}
 	k.ID, k.Finding = ids.choose()
 	events, others := s.separateOthers(rows, ids, k.ID.Value, messages, isEvent)
-	k.When = findCondition(events, others)
+	if k.When = findCondition(events, others); k.When.Value == "" && s.FirstOfOperations > 0 {
+		k.When = cmp.Or(excludeKinds(events, others), k.When)
+	}
 	if other, ok := s.findNaming(rows, others); ok && k.When.Value != "" {
 		k.LeftOut = fmt.Sprintf("Other messages also name the orders, in %s. event.when leaves them out, so their loss is no failure.", other.field.Rule)
 		k.When.Why += " " + k.LeftOut

@@ -54,7 +54,7 @@ func answerRules(o Order) (rules []string) {
 
 // findRows returns each column in which every order has a row of its own.
 func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bool) (found []OrderRows) {
-	for _, first := range s.inserts(func(Change) bool { return true }) {
+	for _, first := range s.inserts(func(c Change) bool { return !slices.Contains(s.StepTables, c.Table.Name) }) {
 		for _, column := range keep(first.Row, func(c outboxrow.Column) bool { return holds(s.Orders[0], c) }) {
 			candidate := OrderRows{Table: first.Table, Column: column.Name, AnswerRule: answerRule}
 			for _, o := range s.Orders {

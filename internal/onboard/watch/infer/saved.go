@@ -29,6 +29,10 @@ func SavedValue(variable string, answers []Answer) (index int, field fieldrule.F
 				f.Name, f.Rule = "cookie", f.Rule+" ~ ^([^;]+)"
 				f.Value = find(f.Rule, a.Message)
 			}
+			if strings.EqualFold(f.Rule, "header:Location") && strings.HasSuffix(want, "id") {
+				f.Name, f.Rule = "id", f.Rule+" ~ ([^/]+)$"
+				f.Value = find(f.Rule, a.Message)
+			}
 			if name := plainName(f.Name); strings.HasSuffix(name, want) || strings.HasSuffix(want, name) || name == "" || name == "body" {
 				found = append(found, candidate{f, i})
 			}

@@ -27,6 +27,10 @@ type Seen struct {
 	OrderRule string
 	// Repeat holds the message at which the publisher was killed, followed by the messages after its restart.
 	Repeat []Message
+	// StepTables names the tables that only the steps before an order's last request fill. Their rows exist before the order does.
+	StepTables []string
+	// FirstOfOperations is the index of the first message after an operation other than place was tried, or 0 if none was.
+	FirstOfOperations int
 }
 
 // Order is an order that the service accepted.
@@ -127,18 +131,20 @@ func all[T any](list []T, matches func(T) bool) bool {
 
 // best returns the first element that is best by the criteria. An earlier criterion outweighs all later ones.
 func best[T any](list []T, criteria func(T) []bool) (chosen T, ok bool) {
-	rank := func(x T) (n int) {
-		for _, holds := range criteria(x) {
-			if n *= 2; holds {
-				n++
-			}
-		}
-		return n
-	}
 	if len(list) == 0 {
 		return chosen, false
 	}
-	return slices.MaxFunc(list, func(a, b T) int { return rank(a) - rank(b) }), true
+	return slices.MaxFunc(list, func(a, b T) int { return score(criteria(a)) - score(criteria(b)) }), true
+}
+
+// score returns a number that is higher for the better list of criteria.
+func score(criteria []bool) (n int) {
+	for _, holds := range criteria {
+		if n *= 2; holds {
+			n++
+		}
+	}
+	return n
 }
 
 // areDistinct reports whether no value is empty and no two are the same.

@@ -1,0 +1,45 @@
+package main
+
+import (
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+)
+
+// printOperations shows what init has learned from the requests after the first, and which routes have no request.
+func (c *initCommand) printOperations(found *watch.Findings) {
+	lines, operations := c.linePrinter, found.Operations
+	if operations.Type.Value != "" {
+		lines.printLineToPaste("event.type", operations.Type.Value)
+	}
+	if operations.Sequence.Value != "" {
+		lines.printLineToPaste("sequence", operations.Sequence.Value)
+	}
+	for _, o := range operations.List {
+		var parts []string
+		if o.After != "" {
+			parts = append(parts, "after "+o.After)
+		}
+		if o.Events != nil {
+			parts = append(parts, "events "+strings.Join(o.Events, ", "))
+		}
+		if key, query := o.Query(); query != "" {
+			parts = append(parts, key+" "+query)
+		}
+		lines.printLineToPaste("operation", strings.TrimSuffix(o.Name+": "+strings.Join(parts, "; "), ": "))
+	}
+	for _, o := range operations.List {
+		if o.Warning != "" {
+			lines.printLabeledLine("events", "%s", o.Warning)
+		}
+	}
+	for _, sentence := range operations.LeftOut {
+		lines.printLabeledLine("left out", "%s", sentence)
+	}
+	if routes := found.UncoveredRoutes(c.service.Draft.Manifest); len(routes) > 0 {
+		lines.printLabeledLine("not covered", "%s has writing routes that no operation covers. Give a --request for each one that changes an order:", found.APIDocumentPath)
+		for _, route := range routes {
+			lines.printLineToPaste("", strings.Join(strings.Fields(route), " "))
+		}
+	}
+}

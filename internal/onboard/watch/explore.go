@@ -1,0 +1,395 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// sampleCount is the number of orders on which an operation is watched. What differs between them belongs in no query.
+const sampleCount = 2
+
+// operation is a request that is tried on orders, or that has worked on them.
+type operation struct {
+	name     string
+	requests []*manifest.Request
+	// after is the operation that must come before. It is nil for an operation that creates an order.
+	after *operation
+	// sample has the answers to the requests for one order.
+	sample []exchange
+	// addsRowToOrders means that the table of the orders got another row with the order's name, as an event store does.
+	addsRowToOrders bool
+	// orders have this operation as their last, and wait for the next one.
+	orders []*trackedOrder
+}
+
+func (o *operation) last() *manifest.Request { return o.requests[len(o.requests)-1] }
+
+// chain returns the operations from the one that creates the order to this one.
+func (o *operation) chain() []*operation {
+	if o.after == nil {
+		return []*operation{o}
+	}
+	return append(o.after.chain(), o)
+}
+
+func (o *operation) inferred() infer.Operation {
+	return infer.Operation{Name: o.name, RequestText: request.Text(*o.last())}
+}
+
+// explorer tries the user's later requests on orders in the states that the earlier ones lead to.
+type explorer struct {
+	*watcher
+	// watched are the orders from which the other keys were inferred. Nothing more is sent for them.
+	watched   []infer.Order
+	timelines []*infer.Timeline
+	// operations begins with place, and has those that have worked.
+	operations []*operation
+	// firstMessage is [infer.Seen.FirstOfOperations], and messagesOfPlace is the number of messages about a new order.
+	firstMessage, messagesOfPlace int
+	// stuckCount is the number of pending events that are no longer waited for.
+	stuckCount int
+}
+
+// exploreOperations finds out after which operation each later request works, and what shows its commit.
+func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*explorer, error) {
+	*w.place[len(w.place)-1] = w.found.Place
+	x := &explorer{watcher: w, watched: watched.Orders, firstMessage: len(watched.Messages), operations: []*operation{{name: manifest.OperationPlace, requests: w.place}}}
+	for _, o := range watched.Orders {
+		step := infer.Step{Operation: manifest.OperationPlace, Answered: len(watched.Changes)}
+		x.timelines = append(x.timelines, &infer.Timeline{Order: o, ID: infer.Find(w.found.Place.ID, o.Answer), Steps: []infer.Step{step}})
+	}
+	study, err := x.study(ctx)
+	if err != nil {
+		return nil, err
+	}
+	x.messagesOfPlace = study.CountMessages(x.timelines[0], w.found.Each.Value)
+	x.stuckCount, _ = x.countPending(ctx)
+	for i, given := range w.laterRequests {
+		whyNot, err := x.explore(ctx, given, i)
+		if refusal, ok := errors.AsType[*earlierRefusal](err); ok {
+			whyNot, err = refusal.Error(), nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		if whyNot != "" {
+			w.found.Operations.leaveOut(given.last(), whyNot)
+		}
+	}
+	return x, nil
+}
+
+// earlierRefusal is the error of an operation that has worked before, and does not work on one more order.
+type earlierRefusal struct{ refusal *target.TargetError }
+
+func (e *earlierRefusal) Error() string {
+	return "init could not prepare an order for it, because " + describeRefusal(e.refusal)
+}
+
+func (x *explorer) study(ctx context.Context) (*infer.Study, error) {
+	seen, err := x.read(ctx, x.watched)
+	if err != nil {
+		return nil, err
+	}
+	study, ok := seen.Study(x.found.Place.ID != "", x.timelines)
+	if !ok {
+		return nil, x.errNoRow()
+	}
+	return study, nil
+}
+
+// explore adds the nth later request to the operations, or says why it cannot be one.
+func (x *explorer) explore(ctx context.Context, given GivenRequest, n int) (whyNot string, _ error) {
+	place := x.operations[0]
+	if err := x.prepareOrders(ctx, place, 1); err != nil { // its answers have the values of the variables
+		return "", err
+	}
+	var names []string
+	var answers []exchange
+	for _, earlier := range x.operations[1:] {
+		names, answers = append(names, earlier.name), append(answers, earlier.sample...)
+	}
+	answers = append(answers, place.sample...) // $ID means the order, and not what was done to it last
+	o := &operation{requests: cloneRequests(given.Steps)}
+	for _, r := range o.requests {
+		if refusal := x.bindVariables(r, answers); refusal != nil {
+			return describeRefusal(refusal), nil
+		}
+		*r, answers = request.WithRepeats(*r, x.typedPlace, x.freshFields), append(answers, exchange{request: r})
+	}
+	o.name = request.OperationName(*o.last(), names)
+	if !x.hasValuesFor(o, nil) {
+		return x.findPrerequisite(ctx, o, n)
+	}
+	// The request needs no answer about an order, so it may create one.
+	creator := &operation{name: o.name, requests: cloneRequests(plainRequests(o.requests))}
+	if !request.NamesOrder(*o.last()) {
+		whyNot, err := x.tryAsCreator(ctx, creator)
+		if whyNot != "" {
+			whyNot = "it neither names an order, as with $ID or a value of the first request, nor creates one: " + whyNot
+		}
+		return whyNot, err
+	}
+	whyNot, err := x.findPrerequisite(ctx, o, n)
+	if err != nil || whyNot == "" && !o.addsRowToOrders {
+		return "", err
+	}
+	if whyNoCreator, err := x.tryAsCreator(ctx, creator); whyNoCreator != "" || err != nil {
+		return whyNot, err
+	}
+	setOperation(o.orders, "")
+	x.operations = slices.DeleteFunc(x.operations, func(other *operation) bool { return other == o })
+	return "", nil
+}
+
+// hasValuesFor reports whether the setup and the chain supply all variables of the operation.
+func (x *explorer) hasValuesFor(o *operation, chain []*operation) bool {
+	exchanges := slices.Clone(x.setupExchanges)
+	for _, earlier := range chain {
+		exchanges = append(exchanges, earlier.sample...)
+	}
+	for _, r := range o.requests {
+		for _, name := range request.SavedNames(*r) {
+			if !slices.ContainsFunc(exchanges, func(e exchange) bool { return e.request.Save[name] != "" }) {
+				return false
+			}
+		}
+		exchanges = append(exchanges, exchange{request: r})
+	}
+	return true
+}
+
+// findPrerequisite tries the operation on new orders, and then after each earlier operation, the shortest chain first.
+func (x *explorer) findPrerequisite(ctx context.Context, o *operation, n int) (whyNot string, _ error) {
+	typed := request.WithOwnKeys(*o.last(), n+1)
+	var worst attemptResult
+	for _, after := range slices.SortedStableFunc(slices.Values(x.operations), func(a, b *operation) int { return len(a.chain()) - len(b.chain()) }) {
+		if o.after = after; !x.hasValuesFor(o, after.chain()) {
+			continue
+		}
+		for i, variants := 0, []manifest.Request{typed}; i < len(variants); i++ {
+			*o.last() = variants[i]
+			result, err := x.attempt(ctx, o)
+			if err != nil {
+				return "", err
+			}
+			if result.kind == worked {
+				x.operations = append(x.operations, o)
+				return "", nil
+			}
+			if result.kind > worst.kind {
+				worst = result
+			}
+			// The order's token must stay in its row, or no query and no event would name the order any more.
+			if withToken, ok := request.WithTokenAfter(variants[i], result.newName); ok && result.kind == lostName {
+				variants = slices.Insert(variants, i+1, withToken)
+			} else if i == 0 && (result.kind == workedOnce || result.kind == refused && n < x.sentBeforeOrders) {
+				variants = append(variants, withOwnValues(typed, n+1)...)
+			}
+		}
+	}
+	if worst.kind == notTried {
+		return "it uses the answers of operations that do not come one after the other; write it by hand, with a list of requests", nil
+	}
+	return worst.why, nil
+}
+
+// withOwnValues returns the request with a new value in each field, and in all of them. A field may have to be unique.
+func withOwnValues(r manifest.Request, n int) (variants []manifest.Request) {
+	fields := request.Fields(r)
+	for _, f := range fields[:min(len(fields), maxTriedFields)] {
+		variants = append(variants, request.WithOwnValues(r, n, f))
+	}
+	if len(fields) > 1 {
+		variants = append(variants, request.WithOwnValues(r, n, fields...))
+	}
+	return variants
+}
+
+// resultKind says how far an attempt got. A later kind tells the user more.
+type resultKind int
+
+const (
+	notTried resultKind = iota
+	refused
+	changedNothing
+	workedOnce
+	lostName
+	hasNoQuery
+	addedOrder
+	worked
+)
+
+type attemptResult struct {
+	kind resultKind
+	why  string
+	// newName is what has replaced the order's token.
+	newName string
+}
+
+// attempt sends the operation for orders that have gone through its prerequisite.
+func (x *explorer) attempt(ctx context.Context, o *operation) (result attemptResult, _ error) {
+	if err := x.prepareOrders(ctx, o.after, sampleCount); err != nil {
+		return result, err
+	}
+	orders := slices.Clone(o.after.orders[:sampleCount])
+	for i, order := range orders {
+		renewVersions(order.exchanges)
+		refusal, err := x.send(ctx, order, o.requests)
+		if err != nil {
+			return result, err
+		}
+		// An order serves the next attempt only if nothing has happened to it.
+		if last := order.Steps[len(order.Steps)-1]; refusal == nil || last.Answered > last.Start {
+			o.after.orders = slices.DeleteFunc(o.after.orders, func(other *trackedOrder) bool { return other == order })
+		}
+		if refusal != nil && i > 0 {
+			return attemptResult{kind: workedOnce, why: "it worked for one order, and for the next " + describeRefusal(refusal)}, nil
+		} else if refusal != nil {
+			return attemptResult{kind: refused, why: "it worked neither on a new order nor after an earlier operation: the service " + refusal.What +
+				"; correct the request, or list the one that it needs before it"}, nil
+		}
+	}
+	if err := x.settle(ctx, orders); err != nil {
+		return result, err
+	}
+	study, err := x.study(ctx)
+	if err != nil {
+		return result, err
+	}
+	setOperation(orders, o.name)
+	added := study.AddedOrders(&orders[0].Timeline)
+	switch newName := study.OverwrittenName(&orders[0].Timeline); {
+	case orders[0].ID != "" && slices.ContainsFunc(added, func(name string) bool { return name != orders[0].ID }):
+		result = attemptResult{kind: addedOrder, why: "it needs one order and creates another, which a manifest cannot express"}
+	case newName != "" && isInRequest(newName, *o.last()):
+		result = attemptResult{lostName, "it overwrites the order's token; put {{.Order}} into the field that it changes", newName}
+	case !study.HasChangedRows(o.name):
+		result = attemptResult{kind: changedNothing, why: "it changed no row that belongs to the order, except perhaps in the outbox"}
+	case len(study.Queries(o.inferred(), nil)) == 0:
+		result = attemptResult{kind: hasNoQuery, why: "it changed rows of the order, but no value there showed its commit; write it by hand, with its committed query"}
+	default:
+		o.orders, o.sample, o.addsRowToOrders = orders, orders[0].exchanges[len(orders[0].exchanges)-len(o.requests):], len(added) > 0
+		return attemptResult{kind: worked}, nil
+	}
+	setOperation(orders, "")
+	return result, nil
+}
+
+func isInRequest(value string, r manifest.Request) bool {
+	_, hasValue := request.WithTokenAfter(r, value)
+	return hasValue
+}
+
+// setOperation says to which operation the last step of the orders belongs.
+func setOperation(orders []*trackedOrder, name string) {
+	for _, order := range orders {
+		order.Steps[len(order.Steps)-1].Operation = name
+	}
+}
+
+// tryAsCreator adds the operation if it creates orders that the manifest's committed query finds, and otherwise says why not.
+func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot string, _ error) {
+	typed := *o.last()
+	always, fields := splitFields(typed)
+	var firstRefusal *target.TargetError
+	for _, fresh := range combinations(fields[:min(len(fields), maxTriedFields)]) {
+		*o.last() = request.WithFresh(typed, slices.Concat(always, fresh)...)
+		if x.found.Place.ID == "" && !request.NamesOrder(*o.last()) {
+			continue
+		}
+		orders, refusal, err := x.createOrders(ctx, o, sampleCount)
+		if err != nil {
+			return "", err
+		}
+		if refusal != nil {
+			firstRefusal = cmp.Or(firstRefusal, refusal)
+			continue
+		}
+		study, err := x.awaitRows(ctx, orders)
+		if err != nil {
+			return "", err
+		}
+		if len(study.AddedOrders(&orders[0].Timeline)) == 0 {
+			return "it added no row to the table of the orders", nil
+		}
+		if x.found.Place.ID != "" {
+			o.last().ID = study.IDRule(&orders[0].Timeline)
+			for _, order := range orders {
+				order.ID = infer.Find(o.last().ID, order.Answer)
+			}
+			if study, err = x.study(ctx); err != nil {
+				return "", err
+			}
+		}
+		if study.HasRow(&orders[0].Timeline) && study.HasRow(&orders[1].Timeline) && (x.found.Place.ID == "" || orders[0].ID != orders[1].ID) {
+			setOperation(orders, o.name)
+			o.orders, o.sample, x.operations = orders, orders[0].exchanges, append(x.operations, o)
+			return "", x.settle(ctx, orders)
+		}
+	}
+	if firstRefusal != nil {
+		return describeRefusal(firstRefusal), nil
+	}
+	return "no field of it carried the order's name into the table of the orders", nil
+}
+
+// createOrders sends a request that creates an order for new tokens.
+func (x *explorer) createOrders(ctx context.Context, o *operation, count int) (orders []*trackedOrder, refusal *target.TargetError, err error) {
+	for range count {
+		order := x.newOrder()
+		if refusal, err = x.send(ctx, order, o.requests); refusal != nil || err != nil {
+			return nil, refusal, err
+		}
+		order.ID = infer.Find(o.last().ID, order.Answer)
+		orders, x.timelines = append(orders, order), append(x.timelines, &order.Timeline)
+	}
+	return orders, nil, nil
+}
+
+// prepareOrders makes sure that at least that many orders have the operation as their last.
+func (x *explorer) prepareOrders(ctx context.Context, o *operation, count int) (err error) {
+	missing := count - len(o.orders)
+	if missing <= 0 {
+		return nil
+	}
+	var orders []*trackedOrder
+	var refusal *target.TargetError
+	if o.after == nil {
+		orders, refusal, err = x.createOrders(ctx, o, missing)
+	} else if err = x.prepareOrders(ctx, o.after, missing); err == nil {
+		orders, o.after.orders = slices.Clone(o.after.orders[:missing]), o.after.orders[missing:]
+		for i := 0; i < missing && refusal == nil && err == nil; i++ {
+			renewVersions(orders[i].exchanges)
+			refusal, err = x.send(ctx, orders[i], o.requests)
+		}
+	}
+	if err != nil || refusal != nil {
+		return cmp.Or[error](err, &earlierRefusal{refusal})
+	}
+	setOperation(orders, o.name)
+	if o.orders = append(o.orders, orders...); o.name != manifest.OperationPlace {
+		return x.settle(ctx, orders)
+	}
+	o.sample = orders[0].exchanges
+	return x.awaitEventsOfPlace(ctx, orders)
+}
+
+// describeAfter says what was seen for the key after. It is empty if the operation works on a new order.
+func (o *operation) describeAfter() string {
+	switch {
+	case o.after == nil:
+		return "The request created another order."
+	case o.after.name == manifest.OperationPlace:
+		return ""
+	}
+	return fmt.Sprintf("The request worked after %s, and after no shorter chain of operations.", o.after.name)
+}

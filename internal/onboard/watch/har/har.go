@@ -1,0 +1,254 @@
+// Package har turns a recording of HTTP traffic, in the HAR format, into requests that init can send to a new instance of
+// the service. It sends nothing, and no host of the recording is ever contacted.
+package har
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
+)
+
+const (
+	// maxWrites limits the writing requests of a file, because init tries each of them on several orders.
+	maxWrites = 200
+	// maxBodyBytes limits a body, because it becomes a part of the manifest.
+	maxBodyBytes = yamlfile.MaxFileBytes / 16
+)
+
+// Recording is what a file says about the service.
+type Recording struct {
+	// Setup has the logins, and the reads whose values the first write needs.
+	Setup []manifest.SetupStep
+	// Writes has the other writing requests in their order. Each follows the reads whose values it needs.
+	Writes [][]manifest.Request
+	// Creator is the index of the write on whose answer most others depend. The writes before it only prepare an order.
+	Creator int
+	// Port is the port of the service if it ran on the recording machine, and otherwise 0.
+	Port int
+	// Notes say what was left out, and which secrets were copied.
+	Notes []string
+}
+
+// call is an entry that went to the service and worked.
+type call struct {
+	entry
+	request manifest.Request
+	// original is an earlier write of the same kind, which stands for this one.
+	original *call
+	// needs lists the calls whose answers supply values.
+	needs           []*call
+	isKept, isSetup bool
+}
+
+// Read reads a HAR file. The argument hasLogin says that the user's own setup may supply a token or a cookie.
+func Read(r io.Reader, hasLogin bool) (Recording, error) {
+	entries, err := decode(r)
+	if err != nil {
+		return Recording{}, err
+	}
+	f := &flows{hasLogin: hasLogin}
+	calls, err := f.callsToService(entries)
+	if err != nil {
+		return Recording{}, err
+	}
+	if err := f.connect(calls); err != nil {
+		return Recording{}, err
+	}
+	f.moveLoginsToSetup(calls)
+	var recording Recording
+	var writes []*call
+	for _, c := range calls {
+		switch {
+		case c.isSetup:
+			recording.Setup = append(recording.Setup, manifest.SetupStep{Request: c.request})
+		case c.isKept && !c.isRead():
+			writes, recording.Writes = append(writes, c), append(recording.Writes, append(c.leadingReads(), c.request))
+		}
+	}
+	if len(writes) == 0 {
+		return Recording{}, errors.New("all writing requests in the file are logins; record the request that places an order too")
+	}
+	if recording.Creator, recording.Notes = mostNeeded(writes), f.notes; writes[0].isLocal() {
+		recording.Port, _ = strconv.Atoi(writes[0].address.Port()) // without a port, init finds out where the service listens
+	}
+	return recording, nil
+}
+
+var graphQLQuery = regexp.MustCompile(`"query"\s*:\s*"(?:\s|\\[nt])*(?:query\b|\{)`)
+
+func (e entry) isRead() bool {
+	return !slices.Contains([]string{"POST", "PUT", "PATCH", "DELETE"}, e.Request.Method) || graphQLQuery.MatchString(e.Request.PostData.Text)
+}
+
+func (e entry) isLocal() bool {
+	host := e.address.Hostname()
+	return host == "localhost" || net.ParseIP(host).IsLoopback() || net.ParseIP(host).IsUnspecified()
+}
+
+// serviceHost returns the host with the most writes. A page also writes to trackers, so a local host comes first.
+func serviceHost(entries []entry) (host string) {
+	scoreByHost := map[string]int{}
+	for _, e := range entries {
+		if e.isRead() {
+			continue
+		}
+		if scoreByHost[e.address.Host] == 0 && e.isLocal() {
+			scoreByHost[e.address.Host] = len(entries)
+		}
+		if scoreByHost[e.address.Host]++; scoreByHost[e.address.Host] > scoreByHost[host] {
+			host = e.address.Host
+		}
+	}
+	return host
+}
+
+// callsToService returns the entries that can be sent again, up to the last write.
+func (f *flows) callsToService(entries []entry) (calls []*call, _ error) {
+	host, writeCount, end := serviceHost(entries), 0, 0
+	for _, e := range entries {
+		why := ""
+		switch body, status := e.body(), e.Response.Status; {
+		case e.address.Host != host:
+			if !e.isRead() {
+				f.note("The writes to %s are left out, because the service seems to be %s.", e.address.Host, host)
+			}
+			continue
+		case e.Request.Method == "OPTIONS" || e.Request.Method == "HEAD" || status == http.StatusNotModified:
+			continue
+		case status < 200 || status >= 400:
+			why = fmt.Sprintf("it failed with the status %d", status)
+		case len(body) > maxBodyBytes || !utf8.ValidString(body) || strings.Contains(body, "\x00"):
+			why = fmt.Sprintf("its body is not text, or larger than %d KiB", maxBodyBytes>>10)
+		case body == "" && len(e.Request.PostData.Params) > 0:
+			why = "the file lacks its body"
+		}
+		if !e.isRead() {
+			if writeCount++; writeCount > maxWrites {
+				return nil, fmt.Errorf("%s: the file has more than %d writing requests; record one order and what happens to it", e.position(), maxWrites)
+			}
+		}
+		if why == "" {
+			if calls = append(calls, &call{entry: e, request: e.toRequest()}); !e.isRead() {
+				end = len(calls)
+			}
+		} else if !e.isRead() {
+			f.note("%s is left out, because %s.", e.describe(), why)
+		}
+	}
+	if end == 0 {
+		return nil, fmt.Errorf("none of the file's %d requests is a POST, PUT, PATCH or DELETE that worked; start the recording before you place the order", len(entries))
+	}
+	return calls[:end], nil
+}
+
+// browserHeader matches the headers that describe the client or the connection. Cookies are added back one by one.
+var browserHeader = regexp.MustCompile(`(?i)^(:.*|sec-.*|accept-.*|x-forwarded-.*|x-b3-.*|postman-token|host|origin|referer|user-agent|cookie|content-length|` +
+	`content-encoding|transfer-encoding|connection|proxy-.*|keep-alive|te|expect|cache-control|pragma|priority|dnt|upgrade-insecure-requests|` +
+	`if-none-match|if-modified-since|traceparent|tracestate|baggage|sentry-trace)$`)
+
+func canonicalName(header string) string { return http.CanonicalHeaderKey(header) }
+
+// toRequest returns the request with its recorded values.
+func (e entry) toRequest() manifest.Request {
+	path := strings.ReplaceAll(e.address.RequestURI(), " ", "%20")
+	r := manifest.Request{HTTP: e.Request.Method + " " + manifest.Escape(path), Body: manifest.Escape(e.body()), Headers: map[string]string{}}
+	for _, h := range append([]pair{{"Content-Type", e.Request.PostData.MimeType}}, e.Request.Headers...) {
+		name := canonicalName(h.Name)
+		isDefault := name == "Content-Type" && (r.Body == "" || h.Value == "application/json") || name == "Accept" && strings.Contains(h.Value, "*/*")
+		if h.Value != "" && !isDefault && !browserHeader.MatchString(name) {
+			r.Headers[name] = manifest.Escape(h.Value)
+		}
+	}
+	if e.Response.Status/100 == 3 { // a form answers with a redirect
+		r.Accepted = []int{e.Response.Status}
+	}
+	return r
+}
+
+var (
+	passwordName = regexp.MustCompile(`(?i)passw|passphrase|^pwd?$|client_?secret`)
+	loginPath    = regexp.MustCompile(`(?i)/(log_?-?in|sign_?-?in|sessions?|o?auth\w*|token)\b`)
+)
+
+// isLikeLogin reports whether the call sends a password, or goes where a login does.
+func (c *call) isLikeLogin() bool {
+	return loginPath.MatchString(c.address.Path) || slices.ContainsFunc(request.Fields(c.request), func(f request.Field) bool {
+		return passwordName.MatchString(f.Name[strings.LastIndexAny(f.Name, " .")+1:])
+	})
+}
+
+// moveLoginsToSetup marks the calls that a trial makes only once: the logins, the registrations before them, the reads
+// before the first other write, and all that these need.
+func (f *flows) moveLoginsToSetup(calls []*call) {
+	var move func(c *call)
+	move = func(c *call) {
+		if !c.isSetup {
+			c.isSetup = true
+			for _, needed := range c.needs {
+				move(needed)
+			}
+		}
+	}
+	hasLaterLogin := false
+	for _, c := range slices.Backward(calls) {
+		if c.isKept && !c.isRead() && c.isLikeLogin() && (hasLaterLogin || slices.Contains(f.credentialSuppliers, c)) {
+			hasLaterLogin = true
+			move(c)
+		}
+	}
+	if hasLaterLogin {
+		f.note("The login becomes setup, so the manifest has its password. Use an account that exists only for tests.")
+	}
+	for _, c := range calls {
+		if c.isKept && c.isRead() {
+			move(c)
+		} else if c.isKept && !c.isSetup {
+			return
+		}
+	}
+}
+
+// leadingReads returns the reads that have to come directly before the call.
+func (c *call) leadingReads() (reads []manifest.Request) {
+	var visited []*call
+	var visit func(c *call)
+	visit = func(c *call) {
+		for _, needed := range c.needs {
+			if needed.isRead() && !needed.isSetup && !slices.Contains(visited, needed) {
+				visited = append(visited, needed)
+				visit(needed)
+				reads = append(reads, needed.request)
+			}
+		}
+	}
+	visit(c)
+	return reads
+}
+
+// mostNeeded returns the index of the first write that most others need, or whose path theirs continue.
+func mostNeeded(writes []*call) (index int) {
+	most := 0
+	for i, w := range writes {
+		count := 0
+		for _, later := range writes[i+1:] {
+			if slices.Contains(later.needs, w) || strings.HasPrefix(later.address.Path, strings.TrimSuffix(w.address.Path, "/")+"/") {
+				count++
+			}
+		}
+		if count > most {
+			index, most = i, count
+		}
+	}
+	return index
+}

@@ -1,0 +1,64 @@
+package infer
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+// Creator tells which of several requests has created an order. They were sent one after the other, and each step has
+// the counts before one of them. The result is -1 if none has added a row. Without a sign of an event, isSure is false, and
+// the result is the first that has added a row, as a login or a cart does too.
+func (s Seen) Creator(steps []Step) (index int, isSure bool) {
+	holdsEvent := func(c Change) bool {
+		hasPayload := c.Row.HasDocument() || slices.ContainsFunc(c.Row, func(column outboxrow.Column) bool { return column.Type == "bytea" })
+		return outboxNamePattern.MatchString(c.Table.Name) || c.Table.IsPolled && hasPayload
+	}
+	index = -1
+	for i := range steps {
+		added := s.addedIn(steps, i)
+		rows := keep(added, func(c Change) bool { return !holdsEvent(c) })
+		if len(rows) < len(added) && (len(rows) > 0 || index < 0) { // an event store is its own outbox
+			return i, true
+		}
+		if index < 0 && len(rows) > 0 {
+			index = i
+		}
+	}
+	for n := steps[0].FirstMessage; n < len(s.Messages); n++ {
+		fields := fieldrule.List(s.Messages[n])
+		isNamed := func(c Change) bool {
+			return slices.ContainsFunc(c.Table.Unique, func(column string) bool {
+				return slices.ContainsFunc(fields, func(f fieldrule.Field) bool { return f.Value == valueOf(c.Row, column) })
+			})
+		}
+		for i, step := range slices.Backward(steps) { // the order's event may name the customer too
+			if step.FirstMessage <= n && slices.ContainsFunc(s.addedIn(steps, i), isNamed) {
+				return i, true
+			}
+		}
+	}
+	return index, false
+}
+
+// addedIn returns the rows that the step with that index has added.
+func (s Seen) addedIn(steps []Step, index int) []Change {
+	end := len(s.Changes)
+	if index+1 < len(steps) {
+		end = steps[index+1].Start
+	}
+	return keep(s.Changes[steps[index].Start:end], func(c Change) bool { return c.Kind == Insert && !c.IsByConsumer })
+}
+
+// TablesFilledBefore returns the value for [Seen.StepTables], if the step with that index creates the order.
+func (s Seen) TablesFilledBefore(steps []Step, index int) (names []string) {
+	for i := range index {
+		for _, c := range s.addedIn(steps, i) {
+			if !slices.ContainsFunc(s.addedIn(steps, index), func(own Change) bool { return own.Table == c.Table }) {
+				names = append(names, c.Table.Name)
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,221 @@
+package infer
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// Operation is an operation that has worked on at least two orders.
+type Operation struct {
+	Name string
+	// RequestText is all that its request sends. A value in it is the same in every trial.
+	RequestText string
+}
+
+// Query is a value for an operation's key committed, or for gone.
+type Query struct {
+	Key
+	IsGone bool
+	// SharedWith names another operation that the query would take for this one. It is empty if there is none.
+	SharedWith string
+
+	query query
+	score int
+}
+
+// HasChangedRows reports whether the operation has changed a row of its order that a query may read.
+func (st *Study) HasChangedRows(operation string) bool {
+	runs := st.runsOf(operation)
+	return slices.ContainsFunc(st.routesOf(runs[0], runs[1]), func(r route) bool { return len(st.changesOn(r, runs[0], runs[0].end)) > 0 })
+}
+
+func (st *Study) changesOn(r route, sample run, to int) (changes []rowChange) {
+	for _, row := range st.rowsAround(r, sample.order, sample.Start, to) {
+		if c, hasChanged := row.changeBetween(sample.Start, to); hasChanged && !st.seen.Changes[c.index].IsByConsumer {
+			changes = append(changes, c)
+		}
+	}
+	return changes
+}
+
+// Queries returns the queries that have shown the operation's commit on each of its orders, the best first. Those that one
+// of the other operations would satisfy too come last.
+func (st *Study) Queries(o Operation, others []string) (queries []Query) {
+	runs := st.runsOf(o.Name)
+	routes := st.routesOf(runs[0], runs[1])
+	// What is committed after the answer may be the work of a background job, so it counts only if there is nothing else.
+	isLate := runs[0].IsAcceptedForLater || !slices.ContainsFunc(routes, func(r route) bool { return len(st.changesOn(r, runs[0], runs[0].Answered)) > 0 })
+	moment := func(r run) int { return map[bool]int{false: r.Answered, true: r.end}[isLate] }
+	for _, r := range routes {
+		for _, c := range st.changesOn(r, runs[0], moment(runs[0])) {
+			for _, q := range st.candidates(r, c, o, runs[0].order) {
+				isShown := all(runs, func(r run) bool {
+					return st.showsCommit(q, r.order, r.Start, moment(r)) && st.showsCommit(q, r.order, r.Start, r.end)
+				})
+				comesByItself := func(r run) bool { return st.showsCommit(q, r.order, r.Answered, r.end) }
+				if isShown && !slices.ContainsFunc(st.runsOf(manifest.OperationPlace), comesByItself) {
+					cast := map[bool]string{true: "::text"}[r[0].table == st.orders.Table && st.orders.isDocument()]
+					queries = append(queries, Query{Key: Key{q.sql(cast), q.describe()}, IsGone: q.isGone(), SharedWith: st.sharedWith(q, others), query: q})
+				}
+			}
+		}
+	}
+	return st.rank(queries, o, runs[0], others)
+}
+
+// candidates returns the queries that one change of a row suggests.
+func (st *Study) candidates(r route, c rowChange, o Operation, t *Timeline) (queries []query) {
+	add := func(form queryForm, test cellTest, name cellName, value cell) {
+		queries = append(queries, query{r, form, test, name, value, c})
+	}
+	addValues := func(form queryForm, v *rowVersion, names []cellName) {
+		for _, name := range names {
+			value, isNotNull := v.cells[name]
+			if prefix, hasToken := strings.CutSuffix(value.value, t.Token); hasToken && prefix != "" {
+				add(form, hasPrefix, name, cell{value: prefix})
+			} else if isNotNull && st.isSameInEveryTrial(name, value, o) {
+				add(form, isEqual, name, value)
+			}
+		}
+	}
+	switch {
+	case c.before == nil:
+		add(rowsAppear, anyRow, cellName{}, cell{})
+		addValues(rowsAppear, c.after, cellNames(c.after))
+	case c.after == nil:
+		if add(rowsVanish, anyRow, cellName{}, cell{}); len(r) > 1 {
+			add(rowsAreLacking, anyRow, cellName{}, cell{})
+			addValues(rowsAreLacking, c.before, cellNames(c.before))
+		}
+	default:
+		add(rowsAppear, anyRow, cellName{}, cell{}) // the row may have joined the order, or left it
+		add(rowsVanish, anyRow, cellName{}, cell{})
+		addValues(rowsAppear, c.after, c.changedCells())
+	}
+	for _, name := range c.changedCells() {
+		add(rowsAppear, isSet, name, cell{})
+		add(rowsAppear, isNull, name, cell{})
+		before, after := c.before.cells[name], c.after.cells[name]
+		if isCountable(before) && isCountable(after) && !stateLikePattern.MatchString(name.column) {
+			add(numberRises, anyRow, name, cell{})
+			add(numberFalls, anyRow, name, cell{})
+		}
+	}
+	return queries
+}
+
+func isCountable(c cell) bool {
+	n, err := strconv.Atoi(c.value)
+	return err == nil && typeFamily(c.sqlType) == "integer" && n >= 0 && n <= maxCountedNumber
+}
+
+var (
+	stateLikePattern  = regexp.MustCompile(`(?i)status|state|stage|phase|type|kind|action`)
+	enumValuePattern  = regexp.MustCompile(`^[A-Za-z][A-Za-z_. -]{0,79}$`)
+	sideTablePattern  = regexp.MustCompile(`(?i)audit|histor|log(s|$|_)|idempot|request|cache|search|stats|queue|job|notif`)
+	bookkeepingColumn = regexp.MustCompile(`(?i)updated|modified|changed|version|revision`)
+)
+
+// isSameInEveryTrial reports whether a value that two orders had will be there in another database too. The date, the
+// id of the user and a version are the same for two orders only by chance.
+func (st *Study) isSameInEveryTrial(name cellName, c cell, o Operation) bool {
+	const maxLength, maxStateDigits = 80, 3
+	switch isState := stateLikePattern.MatchString(name.column + name.member); {
+	case c.sqlType == "boolean":
+		return true
+	case len(c.value) > maxLength || strings.Contains(c.sqlType, "json") || strings.ContainsAny(c.value, "{\\") || bookkeepingColumn.MatchString(name.column+name.member):
+		return false
+	case numberPattern.MatchString(c.value):
+		return isState && len(c.value) <= maxStateDigits || isSent(c.value, o)
+	case isSent(c.value, o):
+		return true
+	}
+	isReference := slices.ContainsFunc(st.seen.Changes, func(other Change) bool {
+		return len(other.Table.Key) == 1 && valueOf(other.Row, other.Table.Key[0]) == c.value
+	})
+	return enumValuePattern.MatchString(c.value) && !isReference
+}
+
+// isSent reports whether the request has the value as a whole. A column of money adds zeros to it.
+func isSent(value string, o Operation) bool {
+	pattern := regexp.QuoteMeta(strings.ToValidUTF8(value, "?"))
+	if numberPattern.MatchString(value) && strings.Contains(value, ".") {
+		pattern = regexp.QuoteMeta(strings.TrimRight(strings.TrimRight(value, "0"), ".")) + `\.?0*`
+	}
+	return value != "" && regexp.MustCompile(`(^|[^\w.])`+pattern+`($|[^\w.])`).MatchString(o.RequestText)
+}
+
+// writesTo returns the values that an operation has put into the query's cell of an existing row. A missing value is NULL.
+func (st *Study) writesTo(q query, operation string) (values []cell) {
+	for _, r := range st.runsOf(operation) {
+		for _, c := range st.changesOn(q.route, r, r.end) {
+			if slices.Contains(c.changedCells(), q.name) {
+				values = append(values, c.after.cells[q.name])
+			}
+		}
+	}
+	return values
+}
+
+// sharedWith returns one of the operations that would satisfy the query too, or "". Each was seen only on orders in one
+// state. So a write to a cell counts even if the cell was already set, as updated_at is after the first change. A new row
+// counts even if the joins did not reach it, and a deletion of the order counts for every row that may vanish with it.
+func (st *Study) sharedWith(q query, others []string) string {
+	deletion := query{route: route{{table: st.orders.Table, column: st.orders.Column}}, form: rowsVanish}
+	isSatisfied := func(r run) bool {
+		return st.showsCommit(q, r.order, r.Start, r.end) || q.isGone() && st.showsCommit(deletion, r.order, r.Start, r.end)
+	}
+	addsSuchRow := func(r run) bool {
+		return slices.ContainsFunc(st.log.rowsByTable[q.route.table()], func(row *storedRow) bool {
+			v := row.at(r.Answered)
+			return v != nil && row.at(r.Start) == nil && q.weight(v) > 0
+		})
+	}
+	for _, other := range others {
+		if runs := st.runsOf(other); slices.ContainsFunc(runs, isSatisfied) || q.form == rowsAppear && len(runs) > 0 && all(runs, addsSuchRow) ||
+			q.test == isSet && slices.ContainsFunc(st.writesTo(q, other), func(c cell) bool { return c != cell{} }) {
+			return other
+		}
+	}
+	return ""
+}
+
+// rank sorts the queries. A service may write in several transactions, and its event is about the one that changes the
+// order's own row. Without such a change, it is about the one that writes the outbox.
+func (st *Study) rank(queries []Query, o Operation, sample run, others []string) []Query {
+	isOwnRow := func(q query) bool { return q.route.table() == st.orders.Table }
+	isBookkeeping := func(q query) bool { return bookkeepingColumn.MatchString(q.name.column + q.name.member) }
+	transactionOf := func(q query) int { return st.seen.Changes[q.change.index].Transaction }
+	isMainTransaction := func(q query) bool {
+		if i := slices.IndexFunc(queries, func(own Query) bool { return isOwnRow(own.query) && !isBookkeeping(own.query) }); i >= 0 {
+			return transactionOf(q) == transactionOf(queries[i].query)
+		}
+		return len(st.seen.inserts(func(c Change) bool { return c.Transaction == transactionOf(q) && c.Table.isOutbox() })) > 0
+	}
+	for i, found := range queries {
+		q := found.query
+		staysTrue := q.test == anyRow || !slices.ContainsFunc(others, func(other string) bool { return len(st.writesTo(q, other)) > 0 })
+		isState := stateLikePattern.MatchString(q.name.column + q.name.member)
+		queries[i].score = score([]bool{
+			found.SharedWith == "", isMainTransaction(q), !isBookkeeping(q), isOwnRow(q) || !sideTablePattern.MatchString(q.route.table().Name),
+			isOwnRow(q) && q.change.after == nil, // the order is deleted, whatever else the request writes
+			q.isGone() || q.isCounter() || st.count(q, sample.order, sample.Start) == 0,
+			q.test != isEqual || isState || q.cell.sqlType == "boolean" || isSent(q.cell.value, o),
+			q.test != isNull && q.form != rowsAreLacking, staysTrue, isOwnRow(q), q.name.member == "", q.test == anyRow, isState, len(q.route) == 1, len(q.route) == 2,
+		})
+	}
+	slices.SortStableFunc(queries, func(a, b Query) int { return b.score - a.score })
+	return queries
+}
+
+// Agrees reports whether the database's result for the query is the one that the changes predict for every order. The
+// argument is the result's first column.
+func (st *Study) Agrees(q Query, result []string) bool {
+	return all(st.timelines, func(t *Timeline) bool {
+		return len(keep(result, t.isNamedBy)) == st.count(q.query, t, len(st.seen.Changes))
+	})
+}

@@ -1,0 +1,135 @@
+package infer
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// queryForm says how a query shows that an operation has committed.
+type queryForm int
+
+const (
+	// rowsAppear returns the order once for each row that meets the test. rowsVanish is the same query under the key gone.
+	rowsAppear queryForm = iota
+	rowsVanish
+	// rowsAreLacking returns the order if it exists and has no such row. Unlike rowsVanish, it does not take the deletion of
+	// the whole order for the removal of one of its rows.
+	rowsAreLacking
+	// numberRises and numberFalls return the order as often as a column says, so they stay right if an operation is repeated.
+	numberRises
+	numberFalls
+)
+
+// cellTest is the condition of a query.
+type cellTest int
+
+const (
+	anyRow cellTest = iota
+	isEqual
+	// hasPrefix is for a value that ends with the order's token.
+	hasPrefix
+	isSet
+	isNull
+)
+
+// query is a candidate for an operation's key committed or gone.
+type query struct {
+	route route
+	form  queryForm
+	test  cellTest
+	name  cellName
+	cell  cell
+	// change is what the operation did to the row from which the query was derived.
+	change rowChange
+}
+
+var (
+	numberPattern     = regexp.MustCompile(`^-?\d+(\.\d+)?$`)
+	memberNamePattern = regexp.MustCompile(`^[A-Za-z_][\w.-]*$`)
+)
+
+// maxCountedNumber limits the rows that a query returns for one order.
+const maxCountedNumber = 10_000
+
+func (q query) isGone() bool    { return q.form == rowsVanish || q.form == numberFalls }
+func (q query) isCounter() bool { return q.form == numberRises || q.form == numberFalls }
+
+// weight returns how often the query returns the order for one row.
+func (q query) weight(v *rowVersion) int {
+	c, isNotNull := v.cells[q.name]
+	if q.isCounter() {
+		n, _ := strconv.Atoi(c.value) // NULL counts as 0
+		return max(0, n)
+	}
+	if map[cellTest]bool{anyRow: true, isEqual: c == q.cell, hasPrefix: strings.HasPrefix(c.value, q.cell.value), isSet: isNotNull, isNull: !isNotNull}[q.test] {
+		return 1
+	}
+	return 0
+}
+
+// count returns how often the query would have returned the order at the moment.
+func (st *Study) count(q query, t *Timeline, moment int) (n int) {
+	for _, row := range st.rowsAt(q.route, t, moment) {
+		n += q.weight(row.at(moment))
+	}
+	if q.form != rowsAreLacking {
+		return n
+	}
+	if n > 0 {
+		return 0
+	}
+	return min(1, len(st.rowsAt(q.route[:1], t, moment)))
+}
+
+// showsCommit reports whether a trial would conclude from the query that the operation committed between the moments.
+func (st *Study) showsCommit(q query, t *Timeline, from, to int) bool {
+	before, after := st.count(q, t, from), st.count(q, t, to)
+	return q.isGone() && after < before || !q.isGone() && after > before
+}
+
+// sql spells the query. The argument cast follows the column that names the order.
+func (q query) sql(cast string) string {
+	quote := func(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
+	text := fmt.Sprintf("SELECT %s%s FROM %s", q.route.column(0, q.route[0].column), cast, q.route.from())
+	value := q.route.column(len(q.route)-1, q.name.column)
+	if q.name.member != "" {
+		value += "::jsonb #>> " + quote("{"+q.name.member+"}")
+	}
+	switch {
+	case q.isCounter():
+		text += ", generate_series(1, " + value + ")"
+	case q.test == isEqual && q.cell.sqlType == "boolean":
+		text += " WHERE " + value + " IS " + strings.ToUpper(q.cell.value)
+	case q.test == isEqual && typeFamily(q.cell.sqlType) == "integer":
+		text += " WHERE " + value + " = " + q.cell.value
+	case q.test == isEqual:
+		text += " WHERE " + value + " = " + quote(q.cell.value)
+	case q.test == hasPrefix:
+		text += " WHERE starts_with(" + value + ", " + quote(q.cell.value) + ")"
+	case q.test == isSet:
+		text += " WHERE " + value + " IS NOT NULL"
+	case q.test == isNull:
+		text += " WHERE " + value + " IS NULL"
+	}
+	if q.form == rowsAreLacking {
+		return query{route: q.route[:1]}.sql(cast) + " EXCEPT " + text
+	}
+	return text
+}
+
+// describe says what was seen.
+func (q query) describe() string {
+	table := q.route.table().Name
+	column := table + "." + strings.TrimSuffix(q.name.column+"."+strings.ReplaceAll(q.name.member, ",", "."), ".")
+	switch {
+	case q.isCounter():
+		return fmt.Sprintf("The request changed the number in %s. The query returns the order that many times.", column)
+	case q.form != rowsAppear:
+		return fmt.Sprintf("The request removed a row of the order from %s.", table)
+	case q.change.before == nil:
+		return fmt.Sprintf("The request added a row for the order to %s.", table)
+	}
+	return fmt.Sprintf("The request changed %s.", column)
+}

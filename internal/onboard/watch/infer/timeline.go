@@ -1,0 +1,149 @@
+package infer
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// Timeline is one order, and the requests that were sent for it. The first step has created the order.
+type Timeline struct {
+	Order
+	// ID is the order's id in the answer, if the answers name the orders.
+	ID    string
+	Steps []Step
+
+	finder *manifest.OrderFinder
+}
+
+// Step is one operation on one order. It lasts until the order's next step.
+type Step struct {
+	// Operation is empty for a request that was only tried. What follows it counts for no operation.
+	Operation string
+	// Start and Answered count the changes before the request and before its answer. FirstMessage counts the messages before the request.
+	Start, Answered, FirstMessage int
+	// IsAcceptedForLater means that the answer announced a later commit.
+	IsAcceptedForLater bool
+	// IsUnfinished means that events were still pending when init stopped waiting.
+	IsUnfinished bool
+}
+
+// Study relates the changes and the messages to the operations that have caused them.
+type Study struct {
+	seen      Seen
+	timelines []*Timeline
+	orders    OrderRows
+	log       rowLog
+	// businessTables are the tables that a query may read.
+	businessTables []*Table
+	outbox         *Table // nil if none was seen
+	rowsByLookup   map[lookup][]*storedRow
+}
+
+// run is a step together with its order, and with the numbers of changes and messages at its end.
+type run struct {
+	Step
+	order           *Timeline
+	end, endMessage int
+}
+
+// Study returns the study of the timelines. [Seen.Orders] must be orders that have gone through no other operation.
+func (s Seen) Study(byAnswer bool, timelines []*Timeline) (_ *Study, ok bool) {
+	rows, ok := s.RowsByToken()
+	if byAnswer {
+		rows, ok = s.RowsByAnswer()
+	}
+	if !ok {
+		return nil, false
+	}
+	st := &Study{seen: s, timelines: timelines, orders: rows, log: newRowLog(s.Changes), rowsByLookup: map[lookup][]*storedRow{}}
+	// A query that reads the outbox would agree with the events whatever happened to the order.
+	if outbox := s.outboxRows(rows); len(outbox) > 0 {
+		st.outbox = outbox[0].Table
+	}
+	st.businessTables = keep(st.log.tables, func(t *Table) bool {
+		return t == rows.Table || !t.isOutbox() && t != st.outbox
+	})
+	return st, true
+}
+
+// IsOutboxUnused reports whether the table that seemed to hold the first orders' events got no row with the last order. A
+// job that works through the database once after a start looks like a relay for a while.
+func (st *Study) IsOutboxUnused() bool {
+	runs := st.runsOf(manifest.OperationPlace)
+	return st.outbox != nil && !slices.ContainsFunc(st.seen.Changes[runs[len(runs)-1].Start:], func(c Change) bool { return c.Table == st.outbox && c.Kind == Insert })
+}
+
+// runsOf returns the steps of an operation on all orders.
+func (st *Study) runsOf(operation string) (runs []run) {
+	for _, t := range st.timelines {
+		for i, step := range t.Steps {
+			r := run{step, t, len(st.seen.Changes), len(st.seen.Messages)}
+			if i+1 < len(t.Steps) {
+				r.end, r.endMessage = t.Steps[i+1].Start, t.Steps[i+1].FirstMessage
+			}
+			if step.Operation == operation {
+				runs = append(runs, r)
+			}
+		}
+	}
+	return runs
+}
+
+// isNamedBy reports whether a value names the order in the way in which a trial reads the first column of a query.
+func (t *Timeline) isNamedBy(value string) bool {
+	if t.ID != "" {
+		return value == t.ID
+	}
+	if t.finder == nil {
+		t.finder = manifest.NewOrderFinder([]string{t.Token})
+	}
+	token, _ := t.finder.Find(value) // with one token, no value is ambiguous
+	return token != ""
+}
+
+// ownRow returns the row that was added for the order, or nil.
+func (st *Study) ownRow(t *Timeline) *storedRow {
+	rows := st.rowsNaming(st.orders.Table, st.orders.Column, t)
+	return append(slices.Clip(rows), nil)[0]
+}
+
+// HasRow reports whether the order has a row that the manifest's committed query finds.
+func (st *Study) HasRow(t *Timeline) bool { return st.ownRow(t) != nil }
+
+// AddedOrders returns the values that name the rows which the order's last step added to the table of the orders.
+func (st *Study) AddedOrders(t *Timeline) (names []string) {
+	last := t.Steps[len(t.Steps)-1]
+	for _, row := range st.log.rowsByTable[st.orders.Table] {
+		v := row.versions[0]
+		if v.index < last.Start || v.cells == nil {
+			continue
+		}
+		name := v.value(st.orders.Column)
+		if !slices.ContainsFunc(st.timelines, func(other *Timeline) bool { return other != t && other.isNamedBy(name) }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// IDRule returns the rule that finds the id of a new order in the answer to its only step, or "".
+func (st *Study) IDRule(t *Timeline) string {
+	added := st.AddedOrders(t)
+	rule, _ := best(keep(answerRules(t.Order), func(rule string) bool { return slices.Contains(added, find(rule, t.Answer)) }),
+		func(rule string) []bool { return []bool{rule == st.orders.AnswerRule} })
+	return rule
+}
+
+// Find returns the value that the rule selects in an answer, or "".
+func Find(rule string, answer manifest.Message) string { return find(rule, answer) }
+
+// OverwrittenName returns what the order's last step has put in the place of the order's token, or "".
+func (st *Study) OverwrittenName(t *Timeline) string {
+	if row := st.ownRow(t); row != nil {
+		if v := row.at(len(st.seen.Changes)); v != nil && !t.isNamedBy(v.value(st.orders.Column)) {
+			return v.value(st.orders.Column)
+		}
+	}
+	return ""
+}

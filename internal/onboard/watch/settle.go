@@ -1,0 +1,73 @@
+package watch
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+)
+
+// patience is how long the explorer waits for what the first orders have shown to come much sooner.
+func (x *explorer) patience() time.Duration {
+	return 3*max(x.found.Poll, x.found.Delay) + commitPatience
+}
+
+// awaitRows waits until the last of the orders has a row, if its answer has announced a later commit.
+func (x *explorer) awaitRows(ctx context.Context, orders []*trackedOrder) (study *infer.Study, err error) {
+	last := orders[len(orders)-1]
+	err = x.await(ctx, commitPatience, func() (_ bool, err error) {
+		study, err = x.study(ctx)
+		return err != nil || !last.Steps[0].IsAcceptedForLater || len(study.AddedOrders(&last.Timeline)) > 0, err
+	})
+	return study, err
+}
+
+// awaitEventsOfPlace waits until each new order has as many messages as the first orders had.
+func (x *explorer) awaitEventsOfPlace(ctx context.Context, orders []*trackedOrder) error {
+	return x.await(ctx, x.patience(), func() (bool, error) {
+		study, err := x.study(ctx)
+		return err != nil || !slices.ContainsFunc(orders, func(o *trackedOrder) bool {
+			return study.CountMessages(&o.Timeline, x.found.Each.Value) < x.messagesOfPlace
+		}), err
+	})
+}
+
+// settle waits until the events of the orders' last step are out. Silence alone does not show that there is none. So one
+// more order is placed: when its event is out and nothing is pending, the relay has passed all earlier rows.
+func (x *explorer) settle(ctx context.Context, orders []*trackedOrder) error {
+	place, changedAt, count, pending := x.operations[0], time.Now(), -1, 0
+	// If the service takes no further order, the pending query and the silence have to do.
+	if err := x.prepareOrders(ctx, place, len(place.orders)+1); err != nil && !errors.As(err, new(*earlierRefusal)) {
+		return err
+	}
+	err := x.await(ctx, x.patience(), func() (bool, error) {
+		study, err := x.study(ctx)
+		if err != nil {
+			return false, err
+		}
+		n := 0
+		for _, o := range orders {
+			n += study.CountMessages(&o.Timeline, x.found.Each.Value)
+		}
+		if n != count { // the first look counts as no change, because the wait for the new order was quiet too
+			changedAt, count = map[bool]time.Time{true: changedAt, false: time.Now()}[count < 0], n
+		}
+		pending, _ = x.countPending(ctx)
+		return pending <= x.stuckCount && time.Since(changedAt) >= quietTime, nil
+	})
+	for _, o := range orders {
+		o.Steps[len(o.Steps)-1].IsUnfinished = pending > x.stuckCount
+	}
+	x.stuckCount = pending
+	return err
+}
+
+// countPending returns 0 and false if there is no pending query, or if it fails.
+func (x *explorer) countPending(ctx context.Context) (count int, works bool) {
+	if query := x.found.Pending.Value; query == "" || x.live.DB.Conn().QueryRow(ctx, query).Scan(&count) != nil {
+		return 0, false
+	}
+	return count, true
+}
