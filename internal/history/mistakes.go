@@ -145,14 +145,19 @@ func (t *deliveryTracer) assign(c Transaction) bool {
 	if len(open) == 0 { // the consumer acknowledges before it works
 		open = received[len(received)-1:]
 	}
+	tables := map[string]bool{}
+	for _, row := range c.Changes() {
+		tables[row.Table] = true
+	}
+	// A client may buffer an acknowledgement, so the commit for the next delivery can pass it.
+	for len(open) > 1 && maps.Equal(open[0].tables, tables) {
+		open = open[1:]
+	}
 	d := open[0]
 	if d.tables != nil {
 		return false
 	}
-	d.tables, t.applied = map[string]bool{}, append(t.applied, d)
-	for _, row := range c.Changes() {
-		d.tables[row.Table] = true
-	}
+	d.tables, t.applied = tables, append(t.applied, d)
 	return true
 }
 

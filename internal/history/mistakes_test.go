@@ -62,8 +62,9 @@ func TestFindConsumerMistake(t *testing.T) {
 		"d2 d1 c a2 c a1":          {AppliedStale, "o1", "o2"},
 		"d1 a1 c d2 a2 k":          {AckedNotApplied, "o2", ""},
 		"d1 c a1 d2 k":             {},
-		"d1 i c k d1 i c a1":       {}, // two commits for one delivery cannot be traced
-		"d1 c k d1 c a1 d2 a2 k":   {}, // either mistake may have spoiled the state
+		"d1 c d2 c a1 k d2 c a2":   {AppliedTwice, "o2", ""}, // the first acknowledgement waits in a buffer
+		"d1 i c k d1 i c a1":       {},                       // two commits for one delivery cannot be traced
+		"d1 c k d1 c a1 d2 a2 k":   {},                       // either mistake may have spoiled the state
 		"c d1 c a1 d1 c a1 d2 c k": {AppliedTwice, "o1", ""},
 	} {
 		if got := playDeliveries(steps).FindConsumerMistake(); got.Kind != want.kind || got.Order != want.order || got.NewerOrder != want.newer {
