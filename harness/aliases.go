@@ -28,6 +28,7 @@ type (
 	Points      = report.Points
 	Quick       = report.Quick
 	PathStep    = report.PathStep
+	Operation   = report.Operation
 	StepKind    = eventpath.Kind // what a step of the path does for the event
 	Property    = report.Property
 	Violation   = report.Violation

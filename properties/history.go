@@ -21,6 +21,7 @@ type (
 	Waits         = history.Waits         // the settings that decided how long a trial waited
 	Baseline      = history.Baseline      // the results of the same workload without faults
 	Call          = history.Call          // a request to the app
+	Operation     = history.Operation     // what a call does to its order, in a trial with operations
 	Answer        = history.Answer        // the result of a request to the app
 	Outcome       = history.Outcome       // ok, failed or unknown
 	Wire          = history.Wire          // what a proxy forwarded, held or dropped on a link

@@ -19,6 +19,9 @@ const (
 	OneOwner                    = rules.OneOwner                    // "one-owner"
 	EventMatchesRow             = rules.EventMatchesRow             // "event-matches-row"
 	EventInTransaction          = rules.EventInTransaction          // "event-in-transaction"
+	OneEventPerChange           = rules.OneEventPerChange           // "one-event-per-change"
+	EveryChangeHasEvent         = rules.EveryChangeHasEvent         // "every-change-has-event"
+	EventsInOrder               = rules.EventsInOrder               // "events-in-order"
 )
 
 // Rule describes one property that [Judge] checks.

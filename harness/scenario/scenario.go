@@ -29,10 +29,15 @@ const (
 	// PostgreSQL during the workload. The harness kills and restarts the relays instead if one of them is never
 	// outside a transaction, or if the workload lasts longer than the delivery deadline.
 	Held Pace = "held"
+	// Burst means that the relays run, and that each step follows the answer to the previous one at once.
+	Burst Pace = "burst"
 )
 
 // PilesUpOrders reports whether the relays see the orders only after the whole workload.
 func (p Pace) PilesUpOrders() bool { return p == Batch || p == Held }
+
+// WaitsBetweenSteps reports whether the outbox gets time to deliver the events of each step.
+func (p Pace) WaitsBetweenSteps() bool { return p == "" || p == Stepwise }
 
 // maxRequestsBeforeSecondOrder is the largest allowed value of [Step.After].
 const maxRequestsBeforeSecondOrder = 100
@@ -46,12 +51,14 @@ type Order struct {
 	Padding int `yaml:"padding,omitempty"`
 	// Poison means that the broker refuses the order's event for ever. That event is not due.
 	Poison bool `yaml:"poison,omitempty"`
+	// Operation names another way to create the order: one of the manifest's operations with "after: none".
+	Operation string `yaml:"operation,omitempty" json:",omitempty"`
 }
 
 // maxStepWait is the largest allowed value of [Step.Blocked] and of [Step.Open].
 const maxStepWait = time.Minute
 
-// Step is one step of a workload. Exactly one of Place, Abort, Overlap, Together and Bulk is set.
+// Step is one step of a workload. Exactly one of Place, Abort, Overlap, Together, Bulk, Do and Race is set.
 type Step struct {
 	// Place is an order that the app is asked to commit.
 	Place *Order `yaml:"place,omitempty"`
@@ -80,6 +87,12 @@ type Step struct {
 	After int `yaml:"after,omitempty"`
 	// Bulk places many orders.
 	Bulk *Bulk `yaml:"bulk,omitempty"`
+	// Do calls an operation on an order.
+	Do *Action `yaml:"do,omitempty" json:",omitempty"`
+	// Race holds two steps about one order, which go to two instances of the app. The first step, with Place or Do, waits at
+	// the point Hold while the second, with Do, runs.
+	Race []Step    `yaml:"race,omitempty" json:",omitempty"`
+	Hold RacePoint `yaml:"hold,omitempty" json:",omitempty"`
 }
 
 // Apart splits a step with several orders into steps that run one after another. It returns nil for a step with
@@ -93,7 +106,7 @@ func (s Step) Apart() []Step {
 	for _, o := range orders {
 		steps = append(steps, Step{Place: &o})
 	}
-	return append(steps, s.Together...)
+	return slices.Concat(steps, s.Together, s.Race)
 }
 
 // Scenario is a workload and its faults against one target.
@@ -194,12 +207,21 @@ func (s Scenario) Validate() error {
 	if total := s.TotalPadding(); total > maxTotalPadding {
 		return fmt.Errorf("workload: has %d bytes of padding in all, and a trial takes at most %d: use fewer orders, or less padding", total, maxTotalPadding)
 	}
-	return nil
+	return s.validateOperations()
 }
 
 func (s Step) validateAndListOrders() ([]Order, error) {
 	kindCount := 0
-	var orders []Order
+	orders, err := s.validateRace()
+	if err != nil {
+		return nil, err
+	}
+	if s.Race != nil {
+		kindCount++
+	}
+	if s.Do != nil {
+		kindCount++
+	}
 	if s.Place != nil {
 		kindCount, orders = kindCount+1, append(orders, *s.Place)
 	}
@@ -249,7 +271,7 @@ func (s Step) validateAndListOrders() ([]Order, error) {
 		return nil, errors.New("crossed and open are two ways to overlap: write one of them")
 	}
 	if kindCount != 1 {
-		return nil, fmt.Errorf("want one of place, abort, overlap, together and bulk, found %d of them", kindCount)
+		return nil, fmt.Errorf("want one of place, abort, overlap, together, bulk, do and race, found %d of them", kindCount)
 	}
 	return orders, nil
 }

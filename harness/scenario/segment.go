@@ -69,7 +69,8 @@ func (s Scenario) Calm() Scenario {
 	return s
 }
 
-// Has reports whether the step places or aborts the order.
+// Has reports whether the step places or aborts the order. For a token such as pay(o1), it reports whether the step calls
+// that operation.
 func (s Step) Has(order string) bool {
 	if order == "" {
 		return false
@@ -82,16 +83,16 @@ func (s Step) Has(order string) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(s.Apart(), func(one Step) bool { return one.Has(order) })
+	return s.Do.isNamedBy(order) || slices.ContainsFunc(s.Apart(), func(one Step) bool { return one.Has(order) })
 }
 
 // validate returns the first mistake in the segment. The set seen holds the order names of earlier segments, and
 // validate adds this segment's order names to the set.
 func (s Segment) validate(seen map[string]bool) error {
 	switch s.Pace {
-	case "", Stepwise, Batch, Held:
+	case "", Stepwise, Batch, Held, Burst:
 	default:
-		return fmt.Errorf("pace: %q is not a pace: use stepwise, batch or held", s.Pace)
+		return fmt.Errorf("pace: %q is not a pace: use stepwise, batch, held or burst", s.Pace)
 	}
 	if len(s.Workload) == 0 {
 		return fmt.Errorf("workload: is empty: a scenario places at least one order")

@@ -12,6 +12,8 @@ type Commit struct {
 	// trial.
 	Position uint64        `json:"position"`
 	At       time.Duration `json:"at_ns"`
+	// Call is the token of the call for which the app committed the transaction. It is set only in a trial with operations.
+	Call string `json:"call,omitempty"`
 	// Rows are the changed rows that name orders of the trial.
 	Rows []Changed `json:"rows,omitempty"`
 	// Others lists the changes to rows that name no order. The list has one entry for each combination of table
@@ -42,6 +44,8 @@ type Changed struct {
 	// AddedWith is set on updates and deletes of rows that name no order. It lists the orders whose commits added these
 	// rows, or that the rows named earlier.
 	AddedWith []string `json:"added_with,omitempty"`
+	// IsSame marks an update that has changed nothing but timestamps. It is set only in a trial with operations.
+	IsSame bool `json:"same,omitempty"`
 }
 
 // Adds reports whether the row is new.

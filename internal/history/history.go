@@ -122,15 +122,20 @@ type Trial struct {
 	Waits *Waits `json:"waits,omitempty"`
 	// Outbox holds the tables that the manifest names as the outbox.
 	Outbox []string `json:"outbox,omitempty"`
+	// LearnedOutbox is [Learned.Outbox] in a trial with operations.
+	LearnedOutbox []string `json:"learned_outbox,omitempty"`
 }
 
 // KnownOutbox returns the tables that hold the events, according to the manifest or to the fault-free run. It returns nil
 // if neither says so.
 func (t *Trial) KnownOutbox() []string {
-	if len(t.Outbox) == 0 && t.Baseline != nil {
+	switch {
+	case len(t.Outbox) > 0:
+		return t.Outbox
+	case t.Baseline != nil:
 		return t.Baseline.Outbox
 	}
-	return t.Outbox
+	return t.LearnedOutbox
 }
 
 // Publisher returns the role that takes events from the outbox to the broker: the relay, or the app if the target has
@@ -199,6 +204,9 @@ type Call struct {
 	Order    string `json:"order"`
 	Customer string `json:"customer,omitempty"`
 	Instance string `json:"instance"`
+	// Operation is set if the scenario names operations, or if the manifest lists the events of an order. Op is then place
+	// for every operation, and Order is the call's own token.
+	Operation *Operation `json:"operation,omitempty"`
 }
 
 // Outcome is how a call ended for the caller. Unknown means that the order may or may not exist.
@@ -242,6 +250,8 @@ func (a *Answer) DescribeResponse() string {
 type Skip struct {
 	Orders []string `json:"orders"`
 	Why    string   `json:"why"`
+	// Operations is set if only these operations on the one order were left out. That is ordinary after a fault.
+	Operations []string `json:"operations,omitempty"`
 }
 
 // These constants are the values of [Process.What].

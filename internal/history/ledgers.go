@@ -127,6 +127,8 @@ type Row struct {
 	ID    string `json:"id,omitempty"`
 	// IsGuess means that neither a token nor an answer names the row, and that it may be another order's.
 	IsGuess bool `json:"guess,omitempty"`
+	// HasNoEvent means that no event is due for this operation: nobody knew its events, and it wrote no outbox row.
+	HasNoEvent bool `json:"no_event,omitempty"`
 }
 
 // Message is one event in the broker's log. If the manifest's rule found no order in the message, Order is empty
@@ -138,6 +140,8 @@ type Message struct {
 	Order   string `json:"order,omitempty"`
 	EventID string `json:"event_id,omitempty"`
 	Key     string `json:"key,omitempty"`
+	// Type is the value of the manifest's rule event.type.
+	Type string `json:"type,omitempty"`
 	// Handler is set if the entry is no message, but one effect of this handler.
 	Handler string `json:"handler,omitempty"`
 	// Partition is the part of the log within which the broker keeps messages in order. It is empty if the broker

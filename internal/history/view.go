@@ -41,6 +41,7 @@ type View struct {
 	Excuses Excuses
 
 	callByOrder, answerByOrder map[string]*Event
+	callsByOrder               map[string][]*Event
 	readingsByLedger           map[string][]*Event
 	undoneSeqByOrder           map[string]int
 	// The exchanges and the commits are expensive to compute, so the View computes them on first use.
@@ -51,6 +52,7 @@ type View struct {
 type viewTraffic struct {
 	received, sent Exchanges
 	commits        []Transaction
+	commitsByCall  map[string][]Transaction
 }
 
 // ProcessRun is one run of an instance's process. An event that did not happen is nil.
@@ -76,7 +78,9 @@ type FaultRecord struct {
 
 // NewView reads the events in one pass. The history may be empty, unfinished or invalid.
 func NewView(events []Event) *View {
-	v := &View{Events: events, callByOrder: map[string]*Event{}, answerByOrder: map[string]*Event{}, readingsByLedger: map[string][]*Event{}}
+	v := &View{
+		Events: events, callByOrder: map[string]*Event{}, answerByOrder: map[string]*Event{}, callsByOrder: map[string][]*Event{}, readingsByLedger: map[string][]*Event{},
+	}
 	for i := range events {
 		v.add(&events[i])
 		v.Excuses.Observe(&events[i])
@@ -90,6 +94,7 @@ func NewView(events []Event) *View {
 func (v *View) readTraffic() (t viewTraffic) {
 	t.received, t.sent = groupExchanges(v.Events)
 	t.commits = matchCommits(v.LatestReading(LedgerCommits).Commits, t.sent)
+	t.commitsByCall = indexCommitsByCall(t.commits)
 	for _, tx := range t.commits {
 		if tx.CommittedBy.ArrivedFrom(faults.App) && slices.ContainsFunc(tx.Rows, func(r Changed) bool { return len(r.Orders) > 0 }) {
 			tx.CommittedBy.CommitsOrder = true
@@ -104,6 +109,9 @@ func (v *View) add(e *Event) {
 		v.Trial = cmp.Or(v.Trial, e.Trial)
 	case e.Call != nil:
 		v.Calls, v.callByOrder[e.Call.Order] = append(v.Calls, e), e
+		if o := e.Call.Operation; o != nil {
+			v.callsByOrder[o.Order] = append(v.callsByOrder[o.Order], e)
+		}
 	case e.Answer != nil:
 		v.answerByOrder[e.Answer.Order] = e
 	case e.Wire != nil && e.Wire.What == WireOpen:

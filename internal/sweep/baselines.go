@@ -23,6 +23,7 @@ type Baselines struct {
 	baselineByWorkload  map[string]*properties.Baseline
 	judgementByWorkload map[string]properties.Judgement
 	eventsPerOrder      eventsPerOrder
+	outbox              []string
 }
 
 func newBaselines(target targets.Target) *Baselines {
@@ -53,7 +54,10 @@ func (b *Baselines) AddFaultFreeTrial(t triage.Trial) {
 	b.judgementByWorkload[b.judgementKey(t.Scenario)] = t.Judgement
 	if baseline != nil {
 		b.baselineByWorkload[workloadKey(t.Scenario)] = baseline
-		b.eventsPerOrder.addBaseline(t.Scenario, baseline)
+		if len(t.Scenario.Operations()) == 0 { // each operation has its own number of events
+			b.eventsPerOrder.addBaseline(t.Scenario, baseline)
+			b.outbox = baseline.Outbox
+		}
 	}
 }
 
@@ -83,6 +87,16 @@ func (b *Baselines) tryBorrow(s, recorded scenario.Scenario) bool {
 	}
 	b.baselineByWorkload[workloadKey(s)] = &baseline
 	return true
+}
+
+// knownOutbox returns the tables that hold the events, if the manifest or a fault-free trial has shown them.
+func (b *Baselines) knownOutbox() []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if named := b.target.OutboxTables(); len(named) > 0 {
+		return named
+	}
+	return b.outbox
 }
 
 // setBaseline stores a baseline for a scenario's workload.

@@ -116,7 +116,8 @@ func (c *coverage) sortRows(runNames []string) {
 		if r.firstFault != "" {
 			return len(runNames)
 		}
-		return slices.Index(runNames, r.runName)
+		recorded, _, _ := strings.Cut(r.runName, "/") // each operation has rows of its own
+		return slices.Index(runNames, recorded)
 	}
 	slices.SortStableFunc(c.rows, func(a, b *matrixRow) int { return position(a) - position(b) })
 }

@@ -249,7 +249,7 @@ func (rec *Recorder) reportFailedDoctorStep(t triage.Trial) {
 // findFailedDoctorStep returns the step of the doctor's check that explains the unknown verdict of a fault-free run,
 // or nil.
 func findFailedDoctorStep(target targets.Target, t triage.Trial) *diagnosis.Step {
-	if t.Judgement.Verdict != properties.UnknownResult || t.InfraErr != nil {
+	if t.Judgement.Verdict != properties.UnknownResult || t.InfraErr != nil || len(t.Scenario.Operations()) > 0 {
 		return nil
 	}
 	step, found := diagnosis.FirstWrongStep(diagnosis.Steps(t.History, symptom.FactsOfFinishedTrial(target.Manifest, t.Observations, t.LogsDir)))

@@ -50,9 +50,12 @@ func (r *Run) Result() report.Result {
 	} else if out.Idle() {
 		out.Why = append(out.Why, "no fault has fired, so the run shows no more than a fault-free run")
 	}
-	out.Path = r.pathWithFaults()
+	out.Path, out.Operations = r.pathWithFaults(), r.testedOperations()
 	if out.Verdict == properties.Pass && out.Complete() && r.Options.Quick && r.Options.Faults == nil && out.Shard == nil {
 		out.Why = append(out.Why, report.UntestedStepReasons(out.Path)...)
+	}
+	if out.Verdict == properties.Pass && out.Complete() && r.coverage.hasTestedCell() && r.Options.Faults == nil && r.Options.PointFilter == "" && out.Shard == nil {
+		out.Why = append(out.Why, untestedOperationReasons(out.Operations)...)
 	}
 	if why := r.pendingControl.whyUnproven(); why != "" && out.Verdict == properties.Pass {
 		out.Why = append(out.Why, why)

@@ -39,7 +39,7 @@ func (p trialPurpose) testsOneCell() bool { return p == purposeSweep || p == pur
 // isChain reports whether the scenario's segments can be tried again one by one. The segments of an incident, or of the
 // user's own scenario, make up one story.
 func (p trialPurpose) isChain(s scenario.Scenario) bool {
-	return len(s.Segments) > 0 && p != purposeIncident && p != purposeReplay
+	return len(s.Segments) > 0 && p != purposeIncident && p != purposeReplay && !p.testsOneCell()
 }
 
 // executeWithRetries executes a scenario and judges it. It returns the last attempt.

@@ -102,6 +102,7 @@ type Run struct {
 	wasInterrupted   bool
 	notes            *closingNotes
 	pendingControl   pendingControl
+	operations       operationLearner
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
 	hasSeenLateDelivery atomic.Bool
 	// hasWaitedOutLease is true once a trial has passed after its publisher had polled past an event for a long time. A

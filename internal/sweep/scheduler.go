@@ -120,7 +120,7 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonDifferentRecovery)
 		return nil
 	case !failed && !t.AllFaultsFired():
-		dependsOnTiming := plan.OtherReplicaHadExchange(t.History, c.Fault)
+		dependsOnTiming := c.MayNotRecur || plan.OtherReplicaHadExchange(t.History, c.Fault)
 		if !dependsOnTiming {
 			if dependsOnTiming, err = r.Recorder.CellDependsOnTiming(ctx, w, c); err != nil {
 				return err

@@ -84,12 +84,12 @@ func (s *SecondFaults) addRun(rec plan.Recording, cells []plan.Cell) (released [
 	if rec.Run.Name == plan.RunStepwise {
 		s.stepwise = rec
 	}
-	for _, c := range s.selectFirstFaults(cells) {
+	for _, c := range s.selectFirstFaults(slices.DeleteFunc(slices.Clone(cells), func(c plan.Cell) bool { return plan.IsOperationRun(c.RecordedRun()) })) {
 		if c.RunName == rec.Run.Name {
 			s.isFirstFaultCell[c.String()] = true
 		}
 	}
-	s.isConsumerConcurrent = s.isConsumerConcurrent || plan.ConsumerIsConcurrent(rec)
+	s.isConsumerConcurrent = s.isConsumerConcurrent || !plan.IsOperationRun(rec.Run.Name) && plan.ConsumerIsConcurrent(rec)
 	if !s.isConsumerConcurrent || s.hasDuplicateRace {
 		return nil
 	}
@@ -104,7 +104,7 @@ func (s *SecondFaults) GetsSecondFaults(c plan.Cell) bool { return s.isFirstFaul
 // cell's trial did not pass, because a second fault would show nothing new. What the target does after a probe of the
 // harness is no part of its recovery.
 func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cell) {
-	if len(s.isFirstFaultCell) == 0 || !t.AllFaultsFired() || t.Judgement.Verdict != properties.Pass {
+	if len(s.isFirstFaultCell) == 0 || plan.IsOperationRun(c.RecordedRun()) || !t.AllFaultsFired() || t.Judgement.Verdict != properties.Pass {
 		return nil
 	}
 	rec := recordingOf(c, t)
@@ -161,7 +161,7 @@ func (s *scheduler) queueSecondFaults(position int, cells []plan.Cell) {
 func (s *scheduler) queueKillsIfHazard(rec plan.Recording, j properties.Judgement) bool {
 	r, o := s.run, s.run.Options
 	hazard, found := triage.ViolationOf(j, properties.PositionNeverPassesDelivery, "")
-	if !found || o.Depth == DepthSingle || o.PointFilter != "" || o.Faults != nil && !slices.Contains(o.Faults, faults.Kill) {
+	if !found || len(rec.Run.Scenario.Operations()) > 0 || o.Depth == DepthSingle || o.PointFilter != "" || o.Faults != nil && !slices.Contains(o.Faults, faults.Kill) {
 		return false
 	}
 	s.mu.Lock()

@@ -114,6 +114,12 @@ func (r *Run) addRunPlan(run plan.RunPlan) {
 	if run.ExtendedScenario != nil {
 		r.Baselines.setBaseline(*run.ExtendedScenario, properties.BaselineOf(run.Recording.History))
 	}
+	if run.Recording.Run.Name == plan.RunOperations { // each cell has some of the run's steps, under the same names
+		baseline := properties.BaselineOf(run.Recording.History)
+		for _, c := range run.Cells {
+			r.Baselines.setBaseline(c.Scenario, baseline)
+		}
+	}
 	names := namesOf(r.FaultFreeRuns())
 	r.runPlans = append(r.runPlans, run)
 	slices.SortStableFunc(r.runPlans, func(a, b plan.RunPlan) int {

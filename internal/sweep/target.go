@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 
@@ -9,14 +10,21 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
 // TargetShape returns the facts about a target that decide which fault-free runs are recorded.
 func TargetShape(t targets.Target, orders int) plan.TargetShape {
-	// Two instances of the app cannot run at once if each is also a relay and only one relay is allowed.
-	overlaps := !t.Relay.InApp || t.Limits.Replicas != 1
-	return plan.TargetShape{Target: t.Ref, Orders: orders, CanRollBackOrders: canRollBackOrders(t), CanRunTwoApps: overlaps, TakesConcurrentOrders: len(t.App.SQL) == 0, Relays: t.Relays(0), IsPartitioned: t.Limits.Partitioned}
+	shape := plan.TargetShape{
+		Target: t.Ref, Orders: orders, CanRollBackOrders: canRollBackOrders(t), CanRunTwoApps: t.CanRunTwoApps(), TakesConcurrentOrders: len(t.App.SQL) == 0,
+		Relays: t.Relays(0), MaxRelays: t.Relays(MaxExploredRelays), IsPartitioned: t.Limits.Partitioned, CanRepeatCreation: !t.App.NamesOrders(),
+		ClaimsOneEventPerChange: slices.Contains(t.Claims, properties.OneEventPerChange), ClaimsEventsInOrder: slices.Contains(t.Claims, properties.EventsInOrder),
+	}
+	for _, name := range t.OperationNames() {
+		shape.Operations = append(shape.Operations, plan.OperationShape{Name: name, Before: t.StepsBefore(name)})
+	}
+	return shape
 }
 
 // canRollBackOrders reports whether the app can be asked to roll an order back. The result is always true if the harness
@@ -33,6 +41,9 @@ func TargetName(t targets.Target) string { return cmp.Or(t.Ref, t.Name) }
 func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	if _, aborted := s.Orders(); len(aborted) > 0 && !canRollBackOrders(target) {
 		return InputErrorf("the scenario aborts an order, but the app of %s cannot be asked to: its manifest says abort: true if it can", target.Name)
+	}
+	if why := trial.WhyOperationsAreUnknown(target, s); why != "" {
+		return InputErrorf("the scenario does not fit %s: %s", target.Name, why)
 	}
 	instances := trial.InstanceCountByRole(target, s)
 	relays := instances[targets.RoleRelay]

@@ -58,6 +58,13 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 		return trial.Outcome{}, trial.ErrGivenUp
 	}
 	o.OnWait, o.OnWork = w.run.progress.reportWait, w.run.progress.reportWork
+	if len(s.Operations()) > 0 {
+		return w.executeWithOperations(ctx, s, o)
+	}
+	return w.executeOnJob(ctx, s, o)
+}
+
+func (w Worker) executeOnJob(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
 	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
 	w.run.pendingControl.addTrial(out.History)
 	w.run.progress.countStarts(report.StartsOf(out.History))
@@ -132,7 +139,7 @@ func (w Worker) RunInParallel(ctx context.Context, n int, do func(context.Contex
 
 // SupportsScenario implements [triage.Executor].
 func (w Worker) SupportsScenario(s scenario.Scenario) bool {
-	return CheckScenario(s, w.run.Target) == nil
+	return s.Validate() == nil && CheckScenario(s, w.run.Target) == nil
 }
 
 // BudgetSpent implements [triage.Executor].

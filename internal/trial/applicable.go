@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 	"github.com/outboxtest/outboxtest/internal/trial/failover"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -19,6 +20,9 @@ func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
 		return "the scenario's orders have a padding, and the manifest's app never uses {{.Padding}}: put it into a field that the event carries"
 	}
 	if why := whyOrdersCannotBeNamed(j.launcher.Target.App, s); why != "" {
+		return why
+	}
+	if why := whyOperationsDoNotFit(j.launcher.Target, s); why != "" {
 		return why
 	}
 	servers := j.launcher.Stack
@@ -81,6 +85,36 @@ func whyOrdersCannotBeNamed(app targets.App, s scenario.Scenario) string {
 			return fmt.Sprintf("the orders %s and %s have the same {{.Number}}: rename one of them", other, order)
 		}
 		orderByNumber[number] = order
+	}
+	return ""
+}
+
+// whyOperationsDoNotFit says why the target cannot play the scenario's operations, or returns "".
+func whyOperationsDoNotFit(t targets.Target, s scenario.Scenario) string {
+	switch {
+	case s.Races() && !t.CanRunTwoApps():
+		return "a race needs two instances of the app, and limits.replicas allows only one"
+	case slices.Contains(s.Operations(), manifest.OperationPlace) && t.App.NamesOrders():
+		return "the app's answers name the orders, so a second request to place one would be another order"
+	case len(s.Operations()) > 0 && slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Lagging }):
+		return "outboxtest cannot tell which operations a lagging standby takes away: use only place and abort with that failover"
+	}
+	return WhyOperationsAreUnknown(t, s)
+}
+
+// WhyOperationsAreUnknown names the first step whose operation the manifest lacks, or returns "".
+func WhyOperationsAreUnknown(t targets.Target, s scenario.Scenario) string {
+	known := append(t.OperationNames(), manifest.OperationPlace)
+	for step := range s.SingleSteps() {
+		switch {
+		case step.Place != nil && step.Place.Operation != "" && !t.Operations[step.Place.Operation].CreatesOrder():
+			return fmt.Sprintf("the manifest has no operation %s with after: none", step.Place.Operation)
+		case step.Do == nil:
+		case !slices.Contains(known, step.Do.Operation):
+			return fmt.Sprintf("the manifest has no operation %s; %s", step.Do.Operation, yamlfile.SuggestName(step.Do.Operation, known))
+		case t.Operations[step.Do.Operation].CreatesOrder():
+			return fmt.Sprintf("%s creates an order: write place: {order: %s, operation: %[1]s}", step.Do.Operation, step.Do.Order)
+		}
 	}
 	return ""
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -216,6 +217,8 @@ type Options struct {
 	// ReadsControls makes a fault-free trial read the manifest's queries at moments at which their right result is known.
 	// The trial holds back its first event for that.
 	ReadsControls bool
+	// Learned is what the fault-free trial of the operations has shown, for a scenario that names operations.
+	Learned history.Learned
 	// ShouldRunSegment is an optional function that decides whether to run a segment. The trial calls the function
 	// before each element of the scenario's Segments, with that element's index. If the function is set, the last
 	// faults of a segment are taken out of it if they do not fire. See [Outcome.PlayedScenario].

@@ -48,6 +48,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	t.orderFinder = manifest.NewOrderFinder(slices.Concat(placed, aborted, t.prober.UnusedOrders))
 	t.recorder = recorder.New(j.eventReader, t.orderFinder, time.Now)
 	t.commitLog = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed), Consumers: l.Consumers(), Recorder: t.recorder}
+	t.commitLog.Operations = ledger.NewOperations(l.Target.Manifest, t.scenario.Operations(), t.options.Learned)
 	if l.Target.App.NamesOrders() {
 		t.commitLog.Names = ledger.NewRowNames(l.Target.Committed, t.limits.HasFaults)
 	}
@@ -100,7 +101,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.ledgers = ledger.NewReader(ledger.Config{
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, Applied: t.appliedQueries(), PendingQuery: l.Target.Pending,
 		Consumers: l.Consumers(), EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
-		Names: t.commitLog.Names, Commits: t.commitLog, GivesUpQuery: l.Target.Limits.GivesUp,
+		Names: t.commitLog.Names, Operations: t.commitLog.Operations, Commits: t.commitLog, GivesUpQuery: l.Target.Limits.GivesUp,
 		State: ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
 	})
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
@@ -121,7 +122,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	if !hasPlainSetup(t.scenario) {
 		t.health.TolerateTargetErrors()
 		t.drain.CannotBeJudged = func([]properties.Event, bool) bool { return t.isTurnedAway.Load() }
-	} else if j.cannotBeJudged != nil && !t.limits.HasFaults {
+	} else if j.cannotBeJudged != nil && !t.limits.HasFaults && len(t.scenario.Operations()) == 0 { // the check knows only placed orders
 		t.drain.CannotBeJudged = func(events []properties.Event, relaysAreIdle bool) bool {
 			seen := t.notes.Observations()
 			seen.RelaysAreIdle = relaysAreIdle

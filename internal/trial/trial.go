@@ -176,7 +176,7 @@ func (t *trial) recordHistoryHeader() {
 	if d := t.launcher.Stack.Broker.Descriptor(); d.IsFinal {
 		head.Destination = d.Kind
 	}
-	head.Outbox = m.OutboxTables()
+	head.Outbox, head.LearnedOutbox = m.OutboxTables(), t.options.Learned.Outbox
 	head.GivesUp = m.Limits.GivesUp != ""
 	t.writeRolesToHeader(head)
 	if h := m.Handlers; h != nil {
@@ -204,9 +204,17 @@ func (t *trial) finishHistory() []properties.Event {
 	t.recorder.Add(properties.Event{Kind: properties.KindEnd})
 	events := t.recorder.History()
 	writeScenarioToHeader(events[0].Trial, t.playedScenario())
-	events[0].Trial.Orders = append(events[0].Trial.Orders, t.prober.PlacedOrders...)
+	events[0].Trial.Orders = slices.Concat(withOperations(events[0].Trial.Orders, t.commitLog.Operations), t.prober.PlacedOrders)
 	for _, e := range events {
 		t.ledgers.ResolveOrderTokens(e)
 	}
 	return events
+}
+
+// withOperations returns the orders, each followed by the tokens of the operations that were called on it.
+func withOperations(orders []string, operations *ledger.Operations) (tokens []string) {
+	for _, order := range orders {
+		tokens = append(append(tokens, order), operations.Tokens(order)...)
+	}
+	return tokens
 }

@@ -51,11 +51,11 @@ func (h *RequestHold) Release() {
 	b.network.wakeForwarders()
 }
 
-// MessageHold holds back the broker messages that a function selects, on all links. The hold does not count as a fault of
+// MessageHold holds back the messages or the request that a function selects. The hold does not count as a fault of
 // the scenario.
 type MessageHold struct {
 	board   *Board
-	selects func(faults.Link, label.Kind, *frame.Message) bool
+	selects func(*conn, numberedEvent) bool
 	// fault makes the frames wait in the same way as a hold fault does.
 	fault      *armedFault
 	heldSignal chan struct{}
@@ -64,6 +64,25 @@ type MessageHold struct {
 // HoldMessages holds back every message that the function selects, until Release is called. A connection on which a
 // message waits forwards nothing else in that direction. The Board calls the function while it holds its lock.
 func (b *Board) HoldMessages(selects func(faults.Link, label.Kind, *frame.Message) bool) *MessageHold {
+	return b.addMessageHold(func(c *conn, m numberedEvent) bool {
+		return m.event.Message != nil && selects(c.link.name, label.KindOf(m.label), m.event.Message)
+	})
+}
+
+// HoldRequestWhere holds back the first request on the link that the function selects, until Release is called. The function
+// gets the number of the request's connection. The Board calls it while it holds its lock.
+func (b *Board) HoldRequestWhere(name faults.Link, selects func(conn int, request label.Label) bool) *MessageHold {
+	isFound := false
+	return b.addMessageHold(func(c *conn, m numberedEvent) bool {
+		if isFound || c.link.name != name || m.event.Kind != frame.Request {
+			return false
+		}
+		isFound = selects(c.id, label.Of(m.label))
+		return isFound
+	})
+}
+
+func (b *Board) addMessageHold(selects func(*conn, numberedEvent) bool) *MessageHold {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	h := &MessageHold{board: b, selects: selects, heldSignal: make(chan struct{})}
@@ -89,7 +108,7 @@ func (h *MessageHold) Release() {
 // holdersOfMessage returns the holds that select the message of an event. The caller must hold Board.mu.
 func (c *conn) holdersOfMessage(m *numberedEvent) (holders []*armedFault) {
 	for _, h := range c.board.messageHolds {
-		if m.event.Message == nil || !h.selects(c.link.name, label.KindOf(m.label), m.event.Message) {
+		if !h.selects(c, *m) {
 			continue
 		}
 		if h.fault.state == StateArmed {

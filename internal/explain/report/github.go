@@ -71,6 +71,9 @@ func WriteMarkdown(w io.Writer, r Result) error {
 		}
 		fmt.Fprintf(&b, "- %s: %s%s\n", markdownInlineCode(p.Name), shown.Word, shown.Remark)
 	}
+	if line := r.DescribeOperations(); line != "" {
+		fmt.Fprintf(&b, "\n%s\n", markdownInlineCode(line))
+	}
 	if line := QuickLine(r); line != "" {
 		fmt.Fprintf(&b, "\n%s\n", line)
 	}

@@ -51,8 +51,8 @@ type (
 	}
 )
 
-// WriteJUnit writes a result as a JUnit file. Each property is a suite, and each violation is a failed test. One
-// more suite describes the coverage, and a last one holds the notes. A check without a verdict is reported as an
+// WriteJUnit writes a result as a JUnit file. Each property is a suite, and each violation is a failed test. Further
+// suites hold the coverage, the operations and the notes. A check without a verdict is reported as an
 // error or as skipped, never as passed. WriteJUnit fails only if the write to w fails.
 func WriteJUnit(w io.Writer, r Result) error {
 	out := junitSuites{Name: r.Target, Time: fmt.Sprintf("%.3f", r.Seconds)}
@@ -68,6 +68,9 @@ func WriteJUnit(w io.Writer, r Result) error {
 		out.addSuite(r.Target, "incidents", junitCasesForIncidents(r))
 	}
 	out.addSuite(r.Target, "coverage", junitCasesForCoverage(withoutKnown))
+	if cases := junitCasesForOperations(r.Operations); len(cases) > 0 {
+		out.addSuite(r.Target, "operations", cases)
+	}
 	if len(r.Notes) > 0 {
 		out.addSuite(r.Target, "notes", junitCasesForNotes(r.Notes))
 	}
@@ -228,4 +231,16 @@ func junitCasesForCoverage(r Result) []junitCase {
 	}
 	tried.Name = "every cell of the quick plan was tried"
 	return []junitCase{tried, fired, judged, {Name: "the whole sweep", Skipped: newJUnitMessage("quick", QuickLine(r))}}
+}
+
+// junitCasesForOperations returns one test for each operation, which passes if the run has seen that operation commit.
+func junitCasesForOperations(operations []Operation) (cases []junitCase) {
+	for _, o := range operations {
+		c := junitCase{Name: replaceControlChars(o.describe()) + " was called"}
+		if o.IsUntested {
+			c.Skipped = newJUnitMessage("unknown", "the run never saw this operation commit")
+		}
+		cases = append(cases, c)
+	}
+	return cases
 }

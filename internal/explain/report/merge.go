@@ -31,7 +31,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.shardOrDefault().Of, from[i], p.shardOrDefault().Of)
 		}
 	}
-	out.Services, out.Path = first.Services, mergePaths(parts)
+	out.Services, out.Path, out.Operations = first.Services, mergePaths(parts), mergeOperations(parts)
 	out.Notes, out.Crashes = mergeNotes(parts)
 	out.Quick, out.Incidents = mergeQuick(parts), mergeIncidents(parts)
 	out.RunsNotRecorded, out.WhyNotRecorded = mergeUnrecordedRuns(parts)

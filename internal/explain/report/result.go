@@ -27,6 +27,8 @@ type Result struct {
 	Quick *Quick `json:"quick,omitempty"`
 	// Path lists the steps of one order's event in the stepwise run. It is empty if that run got no cells.
 	Path []PathStep `json:"path,omitempty"`
+	// Operations lists the operations of the target, beginning with place. The results of older releases lack it.
+	Operations []Operation `json:"operations,omitempty"`
 	// Incidents is set if the run had incidents in place of a sweep. There is no Matrix then, and Points counts variants.
 	Incidents []Incident `json:"incidents,omitempty"`
 	// RunsNotRecorded names the fault-free runs that the run ended before. Their cells are unknown, so Points and

@@ -46,6 +46,10 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 		b.WriteString("\nthe path of an event, and the faults that each step got:\n")
 		writeLines(&b, PathLines(r.Path, true))
 	}
+	if line := r.DescribeOperations(); line != "" {
+		b.WriteString("\n")
+		writeLines(&b, Wrap("", line))
+	}
 	if lines := r.gapLines(ReasonStopped); len(lines) > 0 {
 		b.WriteString("\n")
 		writeLines(&b, wrapEach("", lines...))

@@ -33,6 +33,7 @@ type causeChecks struct {
 	poison    poisonChecks
 	rows      rowChecks
 	handlers  handlerChecks
+	operation operationChecks
 }
 
 func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) causeChecks {
@@ -41,6 +42,7 @@ func newCauseChecks(t *orderTrace, v properties.Violation, probes probeResults) 
 	c.errors.noun = c.noun
 	c.backlog = backlogChecks{c.errors}
 	c.recovery = recoveryChecks{c.publisher, probes}
+	c.operation = operationChecks{t, v.Summary}
 	c.restart = restartChecks{t, probes}
 	c.poison, c.rows = poisonChecks{t}, rowChecks{c.publisher, v.Summary}
 	c.setup = setupChecks{t, c.publisher, c.errors}
@@ -76,7 +78,7 @@ type causeRule struct {
 
 // causeRules returns all rules, in the order in which they are tried.
 func causeRules(c causeChecks) []causeRule {
-	return slices.Concat(failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), receiverChecks{c.app.trace}.causeRules(), generalRules(c), c.setup.rulesLast())
+	return slices.Concat(c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), receiverChecks{c.app.trace}.causeRules(), generalRules(c), c.setup.rulesLast())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
@@ -217,7 +219,7 @@ func findCause(t *orderTrace, c causeChecks) *Cause {
 	// not know what the broker did with an event after acknowledging it.
 	acknowledged := t.publishes.Any(func(x *history.Exchange) bool { return x.Succeeded() && x.Message().Transaction == "" })
 	if t.property == properties.NoLostEvent && (len(t.orderCommits) == 0 || acknowledged && !c.publisher.droppedAsDuplicate() && !c.restart.hasNoQueueLeft() || t.ledgers.hasEvent(t.order)) {
-		return nil
+		return firstMatch(t, c, c.operation.rulesFirst()) // these count the rows and the events
 	}
 	return firstMatch(t, c, rules)
 }
@@ -252,7 +254,9 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	case noTimeout:
 		cause.Mend = strings.TrimSpace(cause.Mend + " " + t.silentClientAdvice())
 	case noOutboxRow:
-		if c.publisher.pollsTablesWithoutRows() {
+		if t.view.ChangesOrder(t.order) {
+			c.operation.explainMissingRow(cause)
+		} else if c.publisher.pollsTablesWithoutRows() {
 			cause.What = "No transaction writes a row for the order into a table that the relay polls."
 			cause.Mend = "Write the outbox row in the transaction of the order, or in the one that takes the event from an earlier table. Check that this write is saved."
 		} else if (pathChecks{c.publisher}).lacksOutboxRow() && len(t.faults) > 0 && t.faults[0].At > t.orderCommit.At {

@@ -183,7 +183,7 @@ func (d diagram) processActions() (list []action) {
 		}
 		switch p := e.Process; {
 		case e.Call != nil && (e.Call.Op == history.OpPlace || d.trace.isAboutRollbacks()):
-			add(e.Call.Instance, fmt.Sprintf("was asked to %s %s", e.Call.Op, e.Call.Order), "", e.Call.Order == d.trace.order)
+			add(e.Call.Instance, "was asked to "+e.Call.Describe(), "", e.Call.Order == d.trace.order)
 		case e.Fault != nil && e.Fault.What == history.FaultFired:
 			if endsProcess(e.Fault) {
 				endedByFault[history.InstanceOf(e.Fault.On)] = true

@@ -128,7 +128,7 @@ func (n narrator) otherLossesSentence() string {
 	whole := history.NewView(t.wholeHistory)
 	final := readLedgers(whole)
 	others := slices.DeleteFunc(slices.Clone(whole.Trial.Orders), func(order string) bool {
-		return order == t.order || !final.isCommitted[order] || final.hasEvent(order) || whole.IsProbeOrder(order) || whole.Excuses.Cover(order)
+		return order == t.order || !final.isCommitted[order] || final.hasEvent(order) || owesNoEvent(whole, order) || whole.IsProbeOrder(order) || whole.Excuses.Cover(order)
 	})
 	switch {
 	case len(others) == 0:

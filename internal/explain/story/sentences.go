@@ -28,6 +28,11 @@ func (n narrator) orderSentence() string {
 	switch {
 	case t.order == "", t.property == properties.EventInTransaction:
 		return ""
+	case t.property == properties.OneEventPerChange && len(t.view.TransactionsOf(t.order)) > 0:
+		c := t.view.TransactionsOf(t.order)[0]
+		return fmt.Sprintf("The request %s committed at %s (%s).", t.order, timestamp(c.At), t.describeChanges(c.Commit))
+	case t.property == properties.OneEventPerChange:
+		return ""
 	case !committed && t.view.IsUndone(t.order):
 		return t.order + " was committed on the old primary, and never reached the standby."
 	case t.property == properties.NoGhostEvent && n.checks.app.committedRowBeforePublish():
@@ -80,7 +85,7 @@ func (n narrator) noFaultSentence(processActions []action) string {
 		text = "No fault fired, but " + processActions[i].Who + " " + processActions[i].Text
 	}
 	text += describeSetup(t.view.Trial)
-	if other := t.otherOrderCommittedEarlier(); other != "" {
+	if other := t.otherOrderCommittedEarlier(); other != "" && n.checks.operation.raceSentence() == "" {
 		text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.order)
 	}
 	if len(t.view.Trial.Faults) > 0 && len(t.view.FiredFaults) == 0 {
@@ -117,7 +122,7 @@ func (n narrator) outcomeSentence() string {
 	case t.property == properties.NoGhostEvent && !t.ledgers.hasEvent(t.order) && t.view.Trial.Destination != "":
 		return "But " + t.order + "'s event was sent, and only " + t.view.Noun.The() + "'s error kept it from being accepted."
 	case t.property == properties.NoGhostEvent:
-		return "But " + t.order + "'s event " + t.view.Noun.IsInLog() + "."
+		return "But " + t.order + "'s event" + t.ledgers.describeTypes(t.order) + " " + t.view.Noun.IsInLog() + "."
 	case t.property == properties.AppliedOnce && consumer.name != "" && len(consumer.deliveries) > 0:
 		applied := "did not apply it"
 		if consumer.effectCount > 0 {
@@ -151,7 +156,7 @@ func (n narrator) stateSentence() string {
 
 // lossSentence says how long the harness waited for a lost event, and what the outbox held then.
 func (n narrator) lossSentence() string {
-	t, text := n.trace, n.trace.order+"'s event did not arrive"
+	t, text := n.trace, n.trace.order+"'s event"+n.trace.describeMissingTypes()+" did not arrive"
 	if t.handler != "" {
 		text = "The handler " + t.handler + " left no effect for " + t.order
 	} else if t.ledgers.hasEvent(t.order) {

@@ -42,7 +42,7 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	d := diagram{t, c.consumer, c.errors.serverError}
 	actions := d.actions()
 	n := narrator{t, c, v.Summary}
-	sentences := []string{n.orderSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), n.missingEventSentence(), n.otherLossesSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole)}
+	sentences := []string{n.orderSentence(), c.operation.raceSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), n.missingEventSentence(), n.otherLossesSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole)}
 	ledgers := t.ledgers
 	if len(c.probes.list) > 0 || t.handler != "" {
 		ledgers = readLedgers(history.NewView(h)) // the accounts show the real end, at which a stalled event has arrived

@@ -45,7 +45,10 @@ func (s Step) Last() *history.Exchange { return s.Exchanges[len(s.Exchanges)-1] 
 // published. The orders must have been placed one after another.
 func (f *Finder) Of(order string) (steps []Step) {
 	t := f.traceByOrder[order]
-	if t == nil {
+	if t == nil && f.view.OperationOf(order) != nil {
+		t = newTrace(f.view, slices.Index(f.view.Calls, f.view.Call(order)))
+	}
+	if t == nil || t.publish == nil {
 		return nil
 	}
 	var marks []Step

@@ -35,8 +35,10 @@ type Finder struct {
 // NewFinder reads a fault-free history.
 func NewFinder(v *history.View) *Finder {
 	f := &Finder{view: v, traceByOrder: map[string]*trace{}}
-	for i, call := range v.Calls[:min(len(v.Calls), maxOrders)] {
-		if t := newTrace(v, i); t.publish != nil {
+	// An operation changes business rows together with its outbox row, which would look like an earlier stage of the outbox.
+	calls := v.CreatingCalls()
+	for _, call := range calls[:min(len(calls), maxOrders)] {
+		if t := newTrace(v, slices.Index(v.Calls, call)); t.publish != nil {
 			f.traces, f.traceByOrder[call.Call.Order] = append(f.traces, t), t
 		}
 	}

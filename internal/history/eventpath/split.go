@@ -81,7 +81,7 @@ func (f *Finder) soleRequests() (requests []request) {
 			break
 		}
 		overlaps := lastAnswerSeq > call.Seq || i+1 < len(v.Calls) && v.Calls[i+1].Seq < answer.Seq
-		if lastAnswerSeq = max(lastAnswerSeq, answer.Seq); overlaps {
+		if lastAnswerSeq = max(lastAnswerSeq, answer.Seq); overlaps || call.Call.ChangesOrder() {
 			continue
 		}
 		r := request{order: call.Call.Order, isOK: call.Call.Op == history.OpPlace && answer.Answer.Outcome == history.OK}

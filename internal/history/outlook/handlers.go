@@ -44,12 +44,13 @@ func (h *handlers) mayWriteEffect(w *history.Wire) bool {
 func (l *ledgers) forgetLostEffects(at time.Duration, log []history.Message) {
 	isPresent := map[history.Carried]bool{}
 	for _, m := range log {
-		isPresent[history.Carried{Order: l.orderNamedBy(m.Order), EventID: m.Handler}] = true
+		isPresent[history.Carried{Order: l.orderNamedBy(m.Order), EventID: effectID(m)}] = true
 	}
 	for m := range l.seenMessages {
-		if order := l.orderNamedBy(m.Order); order != "" && !isPresent[history.Carried{Order: order, EventID: m.Handler}] {
+		if order := l.orderNamedBy(m.Order); order != "" && !isPresent[history.Carried{Order: order, EventID: effectID(m)}] {
 			delete(l.seenMessages, m)
-			if delete(l.idsByOrder[order], m.Handler); l.committed[order] {
+			delete(l.typesByToken[order], typedEvent{effectID(m), m.Type})
+			if delete(l.idsByOrder[order], effectID(m)); l.committed[order] {
 				l.updateEvent(at, order)
 			}
 		}
@@ -69,4 +70,13 @@ func (w waitRules) awaitSecondRuns() {
 	case !l.isNothingPending() && w.relays.any(func(in *relay) bool { return in.interruptedAt > 0 }):
 		w.until(since+w.Limits.deadlines(1), why)
 	}
+}
+
+// effectID returns the id by which an entry of the log counts. An order needs one effect of each handler, unless its
+// operation says which effects are due.
+func effectID(m history.Message) string {
+	if m.Handler != "" && m.Type == "" {
+		return m.Handler
+	}
+	return m.EventID
 }

@@ -22,6 +22,9 @@ func compareItems(a, b Item) int {
 	return cmp.Or(cmp.Compare(a.difference, b.difference), cmp.Compare(a.Order, b.Order), cmp.Compare(a.EventID, b.EventID), cmp.Compare(a.Consumer, b.Consumer))
 }
 
+// typedEvent is an event without its duplicates.
+type typedEvent struct{ id, eventType string }
+
 // debts are the items that one role owes.
 type debts struct {
 	missing   map[Item]bool
@@ -62,7 +65,10 @@ type ledgers struct {
 	handlers       handlers
 
 	customerByOrder map[string]string
-	lastCall        *history.Event
+	// operationByToken has the calls whose due events are known. typesByToken has the type of each of their events so far.
+	operationByToken map[string]*history.Operation
+	typesByToken     map[string]map[typedEvent]bool
+	lastCall         *history.Event
 	// ordersAtLastReading is the number of calls before the last reading of the committed orders.
 	ordersAtLastReading int
 	probeOrders         map[string]bool
@@ -70,7 +76,7 @@ type ledgers struct {
 	committed           map[string]bool
 	orderByRowID        map[string]string
 	// unmatched holds the log's events that name no known order. They may name the id of a row that is read later.
-	unmatched       map[history.Carried]bool
+	unmatched       map[history.Message]bool
 	idsByOrder      map[string]map[string]bool
 	ordersByEventID map[string]map[string]bool
 	copiesByOrder   map[string]int
@@ -103,10 +109,10 @@ func newLedgers(findOrder func(string) string) ledgers {
 	newDebts := func() debts { return debts{missing: map[Item]bool{}, arrivedAt: map[Item]time.Duration{}} }
 	return ledgers{
 		findOrder: findOrder, eventsPerOrder: 1, customerByOrder: map[string]string{}, probeOrders: map[string]bool{}, committed: map[string]bool{},
-		orderByRowID: map[string]string{}, unmatched: map[history.Carried]bool{}, idsByOrder: map[string]map[string]bool{},
+		orderByRowID: map[string]string{}, unmatched: map[history.Message]bool{}, idsByOrder: map[string]map[string]bool{},
 		ordersByEventID: map[string]map[string]bool{}, copiesByOrder: map[string]int{}, seenMessages: map[history.Message]bool{},
 		effectCounts: map[Item]int{}, undoneOrders: map[string]bool{}, events: newDebts(), effects: newDebts(), poison: newPoison(),
-		state: state{ordersWithoutEvent: map[string]bool{}},
+		state: state{ordersWithoutEvent: map[string]bool{}}, operationByToken: map[string]*history.Operation{}, typesByToken: map[string]map[typedEvent]bool{},
 	}
 }
 
@@ -127,6 +133,9 @@ func (l *ledgers) observe(e *history.Event) {
 	switch {
 	case e.Call != nil:
 		l.customerByOrder[e.Call.Order], l.lastCall = e.Call.Customer, e
+		if e.Call.Operation != nil {
+			l.operationByToken[e.Call.Order] = e.Call.Operation
+		}
 	case e.Probe != nil && e.Probe.Kind == history.ProbeOrder:
 		l.probeOrders[e.Probe.Order] = true
 	case e.Ledger != nil:
@@ -168,6 +177,9 @@ func (l *ledgers) observeReading(at time.Duration, reading *history.Ledger) {
 
 func (l *ledgers) observeRows(at time.Duration, rows []history.Row) {
 	for _, row := range rows {
+		if row.HasNoEvent {
+			l.operationByToken[row.Order] = &history.Operation{}
+		}
 		if !l.committed[row.Order] {
 			l.committed[row.Order] = true
 			l.updateEvent(at, row.Order)
@@ -182,7 +194,7 @@ func (l *ledgers) observeRows(at time.Duration, rows []history.Row) {
 		if order := l.orderNamedBy(event.Order); order != "" {
 			delete(l.unmatched, event)
 			delete(l.ordersByEventID[event.EventID], event.Order)
-			l.addEvent(at, order, event.EventID)
+			l.addEvent(at, order, event)
 		}
 	}
 }
@@ -215,12 +227,12 @@ func (l *ledgers) observeLog(at time.Duration, reading *history.Ledger) {
 			continue
 		}
 		l.seenMessages[m] = true
-		m.EventID = cmp.Or(m.Handler, m.EventID) // an order needs one effect of each handler
+		m.EventID = effectID(m)
 		order := l.orderNamedBy(m.Order)
 		if order == "" {
-			l.unmatched[history.Carried{Order: m.Order, EventID: m.EventID}] = true
+			l.unmatched[history.Message{Order: m.Order, EventID: m.EventID, Type: m.Type}] = true
 		}
-		l.addEvent(at, cmp.Or(order, m.Order), m.EventID)
+		l.addEvent(at, cmp.Or(order, m.Order), m)
 	}
 }
 
@@ -235,13 +247,17 @@ func (l *ledgers) orderNamedBy(value string) string {
 	return l.orderByRowID[value]
 }
 
-func (l *ledgers) addEvent(at time.Duration, order, eventID string) {
+func (l *ledgers) addEvent(at time.Duration, order string, event history.Message) {
+	eventID := event.EventID
 	l.copiesByOrder[order]++
 	// One handler may work through a whole backlog before the next one begins.
 	if l.handlers.exist() && l.events.missing[Item{Order: order}] && !l.idsByOrder[order][eventID] {
 		l.events.changedAt = at
 	}
 	addToSet(l.idsByOrder, order, eventID)
+	if l.operationByToken[order] != nil {
+		addToSet(l.typesByToken, order, typedEvent{eventID, event.Type})
+	}
 	if l.committed[order] {
 		l.updateEvent(at, order)
 	}
@@ -270,7 +286,7 @@ func (l *ledgers) observeEffects(at time.Duration, reading *history.Ledger) {
 }
 
 func (l *ledgers) updateEvent(at time.Duration, order string) {
-	isMissing := len(l.idsByOrder[order]) < l.eventsPerOrder
+	isMissing := l.lacksEvent(order)
 	l.state.observeOrder(order, isMissing && !l.probeOrders[order])
 	if isMissing && l.isGivenUp[order] {
 		return
@@ -278,6 +294,18 @@ func (l *ledgers) updateEvent(at time.Duration, order string) {
 	if l.probeOrders[order] || !l.poison.excuse(order, isMissing) {
 		l.events.update(at, Item{Order: order}, isMissing, l.probeOrders[order])
 	}
+}
+
+func (l *ledgers) lacksEvent(order string) bool {
+	operation := l.operationByToken[order]
+	if operation == nil {
+		return len(l.idsByOrder[order]) < l.eventsPerOrder
+	}
+	var types []string
+	for event := range l.typesByToken[order] {
+		types = append(types, event.eventType)
+	}
+	return len(operation.MissingEvents(types)) > 0
 }
 
 // updateEffects updates what the consumers owe for one event id. If several orders share the id, each needs its own
@@ -323,9 +351,9 @@ func (l *ledgers) isBacklogEmpty() bool {
 	return l.hasNoBacklog || len(l.broker.Broker) > 0 && (known == 0 || known == len(l.consumers))
 }
 
-func addToSet(sets map[string]map[string]bool, key, value string) {
+func addToSet[V comparable](sets map[string]map[V]bool, key string, value V) {
 	if sets[key] == nil {
-		sets[key] = map[string]bool{}
+		sets[key] = map[V]bool{}
 	}
 	sets[key][value] = true
 }

@@ -28,12 +28,12 @@ const (
 func ClaimNames() []string {
 	return []string{
 		"writes-survive-broker-outage", "survives-silent-connections", perCustomerOrderClaim, "position-never-passes-delivery", "wal-is-bounded",
-		oneOwnerClaim, "event-matches-row", "event-in-transaction",
+		oneOwnerClaim, "event-matches-row", "event-in-transaction", "one-event-per-change", "every-change-has-event", eventsInOrderClaim,
 	}
 }
 
-// perCustomerOrderClaim is the only claim that conflicts with "ordering: none".
-const perCustomerOrderClaim = "per-customer-order"
+// These claims conflict with "ordering: none".
+const perCustomerOrderClaim, eventsInOrderClaim = "per-customer-order", "events-in-order"
 
 // oneOwnerClaim is the only claim that needs several relays.
 const oneOwnerClaim = "one-owner"
@@ -143,7 +143,9 @@ func checkDeliveryDeadlineAndClaims(m Manifest, f *problemList) {
 	for i, claim := range m.Claims {
 		key := fmt.Sprintf("claims[%d]", i)
 		switch {
-		case claim == perCustomerOrderClaim && m.Limits.Ordering == orderingNone:
+		case claim == eventsInOrderClaim && len(m.OperationNames()) == 0 && m.Event.Sequence == "":
+			f.add(key, "%s compares the events of one order; add operations, or event.sequence", claim)
+		case (claim == perCustomerOrderClaim || claim == eventsInOrderClaim) && m.Limits.Ordering == orderingNone:
 			f.add(key, "%s is claimed, and limits.ordering says that there is no order: leave one of them out", claim)
 		case claim == oneOwnerClaim && m.Relay.InApp:
 			f.add(key, "%s is about relays that have processes of their own, and the manifest says relay: app; leave the claim out", claim)

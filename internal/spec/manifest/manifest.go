@@ -317,3 +317,7 @@ func (t Target) Relays(asked int) int {
 	}
 	return n
 }
+
+// CanRunTwoApps reports whether two instances of the app may run at once. They may not if each is also a relay, and only
+// one relay is allowed.
+func (m Manifest) CanRunTwoApps() bool { return !m.Relay.InApp || m.Limits.Replicas != 1 }

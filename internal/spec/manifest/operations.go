@@ -70,6 +70,25 @@ func (m Manifest) StepsBefore(name string) (names []string) {
 	return names
 }
 
+// TokenOf returns the token of the n-th call of an operation on an order that exists: pay(o1), and then pay#2(o1).
+func TokenOf(operation, order string, n int) string {
+	if n > 1 {
+		return fmt.Sprintf("%s#%d(%s)", operation, n, order)
+	}
+	return operation + "(" + order + ")"
+}
+
+// SplitToken undoes [TokenOf]. For any other token, the operation is empty and the order is the token.
+func SplitToken(token string) (operation, order string) {
+	call, rest, _ := strings.Cut(token, "(")
+	order, isOperation := strings.CutSuffix(rest, ")")
+	if !isOperation {
+		return "", token
+	}
+	operation, _, _ = strings.Cut(call, "#")
+	return operation, order
+}
+
 // OperationKey returns the manifest key of an operation.
 func OperationKey(name string) string { return yamlfile.JoinKey("operations", name) }
 
@@ -89,12 +108,17 @@ func checkOperations(t Target, f *problemList) {
 	for _, name := range slices.Sorted(maps.Keys(t.Operations)) {
 		o, key := t.Operations[name], OperationKey(name)
 		for i, eventType := range o.Events {
-			requireNonBlank(f, fmt.Sprintf("%s.events[%d]", key, i), eventType, "the type of an event")
+			at := fmt.Sprintf("%s.events[%d]", key, i)
+			if requireNonBlank(f, at, eventType, "the type of an event") && t.Handlers != nil && !slices.Contains(t.Handlers.Names, eventType) {
+				f.add(at, "without a broker, events lists the handlers that the operation runs, and handlers.names has no %q; %s", eventType, yamlfile.SuggestName(eventType, t.Handlers.Names))
+			}
 		}
 		switch {
 		case name == OperationPlace:
 			if len(o.Request)+len(o.SQL) > 0 || o.Committed+o.Gone+o.After != "" {
 				f.add(key, "app and committed already describe how an order is placed; write only events here")
+			} else if o.Events != nil && len(o.Events) == 0 {
+				f.add(key+".events", "the relay is tested with the event of place; let app place an order that has one, and give the silent request after: none")
 			}
 		case !IsOperationName(name):
 			f.add(key, "%q cannot be an operation's name; use up to 40 letters, digits, dashes and underscores, begin with a letter, and avoid none, abort and introduce", name)

@@ -26,6 +26,11 @@ type Cell struct {
 	IsSecondFault bool
 	// FollowsHazard is true for a cell of [HazardCells].
 	FollowsHazard bool
+	// Operation is set if the fault fires during that operation. The scenario then prepares one order, and has the
+	// operation and the fault in a segment of their own.
+	Operation string
+	// MayNotRecur is true if the exchange changes nothing, and was seen only once. It may belong to a connection's first use.
+	MayNotRecur bool
 	// Segment holds the orders and the faults that test this cell inside a chain. It is nil if the cell needs a
 	// trial of its own.
 	Segment *scenario.Segment
@@ -36,6 +41,9 @@ func (c Cell) String() string { return c.RunName + ": " + c.Fault.String() }
 // RecordedRun returns the name of the recorded run whose workload the cell uses. Cells with the same recorded run can
 // share a chain.
 func (c Cell) RecordedRun() string {
+	if c.Operation != "" {
+		return RunOperations
+	}
 	name, _, _ := strings.Cut(c.RunName, firstFaultSeparator)
 	return name
 }

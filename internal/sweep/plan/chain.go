@@ -7,6 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // CellChain is a chain: one scenario that tests several cells in sequence.
@@ -25,6 +26,9 @@ type CellChain struct {
 // the damage may show only at the next order. Without that order, the next fault could restart a stuck role and hide the
 // bug.
 func NewChain(cells []Cell) CellChain {
+	if cells[0].Operation != "" {
+		return newOperationChain(cells)
+	}
 	run := cells[0].Scenario
 	chain := CellChain{OriginalByOrder: map[string]string{}}
 	number := 0 // the segment's number; 0 is the workload before the first segment
@@ -75,9 +79,15 @@ func (l CellChain) Baseline(ofRun *history.Baseline) *history.Baseline {
 		return nil
 	}
 	b := &history.Baseline{Events: map[string]int{}, Apart: ofRun.Apart, Later: ofRun.Later, Told: ofRun.Told, Altered: ofRun.Altered, Outbox: ofRun.Outbox, Cursor: ofRun.Cursor}
+	operations := l.Scenario.Operations()
 	for order, original := range l.OriginalByOrder {
 		if n, known := ofRun.Events[original]; known {
 			b.Events[order] = n
+		}
+		for _, operation := range operations {
+			if n, known := ofRun.Events[manifest.TokenOf(operation, original, 1)]; known {
+				b.Events[manifest.TokenOf(operation, order, 1)] = n
+			}
 		}
 	}
 	return b
@@ -93,6 +103,8 @@ func renameOrders(steps []scenario.Step, rename func(scenario.Order) scenario.Or
 		case step.Abort != nil:
 			o := rename(*step.Abort)
 			step.Abort = &o
+		case step.Do != nil:
+			step = stepDoing(step.Do.Operation, rename(scenario.Order{Order: step.Do.Order}).Order)
 		}
 		step.Overlap, step.Together = slices.Clone(step.Overlap), renameOrders(step.Together, rename)
 		for i := range step.Overlap {

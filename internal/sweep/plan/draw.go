@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
@@ -30,6 +31,9 @@ func (s ScenarioSpace) scenarioGenerator(first *faultTemplate) *rapid.Generator[
 		}
 		for range rapid.IntRange(1, 4).Draw(t, "steps") {
 			out.Workload = append(out.Workload, s.randomWorkloadStep(t, newOrder))
+		}
+		if len(s.targetShape.Operations) > 0 {
+			out.Workload = s.withRandomOperations(t, out.Workload, newOrder)
 		}
 		for i := range rapid.IntRange(1, 3).Draw(t, "faults") {
 			if i == 0 && first != nil {
@@ -81,8 +85,7 @@ func (s ScenarioSpace) randomFault(t *rapid.T, of scenario.Scenario) faults.Faul
 // randomFaultFromTemplate returns a random fault that matches the template g. It chooses an occurrence number that the
 // scenario's orders are likely to reach.
 func randomFaultFromTemplate(t *rapid.T, g faultTemplate, of scenario.Scenario) faults.Fault {
-	placed, _ := of.Orders()
-	n := rapid.IntRange(1, max(1, g.exchange.occurrencesPerOrder*len(placed))).Draw(t, "occurrence")
+	n := rapid.IntRange(1, max(1, g.exchange.occurrencesPerOrder*countCommittingCalls(of))).Draw(t, "occurrence")
 	f := faults.Fault{At: &faults.Point{Link: g.exchange.link, Label: string(g.exchange.label), N: n, Moment: g.moment}, Do: g.faultKind, With: g.with}
 	if f.At.Link.Is(faults.Relay) && of.Replicas > 1 {
 		f.At.Link.Index = faults.Any
@@ -91,4 +94,53 @@ func randomFaultFromTemplate(t *rapid.T, g faultTemplate, of scenario.Scenario) 
 		f.Then.Restart = rapid.SampledFrom([]faults.Restart{"", faults.BackendsGone, faults.BackendsLinger}).Draw(t, "restart")
 	}
 	return f
+}
+
+// withRandomOperations appends the operations of one or two more orders. Each order gets the steps that one operation needs,
+// and then any operations, which the app may refuse, alone or in a race.
+func (s ScenarioSpace) withRandomOperations(t *rapid.T, steps []scenario.Step, newOrder func() scenario.Order) []scenario.Step {
+	shape := s.targetShape
+	var names []string
+	for _, o := range shape.Operations {
+		if len(o.Before) > 0 {
+			names = append(names, o.Name)
+		}
+	}
+	if shape.CanRepeatCreation {
+		names = append(names, history.OpPlace)
+	}
+	for range rapid.IntRange(1, 2).Draw(t, "orders with operations") {
+		o := newOrder()
+		steps = append(steps, stepsOn(o, rapid.SampledFrom(shape.Operations).Draw(t, "operation").allSteps())...)
+		if len(names) == 0 {
+			continue
+		}
+		if rapid.Bool().Draw(t, "leaves the last step out") && steps[len(steps)-1].Do != nil {
+			steps = steps[:len(steps)-1]
+		}
+		for range rapid.IntRange(0, 3).Draw(t, "further operations") {
+			step := stepDoing(rapid.SampledFrom(names).Draw(t, "operation"), o.Order)
+			if shape.CanRunTwoApps && rapid.IntRange(0, 2).Draw(t, "race") == 0 {
+				rival := stepDoing(rapid.SampledFrom(names).Draw(t, "rival"), o.Order)
+				step = scenario.Step{Race: []scenario.Step{step, rival}, Hold: rapid.SampledFrom([]scenario.RacePoint{scenario.BeforeWrite, scenario.BeforeCommit}).Draw(t, "hold")}
+			}
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+// countCommittingCalls estimates how many of the scenario's calls commit. The app may refuse an operation, so only the first
+// one on each order counts.
+func countCommittingCalls(s scenario.Scenario) int {
+	placed, _ := s.Orders()
+	hasOperation := map[string]bool{}
+	for _, segment := range s.All() {
+		for _, step := range segment.Workload {
+			if step.Do != nil {
+				hasOperation[step.Subject()] = true
+			}
+		}
+	}
+	return len(placed) + len(hasOperation)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // Recording is a run and its history.
@@ -140,6 +141,8 @@ func firstOrder(step scenario.Step) string {
 		return step.Place.Order
 	case step.Abort != nil:
 		return step.Abort.Order
+	case step.Do != nil:
+		return manifest.TokenOf(step.Do.Operation, step.Do.Order, 1)
 	}
 	return firstOrder(step.Apart()[0])
 }

@@ -101,7 +101,7 @@ func (c Condition) isTrueAt(run *parsedRun, s anchorSite, earlier []anchorSite) 
 
 // CellsOfRun returns which exchanges of the named run get cells. The result is empty if none do.
 func CellsOfRun(name string) RunCells {
-	if name == RunRaces {
+	if name == RunRaces || name == RunOperationRaces {
 		return ""
 	}
 	for _, row := range Catalogue() {

@@ -33,6 +33,13 @@ type TargetShape struct {
 	IsPartitioned bool
 	// Broker is the kind of the run's broker. Only random scenarios depend on it.
 	Broker brokers.Kind
+	// Operations lists the operations other than place.
+	Operations []OperationShape
+	// CanRepeatCreation is true if a second request to create an order names the same order.
+	CanRepeatCreation bool
+	// These claims call for runs of their own. MaxRelays is the number of relays that may run in them.
+	ClaimsOneEventPerChange, ClaimsEventsInOrder bool
+	MaxRelays                                    int
 }
 
 // These are the names of the basic runs. The [Catalogue] adds the special runs.
@@ -42,7 +49,7 @@ const (
 	RunBatch    = "batch"    // all orders are placed before the relays start
 )
 
-// Runs returns the fault-free runs of a target: the basic runs, then those of the [Catalogue].
+// Runs returns the fault-free runs of a target: the basic runs, those of the operations, and those of the [Catalogue].
 func Runs(s TargetShape) []Run {
 	basic := scenario.Scenario{Target: s.Target, Workload: basicWorkload(s.Orders, s.CanRollBackOrders)}
 	runs := []Run{{RunStepwise, basic}}
@@ -51,7 +58,7 @@ func Runs(s TargetShape) []Run {
 		runs = append(runs, Run{RunReplicas, basic})
 	}
 	basic.Pace = scenario.Batch
-	runs = append(runs, Run{RunBatch, basic})
+	runs = append(append(runs, Run{RunBatch, basic}), operationRuns(s)...)
 	for _, row := range Catalogue() {
 		if row.Workload != nil && row.Workload(s) != nil {
 			runs = append(runs, Run{row.Name, scenario.Scenario{Target: s.Target, Workload: row.Workload(s)}})
@@ -75,10 +82,11 @@ func Contest(target string, relays int) Run {
 // RunRaces is the one run in which the quick plan joins all special runs of the [Catalogue].
 const RunRaces = "races"
 
-// QuickRuns returns the fault-free runs of the quick plan: the stepwise run, the batch run and [RunRaces]. Joining
+// QuickRuns returns the fault-free runs of the quick plan: the stepwise run, the batch run, those of the
+// operations, and [RunRaces]. Joining
 // the special runs saves the process starts of four trials.
 func QuickRuns(s TargetShape) []Run {
-	runs := slices.DeleteFunc(Runs(s), func(r Run) bool { return r.Name != RunStepwise && r.Name != RunBatch })
+	runs := slices.DeleteFunc(Runs(s), func(r Run) bool { return r.Name != RunStepwise && r.Name != RunBatch && !IsOperationRun(r.Name) })
 	var steps []scenario.Step
 	for _, row := range Catalogue() {
 		switch {

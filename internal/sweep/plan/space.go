@@ -51,8 +51,7 @@ func NewSpace(shape TargetShape, recordings []Recording, maxRelays int, kinds []
 	indexOfKind := map[string]int{}
 	for _, rec := range recordings {
 		t := history.ReadTraffic(rec.History)
-		placed, _ := rec.Run.Scenario.Orders()
-		orders := max(1, len(placed))
+		orders := max(1, countCommittingCalls(rec.Run.Scenario))
 		for _, e := range rec.History {
 			if e.Wire != nil {
 				s.workloadDuration = max(s.workloadDuration, e.At-workloadStart(t.View))

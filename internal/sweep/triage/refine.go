@@ -35,10 +35,10 @@ const (
 
 // improveScenario looks for a scenario that shows a violation better than the original scenario does. It first
 // looks for a scenario that fails every time, and then for the smallest such scenario. The better scenario
-// replaces the saved one. A warning keeps its scenario, because one trial on a silent connection takes minutes.
+// replaces the saved one. Most warnings keep their scenario, because one trial on a silent connection takes minutes.
 func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (err error) {
 	f := tr.Findings
-	if f.isWarning(x.property) || t.Variant != "" {
+	if f.isWarning(x.property) && !isLargeOperationRun(t) || t.Variant != "" {
 		return nil
 	}
 	reliable := f.isAlwaysReproduced(x)
@@ -69,12 +69,18 @@ func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (er
 	return tr.shrinkFinding(ctx, x, t, originalSize)
 }
 
+// isLargeOperationRun reports whether the trial is a fault-free run with operations on several orders, of which one is enough.
+func isLargeOperationRun(t Trial) bool {
+	size := scenarioSize(t.Scenario)
+	return len(t.Scenario.Operations()) > 0 && size.Faults == 0 && size.Orders > 1
+}
+
 // checkReliability replays a scenario that has always failed so far, until the scenario passes or has failed
 // [replaysForReliability] times. A fault controls the timing of only one connection, so the violation may be a
 // race that happened by chance. The check is skipped if the user has chosen the number of replays, or if the run
 // is quick or stops at its first violation.
 func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.Scenario) error {
-	if tr.ReplayCount > 0 || tr.StopAtFirst || tr.IsQuick {
+	if tr.ReplayCount > 0 || tr.StopAtFirst || tr.IsQuick || tr.Findings.isWarning(x.property) {
 		return nil
 	}
 	runs := 0

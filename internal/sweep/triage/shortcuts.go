@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/shrink"
 )
 
@@ -16,6 +17,9 @@ import (
 // Step-by-step shrinking removes one order or one fault at a time, so it gets stuck if an order and a fault must
 // be removed together.
 func muchSmallerScenarios(s scenario.Scenario, order string) (list []scenario.Scenario) {
+	if len(s.Operations()) > 0 {
+		return scenariosOfOneOrder(s, order)
+	}
 	if len(s.Segments) > 0 {
 		return chainsEndingAtOrder(s, order)
 	}
@@ -85,6 +89,31 @@ func chainsEndingAtOrder(s scenario.Scenario, order string) (list []scenario.Sce
 		list = append(list, s.Made(all[max(0, end-n):end]))
 	}
 	return list
+}
+
+// scenariosOfOneOrder returns the scenario with only the steps on the order that the token is about. A fault stays if its
+// segment does.
+func scenariosOfOneOrder(s scenario.Scenario, token string) []scenario.Scenario {
+	_, order := manifest.SplitToken(token)
+	var kept []scenario.Segment
+	for _, segment := range s.All() {
+		segment.Workload = slices.DeleteFunc(slices.Clone(segment.Workload), func(step scenario.Step) bool { return step.Subject() != order })
+		if segment.Pace == scenario.Burst && len(segment.Workload) == 1 {
+			segment.Pace = ""
+		}
+		isPlain := func(s scenario.Segment) bool { return s.Pace == "" && len(s.Faults) == 0 }
+		switch last := len(kept) - 1; {
+		case len(segment.Workload) == 0:
+		case last >= 0 && isPlain(kept[last]) && isPlain(segment):
+			kept[last].Workload = append(kept[last].Workload, segment.Workload...)
+		default:
+			kept = append(kept, segment)
+		}
+	}
+	if len(kept) == 0 {
+		return nil
+	}
+	return []scenario.Scenario{s.Made(kept)}
 }
 
 // SegmentOf returns the index of the segment that contains the given order, or -1.

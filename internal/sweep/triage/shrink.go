@@ -56,10 +56,13 @@ var errLimitReached = errors.New("shrinking has reached its limit")
 // newShrinker decides how a violation is shrunk. It returns nil if shrinking is not worth the time.
 func (tr *Triager) newShrinker(property string, t Trial) *shrinker {
 	s := t.Scenario
+	if size := scenarioSize(s); len(s.Operations()) > 0 && !t.IsRandom && size.Orders == 1 && size.Faults <= 1 {
+		return nil // the cell of an operation has only the steps that it needs
+	}
 	sh := &shrinker{executor: tr.Executor, property: property, maxAttempts: maxScenarioShrinkAttempts, deadline: time.Now().Add(scenarioShrinkTimeout), minFailuresToAccept: 2, holdAndDropCount: countHoldsAndDrops(s)}
 	sh.isRace = countHolds(s) > 0 || t.IsRandom && sh.holdAndDropCount > 0
 	sh.isWorthTrying = func(scenario.Scenario) bool { return true }
-	if realFaults := scenarioSize(s).Faults - countHolds(s); !t.IsRandom && len(s.Segments) == 0 && realFaults <= 1 && sh.holdAndDropCount <= fewPins {
+	if realFaults := scenarioSize(s).Faults - countHolds(s); !t.IsRandom && len(s.Segments)+len(s.Operations()) == 0 && realFaults <= 1 && sh.holdAndDropCount <= fewPins {
 		// Do not shrink a slow trial. Each smaller scenario would take minutes to confirm, and would have only one
 		// order fewer.
 		slow := len(t.History) > 0 && t.History[len(t.History)-1].At > scenarioShrinkTimeout

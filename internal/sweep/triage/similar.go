@@ -52,6 +52,12 @@ func faultSignature(s scenario.Scenario) string {
 		f.Drop = nil
 		kinds = append(kinds, shrink.AtFirstOccurrence(f).String())
 	}
+	// The same request of another operation is other code.
+	for _, segment := range s.Segments {
+		if operations := (scenario.Scenario{Workload: segment.Workload}).Operations(); len(segment.Faults) > 0 && len(operations) > 0 {
+			kinds = append(kinds, operations...)
+		}
+	}
 	return cmp.Or(strings.Join(kinds, " and "), noFault)
 }
 
@@ -124,7 +130,7 @@ func (f *Findings) hasUntriagedViolation(property, pointKind string) bool {
 // faultedRoles returns the roles that a scenario's faults hit. For a chain the result always includes the relay,
 // because a chain kills the relay before each segment that places a batch of orders.
 func faultedRoles(s scenario.Scenario) (roles []faults.Role) {
-	if len(s.Segments) > 0 {
+	if len(s.Segments) > 0 && len(s.Operations()) == 0 {
 		roles = append(roles, faults.Relay)
 	}
 	for _, f := range s.AllFaults() {

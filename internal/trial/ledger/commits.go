@@ -22,6 +22,8 @@ type CommitLog struct {
 	Recorder   *recorder.Recorder
 	// Names is nil unless the app's answers name the orders.
 	Names *RowNames
+	// Operations is nil in a trial that only places orders.
+	Operations *Operations
 	// IsAvailable is set by Start. It is false if the server does not allow logical decoding, which can happen
 	// on a user's own server. The commits are then known only from the proxies.
 	IsAvailable bool
@@ -72,18 +74,27 @@ func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, 
 			if c.Names != nil && row.Table == c.OrderTable {
 				c.Names.addOrderOfChange(&row, change.RowText, commit)
 			}
-			switch changes = append(changes, printedChange{row, change.RowText}); {
-			case len(row.Orders) > 0:
-				commit.Rows = append(commit.Rows, row)
-			case !slices.ContainsFunc(commit.Others, func(r properties.Changed) bool {
-				return r.Table == row.Table && r.Kind == row.Kind && r.Consumer == row.Consumer
-			}):
-				commit.Others = append(commit.Others, row)
-			}
+			changes = append(changes, printedChange{row, change.RowText})
 		}
+		commit.Rows, commit.Others = splitChanges(changes)
 		list, printed = append(list, commit), append(printed, changes)
 	}
-	return list, printed, nil
+	return list, printed, c.attributeRows(ctx, list, printed)
+}
+
+// splitChanges returns the values of [history.Commit.Rows] and [history.Commit.Others].
+func splitChanges(changes []printedChange) (named, others []history.Changed) {
+	for _, row := range changes {
+		switch {
+		case len(row.Orders) > 0:
+			named = append(named, row.Changed)
+		case !slices.ContainsFunc(others, func(r history.Changed) bool {
+			return r.Table == row.Table && r.Kind == row.Kind && r.Consumer == row.Consumer
+		}):
+			others = append(others, row.Changed)
+		}
+	}
+	return named, others
 }
 
 // consumerNameInRow returns the consumer whose name is a value in the row. It returns an empty string unless the
@@ -117,10 +128,13 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 		attributeUpdates(reading.Commits, printed, keys)
 	}
 	ledgers.addIDsWithoutRows()
+	for i, e := range ledgers.finalEvents {
+		ledgers.finalEvents[i].token = ledgers.tokenOfEvent(e.Order, e.EventID, e.Type)
+	}
 	view := history.NewView(c.Recorder.History())
-	reading.UnequalCopies = findUnequalCopies(ledgers.finalEvents, ledgers.OrderToken, c.OrderTable, reading.Commits, printed)
+	reading.UnequalCopies = findUnequalCopies(ledgers.finalEvents, c.OrderTable, reading.Commits, printed)
 	rows := findOutboxRows(printed, view, ledgers.PendingQuery)
-	if rows.compareWith(ledgers.finalEvents, ledgers.EventReader.Format.HasSchema(), ledgers.OrderToken, view, &reading); view.Excuses.HasPoison() {
+	if rows.compareWith(ledgers.finalEvents, ledgers.EventReader.Format.HasSchema(), view, &reading); view.Excuses.HasPoison() {
 		reading.RowEnds = rows.ends(view)
 	}
 	c.Recorder.AddLedger(reading)

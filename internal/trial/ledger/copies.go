@@ -24,12 +24,12 @@ var (
 
 // findUnequalCopies returns the events whose id only names their order, and whose messages differ. The manifest's id
 // then hides whether the publisher has kept the event's own id. The transactions are those of commits, with their values.
-func findUnequalCopies(events []storedEvent, tokenOf func(string) string, orderTable string, commits []history.Commit, transactions [][]printedChange) (list []history.UnequalCopies) {
+func findUnequalCopies(events []storedEvent, orderTable string, commits []history.Commit, transactions [][]printedChange) (list []history.UnequalCopies) {
 	type identity struct{ order, eventID string }
 	copiesByEvent := map[identity][]storedEvent{}
 	var duplicated []identity
 	for _, e := range events {
-		id := identity{tokenOf(e.Order), e.EventID}
+		id := identity{e.token, e.EventID}
 		if copiesByEvent[id] = append(copiesByEvent[id], e); len(copiesByEvent[id]) == 2 {
 			duplicated = append(duplicated, id)
 		}

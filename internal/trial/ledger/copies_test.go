@@ -38,12 +38,12 @@ func TestTheIDsInWhichCopiesDifferAreFoundInRows(t *testing.T) {
 		var events []storedEvent
 		for _, id := range []string{first, second} {
 			m := c.message(id)
-			events = append(events, storedEvent{history.Message{Order: "o1", EventID: c.eventID, Stored: m.BrokerID, Content: contentHash(m)}, m.Data, nil, m.Header})
+			events = append(events, storedEvent{history.Message{Order: "o1", EventID: c.eventID, Stored: m.BrokerID, Content: contentHash(m)}, "o1", m.Data, nil, m.Header})
 			transactions = append(transactions, insert("seen", c.column+"[uuid]:'"+id+"'"))
 		}
 		var got [][]history.StoredID
 		commits := []history.Commit{{Position: 1}, {Position: 2}, {Position: 3}}
-		for _, copies := range findUnequalCopies(events, strings.Clone, "orders", commits, transactions) {
+		for _, copies := range findUnequalCopies(events, "orders", commits, transactions) {
 			got = append(got, copies.StoredIDs)
 		}
 		if fmt.Sprint(got) != c.want {

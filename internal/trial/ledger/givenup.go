@@ -17,7 +17,8 @@ func (r *Reader) readGivenUpOrders(ctx context.Context) error {
 	values, err := r.givenUpCache.read(ctx, r.DB.Conn(), q, func(values []any) (string, error) { return columnValueAsText(values[0]), nil })
 	orders := make([]string, 0, len(values))
 	for _, value := range values {
-		orders = append(orders, r.OrderToken(value))
+		order := r.OrderToken(value)
+		orders = append(append(orders, order), r.Operations.Tokens(order)...) // the query does not say which of the order's events it means
 	}
 	slices.Sort(orders)
 	r.LastSnapshot.givenUpOrders = slices.Compact(orders)

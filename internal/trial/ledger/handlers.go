@@ -78,6 +78,9 @@ func (l *handlerLog) entryOf(e effectCount) properties.Message {
 		m.Unread = "the first column of the applied query: " + err.Error()
 	default:
 		m.Order, m.EventID = e.order, e.handler+" "+e.order
+		if l.config.Operations != nil { // several operations may run one handler, so each effect is an event of its own
+			m.EventID, m.Type = fmt.Sprint(m.EventID, " ", e.count), e.handler
+		}
 	}
 	if l.entryByEffect == nil {
 		l.entryByEffect = map[effectCount]properties.Message{}

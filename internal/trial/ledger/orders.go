@@ -95,7 +95,7 @@ func (r *Reader) toLogEntry(from broker.Message, part int, e manifest.EventReadi
 		m.Unread = e.Err.Error()
 		return m
 	}
-	m.Order, m.EventID, m.Key, m.Sequence = e.Order, e.ID, e.Key, e.Sequence
+	m.Order, m.EventID, m.Key, m.Sequence, m.Type = e.Order, e.ID, e.Key, e.Sequence, e.Type
 	return m
 }
 
@@ -115,7 +115,7 @@ func (r *Reader) overlookedIn(from broker.Message, decoded manifest.Message) (li
 // unchanged.
 func (r *Reader) OrderToken(value string) string {
 	token, err := r.orders.resolveOrderToken(value, r.orderByRowID)
-	if err != nil {
+	if err != nil || r.Operations.isToken(value) {
 		return value
 	}
 	return token
@@ -125,9 +125,9 @@ func (r *Reader) OrderToken(value string) string {
 // is final only after all committed rows have been read.
 func (r *Reader) ResolveOrderTokens(e properties.Event) {
 	if w := e.Wire; w != nil {
-		w.Order = r.OrderToken(w.Order)
+		w.Order = r.tokenOfEvent(w.Order, w.EventID, r.Recorder.EventType(w, 0))
 		for i := range w.More {
-			w.More[i].Order = r.OrderToken(w.More[i].Order)
+			w.More[i].Order = r.tokenOfEvent(w.More[i].Order, w.More[i].EventID, r.Recorder.EventType(w, i+1))
 		}
 	}
 	if e.Ledger == nil {
@@ -137,6 +137,9 @@ func (r *Reader) ResolveOrderTokens(e properties.Event) {
 		for i := range list {
 			m := &list[i]
 			token, err := r.orders.resolveOrderToken(m.Order, r.orderByRowID)
+			if err == nil && m.Unread == "" {
+				token = r.tokenOfEvent(m.Order, m.EventID, m.Type)
+			}
 			if err != nil {
 				*m = properties.Message{Position: m.Position, Part: m.Part, Unread: explainAmbiguousOrderError(err).Error()}
 				continue

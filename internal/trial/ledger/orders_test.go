@@ -4,9 +4,11 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -37,7 +39,7 @@ func TestOrderOfAnEvent(t *testing.T) {
 
 // Events get their orders' tokens anywhere in a history. An event that names several orders is marked as unread.
 func TestEventsGetTheirTokens(t *testing.T) {
-	l := &Reader{orders: newOrderIndex(manifest.NewOrderFinder([]string{"o1", "o2"})), orderByRowID: orderByRowID{"17": "o1"}}
+	l := &Reader{Config: Config{Recorder: recorder.New(nil, nil, time.Now)}, orders: newOrderIndex(manifest.NewOrderFinder([]string{"o1", "o2"})), orderByRowID: orderByRowID{"17": "o1"}}
 	w := properties.Event{Wire: &properties.Wire{Order: "17", EventID: "e1", More: []properties.Carried{{Order: manifest.UUID("o2"), EventID: "e2"}}}}
 	log := properties.Event{Ledger: &properties.Ledger{Log: []properties.Message{
 		l.toLogEntry(broker.Message{Sequence: 3}, 0, manifest.EventReading{EventFields: manifest.EventFields{Event: true, Order: "17", ID: "e1", Key: "k", Sequence: "4"}}),

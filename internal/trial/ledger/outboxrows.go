@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // maxMismatches limits the mismatches of one history. A relay that alters one event usually alters all.
@@ -29,7 +30,9 @@ func (c printedChange) row() outboxrow.Row {
 // storedEvent is an event of the broker's log with the body and the headers of its message.
 type storedEvent struct {
 	history.Message
-	body []byte
+	// token names the order or the call that the event belongs to. It is set when all rows have been read.
+	token string
+	body  []byte
 	// encodedBody is the body as it was published, if the manifest has a format.
 	encodedBody []byte
 	header      map[string][]string
@@ -116,10 +119,10 @@ func chooseOutboxTables(added map[string][]printedChange, view *history.View, pe
 }
 
 // compareWith compares each event with its order's rows, and adds the result to the reading.
-func (o outboxRows) compareWith(events []storedEvent, hasSchema bool, tokenOf func(string) string, view *history.View, reading *history.Ledger) {
+func (o outboxRows) compareWith(events []storedEvent, hasSchema bool, view *history.View, reading *history.Ledger) {
 	versionsByOrder, idsByOrder := o.versionsByOrder(), map[string]map[string]bool{}
 	for _, e := range events {
-		if order := tokenOf(e.Order); idsByOrder[order] == nil {
+		if order := e.token; idsByOrder[order] == nil {
 			idsByOrder[order] = map[string]bool{e.EventID: true}
 		} else {
 			idsByOrder[order][e.EventID] = true
@@ -128,7 +131,8 @@ func (o outboxRows) compareWith(events []storedEvent, hasSchema bool, tokenOf fu
 	hasTimeMoved := slices.ContainsFunc(view.Probes, func(e *history.Event) bool { return len(e.Probe.Columns) > 0 }) ||
 		slices.ContainsFunc(view.Faults, func(f history.FaultRecord) bool { return f.Kind == faults.Elapse })
 	for _, e := range firstOfEachMessage(events) {
-		order := tokenOf(e.Order)
+		order := e.token
+		_, parent := manifest.SplitToken(order)
 		versions := versionsByOrder[order]
 		if len(versions) == 0 || view.IsProbeOrder(order) || len(reading.Mismatches) == maxMismatches {
 			continue
@@ -142,7 +146,7 @@ func (o outboxRows) compareWith(events []storedEvent, hasSchema bool, tokenOf fu
 		isFromRows := len(idsByOrder[order]) == 1 && len(versions[len(versions)-1].Orders) > 0 && !o.isOrdersTable
 		mismatch, hasCommonKey := outboxrow.Compare(rows, outboxrow.Event{
 			Body: string(e.body), EncodedBody: e.encodedBody, HasSchema: hasSchema,
-			ID: e.EventID, OrderNames: []string{order, e.Order}, IsFromRows: isFromRows, HasTimeMoved: hasTimeMoved,
+			ID: e.EventID, OrderNames: []string{parent, e.Order}, IsFromRows: isFromRows, HasTimeMoved: hasTimeMoved,
 		})
 		if hasCommonKey {
 			reading.Compared++

@@ -42,7 +42,9 @@ type Config struct {
 	OrderFinder *manifest.OrderFinder
 	// Handlers is set only for a target without a broker. Their effects are then read in place of the broker's log.
 	Handlers *manifest.Handlers
-	// Names is nil unless the app's answers name the orders. Commits is needed only with Names.
+	// Operations is nil in a trial that only places orders.
+	Operations *Operations
+	// Names is nil unless the app's answers name the orders. Commits is needed only with Names or Operations.
 	Names    *RowNames
 	Commits  *CommitLog
 	Recorder *recorder.Recorder
@@ -63,6 +65,7 @@ type Reader struct {
 	lastRecordedByName map[string]properties.Ledger
 	rowCache           rowCache[properties.Row]
 	givenUpCache       rowCache[string]
+	operationCache     rowCache[string]
 	handlerLog         handlerLog
 	// ledgerChangeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
 	// is the time of that read.
@@ -206,7 +209,7 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 		return err
 	}
 	// The state comes after the backlog, so that it includes what the consumers did with each message that has left it.
-	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readBrokerLog, r.readAppliedEffects, r.readBacklog, r.readState} {
+	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readBrokerLog, r.assignEvents, r.readAppliedEffects, r.readBacklog, r.readState} {
 		if err := read(ctx); err != nil {
 			return err
 		}
@@ -234,14 +237,26 @@ func (r *Reader) readCommittedOrders(ctx context.Context) error {
 // token, such as "o1".
 func (r *Reader) CommittedRows(ctx context.Context) (Rows, error) {
 	rows, err := r.queryCommittedRows(ctx)
-	if err != nil || r.Names == nil {
+	if err == nil && r.Names != nil {
+		rows, err = r.nameRows(ctx, rows)
+	}
+	if err != nil || r.Operations == nil {
 		return rows, err
 	}
-	return r.nameRows(ctx, rows)
+	return r.addOperationRows(ctx, rows)
 }
 
 func (r *Reader) queryCommittedRows(ctx context.Context) (Rows, error) {
-	q := query{target.StageCommitted, r.CommittedQuery, 1, 2, "the order's token and optionally the row's own id"}
+	rows, err := r.queryOrders(ctx, r.CommittedQuery)
+	for _, sql := range r.Operations.creationQueries() {
+		more, moreErr := r.queryOrders(ctx, sql)
+		rows, err = append(rows, slices.DeleteFunc(more, func(row properties.Row) bool { return rows.HasOrder(row.Order) })...), cmp.Or(err, moreErr)
+	}
+	return rows, err
+}
+
+func (r *Reader) queryOrders(ctx context.Context, sql string) (Rows, error) {
+	q := query{target.StageCommitted, sql, 1, 2, "the order's token and optionally the row's own id"}
 	rows, err := r.rowCache.read(ctx, r.DB.Conn(), q, func(values []any) (row properties.Row, err error) {
 		token, err := r.orders.findOrderToken(columnValueAsText(values[0]))
 		if err != nil {
@@ -286,7 +301,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		}
 		for _, e := range events {
 			if r.finalEvents != nil && e.Order != "" {
-				r.finalEvents = append(r.finalEvents, storedEvent{e, m.Data, decoded.EncodedBody, m.Header})
+				r.finalEvents = append(r.finalEvents, storedEvent{Message: e, body: m.Data, encodedBody: decoded.EncodedBody, header: m.Header})
 			}
 		}
 		if l.BrokerLog = append(l.BrokerLog, events...); len(l.BrokerLog) > maxRows {

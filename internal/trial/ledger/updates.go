@@ -21,24 +21,17 @@ func changesOldRow(r history.Changed) bool {
 // attributeUpdates sets [history.Changed.AddedWith]. Many outbox rows hold only the id of the order's row, and not the
 // order's token, and a deleted row has nothing but its key. Only the primary key then shows whose row the relay has marked.
 func attributeUpdates(commits []history.Commit, printed [][]printedChange, keysByTable map[string][]string) {
-	identityOf := func(c printedChange) string {
-		key := slices.DeleteFunc(c.row(), func(column outboxrow.Column) bool { return !slices.Contains(keysByTable[c.Table], column.Name) })
-		if len(key) == 0 {
-			return ""
-		}
-		return fmt.Sprint(c.Table, key)
-	}
 	orderByRow := map[string]string{}
 	for order, rows := range rowsAddedWithOrders(printed) {
 		for _, c := range rows {
-			orderByRow[identityOf(c)] = order
+			orderByRow[c.identity(keysByTable)] = order
 		}
 	}
 	type tableAndKind struct{ table, kind string }
 	for i, changes := range printed {
 		orders := map[tableAndKind][]string{}
 		for _, c := range changes {
-			switch id := identityOf(c); {
+			switch id := c.identity(keysByTable); {
 			case id == "":
 			case len(c.Orders) == 1: // a later transaction may add the outbox row
 				orderByRow[id] = c.Orders[0]
@@ -50,4 +43,13 @@ func attributeUpdates(commits []history.Commit, printed [][]printedChange, keysB
 			commits[i].Others[j].AddedWith = slices.Compact(slices.Sorted(slices.Values(orders[tableAndKind{r.Table, r.Kind}])))
 		}
 	}
+}
+
+// identity returns a text that is the same for all versions of a row, or "" if its table has no primary key.
+func (c printedChange) identity(keysByTable map[string][]string) string {
+	key := slices.DeleteFunc(c.row(), func(column outboxrow.Column) bool { return !slices.Contains(keysByTable[c.Table], column.Name) })
+	if len(key) == 0 {
+		return ""
+	}
+	return fmt.Sprint(c.Table, key)
 }

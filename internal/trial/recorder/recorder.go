@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -51,6 +52,8 @@ type Recorder struct {
 	nackObserver        broker.NackObserver        // nil unless the stream has to know of nacks
 	declarationObserver broker.DeclarationObserver // nil unless the stream has to know of declarations
 	rereads             rereadTracker
+	// typesByWire holds the types of the events that each message carries, if the manifest reads them.
+	typesByWire map[*properties.Wire][]string
 	// ledgerChangeCount is the number of events that may have changed a ledger.
 	ledgerChangeCount int
 	callCount         int
@@ -68,6 +71,7 @@ type Recorder struct {
 // finds the trial's orders in database rows.
 func New(reader *manifest.EventReader, orders *manifest.OrderFinder, now func() time.Time) *Recorder {
 	r := &Recorder{Now: now, StartTime: now(), eventReader: reader, orderFinder: orders, changed: make(chan struct{}), rereads: rereadTracker{}}
+	r.typesByWire = map[*properties.Wire][]string{}
 	r.fold = outlook.New(r.findOrder)
 	r.Deliveries = newDeliveries(&r.mu)
 	return r
@@ -216,7 +220,7 @@ func (r *Recorder) Observe(o wire.Observation) {
 		r.reportDeclarations(o.Event.Destinations)
 		return
 	}
-	w := r.toWireEvent(o)
+	w, types := r.toWireEvent(o)
 	// The proxies forward nothing until Observe returns, so the stream learns of a nack before its redelivery.
 	// The stream asks its server at most once in a trial, on a connection that passes no proxy.
 	if m := o.Event.Message; r.nackObserver != nil && label.KindOf(o.Event.Label) == label.KindNack && m != nil && m.Header["requeue"] != nil {
@@ -224,6 +228,9 @@ func (r *Recorder) Observe(o wire.Observation) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if slices.ContainsFunc(types, func(name string) bool { return name != "" }) {
+		r.typesByWire[w] = types
+	}
 	w.Again = r.rereads.isWorkReadAgain(o)
 	r.Deliveries.observe(o)
 	r.publishResults.observe(o)
@@ -235,8 +242,8 @@ func (r *Recorder) Observe(o wire.Observation) {
 
 // toWireEvent converts an observation to its form in the history. The content of a message or a replicated row is
 // dropped, except for the orders and events that the content refers to.
-func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
-	w := &properties.Wire{
+func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTypes []string) {
+	w = &properties.Wire{
 		Link: o.Link.String(), Conn: o.ConnID, What: o.Kind, Exchange: o.ExchangeID, Label: o.Label, N: o.RequestNumber,
 		Ended: o.Event.TransactionOutcome, Write: o.Event.ChangedRows, Error: o.Event.Error, Transaction: o.Event.BrokerTransactionID, Stored: o.Event.StoredMessageID,
 		SQL: o.Event.Fingerprint, Rows: max(o.Event.Rows, 0), Batch: (*properties.Batch)(o.Event.Batch), Client: o.Event.Client,
@@ -248,7 +255,9 @@ func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 	if m := o.Event.Message; m != nil {
 		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.DeliveryTag
 		if kind := label.KindOf(o.Label); kind == label.KindPublish || kind == label.KindDeliver || kind == label.KindGet {
-			w.Carry(r.EventsIn(m))
+			var events []properties.Carried
+			events, eventTypes = r.eventsWithTypesIn(m)
+			w.Carry(events)
 		}
 		if IsPublish(o) {
 			digest := sha256.Sum256([]byte(m.Subject + "\x00" + m.Key))
@@ -261,7 +270,17 @@ func (r *Recorder) toWireEvent(o wire.Observation) *properties.Wire {
 			w.Orders = r.OrdersIn(m.RowText)
 		}
 	}
-	return w
+	return w, eventTypes
+}
+
+// EventType returns the type of the i-th event that a recorded message carries, or "".
+func (r *Recorder) EventType(w *properties.Wire, i int) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if types := r.typesByWire[w]; i < len(types) {
+		return types[i]
+	}
+	return ""
 }
 
 // MessageOf returns a message in the form that the manifest's rules read.
@@ -280,17 +299,22 @@ func (r *Recorder) IsOtherMessage(link faults.Link, m *frame.Message) bool {
 }
 
 // EventsIn returns the events of the trial that a message carries.
-func (r *Recorder) EventsIn(m *frame.Message) (events []properties.Carried) {
+func (r *Recorder) EventsIn(m *frame.Message) []properties.Carried {
+	events, _ := r.eventsWithTypesIn(m)
+	return events
+}
+
+func (r *Recorder) eventsWithTypesIn(m *frame.Message) (events []properties.Carried, types []string) {
 	message := r.eventReader.Decode(MessageOf(m))
 	if r.IsFromSetup != nil && r.IsFromSetup(message) {
-		return nil
+		return nil, nil
 	}
 	for _, e := range r.eventReader.Events(message) {
 		if e.Err == nil && e.Event {
-			events = append(events, properties.Carried{Order: e.Order, EventID: e.ID})
+			events, types = append(events, properties.Carried{Order: e.Order, EventID: e.ID}), append(types, e.Type)
 		}
 	}
-	return events
+	return events, types
 }
 
 // OrdersIn returns the orders of this trial that are mentioned in the text.

@@ -45,7 +45,7 @@ func (w *Workload) placeBulk(ctx context.Context, app faults.Instance, bulk scen
 		if accepted.orderByCustomer[o.Customer] != "" {
 			accepted.awaitCommits(ctx)
 		}
-		r := request{history.OpPlace, o}
+		r := request{op: history.OpPlace, order: o}
 		a := c.send(ctx, w.Instances.Get(app), r)
 		if a.WasOrderAccepted {
 			accepted.add(o)
@@ -116,7 +116,7 @@ func (a *acceptedOrders) awaitCommits(ctx context.Context) {
 		if missing[order] {
 			answer = answerToAcceptedOrder(err)
 		}
-		a.client.recordAnswer(request{history.OpPlace, scenario.Order{Order: order}}, answer)
+		a.client.recordAnswer(request{op: history.OpPlace, order: scenario.Order{Order: order}}, answer)
 	}
 	a.orders = nil
 	clear(a.orderByCustomer)

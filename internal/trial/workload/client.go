@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -24,13 +25,17 @@ type client struct {
 	isAppRequestHeld func(app faults.Instance) bool
 	// minAnswerTimeDuringFault raises the time that the caller waits for an app that a fault blocks.
 	minAnswerTimeDuringFault time.Duration
+	// slowestAnswer is the longest time that the app has taken for an answer, outside of races and faults.
+	slowestAnswer *atomic.Int64
 }
 
 // call sends the request to one instance of the app, and records the answer.
 func (c *client) call(ctx context.Context, app faults.Instance, r request) {
 	a := c.send(ctx, c.Instances.Get(app), r)
-	if a.WasOrderAccepted {
-		_, err := c.awaitCommitted(ctx, app, r.order.Order)
+	if a.WasOrderAccepted && r.token != "" && !r.operation.MustCommit {
+		a.Outcome, a.Reason = properties.Unknown, "accepted, and the app may still refuse it"
+	} else if a.WasOrderAccepted {
+		_, err := c.awaitCommitted(ctx, app, r.tokenOrOrder())
 		accepted := a
 		a = answerToAcceptedOrder(err)
 		a.OrderID, a.Status, a.BodyExcerpt = accepted.OrderID, accepted.Status, accepted.BodyExcerpt
@@ -39,18 +44,22 @@ func (c *client) call(ctx context.Context, app faults.Instance, r request) {
 }
 
 func (c *client) recordAnswer(r request, a target.Answer) {
+	c.Ledgers.Operations.End(r.tokenOrOrder(), a.Outcome)
 	c.Recorder.Add(properties.Event{Kind: properties.KindAnswer, Answer: &properties.Answer{
-		Op: r.op, Order: r.order.Order, Outcome: a.Outcome, Error: a.Reason, Accepted: a.WasOrderAccepted, ID: a.OrderID, Status: a.Status, Body: a.BodyExcerpt}})
+		Op: r.op, Order: r.tokenOrOrder(), Outcome: a.Outcome, Error: a.Reason, Accepted: a.WasOrderAccepted, ID: a.OrderID, Status: a.Status, Body: a.BodyExcerpt}})
 }
 
 func (c *client) send(ctx context.Context, in *target.Instance, r request) target.Answer {
 	timeout := time.NewTimer(outlook.AnswerTime)
 	defer timeout.Stop()
 	o := r.order
-	event := properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: r.op, Order: o.Order, Customer: o.Customer, Instance: in.ID.String()}}
+	if r.operation == nil && r.op == history.OpPlace {
+		r.operation = c.Ledgers.Operations.BeginCreation(o.Order, o.Operation, false)
+	}
+	event := properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: r.op, Order: r.tokenOrOrder(), Customer: o.Customer, Instance: in.ID.String(), Operation: r.operation}}
 	if a := c.registerCustomer(ctx, in, o, timeout); a.Outcome != properties.OK {
 		c.Recorder.Add(event)
-		c.failOnUnexpectedError(ctx, o, a)
+		c.failOnUnexpectedError(ctx, r, a)
 		return a
 	}
 	driver, call, err := c.openCall(ctx, in, &event, timeout)
@@ -58,17 +67,20 @@ func (c *client) send(ctx context.Context, in *target.Instance, r request) targe
 		c.Recorder.Add(event)
 		return target.UnknownAnswer(err.Error())
 	}
-	nameOrder := c.beginNaming(in, r)
-	a := c.awaitAnswer(ctx, in, driver, r.op+" "+o.Order, call.Send(r.op, o), timeout)
+	nameOrder, sentAt := c.beginNaming(in, r), time.Now()
+	a := c.awaitAnswer(ctx, in, driver, r.describe(), call.Send(r.driverOp(), o), timeout)
+	if r.operation != nil && r.operation.Rival == "" && !c.Health.AnyFaultFired() {
+		c.slowestAnswer.Store(max(c.slowestAnswer.Load(), int64(time.Since(sentAt))))
+	}
 	nameOrder(a.OrderID)
-	c.failOnUnexpectedError(ctx, o, a)
+	c.failOnUnexpectedError(ctx, r, a)
 	return a
 }
 
 // beginNaming announces a call that may write a row, if the app's answers name the orders. The caller passes the id
 // of the answer, or "", to the function that beginNaming returns.
 func (c *client) beginNaming(in *target.Instance, r request) func(id string) {
-	if c.Ledgers.Names == nil {
+	if c.Ledgers.Names == nil || r.token != "" {
 		return func(string) {}
 	}
 	end := c.Ledgers.Names.BeginCall(r.order.Order, r.op == history.OpAbort, c.Recorder.Elapsed())
@@ -112,8 +124,9 @@ func (c *client) registerBothCustomers(ctx context.Context, firstApp faults.Inst
 }
 
 // failOnUnexpectedError ends the trial if the answer is an error that neither a fault nor a competing order explains.
-func (c *client) failOnUnexpectedError(ctx context.Context, o scenario.Order, a target.Answer) {
-	if a.TargetError != nil && !c.Limits.HasFaults && !hasConflictingOrder(c.Scenario, o) && ctx.Err() == nil {
+func (c *client) failOnUnexpectedError(ctx context.Context, r request, a target.Answer) {
+	mayBeRefused := r.operation != nil && !r.operation.MustCommit
+	if a.TargetError != nil && !c.Limits.HasFaults && !mayBeRefused && !hasConflictingOrder(c.Scenario, r.order) && ctx.Err() == nil {
 		c.Health.Fail(a.TargetError)
 	}
 }

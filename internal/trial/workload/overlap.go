@@ -26,7 +26,7 @@ import (
 // write before the late order arrives. The early order then has the lower transaction id, but the late order has
 // the lower outbox row id. Crossed has no effect on an app that writes everything in one statement.
 func (w *Workload) placeOverlappingOrders(ctx context.Context, pace scenario.Pace, step scenario.Step) error {
-	late, early := request{history.OpPlace, step.Overlap[0]}, request{history.OpPlace, step.Overlap[1]}
+	late, early := request{op: history.OpPlace, order: step.Overlap[0]}, request{op: history.OpPlace, order: step.Overlap[1]}
 	lateApp, earlyApp := faults.App.Instance(0), faults.App.Instance(1)
 	w.client.registerBothCustomers(ctx, lateApp, late.order, earlyApp, early.order)
 

@@ -1,11 +1,13 @@
 // Package workload places the orders of a scenario, and records each call and its answer. A step places one order,
-// two concurrent orders on one app instance, two overlapping orders on two app instances, or many orders in a row.
+// two concurrent orders on one app instance, two overlapping orders on two app instances, or many orders in a row. Or
+// it calls an operation on an order, or lets two operations race.
 package workload
 
 import (
 	"cmp"
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -64,14 +66,15 @@ type Workload struct {
 	Config
 	client          *client
 	commitHolder    *commitHolder
+	orderByName     func() map[string]scenario.Order
 	backgroundTasks sync.WaitGroup // tracks the goroutines that call the app or delay a commit
 }
 
 // New returns the workload of one trial.
 func New(c Config) *Workload {
-	w := &Workload{Config: c}
+	w := &Workload{Config: c, orderByName: sync.OnceValue(func() map[string]scenario.Order { return indexOrders(c.Scenario) })}
 	w.commitHolder = &commitHolder{Config: c, backgroundTasks: &w.backgroundTasks}
-	w.client = &client{Config: c, isAppRequestHeld: w.commitHolder.isHoldingAppRequest}
+	w.client = &client{Config: c, isAppRequestHeld: w.commitHolder.isHoldingAppRequest, slowestAnswer: new(atomic.Int64)}
 	return w
 }
 
@@ -98,7 +101,7 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 			return err
 		}
 		w.Progress.endStep(step, w.Recorder.Elapsed())
-		if !s.Pace.PilesUpOrders() && i < len(s.Workload)-1 && !w.Health.HasFaultForWorkload() {
+		if s.Pace.WaitsBetweenSteps() && i < len(s.Workload)-1 && !w.Health.HasFaultForWorkload() {
 			if giveUp, err := w.Drain.WaitBetweenSteps(ctx); err != nil || giveUp {
 				return err
 			}
@@ -113,6 +116,10 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 func (w *Workload) runStep(ctx context.Context, pace scenario.Pace, step scenario.Step) error {
 	app := faults.App.Instance(0)
 	switch {
+	case step.Do != nil:
+		return w.callOperation(ctx, pace, *step.Do)
+	case len(step.Race) > 0:
+		return w.race(ctx, step)
 	case len(step.Together) > 0:
 		return w.placeConcurrentOrders(ctx, app, step)
 	case step.Bulk != nil:
@@ -127,24 +134,38 @@ func (w *Workload) runStep(ctx context.Context, pace scenario.Pace, step scenari
 
 // PlaceExtraOrder places an order that is not part of the scenario, and waits for the answer.
 func (w *Workload) PlaceExtraOrder(ctx context.Context, o scenario.Order) {
-	w.client.call(ctx, faults.App.Instance(0), request{history.OpPlace, o})
+	w.client.call(ctx, faults.App.Instance(0), request{op: history.OpPlace, order: o})
 }
 
 // Wait waits for the workload's goroutines. These goroutines end after all instances have exited.
 func (w *Workload) Wait() { w.backgroundTasks.Wait() }
 
-// request asks the app to place or to abort an order.
+// request asks the app to place or to abort an order, or to do something else to it.
 type request struct {
 	op    string
 	order scenario.Order
+	// operation is nil in a trial that only places orders. token is set if the order exists already.
+	operation *history.Operation
+	token     string
+}
+
+// tokenOrOrder returns the name of the call in the history.
+func (r request) tokenOrOrder() string { return cmp.Or(r.token, r.order.Order) }
+
+// driverOp returns the name by which the app's driver knows the request.
+func (r request) driverOp() string {
+	if r.operation != nil {
+		return r.operation.Name
+	}
+	return r.op
 }
 
 // requestOfStep returns the request of a step that has one order.
 func requestOfStep(s scenario.Step) request {
 	if s.Abort != nil {
-		return request{history.OpAbort, *s.Abort}
+		return request{op: history.OpAbort, order: *s.Abort}
 	}
-	return request{history.OpPlace, *s.Place}
+	return request{op: history.OpPlace, order: *s.Place}
 }
 
 // startCall calls the app in the background. The channel is closed when the call has ended.

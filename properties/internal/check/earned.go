@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -18,7 +19,7 @@ func ReasonsNotToPass(f *facts.Facts) []string {
 	list := faultNotInjectedReasons(f)
 	list.add(f.Log.WhyIncomplete(), whyPoisonWasNotRefused(f), history.WhyElapseWasPartial(f.History.Events))
 	if len(f.Trial.Faults) == 0 {
-		return slices.Concat(list, emptyLedgerReasons(f), missingOrderReasons(f), failedControlReasons(f), unobservedLinkReasons(f), bypassedProxyReasons(f))
+		return slices.Concat(list, emptyLedgerReasons(f), missingOrderReasons(f), skippedOperationReasons(f), failedControlReasons(f), unobservedLinkReasons(f), bypassedProxyReasons(f))
 	}
 	if refusal := firstAppErrorClause(f); len(list) > 0 && len(f.Orders.Committed) == 0 && refusal != "" {
 		list.add("no order was committed" + refusal)
@@ -101,7 +102,7 @@ func unfinishedWorkReasons(f *facts.Facts) (list reasons) {
 func unplacedOrderReasons(f *facts.Facts) (list reasons) {
 	isSkipped := map[string]bool{}
 	for _, e := range f.History.Events {
-		if e.Skip == nil {
+		if e.Skip == nil || len(e.Skip.Operations) > 0 {
 			continue
 		}
 		list.addf("the harness gave up on the last %d orders of a bulk step, because %s", len(e.Skip.Orders), e.Skip.Why)
@@ -110,6 +111,16 @@ func unplacedOrderReasons(f *facts.Facts) (list reasons) {
 	for _, order := range slices.Concat(f.Trial.Orders, f.Trial.Aborts) {
 		if f.History.Call(order) == nil && !isSkipped[order] {
 			list.add("the app was never asked for " + order)
+		}
+	}
+	return list
+}
+
+// skippedOperationReasons names the operations that the harness left out although no fault had fired.
+func skippedOperationReasons(f *facts.Facts) (list reasons) {
+	for _, e := range f.History.Events {
+		if e.Skip != nil && len(e.Skip.Operations) > 0 {
+			list.addf("the harness left out %s, because %s", strings.Join(e.Skip.Operations, " and "), e.Skip.Why)
 		}
 	}
 	return list
@@ -182,7 +193,8 @@ func failedControlReasons(f *facts.Facts) (list reasons) {
 func idleHandlerReasons(f *facts.Facts) (list reasons) {
 	list.add(f.Log.WhyEffectsAreUnreadable())
 	for _, handler := range f.Trial.Handlers {
-		if !f.Log.HasEffectOf(handler) {
+		isDue := slices.ContainsFunc(f.Trial.Orders, func(order string) bool { return f.Operations.CountDueEffects(order, handler) > 0 })
+		if isDue && !f.Log.HasEffectOf(handler) {
 			list.add("the handler " + handler + " left no effect: it did not run, or the applied query does not find its effects")
 		}
 	}
@@ -211,10 +223,13 @@ func missingOrderReasons(f *facts.Facts) (list reasons) {
 	}
 	for _, order := range f.Trial.Orders {
 		switch {
-		case !f.Orders.AnsweredOK(order), f.History.IsProbeOrder(order):
+		case !f.Orders.AnsweredOK(order), f.History.IsProbeOrder(order), f.Operations.MayChangeNothing(order):
+		case !f.Orders.IsCommitted(order) && f.History.ChangesOrder(order):
+			list.addf("%s was answered ok, but its query never showed that: committed under operations.%s must return the order more often afterwards, or gone less often",
+				order, f.History.OperationOf(order).Name)
 		case !f.Orders.IsCommitted(order):
 			list.add(order + " was answered ok, but the committed query never found it: the query is wrong, the app answers before it commits, or the row was deleted before it could be read")
-		case f.Trial.HasHandlers(): // no-lost-event has a violation or a reason for each missing effect
+		case f.Trial.HasHandlers(), f.History.OperationOf(order) != nil: // no-lost-event has a violation or a reason for whatever is missing
 		case len(f.Log.EntriesByOrder[order]) == 0 && !isLost[order] && !f.History.Excuses.Cover(order):
 			list.add(facts.WithReason(order+" was answered ok, but no event of it could be read from "+f.Noun.The()+"'s log", f.Log.WhyOverlooked(order)))
 		}

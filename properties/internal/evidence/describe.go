@@ -125,6 +125,9 @@ func describeDrain(d *history.Drain) string {
 // CommittedNote says when the order's row was first seen.
 func CommittedNote(f *facts.Facts, order string) string {
 	row := f.Orders.Committed[order]
+	if f.History.ChangesOrder(order) {
+		return fmt.Sprintf("%s is committed: its query first showed that at %s", order, FormatTime(row.FirstReading.At))
+	}
 	return fmt.Sprintf("%s is committed: %s was first read at %s", order, strings.TrimSpace("its row "+row.ID), FormatTime(row.FirstReading.At))
 }
 

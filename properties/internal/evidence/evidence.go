@@ -70,7 +70,7 @@ func (t timeline) add(e *history.Event, text string) { t[e.Seq] = FormatTime(e.A
 
 func (t timeline) addCall(e *history.Event) {
 	if e != nil {
-		t.add(e, fmt.Sprintf("%s is asked to %s %s", e.Call.Instance, e.Call.Op, e.Call.Order))
+		t.add(e, fmt.Sprintf("%s is asked to %s", e.Call.Instance, e.Call.Describe()))
 	}
 }
 

@@ -75,7 +75,7 @@ func (c *Commits) AppInsertedAllOrders() bool {
 
 func (c *Commits) allCommittedOrdersMatch(matches func(order string) bool) bool {
 	for order := range c.orders.Committed {
-		if !matches(order) {
+		if !c.view.ChangesOrder(order) && !matches(order) {
 			return false
 		}
 	}

@@ -28,6 +28,7 @@ type Facts struct {
 	Publishes      Publishes
 	Deliveries     Deliveries
 	ExpectedEvents ExpectedEvents
+	Operations     Operations
 	Delays         Delays
 	Restarts       Restarts
 	// GiveUps knows the traces of the events that the sender has given up. IsGivenUp holds the orders that they excuse.
@@ -49,6 +50,7 @@ func New(events []history.Event) *Facts {
 		History: view, Trial: view.Trial, Noun: view.Noun, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
 		Delays:         newDelays(view, orders),
 		Effects:        newEffects(view),
+		Operations:     newOperations(view, traffic, orders, log),
 		Publishes:      newPublishes(view, traffic, log, health),
 		Deliveries:     deliveries,
 		Restarts:       Restarts{view, traffic, log, deliveries},

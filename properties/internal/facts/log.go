@@ -219,7 +219,7 @@ func (l *Log) WhyEventMayBeHidden(order string) string {
 // with an unknown order. Second, exactly one order has neither a row nor an event.
 func (l *Log) inferOrders() map[string]string {
 	candidates := filter(l.orders.All, func(order string) bool {
-		return !l.orders.IsCommitted(order) && l.view.Call(order) != nil && len(l.EntriesByOrder[order]) == 0
+		return !l.orders.IsCommitted(order) && l.view.Call(order) != nil && !l.view.ChangesOrder(order) && len(l.EntriesByOrder[order]) == 0
 	})
 	faultFree := len(l.view.Trial.Faults) == 0
 	if faultFree && len(l.UnknownOrders) > len(candidates) || !faultFree && l.view.Trial.Baseline == nil {

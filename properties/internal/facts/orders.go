@@ -39,8 +39,8 @@ type Orders struct {
 type CommittedRow struct {
 	ID           string
 	FirstReading *history.Event
-	// IsGuess is [history.Row.IsGuess].
-	IsGuess bool
+	// IsGuess and HasNoEvent are those of the [history.Row].
+	IsGuess, HasNoEvent bool
 }
 
 func newOrders(view *history.View, traffic *Traffic, health Health) *Orders {
@@ -79,7 +79,7 @@ func (o *Orders) mergeReadings() {
 				o.orderByRowID[row.ID] = row.Order
 			}
 			if found[row.Order] && !o.IsCommitted(row.Order) {
-				o.Committed[row.Order] = CommittedRow{row.ID, reading, row.IsGuess}
+				o.Committed[row.Order] = CommittedRow{row.ID, reading, row.IsGuess, row.HasNoEvent}
 			}
 		}
 		o.HasDisappearedRows = o.HasDisappearedRows || !reading.Ledger.Partial && len(found) < len(o.Committed)

@@ -60,7 +60,7 @@ func (o *Orders) findDirectSQL() bool {
 	if len(trial.Faults) > 0 {
 		return trial.Baseline != nil && trial.Baseline.OrderWrites
 	}
-	placed := filter(o.view.Calls, func(e *history.Event) bool { return e.Call.Op == history.OpPlace && o.IsCommitted(e.Call.Order) })
+	placed := filter(o.view.CreatingCalls(), func(e *history.Event) bool { return e.Call.Op == history.OpPlace && o.IsCommitted(e.Call.Order) })
 	return len(placed) > 0 && !slices.ContainsFunc(placed, func(e *history.Event) bool {
 		return !slices.ContainsFunc(o.WireCommits(e.Call.Order).Confirmed, o.WritesOrderTable)
 	})

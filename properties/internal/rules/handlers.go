@@ -38,7 +38,7 @@ func judgeMissingEffects(f *facts.Facts) (r Finding) {
 			whyHidden = cmp.Or(whyHidden, "the applied query has never shown an effect of "+handler+", so it may look in the wrong place")
 		}
 		for _, order := range f.Orders.All {
-			if !f.Orders.IsCommitted(order) || f.History.IsProbeOrder(order) || len(effectsOf(f, order, handler)) > 0 {
+			if !f.Orders.IsCommitted(order) || f.History.IsProbeOrder(order) || len(effectsOf(f, order, handler)) >= f.Operations.CountDueEffects(order, handler) {
 				continue
 			}
 			outcome, why := outcomeOfMissingEvent(f, order, whyEventsMayCome)
@@ -56,6 +56,11 @@ func judgeMissingEffects(f *facts.Facts) (r Finding) {
 			})
 		}
 	}
+	for _, order := range f.Orders.All {
+		if f.Orders.IsCommitted(order) && f.History.OperationOf(order) != nil && slices.Contains(f.Operations.MissingEvents(order), history.AnyType) {
+			r.addUnknownReason(fmt.Sprintf("no handler left an effect for %s: list its handlers under operations.%s.events, or write an empty list", order, f.History.OperationOf(order).Name))
+		}
+	}
 	return r
 }
 
@@ -64,6 +69,10 @@ func judgeEffectsWithoutOrder(f *facts.Facts) (r Finding) {
 	r.addUnknownReason(f.Log.WhyEffectsAreUnreadable())
 	for _, order := range f.Orders.All {
 		if f.Orders.IsCommitted(order) || len(f.Log.EntriesByOrder[order]) == 0 {
+			continue
+		}
+		if f.History.ChangesOrder(order) {
+			r.judgeUncommittedOperation(f, order)
 			continue
 		}
 		fate, notes := "never committed", []string{"the committed query never found " + order, noCommitNote(f, order), effectsNote(f, order)}
@@ -97,7 +106,7 @@ func judgeRepeatedEffects(f *facts.Facts) (r Finding) {
 	for _, order := range f.Orders.All {
 		for _, handler := range f.Trial.Handlers {
 			effects := effectsOf(f, order, handler)
-			if len(effects) < 2 || f.History.IsProbeOrder(order) {
+			if len(effects) <= f.Operations.MaxEffects(order, handler) || f.History.IsProbeOrder(order) {
 				continue
 			}
 			summary := fmt.Sprintf("the handler %s left more than one effect for %s", handler, order)

@@ -20,6 +20,7 @@ func noGhostEvent() Rule {
 			"without a reply. A transaction that changed only other tables does not count, if the fault-free run shows which table holds the orders. " +
 			"If the log of Postgres could be read, that log decides which orders were committed. An order that is archived or deleted later does not " +
 			"make a ghost, but one that a failover to a lagging standby takes away does. The app's answer, ok or failed, decides nothing. " +
+			"The event of an operation is a ghost if the request wrote or published it, and the operation's query never showed its change. " +
 			"Where messages end at their destination, such as an HTTP endpoint, a request that was refused shows a ghost too. Without a broker, a handler's effect stands for the event.",
 		Judge: judgeGhostEvents,
 	}
@@ -39,6 +40,10 @@ func judgeGhostEvents(f *facts.Facts) (r Finding) {
 	r.addUnknownReason(f.Log.WhyUnreadable())
 	for _, order := range f.Orders.All {
 		if f.Orders.IsCommitted(order) {
+			continue
+		}
+		if f.History.ChangesOrder(order) {
+			r.judgeUncommittedOperation(f, order)
 			continue
 		}
 		if len(f.Log.EntriesByOrder[order]) == 0 {
@@ -130,6 +135,8 @@ func whyNotGhost(f *facts.Facts, order string) (why string, rowDeleted bool) {
 func noCommitNote(f *facts.Facts, order string) string {
 	note := "no transaction was seen to commit on an app link while " + order + " was placed, and no commit was left without a reply"
 	switch {
+	case f.History.ChangesOrder(order):
+		return "the log of Postgres has no transaction of it that changed a table of its query"
 	case f.Commits.ContainAllOrderRows():
 		return "the log of Postgres has no transaction that committed a row of it in " + f.Trial.OrderTable
 	case f.Orders.AreWrittenByDirectSQL():

@@ -25,6 +25,7 @@ func noLostEvent() Rule {
 			"an event and no longer holds it, the broker lost it, and the verdict is unknown. If the broker dropped an event as a duplicate " +
 			"because two events had the same id or sequence number, the target lost it. The event of a poison order is not due, and " +
 			"neither is a later event of the same customer. Nor is an event that the query limits.gives-up shows after an attempt has failed. " +
+			"An operation that has committed needs each of its events, unless a later one has overwritten its outbox row with an event of the same type. " +
 			"Without a broker, every handler needs an effect for every committed order.",
 		Judge: JudgeLostEvents,
 	}
@@ -41,7 +42,11 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 			continue
 		}
 		missing, expected := f.ExpectedEvents.CountMissing(order)
-		if len(f.Log.EntriesByOrder[order]) > 0 && missing == 0 {
+		found, operation := len(f.Log.EntriesByOrder[order]), f.History.OperationOf(order)
+		if operation != nil {
+			missing, expected = len(f.Operations.MissingEvents(order)), len(operation.Events)
+		}
+		if (found > 0 || operation != nil) && missing == 0 {
 			r.judgeDroppedAsDuplicate(f, order)
 			continue
 		}
@@ -49,18 +54,20 @@ func JudgeLostEvents(f *facts.Facts) (r Finding) {
 			continue
 		}
 		outcome, why := outcomeOfMissingEvent(f, order, whyEventsMayCome)
-		if why = cmp.Or(whyNotLostByTarget(f, order), why); why != "" {
+		if why = cmp.Or(whyNotLostByTarget(f, order), whyTypesMayBeWrong(f, order), why); why != "" {
 			r.addUnknownReason(fmt.Sprintf("the event of %s is missing, but %s", order, why))
 			continue
 		}
 		summary := order + " was committed and " + f.Noun.NeverGotEvent()
 		notes := []string{evidence.CommittedNote(f, order), evidence.FinalLogNote(f)}
-		if missing > 0 {
+		if found > 0 {
 			summary = fmt.Sprintf("%s was committed and %d of its %d events never reached the %s's log", order, missing, expected, f.Noun)
+		}
+		if found > 0 && operation == nil {
 			notes = append(notes, fmt.Sprintf("the log holds %d event ids of %s; without faults it holds %d of every order; if one event may replace another, use event.when to select the required ones",
 				expected-missing, order, f.Trial.Baseline.Each))
 		}
-		r.addViolation(Violation{Summary: summary, Order: order, Outcome: outcome}, func() []string {
+		r.addViolation(Violation{Summary: summary + describeMissingTypes(f, order), Order: order, Outcome: outcome}, func() []string {
 			return evidence.Lines(f, order, "", append(notes, publishNotes(f, order)...), evidence.ExchangesRacingWithCommit(f, order)...)
 		})
 	}

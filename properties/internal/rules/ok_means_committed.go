@@ -27,7 +27,7 @@ func okMeansCommitted() Rule {
 func judgeOKAnswers(f *facts.Facts) (r Finding) {
 	missing := slices.DeleteFunc(slices.Clone(f.Trial.Orders), func(order string) bool {
 		return !f.Orders.AnsweredOK(order) || f.History.Answer(order).Answer.Accepted || f.History.IsProbeOrder(order) || f.History.IsUndone(order) ||
-			f.Orders.IsCommitted(order) || len(f.Log.EntriesByOrder[order]) > 0
+			f.Orders.IsCommitted(order) || len(f.Log.EntriesByOrder[order]) > 0 || f.Operations.MayChangeNothing(order)
 	})
 	if len(missing) == 0 {
 		return r
@@ -73,6 +73,10 @@ func wasAppDisturbed(f *facts.Facts) bool {
 // whyOrderMayHaveCommitted returns a reason why an order may have committed although it has neither a row nor an event.
 func whyOrderMayHaveCommitted(f *facts.Facts, order string) string {
 	switch {
+	case f.History.ChangesOrder(order) && f.History.LatestReading(history.LedgerCommits).Unread != "":
+		return "the log of Postgres could not be read"
+	case f.History.ChangesOrder(order) && !f.Operations.ChangedTableOfQuery(order):
+		return ""
 	case f.Commits.WroteOrderRow(order) && f.Commits.MayHaveRemovedOrderRow(order):
 		return "the log of Postgres shows that it was committed, and its row may have been removed since"
 	case f.Commits.WroteOrderRow(order):

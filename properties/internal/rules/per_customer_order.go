@@ -95,7 +95,7 @@ func judgePerCustomerOrder(f *facts.Facts) (r Finding) {
 // committedOrders returns the committed orders in the order of their calls.
 func committedOrders(f *facts.Facts) (list []*committedOrder) {
 	ordersByCustomer := map[string][]*committedOrder{}
-	for _, call := range f.History.Calls {
+	for _, call := range f.History.CreatingCalls() {
 		token, customer := call.Call.Order, call.Call.Customer
 		if !f.Orders.IsCommitted(token) || f.Orders.Committed[token].IsGuess { // a guessed row may be another customer's
 			continue

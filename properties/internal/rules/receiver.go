@@ -17,6 +17,7 @@ func wasGivenToReceiver(f *facts.Facts, eventID string) bool {
 // refuse it afterwards. Nothing is lost then, although the log lacks the event.
 func wasAppliedWithoutAnswer(f *facts.Facts, order string) bool {
 	if !f.Trial.CallsConsumer() || len(f.Trial.Consumers) == 0 || f.Trial.Baseline != nil && f.Trial.Baseline.Each > 1 ||
+		f.History.OperationOf(order) != nil && len(f.History.OperationOf(order).Events) > 1 ||
 		slices.ContainsFunc(f.History.Probes, func(e *history.Event) bool { return e.Probe.WithConsumer }) {
 		return false
 	}

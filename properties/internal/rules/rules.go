@@ -26,6 +26,9 @@ const (
 	OneOwner                    = "one-owner"
 	EventMatchesRow             = "event-matches-row"
 	EventInTransaction          = "event-in-transaction"
+	OneEventPerChange           = "one-event-per-change"
+	EveryChangeHasEvent         = "every-change-has-event"
+	EventsInOrder               = "events-in-order"
 )
 
 // Rule is a property and the function that judges it.
@@ -50,7 +53,7 @@ func All() []Rule {
 	return []Rule{
 		noLostEvent(), noGhostEvent(), appliedOnce(), noStall(), okMeansCommitted(), comesToRest(), takesOrders(),
 		survivesSilentConnections(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded(),
-		oneOwner(), eventMatchesRow(), eventInTransaction(),
+		oneOwner(), eventMatchesRow(), eventInTransaction(), oneEventPerChange(), everyChangeHasEvent(), eventsInOrder(),
 	}
 }
 

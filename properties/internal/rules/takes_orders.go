@@ -39,7 +39,7 @@ func judgeOrdersTaken(f *facts.Facts) (r Finding) {
 			why = "an id was out of range"
 		case slices.ContainsFunc(requests, func(x *history.Exchange) bool { return x.IsStatementLostInPool(f.Trial) }):
 			why = "a prepared statement does not work behind the pooler"
-		case f.Trial.Sequences != 0 && len(f.History.FiredFaults) == 0:
+		case f.Trial.Sequences != 0 && len(f.History.FiredFaults) == 0 && !f.Operations.MayChangeNothing(order):
 			r.addUnknownReason(facts.WithReason("the app did not take "+order+", and the large ids may be the reason", answer.Answer.Error))
 			continue
 		default:

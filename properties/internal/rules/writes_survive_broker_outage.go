@@ -28,7 +28,7 @@ func judgeWritesDuringOutage(f *facts.Facts) (r Finding) {
 	outages := findBrokerOutages(f)
 	for _, order := range f.Trial.Orders {
 		call, answer := f.History.Call(order), f.History.Answer(order)
-		if f.Orders.IsCommitted(order) || answer == nil || answer.Answer.Outcome == history.OK {
+		if f.Orders.IsCommitted(order) || answer == nil || answer.Answer.Outcome == history.OK || f.Operations.MayChangeNothing(order) {
 			continue
 		}
 		i := slices.IndexFunc(outages, func(o brokerOutage) bool { return o.explains(call, answer) })

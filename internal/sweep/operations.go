@@ -1,0 +1,101 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+	"github.com/outboxtest/outboxtest/internal/trial"
+)
+
+// operationLearner keeps what the fault-free run of the operations has shown. Every other trial with an operation waits for
+// that run, because only there can an event be told to belong to an operation. It is safe for concurrent use.
+type operationLearner struct {
+	mu        sync.Mutex
+	learned   history.Learned
+	isLearned bool
+}
+
+// executeWithOperations executes a scenario that names operations. If the run has not seen them yet, it executes their
+// fault-free run first.
+func (w Worker) executeWithOperations(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
+	l, lesson := &w.run.operations, plan.OperationsRun(TargetShape(w.run.Target, 1)).Scenario
+	l.mu.Lock()
+	if !l.isLearned {
+		isLesson, options := len(s.AllFaults())+len(s.Segments) == 0 && reflect.DeepEqual(s.Workload, lesson.Workload), o
+		if isLesson {
+			lesson = s
+		} else {
+			options = trial.Options{ShouldGiveUp: o.ShouldGiveUp, OnWait: o.OnWait}
+		}
+		options.Learned.Outbox = w.run.Baselines.knownOutbox()
+		out, err := w.executeOnJob(ctx, lesson, options)
+		if err == nil {
+			l.learned = eventpath.Learn(history.NewView(out.History))
+			// A trial that a busy machine has ended early is tried again, and the next one learns.
+			l.isLearned = len(l.learned.EventsByOperation) > len(w.run.Target.OperationNames()) || !isLesson
+		}
+		if isLesson || err != nil {
+			l.mu.Unlock()
+			return out, err
+		}
+	}
+	o.Learned = l.learned
+	l.mu.Unlock()
+	return w.executeOnJob(ctx, s, o)
+}
+
+// testedOperations returns the operations that the run has called, with their events and their exercised cells.
+func (r *Run) testedOperations() []report.Operation {
+	r.operations.mu.Lock()
+	defer r.operations.mu.Unlock()
+	cellsByOperation := map[string]int{}
+	for _, c := range r.coverage.singleFaultCells {
+		if status := r.coverage.cellByName[c.String()].Status; status == report.Exercised || status == report.Violated {
+			cellsByOperation[cmp.Or(c.Operation, manifest.OperationPlace)]++
+		}
+	}
+	var list []report.Operation
+	for _, name := range append([]string{manifest.OperationPlace}, r.Target.OperationNames()...) {
+		events, isCalled := r.operations.learned.EventsByOperation[name]
+		if listed := r.Target.Operations[name].Events; listed != nil {
+			events = listed
+		} else if !isCalled && name == manifest.OperationPlace {
+			events = r.Recorder.eventTypesOfOrders()
+		}
+		list = append(list, report.Operation{Name: name, Events: slices.Clone(events), Cells: cellsByOperation[name], IsUntested: !isCalled && name != manifest.OperationPlace})
+	}
+	return list
+}
+
+// eventTypesOfOrders returns the types of the events in the stepwise run.
+func (rec *Recorder) eventTypesOfOrders() (types []string) {
+	stepwise, _ := rec.recordingOfRun(plan.RunStepwise)
+	for _, m := range history.NewView(stepwise.History).LatestReading(history.LedgerLog).Log {
+		types = append(types, m.Type)
+	}
+	slices.Sort(types)
+	if types = slices.Compact(types); len(types) == 0 {
+		return []string{history.AnyType}
+	}
+	return types
+}
+
+// untestedOperationReasons returns a reason for the verdict unknown for each operation at which no fault has fired.
+func untestedOperationReasons(list []report.Operation) (reasons []string) {
+	for _, o := range list {
+		if o.Cells == 0 {
+			reasons = append(reasons, fmt.Sprintf("no fault fired during the operation %s: outboxtest doctor shows whether its requests pass the proxies", o.Name))
+		}
+	}
+	return reasons
+}

@@ -1,0 +1,187 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// operationPlan returns the plan of a run for which [IsOperationRun] is true.
+func operationPlan(rec Recording, o Options) RunPlan {
+	run := parseRecording(rec)
+	p := RunPlan{Recording: rec, Cells: operationCells(run, o)}
+	if o.Quick {
+		o.Quick = false
+		p.CellsLeft = max(0, len(operationCells(run, o))-len(p.Cells))
+	}
+	return p
+}
+
+func operationCells(run *parsedRun, o Options) (cells []Cell) {
+	if run.Name != RunOperations {
+		return orderingCells(run, o)
+	}
+	steps := run.Scenario.Workload
+	isCovered := map[string]bool{}
+	for _, step := range run.finder().Of(steps[len(steps)-1].Subject()) {
+		isCovered[describeStep(step)] = true
+	}
+	for i, first := 0, 0; i < len(steps)-1 && i < len(run.steps); i++ {
+		if steps[i+1].Place == nil {
+			continue
+		}
+		d := newCellBuilder(run, o)
+		d.addAppCells(run.appExchangesOf(firstOrder(steps[i]), i))
+		d.addCellsOnOtherPath(firstOrder(steps[i]), isCovered)
+		cells, first = append(cells, run.asOperationCells(d.cells, first, i)...), i+1
+	}
+	return cells
+}
+
+// appExchangesOf returns what the app sent for a call: the requests on the connections of its transactions, and its publishes.
+// An app that is also the relay publishes in the same way for every operation, so that counts only before the answer.
+func (r *parsedRun) appExchangesOf(token string, step int) (list history.Exchanges) {
+	v := r.traffic.View
+	isOwnConn, lastSeq := map[int]bool{}, 0
+	if answer := v.Answer(token); answer != nil {
+		lastSeq = answer.Seq
+	}
+	for _, tx := range v.TransactionsOf(token) {
+		isOwnConn[tx.CommittedBy.Conn], lastSeq = true, max(lastSeq, tx.CommittedBy.First.Seq)
+	}
+	for _, e := range r.exchanges {
+		isDuringCall := e.First.Seq <= lastSeq
+		isOwn := isOwnConn[e.Conn] && isDuringCall && e.IsWork() || e.IsPublish() && e.HasOrder(token) && (isDuringCall || r.publisherRole != faults.App)
+		if isOwn && e.Link.Is(faults.App) && r.stepOf(e) == step && !isSessionSetup(e) {
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
+// addAppCells adds a kill after each lasting change, and breaks the connection or refuses the request at each exchange.
+func (d *cellBuilder) addAppCells(exchanges history.Exchanges) {
+	chooser := refusalChooser{d.run, d.options}
+	for i, e := range exchanges {
+		if d.addCellsAt(e); d.options.Quick && !makesLastingChange(e) && !e.Writes() {
+			continue
+		}
+		if refusals := chooser.withEveryRefusal(e); d.options.Quick {
+			d.addRefusals(refusals[:min(1, len(refusals))]...)
+		} else {
+			d.addRefusals(refusals...)
+		}
+		// Every COMMIT has the same label, so other traffic may take the kill at this one. The next statement names its table.
+		if next := exchanges[i+1:].First((*history.Exchange).MayChangeServerState); e.Kind == label.KindCommit && next != nil && d.options.wantsFaultKind(faults.Kill) {
+			d.addCell(faults.Fault{At: d.pointOnAnyReplica(next, next.Moments()[0]), Do: faults.Kill}, rankKillBetweenEffects)
+		}
+	}
+}
+
+// addCellsAt adds the kill and the cuts at one exchange. The quick plan has them only where the exchange changes a server for
+// good, because the stepwise run has shown how the role treats a connection that breaks elsewhere.
+func (d *cellBuilder) addCellsAt(e *history.Exchange) {
+	if makesLastingChange(e) || !d.options.Quick && e.Writes() {
+		d.addQuickKill(e)
+	}
+	for _, m := range e.Moments() {
+		if !d.options.Quick || makesLastingChange(e) && (m != faults.After || !e.IsTwoWay()) {
+			d.addQuickCut(e, m)
+		}
+	}
+}
+
+// addCellsOnOtherPath adds cells at the steps of the publisher and the consumers that no earlier event has taken.
+func (d *cellBuilder) addCellsOnOtherPath(token string, isCovered map[string]bool) {
+	for _, step := range d.run.completedSteps(d.run.finder().Of(token)) {
+		if step.Kind == eventpath.Commit || isCovered[describeStep(step)] {
+			continue
+		}
+		isCovered[describeStep(step)] = true
+		for _, e := range step.Exchanges {
+			d.addCellsAt(e)
+		}
+	}
+}
+
+// describeStep returns the same text for the steps of two events that run the same code, as far as the traffic shows.
+func describeStep(s eventpath.Step) string { return fmt.Sprint(s.Kind, s.Last().Role(), s.Changes) }
+
+// asOperationCells gives each cell a scenario of its own, which has only the order of its operation. The operation is the
+// workload's step last, and its order is created in the step first.
+func (r *parsedRun) asOperationCells(planned []Cell, first, last int) (cells []Cell) {
+	steps := r.Scenario.Workload
+	operation, repeat, preparation := "", history.OpPlace, steps[first:last]
+	if do := steps[last].Do; do != nil {
+		operation, repeat = do.Operation, do.Operation
+	} else { // a segment counts its exchanges from its own start, so the first one only starts the roles
+		operation, preparation = steps[last].Place.Operation, steps[len(steps)-1:]
+	}
+	for _, c := range planned {
+		at := r.exchanges[r.exchangeIndexOf(*c.Fault.At)]
+		segment := scenario.Segment{Workload: steps[last : last+1 : last+1]}
+		if segment.Faults = r.countFromStep([]faults.Fault{c.Fault}, last, func(faults.Point) bool { return r.stepOf(at) == last }); segment.Faults == nil {
+			continue
+		}
+		// The client of a request whose commit was not confirmed sends it again.
+		if at.Link.Is(faults.App) && at.CommitsWork && c.Fault.Do == faults.Cut && c.Fault.At.Moment == faults.Unanswered && steps[last].Do != nil {
+			segment.Workload = append(segment.Workload, stepDoing(repeat, steps[last].Subject()))
+		}
+		c.RunName, c.Operation, c.Fault, c.Segment = runNameOf(operation), operation, segment.Faults[0], &segment
+		c.MayNotRecur = !makesLastingChange(at) && !at.Writes()
+		c.Scenario.Workload, c.Scenario.Faults, c.Scenario.Segments = preparation, nil, []scenario.Segment{segment}
+		cells = append(cells, c)
+	}
+	return cells
+}
+
+// orderingCells makes the publish of an order's event fail or wait, while a later event of that order is ready.
+func orderingCells(run *parsedRun, o Options) []Cell {
+	const maxPublishes = 2
+	d, publishes := newCellBuilder(run, o), newAnchorLocator(run, o).publishes()
+	switch {
+	case run.Name == RunOrderedBatch:
+		for _, e := range publishes[:min(maxPublishes, len(publishes))] {
+			d.addQuickCut(e, e.Moments()[0])
+			refusals := refusalChooser{run, o}.withEveryRefusal(e)
+			d.addRefusals(refusals[:min(1, len(refusals))]...)
+		}
+	case run.Name == RunOrderedRelays && len(publishes) > 0 && o.wantsFaultKind(faults.Kill):
+		at := publishes[0].Point(publishes[0].Moments()[0], true)
+		d.addCell(faults.Fault{At: at, Do: faults.Kill, Later: longerThanCommonTimeout}, rankKillBetweenEffects)
+	}
+	return d.cells
+}
+
+// newOperationChain is [NewChain] for the cells of operations. It prepares the orders of all cells first.
+func newOperationChain(cells []Cell) CellChain {
+	chain := CellChain{OriginalByOrder: map[string]string{}}
+	renamed := func(steps []scenario.Step, cell int) []scenario.Step {
+		return renameOrders(steps, func(o scenario.Order) scenario.Order {
+			original := o.Order
+			o.Order = fmt.Sprintf("%s-%d", original, cell+1)
+			chain.OriginalByOrder[o.Order] = original
+			return o
+		})
+	}
+	var stories []orderStory
+	for i, c := range cells {
+		stories = append(stories, orderStory{preparation: renamed(c.Scenario.Workload, i)})
+	}
+	segments := prepareTogether(stories)
+	for range segments[1:] {
+		chain.CellIndexBySegment = append(chain.CellIndexBySegment, -1)
+	}
+	for i, c := range cells {
+		segment := *c.Segment
+		segment.Workload = renamed(segment.Workload, i)
+		segments, chain.CellIndexBySegment = append(segments, segment), append(chain.CellIndexBySegment, i)
+	}
+	last := scenario.Segment{Workload: renamed([]scenario.Step{stepPlacingFirstOrder(cells[0].Scenario)}, len(cells))}
+	chain.Scenario, chain.CellIndexBySegment = cells[0].Scenario.Made(append(segments, last)), append(chain.CellIndexBySegment, -1)
+	return chain
+}

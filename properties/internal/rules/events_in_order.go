@@ -1,0 +1,124 @@
+package rules
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties/internal/evidence"
+	"github.com/outboxtest/outboxtest/properties/internal/facts"
+)
+
+func eventsInOrder() Rule {
+	return Rule{
+		Name: EventsInOrder,
+		Description: "The events of one order first reach the broker in the order in which its operations committed. Duplicates may come later. " +
+			"Events in different Kafka partitions have no order at all, so that is a violation too. If the manifest has event.sequence, " +
+			"the numbers of an order's events must not fall in the order of their first arrival, and each operation needs a higher number than the one before.",
+		MayNotApply: true,
+		NeedsBroker: true,
+		Judge:       judgeEventOrder,
+	}
+}
+
+func judgeEventOrder(f *facts.Facts) (r Finding) {
+	if !slices.Contains(f.Trial.Claims, EventsInOrder) {
+		return Finding{NotApplicable: true} // most outboxes do not guarantee the sequence of events
+	}
+	if f.Log.HasLostMessages {
+		return unknownFinding(fmt.Sprintf("messages have disappeared from the %s's log, so the first arrival of each event is not known", f.Noun))
+	}
+	for _, call := range f.History.CreatingCalls() {
+		if arrivals := dueArrivalsOf(f, call.Call.Order); !r.judgeArrivalOrder(f, arrivals) {
+			r.judgeSequenceNumbers(f, arrivals)
+		}
+	}
+	return r
+}
+
+// dueArrivalsOf returns the first arrivals of the events of an order's committed calls, in the order of the log. It leaves
+// out what a call does not owe, because a background task may have made that event at any time.
+func dueArrivalsOf(f *facts.Facts, order string) (arrivals []facts.LogEntry) {
+	if len(f.History.CallsOn(order)) == 0 {
+		return f.Operations.FirstArrivals(order)
+	}
+	for _, call := range f.History.CallsOn(order) {
+		due := slices.Clone(call.Call.Operation.Events)
+		for _, e := range f.Operations.FirstArrivals(call.Call.Order) {
+			if i := max(slices.Index(due, e.Type), slices.Index(due, history.AnyType)); i >= 0 && f.Orders.IsCommitted(call.Call.Order) {
+				arrivals, due = append(arrivals, e), slices.Delete(due, i, i+1)
+			}
+		}
+	}
+	slices.SortStableFunc(arrivals, facts.CompareByPosition)
+	return arrivals
+}
+
+// judgeArrivalOrder reports whether it has found a violation.
+func (r *Finding) judgeArrivalOrder(f *facts.Facts, arrivals []facts.LogEntry) bool {
+	for i, early := range arrivals {
+		for _, late := range arrivals[i+1:] {
+			var summary string
+			switch {
+			case early.OrderToken == late.OrderToken:
+				continue
+			case early.Partition != late.Partition:
+				summary = fmt.Sprintf("the events of %s and %s are in different partitions: nothing keeps them in order", early.OrderToken, late.OrderToken)
+			case committedBefore(f, late.OrderToken, early.OrderToken):
+				summary = fmt.Sprintf("the event of %s%s came before that of %s%s, which had committed earlier",
+					early.OrderToken, inBrackets([]string{early.Type}), late.OrderToken, inBrackets([]string{late.Type}))
+			default:
+				continue
+			}
+			r.addOrderViolation(f, summary, early, late)
+			return true
+		}
+	}
+	return false
+}
+
+// committedBefore reports whether one call is known to have committed before another on the same order.
+func committedBefore(f *facts.Facts, first, second string) bool {
+	if f.History.OperationOf(first).Rival != second { // the harness begins a call only when the earlier ones have ended
+		return f.History.Call(first).Seq < f.History.Call(second).Seq
+	}
+	a, b := f.History.TransactionsOf(first), f.History.TransactionsOf(second)
+	return len(a) > 0 && len(b) > 0 && a[len(a)-1].Position < b[0].Position
+}
+
+func (r *Finding) judgeSequenceNumbers(f *facts.Facts, arrivals []facts.LogEntry) {
+	var previous *big.Rat
+	for i, e := range arrivals {
+		number, isNumber := new(big.Rat).SetString(e.Sequence)
+		switch {
+		case e.Sequence == "":
+			return
+		case !isNumber:
+			r.addUnknownReason(fmt.Sprintf("event.sequence in the manifest selects %q, which is not a number", e.Sequence))
+			return
+		case i > 0 && (number.Cmp(previous) < 0 || number.Cmp(previous) == 0 && e.OrderToken != arrivals[i-1].OrderToken):
+			r.addOrderViolation(f, fmt.Sprintf("an event of %s came after one of %s, and its sequence number is not higher", e.OrderToken, arrivals[i-1].OrderToken), e, arrivals[i-1])
+			return
+		}
+		previous = number
+	}
+}
+
+// addOrderViolation adds a violation about the first of two events.
+func (r *Finding) addOrderViolation(f *facts.Facts, summary string, wrong, other facts.LogEntry) {
+	r.addViolation(Violation{Summary: summary, Order: wrong.OrderToken, EventID: wrong.EventID}, func() []string {
+		var notes []string
+		for _, e := range []facts.LogEntry{wrong, other} {
+			note := fmt.Sprintf("the event %s of %s first arrived at position %d", e.EventID, e.OrderToken, e.Position)
+			if e.Partition != "" {
+				note += fmt.Sprintf(", in partition %s with the key %q", e.Partition, e.Key)
+			}
+			if e.Sequence != "" {
+				note += ", with the sequence number " + e.Sequence
+			}
+			notes = append(notes, note)
+		}
+		return evidence.Lines(f, wrong.OrderToken, wrong.EventID, notes, f.Traffic.PublishesOf(other.OrderToken)...)
+	})
+}
