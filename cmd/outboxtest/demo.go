@@ -33,7 +33,8 @@ func newDemoCommand(a *cliApp) *cobra.Command {
 		Use:   "demo",
 		Short: "Test built-in targets: a correct outbox passes, its broken copies are caught",
 		Long: `demo starts the servers and tests built-in targets. By default these
-are the polling outbox and its mutants. --only chooses others from outboxtest list.
+are the polling outbox, its mutants, and one mutant of the shop, which has several
+operations. --only chooses others from outboxtest list.
 
 A mutant is a copy of a correct outbox with one bug. The mutants run first, in
 parallel, under neutral names. Each mutant must violate the property that is listed
@@ -129,7 +130,7 @@ const ordersPerDemoTrial = 1
 func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, showProgress func(harness.Progress)) error {
 	b, o := d.targets[i], d.options
 	o.Progress, o.Orders, o.StopAtFirst = showProgress, ordersPerDemoTrial, b.ExpectedViolation != ""
-	if b.ExpectedViolation == "" && !d.isWhole {
+	if b.ExpectedViolation == "" && !d.isWhole || b.ExpectedViolation != "" && len(b.Target.Operations) > 0 { // the quick plan comes to the operations sooner
 		o.Quick, o.Orders = true, 0
 	} else if slices.Contains(b.Target.Claims, properties.PerCustomerOrder) {
 		o.Orders = 2 // a test of event ordering needs two events of one customer
@@ -152,13 +153,16 @@ func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, sho
 // outboxes.
 const defaultDemoTargetFamily = "polling"
 
+// defaultDemoShopMutant is the one mutant with several operations that the demo tests by default.
+const defaultDemoShopMutant = "event-for-each-retry"
+
 // selectDemoTargets returns the built-in targets with the given names, in the order of the
 // built-in list. Without names it returns the default targets for the broker.
 func selectDemoTargets(names []string, broker string) ([]builtin.Builtin, error) {
 	all := builtin.All()
 	if names == nil {
 		return slices.DeleteFunc(all, func(b builtin.Builtin) bool {
-			return !b.SupportsBroker(broker) || b.Brokers == nil && b.ReferenceName != defaultDemoTargetFamily
+			return !b.SupportsBroker(broker) || b.Brokers == nil && b.ReferenceName != defaultDemoTargetFamily && b.Name != defaultDemoShopMutant
 		}), nil
 	}
 	wanted := map[string]bool{}

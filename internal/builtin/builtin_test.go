@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/cdc"
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/handlers"
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling"
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/shop"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	manifests "github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/targets"
@@ -43,6 +44,12 @@ func TestAll(t *testing.T) {
 		{"polling-in-order", "", "polling-in-order"},
 		{"overtake-locked-rows", "per-customer-order", "polling-in-order"},
 		{"publish-without-key", "per-customer-order", "polling-in-order"},
+		{"shop", "", "shop"},
+		{"pay-then-send", "no-lost-event", "shop"},
+		{"check-without-lock", "no-ghost-event", "shop"},
+		{"event-for-each-retry", "one-event-per-change", "shop"},
+		{"cancel-without-event", "every-change-has-event", "shop"},
+		{"skip-failed-publish", "events-in-order", "shop"},
 		{"handlers", "", "handlers"},
 		{"mark-before-handlers", "no-lost-event", "handlers"},
 		{"swallow-handler-error", "no-lost-event", "handlers"},
@@ -113,7 +120,7 @@ func TestRoles(t *testing.T) {
 // function, and in nothing that the harness reads.
 func TestOnlyWhatIsStartedDiffers(t *testing.T) {
 	references := map[string]targets.Target{}
-	for _, reference := range []targets.Target{polling.Target(), polling.OwnQueueTarget(), polling.BatchesTarget(), polling.TransactionsTarget(), polling.InOrderTarget(), handlers.Target(), cdc.Target(), cdc.OrdersTarget()} {
+	for _, reference := range []targets.Target{polling.Target(), polling.OwnQueueTarget(), polling.BatchesTarget(), polling.TransactionsTarget(), polling.InOrderTarget(), shop.Target(), handlers.Target(), cdc.Target(), cdc.OrdersTarget()} {
 		references[reference.Name] = reference
 	}
 	function := func(t targets.Target, role string) uintptr { return reflect.ValueOf(t.Go[role]).Pointer() }
@@ -135,6 +142,9 @@ func TestOnlyWhatIsStartedDiffers(t *testing.T) {
 				t.Errorf("%s claims what it breaks without a fault", b.Name)
 			}
 			manifest.Claims = reference.Claims
+		}
+		if b.Name == "pay-then-send" { // its direct publish overtakes a row that waits, without any fault
+			manifest.Claims = append(manifest.Claims, "events-in-order")
 		}
 		if b.Brokers != nil {
 			if manifest.Broker.Kind != b.Brokers[0] {

@@ -4,12 +4,15 @@ import (
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/ackbeforeapply"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/anystatus"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/brokeriddeduplication"
+	"github.com/outboxtest/outboxtest/internal/builtin/mutants/cancelwithoutevent"
+	"github.com/outboxtest/outboxtest/internal/builtin/mutants/checkwithoutlock"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/confirminsidetransaction"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/confirmonlyown"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/confirmwhilepublishing"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/effectoutsidemark"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/effectoutsidetransaction"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/errorswallowed"
+	"github.com/outboxtest/outboxtest/internal/builtin/mutants/eventforeachretry"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/flushcutshort"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/handlebeforecommit"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/handlererrorswallowed"
@@ -18,6 +21,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/markbeforepublish"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/markbeforetransaction"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/newidforeachretry"
+	"github.com/outboxtest/outboxtest/internal/builtin/mutants/paythensend"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/publishtonoanswer"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/publishwithoutack"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/publishwithoutkey"
@@ -27,11 +31,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/sendinsidetransaction"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/sendthensave"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/shareddeduplication"
+	"github.com/outboxtest/outboxtest/internal/builtin/mutants/skipfailedpublish"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/slotmadeanew"
 	"github.com/outboxtest/outboxtest/internal/builtin/mutants/unroutableassent"
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/cdc"
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/handlers"
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/polling"
+	"github.com/outboxtest/outboxtest/internal/builtin/reference/shop"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -45,6 +51,9 @@ const (
 
 	perCustomerOrder            = "per-customer-order"
 	positionNeverPassesDelivery = "position-never-passes-delivery"
+	oneEventPerChange           = "one-event-per-change"
+	everyChangeHasEvent         = "every-change-has-event"
+	eventsInOrder               = "events-in-order"
 )
 
 // targetEntry describes a [Builtin]. For a mutant, mutatedRoleFunc replaces the reference's function for
@@ -88,6 +97,7 @@ func targetEntries() []targetEntry {
 	inTransactions := reference{polling.TransactionsTarget, polling.TransactionsRoles}
 	onBatches := reference{polling.BatchesTarget, polling.BatchesRoles}
 	inOrder := reference{polling.InOrderTarget, polling.InOrderRoles}
+	onShop := reference{shop.Target, shop.Roles}
 	onHandlers, noBroker := reference{handlers.Target, handlers.Roles}, []string{string(brokers.None)}
 	// A target runs on the first broker of its list by default.
 	nats, rabbitMQ, kafka, sqs := string(brokers.NATS), string(brokers.RabbitMQ), string(brokers.Kafka), string(brokers.SQS)
@@ -218,6 +228,35 @@ func targetEntries() []targetEntry {
 			name: "publish-without-key", neutralName: "outbox-50", expectedViolation: perCustomerOrder, brokerKinds: onlyKafka,
 			description: "the relay publishes to Kafka without a key: a customer's events go to different partitions and lose their order",
 			reference:   inOrder, mutatedRole: targets.RoleRelay, mutatedRoleFunc: publishwithoutkey.Relay,
+		},
+		{
+			name: "shop", neutralName: "outbox-11", reference: onShop,
+			description: "orders are placed, paid, cancelled and deleted: each change locks its order and commits with its event",
+		},
+		{
+			name: "pay-then-send", neutralName: "outbox-43", expectedViolation: noLostEvent,
+			description: "only pay commits and then publishes: a crash between the two loses OrderPaid",
+			reference:   onShop, mutatedRole: targets.RoleApp, mutatedRoleFunc: shop.AppWith("pay", paythensend.Pay), propertyNotClaimed: eventsInOrder,
+		},
+		{
+			name: "check-without-lock", neutralName: "outbox-97", expectedViolation: noGhostEvent,
+			description: "pay reads the status without a lock: if a cancellation meets it, an unpaid order gets OrderPaid",
+			reference:   onShop, mutatedRole: targets.RoleApp, mutatedRoleFunc: shop.AppWith("pay", checkwithoutlock.Pay),
+		},
+		{
+			name: "event-for-each-retry", neutralName: "outbox-24", expectedViolation: oneEventPerChange,
+			description: "pay writes an event even if the order was paid before: a retry makes a second event with a new id",
+			reference:   onShop, mutatedRole: targets.RoleApp, mutatedRoleFunc: shop.AppWith("pay", eventforeachretry.Pay),
+		},
+		{
+			name: "cancel-without-event", neutralName: "outbox-82", expectedViolation: everyChangeHasEvent,
+			description: "cancel changes the order and writes no outbox row",
+			reference:   onShop, mutatedRole: targets.RoleApp, mutatedRoleFunc: shop.AppWith("cancel", cancelwithoutevent.Cancel),
+		},
+		{
+			name: "skip-failed-publish", neutralName: "outbox-65", expectedViolation: eventsInOrder,
+			description: "the relay goes on after a failed publish: an order's next event overtakes the one that failed",
+			reference:   onShop, mutatedRole: targets.RoleRelay, mutatedRoleFunc: skipfailedpublish.Relay,
 		},
 		{
 			name: "handlers", neutralName: "outbox-57", reference: onHandlers, brokerKinds: noBroker,

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -212,7 +213,7 @@ func cloneTarget(target targets.Target) targets.Target {
 	for name, run := range target.Go {
 		roles[name] = run
 	}
-	target.Go = roles
+	target.Go, target.Operations = roles, maps.Clone(target.Operations)
 	target.SchemaSQL = slices.Clone(target.SchemaSQL)
 	return target
 }

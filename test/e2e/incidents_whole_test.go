@@ -36,7 +36,7 @@ func TestTheReferencesSurviveTheIncidents(t *testing.T) {
 func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 	t.Helper()
 	// These relays always take the oldest rows first, so they block behind a poison event.
-	blocksBehindPoison := slices.Contains([]string{"polling-in-order", "polling-transactions"}, reference)
+	blocksBehindPoison := slices.Contains([]string{"polling-in-order", "polling-transactions", "shop"}, reference)
 	hasBroker := broker != string(brokers.None)
 	o := harness.Options{Incidents: true, Out: t.TempDir()}
 	result, err := openUntilCleanup(t, session.Options{Broker: broker, JobCount: 4, CanAddJobs: true}).Run(t.Context(), findBuiltin(t, reference).Target, o)
