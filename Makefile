@@ -48,7 +48,7 @@ help: ## list the targets of this Makefile
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: run
-run: ## the main job: ten broken outboxes fail, and a correct one passes
+run: ## the main job: eleven broken outboxes fail, and a correct one passes
 	@echo "$$(date +%T) building ./outboxtest: the first time takes a minute or two, later builds are quick"
 	@# With GOGC=400 the compiler needs a sixth less processor time for the largest package.
 	@GOGC=400 $(MAKE) --no-print-directory build

@@ -105,7 +105,7 @@ injected, or a trial could not be judged); 3 bad input; 4 something is missing i
 the environment; 130 interrupted; 134 outboxtest itself has crashed.
 
 docs/reference/glossary.md explains words such as target, trial, cell and sweep.`,
-		Example: `  outboxtest demo                         watch it catch ten broken outboxes
+		Example: `  outboxtest demo                         watch it catch eleven broken outboxes
   outboxtest init                         write a manifest for the service in this folder
   outboxtest run my-outbox.yaml --quick   test your own outbox, as for a pull request
   outboxtest run my-outbox.yaml           test it with the whole sweep
