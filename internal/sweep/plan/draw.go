@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"pgregory.net/rapid"
@@ -106,12 +107,14 @@ func (s ScenarioSpace) withRandomOperations(t *rapid.T, steps []scenario.Step, n
 			names = append(names, o.Name)
 		}
 	}
-	if shape.CanRepeatCreation {
-		names = append(names, history.OpPlace)
-	}
 	for range rapid.IntRange(1, 2).Draw(t, "orders with operations") {
 		o := newOrder()
-		steps = append(steps, stepsOn(o, rapid.SampledFrom(shape.Operations).Draw(t, "operation").allSteps())...)
+		path := rapid.SampledFrom(shape.Operations).Draw(t, "operation").allSteps()
+		// A client retries the creation only before it does anything else. After a deletion, that request would create a new order.
+		if shape.CanRepeatCreation && rapid.Bool().Draw(t, "retries the creation") {
+			path = slices.Insert(path, 1, history.OpPlace)
+		}
+		steps = append(steps, stepsOn(o, path)...)
 		if len(names) == 0 {
 			continue
 		}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/outboxtest/outboxtest/harness/scenario"
 )
 
@@ -56,5 +58,24 @@ func TestEachOperationMeetsItsCopyAndItsRivals(t *testing.T) {
 func TestATargetWithOneOperationHasNoFurtherRun(t *testing.T) {
 	if runs := operationRuns(shapeWithOperations(0)); len(runs) > 0 {
 		t.Errorf("got %v", runs)
+	}
+}
+
+func TestARandomClientRetriesACreationOnlyAtOnce(t *testing.T) {
+	space, retries := ScenarioSpace{targetShape: shapeWithOperations(5)}, 0
+	rapid.Check(t, func(t *rapid.T) {
+		orders := 0
+		steps := space.withRandomOperations(t, nil, func() scenario.Order { orders++; return numberedOrder(orders) })
+		calls := slices.Collect(scenario.Scenario{Workload: steps}.SingleSteps())
+		for i, step := range calls {
+			if step.Do != nil && step.Do.Operation == "place" {
+				if retries++; calls[i-1].Place == nil {
+					t.Errorf("call %d repeats the creation after %+v", i, calls[i-1].Do)
+				}
+			}
+		}
+	})
+	if retries == 0 {
+		t.Error("no creation was retried")
 	}
 }
