@@ -22,6 +22,8 @@ type operation struct {
 	requests []*manifest.Request
 	// after is the operation that must come before. It is nil for an operation that creates an order.
 	after *operation
+	// neededBy is set if after is only what the named operation needs besides this one.
+	neededBy string
 	// sample has the answers to the requests for one order.
 	sample []exchange
 	// addsRowToOrders means that the table of the orders got another row with the order's name, as an event store does.
@@ -167,135 +169,6 @@ func (x *explorer) hasValuesFor(o *operation, chain []*operation) bool {
 	return true
 }
 
-// findPrerequisite tries the operation on new orders, and then after each earlier operation, the shortest chain first.
-func (x *explorer) findPrerequisite(ctx context.Context, o *operation, n int) (whyNot string, _ error) {
-	typed := request.WithOwnKeys(*o.last(), n+1)
-	var worst attemptResult
-	for _, after := range slices.SortedStableFunc(slices.Values(x.operations), func(a, b *operation) int { return len(a.chain()) - len(b.chain()) }) {
-		if o.after = after; !x.hasValuesFor(o, after.chain()) {
-			continue
-		}
-		for i, variants := 0, []manifest.Request{typed}; i < len(variants); i++ {
-			*o.last() = variants[i]
-			result, err := x.attempt(ctx, o)
-			if err != nil {
-				return "", err
-			}
-			if result.kind == worked {
-				x.operations = append(x.operations, o)
-				return "", nil
-			}
-			if result.kind > worst.kind {
-				worst = result
-			}
-			// The order's token must stay in its row, or no query and no event would name the order any more.
-			if withToken, ok := request.WithTokenAfter(variants[i], result.newName); ok && result.kind == lostName {
-				variants = slices.Insert(variants, i+1, withToken)
-			} else if i == 0 && (result.kind == workedOnce || result.kind == refused && n < x.sentBeforeOrders) {
-				variants = append(variants, withOwnValues(typed, n+1)...)
-			}
-		}
-	}
-	if worst.kind == notTried {
-		return "it uses the answers of operations that do not come one after the other; write it by hand, with a list of requests", nil
-	}
-	return worst.why, nil
-}
-
-// withOwnValues returns the request with a new value in each field, and in all of them. A field may have to be unique.
-func withOwnValues(r manifest.Request, n int) (variants []manifest.Request) {
-	fields := request.Fields(r)
-	for _, f := range fields[:min(len(fields), maxTriedFields)] {
-		variants = append(variants, request.WithOwnValues(r, n, f))
-	}
-	if len(fields) > 1 {
-		variants = append(variants, request.WithOwnValues(r, n, fields...))
-	}
-	return variants
-}
-
-// resultKind says how far an attempt got. A later kind tells the user more.
-type resultKind int
-
-const (
-	notTried resultKind = iota
-	refused
-	changedNothing
-	workedOnce
-	lostName
-	hasNoQuery
-	addedOrder
-	worked
-)
-
-type attemptResult struct {
-	kind resultKind
-	why  string
-	// newName is what has replaced the order's token.
-	newName string
-}
-
-// attempt sends the operation for orders that have gone through its prerequisite.
-func (x *explorer) attempt(ctx context.Context, o *operation) (result attemptResult, _ error) {
-	if err := x.prepareOrders(ctx, o.after, sampleCount); err != nil {
-		return result, err
-	}
-	orders := slices.Clone(o.after.orders[:sampleCount])
-	for i, order := range orders {
-		renewVersions(order.exchanges)
-		refusal, err := x.send(ctx, order, o.requests)
-		if err != nil {
-			return result, err
-		}
-		// An order serves the next attempt only if nothing has happened to it.
-		if last := order.Steps[len(order.Steps)-1]; refusal == nil || last.Answered > last.Start {
-			o.after.orders = slices.DeleteFunc(o.after.orders, func(other *trackedOrder) bool { return other == order })
-		}
-		if refusal != nil && i > 0 {
-			return attemptResult{kind: workedOnce, why: "it worked for one order, and for the next " + describeRefusal(refusal)}, nil
-		} else if refusal != nil {
-			return attemptResult{kind: refused, why: "it worked neither on a new order nor after an earlier operation: the service " + refusal.What +
-				"; correct the request, or list the one that it needs before it"}, nil
-		}
-	}
-	if err := x.settle(ctx, orders); err != nil {
-		return result, err
-	}
-	study, err := x.study(ctx)
-	if err != nil {
-		return result, err
-	}
-	setOperation(orders, o.name)
-	added := study.AddedOrders(&orders[0].Timeline)
-	switch newName := study.OverwrittenName(&orders[0].Timeline); {
-	case orders[0].ID != "" && slices.ContainsFunc(added, func(name string) bool { return name != orders[0].ID }):
-		result = attemptResult{kind: addedOrder, why: "it needs one order and creates another, which a manifest cannot express"}
-	case newName != "" && isInRequest(newName, *o.last()):
-		result = attemptResult{lostName, "it overwrites the order's token; put {{.Order}} into the field that it changes", newName}
-	case !study.HasChangedRows(o.name):
-		result = attemptResult{kind: changedNothing, why: "it changed no row that belongs to the order, except perhaps in the outbox"}
-	case len(study.Queries(o.inferred(), nil)) == 0:
-		result = attemptResult{kind: hasNoQuery, why: "it changed rows of the order, but no value there showed its commit; write it by hand, with its committed query"}
-	default:
-		o.orders, o.sample, o.addsRowToOrders = orders, orders[0].exchanges[len(orders[0].exchanges)-len(o.requests):], len(added) > 0
-		return attemptResult{kind: worked}, nil
-	}
-	setOperation(orders, "")
-	return result, nil
-}
-
-func isInRequest(value string, r manifest.Request) bool {
-	_, hasValue := request.WithTokenAfter(r, value)
-	return hasValue
-}
-
-// setOperation says to which operation the last step of the orders belongs.
-func setOperation(orders []*trackedOrder, name string) {
-	for _, order := range orders {
-		order.Steps[len(order.Steps)-1].Operation = name
-	}
-}
-
 // tryAsCreator adds the operation if it creates orders that the manifest's committed query finds, and otherwise says why not.
 func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot string, _ error) {
 	typed := *o.last()
@@ -390,6 +263,8 @@ func (o *operation) describeAfter() string {
 		return "The request created another order."
 	case o.after.name == manifest.OperationPlace:
 		return ""
+	case o.neededBy != "":
+		return fmt.Sprintf("The request also works without %s, but %s needs both.", o.after.name, o.neededBy)
 	}
 	return fmt.Sprintf("The request worked after %s, and after no shorter chain of operations.", o.after.name)
 }

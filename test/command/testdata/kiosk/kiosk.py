@@ -53,6 +53,10 @@ def change(db, order, action, body):
         return move(db, order, "new", "cancelled")
     if action == "POST /refund":
         return move(db, order, "paid", "refunded")
+    if action == "POST /ship":
+        if not db.run("SELECT 1 FROM items WHERE order_id = %s", order):
+            raise Refusal(409)
+        return move(db, order, "paid", "shipped")
     if action == "POST /items":
         item = db.run("INSERT INTO items (order_id, sku) VALUES (%s, %s) RETURNING id", order, body["sku"])[0][0]
         return announce(db, order, "ItemAdded") | {"id": int(item)}
