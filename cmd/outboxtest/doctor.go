@@ -150,23 +150,24 @@ func invalidManifestStep(problems targets.Problems) diagnosis.Step {
 // doctorJSON is the object that "doctor --json" writes. It holds the result of each step. If doctor ran the target
 // without faults, the object also holds the result of those runs.
 type doctorJSON struct {
-	Version       int                    `json:"version"`
-	Target        string                 `json:"target"`
-	Verdict       properties.Verdict     `json:"verdict"`
-	Steps         []diagnosis.Step       `json:"steps"`
-	Transaction   *diagnosis.Transaction `json:"transaction,omitempty"`
-	Pace          *diagnosis.Pace        `json:"pace,omitempty"`
-	Estimate      *harness.Estimate      `json:"estimate,omitempty"`
-	QuickEstimate *harness.Estimate      `json:"quick_estimate,omitempty"`
-	JVMs          []harness.JVM          `json:"jvms,omitempty"`
-	Advice        []string               `json:"advice,omitempty"`
-	Refused       []string               `json:"refused,omitempty"`
+	Version         int                    `json:"version"`
+	Target          string                 `json:"target"`
+	Verdict         properties.Verdict     `json:"verdict"`
+	Steps           []diagnosis.Step       `json:"steps"`
+	Transaction     *diagnosis.Transaction `json:"transaction,omitempty"`
+	Pace            *diagnosis.Pace        `json:"pace,omitempty"`
+	Estimate        *harness.Estimate      `json:"estimate,omitempty"`
+	QuickEstimate   *harness.Estimate      `json:"quick_estimate,omitempty"`
+	JVMs            []harness.JVM          `json:"jvms,omitempty"`
+	Advice          []string               `json:"advice,omitempty"`
+	Refused         []string               `json:"refused,omitempty"`
+	MergedDatabases []string               `json:"merged_databases,omitempty"`
 	*harness.Result
 }
 
 func newDoctorJSON(target string, e harness.Examination) doctorJSON {
 	o := doctorJSON{Version: report.Version, Target: target, Verdict: e.Verdict(), Steps: e.Steps, Advice: e.Advice, Refused: e.Refused, Result: e.Result}
-	o.Estimate, o.QuickEstimate, o.JVMs = e.Estimate, e.QuickEstimate, e.JVMs
+	o.Estimate, o.QuickEstimate, o.JVMs, o.MergedDatabases = e.Estimate, e.QuickEstimate, e.JVMs, e.MergedDatabases
 	if e.Wrong() == nil {
 		o.Pace, o.Transaction = e.Pace, e.Transaction
 	}

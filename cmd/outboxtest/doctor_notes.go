@@ -64,6 +64,9 @@ func (n labeledLinePrinter) printSummary(target string, e harness.Examination) {
 	for _, text := range e.Refused {
 		n.printLabeledLine("refused", "%s", text)
 	}
+	for _, text := range e.MergedDatabases {
+		n.printLabeledLine("database", "%s", text)
+	}
 	if wrong := e.Wrong(); wrong != nil {
 		n.printFailedStep(target, *wrong)
 		if e.Result != nil && e.Result.Verdict == properties.Fail {

@@ -145,6 +145,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
 	out.WasEventPassedOver = t.drain.WasEventPassedOver
 	out.Observations.Refused, out.Observations.RefusedTLSByRole = t.instances.DescribeRefused(), t.instances.RefusedTLSByRole()
+	out.Observations.MergedDatabases = t.instances.MergedDatabases(j.launcher.Target.Manifest)
 	return out, err
 }
 

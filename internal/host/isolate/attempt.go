@@ -47,6 +47,11 @@ type Attempt struct {
 // Addr returns the host and the port.
 func (a Attempt) Addr() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
 
+// IsAtProxyAddress reports whether the program has dialed [PostgresAddr] or [BrokerAddr], and so no address of its own.
+func (a Attempt) IsAtProxyAddress() bool {
+	return a.Port == portOf(PostgresAddr) || a.Port == portOf(BrokerAddr)
+}
+
 // Service is a side service outside the namespace.
 type Service struct {
 	Name string

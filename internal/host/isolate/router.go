@@ -36,7 +36,7 @@ type Routes struct {
 	AppPort int
 	// HandOver takes a connection that leads to [LedToPostgres] or [LedToBroker], with the bytes that have been read from
 	// it already. It must close the connection in the end.
-	HandOver func(ledTo string, client *net.TCPConn, firstBytes []byte)
+	HandOver func(a Attempt, client *net.TCPConn, firstBytes []byte)
 }
 
 // router leads each connection of a namespace to its place, and remembers the attempts.
@@ -105,7 +105,7 @@ func (r *router) route(client *net.TCPConn) {
 	case LedToApp:
 		r.forward(client, firstBytes, r.routes.DialApp)
 	default:
-		r.routes.HandOver(a.LedTo, client, firstBytes)
+		r.routes.HandOver(a, client, firstBytes)
 	}
 }
 

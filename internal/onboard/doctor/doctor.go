@@ -35,6 +35,8 @@ type Examination struct {
 	Transaction *diagnosis.Transaction
 	// Refused says what the isolated processes have tried to reach in vain, whether or not a step has failed.
 	Refused []string
+	// MergedDatabases says which isolated consumers have asked for another database than the app, and got the app's.
+	MergedDatabases []string
 	// Pace and Advice are set after the fault-free runs.
 	Pace   *diagnosis.Pace
 	Advice []string
@@ -131,6 +133,7 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 		return err
 	}
 	x.examination.Pace, x.examination.Transaction, x.examination.Refused = dry.Pace, dry.Transaction, dry.Refused
+	x.examination.MergedDatabases = dry.MergedDatabases
 	if dry.Wrong() == nil {
 		x.addSteps(dry.Steps...)
 		if err := x.compareJVMFlags(ctx, r); err != nil {

@@ -60,6 +60,9 @@ func dryRunOnJob(ctx context.Context, job *trial.Job, target targets.Target, onS
 		}
 	}
 	dry := Examination{Steps: diagnosis.Steps(out.History, facts), Pace: &diagnosis.Pace{AckWait: seen.AckWait}, Refused: seen.Refused}
+	for _, merged := range seen.MergedDatabases {
+		dry.MergedDatabases = append(dry.MergedDatabases, merged.String())
+	}
 	if _, wrong := diagnosis.FirstWrongStep(dry.Steps); !wrong {
 		dry.Transaction = new(diagnosis.CheckAtomicity(out.History, m))
 	}

@@ -38,6 +38,7 @@ type isolation struct {
 	entrances     map[faults.Server]wire.Entrance
 	dialApp       func(context.Context) (net.Conn, error) // nil unless the instance may call the app
 	namespace     *isolate.Namespace                      // nil until open
+	dialed        dialedDatabases
 }
 
 // checkIsolation returns an error if the manifest has isolate, and this machine or its PostgreSQL does not allow that.
@@ -81,9 +82,9 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 		return err
 	}
 	toBroker := brokerLogin(s.brokerKind(), a.Broker)
-	routes := isolate.Routes{HandOver: func(ledTo string, client *net.TCPConn, firstBytes []byte) {
-		if ledTo == isolate.LedToPostgres {
-			s.entrances[faults.Postgres].Admit(client, firstBytes, toPostgres.Wrap)
+	routes := isolate.Routes{HandOver: func(at isolate.Attempt, client *net.TCPConn, firstBytes []byte) {
+		if at.LedTo == isolate.LedToPostgres {
+			s.entrances[faults.Postgres].Admit(client, firstBytes, toPostgres(at).Wrap)
 		} else {
 			s.entrances[faults.Broker].Admit(client, firstBytes, toBroker)
 		}
@@ -102,15 +103,15 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 	return nil
 }
 
-// postgresLogin returns what replaces a client's login to PostgreSQL, and keeps the settings of that login.
-func (s *isolation) postgresLogin(ctx context.Context, a manifest.PostgresAddress) (login.Handshake, error) {
+// postgresLogin returns what replaces a client's login to PostgreSQL at an address, and keeps the settings of that login.
+func (s *isolation) postgresLogin(ctx context.Context, a manifest.PostgresAddress) (func(isolate.Attempt) login.Handshake, error) {
 	l, db := s.launcher, s.launcher.Stack.Postgres
 	// A trial's logins cannot ask the server, which a fault may have taken away.
 	atStart, err := db.ReadLoginSettings(ctx, a.Database)
 	if err != nil {
 		return nil, err
 	}
-	return login.Postgres(login.Account{User: a.User, Password: a.Password, Database: a.Database}, func(user, database string) []string {
+	settingsFor := func(user, database string) []string {
 		databaseToCreate := database
 		if schema, files := manifest.SchemaOf(l.Target, s.role); len(files) > 0 && len(schema.Run) == 0 && !schema.ByApp && !schema.ByConsumer {
 			databaseToCreate = "" // no migration needs it, and creating it may outlast the timeout of a trial's first login
@@ -127,7 +128,13 @@ func (s *isolation) postgresLogin(ctx context.Context, a manifest.PostgresAddres
 			return nil
 		}
 		return settings.For(user, database)
-	}), nil
+	}
+	return func(at isolate.Attempt) login.Handshake {
+		return login.Postgres(login.Account{User: a.User, Password: a.Password, Database: a.Database}, func(user, database string) []string {
+			s.dialed.add(at, database)
+			return settingsFor(user, database)
+		})
+	}, nil
 }
 
 func (s *isolation) brokerKind() brokers.Kind { return s.launcher.Stack.Broker.Descriptor().Kind }

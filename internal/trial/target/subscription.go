@@ -22,9 +22,12 @@ func (g *Group) ObserveSubscriptions(o wire.Observation) {
 	if o.Link.Server != faults.Broker || !o.Link.Is(faults.Consumer) || o.Event.Error != "" {
 		return
 	}
-	s := &g.Get(o.Link.Instance).subscription
+	in := g.Get(o.Link.Instance)
+	s := &in.subscription
 	switch kind := label.KindOf(o.Label); {
 	case kind == label.KindPull, kind == label.KindDeliver:
+		s.isOpen.Store(true)
+	case kind == label.KindJoinGroup && in.hasFinishedFirstStart.Load(): // Kafka answers only when the session of the killed member has ended
 		s.isOpen.Store(true)
 	case o.Kind != wire.Reply && o.Kind != wire.OneWay: // the broker may still refuse the request
 	case kind == label.KindSubscribe, kind == label.KindGet, kind == label.KindFindConsumer: // a push consumer of JetStream sends nothing else
