@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -79,7 +80,7 @@ see. docs/guides/init.md has the details.`,
 	set.BoolVar(&c.startsNothing, "no-trial", false, "start nothing, and write only what the flags say")
 	set.BoolVar(&c.skipsQuickRun, "no-quick", false, "stop when the manifest is written")
 	set.BoolVar(&c.skipsIsolation, "no-isolate", false, "give the service its addresses by variables, so that the manifest also works on macOS")
-	set.StringArrayVar(&c.envAssignments, "env", nil, "set the variable `NAME=VALUE` for the processes; VALUE may contain templates, and the flag may be repeated")
+	set.StringArrayVar(&c.envAssignments, "env", nil, "set the variable `NAME=VALUE` for the processes, or ROLE:NAME=VALUE for one of app, relay, schema and consumer; VALUE may contain templates, and the flag may be repeated")
 	for _, part := range initParts() {
 		c.textsByPart[part.Part] = set.StringArray(string(part.Part), nil, part.usage)
 	}
@@ -201,7 +202,13 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 	if refused := isolate.DescribeRefused("the service", found.Attempts, brokers.Of(c.service.Draft.Manifest.Broker.Kind).Kind); refused != "" {
 		c.linePrinter.printLabeledLine("refused", "%s", refused)
 	}
-	empty := targets.Manifest{Consumer: &targets.Consumer{}}
+	for _, merged := range found.MergedDatabases {
+		if merged.UsesBoth {
+			c.linePrinter.printLabeledLine("database", "%s", merged)
+		}
+	}
+	empty := targets.Manifest{Consumer: c.service.Draft.Manifest.Consumer, Consumers: c.service.Draft.Manifest.Consumers}
+	manifest.ChangeConsumers(&empty, func(_ string, c *targets.Consumer) { c.Applied = "" })
 	if c.service.Draft.Manifest.Handlers != nil {
 		empty.Handlers = &targets.Handlers{}
 	}

@@ -73,19 +73,19 @@ func (l *Live) History() []properties.Event { return l.trial.recorder.History() 
 
 // Origin says who made a transaction, and when.
 type Origin struct {
-	// Role is empty if the transaction bypassed the proxies.
-	Role faults.Role
+	// Program is empty if the transaction bypassed the proxies.
+	Program faults.Role
 	// EarlierPublishes is the number of messages that the target had sent before it asked for the commit.
 	EarlierPublishes int
 }
 
-// OriginsOf returns the origin of each of the database's commits.
+// OriginsOf returns the origin of each of the commits of all databases.
 func (l *Live) OriginsOf(decoded []postgres.Commit) (origins []Origin) {
 	commits := make([]history.Commit, len(decoded))
 	for i, tx := range decoded {
 		commits[i].At = l.trial.recorder.TimeSinceTrialStart(tx.CommittedAt)
 		for _, change := range tx.Changes {
-			commits[i].Others = append(commits[i].Others, history.Changed{Table: change.Table, Kind: strings.ToLower(change.Kind)})
+			commits[i].Others = append(commits[i].Others, history.Changed{Table: history.TableIn(tx.Owner, change.Table), Database: tx.Owner, Kind: strings.ToLower(change.Kind)})
 		}
 	}
 	view := history.NewView(l.History())
@@ -97,7 +97,7 @@ func (l *Live) OriginsOf(decoded []postgres.Commit) (origins []Origin) {
 	}
 	for _, tx := range view.MatchCommitsToExchanges(commits) {
 		count, _ := slices.BinarySearch(publishTimes, tx.At)
-		origins = append(origins, Origin{tx.CommittedBy.Role(), count})
+		origins = append(origins, Origin{tx.CommittedBy.Program(), count})
 	}
 	return origins
 }

@@ -47,10 +47,8 @@ type Attempt struct {
 // Addr returns the host and the port.
 func (a Attempt) Addr() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
 
-// IsAtProxyAddress reports whether the program has dialed [PostgresAddr] or [BrokerAddr], and so no address of its own.
-func (a Attempt) IsAtProxyAddress() bool {
-	return a.Port == portOf(PostgresAddr) || a.Port == portOf(BrokerAddr)
-}
+// IsAtPostgresAddr reports whether the program has dialed [PostgresAddr], and so no address of its own.
+func IsAtPostgresAddr(a Attempt) bool { return a.Port == portOf(PostgresAddr) }
 
 // Service is a side service outside the namespace.
 type Service struct {

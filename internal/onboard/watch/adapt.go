@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
@@ -29,6 +30,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		in.Draft.Note(Service.Key(), "%s", why)
 		return why, in.parseService(fmt.Sprintf("%d=%s --bind 127.0.0.1 --port {{.Port}} --dir {{.Files}}", a.Port, program))
 	}
+	if why := in.addOwnDatabases(f); why != "" {
+		return why, nil
+	}
 	if in.needsOtherTopics(f.Destinations) {
 		return in.takeBroker(f), nil
 	}
@@ -38,6 +42,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	}
 	if f.Failure == nil {
 		return "", nil
+	}
+	if why, isCause := in.tryNextConsumerSchema(f); isCause {
+		return why, nil
 	}
 	if len(f.LikelyTopics) > 0 {
 		m.Broker.Topics = append(m.Broker.Topics, f.LikelyTopics...)
@@ -122,11 +129,7 @@ func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err
 			in.Draft.Manifest.Schema, in.ownEnvByRole[string(Schema)] = next.Schema, next.Schema.Env
 			in.leftOutMigrations = next.LeftOut
 			in.Draft.Note(Schema.Key(), "The service did not create its tables. This comes from %s.", next.Source)
-			creator := cmp.Or(strings.Join(next.Schema.Run, " "), strings.TrimSuffix(next.Source, ":1"))
-			if files := next.Schema.Files; len(files) > 1 {
-				creator = fmt.Sprintf("the %d files from %s to %s", len(files), files[0], files[len(files)-1])
-			}
-			return fmt.Sprintf("The service lacks its tables, which %s may create.", creator), nil
+			return fmt.Sprintf("The service lacks its tables, which %s may create.", describeCreator(next)), nil
 		}
 	}
 	f.Failure.Fix = "the service needs its tables: give its SQL files in their order, or its migration command, with --schema"
@@ -140,6 +143,13 @@ func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err
 		return "", nil
 	}
 	return in.ask(ctx, Schema)
+}
+
+func describeCreator(s hints.Schema) string {
+	if files := s.Schema.Files; len(files) > 1 {
+		return fmt.Sprintf("the %d files from %s to %s", len(files), files[0], files[len(files)-1])
+	}
+	return cmp.Or(strings.Join(s.Schema.Run, " "), strings.TrimSuffix(s.Source, ":1"))
 }
 
 func (in *Init) tryNextRelay(ctx context.Context) (why string, err error) {

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -10,11 +11,16 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
+	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
-// readTables returns the target's tables by the names that the write-ahead log uses.
+// readTables returns the app's tables by the names that the write-ahead log uses.
 func (w *watcher) readTables(ctx context.Context) (map[string]*infer.Table, error) {
-	list, err := w.live.DB.Tables(ctx)
+	return w.readTablesOf(ctx, w.live.DB)
+}
+
+func (w *watcher) readTablesOf(ctx context.Context, db *postgres.Database) (map[string]*infer.Table, error) {
+	list, err := db.Tables(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -23,7 +29,7 @@ func (w *watcher) readTables(ctx context.Context) (map[string]*infer.Table, erro
 		if tables[t.RootSQLName] == nil {
 			tables[t.RootSQLName] = &infer.Table{
 				Name: strings.TrimPrefix(t.RootSQLName, "public."), SQLByColumn: t.SQLByColumn, Key: t.Key, Unique: t.Unique,
-				IsPolled: w.traffic.hasPolled(w.live.Publisher, t.RootName),
+				IsPolled: db.Owner == "" && w.traffic.hasPolled(w.live.Publisher, t.RootName),
 			}
 		}
 		tables[t.SQLName] = tables[t.RootSQLName]
@@ -41,30 +47,46 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 			seen.RelayMessages = append(seen.RelayMessages, p.Message)
 		}
 	}
-	commits, err := w.live.DB.Commits(ctx)
+	commits, err := w.live.DB.AllCommits(ctx)
 	if err != nil {
 		return seen, err
 	}
-	tables, err := w.readTables(ctx)
-	origins := w.live.OriginsOf(commits)
+	origins, changesByOwner := w.live.OriginsOf(commits), map[string][]infer.Change{}
+	for _, db := range w.live.DB.All() {
+		tables, err := w.readTablesOf(ctx, db)
+		if err != nil {
+			return seen, err
+		}
+		changesByOwner[db.Owner] = changesIn(db.Owner, tables, commits, origins)
+	}
+	seen.Changes, seen.Programs = changesByOwner[""], w.programs(changesByOwner)
+	return seen, nil
+}
+
+// changesIn returns the changes of those commits that were made in the owner's database.
+func changesIn(owner string, tables map[string]*infer.Table, commits []postgres.Commit, origins []trial.Origin) (changes []infer.Change) {
 	for i, commit := range commits {
+		if commit.Owner != owner {
+			continue
+		}
+		program := cmp.Or(faults.Role(owner), origins[i].Program)
 		for j, c := range commit.Changes {
 			change := infer.Change{Table: tables[c.SQLName], Kind: infer.ChangeKind(c.Kind), Row: outboxrow.Parse(c.RowText), Transaction: i,
-				IsByConsumer: origins[i].Role == faults.Consumer, EarlierPublishes: origins[i].EarlierPublishes}
+				Program: string(program), IsByConsumer: program.Base() == faults.Consumer, EarlierPublishes: origins[i].EarlierPublishes}
 			if change.Table == nil {
 				if c.SQLName != "" { // the table was dropped, and its changes keep their places so that an earlier count stays right
-					seen.Changes = append(seen.Changes, infer.Change{Table: &infer.Table{}, Transaction: i})
+					changes = append(changes, infer.Change{Table: &infer.Table{}, Transaction: i})
 				}
 				continue
 			}
 			// The log shows an update that moves a row to another partition as a deletion and an insertion.
 			if before := commit.Changes[max(0, j-1)]; change.Kind == infer.Insert && before.Kind == string(infer.Delete) && before.SQLName != c.SQLName && tables[before.SQLName] == change.Table {
-				seen.Changes, change.Kind = seen.Changes[:len(seen.Changes)-1], infer.Update
+				changes, change.Kind = changes[:len(changes)-1], infer.Update
 			}
-			seen.Changes = append(seen.Changes, change)
+			changes = append(changes, change)
 		}
 	}
-	return seen, err
+	return changes
 }
 
 // endLeases lets time pass in the database, so that a claim of the killed publisher does not delay the duplicate.

@@ -40,7 +40,7 @@ func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind 
 	if a, ok := in.refusedDestination(attempts, true); ok {
 		return brokers.Kind(a.Protocol), describeAttempt(a)
 	}
-	if f.Handlers.Value != "" && in.mayChangeKind(attempts) && in.Draft.Manifest.Consumer == nil && !slices.Contains(in.triedKinds, brokers.None) {
+	if f.Handlers.Value != "" && in.mayChangeKind(attempts) && !manifest.HasOwnConsumer(in.Draft.Manifest) && !slices.Contains(in.triedKinds, brokers.None) {
 		return brokers.None, "The service sent no event anywhere, and added rows for each order after its commit."
 	}
 	return "", ""

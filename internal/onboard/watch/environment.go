@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -19,20 +20,65 @@ import (
 type variable struct{ value, why string }
 
 // roleOnlyPattern matches the templates that a migration command cannot use.
-var roleOnlyPattern = regexp.MustCompile(`\{\{\s*\.(Broker|Port|Topic|Stream|Instance|Index|Files)\b`)
+var roleOnlyPattern = regexp.MustCompile(`\{\{\s*\.(App|Broker|Port|Topic|Stream|Instance|Index|Files)\b`)
 
 // applyEnv writes the variables into each process of the manifest.
 func (in *Init) applyEnv() {
 	m := &in.Draft.Manifest
-	in.applyEnvTo(manifest.RoleApp, m.App.Start, &m.App.Env)
-	in.applyEnvTo(manifest.RoleRelay, m.Relay.Start, &m.Relay.Env)
-	in.applyEnvTo(string(Schema), m.Schema.Run, &m.Schema.Env)
-	if m.Consumer != nil {
-		in.applyEnvTo(manifest.RoleConsumer, m.Consumer.Start, &m.Consumer.Env)
-	}
+	in.applyEnvTo(manifest.RoleApp, in.envOf(manifest.RoleApp), m.App.Start, &m.App.Env)
+	in.applyEnvTo(manifest.RoleRelay, in.envOf(manifest.RoleRelay), m.Relay.Start, &m.Relay.Env)
+	in.applyEnvTo(string(Schema), forMigration(in.envOf(string(Schema))), m.Schema.Run, &m.Schema.Env)
+	manifest.ChangeConsumers(m, func(key string, c *manifest.Consumer) {
+		if in.applyEnvTo(key, in.envOf(key), c.Start, &c.Env); c.Database != nil {
+			in.applyEnvTo(manifest.ConsumerProgram{Key: key}.SchemaKey(), forMigration(in.envOf(key)), c.Database.Schema.Run, &c.Database.Schema.Env)
+		}
+	})
 }
 
-func (in *Init) applyEnvTo(key string, command []string, target *map[string]string) {
+// envOf returns the variables of the program with this key. What is set for it alone replaces what is set for all.
+func (in *Init) envOf(key string) map[string]variable {
+	env := in.env()
+	if faults.Role(key).Base() == faults.Consumer {
+		maps.Copy(env, in.appAddressEnv)
+	}
+	maps.Copy(env, in.givenEnvByKey[key])
+	return env
+}
+
+func forMigration(env map[string]variable) map[string]variable {
+	maps.DeleteFunc(env, func(_ string, v variable) bool { return roleOnlyPattern.MatchString(v.value) })
+	return env
+}
+
+// leadConsumersToApp replaces the app's usual address in what the consumers get. Without isolation, that address would lead
+// to the user's own app.
+func (in *Init) leadConsumersToApp() {
+	usual := regexp.MustCompile(fmt.Sprintf(`\b(localhost|127\.0\.0\.1):%d\b`, in.port))
+	lead := func(text string) string { return usual.ReplaceAllLiteralString(text, "{{.App.Addr}}") }
+	for _, s := range in.Folder.Settings {
+		if usual.MatchString(s.Value) && in.env()[s.Name].value == "" {
+			in.appAddressEnv[s.Name] = variable{lead(exampleValue(s)), s.Source + " has the app's address in this variable."}
+		}
+	}
+	for name, v := range in.givenEnvByKey[""] {
+		if usual.MatchString(v.value) {
+			in.appAddressEnv[name] = variable{lead(v.value), v.why}
+		}
+	}
+	manifest.ChangeConsumers(&in.Draft.Manifest, func(key string, c *manifest.Consumer) {
+		for i, word := range c.Start {
+			c.Start[i] = lead(word)
+		}
+		for name, value := range in.ownEnvByRole[key] {
+			in.ownEnvByRole[key][name] = lead(value)
+		}
+		for name, v := range in.givenEnvByKey[key] {
+			in.givenEnvByKey[key][name] = variable{lead(v.value), v.why}
+		}
+	})
+}
+
+func (in *Init) applyEnvTo(key string, variables map[string]variable, command []string, target *map[string]string) {
 	if len(command) == 0 {
 		return
 	}
@@ -41,10 +87,8 @@ func (in *Init) applyEnvTo(key string, command []string, target *map[string]stri
 		env[name] = v.value
 		in.Draft.Note(draft.Key(key+".env."+name), "%s", v.why)
 	}
-	for name, v := range in.env() {
-		if key != string(Schema) || !roleOnlyPattern.MatchString(v.value) {
-			set(name, v)
-		}
+	for name, v := range variables {
+		set(name, v)
 	}
 	maps.Copy(env, in.ownEnvByRole[key])
 	if isJVMWithDefaultCompiler(command, env) {
@@ -144,14 +188,24 @@ func (in *Init) RisksWithoutIsolation() (risks []string) {
 	if m.Isolate {
 		return nil
 	}
-	texts := slices.Concat(m.App.Start, m.Relay.Start, slices.Collect(maps.Values(m.App.Env)), slices.Collect(maps.Values(m.Relay.Env)))
-	for _, server := range []string{"Postgres", "Broker"} {
-		if !strings.Contains(strings.Join(texts, " "), "."+server+".") && (server == "Postgres" || !in.destination().IsAbsent) {
-			risks = append(risks, fmt.Sprintf("no variable gives the service {{.%s.URL}}, so it may use an address of its own: add --env 'NAME={{.%[1]s.URL}}'", server))
+	check := func(who, flagPrefix string, needsBroker bool, processes ...manifest.Process) {
+		var texts []string
+		for _, p := range processes {
+			texts = slices.AppendSeq(append(texts, p.Start...), maps.Values(p.Env))
+		}
+		for _, server := range []string{"Postgres", "Broker"} {
+			if !strings.Contains(strings.Join(texts, " "), "."+server+".") && (server == "Postgres" || needsBroker) {
+				risks = append(risks, fmt.Sprintf("no variable gives %s {{.%s.URL}}, so it may use an address of its own: add --env '%sNAME={{.%[2]s.URL}}'", who, server, flagPrefix))
+			}
+		}
+	}
+	if check("the service", "", !in.destination().IsAbsent, m.App.Process, m.Relay.Process); len(risks) == 0 {
+		for _, c := range manifest.ConsumersOf(m) {
+			check(c.Key, flagName(c.Key)+":", !in.destination().CallsConsumer, c.Process)
 		}
 	}
 	for _, s := range in.Folder.Settings {
-		if _, isSet := in.env()[s.Name]; s.IsLoaded && s.PointsOutside && !isSet {
+		if _, isSet := in.env()[s.Name]; s.IsLoaded && s.PointsOutside && !isSet && in.appAddressEnv[s.Name].value == "" {
 			risks = append(risks, fmt.Sprintf("%s in %s points to a server that outboxtest does not start: replace it with --env %[1]s=VALUE", s.Name, s.Source))
 		}
 	}

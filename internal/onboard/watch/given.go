@@ -58,11 +58,16 @@ func (in *Init) Set(part Part, text string) error {
 	case !utf8.ValidString(text):
 		return errors.New("it is not valid UTF-8")
 	}
+	if c, rest, ok := in.cutConsumer(text); ok && part == Schema {
+		return in.setConsumerSchema(c, rest)
+	}
 	if err := in.parse(part, text); err != nil {
 		return err
 	}
 	in.isGiven[part.Key()] = true
-	in.Draft.Note(part.Key(), "You gave this.")
+	if part != Consumer || in.Draft.Manifest.Consumer != nil { // the note of a key that is not set would stand alone
+		in.Draft.Note(part.Key(), "You gave this.")
+	}
 	return nil
 }
 
@@ -95,8 +100,7 @@ func (in *Init) parse(part Part, text string) (err error) {
 			return in.parseCommand(manifest.RoleRelay, &m.Relay.Process, text)
 		}
 	case Consumer:
-		m.Consumer = &manifest.Consumer{}
-		return in.parseCommand(manifest.RoleConsumer, &m.Consumer.Process, text)
+		return in.parseConsumer(text)
 	case Broker:
 		if !slices.Contains(manifest.BrokerKinds(), text) {
 			return fmt.Errorf("%q is not a supported broker: give one of %s", text, strings.Join(manifest.BrokerKinds(), ", "))
@@ -175,12 +179,19 @@ func parseReady(text string) (manifest.Ready, error) {
 
 var variableNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
 
-// SetEnv sets a variable for every process of the service.
+// SetEnv sets a variable for every process of the service, or for one if the name has the form ROLE:NAME.
 func (in *Init) SetEnv(name, value string) error {
+	key, name, err := in.cutEnvRole(name)
+	if err != nil {
+		return err
+	}
 	if !variableNamePattern.MatchString(name) {
 		return fmt.Errorf("%q cannot be a variable's name", name)
 	}
-	in.givenEnv[name] = variable{value: value, why: "You gave this."}
+	if in.givenEnvByKey[key] == nil {
+		in.givenEnvByKey[key] = map[string]variable{}
+	}
+	in.givenEnvByKey[key][name] = variable{value: value, why: "You gave this."}
 	return nil
 }
 
@@ -193,6 +204,6 @@ func (in *Init) env() map[string]variable {
 	maps.DeleteFunc(env, func(_ string, v variable) bool {
 		return in.destination().IsAbsent && brokerPattern.MatchString(v.value)
 	})
-	maps.Copy(env, in.givenEnv)
+	maps.Copy(env, in.givenEnvByKey[""])
 	return env
 }

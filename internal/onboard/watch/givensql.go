@@ -21,20 +21,28 @@ func (in *Init) parseSchema(text string) error {
 	if !in.isGiven[Schema.Key()] || text == "none" {
 		*schema, in.leftOutMigrations = manifest.Schema{}, nil
 	}
-	found, err := findSQLFiles(manifest.Folder(in.dir), text)
+	leftOut, err := addToSchema(schema, manifest.Folder(in.dir), text)
+	in.leftOutMigrations, in.ownEnvByRole[string(Schema)] = append(in.leftOutMigrations, leftOut...), schema.Env
+	return err
+}
+
+// addToSchema adds what the text of a --schema says, and returns the migrations that it has left out.
+func addToSchema(schema *manifest.Schema, folder fs.FS, text string) (leftOut []string, _ error) {
+	found, err := findSQLFiles(folder, text)
 	switch {
 	case err != nil || text == "none":
-	case len(schema.Run) > 0 || schema.ByApp:
+	case len(schema.Run) > 0 || schema.ByApp || schema.ByConsumer:
 		err = errors.New("only SQL files can come before another --schema: join two commands with &&, or load rows with --setup")
 	case text == "by app":
 		schema.ByApp = true
+	case text == "by consumer":
+		schema.ByConsumer = true
 	case len(found.Files) > 0:
-		schema.Files, in.leftOutMigrations = append(schema.Files, found.Files...), append(in.leftOutMigrations, found.LeftOut...)
+		schema.Files, leftOut = append(schema.Files, found.Files...), found.LeftOut
 	default:
 		schema.Run, schema.Env, err = request.SplitCommand(text)
 	}
-	in.ownEnvByRole[string(Schema)] = schema.Env
-	return err
+	return leftOut, err
 }
 
 // parseSetup returns the steps of one --setup, which is SQL, SQL files, or a request.

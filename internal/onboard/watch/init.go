@@ -31,19 +31,25 @@ type Init struct {
 	Tell func(label, text string)
 	Ask  func(context.Context, Part) error
 
-	dir                string
-	isGiven            map[draft.Key]bool
-	givenEnv, foundEnv map[string]variable
+	dir      string
+	isGiven  map[draft.Key]bool
+	foundEnv map[string]variable
+	// givenEnvByKey holds the variables of --env by the key of their program. Those for all programs have the empty key.
+	givenEnvByKey map[string]map[string]variable
+	// appAddressEnv holds the variables that lead the consumers to the app, if there is no isolation.
+	appAddressEnv map[string]variable
 	// ownEnvByRole holds the variables that stand before a role's command.
 	ownEnvByRole      map[string]map[string]string
 	port              int // the port in the user's request, or 0
 	requests          []GivenRequest
 	createsTopicsLate bool
 	untriedSchemas    []hints.Schema
-	leftOutMigrations []string
-	untriedRelays     []hints.Proposal
-	hasSeenBroker     bool
-	quotedNames       []string // see [Options.QuotedNames]
+	// untriedSchemasByConsumer has an entry once a consumer has lacked its tables.
+	untriedSchemasByConsumer map[string][]hints.Schema
+	leftOutMigrations        []string
+	untriedRelays            []hints.Proposal
+	hasSeenBroker            bool
+	quotedNames              []string // see [Options.QuotedNames]
 	// triedKinds are the final destinations that init has changed to.
 	triedKinds []brokers.Kind
 }
@@ -58,7 +64,8 @@ func NewInit(ctx context.Context, dir, name string) (*Init, error) {
 	return &Init{
 		Draft:  draft.Draft{Manifest: manifest.Manifest{Name: name, Relay: manifest.Relay{InApp: true}}, Notes: map[draft.Key][]string{}},
 		Folder: folder, dir: dir, untriedSchemas: folder.Schemas,
-		isGiven: map[draft.Key]bool{}, givenEnv: map[string]variable{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
+		isGiven: map[draft.Key]bool{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
+		givenEnvByKey: map[string]map[string]variable{}, appAddressEnv: map[string]variable{}, untriedSchemasByConsumer: map[string][]hints.Schema{},
 	}, err
 }
 
@@ -79,6 +86,9 @@ func (in *Init) Prepare(isolates bool) {
 		in.Draft.Note("app.port", "Your request has this port.")
 	} else {
 		in.addAddressVariables()
+		if manifest.HasOwnConsumer(*m) {
+			in.leadConsumersToApp()
+		}
 		for i, word := range m.App.Start {
 			if port := strconv.Itoa(in.port); word == port || strings.HasSuffix(word, ":"+port) || strings.HasSuffix(word, "="+port) {
 				m.App.Start[i] = strings.TrimSuffix(word, port) + "{{.Port}}"
@@ -106,6 +116,7 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 		if o.SeeksAPIDocument = true; len(in.requests) > 1 {
 			o.Requests, _ = in.requestsToApp()
 		}
+		o.NeedsOwnDatabase = in.needsOwnDatabase
 		o.MayAddTopics, o.ConfiguredTopics = !in.isGiven[Topic.Key()], in.Folder.Topics()
 		if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
 			o.UnpolledPatience = usualPollTime
@@ -141,14 +152,17 @@ func (in *Init) Target() (targets.Target, error) {
 	} else {
 		m.Event.Order, m.Event.ID = cmp.Or(m.Event.Order, "topic"), cmp.Or(m.Event.ID, "key")
 	}
-	if m.Consumer != nil {
-		m.Consumer = &manifest.Consumer{Process: m.Consumer.Process, Names: []string{"unknown"}, Applied: "SELECT 1"}
-	}
+	manifest.ChangeConsumers(m, func(key string, c *manifest.Consumer) { c.Names, c.Applied = []string{key}, "SELECT 1" })
 	if m.Setup, m.Operations = nil, nil; len(m.App.Place) > 0 {
 		m.App.Place = []manifest.Request{{HTTP: "POST /{{.Order}}"}}
 	}
 	t, err := manifest.Parse("the manifest", d.Render(""), manifest.Folder(in.dir), nil)
 	t.Dir, t.App.Place = in.dir, in.Draft.Manifest.App.Place
+	manifest.ChangeConsumers(&t.Manifest, func(_ string, c *manifest.Consumer) { // its first start is the one to watch
+		if c.Ready.Subscribed = false; c.Database != nil {
+			c.Database.Schema.ByConsumer = false
+		}
+	})
 	return t, err
 }
 
@@ -182,9 +196,8 @@ func (in *Init) take(f *Findings) {
 			d.Note(k.name, "%s", k.found.Why)
 		}
 	}
-	if in.takeOperations(f); m.Consumer != nil {
-		m.Consumer.Names = f.Consumers
-	}
+	in.takeOperations(f)
+	in.takeConsumers(f)
 	if f.Poll > 0 {
 		d.Note("drain", "The relay polled every %v. To promise a deadline, write drain: {polls: 3, seconds: %.0f}", f.Poll.Round(10*time.Millisecond), max(2, 3*f.Poll.Seconds()))
 	} else if f.OrdersWithEvent > 0 {
@@ -207,13 +220,9 @@ func (f *Findings) keysOf(m *manifest.Manifest) []foundKey {
 	if m.Handlers != nil {
 		return append(keys, foundKey{HandlersKey, &m.Handlers.Applied, f.Handlers})
 	}
-	keys = append(keys, []foundKey{
+	return append(keys, []foundKey{
 		{"event.each", &m.Event.Each, f.Each}, {EventOrder.Key(), &m.Event.Order, f.Order}, {EventID.Key(), &m.Event.ID, f.ID}, {"event.when", &m.Event.When, f.When},
 	}...)
-	if m.Consumer != nil {
-		keys = append(keys, foundKey{"consumer.applied", &m.Consumer.Applied, f.Applied})
-	}
-	return keys
 }
 
 // Difference is a key for which the service showed another value than a manifest has.
@@ -227,6 +236,11 @@ func (f *Findings) Differences(m manifest.Manifest) (list []Difference) {
 	for _, k := range f.keysOf(&m) {
 		if k.found.Value != "" && k.found.Value != *k.value {
 			list = append(list, Difference{k.name, k.found.Value})
+		}
+	}
+	for _, c := range manifest.ConsumersOf(m) {
+		if query := f.EffectsByProgram[c.Key].Applied.Value; query != "" && query != c.Applied {
+			list = append(list, Difference{appliedKey(c.Key), query})
 		}
 	}
 	return list
@@ -250,6 +264,8 @@ func (in *Init) Finish() (missing []draft.Key) {
 	mark(HandlersKey, hasHandlers && (m.Handlers == nil || m.Handlers.Applied == ""), "a query for order, handler and number of effects, and the handlers under names")
 	mark(EventOrder.Key(), !hasHandlers && m.Event.Order == "", "where an event names its order, such as body:$.order")
 	mark(EventID.Key(), !hasHandlers && m.Event.ID == "", "where an event has its id, such as header:Event-Id")
-	mark("consumer.applied", m.Consumer != nil && m.Consumer.Applied == "", "a query for event id, consumer and number of effects, and the consumers under names; or else the key state")
+	for _, c := range manifest.ConsumersOf(*m) {
+		mark(appliedKey(c.Key), c.Applied == "", "a query for event id, consumer and number of effects, and the consumers under names; or else the key state")
+	}
 	return missing
 }

@@ -9,13 +9,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
@@ -65,6 +65,8 @@ type Options struct {
 	ConfiguredTopics []string
 	// ShouldStop is asked regularly whether the service needs something that only a new start can give it. It may be nil.
 	ShouldStop func([]isolate.Attempt, brokerkey.Uses) bool
+	// NeedsOwnDatabase is like ShouldStop, for a consumer that has dialed another database than the app. It may be nil if ShouldStop is.
+	NeedsOwnDatabase func(target.MergedDatabase) bool
 	// OtherDestination returns the kind that the caller would try next if no event came, or "". It may be nil.
 	OtherDestination func([]isolate.Attempt, *Findings) brokers.Kind
 	// OnProgress is told what happens next. It may be nil.
@@ -100,6 +102,11 @@ type Findings struct {
 	LikelyTopics []string
 	// ListeningPorts are the ports of an isolated app.
 	ListeningPorts []int
+	// Consumers has an entry for the key of each consumer program.
+	Consumers       map[string]*ConsumerFindings
+	MergedDatabases []target.MergedDatabase
+	// FailedProgram is the key of the program that the Failure is about. It may be empty.
+	FailedProgram string
 	// Failure is why the watching ended early, or nil. WasStopped means that [Options.ShouldStop] ended it.
 	Failure    *diagnosis.Failure
 	WasStopped bool
@@ -117,6 +124,12 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 		o.OnProgress = func(string) {}
 	}
 	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse]bool{}, messageLimit: maxMessages * max(1, len(o.Requests))}}
+	w.found.Consumers, w.traffic.missingTableErrorByOwner = map[string]*ConsumerFindings{}, map[string]string{}
+	for _, c := range w.consumers() {
+		if w.found.Consumers[c.Key] = new(ConsumerFindings); c.Database != nil {
+			w.traffic.missingTableErrorByOwner[c.Key] = ""
+		}
+	}
 	var out trial.Outcome
 	job, err := s.NewJob(ctx, o.Target)
 	if err == nil {
@@ -125,6 +138,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
+		w.found.FailedProgram = cmp.Or(targetErr.DatabaseOwner, string(history.ProgramOf(targetErr.Instance)))
 		if targetErr.LogPath != "" { // a migration fails before the trial has a folder
 			w.found.LogsDir = cmp.Or(out.LogsDir, filepath.Dir(targetErr.LogPath))
 		}
@@ -162,7 +176,7 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 		defer close(stopped)
 		const patience = 2 * time.Second // a topic that is missing now may be about to be created
 		for content := time.Now(); w.ShouldStop != nil && wait.Sleep(watching, pollInterval) == nil; {
-			if !w.ShouldStop(live.Instances.Attempts(), w.traffic.destinations.Uses()) {
+			if !w.ShouldStop(live.Instances.Attempts(), w.traffic.destinations.Uses()) && !slices.ContainsFunc(w.mergedDatabases(), w.NeedsOwnDatabase) {
 				content = time.Now()
 			} else if time.Since(content) > patience {
 				stop(errStopped)
@@ -178,14 +192,12 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	stop(nil)
 	<-stopped
 	w.found.Attempts, w.found.ListeningPorts = live.Instances.Attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
+	w.found.MergedDatabases = w.mergedDatabases()
+	w.noteMissingOwnTables(ctx)
 	if tables, readErr := w.readTables(ctx); readErr == nil {
 		w.traffic.withLock(func() {
 			w.found.HasReachedDatabase = w.traffic.hasAppLoggedIn
-			for name := range tables { // a migration tool asks for its own table before it creates that table
-				if strings.Contains(w.traffic.missingTableError, bareTableName(name)+`" does not`) {
-					w.traffic.missingTableError = ""
-				}
-			}
+			w.traffic.missingTableError = unlessCreated(w.traffic.missingTableError, tables)
 			// An app that checks its schema at the start asks the catalog, and gets no error from PostgreSQL.
 			hasEndedWithoutTables := w.traffic.hasAppLoggedIn && len(tables) == 0 && w.orderCount == 0 && len(w.found.ListeningPorts) == 0
 			w.found.LacksTables, w.found.MissingTableError = w.traffic.missingTableError != "" || hasEndedWithoutTables, w.traffic.missingTableError
@@ -236,9 +248,9 @@ func (w *watcher) watch(ctx context.Context) error {
 	if err := finishOperations(); err != nil {
 		return err
 	}
-	if w.Target.Consumer != nil && w.found.Applied.Value == "" {
-		return w.live.Instances.Get(faults.Consumer.Instance(0)).NewError(target.StageApplied, "changed no row that names an event",
-			"look for an error in its log; if its effect is no such row, write consumer.applied or state by hand, or leave out --consumer")
+	if key := w.consumerWithoutEffects(); key != "" {
+		return w.instanceOf(key).NewError(target.StageApplied, "changed no row that names an event",
+			"look for an error in its log; if its effect is no such row, write "+key+".applied or state by hand, or leave out --consumer")
 	}
 	return nil
 }
@@ -258,11 +270,7 @@ func (w *watcher) startRoles(ctx context.Context) error {
 	}
 	w.traffic.forgetPolls()
 	w.found.HasCreatedTables = len(after) > len(before)
-	roles := []faults.Role{faults.Relay}
-	if w.Target.Consumer != nil {
-		roles = append(roles, faults.Consumer)
-	}
-	if err := w.live.Start(ctx, roles...); err != nil {
+	if err := w.startRelayAndConsumers(ctx); err != nil {
 		return err
 	}
 	if err := w.runSetup(ctx); err != nil {
@@ -310,7 +318,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 		if seen, err = w.read(ctx, orders); err != nil {
 			return false, err
 		}
-		if n := len(seen.Changes) + len(seen.Messages) + len(seen.Delivered); n != count {
+		if n := seen.CountChanges() + len(seen.Messages) + len(seen.Delivered); n != count {
 			changedAt, count, w.found.Keys = time.Now(), n, seen.Infer(w.found.Place.ID != "")
 		}
 		return time.Since(changedAt) >= quietTime, nil
@@ -329,7 +337,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 	}
 	err = w.await(ctx, maxSettlingTime, func() (bool, error) {
 		isQuiet, err := look()
-		return isQuiet && (w.Target.Consumer == nil || w.found.Applied.Value != ""), err
+		return isQuiet && w.consumerWithoutEffects() == "", err
 	})
 	return seen, err
 }

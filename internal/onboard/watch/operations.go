@@ -9,7 +9,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -111,14 +110,14 @@ func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen
 		}
 	}
 	// The first orders were held back to show the mark of a row. The later ones were not, and can only refute the query.
-	pending, appliedOfPlace := w.found.Pending, w.found.Applied.Value
+	pending, effectsOfPlace := w.found.Pending, w.found.EffectsByProgram
 	pendingAtRest, doesPendingWork := x.countPending(ctx)
 	if err := w.await(ctx, commitPatience, func() (_ bool, err error) { // the consumer may be behind
 		if seen, err = w.read(ctx, orders); err == nil {
 			seen.FirstOfOperations = x.firstMessage
 			w.found.Keys = seen.Infer(w.found.Place.ID != "")
 		}
-		return w.Target.Consumer == nil || w.found.Applied.Value != "", err
+		return w.consumerWithoutEffects() == "", err
 	}); err != nil {
 		return seen, nil, err
 	}
@@ -127,11 +126,14 @@ func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen
 		pending = infer.Key{Why: "A query fitted the first orders, but not the later operations, so it is left out: " + pending.Value}
 	}
 	return seen, func() error {
-		if x.takeFindings(study, queries, pending); w.Target.Consumer == nil || appliedOfPlace == "" || w.found.Applied.Value != "" {
+		x.takeFindings(study, queries, pending)
+		key := w.consumerWithoutEffects()
+		appliedOfPlace := effectsOfPlace[key].Applied.Value
+		if appliedOfPlace == "" {
 			return nil
 		}
-		return w.live.Instances.Get(faults.Consumer.Instance(0)).NewError(target.StageApplied, "left an effect for the events of place, but not in the same way for those of all operations",
-			"write consumer.applied or state by hand; for place alone it is "+appliedOfPlace)
+		return w.instanceOf(key).NewError(target.StageApplied, "left an effect for the events of place, but not in the same way for those of all operations",
+			"write "+key+".applied or state by hand; for place alone it is "+appliedOfPlace)
 	}, err
 }
 

@@ -36,6 +36,8 @@ type traffic struct {
 	isPlacing         bool
 	hasAppLoggedIn    bool
 	missingTableError string
+	// missingTableErrorByOwner has an entry for each consumer with a database of its own.
+	missingTableErrorByOwner map[string]string
 }
 
 type publish struct {
@@ -54,8 +56,13 @@ func (t *traffic) observe(o wire.Observation) {
 	t.destinations.Observe(o)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	role, l := faults.Role(o.Link.Role), label.Of(o.Label)
-	t.noteError(cmp.Or(o.Event.PrepareError, o.Event.Error))
+	role, l := faults.Role(o.Link.Role).Base(), label.Of(o.Label)
+	errorText := cmp.Or(o.Event.PrepareError, o.Event.Error)
+	if _, hasOwnDatabase := t.missingTableErrorByOwner[o.Link.Role]; !hasOwnDatabase {
+		t.noteError(errorText)
+	} else if saysTableIsMissing(errorText) {
+		t.missingTableErrorByOwner[o.Link.Role] = errorText
+	}
 	switch m := o.Event.Message; {
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < t.messageLimit:
 		t.messages = append(t.messages, publish{recorder.MessageOf(m), role, o.ConnID, o.Kind == wire.Request})
@@ -77,13 +84,28 @@ func (t *traffic) observe(o wire.Observation) {
 
 // noteError keeps an error of PostgreSQL that says that a table is missing. The caller holds the lock.
 func (t *traffic) noteError(text string) {
+	if saysTableIsMissing(text) {
+		t.missingTableError = text
+	}
+}
+
+func saysTableIsMissing(errorText string) bool {
 	const undefinedTable, undefinedSchema = "42P01", "3F000"
-	for _, code := range []string{undefinedTable, undefinedSchema} {
+	return slices.ContainsFunc([]string{undefinedTable, undefinedSchema}, func(code string) bool {
 		// The proxies put the code first, and pgx puts it last. Anywhere else it may be a part of a value.
-		if strings.HasPrefix(text, code) || strings.HasSuffix(text, "(SQLSTATE "+code+")") {
-			t.missingTableError = text
+		return strings.HasPrefix(errorText, code) || strings.HasSuffix(errorText, "(SQLSTATE "+code+")")
+	})
+}
+
+// unlessCreated returns "" if the table that an error misses exists by now. A migration tool asks for its own table before it
+// creates that table.
+func unlessCreated(errorText string, tables map[string]*infer.Table) string {
+	for name := range tables {
+		if strings.Contains(errorText, bareTableName(name)+`" does not`) {
+			return ""
 		}
 	}
+	return errorText
 }
 
 func (t *traffic) withLock(do func()) {

@@ -43,7 +43,7 @@ func (l *dialedDatabases) add(at isolate.Attempt, name string) {
 	const maxListed = 20 // a service may have a database for each tenant
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if d := (DialedDatabase{at.Host, at.Port, name}); !at.IsAtProxyAddress() && len(l.list) < maxListed && !slices.Contains(l.list, d) {
+	if d := (DialedDatabase{at.Host, at.Port, name}); !isolate.IsAtPostgresAddr(at) && len(l.list) < maxListed && !slices.Contains(l.list, d) {
 		l.list = append(l.list, d)
 	}
 }

@@ -20,7 +20,9 @@ import (
 type TargetError struct {
 	Stage    Stage
 	Instance string // may be empty
-	What     string
+	// DatabaseOwner is the key of the consumer whose own database cannot be created, or "".
+	DatabaseOwner string
+	What          string
 	// Mend is a text that tells the user how to fix the problem. The text may be empty.
 	Mend string
 	// Cause is the line of the log that most likely says why the process failed, without colour codes and passwords. It

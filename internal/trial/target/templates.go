@@ -23,6 +23,7 @@ func (l *Launcher) createTemplates(ctx context.Context) error {
 		own.LogsDir = filepath.Join(l.LogsDir, c.Key)
 		err := l.Stack.Postgres.AddTemplate(ctx, c.Key, own.createSchema)
 		if failed, ok := errors.AsType[*TargetError](err); ok && failed.Stage == StageSchema {
+			failed.DatabaseOwner = c.Key
 			failed.What, failed.Mend = c.Key+".database: "+failed.What, strings.ReplaceAll(failed.Mend, "schema.run", c.SchemaKey()+".run")
 			return failed
 		} else if err != nil {

@@ -167,6 +167,10 @@ func shorthand(value any) string {
 		return manifest.RoleApp
 	case schema.ByApp && len(schema.Files) == 0:
 		return "by app"
+	case schema.ByConsumer && len(schema.Files) == 0:
+		return "by consumer"
+	case ready.Subscribed:
+		return "subscribed"
 	case ready.Get != "":
 		return quote("GET " + ready.Get)
 	case ready.Port:

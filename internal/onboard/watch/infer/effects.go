@@ -1,7 +1,9 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -9,6 +11,23 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
+
+// Program is one of the user's consumers.
+type Program struct {
+	// Key is the program's key in the manifest. Name is empty unless that key is under consumers.
+	Key, Name string
+	// Changes are those in the program's own database, if it has one. They are not in [Seen.Changes].
+	HasDatabase bool
+	Changes     []Change
+}
+
+// Effects holds the keys applied and names of one [Program].
+type Effects struct {
+	Applied Key
+	Names   []string
+
+	rank int // a query of a lower rank shows more
+}
 
 // effect is something that the consumer commits once for each event.
 type effect struct {
@@ -23,6 +42,18 @@ type effectKind struct {
 	find func(column string, rows []Change) (effect, bool)
 	// why has a verb for the tables. whyRepeatsAreHidden is empty if the query can count to two.
 	why, whyRepeatsAreHidden string
+}
+
+// warning says what the queries of programs with such effects cannot show. It is empty if there is no such thing.
+func (k effectKind) warning(programs ...Program) string {
+	if k.whyRepeatsAreHidden == "" || len(programs) == 0 {
+		return ""
+	}
+	var keys []string
+	for _, p := range programs {
+		keys = append(keys, p.Key+".applied")
+	}
+	return fmt.Sprintf("%s, so %s cannot show an event that was applied twice. Count the real effect if there is one.", k.whyRepeatsAreHidden, strings.Join(keys, " and "))
 }
 
 // effectKinds returns the kinds whose queries show the most first. A table whose unique index has the event's id is
@@ -42,8 +73,8 @@ func (s Seen) effectKinds() []effectKind {
 	}
 }
 
-// findEffects writes the query for what the consumer has committed for each event. What another role has committed
-// would be there without any delivery.
+// findEffects writes the queries for what the consumers have committed for each event. All of them must name an event by
+// the same value, which becomes its id.
 func (s Seen) findEffects(k *Keys, n naming) {
 	rules := []string{k.ID.Value}
 	if len(n.events) == len(firstOfEachOrder(n.events)) { // then the order identifies the event just as well
@@ -52,29 +83,62 @@ func (s Seen) findEffects(k *Keys, n naming) {
 			rules = append(rules, f.Rule)
 		}
 	}
-	for _, kind := range s.effectKinds() {
-		for _, rule := range rules {
-			var queries []string
-			for _, e := range s.effectsOfKind(kind, idSearch{naming: n}.values(rule)) {
-				name := strings.ReplaceAll(e.table.Name, `"`, "")
-				k.Consumers = append(k.Consumers, name)
-				queries = append(queries, fmt.Sprintf("SELECT %s::text, '%s', %s FROM %s%s", e.table.sql(e.column), strings.ReplaceAll(name, "'", "''"), e.count, e.table.Name, e.filter))
-			}
-			if len(queries) == 0 {
-				continue
-			}
-			k.Applied = Key{strings.Join(queries, " UNION ALL "), fmt.Sprintf(kind.why, strings.Join(k.Consumers, " and "))}
-			if kind.whyRepeatsAreHidden != "" {
-				k.Unchecked = kind.whyRepeatsAreHidden + ", so consumer.applied cannot show an event that was applied twice. Count the real effect if there is one."
-				k.Applied.Why += " " + k.Unchecked
-			}
-			if rule != k.ID.Value {
-				k.ID = Key{rule, "The consumer's rows name their event by this value, and each order had one event. " + k.Finding}
-			}
-			return
+	bestRule, bestRank := k.ID.Value, math.MaxInt
+	for _, rule := range rules {
+		byProgram, rank := map[string]Effects{}, 0
+		for _, p := range s.Programs {
+			byProgram[p.Key] = s.asSeenBy(p).effectsOf(p, idSearch{naming: n}.values(rule))
+			rank += byProgram[p.Key].rank
+		}
+		if rank < bestRank {
+			k.EffectsByProgram, bestRule, bestRank = byProgram, rule, rank
 		}
 	}
-	k.Applied.Why = "The consumer changed no row that names an event."
+	for rank, kind := range s.effectKinds() {
+		alike := keep(s.Programs, func(p Program) bool { return k.EffectsByProgram[p.Key].rank == rank })
+		k.Unchecked = strings.TrimSpace(k.Unchecked + " " + kind.warning(alike...))
+	}
+	if bestRule != k.ID.Value {
+		k.ID = Key{bestRule, "The consumer's rows name their event by this value, and each order had one event. " + k.Finding}
+	}
+}
+
+// asSeenBy returns the changes of the program's database, and takes only the program for a consumer. What another one has
+// committed would be there without any delivery to it.
+func (s Seen) asSeenBy(p Program) Seen {
+	if p.HasDatabase {
+		return Seen{Changes: p.Changes}
+	}
+	s.Changes = slices.Clone(s.Changes)
+	for i, c := range s.Changes {
+		s.Changes[i].IsByConsumer = c.IsByConsumer && c.Program == p.Key
+	}
+	return s
+}
+
+// effectsOf returns the best kind of effects that name the events by these ids.
+func (s Seen) effectsOf(p Program, ids []string) (found Effects) {
+	for rank, kind := range s.effectKinds() {
+		var tables, queries []string
+		effects := s.effectsOfKind(kind, ids)
+		for _, e := range effects {
+			table := strings.ReplaceAll(e.table.Name, `"`, "")
+			name := cmp.Or(p.Name, table)
+			if p.Name != "" && len(effects) > 1 {
+				name += "." + table
+			}
+			tables, found.Names = append(tables, table), append(found.Names, name)
+			queries = append(queries, fmt.Sprintf("SELECT %s::text, '%s', %s FROM %s%s", e.table.sql(e.column), strings.ReplaceAll(name, "'", "''"), e.count, e.table.Name, e.filter))
+		}
+		if len(queries) == 0 {
+			continue
+		}
+		why := fmt.Sprintf(kind.why, strings.Join(tables, " and ")) + " " + kind.warning(p)
+		found.Applied, found.rank = Key{strings.Join(queries, " UNION ALL "), strings.TrimSpace(why)}, rank
+		return found
+	}
+	const worseThanAllKinds = 100
+	return Effects{Applied: Key{Why: "The consumer changed no row that names an event."}, rank: worseThanAllKinds}
 }
 
 // effectsOfKind returns at most one effect for each table in which a column has each of the ids once.

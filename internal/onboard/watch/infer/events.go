@@ -14,8 +14,8 @@ import (
 type Keys struct {
 	Committed, Pending    Key
 	Each, When, Order, ID Key
-	Applied               Key
-	Consumers             []string
+	// EffectsByProgram has the keys of [Seen.Programs].
+	EffectsByProgram map[string]Effects
 	// Handlers is the query for the effects of HandlerNames. Both are found only if no message names an order.
 	Handlers     Key
 	HandlerNames []string
@@ -23,7 +23,7 @@ type Keys struct {
 	Finding string
 	// LeftOut describes the messages that name an order and that When leaves out. It is empty if there are none.
 	LeftOut string
-	// Unchecked says what the query in Applied cannot show. It is empty if there is no such thing.
+	// Unchecked says what the applied queries cannot show. It is empty if there is no such thing.
 	Unchecked string
 	// OrdersWithEvent is the number of orders that a message has named.
 	OrdersWithEvent int

@@ -39,6 +39,7 @@ func tables() map[string]*Table {
 
 // watch returns what is seen of three orders, and of a fourth whose first message is published twice.
 func (s service) watch() (seen Seen) {
+	seen.Programs = []Program{{Key: "consumer"}}
 	tableByName, freshCount, transaction, publishCount := tables(), 0, 0, 0
 	for n := 1; n <= 4; n++ {
 		token := fmt.Sprint("o", n)
@@ -70,7 +71,7 @@ func (s service) watch() (seen Seen) {
 			}
 			parts := strings.SplitN(fill(line), " ", 3)
 			seen.Changes = append(seen.Changes, Change{Table: tableByName[parts[1]], Kind: ChangeKind(parts[0]), Row: outboxrow.Parse(parts[2]), Transaction: transaction,
-				IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount})
+				Program: "consumer", IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount})
 		}
 		for _, line := range s.messages {
 			seen.Messages = append(seen.Messages, message(line))
@@ -192,7 +193,7 @@ func TestAppliedCountsEffectsAndNotTheRecordOfDuplicates(t *testing.T) {
 		"only the record":               {[]string{inbox}, "inbox", "header:Event-Id", "cannot show an event that was applied twice"},
 	} {
 		k := service{changes: usualChanges(c.changes...), messages: []string{plainEvent}}.watch().Infer(false)
-		if !strings.HasSuffix(k.Applied.Value, "FROM "+c.table+" GROUP BY 1") || fmt.Sprint(k.Consumers) != "["+c.table+"]" || k.ID.Value != c.id || !strings.Contains(k.Applied.Why, c.why) {
+		if e := k.EffectsByProgram["consumer"]; !strings.HasSuffix(e.Applied.Value, "FROM "+c.table+" GROUP BY 1") || fmt.Sprint(e.Names) != "["+c.table+"]" || k.ID.Value != c.id || !strings.Contains(e.Applied.Why, c.why) {
 			t.Errorf("%s: the keys are %+v", name, k)
 		}
 	}

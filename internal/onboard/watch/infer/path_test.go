@@ -47,8 +47,8 @@ func TestAppliedCountsOnlyWhatTheConsumerHasCommitted(t *testing.T) {
 		"only a version":               {[]string{"consumer " + update(`status[text]:'new' points[integer]:10 version[integer]:2`)}, ""},
 	} {
 		got := service{changes: append([]string{before, outboxRow, markAsSent}, c.changes...), messages: []string{plainEvent}}.watch().Infer(false)
-		if got.Applied.Value != c.want || got.Committed.Value != "SELECT note, id FROM orders" || (got.Unchecked != "") != strings.Contains(c.want, "status") {
-			t.Errorf("%s: applied is %q and committed is %q, want %q and the orders", name, got.Applied.Value, got.Committed.Value, c.want)
+		if applied := got.EffectsByProgram["consumer"].Applied.Value; applied != c.want || got.Committed.Value != "SELECT note, id FROM orders" || (got.Unchecked != "") != strings.Contains(c.want, "status") {
+			t.Errorf("%s: applied is %q and committed is %q, want %q and the orders", name, applied, got.Committed.Value, c.want)
 		}
 	}
 }

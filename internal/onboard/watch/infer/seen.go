@@ -21,7 +21,9 @@ type Seen struct {
 	Messages []Message
 	// RelayMessages are those of the Messages that a separate relay has published.
 	RelayMessages []Message
-	// Delivered are the messages that the user's consumer has received.
+	// Programs are the user's consumers.
+	Programs []Program
+	// Delivered are the messages that the user's consumers have received.
 	Delivered []Message
 	// OrderRule is the user's rule for the order of an event, or "".
 	OrderRule string
@@ -66,7 +68,9 @@ type Change struct {
 	Kind        ChangeKind
 	Row         outboxrow.Row
 	Transaction int
-	// IsByConsumer means that the consumer committed the change. EarlierPublishes is the number of messages before that commit.
+	// Program is the key of the program that committed the change.
+	Program string
+	// IsByConsumer means that a consumer committed the change. EarlierPublishes is the number of messages before that commit.
 	IsByConsumer     bool
 	EarlierPublishes int
 }
@@ -76,6 +80,15 @@ type Message = fieldrule.Message
 
 // Key is the value of one key of the manifest, and what was seen. Without a value, Why says what could not be seen.
 type Key struct{ Value, Why string }
+
+// CountChanges returns the number of changes in all databases.
+func (s Seen) CountChanges() int {
+	n := len(s.Changes)
+	for _, p := range s.Programs {
+		n += len(p.Changes)
+	}
+	return n
+}
 
 // CountInserts returns the number of rows that were added.
 func (s Seen) CountInserts() int { return len(s.inserts(func(Change) bool { return true })) }

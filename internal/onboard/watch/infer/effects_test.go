@@ -1,0 +1,35 @@
+package infer
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestEachProgramGetsOnlyItsOwnEffects(t *testing.T) {
+	const ticket = `INSERT tickets event[bigint]:EVENT`
+	for name, c := range map[string]struct {
+		changeOfMailer            string
+		kitchenTable, mailerTable string
+	}{
+		"two tables": {`consumer INSERT notes event[bigint]:EVENT`, "tickets", "notes"},
+		// A query for that table would count two effects for each event.
+		"one table": {ticket, "", ""},
+	} {
+		seen := service{changes: usualChanges(ticket, c.changeOfMailer), messages: []string{plainEvent}}.watch()
+		seen.Programs = []Program{{Key: "kitchen", Name: "kitchen"}, {Key: "mailer", Name: "mailer"}}
+		count := 0
+		for i := range seen.Changes {
+			if seen.Changes[i].IsByConsumer {
+				seen.Changes[i].Program = seen.Programs[count%2].Key
+				count++
+			}
+		}
+		got := seen.Infer(false).EffectsByProgram
+		for program, table := range map[string]string{"kitchen": c.kitchenTable, "mailer": c.mailerTable} {
+			_, from, _ := strings.Cut(got[program].Applied.Value, " FROM ")
+			if strings.TrimSuffix(from, " GROUP BY 1") != table {
+				t.Errorf("%s: %s has the query %q, want one for %q", name, program, got[program].Applied.Value, table)
+			}
+		}
+	}
+}

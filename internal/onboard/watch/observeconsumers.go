@@ -1,0 +1,120 @@
+package watch
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// ConsumerFindings is what one start has shown of a consumer program, besides its effects.
+type ConsumerFindings struct {
+	// TimeToSubscribe is 0 if the program had not asked for messages before the first order.
+	TimeToSubscribe time.Duration
+	// The other fields are as in [Findings], but about the program's own database.
+	HasCreatedTables, LacksTables bool
+	MissingTableError             string
+}
+
+func (w *watcher) consumers() []manifest.ConsumerProgram {
+	return manifest.ConsumersOf(w.Target.Manifest)
+}
+
+func (w *watcher) instanceOf(key string) *target.Instance {
+	return w.live.Instances.Get(faults.Role(key).Instance(0))
+}
+
+// countOwnTables returns the number of tables in each consumer's own database.
+func (w *watcher) countOwnTables(ctx context.Context) (countByKey map[string]int, _ error) {
+	countByKey = map[string]int{}
+	for _, db := range w.live.DB.All()[1:] {
+		tables, err := db.Tables(ctx)
+		if err != nil {
+			return nil, err
+		}
+		countByKey[db.Owner] = len(tables)
+	}
+	return countByKey, nil
+}
+
+// startRelayAndConsumers also waits until the consumers have subscribed, because some miss the earlier events. One that
+// does not subscribe in time is no error: it may wait for a topic that the first event creates.
+func (w *watcher) startRelayAndConsumers(ctx context.Context) error {
+	if len(w.consumers()) == 0 {
+		return w.live.Start(ctx, faults.Relay)
+	}
+	before, err := w.countOwnTables(ctx)
+	if err != nil {
+		return err
+	}
+	begin, hasTold := time.Now(), false
+	if err := w.live.Start(ctx, faults.Relay, faults.Consumer); err != nil {
+		return err
+	}
+	if err := w.await(ctx, eventPatience, func() (bool, error) {
+		var late []string
+		for _, c := range w.consumers() {
+			if found := w.found.Consumers[c.Key]; !w.instanceOf(c.Key).HasSubscribed() {
+				late = append(late, c.Key)
+			} else if found.TimeToSubscribe == 0 {
+				found.TimeToSubscribe = time.Since(begin)
+			}
+		}
+		if len(late) > 0 && !hasTold && time.Since(begin) > 5*quietTime {
+			hasTold = true
+			w.OnProgress(fmt.Sprintf("waiting for %s to subscribe, for at most %v", strings.Join(late, " and "), eventPatience))
+		}
+		return len(late) == 0 || w.Target.CallsConsumer(), nil
+	}); err != nil {
+		return err
+	}
+	after, err := w.countOwnTables(ctx)
+	for key := range after {
+		w.found.Consumers[key].HasCreatedTables = after[key] > before[key]
+	}
+	return err
+}
+
+// noteMissingOwnTables finds out whether a consumer's own database lacks tables at the end of the watching.
+func (w *watcher) noteMissingOwnTables(ctx context.Context) {
+	for _, db := range w.live.DB.All()[1:] {
+		tables, err := w.readTablesOf(ctx, db)
+		if err != nil {
+			continue // the service's failure matters more
+		}
+		found := w.found.Consumers[db.Owner]
+		w.traffic.withLock(func() { found.MissingTableError = unlessCreated(w.traffic.missingTableErrorByOwner[db.Owner], tables) })
+		found.LacksTables = found.MissingTableError != "" || len(tables) == 0
+	}
+}
+
+func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []infer.Program) {
+	for _, c := range w.consumers() {
+		p := infer.Program{Key: c.Key, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key]}
+		if c.Key != manifest.RoleConsumer {
+			p.Name = flagName(c.Key)
+		}
+		list = append(list, p)
+	}
+	return list
+}
+
+// consumerWithoutEffects returns the key of the first program for which no applied query was found, or "".
+func (w *watcher) consumerWithoutEffects() string {
+	for _, c := range w.consumers() {
+		if w.found.EffectsByProgram[c.Key].Applied.Value == "" {
+			return c.Key
+		}
+	}
+	return ""
+}
+
+// mergedDatabases lists the isolated consumers that have dialed another database than the app's, and have got the app's.
+func (w *watcher) mergedDatabases() []target.MergedDatabase {
+	return w.live.Instances.MergedDatabases(w.Target.Manifest)
+}
