@@ -27,7 +27,7 @@ func (c operationChecks) rulesFirst() []causeRule {
 			"Write the event only if the request has changed the order, or derive its id from the order and the change."}},
 		{properties.EveryChangeHasEvent, always, Cause{"change-without-event", "The operation commits a change, and writes no outbox row.",
 			"Write the outbox row in the operation's transaction. If the operation needs no event, write events: [] under it in the manifest."}},
-		{properties.NoLostEvent, c.wasDeletedByLaterCall, Cause{"deleted-with-order", "A later operation on the order deletes the outbox row, whose event is not out yet.",
+		{properties.NoLostEvent, c.wasDeletedWithOrder, Cause{"deleted-with-order", "An operation on the order deletes the outbox row, whose event is not out yet.",
 			"Let the outbox row outlive its order: remove the foreign key with ON DELETE CASCADE, and delete only rows that are marked as sent."}},
 		{properties.NoLostEvent, c.lacksOutboxRow, Cause{noOutboxRow, "The order commits without an outbox row, so the unsent event exists only in the app's memory.",
 			"Write the order and its outbox row in one transaction, and publish from that row."}},
@@ -36,7 +36,7 @@ func (c operationChecks) rulesFirst() []causeRule {
 		{properties.EventsInOrder, c.summaryHas("sequence number"), Cause{"sequence-not-rising", "An order's events arrive in the order of their commits, but their sequence numbers do not rise.",
 			"Take the number from a column of the order that each transaction raises under the row's lock."}},
 		{properties.EventsInOrder, always, Cause{"event-overtaken", "An event is published while an earlier event of the same order is still unpublished.",
-			"Take only an order's oldest unpublished row, even if that row is locked or has failed. Publish in the order of the ids, and stop at the first error."}},
+			"Take only an order's oldest unpublished row, even if that row is locked or has failed. Sort by a serial number, not by a random id or a timestamp, and stop at the first error."}},
 	}
 }
 
@@ -94,11 +94,11 @@ func (c operationChecks) explainMissingRow(cause *Cause) {
 	}
 }
 
-// wasDeletedByLaterCall reports whether another call on the order has deleted an outbox row, and the event was never published.
-func (c operationChecks) wasDeletedByLaterCall() bool {
+// wasDeletedWithOrder reports whether this or a later call on the order has deleted an outbox row, and the event was never published.
+func (c operationChecks) wasDeletedWithOrder() bool {
 	t := c.trace
 	return c.operation() != nil && len(t.publishes) == 0 && c.countOutboxRows() > 0 && slices.ContainsFunc(t.view.CallsOn(c.operation().Order), func(later *history.Event) bool {
-		return later.At > t.orderRequestedAt && slices.ContainsFunc(t.view.TransactionsOf(later.Call.Order), func(tx history.Transaction) bool {
+		return later.At >= t.orderRequestedAt && slices.ContainsFunc(t.view.TransactionsOf(later.Call.Order), func(tx history.Transaction) bool {
 			return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
 				return r.Kind == history.ChangeDelete && slices.Contains(t.view.Trial.KnownOutbox(), r.Table)
 			})

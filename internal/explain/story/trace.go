@@ -79,7 +79,12 @@ func newTrace(v *history.View, property string, violation properties.Violation) 
 	}
 	t.orderCommits = slices.DeleteFunc(slices.Clone(v.Commits()), func(c history.Transaction) bool { return !c.Names(order) })
 	if len(t.orderCommits) > 0 {
-		i := slices.IndexFunc(t.orderCommits, func(c history.Transaction) bool { return addsRowTo(c, v.Trial.OrderTable) })
+		i := slices.IndexFunc(t.orderCommits, func(c history.Transaction) bool {
+			if v.ChangesOrder(order) {
+				return slices.ContainsFunc(c.Changes(), func(r history.Changed) bool { return v.OperationOf(order).ReadsTable(r.Table) })
+			}
+			return addsRowTo(c, v.Trial.OrderTable)
+		})
 		t.orderCommit = t.orderCommits[max(0, i)]
 	}
 	return t

@@ -36,7 +36,7 @@ func (o *Operations) candidatesFor(key eventKey) []*operationCall {
 		}
 		list, rankByCall[c] = append(list, c), rank
 	}
-	slices.SortStableFunc(list, func(a, b *operationCall) int { return rankByCall[a] - rankByCall[b] })
+	slices.SortStableFunc(list, func(a, b *operationCall) int { return cmp.Or(rankByCall[a]-rankByCall[b], a.creditedAt-b.creditedAt) })
 	return list
 }
 
@@ -74,8 +74,10 @@ func (o *Operations) tokenOfEvent(key eventKey, rowsByCall map[string][]printedC
 		return slices.ContainsFunc(rowsByCall[c.token], func(row printedChange) bool { return o.mayBeOutboxRow(c, row) && row.holdsEventID(key.id) })
 	})
 	owner := candidates[max(0, writer)]
-	if owner.Name == candidates[0].Name { // a query does not show which of two copies has committed
-		owner = candidates[0]
+	// A query does not show which of two copies has committed, so the one that wrote nothing may have got the credit.
+	if first := candidates[0]; owner.Name == first.Name && first.isCommitted &&
+		!slices.ContainsFunc(rowsByCall[first.token], func(row printedChange) bool { return o.mayBeOutboxRow(first, row) }) {
+		owner = first
 	}
 	owner.eventIDs, owner.eventTypes, o.tokenByEvent[key] = append(owner.eventIDs, key.id), append(owner.eventTypes, key.eventType), owner.token
 	return owner.token

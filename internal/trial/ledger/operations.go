@@ -31,6 +31,7 @@ type Operations struct {
 	// rowsByOrder holds the last rows that the manifest's own committed query returned for each order.
 	rowsByOrder  map[string]Rows
 	orderByRowID orderByRowID
+	readingCount int
 	tokenByEvent map[eventKey]string
 
 	// reading keeps an older result of a query from being compared after a newer one.
@@ -48,6 +49,8 @@ type operationCall struct {
 	// isWatched is true while a change of Query may come from this call. isHeld means that it cannot have come yet.
 	isWatched, isHeld bool
 	isCommitted       bool
+	// creditedAt is the number of the reading that showed the commit.
+	creditedAt int
 	// isLearning means that nobody knows the operation's events yet. hasNoEvent then means that the call wrote none.
 	isLearning, hasNoEvent bool
 	outcome                history.Outcome
@@ -338,8 +341,8 @@ func (r *Reader) orderOfValue(value string) string {
 // creditChanges decides which calls have committed since the last reading, and returns them.
 //
 // If one of two racing calls waits for the other's lock, no reading comes between their commits. The change of a query that
-// both share is then credited to one of them. And a call that the app has refused gets no credit beside its rival, whose
-// commit may have changed both queries.
+// both share is then credited to one of them, which is the one with an event if there is one. And a call that the app has
+// refused gets no credit beside its rival, whose commit may have changed both queries.
 func (o *Operations) creditChanges(watched []*operationCall, countsByQuery map[string]map[string]int) (credited []*operationCall) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -351,6 +354,7 @@ func (o *Operations) creditChanges(watched []*operationCall, countsByQuery map[s
 		}
 		c.count = count
 	}
+	slices.SortStableFunc(changed, func(a, b *operationCall) int { return len(b.eventIDs) - len(a.eventIDs) })
 	for _, isRefused := range []bool{false, true} {
 		for _, c := range changed {
 			isRival := func(other *operationCall) bool {
@@ -361,8 +365,9 @@ func (o *Operations) creditChanges(watched []*operationCall, countsByQuery map[s
 			}
 		}
 	}
+	o.readingCount++
 	for _, c := range changed {
-		c.isCommitted, c.isWatched = slices.Contains(credited, c), false
+		c.isCommitted, c.isWatched, c.creditedAt = slices.Contains(credited, c), false, o.readingCount
 	}
 	return credited
 }

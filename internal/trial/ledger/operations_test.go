@@ -1,0 +1,39 @@
+package ledger
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// Two copies of one request race. The ledgers are read one after another, so an event may come before its commit is seen.
+func TestAnEventBelongsToTheCopyThatWroteIt(t *testing.T) {
+	const first, second, eventID = "note(o1)", "note#2(o1)", "0156efed-8274"
+	rowWith := func(id string) []printedChange {
+		return []printedChange{{Changed: history.Changed{Table: "outbox", Kind: history.ChangeInsert}, text: id}}
+	}
+	for name, c := range map[string]struct {
+		isCommitSeenFirst bool
+		rowsByCall        map[string][]printedChange
+		want              string
+	}{
+		"the event comes first":            {false, map[string][]printedChange{second: rowWith(eventID)}, second},
+		"both have written an event":       {true, map[string][]printedChange{first: rowWith("another-event"), second: rowWith(eventID)}, second},
+		"the idle copy has got the credit": {true, map[string][]printedChange{second: rowWith(eventID)}, first},
+	} {
+		m := manifest.Manifest{Operations: map[string]manifest.Operation{"note": {Committed: "SELECT ref FROM notes", Events: []string{"Noted"}}}}
+		o := NewOperations(m, []string{"note"}, history.Learned{Outbox: []string{"outbox"}, EventsByOperation: map[string][]string{"place": {"Placed"}}})
+		o.BeginCreation("o1", "", false)
+		calls := o.begin("o1", []string{"note", "note"}, true)
+		calls[0].isWatched, calls[1].isWatched = true, true
+		read := func() { o.creditChanges(calls, map[string]map[string]int{"SELECT ref FROM notes": {"o1": 1}}) }
+		if c.isCommitSeenFirst {
+			read()
+		}
+		got := o.tokenOfEvent(eventKey{"o1", eventID, "Noted"}, c.rowsByCall)
+		if read(); got != c.want || !c.isCommitSeenFirst && !o.callByToken[got].isCommitted {
+			t.Errorf("%s: the event belongs to %s (committed: %t), want %s", name, got, o.callByToken[got].isCommitted, c.want)
+		}
+	}
+}
