@@ -1,4 +1,4 @@
-"""A correct service and its consumers, which have their addresses in the code. It needs pg.py and nats.py from the example shop.
+"""A service and its consumers, which have their addresses in the code and handle no error. It needs pg.py and nats.py from the example shop.
 
 Without an argument it is the app. With one it is a consumer of that name, which these variables change:
 DATABASE_URL, TABLE: where its effects go. CREATES: it creates that table. ORDERS_URL: it asks the app before each effect.
