@@ -11,8 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/shop/orders"
 )
 
-var broker parts.Broker
-
 // Pay changes a placed order to paid.
 func Pay(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	var event *parts.Event
@@ -26,5 +24,7 @@ func Pay(ctx context.Context, conn *pgx.Conn, req parts.Request) error {
 	}); err != nil || event == nil {
 		return err
 	}
+	var broker parts.Broker
+	defer broker.Close()
 	return broker.Publish(ctx, event.ID, event.Payload)
 }
