@@ -28,6 +28,7 @@ jobs:
       - uses: actions/setup-go@v6.0.0
         with:
           go-version-file: go.mod
+      - run: sudo apt-get update && sudo apt-get install -y gcc-aarch64-linux-gnu
       # It also tests the archive and the image. Nothing is published unless both find a lost event.
       - run: make release
       - name: Publish the image for both processors

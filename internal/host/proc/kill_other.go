@@ -67,3 +67,6 @@ func OwnProcessorTime() time.Duration { return 0 }
 
 // ProgramsWithLibrary knows no program, because this system has no /proc.
 func ProgramsWithLibrary(int, string) (found []Program, isKnown bool) { return nil, false }
+
+// SleepingFamilies knows of no process that sleeps, because this system has no /proc.
+func SleepingFamilies([]int) (family []int, isAsleep bool) { return nil, false }

@@ -1,0 +1,161 @@
+// Package clock gives the processes of one job a clock that the harness can move forward. A process is on the clock if it
+// has loaded the library in library/clock.c. Go programs and static binaries cannot be, because they bypass the C library.
+package clock
+
+import (
+	"bytes"
+	"debug/buildinfo"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// The library has the same three values.
+const (
+	shortestSlice = 2 * time.Millisecond
+	longestSlice  = 50 * time.Millisecond
+	maxSpeed      = 512
+)
+
+// alertTime is how long the waits stay in short slices after [Clock.Alert].
+const alertTime = 300 * time.Millisecond
+
+// maxSkipped keeps a monotonic clock far from the values of a wall clock, because the library tells the two apart by that.
+const maxSkipped = 20 * 365 * 24 * time.Hour
+
+// page is the library's struct of the same name.
+type page struct{ skipped, skippedBefore, alertUntil atomic.Int64 }
+
+// Clock is the real time plus an offset. One goroutine at a time may change it.
+type Clock struct {
+	libraryPath, path string
+	mapping           []byte
+	page              *page
+	alertSince        time.Duration
+}
+
+// NewClock returns a clock that shows the real time. The caller must close it after its processes have ended.
+func (l *Library) NewClock() (_ *Clock, err error) {
+	file, err := os.CreateTemp(l.dir, "clock-*.page")
+	if err != nil {
+		return nil, fmt.Errorf("make the clock's file: %w", err)
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	c, size := &Clock{libraryPath: l.path(), path: file.Name()}, int(unsafe.Sizeof(page{}))
+	if err := errors.Join(file.Truncate(int64(size)), file.Chmod(0o644), os.WriteFile(c.reportPath(), nil, 0o600)); err != nil {
+		return nil, fmt.Errorf("prepare the clock's file: %w", err)
+	}
+	if c.mapping, err = unix.Mmap(int(file.Fd()), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED); err != nil {
+		return nil, fmt.Errorf("map the clock's file: %w", err)
+	}
+	c.page = (*page)(unsafe.Pointer(&c.mapping[0]))
+	return c, nil
+}
+
+func (c *Clock) reportPath() string { return c.path + ".timers" }
+
+// Close removes the clock's files. It does nothing for a nil clock.
+func (c *Clock) Close() error {
+	if c == nil {
+		return nil
+	}
+	return errors.Join(unix.Munmap(c.mapping), os.Remove(c.path), os.Remove(c.reportPath()))
+}
+
+// ServerEnv returns the variables that put a server on the clock. Its other timers, such as statement_timeout, stay real.
+// The result is empty for a nil clock.
+func (c *Clock) ServerEnv() []string {
+	if c == nil {
+		return nil
+	}
+	return []string{"LD_PRELOAD=" + c.libraryPath, "OUTBOXTEST_CLOCK=" + c.path}
+}
+
+// Env returns the environment with the variables that put a process of the target on the clock. It keeps the libraries
+// that the process preloads already. A nil clock changes nothing.
+func (c *Clock) Env(env []string) []string {
+	if c == nil {
+		return env
+	}
+	added := append(c.ServerEnv(), "OUTBOXTEST_CLOCK_REPORT="+c.reportPath())
+	for _, entry := range slices.Backward(env) {
+		if others, isPreload := strings.CutPrefix(entry, "LD_PRELOAD="); isPreload {
+			added[0] += " " + others
+			break
+		}
+	}
+	return slices.Concat(env, added)
+}
+
+// Now returns the time that the current trial's processes see. It is the real time for a nil clock.
+func (c *Clock) Now() time.Time {
+	if c == nil {
+		return time.Now()
+	}
+	return time.Now().Add(time.Duration(c.page.skipped.Load() - c.page.skippedBefore.Load()))
+}
+
+// Reset makes the processes of the next trial start at the real time. Those that are running keep their time.
+func (c *Clock) Reset() error {
+	c.page.skippedBefore.Store(c.page.skipped.Load())
+	return os.Truncate(c.reportPath(), 0)
+}
+
+// CanAdvance reports whether the clock has room for so much more time.
+func (c *Clock) CanAdvance(d time.Duration) bool {
+	return time.Duration(c.page.skipped.Load())+d <= maxSkipped
+}
+
+// Advance moves the clock forward. Each timer that is due then has woken its thread after [SettleTime], provided that
+// [Clock.Alert] has returned true.
+func (c *Clock) Advance(d time.Duration) { c.page.skipped.Add(int64(d)) }
+
+// SettleTime returns the real time that has to pass after a step of the clock.
+func SettleTime(step time.Duration) time.Duration {
+	return min(step/maxSpeed, longestSlice) + shortestSlice
+}
+
+// Alert tells the waiting threads that a step may come soon. It reports whether all of them have had the time to notice.
+func (c *Clock) Alert() (isNoticed bool) {
+	var t unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &t) // it fails only for an unknown clock
+	now := time.Duration(t.Nano())
+	if now >= time.Duration(c.page.alertUntil.Swap(int64(now+alertTime))) {
+		c.alertSince = now
+	}
+	return now-c.alertSince > longestSlice
+}
+
+// RealTimer returns the name of a timer that a process of the target has used and that stays on the real clock, or "".
+func (c *Clock) RealTimer() string {
+	text, _ := os.ReadFile(c.reportPath()) // a missing file reports nothing
+	name, _, _ := strings.Cut(string(text), "\n")
+	return name
+}
+
+// WhyNotOnClock returns a phrase about a process that does not follow the clock, such as "relay is a Go program". It returns
+// "" for a process that does, or that has ended. The process must be past its start, as a sleeping one is.
+func (c *Clock) WhyNotOnClock(pid int) string {
+	dir := "/proc/" + strconv.Itoa(pid)
+	program, _ := os.Readlink(dir + "/exe")
+	mappings, err := os.ReadFile(dir + "/maps")
+	if errors.Is(err, os.ErrPermission) {
+		return "the process " + strconv.Itoa(pid) + " cannot be inspected"
+	}
+	switch _, notGo := buildinfo.ReadFile(dir + "/exe"); {
+	case notGo == nil:
+		return filepath.Base(program) + " is a Go program"
+	case len(mappings) > 0 && !bytes.Contains(mappings, []byte(filepath.Base(c.path))):
+		return filepath.Base(program) + " is a static binary, or was started without LD_PRELOAD"
+	}
+	return ""
+}
