@@ -16,6 +16,9 @@ const (
 	TheConnection Span = "the connection"
 	// TheWorkload makes an outage or a downtime last until the app has answered the segment's last order.
 	TheWorkload Span = "the workload"
+	// TheRetries makes a cut outlast a sender's retries. It lasts ten minutes on a clock that skips. On the real clock it
+	// lasts for six attempts or a minute, and at least for [MinOutageForWorkload].
+	TheRetries Span = "the retries"
 )
 
 // Shutdown says how a server ends before it restarts. The zero value is an orderly shutdown.
@@ -27,13 +30,17 @@ const SIGKILL Shutdown = "SIGKILL"
 // MaxElapse is the maximum value of [Fault.Elapse].
 const MaxElapse = 10 * 365 * 24 * time.Hour
 
-// MinOutageForWorkload is the least time for which a cut or a server's restart lasts if it lasts for [TheWorkload]. It is as
-// long as the broker's outage in a sweep.
+// MinOutageForWorkload is the least time for which a cut or a server's restart lasts if it lasts for [TheWorkload]. It is
+// also the least time of an outage for [TheRetries]. It outlasts a first attempt that waits five seconds for an answer,
+// and the ten seconds after which a replication client, by default, confirms its WAL position.
 const MinOutageForWorkload = 11 * time.Second
+
+// MaxOutageForRetries is how long a cut lasts for [TheRetries] on a clock that skips. It outlasts the usual retry policies.
+const MaxOutageForRetries = 10 * time.Minute
 
 // HasDowntime reports whether the fault can last long enough for an elapse to happen during it.
 func (f Fault) HasDowntime() bool {
-	return f.For > 0 || f.Lasts == TheWorkload || f.Do == RestartServer || f.Do == Kill && f.Then.Restart == "" && f.Later == 0
+	return f.For > 0 || f.Lasts == TheWorkload || f.Lasts == TheRetries || f.Do == RestartServer || f.Do == Kill && f.Then.Restart == "" && f.Later == 0
 }
 
 // ActsOnServer returns the server that a restart, a failover or an elapse acts on. It is empty for other kinds.
@@ -87,12 +94,12 @@ func (f *Fault) setObject(object string) (err error) {
 	return err
 }
 
-// SetDuration reads the value of the option "for": a time, "the connection" or "the workload".
+// SetDuration reads the value of the option "for": a time, or a [Span].
 func (f *Fault) SetDuration(text string) (err error) {
-	if span := Span(text); span == TheConnection || span == TheWorkload {
+	if span := Span(text); span == TheConnection || span == TheWorkload || span == TheRetries {
 		f.Lasts = span
 	} else if f.For, err = time.ParseDuration(text); err != nil {
-		return fmt.Errorf("%q is not a time: want 8s, %s or %s", text, TheConnection, TheWorkload)
+		return fmt.Errorf("%q is not a time: want 8s, %s, %s or %s", text, TheConnection, TheRetries, TheWorkload)
 	}
 	return nil
 }
@@ -158,10 +165,11 @@ func (f Fault) validateSpan() error {
 	case f.Lasts == "":
 	case f.For != 0:
 		return fmt.Errorf("for is either a time or %s", f.Lasts)
-	case f.Lasts == TheConnection && f.Do == Refuse:
+	case f.Lasts == TheConnection && f.Do == Refuse, f.Lasts == TheRetries && f.Do == Cut:
 	case f.Lasts == TheWorkload && (f.Do == Cut || f.Do == RestartServer || f.Do == Kill && f.Then.Restart == ""):
 	default:
-		return fmt.Errorf("for: %q does not fit this %s: %s belongs to refuse, and %s to cut, restart, and a kill without then.restart", f.Lasts, f.Do, TheConnection, TheWorkload)
+		return fmt.Errorf("for: %q does not fit this %s: %s belongs to refuse, %s to cut, and %s to cut, restart, and a kill without then.restart",
+			f.Lasts, f.Do, TheConnection, TheRetries, TheWorkload)
 	}
 	return nil
 }

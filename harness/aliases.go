@@ -29,6 +29,7 @@ type (
 	Quick       = report.Quick
 	PathStep    = report.PathStep
 	Operation   = report.Operation
+	Clock       = report.Clock
 	StepKind    = eventpath.Kind // what a step of the path does for the event
 	Property    = report.Property
 	Violation   = report.Violation

@@ -111,6 +111,8 @@ type Options struct {
 	// PostgresBin is the folder with the Postgres binaries. If it is empty, the harness searches the PATH and the
 	// usual installation folders.
 	PostgresBin string
+	// RealClock keeps the trials from skipping idle time. See docs/guides/clock.md.
+	RealClock bool
 	// Broker chooses the message broker. The values auto, local and container start the kind of broker that the
 	// manifest names. A kind such as kafka, or container:KIND, overrides the manifest. A URL selects an existing
 	// broker. Empty means auto.
@@ -214,7 +216,7 @@ func (o Options) claimsFor(target targets.Target, sc scenario.Scenario) []string
 // sessionOptions returns the options that choose the servers.
 func (o Options) sessionOptions() session.Options {
 	return session.Options{
-		JobCount: o.Jobs, CanAddJobs: o.mayAddJobs, Broker: o.Broker, Registry: o.Registry, PullPolicy: o.Pull,
+		JobCount: o.Jobs, CanAddJobs: o.mayAddJobs, Broker: o.Broker, Registry: o.Registry, PullPolicy: o.Pull, RealClock: o.RealClock,
 		Stack: stack.Options{PostgresSource: o.Postgres, PostgresBinDir: o.PostgresBin, PostgresImage: o.PostgresImage, BrokerImage: o.BrokerImage, Log: o.Log},
 	}
 }

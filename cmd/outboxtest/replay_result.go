@@ -61,6 +61,12 @@ func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 	if r.Judgement.Verdict == properties.Fail && triage.Violates(r.Judgement, properties.SurvivesSilentConnections) {
 		fmt.Fprintln(w, "a replay asks for its silence by name, so the stall counts; with --allow-warnings it is a warning,\n  unless the manifest claims "+properties.SurvivesSilentConnections)
 	}
+	if r.Clock != nil && r.Clock.SkippedSeconds >= 1 {
+		fmt.Fprintln(w, r.Clock.Describe())
+	}
+	if r.Clock != nil && len(r.Clock.Unconfirmed) > 0 {
+		fmt.Fprintln(w, "the violation was not confirmed in real time: the same command with --clock real does that")
+	}
 	if passed && r.Runs == 1 {
 		fmt.Fprintln(w, "a race may pass once by luck: --times 10 tries it more often")
 	}

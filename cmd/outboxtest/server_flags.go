@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+
 	"github.com/jackc/pgx/v5"
 	"github.com/spf13/cobra"
 
@@ -29,6 +31,7 @@ type serverFlags struct {
 	// unvalidatedOptions holds the options exactly as the flags set them.
 	unvalidatedOptions harness.Options
 	verbose            bool
+	clock              string
 }
 
 func (f *serverFlags) addToCommand(cmd *cobra.Command) {
@@ -42,6 +45,7 @@ func (f *serverFlags) addToCommand(cmd *cobra.Command) {
 	set.StringVar(&o.BrokerImage, "broker-image", "", "run the broker in a container from `IMAGE`, such as rabbitmq:4 (default with --broker container: the official image)")
 	set.StringVar(&o.Registry, "registry", "", "pull from `HOST/PATH` every image whose name has no registry")
 	set.StringVar(&o.Pull, "pull", "missing", "`WHEN` to pull images: missing, always or never")
+	set.StringVar(&f.clock, "clock", string(manifest.ClockAuto), "the `KIND` of clock: auto skips the time in which the target only waits, wherever that works; real never does")
 	set.StringVar(&o.Out, "out", harness.DefaultOut, "write the scenarios, histories and logs of the run to `DIR`")
 	set.BoolVar(&f.verbose, "verbose", false, "log what the harness does to standard error")
 }
@@ -49,6 +53,9 @@ func (f *serverFlags) addToCommand(cmd *cobra.Command) {
 // harnessOptions checks the flags and turns them into options for the harness.
 func (f *serverFlags) harnessOptions(a *cliApp, cmd *cobra.Command) (o harness.Options, err error) {
 	o = f.unvalidatedOptions
+	if o.RealClock = manifest.ClockKind(f.clock) == manifest.ClockReal; !manifest.ClockKind(f.clock).IsValid() {
+		return o, exit.BadInput("--clock %s: write %s or %s", f.clock, manifest.ClockAuto, manifest.ClockReal)
+	}
 	if o.Jobs < 0 || o.Jobs == 0 && cmd.Flags().Changed("jobs") {
 		return o, exit.BadInput("--jobs %d: give a number of at least 1, or leave the flag out for as many jobs as this machine can handle", o.Jobs)
 	}

@@ -97,6 +97,7 @@ func CheckPayload(e Event) error {
 		{KindProblem, e.Problem != ""},
 		{KindSegment, e.Segment > 0},
 		{KindStall, e.Stall != nil},
+		{KindClock, e.Clock != nil},
 	}
 	known := e.Kind == KindQuiesced || e.Kind == KindRedelivery || e.Kind == KindRelaysHeld || e.Kind == KindEnd
 	for _, p := range payloads {

@@ -53,7 +53,7 @@ func (g *GiveUps) Observe(e *Event) {
 	case e.Fault != nil:
 		g.observeFault(e.Seq, e.Fault)
 	case e.Probe != nil:
-		g.hasTimeMoved = g.hasTimeMoved || len(e.Probe.Columns) > 0
+		g.hasTimeMoved = g.hasTimeMoved || e.Probe.HasTimePassed()
 	case e.Ledger != nil && e.Ledger.Name == LedgerGivenUp:
 		g.observeTrace(e.Seq, e.Ledger.GivenUp)
 	}

@@ -37,6 +37,7 @@ const (
 	KindSegment    Kind = "segment"    // the next part of the workload begins, after the outbox has drained
 	KindRelaysHeld Kind = "backlog"    // the relays cannot reach PostgreSQL until the segment's last order has ended
 	KindStall      Kind = "stall"      // the harness itself did not run for a while
+	KindClock      Kind = "clock"      // the target's clock skipped idle time
 	KindRedelivery Kind = "redelivery" // the harness made the broker redeliver the unacknowledged messages early
 	KindProbe      Kind = "probe"      // the harness tried to find out why an event or an effect is missing
 	KindDrain      Kind = "drain"      // how the wait for the outbox to drain ended
@@ -53,18 +54,19 @@ type Event struct {
 	At   time.Duration `json:"at_ns"`
 	Kind Kind          `json:"kind"`
 
-	Trial   *Trial   `json:"trial,omitempty"`
-	Call    *Call    `json:"call,omitempty"`
-	Answer  *Answer  `json:"answer,omitempty"`
-	Skip    *Skip    `json:"skip,omitempty"`
-	Wire    *Wire    `json:"wire,omitempty"`
-	Process *Process `json:"process,omitempty"`
-	Fault   *Fault   `json:"fault,omitempty"`
-	Ledger  *Ledger  `json:"ledger,omitempty"`
-	Stall   *Stall   `json:"stall,omitempty"`
-	Probe   *Probe   `json:"probe,omitempty"`
-	Drain   *Drain   `json:"drain,omitempty"`
-	Problem string   `json:"problem,omitempty"`
+	Trial   *Trial     `json:"trial,omitempty"`
+	Call    *Call      `json:"call,omitempty"`
+	Answer  *Answer    `json:"answer,omitempty"`
+	Skip    *Skip      `json:"skip,omitempty"`
+	Wire    *Wire      `json:"wire,omitempty"`
+	Process *Process   `json:"process,omitempty"`
+	Fault   *Fault     `json:"fault,omitempty"`
+	Ledger  *Ledger    `json:"ledger,omitempty"`
+	Stall   *Stall     `json:"stall,omitempty"`
+	Clock   *ClockSkip `json:"clock,omitempty"`
+	Probe   *Probe     `json:"probe,omitempty"`
+	Drain   *Drain     `json:"drain,omitempty"`
+	Problem string     `json:"problem,omitempty"`
 	// Segment is the number of the segment that begins. The trial's second segment has the number 1.
 	Segment int `json:"segment,omitempty"`
 }
@@ -308,6 +310,8 @@ type Fault struct {
 	Impossible bool `json:"impossible,omitempty"`
 	// Unmoved is set when an elapse is healed. It names the columns whose times it could not move, separated by commas.
 	Unmoved string `json:"unmoved,omitempty"`
+	// OnClock means that an elapse has moved the target's clock, and changed no row.
+	OnClock bool `json:"on_clock,omitempty"`
 }
 
 // Basis is the reason why the harness stopped waiting for the outbox to drain.

@@ -36,6 +36,9 @@ type Probe struct {
 	Moved   time.Duration `json:"moved_ns,omitempty"`
 	Columns []string      `json:"columns,omitempty"`
 	Future  []string      `json:"future,omitempty"`
+	// OnClock means that a [ProbeTime] moves the clock of the target and the database forward, and changes no row. It stops
+	// before Moved if something arrives.
+	OnClock bool `json:"on_clock,omitempty"`
 	// Due is how far in the future the nearest timestamp was before a [ProbeTime], or 0 if none was in the future.
 	Due time.Duration `json:"due_ns,omitempty"`
 	// Refused says why a [ProbeTime] could not move the timestamps.
@@ -45,6 +48,9 @@ type Probe struct {
 	// Services says what could still run out in each side service at a [ProbeTime], which does not move their time.
 	Services []ServiceTimers `json:"services,omitempty"`
 }
+
+// HasTimePassed reports whether the target can notice that a [ProbeTime] has moved the time.
+func (p *Probe) HasTimePassed() bool { return p.OnClock || len(p.Columns) > 0 }
 
 // RealWait says how long a role must owe an event or an effect before the harness moves the time in its rows.
 type RealWait struct {

@@ -35,7 +35,7 @@ func TimeByActivity(h []Event) map[string]time.Duration {
 		} else if len(activeFaults) > 0 {
 			activity = activityFaults
 		}
-		spent[activity], last = spent[activity]+max(0, e.At-last), max(last, e.At)
+		spent[activity], last = spent[activity]+max(0, e.At-last-e.skippedTime()), max(last, e.At)
 		switch {
 		case e.Process != nil && e.Process.What == ProcessStarted:
 			starting[e.Process.Instance] = true

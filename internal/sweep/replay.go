@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
@@ -19,6 +21,8 @@ import (
 
 // Replayed is the result of executing one scenario several times.
 type Replayed struct {
+	// Clock says on which clock the trials ran.
+	Clock *report.Clock
 	// Runs is the number of executions. Failed, Passed and Unknown are the numbers of executions with each
 	// verdict.
 	Runs    int `json:"runs"`
@@ -124,6 +128,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		return nil
 	})
 	out.preferFailedBaseline(baseline)
+	out.Clock = r.describeClock()
 	if out.Judgement.Verdict == properties.Pass {
 		out.CatchUp = story.CatchUpOf(out.History)
 	}

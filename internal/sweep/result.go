@@ -31,6 +31,7 @@ func (r *Run) Result() report.Result {
 	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
 	out.Starts = r.progress.starts
 	out.Services = r.Target.ServiceNames()
+	out.Clock = r.describeClock()
 	out.Environment = report.Environment{
 		Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(),
 		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobCount, Postgres: r.Servers.PostgresVersion, Broker: r.Servers.BrokerVersion,

@@ -110,6 +110,11 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 			continue
 		}
 
+		if p != purposeChain && !o.IsRecheck {
+			if t, err = w.confirmOnRealClock(ctx, s, o, t); err != nil {
+				return t, err
+			}
+		}
 		verdict := t.Judgement.Verdict
 		unknown := verdict == properties.UnknownResult
 		switch rounds++; {

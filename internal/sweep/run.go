@@ -17,6 +17,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/trial"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
@@ -74,6 +76,8 @@ type Servers struct {
 	AutoCommitInterval time.Duration
 	// CannotSilence is true if this machine cannot make the connections to the servers silent.
 	CannotSilence bool
+	// Clock says whether the jobs' clocks skip. It is nil only in tests.
+	Clock *trial.ClockChoice
 	// TempDir is a folder that is deleted together with the servers.
 	TempDir string
 }
@@ -103,6 +107,7 @@ type Run struct {
 	notes            *closingNotes
 	pendingControl   pendingControl
 	operations       operationLearner
+	skippedTime      skippedTime
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
 	hasSeenLateDelivery atomic.Bool
 	// hasWaitedOutLease is true once a trial has passed after its publisher had polled past an event for a long time. A

@@ -66,6 +66,10 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 
 func (w Worker) executeOnJob(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
 	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
+	if out.NeedsRealClock && ctx.Err() == nil {
+		w.run.Options.Log.Debug("trial retried on the real clock", "why", w.run.Servers.Clock.WhyReal())
+		out, err = w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
+	}
 	w.run.pendingControl.addTrial(out.History)
 	w.run.progress.countStarts(report.StartsOf(out.History))
 	return out, err
@@ -86,6 +90,7 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	if o.ShouldRunSegment != nil && out.History != nil {
 		t.Scenario = out.PlayedScenario
 	}
+	w.run.skippedTime.addTrial(t)
 	var took time.Duration
 	if n := len(out.History); n > 0 {
 		took = out.History[n-1].At

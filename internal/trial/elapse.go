@@ -33,7 +33,7 @@ func (t *trial) passTime(ctx context.Context, by, patience time.Duration) (unmov
 	}
 	after, err := ledger.StoredTimes(ctx, t.db, isUsed)
 	// A column counts only if all its times have stayed. In a column that moves, one row may get another row's former time.
-	hasMoved, end := map[string]bool{}, time.Now().Add(by)
+	hasMoved, end := map[string]bool{}, t.db.Now().Add(by)
 	for s := range before {
 		hasMoved[s.Name()] = hasMoved[s.Name()] || !after[s] && after[s.MovedBack(by)]
 	}

@@ -3,6 +3,8 @@ package trial
 import (
 	"context"
 
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
+
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
@@ -56,3 +58,6 @@ func BuildImages(ctx context.Context, t targets.Target, containers *Containers) 
 func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 	return target.InstanceCountByRole(t, s)
 }
+
+// ClockChoice says whether the trials of a run skip idle time, and why not.
+type ClockChoice = skipper.Choice

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -43,6 +45,8 @@ type Config struct {
 	Login *LoginChoice
 	// PoolerObstacles is shared by the jobs of a run. If the field is nil, the job has its own.
 	PoolerObstacles *PoolerObstacles
+	// ClockChoice is shared by the jobs of a run. If the field is nil, the job has its own.
+	ClockChoice *ClockChoice
 	// StartMonitor is shared by the jobs of a run. If the field is nil, the job has its own.
 	StartMonitor *StartMonitor
 	// Containers is shared by the jobs of a run. The field is needed only if a role runs in a container.
@@ -70,6 +74,7 @@ type Job struct {
 	login           *LoginChoice
 	startMonitor    *StartMonitor
 	poolerObstacles *PoolerObstacles
+	clockChoice     *ClockChoice
 
 	startedTrialCount int    // the number of trials that have begun
 	latestLogsDir     string // the log folder of the latest trial
@@ -94,8 +99,9 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	j := &Job{
 		launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,
 		commitStyle: workload.NewCommitStyle(), login: cmp.Or(c.Login, &LoginChoice{}), startMonitor: cmp.Or(c.StartMonitor, NewStartMonitor()),
-		poolerObstacles: cmp.Or(c.PoolerObstacles, &PoolerObstacles{}),
+		poolerObstacles: cmp.Or(c.PoolerObstacles, &PoolerObstacles{}), clockChoice: cmp.Or(c.ClockChoice, &ClockChoice{}),
 	}
+	j.clockChoice.UseRealClock(cmp.Or(skipper.WhyTargetNeedsRealClock(c.Target), c.Stack.WhyTimeCannotSkip()))
 	if err := j.prepareTarget(ctx); err != nil {
 		return nil, err
 	}
@@ -118,6 +124,10 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	if j.Watch != nil {
 		t.watcher = j.Watch()
 		defer func() { t.watcher.Ended(out) }()
+	}
+	if j.clockChoice.WhyReal() == "" && !t.options.RealClock && t.live == nil {
+		t.isOnClock, j.launcher.Clock = true, j.launcher.Stack.Clock
+		defer func() { err, j.launcher.Clock = errors.Join(err, j.launcher.Clock.Reset()), nil }()
 	}
 	if err := t.createComponentsWithoutServers(ctx, j); err != nil {
 		return Outcome{}, err
@@ -143,7 +153,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	out.OrdersFailedToOverlap = err == nil && t.workload.OrdersFailedToOverlap()
 	out.PlayedScenario, out.History = t.playedScenario(), t.finishHistory()
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
-	out.WasEventPassedOver = t.drain.WasEventPassedOver
+	out.WasEventPassedOver, out.NeedsRealClock = t.drain.WasEventPassedOver, t.skipper.IsSpoiled()
 	out.Observations.Refused, out.Observations.RefusedTLSByRole = t.instances.DescribeRefused(), t.instances.RefusedTLSByRole()
 	out.Observations.MergedDatabases = t.instances.MergedDatabases(j.launcher.Target.Manifest)
 	return out, err
@@ -211,6 +221,8 @@ type Options struct {
 	// RealTime puts off the first probe of a role. Use this option to confirm a violation that a moved timestamp may have
 	// caused.
 	RealTime properties.RealWait
+	// RealClock keeps the trial from skipping idle time.
+	RealClock bool
 	// WaitForFirstPoll delays the first order until the relays have polled, as in the recorded fault-free run. Use
 	// this option to retry a scenario whose fault did not fire. A relay that finds rows at startup may send
 	// different requests than in the recorded run.
@@ -257,6 +269,9 @@ type Outcome struct {
 	// WasEventPassedOver is true if the publisher polled past a missing event for ten deadlines. If the trial has passed
 	// all the same, the event's row probably had a lease.
 	WasEventPassedOver bool
+	// NeedsRealClock is true if the trial has skipped time, and a part of the target has not followed. The caller must execute
+	// the scenario again, and the job then uses the real clock.
+	NeedsRealClock bool
 	// OrdersFailedToOverlap is true if the transactions of two orders did not overlap as planned. This happens if the app
 	// commits with a different request than the job expected. The job has now learned the right request, so the
 	// caller should execute the scenario once more on the same job. The field is always false if Execute returns

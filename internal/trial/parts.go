@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
@@ -105,8 +107,14 @@ func (t *trial) createRemainingComponents(j *Job) {
 		State: ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
 	})
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
+	if t.isOnClock {
+		t.skipper = skipper.New(skipper.Config{
+			Choice: j.clockChoice, AreFaultsWaiting: func() bool { return t.nemesis.AreFaultsWaiting() },
+			Stack: l.Stack, Stream: t.stream, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime,
+		})
+	}
 	t.nemesis = nemesis.New(nemesis.Config{
-		FailOver: t.cluster.FailOver, PassTime: t.passTime,
+		FailOver: t.cluster.FailOver, PassTime: t.passTime, Skipper: t.skipper,
 		Limits: t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
 		Board: t.proxyBoard, Instances: g, Health: t.health, Recorder: t.recorder, BackendMonitor: t.connections, WorkloadProgress: progress,
 		Stack: l.Stack, DB: t.db, Stream: t.stream,
@@ -114,7 +122,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.drain = drain.New(drain.Config{
 		Limits: t.limits, PublisherRole: l.PublisherRole(), Probe: t.prober.Probe, OnWait: t.options.OnWait, OnWork: t.options.OnWork,
 		ShouldSkipWaitBetweenSteps: progress.ShouldSkipNextWait, Board: t.proxyBoard, Stream: t.stream, Instances: g, Health: t.health, Recorder: t.recorder,
-		Ledgers: t.ledgers, Connections: t.connections, Log: l.Log,
+		Ledgers: t.ledgers, Connections: t.connections, Skipper: t.skipper, Log: l.Log,
 	})
 	if !t.limits.HasFaults {
 		t.cannotConnect = j.cannotConnect
@@ -137,7 +145,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	})
 	p := t.prober
 	p.PlaceOrder, p.DB, p.Commits, p.Nemesis, p.Recorder = t.workload.PlaceExtraOrder, t.db, t.commitLog, t.nemesis, t.recorder
-	p.ServiceTimers = g.ServiceTimers
+	p.ServiceTimers, p.Skipper, p.Ledgers = g.ServiceTimers, t.skipper, t.ledgers
 	if t.options.IsRecheck && j.startedTrialCount%2 == 1 {
 		t.workload.StepDelay = recheckStepDelay
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -35,6 +37,8 @@ type prober struct {
 	Commits  *ledger.CommitLog
 	Nemesis  *nemesis.Nemesis
 	Recorder *recorder.Recorder
+	Ledgers  *ledger.Reader
+	Skipper  *skipper.Skipper
 }
 
 // spareOrders returns tokens that none of the scenario's orders has: one for the publisher and one for the consumers.
@@ -51,7 +55,9 @@ func spareOrders(s scenario.Scenario) (spare []string) {
 // Probe carries out the probe that the outlook calls for.
 func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	probe := o.Probe
-	if probe.Kind == history.ProbeTime {
+	if probe.Kind == history.ProbeTime && p.Skipper.CanPass(ctx, probe.Moved) {
+		return p.passTime(ctx, probe)
+	} else if probe.Kind == history.ProbeTime {
 		return p.moveTime(ctx, probe)
 	}
 	p.Nemesis.Health.TolerateTargetErrors()
@@ -78,6 +84,20 @@ func (p *prober) record(probe history.Probe) {
 	p.Recorder.Add(properties.Event{Kind: properties.KindProbe, Probe: &probe})
 }
 
+// passTime lets time pass on the clock, until something arrives that was missing.
+func (p *prober) passTime(ctx context.Context, probe history.Probe) error {
+	lastChangeAt := func() time.Duration {
+		return recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastChangeAt() })
+	}
+	probe.OnClock = true
+	p.record(probe)
+	before := lastChangeAt()
+	return p.Skipper.Pass(ctx, probe.Moved, func() (bool, error) {
+		err := p.Ledgers.Refresh(ctx)
+		return lastChangeAt() != before, err
+	})
+}
+
 // moveTime moves the timestamps in the role's tables back. It leaves the tables of the other side alone: a consumer
 // that forgot its old events would apply a duplicate, and the probe must not cause a violation.
 func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
@@ -97,7 +117,7 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 			continue
 		}
 		more, err := db.MoveTimeBack(ctx, postgres.TimeShift{
-			By: probe.Moved, LiveSince: p.Recorder.StartTime.Add(liveSince),
+			By: probe.Moved, LiveSince: p.Recorder.WallTime(liveSince),
 			Skip:        func(table string) bool { return skip(history.TableIn(db.Owner, table)) },
 			HoldsEvents: func(table string) bool { return holdsEvents(history.TableIn(db.Owner, table)) },
 		})

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
@@ -59,6 +61,8 @@ type trial struct {
 	ledgers     *ledger.Reader
 	commitLog   *ledger.CommitLog
 	connections *connections.Monitor
+	skipper     *skipper.Skipper // nil unless isOnClock is true
+	isOnClock   bool
 
 	playedSegments      []scenario.Segment
 	drainedSegmentCount int    // the number of segments in which all faults fired and the outbox then drained
@@ -126,7 +130,8 @@ func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play fu
 	if err := t.proxyBoard.ScheduleFaults(t.scenario.Faults); err != nil {
 		return fmt.Errorf("arm the faults: %w", err)
 	}
-	if err := t.playWatched(ctx, play); err != nil {
+	err = t.playWatched(ctx, play)
+	if t.skipper.Check(); err != nil {
 		return err
 	}
 	return t.connections.RecordUnproxiedConnections(ctx)

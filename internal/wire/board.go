@@ -52,6 +52,7 @@ type Board struct {
 	closed             bool
 	faultTimersStarted bool
 	connCount          int
+	arrivalCount       int // see [SkipRoom.Arrivals]
 	stateChangeSignal  chan struct{}
 	network            linkRegistry
 	faults             []*armedFault

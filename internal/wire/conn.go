@@ -2,6 +2,7 @@ package wire
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
@@ -40,6 +41,9 @@ type conn struct {
 	isReplicationStream bool   // the server has started to stream its WAL
 	hasLostServer       bool   // the server has exited, so no request may go out any more
 	shutdownNotice      string // the notice with which the server has announced its shutdown to the client
+
+	hasClientLastWord bool          // the last bytes that arrived were the client's
+	skippedWhileQuiet time.Duration // how far the client's clock has skipped since the server's last bytes
 }
 
 func (l *link) newConn() *conn {

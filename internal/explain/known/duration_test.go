@@ -10,7 +10,7 @@ import (
 func TestAnEntryAcceptsItsOutageOfAnyLength(t *testing.T) {
 	const cut = `cut at relay/broker "publish" before`
 	e := Entry{Property: properties.NoLostEvent, Faults: []string{cut + ", for 8s"}}
-	for fault, want := range map[string]bool{cut + ", for 11s": true, cut: false} {
+	for fault, want := range map[string]bool{cut + ", for 11s": true, cut + ", for the retries": true, cut: false} {
 		if got := e.matchesViolation(properties.NoLostEvent, report.Sighting{Fault: fault}, false); got != want {
 			t.Errorf("%s is accepted: %t", fault, got)
 		}

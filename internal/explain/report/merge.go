@@ -32,6 +32,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 		}
 	}
 	out.Services, out.Path, out.Operations = first.Services, mergePaths(parts), mergeOperations(parts)
+	out.Clock = mergeClocks(parts)
 	out.Notes, out.Crashes = mergeNotes(parts)
 	out.Quick, out.Incidents = mergeQuick(parts), mergeIncidents(parts)
 	out.RunsNotRecorded, out.WhyNotRecorded = mergeUnrecordedRuns(parts)

@@ -29,6 +29,8 @@ type Result struct {
 	Path []PathStep `json:"path,omitempty"`
 	// Operations lists the operations of the target, beginning with place. The results of older releases lack it.
 	Operations []Operation `json:"operations,omitempty"`
+	// Clock is nil in the results of older releases.
+	Clock *Clock `json:"clock,omitempty"`
 	// Incidents is set if the run had incidents in place of a sweep. There is no Matrix then, and Points counts variants.
 	Incidents []Incident `json:"incidents,omitempty"`
 	// RunsNotRecorded names the fault-free runs that the run ended before. Their cells are unknown, so Points and

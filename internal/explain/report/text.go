@@ -68,6 +68,7 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 		writeParagraph(&b, "", "to blame: "+r.Blame)
 	}
 	writeParagraph(&b, "", environmentText(r))
+	writeLines(&b, r.ClockLines())
 	if r.Caveat != "" {
 		writeLines(&b, Wrap("", "note: "+r.Caveat))
 	}

@@ -263,6 +263,8 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 			cause.What = "The order commits first, and the fault comes before the later transaction that writes its outbox row."
 			cause.Mend = "Write the outbox row in the transaction of the order."
 		}
+	case retriesRunOut:
+		cause.What += t.describeAttempts()
 	case taskFailed:
 		cause.What += " The worker reports: " + c.probes.failureOfRestartedTask()
 	case stoppedAfterRestart:

@@ -25,7 +25,9 @@ func describeFault(f *history.Fault, noun brokers.Noun) string {
 		}
 		return "was killed"
 	case faults.Cut:
-		if duration := plan.DurationText(); duration != "" {
+		if plan.Lasts == faults.TheRetries {
+			server += " for a long time"
+		} else if duration := plan.DurationText(); duration != "" {
 			server += " for " + duration
 		}
 		return "was cut off from " + server
@@ -34,6 +36,9 @@ func describeFault(f *history.Fault, noun brokers.Noun) string {
 	case faults.RestartServer:
 		return describeRestart(plan)
 	case faults.Elapse:
+		if f.OnClock {
+			return "and the target saw " + formatDuration(plan.Elapse) + " pass"
+		}
 		return "had its timestamps moved back, as if " + formatDuration(plan.Elapse) + " had passed"
 	case faults.Failover:
 		return describeFailover(plan)

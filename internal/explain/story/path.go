@@ -21,6 +21,7 @@ func (c pathChecks) causeRules(noRow Cause) []causeRule {
 			"Mark the one row and write the next in one transaction."}},
 		{properties.NoLostEvent, c.movedCursorWithoutEvent, Cause{"cursor-moved-without-event", "The publisher moves its cursor after the order's commit, although the event is not out.",
 			"Save the position only when the destination has acknowledged every event up to it."}},
+		c.retriesRunOutRule(),
 		{properties.NoLostEvent, c.leavesRowAfterFault, Cause{"row-not-taken-up", "The event's row is still in the outbox, but after the fault the publisher does not try to publish it.",
 			"Look for unfinished rows at startup and on a timer, whatever state they were left in. Do not rely on a retry in memory."}},
 	}

@@ -104,6 +104,7 @@ func joinTimeProbes(probes []probe) (joined []probe) {
 		last := &joined[len(joined)-1]
 		last.Moved, last.Refused, last.broughtMissing = last.Moved+p.Moved, cmp.Or(last.Refused, p.Refused), p.broughtMissing
 		last.Columns, last.Future = union(last.Columns, p.Columns), union(last.Future, p.Future)
+		last.OnClock = last.OnClock || p.OnClock
 	}
 	return joined
 }
@@ -170,7 +171,7 @@ func (r probeResults) whatBroughtIt() string {
 	switch {
 	case r.list[last].Kind != history.ProbeTime || last == 0:
 		return r.list[last].event()
-	case len(r.list[last].Columns) == 0:
+	case !r.list[last].HasTimePassed():
 		return r.list[last-1].event()
 	}
 	return r.list[last-1].event() + " and " + r.list[last].event()
@@ -227,6 +228,8 @@ func (p probe) action() string {
 		return "restarted " + p.instances()
 	case len(p.Columns) > 0:
 		return fmt.Sprintf("moved the time in %s by %s", p.columns(), formatDuration(p.Moved))
+	case p.OnClock:
+		return "let the clock skip " + formatDuration(p.Moved)
 	case p.Refused != "":
 		return "could not move the time in the rows, and waited"
 	}
@@ -314,6 +317,8 @@ func (p probe) event() string {
 		return p.instances() + " was restarted"
 	case len(p.Columns) > 0:
 		return fmt.Sprintf("the time in %s was moved by %s", p.columns(), formatDuration(p.Moved))
+	case p.OnClock:
+		return "the clock had skipped " + formatDuration(p.Moved)
 	}
 	return "the harness had waited longer"
 }

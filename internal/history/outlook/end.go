@@ -30,7 +30,7 @@ func (f *Fold) overallTimeout() time.Duration {
 func (f *Fold) hasTimedOut(now time.Duration) bool {
 	since := max(f.lastStepAt, f.health.lastFaultAt, f.ledgers.events.changedAt, f.ledgers.effects.changedAt)
 	if len(f.health.firedAtByActiveFault) > 0 { // a scenario says how long its fault lasts
-		return now-since > faults.ForMost+f.overallTimeout()
+		return now-since > f.health.longestFault+f.overallTimeout()
 	}
 	return now-since-f.health.stalledSince(since) > f.overallTimeout()
 }

@@ -25,6 +25,7 @@ type health struct {
 	lastFired                string // the fault in one line
 	wasHitByFault            map[faults.Role]bool
 	longestOutage            time.Duration
+	longestFault             time.Duration // how long the faults so far may last by themselves
 	slowestStartByRole       map[faults.Role]time.Duration
 	// crashLoopTime is the time from firstExitAt, the first exit by itself since the last fault, to the last one.
 	firstExitAt, crashLoopTime time.Duration
@@ -148,10 +149,13 @@ func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 		h.observeServerInterruption(at, fault)
 	}
 	for _, p := range h.processes {
-		p.hasOutlivedElapse = p.hasOutlivedElapse || faults.Kind(fault.Do) == faults.Elapse
+		p.hasOutlivedElapse = p.hasOutlivedElapse || faults.Kind(fault.Do) == faults.Elapse && !fault.OnClock
 	}
 	if fired {
-		h.lastFired = fault.Text
+		h.lastFired, h.longestFault = fault.Text, max(h.longestFault, faults.ForMost)
+		if planned, _ := faults.ParseFault(fault.Text); planned.Lasts == faults.TheRetries {
+			h.longestFault = faults.MaxOutageForRetries
+		}
 		h.firedAtByActiveFault[fault.Index], h.lastFiredAt, h.wasHitByFault[history.RoleOf(fault.On)] = at, at, true
 	} else {
 		// A client backs off for as long as its link fails, whether the link is cut or its requests are refused.

@@ -95,6 +95,14 @@ const (
 	maxCopies = 10
 )
 
+// These limits pace a clock that skips.
+const (
+	// minQuietBeforeSkip leaves the workload's steps during a fault, and the short timers of the target, their real time.
+	minQuietBeforeSkip = stepTimeDuringFault + 20*time.Millisecond
+	// maxSkip is the longest step. A longer one would make a client miss the heartbeats and the polls that it owes.
+	maxSkip = 2 * time.Second
+)
+
 // MaxStalls is how often the harness may get no CPU time during one wait. With more stalls, the machine is too busy
 // for a reliable result.
 const MaxStalls = 30

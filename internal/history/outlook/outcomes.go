@@ -196,7 +196,7 @@ func (v inquiryReview) latenessOf(arrivedAt time.Duration) Lateness {
 				l.Service = s.Service
 			}
 		}
-		if len(p.Columns) > 0 {
+		if p.HasTimePassed() {
 			l.Moved, l.MovedColumns = l.Moved+p.Moved, p.Columns
 		}
 	}

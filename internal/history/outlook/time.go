@@ -25,11 +25,12 @@ func (p probeRules) nextTimeStep() time.Duration {
 	since, isSilent := max(last.at, p.health.lastStallEnd), p.wasSilent || p.HasSilentConn(p.role)
 	why := "the " + string(p.role) + " may still notice that the time has moved"
 	switch {
-	case len(last.Columns) == 0:
+	case !last.HasTimePassed():
 		p.awaitTimers()
 		return 0
 	// More time cannot help a role that does not look at its rows, and it could make them expire before the restart.
-	case polls.lastLookAt <= p.beganAt:
+	// The clock also ends the timers in the role's memory, which get as long as a time in a row would in real time.
+	case polls.lastLookAt <= p.beganAt && (!last.OnClock || moved > LongestRealWait):
 		p.awaitTimers()
 		if p.isDueAfterRealWait() && !isSilent {
 			return LongestLease - moved // a relay that sleeps until then will look when the extra order wakes it
@@ -88,7 +89,7 @@ func (p probeRules) awaitTimers() {
 	if p.find(history.ProbeOrder) != nil && !p.wasSilent {
 		return // the verdict no longer depends on the wait
 	}
-	first, polls, mayBePending := p.lastRound()[0], p.pollsOf(p.role), p.role != faults.Consumer && !p.ledgers.isNothingPending()
+	first, polls, mayBePending := p.firstMove(), p.pollsOf(p.role), p.role != faults.Consumer && !p.ledgers.isNothingPending()
 	// A relay that sleeps until a row is due, or whose rows could not be changed, needs the real time.
 	isUnnoticed := first.Refused != "" || polls.lastLookAt <= first.at && !p.HasSilentConn(p.role)
 	if mayBePending && isUnnoticed && first.Due > 0 && first.Due <= p.Limits.shorten(LongestRealWait) {
@@ -121,7 +122,7 @@ func (p probeRules) awaitTimers() {
 // awaitSideServices waits for the keys that expire in a side service, whose time no probe moves. Any of them may be a lease
 // that keeps the role from the missing item. The result is a reason to give up if a key outlasts the longest real wait.
 func (p probeRules) awaitSideServices() (whyUnknown string) {
-	first := p.lastRound()[0]
+	first := p.firstMove()
 	// A role that owes nothing by its own account may still have a job under a short lock, as job queues in Redis do.
 	mayBeOwing := p.mayBeOwing()
 	for _, s := range first.Services {
@@ -156,6 +157,13 @@ func (q *inquiry) lastRound() []probe {
 		first--
 	}
 	return q.probes[first:]
+}
+
+// firstMove returns the first probe of the last round that looked at the rows. Only such a probe knows of the times that
+// stay behind. If all were on the clock, it returns the first of them.
+func (q *inquiry) firstMove() probe {
+	round := q.lastRound()
+	return round[max(0, slices.IndexFunc(round, func(p probe) bool { return !p.OnClock }))]
 }
 
 func (q *inquiry) movedInLastRound() (moved time.Duration) {

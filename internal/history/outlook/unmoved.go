@@ -11,7 +11,7 @@ import (
 // awaitUnmovedTimes waits for the times in the missing item's rows that the probe could not move. The result is a reason
 // to give up if the role may still be waiting for one of them after the longest real wait.
 func (p probeRules) awaitUnmovedTimes() (whyUnknown string) {
-	first := p.lastRound()[0]
+	first := p.firstMove()
 	// A time in the past may be the start of a lease of any length. It excuses nothing if the manifest has promised a deadline.
 	// And behind a silent connection, the row may only have been locked.
 	mayBeLeased := p.mayBeOwing() && !p.Limits.Stated && !p.Limits.Recheck && !p.wasSilent && !p.HasSilentConn(p.role)

@@ -107,7 +107,9 @@ func (m costModel) waitsOf(s scenario.Scenario, silenceTime time.Duration) time.
 		}
 	}
 	for _, f := range s.AllFaults() {
-		waits += f.For + f.Later
+		if waits += f.For + f.Later; f.Lasts == faults.TheRetries {
+			waits += faults.MinOutageForWorkload
+		}
 		switch traits := f.Do.Traits(); {
 		case f.Do == faults.Silence:
 			waits += silenceTime

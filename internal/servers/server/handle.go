@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"strconv"
 	"sync/atomic"
+
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
 // Managed is a server that the harness started, as local processes or as a container.
@@ -105,4 +107,12 @@ func (l *Handle) Stop() error {
 		return nil
 	}
 	return l.Managed.Close()
+}
+
+// LocalPID returns the id of the server's process, or 0 if the server has no process of its own on this machine.
+func (l *Handle) LocalPID() int {
+	if child, ok := l.Managed.(interface{ Process() *proc.Process }); ok {
+		return child.Process().Pid()
+	}
+	return 0
 }

@@ -22,7 +22,7 @@ func (s *Stack) startPostgres(ctx context.Context, dir string, targetSettings ma
 	}
 	return postgres.Start(ctx, postgres.Options{
 		Options:          server.Options{Dir: dir, Image: o.PostgresImage, MaxLogBytes: o.MaxLogBytes, Guard: o.Guard, RunID: o.RunID},
-		URLOrStartMethod: o.PostgresSource, BinDir: o.PostgresBinDir, Settings: settings, Seed: o.PostgresSeed, FindEngine: s.containerEngine,
+		URLOrStartMethod: o.PostgresSource, BinDir: o.PostgresBinDir, Settings: settings, Seed: o.PostgresSeed, Clock: s.Clock, FindEngine: s.containerEngine,
 	})
 }
 

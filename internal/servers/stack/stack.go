@@ -13,6 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/host/clock"
+
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
@@ -41,6 +43,9 @@ type Options struct {
 	PostgresSettings map[string]string
 	// PostgresSeed is the data folder that a local PostgreSQL copies at its start. If it is nil, the harness runs initdb.
 	PostgresSeed *postgres.Seed
+	// InstallClock returns the library of the clock that skips, or the reason why there is none. If the function is nil, all
+	// time is real.
+	InstallClock func() (*clock.Library, error)
 	// BrokerSource is a URL or a start method. Local starts a child process, and Container starts a container. The
 	// default, Auto, tries these two methods in that order.
 	BrokerSource string
@@ -77,6 +82,9 @@ type Options struct {
 type Stack struct {
 	Postgres *postgres.Server
 	Broker   broker.Broker
+	// Clock is the clock of PostgreSQL and of the target. If it is nil, WhyRealClock says why.
+	Clock        *clock.Clock
+	WhyRealClock string
 
 	options            Options
 	brokerImage        string // empty unless the broker runs in a container
@@ -117,6 +125,7 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 	var servers sync.WaitGroup
 	var errPostgres, errBroker error
 	servers.Go(func() {
+		s.createClock()
 		if s.Postgres, errPostgres = s.startPostgres(starting, s.dir, nil); errPostgres != nil {
 			time.AfterFunc(startFailureGracePeriod, cancelStart)
 		}
@@ -194,6 +203,7 @@ func (s *Stack) Close() error {
 		if s.Postgres != nil {
 			errs = append(errs, s.Postgres.Close())
 		}
+		errs = append(errs, s.Clock.Close())
 		if err := os.RemoveAll(s.dir); err != nil {
 			errs = append(errs, fmt.Errorf("remove the stack's folder: %w", err))
 		} else {

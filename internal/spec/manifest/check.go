@@ -60,6 +60,7 @@ func checkTarget(t Target, f *problemList) {
 	checkBroker(t.Broker, f)
 	checkAnswer(t, f)
 	checkOutbox(t.Manifest, f)
+	checkClock(t.Manifest, f)
 	checkApp(t, f)
 	checkOperations(t, f)
 	checkRelay(t, f)

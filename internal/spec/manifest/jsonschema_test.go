@@ -183,6 +183,8 @@ func constrain(in reflect.Type, key string, value map[string]any) {
 	switch in.Name() + "." + key {
 	case "Manifest.name":
 		value["pattern"] = targetNamePattern.String()
+	case "Manifest.clock":
+		among(string(ClockAuto), string(ClockReal))
 	case "Manifest.claims":
 		value["items"] = map[string]any{"enum": append(ClaimNames(), IncidentClaims()...)}
 	case "Postgres.settings":

@@ -57,6 +57,8 @@ type Manifest struct {
 	Drain  Drain    `yaml:"drain,omitempty"`
 	Claims []string `yaml:"claims,omitempty"`
 	Limits Limits   `yaml:"limits,omitempty"`
+	// Clock says whether trials skip idle time. The default is [ClockAuto].
+	Clock ClockKind `yaml:"clock,omitempty"`
 }
 
 // Broker holds the kind of broker and its topics.

@@ -12,9 +12,6 @@ const (
 	// outageDuration is long enough to use up five retries that are one second apart. After the outage, a client
 	// with exponential backoff may wait up to the length of the outage before it retries.
 	outageDuration = 8 * time.Second
-	// brokerOutageDuration also outlasts a first attempt that waits five seconds for the broker's answer. And it is
-	// longer than the ten seconds after which a replication client, by default, confirms its WAL position.
-	brokerOutageDuration = faults.MinOutageForWorkload
 	// longerThanCommonTimeout is just over five seconds. Five seconds is a common timeout for a call, a flush or a
 	// lock. Many relays also look back five seconds for late commits.
 	longerThanCommonTimeout = 5500 * time.Millisecond
@@ -78,7 +75,7 @@ func Catalogue() []Row {
 		Name:   "broker-outage",
 		Reason: "A relay that counts its attempts runs out of retries. It then deletes the event, sets it aside, or skips it for ever.",
 		Anchor: FirstPublish,
-		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Cut, Duration: brokerOutageDuration}},
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Cut, Lasts: faults.TheRetries}},
 		Mutant: "relay-counts-its-tries", Twin: "relay-doubles-its-pauses", IsQuick: true,
 	}, {
 		// This row skips an app that publishes its own events, because such an app could not accept any order

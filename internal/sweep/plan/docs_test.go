@@ -68,6 +68,7 @@ func describe(in plan.Injection) string {
 	}
 	add(in.Server != "", " of the instance's %s link", in.Server)
 	add(in.Duration > 0, " for %v", in.Duration)
+	add(in.Lasts != "", " for %v", in.Lasts)
 	add(in.AddsLeaseTime, " plus the lease")
 	add(in.Delay > 0, " after the message has been delayed for %v", in.Delay)
 	add(in.AddsAutoCommitInterval, " plus the auto-commit interval")

@@ -53,9 +53,10 @@ type Injection struct {
 	// points.
 	OnlyIf Condition
 
-	// These fields are copied into the fields Do, For, Later and Restart of the [faults.Fault].
+	// These fields are copied into the fields Do, For, Later, Lasts and Restart of the [faults.Fault].
 	FaultKind       faults.Kind
 	Duration, Delay time.Duration
+	Lasts           faults.Span
 	Restart         faults.Restart
 	// AddsLeaseTime adds the role's lease time to Duration. AddsAutoCommitInterval adds [Options.AutoCommitInterval] to
 	// Delay.
@@ -193,7 +194,7 @@ func (row Row) withMinOrders(run Run) Run {
 // faultAt returns the fault for this injection at a site. The fault's field At is nil if the run has no suitable
 // point.
 func (in Injection) faultAt(l *anchorLocator, s anchorSite) faults.Fault {
-	f := faults.Fault{At: s.faultPoint, Until: s.releasePoint, Do: in.FaultKind, For: in.Duration, Later: in.Delay, Then: faults.Then{Restart: in.Restart}}
+	f := faults.Fault{At: s.faultPoint, Until: s.releasePoint, Do: in.FaultKind, For: in.Duration, Lasts: in.Lasts, Later: in.Delay, Then: faults.Then{Restart: in.Restart}}
 	if in.AddsLeaseTime {
 		f.For = min(f.For+l.options.LeaseByRole[s.link.Role], faults.ForMost)
 	}

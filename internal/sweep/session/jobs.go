@@ -27,7 +27,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	}
 	broker := s.Stacks[0].Broker
 	descriptor := broker.Descriptor()
-	shared := trial.Config{Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}}
+	shared := trial.Config{Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: &trial.ClockChoice{}}
 	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
 	if s.Options.CanAddJobs {
 		pool.Starts = shared.StartMonitor.Status
@@ -45,6 +45,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	}
 	servers := sweep.Servers{PostgresVersion: s.Stacks[0].Postgres.Version(), BrokerVersion: strings.TrimSpace(descriptor.DisplayName + " " + broker.Version()), AutoCommitInterval: descriptor.AutoCommitInterval, TempDir: s.Dir}
 	servers.Broker, servers.CannotSilence = descriptor.Kind, wire.CheckSilence() != nil
+	servers.Clock = shared.ClockChoice
 	r := sweep.New(target, o, servers, pool, start)
 	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
 		return s.newJob(ctx, target, s.Stacks[i], shared)
@@ -64,7 +65,7 @@ func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.S
 	number := strings.TrimPrefix(filepath.Base(st.Dir()), "job-")
 	return trial.NewJob(ctx, trial.Config{
 		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
-		Ports: s.ports, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles,
+		Ports: s.ports, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles, ClockChoice: shared.ClockChoice,
 		Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
 		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log,
 	})

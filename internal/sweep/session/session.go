@@ -13,7 +13,10 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
+
+	"github.com/outboxtest/outboxtest/internal/host/clock"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/machine"
@@ -37,6 +40,8 @@ type Options struct {
 	// differ between jobs.
 	Stack                        stack.Options
 	Broker, Registry, PullPolicy string
+	// RealClock keeps the servers and every target on the real clock.
+	RealClock bool
 	// HarnessBinary is the binary that is started for the harness's own roles. If it is empty, the running binary is used.
 	HarnessBinary string
 }
@@ -77,7 +82,8 @@ type Session struct {
 	ports               *trial.Ports
 	containers          *trial.Containers
 	builds              *buildCache
-	sharesParentServers bool // true for a result of Split, whose servers belong to the original session
+	sharesParentServers bool   // true for a result of Split, whose servers belong to the original session
+	clockDir            string // holds the library of the clock that skips
 }
 
 // Handle refers to a session and has no exported fields. The public type harness.Session is a Handle, so the command
@@ -129,6 +135,9 @@ func (s *Session) startStacks(ctx context.Context) error {
 	if s.Options.JobCount > 1 {
 		shared.PostgresSeed = postgres.NewSeed(s.Dir + "/seed")
 	}
+	if !s.Options.RealClock {
+		shared.InstallClock = sync.OnceValues(func() (*clock.Library, error) { return s.installClock(ctx) })
+	}
 	var started atomic.Int64
 	s.startStack = func(ctx context.Context, brokerKind string) (*stack.Stack, error) {
 		i, o := started.Add(1)-1, shared
@@ -146,6 +155,17 @@ func (s *Session) startStacks(ctx context.Context) error {
 		return s.growTo(ctx, 1)
 	}
 	return s.growTo(ctx, s.Options.JobCount)
+}
+
+// installClock gives the library a folder of its own, because the memory file system of Dir often forbids running programs.
+func (s *Session) installClock(ctx context.Context) (_ *clock.Library, err error) {
+	if s.clockDir, err = os.MkdirTemp("", "outboxtest-clock-"); err != nil {
+		return nil, err
+	}
+	if _, err := s.Guard.RegisterCleanup("remove-all", s.clockDir); err != nil {
+		return nil, err
+	}
+	return clock.Install(ctx, s.clockDir)
 }
 
 // growTo adds servers to the field Stacks until it has them for n jobs.
@@ -172,7 +192,7 @@ func (s *Session) Close() error {
 	if s.Guard != nil {
 		errs = append(errs, s.Guard.Close())
 	}
-	if err := os.RemoveAll(s.Dir); err != nil {
+	if err := errors.Join(os.RemoveAll(s.Dir), os.RemoveAll(s.clockDir)); err != nil {
 		errs = append(errs, fmt.Errorf("remove the run's folder: %w", err))
 	}
 	s.Guard, s.Dir = nil, ""

@@ -42,7 +42,7 @@ func faultCopiesAtNearestPoints(v *history.View, f faults.Fault) (list []faults.
 		}
 	}
 	for _, p := range appendUnique(points, after...) {
-		list = append(list, faults.Fault{At: &p, Do: f.Do, Then: f.Then, For: f.For})
+		list = append(list, faults.Fault{At: &p, Do: f.Do, Then: f.Then, For: f.For, Lasts: f.Lasts})
 	}
 	return list
 }

@@ -199,8 +199,8 @@ func proposeFewerDelays(s scenario.Scenario) (list []scenario.Scenario) {
 			now.Later = 0
 			list = append(list, replaceFault(s, i, now))
 		}
-		if now := f; f.For != 0 && f.Do.Traits().For == faults.Optional {
-			now.For = 0
+		if now := f; (f.For != 0 || f.Lasts == faults.TheRetries) && f.Do.Traits().For == faults.Optional {
+			now.For, now.Lasts = 0, ""
 			list = append(list, replaceFault(s, i, now))
 		}
 		if f.Then.Restart != "" {

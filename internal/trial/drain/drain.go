@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
@@ -45,6 +47,7 @@ type Config struct {
 	Recorder    *recorder.Recorder
 	Ledgers     *ledger.Reader
 	Connections *connections.Monitor
+	Skipper     *skipper.Skipper // may be nil
 	Log         *slog.Logger
 }
 
@@ -111,7 +114,7 @@ func (d *Drain) WaitAtEnd(ctx context.Context) (record properties.Drain, complet
 // the wait.
 func (d *Drain) AwaitEvent(ctx context.Context, order string, blockedByCaller func() bool) error {
 	since := d.Recorder.Elapsed()
-	return d.Recorder.PollUntil(ctx, func() (bool, error) {
+	return d.pollUntil(ctx, func() (bool, error) {
 		if err := d.Ledgers.Refresh(ctx); err != nil {
 			return false, err
 		}
@@ -126,7 +129,21 @@ func (d *Drain) AwaitFirstPoll(ctx context.Context) error {
 		return nil
 	}
 	since := d.Recorder.Elapsed()
-	return d.Recorder.PollUntil(ctx, func() (bool, error) {
+	return d.pollUntil(ctx, func() (bool, error) {
 		return recorder.Ask(d.Recorder, func(f *outlook.Fold, now time.Duration) bool { return f.Pace().HasFirstPollPassed(since, now) }), nil
+	})
+}
+
+// pollUntil is like [recorder.Recorder.PollUntil], but skips idle time.
+func (d *Drain) pollUntil(ctx context.Context, done func() (bool, error)) error {
+	return d.Recorder.PollUntil(ctx, func() (bool, error) {
+		for {
+			if ok, err := done(); ok || err != nil {
+				return ok, err
+			}
+			if hasSkipped, err := d.Skipper.SkipIfIdle(ctx); !hasSkipped || err != nil {
+				return false, err
+			}
+		}
 	})
 }

@@ -139,6 +139,14 @@ func (d *Drain) readLedgers(ctx context.Context, thorough bool) error {
 func (d *Drain) pause(ctx context.Context, purpose outlook.Purpose, changed <-chan struct{}) error {
 	// Each reading of a growing log adds to the history.
 	const readIntervalDuringDuplicates = 250 * time.Millisecond
+	if hasSkipped, err := d.Skipper.SkipIfIdle(ctx); hasSkipped || err != nil {
+		return err
+	}
+	// A thread that has just been woken will soon sleep again.
+	const retryInterval, timeBetweenSteps = time.Millisecond, 100 * time.Millisecond
+	if d.Recorder.HasSkippedWithin(timeBetweenSteps) {
+		return wait.Sleep(ctx, retryInterval)
+	}
 	if err := wait.UntilNextPoll(ctx, changed); err != nil {
 		return err
 	}

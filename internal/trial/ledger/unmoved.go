@@ -21,14 +21,14 @@ func (c *CommitLog) FindUnmovedTimes(ctx context.Context, matches RowFilter) ([]
 	if err != nil {
 		return nil, err
 	}
-	writes := findTimeWrites(printed, matches, time.Now())
+	writes := findTimeWrites(printed, matches, c.DB.Now())
 	if len(writes) == 0 {
 		return nil, nil
 	}
 	stored, err := StoredTimes(ctx, c.DB, func(table string) bool {
 		return slices.ContainsFunc(writes, func(w timeWrite) bool { return w.table == table })
 	})
-	return unmovedTimes(writes, stored, time.Now()), err
+	return unmovedTimes(writes, stored, c.DB.Now()), err
 }
 
 // StoredTimes is [postgres.Database.StoredTimes] for all databases of a trial. Tables are named as by [history.TableIn].

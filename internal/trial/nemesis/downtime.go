@@ -10,7 +10,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -57,8 +56,12 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 		k.elapsesAfterWorkload.Add(1)
 		defer k.elapsesAfterWorkload.Add(-1)
 	}
-	if err := wait.Sleep(ctx, leastDowntime(f.Fault, elapse.Fault.Elapse)); err != nil {
+	attempts := newAttemptCounter(f.Link, n.Recorder.History())
+	if err := n.sleep(ctx, leastDowntime(f.Fault, elapse.Fault.Elapse)); err != nil {
 		return err
+	}
+	if f.Fault.Lasts == faults.TheRetries {
+		k.awaitRetries(ctx, attempts)
 	}
 	if f.Fault.Lasts == faults.TheWorkload {
 		// Several such faults make up one outage, so none of them ends before the time has passed.
@@ -69,7 +72,7 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 			return err
 		}
 	}
-	if hasElapse && k.settleElapse(ctx, elapse, k.passTime(ctx, elapse, lockPatience)) {
+	if hasElapse && k.settleElapse(ctx, elapse, k.passTimeOnClockOrInRows(ctx, elapse)) {
 		k.awaitCleanups(ctx, f)
 	}
 	return ctx.Err()
@@ -79,6 +82,8 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 // passes in the database during the fault, or 0.
 func leastDowntime(f faults.Fault, elapse time.Duration) time.Duration {
 	switch {
+	case f.Lasts == faults.TheRetries:
+		return faults.MinOutageForWorkload
 	case f.Lasts != faults.TheWorkload:
 		return f.For
 	case f.Do.OnProcess():
@@ -92,7 +97,7 @@ func leastDowntime(f faults.Fault, elapse time.Duration) time.Duration {
 func (k *timekeeper) elapseAfterRestart(ctx context.Context, f wire.FiredFault) {
 	if elapse, exists := k.nemesis.Board.ElapseDuring(f.FaultIndex); exists && f.Fault.Server == faults.Postgres {
 		unmoved, err := k.nemesis.PassTime(ctx, elapse.Fault.Elapse, lockPatience)
-		k.settleElapse(ctx, elapse, elapseResult{unmoved, err})
+		k.settleElapse(ctx, elapse, elapseResult{unmoved: unmoved, err: err})
 	}
 }
 
@@ -110,12 +115,21 @@ func (k *timekeeper) elapseAtPoint(ctx context.Context, f wire.FiredFault) {
 
 // elapseResult is what [Config.PassTime] has returned.
 type elapseResult struct {
-	unmoved []string
-	err     error
+	unmoved   []string
+	err       error
+	isOnClock bool
 }
 
 func (r elapseResult) healed() properties.Fault {
-	return properties.Fault{What: history.FaultHealed, Unmoved: strings.Join(r.unmoved, ", ")}
+	return properties.Fault{What: history.FaultHealed, Unmoved: strings.Join(r.unmoved, ", "), OnClock: r.isOnClock}
+}
+
+// passTimeOnClockOrInRows is for an elapse during which the proxies keep no client waiting. Such a client would time out.
+func (k *timekeeper) passTimeOnClockOrInRows(ctx context.Context, elapse wire.FiredFault) elapseResult {
+	if s := k.nemesis.Skipper; s.CanPass(ctx, elapse.Fault.Elapse) {
+		return elapseResult{err: s.Pass(ctx, elapse.Fault.Elapse, nil), isOnClock: true}
+	}
+	return k.passTime(ctx, elapse, lockPatience)
 }
 
 func (k *timekeeper) passTime(ctx context.Context, elapse wire.FiredFault, patience time.Duration) (r elapseResult) {
@@ -135,7 +149,7 @@ func (k *timekeeper) settleElapse(ctx context.Context, elapse wire.FiredFault, r
 	case err != nil && ctx.Err() == nil:
 		n.Health.Fail(fmt.Errorf("%s: %w", elapse.Fault.Action(), err))
 	case err == nil && elapse.Fault.IsDuringPrevious():
-		n.recordFaultEvent(elapse, properties.Fault{What: history.FaultFired})
+		n.recordFaultEvent(elapse, properties.Fault{What: history.FaultFired, OnClock: result.isOnClock})
 		n.recordFaultEvent(elapse, result.healed())
 		n.Board.MarkElapsed(elapse.FaultIndex)
 	}
@@ -153,7 +167,7 @@ func (k *timekeeper) awaitCleanups(ctx context.Context, f wire.FiredFault) {
 			due[c] = true
 		}
 	}
-	if wait.Sleep(ctx, minCleanupTime) != nil || !f.Fault.Do.OnProcess() || !f.Instance.Is(n.PublisherRole) {
+	if n.sleep(ctx, minCleanupTime) != nil || !f.Fault.Do.OnProcess() || !f.Instance.Is(n.PublisherRole) {
 		return
 	}
 	n.awaitCondition(ctx, maxCleanupTime-minCleanupTime, func() bool {

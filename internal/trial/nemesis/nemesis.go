@@ -6,12 +6,14 @@ package nemesis
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
-	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
@@ -42,6 +44,7 @@ type Config struct {
 	Instances        *target.Group
 	Health           *Health
 	Recorder         *recorder.Recorder
+	Skipper          *skipper.Skipper // may be nil
 	BackendMonitor   BackendMonitor
 	WorkloadProgress WorkloadProgress
 }
@@ -69,6 +72,7 @@ type Nemesis struct {
 	timekeeper      timekeeper
 	firedFaults     chan wire.FiredFault
 	backgroundTasks sync.WaitGroup // the goroutines that end faults and restart instances
+	waitingCount    atomic.Int32   // the goroutines that wait in the target's time
 	// postgresTurn and brokerTurn let one fault at a time act on a server.
 	postgresTurn, brokerTurn sync.Mutex
 }
@@ -156,7 +160,7 @@ func (n *Nemesis) recordFaultEvent(f wire.FiredFault, e properties.Fault) {
 // runAfterDelay calls the function in a goroutine after the delay, unless the trial ends first.
 func (n *Nemesis) runAfterDelay(ctx context.Context, delay time.Duration, do func()) {
 	n.backgroundTasks.Go(func() {
-		if wait.Sleep(ctx, delay) == nil && ctx.Err() == nil {
+		if n.sleep(ctx, delay) == nil && ctx.Err() == nil {
 			do()
 		}
 	})
@@ -165,9 +169,31 @@ func (n *Nemesis) runAfterDelay(ctx context.Context, delay time.Duration, do fun
 // awaitCondition waits until the condition is true, and reports whether that happened within the timeout.
 func (n *Nemesis) awaitCondition(ctx context.Context, timeout time.Duration, condition func() bool) (met bool) {
 	begin := n.Recorder.Now()
-	err := n.Recorder.PollUntil(ctx, func() (bool, error) {
+	err := n.pollUntil(ctx, func() (bool, error) {
 		met = condition()
 		return met || n.Recorder.Now().Sub(begin) >= timeout, nil
 	})
 	return met && err == nil
+}
+
+// sleep waits in the target's time, and lets the clock skip meanwhile.
+func (n *Nemesis) sleep(ctx context.Context, d time.Duration) error {
+	n.waitingCount.Add(1)
+	defer n.waitingCount.Add(-1)
+	return n.Recorder.Sleep(ctx, d)
+}
+
+// pollUntil waits for a condition, and lets the clock skip meanwhile.
+func (n *Nemesis) pollUntil(ctx context.Context, done func() (bool, error)) error {
+	n.waitingCount.Add(1)
+	defer n.waitingCount.Add(-1)
+	return n.Recorder.PollUntil(ctx, done)
+}
+
+// AreFaultsWaiting reports whether each active fault waits in the target's time. Any other work, such as the start of a
+// server, takes real time.
+func (n *Nemesis) AreFaultsWaiting() bool {
+	n.Health.mu.Lock()
+	defer n.Health.mu.Unlock()
+	return len(n.Health.activeFaultByIndex) <= int(n.waitingCount.Load())
 }

@@ -27,8 +27,7 @@ import (
 
 // Recorder holds the history of one trial. It is safe for concurrent use.
 type Recorder struct {
-	// Now returns the current time on the trial's clock. The times in the history are relative to the field StartTime.
-	Now       func() time.Time
+	// StartTime is the time on [Recorder.Now] to which the times in the history are relative.
 	StartTime time.Time
 	// Deliveries shares the recorder's mutex, so it always agrees with the history.
 	Deliveries *Deliveries
@@ -39,6 +38,8 @@ type Recorder struct {
 	eventReader   *manifest.EventReader
 	countedEvents atomic.Pointer[manifest.EventReader] // nil if every message counts as a publish
 	orderFinder   *manifest.OrderFinder
+
+	clock targetClock
 
 	// The compactor has a mutex of its own, so that the proxies do not wait while it compares large ledgers.
 	compactorMu sync.Mutex
@@ -70,7 +71,8 @@ type Recorder struct {
 // New returns an empty recorder. The parameter reader finds the events in broker messages. The parameter orders
 // finds the trial's orders in database rows.
 func New(reader *manifest.EventReader, orders *manifest.OrderFinder, now func() time.Time) *Recorder {
-	r := &Recorder{Now: now, StartTime: now(), eventReader: reader, orderFinder: orders, changed: make(chan struct{}), rereads: rereadTracker{}}
+	r := &Recorder{StartTime: now(), eventReader: reader, orderFinder: orders, changed: make(chan struct{}), rereads: rereadTracker{}}
+	r.clock.realNow, r.clock.stepped = now, make(chan struct{})
 	r.typesByWire = map[*properties.Wire][]string{}
 	r.fold = outlook.New(r.findOrder)
 	r.Deliveries = newDeliveries(&r.mu)
@@ -124,7 +126,7 @@ func (r *Recorder) append(e properties.Event) {
 	}
 	now := r.Now()
 	e.Seq, e.At = len(r.events)+1, now.Sub(r.StartTime)
-	r.wallClock.sampleIfDrifted(now, e.At)
+	r.wallClock.sampleIfDrifted(now.Add(r.clock.uncounted), e.At)
 	r.events = append(r.events, e)
 	r.throttle.charge(e.At, limit-len(r.events))
 }

@@ -21,17 +21,21 @@ type Stopwatch struct {
 
 // NewStopwatch starts a stopwatch.
 func (r *Recorder) NewStopwatch() *Stopwatch {
-	s := &Stopwatch{recorder: r, lastTickAt: r.Elapsed()}
-	s.stallDetector.Tick(s.lastTickAt)
+	s := &Stopwatch{recorder: r}
+	s.Tick()
+	s.elapsed = 0
 	return s
 }
 
 // Tick reads the clock, and returns the time since the trial began. A loop calls it in each round.
 func (s *Stopwatch) Tick() time.Duration {
-	now := s.recorder.Elapsed()
-	if stall, stalled := s.stallDetector.Tick(now); stalled {
+	r := s.recorder
+	skipped, realTime := time.Duration(r.clock.skipped.Load()), r.clock.realNow().Sub(r.StartTime)
+	now := realTime + skipped
+	if stall, stalled := s.stallDetector.Tick(realTime); stalled { // a step of the clock is no stall
 		s.stallCount++
-		s.recorder.Add(properties.Event{Kind: properties.KindStall, Stall: &stall})
+		stall.From = now - stall.For
+		r.Add(properties.Event{Kind: properties.KindStall, Stall: &stall})
 	} else {
 		s.elapsed += now - s.lastTickAt
 	}

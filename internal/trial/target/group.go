@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -273,4 +275,23 @@ func (g *Group) Release() error {
 		errs = append(errs, fmt.Errorf("remove the files of the trial's instances: %w", err))
 	}
 	return errors.Join(errs...)
+}
+
+// LocalPIDs returns the running processes of the target and its side services, and those of the built-in roles.
+func (g *Group) LocalPIDs() (own, builtin []int) {
+	for _, in := range g.instances {
+		if local, ok := in.Status().process.(*proc.Process); ok && in.IsBuiltin {
+			builtin = append(builtin, local.Pid())
+		} else if ok {
+			own = append(own, local.Pid())
+		}
+	}
+	if g.services != nil {
+		for _, s := range g.services.list {
+			if local, ok := s.process.(*proc.Process); ok {
+				own = append(own, local.Pid())
+			}
+		}
+	}
+	return own, builtin
 }

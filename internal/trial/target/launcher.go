@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/host/clock"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
@@ -36,6 +38,8 @@ type Launcher struct {
 	Ports                   *PortPool
 	Containers              *Containers
 	Log                     *slog.Logger
+	// Clock is the clock of the current trial's processes. It is nil for the real clock.
+	Clock *clock.Clock
 
 	connectWorker *debezium.Worker       // set by Prepare if the relay is a Kafka Connect worker
 	schemaSlots   []postgres.LogicalSlot // set by Prepare

@@ -131,7 +131,9 @@ func (l *Launcher) configureService(ctx context.Context, s *sideService, used *s
 		return fmt.Errorf("prepare %s: %w", key, err)
 	}
 	in.Spec.Env = append(in.Spec.Env, manifest.EnvPort+"="+in.Addresses.Port)
-	return expandCommand(&in.Spec, key+".start", p.Start, key+".env", p.Env, in.Addresses)
+	err = expandCommand(&in.Spec, key+".start", p.Start, key+".env", p.Env, in.Addresses)
+	in.Spec.Env = l.Clock.Env(in.Spec.Env)
+	return err
 }
 
 func (s *sideService) start(ctx context.Context) error {

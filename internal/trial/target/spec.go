@@ -84,7 +84,11 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	default:
 		command = p.Start
 	}
-	return expandCommand(s, in.ID.Role+".start", command, in.ID.Role+".env", p.Env, a)
+	err := expandCommand(s, in.ID.Role+".start", command, in.ID.Role+".env", p.Env, a)
+	if !in.IsBuiltin {
+		s.Env = l.Clock.Env(s.Env)
+	}
+	return err
 }
 
 // builtinRole returns the name and the settings of the harness's own implementation of the instance's role.

@@ -3,6 +3,7 @@ package amqpwire
 import (
 	"fmt"
 	"hash/maphash"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -34,6 +35,14 @@ func New() *Conversation {
 
 // Heartbeats reports whether the client has enabled heartbeats. Such a client notices a dead connection.
 func (c *Conversation) Heartbeats() bool { return c.heartbeatSeconds > 0 }
+
+// Pace implements [frame.Pacer]. A broker sends two heartbeats in each interval.
+func (c *Conversation) Pace() frame.Pace {
+	if c.closedByServer {
+		return frame.Pace{}
+	}
+	return frame.Pace{MaxQuiet: time.Duration(c.heartbeatSeconds) * time.Second / 2, Heartbeat: []byte{heartbeatFrame, 0, 0, 0, 0, 0, 0, frameEnd}}
+}
 
 // Read decodes one frame. The returned slice is valid until the next Read of the same direction.
 func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error) {

@@ -37,6 +37,24 @@ type Heartbeater interface {
 	Heartbeats() bool
 }
 
+// Pacer is a codec whose client gives up if its server is quiet for too long. The server is on the real clock, so that
+// limits how far the client's clock may skip.
+type Pacer interface{ Pace() Pace }
+
+// Pace says how long a client bears a quiet server. The zero value means for ever.
+type Pace struct {
+	MaxQuiet time.Duration
+	// IsOnlyForRequests means that MaxQuiet counts only while the last word was the client's.
+	IsOnlyForRequests bool
+	// Heartbeat is a frame that the proxy may send in the server's name, between any two frames.
+	Heartbeat []byte
+	// WhyNoSkip is set if the client needs heartbeats that the proxy cannot imitate.
+	WhyNoSkip string
+}
+
+// LongPollPace is the pace of a client whose requests may wait at the server. Such clients time out after 30 seconds or more.
+func LongPollPace() Pace { return Pace{MaxQuiet: 10 * time.Second, IsOnlyForRequests: true} }
+
 // Handshaker is a codec that can say why a client may have hung up before it logged in.
 type Handshaker interface {
 	// UnansweredOffer describes what the server last offered or asked in the handshake, if the client has not

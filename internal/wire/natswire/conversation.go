@@ -19,11 +19,12 @@ type Conversation struct {
 	// refusedReplySubject is the reply subject of the latest publish, from its refusal until it is edited.
 	refusedReplySubject string
 	// changedRequest takes the place of the latest request, until that is edited.
-	changedRequest     []byte
-	hasBuiltinConsumer bool
-	pendingRequests    pendingBySubject
-	addressHider       clusterAddressHider
-	reusableEvents     [2][1]frame.Event
+	changedRequest        []byte
+	hasBuiltinConsumer    bool
+	pendingRequests       pendingBySubject
+	addressHider          clusterAddressHider
+	reusableEvents        [2][1]frame.Event
+	expectsIdleHeartbeats bool
 }
 
 var _ frame.Conversation = (*Conversation)(nil)
@@ -39,6 +40,9 @@ func (c *Conversation) Read(dir frame.Direction, f []byte) ([]frame.Event, error
 	}
 	if l.lineBytes == 0 {
 		return nil, fmt.Errorf("nats: %.20q is no whole message", f)
+	}
+	if dir == frame.FromClient && !c.expectsIdleHeartbeats && bytes.Contains(f[:l.lineBytes], []byte(".API.CONSUMER.")) {
+		c.expectsIdleHeartbeats = idleHeartbeatPattern.Match(f)
 	}
 	switch l.verb {
 	case verbInfo:

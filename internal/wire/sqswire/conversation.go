@@ -181,3 +181,6 @@ func hashReceiptHandle(receipt string) uint64 {
 	_, _ = h.Write([]byte(receipt))
 	return h.Sum64()>>11 | 1
 }
+
+// Pace implements [frame.Pacer].
+func (c *Conversation) Pace() frame.Pace { return frame.LongPollPace() }

@@ -103,6 +103,8 @@ func describeProbe(p *history.Probe) string {
 		return "probe: the harness places one more order, " + p.Order
 	case p.Kind == history.ProbeRestart:
 		return "probe: the harness restarts the " + string(p.Role)
+	case p.OnClock:
+		return fmt.Sprintf("probe: the harness lets the clock skip up to %v", p.Moved)
 	case len(p.Columns) == 0:
 		return facts.WithReason("probe: the harness moves no timestamp back", cmp.Or(p.Refused, "the rows have none"))
 	}

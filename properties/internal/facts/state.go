@@ -58,7 +58,7 @@ func (f *Facts) MayStateComeFromMovedTime() bool {
 		case e.Probe != nil && e.Probe.Kind == history.ProbeOrder && e.Probe.Role == f.Trial.StateKeeper:
 			return false
 		case e.Probe != nil:
-			hasJustMoved = hasJustMoved || len(e.Probe.Columns) > 0
+			hasJustMoved = hasJustMoved || e.Probe.HasTimePassed()
 		case e.Call != nil:
 			hasJustMoved = false
 		case e.Ledger != nil && e.Ledger.State != nil:

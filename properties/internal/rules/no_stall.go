@@ -132,6 +132,8 @@ func describeLateness(d outlook.Delay) string {
 		return fmt.Sprintf("%s was about %s late: it came when the time in %s had passed.", subject, formatRoughly(l.Due), strings.Join(l.DueColumns, " or "))
 	case l.Service != "":
 		return fmt.Sprintf("%s was about %s late. At about that time a key expired in the side service %s.", subject, formatRoughly(l.Waited), l.Service)
+	case l.Moved > 0 && len(l.MovedColumns) == 0:
+		return fmt.Sprintf("%s was up to %s late, and then came by itself.", subject, formatRoughly(l.Waited+l.Moved))
 	case l.Moved > 0:
 		return fmt.Sprintf("%s came after about %s, when the harness had also moved the time in %s back by %s. If it waits for one of these times, it is up to that much later in production.",
 			subject, formatRoughly(l.Waited), strings.Join(l.MovedColumns, ", "), formatRoughly(l.Moved))

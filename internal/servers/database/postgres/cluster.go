@@ -119,7 +119,7 @@ func (c *cluster) start(ctx context.Context) error {
 func (c *cluster) Restart(ctx context.Context) error {
 	argv := append([]string{filepath.Join(c.binaries.dir, "postgres"), "-D", c.dataDir, "-p", strconv.Itoa(c.port)}, settingFlags(serverSettings(), c.Settings)...)
 	return c.Start(ctx, proc.Spec{
-		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: serverEnvironment(), LogPath: filepath.Join(c.Dir, logFileName), MaxLogBytes: c.MaxLogBytes,
+		Name: "postgres", Argv: argv, Dir: c.dataDir, Env: append(serverEnvironment(), c.Clock.ServerEnv()...), LogPath: filepath.Join(c.Dir, logFileName), MaxLogBytes: c.MaxLogBytes,
 		User: c.osUser, Guard: c.Guard, Secrets: []string{c.password},
 		// Each backend process starts its own Unix session and clears its environment. So the harness can find the
 		// backends only as children of the server process.

@@ -181,3 +181,6 @@ func quoteLiteral(text string) string {
 	}
 	return "'" + escaped + "'"
 }
+
+// Now returns the time that the target's processes see, which is ahead of the real time once the clock has skipped.
+func (d *Database) Now() time.Time { return d.server.clock.Now() }

@@ -20,6 +20,8 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/outboxtest/outboxtest/internal/host/clock"
+
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
@@ -37,6 +39,8 @@ type Options struct {
 	Settings map[string]string
 	// Seed, if set, supplies the initial data of a server that runs on this machine.
 	Seed *Seed
+	// Clock, if set, is the clock of a server that runs on this machine.
+	Clock *clock.Clock
 	// FindEngine returns the container engine. Start calls it only when it needs a container.
 	FindEngine func(context.Context) (*engine.Engine, error)
 }
@@ -51,7 +55,8 @@ type Server struct {
 	image        string // empty unless the server runs in a container
 	logFile      string // empty for an external server
 	loginNames   loginNames
-	usesSCRAM    atomic.Bool // see [Server.SetPasswordMethod]
+	clock        *clock.Clock // nil unless the server is on it
+	usesSCRAM    atomic.Bool  // see [Server.SetPasswordMethod]
 
 	monitorConn *adminConn // queries the server's activity
 	createConn  *adminConn // creates databases
@@ -169,6 +174,7 @@ func (p *Server) startCluster(ctx context.Context, o Options, bin binaries) erro
 	if err := c.start(ctx); err != nil {
 		return errors.Join(err, c.Close())
 	}
+	p.clock = o.Clock
 	return p.setManagedServer(c, server.LoopbackAddr(c.port), c.password)
 }
 

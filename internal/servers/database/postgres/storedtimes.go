@@ -68,7 +68,7 @@ func (d *Database) StoredTimes(ctx context.Context, include func(table string) b
 		if !include(table.Name) && !include(table.Root) {
 			continue
 		}
-		err := pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error { return table.addTimes(ctx, tx, times) })
+		err := pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error { return table.addTimes(ctx, tx, d.Now(), times) })
 		if _, isRefusal := errors.AsType[*pgconn.PgError](err); err != nil && (!isRefusal || conn.IsClosed()) {
 			return nil, err
 		}
@@ -78,14 +78,13 @@ func (d *Database) StoredTimes(ctx context.Context, include func(table string) b
 
 type storingTable struct{ Schema, Name, Root string }
 
-func (t storingTable) addTimes(ctx context.Context, tx pgx.Tx, times map[StoredTime]bool) error {
+func (t storingTable) addTimes(ctx context.Context, tx pgx.Tx, now time.Time, times map[StoredTime]bool) error {
 	rows, err := tx.Query(ctx, fmt.Sprintf("SELECT row_to_json(t.*) FROM ONLY %s AS t ORDER BY age(t.xmin) LIMIT %d",
 		pgx.Identifier{t.Schema, t.Name}.Sanitize(), maxRowsWithTimes))
 	if err != nil {
 		return err
 	}
 	list, err := pgx.CollectRows(rows, pgx.RowTo[map[string]json.RawMessage])
-	now := time.Now()
 	for _, row := range list {
 		for column, value := range row {
 			for _, at := range TimesIn(withBytesAsText(string(value)), now) {

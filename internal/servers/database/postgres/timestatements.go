@@ -34,7 +34,7 @@ func (d *Database) readClocks(ctx context.Context) (c clocks, err error) {
 	if c.serverAhead, err = d.clockOffset(ctx); err != nil {
 		return c, err
 	}
-	c.now = time.Now()
+	c.now = d.Now()
 	_, c.localZone = c.now.Zone()
 	err = d.Conn().QueryRow(ctx, "SELECT date_part('timezone', now())::int").Scan(&c.serverZone)
 	return c, err

@@ -26,6 +26,8 @@ type Broker interface {
 	URL() string
 	// IsManaged reports whether the harness started the server. Kill and Restart work only on such a server.
 	IsManaged() bool
+	// LocalPID returns the id of the server's process, or 0 if it has no process of its own on this machine.
+	LocalPID() int
 	// NewStream creates the stream that a trial publishes to. The caller must drop the stream.
 	NewStream(ctx context.Context, l Layout) (Stream, error)
 	// UnproxiedConnections lists the client connections that come neither from the harness nor from a trial's
@@ -122,6 +124,12 @@ type PublishObserver interface {
 type Inventoried interface {
 	// TakeInventory is called just before the broker ends, while the proxies hold back the clients' requests.
 	TakeInventory(ctx context.Context) (server.LossFinder, error)
+}
+
+// Deduplicator is a [Stream] that drops a message whose id it has seen within a window of real time.
+type Deduplicator interface {
+	// ForgetIDsAfter forgets all ids if the window is no longer than the given time. It reports whether it did.
+	ForgetIDsAfter(ctx context.Context, sinceLastMessage time.Duration) (bool, error)
 }
 
 // NackObserver is a [Stream] that has to know when a client requeues a message without counting it as failed.

@@ -74,6 +74,8 @@ func serverPropertiesText(data string, p ports, listenHost string) string {
 
 		fmt.Sprintf("num.partitions=%d", defaultPartitions),
 		"auto.create.topics.enable=true",
+		// A producer's clock may have skipped ahead.
+		"log.message.timestamp.after.max.ms=9223372036854775807",
 		"offsets.topic.num.partitions=1", "offsets.topic.replication.factor=1",
 		"transaction.state.log.num.partitions=1", "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",
 		"share.coordinator.state.topic.num.partitions=1", "share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1",

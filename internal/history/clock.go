@@ -1,0 +1,28 @@
+package history
+
+import "time"
+
+// ClockSkip is one step of the clock that the target and the database share. The times in a history are the target's, so
+// the event's own time is the end of the step.
+type ClockSkip struct {
+	By time.Duration `json:"by_ns"`
+	// IsUncounted is true for the steps of a time probe or an elapse. The history's time leaves them out, as it does when
+	// those move the rows.
+	IsUncounted bool `json:"uncounted,omitempty"`
+}
+
+// SkippedTime returns how much of a history's time did not pass in real time. The result hasSkipped is also true if the
+// clock took only uncounted steps.
+func SkippedTime(h []Event) (total time.Duration, hasSkipped bool) {
+	for i := range h {
+		total, hasSkipped = total+h[i].skippedTime(), hasSkipped || h[i].Clock != nil
+	}
+	return total, hasSkipped
+}
+
+func (e *Event) skippedTime() time.Duration {
+	if e.Clock == nil || e.Clock.IsUncounted {
+		return 0
+	}
+	return e.Clock.By
+}

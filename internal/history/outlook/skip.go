@@ -1,0 +1,34 @@
+package outlook
+
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+)
+
+// NextSkip returns how far the clock may skip now, as far as the history shows. The result is 0 while the trial may be
+// waiting for something that is not on the clock.
+//
+// Every timer that ends within a step ends late. So the steps grow with the time for which nothing has happened, and no wait
+// of the target gets longer by more than a fraction of that time.
+func (p Pace) NextSkip(now time.Duration) time.Duration {
+	const quietTimePerStep = 4
+	f, l := p.fold, &p.fold.ledgers
+	quiet := now - max(f.lastStepAt, f.health.disturbedAt, f.health.lastStallEnd, l.events.changedAt, l.effects.changedAt)
+	isStarting := slices.ContainsFunc(f.health.processes, func(p *process) bool { return p.isStarting && !p.hasEnded && now < p.readyDeadline() })
+	// The broker's timers redeliver a message and end a transaction.
+	isBrokerAtWork := slices.ContainsFunc(l.broker.Broker, history.Backlog.Holds) || l.hasOpenBrokerTransaction
+	if quiet < minQuietBeforeSkip || isStarting || isBrokerAtWork || l.transactions.Orphaned > 0 {
+		return 0
+	}
+	return min(quiet/quietTimePerStep, maxSkip)
+}
+
+// LastEventAt returns when the last event arrived or became due.
+func (p Pace) LastEventAt() time.Duration { return p.fold.ledgers.events.changedAt }
+
+// LastChangeAt returns when the last event or effect arrived or became due.
+func (p Pace) LastChangeAt() time.Duration {
+	return max(p.fold.ledgers.events.changedAt, p.fold.ledgers.effects.changedAt)
+}

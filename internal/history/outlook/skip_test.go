@@ -1,0 +1,34 @@
+package outlook
+
+import (
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+)
+
+func TestTheClockSkipsOnlyWhileNothingRealIsAwaited(t *testing.T) {
+	starting := history.Event{Process: &history.Process{Instance: "relay.0", What: history.ProcessStarted, HasReadyRule: true, StartTimeout: time.Hour}}
+	ready := history.Event{Process: &history.Process{Instance: "relay.0", What: history.ProcessReady}}
+	backlog := func(unacked int64) history.Event {
+		return history.Event{Ledger: &history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{{Consumer: "a", Unacked: unacked}}}}
+	}
+	for name, c := range map[string]struct {
+		events    []history.Event
+		now, want time.Duration
+	}{
+		"just after a change":         {[]history.Event{starting, ready}, 50 * time.Millisecond, 0},
+		"a moment later":              {[]history.Event{starting, ready}, time.Second, 250 * time.Millisecond},
+		"much later":                  {[]history.Event{starting, ready, backlog(0)}, time.Minute, maxSkip},
+		"a process starts":            {[]history.Event{starting}, time.Minute, 0},
+		"the broker has to redeliver": {[]history.Event{starting, ready, backlog(1)}, time.Minute, 0},
+	} {
+		f := New(nil)
+		for i := range c.events {
+			f.Observe(&c.events[i])
+		}
+		if got := f.Pace().NextSkip(c.now); got != c.want {
+			t.Errorf("%s: the step is %v, want %v", name, got, c.want)
+		}
+	}
+}

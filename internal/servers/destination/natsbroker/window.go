@@ -1,0 +1,39 @@
+package natsbroker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/outboxtest/outboxtest/internal/host/wait"
+)
+
+// ForgetIDsAfter implements [broker.Deduplicator]. JetStream forgets the old ids whenever its window changes.
+func (s *Stream) ForgetIDsAfter(ctx context.Context, sinceLastMessage time.Duration) (bool, error) {
+	const shortestWindow = 100 * time.Millisecond // the server refuses less
+	_, js, _ := s.broker.currentConnections()
+	stream, err := js.Stream(ctx, s.name)
+	if errors.Is(err, jetstream.ErrStreamNotFound) {
+		return false, nil
+	} else if err != nil {
+		return false, fmt.Errorf("read the duplicate window of the stream %s: %w", s.name, err)
+	}
+	config := stream.CachedInfo().Config
+	if sinceLastMessage < config.Duplicates {
+		return false, nil
+	}
+	short := config
+	short.Duplicates = shortestWindow
+	if _, err = js.UpdateStream(ctx, short); err == nil {
+		err = wait.Sleep(ctx, 2*shortestWindow)
+		_, errRestore := js.UpdateStream(ctx, config)
+		err = errors.Join(err, errRestore)
+	}
+	if err != nil {
+		return false, fmt.Errorf("end the duplicate window of the stream %s: %w", s.name, err)
+	}
+	return true, nil
+}

@@ -1,0 +1,56 @@
+package skipper
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Choice says whether the trials of a run skip idle time. They do until one of them finds a reason not to. It is safe for
+// concurrent use.
+type Choice struct {
+	mu      sync.Mutex
+	whyReal string
+}
+
+// UseRealClock ends all skipping in the run, unless the reason is empty. The first reason counts.
+func (c *Choice) UseRealClock(why string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.whyReal = cmp.Or(c.whyReal, why)
+}
+
+// WhyReal returns the reason why the run is on the real clock, or "".
+func (c *Choice) WhyReal() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.whyReal
+}
+
+// WhyTargetNeedsRealClock returns a reason that the manifest alone shows, or "".
+func WhyTargetNeedsRealClock(t targets.Target) string {
+	processes := []targets.Process{t.App.Process, t.Relay.Process}
+	for _, c := range manifest.ConsumersOf(t.Manifest) {
+		processes = append(processes, t.Process(c.Key))
+	}
+	for _, s := range t.Services {
+		processes = append(processes, s.Process)
+	}
+	switch {
+	case t.Clock == manifest.ClockReal:
+		return "the manifest asks for it"
+	case len(t.Go) > 0:
+		return "the target is a Go program"
+	case slices.ContainsFunc(processes, targets.Process.InContainer):
+		return "a part of the target runs in a container"
+	case t.Relay.Debezium.IsSet():
+		return "Kafka Connect depends on the broker's clock"
+	case slices.ContainsFunc(t.Broker.Topics, func(name string) bool { return strings.HasSuffix(name, ".fifo") }):
+		return "a FIFO queue drops duplicates by the real clock"
+	}
+	return ""
+}

@@ -1,0 +1,157 @@
+// Package skipper moves a trial's clock forward while the target is idle. A step is like a short pause of the target and the
+// database together, at a moment when no request is in flight and no thread can run.
+package skipper
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/host/clock"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/stack"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/internal/trial/uptime"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// Config holds the dependencies of a [Skipper].
+type Config struct {
+	Choice *Choice
+	// AreFaultsWaiting reports whether each active fault only waits for time to pass, or for the target to do something.
+	AreFaultsWaiting func() bool
+
+	Stack     *stack.Stack
+	Stream    broker.Stream
+	Board     *wire.Board
+	Instances *target.Group
+	Recorder  *recorder.Recorder
+	Uptime    *uptime.Servers
+}
+
+// Skipper moves the clock of one trial. A nil Skipper never does. It is safe for concurrent use.
+type Skipper struct {
+	Config
+	turn sync.Mutex // held for each step
+
+	isChecked  map[int]bool // the processes that are known to be on the clock
+	hasSkipped bool
+	// isNeverIdle is true once a wait for an idle moment has failed.
+	isNeverIdle bool
+	window      duplicateWindow
+}
+
+// New returns the skipper of a trial whose processes start on the stack's clock.
+func New(c Config) *Skipper { return &Skipper{Config: c, isChecked: map[int]bool{}} }
+
+func (s *Skipper) isOnClock(id faults.Instance) bool {
+	in := s.Instances.Get(id)
+	return in != nil && !in.IsBuiltin
+}
+
+// SkipIfIdle takes one step if the target only waits for time to pass, and lets the target notice it. It reports whether it did.
+func (s *Skipper) SkipIfIdle(ctx context.Context) (bool, error) {
+	if s == nil || s.Choice.WhyReal() != "" || !s.turn.TryLock() {
+		return false, nil
+	}
+	defer s.turn.Unlock()
+	step := recorder.Ask(s.Recorder, func(f *outlook.Fold, now time.Duration) time.Duration { return f.Pace().NextSkip(now) })
+	if step == 0 || !s.AreFaultsWaiting() {
+		return false, nil
+	}
+	if step = min(step, s.room().Now); step == 0 || !s.Stack.Clock.CanAdvance(step) {
+		return false, nil
+	}
+	return true, s.step(ctx, history.ClockSkip{By: step})
+}
+
+// room returns how far the clock can skip. Its field Now is 0 unless everything is idle.
+func (s *Skipper) room() wire.SkipRoom {
+	isNoticed, room := s.Stack.Clock.Alert(), s.Board.SkipRoom(s.isOnClock)
+	if s.Choice.UseRealClock(room.WhyNever); room.Now == 0 || !isNoticed {
+		return wire.SkipRoom{Usual: room.Usual}
+	}
+	own, builtin := s.Instances.LocalPIDs()
+	family, isAsleep := proc.SleepingFamilies(own)
+	if isAsleep {
+		s.checkProcesses(family)
+		_, isAsleep = proc.SleepingFamilies(append(builtin, s.Stack.Postgres.LocalPID(), s.Stack.Broker.LocalPID()))
+	}
+	// A process that was asleep may have been woken by one that was read later.
+	if !isAsleep || s.Board.SkipRoom(s.isOnClock) != room || s.Choice.WhyReal() != "" {
+		room.Now = 0
+	}
+	return room
+}
+
+// checkProcesses puts the run on the real clock if one of the target's sleeping processes would not follow a skip.
+func (s *Skipper) checkProcesses(family []int) {
+	c := s.Stack.Clock
+	for _, pid := range append(family, s.Stack.Postgres.LocalPID()) {
+		if !s.isChecked[pid] {
+			s.isChecked[pid] = true
+			s.Choice.UseRealClock(c.WhyNotOnClock(pid))
+		}
+	}
+	if timer := c.RealTimer(); timer != "" {
+		s.Choice.UseRealClock("the target uses a timer that cannot skip: " + timer)
+	}
+}
+
+func (s *Skipper) step(ctx context.Context, step history.ClockSkip) error {
+	if err := s.endDuplicateWindow(ctx, step); err != nil {
+		return err
+	}
+	s.hasSkipped = true
+	s.Recorder.Skip(step, s.Stack.Clock.Advance)
+	s.Board.NoteSkip(step.By, s.isOnClock)
+	return wait.Sleep(ctx, clock.SettleTime(step.By))
+}
+
+// Check looks at the processes once more, while they still run. A trial that never waited has not looked at them yet.
+func (s *Skipper) Check() {
+	if s == nil || s.Choice.WhyReal() != "" {
+		return
+	}
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	own, _ := s.Instances.LocalPIDs()
+	var family []int
+	for _, pid := range own {
+		asleep, _ := proc.SleepingFamilies([]int{pid})
+		family = append(family, asleep...)
+	}
+	s.checkProcesses(family)
+	s.Choice.UseRealClock(cmp.Or(s.Board.SkipRoom(s.isOnClock).WhyNever, whyLoginHasExpired(s.Recorder.History())))
+}
+
+// IsSpoiled reports whether the trial has skipped time although the run has since turned out to need the real clock.
+func (s *Skipper) IsSpoiled() bool { return s != nil && s.hasSkipped && s.Choice.WhyReal() != "" }
+
+// whyLoginHasExpired returns a reason if the app turned the harness away after a skip. The setup has logged in only once.
+func whyLoginHasExpired(h []history.Event) string {
+	hasSkipped := false
+	for _, e := range h {
+		hasSkipped = hasSkipped || e.Clock != nil
+		if a := e.Answer; hasSkipped && a != nil && slices.Contains([]string{"HTTP 401", "HTTP 403"}, a.Status) && isCreation(a.Order) {
+			return "the app refused a request after a skip, as if a login had expired"
+		}
+	}
+	return ""
+}
+
+// isCreation reports whether the token is that of an order. An app may forbid any other call, such as a repeated one.
+func isCreation(token string) bool {
+	operation, _ := manifest.SplitToken(token)
+	return operation == ""
+}

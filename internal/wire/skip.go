@@ -1,0 +1,105 @@
+package wire
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+)
+
+// streamStep keeps the two ends of a replication stream from timing out, which they do after a minute by default.
+const streamStep = 10 * time.Second
+
+// SkipRoom says how far the connections let the clients' clock skip.
+type SkipRoom struct {
+	// Now is the longest step that is possible now. It is 0 while something is in flight. Usual is the longest step that is
+	// possible when nothing is.
+	Now, Usual time.Duration
+	// Arrivals counts the chunks of bytes that the proxies have received. It shows whether anything happened between two calls.
+	Arrivals int
+	// WhyNever is set if a client rules out any skip.
+	WhyNever string
+}
+
+func (c *conn) noteArrival(dir frame.Direction) {
+	c.board.arrivalCount++
+	if c.hasClientLastWord = dir == frame.FromClient; !c.hasClientLastWord {
+		c.skippedWhileQuiet = 0
+	}
+}
+
+// SkipRoom returns the room for a skip of the instances for which isOnClock is true.
+func (b *Board) SkipRoom(isOnClock func(faults.Instance) bool) SkipRoom {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	room := SkipRoom{Now: math.MaxInt64, Usual: math.MaxInt64, Arrivals: b.arrivalCount + b.connCount}
+	for _, l := range b.network.linksByName {
+		for c := range l.conns {
+			if c.keepsClockReal() {
+				room.Now = 0
+			}
+			if c.isLive() && isOnClock(l.name.Instance) {
+				room.limitBy(c)
+			}
+		}
+	}
+	return room
+}
+
+// keepsClockReal reports whether the connection waits for something that is not on the clock. That is a server's work on a
+// request, or the keepalives with which the kernel notices a silence.
+func (c *conn) keepsClockReal() bool {
+	if !c.isLive() {
+		return c.isBroken && c.keepClientSideOpen && !c.clientKilled && !c.toServer.senderClosed
+	}
+	return !c.isHeldBack() && (len(c.openRequestsByID) > 0 || len(c.toServer.buffer)+len(c.toClient.buffer) > 0)
+}
+
+// isHeldBack reports whether the proxy keeps the client waiting on purpose. The time of that wait is part of the fault.
+func (c *conn) isHeldBack() bool {
+	isHeld := func(w queuedFrame) bool { return w.isHeldByFault() }
+	return c.isBlocked() || slices.ContainsFunc(c.toServer.frameQueue, isHeld) || slices.ContainsFunc(c.toClient.frameQueue, isHeld)
+}
+
+func (c *conn) pace() frame.Pace {
+	if pacer, ok := c.codec.(frame.Pacer); ok && !c.isUndecodable {
+		return pacer.Pace()
+	}
+	return frame.Pace{}
+}
+
+func (r *SkipRoom) limitBy(c *conn) {
+	switch pace := c.pace(); {
+	case pace.WhyNoSkip != "":
+		r.WhyNever = c.link.name.Instance.String() + " " + pace.WhyNoSkip
+	case c.isUndecodable: // nobody can tell whether a request is open
+		r.Now = 0
+	case c.isHeldBack():
+	case c.isReplicationStream:
+		r.Now, r.Usual = min(r.Now, streamStep), min(r.Usual, streamStep)
+	case pace.MaxQuiet > 0 && (c.hasClientLastWord || !pace.IsOnlyForRequests):
+		r.Now, r.Usual = min(r.Now, max(0, pace.MaxQuiet-c.skippedWhileQuiet)), min(r.Usual, pace.MaxQuiet)
+	}
+}
+
+// NoteSkip tells the proxies that the clock has skipped. They send the heartbeats that the servers owe for that time.
+func (b *Board) NoteSkip(d time.Duration, isOnClock func(faults.Instance) bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, l := range b.network.linksByName {
+		for _, c := range l.liveConns() {
+			pace := c.pace()
+			if !isOnClock(l.name.Instance) || pace.MaxQuiet == 0 || pace.IsOnlyForRequests && !c.hasClientLastWord {
+				continue
+			}
+			c.skippedWhileQuiet = min(c.skippedWhileQuiet+d, pace.MaxQuiet)
+			isBetweenFrames := len(c.toClient.buffer)+len(c.toClient.frameQueue) == 0
+			if pace.Heartbeat != nil && 2*c.skippedWhileQuiet >= pace.MaxQuiet && isBetweenFrames && !c.isBlocked() && !c.toClient.senderClosed {
+				c.toClient.bufferReceivedBytes(pace.Heartbeat)
+				c.toClient.wakeForwarder()
+			}
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package wire
+
+import (
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
+)
+
+type paced struct {
+	simple
+	pace frame.Pace
+}
+
+func (p *paced) Pace() frame.Pace { return p.pace }
+
+func everyInstance(faults.Instance) bool { return true }
+
+func dialPaced(t *testing.T, pace frame.Pace) (*trial, *server, *client) {
+	t.Helper()
+	s, tr := serve(t), newTrial(t)
+	addr, err := tr.Link(relay0, s.listener.Addr().String(), func() frame.Conversation { return &paced{pace: pace} })
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := dial(t, addr)
+	c.ask("hello")
+	return tr, s, c
+}
+
+func TestARequestAtTheServerKeepsTheClockReal(t *testing.T) {
+	tr, s, c := dialPaced(t, frame.Pace{})
+	if tr.SkipRoom(everyInstance).Now < time.Hour {
+		t.Error("an idle connection limits the skip")
+	}
+	tr.HoldLinkAtRest(relay0)
+	c.send("claim|silent")
+	tr.kept(relay0, len(pack("claim|silent")))
+	if tr.SkipRoom(everyInstance).Now == 0 {
+		t.Error("a request that the proxy holds back keeps the clock real")
+	}
+	tr.ReleaseLink(relay0)
+	s.until("the request has arrived", func() bool { return len(s.got) == 2 })
+	if room := tr.SkipRoom(everyInstance); room.Now != 0 {
+		t.Errorf("the clock may skip %v while the server works", room.Now)
+	}
+}
+
+func TestALongPollBearsOnlySoMuchSkippedTime(t *testing.T) {
+	tr, s, c := dialPaced(t, frame.LongPollPace())
+	c.send("!pull")
+	s.until("the pull has arrived", func() bool { return len(s.got) == 2 })
+	tr.NoteSkip(7*time.Second, everyInstance)
+	if room := tr.SkipRoom(everyInstance); room.Now != 3*time.Second {
+		t.Errorf("the clock may skip %v more, want 3s", room.Now)
+	}
+	if tr.SkipRoom(func(faults.Instance) bool { return false }).Now < time.Hour {
+		t.Error("a client on the real clock limits the skip")
+	}
+	if c.ask("again"); tr.SkipRoom(everyInstance).Now < time.Hour {
+		t.Error("the limit has outlasted the server's answer")
+	}
+}
+
+func TestTheProxySendsTheHeartbeatsOfSkippedTime(t *testing.T) {
+	tr, _, c := dialPaced(t, frame.Pace{MaxQuiet: 30 * time.Second, Heartbeat: pack("?beat")})
+	tr.NoteSkip(2*time.Second, everyInstance)
+	c.ask("no heartbeat is due")
+	tr.NoteSkip(20*time.Second, everyInstance)
+	c.want("?beat")
+}

@@ -1,0 +1,39 @@
+"""A relay whose timers take minutes. The variables POLL, PAUSE and TRIES set them."""
+import os
+import signal
+import time
+
+import nats
+import pg
+
+POLL_SECONDS = float(os.environ.get("POLL", "60"))
+PAUSE_SECONDS = float(os.environ.get("PAUSE", "300"))  # after a failed publish; only the process remembers it
+MAX_TRIES = int(os.environ.get("TRIES", "1000000"))
+
+
+def publish(event_id: str, payload: str) -> bool:
+    try:
+        broker = nats.Client(os.environ["OUTBOXTEST_BROKER_URL"])
+        broker.publish(os.environ["OUTBOXTEST_TOPIC"], payload.encode(), {"Event-Id": event_id, "Nats-Msg-Id": event_id})
+        broker.close()
+    except OSError:
+        return False
+    return True
+
+
+def run() -> None:
+    if os.environ.get("ALARM"):
+        signal.alarm(3600)
+    db = pg.Connection(os.environ["OUTBOXTEST_POSTGRES_URL"])
+    while True:
+        pause = POLL_SECONDS
+        for event_id, payload in db.run(f"SELECT id, payload FROM outbox WHERE sent_at IS NULL AND tries < {MAX_TRIES}"):
+            if publish(event_id, payload):
+                db.run("UPDATE outbox SET sent_at = now() WHERE id = %s", event_id)
+            else:
+                db.run("UPDATE outbox SET tries = tries + 1 WHERE id = %s", event_id)
+                pause = PAUSE_SECONDS
+        time.sleep(pause)
+
+
+run()
