@@ -29,6 +29,7 @@ type (
 	App        = manifest.App        // the role that writes orders
 	Request    = manifest.Request    // an HTTP request, a gRPC call or a command
 	Operation  = manifest.Operation  // something else that a client does to an order
+	ClockKind  = manifest.ClockKind  // whether trials skip idle time
 	Relay      = manifest.Relay      // the role that publishes events
 	Debezium   = manifest.Debezium   // a relay that is a Kafka Connect worker
 	Consumer   = manifest.Consumer   // the target's own consumer
