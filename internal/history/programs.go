@@ -23,6 +23,12 @@ func (t *Trial) ConsumersOf(program faults.Role) []string {
 	return t.Consumers
 }
 
+// Applies reports whether one of [Trial.Consumers] has to apply the events of a type.
+func (t *Trial) Applies(consumer, eventType string) bool {
+	types, isListed := t.EventsByConsumer[consumer]
+	return !isListed || slices.Contains(types, eventType)
+}
+
 // ProgramWith returns the program that has one of [Trial.Consumers].
 func (t *Trial) ProgramWith(consumer string) faults.Role {
 	for program, names := range t.Programs {

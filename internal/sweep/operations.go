@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"sync"
@@ -95,6 +96,19 @@ func untestedOperationReasons(list []report.Operation) (reasons []string) {
 	for _, o := range list {
 		if o.Cells == 0 {
 			reasons = append(reasons, fmt.Sprintf("no fault fired during the operation %s: outboxtest doctor shows whether its requests pass the proxies", o.Name))
+		}
+	}
+	return reasons
+}
+
+// untestedConsumerReasons returns a reason for the verdict unknown for each consumer that no tested operation has an event for.
+func untestedConsumerReasons(m manifest.Manifest, list []report.Operation) (reasons []string) {
+	typesByName := manifest.EventsByConsumer(m)
+	for _, name := range slices.Sorted(maps.Keys(typesByName)) {
+		for _, eventType := range typesByName[name] {
+			if !slices.ContainsFunc(list, func(o report.Operation) bool { return slices.Contains(o.Events, eventType) }) {
+				reasons = append(reasons, fmt.Sprintf("the consumer %s applies %s, and no operation has had such an event: correct the type, or add its operation", name, eventType))
+			}
 		}
 	}
 	return reasons

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -56,7 +57,7 @@ func (r *Run) Result() report.Result {
 		out.Why = append(out.Why, report.UntestedStepReasons(out.Path)...)
 	}
 	if out.Verdict == properties.Pass && out.Complete() && r.coverage.hasTestedCell() && r.Options.Faults == nil && r.Options.PointFilter == "" && out.Shard == nil {
-		out.Why = append(out.Why, untestedOperationReasons(out.Operations)...)
+		out.Why = slices.Concat(out.Why, untestedOperationReasons(out.Operations), untestedConsumerReasons(r.Target.Manifest, out.Operations))
 	}
 	if why := r.pendingControl.whyUnproven(); why != "" && out.Verdict == properties.Pass {
 		out.Why = append(out.Why, why)

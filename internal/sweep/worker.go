@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -108,6 +109,10 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 		return triage.Trial{}, err
 	case isTargetErr && !isPreparationErr:
 		t.TargetMisbehaved = true
+		// The error has ended the trial before its ledgers were read, and the history shows only that.
+		if j := &t.Judgement; j.Verdict == properties.UnknownResult && !slices.ContainsFunc(out.History, func(e properties.Event) bool { return e.Problem != "" }) {
+			j.Why = slices.Insert(j.Why, 0, strings.TrimSpace(targetErr.Instance+" "+targetErr.What))
+		}
 	case isPreparationErr || t.Judgement.Verdict != properties.Fail: // a violation counts even if the cleanup after the trial failed
 		why := fmt.Sprintf("the trial could not be carried out, in %d tries: %s", MaxTries, strings.ReplaceAll(err.Error(), "\n", "; "))
 		t.InfraErr, t.Judgement = err, properties.Judgement{Verdict: properties.UnknownResult, Why: []string{why}}

@@ -56,6 +56,7 @@ func (t *trial) writeRolesToHeader(head *history.Trial) {
 	for _, role := range l.PooledRoles(t.scenario) {
 		head.Pooled = slices.Compact(append(head.Pooled, role.Base()))
 	}
+	head.EventsByConsumer = manifest.EventsByConsumer(l.Target.Manifest)
 	if len(l.Target.Consumers) > 0 {
 		head.Programs = map[faults.Role][]string{}
 		for _, c := range manifest.ConsumersOf(l.Target.Manifest) {

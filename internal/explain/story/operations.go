@@ -33,6 +33,8 @@ func (c operationChecks) rulesFirst() []causeRule {
 			"Write the order and its outbox row in one transaction, and publish from that row."}},
 		{properties.EventsInOrder, c.summaryHas("different partitions"), Cause{"order-split-over-partitions", "The events of one order have different keys or topics, so nothing keeps them in order.",
 			"Publish all events of an order to one topic, with the order's id as their key."}},
+		{properties.EventsInOrder, func() bool { return c.metItsRival() && c.summaryHas(c.operation().Rival)() }, Cause{"order-not-locked", "Two requests on one order run at the same time, so their outbox rows and sequence numbers need not follow their commits.",
+			"Lock the order's row at the start of every transaction that writes one of its events."}},
 		{properties.EventsInOrder, c.summaryHas("sequence number"), Cause{"sequence-not-rising", "An order's events arrive in the order of their commits, but their sequence numbers do not rise.",
 			"Take the number from a column of the order that each transaction raises under the row's lock."}},
 		{properties.EventsInOrder, always, Cause{"event-overtaken", "An event is published while an earlier event of the same order is still unpublished.",
@@ -48,11 +50,14 @@ func (c operationChecks) operation() *history.Operation {
 	return c.trace.view.OperationOf(c.trace.order)
 }
 
-// lostRace reports whether the call met another one that committed, and no fault disturbed the two.
-func (c operationChecks) lostRace() bool {
+// lostRace reports whether a race alone explains the call's event.
+func (c operationChecks) lostRace() bool { return c.metItsRival() && !c.isAnnouncedOutsideRaces() }
+
+// metItsRival reports whether the call met another one that committed, and no fault disturbed the two.
+func (c operationChecks) metItsRival() bool {
 	t := c.trace
 	return c.operation() != nil && c.operation().Rival != "" && len(t.faults) == 0 && len(t.view.TransactionsOf(c.operation().Rival)) > 0 &&
-		len(t.view.TransactionsOf(t.order)) > 0 && !c.isAnnouncedOutsideRaces()
+		len(t.view.TransactionsOf(t.order)) > 0
 }
 
 // isAnnouncedOutsideRaces reports whether the operation makes an event without a change even when nothing races with it.

@@ -58,6 +58,8 @@ func (d *debts) sortedMissing() []Item { return slices.SortedFunc(maps.Keys(d.mi
 // ledgers tracks what the readings of the ledgers have shown. An order counts as committed, and an event as
 // published, if any reading has shown it.
 type ledgers struct {
+	applies        func(consumer, eventType string) bool
+	typeByEventID  map[string]string
 	findOrder      func(value string) string
 	consumers      []string
 	hasPrograms    bool
@@ -118,6 +120,7 @@ func newLedgers(findOrder func(string) string) ledgers {
 
 func (l *ledgers) observeHeader(t *history.Trial) {
 	l.state.keeper, l.hasPrograms = t.StateKeeper, len(t.Programs) > 0
+	l.applies, l.typeByEventID = t.Applies, map[string]string{}
 	if l.consumers = t.Consumers; t.Baseline != nil {
 		l.eventsPerOrder = max(1, t.Baseline.Each)
 	}
@@ -263,6 +266,9 @@ func (l *ledgers) addEvent(at time.Duration, order string, event history.Message
 	}
 	if eventID != "" && !l.handlers.exist() {
 		addToSet(l.ordersByEventID, eventID, order)
+		if event.Type != "" && l.typeByEventID != nil {
+			l.typeByEventID[eventID] = event.Type
+		}
 		l.updateEffects(at, eventID)
 	}
 }
@@ -321,8 +327,9 @@ func (l *ledgers) updateEffects(at time.Duration, eventID string) {
 		return
 	}
 	for _, consumer := range l.consumers {
-		item := Item{EventID: eventID, Consumer: consumer}
-		l.effects.update(at, item, l.effectCounts[item] < max(1, needed), needed == 0)
+		if item := (Item{EventID: eventID, Consumer: consumer}); l.applies(consumer, l.typeByEventID[eventID]) {
+			l.effects.update(at, item, l.effectCounts[item] < max(1, needed), needed == 0)
+		}
 	}
 }
 

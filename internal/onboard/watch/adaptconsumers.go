@@ -89,7 +89,7 @@ func (in *Init) tryNextConsumerSchema(f *Findings) (why string, isCause bool) {
 func (in *Init) takeConsumers(f *Findings) {
 	manifest.ChangeConsumers(&in.Draft.Manifest, func(key string, c *manifest.Consumer) {
 		effects, found := f.EffectsByProgram[key], cmp.Or(f.Consumers[key], &ConsumerFindings{})
-		if c.Applied, c.Names = effects.Applied.Value, effects.Names; effects.Applied.Why != "" {
+		if c.Applied, c.Names, c.Events = effects.Applied.Value, effects.Names, effects.Events; effects.Applied.Why != "" {
 			in.Draft.Note(appliedKey(key), "%s", effects.Applied.Why)
 		}
 		if found.HasCreatedTables && len(c.Database.Schema.Run) == 0 && !in.isGiven[databaseKey(key)] {

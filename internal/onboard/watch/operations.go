@@ -54,7 +54,8 @@ func (x *explorer) chooseQueries(ctx context.Context) (map[*operation]infer.Quer
 		}
 		var others []string
 		for _, other := range x.operations[1:] {
-			if other != o && other.after != nil { // a creation never comes between the two readings of a query
+			// A creation never comes between the two readings of a query. And a run knows that two routes may make one change.
+			if other != o && other.after != nil && (other.after != o.after || !study.MakeSameChange(o.inferred(), other.inferred())) {
 				others = append(others, other.name)
 			}
 		}
@@ -127,6 +128,9 @@ func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen
 	}
 	return seen, func() error {
 		x.takeFindings(study, queries, pending)
+		if f := w.found; f.Operations.Type.Value != "" {
+			seen.FindEffectsByType(&f.Keys, manifest.EventRules{Each: f.Each.Value, ID: cmp.Or(x.IDRule, f.ID.Value), Type: f.Operations.Type.Value})
+		}
 		key := w.consumerWithoutEffects()
 		appliedOfPlace := effectsOfPlace[key].Applied.Value
 		if appliedOfPlace == "" {

@@ -2,6 +2,10 @@ package manifest
 
 import (
 	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -37,6 +41,7 @@ func checkConsumer(t Target, c ConsumerProgram, f *problemList) {
 	}
 	checkProcess(t, c.Key, c.Process, f)
 	checkConsumerDatabase(c, f)
+	checkConsumerEvents(t, c, f)
 	if c.Ready.Subscribed && t.CallsConsumer() {
 		f.add(c.Key+".ready", `this consumer is called by HTTP, and subscribes to nothing; write "GET /path", or leave the key out`)
 	}
@@ -78,5 +83,18 @@ func checkConsumerDatabase(c ConsumerProgram, f *problemList) {
 		f.add(key, "the key is missing; write a list of SQL files: [stock.sql], a migration command: {run: [./migrate]}, or %q", schemaByConsumerShorthand)
 	default:
 		checkSchemaFilesAndCommand(key, s, f)
+	}
+}
+
+func checkConsumerEvents(t Target, c ConsumerProgram, f *problemList) {
+	for _, name := range slices.Sorted(maps.Keys(c.Events)) {
+		switch key := yamlfile.JoinKey(c.Key+".events", name); {
+		case !slices.Contains(c.Names, name):
+			f.add(key, "names has no %q; %s", name, yamlfile.SuggestName(name, c.Names))
+		case t.Event.Type == "":
+			f.add(key, "the manifest does not read an event's type; add a rule such as type: 'body:$.type' under event")
+		case len(c.Events[name]) == 0:
+			f.add(key, "a consumer without events has no effect to judge; list a type, or remove the name from names")
+		}
 	}
 }

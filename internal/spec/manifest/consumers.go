@@ -118,3 +118,12 @@ func readConsumerSchemaFiles(t Target, dir fs.FS, f *problemList) (textsByKey ma
 	}
 	return textsByKey
 }
+
+// EventsByConsumer joins [Consumer.Events] of all programs. The result is empty if every consumer applies every event.
+func EventsByConsumer(m Manifest) map[string][]string {
+	joined := map[string][]string{}
+	for _, c := range ConsumersOf(m) {
+		maps.Copy(joined, c.Events)
+	}
+	return joined
+}

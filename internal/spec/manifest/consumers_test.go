@@ -61,3 +61,11 @@ func TestSeveralConsumerPrograms(t *testing.T) {
 		"consumers: {" + billing + "}\nbroker: smtp":                     "consumers: messages end at",
 	})
 }
+
+func TestTheEventsOfAConsumer(t *testing.T) {
+	const consumer = "consumer: {start: [c], names: [billing], applied: SELECT 3, events: "
+	wantProblems(t, map[string]string{
+		consumer + "{biling: [Paid]}}":  `did you mean "billing"?`,
+		consumer + "{billing: [Paid]}}": "does not read an event's type",
+	})
+}

@@ -208,6 +208,8 @@ type Consumer struct {
 	// Applied is a query that selects the event id, the consumer, and the number of effects. A manifest that has
 	// [Manifest.State] may leave out both Names and Applied.
 	Applied string `yaml:"applied,omitempty"`
+	// Events holds the types of the events that each of Names applies. A name without an entry applies every event.
+	Events map[string][]string `yaml:"events,omitempty"`
 	// Database is nil unless the consumer has a database of its own. Applied and [State.Actual] then read that database.
 	Database *Database `yaml:"database,omitempty"`
 	// State is [Manifest.State] for this program alone.

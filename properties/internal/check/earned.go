@@ -155,6 +155,7 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 		})
 		switch {
 		case hasEffects || !hasEvents: // an empty log is already reported above, and has no event to apply
+		case !slices.ContainsFunc(f.Log.Entries, func(e facts.LogEntry) bool { return f.Trial.Applies(consumer, e.Type) }): // the run checks that another trial has one
 		case !f.History.HasRole(faults.Consumer):
 			list.add(consumer + " applied nothing: it is the harness's own consumer, because the manifest has none")
 		case f.Deliveries.MayHaveHiddenEffects(f.Trial.ProgramWith(consumer)) || !f.Traffic.HasMessageBetween(f.Trial.ProgramWith(consumer), faults.Postgres):

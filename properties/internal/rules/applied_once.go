@@ -116,7 +116,7 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	event, n, forced := describeEvent(a.event.OrderToken), a.countEffectsOf(a.consumer), whyRedeliveryWasEarly(a.facts)
 	v := a.violation(fmt.Sprintf("%s applied %s more than once", a.consumer, event), a.event.OrderToken)
 	switch {
-	case n == 1, n == 0 && wasReleasedTooLate(a.facts, a.event):
+	case n == 1, n == 0 && (wasReleasedTooLate(a.facts, a.event) || !a.facts.Trial.Applies(a.consumer, a.event.Type)):
 		return
 	case n > 1:
 		if forced != "" {
@@ -125,13 +125,28 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 		}
 	default:
 		outcome, why := a.outcomeOfMissingEffect()
-		if why = cmp.Or(whyLedgerIsDoubtful, forced, why); why != "" {
+		if why = cmp.Or(whyLedgerIsDoubtful, a.whyMayBeIgnored(), forced, why); why != "" {
 			r.addUnknownReason(fmt.Sprintf("%s has not applied %s, but %s", a.consumer, event, why))
 			return
 		}
 		v.Summary, v.Outcome = fmt.Sprintf("%s never applied %s", a.consumer, event), outcome
 	}
 	r.addViolation(v, func() []string { return a.evidenceLines(a.event.OrderToken, a.ackOfLaterMessage()...) })
+}
+
+// whyMayBeIgnored returns a reason if the consumer may have no use for the events of this operation. Without any fault, it has
+// applied none of them, and the manifest does not say which it needs.
+func (a expectedEffect) whyMayBeIgnored() string {
+	f, operation := a.facts, a.facts.History.OperationOf(a.event.OrderToken)
+	if operation == nil || len(f.Trial.Faults) > 0 || f.Trial.EventsByConsumer[a.consumer] != nil {
+		return ""
+	}
+	for _, other := range f.Log.Events() {
+		if o := f.History.OperationOf(other.OrderToken); o != nil && o.Name == operation.Name && other.Type == a.event.Type && (expectedEffect{f, other, a.consumer}).countEffectsOf(a.consumer) > 0 {
+			return ""
+		}
+	}
+	return fmt.Sprintf("it may ignore such events: list the types that it applies under %s.events, as {%s: [...]}", f.Trial.ProgramWith(a.consumer), a.consumer)
 }
 
 func describeEvent(order string) string {

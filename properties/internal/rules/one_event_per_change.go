@@ -61,7 +61,7 @@ func (r *Finding) judgeCopies(f *facts.Facts, copies []string) {
 		return
 	}
 	token := copies[idle]
-	summary := fmt.Sprintf("%s changed no business row, and made an event with a new id%s", token, inBrackets(f.History.OperationOf(token).Events))
+	summary := fmt.Sprintf("%s changed nothing but the outbox and timestamps, and made an event with a new id%s", token, inBrackets(f.History.OperationOf(token).Events))
 	r.addViolation(Violation{Summary: summary, Order: token}, func() []string {
 		var notes []string
 		for _, one := range copies {

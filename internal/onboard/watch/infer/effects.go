@@ -25,9 +25,15 @@ type Program struct {
 type Effects struct {
 	Applied Key
 	Names   []string
+	// Events is set if some of Names apply only some types of event.
+	Events map[string][]string
 
-	rank int // a query of a lower rank shows more
+	rank    int      // a query of a lower rank shows more
+	queries []string // one for each of Names
 }
+
+// worseThanAllKinds is the rank of a program without effects.
+const worseThanAllKinds = 100
 
 // effect is something that the consumer commits once for each event.
 type effect struct {
@@ -94,12 +100,16 @@ func (s Seen) findEffects(k *Keys, n naming) {
 			k.EffectsByProgram, bestRule, bestRank = byProgram, rule, rank
 		}
 	}
+	s.warnOfHiddenRepeats(k)
+	if bestRule != k.ID.Value {
+		k.ID = Key{bestRule, "The consumer's rows name their event by this value, and each order had one event. " + k.Finding}
+	}
+}
+
+func (s Seen) warnOfHiddenRepeats(k *Keys) {
 	for rank, kind := range s.effectKinds() {
 		alike := keep(s.Programs, func(p Program) bool { return k.EffectsByProgram[p.Key].rank == rank })
 		k.Unchecked = strings.TrimSpace(k.Unchecked + " " + kind.warning(alike...))
-	}
-	if bestRule != k.ID.Value {
-		k.ID = Key{bestRule, "The consumer's rows name their event by this value, and each order had one event. " + k.Finding}
 	}
 }
 
@@ -134,10 +144,9 @@ func (s Seen) effectsOf(p Program, ids []string) (found Effects) {
 			continue
 		}
 		why := fmt.Sprintf(kind.why, strings.Join(tables, " and ")) + " " + kind.warning(p)
-		found.Applied, found.rank = Key{strings.Join(queries, " UNION ALL "), strings.TrimSpace(why)}, rank
+		found.Applied, found.rank, found.queries = Key{strings.Join(queries, " UNION ALL "), strings.TrimSpace(why)}, rank, queries
 		return found
 	}
-	const worseThanAllKinds = 100
 	return Effects{Applied: Key{Why: "The consumer changed no row that names an event."}, rank: worseThanAllKinds}
 }
 

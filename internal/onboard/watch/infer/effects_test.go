@@ -1,8 +1,11 @@
 package infer
 
 import (
+	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 func TestEachProgramGetsOnlyItsOwnEffects(t *testing.T) {
@@ -31,5 +34,19 @@ func TestEachProgramGetsOnlyItsOwnEffects(t *testing.T) {
 				t.Errorf("%s: %s has the query %q, want one for %q", name, program, got[program].Applied.Value, table)
 			}
 		}
+	}
+}
+
+// The consumer records every event in its inbox, and makes a ticket only for one type.
+func TestAConsumerMayApplyOnlySomeTypes(t *testing.T) {
+	seen := service{
+		changes:  usualChanges(`INSERT inbox event[text]:'EVENT'`, `,INSERT tickets event[text]:'EVENT'`, `INSERT inbox event[text]:'pEVENT'`),
+		messages: []string{`shop||Event-Id=EVENT|{"order":"TOKEN","type":"Placed"}`, `shop||Event-Id=pEVENT|{"order":"TOKEN","type":"Paid"}`},
+	}.watch()
+	k := seen.Infer(false)
+	seen.FindEffectsByType(&k, manifest.EventRules{ID: "header:Event-Id", Type: "body:$.type"})
+	got := k.EffectsByProgram["consumer"]
+	if !strings.Contains(got.Applied.Value, "FROM tickets") || !reflect.DeepEqual(got.Events, map[string][]string{"tickets": {"Placed"}}) || k.Unchecked != "" {
+		t.Errorf("got %+v, with the warning %q", got, k.Unchecked)
 	}
 }

@@ -67,6 +67,12 @@ func (st *Study) Queries(o Operation, others []string) (queries []Query) {
 	return st.rank(queries, o, runs[0], others)
 }
 
+// MakeSameChange reports whether two operations are two routes to one state, such as a customer's and a clerk's cancellation.
+func (st *Study) MakeSameChange(a, b Operation) bool {
+	ofA, ofB := st.Queries(a, nil), st.Queries(b, nil)
+	return len(ofA) > 0 && len(ofB) > 0 && ofA[0].Value == ofB[0].Value && (ofA[0].IsGone || ofA[0].query.test == isEqual)
+}
+
 // candidates returns the queries that one change of a row suggests.
 func (st *Study) candidates(r route, c rowChange, o Operation, t *Timeline) (queries []query) {
 	add := func(form queryForm, test cellTest, name cellName, value cell) {
