@@ -42,7 +42,8 @@ type conn struct {
 	hasLostServer       bool   // the server has exited, so no request may go out any more
 	shutdownNotice      string // the notice with which the server has announced its shutdown to the client
 
-	hasClientLastWord bool          // the last bytes that arrived were the client's
+	hasClientLastWord bool // the last bytes that arrived were the client's
+	hasServerSpoken   bool
 	skippedWhileQuiet time.Duration // how far the client's clock has skipped since the server's last bytes
 }
 

@@ -19,6 +19,8 @@ type SkipRoom struct {
 	Now, Usual time.Duration
 	// Arrivals counts the chunks of bytes that the proxies have received. It shows whether anything happened between two calls.
 	Arrivals int
+	// MayAwaitBroker means that a broker may owe an answer which is no exchange, as in a handshake.
+	MayAwaitBroker bool
 	// WhyNever is set if a client rules out any skip.
 	WhyNever string
 }
@@ -26,7 +28,7 @@ type SkipRoom struct {
 func (c *conn) noteArrival(dir frame.Direction) {
 	c.board.arrivalCount++
 	if c.hasClientLastWord = dir == frame.FromClient; !c.hasClientLastWord {
-		c.skippedWhileQuiet = 0
+		c.skippedWhileQuiet, c.hasServerSpoken = 0, true
 	}
 }
 
@@ -71,7 +73,11 @@ func (c *conn) pace() frame.Pace {
 }
 
 func (r *SkipRoom) limitBy(c *conn) {
-	switch pace := c.pace(); {
+	pace := c.pace()
+	if c.link.name.Server == faults.Broker && (!c.hasServerSpoken || c.hasClientLastWord && !pace.IsOnlyForRequests) {
+		r.MayAwaitBroker = true
+	}
+	switch {
 	case pace.WhyNoSkip != "":
 		r.WhyNever = c.link.name.Instance.String() + " " + pace.WhyNoSkip
 	case c.isUndecodable: // nobody can tell whether a request is open

@@ -26,7 +26,8 @@ func slowRelay(t *testing.T, env map[string]string) targets.Target {
 const placeOneOrder = "workload: [{place: {order: o1}}]\n"
 
 func TestAPauseOfFiveMinutesInMemoryIsNoStall(t *testing.T) {
-	sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}]`)
+	// The second cut comes during a probe.
+	sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut}, {at: 'relay.0/broker "publish" #2 before', do: cut}]`)
 	v, err := prepareRun(t, borrowSession(t), slowRelay(t, nil)).try(t.Context(), 0, sc)
 	wantViolated(t, v, err)
 	if slices.ContainsFunc(v.History, func(e history.Event) bool { return e.Probe != nil && !e.Probe.OnClock }) {

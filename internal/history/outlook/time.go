@@ -29,8 +29,8 @@ func (p probeRules) nextTimeStep() time.Duration {
 		p.awaitTimers()
 		return 0
 	// More time cannot help a role that does not look at its rows, and it could make them expire before the restart.
-	// The clock also ends the timers in the role's memory, which get as long as a time in a row would in real time.
-	case polls.lastLookAt <= p.beganAt && (!last.OnClock || moved > LongestRealWait):
+	// The clock also ends the timers in the role's memory, which get as long after each fault as a time in a row would.
+	case polls.lastLookAt <= p.beganAt && (!last.OnClock || p.movedSince(p.health.lastFaultAt) > LongestRealWait):
 		p.awaitTimers()
 		if p.isDueAfterRealWait() && !isSilent {
 			return LongestLease - moved // a relay that sleeps until then will look when the extra order wakes it
@@ -166,9 +166,14 @@ func (q *inquiry) firstMove() probe {
 	return round[max(0, slices.IndexFunc(round, func(p probe) bool { return !p.OnClock }))]
 }
 
-func (q *inquiry) movedInLastRound() (moved time.Duration) {
+func (q *inquiry) movedInLastRound() time.Duration { return q.movedSince(0) }
+
+// movedSince returns how far those probes of the last round have moved the time that began at or after a moment.
+func (q *inquiry) movedSince(at time.Duration) (moved time.Duration) {
 	for _, p := range q.lastRound() {
-		moved += p.Moved
+		if p.at >= at {
+			moved += p.Moved
+		}
 	}
 	return moved
 }

@@ -3,10 +3,10 @@ package proc
 import (
 	"bytes"
 	"strconv"
+	"time"
 )
 
-// SleepingFamilies returns the given processes and their descendants, if none of their threads can run. A thread that waits
-// for a disk counts as running.
+// SleepingFamilies returns the given processes and their descendants, if none of their threads is at work.
 func SleepingFamilies(pids []int) (family []int, isAsleep bool) {
 	var r procReader
 	family = append(family, pids...)
@@ -15,11 +15,7 @@ func SleepingFamilies(pids []int) (family []int, isAsleep bool) {
 		tasks := "/proc/" + strconv.Itoa(family[i]) + "/task/"
 		for _, thread := range listPIDs(tasks, 0) {
 			dir := tasks + strconv.Itoa(thread)
-			line, err := r.read(dir + "/stat")
-			if err != nil {
-				return nil, false // the thread has just ended, which may wake another
-			}
-			if _, state, _ := bytes.Cut(line[bytes.LastIndexByte(line, ')')+1:], []byte(" ")); bytes.HasPrefix(state, []byte("R")) || bytes.HasPrefix(state, []byte("D")) {
+			if !r.isAsleepOrDozing(dir) {
 				return nil, false
 			}
 			if !hasChildLists {
@@ -39,4 +35,33 @@ func SleepingFamilies(pids []int) (family []int, isAsleep bool) {
 		}
 	}
 	return family, true
+}
+
+// isAsleepOrDozing reports whether a thread sleeps, or has only woken to look at the time. On a busy machine some such thread
+// nearly always waits for a processor, so it gets a moment to show that it has nothing to do.
+func (r *procReader) isAsleepOrDozing(thread string) bool {
+	const interval, patience, longestLook = 200 * time.Microsecond, 20 * time.Millisecond, 60 * time.Microsecond
+	if isAsleep, exists := r.isAsleep(thread); isAsleep || !exists { // a thread that has just ended may have woken another
+		return isAsleep
+	}
+	ran := func() time.Duration {
+		line, _ := r.read(thread + "/schedstat")
+		total, _ := parseSchedstat(line)
+		return total
+	}
+	before := ran()
+	for begin := time.Now(); before > 0 && time.Since(begin) < patience; {
+		time.Sleep(interval)
+		if isAsleep, exists := r.isAsleep(thread); isAsleep || !exists || ran()-before > longestLook {
+			return isAsleep && ran()-before <= longestLook
+		}
+	}
+	return false
+}
+
+// isAsleep reports whether a thread neither can run nor waits for a disk.
+func (r *procReader) isAsleep(thread string) (isAsleep, exists bool) {
+	line, err := r.read(thread + "/stat")
+	state := bytes.TrimSpace(line[bytes.LastIndexByte(line, ')')+1:])
+	return err == nil && len(state) > 0 && state[0] != 'R' && state[0] != 'D', err == nil
 }

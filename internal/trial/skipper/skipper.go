@@ -81,11 +81,15 @@ func (s *Skipper) room() wire.SkipRoom {
 	if s.Choice.UseRealClock(room.WhyNever); room.Now == 0 || !isNoticed {
 		return wire.SkipRoom{Usual: room.Usual}
 	}
-	own, builtin := s.Instances.LocalPIDs()
-	family, isAsleep := proc.SleepingFamilies(own)
+	servers := []int{s.Stack.Postgres.LocalPID()} // it may be about to send a notification, or its log
+	if room.MayAwaitBroker {
+		servers = append(servers, s.Stack.Broker.LocalPID())
+	}
+	_, isAsleep := proc.SleepingFamilies(servers)
 	if isAsleep {
+		var family []int
+		family, isAsleep = proc.SleepingFamilies(s.Instances.LocalPIDs())
 		s.checkProcesses(family)
-		_, isAsleep = proc.SleepingFamilies(append(builtin, s.Stack.Postgres.LocalPID(), s.Stack.Broker.LocalPID()))
 	}
 	// A process that was asleep may have been woken by one that was read later.
 	if !isAsleep || s.Board.SkipRoom(s.isOnClock) != room || s.Choice.WhyReal() != "" {
@@ -125,9 +129,8 @@ func (s *Skipper) Check() {
 	}
 	s.turn.Lock()
 	defer s.turn.Unlock()
-	own, _ := s.Instances.LocalPIDs()
 	var family []int
-	for _, pid := range own {
+	for _, pid := range s.Instances.LocalPIDs() {
 		asleep, _ := proc.SleepingFamilies([]int{pid})
 		family = append(family, asleep...)
 	}

@@ -277,12 +277,10 @@ func (g *Group) Release() error {
 	return errors.Join(errs...)
 }
 
-// LocalPIDs returns the running processes of the target and its side services, and those of the built-in roles.
-func (g *Group) LocalPIDs() (own, builtin []int) {
+// LocalPIDs returns the running processes of the target and its side services.
+func (g *Group) LocalPIDs() (own []int) {
 	for _, in := range g.instances {
-		if local, ok := in.Status().process.(*proc.Process); ok && in.IsBuiltin {
-			builtin = append(builtin, local.Pid())
-		} else if ok {
+		if local, ok := in.Status().process.(*proc.Process); ok && !in.IsBuiltin {
 			own = append(own, local.Pid())
 		}
 	}
@@ -293,5 +291,5 @@ func (g *Group) LocalPIDs() (own, builtin []int) {
 			}
 		}
 	}
-	return own, builtin
+	return own
 }

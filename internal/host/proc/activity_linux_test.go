@@ -1,0 +1,30 @@
+package proc
+
+import (
+	"os/exec"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func TestAFamilySleepsOnlyIfNoDescendantWorks(t *testing.T) {
+	for child, want := range map[string]bool{"sleep 600": true, "sh -c 'while :; do :; done'": false} {
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", child+" & echo; wait")
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+		output, _ := cmd.StdoutPipe()
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		_, _ = output.Read(make([]byte, 1)) // the child exists now
+		family, isAsleep := SleepingFamilies([]int{cmd.Process.Pid})
+		for tries := 1; !isAsleep && (want || tries < 5) && t.Context().Err() == nil; tries++ {
+			time.Sleep(time.Millisecond)
+			family, isAsleep = SleepingFamilies([]int{cmd.Process.Pid})
+		}
+		if isAsleep != want || want && len(family) != 2 {
+			t.Errorf("%s: the family %v sleeps: %t", child, family, isAsleep)
+		}
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		_ = cmd.Wait()
+	}
+}
