@@ -112,6 +112,7 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 	if s.GetsSecondFaults(c) {
 		cells = plan.WithSegments(s.planRecovery(rec), s.stepwise)
 	}
+	cells = append(cells, plan.AbandonedRowCells(rec)...)
 	if !s.hasListenRace {
 		race := plan.ListenRaceCells(rec)
 		cells, s.hasListenRace = append(cells, race...), len(race) > 0

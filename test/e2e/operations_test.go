@@ -84,3 +84,14 @@ func TestAConsumerMayIgnoreSomeTypesOfEvent(t *testing.T) {
 		})
 	}
 }
+
+func TestAMisspelledTypeIsNoLoss(t *testing.T) {
+	target := cloneTarget(findBuiltin(t, "shop").Target)
+	cancel := target.Operations["cancel"]
+	cancel.Events = []string{"OrderCanceled"}
+	target.Operations["cancel"] = cancel
+	v, err := prepareRun(t, borrowSession(t), target).recheck(t.Context(), 0, parseScenario(t, cancelAndDelete))
+	if err != nil || v.Judgement.Verdict != properties.UnknownResult || !strings.Contains(judgementText(v), `"OrderCancelled"`) {
+		t.Errorf("%v: %s, want unknown and the type that arrived:\n%s", err, v.Judgement.Verdict, judgementText(v))
+	}
+}

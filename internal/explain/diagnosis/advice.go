@@ -13,7 +13,7 @@ import (
 func (p Pace) Advice(m targets.Manifest) (list []string) {
 	advise := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	if p.Poll > time.Second {
-		advise("the relay polls every %s: lower its poll interval for the tests, to 100ms or so, because every trial waits for several polls", roundDuration(p.Poll))
+		advise("the relay polls every %s: lower its poll interval for the tests, to 100ms or so, unless the clock skips, because every trial waits for several polls", roundDuration(p.Poll))
 	}
 	for _, role := range faults.Roles() {
 		// If the harness provides the role itself, a slow start only means that the machine is busy.

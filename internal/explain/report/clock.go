@@ -40,9 +40,9 @@ func (c *Clock) DescribeConfirmation(property, command, faultText string) string
 	if c == nil || !slices.Contains(c.Unconfirmed, property) || command == "" {
 		return ""
 	}
-	text := fmt.Sprintf("The violation of %s was not confirmed in real time. This command does that: %s --clock real", property, command)
+	text := fmt.Sprintf("The violation of %s was not confirmed in real time, which takes minutes. This command does that: %s --clock real", property, command)
 	if strings.Contains(faultText, string(faults.TheRetries)) {
-		text += " (the outage then lasts a minute at most)"
+		text += " (the outage then lasts a minute at most, which may be too short)"
 	}
 	return text
 }

@@ -26,7 +26,7 @@ func (c pathChecks) stoppedTryingDuringOutage() bool {
 	for i := 1; i < len(times); i++ {
 		longestPause = max(longestPause, times[i]-times[i-1])
 	}
-	return len(times) > 1 && t.drainEndedAt-times[len(times)-1] > pausesOfSilence*longestPause && !t.publishes.Any(func(x *history.Exchange) bool { return x.SentAt() > end })
+	return len(times) > 1 && t.orderCommits[len(t.orderCommits)-1].At < end && t.drainEndedAt-times[len(times)-1] > pausesOfSilence*longestPause && !t.publishes.Any(func(x *history.Exchange) bool { return x.SentAt() > end && x.Arrival() != nil })
 }
 
 // describeAttempts returns a sentence about the attempts of a publisher that has given up, or "" if none were seen.

@@ -24,6 +24,13 @@ func (p Pace) isNextStepDue(now time.Duration) bool {
 	if !p.fold.Limits.HasFaults {
 		since, deadline.Time = max(since, p.fold.health.atWorkSince(p.fold.publisher)), max(deadline.Time, minStepTime)
 	}
+	if l := &p.fold.ledgers; p.fold.health.lastFiredAt == 0 {
+		// A slow poller gets each order by itself too. The path of an event is read from the traffic between two steps.
+		since = max(since, l.events.changedAt)
+		if len(l.events.missing) > 0 && l.isSomethingPending() && p.fold.relays.polls.countSince(since) <= 1 && !p.fold.relays.isStreaming() && !p.fold.Limits.Stated {
+			return now > since+slowTimerTime
+		}
+	}
 	return now > since+deadline.Time && (p.fold.relays.polls.countSince(since) >= deadline.Polls || now > since+3*deadline.Time)
 }
 

@@ -66,7 +66,7 @@ func (w waitRules) awaitIdleRelays(q Question) {
 // restDeadlineEnd returns when one delivery deadline is over, in a wait in which nothing is missing. If the relays do
 // not poll, only the time can show that. It is then generous, because a slow machine needs longer to run a relay.
 func (w waitRules) restDeadlineEnd(now time.Duration) time.Duration {
-	since, deadline := w.calmSince(now), w.Limits.Deadline
+	since, deadline := max(w.calmSince(now), w.ledgers.events.changedAt), w.Limits.Deadline // a late event has yet to be marked
 	if w.relays.polls.countSince(since) >= deadline.Polls {
 		return since + deadline.Time
 	}

@@ -17,12 +17,15 @@ func (p Pace) NextSkip(now time.Duration) time.Duration {
 	f, l := p.fold, &p.fold.ledgers
 	quiet := now - max(f.lastStepAt, f.health.disturbedAt, f.health.lastStallEnd, l.events.changedAt, l.effects.changedAt)
 	isStarting := slices.ContainsFunc(f.health.processes, func(p *process) bool { return p.isStarting && !p.hasEnded && now < p.readyDeadline() })
-	// The broker's timers redeliver a message and end a transaction.
-	isBrokerAtWork := slices.ContainsFunc(l.broker.Broker, history.Backlog.Holds) || l.hasOpenBrokerTransaction
-	if quiet < minQuietBeforeSkip || isStarting || isBrokerAtWork || l.transactions.Orphaned > 0 {
+	if quiet < minQuietBeforeSkip || isStarting || p.IsBrokerAtWork() || l.transactions.Orphaned > 0 {
 		return 0
 	}
 	return min(quiet/quietTimePerStep, maxSkip)
+}
+
+// IsBrokerAtWork reports whether one of the broker's timers, which are real, may redeliver a message or end a transaction.
+func (p Pace) IsBrokerAtWork() bool {
+	return slices.ContainsFunc(p.fold.ledgers.broker.Broker, history.Backlog.Holds) || p.fold.ledgers.hasOpenBrokerTransaction
 }
 
 // LastEventAt returns when the last event arrived or became due.

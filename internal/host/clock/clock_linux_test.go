@@ -64,7 +64,7 @@ func TestEachWaitEndsWhenItsTimeHasBeenSkipped(t *testing.T) {
 	c, program := newClock(t), compileWaits(t)
 	for _, name := range []string{
 		"sleep", "nanosleep", "clock_nanosleep", "poll", "select", "epoll_wait", "sigtimedwait", "sem_timedwait", "mutex", "condition",
-		"monotonic condition", "futex", "futex until",
+		"monotonic condition", "C11 condition", "futex", "futex until",
 	} {
 		var monotonic, wall int
 		_, err := fmt.Sscan(runOnClock(t, c, 5*time.Minute, program, name), &monotonic, &wall)

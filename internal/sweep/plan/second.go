@@ -115,6 +115,27 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 	return d.cells
 }
 
+// AbandonedRowCells returns a kill at the first publish after a long outage, if the trial has passed with a row still pending.
+// The publisher may then have given the row up, while its client library still held the event in a buffer.
+func AbandonedRowCells(rec Recording) []Cell {
+	run := parseRecording(rec)
+	on, firedAt, fired := run.firstFiredFault()
+	pending := run.traffic.View.LatestReading(history.LedgerPending).Pending
+	if !fired || len(run.Scenario.Faults) != 1 || run.Scenario.Faults[0].Lasts != faults.TheRetries || pending == nil || *pending == 0 {
+		return nil
+	}
+	d := newCellBuilder(run, Options{})
+	if e := run.exchanges.First(func(e *history.Exchange) bool {
+		return e.SentIndex > firedAt && e.Link.Role == on.Role && e.IsPublish()
+	}); e != nil {
+		d.addCell(faults.Fault{At: run.faultPoint(e, e.Moments()[0]), Do: faults.Kill}, rankKillBetweenEffects)
+	}
+	for i := range d.cells {
+		d.cells[i].RunName = run.nameIncludingFirstFault()
+	}
+	return d.cells
+}
+
 // addRepeatedConnectionBreaks adds cells that break the same link again: once when the client reconnects, and once when it
 // retries the exchange.
 func (d *cellBuilder) addRepeatedConnectionBreaks(first faults.Fault, on faults.Link, firedAt int) {

@@ -64,14 +64,14 @@ type Drain struct {
 
 	transactions     transactionWatch
 	lastVerdictCheck verdictCheck
-	lastReportAt     time.Duration
+	lastReportAt     time.Time
 	estimate         estimate
 	// isProvingViolation is true once a probe has placed an order or has restarted a role.
 	isProvingViolation bool
 }
 
 // New returns the [Drain] for one trial.
-func New(c Config) *Drain { return &Drain{Config: c} }
+func New(c Config) *Drain { return &Drain{Config: c, lastReportAt: time.Now()} }
 
 // HasUnfiredFault reports whether a scheduled fault has not fired yet.
 func (d *Drain) HasUnfiredFault() bool {

@@ -163,10 +163,10 @@ func (d *Drain) pause(ctx context.Context, purpose outlook.Purpose, changed <-ch
 // reportReasons tells the log and the user why the wait goes on, once a second.
 func (d *Drain) reportReasons(o outlook.Outlook) {
 	now := o.Decided.At
-	if now-d.lastReportAt < time.Second || len(o.Reasons) == 0 {
+	if time.Since(d.lastReportAt) < time.Second || len(o.Reasons) == 0 {
 		return
 	}
-	d.lastReportAt = now
+	d.lastReportAt = time.Now()
 	d.Log.Debug("draining", "why", outlook.Describe(o.Reasons))
 	if d.reportWork(now) {
 		return

@@ -15,12 +15,16 @@ import (
 // The missing type is then more likely misspelled than lost.
 func whyTypesMayBeWrong(f *facts.Facts, token string) string {
 	operation := f.History.OperationOf(token)
-	if operation == nil || operation.IsQueryProven || len(f.Trial.Faults) > 0 || slices.Contains(operation.Events, history.AnyType) {
+	if operation == nil || operation.Rival != "" || len(f.Trial.Faults) > 0 || slices.Contains(operation.Events, history.AnyType) {
 		return ""
 	}
-	for _, found := range f.Operations.EventTypes(token) {
-		if !slices.Contains(operation.Events, found) {
-			return fmt.Sprintf("it has an event of the type %q, which operations.%s.events does not list: correct that list, or add the type", found, operation.Name)
+	calls := f.History.CallsOn(operation.Order) // an event that no call lacks may have gone to a later one
+	for _, call := range calls {
+		for _, found := range f.Operations.EventTypes(call.Call.Order) {
+			isListed := slices.ContainsFunc(calls, func(e *history.Event) bool { return slices.Contains(e.Call.Operation.Events, found) })
+			if !isListed && (call.Call.Order == token || call.Seq > f.History.Call(token).Seq && len(f.Operations.EventTypes(call.Call.Order)) > len(call.Call.Operation.Events)) {
+				return fmt.Sprintf("its order has an event of the type %q, which operations.%s.events does not list: correct that list, or add the type", found, operation.Name)
+			}
 		}
 	}
 	return ""

@@ -409,8 +409,8 @@ int pthread_cond_broadcast(pthread_cond_t *c) {
 	return REAL(pthread_cond_broadcast)(c);
 }
 
-static int unless_signalled(int result, const void *condition, unsigned count_before) {
-	return result == ETIMEDOUT && __atomic_load_n(signal_count_of(condition), __ATOMIC_SEQ_CST) != count_before ? 0 : result;
+static int unless_signalled(int result, int timed_out, const void *condition, unsigned count_before) {
+	return result == timed_out && __atomic_load_n(signal_count_of(condition), __ATOMIC_SEQ_CST) != count_before ? 0 : result;
 }
 
 // A condition variable does not tell its clock. A deadline after 2001 is on the wall clock, because no machine runs that long.
@@ -419,12 +419,41 @@ static clockid_t clock_of(const struct timespec *deadline) { return deadline->tv
 int pthread_cond_timedwait(pthread_cond_t *c, pthread_mutex_t *m, const struct timespec *deadline) {
 	unsigned count = __atomic_load_n(signal_count_of(c), __ATOMIC_SEQ_CST);
 	clockid_t id = clock_of(deadline);
-	UNTIL_LOCKED(id, unless_signalled(REAL(pthread_cond_timedwait)(c, m, deadline), c, count))
+	UNTIL_LOCKED(id, unless_signalled(REAL(pthread_cond_timedwait)(c, m, deadline), ETIMEDOUT, c, count))
 }
 
 int pthread_cond_clockwait(pthread_cond_t *c, pthread_mutex_t *m, clockid_t id, const struct timespec *deadline) {
 	unsigned count = __atomic_load_n(signal_count_of(c), __ATOMIC_SEQ_CST);
-	UNTIL_LOCKED(id, unless_signalled(REAL(pthread_cond_clockwait)(c, m, id, deadline), c, count))
+	UNTIL_LOCKED(id, unless_signalled(REAL(pthread_cond_clockwait)(c, m, id, deadline), ETIMEDOUT, c, count))
+}
+
+// ---- The threads of C11, which librdkafka uses. Some systems lack their header. ----
+
+enum { C11_TIMED_OUT = 4 };
+
+int cnd_signal(void *c), cnd_broadcast(void *c);
+int cnd_timedwait(void *c, void *m, const struct timespec *deadline), mtx_timedlock(void *m, const struct timespec *deadline);
+
+int cnd_signal(void *c) {
+	__atomic_add_fetch(signal_count_of(c), 1, __ATOMIC_SEQ_CST);
+	return REAL(cnd_signal)(c);
+}
+
+int cnd_broadcast(void *c) {
+	__atomic_add_fetch(signal_count_of(c), 1, __ATOMIC_SEQ_CST);
+	return REAL(cnd_broadcast)(c);
+}
+
+int cnd_timedwait(void *c, void *m, const struct timespec *deadline) {
+	unsigned count = __atomic_load_n(signal_count_of(c), __ATOMIC_SEQ_CST);
+	UNTIL(CLOCK_REALTIME, unless_signalled(REAL(cnd_timedwait)(c, m, deadline), C11_TIMED_OUT, c, count), result == C11_TIMED_OUT)
+}
+
+int mtx_timedlock(void *m, const struct timespec *deadline) { UNTIL(CLOCK_REALTIME, REAL(mtx_timedlock)(m, deadline), result == C11_TIMED_OUT) }
+
+int thrd_sleep(const struct timespec *request, struct timespec *rest) {
+	int error = clock_nanosleep(CLOCK_MONOTONIC, 0, request, rest);
+	return error == 0 ? 0 : error == EINTR ? -1 : -2;
 }
 
 // ---- Timers that stay on the real clock ----
@@ -466,13 +495,6 @@ int setsockopt(int file, int level, int name, const void *value, socklen_t size)
 	const struct timeval *t = value;
 	if (level == SOL_SOCKET && name == SO_RCVTIMEO && t && size >= sizeof *t && (t->tv_sec || t->tv_usec)) report_timer("SO_RCVTIMEO\n");
 	return REAL(setsockopt)(file, level, name, value, size);
-}
-
-// The header threads.h is missing on some systems.
-int cnd_timedwait(void *c, void *m, const struct timespec *deadline);
-int cnd_timedwait(void *c, void *m, const struct timespec *deadline) {
-	report_timer("cnd_timedwait\n");
-	return REAL(cnd_timedwait)(c, m, deadline);
 }
 
 // ---- System calls that a runtime makes by number, as Rust and C++ do for a futex ----

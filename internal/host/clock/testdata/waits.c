@@ -15,6 +15,7 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
+#include <threads.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -74,6 +75,11 @@ static int wait_as(const char *name) {
 	if (IS("condition")) return pthread_cond_timedwait(&condition, &mutex, &wall) == ETIMEDOUT;
 	if (IS("futex")) return syscall(SYS_futex, &word, FUTEX_WAIT_PRIVATE, 0, &hour) < 0 && errno == ETIMEDOUT;
 	if (IS("futex until")) return syscall(SYS_futex, &word, FUTEX_WAIT_BITSET_PRIVATE, 0, &monotonic, NULL, -1) < 0 && errno == ETIMEDOUT;
+	if (IS("C11 condition")) {
+		cnd_t c;
+		mtx_t m;
+		return cnd_init(&c) == thrd_success && mtx_init(&m, mtx_plain) == thrd_success && mtx_lock(&m) == thrd_success && cnd_timedwait(&c, &m, &wall) == thrd_timedout;
+	}
 	if (IS("monotonic condition")) {
 		pthread_condattr_init(&attributes);
 		pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);

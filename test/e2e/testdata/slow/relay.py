@@ -25,14 +25,18 @@ def run() -> None:
     if os.environ.get("ALARM"):
         signal.alarm(3600)
     db = pg.Connection(os.environ["OUTBOXTEST_POSTGRES_URL"])
+    buffered: list[tuple[str, str]] = []  # what a client library keeps for its next connection
     while True:
         pause = POLL_SECONDS
+        buffered = [event for event in buffered if not publish(*event)]
         for event_id, payload in db.run(f"SELECT id, payload FROM outbox WHERE sent_at IS NULL AND tries < {MAX_TRIES}"):
             if publish(event_id, payload):
                 db.run("UPDATE outbox SET sent_at = now() WHERE id = %s", event_id)
             else:
                 db.run("UPDATE outbox SET tries = tries + 1 WHERE id = %s", event_id)
                 pause = PAUSE_SECONDS
+                if os.environ.get("BUFFER") and (event_id, payload) not in buffered:
+                    buffered.append((event_id, payload))
         time.sleep(pause)
 
 
