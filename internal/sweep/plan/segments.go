@@ -48,6 +48,14 @@ func (d *cellBuilder) segmentOf(c Cell, relaysOnlyPoll bool) *scenario.Segment {
 		return &segment // a poll before the first order happens again whenever the relay is idle
 	case step < 0:
 		return nil
+	case step > 0 && publishesEarlierOrder(run.traffic.View.Events[:e.DoneIndex+1], run.steps[step].startIndex):
+		// The step began before an earlier event was out, as is usual with a JVM that still loads its classes. So the
+		// numbers include that event's exchanges, and the step's own order would never reach them.
+		segment.Faults = run.countFromFirstStep(c.Scenario.Faults)
+		if segment.Faults == nil || segment.Faults[len(segment.Faults)-1].At.N == 1 && d.needsEmptyTables(at, c.Fault) {
+			return nil
+		}
+		return &segment
 	}
 	segment.Workload = run.steps[step].workload
 	if segment.Faults = run.countFromStep(c.Scenario.Faults, step, func(p faults.Point) bool {
@@ -126,6 +134,14 @@ func (d *cellBuilder) otherCellLeavesSameState(i int, f faults.Fault) bool {
 // stepOf returns the index of the workload step during which the exchange began and ended, or -1.
 func (r *parsedRun) stepOf(e *history.Exchange) int {
 	return slices.IndexFunc(r.steps, func(s stepSpan) bool { return e.SentIndex >= s.startIndex && e.DoneIndex < s.endIndex })
+}
+
+// countFromFirstStep returns the faults for a segment that repeats the whole workload, or nil if a point would not come again.
+func (r *parsedRun) countFromFirstStep(list []faults.Fault) []faults.Fault {
+	return r.countFromStep(list, 0, func(p faults.Point) bool {
+		i := r.exchangeIndexOf(p)
+		return i >= 0 && r.exchanges[i].SentIndex >= r.steps[0].startIndex && r.recursInChain(r.exchanges[i])
+	})
 }
 
 // recursInChain reports whether the exchange happens again when a running target repeats the same workload step.

@@ -166,3 +166,25 @@ func TestChainsBeginBeforeTheUnlikelySeparateTrials(t *testing.T) {
 		}
 	}
 }
+
+// The second order is placed before the first event is out, so both publishes fall into the second step.
+func TestALateFirstEventKeepsItsCellsReachable(t *testing.T) {
+	tape := newTape("app", "relay")
+	for n := 1; n <= 2; n++ {
+		tape.add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: "place", Order: numberedOrder(n).Order, Instance: "app.0"}})
+		tape.exchange("app.0/postgres", 3, n, "insert outbox", n, "commit", true)
+	}
+	for n := 1; n <= 2; n++ {
+		request := len(tape.events)
+		tape.exchange("relay.0/broker", 2, n, "publish", n, "", true)
+		tape.events[request].Wire.Order = numberedOrder(n).Order
+	}
+	rec := Recording{Run: Run{Name: RunStepwise, Scenario: scenario.Scenario{Workload: basicWorkload(2, false)}}, History: tape.events}
+	wantChained(t, rec, map[string]bool{`kill at relay.0/broker "publish" #1 unanswered`: false})
+	cells, _ := ExchangeCells(rec, Options{UsesChains: true})
+	for cell, orders := range map[string]int{`cut at relay.0/broker "publish" #2 before`: 2, `cut at app.0/postgres "insert outbox" #2 before`: 1} {
+		if s := segmentOfCell(t, cells, cell); len(s.Workload) != orders || s.Faults[0].At.N != orders {
+			t.Errorf("%s has %d orders and the fault %s, want %d orders", cell, len(s.Workload), s.Faults[0], orders)
+		}
+	}
+}
