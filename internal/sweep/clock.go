@@ -93,8 +93,10 @@ func (w Worker) confirmOnRealClock(ctx context.Context, s scenario.Scenario, o t
 	var onRealClock triage.Trial
 	for _, attempt := range []struct{ isReal, isRecheck bool }{{true, true}, {true, false}, {false, false}} {
 		o.RealClock, o.IsRecheck = attempt.isReal, attempt.isRecheck
+		begin := time.Now()
 		out, err := w.executeOnce(ctx, s, o)
 		again, err := w.judgeAttempt(ctx, s, o, out, err)
+		t.Replay = triage.Replay{Violated: triage.ViolatedProperties(again.Judgement), Took: time.Since(begin)}
 		// A violation that does not recur on either clock depends on chance, and the ledgers have proved it.
 		refutesNothing := attempt.isReal && !attempt.isRecheck && again.Judgement.Verdict == properties.UnknownResult
 		if err != nil || refutesNothing || triage.Violates(again.Judgement, property) == attempt.isReal {

@@ -34,6 +34,9 @@ const (
 	ReasonInterrupted = "the run was interrupted"
 )
 
+// ReasonQuick is a reason why a violation is not shrunk.
+const ReasonQuick = "a quick run has little time for that"
+
 // ReasonSchedule is the reason for skipping a cell whose exchange (a request and its reply) occurs in only some of
 // the fault-free runs.
 const ReasonSchedule = "an exchange that some fault-free runs have and others have not: the schedule's choice"

@@ -190,6 +190,8 @@ func describeShrinking(v Violation) (texts []string) {
 		switch v.Unshrunk {
 		case ReasonStopped:
 			fix += " without --stop-at-first"
+		case ReasonQuick:
+			fix = "replay it with --shrink"
 		case ReasonBudget:
 			fix += " with a larger --budget, or without one,"
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -25,6 +26,11 @@ type Findings struct {
 	// firstConfirmedFinding is the first finding of a claimed property that a replay reproduced.
 	firstConfirmedFinding *finding
 	violationBySignature  map[string]*report.Violation // the key is the property's name and [faultSignature]
+
+	latestViolationByCause map[string]*report.Violation // the key is the property's name and the cause
+	// isAnnouncedEarly is true for a property whose next finding the user has already been told of.
+	isAnnouncedEarly map[string]bool
+	share            timeShare
 
 	isPropertyClaimed         map[string]bool
 	isPropertyWarning         map[string]bool
@@ -57,8 +63,9 @@ type finding struct {
 	singleFaultKey       string        // the [faultKey] of the saved scenario, if it has exactly one fault
 	basePath             string        // the path of the saved files without extension; empty if saving failed
 	reportEntry          *report.Violation
-	isReplayDone         bool // true if all replays have finished
-	isShrinkingDone      bool // true if the search for a smaller or more reliable scenario has finished
+	replayTime           time.Duration // how long the latest replay took
+	isReplayDone         bool          // true if all replays have finished
+	isShrinkingDone      bool          // true if the search for a smaller or more reliable scenario has finished
 }
 
 // failedInEveryReplay reports whether every replay reproduced the violation. The caller holds the lock.
@@ -82,6 +89,7 @@ func (x *finding) compare(other *finding) int {
 // NewFindings returns an empty collection.
 func NewFindings() *Findings {
 	return &Findings{TriagedPerRole: maxTriagedPerRole, isPropertyClaimed: map[string]bool{}, isPropertyWarning: map[string]bool{}, verdictByProperty: map[string]properties.Verdict{}, reasonsByProperty: map[string]*Reasons{},
+		latestViolationByCause: map[string]*report.Violation{}, isAnnouncedEarly: map[string]bool{}, share: timeShare{runBeganAt: time.Now()},
 		violationBySignature: map[string]*report.Violation{}, untriagedByProperty: map[string][]untriagedViolation{}, faultsAndCausesByProperty: map[string][]report.Seen{}}
 }
 

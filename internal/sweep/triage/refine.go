@@ -42,6 +42,9 @@ func (tr *Triager) improveScenario(ctx context.Context, x *finding, t Trial) (er
 		return nil
 	}
 	reliable := f.isAlwaysReproduced(x)
+	if tr.IsQuick {
+		defer func(begin time.Time) { f.withLock(func() { f.share.spent += time.Since(begin) }) }(time.Now())
+	}
 	if why := tr.whyStopImproving(x); why != "" {
 		if !reliable || tr.newShrinker(x.property, t) != nil || tr.skipsShrinkingFaultFreeRun(t) {
 			f.withLock(func() { x.reportEntry.Unshrunk = why })
@@ -97,15 +100,17 @@ func (tr *Triager) checkReliability(ctx context.Context, x *finding, s scenario.
 // whyStopImproving returns the reason to stop looking for a better scenario, or "". One reason is that the time
 // budget is used up. With StopAtFirst, the search also stops if another finding was confirmed first. With
 // StopAtFirst, it stops for a race as well, because making a race repeatable takes minutes.
-// It does not begin if only the verdict is wanted.
+// A quick run searches only within its share of the time.
 func (tr *Triager) whyStopImproving(x *finding) string {
 	var first *finding
 	tr.Findings.withLock(func() { first = tr.Findings.firstConfirmedFinding })
 	switch {
 	case tr.Executor.BudgetSpent():
 		return report.ReasonBudget
-	case tr.StopAtFirst && first != nil && (first != x || tr.wantsOnlyVerdict() || !tr.Findings.isAlwaysReproduced(x)):
+	case tr.StopAtFirst && first != nil && (first != x || tr.IsQuick || !tr.Findings.isAlwaysReproduced(x)):
 		return report.ReasonStopped
+	case tr.IsQuick && !tr.Findings.hasTimeFor(x, trialsToShrink):
+		return report.ReasonQuick
 	}
 	return ""
 }
@@ -122,7 +127,11 @@ func (tr *Triager) skipsShrinkingFaultFreeRun(t Trial) bool {
 // trial.
 func (tr *Triager) findHoldsToReproduceRace(ctx context.Context, x *finding, t Trial) (saved Trial, found bool, err error) {
 	search := &report.Holds{}
-	deadline := time.Now().Add(holdSearchTimeout)
+	deadline := tr.deadlineWithinShare(time.Now().Add(holdSearchTimeout))
+	if tr.IsQuick && !tr.Findings.hasTimeFor(x, replaysForReliability) {
+		tr.Findings.withLock(func() { x.reportEntry.Unshrunk = report.ReasonQuick })
+		return t, false, nil
+	}
 	proposals, err := parallel.Compute(ctx, func() []scenario.Scenario { return shrink.ProposeHolds(t.History, t.Scenario) })
 	if err != nil {
 		return t, false, err
@@ -159,6 +168,7 @@ func (tr *Triager) shrinkFinding(ctx context.Context, x *finding, t Trial, origi
 		}
 		return nil
 	}
+	sh.deadline = tr.deadlineWithinShare(sh.deadline)
 	smallest, complete, err := sh.findSmallest(ctx, t, x.reportEntry.Order)
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -89,7 +90,7 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 				}
 				continue
 			}
-			if record := tr.reportEntryIfNewViolation(t.reportedName(p), t); record != nil {
+			if record := tr.reportEntryIfNewViolation(t.reportedName(p), sighting.Cause, t); record != nil {
 				record.Sighting = sighting
 				added = append(added, tr.addFinding(t, p, explained, record))
 				tr.announce(t.reportedName(p), p, violation)
@@ -102,17 +103,6 @@ func (tr *Triager) AddTrial(ctx context.Context, t Trial, run string) error {
 		}
 	}
 	return nil
-}
-
-// announce leaves out a violation that is only for information.
-func (tr *Triager) announce(property string, p properties.Result, v properties.Violation) {
-	switch {
-	case tr.OnFinding == nil:
-	case p.Warning:
-		tr.OnFinding(fmt.Sprintf("warning, %s: %s", property, v.Summary))
-	case p.Claimed:
-		tr.OnFinding(fmt.Sprintf("violation of %s: %s", property, v.Summary))
-	}
 }
 
 // violationsWorthExplaining returns the first violations, and each later one that has a new outcome, consumer or fault. An
@@ -158,7 +148,7 @@ func (v explainedViolation) sightingIn(t Trial) report.Sighting {
 
 // reportEntryIfNewViolation returns an empty report entry for a violation that must be replayed and shrunk. If similar
 // violations are already known, it only counts the violation and returns nil.
-func (tr *Triager) reportEntryIfNewViolation(property string, t Trial) *report.Violation {
+func (tr *Triager) reportEntryIfNewViolation(property, cause string, t Trial) *report.Violation {
 	f, key := tr.Findings, property+" "+t.signature()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -176,13 +166,18 @@ func (tr *Triager) reportEntryIfNewViolation(property string, t Trial) *report.V
 	if known == nil && t.IsRandom {
 		known = f.findViolationBySingleFault(property, t.Scenario)
 	}
+	hasEnough, causeKey := f.hasEnoughFindings(property, t.Scenario, t.IsRandom), property+" "+cause
+	if tr.IsQuick && cause != "" && !t.IsShortened { // a trial with short waits is no evidence for a new cause
+		hasEnough = f.isCauseCovered(causeKey)
+	}
 	switch {
 	case known != nil:
 		known.Cells++
-	case f.hasEnoughFindings(property, t.Scenario, t.IsRandom) && !isFirstHazardLoss && !isFailedVariant:
+	case hasEnough && !isFirstHazardLoss && !isFailedVariant:
 		f.addUntriagedViolation(property, t, tr.Executor.ReplayCommand(t.Scenario))
 	default:
 		f.violationBySignature[key] = &report.Violation{Cells: 1}
+		f.latestViolationByCause[causeKey] = f.violationBySignature[key]
 		return f.violationBySignature[key]
 	}
 	return nil
@@ -190,7 +185,8 @@ func (tr *Triager) reportEntryIfNewViolation(property string, t Trial) *report.V
 
 // replayAndShrink replays a saved finding, and then looks for a better scenario for it.
 func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) error {
-	if err := tr.replayFinding(ctx, x, t); err != nil {
+	t, err := tr.replayFinding(ctx, x, t)
+	if err != nil {
 		return fmt.Errorf("replay a violation of %s: %w", x.property, err)
 	}
 	if ctx.Err() != nil {
@@ -211,23 +207,12 @@ func (tr *Triager) replayAndShrink(ctx context.Context, t Trial, x *finding) err
 	return nil
 }
 
-// wantsOnlyVerdict reports whether the user has asked for the soonest answer. On a service that is slow to start or to
-// poll, further replays and a smaller scenario take longer than it took to find the violation.
-func (tr *Triager) wantsOnlyVerdict() bool { return tr.IsQuick && tr.StopAtFirst }
-
-// replayFinding replays a new finding. If only the verdict is wanted, the first replay that fails is the last.
-func (tr *Triager) replayFinding(ctx context.Context, x *finding, t Trial) error {
-	times := tr.replayCountFor(x.property, t)
-	if tr.wantsOnlyVerdict() && tr.ReplayCount == 0 {
-		for isReproduced := false; times > 0 && !isReproduced && ctx.Err() == nil; times-- {
-			if err := tr.replayAndCountFailures(ctx, x, t.Scenario, 1); err != nil {
-				return err
-			}
-			tr.Findings.withLock(func() { isReproduced = x.reportEntry.Reproduced.Failed > 0 })
-		}
-		return nil
+// replayFinding replays a new finding, and returns the trial that is saved for it afterwards.
+func (tr *Triager) replayFinding(ctx context.Context, x *finding, t Trial) (Trial, error) {
+	if tr.IsQuick && tr.ReplayCount == 0 {
+		return tr.replayForQuickRun(ctx, x, t)
 	}
-	return tr.replayAndCountFailures(ctx, x, t.Scenario, times)
+	return t, tr.replayAndCountFailures(ctx, x, t.Scenario, tr.replayCountFor(x.property, t))
 }
 
 // replayAndCountFailures replays a finding's scenario and counts how often the violation happens again. A replay is not
@@ -235,7 +220,9 @@ func (tr *Triager) replayFinding(ctx context.Context, x *finding, t Trial) error
 // example after a server crash.
 func (tr *Triager) replayAndCountFailures(ctx context.Context, x *finding, s scenario.Scenario, times int) error {
 	return tr.Executor.RunInParallel(ctx, times, func(ctx context.Context, e Executor) error {
+		begin := time.Now()
 		t, err := e.Execute(ctx, s, trial.Options{IsRecheck: true})
+		tr.Findings.withLock(func() { x.replayTime = time.Since(begin) })
 		failed := Violates(t.Judgement, x.judgedProperty)
 		if err == nil && t.InfraErr == nil && (failed || !t.TargetMisbehaved) {
 			tr.Findings.withLock(func() { x.reportEntry.Reproduced.Count(failed) })

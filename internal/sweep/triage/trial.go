@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -32,6 +33,14 @@ type Trial struct {
 	InfraErr error
 	// TargetMisbehaved is true if the trial ended with a [trial.TargetError]. The judgement has the details.
 	TargetMisbehaved bool
+	// Replay is set if the scenario has already been executed again, to confirm a violation.
+	Replay Replay
+}
+
+// Replay is what one more trial of a scenario has shown.
+type Replay struct {
+	Violated []string // the names of the violated properties
+	Took     time.Duration
 }
 
 // AllFaultsFired reports whether the trial finished and every planned fault fired.
