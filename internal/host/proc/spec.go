@@ -74,6 +74,9 @@ type Spec struct {
 	Launch func(*exec.Cmd) error
 }
 
+// Program returns the path of the program that the spec would start.
+func (s Spec) Program() (string, error) { return s.findProgram(s.Env) }
+
 // findProgram returns the path of the program to start. An error tells the user what to fix.
 func (s Spec) findProgram(env []string) (string, error) {
 	if len(s.Argv) == 0 || s.Argv[0] == "" {
