@@ -1,0 +1,109 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/servers/server"
+)
+
+// Dump is the content of a database in a file. It carries the result of a slow step to the servers of other jobs.
+type Dump struct {
+	// Path is the file, which holds SQL.
+	Path string
+
+	source serverState
+}
+
+// serverState is what a database depends on, and a dump does not hold.
+type serverState struct {
+	// roles describes the roles with their settings and memberships.
+	roles string
+	// A row may hold a transaction id or a WAL position as its cursor. That must not be in another server's future.
+	transactionID, walPosition int64
+}
+
+// readState uses up one transaction id.
+func (p *Server) readState(ctx context.Context) (s serverState, err error) {
+	const sql = `SELECT concat(
+		(SELECT string_agg(concat_ws(' ', rolname, rolsuper, rolcanlogin, rolreplication, rolconfig), ',' ORDER BY rolname) FROM pg_roles),
+		(SELECT count(*) FROM pg_auth_members)), txid_current(), (pg_current_wal_insert_lsn() - '0/0')::bigint`
+	err = p.monitorConn.scanRow(ctx, sql, nil, &s.roles, &s.transactionID, &s.walPosition)
+	return s, err
+}
+
+// Dump writes a database into the file. It returns an error for a server that is no local process, and for a database of which a
+// dump would lack a part.
+func (p *Server) Dump(ctx context.Context, database, path string) (_ *Dump, err error) {
+	conn, err := connect(ctx, p.connConfigForDatabase(database))
+	if err != nil {
+		return nil, err
+	}
+	defer closeConn(conn)
+	if err := checkDumpable(ctx, conn); err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return nil, err
+	}
+	if err := p.runClient(ctx, database, "pg_dump", "--clean", "--if-exists", "--no-sync", "--file", path); err != nil {
+		return nil, err
+	}
+	d := &Dump{Path: path}
+	d.source, err = p.readState(ctx)
+	return d, err
+}
+
+func checkDumpable(ctx context.Context, conn *pgx.Conn) error {
+	const sql = `SELECT EXISTS (SELECT FROM pg_catalog.pg_depend d JOIN pg_catalog.pg_class c ON c.oid = d.objid
+		WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.deptype = 'e' AND c.relkind IN ('r', 'p', 'S'))`
+	var hasExtensionTable bool
+	if err := conn.QueryRow(ctx, sql).Scan(&hasExtensionTable); err != nil {
+		return fmt.Errorf("look for tables of extensions: %w", err)
+	}
+	if hasExtensionTable {
+		return errors.New("a dump would lack the tables of an extension")
+	}
+	return nil
+}
+
+// Restore gives a database the dump's objects and rows, in place of those with the same names. After an error the database is
+// unchanged.
+func (p *Server) Restore(ctx context.Context, database string, d *Dump) error {
+	state, err := p.readState(ctx)
+	if err == nil && state.roles != d.source.roles {
+		return errors.New("the dump's server has other roles")
+	}
+	for err == nil && (state.transactionID < d.source.transactionID || state.walPosition < d.source.walPosition) {
+		if state.walPosition < d.source.walPosition {
+			_, err = p.AdvanceWAL(ctx)
+		}
+		if err == nil {
+			state, err = p.readState(ctx)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return p.runClient(ctx, database, "psql", "--no-psqlrc", "--quiet", "--set", "ON_ERROR_STOP=1", "--single-transaction", "--file", d.Path)
+}
+
+// runClient runs one of the programs that come with a local server.
+func (p *Server) runClient(ctx context.Context, database, program string, args ...string) error {
+	c, isLocal := p.Managed.(*cluster)
+	if !isLocal {
+		return errors.New("PostgreSQL is no local process, so its " + program + " is not at hand")
+	}
+	env := append(serverEnvironment(), "PGHOST="+p.config.Host, "PGPORT="+strconv.Itoa(int(p.config.Port)), "PGDATABASE="+database,
+		"PGUSER="+p.config.User, "PGPASSWORD="+p.config.Password, "PGSSLMODE=disable", "PGOPTIONS=-c default_transaction_read_only=off")
+	return server.RunToCompletion(ctx, proc.Spec{
+		Name: program, Argv: append([]string{filepath.Join(c.binaries.dir, program)}, args...), Env: env, Guard: c.Guard, Secrets: []string{p.config.Password},
+	}, 0)
+}
