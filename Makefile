@@ -29,6 +29,11 @@ MUTANTS ?=
 FLAT ?= 2000
 # What `make bench-sweeps` sweeps: Go, Python, Node, Java.
 SWEEPS ?= polling docs/examples/outboxes/lease/manifest.yaml targets/thirdparty/node-outbox/outbox.yaml targets/thirdparty/transaction-outbox/outbox.yaml
+# What `make bench-quick` runs, against which commit, how often, and with which further flags of outboxtest run.
+TARGETS ?= polling mark-before-publish
+AGAINST ?= e853902
+ROUNDS ?= 3
+QUICKFLAGS ?=
 # Flags of outboxtest run for `make third-party`.
 THIRDPARTY ?= --orders 1
 # Flags of outboxtest replay for `make findings`, such as --jobs 10 where the replays mostly wait.
@@ -148,6 +153,13 @@ bench-sweeps: build ## seconds, processor seconds and process starts of a whole 
 		awk '/"starts": / { seen = 1 } seen && /"total": / { starts = $$2 + 0 } \
 			seen && /"kills": / { kills = $$2 + 0; printf "  %d process starts for %d kills: %.2f for each kill\n", starts, kills, starts / (kills ? kills : 1); exit }' "$$result"; \
 	done
+
+.PHONY: bench-quick
+bench-quick: build ## the time of --quick for each of TARGETS, as a ratio against the commit AGAINST
+	@set -e; old=$$(mktemp -d); trap 'rm -rf "$$old"' EXIT; trap 'exit 130' INT TERM; \
+	git archive '$(AGAINST)' | tar -x -C "$$old"; \
+	(cd "$$old" && go build -o outboxtest ./cmd/outboxtest); \
+	go run ./tools/quickratio -rounds $(ROUNDS) -flags '$(QUICKFLAGS)' "$$old/outboxtest" ./outboxtest $(TARGETS)
 
 .PHONY: bench-search
 bench-search: ## how many trials until each mutant is caught: sweep, random moments, random times

@@ -1,0 +1,99 @@
+// Command quickratio runs "outboxtest run TARGET --quick" with two builds in turns, and prints what the second takes in
+// relation to the first. "make bench-quick" calls it.
+//
+//	quickratio [-rounds N] [-flags FLAGS] OLD NEW TARGET...
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+)
+
+// measurement is one run. The processor time includes that of the servers and of the target.
+type measurement struct {
+	Verdict string        `json:"verdict"`
+	Starts  report.Starts `json:"starts"`
+
+	wall, processor time.Duration
+}
+
+func main() {
+	rounds := flag.Int("rounds", 3, "how often each build runs each target")
+	flags := flag.String("flags", "", "more flags of outboxtest run, such as --stop-at-first")
+	flag.Parse()
+	if flag.NArg() < 3 || *rounds < 1 {
+		fmt.Fprintln(os.Stderr, "usage: quickratio [-rounds N] [-flags FLAGS] OLD NEW TARGET...")
+		os.Exit(2)
+	}
+	for _, target := range flag.Args()[2:] {
+		run := func(program string) (measurement, error) { return measure(program, target, strings.Fields(*flags)) }
+		if err := compare(os.Stdout, target, [2]string(flag.Args()[:2]), *rounds, run); err != nil {
+			fmt.Fprintf(os.Stderr, "quickratio: %s: %v\n", target, err)
+			os.Exit(1)
+		}
+	}
+}
+
+// compare prints the medians of both programs. Times of runs with different verdicts say nothing, so that is an error.
+func compare(w io.Writer, target string, programs [2]string, rounds int, run func(program string) (measurement, error)) error {
+	var runs [2][]measurement
+	for range rounds {
+		for i, program := range programs {
+			m, err := run(program)
+			if err != nil {
+				return err
+			}
+			if runs[i] = append(runs[i], m); m.Verdict != runs[0][0].Verdict {
+				return fmt.Errorf("the verdict of %s is %s, and that of the first run %s", program, m.Verdict, runs[0][0].Verdict)
+			}
+		}
+	}
+	before, after := medianOf(runs[0]), medianOf(runs[1])
+	_, err := fmt.Fprintf(w, "%s: %s, in %.2f of the time and %.2f of the processor time\n  old: %s\n  new: %s\n", target, after.Verdict,
+		after.wall.Seconds()/before.wall.Seconds(), after.processor.Seconds()/before.processor.Seconds(), before, after)
+	return err
+}
+
+// medianOf returns the run with the median time.
+func medianOf(runs []measurement) measurement {
+	slices.SortFunc(runs, func(a, b measurement) int { return int(a.wall - b.wall) })
+	return runs[(len(runs)-1)/2]
+}
+
+func (m measurement) String() string {
+	return fmt.Sprintf("%.0f s, %.0f processor seconds, %d starts for %d kills", m.wall.Seconds(), m.processor.Seconds(), m.Starts.Total, m.Starts.Kills)
+}
+
+func measure(program, target string, flags []string) (m measurement, err error) {
+	dir, err := os.MkdirTemp("", "quickratio-")
+	if err != nil {
+		return m, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	result := filepath.Join(dir, "result.json")
+	cmd := exec.Command(program, append([]string{"run", target, "--quick", "--out", dir, "--json", result}, flags...)...)
+	begin := time.Now()
+	output, err := cmd.CombinedOutput()
+	// The exit codes 1 and 2 are verdicts.
+	if err != nil && (cmd.ProcessState == nil || !slices.Contains([]int{1, 2}, cmd.ProcessState.ExitCode())) {
+		return m, fmt.Errorf("%s: %w\n%s", program, err, output)
+	}
+	m.wall, m.processor = time.Since(begin), cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()
+	text, err := os.ReadFile(result)
+	if err != nil {
+		return m, err
+	}
+	err = json.Unmarshal(text, &m)
+	return m, err
+}

@@ -1,0 +1,28 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestTheBuildsTakeTurnsAndTheMediansAreCompared(t *testing.T) {
+	var printed, order strings.Builder
+	seconds := []time.Duration{100, 90, 900, 30, 80, 20}
+	err := compare(&printed, "shop", [2]string{"a", "b"}, 3, func(program string) (measurement, error) {
+		order.WriteString(program)
+		took := seconds[order.Len()-1] * time.Second
+		return measurement{Verdict: "pass", wall: took, processor: time.Second}, nil
+	})
+	if want := "shop: pass, in 0.30 of the time and 1.00 of the processor time\n"; err != nil || order.String() != "ababab" || !strings.HasPrefix(printed.String(), want) {
+		t.Errorf("the turns are %s, and the output %q: %v", &order, &printed, err)
+	}
+}
+
+func TestDifferentVerdictsGetNoRatio(t *testing.T) {
+	var printed strings.Builder
+	err := compare(&printed, "shop", [2]string{"pass", "unknown"}, 1, func(program string) (measurement, error) { return measurement{Verdict: program}, nil })
+	if err == nil || printed.Len() > 0 {
+		t.Errorf("the output is %q: %v", &printed, err)
+	}
+}
