@@ -103,8 +103,11 @@ type Options struct {
 	AllowWarnings bool
 	// Replays is the number of times that a violation's scenario is replayed before the violation is reported.
 	// With 0, the scenario is replayed three times. It is replayed only once if the violation is a warning, or if
-	// another violation of the same property was already reproduced in every replay.
+	// another violation of the same property was already reproduced in every replay. A quick run replays it once,
+	// and again only if that replay passes and there is time.
 	Replays int
+	// Shrink makes [Session.Replay] search for a smaller scenario if a trial fails, and save it in Out.
+	Shrink bool
 	// Postgres says where the PostgreSQL server comes from: auto, local, container, embedded, or a postgres://
 	// URL. Empty means auto.
 	Postgres string
@@ -226,6 +229,6 @@ func (o Options) sweepOptions() sweep.Options {
 	return sweep.Options{
 		Quick: o.Quick, Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,
 		MaxChainLength: o.Chain, Shard: o.Shard, ExploreTime: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep,
-		StopAtFirst: o.StopAtFirst, Replays: o.Replays, OutputDir: o.Out, KeepLogsDir: o.KeepLogs, Progress: o.Progress, Log: o.Log,
+		StopAtFirst: o.StopAtFirst, Shrink: o.Shrink, Replays: o.Replays, OutputDir: o.Out, KeepLogsDir: o.KeepLogs, Progress: o.Progress, Log: o.Log,
 	}
 }

@@ -66,6 +66,7 @@ same orders as a recorded run of outboxtest run.`,
 	set.IntVar(&c.replayCount, "times", 1, "run the scenario `N` times, at most 10000")
 	set.StringVar(&c.targetOverride, "target", "", "run the scenario on `TARGET`, a built-in target or the path of a manifest, instead of the target in the file")
 	set.BoolVar(&c.serverFlags.unvalidatedOptions.AllowWarnings, "allow-warnings", false, "report a stall on a silent connection as a warning, as run does, unless the target claims survives-silent-connections")
+	set.BoolVar(&c.serverFlags.unvalidatedOptions.Shrink, "shrink", false, "if a trial fails, search for a smaller scenario that fails too, and save it in the folder failures of --out")
 	set.BoolVar(&c.countsOnlyEvents, "count-only-events", false, "number the publishes as a run does, without the messages that event.when leaves out, if SCENARIO is one line")
 	set.IntVar(&c.orderCount, "orders", 3, "place `N` orders, if SCENARIO is one line")
 	set.StringVar(&c.runFlagValue, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(validRunFlagValues(), ", "))
@@ -133,6 +134,12 @@ func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc sc
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s on %s: %s\n", title, targetName, formatVerdictCounts(replayed))
 	saved.print(&b, c.outputFlags.Evidence)
+	for _, path := range replayed.Shrunk {
+		fmt.Fprintf(&b, "a smaller scenario fails too: %s\n", path)
+	}
+	if c.serverFlags.unvalidatedOptions.Shrink && replayed.Failed > 0 && len(replayed.Shrunk) == 0 {
+		fmt.Fprintln(&b, "no smaller scenario was found")
+	}
 	_, printErr := out.Text.Write(b.Bytes())
 	result := saved.toResult(targetName, c.commandLine(source), sc, elapsed)
 	return replayed.Judgement.Verdict, output.JoinWriteErrors(saveErr, printErr, out.WriteJSON(saved), out.WriteReports(result))

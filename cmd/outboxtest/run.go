@@ -85,7 +85,7 @@ func (c *runCommand) addFlags(cmd *cobra.Command) {
 	set.IntVar(&o.ExploreTrials, "explore-trials", 0, "try at most `N` random scenarios; without --explore, try exactly N")
 	set.Uint64Var(&o.Seed, "seed", 0, "generate the random scenarios from seed `N` (default: a new seed, which the report shows)")
 	set.BoolVar(&o.StopAtFirst, "stop-at-first", false, "end the run at the first violation that a replay reproduces; other violations found until then are not shrunk")
-	set.IntVar(&o.Replays, "replays", 0, "replay a violation `N` times before reporting it, at most 1000 (default: 3 times, or once for a warning or if another violation of the same property was reproduced every time)")
+	set.IntVar(&o.Replays, "replays", 0, "replay a violation `N` times before reporting it, at most 1000 (default: 3 times, or once with --quick, for a warning, or if another violation of the same property was reproduced every time)")
 	set.BoolVar(&c.isSweepEnabled, "sweep", true, "sweep the points; --sweep=false runs only the fault-free runs and random scenarios, and needs --explore or --explore-trials")
 }
 

@@ -3,6 +3,7 @@ package sweep
 import (
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -68,6 +69,19 @@ func (b *Baselines) DeriveForChain(chain plan.CellChain, cell plan.Cell) *proper
 	baseline := chain.Baseline(b.baselineByWorkload[workloadKey(cell.Scenario)])
 	b.baselineByWorkload[workloadKey(chain.Scenario)] = baseline
 	return baseline
+}
+
+// areAlike reports whether the baselines of two workloads expect the same of the orders.
+func (b *Baselines) areAlike(one, other scenario.Scenario) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	first, second := b.baselineByWorkload[workloadKey(one)], b.baselineByWorkload[workloadKey(other)]
+	if first == nil || second == nil || (first.Later == 0) != (second.Later == 0) {
+		return false
+	}
+	withSameTime := *second
+	withSameTime.Later = first.Later // no two trials measure the same
+	return reflect.DeepEqual(*first, withSameTime)
 }
 
 // tryBorrow gives a scenario the baseline of a recorded one, with the same number of events for each order. That saves a

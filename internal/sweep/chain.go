@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -26,6 +27,26 @@ type chainResult struct {
 	cellsWithAllFaults []int
 	// wasCellExecuted is true for the index of each cell that the chain executed.
 	wasCellExecuted map[int]bool
+	// hasLeader is true if the chain began with the first cell's own scenario.
+	hasLeader bool
+}
+
+// blamedCell is [BlamedCell] for a chain that may have a leader.
+func (c chainResult) blamedCell() (cell int, found bool) {
+	if !c.hasLeader {
+		return BlamedCell(c.Trial, c.cellIndexBySegment)
+	}
+	c.Scenario.Segments, c.DrainedSegmentCount = c.Scenario.All(), c.DrainedSegmentCount+1
+	return BlamedCell(c.Trial, append([]int{0}, c.cellIndexBySegment...))
+}
+
+// trialOfLeader returns the beginning of a chain that has passed, as if its leader had had a trial of its own.
+func (c chainResult) trialOfLeader() triage.Trial {
+	if i := slices.IndexFunc(c.History, func(e properties.Event) bool { return e.Kind == properties.KindSegment }); i > 0 {
+		c.History = history.Before(c.History, i+1)
+	}
+	c.Scenario.Segments = nil
+	return c.Trial
 }
 
 // runChain injects the faults of several cells into one running target, one after another. The cells count as
@@ -37,10 +58,21 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 	if err != nil {
 		return fmt.Errorf("%s: %w", chainName(item.cells[0]), err)
 	}
+	if chain.hasLeader && len(chain.Scenario.Segments) == 0 && chain.Judgement.Verdict == properties.Fail && slices.Contains(chain.cellsWithAllFaults, 0) {
+		// Nothing but the leader's own scenario has run, so another trial would show no more.
+		s.queue.countChainFailure(item.cells[0])
+		s.queue.insert(0, unvisited...)
+		t, err := w.confirmOnRealClock(ctx, chain.Scenario, trial.Options{}, chain.Trial)
+		if err != nil {
+			return fmt.Errorf("%s: %w", item.cells[0], err)
+		}
+		return s.finishCell(ctx, w, item.cells[0], t)
+	}
+	w.newTriager().AnnounceEarly(chain.Trial)
 	log := s.run.Options.Log
 	// A chain that a warning has ended early has the verdict pass, but it has not checked that every role still works.
 	passed := chain.Judgement.Verdict == properties.Pass && chain.AllFaultsFired() && len(unvisited) == 0
-	blamed, hasBlamed := BlamedCell(chain.Trial, chain.cellIndexBySegment)
+	blamed, hasBlamed := chain.blamedCell()
 	if !passed && len(chain.wasCellExecuted) == 0 {
 		// The chain ended at its first order, perhaps on a busy machine. One separate trial shows as much as one for
 		// each cell would.
@@ -60,6 +92,9 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 		case passed:
 			exercised++
 			s.setCellStatus(c, report.Exercised, "")
+			if i == 0 && chain.hasLeader {
+				s.queueSecondFaultsAfter(c, chain.trialOfLeader())
+			}
 		default:
 			requeue = append(requeue, c)
 		}
@@ -84,7 +119,7 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 	s.countCellsAsOpen(slices.Concat(requeue, suspects))
 	s.queue.insert(0, requeue...)
 
-	s.keepLogsIfViolated(&chain.Trial)
+	s.run.keepLogsIfViolated(&chain.Trial)
 	if hasBlamed && s.needsTrial(item.cells[blamed]) {
 		err = s.runCell(ctx, w, item.cells[blamed])
 	}
@@ -101,6 +136,10 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) (chainResult, error) {
 	chain, included := plan.NewChain(item.cells), map[int]bool{}
 	baseline := s.run.Baselines.DeriveForChain(chain, item.cells[0])
+	if chain.HasLeader {
+		included[0] = true
+		s.countCellAsDone(item.cells[0])
+	}
 	t, err := w.executeWithRetries(ctx, chain.Scenario, purposeChain, trial.Options{ShouldRunSegment: func(segment int) bool {
 		// A fault-free segment is skipped if the cell before it is skipped. The chain's last segment is always
 		// executed. A retry of the trial calls this function again, and must get the same answers.
@@ -112,20 +151,25 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 		}
 		return included[i] || segment == len(chain.CellIndexBySegment)-1
 	}})
-	s.run.Baselines.setBaseline(t.Scenario, baseline)
+	if len(t.Scenario.Segments) > 0 { // a leader's workload keeps the baseline of its recording
+		s.run.Baselines.setBaseline(t.Scenario, baseline)
+	}
+	if chain.HasLeader {
+		s.queue.advanceToCell(item, 0)
+	}
 	cellIndexBySegment, complete := chain.CellsOfSegments(t.Scenario)
-	return chainResult{t, cellIndexBySegment, complete, included}, err
+	return chainResult{t, cellIndexBySegment, complete, included, chain.HasLeader}, err
 }
 
 // keepLogsIfViolated copies the logs of a trial with a violation, because the job's next trial deletes them.
-func (s *scheduler) keepLogsIfViolated(t *triage.Trial) {
+func (r *Run) keepLogsIfViolated(t *triage.Trial) {
 	if len(triage.ViolatedProperties(t.Judgement)) == 0 {
 		return
 	}
-	copied := filepath.Join(s.run.Servers.TempDir, "kept-"+rand.Text())
+	copied := filepath.Join(r.Servers.TempDir, "kept-"+rand.Text())
 	if err := atomicfile.CopyFolder(copied, t.LogsDir); err != nil {
 		copied = ""
-		s.run.Options.Log.Warn("the logs of a violation are lost", "error", err)
+		r.Options.Log.Warn("the logs of a violation are lost", "error", err)
 	}
 	t.LogsDir = copied
 }

@@ -78,8 +78,9 @@ type fakeJob struct {
 	// notApplicable is the answer of WhyNotApplicable.
 	notApplicable string
 
-	logs   string
-	answer func(call) answer
+	hasSetup bool
+	logs     string
+	answer   func(call) answer
 	// endsChainAt is the label of a fault after whose segment a chain ends.
 	endsChainAt string
 	// chainsThatEndAtOnce is the number of chains that are still to end before their first cell.
@@ -110,7 +111,7 @@ func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.calls = append(j.calls, call{s, o}); a.err != nil || a.recorded != nil {
-		return trial.Outcome{History: a.recorded}, a.err
+		return trial.Outcome{History: a.recorded, HasReusedSetup: o.SharedSetup != nil && j.hasSetup}, a.err
 	}
 	j.judgements = append(j.judgements, a.judgement)
 	events := slices.Clone(a.events)
@@ -120,7 +121,8 @@ func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.
 		}
 	}
 	events = append(events, properties.Event{Segment: len(j.judgements)}) // tells judge which trial this is
-	return trial.Outcome{History: events, PlayedScenario: s, LogsDir: j.logs, DrainedSegmentCount: len(s.Segments) + 1, OrdersFailedToOverlap: a.missedOverlap, WasEventPassedOver: a.passedOver}, nil
+	return trial.Outcome{History: events, PlayedScenario: s, LogsDir: j.logs, DrainedSegmentCount: len(s.Segments) + 1, OrdersFailedToOverlap: a.missedOverlap, WasEventPassedOver: a.passedOver,
+		HasReusedSetup: o.SharedSetup != nil && j.hasSetup}, nil
 }
 
 func (j *fakeJob) judge(events []properties.Event) properties.Judgement {

@@ -80,8 +80,10 @@ type Pool struct {
 	BaseJobCount int
 	// HasCapacity reports whether the machine can take one more busy job. If it is nil, the machine never can.
 	HasCapacity func() bool
+	// HasFixedSize is true if the user has chosen the number of jobs. No trial then waits for the starts of another.
+	HasFixedSize bool
 	// Starts returns how many of the target's processes are starting, and the processor time that the slowest role needs
-	// for a start, or 0 if that is not known yet. If it is nil, no trial waits for the starts of another.
+	// for a start, or 0 if that is not known yet. It may be nil.
 	Starts func() (underWay int, needed time.Duration)
 	// StartJob starts one more job. The returned function stop gives up the job's servers. StartJob may return a
 	// stop function together with an error.
@@ -175,6 +177,10 @@ func (p *Pool) allowsOneMore(claimed int) bool {
 	underWay, needed := p.starts()
 	isSlow := needed >= slowStartTime
 	isCrowded := isSlow && cpusPerSlowStart*(underWay+p.startingJobCount) >= cpus
+	base := max(p.BaseJobCount, len(p.Jobs))
+	if needed >= costlyStartTime { // such a trial keeps a processor busy, and each further job needs servers and a schema
+		base = min(base, max(2, cpus))
+	}
 	switch {
 	case claimed == 0:
 		return true
@@ -182,7 +188,7 @@ func (p *Pool) allowsOneMore(claimed int) bool {
 		// The processes of the latest trial may not be running yet. So the capacity that is measured now is used up.
 		p.hasCapacity()
 		return false
-	case claimed < max(p.BaseJobCount, len(p.Jobs)) && !isCrowded:
+	case claimed < base && !isCrowded:
 		return true
 	}
 	return p.hasCapacity()
@@ -191,10 +197,18 @@ func (p *Pool) allowsOneMore(claimed int) bool {
 func (p *Pool) hasCapacity() bool { return p.HasCapacity != nil && p.HasCapacity() }
 
 func (p *Pool) starts() (underWay int, needed time.Duration) {
-	if p.Starts == nil {
+	if p.Starts == nil || p.HasFixedSize {
 		return 0, 0
 	}
 	return p.Starts()
+}
+
+// startCost returns the processor time that the slowest role needs for a start, or 0.
+func (p *Pool) startCost() (needed time.Duration) {
+	if p.Starts != nil {
+		_, needed = p.Starts()
+	}
+	return needed
 }
 
 // jobCount returns the number of jobs that are ready. The caller holds the lock.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -171,4 +172,20 @@ func TestTheBudgetEndsReplaysThatWaitForAnOverdueEvent(t *testing.T) {
 	}
 	visit(t, r, killCells(t, "a"))
 	wantEqual(t, "the trial and its first replay are given up", givesUp[:2], false, true)
+}
+
+func TestCostlyStartsGetOneJobForEachBusyProcessor(t *testing.T) {
+	jobs := min(MaxJobs, 2*runtime.GOMAXPROCS(0)+1)
+	for needed, want := range map[time.Duration]int{costlyStartTime: min(jobs, max(2, runtime.GOMAXPROCS(0))), slowStartTime: jobs} {
+		synctest.Test(t, func(t *testing.T) {
+			p := &Pool{Jobs: make([]Job, jobs), Starts: func() (int, time.Duration) { return 0, needed }}
+			trials := 0
+			for trials < jobs && acquiresWithin(t, p, 2*time.Second) {
+				trials++
+			}
+			if trials != want {
+				t.Errorf("with starts of %v, %d trials begin, want %d", needed, trials, want)
+			}
+		})
+	}
 }

@@ -8,18 +8,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
-// maxChainFailures is the limit on failed chains for one kind of cell. Once cells of one kind have made this many
-// chains fail, each remaining cell of that kind gets a separate trial. One bug can make dozens of cells fail, and
-// each failure would waste a chain.
-const maxChainFailures = 2
-
 // queue holds the cells of a sweep and hands them out as work items. The cells that are most likely to show a bug
 // come first. A queue is safe for concurrent use.
 type queue struct {
-	maxChainLength int
-	createdAt      time.Time
+	createdAt time.Time
 
 	mu           sync.Mutex
+	packer       packer
 	waitingCells []plan.Cell
 	runningItems []*workItem
 	// waitingRuns are the fault-free runs that are still to be recorded. The next of them is due when itemsBeforeRun
@@ -27,12 +22,11 @@ type queue struct {
 	waitingRuns    []plan.Run
 	itemsBeforeRun int
 	// runsToRetryAlone are recorded again as soon as no other item runs. No other item begins until they have ended.
-	runsToRetryAlone    []plan.Run
-	chainFailuresByKind map[string]int // the key is [kindOfCell]
+	runsToRetryAlone []plan.Run
 }
 
-// workItem is what one worker does at a time: one cell in a trial of its own, or several cells of
-// one run in a chain, or the recording of a fault-free run.
+// workItem is what one worker does at a time: one cell in a trial of its own, or several cells
+// in a chain, or the recording of a fault-free run.
 type workItem struct {
 	faultFreeRun *plan.Run // if it is set, the item has no cells
 	cells        []plan.Cell
@@ -44,8 +38,9 @@ type workItem struct {
 	startedAt, readyAt time.Time
 }
 
-func newQueue(cells []plan.Cell, maxChainLength int) *queue {
-	return &queue{maxChainLength: maxChainLength, createdAt: time.Now(), waitingCells: slices.Clone(cells), chainFailuresByKind: map[string]int{}}
+func newQueue(cells []plan.Cell, p packer) *queue {
+	p.chainFailuresByKind = map[string]int{}
+	return &queue{packer: p, createdAt: time.Now(), waitingCells: slices.Clone(cells)}
 }
 
 // insert puts cells at a position in the queue, or at its end if the queue is shorter.
@@ -103,11 +98,14 @@ func (q *queue) mergeCells(cells, order []plan.Cell) {
 func (q *queue) countChainFailure(c plan.Cell) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.chainFailuresByKind[kindOfCell(c)]++
+	q.packer.chainFailuresByKind[kindOfCell(c)]++
 }
 
-func kindOfCell(c plan.Cell) string {
-	return string(c.Fault.Do) + " " + c.Fault.At.Link.Role + " " + string(c.Fault.Then.Restart)
+// joinBatchToStepwise lets the cells of these two runs share chains from now on.
+func (q *queue) joinBatchToStepwise() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.packer.isBatchLikeStepwise = true
 }
 
 // workStatus reports whether a work item is available now, and whether all work is done.
@@ -132,8 +130,11 @@ func (q *queue) nextItem() *workItem {
 		item.faultFreeRun, q.runsToRetryAlone, item.mustRunAlone = &q.runsToRetryAlone[0], q.runsToRetryAlone[1:], true
 	case len(q.waitingRuns) > 0 && (q.itemsBeforeRun <= 0 || len(q.waitingCells) == 0):
 		item.faultFreeRun, q.waitingRuns, q.itemsBeforeRun = &q.waitingRuns[0], q.waitingRuns[1:], 1
+		if q.packer.sharesStarts { // the cells of a late recording would need a chain of their own
+			q.itemsBeforeRun = 0
+		}
 	case len(q.waitingCells) > 0:
-		item.cells = q.popCellsForChain()
+		item.cells, q.waitingCells = q.packer.takeNextTrial(q.waitingCells)
 		q.itemsBeforeRun--
 	case slow != nil:
 		half := (slow.nextIndex + slow.endIndex) / 2
@@ -149,36 +150,20 @@ func (q *queue) nextItem() *workItem {
 	return item
 }
 
-// popCellsForChain removes the first waiting cell, and the cells that can share a chain with it.
-func (q *queue) popCellsForChain() []plan.Cell {
-	canChain := func(c plan.Cell) bool {
-		return c.Segment != nil && q.chainFailuresByKind[kindOfCell(c)] < maxChainFailures
-	}
-	cells := []plan.Cell{q.waitingCells[0]}
-	if q.waitingCells = q.waitingCells[1:]; !canChain(cells[0]) {
-		return cells
-	}
-	q.waitingCells = slices.DeleteFunc(q.waitingCells, func(c plan.Cell) bool {
-		joins := len(cells) < q.maxChainLength && c.RecordedRun() == cells[0].RecordedRun() && canChain(c)
-		if joins {
-			cells = append(cells, c)
-		}
-		return joins
-	})
-	return cells
-}
-
 // slowestChain returns the running chain that would gain the most time if a second worker took half of its cells.
 // Another trial starts every role again, so the result is nil unless that trial shortens the sweep noticeably.
 func (q *queue) slowestChain() (slowest *workItem) {
 	const noticeablePartOfSweep = 10
+	// A costly start also slows the other trials, and the timed cells at a chain's beginning make the rest look slow.
+	const startsToSave = 3
 	maxSaved := max(time.Second, time.Since(q.createdAt)/noticeablePartOfSweep)
 	for _, item := range q.runningItems {
 		if item.nextIndex == 0 {
 			continue
 		}
-		saved := time.Since(item.readyAt)*time.Duration((item.endIndex-item.nextIndex+1)/2)/time.Duration(item.nextIndex) - item.readyAt.Sub(item.startedAt)
-		if saved > maxSaved {
+		start := item.readyAt.Sub(item.startedAt)
+		saved := time.Since(item.readyAt)*time.Duration((item.endIndex-item.nextIndex+1)/2)/time.Duration(item.nextIndex) - start
+		if saved > maxSaved && (!q.packer.sharesStarts || saved > startsToSave*start) {
 			slowest, maxSaved = item, saved
 		}
 	}

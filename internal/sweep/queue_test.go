@@ -29,7 +29,7 @@ func TestEachCellOfAQueueIsVisitedOnce(t *testing.T) {
 		for i := range cells {
 			cells[i].RunName = rapid.SampledFrom([]string{plan.RunStepwise, plan.RunBatch}).Draw(t, "run")
 		}
-		q, visits := newQueue(cells, rapid.IntRange(1, 20).Draw(t, "length")), make([]int, len(cells))
+		q, visits := newQueue(cells, packer{maxChainLength: rapid.IntRange(1, 20).Draw(t, "length")}), make([]int, len(cells))
 		for _, done := q.workStatus(); !done; _, done = q.workStatus() {
 			if len(q.runningItems) == 0 || rapid.Bool().Draw(t, "another job") {
 				q.nextItem()
@@ -55,7 +55,7 @@ func TestEachCellOfAQueueIsVisitedOnce(t *testing.T) {
 func TestAChainIsSplitWhereThatSavesMoreThanAStart(t *testing.T) {
 	for start, want := range map[time.Duration]int{time.Second: 4, time.Minute: 0} {
 		synctest.Test(t, func(t *testing.T) {
-			q := newQueue(chainable(9), 9)
+			q := newQueue(chainable(9), packer{maxChainLength: 9})
 			e := q.nextItem()
 			time.Sleep(start)
 			q.advanceToCell(e, 0)
@@ -74,7 +74,7 @@ func TestAChainIsSplitWhereThatSavesMoreThanAStart(t *testing.T) {
 func TestALongSweepIsNotSplitForAFewSeconds(t *testing.T) {
 	for age, wantSplit := range map[time.Duration]bool{time.Minute: true, 3 * time.Minute: false} {
 		synctest.Test(t, func(t *testing.T) {
-			q := newQueue(chainable(9), 9)
+			q := newQueue(chainable(9), packer{maxChainLength: 9})
 			time.Sleep(age)
 			q.advanceToCell(q.nextItem(), 0)
 			time.Sleep(3 * time.Second) // half of the other cells take 12 s
@@ -89,7 +89,7 @@ func TestKindsThatBreakChainsAreVisitedAlone(t *testing.T) {
 	cells := chainable(3)
 	cells[0].Fault.Do, cells[2].Fault.Do = faults.Cut, faults.Cut
 	for breaks, want := range map[int]int{maxChainFailures - 1: 3, maxChainFailures: 2} {
-		q := newQueue(cells, 3)
+		q := newQueue(cells, packer{maxChainLength: 3})
 		for range breaks {
 			q.countChainFailure(cells[1])
 		}

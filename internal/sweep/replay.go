@@ -48,6 +48,8 @@ type Replayed struct {
 	Logs string `json:"logs,omitempty"`
 	// CatchUp says how fast the outbox published a backlog in that trial. It is nil if there was none, or if the trial did not pass.
 	CatchUp *story.CatchUp `json:"catch_up,omitempty"`
+	// Shrunk lists the files of the smaller scenarios that fail too, if the caller has asked for them.
+	Shrunk []string `json:"shrunk,omitempty"`
 	// FirstUnknown is the history of the first trial with an unknown verdict, or nil.
 	FirstUnknown []properties.Event `json:"-"`
 
@@ -110,6 +112,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	}
 	r.ReportProgress("replay", 0, times)
 	var mu sync.Mutex
+	var toShrink triage.Trial
 	out.Judgement.Verdict = properties.Pass
 	err = parallel.Times(ctx, r.Pool, times, func(ctx context.Context, worker, _ int) error {
 		t, err := r.Worker(worker).executeWithRetries(ctx, s, purposeReplay, trial.Options{})
@@ -119,7 +122,10 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		mu.Lock()
 		defer mu.Unlock()
 		if out.addExecution(t.Judgement, t.History) {
-			out.Logs = keepReplayLogs(t, r.Options)
+			if out.Logs = keepReplayLogs(t, r.Options); r.Options.Shrink {
+				r.keepLogsIfViolated(&t)
+				toShrink = t
+			}
 		}
 		if t.Judgement.Verdict == properties.UnknownResult {
 			r.Findings.CountUnknownTrial()
@@ -127,6 +133,9 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		r.ReportProgress("replay", out.Runs, times)
 		return nil
 	})
+	if err == nil && toShrink.Judgement.Verdict == properties.Fail {
+		out.Shrunk, err = r.shrink(ctx, toShrink)
+	}
 	out.preferFailedBaseline(baseline)
 	out.Clock = r.describeClock()
 	if out.Judgement.Verdict == properties.Pass {
@@ -134,6 +143,19 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	}
 	out.Judgement.Caveat = cmp.Or(out.Judgement.Caveat, r.Baselines.eventsPerOrder.uncheckedEventsWarning())
 	return out, cmp.Or(err, r.Pool.StopAddedJobs())
+}
+
+// shrink treats a failed trial as a whole sweep would, and returns the files of the scenarios that are smaller than its own.
+func (r *Run) shrink(ctx context.Context, t triage.Trial) (paths []string, err error) {
+	err = r.Worker(0).Triage(ctx, t, "replay")
+	for _, p := range r.Findings.Result("").Properties {
+		for _, v := range p.Violations {
+			if v.Scenario != "" && v.Shrunk != nil && (v.Shrunk.To.Orders < v.Shrunk.From.Orders || v.Shrunk.To.Faults < v.Shrunk.From.Faults) {
+				paths = append(paths, v.Scenario)
+			}
+		}
+	}
+	return paths, err
 }
 
 // keepReplayLogs copies the logs of a trial to Options.KeepLogsDir, and returns that folder or "". An

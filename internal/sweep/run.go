@@ -17,8 +17,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/trial"
-
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
@@ -26,6 +24,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/incident"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -38,6 +37,7 @@ type Options struct {
 	PointFilter, OutputDir, KeepLogsDir                   string
 	Budget, ExploreTime                                   time.Duration
 	Quick, FinishOverdueTrials, SkipSweep, StopAtFirst    bool
+	Shrink                                                bool
 	Shard                                                 report.Shard
 	Seed                                                  uint64
 	Progress                                              func(Progress)
@@ -92,6 +92,8 @@ type Run struct {
 	Recorder  *Recorder
 	Baselines *Baselines
 	Findings  *triage.Findings
+	// LacksClassArchive reports whether a JVM that has run could start sooner with a class archive. It may be nil.
+	LacksClassArchive func() bool
 
 	startedAt        time.Time
 	judgeHistory     func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
@@ -113,6 +115,10 @@ type Run struct {
 	// hasWaitedOutLease is true once a trial has passed after its publisher had polled past an event for a long time. A
 	// slow poller is probed so late that a lease of half a minute ends first, and no event is ever late.
 	hasWaitedOutLease atomic.Bool
+	// sharedSetup is nil while each trial runs the setup itself.
+	sharedSetup atomic.Pointer[trial.SharedSetup]
+	// hasRecordedClasses is true once a worker has taken on [Worker.recordClassesOnce].
+	hasRecordedClasses atomic.Bool
 	// hasOverrunBudget is true once a trial has gone on beyond the time budget, because an event or effect was overdue.
 	hasOverrunBudget atomic.Bool
 }
@@ -147,6 +153,9 @@ func (r *Run) Execute(ctx context.Context) (report.Result, error) {
 func (r *Run) executePhases(ctx context.Context) (err error) {
 	if r.planDigest, err = planDigest(r.Target, r.Options); err != nil {
 		return err
+	}
+	if len(r.Options.Incidents) == 0 { // many an incident ends with a warning, and would run twice
+		r.sharedSetup.Store(&trial.SharedSetup{})
 	}
 	if err := r.recordBeforeFaults(ctx); err != nil || r.HasStoppedAtViolation() {
 		return err

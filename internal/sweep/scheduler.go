@@ -34,7 +34,7 @@ type scheduler struct {
 
 func newScheduler(r *Run, phase string, cells []plan.Cell, seconds *SecondFaults) *scheduler {
 	return &scheduler{
-		run: r, queue: newQueue(cells, r.Options.MaxChainLength), secondFaults: seconds, unknownReasonByCell: map[string]string{}, isCountedAsDone: map[string]bool{},
+		run: r, queue: newQueue(cells, r.newPacker()), secondFaults: seconds, unknownReasonByCell: map[string]string{}, isCountedAsDone: map[string]bool{},
 		firstFaultProgress: Progress{Phase: phase, Total: len(cells)}, secondFaultProgress: Progress{Phase: "recovery"},
 	}
 }
@@ -51,8 +51,10 @@ func (s *scheduler) runAll(ctx context.Context) error {
 		}
 	}
 	err := parallel.While(ctx, r.Pool, awaitWork, func(ctx context.Context, worker, _ int) error {
+		w := Worker{r, worker, r.ShouldGiveUp}
+		w.recordClassesOnce(ctx)
 		for item := s.queue.nextItem(); item != nil; item = s.queue.nextItem() {
-			if executed, err := s.runItem(ctx, Worker{r, worker, r.ShouldGiveUp}, item); executed {
+			if executed, err := s.runItem(ctx, w, item); executed {
 				return err
 			}
 		}
@@ -104,11 +106,17 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 
 // runCell executes a cell in a trial of its own, and passes the trial to triage.
 func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
-	r := s.run
 	t, err := w.ExecuteCell(ctx, c)
-	switch failed := t.Judgement.Verdict == properties.Fail; {
-	case err != nil:
+	if err != nil {
 		return fmt.Errorf("%s: %w", c, err)
+	}
+	return s.finishCell(ctx, w, c, t)
+}
+
+// finishCell gives a cell the status that its own trial has shown, and passes the trial to triage.
+func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t triage.Trial) (err error) {
+	r := s.run
+	switch failed := t.Judgement.Verdict == properties.Fail; {
 	case t.InfraErr != nil:
 		r.Findings.CountUnknownTrial()
 		s.setCellStatus(c, report.NotReached, t.WhyNotFired())
@@ -144,9 +152,7 @@ func (s *scheduler) runCell(ctx context.Context, w Worker, c plan.Cell) error {
 	if err := w.Triage(ctx, t, c.RunName); err != nil {
 		return err
 	}
-	if !c.IsSecondFault {
-		s.withLock(func() { s.queueSecondFaults(plan.LikeliestCells, s.secondFaults.CellsAfter(c, t)) })
-	}
+	s.queueSecondFaultsAfter(c, t)
 	return r.errIfStopped()
 }
 

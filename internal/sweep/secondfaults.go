@@ -127,12 +127,12 @@ func (s *SecondFaults) CellsAfter(c plan.Cell, t triage.Trial) (cells []plan.Cel
 	return cells
 }
 
-// runFirstFaultsSeparately makes each cell that gets second faults run in a separate trial instead of a chain. It
+// runFirstFaultsSeparately makes each cell that gets second faults run in a separate trial, or lead its chain. It
 // returns all cells.
 func (s *SecondFaults) runFirstFaultsSeparately(cells []plan.Cell) []plan.Cell {
 	for i, c := range cells {
 		if s.GetsSecondFaults(c) {
-			cells[i].Segment = nil
+			cells[i].Segment, cells[i].GetsSecondFaults = nil, true
 		}
 	}
 	return cells
@@ -141,6 +141,13 @@ func (s *SecondFaults) runFirstFaultsSeparately(cells []plan.Cell) []plan.Cell {
 // recordingOf returns the trial of a cell in the form that the planner reads.
 func recordingOf(c plan.Cell, t triage.Trial) plan.Recording {
 	return plan.Recording{Run: plan.Run{Name: c.RunName, Scenario: c.Scenario}, History: t.History}
+}
+
+// queueSecondFaultsAfter queues the second faults that the trial of a cell calls for.
+func (s *scheduler) queueSecondFaultsAfter(c plan.Cell, t triage.Trial) {
+	if !c.IsSecondFault {
+		s.withLock(func() { s.queueSecondFaults(plan.LikeliestCells, s.secondFaults.CellsAfter(c, t)) })
+	}
 }
 
 // queueSecondFaults adds cells of second faults to the crash matrix, and inserts them into the queue at the given

@@ -79,6 +79,9 @@ func (s *scheduler) queueCellsOf(ctx context.Context, rec plan.Recording) error 
 		races := s.secondFaults.addRun(rec, all)
 		own := s.secondFaults.runFirstFaultsSeparately(r.selectShardCells(slices.Clone(run.Cells)))
 		s.firstFaultProgress.Total += len(own)
+		if r.isBatchLikeStepwise() {
+			s.queue.joinBatchToStepwise()
+		}
 		s.queue.mergeCells(own, all)
 		s.queueSecondFaults(plan.LikeliestCells, races)
 	})
@@ -148,7 +151,7 @@ func (r *Run) planOptions() plan.Options {
 	return plan.Options{
 		Faults: r.Options.Faults, PointFilter: r.Options.PointFilter, HasSingleOrder: r.Options.Orders == 1, UsesChains: r.Options.MaxChainLength > 1,
 		AutoCommitInterval: r.Servers.AutoCommitInterval, LeaseByRole: leases, HarnessWritesOrders: len(r.Target.App.SQL) > 0,
-		Broker: r.Servers.Broker, CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick,
+		Broker: r.Servers.Broker, CannotSilence: r.Servers.CannotSilence, Quick: r.Options.Quick, SharesStarts: r.sharesStarts(),
 	}
 }
 
@@ -156,7 +159,7 @@ func (r *Run) planOptions() plan.Options {
 // fails or is split. Second faults are not included.
 func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
 	cells := r.planCells().Cells
-	q := newQueue(r.NewSecondFaults(cells).runFirstFaultsSeparately(cells), r.Options.MaxChainLength)
+	q := newQueue(r.NewSecondFaults(cells).runFirstFaultsSeparately(cells), r.newPacker())
 	for item := q.nextItem(); item != nil; item = q.nextItem() {
 		trials = append(trials, item.cells)
 	}

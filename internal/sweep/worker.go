@@ -65,7 +65,8 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 	return w.executeOnJob(ctx, s, o)
 }
 
-func (w Worker) executeOnJob(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
+// executeAndCount executes a scenario, and keeps what counts for the run even if the trial is never judged.
+func (w Worker) executeAndCount(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
 	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
 	if out.NeedsRealClock && ctx.Err() == nil {
 		w.run.Options.Log.Debug("trial retried on the real clock", "why", w.run.Servers.Clock.WhyReal())

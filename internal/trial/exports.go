@@ -61,3 +61,6 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 
 // ClockChoice says whether the trials of a run skip idle time, and why not.
 type ClockChoice = skipper.Choice
+
+// SharedSchema lets the jobs of a run execute a slow schema step once.
+type SharedSchema = target.SharedSchema

@@ -15,6 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -49,6 +50,10 @@ type Config struct {
 	ClockChoice *ClockChoice
 	// StartMonitor is shared by the jobs of a run. If the field is nil, the job has its own.
 	StartMonitor *StartMonitor
+	// SharedSchema is shared by the jobs of a run. If the field is nil, the job runs the schema step itself.
+	SharedSchema *SharedSchema
+	// ClassArchives is shared by the jobs of a run. If the field is nil, the job has its own view of the cache.
+	ClassArchives *jvm.Cache
 	// Containers is shared by the jobs of a run. The field is needed only if a role runs in a container.
 	Containers *Containers
 	// CannotBeJudged is an optional function that reports whether the history so far already shows that the trial
@@ -95,6 +100,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	launcher := &target.Launcher{
 		Target: c.Target, Stack: c.Stack, Guard: c.Guard, SelfCommand: c.SelfCommand, LogsDir: c.LogsDir, ConfigFilesDir: files,
 		Ports: cmp.Or(c.Ports, NewPortPool()), Containers: c.Containers, Log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)),
+		SharedSchema: c.SharedSchema, ClassArchives: cmp.Or(c.ClassArchives, jvm.NewCache()),
 	}
 	j := &Job{
 		launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,
@@ -230,6 +236,11 @@ type Options struct {
 	// ReadsControls makes a fault-free trial read the manifest's queries at moments at which their right result is known.
 	// The trial holds back its first event for that.
 	ReadsControls bool
+	// RecordsClasses makes the target's JVMs write the class archives that they lack. They are shut down for that, so such a
+	// trial must not be judged.
+	RecordsClasses bool
+	// SharedSetup lets the trial begin from the result of an earlier trial's setup. It may be nil.
+	SharedSetup *SharedSetup
 	// Learned is what the fault-free trial of the operations has shown, for a scenario that names operations.
 	Learned history.Learned
 	// ShouldRunSegment is an optional function that decides whether to run a segment. The trial calls the function
@@ -272,6 +283,9 @@ type Outcome struct {
 	// NeedsRealClock is true if the trial has skipped time, and a part of the target has not followed. The caller must execute
 	// the scenario again, and the job then uses the real clock.
 	NeedsRealClock bool
+	// HasReusedSetup is true if the trial began from [Options.SharedSetup]. Unless it passes, the caller must execute the scenario
+	// again without that option.
+	HasReusedSetup bool
 	// OrdersFailedToOverlap is true if the transactions of two orders did not overlap as planned. This happens if the app
 	// commits with a different request than the job expected. The job has now learned the right request, so the
 	// caller should execute the scenario once more on the same job. The field is always false if Execute returns

@@ -40,7 +40,7 @@ func (j *Job) prepare(ctx context.Context, t *trial, out *Outcome) error {
 	}
 	hasSetup := len(t.launcher.Target.Setup) > 0
 	if hasSetup {
-		if err := j.runBeforeHistory(ctx, t, out, phaseSetup); err != nil {
+		if err := j.runSetup(ctx, t, out); err != nil {
 			return &PreparationError{err}
 		}
 	}

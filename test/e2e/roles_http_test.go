@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -120,6 +121,7 @@ func httpVariations() []targets.Target {
 	return []targets.Target{
 		byHTTP("app-by-http", right),
 		byHTTP("app-by-http-starts-slowly", startSlowly(right)),
+		byHTTP("app-by-http-computes-at-its-start", computeFirst(right)),
 		byHTTP("app-by-http-publishes-in-the-handler", takeOrders(func(ctx context.Context, db *parts.ConnPool, w http.ResponseWriter, req parts.Request) {
 			event := parts.NewEvent(req.Order, req.Customer)
 			err := db.WithConn(ctx, func(ctx context.Context, conn *pgx.Conn) error {
@@ -209,4 +211,16 @@ func publishTogether(ctx context.Context, conn *pgx.Conn, broker *parts.Broker) 
 	}
 	_, err = conn.Exec(ctx, `UPDATE outbox SET published_at = now() WHERE id = ANY($1)`, ids)
 	return true, err
+}
+
+// computeFirst uses just over a second of processor time before the role begins, however busy the machine is.
+func computeFirst(role targets.RoleFunc) targets.RoleFunc {
+	return func(ctx context.Context) error {
+		for used := (syscall.Rusage{}); time.Duration(used.Utime.Nano()+used.Stime.Nano()) < 1100*time.Millisecond; {
+			if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
+				return err
+			}
+		}
+		return role(ctx)
+	}
 }

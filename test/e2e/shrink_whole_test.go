@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 )
@@ -95,5 +96,16 @@ func TestARaceIsFoundAgainByHolds(t *testing.T) {
 	}
 	if left, err := filepath.Glob(filepath.Join(r.Options.OutputDir, "failures", "*.yaml")); err != nil || len(left) != 1 {
 		t.Errorf("%v was left, %v", left, err)
+	}
+}
+
+func TestAReplayShrinksOnRequest(t *testing.T) {
+	s := parseScenario(t, withFaults("workload: [{place: {order: o1}}, {place: {order: o2}}, {place: {order: o3}}]\n", faultAt(`app.0/postgres "commit" #3 unanswered`, "kill")))
+	out, err := borrowSession(t).Replay(t.Context(), findBuiltin(t, "save-then-send").Target, s, 1, harness.Options{Out: t.TempDir(), Shrink: true})
+	if err != nil || len(out.Shrunk) != 1 {
+		t.Fatalf("the smaller scenarios are %q: %v", out.Shrunk, err)
+	}
+	if small, err := scenario.Load(out.Shrunk[0]); err != nil || len(small.Workload) >= len(s.Workload) {
+		t.Errorf("the saved workload is %+v: %v", small.Workload, err)
 	}
 }

@@ -57,7 +57,7 @@ type StartCost struct {
 // quickStartFlags returns the usual flags that shorten the start of a JVM, without those for which all the given JVMs
 // have made a choice of their own. The flag that a JVM is most likely to refuse comes last.
 //
-// The list has no class data archive. A JVM writes one only when it exits normally, and a trial kills its processes.
+// A command that begins with java has the first flag already, from package jvm.
 func quickStartFlags(jvms []proc.Program) (flags []string) {
 	for _, f := range []struct{ flag, choice string }{
 		{"-XX:TieredStopAtLevel=1", `-XX:TieredStopAtLevel=|-XX:-TieredCompilation|-Xint\b`},

@@ -34,6 +34,10 @@ type Cell struct {
 	// Segment holds the orders and the faults that test this cell inside a chain. It is nil if the cell needs a
 	// trial of its own.
 	Segment *scenario.Segment
+	// MayLeadChain is true if other cells may follow in the cell's own trial.
+	MayLeadChain bool
+	// GetsSecondFaults is true if second faults are planned from the cell's trial. The sweep sets it.
+	GetsSecondFaults bool
 }
 
 func (c Cell) String() string { return c.RunName + ": " + c.Fault.String() }
@@ -52,7 +56,7 @@ func (c Cell) RecordedRun() string {
 func WithoutChains(cells ...Cell) []Cell {
 	cells = slices.Clone(cells)
 	for i := range cells {
-		cells[i].Segment = nil
+		cells[i].Segment, cells[i].MayLeadChain = nil, false
 	}
 	return cells
 }

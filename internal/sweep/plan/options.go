@@ -32,6 +32,8 @@ type Options struct {
 	LeaseByRole map[string]time.Duration
 	// UsesChains is true if the sweep may combine several cells into one chain.
 	UsesChains bool
+	// SharesStarts is true if starts cost so much that the quick plan should need as few as possible. The cells are the same.
+	SharesStarts bool
 	// HarnessWritesOrders is true if the harness itself writes the orders, using SQL from the manifest.
 	HarnessWritesOrders bool
 	// CannotSilence is true if the machine cannot make a connection silent. The cells of that fault are then omitted.

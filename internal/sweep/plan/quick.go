@@ -41,6 +41,9 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 	d.assignSegments()
 	SortByRank(d.cells)
 	cells := withKillInSplitFirst(append(quickCatalogueCells(whole.Cells), d.cells...), run, o)
+	if o.SharesStarts {
+		run.shareStarts(cells)
+	}
 	isQuick := map[string]bool{}
 	for _, c := range cells {
 		isQuick[c.String()] = true

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -27,11 +28,12 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	}
 	broker := s.Stacks[0].Broker
 	descriptor := broker.Descriptor()
-	shared := trial.Config{Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: &trial.ClockChoice{}}
-	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
-	if s.Options.CanAddJobs {
-		pool.Starts = shared.StartMonitor.Status
+	shared := trial.Config{
+		Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: &trial.ClockChoice{},
+		SharedSchema: &trial.SharedSchema{}, ClassArchives: jvm.NewCache(),
 	}
+	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
+	pool.Starts, pool.HasFixedSize = shared.StartMonitor.Status, !s.Options.CanAddJobs
 	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
 		st, err := s.takeStack(ctx, string(descriptor.Kind))
 		if err != nil {
@@ -47,6 +49,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	servers.Broker, servers.CannotSilence = descriptor.Kind, wire.CheckSilence() != nil
 	servers.Clock = shared.ClockChoice
 	r := sweep.New(target, o, servers, pool, start)
+	r.LacksClassArchive = shared.ClassArchives.LacksArchive
 	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
 		return s.newJob(ctx, target, s.Stacks[i], shared)
 	})
@@ -66,7 +69,7 @@ func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.S
 	return trial.NewJob(ctx, trial.Config{
 		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
 		Ports: s.ports, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles, ClockChoice: shared.ClockChoice,
-		Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
+		SharedSchema: shared.SharedSchema, ClassArchives: shared.ClassArchives, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
 		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log,
 	})
 }

@@ -25,10 +25,16 @@ func (l *Launcher) keepDataOf(createSchema func() error) (err error) {
 	if err := createSchema(); err != nil {
 		return err
 	}
-	if entries, _ := os.ReadDir(l.dataDir()); len(entries) == 0 {
+	if !l.HasDataFiles() {
 		return nil
 	}
 	return copyFolder(l.dataDir(), l.schemaDataDir())
+}
+
+// HasDataFiles reports whether the target has written to its data folder.
+func (l *Launcher) HasDataFiles() bool {
+	entries, _ := os.ReadDir(l.dataDir())
+	return len(entries) > 0
 }
 
 // CreateDataFolder gives a trial a data folder with what the schema step wrote, and nothing else.

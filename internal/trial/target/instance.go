@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/debezium"
@@ -35,8 +36,9 @@ type Instance struct {
 	ReadyTimeout time.Duration
 
 	files     instanceFiles
-	container *container // nil for a local process
-	isolation *isolation // nil unless the instance has a network namespace
+	container *container   // nil for a local process
+	isolation *isolation   // nil unless the instance has a network namespace
+	java      *jvm.Command // nil unless the instance's program is java
 	group     *Group
 	// taskWatcher is nil unless the instance is a Kafka Connect worker.
 	taskWatcher  *debezium.TaskWatcher
@@ -137,6 +139,7 @@ func (in *Instance) launchProcess() (Process, *readinessProbe, error) {
 // for this start.
 func (in *Instance) prepareStart() (proc.Spec, *readinessProbe, error) {
 	spec := in.Spec
+	spec.Argv = in.java.WithFlags(spec.Argv)
 	in.subscription.reset()
 	if err := in.files.write(); err != nil {
 		return spec, nil, err

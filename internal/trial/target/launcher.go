@@ -15,6 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
@@ -37,6 +38,8 @@ type Launcher struct {
 	LogsDir, ConfigFilesDir string
 	Ports                   *PortPool
 	Containers              *Containers
+	SharedSchema            *SharedSchema
+	ClassArchives           *jvm.Cache
 	Log                     *slog.Logger
 	// Clock is the clock of the current trial's processes. It is nil for the real clock.
 	Clock *clock.Clock

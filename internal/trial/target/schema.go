@@ -38,7 +38,7 @@ func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
 	if err := l.applySchemaFiles(ctx, conn); err != nil {
 		return err
 	}
-	if schema := l.Target.Schema; len(schema.Run) > 0 || schema.ByApp {
+	if l.hasSchemaProgram() {
 		if err := l.runSchemaProgram(ctx, conn); err != nil {
 			return err
 		}
@@ -50,6 +50,10 @@ func (l *Launcher) createSchema(ctx context.Context, conn *pgx.Conn) error {
 		return fmt.Errorf("make the tables of the harness's own consumer: %w", err)
 	}
 	return nil
+}
+
+func (l *Launcher) hasSchemaProgram() bool {
+	return len(l.Target.Schema.Run) > 0 || l.Target.Schema.ByApp
 }
 
 // runSchemaProgram runs the migration command, or the app if there is no such command. It then waits until that

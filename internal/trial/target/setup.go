@@ -118,9 +118,15 @@ func (g *Group) BorrowServices(owner *Group) {
 
 // AdoptSetup takes over the progress and the saved values of the group that has run the setup steps.
 func (g *Group) AdoptSetup(from *Group) {
+	g.setupStepsDone = from.setupStepsDone
+	g.UseSetupValues(from.SetupValues())
+}
+
+// UseSetupValues gives the group a copy of the values that a setup has saved.
+func (g *Group) UseSetupValues(saved map[string]string) {
 	g.requests.mu.Lock()
 	defer g.requests.mu.Unlock()
-	g.setupStepsDone, g.requests.savedBySetup = from.setupStepsDone, from.SetupValues()
+	g.requests.savedBySetup = maps.Clone(saved)
 }
 
 // ShutDown asks all instances to stop, as a deployment does, so that they can give up their leases. It kills those that

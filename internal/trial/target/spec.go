@@ -88,6 +88,9 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	if !in.IsBuiltin {
 		s.Env = l.Clock.Env(s.Env)
 	}
+	if err == nil && !p.InContainer() && l.ClassArchives != nil {
+		in.java = l.ClassArchives.Find(l.Target.Name+" "+in.ID.Role, *s)
+	}
 	return err
 }
 

@@ -11,7 +11,7 @@ import (
 
 // createTemplates creates the template of the main database, and one for each consumer that has a database of its own.
 func (l *Launcher) createTemplates(ctx context.Context) error {
-	if err := l.Stack.Postgres.SetTemplate(ctx, l.createSchema); err != nil {
+	if err := l.Stack.Postgres.SetTemplate(ctx, l.createSharedSchema); err != nil {
 		return err
 	}
 	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {

@@ -1,0 +1,56 @@
+package target
+
+import (
+	"context"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/outboxtest/outboxtest/internal/servers/database/postgres"
+)
+
+// slowSchemaTime is the time from which a schema step takes longer than a dump of its result.
+const slowSchemaTime = 2 * time.Second
+
+// SharedSchema lets the jobs of a run execute a slow schema step once. The first job dumps its result, and the others
+// restore it. Where that is not possible, each job runs the step. The zero value is ready for use.
+type SharedSchema struct {
+	first sync.Once
+	dump  *postgres.Dump // nil if each job runs the step
+	slots []postgres.LogicalSlot
+}
+
+// createSharedSchema is [Launcher.createSchema] for the main database.
+func (l *Launcher) createSharedSchema(ctx context.Context, conn *pgx.Conn) (err error) {
+	shared, database := l.SharedSchema, conn.Config().Database
+	if shared == nil || !l.hasSchemaProgram() {
+		return l.createSchema(ctx, conn)
+	}
+	isFirst := false
+	shared.first.Do(func() {
+		begin := time.Now()
+		isFirst, err = true, l.createSchema(ctx, conn)
+		// Rows may name data files by their paths, which belong to one job.
+		if err != nil || time.Since(begin) < slowSchemaTime || l.HasDataFiles() {
+			return
+		}
+		if dump, err := l.Stack.Postgres.Dump(ctx, database, filepath.Join(l.ConfigFilesDir, "schema.sql")); err != nil {
+			l.Log.Debug("each job runs the schema step", "why", err)
+		} else {
+			shared.dump, shared.slots = dump, l.schemaSlots
+		}
+	})
+	if isFirst {
+		return err
+	}
+	if shared.dump != nil {
+		if err = l.Stack.Postgres.Restore(ctx, database, shared.dump); err == nil {
+			l.schemaSlots = shared.slots
+			return nil
+		}
+		l.Log.Debug("this job runs the schema step again", "why", err)
+	}
+	return l.createSchema(ctx, conn)
+}
