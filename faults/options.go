@@ -16,8 +16,8 @@ const (
 	TheConnection Span = "the connection"
 	// TheWorkload makes an outage or a downtime last until the app has answered the segment's last order.
 	TheWorkload Span = "the workload"
-	// TheRetries makes a cut outlast a sender's retries. It lasts ten minutes on a clock that skips. On the real clock it
-	// lasts for six attempts or a minute, and at least for [MinOutageForWorkload].
+	// TheRetries makes a cut last until the sender has made six attempts. That takes between ten minutes and
+	// [MaxOutageForRetries] on a clock that skips, and between [MinOutageForWorkload] and a minute on the real clock.
 	TheRetries Span = "the retries"
 )
 
@@ -35,8 +35,8 @@ const MaxElapse = 10 * 365 * 24 * time.Hour
 // and the ten seconds after which a replication client, by default, confirms its WAL position.
 const MinOutageForWorkload = 11 * time.Second
 
-// MaxOutageForRetries is how long a cut lasts for [TheRetries] on a clock that skips. It outlasts the usual retry policies.
-const MaxOutageForRetries = 10 * time.Minute
+// MaxOutageForRetries is the longest that a cut lasts for [TheRetries].
+const MaxOutageForRetries = 40 * time.Minute
 
 // HasDowntime reports whether the fault can last long enough for an elapse to happen during it.
 func (f Fault) HasDowntime() bool {

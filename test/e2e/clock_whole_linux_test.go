@@ -18,7 +18,7 @@ func TestAQuickRunOfARelayThatPollsOnceAMinute(t *testing.T) {
 		want properties.Verdict
 	}{
 		"it retries for ever": {map[string]string{"BUFFER": "yes"}, properties.Pass},
-		"it gives up":         {map[string]string{"PAUSE": "30", "TRIES": "6"}, properties.Fail},
+		"it gives up":         {map[string]string{"TRIES": "5"}, properties.Fail},
 		// The event arrives after the outage, unless the relay dies first.
 		"it gives up, and a buffer hides that": {map[string]string{"PAUSE": "30", "TRIES": "6", "BUFFER": "yes"}, properties.Fail},
 	} {

@@ -10,10 +10,12 @@ import (
 
 // These values say how long an outage lasts for [faults.TheRetries].
 const (
-	// The outage gets its full length as long as the clock takes a step in each skipInterval of real time.
-	skipInterval = 10 * time.Second
-	// In real time the outage ends after enoughAttempts, which is one more than most senders make, or after realOutage.
-	enoughAttempts, realOutage = 6, time.Minute
+	// enoughAttempts is one more than most senders make.
+	enoughAttempts = 6
+	// A clock that skips can afford to outlast a policy that counts minutes, and not attempts.
+	minSkippedOutage, maxRealOutage = 10 * time.Minute, time.Minute
+	// skipInterval is the real time without a step after which the clock counts as real, because the target is never idle.
+	skipInterval = 30 * time.Second
 )
 
 // awaitRetries waits for the rest of an outage that has lasted for its least time.
@@ -21,7 +23,11 @@ func (k *timekeeper) awaitRetries(ctx context.Context, attempts *attemptCounter)
 	n := k.nemesis
 	begin := n.Recorder.Elapsed() - faults.MinOutageForWorkload
 	n.awaitCondition(ctx, faults.MaxOutageForRetries-faults.MinOutageForWorkload, func() bool {
-		return !n.Recorder.HasSkippedWithin(skipInterval) && (attempts.countIn(n.Recorder.History()) >= enoughAttempts || n.Recorder.Elapsed()-begin >= realOutage)
+		hasTriedEnough, lasted := attempts.countIn(n.Recorder.History()) >= enoughAttempts, n.Recorder.Elapsed()-begin
+		if n.Recorder.HasSkippedWithin(skipInterval) {
+			return hasTriedEnough && lasted >= minSkippedOutage
+		}
+		return hasTriedEnough || lasted >= maxRealOutage
 	})
 }
 
