@@ -82,7 +82,9 @@ func (p Pace) hasDeadlinePassed(now, since, leastTime time.Duration) bool {
 // have found nothing for a whole delivery deadline.
 func (p Pace) AreRelaysIdle(now time.Duration) bool {
 	since := max(p.fold.health.healthySince(now, p.fold.Limits.DryRun), p.fold.health.atWorkSince(p.fold.publisher), p.fold.relays.lastWorkAt, p.fold.lastStepAt)
-	return p.fold.relays.hasAnyExchange && !p.fold.relays.hasOpenRequest() && p.hasDeadlinePassed(now, since, 0)
+	// One relay may still be publishing where no proxy sees it, while another one polls.
+	mayBeWorking := now < p.fold.relays.lastWorkAt+quietTime && p.fold.relays.any(func(in *relay) bool { return in.lastActiveAt > 0 && !in.isIdle })
+	return p.fold.relays.hasAnyExchange && !mayBeWorking && !p.fold.relays.hasOpenRequest() && p.hasDeadlinePassed(now, since, 0)
 }
 
 // StepAfterSetup says whether the events of the setup steps, which ended at the time since, are out. The answer [GiveUp]
