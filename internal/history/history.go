@@ -193,7 +193,7 @@ type Waits struct {
 	ConnectsOnDemand bool `json:"connects_on_demand,omitempty"`
 	// DryRun means that the trial only checks the target's setup, and gets no verdict.
 	DryRun bool `json:"dry_run,omitempty"`
-	// HasBulk means that the scenario has a bulk step. The trial then waits for as long as a backlog shrinks.
+	// HasBulk means that the scenario has a bulk step. The trial then also waits for repeated events and slow polls.
 	HasBulk bool `json:"has_bulk,omitempty"`
 }
 

@@ -16,6 +16,8 @@ type backlog struct {
 	isRepeated map[string]bool
 	// pending is the result of the manifest's pending query, and held is what the broker holds for the consumers.
 	pending, held lowWaterMark
+	// hasShrunk is true if one of these numbers has counted as progress.
+	hasShrunk bool
 	// slowReplyAt is when PostgreSQL last answered a relay's request that took longer than the delivery deadline.
 	slowReplyAt time.Duration
 }
@@ -38,20 +40,30 @@ func (m *lowWaterMark) sinksTo(n int64) bool {
 // observe must see an event after the ledgers have, and before the relays do.
 func (b *backlog) observe(e *history.Event, f *Fold) {
 	switch l := &f.ledgers; {
-	case !f.Limits.HasBulk:
 	case e.Call != nil && !l.probeOrders[e.Call.Order], e.Fault != nil, e.Probe != nil && e.Probe.Kind == history.ProbeRestart:
 		*b = backlog{}
-	case e.Wire != nil && history.RoleOf(e.Wire.Link) == f.publisher:
+	case e.Wire != nil && f.Limits.HasBulk && history.RoleOf(e.Wire.Link) == f.publisher:
 		b.observeWire(e.At, e.Wire, f)
 	case e.Ledger == nil:
 	case e.Ledger.Name == history.LedgerPending && e.Ledger.Pending != nil && b.pending.sinksTo(*e.Ledger.Pending):
-		l.events.changedAt = e.At
+		b.noteProgress(e.At, b.pending.lowest, &l.events, f.Limits)
 	case e.Ledger.Name == history.LedgerLog && l.events.changedAt == e.At:
 		b.held = lowWaterMark{} // the broker has got new messages
 	case e.Ledger.Name == history.LedgerBroker && b.held.sinksTo(countHeld(e.Ledger.Broker)):
-		l.effects.changedAt = e.At
+		b.noteProgress(e.At, b.held.lowest, &l.effects, f.Limits)
 	}
 }
+
+// noteProgress gives a role more time after its queue has shrunk to the length left. Any trial can meet a backlog, such
+// as the duplicates of a long outage or the rows of other traffic. It shows as a queue that is longer than the role's debts.
+func (b *backlog) noteProgress(at time.Duration, left int64, d *debts, limits Limits) {
+	if owed := int64(len(d.missing)); limits.HasBulk || owed > 0 && left > owed {
+		d.changedAt, b.hasShrunk = at, true
+	}
+}
+
+// hasBacklog reports whether the scenario has made a backlog, or the ledgers have shown one.
+func (f *Fold) hasBacklog() bool { return f.Limits.HasBulk || f.backlog.hasShrunk }
 
 func (b *backlog) observeWire(at time.Duration, w *history.Wire, f *Fold) {
 	if open := f.relays.openRequestsByConn[w.Conn]; open != nil && w.What == history.WireReply && w.Error == "" && history.ServerOf(w.Link) == faults.Postgres {
@@ -84,7 +96,7 @@ func countHeld(consumers []history.Backlog) (n int64) {
 
 // awaitProgress goes on waiting while the role works through a backlog, whatever probes have come before.
 func (w waitRules) awaitProgress(role faults.Role) {
-	if w.Limits.HasBulk {
+	if w.hasBacklog() {
 		w.until(w.ledgers.debtsOf(role).changedAt+w.Limits.deadlines(deadlinesAfterProbe), "the "+string(role)+" is still working through the backlog")
 	}
 }
@@ -113,7 +125,7 @@ func (w waitRules) awaitSlowPoll(end time.Duration) {
 func (w waitRules) hasStalledTooOften() bool {
 	count := 0
 	for _, s := range w.health.stalls {
-		if !w.Limits.HasBulk || s.End() > max(w.ledgers.events.changedAt, w.ledgers.effects.changedAt) {
+		if !w.hasBacklog() || s.End() > max(w.ledgers.events.changedAt, w.ledgers.effects.changedAt) {
 			count++
 		}
 	}

@@ -87,6 +87,48 @@ func TestABacklogIsAwaitedForAsLongAsItShrinks(t *testing.T) {
 	}
 }
 
+// A long outage or other traffic leaves a backlog that no step of the scenario announces.
+func TestABacklogBeforeOneOrderIsAwaitedWhileItShrinks(t *testing.T) {
+	const length = 200
+	queues := map[faults.Role]struct {
+		setLength func(w *world, n int64)
+		finish    func(w *world)
+	}{
+		faults.Relay: {(*world).pending, func(w *world) { w.deliver("o1") }},
+		faults.Consumer: {
+			func(w *world, n int64) { w.backlog(history.Backlog{Consumer: "billing", Pending: n}) },
+			func(w *world) { w.apply("o1") },
+		},
+	}
+	for role, queue := range queues {
+		for _, shrinks := range []bool{true, false} {
+			t.Run(fmt.Sprint(role, " shrinks ", shrinks), func(t *testing.T) {
+				w := newWorld(t, stated())
+				if w.place("o1"); role == faults.Consumer {
+					w.publish("o1")
+				}
+				queue.setLength(w, length)
+				round := int64(0)
+				w.every(time.Second, func() {
+					switch round++; {
+					case !shrinks: // the role goes round in circles
+						queue.setLength(w, length-round%2)
+					case round == length:
+						queue.finish(w)
+						fallthrough
+					case round < length:
+						queue.setLength(w, length-round)
+					}
+				})
+				r := w.waitForVerdict()
+				if r.Step != Finish || r.IsComplete != shrinks || shrinks == (len(r.probeAt) > 0) {
+					t.Errorf("step %d (%s), complete %t, after %v and the probes %v", r.Step, r.Why, r.IsComplete, r.took, r.probeAt)
+				}
+			})
+		}
+	}
+}
+
 func TestStallsDoNotEndTheWaitForAShrinkingBacklog(t *testing.T) {
 	w, orders := owingABacklog(t, 2*MaxStalls)
 	for _, order := range orders {
