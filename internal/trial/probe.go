@@ -44,7 +44,7 @@ type prober struct {
 // probeOrderCount is how many orders the probes of one trial can place.
 const probeOrderCount = 2
 
-// spareOrders returns tokens that none of the scenario's orders has: one for the publisher and one for the consumers.
+// spareOrders returns tokens that none of the scenario's orders has.
 func spareOrders(s scenario.Scenario, count int) (spare []string) {
 	placed, aborted := s.Orders()
 	for n := len(placed) + 1; len(spare) < count; n++ {

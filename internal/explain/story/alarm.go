@@ -235,7 +235,7 @@ func alarmSentence(t *orderTrace) string {
 	switch {
 	case last.Outcome() == alarmwatch.Failed:
 		return "The alarm could not be read: " + last.Last.Results[last.ShownRule()].Value + "."
-	case first.HasFired && hasValue(first), holds(last) && hasValue(last), forecast.FiresAt > 0:
+	case first.HasFired && hasValue(first), hasValue(last), forecast.FiresAt > 0:
 		return "The alarm would have fired."
 	case first.HasFired, holds(last): // a misspelt metric is absent too, and this trial has not seen it present
 		w := first
