@@ -43,7 +43,7 @@ DEPTH ?= quick
 RECALL ?= --replays 1
 
 # With RESUME=1, `make third-party`, `make findings` and `make recall` skip what this commit has already measured.
-record = go run ./tools/thirdparty -build "$$(git describe --always 2>/dev/null)" $(if $(RESUME),-resume)
+record = go run ./tools/thirdparty -pages -build "$$(git describe --always 2>/dev/null)" $(if $(RESUME),-resume)
 
 # Lists the built-in targets on NATS that have the given expected verdict. It needs ./outboxtest.
 on_nats = ./outboxtest list --json - 2>/dev/null | awk -F '"' -v want=$(1) \
