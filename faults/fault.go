@@ -74,6 +74,8 @@ type Fault struct {
 	Lagging bool `json:"lagging,omitempty"`
 	// LosesSlots is an option of a failover. The standby has none of the target's replication slots.
 	LosesSlots bool `json:"loses_slots,omitempty"`
+	// OneConnection is an option of a hang. Only the connection of its point hangs, and the link's other connections work.
+	OneConnection bool `json:"one_connection,omitempty"`
 	// Elapse is the time that an elapse fault lets pass.
 	Elapse time.Duration `json:"elapse,omitempty"`
 }
@@ -133,6 +135,9 @@ func (f Fault) String() string {
 	}
 	if f.LosesSlots {
 		b.WriteString(", losing slots")
+	}
+	if f.OneConnection {
+		b.WriteString(", one connection")
 	}
 	if duration := f.DurationText(); duration != "" {
 		b.WriteString(", for " + duration)
@@ -216,5 +221,5 @@ func (f Fault) Validate() error {
 			bad("drop %s: only messages of the faulted instance %s can be dropped with it", p, f.Instance())
 		}
 	}
-	return errors.Join(append(errs, f.validateRefusal(), f.validateServerOptions(), f.validateSpan())...)
+	return errors.Join(append(errs, f.validateRefusal(), f.validateServerOptions(), f.validateSpan(), f.validateOneConnection())...)
 }

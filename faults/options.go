@@ -160,6 +160,17 @@ func (f Fault) validateRefusal() error {
 	return nil
 }
 
+func (f Fault) validateOneConnection() error {
+	switch {
+	case !f.OneConnection:
+	case f.Do != Hang:
+		return fmt.Errorf("one connection belongs to hang, not to %s", f.Do)
+	case f.At == nil || f.On.Role != "":
+		return errors.New("a hang of one connection hits the connection of its own point, so it needs a point, and names no other link")
+	}
+	return nil
+}
+
 func (f Fault) validateSpan() error {
 	switch {
 	case f.Lasts == "":

@@ -22,7 +22,7 @@ func ParseFault(text string) (Fault, error) {
 		return Fault{}, err
 	}
 	if l.skipSpace(); l.unparsed != "" {
-		return Fault{}, fmt.Errorf("after the fault %s there is %q: it may go on with until POINT, or with a comma and dropping, later by, with, by, lagging, losing slots, for, or restart", f, l.unparsed)
+		return Fault{}, fmt.Errorf("after the fault %s there is %q: it may go on with until POINT, or with a comma and dropping, later by, with, by, lagging, losing slots, one connection, for, or restart", f, l.unparsed)
 	}
 	return f, nil
 }
@@ -168,6 +168,7 @@ func (l *faultParser) parseOptions(f *Fault) error {
 	}
 	f.Lagging = l.consumeBoth(",", "lagging")
 	f.LosesSlots = l.consumeBoth(",", "losing slots")
+	f.OneConnection = l.consumeBoth(",", "one connection")
 	if l.consumeBoth(",", "for ") {
 		duration := l.nextWord()
 		if duration == "the" {

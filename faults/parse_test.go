@@ -28,6 +28,7 @@ var oneOfEach = []string{
 	`restart broker at relay.0/broker "publish" #1 unanswered, by SIGKILL, for the workload`,
 	`failover postgres at app.0/postgres "commit" #2 after, lagging, losing slots`,
 	`kill consumer.0 at clock 0s, for the workload`,
+	`hang at relay.0/postgres "update outbox" #1 before, one connection, for the workload`,
 	`elapse 168h0m0s`,
 	`elapse 10m0s at relay.0/broker "publish" #1 before`,
 }

@@ -101,6 +101,8 @@ func TestFaultsThatDoNotApplyAreRefused(t *testing.T) {
 		"must name its target":         {Clock: time.Second, Do: Kill},
 		"names no server":              {Clock: time.Second, Do: Cut, On: Link{Instance: relay}},
 		"has the moment before":        {At: at(`relay.0/postgres "commit" #1 after`), Do: Hold, Until: before},
+		"one connection belongs to":    {At: before, Do: Cut, OneConnection: true},
+		"so it needs a point":          {Clock: time.Second, Do: Hang, On: before.Link, OneConnection: true},
 		"hold needs until":             {At: before, Do: Hold},
 		"for belongs to cut":           {At: before, Do: Hang, For: time.Second},
 		"for: -1s is not between":      {At: before, Do: Cut, For: -time.Second},

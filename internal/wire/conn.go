@@ -28,6 +28,7 @@ type conn struct {
 	withheldReplyCount int                  // the number of open requests whose reply the proxy withholds
 	isInTransaction    bool                 // the last forwarded reply left a transaction open
 	postponedFault     *postponedFault
+	activeHangCount    int // the number of hang faults in effect on this connection alone
 
 	toServer, toClient connDirection
 	backendID          uint64 // the server's id for the connection, or 0 until the server sends it
@@ -72,7 +73,7 @@ func (l *link) newConn() *conn {
 }
 
 // isBlocked reports whether all traffic on this connection is blocked.
-func (c *conn) isBlocked() bool { return c.link.isBlocked() }
+func (c *conn) isBlocked() bool { return c.activeHangCount > 0 || c.link.isBlocked() }
 
 // wakeForwarders wakes the goroutines that forward the two directions of the connection.
 func (c *conn) wakeForwarders() {

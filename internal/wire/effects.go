@@ -25,8 +25,8 @@ func (f *armedFault) blockInstanceTraffic() {
 }
 
 // blockLinkTraffic blocks the link's traffic for a cut, a silence or a hang. It returns false for a silence if the link
-// has no open connection.
-func (f *armedFault) blockLinkTraffic() bool {
+// has no open connection. The argument is the connection of the fault's point, or nil.
+func (f *armedFault) blockLinkTraffic(c *conn) bool {
 	switch f.fault.Do {
 	case faults.Cut:
 		f.link.pendingCutAndSilenceCount++
@@ -40,7 +40,10 @@ func (f *armedFault) blockLinkTraffic() bool {
 		}
 		f.link.pendingCutAndSilenceCount++
 	case faults.Hang:
-		f.link.activeHangCount++
+		if f.activeHangCount = &f.link.activeHangCount; f.fault.OneConnection {
+			f.activeHangCount = &c.activeHangCount
+		}
+		*f.activeHangCount++
 	}
 	return true
 }
@@ -95,7 +98,7 @@ func (f *armedFault) undoEffects() bool {
 	case f.actsOnServer():
 		f.releaseServerTraffic()
 	case do == faults.Hang:
-		f.link.activeHangCount--
+		*f.activeHangCount--
 	case do == faults.Silence:
 		f.silencedConns.endSilence()
 	case do == faults.Pause:

@@ -19,6 +19,7 @@ type armedFault struct {
 	isImpossible            bool   // see Status.IsImpossible
 	earlierRequestsToIgnore int    // the number of earlier requests with the same label that the fault ignores
 	link                    *link
+	activeHangCount         *int // the count of the link or the connection that a hang blocks
 	silencedConns           silencedConns
 	serverPhase             ShutdownPhase
 	firingReport            FiredFault
@@ -110,7 +111,7 @@ func (f *armedFault) fire(c *conn, m *numberedEvent) bool {
 	} else if f.link = f.board.network.linksByName[target]; f.link == nil {
 		f.notFiredReason = fmt.Sprintf("there is no link %s", target)
 		return false
-	} else if f.fault.Do == faults.Refuse && !f.beginRefusal(c, m) || !f.blockLinkTraffic() {
+	} else if f.fault.Do == faults.Refuse && !f.beginRefusal(c, m) || !f.blockLinkTraffic(c) {
 		return false
 	}
 	f.state = stateFiring

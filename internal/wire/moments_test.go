@@ -313,3 +313,20 @@ func TestAfterElsewhere(t *testing.T) {
 		t.Errorf("the record is\n%s", strings.Join(got, "\n"))
 	}
 }
+
+func TestAHangOfOneConnectionLeavesTheOthersWorking(t *testing.T) {
+	s := serve(t)
+	tr := newTrial(t, faults.Fault{Do: faults.Hang, OneConnection: true, At: point(t, `relay.0/postgres "insert" #1 before`)})
+	addr := tr.link(relay0, s)
+	hung, older := dial(t, addr), dial(t, addr)
+	older.ask("select")
+	hung.send("insert")
+	tr.wait()
+	older.ask("select")
+	dial(t, addr).ask("select")
+	if got := s.texts(); slices.Contains(got, "insert") {
+		t.Errorf("the server got %q during the hang", got)
+	}
+	tr.Heal(0)
+	hung.want("+")
+}

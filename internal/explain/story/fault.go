@@ -58,6 +58,9 @@ func describeFault(f *history.Fault, v *history.View) string {
 		}
 		return text
 	case faults.Hang, faults.Hold, "":
+		if plan.OneConnection {
+			server += " on one connection"
+		}
 		return "was kept waiting for " + server
 	}
 	return fmt.Sprintf("was hit by the fault %q", f.Do)

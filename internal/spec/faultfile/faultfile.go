@@ -28,17 +28,18 @@ func QuotePoints(data []byte) []byte {
 
 // Fault is a fault as a file has it.
 type Fault struct {
-	At          string      `yaml:"at,omitempty"`
-	Do          string      `yaml:"do"`
-	With        string      `yaml:"with,omitempty"`
-	By          string      `yaml:"by,omitempty"`
-	Lagging     bool        `yaml:"lagging,omitempty"`
-	LosingSlots bool        `yaml:"losing_slots,omitempty"`
-	Later       string      `yaml:"later,omitempty"`
-	For         string      `yaml:"for,omitempty"`
-	Until       string      `yaml:"until,omitempty"`
-	Drop        []string    `yaml:"drop,omitempty"`
-	Then        faults.Then `yaml:"then,omitempty"`
+	At            string      `yaml:"at,omitempty"`
+	Do            string      `yaml:"do"`
+	With          string      `yaml:"with,omitempty"`
+	By            string      `yaml:"by,omitempty"`
+	Lagging       bool        `yaml:"lagging,omitempty"`
+	LosingSlots   bool        `yaml:"losing_slots,omitempty"`
+	OneConnection bool        `yaml:"one_connection,omitempty"`
+	Later         string      `yaml:"later,omitempty"`
+	For           string      `yaml:"for,omitempty"`
+	Until         string      `yaml:"until,omitempty"`
+	Drop          []string    `yaml:"drop,omitempty"`
+	Then          faults.Then `yaml:"then,omitempty"`
 }
 
 // ParseAll parses a list of faults. An error names the fault by its number.
@@ -59,6 +60,7 @@ func (ff Fault) Parse() (f faults.Fault, err error) {
 		return f, fmt.Errorf("do: %w", err)
 	}
 	f.Then, f.With, f.By, f.Lagging, f.LosesSlots = ff.Then, faults.Refusal(ff.With), faults.Shutdown(ff.By), ff.Lagging, ff.LosingSlots
+	f.OneConnection = ff.OneConnection
 	if clock, ok := strings.CutPrefix(ff.At, "clock "); ok && f.Do != faults.Elapse {
 		if f.Clock, err = time.ParseDuration(strings.TrimSpace(clock)); err != nil {
 			return f, fmt.Errorf("at: clock %q is not a time: want clock 120ms", clock)
@@ -104,7 +106,7 @@ func FormatAll(from []faults.Fault) (list []Fault) {
 }
 
 func format(f faults.Fault) Fault {
-	ff := Fault{Do: f.Action(), With: string(f.With), By: string(f.By), Lagging: f.Lagging, LosingSlots: f.LosesSlots, For: f.DurationText(), Then: f.Then}
+	ff := Fault{Do: f.Action(), With: string(f.With), By: string(f.By), Lagging: f.Lagging, LosingSlots: f.LosesSlots, OneConnection: f.OneConnection, For: f.DurationText(), Then: f.Then}
 	if f.At != nil {
 		ff.At = f.At.String()
 	} else if !f.IsDuringPrevious() {

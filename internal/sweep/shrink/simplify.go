@@ -232,7 +232,7 @@ func proposeFewerDroppedMessages(s scenario.Scenario) (list []scenario.Scenario)
 func replaceHangsWithCuts(s scenario.Scenario) (list []scenario.Scenario) {
 	for i, f := range s.Faults {
 		if f.Do == faults.Hang {
-			f.Do = faults.Cut
+			f.Do, f.OneConnection = faults.Cut, false
 			list = append(list, replaceFault(s, i, f))
 		}
 	}

@@ -46,3 +46,10 @@ variants:
     segments:
       - workload: *second
         faults: [{at: at-rest, do: hang relay/postgres, for: the workload}]
+  # The loop waits for one statement, while its process still answers and can still query the database.
+  - name: statement-hangs
+    watch: alarm
+    workload: *first
+    segments:
+      - workload: [{place: {order: o2, customer: c2}}, {place: {order: o3, customer: c3}}]
+        faults: [{at: first-mark unanswered, do: hang, one_connection: true, for: the workload}]
