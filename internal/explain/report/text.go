@@ -127,7 +127,7 @@ func writeUnreplayedFaults(b *bytes.Buffer, more []More) {
 	if len(more) == 0 {
 		return
 	}
-	writeParagraph(b, "  ", fmt.Sprintf("also seen with %s on the same role (not replayed):", countWithNoun(len(more), "other fault")))
+	writeParagraph(b, "  ", fmt.Sprintf("the property also failed with %s (not replayed):", countWithNoun(len(more), "other fault")))
 	for i, m := range more {
 		if i == maxListedUnreplayedFaults {
 			writeLines(b, Wrap("    ", fmt.Sprintf("and %d more: --json has them all", len(more)-i)))
