@@ -27,10 +27,6 @@ const (
 	forecastInterval = 5 * time.Second
 	// maxRealOvertime is how long an overdue alarm is still read in real time, to tell a slow one from one that never fires.
 	maxRealOvertime = 30 * time.Second
-	// trafficOrdersWithinTime is how many further orders are placed within the alarm's time.
-	trafficOrdersWithinTime = 10
-	// MaxTrafficOrders is enough for a watch, which lasts at most twice the alarm's time.
-	MaxTrafficOrders = 3 * trafficOrdersWithinTime
 )
 
 // Config holds the settings and dependencies of a [Watcher].
@@ -137,10 +133,10 @@ func (w *Watcher) watch(ctx context.Context, occasion history.AlarmOccasion, pla
 	if err := w.Ledgers.ReadNow(ctx); err != nil {
 		return err
 	}
-	s := &series{Watcher: w, occasion: occasion, since: w.Recorder.Elapsed(), watch: alarmwatch.Watch{Alarm: w.alarm}, reportedAt: time.Now(), hasTraffic: placeOrder != nil}
-	// The first order comes between the first two forecasts, and late enough to move the second.
-	trafficInterval := max(w.alarm.Within/trafficOrdersWithinTime, 2*minInterval)
-	nextOrderAt := s.since + min(trafficInterval, alarmwatch.Slack+time.Second)
+	s := &series{Watcher: w, occasion: occasion, since: w.Recorder.Elapsed(), watch: alarmwatch.Watch{Alarm: w.alarm}, reportedAt: time.Now()}
+	if placeOrder != nil {
+		s.traffic = newTraffic(placeOrder, s.since, w.alarm.Within)
+	}
 	if occasion == history.AlarmWhileWaiting {
 		s.orders = w.waitingOrders()
 	} else if w.waitingOrder() != "" {
@@ -151,13 +147,10 @@ func (w *Watcher) watch(ctx context.Context, occasion history.AlarmOccasion, pla
 		if isOver, err := s.takeReading(ctx); isOver || err != nil {
 			return err
 		}
-		if now := w.Recorder.Elapsed(); s.hasTraffic && now >= nextOrderAt {
-			placeOrder(ctx)
-			nextOrderAt = now + trafficInterval
-		}
 		pause := min(max(w.alarm.Within/100, minInterval), maxInterval)
-		if s.hasTraffic {
-			pause = min(pause, nextOrderAt-w.Recorder.Elapsed())
+		if s.traffic != nil {
+			s.traffic.placeOrderIfDue(ctx, w.Recorder.Elapsed())
+			pause = min(pause, s.traffic.nextOrderAt-w.Recorder.Elapsed())
 		}
 		if time.Since(begin) > history.StallThreshold { // a role that does not answer would otherwise keep the clock from skipping
 			pause = max(alarmwatch.Slack, w.alarm.Within/5)
@@ -174,9 +167,9 @@ type series struct {
 	occasion history.AlarmOccasion
 	since    time.Duration
 	// orders waited when the watch began.
-	orders     []string
-	watch      alarmwatch.Watch
-	hasTraffic bool
+	orders  []string
+	watch   alarmwatch.Watch
+	traffic *traffic // nil unless orders go on during the watch
 
 	lastRecorded *history.AlarmReading
 	lastForecast *history.AlarmForecast
@@ -256,7 +249,7 @@ func (s *series) forecastOnRealClock(ctx context.Context, r *history.AlarmReadin
 	if s.lastForecast, s.forecastAt = f, time.Now(); before == nil || f == nil {
 		return
 	}
-	if s.hasTraffic { // an alarm that one order has put off is put off by the next one too
+	if s.traffic != nil { // an alarm that one order has put off is put off by the next one too
 		s.lastForecast = before
 	}
 	clears := f.FiresAt > 0 && f.FiresAt <= s.watch.Due() && (f.FiresAt-before.FiresAt).Abs() <= alarmwatch.Slack
