@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -38,8 +39,9 @@ func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 	// These relays always take the oldest rows first, so they block behind a poison event.
 	blocksBehindPoison := slices.Contains([]string{"polling-in-order", "polling-transactions", "shop"}, reference)
 	hasBroker := broker != string(brokers.None)
+	b := findBuiltin(t, reference)
 	o := harness.Options{Incidents: true, Out: t.TempDir()}
-	result, err := openUntilCleanup(t, session.Options{Broker: broker, JobCount: 4, CanAddJobs: true}).Run(t.Context(), findBuiltin(t, reference).Target, o)
+	result, err := openUntilCleanup(t, session.Options{Broker: broker, JobCount: 4, CanAddJobs: true}).Run(t.Context(), b.Target, o)
 	var text strings.Builder
 	if err != nil || report.Write(&text, result, false) != nil || result.Verdict != properties.Pass {
 		t.Fatalf("%v\n%s", err, &text)
@@ -48,6 +50,8 @@ func wantIncidentsSurvived(t *testing.T, reference, broker string) {
 		want := harness.VariantSurvived
 		switch {
 		case !hasBroker && slices.Contains([]string{"broker-restart", "long-outage", "poison"}, in.Name):
+			want = harness.VariantNotApplicable
+		case !b.SupportsDatabase(databases.Postgres) && slices.Contains([]string{"failover", "pooler"}, in.Name):
 			want = harness.VariantNotApplicable
 		case in.Name == "poison" && blocksBehindPoison:
 			want = harness.VariantWarning

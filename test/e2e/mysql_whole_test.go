@@ -23,12 +23,15 @@ func TestTheReferencesPassOnMySQL(t *testing.T) { wantReferencesPass(t, database
 
 func TestTheMutantsFailOnMySQL(t *testing.T) { wantMutantsFail(t, databases.MySQL) }
 
-// The two ways to read an outbox get a whole sweep. The other references get the quick plan.
+// The two ways to read an outbox get a whole sweep. The other references get the quick plan. All of them play the incident alarm.
 func wantReferencesPass(t *testing.T, kind databases.Kind) {
 	needsServers(t)
 	s := openOnDatabase(t, kind, serverFolder(t, kind), 2)
 	for name, o := range map[string]harness.Options{"polling": {Orders: 1}, "binlog": {Orders: 1}, "shop": {Quick: true}, "handlers": {Quick: true}} {
 		t.Run(name, func(t *testing.T) { wantExpectedVerdict(t, s, name, o) })
+		t.Run(name+" alarm", func(t *testing.T) {
+			wantExpectedVerdict(t, s, name, harness.Options{Incidents: true, OnlyIncidents: []string{"alarm"}})
+		})
 	}
 }
 
