@@ -9,13 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/properties"
-
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // longestConfirmation is how long a trial may take in real time, if its violation is to be confirmed on the real clock.

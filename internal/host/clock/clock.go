@@ -3,14 +3,10 @@
 package clock
 
 import (
-	"bytes"
-	"debug/buildinfo"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -165,22 +161,4 @@ func (c *Clock) RealTimer() string {
 func WaitsInRealTime(pids []int) bool {
 	const rounding, asGoodAsNever = time.Millisecond, 24 * time.Hour
 	return proc.AnyTimeoutBetween(pids, longestSlice+rounding, asGoodAsNever)
-}
-
-// WhyNotOnClock returns a phrase about a process that does not follow the clock, such as "relay is a Go program". It returns
-// "" for a process that does, or that has ended. The process must be past its start, as a sleeping one is.
-func (c *Clock) WhyNotOnClock(pid int) string {
-	dir := "/proc/" + strconv.Itoa(pid)
-	program, _ := os.Readlink(dir + "/exe")
-	mappings, err := os.ReadFile(dir + "/maps")
-	if errors.Is(err, os.ErrPermission) {
-		return "the process " + strconv.Itoa(pid) + " cannot be inspected"
-	}
-	switch _, notGo := buildinfo.ReadFile(dir + "/exe"); {
-	case notGo == nil:
-		return filepath.Base(program) + " is a Go program"
-	case len(mappings) > 0 && !bytes.Contains(mappings, []byte(filepath.Base(c.path))):
-		return filepath.Base(program) + " is a static binary, or was started without LD_PRELOAD"
-	}
-	return ""
 }

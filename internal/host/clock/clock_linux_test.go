@@ -3,10 +3,12 @@ package clock
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -135,7 +137,7 @@ func TestTheNextTrialStartsAtTheRealTime(t *testing.T) {
 
 func TestAProcessOffTheClockIsNamed(t *testing.T) {
 	c := newClock(t)
-	if why := c.WhyNotOnClock(os.Getpid()); !strings.Contains(why, "is a Go program") {
+	if why := c.whyNotOnClock(os.Getpid()); !strings.Contains(why, "is a Go program") {
 		t.Errorf("this test: %q", why)
 	}
 	for want, env := range map[string][]string{"": c.Env(nil), "cat is a static binary, or was started without LD_PRELOAD": {}} {
@@ -148,8 +150,42 @@ func TestAProcessOffTheClockIsNamed(t *testing.T) {
 		}
 		_, _ = input.Write([]byte("x"))
 		_, _ = output.Read(make([]byte, 1)) // the echo shows that the program is past its start
-		if why := c.WhyNotOnClock(cmd.Process.Pid); why != want {
+		if why := c.whyNotOnClock(cmd.Process.Pid); why != want {
 			t.Errorf("got %q, want %q", why, want)
+		}
+		_ = input.Close()
+		_ = cmd.Wait()
+	}
+}
+
+// A version manager's shim replaces itself several times before it starts the real program.
+func TestAProcessIsJudgedByTheProgramInWhichItSleeps(t *testing.T) {
+	const script = `if [ "$1" -gt 0 ]; then exec sh -c "$0" "$0" $(($1 - 1)) "$2"; fi; echo; exec $2`
+	c := newClock(t)
+	for last, want := range map[string]string{"cat": "", "env -u LD_PRELOAD cat": "cat is a static binary, or was started without LD_PRELOAD"} {
+		cmd := exec.CommandContext(t.Context(), "sh", "-c", script, script, "200", last)
+		cmd.Env = append(c.Env(nil), "PATH="+os.Getenv("PATH"))
+		input, _ := cmd.StdinPipe()
+		output, _ := cmd.StdoutPipe()
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		var hasEchoed atomic.Bool
+		go func() {
+			_, _ = input.Write([]byte("x"))
+			_, _ = io.ReadFull(output, make([]byte, 2))
+			hasEchoed.Store(true)
+		}()
+		inspector := c.NewInspector()
+		for isOver := false; !isOver; {
+			isInLastProgram := hasEchoed.Load()
+			why, isKnown := inspector.WhyNotOnClock(cmd.Process.Pid)
+			if fresh, _ := c.NewInspector().WhyNotOnClock(cmd.Process.Pid); fresh != "" && fresh != want {
+				t.Fatalf("%s: in the middle of an exec: %q", last, fresh)
+			}
+			if isOver = isInLastProgram && isKnown; isOver && why != want {
+				t.Errorf("%s: got %q, want %q", last, why, want)
+			}
 		}
 		_ = input.Close()
 		_ = cmd.Wait()

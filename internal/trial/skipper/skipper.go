@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
@@ -19,6 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/trial/uptime"
@@ -44,7 +43,7 @@ type Skipper struct {
 	Config
 	turn sync.Mutex // held for each step
 
-	isChecked  map[int]bool // the processes that are known to be on the clock
+	inspector  *clock.Inspector
 	hasSkipped bool
 	// isNeverIdle is true once a wait for an idle moment has failed.
 	isNeverIdle bool
@@ -52,7 +51,7 @@ type Skipper struct {
 }
 
 // New returns the skipper of a trial whose processes start on the stack's clock.
-func New(c Config) *Skipper { return &Skipper{Config: c, isChecked: map[int]bool{}} }
+func New(c Config) *Skipper { return &Skipper{Config: c, inspector: c.Stack.Clock.NewInspector()} }
 
 func (s *Skipper) isOnClock(id faults.Instance) bool {
 	in := s.Instances.Get(id)
@@ -103,8 +102,7 @@ func (s *Skipper) room() wire.SkipRoom {
 	if isAsleep {
 		var family []int
 		family, isAsleep = proc.SleepingFamilies(s.Instances.LocalPIDs())
-		s.checkProcesses(family)
-		isAsleep = isAsleep && !clock.WaitsInRealTime(family)
+		isAsleep = s.checkProcesses(family) && isAsleep && !clock.WaitsInRealTime(family)
 	}
 	// A process that was asleep may have been woken by one that was read later.
 	if !isAsleep || s.Board.SkipRoom(s.isOnClock) != room || s.Choice.WhyReal() != "" {
@@ -114,17 +112,18 @@ func (s *Skipper) room() wire.SkipRoom {
 }
 
 // checkProcesses puts the run on the real clock if one of the target's sleeping processes would not follow a skip.
-func (s *Skipper) checkProcesses(family []int) {
-	c := s.Stack.Clock
+// It reports whether it could judge all of them.
+func (s *Skipper) checkProcesses(family []int) (areAllKnown bool) {
+	areAllKnown = true
 	for _, pid := range append(family, s.Stack.Database.LocalPID()) {
-		if !s.isChecked[pid] {
-			s.isChecked[pid] = true
-			s.Choice.UseRealClock(c.WhyNotOnClock(pid))
-		}
+		why, isKnown := s.inspector.WhyNotOnClock(pid)
+		areAllKnown = areAllKnown && isKnown
+		s.Choice.UseRealClock(why)
 	}
-	if timer := c.RealTimer(); timer != "" {
+	if timer := s.Stack.Clock.RealTimer(); timer != "" {
 		s.Choice.UseRealClock("the target uses a timer that cannot skip: " + timer)
 	}
+	return areAllKnown
 }
 
 func (s *Skipper) step(ctx context.Context, step history.ClockSkip) error {
