@@ -66,6 +66,7 @@ func TestAnAlarmMustSeeALoopThatWaitsForOneStatement(t *testing.T) {
 	for by, want := range map[string]properties.Verdict{"loop": properties.Fail, "scrape": properties.Pass} {
 		t.Run(by, func(t *testing.T) {
 			target := alarmed(t, "metric: outbox_age_seconds, labels: {by: "+by+"}, above: 20, absent: fires")
+			target.Relay.Env["NO_TIMEOUT"] = "yes"
 			o := harness.Options{Incidents: true, OnlyIncidents: []string{"alarm/statement-hangs"}, Out: t.TempDir()}
 			result, err := borrowSession(t).Run(t.Context(), target, o)
 			if wantVerdictOfResult(t, result, err, want); want == properties.Fail && !slices.Equal(causesIn(result), []string{"stale-gauge"}) {

@@ -61,6 +61,8 @@ def run() -> None:
     server = socketserver.TCPServer(("127.0.0.1", int(os.environ["PORT"])), Monitoring)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     db = pg.Connection(os.environ["OUTBOXTEST_POSTGRES_URL"])
+    if os.environ.get("NO_TIMEOUT"):
+        db.socket.settimeout(None)
     while True:
         poll(db)
         time.sleep(1)
