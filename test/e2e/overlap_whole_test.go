@@ -70,3 +70,15 @@ func TestATransactionThatTakesLong(t *testing.T) {
 		}
 	}
 }
+
+// The outbox row is written after the answer, by whichever instance comes first. Only the order's own commit can be held.
+func TestOrdersOverlapAlthoughALoopWritesTheirEvents(t *testing.T) {
+	target := variation(t, "app-stages-its-events")
+	addSchema(`ALTER TABLE orders ADD COLUMN is_staged boolean NOT NULL DEFAULT true`)(&target)
+	sc := parseScenario(t, "workload: [{place: {order: o1}}, {overlap: [{order: o2}, {order: o3}]}, {overlap: [{order: o4}, {order: o5}]}]\n")
+	for _, v := range runTrials(t, borrowSession(t), target, sc, 3) {
+		if v.Judgement.Verdict != properties.Pass {
+			t.Error(judgementText(v))
+		}
+	}
+}

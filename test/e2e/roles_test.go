@@ -63,6 +63,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 		{"relay-repeats-its-backlog", targets.RoleRelay, publishBacklogBeforeReady(false)},
 		{"relay-loses-its-reaper", targets.RoleRelay, claimAndReap(true)},
 		{"relay-keeps-its-reaper", targets.RoleRelay, claimAndReap(false)},
+		{"app-stages-its-events", targets.RoleApp, stageEvents},
 		{"relay-looks-back", targets.RoleRelay, lookBack},
 		{"relay-has-a-half", targets.RoleRelay, publishPart(2)},
 		{"relay-has-a-third", targets.RoleRelay, publishPart(3)},

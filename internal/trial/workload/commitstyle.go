@@ -71,6 +71,14 @@ func (h *commitHolder) findTransactionThatWroteEvent(view *history.View, commits
 			own[i] = tx.Commit
 		}
 	}
+	// A loop may write the outbox row after the answer, or in another instance. No hold on the call reaches that transaction.
+	if slices.ContainsFunc(commits, func(tx history.Transaction) bool { return tx.Names(order) && isOfCall(view, tx, order) }) {
+		for i, tx := range commits {
+			if !isOfCall(view, tx, order) {
+				own[i] = properties.Commit{}
+			}
+		}
+	}
 	at, _, sure := tables.FindOutboxRow(own)
 	if placed := slices.IndexFunc(own, func(c properties.Commit) bool { return slices.ContainsFunc(c.Rows, tables.InOrdersTable) }); !sure && placed >= 0 {
 		at = placed
@@ -81,6 +89,12 @@ func (h *commitHolder) findTransactionThatWroteEvent(view *history.View, commits
 		return nil
 	}
 	return &commits[at]
+}
+
+// isOfCall reports whether the instance that got the order sent the transaction's commit before it answered.
+func isOfCall(view *history.View, tx history.Transaction, order string) bool {
+	call, answer, request := view.Call(order), view.Answer(order), tx.CommittedBy.Request
+	return call != nil && request != nil && history.InstanceOf(request.Wire.Link) == call.Call.Instance && (answer == nil || request.Seq < answer.Seq)
 }
 
 // commitStyleOfCall finds out how the app committed the transaction tx. The parameter call is the part of the
