@@ -45,7 +45,10 @@ func wantMutantsFail(t *testing.T, kind databases.Kind) {
 		}
 		t.Run(b.Name, func(t *testing.T) {
 			o := harness.Options{Orders: 1}
-			if len(b.Target.Operations) > 0 { // the quick plan comes to the operations sooner
+			switch {
+			case b.Incident != "": // no sweep catches this mutant
+				o = harness.Options{Incidents: true, OnlyIncidents: []string{b.Incident}}
+			case len(b.Target.Operations) > 0: // the quick plan comes to the operations sooner
 				o = harness.Options{Quick: true}
 			}
 			v := reproducedViolation(t, wantExpectedVerdict(t, s, b.Name, o), b.ExpectedViolation)
