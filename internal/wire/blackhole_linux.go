@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
-	"strconv"
 
 	"golang.org/x/sys/unix"
 )
@@ -88,39 +86,23 @@ func (h *blackHole) setKey(key string) error {
 // close lets packets pass again, so that the client is told when the proxy closes the socket.
 func (h *blackHole) close() error { return errors.Join(h.setKey(""), unix.Close(h.fd)) }
 
-// duplicateSocket returns a new descriptor for a socket of this process. Toxiproxy does not expose its sockets, so
-// they are found among the process's open files.
+// duplicateSocket returns a new descriptor for a socket of this process.
 func duplicateSocket(local, peer netip.AddrPort) (fd int, isFound bool, err error) {
-	files, err := os.ReadDir("/proc/self/fd")
-	if err != nil {
-		return 0, false, fmt.Errorf("list the process's sockets: %w", err)
+	original, isFound, err := findSocket(local, peer)
+	if !isFound {
+		return 0, false, err
 	}
-	for _, file := range files {
-		original, err := strconv.Atoi(file.Name())
-		if err != nil || !isSocketBetween(original, local, peer) {
-			continue
-		}
-		// Toxiproxy may close the socket at any time, and another file may then get its number.
-		switch fd, err := unix.FcntlInt(uintptr(original), unix.F_DUPFD_CLOEXEC, 0); {
-		case errors.Is(err, unix.EBADF):
-		case err != nil:
-			return 0, false, fmt.Errorf("duplicate a socket: %w", err)
-		case isSocketBetween(fd, local, peer):
-			return fd, true, nil
-		default:
-			_ = unix.Close(fd) // the file stays open for its owner
-		}
+	// Toxiproxy may close the socket at any time, and another file may then get its number.
+	switch fd, err := unix.FcntlInt(uintptr(original), unix.F_DUPFD_CLOEXEC, 0); {
+	case errors.Is(err, unix.EBADF):
+	case err != nil:
+		return 0, false, fmt.Errorf("duplicate a socket: %w", err)
+	case isSocketBetween(fd, local, peer):
+		return fd, true, nil
+	default:
+		_ = unix.Close(fd) // the file stays open for its owner
 	}
 	return 0, false, nil
-}
-
-func isSocketBetween(fd int, local, peer netip.AddrPort) bool {
-	has := func(name func(int) (unix.Sockaddr, error), want netip.AddrPort) bool {
-		addr, _ := name(fd) // a file that is no connected socket has no address
-		ip, ok := addr.(*unix.SockaddrInet4)
-		return ok && ip.Port == int(want.Port()) && netip.AddrFrom4(ip.Addr) == want.Addr()
-	}
-	return has(unix.Getsockname, local) && has(unix.Getpeername, peer)
 }
 
 // tryBlackHole opens a black hole on a loopback connection, and checks that no byte crosses it in either direction. A

@@ -46,6 +46,9 @@ type conn struct {
 	hasClientLastWord bool // the last bytes that arrived were the client's
 	hasServerSpoken   bool
 	skippedWhileQuiet time.Duration // how far the client's clock has skipped since the server's last bytes
+	// clientBytes counts what the proxy has taken from the client and given out for it. countClientBytes is nil until it is needed.
+	clientBytes      byteCounts
+	countClientBytes func() byteCounts
 }
 
 func (l *link) newConn() *conn {

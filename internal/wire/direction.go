@@ -68,7 +68,7 @@ func (h *connDirection) wakeForwarder() {
 // bufferReceivedBytes buffers bytes from the sender. The slice p is not copied, because Toxiproxy allocates a new slice for
 // each chunk.
 func (h *connDirection) bufferReceivedBytes(p []byte) {
-	h.conn.noteArrival(h.dir)
+	h.conn.noteArrival(h.dir, len(p))
 	if h.conn.rewriter != nil {
 		p = h.conn.rewriter.Rewrite(h.dir, p)
 	}
@@ -130,6 +130,9 @@ func (h *connDirection) planNextWrite() (d pendingWrite) {
 			h.closeReceiverSide()
 		}
 		d.emptiesBuffer = len(h.buffer) == 0 && len(d.faultsToReport) == 0 && !h.senderClosed
+	}
+	if h.dir == frame.FromServer {
+		c.clientBytes.sent += uint64(len(d.bytes))
 	}
 	d.closeAfterWrite = h.receiverClosed
 	d.isBufferFull = h.isBufferFull()

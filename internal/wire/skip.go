@@ -25,11 +25,27 @@ type SkipRoom struct {
 	WhyNever string
 }
 
-func (c *conn) noteArrival(dir frame.Direction) {
+// byteCounts holds the totals of one end of a connection.
+type byteCounts struct{ received, sent uint64 }
+
+func (c *conn) noteArrival(dir frame.Direction, length int) {
 	c.board.arrivalCount++
-	if c.hasClientLastWord = dir == frame.FromClient; !c.hasClientLastWord {
+	if c.hasClientLastWord = dir == frame.FromClient; c.hasClientLastWord {
+		c.clientBytes.received += uint64(length)
+	} else {
 		c.skippedWhileQuiet, c.hasServerSpoken = 0, true
 	}
+}
+
+// hasBytesInTransit reports whether bytes lie between the client and the proxy: in the socket, or in Toxiproxy's goroutines.
+// On a busy machine they lie there for milliseconds, in which the client sleeps and no request seems to be open.
+func (c *conn) hasBytesInTransit() bool {
+	if c.countClientBytes == nil {
+		c.countClientBytes = c.newByteCounter()
+	}
+	kernel := c.countClientBytes() // a kernel that does not count returns zeros
+	isRequestUnread := !c.toServer.senderClosed && kernel.received > c.clientBytes.received
+	return isRequestUnread || kernel.sent > 0 && kernel.sent < c.clientBytes.sent
 }
 
 // SkipRoom returns the room for a skip of the instances for which isOnClock is true.
@@ -84,6 +100,9 @@ func (r *SkipRoom) limitBy(c *conn) {
 		r.Now = 0
 	case c.isHeldBack():
 	default:
+		if r.Now > 0 && c.hasBytesInTransit() {
+			r.Now = 0
+		}
 		if c.isReplicationStream {
 			r.Now, r.Usual = min(r.Now, streamStep), min(r.Usual, streamStep)
 		}
