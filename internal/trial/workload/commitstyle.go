@@ -65,18 +65,15 @@ func (h *commitHolder) findCommitStyle(view *history.View, commits []history.Tra
 // order does not appear in PostgreSQL's write-ahead log.
 func (h *commitHolder) findTransactionThatWroteEvent(view *history.View, commits []history.Transaction, order string) *history.Transaction {
 	tables := view.Tables(h.Commits.OrderTable, h.PendingQuery)
+	// A loop may write the outbox row after the answer, or in another instance. No hold on the call reaches that transaction.
+	isOwn := func(tx history.Transaction) bool { return tx.Names(order) && isOfCall(view, tx, order) }
+	if !slices.ContainsFunc(commits, isOwn) {
+		isOwn = func(tx history.Transaction) bool { return tx.Names(order) && tx.CommittedBy.ArrivedFrom(faults.App) }
+	}
 	own := make([]properties.Commit, len(commits))
 	for i, tx := range commits {
-		if tx.Names(order) && tx.CommittedBy.ArrivedFrom(faults.App) {
+		if isOwn(tx) {
 			own[i] = tx.Commit
-		}
-	}
-	// A loop may write the outbox row after the answer, or in another instance. No hold on the call reaches that transaction.
-	if slices.ContainsFunc(commits, func(tx history.Transaction) bool { return tx.Names(order) && isOfCall(view, tx, order) }) {
-		for i, tx := range commits {
-			if !isOfCall(view, tx, order) {
-				own[i] = properties.Commit{}
-			}
 		}
 	}
 	at, _, sure := tables.FindOutboxRow(own)
