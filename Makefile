@@ -43,7 +43,7 @@ DEPTH ?= quick
 RECALL ?= --replays 1
 
 # With RESUME=1, `make third-party`, `make findings` and `make recall` skip what this commit has already measured.
-record = go run ./tools/thirdparty -pages -build "$$(git describe --always 2>/dev/null)" $(if $(RESUME),-resume)
+record = go run ./tools/thirdparty -build "$$(git describe --always 2>/dev/null)" $(if $(RESUME),-resume)
 
 # Lists the built-in targets on NATS that have the given expected verdict. It needs ./outboxtest.
 on_nats = ./outboxtest list --json - 2>/dev/null | awk -F '"' -v want=$(1) \
@@ -209,11 +209,11 @@ third-party-one: build ## run one of them: NAME=river
 
 .PHONY: findings
 findings: build ## replay each finding and its fix, and update targets/thirdparty/findings.md. NAME=river for one target, MISSING=1 for the unconfirmed, ONCE=1 for one replay
-	$(record) -findings targets/thirdparty/findings.md -only '$(NAME)' $(if $(MISSING),-missing) $(if $(ONCE),-once) -- $(FINDINGS)
+	$(record) -findings -only '$(NAME)' $(if $(MISSING),-missing) $(if $(ONCE),-once) -- $(FINDINGS)
 
 .PHONY: recall
 recall: build ## which known bugs --quick and the whole sweep find; updates targets/thirdparty/recall.md. It measures the mutants, or NAME=losses, all, none, river; DEPTH=whole
-	$(record) -recall targets/thirdparty/recall.md -only '$(NAME)' -depth '$(DEPTH)' -- $(RECALL)
+	$(record) -recall -only '$(NAME)' -depth '$(DEPTH)' -- $(RECALL)
 
 .PHONY: picture
 picture: build ## update the README's picture of the HTML report; needs Chromium
