@@ -40,10 +40,12 @@ func (f *armedFault) blockLinkTraffic(c *conn) bool {
 		}
 		f.link.pendingCutAndSilenceCount++
 	case faults.Hang:
-		if f.activeHangCount = &f.link.activeHangCount; f.fault.OneConnection {
-			f.activeHangCount = &c.activeHangCount
+		if f.fault.OneConnection {
+			f.hungConn = c
+			c.activeHangCount++
+		} else {
+			f.link.activeHangCount++
 		}
-		*f.activeHangCount++
 	}
 	return true
 }
@@ -97,8 +99,10 @@ func (f *armedFault) undoEffects() bool {
 	switch do := f.fault.Do; {
 	case f.actsOnServer():
 		f.releaseServerTraffic()
+	case f.hungConn != nil:
+		f.hungConn.activeHangCount--
 	case do == faults.Hang:
-		*f.activeHangCount--
+		f.link.activeHangCount--
 	case do == faults.Silence:
 		f.silencedConns.endSilence()
 	case do == faults.Pause:

@@ -19,7 +19,7 @@ type armedFault struct {
 	isImpossible            bool   // see Status.IsImpossible
 	earlierRequestsToIgnore int    // the number of earlier requests with the same label that the fault ignores
 	link                    *link
-	activeHangCount         *int // the count of the link or the connection that a hang blocks
+	hungConn                *conn // the one connection that a hang blocks, or nil if it blocks the link
 	silencedConns           silencedConns
 	serverPhase             ShutdownPhase
 	firingReport            FiredFault

@@ -63,15 +63,11 @@ func TestEachMistakeOfAnAlarmHasItsCause(t *testing.T) {
 // The relay's process still answers, and can still query the database. Only a gauge that each scrape computes goes on rising.
 func TestAnAlarmMustSeeALoopThatWaitsForOneStatement(t *testing.T) {
 	t.Parallel()
-	for by, want := range map[string]properties.Verdict{"loop": properties.Fail, "scrape": properties.Pass} {
+	for by, cause := range map[string]string{"loop": "stale-gauge", "scrape": ""} {
 		t.Run(by, func(t *testing.T) {
 			target := alarmed(t, "metric: outbox_age_seconds, labels: {by: "+by+"}, above: 20, absent: fires")
 			target.Relay.Env["NO_TIMEOUT"] = "yes"
-			o := harness.Options{Incidents: true, OnlyIncidents: []string{"alarm/statement-hangs"}, Out: t.TempDir()}
-			result, err := borrowSession(t).Run(t.Context(), target, o)
-			if wantVerdictOfResult(t, result, err, want); want == properties.Fail && !slices.Equal(causesIn(result), []string{"stale-gauge"}) {
-				t.Errorf("the causes are %q, want stale-gauge", causesIn(result))
-			}
+			wantCauseInAlarmVariant(t, borrowSession(t), target, "statement-hangs", cause)
 		})
 	}
 }
