@@ -5,8 +5,10 @@ package e2e
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -36,6 +38,23 @@ func TestAQuickRunOfARelayThatPollsOnceAMinute(t *testing.T) {
 			}
 			if want := string(eventpath.Claim) + ": select outbox"; len(path) != 4 || path[1] != want {
 				t.Errorf("the path is %q, want a commit, %q, a publish and a mark", path, want)
+			}
+		})
+	}
+}
+
+// The sixth attempt ends the outage after 25 minutes. The relay then spins, and its next attempt is five minutes away.
+func TestASpinningRelayGetsItsBackoffInSkippedTime(t *testing.T) {
+	t.Parallel()
+	for tries, want := range map[string][]string{"6": {properties.NoLostEvent}, "1000": nil} {
+		t.Run(tries, func(t *testing.T) {
+			sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut, for: the retries}]`)
+			v, err := prepareRun(t, borrowSession(t), slowRelay(t, map[string]string{"SPIN": "1510", "TRIES": tries})).recheck(t.Context(), 0, sc)
+			wantViolated(t, v, err, want...)
+			if !slices.ContainsFunc(v.History, func(e history.Event) bool {
+				return e.Clock != nil && !e.Clock.IsUncounted && e.Clock.By > 5*time.Second
+			}) {
+				t.Error("the clock has taken no long step")
 			}
 		})
 	}

@@ -59,7 +59,7 @@ func (w waitRules) awaitEvents(since time.Duration, n int) {
 	}
 	w.until(max(since, atWork, reconnected)+wait, why)
 	w.awaitSlowPoll(max(since, atWork, reconnected) + wait)
-	w.until(since+outageBackoffFactor*w.Limits.shorten(w.health.longestOutage), "the "+string(w.publisher)+" may be backing off after an outage")
+	w.awaitBackoff(since, "the "+string(w.publisher))
 	if opened := w.health.lastOpenAt(w.publisher); !w.Limits.Recheck && n > 1 && w.now < opened+wait {
 		w.until(since+connectTime, "the "+string(w.publisher)+" has just opened a connection")
 	}
@@ -68,6 +68,13 @@ func (w waitRules) awaitEvents(since time.Duration, n int) {
 	w.until(min(w.pollsDoneAt(since, n*polls), since+w.Limits.shorten(slowTimerTime)), "the relays have not polled often enough")
 	if sentAt, found := w.relays.lastOpenRequest(faults.Broker); found {
 		w.until(min(sentAt, since+wait)+w.Limits.deadlines(1), fmt.Sprintf("a request to the %s is in flight", w.noun))
+	}
+}
+
+// awaitBackoff adds the pause that a client with exponential backoff may make after the longest outage.
+func (w waitRules) awaitBackoff(since time.Duration, who string) {
+	if end := since + outageBackoffFactor*w.Limits.shorten(w.health.longestOutage); end > w.now {
+		w.list = append(w.list, Reason{Why: who + " may be backing off after an outage", Until: end, isBackoff: true})
 	}
 }
 
@@ -91,7 +98,7 @@ func (w waitRules) awaitEffects(since time.Duration, n int) {
 	wait := max(applyTime, w.Limits.deadlines(n))
 	w.until(available+wait, "the consumer gets several delivery deadlines while it is connected")
 	if w.health.wasServerInterrupted || w.Limits.HasBulk { // an outage that lasts for a large workload may outlast the timeouts below
-		w.until(since+outageBackoffFactor*w.Limits.shorten(w.health.longestOutage), "a consumer may be backing off after an outage")
+		w.awaitBackoff(since, "a consumer")
 	}
 	if l.isBacklogEmpty() || n < deadlinesUntilProbe {
 		w.until(max(since, l.consumersChangedAt)+wait, "a consumer may apply an event after it has acknowledged it")

@@ -62,6 +62,8 @@ type Reason struct {
 	Why string
 	// Until is when the reason ends at the latest, or [Indefinitely].
 	Until time.Duration
+	// isBackoff means that a role only has to see the time pass, and needs no processor for that.
+	isBackoff bool
 }
 
 // Indefinitely is the end of a reason that only a later event can end.
@@ -75,7 +77,7 @@ type reasons struct {
 
 func (r *reasons) until(end time.Duration, why string) {
 	if end > r.now {
-		r.list = append(r.list, Reason{why, end})
+		r.list = append(r.list, Reason{Why: why, Until: end})
 	}
 }
 

@@ -12,7 +12,34 @@ import (
 //
 // Every timer that ends within a step ends late. So the steps grow with the time for which nothing has happened, and no wait
 // of the target gets longer by more than a fraction of that time.
-func (p Pace) NextSkip(now time.Duration) time.Duration {
+func (p Pace) NextSkip(now time.Duration) time.Duration { return min(p.longestSkip(now), maxSkip) }
+
+// BusySkip is a step of the clock for a target that never becomes idle.
+type BusySkip struct {
+	Step time.Duration
+	// WorkTime is the real time that the target gets before and after the step, to deliver what a timer has made due.
+	WorkTime time.Duration
+}
+
+// NextBusySkip returns a step if the wait is only for a backoff, and else the zero value. A role that spins after a skipped
+// outage would otherwise be watched for hours of real time.
+func (p Pace) NextBusySkip(o Outlook) BusySkip {
+	const minWorkTime = 3 * time.Second
+	now, end := o.Decided.At, time.Duration(0)
+	for _, r := range o.Reasons {
+		if !r.isBackoff {
+			return BusySkip{}
+		}
+		end = max(end, r.Until)
+	}
+	workTime := max(minWorkTime, p.fold.Limits.Deadline.Time)
+	if step := min(p.longestSkip(now), end-now-workTime); step > 0 {
+		return BusySkip{Step: step, WorkTime: workTime}
+	}
+	return BusySkip{}
+}
+
+func (p Pace) longestSkip(now time.Duration) time.Duration {
 	const quietTimePerStep = 4
 	f, l := p.fold, &p.fold.ledgers
 	quiet := now - max(f.lastStepAt, f.health.disturbedAt, f.health.lastStallEnd, l.events.changedAt, l.effects.changedAt, f.relays.duplicates.lastAt())
@@ -20,7 +47,7 @@ func (p Pace) NextSkip(now time.Duration) time.Duration {
 	if quiet < minQuietBeforeSkip || isStarting || p.IsBrokerAtWork() || l.transactions.Orphaned > 0 {
 		return 0
 	}
-	return min(quiet/quietTimePerStep, maxSkip)
+	return quiet / quietTimePerStep
 }
 
 // IsBrokerAtWork reports whether one of the broker's timers, which are real, may redeliver a message or end a transaction.

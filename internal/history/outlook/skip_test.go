@@ -47,3 +47,22 @@ func TestADuplicateKeepsTheStepsShort(t *testing.T) {
 		}
 	}
 }
+
+func TestABusyTargetSeesTimePassOnlyForItsBackoff(t *testing.T) {
+	const now = 10 * time.Minute
+	backoff := func(left time.Duration) Reason { return Reason{Until: now + left, isBackoff: true} }
+	for name, c := range map[string]struct {
+		reasons []Reason
+		want    time.Duration
+	}{
+		"a long backoff":             {[]Reason{backoff(time.Hour)}, now / 4},
+		"the target keeps some time": {[]Reason{backoff(time.Minute)}, 57 * time.Second},
+		"the last seconds":           {[]Reason{backoff(2 * time.Second)}, 0},
+		"the target is owed work":    {[]Reason{backoff(time.Hour), {Until: now + time.Second}}, 0},
+		"no reason":                  {nil, 0},
+	} {
+		if got := New(nil).Pace().NextBusySkip(Outlook{Decided: history.Decision{At: now}, Reasons: c.reasons}); got.Step != c.want {
+			t.Errorf("%s: the step is %v, want %v", name, got.Step, c.want)
+		}
+	}
+}

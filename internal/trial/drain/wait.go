@@ -36,7 +36,7 @@ func (d *Drain) wait(ctx context.Context, purpose outlook.Purpose) (outlook.Outl
 			return o, nil
 		default:
 			d.reportReasons(o)
-			err = d.pause(ctx, purpose, changed)
+			err = d.pause(ctx, purpose, o, changed)
 		}
 		if err != nil {
 			return o, err
@@ -136,10 +136,13 @@ func (d *Drain) readLedgers(ctx context.Context, thorough bool) error {
 }
 
 // pause waits between two rounds.
-func (d *Drain) pause(ctx context.Context, purpose outlook.Purpose, changed <-chan struct{}) error {
+func (d *Drain) pause(ctx context.Context, purpose outlook.Purpose, o outlook.Outlook, changed <-chan struct{}) error {
 	// Each reading of a growing log adds to the history.
 	const readIntervalDuringDuplicates = 250 * time.Millisecond
 	if hasSkipped, err := d.Skipper.SkipIfIdle(ctx); hasSkipped || err != nil {
+		return err
+	}
+	if err := d.Skipper.SkipWhileBusy(ctx, o); err != nil {
 		return err
 	}
 	// A thread that has just been woken will soon sleep again.

@@ -77,6 +77,25 @@ func (s *Skipper) SkipIfIdle(ctx context.Context) (bool, error) {
 	return true, s.awaitIdleAgain(ctx, step)
 }
 
+// SkipWhileBusy takes one step although the target is at work, if the outlook allows that and no other step has come for a
+// while. The target sees one long pause.
+func (s *Skipper) SkipWhileBusy(ctx context.Context, o outlook.Outlook) error {
+	if s == nil || s.Choice.WhyReal() != "" || !s.turn.TryLock() {
+		return nil
+	}
+	defer s.turn.Unlock()
+	skip := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) outlook.BusySkip { return f.Pace().NextBusySkip(o) })
+	// Only an earlier step shows that the processes follow the clock.
+	if skip.Step == 0 || !s.hasSkipped || s.Recorder.HasSkippedWithin(skip.WorkTime) || !s.AreFaultsWaiting() {
+		return nil
+	}
+	step := min(skip.Step, s.Board.SkipRoom(s.isOnClock).Usual)
+	if !s.Stack.Clock.CanAdvance(step) || !s.Stack.Clock.Alert() {
+		return nil
+	}
+	return s.step(ctx, history.ClockSkip{By: step})
+}
+
 // awaitIdleAgain lets the target do the work that a step has made due, for at most the real time that the step stands for.
 // Otherwise the step could end a wait whose next event is only held up by a busy machine.
 func (s *Skipper) awaitIdleAgain(ctx context.Context, step time.Duration) error {

@@ -9,6 +9,8 @@ import pg
 POLL_SECONDS = float(os.environ.get("POLL", "60"))
 PAUSE_SECONDS = float(os.environ.get("PAUSE", "300"))  # after a failed publish; only the process remembers it
 MAX_TRIES = int(os.environ.get("TRIES", "1000000"))
+# So many seconds after a failed publish, the relay stops sleeping, and asks the database without a pause.
+SPIN_SECONDS = float(os.environ.get("SPIN", "inf"))
 
 
 def publish(event_id: str, payload: str) -> bool:
@@ -21,11 +23,19 @@ def publish(event_id: str, payload: str) -> bool:
     return True
 
 
+def wait(db: pg.Connection, seconds: float, spin_from: float) -> None:
+    end = time.monotonic() + seconds
+    time.sleep(max(0.0, min(end, spin_from) - time.monotonic()))
+    while time.monotonic() < end:
+        db.run("SELECT 1")
+
+
 def run() -> None:
     if os.environ.get("ALARM"):
         signal.alarm(3600)
     db = pg.Connection(os.environ["OUTBOXTEST_POSTGRES_URL"])
     buffered: list[tuple[str, str]] = []  # what a client library keeps for its next connection
+    spin_from = float("inf")
     while True:
         pause = POLL_SECONDS
         buffered = [event for event in buffered if not publish(*event)]
@@ -35,9 +45,10 @@ def run() -> None:
             else:
                 db.run("UPDATE outbox SET tries = tries + 1 WHERE id = %s", event_id)
                 pause = PAUSE_SECONDS
+                spin_from = min(spin_from, time.monotonic() + SPIN_SECONDS)
                 if os.environ.get("BUFFER") and (event_id, payload) not in buffered:
                     buffered.append((event_id, payload))
-        time.sleep(pause)
+        wait(db, pause, spin_from)
 
 
 run()
