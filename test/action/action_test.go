@@ -76,7 +76,7 @@ func inputsIn(content any) (list []map[string]any) {
 			list = append(list, inputsIn(one)...)
 		}
 	case map[string]any:
-		if uses, _ := x["uses"].(string); strings.HasPrefix(uses, "outboxtest/outboxtest@") {
+		if uses, _ := x["uses"].(string); strings.HasPrefix(uses, "YOUR-ORG/outboxtest@") {
 			with, _ := x["with"].(map[string]any)
 			list = append(list, with)
 		}

@@ -28,6 +28,14 @@ func TestTheCommandsOfThePagesParse(t *testing.T) {
 	})
 }
 
+// TestTheTutorial executes the tutorial's init, and so also covers the README's.
+func TestTheREADMEHasTheInitOfTheTutorial(t *testing.T) {
+	line := regexp.MustCompile(`outboxtest init .*\n`).FindString(textOf(t, "../../README.md"))
+	if line == "" || !strings.Contains(textOf(t, tutorial), "$ "+line) {
+		t.Errorf("the tutorial lacks the README's command %q", line)
+	}
+}
+
 // forEachPage runs a parallel subtest for each page of the docs that shows commands.
 func forEachPage(t *testing.T, test func(t *testing.T, lines []string)) {
 	t.Parallel()
@@ -47,7 +55,8 @@ func forEachPage(t *testing.T, test func(t *testing.T, lines []string)) {
 
 func commandsOf(t *testing.T, page string) (lines []string) {
 	t.Helper()
-	for _, m := range shownCommand.FindAllStringSubmatch(textOf(t, page), -1) {
+	text := strings.ReplaceAll(textOf(t, page), "\\\n", "") // a command may go on in the next line
+	for _, m := range shownCommand.FindAllStringSubmatch(text, -1) {
 		if line, _, _ := strings.Cut(m[1]+m[2], "  #"); !slices.Contains(lines, line) {
 			lines = append(lines, strings.ReplaceAll(line, "\n", " "))
 		}
