@@ -71,11 +71,14 @@ jobs:
     timeout-minutes: 5
     outputs:
       names: ${{ steps.list.outputs.names }}
+      isolated: ${{ steps.isolated.outputs.names }}
     steps:
       - uses: actions/checkout@v5.0.0
       # Debian has neither MySQL nor micromamba, which two targets need.
       - id: list
         run: echo "names=$(jq -cn '$ARGS.positional | map(split("/")[2]) - ["debezium-connect-mysql", "gitea"]' --args targets/thirdparty/*/outbox.yaml)" >>"$GITHUB_OUTPUT"
+      - id: isolated
+        run: echo "names=$(grep -l '^isolate:.true' targets/thirdparty/*/*.yaml | jq -cRn '[inputs | split("/")[2]] | unique')" >>"$GITHUB_OUTPUT"
 
   third-party:
     needs: third-party-names
@@ -87,7 +90,8 @@ jobs:
     # Debian 12: the findings in Perl, PHP and Ruby are of its versions.
     container:
       image: rust:1.95-bookworm
-      options: --init
+      # An ordinary container forbids the namespaces and mounts of isolate. Ubuntu does not restrict them for root in a privileged one.
+      options: --init ${{ contains(fromJSON(needs.third-party-names.outputs.isolated), matrix.name) && '--privileged' || '' }}
     timeout-minutes: 240
     env:
       NAME: ${{ matrix.name }}
