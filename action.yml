@@ -94,6 +94,20 @@ runs:
         key: outboxtest-found/${{ steps.names.outputs.part }}/${{ github.run_id }}-${{ github.run_attempt }}
         restore-keys: outboxtest-found/${{ steps.names.outputs.part }}/
 
+    # The setting holds for the whole machine, so it is changed only on a machine that ends with the job.
+    # This step never fails: if the machine cannot isolate, outboxtest says why.
+    - name: Allow user namespaces for isolate
+      if: inputs.merge == '' && runner.environment == 'github-hosted'
+      shell: bash
+      env:
+        MANIFEST: ${{ inputs.manifest }}
+      run: |
+        setting=kernel.apparmor_restrict_unprivileged_userns
+        grep -Eiqs "^([^#]*[{,])? *[\"']?isolate[\"']? *: *true" -- "$MANIFEST" || exit 0
+        [ "$(sysctl -n "$setting" 2>/dev/null)" = 1 ] || exit 0
+        sudo -n sysctl -w "$setting=0" ||
+          echo "::warning title=outboxtest::isolate needs user namespaces, and sudo could not set $setting to 0"
+
     - name: Replay what the last run found
       if: inputs.merge == '' && inputs.known == ''
       shell: bash

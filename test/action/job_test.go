@@ -51,6 +51,8 @@ type service struct {
 	run, attempt int
 	// program stands in for outboxtest, unless it is empty. It is a shell script.
 	program string
+	// runner is the value of runner.environment. Only a test with a stand-in for sudo may set it to github-hosted.
+	runner string
 }
 
 // job is one that has the action as its only step, on a machine of its own.
@@ -107,7 +109,7 @@ func (s *service) playJob(t *testing.T, matrix string, inputs map[string]string,
 	action := readAction(t)
 	j := &job{t: t, service: s, workspace: t.TempDir(), path: os.Getenv("PATH"), values: map[string]string{
 		"runner.temp": t.TempDir(), "runner.os": "Linux", "runner.arch": "X64", "github.run_id": strconv.Itoa(s.run), "github.run_attempt": strconv.Itoa(s.attempt),
-		"toJSON(matrix)": matrix,
+		"toJSON(matrix)": matrix, "runner.environment": s.runner,
 	}}
 	if s.program != "" {
 		bin := filepath.Join(j.values["runner.temp"], "outboxtest", "bin")
