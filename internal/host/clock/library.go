@@ -77,7 +77,7 @@ func Compile(ctx context.Context, compiler, path string) error {
 		argv = []string{"cc"}
 	}
 	if _, err := exec.LookPath(argv[0]); err != nil {
-		return fmt.Errorf("its library needs a C compiler once, and %s was not found: install gcc, or use a release archive of outboxtest", argv[0])
+		return fmt.Errorf("its library needs a C compiler once, and %s was not found: install gcc, or use an archive from make release", argv[0])
 	}
 	cmd := exec.CommandContext(ctx, argv[0], append(argv[1:], "-O2", "-shared", "-fPIC", "-nostdlib", "-fno-stack-protector", "-Wl,-Bsymbolic-functions",
 		"-x", "c", "-", "-x", "none", "-o", path, "-ldl", "-lgcc")...)
