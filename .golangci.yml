@@ -20,6 +20,9 @@ linters:
     - nolintlint    # every exception names its linter and its reason
     - gochecknoglobals # no package-level state: two runs in one process must not meet
   settings:
+    # .ci/lint runs this one on new functions only.
+    gocognit:
+      min-complexity: 20
     staticcheck:
       # The quick fixes (QF) are matters of taste.
       checks: [all, -QF*, -ST1000]
