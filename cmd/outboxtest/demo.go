@@ -134,6 +134,7 @@ const ordersPerDemoTrial = 1
 func (d *demoRun) testTarget(ctx context.Context, s *harness.Session, i int, showProgress func(harness.Progress)) error {
 	b, o := d.targets[i], d.options
 	o.Progress, o.Orders, o.StopAtFirst = showProgress, ordersPerDemoTrial, b.ExpectedViolation != ""
+	o.Replays = 1 // a row shows only that a replay has reproduced the violation
 	if b.Incident != "" {
 		o.Incidents, o.OnlyIncidents, o.Orders = true, []string{b.Incident}, 0
 	} else if b.ExpectedViolation == "" && !d.isWhole || b.ExpectedViolation != "" && len(b.Target.Operations) > 0 { // the quick plan comes to the operations sooner
