@@ -1,14 +1,18 @@
-# The versions of the tools; go run builds them once and keeps them.
-GOLANGCI_LINT := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
-ACTIONLINT    := github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+# Inlining and debug information take over a third of a cold build. These targets do without them, and so share one build.
+# The benchmarks, `make whole` and a release use the compiler's defaults.
+QUICK_BUILDS := run install test test-short test-more test-browser test-own-engine sweep-reference install-check lint api
+QUICK_GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) '-gcflags=all=-l -dwarf=false' -ldflags=-s
+$(QUICK_BUILDS): export GOFLAGS := $(QUICK_GOFLAGS)
 
+# The packages with tests that -short leaves out.
+SLOW = $(sort $(dir $(shell grep -rlF --include='*_test.go' --exclude='*_whole_*' 'testing.Short()' .)))
 # How long `make fuzz` spends on each target.
 FUZZTIME ?= 20s
 # The packages whose tests need a container engine (build tag "containers"). These tests
 # take the images from OUTBOXTEST_TEST_POSTGRES_IMAGES (two, with a space between them),
 # OUTBOXTEST_TEST_NATS_IMAGE, ..._RABBITMQ_IMAGE and ..._KAFKA_IMAGE. The default is the official images.
 CONTAINERS := ./test/e2e ./internal/host/engine ./internal/servers/...
-# The packages that `make test` runs with the race detector: the proxies, the processes and the worker pool. The detector
+# The packages that `make test-more` runs with the race detector: the proxies, the processes and the worker pool. The detector
 # needs a second build of every dependency, and these packages have few. The night uses it on all packages.
 RACE := ./internal/wire ./internal/host/proc ./internal/host/parallel
 # The parts of `make whole`; .ci/whole says what each one runs. The default is all.
@@ -57,22 +61,34 @@ help: ## list the targets of this Makefile
 
 .PHONY: run
 run: ## the main job: eleven broken outboxes fail, and a correct one passes
-	@echo "$$(date +%T) building ./outboxtest: the first time takes a minute or two, later builds are quick"
+	@echo "$$(date +%T) building ./outboxtest: the first time takes one to three minutes, later builds are quick"
 	@# With GOGC=400 the compiler needs a sixth less processor time for the largest package.
 	@GOGC=400 $(MAKE) --no-print-directory build
 	@echo "$$(date +%T) built"
 	./outboxtest demo
 
+.PHONY: install
+install: ## install the command into Go's bin folder
+	GOGC=400 go install ./cmd/outboxtest
+
 .PHONY: test-short
-test-short: ## the tests that need no server
-	go test -short -vet=off $(TESTFLAGS) ./...
+test-short: ## the unit and property tests, which need no server
+	.ci/go-test -short $(TESTFLAGS) ./...
 
 .PHONY: test
-test: ## the tests on real servers; installs what they need
+test: ## test-short, and one end-to-end test for each database, destination and command; installs what they need
+	@.ci/needs
+	@$(MAKE) --no-print-directory test-short
+	.ci/go-test -timeout 20m -run '^TestSmoke' $(TESTFLAGS) ./test/e2e ./test/command
+
+.PHONY: test-more
+test-more: ## the other tests on real servers that CI runs
 	@.ci/needs
 	@# ./test/e2e comes first because it takes as long as all other packages together.
-	.ci/go-test -timeout 40m $(TESTFLAGS) ./test/e2e ./test/command $$(go list ./... | grep -vxF "$$(go list $(RACE))")
+	.ci/go-test -timeout 40m -skip '^TestSmoke' $(TESTFLAGS) ./test/e2e $(filter-out $(RACE:=/),$(SLOW))
 	.ci/go-test -race $(TESTFLAGS) $(RACE)
+	@# A silence has to work for an ordinary user, so root repeats its tests without any capability.
+	[ "$$(id -u)" != 0 ] || .ci/go-test -race -run Silence -exec 'setpriv --bounding-set=-all --inh-caps=-all' $(TESTFLAGS) ./internal/wire
 
 .PHONY: whole
 whole: ## all tests with their variants; PARTS=command for one part, TESTFLAGS=-race as every night
@@ -101,9 +117,13 @@ test-containers: ## the tests that need a container engine: servers and roles in
 test-container-servers: ## only the container tests with Postgres, NATS and RabbitMQ in containers
 	go test -vet=off -tags containers -count=1 -timeout 10m -run Container $(TESTFLAGS) ./internal/servers/stack ./internal/servers/database/postgres ./internal/servers/destination/natsbroker ./internal/servers/destination/rabbitbroker
 
+.PHONY: test-own-engine
+test-own-engine: ## test-container-servers on a Debian machine without an engine or a registry; needs root
+	.ci/engine $(MAKE) test-container-servers
+
 .PHONY: test-browser
 test-browser: ## the HTML report in headless Chrome or Chromium, which is on the PATH or named by CHROMIUM
-	go test -tags browser -count=1 -v -run Browser ./internal/explain/report
+	go test -vet=off -tags browser -count=1 -v -run Browser ./internal/explain/report
 
 .PHONY: api
 api: ## compare the public packages with the last release
@@ -114,9 +134,8 @@ install-check: ## install the module and use it from outside, as users do
 	.ci/install-check
 
 .PHONY: lint
-lint: ## the linters of .golangci.yml, which include go vet, and actionlint on the workflows
-	go run $(GOLANGCI_LINT) run
-	go run $(ACTIONLINT)
+lint: ## the linters of .golangci.yml, which include go vet; actionlint; and the complexity of new code
+	.ci/lint
 
 .PHONY: fuzz
 fuzz: ## fuzz every decoder and file format for FUZZTIME each
@@ -244,5 +263,5 @@ build: ## build the command as ./outboxtest
 	go build -o outboxtest ./cmd/outboxtest
 
 .PHONY: release
-release: ## build and test the archives and the container image of this commit, in dist/
-	.ci/release
+release: ## build and test the archives and the container image of this commit, in dist/; ARCHIVES=linux-amd64 for one system
+	.ci/release $(ARCHIVES)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/binlog"
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/cdc"
@@ -133,8 +134,11 @@ func TestOnlyWhatIsStartedDiffers(t *testing.T) {
 	for _, reference := range []targets.Target{polling.Target(), polling.OwnQueueTarget(), polling.BatchesTarget(), polling.TransactionsTarget(), polling.InOrderTarget(), shop.Target(), handlers.Target(), cdc.Target(), cdc.OrdersTarget(), binlog.Target()} {
 		references[reference.Name] = reference
 	}
-	function := func(t targets.Target, role string) uintptr { return reflect.ValueOf(t.Go[role]).Pointer() }
-	seen := map[uintptr]string{}
+	// Closures may share their code, so the test compares the function values themselves.
+	function := func(t targets.Target, role string) unsafe.Pointer {
+		return *(*unsafe.Pointer)(unsafe.Pointer(new(t.Go[role])))
+	}
+	seen := map[unsafe.Pointer]string{}
 	for _, b := range All() {
 		reference := references[b.ReferenceName]
 		if brokers.Of(b.Target.Broker.Kind).IsFinal { // the reference has no consumer there either

@@ -106,6 +106,9 @@ func (s *service) join(t *testing.T, pattern string) *job {
 // playJob executes the action's steps as GitHub's runner does, in a job of the current run.
 func (s *service) playJob(t *testing.T, matrix string, inputs map[string]string, prepare func(workspace string)) *job {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("a job hashes the whole repository")
+	}
 	action := readAction(t)
 	j := &job{t: t, service: s, workspace: t.TempDir(), path: os.Getenv("PATH"), values: map[string]string{
 		"runner.temp": t.TempDir(), "runner.os": "Linux", "runner.arch": "X64", "github.run_id": strconv.Itoa(s.run), "github.run_attempt": strconv.Itoa(s.attempt),

@@ -95,6 +95,11 @@ func needsServers(t *testing.T) {
 
 func TestScripts(t *testing.T) { runScripts(t, "testdata") }
 
+func TestSmokeScripts(t *testing.T) {
+	needsServers(t)
+	runScripts(t, "testdata/smoke")
+}
+
 func TestScriptsWithServers(t *testing.T) {
 	needsServers(t)
 	runScripts(t, "testdata/servers")

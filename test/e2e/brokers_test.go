@@ -21,7 +21,7 @@ type brokerCase struct{ target, points, expected string }
 // On RabbitMQ, a relay that waits for confirms and handles returned messages loses nothing under faults at its
 // publishes and at its consumers' acknowledgements. The mutants fail. (outboxtest demo --broker rabbitmq runs all
 // mutants in full.)
-func TestRabbitMQ(t *testing.T) {
+func TestSmokeRabbitMQ(t *testing.T) {
 	s := sessionOnBroker(t, "rabbitmq")
 	runBrokerCases(t, s, []brokerCase{
 		{"polling", `0/broker "publish"`, ""},
@@ -45,7 +45,7 @@ func TestPublishingBeforeTheStreamExists(t *testing.T) {
 
 // On Kafka, whose brokers tell clients where to connect next, the references pass and the mutants fail. The points
 // name replica 0 without its role. This leaves out the points that all relays share, which would take minutes.
-func TestKafka(t *testing.T) {
+func TestSmokeKafka(t *testing.T) {
 	s := sessionOnBroker(t, "kafka")
 	runBrokerCases(t, s, []brokerCase{
 		{"polling", `0/broker "publish"`, ""},
@@ -76,7 +76,7 @@ func TestKafka(t *testing.T) {
 // On SQS, the reference passes and the mutants fail. Each consumer has a queue that deletes consumed messages. A
 // batch request may succeed while some of its messages are refused: the harness injects that together with a
 // broken connection.
-func TestSQS(t *testing.T) {
+func TestSmokeSQS(t *testing.T) {
 	s := sessionOnBroker(t, "sqs")
 	if whole {
 		t.Run("deduplication", func(t *testing.T) { testDeduplication(t, s) })
@@ -102,6 +102,11 @@ func runBrokerCases(t *testing.T, s *harness.Session, list []brokerCase) {
 		delete(target.Go, targets.RoleConsumer)
 		// The harness's queues receive every message, whatever the type of the exchange.
 		target.Broker.ExchangeType = "fanout"
+		if !whole {
+			v, err := prepareRun(t, s, target).try(t.Context(), 0, parseScenario(t, oneOrder))
+			wantViolated(t, v, err)
+			return
+		}
 		result, err := s.Run(t.Context(), target, harness.Options{Out: t.TempDir(), Orders: 1, SkipSweep: true})
 		if err != nil || result.Verdict != properties.Pass {
 			t.Errorf("%s, %v: %v %v", result.Verdict, err, result.Why, result.Properties)
@@ -109,6 +114,7 @@ func runBrokerCases(t *testing.T, s *harness.Session, list []brokerCase) {
 	})
 	if !whole {
 		list = list[:2] // the first two rows are a twin and its mutant
+		list[0].points += " #1 before"
 	}
 	for _, c := range list {
 		t.Run(c.target+" at "+c.points, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 )
 
 // On an HTTP endpoint, one refusal makes each mutant fail with its own cause, and the reference passes the same refusal.
-func TestMutantsOnAnHTTPEndpoint(t *testing.T) {
+func TestSmokeMutantsOnAnHTTPEndpoint(t *testing.T) {
 	s := borrowSession(t)
 	for _, c := range []struct{ target, role, with, property, cause string }{
 		{"polling", "relay", "slow", "", ""},

@@ -10,7 +10,7 @@ import (
 )
 
 // Each mutant without a broker fails with its cause, and the reference passes the same scenario.
-func TestHandlersAreJudgedByTheirEffects(t *testing.T) {
+func TestSmokeHandlersAreJudgedByTheirEffects(t *testing.T) {
 	t.Parallel()
 	const atFirstEffect = `{at: 'relay.0/postgres "insert effects" #1 `
 	for _, c := range []struct{ mutant, fault, cause string }{

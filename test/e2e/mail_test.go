@@ -12,7 +12,7 @@ import (
 )
 
 // On a mail server, one fault makes each mutant fail with its own cause, and the reference passes the same fault.
-func TestMutantsOnAMailServer(t *testing.T) {
+func TestSmokeMutantsOnAMailServer(t *testing.T) {
 	t.Parallel()
 	const (
 		refused     = `{at: 'relay.0/broker "publish" #1 before', do: refuse, with: 451}`

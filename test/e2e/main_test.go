@@ -297,5 +297,5 @@ func wantViolated(t *testing.T, v triage.Trial, err error, want ...string) {
 	}
 }
 
-// leftToWhole reports whether "make test" leaves a row of a table to "make whole". The other arguments name the rows that always run.
+// leftToWhole reports whether "make test-more" leaves a row of a table to "make whole". The other arguments name the rows that always run.
 func leftToWhole(row string, always ...string) bool { return !whole && !slices.Contains(always, row) }

@@ -40,7 +40,7 @@ func wantExpectedVerdict(t *testing.T, s *harness.Session, name string, o harnes
 }
 
 // MariaDB refuses the insert into the outbox, and lets the transaction go on. The reference rolls back, and the mutant commits.
-func TestTheBuiltinTargetsRunOnMariaDB(t *testing.T) {
+func TestSmokeTheBuiltinTargetsRunOnMariaDB(t *testing.T) {
 	takeTurn(t)
 	s := openOnDatabase(t, databases.MariaDB, "", 1)
 	for _, name := range []string{"polling", "outbox-error-swallowed"} {
