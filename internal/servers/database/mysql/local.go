@@ -86,7 +86,7 @@ func (l *localServer) cachedSeed(ctx context.Context) (string, error) {
 	if err = cmp.Or(err, statErr); err != nil {
 		return "", err
 	}
-	key := sha256.Sum256(fmt.Append(nil, l.program.path, info.Size(), info.ModTime().UnixNano(), l.initFlags()))
+	key := sha256.Sum256(fmt.Append(nil, l.program.path, info.Size(), info.ModTime().UnixNano(), l.initFlags(), zoneFolder))
 	cache = filepath.Join(cache, "outboxtest", string(l.program.kind))
 	seed := filepath.Join(cache, fmt.Sprintf("%s-%x", l.program.text, key[:6]))
 	if err := os.MkdirAll(cache, 0o700); err != nil {
@@ -109,15 +109,22 @@ func (l *localServer) cachedSeed(ctx context.Context) (string, error) {
 
 // initialize makes a new data folder, in place of what a killed run may have left there.
 func (l *localServer) initialize(ctx context.Context, dataDir string) error {
-	argv, err := l.program.initCommand(dataDir)
+	zonesFile := filepath.Join(l.options.Dir, "time-zones.sql")
+	commands, err := l.program.initCommands(dataDir, zonesFile)
 	if err == nil {
-		err = errors.Join(os.RemoveAll(dataDir), os.MkdirAll(dataDir, 0o700))
+		err = errors.Join(os.RemoveAll(dataDir), os.MkdirAll(dataDir, 0o700), os.WriteFile(zonesFile, []byte(timeZoneSQL()), 0o600))
 	}
 	if err != nil {
 		return err
 	}
-	argv = append(append(argv, l.initFlags()...), "--tmpdir="+l.options.Dir)
-	return server.RunToCompletion(ctx, proc.Spec{Name: filepath.Base(argv[0]), Argv: argv, Dir: l.options.Dir, Env: serverEnvironment(), Guard: l.options.Guard}, 0)
+	for _, argv := range commands {
+		argv = append(append(argv, l.initFlags()...), "--tmpdir="+l.options.Dir)
+		spec := proc.Spec{Name: filepath.Base(argv[0]), Argv: argv, Dir: l.options.Dir, Env: serverEnvironment(), Guard: l.options.Guard}
+		if err := server.RunToCompletion(ctx, spec, 0); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // userFlags lets the server run as root if the harness does. The programs may lie where no other user can read them.

@@ -108,16 +108,19 @@ func installHint(kind databases.Kind) string {
 		"micromamba create -p DIR -c conda-forge mysql-server with --database-bin DIR/bin)"
 }
 
-// initCommand returns the command that fills an empty data folder.
-func (p program) initCommand(dataDir string) ([]string, error) {
+// initCommands returns the commands that fill an empty data folder, and run a file of statements in it.
+func (p program) initCommands(dataDir, sqlFile string) ([][]string, error) {
 	if p.kind == databases.MySQL {
-		return []string{p.path, "--no-defaults", "--initialize-insecure", "--datadir=" + dataDir}, nil
+		return [][]string{{p.path, "--no-defaults", "--initialize-insecure", "--datadir=" + dataDir, "--init-file=" + sqlFile}}, nil
 	}
 	base := filepath.Dir(filepath.Dir(p.path))
 	for _, dir := range []string{"bin", "scripts"} {
 		script := filepath.Join(base, dir, "mariadb-install-db")
 		if _, err := os.Stat(script); err == nil {
-			return []string{script, "--no-defaults", "--basedir=" + base, "--datadir=" + dataDir, "--skip-test-db", "--skip-name-resolve"}, nil
+			return [][]string{
+				{script, "--no-defaults", "--basedir=" + base, "--datadir=" + dataDir, "--skip-test-db", "--skip-name-resolve"},
+				{"sh", "-c", `exec "$@" <"$0"`, sqlFile, p.path, "--no-defaults", "--bootstrap", "--basedir=" + base, "--datadir=" + dataDir},
+			}, nil
 		}
 	}
 	return nil, fmt.Errorf("%s has mariadbd but no mariadb-install-db: install the whole server package", base)
