@@ -2,6 +2,7 @@ package alarm
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,10 +15,11 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// readMetric applies a rule to a page in Prometheus's text format. The rule holds if any of its series crosses the threshold.
+// readMetric applies a rule to a page in Prometheus's text format or in OpenMetrics. The rule holds if any of its series
+// crosses the threshold.
 func readMetric(a manifest.Alarm, page string, now time.Time) history.AlarmResult {
 	var parser expfmt.TextParser
-	families, err := parser.TextToMetricFamilies(strings.NewReader(page + "\n"))
+	families, err := parser.TextToMetricFamilies(strings.NewReader(asTextFormat(page) + "\n"))
 	if err != nil {
 		return history.AlarmResult{State: history.AlarmFailed, Value: a.Path + " is not in Prometheus's text format: " + err.Error()}
 	}
@@ -38,6 +40,17 @@ func readMetric(a manifest.Alarm, page string, now time.Time) history.AlarmResul
 		}
 	}
 	return result
+}
+
+// sharedSyntax matches what both formats write alike: a sample up to its value, and the two types that have several series.
+var sharedSyntax = regexp.MustCompile(`(?m)^(?:[^#\s{]*(?:\{(?:"(?:[^"\\\n]|\\.)*"|[^"}\n])*\})? \S+|# TYPE \S+ (?:summary|histogram)$)`)
+
+// asTextFormat removes from a page in OpenMetrics what the text format lacks: exemplars, times in seconds, and more types.
+func asTextFormat(page string) string {
+	if !strings.HasSuffix(strings.TrimSpace(page), "# EOF") {
+		return page
+	}
+	return strings.Join(sharedSyntax.FindAllString(page, -1), "\n")
 }
 
 func hasLabels(series *dto.Metric, wanted map[string]string) bool {

@@ -23,6 +23,12 @@ func TestOnlyASingleNullFalseOrZeroIsSilent(t *testing.T) {
 
 func TestAMetricIsComparedWithItsThreshold(t *testing.T) {
 	const page = "# TYPE age gauge\nage{q=\"a\"} 3\nage{q=\"b\"} 30\nlast 1000\nnone NaN\n# TYPE took summary\ntook_sum 1\ntook_count 1"
+	const openMetrics = `# TYPE build info
+build_info{version="1"} 1
+# TYPE errors counter
+errors_total{q="a} # \"b"} 3 1060.5 # {trace_id="ab"} 99
+# EOF
+`
 	for _, c := range []struct {
 		rule manifest.Alarm
 		page string
@@ -36,6 +42,8 @@ func TestAMetricIsComparedWithItsThreshold(t *testing.T) {
 		{manifest.Alarm{Metric: "last", OlderThan: 59 * time.Second}, page, history.AlarmHolds},
 		{manifest.Alarm{Metric: "last", OlderThan: 61 * time.Second}, page, history.AlarmSilent},
 		{manifest.Alarm{Metric: "none", Below: new(1.0)}, page, history.AlarmSilent},
+		{manifest.Alarm{Metric: "errors_total", Above: new(2.0), Labels: map[string]string{"q": `a} # "b`}}, openMetrics, history.AlarmHolds},
+		{manifest.Alarm{Metric: "errors_total", Above: new(3.0)}, openMetrics, history.AlarmSilent},
 		{manifest.Alarm{Metric: "other", Above: new(0.0)}, page, history.AlarmAbsent},
 		{manifest.Alarm{Metric: "took", Above: new(0.0)}, page, history.AlarmFailed},
 		{manifest.Alarm{Metric: "age", Above: new(0.0)}, `{"status":"UP"}`, history.AlarmFailed},

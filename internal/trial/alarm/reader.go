@@ -82,6 +82,8 @@ func (w *Watcher) readInstance(ctx context.Context, a manifest.Alarm, in *target
 		return result(history.AlarmUnanswered, errNoAnswer.Error())
 	case err != nil:
 		return result(history.AlarmUnanswered, err.Error())
+	case status/100 == 3:
+		return result(history.AlarmFailed, fmt.Sprintf("%s redirects to another address, or without end (status %d): name the final path and port", a.Path, status))
 	case status/100 != 2 && a.Health == "", status == 401, status == 403, status == 404: // the answer says nothing about the outbox
 		return result(history.AlarmUnanswered, fmt.Sprintf("status %d for %s", status, a.Path))
 	case status/100 != 2:

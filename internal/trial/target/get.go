@@ -30,7 +30,7 @@ func (in *Instance) Get(ctx context.Context, port int, path string) (status int,
 	if err != nil {
 		return 0, "", err
 	}
-	response, err := transport.RoundTrip(request)
+	response, err := (&http.Client{Transport: transport, CheckRedirect: followOwnRedirects}).Do(request)
 	if err != nil {
 		return 0, "", cmp.Or(ctx.Err(), errors.New(connectionFailureReason(err)))
 	}
@@ -40,6 +40,15 @@ func (in *Instance) Get(ctx context.Context, port int, path string) (status int,
 		return 0, "", cmp.Or(ctx.Err(), errors.New(connectionFailureReason(err)))
 	}
 	return response.StatusCode, strings.ToValidUTF8(string(text), "?"), nil
+}
+
+// followOwnRedirects follows as many redirects as Prometheus does, but only to the address that was asked first.
+func followOwnRedirects(next *http.Request, earlier []*http.Request) error {
+	const maxRedirects = 10
+	if first := earlier[0].URL; len(earlier) >= maxRedirects || next.URL.Host != first.Host || next.URL.Scheme != first.Scheme {
+		return http.ErrUseLastResponse
+	}
+	return nil
 }
 
 // MaskSecrets hides the instance's passwords in a text that it has sent.
