@@ -83,6 +83,16 @@ type Fault struct {
 // Instance returns the instance that the fault acts on. Its index can be [Any].
 func (f Fault) Instance() Instance { return f.Target().Instance }
 
+// Points returns all points of the fault: At, Until and Drop.
+func (f Fault) Points() (points []Point) {
+	for _, p := range []*Point{f.At, f.Until} {
+		if p != nil {
+			points = append(points, *p)
+		}
+	}
+	return append(points, f.Drop...)
+}
+
 // Keeps reports whether the proxy holds back the message that triggers the fault.
 func (f Fault) Keeps() bool {
 	// A stop fault holds the message back, so that the instance receives SIGTERM in the middle of a call.
@@ -116,7 +126,7 @@ func (f Fault) String() string {
 		} else {
 			b.WriteString(" and ")
 		}
-		b.WriteString(fmt.Sprintf("%s %q #%d", p.Link, p.Label, p.N))
+		b.WriteString(p.Exchange())
 	}
 	if f.Until != nil {
 		b.WriteString(" until " + f.Until.String())

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -239,14 +240,36 @@ func (l *faultParser) parsePointWithoutMoment() (p Point, err error) {
 		return p, fmt.Errorf("the label %s after %s cannot be read: %s", quoted, p.Link, faultSyntaxHint)
 	}
 	l.unparsed = l.unparsed[len(quoted):]
-	if !l.consume("#") {
-		return p, nil
+	if err := l.parseMeaning(&p); err != nil || !l.consume("#") {
+		return p, err
 	}
 	number := l.nextWord()
 	if p.N, err = strconv.Atoi(number); err != nil || p.N < 1 {
 		return p, fmt.Errorf("point %s %q: the occurrence #%s is not a whole number from 1", p.Link, p.Label, number)
 	}
 	return p, nil
+}
+
+// parseMeaning parses what may stand between a point's label and its number.
+func (l *faultParser) parseMeaning(p *Point) error {
+	if l.consume("of ") {
+		l.skipSpace()
+		quoted, _ := strconv.QuotedPrefix(l.unparsed)
+		text, err := strconv.Unquote(quoted)
+		if err != nil {
+			return errors.New(`after of come a verb and a table in double quotes, such as of "insert orders"`)
+		}
+		if p.Of, err = parseAccess(text); err != nil {
+			return err
+		}
+		l.unparsed = l.unparsed[len(quoted):]
+	}
+	if l.consume("for ") {
+		if p.For = l.nextWord(); p.For == "" || p.For[0] == '#' {
+			return errors.New("after for comes an order or an operation, such as for o1 or for pay(o1)")
+		}
+	}
+	return nil
 }
 
 // parseInstanceOrLink reads the instance or the link that a fault acts on.

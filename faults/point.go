@@ -132,17 +132,37 @@ const (
 	After Moment = "after"
 )
 
-// Point identifies one stage of one exchange (a request with its reply). N selects the Nth exchange with that
-// label on that link. The count starts at 1 when the trial starts, and a restart does not reset it.
+// Point identifies one stage of one exchange (a request with its reply). N selects the Nth exchange on that
+// link that has the label and fits Of and For. The count starts at 1, and a restart does not reset it.
 type Point struct {
 	Link   Link
 	Label  string
 	N      int
 	Moment Moment
+	// Of selects the commits or the rollbacks whose transaction has made this access, whatever else it has done.
+	Of Access
+	// For is the token of a call to the app, such as o1 or pay(o2). The count then starts at that call, and not with the
+	// trial. A fault that hits the exchange of another order has not been exercised.
+	For string
 }
 
+// Meaning returns the words for the exchanges that the point counts, such as "commit" of "insert orders" for o1.
+func (p Point) Meaning() string {
+	text := strconv.Quote(p.Label)
+	if !p.Of.IsZero() {
+		text += " of " + strconv.Quote(p.Of.String())
+	}
+	if p.For != "" {
+		text += " for " + p.For
+	}
+	return text
+}
+
+// Exchange returns the point without its moment.
+func (p Point) Exchange() string { return fmt.Sprintf("%s %s #%d", p.Link, p.Meaning(), p.N) }
+
 func (p Point) String() string {
-	return fmt.Sprintf("%s %q #%d %s", p.Link, p.Label, p.N, p.Moment)
+	return p.Exchange() + " " + string(p.Moment)
 }
 
 // MarshalText writes the point as relay.0/postgres "update outbox" #1 unanswered.
@@ -151,8 +171,8 @@ func (p Point) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 // UnmarshalText reads what [Point.MarshalText] writes.
 func (p *Point) UnmarshalText(text []byte) error { return unmarshal(p, text, ParsePoint) }
 
-// ParsePoint parses a line of the form LINK "LABEL" #N MOMENT. #N is optional and defaults to #1. An error says
-// which part of the text is wrong and what was expected.
+// ParsePoint parses a line of the form LINK "LABEL" of "VERB TABLE" for CALL #N MOMENT. The parts with of, for and # are
+// optional, and N defaults to 1. An error says which part of the text is wrong and what was expected.
 func ParsePoint(text string) (Point, error) {
 	const form = `want LINK "LABEL" #N MOMENT, such as relay.0/postgres "update outbox" #1 unanswered`
 	link, rest, ok := strings.Cut(strings.TrimSpace(text), " ")
@@ -172,7 +192,11 @@ func ParsePoint(text string) (Point, error) {
 	if p.Label, err = strconv.Unquote(quoted); err != nil || p.Label == "" {
 		return Point{}, fmt.Errorf("%q is not a point: its label cannot be read; %s", text, form)
 	}
-	fields := strings.Fields(rest[len(quoted):])
+	l := faultParser{unparsed: rest[len(quoted):]}
+	if err := l.parseMeaning(&p); err != nil {
+		return Point{}, fmt.Errorf("point %q: %w", text, err)
+	}
+	fields := strings.Fields(l.unparsed)
 	if len(fields) == 2 && strings.HasPrefix(fields[0], "#") {
 		n, err := strconv.Atoi(fields[0][1:])
 		if err != nil || n < 1 {

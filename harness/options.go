@@ -258,5 +258,6 @@ func (o Options) sweepOptions() sweep.Options {
 		Quick: o.Quick, Orders: o.Orders, Faults: o.Faults, PointFilter: o.Points, Depth: o.Depth, Budget: o.Budget, FinishOverdueTrials: o.ProveOverdue,
 		MaxChainLength: o.Chain, Shard: o.Shard, ExploreTime: o.Explore, ExploreTrials: o.ExploreTrials, Seed: o.Seed, SkipSweep: o.SkipSweep,
 		StopAtFirst: o.StopAtFirst, Shrink: o.Shrink, Replays: o.Replays, OutputDir: o.Out, KeepLogsDir: o.KeepLogs, Progress: o.Progress, Log: o.Log,
+		ReplayFlags: o.ReplayFlags(),
 	}
 }

@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -41,7 +41,7 @@ func scenarioFiles(dir string) ([]string, error) {
 // replayFile replays a scenario file. If the scenario fails, the returned lines describe the violations and their
 // evidence. If the verdict is unknown, the lines say why the file no longer tests anything. An error means that
 // the file could not be replayed.
-func (s *Session) replayFile(ctx context.Context, target targets.Target, path string, o Options) (failure []string, err error) {
+func (s *Session) replayFile(t testing.TB, target targets.Target, path string, o Options) (failure []string, err error) {
 	sc, err := scenario.Load(path)
 	if err != nil {
 		return nil, err
@@ -50,9 +50,12 @@ func (s *Session) replayFile(ctx context.Context, target targets.Target, path st
 		return nil, sweep.InputErrorf("%s is for the target %s, and this test is of %s: leave its line target out, or move the file to the package that tests %[2]s",
 			path, sc.Target, sweep.TargetName(target))
 	}
-	replayed, err := s.Replay(ctx, target, sc, max(1, o.Replays), o)
+	replayed, err := s.Replay(t.Context(), target, sc, max(1, o.Replays), o)
 	if err != nil {
 		return nil, fmt.Errorf("replay %s: %w", path, err)
+	}
+	for _, hit := range replayed.BackgroundHits {
+		t.Logf("WARNING: %s: %s. Name the transaction or the order in its point: see docs/reference/scenario.md", path, hit)
 	}
 	if replayed.Judgement.Verdict == properties.Pass {
 		return nil, nil

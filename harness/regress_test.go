@@ -92,22 +92,22 @@ func TestFilesAreReplayed(t *testing.T) {
 	lost := file(killAt(`app.0/postgres "commit" #1 unanswered`))
 	o := Options{Out: t.TempDir()}
 
-	wrong, err := s.replayFile(t.Context(), reference, lost, o)
+	wrong, err := s.replayFile(t, reference, lost, o)
 	if err != nil || len(wrong) > 0 {
 		t.Errorf("the reference: %v, %v", wrong, err)
 	}
-	wrong, err = s.replayFile(t.Context(), mutant.Target, lost, o)
+	wrong, err = s.replayFile(t, mutant.Target, lost, o)
 	reported := strings.Join(wrong, "\n")
 	if err != nil || !strings.Contains(reported, "found.yaml fails: 1 of 1") || !strings.Contains(reported, "o1 was committed and its event never reached") ||
 		!strings.Contains(reported, `app.0/postgres "commit" #1`) {
 		t.Errorf("the mutant: %v\n%s", err, reported)
 	}
 	gone := file(killAt(`app.0/postgres "insert gone" #1 before`))
-	wrong, err = s.replayFile(t.Context(), reference, gone, o)
+	wrong, err = s.replayFile(t, reference, gone, o)
 	if err != nil || len(wrong) == 0 || !strings.Contains(wrong[0], "shows nothing: if the outbox has changed") {
 		t.Errorf("a point that no longer exists: %v, %v", wrong, err)
 	}
-	_, err = s.replayFile(t.Context(), reference, file("target: another\n"+oneOrder), o)
+	_, err = s.replayFile(t, reference, file("target: another\n"+oneOrder), o)
 	if err == nil || !strings.Contains(err.Error(), "is for the target another, and this test is of polling: leave its line target out") {
 		t.Errorf("a file for another target: %v", err)
 	}

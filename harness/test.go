@@ -47,7 +47,7 @@ func Test(t testing.TB, target targets.Target, o Options) {
 	for _, file := range files {
 		replay := func(t testing.TB) {
 			t.Helper()
-			failure, err := s.replayFile(t.Context(), target, file, o)
+			failure, err := s.replayFile(t, target, file, o)
 			if err != nil {
 				t.Errorf("outboxtest: %v", err)
 			} else if len(failure) > 0 {

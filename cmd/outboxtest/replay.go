@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
@@ -34,6 +36,7 @@ type replayCommand struct {
 	outputFlags    output.Flags
 	replayCount    int
 	targetOverride string
+	savePath       string
 	// These fields complete the scenario when the faults are written directly on the command line.
 	orderCount       int
 	runFlagValue     string
@@ -44,17 +47,19 @@ func newReplayCommand(a *cliApp) *cobra.Command {
 	c := &replayCommand{app: a}
 	cmd := &cobra.Command{
 		Use:   "replay SCENARIO",
-		Short: "Run one scenario again, from a file or one line",
+		Short: "Run a scenario again, from a file, a folder of files or one line",
 		Long: `replay runs one scenario, once or many times, and judges each trial. Exit
 status 1 means that at least one trial failed.
 
 SCENARIO is a file that a run wrote, or that you wrote (docs/reference/scenario.md). The file
-names its target. --target tries the scenario on another target.
+names its target. --target tries the scenario on another target. If SCENARIO is a
+folder, replay runs each .yaml file in it, and the worst verdict counts.
 
 SCENARIO can also be a fault on one line, as a report prints it. Put "; then "
 between several faults, and name the target with --target. replay then places the
 same orders as a recorded run of outboxtest run.`,
 		Example: `  outboxtest replay .outboxtest/failures/save-then-send-no-lost-event-1.yaml
+  outboxtest replay regressions/
   outboxtest replay late-commit.yaml --times 20
   outboxtest replay late-commit.yaml --target my-outbox.yaml
   outboxtest replay 'kill at app.0/postgres "commit" #1 unanswered' --target save-then-send`,
@@ -68,6 +73,7 @@ same orders as a recorded run of outboxtest run.`,
 	set.StringVar(&c.targetOverride, "target", "", "run the scenario on `TARGET`, a built-in target or the path of a manifest, instead of the target in the file")
 	set.BoolVar(&c.serverFlags.unvalidatedOptions.AllowWarnings, "allow-warnings", false, "report a stall on a silent connection as a warning, as run does, unless the target claims survives-silent-connections")
 	set.BoolVar(&c.serverFlags.unvalidatedOptions.Shrink, "shrink", false, "if a trial fails, search for a smaller scenario that fails too, and save it in the folder failures of --out")
+	set.StringVar(&c.savePath, "save", "", "write the scenario to the new file `FILE`, with points that name the transaction and the order that they are meant for")
 	set.BoolVar(&c.countsOnlyEvents, "count-only-events", false, "number the publishes as a run does, without the messages that event.when leaves out, if SCENARIO is one line")
 	set.IntVar(&c.orderCount, "orders", 3, "place `N` orders, if SCENARIO is one line")
 	set.StringVar(&c.runFlagValue, "run", plan.RunStepwise, "place the orders as the recorded run `NAME` does, if SCENARIO is one line: "+strings.Join(validRunFlagValues(), ", "))
@@ -87,7 +93,6 @@ func validRunFlagValues() []string {
 }
 
 func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdict, error) {
-	source := args[0]
 	o, err := c.serverFlags.harnessOptions(c.app, cmd)
 	if err != nil {
 		return "", err
@@ -96,7 +101,7 @@ func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 		return "", err
 	}
 	o.Orders = c.orderCount
-	target, sc, err := c.loadScenario(cmd, source, o)
+	inputs, err := c.loadInputs(cmd, args[0], o)
 	if err != nil {
 		return "", err
 	}
@@ -108,26 +113,68 @@ func (c *replayCommand) run(cmd *cobra.Command, args []string) (properties.Verdi
 	if o.Jobs = min(o.Jobs, c.replayCount); c.replayCount == 1 {
 		o.Jobs = 1
 	}
-	o.Progress = c.app.progressMeter.CallbackForTarget(cmp.Or(c.targetOverride, sc.Target))
-	o.KeepLogs = replayOutputPath(o.Out, source, ".logs")
-	var replayed harness.Replayed
-	start := time.Now()
-	first := target
-	first.Database.Kind = cmp.Or(sc.Database, target.Database.Kind)
-	err = c.app.withHarnessSession(cmd.Context(), o.For(first), func(s *harness.Session) error {
-		replayed, err = s.Replay(cmd.Context(), target, sc, c.replayCount, o)
-		return err
-	})
+	if isFolder(args[0]) {
+		return c.replayFolder(cmd.Context(), args[0], inputs, o, out)
+	}
+	done, err := c.replay(cmd.Context(), inputs[0], o, out)
 	if err != nil {
 		return "", err
 	}
-	return parallel.AbandonAfter(cmd.Context(), reportGrace, func() (properties.Verdict, error) {
-		return c.writeReplay(out, o.Out, source, sc, replayed, time.Since(start))
+	return done.result.Verdict, output.JoinWriteErrors(done.writeErr, out.WriteJSON(done.saved), out.WriteReports(done.result))
+}
+
+// replayInput is one scenario with the target to replay it on.
+type replayInput struct {
+	source   string
+	target   targets.Target
+	scenario scenario.Scenario
+}
+
+// loadInputs reads every scenario that the argument names, so that a mistake shows before the first server starts.
+func (c *replayCommand) loadInputs(cmd *cobra.Command, argument string, o harness.Options) (inputs []replayInput, err error) {
+	sources, err := scenarioSources(argument)
+	if err := cmp.Or(err, c.checkSavePath(argument)); err != nil {
+		return nil, err
+	}
+	for _, source := range sources {
+		target, sc, err := c.loadScenario(cmd, source, o)
+		if err != nil {
+			return nil, err
+		}
+		inputs = append(inputs, replayInput{source, target, sc})
+	}
+	return inputs, nil
+}
+
+// finishedReplay is a replay that has a verdict.
+type finishedReplay struct {
+	saved    savedReplay
+	result   report.Result
+	writeErr error
+}
+
+// replay executes one scenario, and prints its report.
+func (c *replayCommand) replay(ctx context.Context, in replayInput, o harness.Options, out output.Output) (finishedReplay, error) {
+	o.Progress = c.app.progressMeter.CallbackForTarget(cmp.Or(c.targetOverride, in.scenario.Target))
+	o.KeepLogs = replayOutputPath(o.Out, in.source, ".logs")
+	var replayed harness.Replayed
+	start := time.Now()
+	first := in.target
+	first.Database.Kind = cmp.Or(in.scenario.Database, in.target.Database.Kind)
+	err := c.app.withHarnessSession(ctx, o.For(first), func(s *harness.Session) (err error) {
+		replayed, err = s.Replay(ctx, in.target, in.scenario, c.replayCount, o)
+		return err
+	})
+	if err != nil {
+		return finishedReplay{}, err
+	}
+	return parallel.AbandonAfter(ctx, reportGrace, func() (finishedReplay, error) {
+		return c.writeReplay(out, o.Out, in.source, in.scenario, replayed, time.Since(start)), nil
 	})
 }
 
-// writeReplay saves the histories of a replay in dir, and writes its report and the files that the flags ask for.
-func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc scenario.Scenario, replayed harness.Replayed, elapsed time.Duration) (properties.Verdict, error) {
+// writeReplay saves the histories of a replay in dir, and prints its report.
+func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc scenario.Scenario, replayed harness.Replayed, elapsed time.Duration) finishedReplay {
 	targetName := cmp.Or(c.targetOverride, sc.Target)
 	saved, saveErr := saveReplay(dir, source, replayed)
 	title := source
@@ -136,6 +183,7 @@ func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc sc
 	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s on %s: %s\n", title, targetName, formatVerdictCounts(replayed))
+	c.printBackgroundHits(&b, source, replayed.BackgroundHits)
 	saved.print(&b, c.outputFlags.Evidence)
 	for _, path := range replayed.Shrunk {
 		fmt.Fprintf(&b, "a smaller scenario fails too: %s\n", path)
@@ -144,8 +192,9 @@ func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc sc
 		fmt.Fprintln(&b, "no smaller scenario was found")
 	}
 	result := saved.toResult(targetName, c.commandLine(source), sc, elapsed)
+	rewriteErr := c.saveWithMeanings(&b, replayed, result)
 	_, printErr := fmt.Fprint(out.Text, databases.Of(result.Environment.Database).Spell(b.String()))
-	return replayed.Judgement.Verdict, output.JoinWriteErrors(saveErr, printErr, out.WriteJSON(saved), out.WriteReports(result))
+	return finishedReplay{saved, result, errors.Join(saveErr, rewriteErr, printErr)}
 }
 
 // loadScenario returns the scenario to replay, and the target to replay it on.

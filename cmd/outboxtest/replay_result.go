@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -115,7 +116,7 @@ func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elap
 }
 
 // commandLine returns the command that repeats this replay.
-func (c *replayCommand) commandLine(source string) string {
+func (c *replayCommand) commandLine(source string, moreFlags ...string) string {
 	words := []string{"replay", source}
 	if c.targetOverride != "" {
 		words = append(words, "--target", c.targetOverride)
@@ -129,5 +130,7 @@ func (c *replayCommand) commandLine(source string) string {
 	if c.countsOnlyEvents {
 		words = append(words, "--count-only-events")
 	}
-	return report.ShellCommand(words...)
+	o := c.serverFlags.unvalidatedOptions
+	o.RealClock = manifest.ClockKind(c.serverFlags.clock) == manifest.ClockReal
+	return report.ShellCommand(slices.Concat(words, o.ReplayFlags(), moreFlags)...)
 }

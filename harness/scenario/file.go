@@ -71,8 +71,8 @@ func Parse(data []byte) (Scenario, error) {
 	return s, s.Validate()
 }
 
-// Load reads the scenario file at path. In the file, the manifest's path is relative to the scenario file. In the
-// returned scenario, that path is relative to the working directory.
+// Load reads the scenario file at path. In the file, the manifest's path is relative to the scenario file, or to a
+// folder above it. In the returned scenario, that path is relative to the working directory.
 func Load(path string) (Scenario, error) {
 	data, err := readFileWithSizeLimit(path)
 	if err != nil {
@@ -83,7 +83,7 @@ func Load(path string) (Scenario, error) {
 		return Scenario{}, fmt.Errorf("%s: %w", path, err)
 	}
 	if isManifestPath(s.Target) && !filepath.IsAbs(s.Target) {
-		s.Target = filepath.Join(filepath.Dir(path), s.Target)
+		s.Target = findManifest(filepath.Dir(path), s.Target)
 	}
 	return s, nil
 }
@@ -101,10 +101,7 @@ func readFileWithSizeLimit(path string) ([]byte, error) {
 	return data, err
 }
 
-// isManifestPath reports whether a target is the path of a manifest, and not the name of a built-in target.
-func isManifestPath(target string) bool { return strings.ContainsAny(target, "./\\") }
-
-// Save writes the scenario to a file at path. The manifest's path is written relative to that file. Each comment
+// Save writes the scenario to a file at path. The manifest's path is written as [Load] reads it. Each comment
 // argument becomes one comment line at the top of the file. If Save fails, an existing file stays unchanged.
 func Save(path string, s Scenario, comment ...string) error {
 	if isManifestPath(s.Target) {
@@ -113,9 +110,7 @@ func Save(path string, s Scenario, comment ...string) error {
 		if err := cmp.Or(err, dirErr); err != nil {
 			return fmt.Errorf("write the scenario %s: %w", path, err)
 		}
-		if s.Target, err = filepath.Rel(dir, abs); err != nil {
-			s.Target = abs
-		}
+		s.Target = manifestPathFrom(dir, abs)
 	}
 	data, err := Format(s, comment...)
 	if err != nil {

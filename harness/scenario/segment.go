@@ -1,10 +1,12 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // Segment is a part of a scenario. A segment starts when the events of the previous part have been delivered. All
@@ -119,7 +121,7 @@ func (s Segment) validate(seen map[string]bool) error {
 		}
 	}
 	for i, f := range s.Faults {
-		if err := f.Validate(); err != nil {
+		if err := cmp.Or(f.Validate(), s.validateMeanings(f)); err != nil {
 			return fmt.Errorf("faults: fault %d: %w", i+1, err)
 		}
 		if f.IsDuringPrevious() && (i == 0 || !s.Faults[i-1].HasDowntime()) {
@@ -127,6 +129,19 @@ func (s Segment) validate(seen map[string]bool) error {
 		}
 		if s.Pace.PilesUpOrders() && f.Do == faults.Kill && f.Lasts == faults.TheWorkload && f.On.Is(faults.Relay) {
 			return fmt.Errorf("faults: fault %d: with pace %s, the relays are away for the workload anyway: use pace stepwise", i+1, s.Pace)
+		}
+	}
+	return nil
+}
+
+// validateMeanings refuses a point that no exchange of the segment could fit.
+func (s Segment) validateMeanings(f faults.Fault) error {
+	for _, p := range f.Points() {
+		if kind := label.KindOf(p.Label); !p.Of.IsZero() && kind != label.KindCommit && kind != label.KindRollback {
+			return fmt.Errorf(`%s: of names a transaction, so it belongs to "commit" or "rollback"`, p)
+		}
+		if p.For != "" && !slices.ContainsFunc(s.Workload, func(step Step) bool { return step.Has(p.For) }) {
+			return fmt.Errorf("%s: the workload beside this fault has no step for %s", p, p.For)
 		}
 	}
 	return nil

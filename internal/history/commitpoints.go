@@ -47,10 +47,13 @@ func (t *Traffic) NextCommit(from int, instance string) *CommitPoints {
 		if err != nil || !link.Is(faults.App) || link.Server != faults.Postgres || instance != "" && link.Instance.String() != instance {
 			continue
 		}
-		answer := w
+		answer, request := w, &h[i]
 		if logged && tx.CommittedBy.Answer != nil {
 			answer = tx.CommittedBy.Answer.Wire
 			i += max(0, slices.IndexFunc(h[i+1:], func(e Event) bool { return e.At >= tx.At }))
+		}
+		if x := t.All.First(func(x *Exchange) bool { return x.Request == request }); x != nil && !x.Of.IsZero() {
+			return &CommitPoints{x.Point(faults.Before, false), x.Point(faults.After, false), i}
 		}
 		return &CommitPoints{
 			Before:       &faults.Point{Link: link, Label: w.Label, N: w.N, Moment: faults.Before},

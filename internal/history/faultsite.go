@@ -9,8 +9,12 @@ import (
 // FaultSite is the part of an [Exchange] that matters only for choosing where a fault fires. It costs several more passes
 // over the history, so it is set only in the exchanges of a [Traffic].
 type FaultSite struct {
-	// NInRole is the exchange's occurrence number among the exchanges of its [Series].
+	// NInRole is the exchange's occurrence number among those of all replicas that have its label.
 	NInRole int
+	// Of is the access by which a point names the transaction of a commit or a rollback.
+	Of faults.Access
+	// These two numbers are like N and NInRole, among the transactions with that access.
+	nOfAccess, nOfAccessInRole int
 	// CommitsWork is true if the write-ahead log (WAL) shows that the exchange committed work, whatever the
 	// exchange's label is.
 	CommitsWork bool
@@ -134,6 +138,17 @@ func (x *Exchange) ProcessedMoment() faults.Moment {
 // Point returns the point for one moment of the exchange. If anyReplica is true, the point matches the first
 // replica of the role that makes the exchange.
 func (x *Exchange) Point(m faults.Moment, anyReplica bool) *faults.Point {
+	p := x.pointByLabel(m, anyReplica)
+	if x.Of.IsZero() {
+		return p
+	}
+	if p.Of, p.N = x.Of, x.nOfAccess; anyReplica {
+		p.N = x.nOfAccessInRole
+	}
+	return p
+}
+
+func (x *Exchange) pointByLabel(m faults.Moment, anyReplica bool) *faults.Point {
 	link, n := x.Link, x.N
 	if anyReplica {
 		link.Index, n = faults.Any, x.NInRole

@@ -312,6 +312,9 @@ type Fault struct {
 	// the fault fires and when it is healed.
 	On string `json:"on,omitempty"`
 	Do string `json:"do,omitempty"`
+	// Conn and Exchange identify the exchange at which the fault fired, as they do in a [Wire].
+	Conn     int    `json:"conn,omitempty"`
+	Exchange uint64 `json:"exchange,omitempty"`
 	// Unaware is the number of connections that a silence fault has broken without the client noticing. The client
 	// does not notice when the fault is healed either.
 	Unaware int `json:"unaware,omitempty"`

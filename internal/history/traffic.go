@@ -27,6 +27,7 @@ func ReadTraffic(h []Event) *Traffic {
 		armed = NewView(h[:t.View.IndexOf(slots[0])])
 	}
 	t.All = t.findFaultSites(armed)
+	t.View.nameTransactions(t.All)
 	t.Completed = completedExchanges(t.All)
 	return t
 }

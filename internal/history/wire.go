@@ -1,6 +1,7 @@
 package history
 
 import (
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
@@ -37,6 +38,8 @@ type Wire struct {
 	// anything. N is the number of this exchange among the link's exchanges with the same label.
 	Label string `json:"label,omitempty"`
 	N     int    `json:"n,omitempty"`
+	// Accesses is set on a commit or a rollback. It lists what the statements of its transaction did, without the idle ones.
+	Accesses []faults.Access `json:"accesses,omitempty"`
 	// Client is the name of the client's library, such as libpq or Boto3. It is set on the exchange that showed the
 	// name. The last name on a connection counts. No verdict depends on this field.
 	Client string `json:"client,omitempty"`

@@ -2,12 +2,12 @@ package sweep
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
@@ -35,25 +35,17 @@ func newCoverage() *coverage {
 // addExchangeRows adds an empty row for each exchange of a recording, so that the matrix lists the
 // exchanges in the order in which they happened.
 func (c *coverage) addExchangeRows(rec plan.Recording) {
-	for _, e := range rec.History {
-		if e.Wire == nil {
-			continue
-		}
-		link, err := faults.ParseLink(e.Wire.Link)
-		if err != nil {
-			continue
-		}
+	for _, e := range history.ReadTraffic(rec.History).All {
 		// Add two rows, because a fault can name one instance (relay.0) or any instance of the role (relay.*).
-		for _, index := range []int{link.Index, faults.Any} {
-			link.Index = index
-			c.rowFor(rowKey{runName: rec.Run.Name}, faults.Point{Link: link, Label: e.Wire.Label, N: e.Wire.N})
+		for _, anyReplica := range []bool{false, true} {
+			c.rowFor(rowKey{runName: rec.Run.Name}, *e.Point("", anyReplica))
 		}
 	}
 }
 
 // rowFor returns the row of the point's exchange, and creates it if needed.
 func (c *coverage) rowFor(key rowKey, p faults.Point) *matrixRow {
-	key.exchange = fmt.Sprintf("%s %q #%d", p.Link, p.Label, p.N)
+	key.exchange = p.Exchange()
 	if c.rowByKey[key] == nil {
 		c.rowByKey[key] = &matrixRow{rowKey: key}
 		c.rows = append(c.rows, c.rowByKey[key])
@@ -84,7 +76,7 @@ func (c *coverage) addOmittedCells(cells ...plan.OmittedCell) {
 
 func (c *coverage) addCell(cell plan.Cell, key rowKey, status report.Status, reason string) {
 	if f := cell.Fault; c.cellByName[cell.String()] == nil {
-		entry := &report.Cell{Moment: string(f.At.Moment), Fault: strings.Replace(f.String(), " at "+f.At.String(), "", 1), Status: status, Reason: reason}
+		entry := &report.Cell{Moment: string(f.At.Moment), Fault: strings.Replace(f.String(), " at "+f.At.String(), "", 1), Status: status, Reason: reason, OffPath: cell.IsOffPath}
 		r := c.rowFor(key, *f.At)
 		c.cellByName[cell.String()], r.cells = entry, append(r.cells, entry)
 	}

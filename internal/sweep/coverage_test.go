@@ -29,8 +29,9 @@ func cellAt(t *testing.T, run, point string, f faults.Fault, first ...faults.Fau
 func TestCoverageKeepsTheOrderOfTheRecordedRun(t *testing.T) {
 	c := newCoverage()
 	recorded := []properties.Event{
-		{Wire: &properties.Wire{Link: "relay.1/postgres", Label: "begin", N: 1}},
-		{Wire: &properties.Wire{Link: "relay.0/broker", Label: "publish", N: 1}},
+		{Trial: &properties.Trial{Roles: []string{"relay"}}},
+		{Wire: &properties.Wire{Link: "relay.1/postgres", Conn: 1, Exchange: 1, Label: "begin", N: 1}},
+		{Wire: &properties.Wire{Link: "relay.0/broker", Conn: 2, Exchange: 1, Label: "publish", N: 1}},
 		{},
 	}
 	c.addExchangeRows(plan.Recording{Run: plan.Run{Name: "batch"}, History: recorded})

@@ -11,7 +11,7 @@ import (
 
 // Progress says how much of a run is done.
 type Progress struct {
-	// Phase is what the run is doing: build, recording, sweep, recovery or explore.
+	// Phase is what the run is doing: build, recording, sweep, other traffic, recovery or explore.
 	Phase string
 	// Done is the number of finished cells in the phase, and Total is the number of all its cells. A phase without
 	// cells counts trials instead. Total is 0 if the number is not known.

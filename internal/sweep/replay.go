@@ -6,14 +6,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
-	"github.com/outboxtest/outboxtest/internal/explain/report"
-
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -50,6 +51,10 @@ type Replayed struct {
 	CatchUp *story.CatchUp `json:"catch_up,omitempty"`
 	// Shrunk lists the files of the smaller scenarios that fail too, if the caller has asked for them.
 	Shrunk []string `json:"shrunk,omitempty"`
+	// BackgroundHits has a sentence for each fault whose number has led it to traffic that belongs to no order.
+	BackgroundHits []string `json:"background_hits,omitempty"`
+	// WithMeanings is the scenario with points that name what they are meant to hit.
+	WithMeanings scenario.Scenario `json:"-"`
 	// FirstUnknown is the history of the first trial with an unknown verdict, or nil.
 	FirstUnknown []properties.Event `json:"-"`
 
@@ -103,7 +108,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 			return out, fmt.Errorf("the scenario without its faults: %w", err)
 		}
 		r.Baselines.AddFaultFreeTrial(baseline)
-		if baseline.Judgement.Verdict != properties.Fail {
+		if baseline.Judgement.Verdict != properties.Fail && !slices.ContainsFunc(s.AllFaults(), meaning.MayHitBackground) {
 			baseline = triage.Trial{} // it will not be reported, and the history of a large workload would double the memory
 		}
 		if err := r.Recorder.ensureBatchBaseline(ctx); err != nil {
@@ -121,6 +126,9 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		}
 		mu.Lock()
 		defer mu.Unlock()
+		if len(out.BackgroundHits) == 0 {
+			out.WithMeanings, out.BackgroundHits = meaning.Restore(s, t.History, baseline.History)
+		}
 		if out.addExecution(t.Judgement, t.History) {
 			if out.Logs = keepReplayLogs(t, r.Options); r.Options.Shrink {
 				r.keepLogsIfViolated(&t)

@@ -36,6 +36,7 @@ type Options struct {
 	Orders, Depth, MaxChainLength, ExploreTrials, Replays int
 	Faults                                                []faults.Kind
 	PointFilter, OutputDir, KeepLogsDir                   string
+	ReplayFlags                                           []string
 	Budget, ExploreTime                                   time.Duration
 	Quick, FinishOverdueTrials, SkipSweep, StopAtFirst    bool
 	Shrink                                                bool

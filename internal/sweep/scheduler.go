@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -26,17 +27,19 @@ type scheduler struct {
 	// cell has an entry until a separate trial gives the cell a final status.
 	unknownReasonByCell map[string]string
 	isCountedAsDone     map[string]bool // true for each cell that is already counted as done
-	// First faults and second faults have separate progress counters.
-	firstFaultProgress, secondFaultProgress Progress
+	// The progress counts the cells in the same three groups as the report.
+	firstFaultProgress, offPathProgress, secondFaultProgress Progress
 	// hasFollowedRecordedHazard is true once a hazard in a fault-free run has added cells.
 	hasFollowedRecordedHazard atomic.Bool
 }
 
 func newScheduler(r *Run, phase string, cells []plan.Cell, seconds *SecondFaults) *scheduler {
-	return &scheduler{
+	s := &scheduler{
 		run: r, queue: newQueue(cells, r.newPacker()), secondFaults: seconds, unknownReasonByCell: map[string]string{}, isCountedAsDone: map[string]bool{},
-		firstFaultProgress: Progress{Phase: phase, Total: len(cells)}, secondFaultProgress: Progress{Phase: "recovery"},
+		firstFaultProgress: Progress{Phase: phase}, offPathProgress: Progress{Phase: "other traffic"}, secondFaultProgress: Progress{Phase: "recovery"},
 	}
+	s.addToProgress(cells)
+	return s
 }
 
 // runAll executes all cells of the queue, using all jobs. The next work item is chosen only when a job is free.
@@ -142,6 +145,10 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 	// The triage may take minutes, and may be interrupted. So the cell gets its status first, and a hazard goes to the
 	// other workers first.
 	status, reason := cellStatusOf(t)
+	if status == report.Exercised && hasHitBackground(c, history.NewView(t.History), len(t.Scenario.AllFaults())-1) {
+		status, reason = report.NotApplicable, plan.ReasonHitBackground
+		r.notes.add(properties.Note{Text: "Some cells were not exercised, because their fault hit traffic that belongs to no order. " + report.CoverageFile + " lists them."})
+	}
 	s.setCellStatus(c, status, reason)
 	s.withLock(func() {
 		r.coverage.cellByName[c.String()].Warning = status != report.NotApplicable && triage.HasWarning(t.Judgement)
@@ -154,6 +161,15 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 	}
 	s.queueSecondFaultsAfter(c, t)
 	return r.errIfStopped()
+}
+
+// hasHitBackground reports whether a cell was meant for an order, and its fault with this index has hit something else.
+func hasHitBackground(c plan.Cell, v *history.View, faultIndex int) bool {
+	if !c.ServesOrder {
+		return false
+	}
+	hit := v.ExchangeHitBy(faultIndex)
+	return hit != nil && v.ServesNoOrder(hit)
 }
 
 // cellStatusOf returns the status of a trial's cell. It also returns a reason if the status needs an explanation.
@@ -219,9 +235,19 @@ func (s *scheduler) countCellsAsOpen(cells []plan.Cell) {
 	}
 }
 
+// addToProgress counts new cells. The caller holds the lock.
+func (s *scheduler) addToProgress(cells []plan.Cell) {
+	for _, c := range cells {
+		s.progressOf(c).Total++
+	}
+}
+
 func (s *scheduler) progressOf(c plan.Cell) *Progress {
-	if c.IsSecondFault {
+	switch {
+	case len(c.Scenario.Faults) > 1:
 		return &s.secondFaultProgress
+	case c.IsOffPath:
+		return &s.offPathProgress
 	}
 	return &s.firstFaultProgress
 }

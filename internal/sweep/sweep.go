@@ -78,7 +78,7 @@ func (s *scheduler) queueCellsOf(ctx context.Context, rec plan.Recording) error 
 		all := plan.Order(r.runPlans, o)
 		races := s.secondFaults.addRun(rec, all)
 		own := s.secondFaults.runFirstFaultsSeparately(r.selectShardCells(slices.Clone(run.Cells)))
-		s.firstFaultProgress.Total += len(own)
+		s.addToProgress(own)
 		if r.isBatchLikeStepwise() {
 			s.queue.joinBatchToStepwise()
 		}

@@ -137,7 +137,7 @@ func (w Worker) newTriager() *triage.Triager {
 		w.shouldGiveUp = func(bool) bool { return shouldGiveUp(false) }
 	}
 	return &triage.Triager{Findings: w.run.Findings, Executor: w, FilePrefix: prefix, OutputDir: o.OutputDir, ReplayCount: o.Replays, StopAtFirst: o.StopAtFirst, IsQuick: o.Quick, Log: o.Log,
-		OnFinding: w.run.progress.reportFinding}
+		OnFinding: w.run.progress.reportFinding, ReplayFlags: o.ReplayFlags}
 }
 
 // RunInParallel implements [triage.Executor].
@@ -181,13 +181,13 @@ func (w Worker) ReplayCommand(s scenario.Scenario) string {
 		if len(s.Faults) == 0 {
 			words = []string{"run", target, "--orders", orders}
 		}
-		if kind := databases.UnlessDefault(w.run.Servers.Database); kind != "" {
+		if kind := databases.UnlessDefault(w.run.Servers.Database); kind != "" && !slices.Contains(w.run.Options.ReplayFlags, "--database") {
 			words = append(words, "--database", string(kind))
 		}
 		if s.CountOnlyEvents && len(s.Faults) > 0 {
 			words = append(words, "--count-only-events")
 		}
-		return report.ShellCommand(words...)
+		return report.ShellCommand(append(words, w.run.Options.ReplayFlags...)...)
 	}
 	return ""
 }

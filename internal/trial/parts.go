@@ -88,6 +88,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		ClientDelay:    t.recorder.Delay,
 		Log:            l.Log,
 		IsOtherMessage: t.recorder.IsOtherMessage,
+		IsOfOtherOrder: t.recorder.IsOfOtherOrder,
 	})
 	t.health = nemesis.NewHealth(t.recorder, t.instances, t.notes.CollectErrorInDryRun)
 	g := t.instances

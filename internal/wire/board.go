@@ -31,6 +31,9 @@ type Options struct {
 	// IsOtherMessage reports whether a published message gets the label "publish other", and so a count of its own. It
 	// may be nil.
 	IsOtherMessage func(faults.Link, *frame.Message) bool
+	// IsOfOtherOrder reports whether a message carries only events that are known to be of other orders than that of the
+	// call. It may be nil.
+	IsOfOtherOrder func(call string, m *frame.Message) bool
 	// ClientDelay returns how long to keep the bytes that have just arrived from a client, as a slow network would. It
 	// is called without the Board's lock, and may be nil.
 	ClientDelay func() time.Duration

@@ -27,6 +27,7 @@ type conn struct {
 	openRequestsByID   map[uint64]*exchange // requests whose reply has not been forwarded yet
 	withheldReplyCount int                  // the number of open requests whose reply the proxy withholds
 	isInTransaction    bool                 // the last forwarded reply left a transaction open
+	accesses           transactionAccesses
 	postponedFault     *postponedFault
 	activeHangCount    int // the number of hang faults in effect on this connection alone
 
@@ -148,7 +149,9 @@ func (c *conn) assignRequestNumber(e frame.Event) (m numberedEvent, moment fault
 	}
 	switch e.Kind {
 	case frame.Request:
+		c.ignoreIfOfOtherOrder(e)
 		m.exchange = c.assignNumberToRequest(e)
+		c.noteAccessesOfRequest(m.exchange, e)
 		c.openRequestsByID[e.Exchange] = m.exchange
 		if m.exchange.isReplyWithheld = c.board.triggers.mayFireOnReply(c, m.exchange); m.exchange.isReplyWithheld {
 			c.withheldReplyCount++
@@ -167,8 +170,10 @@ func (c *conn) assignRequestNumber(e frame.Event) (m numberedEvent, moment fault
 			c.withheldReplyCount--
 		}
 		c.finalizeNumberOnReply(m.exchange, e)
+		c.noteAccessesOfReply(m.exchange, e)
 		m.exchange.markInjectedError(&m.event)
 	case frame.OneWay, frame.Push:
+		c.ignoreIfOfOtherOrder(e)
 		m.label = e.Label
 		if e.Idle {
 			m.label = withIdleSuffix(m.label)

@@ -10,20 +10,20 @@ import (
 
 // armedFault is a scheduled fault together with its current state. Board.mu guards it.
 type armedFault struct {
-	board                   *Board
-	index                   int
-	fault                   faults.Fault
-	state                   State
-	releasePointReached     bool   // the trial has reached the point in Fault.Until, which releases a hold
-	notFiredReason          string // why the fault did not fire although the trial reached its point
-	isImpossible            bool   // see Status.IsImpossible
-	earlierRequestsToIgnore int    // the number of earlier requests with the same label that the fault ignores
-	link                    *link
-	hungConn                *conn // the one connection that a hang blocks, or nil if it blocks the link
-	silencedConns           silencedConns
-	serverPhase             ShutdownPhase
-	firingReport            FiredFault
-	timer                   *time.Timer
+	board               *Board
+	index               int
+	fault               faults.Fault
+	state               State
+	releasePointReached bool          // the trial has reached the point in Fault.Until, which releases a hold
+	notFiredReason      string        // why the fault did not fire although the trial reached its point
+	isImpossible        bool          // see Status.IsImpossible
+	trigger             *faultTrigger // that of Fault.At, or nil
+	link                *link
+	hungConn            *conn // the one connection that a hang blocks, or nil if it blocks the link
+	silencedConns       silencedConns
+	serverPhase         ShutdownPhase
+	firingReport        FiredFault
+	timer               *time.Timer
 	// onFired, if set, is called instead of Options.OnFaultFired. Only [Board.HoldNextRequest] sets it, because that hold is not
 	// one of the trial's faults.
 	onFired func()
@@ -64,11 +64,9 @@ func (b *Board) scheduleFault(f faults.Fault, skipped func(faults.Point) int) {
 	a := &armedFault{board: b, index: len(b.faults), fault: f, state: StateArmed}
 	b.faults = append(b.faults, a)
 	for _, w := range triggersOfFault(f) {
-		skip := skipped(w.point)
-		w.fault = a
-		w.point.N += skip
+		w.fault, w.ignoredCount = a, skipped(w.point)
 		if w.purpose == purposeFire {
-			a.earlierRequestsToIgnore = skip
+			a.trigger = &w
 		}
 		b.triggers.add(&w)
 	}
@@ -94,6 +92,7 @@ func (f *armedFault) fire(c *conn, m *numberedEvent) bool {
 	if c != nil {
 		pointLink = c.link.name
 		f.firingReport.ConnID, f.firingReport.Label, f.firingReport.RequestNumber = c.id, m.label, m.number.onLink
+		f.firingReport.ExchangeID = m.event.Exchange
 		if target.Role == "" {
 			target = pointLink
 		} else if target.Index == faults.Any {

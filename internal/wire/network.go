@@ -72,7 +72,7 @@ func (net linkRegistry) countRequestsWithFinalNumber(p faults.Point) int {
 	if !known {
 		return 0
 	}
-	n := s.counterFor(p.Label).usedNumberCount()
+	n := s.countOf(p)
 	for _, l := range net.linksByName {
 		if !p.Link.Matches(l.name) {
 			continue

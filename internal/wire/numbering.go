@@ -10,9 +10,10 @@ import (
 
 // requestCounter assigns numbers to the requests that have one label, starting at 1.
 type requestCounter struct {
-	highestNumber  int   // the highest number in use
-	freeNumbers    []int // released numbers below highestNumber, in ascending order
-	completedCount int   // the number of completed requests; only the counters of a link maintain it
+	highestNumber  int                   // the highest number in use
+	freeNumbers    []int                 // released numbers below highestNumber, in ascending order
+	completedCount int                   // the number of completed requests; only the counters of a link maintain it
+	countByAccess  map[faults.Access]int // how many of the requests have ended a transaction with that access
 }
 
 // usedNumberCount returns how many numbers are in use.
@@ -96,6 +97,12 @@ type exchange struct {
 	// example when it aborts a transaction.
 	isRequestHeld bool
 	refusedWith   faults.Refusal // empty unless the request is refused
+
+	// unansweredAccesses are those of a statement, until its reply shows whether they have touched a row.
+	unansweredAccesses []faults.Access
+	// These two fields are set only on a commit or a rollback.
+	transaction     transactionAccesses
+	numbersByAccess map[faults.Access]requestSequenceNumbers
 }
 
 // numbering assigns labels and sequence numbers to the requests of one connection.

@@ -128,7 +128,7 @@ func TestWatchMatches(t *testing.T) {
 		`app.*/postgres "insert" #3 before`:   false,
 	} {
 		w := faultTrigger{point: *point(t, text)}
-		if got := w.matches(relay0, n); got != want {
+		if got := w.matches(relay0, nil, n); got != want {
 			t.Errorf("%s: %v, want %v", text, got, want)
 		}
 	}

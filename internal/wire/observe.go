@@ -36,6 +36,8 @@ type Observation struct {
 	Label         string
 	RequestNumber int
 	Event         frame.Event
+	// Transaction is what the transaction of a commit or a rollback has done.
+	Transaction []faults.Access
 }
 
 // FiredFault describes a fault that has fired, or a hold that was released.
@@ -46,8 +48,9 @@ type FiredFault struct {
 	// whose request triggered the fault, if there is one. For a fault on a server, both only say where its point was.
 	Instance faults.Instance
 	Link     faults.Link
-	// ConnID, Label and RequestNumber identify the request at which the fault fired. They are zero for a time-based fault.
+	// ConnID, ExchangeID, Label and RequestNumber identify the request at which the fault fired. They are zero for a time-based fault.
 	ConnID        int
+	ExchangeID    uint64
 	Label         string
 	RequestNumber int
 	// SilencedConnsWithoutHeartbeat is the number of silenced connections whose client will never be told that the connection is dead.
@@ -64,6 +67,9 @@ func (c *conn) notifyObserver(what string, m *numberedEvent) {
 	o := Observation{Link: c.link.name, ConnID: c.id, Kind: what}
 	if m != nil {
 		o.ExchangeID, o.Label, o.RequestNumber, o.Event = m.event.Exchange, m.label, m.number.onLink, m.event
+		if m.exchange != nil {
+			o.Transaction = m.exchange.transaction
+		}
 	}
 	b.options.OnObservation(o)
 }

@@ -70,25 +70,28 @@ func (f *armedFault) whyNotFired() string {
 		}
 		return fmt.Sprintf("the clock did not come to %v", f.fault.Clock)
 	}
-	p := triggersOfFault(f.fault)[0].point
+	p := f.trigger.point
 	s, opaque, known := f.board.network.requestCountersOf(p.Link)
 	if !known {
 		return fmt.Sprintf("there is no link %s", p.Link)
 	}
 	var text string
-	c := s[p.Label]
-	name := label.Of(p.Label)
+	ofAnyCall := p
+	ofAnyCall.For = ""
+	name, seen, ignored := label.Of(p.Label), s.countOf(p), f.trigger.ignoredCount
 	switch {
-	case c == nil || c.usedNumberCount() == 0:
-		text = fmt.Sprintf("%q was not seen on %s, where there were %s", p.Label, p.Link, s)
-	case c.usedNumberCount() <= f.earlierRequestsToIgnore:
-		text = fmt.Sprintf("%q was seen on %s only before the fault's turn, %s", p.Label, p.Link, formatOccurrenceCount(c.usedNumberCount()))
-	case c.usedNumberCount()-f.earlierRequestsToIgnore < p.N:
-		text = fmt.Sprintf("%q was seen %s on %s, and #%d never came", p.Label, formatOccurrenceCount(c.usedNumberCount()-f.earlierRequestsToIgnore), p.Link, p.N)
+	case f.trigger.awaitsCall:
+		text = "the app never got the request for " + p.For
+	case seen == 0:
+		text = fmt.Sprintf("%s was not seen on %s, where there were %s", ofAnyCall.Meaning(), p.Link, s)
+	case seen <= ignored:
+		text = fmt.Sprintf("%s was seen on %s only before the fault's turn, %s", ofAnyCall.Meaning(), p.Link, formatOccurrenceCount(seen))
+	case seen-ignored < p.N:
+		text = fmt.Sprintf("%s was seen %s on %s, and #%d never came", p.Meaning(), formatOccurrenceCount(seen-ignored), p.Link, p.N)
 	case name.IsIdleOnlyByReply() && p.Moment == faults.Before:
 		text = fmt.Sprintf("only the reply tells that %q is idle: it has no moment before", name.WithoutIdle())
 	default:
-		text = fmt.Sprintf("%q #%d came on %s, and its moment %s did not", p.Label, p.N, p.Link, p.Moment)
+		text = fmt.Sprintf("%s #%d came on %s, and its moment %s did not", p.Meaning(), p.N, p.Link, p.Moment)
 	}
 	if opaque > 0 {
 		text += fmt.Sprintf(" (%d connections of it could not be read)", opaque)

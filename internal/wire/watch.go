@@ -35,7 +35,7 @@ func triggersOfFault(f faults.Fault) (ws []faultTrigger) {
 		if u == purposeDrop {
 			p.Moment = faults.Before
 		}
-		ws = append(ws, faultTrigger{purpose: u, point: p})
+		ws = append(ws, faultTrigger{purpose: u, point: p, awaitsCall: p.For != ""})
 	}
 	if f.At != nil {
 		add(purposeFire, *f.At)
@@ -68,10 +68,10 @@ func (l triggerIndex) mayFireOnReply(c *conn, x *exchange) bool {
 		switch {
 		case w.fault.state != StateArmed:
 		case !w.expectsIdleReply:
-			if w.matches(c.link.name, x.sequenceNumber) {
+			if w.matches(c.link.name, x, x.sequenceNumber) {
 				return true
 			}
-		case !x.isLabelFinal && w.mayMatchIdleReply(c.link.name, c.peekNextNumber(w.point.Label)):
+		case !x.isLabelFinal && w.mayMatchLater(c.link.name, c.peekNextNumber(w.point.Label)):
 			return true
 		}
 	}
@@ -83,7 +83,7 @@ func (l triggerIndex) mayFireOnReply(c *conn, x *exchange) bool {
 // back the event's frame.
 func (l triggerIndex) fireMatchingFaults(c *conn, m *numberedEvent, moment faults.Moment) (fires, holders []*armedFault) {
 	for _, w := range l.triggersByLabel[m.label] {
-		if w.point.Moment != moment || !w.matches(c.link.name, m.number) {
+		if w.point.Moment != moment || !w.matches(c.link.name, m.exchange, m.number) {
 			continue
 		}
 		f := w.fault
@@ -128,17 +128,28 @@ type faultTrigger struct {
 	fault   *armedFault
 	purpose triggerPurpose
 	point   faults.Point
+	// ignoredCount is the number of exchanges that fit the point, and came before its segment or belong to another call.
+	ignoredCount int
+	// awaitsCall is true until the app gets the call that the point is for.
+	awaitsCall bool
 }
 
 // matches reports whether the point refers to the request with the number n on the link. The caller has already
-// compared the label and the moment.
-func (w *faultTrigger) matches(link faults.Link, n requestSequenceNumbers) bool {
-	return w.point.Link.Matches(link) && w.point.N == w.numberToCompare(n)
+// compared the label and the moment. For a message without a reply, x is nil.
+func (w *faultTrigger) matches(link faults.Link, x *exchange, n requestSequenceNumbers) bool {
+	if x != nil && !w.point.Of.IsZero() {
+		n = x.numbersByAccess[w.point.Of]
+	}
+	return w.isCounting(link) && w.point.N+w.ignoredCount == w.numberToCompare(n)
 }
 
-// mayMatchIdleReply reports whether a future idle request could still get the number that this point waits for.
-func (w *faultTrigger) mayMatchIdleReply(link faults.Link, next requestSequenceNumbers) bool {
-	return w.point.Link.Matches(link) && w.point.N >= w.numberToCompare(next)
+// mayMatchLater reports whether a future request could still get the number that this point waits for.
+func (w *faultTrigger) mayMatchLater(link faults.Link, next requestSequenceNumbers) bool {
+	return w.isCounting(link) && w.point.N+w.ignoredCount >= w.numberToCompare(next)
+}
+
+func (w *faultTrigger) isCounting(link faults.Link) bool {
+	return !w.awaitsCall && w.point.Link.Matches(link)
 }
 
 // numberToCompare returns the request number to compare with the point. For a wildcard such as relay.*, that is

@@ -61,7 +61,7 @@ func childTargets() []targets.Target {
 	if !strings.HasPrefix(role, "target/") {
 		return nil
 	}
-	list := append(builtin.TargetsWithoutManifests(), oneRoleVariations(targets.Target{Go: polling.Roles()})...)
+	list := slices.Concat(builtin.TargetsWithoutManifests(), oneRoleVariations(targets.Target{Go: polling.Roles()}), heartbeatVariations())
 	for _, t := range list {
 		for name := range t.Go {
 			if roles.RoleEnvValue(t.Name, name) == role {

@@ -42,7 +42,7 @@ func TestCellsAreShrunkToTheirOrders(t *testing.T) {
 		t.Fatalf("not shrunk: %+v", x.Shrunk)
 	}
 	small := savedScenario(t, x)
-	want := parseScenario(t, withFaults("workload:\n  - place: {order: o3, customer: c2}\n", faultAt(`app.0/postgres "commit" #1 unanswered`, "kill")))
+	want := parseScenario(t, withFaults("workload:\n  - place: {order: o3, customer: c2}\n", faultAt(`app.0/postgres "commit" of "insert orders" for o3 #1 unanswered`, "kill")))
 	if !reflect.DeepEqual(small, want) || x.Order != "o3" {
 		t.Errorf("%s of %+v, want %+v", x.Order, small, want)
 	}

@@ -30,9 +30,7 @@ func WriteCoverage(w io.Writer, r Result) error {
 	var b bytes.Buffer
 	t := newMatrixTable(r)
 	writeLines(&b, Wrap("", fmt.Sprintf("%s: the status of every cell: %s", r.Target, exercisedCellsText(r))))
-	if r.Recovery != nil {
-		writeLines(&b, Wrap("", secondFaultCoverageText(*r.Recovery)))
-	}
+	writeLines(&b, wrapEach("", furtherCellLines(r)...))
 	if len(r.RunsNotRecorded) > 0 {
 		writeLines(&b, Wrap("", unrecordedRunsLine(r)))
 	}

@@ -64,6 +64,20 @@ type Cell struct {
 	// Warning means that the cell's trial gave a warning. The status is still [Exercised], unless a claimed property
 	// was violated too.
 	Warning bool `json:"warning,omitempty"`
+	// OffPath marks a cell of a quick run at traffic that is on no event's path.
+	OffPath bool `json:"off_path,omitempty"`
+}
+
+// offPathCells counts the cells with [Cell.OffPath], without those of other shards.
+func offPathCells(r Result) (p Points) {
+	for _, row := range r.Matrix {
+		for _, c := range row.Cells {
+			if c.OffPath && (r.Shard == nil || c.Reason != ReasonShard) {
+				p.countCell(c.Status)
+			}
+		}
+	}
+	return p
 }
 
 // Text formats a cell in the same way as a scenario file writes a fault.

@@ -35,7 +35,7 @@ func coverageText(r Result) string {
 }
 
 // exercisedCellsText says how many of the planned cells were exercised. Cells that are not applicable or belong to another
-// shard do not count as planned.
+// shard do not count as planned, and those off the path have a line of their own.
 func exercisedCellsText(r Result) string {
 	planned := r.Points.Total - r.Points.NotApplicable
 	scope := ""
@@ -57,10 +57,11 @@ func exercisedCellsText(r Result) string {
 	if len(r.Incidents) > 0 {
 		return fmt.Sprintf("%d of %s judged%s", r.Points.Exercised, countWithNoun(planned, "variant"), scope)
 	}
-	if planned == 0 {
+	offPath := offPathCells(r)
+	if planned -= offPath.Total - offPath.NotApplicable; planned == 0 {
 		return "no cells swept" + scope
 	}
-	return fmt.Sprintf("%d of %s exercised%s", r.Points.Exercised, countWithNoun(planned, "cell"), scope)
+	return fmt.Sprintf("%d of %s exercised%s", r.Points.Exercised-offPath.Exercised, countWithNoun(planned, "cell"), scope)
 }
 
 func countWithNoun(n int, noun string) string {
@@ -109,7 +110,7 @@ func replayCommandLines(v Violation) []string {
 func ReplayLine(v Violation) string {
 	line := replaceControlChars(v.Command)
 	if v.Scenario != "" {
-		line = "outboxtest replay " + shellQuote(v.Scenario)
+		line = ShellCommand(append([]string{"replay", v.Scenario}, v.ReplayFlags...)...)
 	}
 	if line != "" && v.Reproduced.Failed < v.Reproduced.Runs {
 		line += " --times 10"

@@ -184,6 +184,8 @@ type Violation struct {
 	// written.
 	Scenario string `json:"scenario"`
 	History  string `json:"history"`
+	// ReplayFlags are the arguments with which a replay of Scenario gets the servers and the clock of this run.
+	ReplayFlags []string `json:"replay_flags,omitempty"`
 	// ScenarioText is the content of the scenario file, for a reader who does not have the file.
 	ScenarioText string `json:"scenario_text,omitempty"`
 	// Logs is the folder with the output of the trial's processes. The path is relative to the working directory,

@@ -40,8 +40,8 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 		}
 		writeParagraph(&b, "", text)
 	}
-	if p := r.Recovery; p != nil {
-		writeParagraph(&b, "", secondFaultCoverageText(*p))
+	for _, line := range furtherCellLines(r) {
+		writeParagraph(&b, "", line)
 	}
 	if len(r.Path) > 0 {
 		b.WriteString("\nthe path of an event, and the faults that each step got:\n")
@@ -137,10 +137,19 @@ func writeUnreplayedFaults(b *bytes.Buffer, more []More) {
 	}
 }
 
-// secondFaultCoverageText returns a line that says how many second faults were exercised. A second fault fires while the
-// target recovers from a first fault.
-func secondFaultCoverageText(p Points) string {
-	text := fmt.Sprintf("second faults, during a recovery: %d of %s exercised", p.Exercised, countWithNoun(p.Total-p.NotApplicable, "cell"))
+// furtherCellLines counts the cells that the first line of a report leaves out, because they may differ between two runs.
+func furtherCellLines(r Result) (lines []string) {
+	if p := offPathCells(r); p.Total > 0 {
+		lines = append(lines, "other traffic, off the event's path: "+furtherCellsText(p))
+	}
+	if r.Recovery != nil {
+		lines = append(lines, "second faults, during a recovery: "+furtherCellsText(*r.Recovery))
+	}
+	return lines
+}
+
+func furtherCellsText(p Points) string {
+	text := fmt.Sprintf("%d of %s exercised", p.Exercised, countWithNoun(p.Total-p.NotApplicable, "cell"))
 	if p.NotApplicable > 0 {
 		text += fmt.Sprintf(", %d left out", p.NotApplicable)
 	}

@@ -14,7 +14,8 @@ import (
 
 // unquotedPointPattern matches a fault point such as relay.0/postgres "commit" #1, with or without single quotes
 // around it. Without the quotes, YAML would read "#1" as a comment and silently drop the rest of the point.
-var unquotedPointPattern = regexp.MustCompile(`'?(?:app|relay|consumer)\.(?:[0-9]+|\*)/(?:postgres|broker) "(?:[^"\\\n]|\\.)*"(?: +#[0-9]+)?(?: +[a-z]+)?'?`)
+var unquotedPointPattern = regexp.MustCompile(`'?(?:app|relay|consumer|consumers\.[\w-]+)\.(?:[0-9]+|\*)/(?:postgres|database|broker) "(?:[^"\\\n]|\\.)*"` +
+	`(?: +of +"(?:[^"\\\n]|\\.)*")?(?: +for +[\w#()-]+)?(?: +#[0-9]+)?(?: +[a-z]+)?'?`)
 
 // QuotePoints puts the points in the text of a file in quotes. Call it before the file is decoded.
 func QuotePoints(data []byte) []byte {

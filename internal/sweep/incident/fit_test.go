@@ -147,7 +147,7 @@ func TestAnchorsAndRoles(t *testing.T) {
 		{whole, "faults: [{at: first-publish unanswered, do: kill publisher}]", `kill at relay.0/broker "publish" #1 unanswered`},
 		{whole, "replicas: 2, faults: [{at: first-publish, do: kill}]", `kill at relay.*/broker "publish" #1 before`},
 		{whole, "faults: [{at: at-rest, do: kill relay}]", `kill relay.0 at clock 0s; then kill relay.1 at clock 0s`},
-		{whole, "faults: [{at: order-commit, do: cut consumer/postgres}]", `cut consumer.0/postgres at app.0/postgres "commit" #1 before`},
+		{whole, "faults: [{at: order-commit, do: cut consumer/postgres}]", `cut consumer.0/postgres at app.0/postgres "commit" of "insert orders" #1 before`},
 		{whole, "faults: [{at: first-ack unanswered, do: cut}]", `cut at consumer.0/broker "ack" #1 after`},
 		{whole, "pooler: [all]", `pooler [app consumer relay]`},
 		{withoutConsumer, "faults: [{at: first-effect, do: refuse, with: each}]", `not applicable: the manifest has no consumer`},
@@ -244,7 +244,7 @@ func TestTheErrorsOfAnIncidentAreThoseOfTheDatabase(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]string{
-		"errors/order":         `"commit" #1 before, with 1213`,
+		"errors/order":         `"commit" of "insert orders" #1 before, with 1213`,
 		"errors/mark (1290)":   `"update outbox" #1 before, with 1290`,
 		"errors/mark (1040)":   `before; then refuse at relay.0/postgres "connect" #1 before, with 1040`,
 		"errors/effect (1205)": `refuse at consumer.0/postgres "insert`,

@@ -148,8 +148,19 @@ func (l *anchorLocator) firstRouteSites() []anchorSite {
 	return nil
 }
 
+// mayBeEffect returns a filter that keeps a consumer's heartbeat from passing for an effect. Only the stepwise run has paths.
+func (l *anchorLocator) mayBeEffect() func(*history.Exchange) bool {
+	namesOrder := func(e *history.Exchange) bool {
+		return e.IsBetween(faults.Consumer, faults.Postgres) && len(l.run.traffic.View.OrdersOf(e)) > 0
+	}
+	if l.run.Name != RunStepwise && l.run.exchanges.Any(namesOrder) {
+		return namesOrder
+	}
+	return l.run.mayBelongTo(eventpath.Effect)
+}
+
 func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
-	delivered, firstConn, mayBeEffect := false, 0, l.run.mayBelongTo(eventpath.Effect)
+	delivered, firstConn, mayBeEffect := false, 0, l.mayBeEffect()
 	for _, e := range l.run.exchanges {
 		switch {
 		case !e.Link.Is(faults.Consumer):

@@ -24,6 +24,11 @@ type Cell struct {
 	// IsSecondFault is true if the cell was planned from a trial with a fault, and not from a recorded run. Such a
 	// cell's fault may not fire, because the target may recover differently next time.
 	IsSecondFault bool
+	// IsOffPath is true for a cell of the quick plan at traffic that is on no event's path. A timer may cause such traffic,
+	// so these cells may differ between two runs.
+	IsOffPath bool
+	// ServesOrder is true if the recorded exchange of the fault has named an order. The fault must hit such an exchange.
+	ServesOrder bool
 	// FollowsHazard is true for a cell of [HazardCells].
 	FollowsHazard bool
 	// Operation is set if the fault fires during that operation. The scenario then prepares one order, and has the
@@ -99,6 +104,9 @@ const (
 
 // ReasonCannotSilence is the one reason that may hide a bug. It is a limit of the machine and no rule of the planner.
 const ReasonCannotSilence = "a silence, which this machine cannot make: it takes Linux with the socket option TCP_MD5SIG"
+
+// ReasonHitBackground is no rule of the planner either. It applies if other work passes through the same tables as the orders.
+const ReasonHitBackground = "a fault that was meant for an order, and hit traffic that belongs to none"
 
 // OmissionReasons lists the reasons of all rules for omitting a cell, in the same order as the docs.
 func OmissionReasons() []string {

@@ -98,7 +98,7 @@ func (d *cellBuilder) addCell(f faults.Fault, rank int, holds ...faults.Fault) {
 		d.isCell[key] = true
 		s := d.run.Scenario
 		s.Faults = slices.Concat(holds, s.Faults, []faults.Fault{f})
-		d.cells = append(d.cells, Cell{RunName: d.run.Name, Fault: f, Scenario: s, Rank: rank})
+		d.cells = append(d.cells, Cell{RunName: d.run.Name, Fault: f, Scenario: s, Rank: rank, ServesOrder: d.run.servesOrder(*f.At)})
 	}
 }
 

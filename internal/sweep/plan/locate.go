@@ -85,7 +85,7 @@ func (l *Locator) findSites(a Anchor) []anchorSite {
 			return []anchorSite{siteBefore(e)}
 		}
 		if commit := run.traffic.NextCommit(run.firstCallIndex(), ""); commit != nil {
-			return []anchorSite{{faultPoint: &faults.Point{Link: commit.After.Link, Label: commit.After.Label, N: commit.After.N, Moment: faults.Before}}}
+			return []anchorSite{{faultPoint: &faults.Point{Link: commit.After.Link, Label: commit.After.Label, Of: commit.After.Of, N: commit.After.N, Moment: faults.Before}}}
 		}
 		return nil
 	case FirstMark:
@@ -152,8 +152,7 @@ func (s Site) Point(m faults.Moment, onAnyReplica, isInLaterSegment bool) (_ fau
 	}
 	p := e.Point(cmp.Or(m, s.moment), onAnyReplica)
 	for _, earlier := range s.run.exchanges {
-		isCounted := earlier.Series() == e.Series() && (onAnyReplica || earlier.Link == e.Link)
-		if isInLaterSegment && isCounted && earlier.DoneIndex < s.run.firstCallIndex() {
+		if isInLaterSegment && earlier.IsCountedBy(*p) && earlier.DoneIndex < s.run.firstCallIndex() {
 			p.N = max(1, p.N-1)
 		}
 	}

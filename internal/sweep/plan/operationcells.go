@@ -7,12 +7,11 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // operationPlan returns the plan of a run for which [IsOperationRun] is true.
 func operationPlan(rec Recording, o Options) RunPlan {
-	run := parseRecording(rec)
+	run := parseForOptions(rec, o)
 	p := RunPlan{Recording: rec, Cells: operationCells(run, o)}
 	if o.Quick {
 		o.Quick = false
@@ -66,7 +65,7 @@ func (r *parsedRun) appExchangesOf(token string, step int) (list history.Exchang
 // addAppCells adds a kill after each lasting change, and breaks the connection or refuses the request at each exchange.
 func (d *cellBuilder) addAppCells(exchanges history.Exchanges) {
 	chooser := refusalChooser{d.run, d.options}
-	for i, e := range exchanges {
+	for _, e := range exchanges {
 		if d.addCellsAt(e); d.options.Quick && !makesLastingChange(e) && !e.Writes() {
 			continue
 		}
@@ -74,10 +73,6 @@ func (d *cellBuilder) addAppCells(exchanges history.Exchanges) {
 			d.addRefusals(refusals[:min(1, len(refusals))]...)
 		} else {
 			d.addRefusals(refusals...)
-		}
-		// Every COMMIT has the same label, so other traffic may take the kill at this one. The next statement names its table.
-		if next := exchanges[i+1:].First((*history.Exchange).MayChangeServerState); e.Kind == label.KindCommit && next != nil && d.options.wantsFaultKind(faults.Kill) {
-			d.addCell(faults.Fault{At: d.pointOnAnyReplica(next, next.Moments()[0]), Do: faults.Kill}, rankKillBetweenEffects)
 		}
 	}
 }

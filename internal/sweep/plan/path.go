@@ -13,20 +13,16 @@ import (
 // PathStep is a step on the path of an event, with the places at which a fault hits it.
 type PathStep struct {
 	eventpath.Step
-	// points has a point without a moment for each exchange of this step, for every order and every consumer.
-	points map[faults.Point]bool
-	// series has the series of the exchanges for which one of their kind is enough, see [needsOwnCells].
-	series map[history.Series]bool
+	// ofAllOrders has the exchanges of this step for every order and every consumer.
+	ofAllOrders history.Exchanges
 }
 
 // IsHitBy reports whether the fault fires at the step, for any order.
 func (s PathStep) IsHitBy(f faults.Fault) bool {
-	if f.At == nil {
-		return false
-	}
-	at := *f.At
-	at.Moment = ""
-	return s.points[at] || s.series[history.SeriesOf(at)]
+	return f.At != nil && s.ofAllOrders.Any(func(e *history.Exchange) bool {
+		isAlike := e.Series() == history.SeriesOf(*f.At) && e.Of == f.At.Of
+		return e.IsNamedBy(*f.At) || isAlike && !needsOwnCells(e)
+	})
 }
 
 // Path returns the path of an event in a stepwise run. It leaves out the steps of a role that the harness plays.
@@ -34,7 +30,7 @@ func Path(rec Recording) (path []PathStep) {
 	run := parseRecording(rec)
 	finder := run.finder()
 	for _, step := range run.typicalPath() {
-		path = append(path, PathStep{step, map[faults.Point]bool{}, map[history.Series]bool{}})
+		path = append(path, PathStep{Step: step})
 	}
 	for _, order := range finder.Orders() {
 		isTaken := make([]bool, len(path))
@@ -51,10 +47,7 @@ func Path(rec Recording) (path []PathStep) {
 				continue
 			}
 			isTaken[at] = true
-			for _, e := range step.Exchanges {
-				path[at].points[*e.Point("", false)], path[at].points[*e.Point("", true)] = true, true
-				path[at].series[e.Series()] = !needsOwnCells(e)
-			}
+			path[at].ofAllOrders = append(path[at].ofAllOrders, step.Exchanges...)
 		}
 	}
 	return path
@@ -124,15 +117,6 @@ func (r *parsedRun) exchangesOfOneOrderAndPath() (list history.Exchanges, isOnPa
 	}
 	slices.SortFunc(list, history.CompareBySendTime)
 	return list, isOnPath
-}
-
-// sharesNumbersWithBackground reports whether an exchange that is on no order's path has the same label on the same
-// server. A timer may then give the exchange another number in another trial.
-func (r *parsedRun) sharesNumbersWithBackground(e *history.Exchange) bool {
-	isOnPath := r.exchangesOnPaths()
-	return len(r.steps) > 0 && r.exchanges.Any(func(x *history.Exchange) bool {
-		return x.Series() == e.Series() && x.DoneIndex > r.steps[0].startIndex && !isOnPath[x]
-	})
 }
 
 // exchangesOnPaths returns the exchanges of every order's steps, or only of the steps of some kinds. It returns none

@@ -63,7 +63,7 @@ func ForRun(rec Recording, o Options) RunPlan {
 	if IsOperationRun(rec.Run.Name) {
 		return operationPlan(rec, o)
 	}
-	run := parseRecording(rec)
+	run := parseForOptions(rec, o)
 	timed, extended := catalogueCells(run, o)
 	cells, omitted := exchangeCells(run, o)
 	if o.CannotSilence {

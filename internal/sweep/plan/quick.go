@@ -5,7 +5,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -126,6 +125,7 @@ func (d *cellBuilder) addQuickCutAtSubscription() {
 // addQuickCellsOfEachOrder adds cuts and kills at the exchanges that every order causes. The limits never drop a cell on
 // the event's path.
 func (d *cellBuilder) addQuickCellsOfEachOrder() {
+	earlierCount := len(d.cells)
 	exchanges, isOnPath := d.run.exchangesOfOneOrderAndPath()
 	// The limits must not drop the lasting changes, so these come first.
 	lasting := slices.DeleteFunc(slices.Clone(exchanges), func(e *history.Exchange) bool { return !makesLastingChange(e) })
@@ -151,17 +151,16 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 	for _, e := range others {
 		addCut(e, e.ProcessedMoment())
 	}
-	d.addQuickKillsBetweenSteps(d.run.typicalPath())
+	d.markCellsOffPath(d.cells[earlierCount:], isOnPath)
 }
 
-// addQuickKillsBetweenSteps adds a kill just before a step, if the kill after the role's previous step may hit another
-// transaction. Every COMMIT has the same label, so a heartbeat shifts their numbers. A statement names its table.
-func (d *cellBuilder) addQuickKillsBetweenSteps(path []eventpath.Step) {
-	for i := 1; i < len(path) && d.options.wantsFaultKind(faults.Kill); i++ {
-		commit, next := path[i-1].Last(), path[i].Exchanges[0]
-		if commit.Kind == label.KindCommit && commit.Program() == next.Program() && path[i-1].Kind != eventpath.Effect && d.run.sharesNumbersWithBackground(commit) {
-			d.addCell(faults.Fault{At: d.pointOnAnyReplica(next, next.Moments()[0]), Do: faults.Kill}, rankKillBetweenEffects)
-		}
+// markCellsOffPath sets [Cell.IsOffPath]. A statement is on the path if the end of its transaction is.
+func (d *cellBuilder) markCellsOffPath(cells []Cell, isOnPath map[*history.Exchange]bool) {
+	for i, c := range cells {
+		e := d.run.exchanges[d.run.exchangeIndexOf(*c.Fault.At)]
+		end := e.EndOfTransaction()
+		isInTransactionOfPath := e.RunsInTx() && end != nil && isOnPath[d.run.completedExchange(end)]
+		cells[i].IsOffPath = !isOnPath[e] && !isInTransactionOfPath
 	}
 }
 

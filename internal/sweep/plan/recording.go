@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -52,8 +53,10 @@ func OtherReplicaHadExchange(h []history.Event, f faults.Fault) bool {
 	if f.At == nil || f.At.Link.Index == faults.Any || f.At.Link.Is(faults.App) && t.View.Publisher() != faults.App {
 		return false
 	}
+	onAnyReplica := *f.At
+	onAnyReplica.Link.Index = faults.Any
 	return slices.ContainsFunc(t.Completed, func(e *history.Exchange) bool {
-		return e.Series() == history.SeriesOf(*f.At) && e.Link.Index != f.At.Link.Index
+		return e.IsCountedBy(onAnyReplica) && e.Link.Index != f.At.Link.Index
 	})
 }
 
@@ -110,6 +113,17 @@ func parseRecording(rec Recording) *parsedRun {
 	return r
 }
 
+// parseForOptions is [parseRecording] for the user's options. In a filter such as "commit" #2, the number counts all commits.
+func parseForOptions(rec Recording, o Options) *parsedRun {
+	run := parseRecording(rec)
+	if strings.Contains(o.PointFilter, `commit" #`) || strings.Contains(o.PointFilter, `rollback" #`) {
+		for _, e := range slices.Concat(run.traffic.All, run.exchanges) {
+			e.Of = faults.Access{}
+		}
+	}
+	return run
+}
+
 // stepSpans splits a history into one span per workload step, at each step's first call to the app. It returns nil
 // if a step made no call.
 func stepSpans(s scenario.Scenario, t *history.Traffic) (spans []stepSpan) {
@@ -161,7 +175,17 @@ func (r *parsedRun) faultPoint(e *history.Exchange, m faults.Moment) *faults.Poi
 
 // exchangeIndexOf returns the index of the exchange that a point names, or -1.
 func (r *parsedRun) exchangeIndexOf(p faults.Point) int {
-	return slices.IndexFunc(r.exchanges, func(e *history.Exchange) bool { return *e.Point(p.Moment, p.Link.Index == faults.Any) == p })
+	return slices.IndexFunc(r.exchanges, func(e *history.Exchange) bool { return e.IsNamedBy(p) })
+}
+
+// servesOrder reports whether the exchange of a point names an order. A fault before a poll may as well hit an earlier poll.
+func (r *parsedRun) servesOrder(p faults.Point) bool {
+	i := r.exchangeIndexOf(p)
+	if i < 0 {
+		return false
+	}
+	e := r.exchanges[i]
+	return e.HasVisibleEffect() && slices.Contains(e.Moments(), p.Moment) && len(r.traffic.View.OrdersOf(e)) > 0
 }
 
 // distinctLabelAt returns the label of exchange i. For a commit it appends the label of the previous statement, to

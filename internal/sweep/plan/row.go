@@ -175,6 +175,7 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 			held.Moment = faults.Unanswered
 			c = run.cellWithFaults(faults.Fault{At: &held, Do: faults.Elapse, Elapse: in.ElapseBefore}, f)
 		}
+		c.ServesOrder = l.run.servesOrder(*c.Fault.At)
 		if c.CatalogueRowName = row.Name; in.Restart == faults.BackendsLinger {
 			c.Rank = rankLingeringKill
 		}

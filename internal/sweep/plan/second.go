@@ -64,7 +64,7 @@ func isSimplerCell(a, b Cell) bool {
 func CellsRepeatingFirstKill(seconds []Cell, first faults.Fault) []Cell {
 	i := slices.IndexFunc(seconds, func(c Cell) bool {
 		p := c.Fault.At
-		return p.Link.Server == first.At.Link.Server && p.Label == first.At.Label && p.Moment == first.At.Moment
+		return p.Link.Server == first.At.Link.Server && p.Meaning() == first.At.Meaning() && p.Moment == first.At.Moment
 	})
 	if i < 0 {
 		return nil

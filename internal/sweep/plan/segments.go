@@ -220,13 +220,12 @@ func (r *parsedRun) countFromStep(list []faults.Fault, step int, allows func(fau
 	return list
 }
 
-// countEarlierOccurrences returns how many exchanges with the point's link and label finished before a history index.
+// countEarlierOccurrences returns how many exchanges that the point counts finished before a history index.
 // The count is not certain if such an exchange was in progress at that index.
 func (r *parsedRun) countEarlierOccurrences(p faults.Point, index int) (n int, certain bool) {
-	series := history.SeriesOf(p)
 	for _, x := range r.exchanges {
 		switch {
-		case x.Series() != series || !p.Link.Matches(x.Link):
+		case !x.IsCountedBy(p):
 		case x.LastDoneIndex < index:
 			n++
 		case x.SentIndex < index && x.DoneIndex >= index:

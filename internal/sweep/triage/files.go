@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -39,7 +40,7 @@ func (tr *Triager) SaveUnknownTrial(t Trial) (scenarioPath string, err error) {
 		return "", err
 	}
 	scenarioPath = report.DisplayPath(base + scenarioExt)
-	if saved := writeFiles(base, t, []string{t.Variant + " had no verdict", "replay it: outboxtest replay " + scenarioPath}); saved.err != nil {
+	if saved := writeFiles(base, t, []string{t.Variant + " had no verdict", tr.replayComment(base)}); saved.err != nil {
 		return "", errors.Join(saved.err, removeFiles(base))
 	}
 	return scenarioPath, nil
@@ -52,7 +53,7 @@ func (tr *Triager) rewriteFinding(x *finding, t Trial, violation explainedViolat
 		tr.updateReportEntry(x, t, violation, tr.saveFiles(x, t, violation))
 		return nil
 	}
-	if err := replaceFiles(x.basePath, t, scenarioHeader(x, violation)); err != nil {
+	if err := replaceFiles(x.basePath, t, tr.scenarioHeader(x, violation)); err != nil {
 		return err
 	}
 	tr.updateReportEntry(x, t, violation, savedFiles{hasScenario: true, hasHistory: true, hasLogs: true})
@@ -73,7 +74,7 @@ func (tr *Triager) saveFiles(x *finding, t Trial, violation explainedViolation) 
 		return savedFiles{err: fmt.Errorf("its files could not be written: %w", err)}
 	}
 	x.basePath = base
-	saved := writeFiles(base, t, scenarioHeader(x, violation))
+	saved := writeFiles(base, t, tr.scenarioHeader(x, violation))
 	if !saved.hasScenario {
 		x.basePath = ""
 		if err := removeFiles(base); err != nil {
@@ -104,13 +105,17 @@ func (tr *Triager) reserveFindingPath(property string) (string, error) {
 }
 
 // scenarioHeader returns the comment lines at the top of a finding's scenario file.
-func scenarioHeader(x *finding, violation explainedViolation) []string {
-	return []string{x.property + ": " + violation.Summary, "replay it: outboxtest replay " + report.DisplayPath(x.basePath+scenarioExt)}
+func (tr *Triager) scenarioHeader(x *finding, violation explainedViolation) []string {
+	return []string{x.property + ": " + violation.Summary, tr.replayComment(x.basePath)}
 }
 
-// scenarioToSave names the trial's database in its scenario, so that a replay runs on the same kind.
+func (tr *Triager) replayComment(base string) string {
+	return "replay it: " + report.ReplayLine(report.Violation{Scenario: report.DisplayPath(base + scenarioExt), ReplayFlags: tr.ReplayFlags})
+}
+
+// scenarioToSave names the trial's database and what its faults have hit, so that a replay does the same.
 func (t Trial) scenarioToSave() scenario.Scenario {
-	s := t.Scenario
+	s := meaning.Add(t.Scenario, t.History)
 	if len(t.History) > 0 && t.History[0].Trial != nil {
 		s.Database = string(t.History[0].Trial.Database)
 	}
@@ -194,6 +199,7 @@ func (tr *Triager) updateReportEntry(x *finding, t Trial, violation explainedVio
 		record.Summary, record.Order, record.Outcome, record.Evidence = violation.Summary, violation.Order, violation.Outcome, violation.Evidence
 		record.Point, record.Fault, record.Others = point, faults.FormatFaults(near), len(all)-len(near)
 		record.Scenario, record.History, record.Logs = pathIf(saved.hasScenario, scenarioExt), pathIf(saved.hasHistory, historyExt), pathIf(saved.hasLogs, logsExt)
+		record.ReplayFlags = tr.ReplayFlags
 		record.Unkept, record.Command, x.singleFaultKey = whyNotSaved, command, singleFault
 	})
 }

@@ -28,6 +28,8 @@ type Triager struct {
 	Executor Executor
 	// FilePrefix is the start of each saved file's name. OutputDir is the folder under which the files are saved.
 	FilePrefix, OutputDir string
+	// ReplayFlags are the flags that a replay of a saved file needs.
+	ReplayFlags []string
 	// ReplayCount is the number of times that a violation is replayed. With 0, the Triager chooses the number.
 	ReplayCount int
 	// StopAtFirst is true if the run ends at the first violation that a replay reproduces.

@@ -51,11 +51,13 @@ func (t Trial) AllFaultsFired() bool {
 // FiredFaultCount returns how many of the planned faults fired.
 func (t Trial) FiredFaultCount() int { return len(t.firedFaultIndexes()) }
 
-// firedFaultIndexes returns the faults that fired, as indexes into [scenario.Scenario.AllFaults].
+// firedFaultIndexes returns the faults that fired where they were meant to, as indexes into [scenario.Scenario.AllFaults].
 func (t Trial) firedFaultIndexes() map[int]bool {
-	fired := map[int]bool{}
-	for _, e := range history.NewView(t.History).FiredFaults {
-		fired[e.Fault.Index] = true
+	fired, v := map[int]bool{}, history.NewView(t.History)
+	for _, e := range v.FiredFaults {
+		if v.WhyFaultMissed(e.Fault) == "" {
+			fired[e.Fault.Index] = true
+		}
 	}
 	return fired
 }

@@ -125,7 +125,7 @@ func (n *Nemesis) OnFaultFired(f wire.FiredFault) {
 	if traits := f.Fault.Do.Traits(); f.Instance.Is(faults.Relay) && (traits.ActsOn == faults.AProcess || traits.BreaksConnections) {
 		n.WorkloadProgress.SkipNextWait()
 	}
-	n.recordFaultEvent(f, properties.Fault{What: history.FaultFired, Unaware: f.SilencedConnsWithoutHeartbeat})
+	n.recordFaultEvent(f, properties.Fault{What: history.FaultFired, Conn: f.ConnID, Exchange: f.ExchangeID, Unaware: f.SilencedConnsWithoutHeartbeat})
 	n.firedFaults <- f
 }
 

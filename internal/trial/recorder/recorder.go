@@ -250,6 +250,7 @@ func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTyp
 		Ended: o.Event.TransactionOutcome, Write: o.Event.ChangedRows, Error: o.Event.Error, Transaction: o.Event.BrokerTransactionID, Stored: o.Event.StoredMessageID,
 		SQL: o.Event.Fingerprint, Rows: max(o.Event.Rows, 0), Batch: (*properties.Batch)(o.Event.Batch), Client: o.Event.Client,
 		RefusedWith: o.Event.RefusedWith, Answers: o.Event.Answers, ImplicitTx: o.Event.IsTransactionImplicit, Locks: o.Event.LocksRows,
+		Accesses: o.Transaction,
 	}
 	if o.Kind == wire.Close {
 		w.Notice = o.Event.ShutdownNotice
@@ -298,6 +299,16 @@ func (r *Recorder) CountOnlyEventsOf(rules *manifest.EventReader) { r.countedEve
 func (r *Recorder) IsOtherMessage(link faults.Link, m *frame.Message) bool {
 	rules := r.countedEvents.Load()
 	return rules != nil && !link.Is(faults.Consumer) && len(rules.Events(MessageOf(m))) == 0
+}
+
+// IsOfOtherOrder implements [wire.Options.IsOfOtherOrder]. An id that the app has chosen names no order yet.
+func (r *Recorder) IsOfOtherOrder(call string, m *frame.Message) bool {
+	_, order := manifest.SplitToken(call)
+	events := r.EventsIn(m)
+	return len(events) > 0 && !slices.ContainsFunc(events, func(e properties.Carried) bool {
+		named := r.findOrder(e.Order)
+		return named == "" || named == order
+	})
 }
 
 // EventsIn returns the events of the trial that a message carries.

@@ -67,6 +67,7 @@ func (c *client) send(ctx context.Context, in *target.Instance, r request) targe
 		c.Recorder.Add(event)
 		return target.UnknownAnswer(err.Error())
 	}
+	c.Board.BeginCall(event.Call.Order)
 	nameOrder, sentAt := c.beginNaming(in, r), time.Now()
 	a := c.awaitAnswer(ctx, in, driver, r.describe(), call.Send(r.driverOp(), o), timeout)
 	if r.operation != nil && r.operation.Rival == "" && !c.Health.AnyFaultFired() {

@@ -5,6 +5,7 @@ package frame
 import (
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
@@ -107,6 +108,8 @@ type Event struct {
 	BeginsTransaction bool
 	// EndsTransaction is true on a Request that ends a transaction block.
 	EndsTransaction bool
+	// Accesses is set on the Request of an SQL statement. Nobody may change the slice.
+	Accesses []faults.Access
 	// Fingerprint is set on the Reply to an SQL statement. It is the same for statements that differ only in their values.
 	Fingerprint uint32
 	// TransactionOutcome is "commit" or "rollback" on a Reply that ends a transaction. A statement that changes data outside a

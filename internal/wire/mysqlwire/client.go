@@ -111,6 +111,7 @@ func (c *Conversation) beginExchange(r *request, name string) *frame.Event {
 	event := c.events.BeginExchange(frame.Request, name, nil)
 	r.ID, r.RowCount, r.commitIndex = event.Exchange, -1, -1
 	if r.Statement != nil {
+		event.Accesses = r.Statement.Accesses
 		c.predictTransaction(r, event)
 	}
 	r.Label, r.transactionNumber = event.Label, c.transaction.number

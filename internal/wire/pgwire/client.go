@@ -153,6 +153,7 @@ func (c *Conversation) beginRequest(k requestKind, s *sqlwire.Statement, request
 	c.lastExchangeID++
 	event := frame.Event{Kind: frame.Request, Exchange: c.lastExchangeID, Label: label, Client: c.library.takeNewName()}
 	if s != nil {
+		event.Accesses = s.Accesses
 		if s.EndsTransaction {
 			event.EndsTransaction, event.Idle = true, c.transactionIsIdle()
 			c.clientOpenedTransaction, c.transactionDidWork = false, false

@@ -6,6 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
@@ -26,6 +27,8 @@ type Statement struct {
 	// or alias. It is one non-empty line of valid UTF-8, at most 120 bytes long. For several statements, up to
 	// four labels are joined with "; ", and consecutive duplicates are removed.
 	Label string
+	// Accesses lists the tables that the text writes. A statement that writes none adds the first table that it reads.
+	Accesses []faults.Access
 	// BeginsTransaction is true if the text opens a transaction block and leaves it open.
 	BeginsTransaction bool
 	// EndsTransaction is true if the text ends a transaction block that was open before. A text that contains both its begin
@@ -142,6 +145,9 @@ func (r *Labeller) parseUncached(sql string) Statement {
 		p := parser{isMySQL: r.Dialect.IsMySQL(), sql: sql, lowerCaseSQL: lower, tokens: tokens}
 		label, t := p.labelStatement(0, &all)
 		labels.add(label)
+		if t&TouchesNoData == 0 {
+			all.Accesses = append(all.Accesses, p.accesses...)
+		}
 		if t&EndsTransaction != 0 {
 			all.EndsTransaction = all.EndsTransaction || !open
 			open = t&ChainsTransaction != 0

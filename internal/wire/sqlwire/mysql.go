@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 )
 
@@ -28,8 +29,9 @@ func (p *parser) labelMySQLStatement(i int) (string, Traits) {
 	case "select", "do":
 		return p.labelMySQLSelect(i)
 	case "replace":
-		if label := p.labelMySQLWrite(i); label != "" {
-			return label, MayChangeData
+		if write := p.readMySQLWrite(i); write.Table != "" {
+			p.accesses = []faults.Access{write}
+			return write.String(), MayChangeData
 		}
 	case "begin", "start":
 		if p.wordAt(i+1) == "not" {
@@ -47,7 +49,7 @@ func (p *parser) labelMySQLStatement(i int) (string, Traits) {
 	case "describe", "desc":
 		return "show", TouchesNoData
 	case "call":
-		return p.verbAndName(w, i+1) + "()", MayChangeData | ReadsData | RunsProgram
+		return p.labelCall(i), MayChangeData | ReadsData | RunsProgram
 	case "execute":
 		return w, MayChangeData | RunsProgram
 	case "prepare", "deallocate", "unlock":
@@ -134,8 +136,8 @@ func (p *parser) labelMySQLDDL(i int, verb string) (string, Traits) {
 	return verb, t
 }
 
-// labelMySQLWrite is [parser.labelWriteStatement] for MySQL.
-func (p *parser) labelMySQLWrite(i int) string {
+// readMySQLWrite is [parser.readWrite] for MySQL.
+func (p *parser) readMySQLWrite(i int) faults.Access {
 	verb := p.wordAt(i)
 	i = p.skipWords(i+1, "low_priority", "high_priority", "delayed", "quick", "ignore", "into", "from")
 	for p.hasKindAt(i, sqltext.OpenParen) {
@@ -144,13 +146,13 @@ func (p *parser) labelMySQLWrite(i int) string {
 	table, next, _ := p.parseName(i)
 	switch {
 	case table == "":
-		return ""
+		return faults.Access{}
 	case verb == "replace":
 		verb = "insert"
 	case verb == "delete":
 		table = p.tableOfAlias(table, next)
 	}
-	return verb + " " + table
+	return faults.Access{Verb: faults.Verb(verb), Table: table}
 }
 
 // tableOfAlias returns the table for the name o in "DELETE o FROM outbox o". It returns any other name unchanged.

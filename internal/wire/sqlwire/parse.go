@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 )
 
@@ -14,6 +15,7 @@ type parser struct {
 	lowerCaseSQL string // sql in lower case, so that words need not be converted one by one
 	tokens       []token
 	nestingDepth int
+	accesses     []faults.Access // those of the query or the call that was read last
 }
 
 // wordAt returns the token at i in lower case. It returns "" if the token is not a word, or is too long to be a
@@ -98,7 +100,7 @@ func (p *parser) labelStatement(i int, all *Statement) (string, Traits) {
 	case "truncate":
 		return p.verbAndName(w, p.skipWords(i+1, "table", "only")), MayChangeData
 	case "call":
-		return p.verbAndName(w, i+1) + "()", MayChangeData
+		return p.labelCall(i), MayChangeData
 	case "do":
 		return w, MayChangeData
 	case "create", "alter", "drop":
@@ -145,12 +147,19 @@ func (p *parser) labelTransactionControl(i int, w string) (string, Traits) {
 	return label, t | EndsTransaction
 }
 
+// labelCall returns the label of a CALL statement.
+func (p *parser) labelCall(i int) string {
+	name, _, _ := p.parseName(i + 1)
+	p.accesses = []faults.Access{{Verb: "call", Table: name + "()"}}
+	return p.verbAndName("call", i+1) + "()"
+}
+
 // labelCopy returns the label of a COPY statement.
 func (p *parser) labelCopy(i int) (string, Traits) {
 	j := p.skipWords(i+1, "binary")
 	if p.hasKindAt(j, sqltext.OpenParen) {
 		q := p.readQuery(j+1, p.tokens[j].closingParenIndex, nil)
-		if len(q.writeLabels) > 0 {
+		if len(q.writes) > 0 {
 			return q.label(), MayChangeData | ChangesUncountedRows
 		}
 		if q.table == "" {
@@ -254,6 +263,7 @@ func (p *parser) labelPreparedCommand(i int, w string, all *Statement) (string, 
 		label, t := p.labelStatement(i+1, &Statement{})
 		all.NameToPrepare = text
 		all.StatementToPrepare = &Statement{Label: truncate(label, maxLabelBytes), MayChangeData: t&MayChangeData != 0, TouchesNoData: t&TouchesNoData != 0, TraitsPerStatement: []Traits{t}}
+		all.StatementToPrepare.Accesses = p.accesses
 	}
 	return w, TouchesNoData
 }

@@ -3,6 +3,7 @@ package sqlwire
 import (
 	"cmp"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/sqltext"
 )
 
@@ -14,8 +15,8 @@ const maxNestingDepth = 64
 type query struct {
 	verb string
 	// table is the first table in the FROM clause. For a call of a function f, it is "f()".
-	table       string
-	writeLabels []string // the labels of the parts that change data, in the order in which they appear in the SQL
+	table  string
+	writes []faults.Access // the parts that change data, in the order in which they appear in the SQL
 	// hasWritesOutsideRowCount is true if a part changes rows that the command tag does not count.
 	hasWritesOutsideRowCount bool
 	// isSelectInto is true for SELECT INTO, which creates a table.
@@ -26,10 +27,10 @@ type query struct {
 
 func (q query) label() string {
 	switch {
-	case len(q.writeLabels) > 0:
+	case len(q.writes) > 0:
 		var l labelList
-		for _, c := range q.writeLabels {
-			l.add(c)
+		for _, c := range q.writes {
+			l.add(c.String())
 		}
 		return l.join(", ")
 	case q.table != "":
@@ -43,7 +44,7 @@ func (p *parser) labelQuery(i int) (string, Traits) {
 	q := p.readQuery(i, len(p.tokens), nil)
 	var t Traits
 	switch {
-	case len(q.writeLabels) > 0:
+	case len(q.writes) > 0:
 		t = MayChangeData
 		if q.hasWritesOutsideRowCount {
 			t |= ChangesUncountedRows
@@ -72,6 +73,9 @@ func (p *parser) labelQuery(i int) (string, Traits) {
 		if q.verb = p.wordAt(i); q.verb == "" { // no statement follows the WITH list
 			q.verb = "statement"
 		}
+	}
+	if p.accesses = q.writes; len(q.writes) == 0 && q.table != "" {
+		p.accesses = []faults.Access{{Verb: faults.Select, Table: q.table}}
 	}
 	return q.label(), t
 }
@@ -111,8 +115,8 @@ func (p *parser) readQuery(i, end int, outer []commonTableExpression) (q query) 
 	}
 	switch q.verb {
 	case "insert", "update", "delete", "merge":
-		if change := p.labelWriteStatement(i); change != "" {
-			q.writeLabels = append(q.writeLabels, change)
+		if change := p.readWrite(i); change.Table != "" {
+			q.writes = append(q.writes, change)
 		}
 	case "table":
 		q.verb = "select"
@@ -124,34 +128,34 @@ func (p *parser) readQuery(i, end int, outer []commonTableExpression) (q query) 
 			q = p.readQuery(i, end, known)
 		}
 	}
-	var before []string
+	var before []faults.Access
 	for _, w := range list {
-		before = append(before, w.query.writeLabels...)
+		before = append(before, w.query.writes...)
 	}
 	if len(before) > 0 {
 		q.hasWritesOutsideRowCount = q.hasWritesOutsideRowCount || p.hasWritesOutsideRowCount(list, main, end)
-		q.writeLabels = append(before, q.writeLabels...)
+		q.writes = append(before, q.writes...)
 	}
 	return q
 }
 
-// labelWriteStatement returns the label of the data-changing statement at i, such as "update outbox". It returns "" if no such
+// readWrite returns what the data-changing statement at i does. The result has no table if no such
 // statement starts at i. For example, insert, update and delete are also valid column names.
-func (p *parser) labelWriteStatement(i int) string {
+func (p *parser) readWrite(i int) faults.Access {
 	if p.isMySQL {
-		return p.labelMySQLWrite(i)
+		return p.readMySQLWrite(i)
 	}
 	verb := p.wordAt(i)
 	i++
 	switch verb {
 	case "insert", "merge":
 		if p.wordAt(i) != "into" {
-			return ""
+			return faults.Access{}
 		}
 		i++
 	case "delete":
 		if p.wordAt(i) != "from" {
-			return ""
+			return faults.Access{}
 		}
 		i++
 	}
@@ -160,10 +164,7 @@ func (p *parser) labelWriteStatement(i int) string {
 		i++
 	}
 	text, _, _ := p.parseName(i)
-	if text == "" {
-		return ""
-	}
-	return verb + " " + text
+	return faults.Access{Verb: faults.Verb(verb), Table: text}
 }
 
 // readSelect parses a SELECT, starting after its first word.

@@ -77,7 +77,7 @@ func (p *parser) hasWritesOutsideRowCount(list []commonTableExpression, main, en
 		}
 	}
 	for i, w := range list {
-		if len(w.query.writeLabels) > 0 && !joined[i] {
+		if len(w.query.writes) > 0 && !joined[i] {
 			return true
 		}
 	}

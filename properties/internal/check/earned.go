@@ -46,6 +46,9 @@ func faultNotInjectedReasons(f *facts.Facts) (list reasons) {
 				list.add(fault.Text + " never reached the client: the request failed first with the error " + own)
 			}
 		}
+		if fault.Fired != nil {
+			list.add(f.History.WhyFaultMissed(fault.Fired.Fault))
+		}
 		recorded++
 	}
 	if recorded < len(f.Trial.Faults) {

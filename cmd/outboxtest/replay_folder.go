@@ -1,0 +1,114 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/exit"
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
+	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// folderReplay is the JSON object of replay --json for a folder.
+type folderReplay struct {
+	Verdict properties.Verdict `json:"verdict"`
+	Files   []fileReplay       `json:"files"`
+}
+
+type fileReplay struct {
+	Scenario string `json:"scenario"`
+	savedReplay
+}
+
+func isFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// scenarioSources returns the scenario files of a folder, or else the argument itself.
+func scenarioSources(argument string) (sources []string, err error) {
+	if !isFolder(argument) {
+		return []string{argument}, nil
+	}
+	// With the separator, the walk follows a link to the folder.
+	root := argument + string(filepath.Separator)
+	err = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || path == root {
+			return err
+		}
+		isHidden := strings.HasPrefix(entry.Name(), ".")
+		if isHidden && entry.IsDir() {
+			return fs.SkipDir
+		}
+		if !isHidden && !entry.IsDir() && slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(path))) {
+			sources = append(sources, path)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, exit.BadInput("look for scenarios: %v", err)
+	}
+	if len(sources) == 0 {
+		return nil, exit.BadInput("the folder %s has no scenario, so nothing would be tested: copy a failure's .yaml file into it", argument)
+	}
+	return sources, nil
+}
+
+// replayFolder replays the files one after another. Each gets its own servers, because their targets may differ.
+func (c *replayCommand) replayFolder(ctx context.Context, folder string, files []replayInput, o harness.Options, out output.Output) (properties.Verdict, error) {
+	all := folderReplay{Verdict: properties.Pass}
+	var results []report.Result
+	var writeErrs []error
+	var summary strings.Builder
+	for _, in := range files {
+		own := o
+		if below, err := filepath.Rel(folder, filepath.Dir(in.source)); err == nil { // files in two subfolders may have one name
+			own.Out = filepath.Join(o.Out, below)
+		}
+		done, err := c.replay(ctx, in, own, out)
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", in.source, err)
+		}
+		_, err = fmt.Fprintln(out.Text)
+		results, writeErrs = append(results, done.result), append(writeErrs, done.writeErr, err)
+		all.Verdict, all.Files = all.Verdict.Worse(done.result.Verdict), append(all.Files, fileReplay{in.source, done.saved})
+		line := fmt.Sprintf("%-8s %s", done.result.Verdict, report.PrintableLine(in.source))
+		if len(done.saved.BackgroundHits) > 0 {
+			line += " (WARNING: its fault hit traffic that belongs to no order)"
+		}
+		fmt.Fprintln(&summary, "  "+line)
+	}
+	_, err := fmt.Fprintf(out.Text, "%s: %s\n%s", folder, all.Verdict, &summary)
+	return all.Verdict, output.JoinWriteErrors(append(writeErrs, err, out.WriteJSON(all), out.WriteReports(joinReplayResults(results)))...)
+}
+
+// joinReplayResults returns one result for the JUnit, HTML and GitHub reports.
+func joinReplayResults(results []report.Result) report.Result {
+	joined := results[0]
+	for _, r := range results[1:] {
+		joined.Verdict, joined.Why = joined.Verdict.Worse(r.Verdict), append(joined.Why, r.Why...)
+		joined.Seconds, joined.Trials = joined.Seconds+r.Seconds, joined.Trials+r.Trials
+		joined.Points.Total, joined.Points.Exercised = joined.Points.Total+r.Points.Total, joined.Points.Exercised+r.Points.Exercised
+		joined.NoFaultInjected = joined.NoFaultInjected && r.NoFaultInjected
+		joined.Notes = append(joined.Notes, r.Notes...)
+		joined.Outcomes = slices.Compact(slices.Sorted(slices.Values(append(joined.Outcomes, r.Outcomes...))))
+		for _, p := range r.Properties {
+			i := slices.IndexFunc(joined.Properties, func(known report.Property) bool { return known.Name == p.Name && known.Claimed == p.Claimed })
+			if i < 0 {
+				joined.Properties = append(joined.Properties, p)
+				continue
+			}
+			known := &joined.Properties[i]
+			known.Verdict, known.Warning = known.Verdict.Worse(p.Verdict), known.Warning || p.Warning
+			known.Why, known.Violations = append(known.Why, p.Why...), append(known.Violations, p.Violations...)
+		}
+	}
+	return joined
+}
