@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/builtin"
@@ -19,7 +20,7 @@ func TestASavedFailureSurvivesHeartbeatsAndItsFix(t *testing.T) {
 	for _, mutant := range builtin.All() {
 		failsInSweep := mutant.ExpectedViolation != "" && mutant.Incident == ""
 		fitsSession := mutant.SupportsBroker("nats") && mutant.SupportsDatabase("postgres")
-		isChosen := slices.Contains([]string{"polling", "shop"}, mutant.ReferenceName) && !leftToWhole(mutant.Name, "save-then-send")
+		isChosen := slices.Contains([]string{"polling", "shop"}, mutant.ReferenceName) && !leftToWhole(mutant.Name, "mark-before-publish")
 		if failsInSweep && fitsSession && isChosen {
 			t.Run(mutant.Name, func(t *testing.T) { checkSavedFailure(t, borrowSession(t), mutant) })
 		}
@@ -27,7 +28,11 @@ func TestASavedFailureSurvivesHeartbeatsAndItsFix(t *testing.T) {
 }
 
 func checkSavedFailure(t *testing.T, s *harness.Session, mutant builtin.Builtin) {
-	result, err := s.Run(t.Context(), mutant.Target, harness.Options{Quick: true, StopAtFirst: true, Out: t.TempDir()})
+	o := harness.Options{Orders: 1, Replays: 1, StopAtFirst: true, Out: t.TempDir()}
+	if len(mutant.Target.Operations) > 0 { // the quick plan comes to the operations sooner
+		o.Quick, o.Orders = true, 0
+	}
+	result, err := s.Run(t.Context(), mutant.Target, o)
 	failed := slices.IndexFunc(result.Properties, func(p report.Property) bool { return p.Claimed && len(p.Violations) > 0 })
 	if err != nil || failed < 0 {
 		t.Fatalf("the verdict is %s: %v", result.Verdict, err)
@@ -39,11 +44,13 @@ func checkSavedFailure(t *testing.T, s *harness.Session, mutant builtin.Builtin)
 	}
 	t.Log(violation.ScenarioText)
 	wantReplay(t, s, withHeartbeats(mutant.Target), saved, properties.Fail)
-	afterFix := properties.Pass
+	afterFix := []properties.Verdict{properties.Pass}
 	if strings.Contains(violation.Point, "app.0/broker") { // the corrected app does not talk to the broker, so the place is gone
-		afterFix = properties.UnknownResult
+		afterFix[0] = properties.UnknownResult
+	} else if slices.ContainsFunc(saved.AllFaults(), func(f faults.Fault) bool { return len(f.Points()) > 1 }) {
+		afterFix = append(afterFix, properties.UnknownResult) // the file forces an order of messages that the fix may rule out
 	}
-	wantReplay(t, s, withHeartbeats(findBuiltin(t, mutant.ReferenceName).Target), saved, afterFix)
+	wantReplay(t, s, withHeartbeats(findBuiltin(t, mutant.ReferenceName).Target), saved, afterFix...)
 }
 
 func TestAnOldFileThatHitsAHeartbeatIsSavedAnew(t *testing.T) {
@@ -78,10 +85,10 @@ func TestAFaultThatHitsAnotherOrderIsNoPass(t *testing.T) {
 	}
 }
 
-func wantReplay(t *testing.T, s *harness.Session, target targets.Target, sc scenario.Scenario, want properties.Verdict) harness.Replayed {
+func wantReplay(t *testing.T, s *harness.Session, target targets.Target, sc scenario.Scenario, want ...properties.Verdict) harness.Replayed {
 	t.Helper()
 	replayed, err := s.Replay(t.Context(), target, sc, 1, harness.Options{Out: t.TempDir()})
-	if err != nil || replayed.Judgement.Verdict != want {
+	if err != nil || !slices.Contains(want, replayed.Judgement.Verdict) {
 		t.Fatalf("%v on %s: %s, want %s: %v %v", sc.AllFaults(), target.Name, replayed.Judgement.Verdict, want, err, replayed.Why)
 	}
 	return replayed

@@ -31,11 +31,11 @@ func NewSighting(fault, cause string) Sighting {
 	// The known failures of older releases call every publish by one name.
 	fault = strings.ReplaceAll(fault, strconv.Quote(string(label.PublishOther)), strconv.Quote(string(label.Publish)))
 	// A known failure stays the same when its transaction changes, and older releases named no transaction.
-	fault = meaningPattern.ReplaceAllString(fault, `" #`)
+	fault = transactionPattern.ReplaceAllString(fault, `"`)
 	return Sighting{Fault: replicaNumberPattern.ReplaceAllString(generalizeFault(fault), "$1"), Cause: cause}
 }
 
-var meaningPattern = regexp.MustCompile(`"(?: of "(?:[^"\\]|\\.)*")?(?: for \S+)? #`)
+var transactionPattern = regexp.MustCompile(`" of "(?:[^"\\]|\\.)*"`)
 
 var replicaNumberPattern = regexp.MustCompile(`\b(app|relay|consumer)\.(\d+|\*)`)
 

@@ -253,9 +253,9 @@ func addOrMergeViolation(list []Violation, v Violation) []Violation {
 	return list
 }
 
-// generalizeFault removes occurrence numbers, such as #2, and the ", dropping ..." part from a fault's text.
+// generalizeFault removes the order and the number of each point, such as "for o1 #2", and the ", dropping ..." part from a fault's text.
 // Faults that differ only in these details hit the same statement for different orders, so they show the same bug.
 func generalizeFault(fault string) string {
 	fault = regexp.MustCompile(`, dropping [^,]*`).ReplaceAllString(fault, "")
-	return regexp.MustCompile(` #\d+`).ReplaceAllString(fault, "")
+	return regexp.MustCompile(`(?: for \S+)? #\d+`).ReplaceAllString(fault, "")
 }

@@ -16,7 +16,17 @@ import (
 // Add returns the scenario with points that name what its faults have hit in the history.
 func Add(s scenario.Scenario, h []history.Event) scenario.Scenario {
 	trial := history.ReadTraffic(h)
-	return replacePoints(s, func(f plannedFault) faults.Point { return f.pointOf(trial, f.hitIn(trial)) })
+	return replacePoints(withRelayCount(s, trial.View), func(f plannedFault) faults.Point { return f.pointOf(trial, f.hitIn(trial)) })
+}
+
+// withRelayCount keeps a point on the only relay valid when the manifest gets more replicas, of which any may take the work.
+func withRelayCount(s scenario.Scenario, v *history.View) scenario.Scenario {
+	namesRelay := slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Instance() == faults.Relay.Instance(0) })
+	hasSecondRelay := slices.ContainsFunc(v.ProcessRuns, func(p history.ProcessRun) bool { return p.Instance == faults.Relay.Instance(1).String() })
+	if s.Replicas == 0 && namesRelay && !hasSecondRelay {
+		s.Replicas = 1
+	}
+	return s
 }
 
 // Restore is [Add] for a scenario that may have been saved before the service had some of its background traffic. A point that
@@ -25,7 +35,7 @@ func Add(s scenario.Scenario, h []history.Event) scenario.Scenario {
 func Restore(s scenario.Scenario, h, faultFree []history.Event) (restored scenario.Scenario, backgroundHits []string) {
 	trial, baseline := history.ReadTraffic(h), history.ReadTraffic(faultFree)
 	isOrderTable := tablesOfOrders(baseline.View)
-	restored = replacePoints(s, func(f plannedFault) faults.Point {
+	restored = replacePoints(withRelayCount(s, trial.View), func(f plannedFault) faults.Point {
 		hit := f.hitIn(trial)
 		if hit == nil || !MayHitBackground(f.Fault) || !isBackground(trial.View, hit, isOrderTable) {
 			return f.pointOf(trial, hit)

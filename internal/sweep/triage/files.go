@@ -170,7 +170,8 @@ func (tr *Triager) updateReportEntry(x *finding, t Trial, violation explainedVio
 	if len(all) == 1 {
 		singleFault = faultKey(all[0])
 	}
-	point, near := noFault, t.Scenario.Near(violation.Order)
+	inFile := t.scenarioToSave()
+	point, near := noFault, inFile.Near(violation.Order)
 	for _, f := range near { // the last fault with a trigger of its own gives the point
 		if f.At != nil {
 			point = f.At.String()
@@ -192,7 +193,7 @@ func (tr *Triager) updateReportEntry(x *finding, t Trial, violation explainedVio
 		}
 		return report.DisplayPath(x.basePath + ext)
 	}
-	text, _ := scenario.Format(t.scenarioToSave()) // saved.err already contains any error from formatting this scenario
+	text, _ := scenario.Format(inFile) // saved.err already contains any error from formatting this scenario
 	tr.Findings.withLock(func() {
 		record := x.reportEntry
 		record.Story, record.ScenarioText, record.Incident = violation.story, string(text), t.Variant
