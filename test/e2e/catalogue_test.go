@@ -71,8 +71,8 @@ func withTwoOrderedRelays(target *targets.Target) {
 func TestCatalogue(t *testing.T) {
 	t.Parallel()
 	for _, row := range plan.Catalogue() {
-		// The other rows are further outages and slow messages, which take a minute each.
-		if leftToWhole(row.Name, "overlap", "crossed", "firsts", "together", "rivals", "stop", "pause", "lingering-session", "expired-claim", "silence", "broker-outage") {
+		// The other rows are further races, outages and slow messages.
+		if leftToWhole(row.Name, "overlap", "together", "stop", "pause", "lingering-session", "broker-outage") {
 			continue
 		}
 		t.Run(row.Name, func(t *testing.T) {

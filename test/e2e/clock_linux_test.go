@@ -3,11 +3,9 @@ package e2e
 import (
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -61,28 +59,6 @@ func TestTheBrokersDuplicateWindowEndsWithSkippedTime(t *testing.T) {
 			wantViolated(t, v, err)
 			if log := history.NewView(v.History).LatestReading(history.LedgerLog).Log; len(log) != want {
 				t.Errorf("the broker has %d copies, want %d", len(log), want)
-			}
-		})
-	}
-}
-
-func TestTheClockStaysRealWhereItMust(t *testing.T) {
-	t.Parallel()
-	for want, change := range map[string]func(*targets.Target){
-		"a timer that cannot skip: alarm": func(target *targets.Target) { target.Relay.Env["ALARM"] = "yes" },
-		"the manifest asks for it":        func(target *targets.Target) { target.Clock = manifest.ClockReal },
-		"started without LD_PRELOAD": func(target *targets.Target) {
-			target.Relay.Start = append([]string{"env", "-u", "LD_PRELOAD"}, target.Relay.Start...)
-		},
-	} {
-		t.Run(want, func(t *testing.T) {
-			s, target := borrowSession(t), slowRelay(t, map[string]string{"POLL": "1"})
-			change(&target)
-			r := prepareRun(t, s, target)
-			v, err := r.try(t.Context(), 0, parseScenario(t, placeOneOrder))
-			wantViolated(t, v, err)
-			if _, hasSkipped := history.SkippedTime(v.History); hasSkipped || !strings.Contains(r.Result().Clock.Describe(), want) {
-				t.Errorf("skipped: %t; the report says %q", hasSkipped, r.Result().Clock.Describe())
 			}
 		})
 	}

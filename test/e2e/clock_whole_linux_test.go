@@ -4,13 +4,16 @@ package e2e
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 func TestAQuickRunOfARelayThatPollsOnceAMinute(t *testing.T) {
@@ -55,6 +58,28 @@ func TestASpinningRelayGetsItsBackoffInSkippedTime(t *testing.T) {
 				return e.Clock != nil && !e.Clock.IsUncounted && e.Clock.By > 5*time.Second
 			}) {
 				t.Error("the clock has taken no long step")
+			}
+		})
+	}
+}
+
+func TestTheClockStaysRealWhereItMust(t *testing.T) {
+	t.Parallel()
+	for want, change := range map[string]func(*targets.Target){
+		"a timer that cannot skip: alarm": func(target *targets.Target) { target.Relay.Env["ALARM"] = "yes" },
+		"the manifest asks for it":        func(target *targets.Target) { target.Clock = manifest.ClockReal },
+		"started without LD_PRELOAD": func(target *targets.Target) {
+			target.Relay.Start = append([]string{"env", "-u", "LD_PRELOAD"}, target.Relay.Start...)
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			s, target := borrowSession(t), slowRelay(t, map[string]string{"POLL": "1"})
+			change(&target)
+			r := prepareRun(t, s, target)
+			v, err := r.try(t.Context(), 0, parseScenario(t, placeOneOrder))
+			wantViolated(t, v, err)
+			if _, hasSkipped := history.SkippedTime(v.History); hasSkipped || !strings.Contains(r.Result().Clock.Describe(), want) {
+				t.Errorf("skipped: %t; the report says %q", hasSkipped, r.Result().Clock.Describe())
 			}
 		})
 	}

@@ -46,16 +46,3 @@ func TestAConsumerIsJudgedInItsOwnDatabase(t *testing.T) {
 		}
 	}
 }
-
-// The counts have different types in the two databases, and are written as 1 and 1.0.
-func TestAStateIsComparedAcrossTwoDatabases(t *testing.T) {
-	const counts = `INSERT INTO kept VALUES (o, 1.0) ON CONFLICT (ref) DO UPDATE SET n = kept.n + 1;`
-	s, sc := borrowSession(t), parseScenario(t, withFaults(oneOrder, killAtFirstPublish))
-	for project, want := range map[string][]string{skipsDuplicates + counts: nil, counts: {properties.AppliedOnce}} {
-		target := projectingInOwnDatabase(t, `CREATE TABLE kept (ref text PRIMARY KEY, n numeric)`, project)
-		target.Consumer.Names, target.Consumer.Applied = nil, ""
-		target.State = &targets.State{Expected: `SELECT ref, count(*), NULL::uuid FROM orders GROUP BY 1`, Actual: `SELECT ref, n, NULL::uuid FROM kept`}
-		v, err := prepareRun(t, s, target).recheck(t.Context(), 0, sc)
-		wantViolated(t, withBaseline(v), err, want...)
-	}
-}

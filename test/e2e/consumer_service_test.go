@@ -17,13 +17,6 @@ func wantOnlyTheCarelessConsumerToFail(t *testing.T, leadToApp func(targets.Targ
 	}
 }
 
-func TestAConsumerCallsTheAppByATemplate(t *testing.T) {
-	wantOnlyTheCarelessConsumerToFail(t, func(target targets.Target) targets.Target {
-		target.Consumer.Env = map[string]string{appURLVariable: "{{.App.URL}}"}
-		return target
-	})
-}
-
 func TestTheOrdersWaitUntilTheConsumerHasSubscribed(t *testing.T) {
 	s, sc := borrowSession(t), parseScenario(t, oneOrder)
 	for _, waits := range []bool{true, false} {

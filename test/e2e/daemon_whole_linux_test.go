@@ -66,3 +66,11 @@ func TestADaemonWhoseParentExitsIsReportedWithAFix(t *testing.T) {
 	_, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, parseScenario(t, oneOrder))
 	wantTargetError(t, err, "relay.0 exited by itself", "start it in the foreground")
 }
+
+// A role that starts a process which a kill cannot reach is bad input. The fault-free run reports that, with the
+// fix.
+func TestTheFaultFreeRunReportsADaemon(t *testing.T) {
+	r := prepareRun(t, borrowSession(t), variation(t, "relay-daemonizes"))
+	_, err := r.try(t.Context(), 0, parseScenario(t, oneOrder))
+	wantTargetError(t, err, "relay.0 left a process behind that holds its connections", "start it in the foreground")
+}

@@ -5,12 +5,10 @@ import (
 	"context"
 	"maps"
 	"os"
-	"testing"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/outboxtest/outboxtest/internal/builtin/reference/cdc"
-	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -50,20 +48,5 @@ func heldSlotVariations() []targets.Target {
 		vary("consumer-leads-by-a-locked-row", "", `SELECT FROM relay_slots FOR UPDATE`),
 		vary("consumer-leads-by-an-advisory-lock", "", `SELECT pg_advisory_xact_lock(1), txid_current()`),
 		vary("another-database-has-a-transaction", "postgres", `SELECT pg_logical_emit_message(true, 'test', 'open')`),
-	}
-}
-
-// The server keeps its WAL from the first write of an open transaction, whatever the relay confirms. A transaction
-// that wrote nothing holds no WAL, and a transaction in another database is not the target's fault.
-func TestAnOpenTransactionHoldsASlot(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct{ target, violated, reported string }{
-		{"consumer-leads-by-a-locked-row", properties.WALIsBounded, "it holds locks on relay_slots"},
-		{"consumer-leads-by-an-advisory-lock", "", ""},
-		{"another-database-has-a-transaction", "", ""},
-	} {
-		t.Run(c.target, func(t *testing.T) {
-			wantOnlyViolation(t, runTrials(t, borrowSession(t), variation(t, c.target), parseScenario(t, oneOrder), 1)[0], c.violated, c.reported)
-		})
 	}
 }

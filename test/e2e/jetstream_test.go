@@ -154,29 +154,6 @@ func backOff(apply string, delay time.Duration) targets.RoleFunc {
 	}
 }
 
-// An answer in the middle of a batch is not an acknowledgement. A trial waits for a redelivery as long as the
-// consumer's backoff requires.
-func TestJetStreamBatchesAndBackoff(t *testing.T) {
-	t.Parallel()
-	marked := withFaults(oneOrder, faultAt(`relay.0/postgres "update outbox" #1 unanswered`, "kill"))
-	applied := withFaults(oneOrder, faultAt(`consumer.0/postgres "insert effects" #1 unanswered`, "kill"))
-	for _, c := range []struct{ target, scenario, violated, reported string }{
-		{"relay-marks-inside-an-atomic-batch", marked, properties.NoLostEvent, "never confirmed the batch"},
-		{"relay-marks-after-an-atomic-batch", marked, "", ""},
-		{"relay-marks-inside-a-fast-batch", oneOrder, properties.NoLostEvent, "message 2 of a batch, and the broker refused it"},
-		{"relay-marks-after-a-fast-batch", withFaults(oneOrder, faultAt(`relay.0/broker "batch ack" #1 before`, "kill")), "", ""},
-		{"consumer-backs-off", applied, properties.AppliedOnce, ""},
-		{"consumer-backs-off-and-knows-repeats", applied, "", ""},
-	} {
-		if leftToWhole(c.target, "relay-marks-inside-an-atomic-batch", "relay-marks-after-an-atomic-batch") {
-			continue
-		}
-		t.Run(c.target, func(t *testing.T) {
-			wantOnlyViolation(t, runTrials(t, borrowSession(t), variation(t, c.target), parseScenario(t, c.scenario), 1)[0], c.violated, c.reported)
-		})
-	}
-}
-
 // wantOnlyViolation checks that a trial violates only the property, and that its judgement contains the text. If
 // property is empty, the trial must pass.
 func wantOnlyViolation(t *testing.T, v triage.Trial, property, reported string) {

@@ -1,13 +1,9 @@
 package e2e
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -30,32 +26,7 @@ func TestSmokeMutantsOnAMailServer(t *testing.T) {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
-			target := manifest.OnBroker(findBuiltin(t, c.target).Target, string(brokers.SMTP))
-			target.Relay.Replicas = 1
-			r, sc := prepareRun(t, borrowSession(t), target), parseScenario(t, withFaults(oneOrder, c.fault))
-			if c.property == properties.AppliedOnce { // only a fault-free run shows how many ids an order has
-				faultFree, err := r.try(t.Context(), 0, sc.Calm())
-				if err != nil {
-					t.Fatal(err)
-				}
-				r.Baselines.AddFaultFreeTrial(faultFree)
-			}
-			v, err := r.try(t.Context(), 0, sc)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if c.property == "" {
-				wantViolated(t, v, nil)
-				return
-			}
-			i := slices.IndexFunc(v.Judgement.Results, func(r properties.Result) bool { return r.Property == c.property && len(r.Violations) > 0 })
-			if i < 0 {
-				t.Fatalf("want a violation of %s: %s", c.property, judgementText(v))
-			}
-			told := story.ExplainViolation(v.History, c.property, v.Judgement.Results[i].Violations[0])
-			if told.Cause == nil || told.Cause.Name != c.cause || strings.Contains(told.Cause.What+strings.Join(told.Sentences, " "), "he broker") {
-				t.Errorf("want the cause %s, in the words of a mail server: %+v, %q", c.cause, told.Cause, told.Sentences)
-			}
+			wantCauseAtDestination(t, brokers.SMTP, c.target, c.fault, c.property, c.cause)
 		})
 	}
 }

@@ -5,6 +5,7 @@ package e2e
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness"
@@ -80,6 +81,42 @@ func TestAQuickRunJudgesEachOperation(t *testing.T) {
 			wantVerdictOfResult(t, result, err, properties.Pass)
 			if len(result.Operations) != 4 || slices.ContainsFunc(result.Operations, func(o report.Operation) bool { return o.Cells == 0 }) || len(causesIn(result)) > 0 {
 				t.Errorf("the run tested %+v and warned of %q, want cells for four operations and no warning", result.Operations, causesIn(result))
+			}
+		})
+	}
+}
+
+func TestAMisspelledTypeIsNoLoss(t *testing.T) {
+	target := cloneTarget(findBuiltin(t, "shop").Target)
+	cancel := target.Operations["cancel"]
+	cancel.Events = []string{"OrderCanceled"}
+	target.Operations["cancel"] = cancel
+	v, err := prepareRun(t, borrowSession(t), target).recheck(t.Context(), 0, parseScenario(t, cancelAndDelete))
+	if err != nil || v.Judgement.Verdict != properties.UnknownResult || !strings.Contains(judgementText(v), `"OrderCancelled"`) {
+		t.Errorf("%v: %s, want unknown and the type that arrived:\n%s", err, v.Judgement.Verdict, judgementText(v))
+	}
+}
+
+func TestAConsumerMayIgnoreSomeTypesOfEvent(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		types []string
+		want  properties.Verdict
+	}{
+		"the manifest says so":        {[]string{"OrderPlaced"}, properties.Pass},
+		"the manifest says nothing":   {nil, properties.UnknownResult},
+		"the manifest needs the type": {[]string{"OrderPlaced", "OrderPaid"}, properties.Fail},
+	} {
+		t.Run(name, func(t *testing.T) {
+			target := cloneTarget(findBuiltin(t, "shop").Target)
+			target.Consumer.Applied = `SELECT event_id, consumer, count(*) FROM effects JOIN outbox USING (event_id)
+				WHERE consumer = 'kitchen' OR payload->>'type' = 'OrderPlaced' GROUP BY 1, 2`
+			if c.types != nil {
+				target.Consumer.Events = map[string][]string{"billing": c.types}
+			}
+			v, err := prepareRun(t, borrowSession(t), target).recheck(t.Context(), 0, parseScenario(t, payTwice))
+			if err != nil || v.Judgement.Verdict != c.want || c.types == nil && !strings.Contains(judgementText(v), "under consumer.events") {
+				t.Errorf("%v: %s, want %s:\n%s", err, v.Judgement.Verdict, c.want, judgementText(v))
 			}
 		})
 	}

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -12,7 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
-	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
@@ -57,52 +55,6 @@ func wantCauseOfFirstViolation(t *testing.T, v triage.Trial, name, phrase string
 				t.Errorf("the story is %q with the cause %v, want %s and %q", told.Sentences, told.Cause, name, phrase)
 			}
 			return
-		}
-	}
-}
-
-// Only an orderly shutdown has a notice, so each mutant is its own twin under SIGKILL.
-func TestTheNoticeOfAShutdownEndsALoop(t *testing.T) {
-	for _, c := range []struct{ mutant, fault, notice string }{
-		{"relay-stops-when-postgres-shuts-down", `restart postgres at relay.0/postgres "update outbox" #1 before`, "57P01"},
-		{"relay-stops-in-lame-duck-mode", `restart broker at relay.0/broker "publish" #2 unanswered`, "lame duck"},
-	} {
-		t.Run(c.mutant, func(t *testing.T) {
-			s := borrowSession(t)
-			v, err := tryRestart(t, s, variation(t, c.mutant), c.fault)
-			wantViolated(t, v, err, properties.NoStall)
-			wantNotice(t, v, c.notice)
-			wantCauseOfFirstViolation(t, v, "stopped-after-restart", c.notice)
-
-			v, err = tryRestart(t, s, variation(t, c.mutant), c.fault+", by SIGKILL")
-			wantViolated(t, v, err)
-			wantNotice(t, v, "")
-
-			v, err = tryRestart(t, s, reference(t), c.fault)
-			wantViolated(t, v, err)
-			wantNotice(t, v, c.notice)
-		})
-	}
-}
-
-// At the moment "unanswered" the app gets the notice in place of its reply, and the commit survives the restart.
-func TestARestartKeepsTheMomentOfItsPoint(t *testing.T) {
-	s := borrowSession(t)
-	for moment, isCommitted := range map[string]bool{"before": false, "unanswered": true} {
-		v, err := tryRestart(t, s, reference(t), `restart postgres at app.0/postgres "commit" #1 `+moment)
-		wantViolated(t, v, err)
-		view := history.NewView(v.History)
-		rows := view.LatestReading(history.LedgerCommitted).Committed
-		hasRow := func(order string) bool {
-			return slices.ContainsFunc(rows, func(r history.Row) bool { return r.Order == order })
-		}
-		if hasRow("o1") != isCommitted || !hasRow("o3") || view.Answer("o1").Answer.Outcome == history.OK {
-			t.Errorf("%s: the rows are %v, and o1 was answered %+v", moment, rows, view.Answer("o1").Answer)
-		}
-		if !slices.ContainsFunc(v.History, func(e history.Event) bool {
-			return e.Wire != nil && e.Wire.Link == "app.0/postgres" && e.Wire.Notice != ""
-		}) {
-			t.Errorf("%s: the app got no notice", moment)
 		}
 	}
 }

@@ -110,9 +110,3 @@ func TestTheSetupDoesNotDisturbTheVerdict(t *testing.T) {
 		})
 	}
 }
-
-func TestTheSetupHidesNoLoss(t *testing.T) {
-	r := prepareRun(t, borrowSession(t), withSetup(t, "app-by-http-publishes-in-the-handler"))
-	v, err := r.recheck(t.Context(), 0, parseScenario(t, withFaults(oneOrder, faultAt(`app.0/broker "publish" #1 before`, "kill"))))
-	wantViolated(t, v, err, properties.NoLostEvent)
-}

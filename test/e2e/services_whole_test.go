@@ -49,3 +49,9 @@ func TestASetupStepThatFails(t *testing.T) {
 		t.Errorf("with a fault the verdict is %s: %v\n%s", v.Judgement.Verdict, err, judgementText(v))
 	}
 }
+
+func TestTheSetupHidesNoLoss(t *testing.T) {
+	r := prepareRun(t, borrowSession(t), withSetup(t, "app-by-http-publishes-in-the-handler"))
+	v, err := r.recheck(t.Context(), 0, parseScenario(t, withFaults(oneOrder, faultAt(`app.0/broker "publish" #1 before`, "kill"))))
+	wantViolated(t, v, err, properties.NoLostEvent)
+}
