@@ -45,7 +45,7 @@ type Probe struct {
 	Refused string `json:"refused,omitempty"`
 	// Unmoved lists the times in the rows of the missing events or effects that a [ProbeTime] could not move.
 	Unmoved []UnmovedTime `json:"unmoved,omitempty"`
-	// Services says what could still run out in each side service at a [ProbeTime], which does not move their time.
+	// Services says what could still run out in each side service at a [ProbeTime]. Only the clock moves their time.
 	Services []ServiceTimers `json:"services,omitempty"`
 }
 

@@ -94,7 +94,7 @@ func (p *prober) passTime(ctx context.Context, probe history.Probe) error {
 	lastChangeAt := func() time.Duration {
 		return recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastChangeAt() })
 	}
-	probe.OnClock = true
+	probe.OnClock, probe.Services = true, p.ServiceTimers(ctx, outlook.LongestLease)
 	p.record(probe)
 	before := lastChangeAt()
 	return p.Skipper.Pass(ctx, probe.Moved, func() (bool, error) {

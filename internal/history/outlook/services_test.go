@@ -54,6 +54,26 @@ func TestALeaseInASideService(t *testing.T) {
 	}
 }
 
+// The relay looks at no row while a dead relay's lock is in Redis.
+func TestTheClockOutlastsALockInASideService(t *testing.T) {
+	for _, lock := range []time.Duration{10 * time.Minute, time.Hour, 0} {
+		w := owingAnEvent(t, stated(), 1)
+		w.pollEvery, w.timeProbe = 0, history.Probe{OnClock: true, Services: []history.ServiceTimers{{Service: "redis", WasRead: true}}}
+		if lock == 0 { // it never expires
+			w.waitForVerdict().wantOutcome(t, history.Stuck, "")
+			continue
+		}
+		w.timeProbe.Services[0].Expiries = []time.Duration{lock}
+		w.react[history.ProbeTime] = func() {
+			if w.moved >= lock && len(w.log) == 0 {
+				w.deliver("o1")
+				w.pending(0)
+			}
+		}
+		w.waitForVerdict().wantOutcome(t, history.Late, history.ProbeTime)
+	}
+}
+
 func TestWhenTheSetupHasDrained(t *testing.T) {
 	for _, c := range []struct {
 		name        string

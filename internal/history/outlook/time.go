@@ -29,8 +29,7 @@ func (p probeRules) nextTimeStep() time.Duration {
 		p.awaitTimers()
 		return 0
 	// More time cannot help a role that does not look at its rows, and it could make them expire before the restart.
-	// The clock also ends the timers in the role's memory, which get as long after each fault as a time in a row would.
-	case polls.lastLookAt <= p.beganAt && (!last.OnClock || p.movedSince(p.health.lastFaultAt) > LongestRealWait):
+	case polls.lastLookAt <= p.beganAt && !p.mayClockEndTimer(last):
 		p.awaitTimers()
 		if p.isDueAfterRealWait() && !isSilent {
 			return LongestLease - moved // a relay that sleeps until then will look when the extra order wakes it
@@ -48,6 +47,16 @@ func (p probeRules) nextTimeStep() time.Duration {
 		}
 	}
 	return p.Limits.timeAfter(moved) - moved
+}
+
+// mayClockEndTimer reports whether another step could end a wait that no row shows. The timers in the role's memory get as long
+// after each fault as a time in a row would. A lock in a side service gets as long as any lease.
+func (p probeRules) mayClockEndTimer(last probe) bool {
+	limit := LongestRealWait
+	if slices.ContainsFunc(last.Services, func(s history.ServiceTimers) bool { return !s.WasRead || len(s.Expiries) > 0 }) {
+		limit = LongestLease
+	}
+	return last.OnClock && p.movedSince(p.health.lastFaultAt) <= limit
 }
 
 // timeAfter returns how far the time has moved in all after the next step. A recheck takes the two long steps only.
@@ -119,10 +128,13 @@ func (p probeRules) awaitTimers() {
 	}
 }
 
-// awaitSideServices waits for the keys that expire in a side service, whose time no probe moves. Any of them may be a lease
+// awaitSideServices waits for the keys that expire in a side service, unless the clock has moved its time. Any of them may be a lease
 // that keeps the role from the missing item. The result is a reason to give up if a key outlasts the longest real wait.
 func (p probeRules) awaitSideServices() (whyUnknown string) {
 	first := p.firstMove()
+	if first.OnClock {
+		return ""
+	}
 	// A role that owes nothing by its own account may still have a job under a short lock, as job queues in Redis do.
 	mayBeOwing := p.mayBeOwing()
 	for _, s := range first.Services {

@@ -242,7 +242,7 @@ func (w *world) probe(p history.Probe) {
 	switch p.Kind {
 	case history.ProbeTime:
 		p.Columns, p.Refused, p.Services = w.timeProbe.Columns, w.timeProbe.Refused, w.timeProbe.Services
-		p.Unmoved = w.timeProbe.Unmoved
+		p.Unmoved, p.OnClock = w.timeProbe.Unmoved, w.timeProbe.OnClock
 		if w.timeProbe.Due > w.moved {
 			p.Future, p.Due = w.timeProbe.Future, w.timeProbe.Due-w.moved
 		}
