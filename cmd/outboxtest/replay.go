@@ -46,7 +46,7 @@ type replayCommand struct {
 func newReplayCommand(a *cliApp) *cobra.Command {
 	c := &replayCommand{app: a}
 	cmd := &cobra.Command{
-		Use:   "replay SCENARIO",
+		Use:   "replay SCENARIO|FOLDER",
 		Short: "Run a scenario again, from a file, a folder of files or one line",
 		Long: `replay runs one scenario, once or many times, and judges each trial. Exit
 status 1 means that at least one trial failed.
@@ -219,7 +219,7 @@ func (c *replayCommand) loadScenario(cmd *cobra.Command, source string, o harnes
 		}
 	}
 	if sc, err = scenario.Load(source); err != nil {
-		return target, sc, cmp.Or(errIfIncidentFile(source), exit.BadInput("%v", err))
+		return target, sc, cmp.Or(errIfIncidentFile(source), errIfManifest(source), exit.BadInput("%v", err))
 	}
 	name := cmp.Or(c.targetOverride, sc.Target)
 	if name == "" {

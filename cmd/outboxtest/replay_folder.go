@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // folderReplay is the JSON object of replay --json for a folder.
@@ -111,4 +112,11 @@ func joinReplayResults(results []report.Result) report.Result {
 		}
 	}
 	return joined
+}
+
+func errIfManifest(path string) error {
+	if _, err := targets.Load(path); err != nil {
+		return nil
+	}
+	return exit.BadInput("%s is a manifest, and not a scenario: test it with outboxtest run, and keep the scenarios in a folder of their own", path)
 }
