@@ -28,6 +28,9 @@ func (x *Exchange) IsCountedBy(p faults.Point) bool {
 
 // IsNamedBy reports whether a point that counts from the start of the trial names this exchange of a [Traffic].
 func (x *Exchange) IsNamedBy(p faults.Point) bool {
+	if !x.IsCountedBy(p) {
+		return false
+	}
 	anyReplica := p.Link.Index == faults.Any
 	return p == *x.Point(p.Moment, anyReplica) || p == *x.pointByLabel(p.Moment, anyReplica)
 }

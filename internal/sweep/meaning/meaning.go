@@ -15,6 +15,9 @@ import (
 
 // Add returns the scenario with points that name what its faults have hit in the history.
 func Add(s scenario.Scenario, h []history.Event) scenario.Scenario {
+	if len(s.AllFaults()) == 0 {
+		return s
+	}
 	trial := history.ReadTraffic(h)
 	return replacePoints(withRelayCount(s, trial.View), func(f plannedFault) faults.Point { return f.pointOf(trial, f.hitIn(trial)) })
 }
@@ -33,6 +36,9 @@ func withRelayCount(s scenario.Scenario, v *history.View) scenario.Scenario {
 // has hit such traffic moves to the exchange that has its number among those of the orders in the fault-free history. The
 // second result has a sentence for each such point.
 func Restore(s scenario.Scenario, h, faultFree []history.Event) (restored scenario.Scenario, backgroundHits []string) {
+	if !slices.ContainsFunc(s.AllFaults(), MayHitBackground) {
+		return Add(s, h), nil
+	}
 	trial, baseline := history.ReadTraffic(h), history.ReadTraffic(faultFree)
 	isOrderTable := tablesOfOrders(baseline.View)
 	restored = replacePoints(withRelayCount(s, trial.View), func(f plannedFault) faults.Point {
@@ -45,11 +51,14 @@ func Restore(s scenario.Scenario, h, faultFree []history.Event) (restored scenar
 			what = fmt.Sprintf("the commit of %q", hit.Of)
 		}
 		backgroundHits = append(backgroundHits, fmt.Sprintf("%s hit %s, which belongs to no order", f.Fault, what))
-		ofOrders := slices.DeleteFunc(countedSince(baseline, *f.At, f.segmentStart(baseline)), func(x *history.Exchange) bool {
-			return isBackground(baseline.View, x, isOrderTable)
-		})
-		if n := max(1, f.At.N); n <= len(ofOrders) {
-			return f.pointOf(baseline, ofOrders[n-1])
+		left := f.At.N
+		for _, x := range countedSince(baseline, *f.At, f.segmentStart(baseline)) {
+			if isBackground(baseline.View, x, isOrderTable) {
+				continue
+			}
+			if left--; left <= 0 {
+				return f.pointOf(baseline, x)
+			}
 		}
 		return *f.At
 	})

@@ -7,7 +7,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -274,72 +273,6 @@ func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTyp
 		}
 	}
 	return w, eventTypes
-}
-
-// EventType returns the type of the i-th event that a recorded message carries, or "".
-func (r *Recorder) EventType(w *properties.Wire, i int) string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if types := r.typesByWire[w]; i < len(types) {
-		return types[i]
-	}
-	return ""
-}
-
-// MessageOf returns a message in the form that the manifest's rules read.
-func MessageOf(m *frame.Message) manifest.Message {
-	return manifest.Message{Topic: m.Subject, Key: cmp.Or(m.Key, m.Subject), Header: m.Header, Body: m.Data}
-}
-
-// CountOnlyEventsOf sets the rules for [Recorder.IsOtherMessage].
-func (r *Recorder) CountOnlyEventsOf(rules *manifest.EventReader) { r.countedEvents.Store(rules) }
-
-// IsOtherMessage implements [wire.Options.IsOtherMessage]. A message that the rules cannot read may hold an event, so it
-// is no other message.
-func (r *Recorder) IsOtherMessage(link faults.Link, m *frame.Message) bool {
-	rules := r.countedEvents.Load()
-	return rules != nil && !link.Is(faults.Consumer) && len(rules.Events(MessageOf(m))) == 0
-}
-
-// IsOfOtherOrder implements [wire.Options.IsOfOtherOrder]. An id that the app has chosen names no order yet.
-func (r *Recorder) IsOfOtherOrder(call string, m *frame.Message) bool {
-	_, order := manifest.SplitToken(call)
-	events := r.EventsIn(m)
-	return len(events) > 0 && !slices.ContainsFunc(events, func(e properties.Carried) bool {
-		named := r.findOrder(e.Order)
-		return named == "" || named == order
-	})
-}
-
-// EventsIn returns the events of the trial that a message carries.
-func (r *Recorder) EventsIn(m *frame.Message) []properties.Carried {
-	events, _ := r.eventsWithTypesIn(m)
-	return events
-}
-
-func (r *Recorder) eventsWithTypesIn(m *frame.Message) (events []properties.Carried, types []string) {
-	message := r.eventReader.Decode(MessageOf(m))
-	if r.IsFromSetup != nil && r.IsFromSetup(message) {
-		return nil, nil
-	}
-	for _, e := range r.eventReader.Events(message) {
-		if e.Err == nil && e.Event {
-			events, types = append(events, properties.Carried{Order: e.Order, EventID: e.ID}), append(types, e.Type)
-		}
-	}
-	return events, types
-}
-
-// OrdersIn returns the orders of this trial that are mentioned in the text.
-func (r *Recorder) OrdersIn(text string) []string {
-	token, err := r.orderFinder.Find(text)
-	if several, ok := errors.AsType[*manifest.AmbiguousError](err); ok {
-		return several.Tokens
-	}
-	if token == "" {
-		return nil
-	}
-	return []string{token}
 }
 
 // IsPublish reports whether the observation is a publish on its way to the broker, and not the reply to one.
