@@ -74,13 +74,21 @@ func MayHitBackground(f faults.Fault) bool {
 	return kind == label.KindCommit || kind == label.KindPublish
 }
 
-// tablesOfOrders adds those tables on the path of an event whose rows name no order, such as a cursor.
+// tablesOfOrders adds those tables on the path of an event whose rows name no order, such as a cursor. With few orders, a
+// heartbeat may pass for a cursor, but no step of the path can come before the first order.
 func tablesOfOrders(faultFree *history.View) map[string]bool {
 	tables, finder := faultFree.OrderTables(), eventpath.NewFinder(faultFree)
+	var beforeOrders []faults.Access
+	for _, x := range faultFree.Exchanges() {
+		if x.CommitsOrder {
+			break
+		}
+		beforeOrders = append(beforeOrders, x.Accesses()...)
+	}
 	for _, order := range finder.Orders() {
 		for _, step := range finder.Of(order) {
 			for _, a := range step.Last().Accesses() {
-				tables[a.Table] = true
+				tables[a.Table] = tables[a.Table] || !slices.Contains(beforeOrders, a)
 			}
 		}
 	}
