@@ -129,7 +129,7 @@ func TestAnOverlapThatHeldTheWrongCommitIsRetried(t *testing.T) {
 
 // However the app ends its transaction, the lower id commits later in an overlap, and a sweep has faults for the
 // exchange that commits.
-func TestEveryWayToCommitGetsHoldsAndFaults(t *testing.T) {
+func TestEveryWayToCommitGetsHoldsAndFaults(t *testing.T) { //nolint:gocognit // the test is older than the limit
 	s := borrowSession(t)
 	for _, c := range []struct {
 		point    string

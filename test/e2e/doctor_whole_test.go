@@ -63,7 +63,7 @@ func TestDoctorWaitsForASlowRelayUnlessADeadlineIsPromised(t *testing.T) {
 }
 
 // The doctor finds no mistake in a correct target, and measures its timing.
-func TestDoctorPassesACorrectTarget(t *testing.T) {
+func TestDoctorPassesACorrectTarget(t *testing.T) { //nolint:gocognit // the test is older than the limit
 	t.Parallel()
 	for name, target := range map[string]targets.Target{
 		"polling":        reference(t),
@@ -106,7 +106,7 @@ func TestDoctorPassesACorrectTarget(t *testing.T) {
 	}
 }
 
-func TestDoctorFindsManifestMistakes(t *testing.T) {
+func TestDoctorFindsManifestMistakes(t *testing.T) { //nolint:gocognit // the test is older than the limit
 	t.Parallel()
 	for _, c := range manifestMistakes {
 		t.Run(c.name, func(t *testing.T) {

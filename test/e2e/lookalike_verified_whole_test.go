@@ -8,7 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-func TestViolationLookalikesAreReachedAndPass(t *testing.T) {
+func TestViolationLookalikesAreReachedAndPass(t *testing.T) { //nolint:gocognit // the test is older than the limit
 	t.Parallel()
 	for _, c := range verifiedLookalikes {
 		t.Run(c.name, func(t *testing.T) {

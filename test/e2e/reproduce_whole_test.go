@@ -15,7 +15,7 @@ import (
 // Every mutant of the polling outbox violates its expected property, and the violation names an order and a point.
 // The saved scenario fails in every replay, and the saved history fails without any server. (brokers_test.go has
 // the mutants for a single broker.)
-func TestViolationsOfMutantsAreReproducible(t *testing.T) {
+func TestViolationsOfMutantsAreReproducible(t *testing.T) { //nolint:gocognit // the test is older than the limit
 	t.Parallel()
 	// This mutant's two consumers share a process. A kill hits one consumer just after its transaction, and timing
 	// decides whether the other is at the same place.
