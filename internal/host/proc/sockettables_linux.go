@@ -28,7 +28,9 @@ func connectedSocketsFromProc(to netip.AddrPort) ([]Socket, error) {
 			}
 		}
 	}
-	return all, nil
+	// The kernel writes a table in pieces, and repeats lines if other sockets open meanwhile.
+	slices.Sort(all)
+	return slices.Compact(all), nil
 }
 
 // parseTCPLine reads a line of /proc/net/tcp (see the kernel's proc_net_tcp.txt). The fields are the line number,
