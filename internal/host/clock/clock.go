@@ -17,11 +17,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// The library has the same three values.
+// The library has the same values.
 const (
 	shortestSlice = 2 * time.Millisecond
 	longestSlice  = 50 * time.Millisecond
 	maxSpeed      = 512
+	maxSteps      = 65536
 )
 
 // alertTime is how long the waits stay in short slices after [Clock.Alert].
@@ -31,7 +32,12 @@ const alertTime = 300 * time.Millisecond
 const maxSkipped = 20 * 365 * 24 * time.Hour
 
 // page is the library's struct of the same name.
-type page struct{ skipped, skippedBefore, alertUntil atomic.Int64 }
+type page struct {
+	skipped, skippedBefore, alertUntil, stepCount atomic.Int64
+	steps                                         [maxSteps]step
+}
+
+type step struct{ at, skipped int64 }
 
 // Clock is the real time plus an offset. One goroutine at a time may change it.
 type Clock struct {
@@ -113,6 +119,7 @@ func (c *Clock) Now() time.Time {
 // Reset makes the processes of the next trial start at the real time. Those that are running keep their time.
 func (c *Clock) Reset() error {
 	c.page.skippedBefore.Store(c.page.skipped.Load())
+	c.page.stepCount.Store(0)
 	return os.Truncate(c.reportPath(), 0)
 }
 
@@ -131,7 +138,15 @@ func (c *Clock) CanAdvance(d time.Duration) bool {
 
 // Advance moves the clock forward. Each timer that is due then has woken its thread after [SettleTime], provided that
 // [Clock.Alert] has returned true.
-func (c *Clock) Advance(d time.Duration) { c.page.skipped.Add(int64(d)) }
+func (c *Clock) Advance(d time.Duration) {
+	const fileClock = 5 // Linux's CLOCK_REALTIME_COARSE, by which the kernel sets the times of files
+	var now unix.Timespec
+	_ = unix.ClockGettime(fileClock, &now) // it fails only for an unknown clock
+	p := c.page
+	p.steps[p.stepCount.Load()%maxSteps] = step{at: now.Nano(), skipped: p.skipped.Load() + int64(d)}
+	p.stepCount.Add(1)
+	p.skipped.Add(int64(d))
+}
 
 // SettleTime returns the real time that has to pass after a step of the clock.
 func SettleTime(step time.Duration) time.Duration {

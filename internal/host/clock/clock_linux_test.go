@@ -206,3 +206,18 @@ func TestTheTargetKeepsItsOwnPreload(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAFileHasTheTimeAtWhichTheProcessWroteIt(t *testing.T) {
+	// The program stat calls statx, and date calls stat.
+	const script = `cd "$0"; : > old; sleep 36000; before=$(date +%s); : > new; echo $before $(stat -c '%Y %Z' new) $(date -r new +%s) $(stat -c %Y old)`
+	var before, modified, changed, byStat, old int
+	if _, err := fmt.Sscan(runOnClock(t, newClock(t), 5*time.Minute, "sh", "-c", script, t.TempDir()), &before, &modified, &changed, &byStat, &old); err != nil {
+		t.Fatal(err)
+	}
+	if min(modified, changed, byStat) < before-1 {
+		t.Errorf("a file that was written after %d has the times %d, %d and %d", before, modified, changed, byStat)
+	}
+	if age := time.Duration(before-old) * time.Second; age < 9*time.Hour {
+		t.Errorf("a file that was written ten hours ago is %v old", age)
+	}
+}

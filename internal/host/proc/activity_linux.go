@@ -65,3 +65,16 @@ func (r *procReader) isAsleep(thread string) (isAsleep, exists bool) {
 	state := bytes.TrimSpace(line[bytes.LastIndexByte(line, ')')+1:])
 	return err == nil && len(state) > 0 && state[0] != 'R' && state[0] != 'D', err == nil
 }
+
+// IsForkedWorker reports whether a process still runs the program of the parent that has forked it.
+func IsForkedWorker(pid int) bool {
+	const flagsField, forkedWithoutExec = 6, 0x40 // counted from the state; the kernel's PF_FORKNOEXEC
+	var r procReader
+	line, _ := r.read("/proc/" + strconv.Itoa(pid) + "/stat") // a process that has ended has no fields
+	fields := bytes.Fields(line[bytes.LastIndexByte(line, ')')+1:])
+	if len(fields) <= flagsField {
+		return false
+	}
+	flags, _ := strconv.ParseUint(string(fields[flagsField]), 10, 64)
+	return flags&forkedWithoutExec != 0
+}

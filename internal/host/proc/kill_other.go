@@ -73,3 +73,6 @@ func SleepingFamilies([]int) (family []int, isAsleep bool) { return nil, false }
 
 // AnyTimeoutBetween knows of no wait, because this system has no /proc.
 func AnyTimeoutBetween([]int, time.Duration, time.Duration) bool { return false }
+
+// IsForkedWorker is always false here. Only the clock asks, and it needs Linux.
+func IsForkedWorker(int) bool { return false }

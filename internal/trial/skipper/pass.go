@@ -31,11 +31,11 @@ func (s *Skipper) CanPass(ctx context.Context, d time.Duration) bool {
 	}
 	s.turn.Lock()
 	defer s.turn.Unlock()
-	if s.isNeverIdle || !s.Stack.Clock.CanAdvance(d) || s.Board.SkipRoom(s.isOnClock).Usual < d/maxSteps {
+	if s.isNeverIdle || !s.Stack.Clock.CanAdvance(d) || s.longestStep() < d/maxSteps {
 		return false
 	}
 	s.isNeverIdle = s.awaitRoom(ctx) == 0
-	return !s.isNeverIdle
+	return !s.isNeverIdle && s.longestStep() >= d/maxSteps // the wait may have found a worker
 }
 
 // awaitRoom returns the longest step that is possible, or 0 if the target did not become idle in time.
@@ -57,8 +57,8 @@ func (s *Skipper) Pass(ctx context.Context, d time.Duration, isOver func() (bool
 	s.turn.Lock()
 	defer s.turn.Unlock()
 	for left := d; left > 0; {
-		step := min(left, d/minSteps+1)
-		if !s.isNeverIdle { // a target that has become busy for good only sees one long pause
+		step := min(left, d/minSteps+1, max(s.longestStep(), d/maxSteps))
+		if !s.isNeverIdle { // a target that has become busy for good only sees long pauses
 			room := s.awaitRoom(ctx)
 			if s.isNeverIdle = room == 0; !s.isNeverIdle {
 				step = min(step, room)

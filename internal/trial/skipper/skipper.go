@@ -47,7 +47,9 @@ type Skipper struct {
 	hasSkipped bool
 	// isNeverIdle is true once a wait for an idle moment has failed.
 	isNeverIdle bool
-	window      duplicateWindow
+	// hasForkedWorker is true if the target had such a process when it was last seen asleep.
+	hasForkedWorker bool
+	window          duplicateWindow
 }
 
 // New returns the skipper of a trial whose processes start on the stack's clock.
@@ -89,7 +91,7 @@ func (s *Skipper) SkipWhileBusy(ctx context.Context, o outlook.Outlook) error {
 	if skip.Step == 0 || !s.hasSkipped || s.Recorder.HasSkippedWithin(skip.WorkTime) || !s.AreFaultsWaiting() {
 		return nil
 	}
-	step := min(skip.Step, s.Board.SkipRoom(s.isOnClock).Usual)
+	step := min(skip.Step, s.longestStep())
 	if !s.Stack.Clock.CanAdvance(step) || !s.Stack.Clock.Alert() {
 		return nil
 	}
@@ -121,13 +123,32 @@ func (s *Skipper) room() wire.SkipRoom {
 	if isAsleep {
 		var family []int
 		family, isAsleep = proc.SleepingFamilies(s.Instances.LocalPIDs())
+		if isAsleep {
+			s.hasForkedWorker = slices.ContainsFunc(family, proc.IsForkedWorker)
+		}
 		isAsleep = s.checkProcesses(family) && isAsleep && !clock.WaitsInRealTime(family)
 	}
 	// A process that was asleep may have been woken by one that was read later.
 	if !isAsleep || s.Board.SkipRoom(s.isOnClock) != room || s.Choice.WhyReal() != "" {
 		room.Now = 0
 	}
+	if s.hasForkedWorker {
+		room.Now = min(room.Now, maxStepOfWorker)
+	}
 	return room
+}
+
+// maxStepOfWorker keeps a master, such as that of gunicorn or puma, from missing the heartbeats of its workers. It would replace
+// them, and that restart would hide a stall.
+const maxStepOfWorker = 5 * time.Second
+
+// longestStep returns the longest step that the target's connections and processes usually bear.
+func (s *Skipper) longestStep() time.Duration {
+	step := s.Board.SkipRoom(s.isOnClock).Usual
+	if s.hasForkedWorker {
+		return min(step, maxStepOfWorker)
+	}
+	return step
 }
 
 // checkProcesses puts the run on the real clock if one of the target's sleeping processes would not follow a skip.
@@ -174,13 +195,13 @@ func (s *Skipper) Check() {
 // IsSpoiled reports whether the trial has skipped time although the run has since turned out to need the real clock.
 func (s *Skipper) IsSpoiled() bool { return s != nil && s.hasSkipped && s.Choice.WhyReal() != "" }
 
-// whyLoginHasExpired returns a reason if the app turned the harness away after a skip. The setup has logged in only once.
+// whyLoginHasExpired returns a reason if the app turned the harness away after a skip, although it has tried to log in again.
 func whyLoginHasExpired(h []history.Event) string {
 	hasSkipped := false
 	for _, e := range h {
 		hasSkipped = hasSkipped || e.Clock != nil
 		if a := e.Answer; hasSkipped && a != nil && slices.Contains([]string{"HTTP 401", "HTTP 403"}, a.Status) && isCreation(a.Order) {
-			return "the app refused a request after a skip, as if a login had expired"
+			return "the app refused a request after a skip, and a new login did not help"
 		}
 	}
 	return ""

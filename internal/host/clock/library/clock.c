@@ -24,6 +24,7 @@
 #include <sys/mman.h>
 #include <sys/select.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
@@ -43,11 +44,18 @@ typedef int64_t nanos;
 // A longer wait never ends in a test, and its end would overflow.
 #define MAX_WAIT_SECONDS ((nanos)50 * 365 * 24 * 3600)
 
+// The page remembers so many steps of the clock. The number also stands in clock.go.
+#define MAX_STEPS 65536
+
 // This is the content of the mapped file. Only the harness writes it.
 struct page {
 	nanos skipped;        // all time that was ever skipped; it never falls
 	nanos skipped_before; // the part of it that belongs to earlier trials
 	nanos alert_until;    // until this real monotonic time, a skip may come at any moment
+	int64_t step_count;   // of the current trial
+	struct step {
+		nanos at, skipped; // the real time by the clock of the file systems, and the field skipped after the step
+	} steps[];             // a ring of MAX_STEPS
 };
 
 static const struct page no_page;
@@ -119,7 +127,7 @@ __attribute__((constructor)) static void map_page(void) {
 	if (report && strlen(report) < sizeof report_path) strcpy(report_path, report);
 	int file = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 	if (file >= 0) {
-		const struct page *mapped = mmap(NULL, sizeof *page, PROT_READ, MAP_SHARED, file, 0);
+		const struct page *mapped = mmap(NULL, sizeof *page + MAX_STEPS * sizeof(struct step), PROT_READ, MAP_SHARED, file, 0);
 		if (mapped != MAP_FAILED) {
 			left_out_of_monotonic = left_out_of_wall = mapped->skipped_before;
 			page = mapped;
@@ -183,6 +191,62 @@ time_t time(time_t *t) {
 }
 
 int timespec_get(struct timespec *t, int base) { return base == TIME_UTC && clock_gettime(CLOCK_REALTIME, t) == 0 ? base : 0; }
+
+// ---- The times of files ----
+
+// offset_at returns what the library added to the wall clock at a real time. A file thus keeps its time while the clock skips.
+static nanos offset_at(nanos real) {
+	int64_t end = LOAD(step_count), oldest = end > MAX_STEPS ? end - MAX_STEPS : 0, first_later = oldest;
+	while (first_later < end) {
+		int64_t middle = (first_later + end) / 2;
+		if (page->steps[middle % MAX_STEPS].at <= real) first_later = middle + 1;
+		else end = middle;
+	}
+	return first_later == oldest ? 0 : page->steps[(first_later - 1) % MAX_STEPS].skipped - wall_left_out();
+}
+
+// The kernel sets the times of files by the real clock. A worker that touches a file as its heartbeat would look dead after a skip.
+static void shift_file_times(struct timespec *changed, struct timespec *modified) {
+	if (!report_path[0] || LOAD(step_count) == 0) return; // a server outlives the trial whose steps the page has
+	// A later time comes from the process's own clock.
+	bool is_set_by_kernel = modified->tv_sec > 0 && modified->tv_sec <= changed->tv_sec && to_nanos(*modified) <= to_nanos(*changed);
+	if (is_set_by_kernel) *modified = to_timespec(to_nanos(*modified) + offset_at(to_nanos(*modified)));
+	*changed = to_timespec(to_nanos(*changed) + offset_at(to_nanos(*changed)));
+}
+
+static int with_shifted_times(long result, struct stat *s) {
+	if (result == 0) shift_file_times(&s->st_ctim, &s->st_mtim);
+	return (int)with_errno(result);
+}
+
+static int stat_at(int folder, const char *path, struct stat *s, int flags) {
+	return with_shifted_times(raw_syscall(SYS_newfstatat, folder, (long)path, (long)s, flags, 0, 0), s);
+}
+
+// Each of these functions has four names. Programs that were built for glibc before 2.33 call the two that take a version.
+#define DEFINE_AS(symbol, result, ...) \
+	int shifted_##symbol(__VA_ARGS__) __asm__(#symbol); \
+	int shifted_##symbol(__VA_ARGS__) { return result; }
+#define DEFINE_STAT(name, name64, old_name, old_name64, result, ...) \
+	DEFINE_AS(name, result, __VA_ARGS__) \
+	int shifted_large_##name(__VA_ARGS__) __asm__(#name64) __attribute__((alias(#name))); \
+	DEFINE_AS(old_name, ((void)version, result), int version, __VA_ARGS__) \
+	DEFINE_AS(old_name64, ((void)version, result), int version, __VA_ARGS__)
+
+DEFINE_STAT(stat, stat64, __xstat, __xstat64, stat_at(AT_FDCWD, path, s, 0), const char *path, struct stat *s)
+DEFINE_STAT(lstat, lstat64, __lxstat, __lxstat64, stat_at(AT_FDCWD, path, s, AT_SYMLINK_NOFOLLOW), const char *path, struct stat *s)
+DEFINE_STAT(fstat, fstat64, __fxstat, __fxstat64, with_shifted_times(raw_syscall(SYS_fstat, file, (long)s, 0, 0, 0, 0), s), int file, struct stat *s)
+DEFINE_STAT(fstatat, fstatat64, __fxstatat, __fxstatat64, stat_at(folder, path, s, flags), int folder, const char *path, struct stat *s, int flags)
+
+// Some systems lack the header of struct statx. Its times have the layout of a timespec.
+static int extended_stat(int folder, const char *path, int flags, unsigned mask, char *s) {
+	enum { CHANGED_OFFSET = 96, MODIFIED_OFFSET = 112 };
+	long result = raw_syscall(SYS_statx, folder, (long)path, flags, mask, (long)s, 0);
+	if (result == 0) shift_file_times((struct timespec *)(s + CHANGED_OFFSET), (struct timespec *)(s + MODIFIED_OFFSET));
+	return (int)with_errno(result);
+}
+
+DEFINE_AS(statx, extended_stat(folder, path, flags, mask, s), int folder, const char *path, int flags, unsigned mask, char *s)
 
 // ---- Slices ----
 
@@ -529,6 +593,7 @@ long syscall(long number, ...) {
 	if (number == SYS_futex && (command == FUTEX_WAIT_FOR ? is_long(timeout) : command == FUTEX_WAIT_UNTIL && is_sliced(timeout))) {
 		return with_errno(wait_for_futex(a));
 	}
+	if (number == SYS_statx) return extended_stat((int)a[0], (const char *)a[1], (int)a[2], (unsigned)a[3], (char *)a[4]);
 	if (number == SYS_clock_gettime) return clock_gettime((clockid_t)a[0], (struct timespec *)a[1]);
 	if (number == SYS_timerfd_settime && is_armed((const struct itimerspec *)a[2])) report_timer("timerfd_settime\n");
 	return with_errno(raw_syscall(number, a[0], a[1], a[2], a[3], a[4], a[5]));
