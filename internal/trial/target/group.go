@@ -102,7 +102,7 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 // AddInstancesToGroup adds the scenario's instances to the group, each with its proxies. It starts the side
 // services, but no instance.
 func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, db database.Database, stream broker.Stream, logsDir string) (err error) {
-	g.requests.manifestDir, g.Database = l.Target.Dir, l.Stack.Database.Descriptor()
+	g.requests.manifestDir, g.requests.setupSteps, g.Database = l.Target.Dir, l.Target.Setup, l.Stack.Database.Descriptor()
 	g.filesDir = filepath.Join(l.ConfigFilesDir, filepath.Base(logsDir))
 	if err := l.StartServices(g, logsDir); err != nil {
 		return err

@@ -210,7 +210,7 @@ func TestCustomersAreIntroducedOnce(t *testing.T) {
 	}
 	introduce(properties.OK, false)
 	const in, by = `POST /login  {"name":"c1"}`, " Bearer secret-token"
-	want := []string{in, in, "POST /orders/o2" + by, "POST /orders/o2" + by, "POST /orders/o2" + by, "POST /orders/o3" + by, in}
+	want := []string{in, in, "POST /orders/o2" + by, "POST /orders/o2" + by, "POST /orders/o2" + by, "POST /orders/o3" + by, in, "POST /orders/o3" + by, in}
 	if !slices.Equal(s.asked, want) {
 		t.Errorf("it was asked\n%q, want\n%q", s.asked, want)
 	}

@@ -128,7 +128,7 @@ func (c *requestCall) sendRequests(op string, o scenario.Order) (a Answer) {
 			c.Discard() // an app that serves one connection at a time would wait on this one, and never hear the command
 		}
 		e := exchange{request: r, app: app, instance: in, addresses: addresses, dial: c.dial}
-		if a = e.send(c.driver.ctx); a.Outcome != properties.OK {
+		if a = e.sendWithLogin(c.driver.ctx, op); a.Outcome != properties.OK {
 			if r.wantsLogin(a.Response.Status) {
 				app.forgetCustomer(o.Customer)
 			}

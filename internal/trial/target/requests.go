@@ -21,6 +21,7 @@ import (
 // app has returned during the setup and for each customer.
 type appRequests struct {
 	manifestDir string
+	setupSteps  []targets.SetupStep
 	grpc        grpccall.Caller
 
 	mu                    sync.Mutex
