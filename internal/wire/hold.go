@@ -26,7 +26,19 @@ func (b *Board) HoldNextRequest(name faults.Link, label string, skip int) *Reque
 	if l := b.network.linksByName[name]; l != nil {
 		n = l.requestCounters.link.counterFor(label).peekNextNumber()
 	}
-	point := faults.Point{Link: name, Label: label, N: n + skip, Moment: faults.Before}
+	return b.holdAt(faults.Point{Link: name, Label: label, N: n + skip, Moment: faults.Before})
+}
+
+// HoldNextCommit is like [Board.HoldNextRequest] for the commits of the transactions that make an access.
+func (b *Board) HoldNextCommit(name faults.Link, commitLabel string, of faults.Access, skip int) *RequestHold {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	point := faults.Point{Link: name, Label: commitLabel, Of: of, Moment: faults.Before}
+	point.N = b.network.countRequestsWithFinalNumber(point) + 1 + skip
+	return b.holdAt(point)
+}
+
+func (b *Board) holdAt(point faults.Point) *RequestHold {
 	h := &RequestHold{board: b, heldSignal: make(chan struct{})}
 	h.fault = &armedFault{board: b, index: -1, fault: faults.Fault{At: &point, Do: faults.Hold}, state: StateArmed, onFired: func() { close(h.heldSignal) }}
 	b.triggers.add(&faultTrigger{fault: h.fault, purpose: purposeFire, point: point})

@@ -17,6 +17,8 @@ type CommitStyle struct {
 	// with the same label that the app sends for one order.
 	commitLabel              string
 	requestCountBeforeCommit int
+	// access, unless it is zero, tells the commit from those of other transactions. Only the commits with it are then counted.
+	access faults.Access
 	// changeKind and changedTable identify one write of the order's transaction, such as an insert into the order
 	// table.
 	changeKind, changedTable string
@@ -128,13 +130,25 @@ func commitStyleOfCall(call []properties.Event, tx *history.Transaction, orderTa
 	if commit == nil {
 		return style
 	}
-	style.commitLabel = commit.Label
+	style.recognise(commit, call)
+	return style
+}
+
+// recognise sets the fields by which the proxy finds the commit among the requests of a call.
+func (s *CommitStyle) recognise(commit *properties.Wire, call []properties.Event) {
+	s.commitLabel = commit.Label
+	if typical := (faults.Access{Verb: faults.Verb(s.changeKind), Table: s.changedTable}); slices.Contains(commit.Accesses, typical) {
+		s.access = typical
+	}
 	for _, e := range call {
-		if w := e.Wire; w != nil && w.What == properties.WireRequest && w.Link == link && w.Label == style.commitLabel {
-			if style.otherConnSendsSameRequest = style.otherConnSendsSameRequest || w.Conn != commit.Conn; w.N < commit.N {
-				style.requestCountBeforeCommit++
+		w := e.Wire
+		if w == nil || w.What != properties.WireRequest || w.Link != commit.Link {
+			continue
+		}
+		if w.Label == commit.Label && (s.access.IsZero() || slices.Contains(w.Accesses, s.access)) {
+			if s.otherConnSendsSameRequest = s.otherConnSendsSameRequest || w.Conn != commit.Conn; w.N < commit.N {
+				s.requestCountBeforeCommit++
 			}
 		}
 	}
-	return style
 }

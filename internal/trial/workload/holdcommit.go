@@ -42,8 +42,8 @@ func (h *commitHolder) isHoldingAppRequest(app faults.Instance) bool {
 // holdNextCommit delays the commit of the app's next order. Earlier orders, in this trial or in an earlier trial
 // of the job, have shown how the app commits.
 //
-// Normally the proxy holds the commit, which it recognises by counting requests. Counting can fail if two
-// connections race. After such a failure the commit is held inside the server, where it is recognised by the rows
+// Normally the proxy holds the commit, which it recognises by what its transaction has written. That can fail if two
+// connections write the same. After such a failure the commit is held inside the server, where it is recognised by the rows
 // that the transaction wrote.
 //
 // A deferred trigger writes during the COMMIT. The proxy delays a commit before such a trigger runs. If crossed is
@@ -67,6 +67,9 @@ func (h *commitHolder) holdNextCommit(ctx context.Context, app faults.Instance, 
 	}
 	if label.Of(style.commitLabel).IsCommitOnly() && !inServer {
 		h.ordersHeldAtProxy = append(h.ordersHeldAtProxy, order)
+		if !style.access.IsZero() {
+			return h.Board.HoldNextCommit(app.To(faults.Postgres), style.commitLabel, style.access, style.requestCountBeforeCommit), nil
+		}
 		return h.Board.HoldNextRequest(app.To(faults.Postgres), style.commitLabel, style.requestCountBeforeCommit), nil
 	}
 	return h.holdCommitInServer(ctx, app, style)
