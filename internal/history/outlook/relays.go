@@ -34,6 +34,7 @@ type relay struct {
 	hasCompletedExchange map[faults.Server]bool
 	hasOpenedBrokerConn  bool
 	isStreaming          bool // the current process reads a replication slot
+	streamConn           int  // the connection of that stream, or 0 after it has closed
 	isIdle               bool // the last poll found nothing, and no work has followed
 	// lastActiveAt is when the instance last polled or worked. interruptedAt is when a fault last began or ended on
 	// it, or when it was restarted.
@@ -113,7 +114,9 @@ func (r *relays) observeWire(at time.Duration, w *history.Wire) {
 		in.hasOpenedBrokerConn = in.hasOpenedBrokerConn || server == faults.Broker
 		return
 	case history.WireClose, history.WireOpaque:
-		delete(r.openRequestsByConn, w.Conn)
+		if delete(r.openRequestsByConn, w.Conn); w.Conn == in.streamConn {
+			in.streamConn = 0
+		}
 		return
 	case history.WireRequest:
 		if r.openRequestsByConn[w.Conn] == nil {
@@ -151,7 +154,9 @@ func (r *relays) observeCompletedExchange(at time.Duration, w *history.Wire, in 
 		r.polls.add(at, w)
 	}
 	r.wasAnsweredByPostgres = r.wasAnsweredByPostgres || toPostgres
-	in.isStreaming = in.isStreaming || name.Kind() == label.KindStartReplication && w.Error == ""
+	if name.Kind() == label.KindStartReplication && w.Error == "" {
+		in.isStreaming, in.streamConn = true, w.Conn
+	}
 	switch {
 	case toPostgres && name.IsIdle() && !w.Again:
 		r.hasIdlePoll, r.hasIdlePollSinceWork = true, true
@@ -195,6 +200,11 @@ func (r *relays) any(matches func(*relay) bool) bool {
 }
 
 func (r *relays) isStreaming() bool { return r.any(func(in *relay) bool { return in.isStreaming }) }
+
+// hasLostStream reports whether a relay has read the database's log, and none does now.
+func (r *relays) hasLostStream() bool {
+	return r.isStreaming() && !r.any(func(in *relay) bool { return in.isStreaming && in.streamConn != 0 })
+}
 
 // hasBegunWork reports whether the relay has completed an exchange with both servers. Some relays connect to the
 // broker only when they have an event. Such a relay has begun its work after a poll that found nothing.

@@ -111,6 +111,8 @@ func (p probeRules) awaitTimers() {
 	why := "a timer of the " + string(p.role) + " may still end, and the manifest states no drain"
 	since := max(p.health.healthySince(p.now, false), p.ledgers.debtsOf(p.role).changedAt)
 	switch isPolling := polls.countSince(since) >= deadlinesAfterProbe*p.Limits.Deadline.Polls; {
+	case mayBePending && p.relays.hasLostStream(): // a watchdog that runs once a minute may need two runs to notice
+		p.until(since+p.Limits.shorten(2*slowTimerTime), why)
 	case mayBePending && !isPolling && !p.relays.isStreaming():
 		p.until(since+p.Limits.shorten(callTime+slowTimerTime), why)
 	case mayBePending && p.ledgers.isSomethingPending():
