@@ -29,7 +29,7 @@ const (
 const (
 	// LaterMost is the maximum delay of a kill, see [Fault.Later].
 	LaterMost = time.Minute
-	// ForMost is the maximum value of [Fault.For], the duration of an outage or a pause.
+	// ForMost is the maximum value of [Fault.For], except for a cut: see [MaxCut].
 	ForMost = time.Minute
 )
 
@@ -54,7 +54,7 @@ type Fault struct {
 	// Later is the time to wait before a kill, at most [LaterMost]. During the wait, the proxy holds back the
 	// request that At names, so the instance sees a slow server. That request never reaches the server.
 	Later time.Duration `json:"later,omitempty"`
-	// For is the duration of a pause or a cut, at most [ForMost]. During a cut, the proxy closes every new
+	// For is the duration of a pause or a cut, at most [ForMost] or [MaxCut]. During a cut, the proxy closes every new
 	// connection, which simulates a server outage.
 	For time.Duration `json:"for,omitempty"`
 	// Until is the point at which a hold fault releases its request.
@@ -210,8 +210,8 @@ func (f Fault) Validate() error {
 	case f.For == 0:
 	case traits.For == Forbidden:
 		bad("for belongs to %s, not to %s", formatKindNames("and", func(t Traits) bool { return t.For != Forbidden }), f.Do)
-	case f.For < 0 || f.For > ForMost:
-		bad("for: %v is not between 0s and %v", f.For, ForMost)
+	case f.For < 0 || f.For > f.longestDuration():
+		bad("for: %v is not between 0s and %v", f.For, f.longestDuration())
 	}
 	if f.Then.Restart != "" {
 		if f.Do != Kill {

@@ -16,10 +16,16 @@ const (
 	TheConnection Span = "the connection"
 	// TheWorkload makes an outage or a downtime last until the app has answered the segment's last order.
 	TheWorkload Span = "the workload"
-	// TheRetries makes a cut last until the sender has made six attempts. That takes between ten minutes and
-	// [MaxOutageForRetries] on a clock that skips, and between [MinOutageForWorkload] and a minute on the real clock.
+	// TheFirstRetries is the short outage. A cut lasts until the sender has made six attempts, and between [MinShortOutage] and
+	// a minute. That holds on both clocks.
+	TheFirstRetries Span = "the first retries"
+	// TheRetries is the long outage. A cut lasts until the sender has made six attempts, and between [MinLongOutage] and
+	// [MaxOutageForRetries]. If the clock does not skip, it ends as [TheFirstRetries] does.
 	TheRetries Span = "the retries"
 )
+
+// AwaitsRetries reports whether the sender's attempts decide when the fault ends.
+func (s Span) AwaitsRetries() bool { return s == TheFirstRetries || s == TheRetries }
 
 // Shutdown says how a server ends before it restarts. The zero value is an orderly shutdown.
 type Shutdown string
@@ -30,17 +36,35 @@ const SIGKILL Shutdown = "SIGKILL"
 // MaxElapse is the maximum value of [Fault.Elapse].
 const MaxElapse = 10 * 365 * 24 * time.Hour
 
-// MinOutageForWorkload is the least time for which a cut or a server's restart lasts if it lasts for [TheWorkload]. It is
-// also the least time of an outage for [TheRetries]. It outlasts a first attempt that waits five seconds for an answer,
-// and the ten seconds after which a replication client, by default, confirms its WAL position.
+// MinOutageForWorkload is the least time for which a cut or a server's restart lasts if it lasts for [TheWorkload]. It outlasts
+// a first attempt that waits five seconds for an answer, and the ten seconds after which a replication client, by default,
+// confirms its WAL position.
 const MinOutageForWorkload = 11 * time.Second
+
+// MinShortOutage outlasts twenty attempts that are a second apart.
+const MinShortOutage = 25 * time.Second
+
+// MinLongOutage outlasts a retry policy that counts minutes, and not attempts.
+const MinLongOutage = 10 * time.Minute
+
+// MaxCut is the maximum value of [Fault.For] for a cut.
+const MaxCut = time.Hour
+
+func (f Fault) longestDuration() time.Duration {
+	if f.Do == Cut {
+		return MaxCut
+	}
+	return ForMost
+}
 
 // MaxOutageForRetries is the longest that a cut lasts for [TheRetries].
 const MaxOutageForRetries = 40 * time.Minute
 
 // HasDowntime reports whether the fault can last long enough for an elapse to happen during it.
 func (f Fault) HasDowntime() bool {
-	return f.For > 0 || f.Lasts == TheWorkload || f.Lasts == TheRetries || f.Do == RestartServer || f.Do == Kill && f.Then.Restart == "" && f.Later == 0
+	hasDuration := f.For > 0 || f.Lasts == TheWorkload || f.Lasts.AwaitsRetries()
+	isPlainKill := f.Do == Kill && f.Then.Restart == "" && f.Later == 0
+	return hasDuration || isPlainKill || f.Do == RestartServer
 }
 
 // ActsOnServer returns the server that a restart, a failover or an elapse acts on. It is empty for other kinds.
@@ -96,10 +120,10 @@ func (f *Fault) setObject(object string) (err error) {
 
 // SetDuration reads the value of the option "for": a time, or a [Span].
 func (f *Fault) SetDuration(text string) (err error) {
-	if span := Span(text); span == TheConnection || span == TheWorkload || span == TheRetries {
+	if span := Span(text); span == TheConnection || span == TheWorkload || span.AwaitsRetries() {
 		f.Lasts = span
 	} else if f.For, err = time.ParseDuration(text); err != nil {
-		return fmt.Errorf("%q is not a time: want 8s, %s, %s or %s", text, TheConnection, TheRetries, TheWorkload)
+		return fmt.Errorf("%q is not a time: want 8s, %s, %s, %s or %s", text, TheConnection, TheFirstRetries, TheRetries, TheWorkload)
 	}
 	return nil
 }
@@ -176,7 +200,7 @@ func (f Fault) validateSpan() error {
 	case f.Lasts == "":
 	case f.For != 0:
 		return fmt.Errorf("for is either a time or %s", f.Lasts)
-	case f.Lasts == TheConnection && f.Do == Refuse, f.Lasts == TheRetries && f.Do == Cut:
+	case f.Lasts == TheConnection && f.Do == Refuse, f.Lasts.AwaitsRetries() && f.Do == Cut:
 	case f.Lasts == TheWorkload && (f.Do == Cut || f.Do == Hang || f.Do == Pause || f.Do == RestartServer || f.Do == Kill && f.Then.Restart == ""):
 	default:
 		return fmt.Errorf("for: %q does not fit this %s: %s belongs to refuse, %s to cut, and %s to cut, hang, pause, restart, and a kill without then.restart",

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
 // Attempts estimates how often a sender tries to publish while it is cut off. A sender that keeps its retries in the database
@@ -23,6 +24,7 @@ func (a *Attempts) Observe(e *Event) {
 	case w == nil || InstanceOf(w.Link) != a.Instance:
 	case w.What == WireOpen && ServerOf(w.Link) == faults.Broker:
 		a.connectTimes = append(a.connectTimes, e.At)
+	case label.KindOf(w.Label) == label.KindInsert: // an app that is also the sender goes on taking orders
 	case w.What == WireReply && w.SQL != 0 && (w.Rows > 0 || w.Write):
 		if a.timesByStatement == nil {
 			a.timesByStatement = map[uint32][]time.Duration{}

@@ -29,10 +29,10 @@ func TestACellForAnOrderMustNotHitARowOfNone(t *testing.T) {
 				{At: 30, Others: []history.Changed{c.hit}},
 			}}},
 		})
-		if got := hasHitBackground(plan.Cell{ServesOrder: true}, view, 0); got != c.want {
+		if got := whyFaultWasAnother(plan.Cell{ServesOrder: true}, view, 0) == plan.ReasonHitBackground; got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
-		if hasHitBackground(plan.Cell{}, view, 0) {
+		if whyFaultWasAnother(plan.Cell{}, view, 0) != "" {
 			t.Errorf("%s: a cell that is meant for no order has missed", name)
 		}
 	}

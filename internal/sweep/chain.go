@@ -159,19 +159,19 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 	}
 	cellIndexBySegment, complete := chain.CellsOfSegments(t.Scenario)
 	result := chainResult{t, cellIndexBySegment, complete, included, chain.HasLeader}
-	result.dropCellsThatHitBackground(item.cells)
+	result.dropCellsWithAnotherFault(item.cells)
 	return result, err
 }
 
-// dropCellsThatHitBackground treats such cells as if their fault had not fired, so that each gets a trial of its own.
-func (c *chainResult) dropCellsThatHitBackground(cells []plan.Cell) {
+// dropCellsWithAnotherFault treats such cells as if their fault had not fired, so that each gets a trial of its own.
+func (c *chainResult) dropCellsWithAnotherFault(cells []plan.Cell) {
 	lastFault := len(c.Scenario.Faults) - 1
 	lastFaultByCell, view := map[int]int{0: lastFault}, history.NewView(c.History)
 	for i, segment := range c.Scenario.Segments {
 		lastFault += len(segment.Faults)
 		lastFaultByCell[c.cellIndexBySegment[i]] = lastFault
 	}
-	c.cellsWithAllFaults = slices.DeleteFunc(c.cellsWithAllFaults, func(i int) bool { return hasHitBackground(cells[i], view, lastFaultByCell[i]) })
+	c.cellsWithAllFaults = slices.DeleteFunc(c.cellsWithAllFaults, func(i int) bool { return whyFaultWasAnother(cells[i], view, lastFaultByCell[i]) != "" })
 }
 
 // keepLogsIfViolated copies the logs of a trial with a violation, because the job's next trial deletes them.

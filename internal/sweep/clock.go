@@ -9,9 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -58,6 +60,11 @@ func (s *skippedTime) takeUnconfirmed(t triage.Trial) string {
 // isQuickInRealTime reports whether the trial can be repeated on the real clock. An elapse would then only move rows.
 func isQuickInRealTime(h []history.Event) bool {
 	return h[len(h)-1].At < longestConfirmation && !slices.ContainsFunc(h, func(e history.Event) bool { return e.Fault != nil && e.Fault.OnClock })
+}
+
+// cannotAfford reports whether the cell is the long outage, and the clock is real.
+func (r *Run) cannotAfford(c plan.Cell) bool {
+	return c.Fault.Lasts == faults.TheRetries && r.Servers.Clock != nil && r.Servers.Clock.WhyReal() != ""
 }
 
 func (r *Run) describeClock() *report.Clock {

@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -118,6 +119,9 @@ func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.
 	for i, f := range s.AllFaults() {
 		if !a.notFired {
 			events = append(events, properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{Index: i, Do: string(f.Do), What: history.FaultFired}})
+		}
+		if f.Lasts == faults.TheRetries {
+			events = append(events, properties.Event{At: faults.MinLongOutage, Kind: properties.KindFault, Fault: &properties.Fault{Index: i, Do: string(f.Do), What: history.FaultHealed}})
 		}
 	}
 	events = append(events, properties.Event{Segment: len(j.judgements)}) // tells judge which trial this is

@@ -51,11 +51,11 @@ func TestOnlyAPassCountsIfTheTimeWasMovedEarly(t *testing.T) {
 		want    string
 	}{
 		"a pass":                        {purposeSweep, late("An event was late."), "early"},
-		"an unknown verdict":            {purposeSweep, afterMovingTime(unknown("so")), "early overdue"},
-		"a violation":                   {purposeSweep, afterMovingTime(loss("o1")), "early overdue"},
-		"a warning":                     {purposeSweep, afterMovingTime(warning()), "early overdue"},
+		"an unknown verdict":            {purposeSweep, afterMovingTime(unknown("so")), "early ackwait+overdue"},
+		"a violation":                   {purposeSweep, afterMovingTime(loss("o1")), "early ackwait+overdue"},
+		"a warning":                     {purposeSweep, afterMovingTime(warning()), "early ackwait+overdue"},
 		"a violation at the usual time": {purposeSweep, loss("o1"), "early"},
-		"a chain with a violation":      {purposeChain, afterMovingTime(loss("o1")), "early overdue"},
+		"a chain with a violation":      {purposeChain, afterMovingTime(loss("o1")), "early ackwait+overdue"},
 		"a replay":                      {purposeReplay, afterMovingTime(loss("o1")), "-"},
 	} {
 		r, job := newFakeRun(t, inOrder(c.first, answer{}))

@@ -18,9 +18,9 @@ func TestATrialInRealTimeDecidesWhatAMoveMayHaveCaused(t *testing.T) {
 		calls         string
 		want          properties.Verdict
 	}{
-		"the move was the cause":   {unconfirmed, answer{}, "- overdue+realtime", properties.Pass},
-		"the violation recurs":     {unconfirmed, loss("o1"), "- overdue+realtime", properties.Fail},
-		"the wait was too short":   {unconfirmed, unconfirmed, "- overdue+realtime", properties.UnknownResult},
+		"the move was the cause":   {unconfirmed, answer{}, "- ackwait+overdue+realtime", properties.Pass},
+		"the violation recurs":     {unconfirmed, loss("o1"), "- ackwait+overdue+realtime", properties.Fail},
+		"the wait was too short":   {unconfirmed, unconfirmed, "- ackwait+overdue+realtime", properties.UnknownResult},
 		"nothing needs confirming": {afterMovingTime(loss("o1")), answer{}, "-", properties.Fail},
 	} {
 		r, job := newFakeRun(t, inOrder(c.first, c.second))

@@ -67,15 +67,15 @@ func TestRetryPolicy(t *testing.T) {
 		{"a health check with an overlap", purposeGeneral, []answer{broken, broken, broken, missed}, "- - - faultfree faultfree", properties.UnknownResult},
 		{"a target that misbehaves", purposeGeneral, []answer{{err: &trial.TargetError{What: "exited"}}}, "-", properties.UnknownResult},
 		{"an early redelivery", purposeGeneral, []answer{earlyRedelivery()}, "- ackwait+overdue", properties.UnknownResult},
-		{"a cell that never fires", purposeSweep, []answer{notFired()}, "- poll poll", properties.UnknownResult},
-		{"a cell that stays unknown", purposeSweep, []answer{open}, "- overdue overdue", properties.UnknownResult},
-		{"a cell that fires late", purposeSweep, []answer{notFired(), open, pass}, "- poll overdue+poll", properties.Pass},
-		{"each round has its own limits", purposeSweep, []answer{broken, broken, earlyRedelivery(), open, broken, broken, pass},
-			"- - - ackwait+overdue overdue overdue overdue", properties.Pass},
+		{"a cell that never fires", purposeSweep, []answer{notFired()}, "- ackwait+poll", properties.UnknownResult},
+		{"a cell that stays unknown", purposeSweep, []answer{open}, "- ackwait+overdue", properties.UnknownResult},
+		{"a cell that fires late", purposeSweep, []answer{notFired(), pass}, "- ackwait+poll", properties.Pass},
+		{"the proof gets its own attempts", purposeSweep, []answer{broken, broken, earlyRedelivery(), broken, broken, pass},
+			"- - - ackwait+overdue ackwait+overdue ackwait+overdue", properties.Pass},
 		{"a random fault that does not fire", purposeExplore, []answer{notFired()}, "-", properties.UnknownResult},
-		{"a replay that does not fire", purposeReplay, []answer{notFired()}, "- poll", properties.UnknownResult},
-		{"a replay that stays unknown", purposeReplay, []answer{open}, "-", properties.UnknownResult},
-		{"a recording that stays unknown", purposeRecording, []answer{open}, "faultfree faultfree", properties.UnknownResult},
+		{"a replay that does not fire", purposeReplay, []answer{notFired()}, "- ackwait+poll", properties.UnknownResult},
+		{"a replay that stays unknown", purposeReplay, []answer{open}, "- ackwait+overdue", properties.UnknownResult},
+		{"a recording that stays unknown", purposeRecording, []answer{open}, "faultfree ackwait+faultfree", properties.UnknownResult},
 		{"a recording that fails", purposeRecording, []answer{loss("o1")}, "faultfree", properties.Fail},
 		{"a recording without servers", purposeRecording, []answer{broken}, "faultfree faultfree faultfree", ""},
 	} {
@@ -127,9 +127,8 @@ func TestAnExpectedLossNeedsNoFullProof(t *testing.T) {
 	ghost := loss("o1")
 	ghost.judgement.Results[0].Property = properties.NoGhostEvent
 	for want, answers := range map[string][]answer{
-		"short":                         {loss("o1")},
-		"short overdue":                 {ghost},
-		"short overdue overdue overdue": {unknown("so")},
+		"short":                 {loss("o1")},
+		"short ackwait+overdue": {ghost},
 	} {
 		r, job := runWithEnoughLosses(t)
 		job.calls, job.answer = nil, inOrder(answers...)
@@ -139,15 +138,15 @@ func TestAnExpectedLossNeedsNoFullProof(t *testing.T) {
 	}
 }
 
-// The comment of executeWithRetries promises 4 rounds of 4 attempts and a health check, each at most doubled.
+// The fast trial and its proof have three attempts each, and one health check. A missed overlap doubles each.
 func TestRetriesAreBounded(t *testing.T) {
 	r, job := runWithEnoughLosses(t)
 	s := killCells(t, "f")[0].Scenario
 	answers := []answer{{}, {err: errServer}, {missedOverlap: true}, unknown("so"), notFired(), earlyRedelivery(), loss("o1")}
 	rapid.Check(t, func(t *rapid.T) {
 		job.calls, job.answer = nil, func(call) answer { return answers[rapid.IntRange(0, len(answers)-1).Draw(t, "answer")] }
-		_, _ = r.Worker(0).executeWithRetries(context.Background(), s, trialPurpose(rapid.IntRange(0, int(purposeHealthCheck)).Draw(t, "purpose")), trial.Options{})
-		if len(job.calls) > 4*(4+1)*2 {
+		_, _ = r.Worker(0).executeWithRetries(context.Background(), s, trialPurpose(rapid.IntRange(0, int(purposeIncident)).Draw(t, "purpose")), trial.Options{})
+		if len(job.calls) > (2*MaxTries+1)*2 {
 			t.Fatalf("%d attempts: %s", len(job.calls), describeCalls(job.calls))
 		}
 	})

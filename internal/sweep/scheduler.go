@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
@@ -99,6 +100,8 @@ func (s *scheduler) needsTrial(c plan.Cell) bool {
 		s.withLock(func() { r.coverage.setCellStatus(c, report.NotTried, report.ReasonBudget) })
 	case r.Options.StopAtFirst && confirmed:
 		// Skip the cell: the run ends as soon as the confirmed violation is shrunk.
+	case r.cannotAfford(c):
+		s.setCellStatus(c, report.NotApplicable, report.ReasonNoLongOutage)
 	case r.Findings.HasViolationForSameFaults(c.Scenario):
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonAlreadyFailed)
 	default:
@@ -145,8 +148,10 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 	// The triage may take minutes, and may be interrupted. So the cell gets its status first, and a hazard goes to the
 	// other workers first.
 	status, reason := cellStatusOf(t)
-	if status == report.Exercised && hasHitBackground(c, history.NewView(t.History), len(t.Scenario.AllFaults())-1) {
-		status, reason = report.NotApplicable, plan.ReasonHitBackground
+	if why := whyFaultWasAnother(c, history.NewView(t.History), len(t.Scenario.AllFaults())-1); why != "" && status == report.Exercised {
+		status, reason = report.NotApplicable, why
+	}
+	if reason == plan.ReasonHitBackground {
 		r.notes.add(properties.Note{Text: "Some cells were not exercised, because their fault hit traffic that belongs to no order. " + report.CoverageFile + " lists them."})
 	}
 	s.setCellStatus(c, status, reason)
@@ -163,13 +168,18 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 	return r.errIfStopped()
 }
 
-// hasHitBackground reports whether a cell was meant for an order, and its fault with this index has hit something else.
-func hasHitBackground(c plan.Cell, v *history.View, faultIndex int) bool {
-	if !c.ServesOrder {
-		return false
+// whyFaultWasAnother returns a reason if the cell's fault, which has this index, has fired and was not the planned one.
+func whyFaultWasAnother(c plan.Cell, v *history.View, faultIndex int) string {
+	if c.Fault.Lasts == faults.TheRetries && history.DurationOfFault(v.Events, faultIndex) < faults.MinLongOutage {
+		return report.ReasonNoLongOutage
 	}
-	hit := v.ExchangeHitBy(faultIndex)
-	return hit != nil && v.ServesNoOrder(hit)
+	if !c.ServesOrder {
+		return ""
+	}
+	if hit := v.ExchangeHitBy(faultIndex); hit != nil && v.ServesNoOrder(hit) {
+		return plan.ReasonHitBackground
+	}
+	return ""
 }
 
 // cellStatusOf returns the status of a trial's cell. It also returns a reason if the status needs an explanation.

@@ -158,7 +158,7 @@ func (r *Run) planOptions() plan.Options {
 // PlannedTrials returns the sweep's cells, grouped by the trial that will execute them. It assumes that no chain
 // fails or is split. Second faults are not included.
 func (r *Run) PlannedTrials() (trials [][]plan.Cell) {
-	cells := r.planCells().Cells
+	cells := slices.DeleteFunc(r.planCells().Cells, r.cannotAfford)
 	q := newQueue(r.NewSecondFaults(cells).runFirstFaultsSeparately(cells), r.newPacker())
 	for item := q.nextItem(); item != nil; item = q.nextItem() {
 		trials = append(trials, item.cells)

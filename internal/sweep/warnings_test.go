@@ -73,8 +73,8 @@ func TestSilencesOnAStalledLinkWaitLess(t *testing.T) {
 	}{
 		"another stall":                    {"postgres", []answer{warning()}, "short", report.NotApplicable},
 		"a pass":                           {"postgres", []answer{{}}, "short", report.Exercised},
-		"a loss with short waits only":     {"postgres", []answer{loss("o1"), {}}, "short overdue", report.Exercised},
-		"a stall with the full waits":      {"postgres", []answer{unknown("so"), warning()}, "short overdue", report.Exercised},
+		"a loss with short waits only":     {"postgres", []answer{loss("o1"), {}}, "short ackwait+overdue", report.Exercised},
+		"a stall with the full waits":      {"postgres", []answer{unknown("so"), warning()}, "short ackwait+overdue", report.Exercised},
 		"a stall on the role's other link": {"broker", []answer{warning()}, "- short", report.Exercised},
 	} {
 		r, job := newFakeRun(t, inOrder(append([]answer{warning(), warning()}, c.answers...)...))

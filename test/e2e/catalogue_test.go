@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"cmp"
+	"maps"
 	"runtime"
 	"slices"
 	"testing"
@@ -72,11 +73,14 @@ func TestCatalogue(t *testing.T) {
 	t.Parallel()
 	for _, row := range plan.Catalogue() {
 		// The other rows are further races, outages and slow messages.
-		if leftToWhole(row.Name, "overlap", "together", "stop", "pause", "lingering-session", "broker-outage") {
+		if leftToWhole(row.Name, "overlap", "together", "stop", "pause", "lingering-session") {
 			continue
 		}
 		t.Run(row.Name, func(t *testing.T) {
 			setup := pairSetups()[row.Name]
+			if row.Name == "long-broker-outage" && runtime.GOOS != "linux" {
+				t.Skip("only Linux has the clock that skips")
+			}
 			open := borrowSession
 			if setup.broker != "" {
 				open = func(t *testing.T) *harness.Session { return sessionOnBroker(t, string(setup.broker)) }
@@ -154,6 +158,10 @@ func scenariosOfRow(t *testing.T, s *harness.Session, row plan.Row, name string,
 func pairTarget(t *testing.T, name string) targets.Target {
 	t.Helper()
 	switch name {
+	case "relay-retries-for-minutes":
+		return slowRelay(t, map[string]string{"PAUSE": "30", "TRIES": "8"})
+	case "relay-retries-for-ever":
+		return slowRelay(t, map[string]string{"PAUSE": "30"})
 	case "app-creates-its-counter":
 		return counterApp(t, "true")
 	case "app-skips-a-locked-counter":
@@ -173,5 +181,16 @@ func counterApp(t *testing.T, condition string) targets.Target {
 		`INSERT INTO counter SELECT 1, 0 WHERE `+condition+` ON CONFLICT DO NOTHING`,
 		`WITH c AS (UPDATE counter SET n = n + 1 RETURNING n)
 			INSERT INTO outbox (event_id, payload) SELECT 'e-' || n, json_build_object('order', '{{.Order}}') FROM c`)
+	return target
+}
+
+// slowRelay returns a target in Python that polls once a minute, and sleeps for five minutes after a failed publish.
+func slowRelay(t *testing.T, env map[string]string) targets.Target {
+	t.Helper()
+	target, err := targets.Load("testdata/slow/manifest.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	maps.Copy(target.Relay.Env, env)
 	return target
 }

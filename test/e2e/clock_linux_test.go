@@ -10,17 +10,6 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// slowRelay returns a target in Python that polls once a minute, and sleeps for five minutes after a failed publish.
-func slowRelay(t *testing.T, env map[string]string) targets.Target {
-	t.Helper()
-	target, err := targets.Load("testdata/slow/manifest.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	maps.Copy(target.Relay.Env, env)
-	return target
-}
-
 const placeOneOrder = "workload: [{place: {order: o1}}]\n"
 
 func TestAPauseOfFiveMinutesInMemoryIsNoStall(t *testing.T) {
@@ -61,5 +50,37 @@ func TestTheBrokersDuplicateWindowEndsWithSkippedTime(t *testing.T) {
 				t.Errorf("the broker has %d copies, want %d", len(log), want)
 			}
 		})
+	}
+}
+
+func preforkService(t *testing.T, env map[string]string) targets.Target {
+	t.Helper()
+	target, err := targets.Load("testdata/prefork/manifest.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	maps.Copy(target.App.Env, env)
+	return target
+}
+
+func TestNoSkipMakesAMasterReplaceItsWorker(t *testing.T) {
+	t.Parallel()
+	for onError, want := range map[string][]string{"end": {properties.NoStall}, "retry": nil} {
+		t.Run(onError, func(t *testing.T) {
+			sc := parseScenario(t, placeOneOrder+`faults: [{at: 'app.0/broker "publish" #1 before', do: cut, for: 2m}]`)
+			v, err := prepareRun(t, borrowSession(t), preforkService(t, map[string]string{"ON_ERROR": onError})).recheck(t.Context(), 0, sc)
+			wantViolated(t, v, err, want...)
+		})
+	}
+}
+
+func TestALoginThatHasExpiredIsRepeated(t *testing.T) {
+	sc := parseScenario(t, placeOneOrder+`faults: [{at: 'app.0/broker "publish" #1 before', do: cut, for: 2m}]
+segments: [{workload: [{place: {order: o2}}]}]`)
+	r := prepareRun(t, borrowSession(t), preforkService(t, nil))
+	v, err := r.try(t.Context(), 0, sc)
+	wantViolated(t, v, err)
+	if answer := history.NewView(v.History).Answer("o2").Answer; answer.Outcome != properties.OK || r.Result().Clock.WhyReal != "" {
+		t.Errorf("the second order has the answer %+v. %s", answer, r.Result().Clock.Describe())
 	}
 }

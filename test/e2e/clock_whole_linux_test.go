@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -80,6 +82,22 @@ func TestTheClockStaysRealWhereItMust(t *testing.T) {
 			wantViolated(t, v, err)
 			if _, hasSkipped := history.SkippedTime(v.History); hasSkipped || !strings.Contains(r.Result().Clock.Describe(), want) {
 				t.Errorf("skipped: %t; the report says %q", hasSkipped, r.Result().Clock.Describe())
+			}
+		})
+	}
+}
+
+func TestTheShortOutageOutlastsTwentyAttemptsOnTheRealClock(t *testing.T) {
+	t.Parallel()
+	for tries, want := range map[string][]string{"20": {properties.NoLostEvent}, "1000": nil} {
+		t.Run(tries, func(t *testing.T) {
+			target := slowRelay(t, map[string]string{"POLL": "1", "PAUSE": "1", "TRIES": tries})
+			target.Clock = manifest.ClockReal
+			sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut, for: the first retries}]`)
+			v, err := prepareRun(t, borrowSession(t), target).recheck(t.Context(), 0, sc)
+			wantViolated(t, v, err, want...)
+			if saved := meaning.Add(sc, v.History).Faults[0]; saved.Lasts != "" || saved.For <= faults.MinShortOutage {
+				t.Errorf("the fault is saved as %s, want its length", saved)
 			}
 		})
 	}

@@ -33,7 +33,7 @@ func TestAFaultFreeRunWithoutAVerdictIsRetriedOnce(t *testing.T) {
 // no other trial has. So the run is recorded again.
 func TestARunWithAFailedPublishIsRecordedAgain(t *testing.T) {
 	session := borrowSession(t)
-	for times, want := range []int{1, 2, sweep.MaxTries, sweep.MaxTries} {
+	for times, want := range []int{1, 2, 2} {
 		r := prepareRun(t, session, reference(t))
 		r.Options.Orders = 1
 		j := &cutPublishJob{Job: r.Pool.Jobs[0], times: times}
@@ -42,7 +42,7 @@ func TestARunWithAFailedPublishIsRecordedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		cells, _ := plan.ExchangeCells(r.Recorder.Recordings[0], plan.Options{PointFilter: `"publish" #1`})
-		if j.n != want || !r.Recorder.AllPassed || (len(cells) > 0) != (times < sweep.MaxTries) {
+		if j.n != want || !r.Recorder.AllPassed || (len(cells) > 0) != (times < 2) {
 			t.Errorf("%d trials with a cut publish: %d trials, want %d; all passed: %t, %d cells at the first publish", times, j.n, want, r.Recorder.AllPassed, len(cells))
 		}
 	}

@@ -30,7 +30,7 @@ func (e Entry) matchesViolation(property string, s report.Sighting, isQuick bool
 // listsFault reports whether the entry has the fault, however long that lasts. The duration of an outage may change from
 // one release to the next, and that of a pause with the manifest.
 func (e Entry) listsFault(fault string) bool {
-	duration := regexp.MustCompile(`, for (?:[0-9][0-9a-z.]*|` + string(faults.TheRetries) + `)`)
+	duration := regexp.MustCompile(`, for (?:[0-9][0-9a-z.]*|` + string(faults.TheRetries) + `|` + string(faults.TheFirstRetries) + `)`)
 	withoutDuration := func(text string) string { return duration.ReplaceAllString(text, ", for") }
 	return slices.ContainsFunc(e.Faults, func(listed string) bool { return withoutDuration(listed) == withoutDuration(fault) })
 }

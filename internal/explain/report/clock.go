@@ -41,7 +41,7 @@ func (c *Clock) DescribeConfirmation(property, command, faultText string) string
 		return ""
 	}
 	text := fmt.Sprintf("The violation of %s was not confirmed in real time, which takes minutes. This command does that: %s --clock real", property, command)
-	if strings.Contains(faultText, string(faults.TheRetries)) {
+	if strings.Contains(faultText, string(faults.TheRetries)) && strings.Contains(command, "--target") { // a saved file has the length
 		text += " (the outage then lasts a minute at most, which may be too short)"
 	}
 	return text
@@ -56,6 +56,19 @@ func (r Result) ClockLines() (lines []string) {
 		}
 	}
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+}
+
+// ReasonNoLongOutage is the reason of the cell of the long outage, if the run has left it out.
+const ReasonNoLongOutage = "an outage of ten minutes or more, which needs a clock that skips"
+
+// LongOutageLine says that the run has left out the long outage. It returns "" for any other run.
+func LongOutageLine(r Result) string {
+	for _, row := range r.Matrix {
+		if slices.ContainsFunc(row.Cells, func(c Cell) bool { return c.Reason == ReasonNoLongOutage }) {
+			return "The outage of ten minutes was not tested, because the clock could not skip."
+		}
+	}
+	return ""
 }
 
 func mergeClocks(parts []Result) (merged *Clock) {

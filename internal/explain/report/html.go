@@ -33,6 +33,7 @@ const maxProxyLogBytesPerPage = 150 << 10
 type htmlPageData struct {
 	Result
 	CoverageText, EnvironmentText, Policy string
+	LongOutageLine                        string
 	CommandName, QuickLine, ServicesLine  string
 	VerdictDetails                        VerdictDetails
 	ShownIncidents                        []shownIncident
@@ -73,7 +74,7 @@ func WriteHTML(w io.Writer, r Result) error {
 	}
 	p := htmlPageData{
 		Result: r, CoverageText: coverageText(r), VerdictDetails: r.verdictDetails(), NoteTexts: noteTexts(r.Notes),
-		CommandName: r.commandName(), QuickLine: QuickLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
+		CommandName: r.commandName(), QuickLine: QuickLine(r), LongOutageLine: LongOutageLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
 		Reasons: UnknownReasons(r), Violations: htmlPageViolations(r), TimeShares: activityTimeShares(r.Time),
 		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),

@@ -22,6 +22,9 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	w = r.spelled(w)
 	var b bytes.Buffer
 	b.WriteString(firstLine(r, applyTerminalStyle(ansiBold, replaceControlChars(r.Target), color), ColorByVerdict(r.Verdict, string(r.Verdict), color)) + "\n")
+	if line := LongOutageLine(r); line != "" {
+		b.WriteString(line + "\n")
+	}
 	writeLines(&b, IncidentLines(r, color))
 	width := 0
 	for _, property := range r.Properties {

@@ -27,6 +27,8 @@ func describeFault(f *history.Fault, v *history.View) string {
 	case faults.Cut:
 		if plan.Lasts == faults.TheRetries {
 			server += " for a long time"
+		} else if plan.Lasts == faults.TheFirstRetries {
+			server += " for up to a minute"
 		} else if duration := plan.DurationText(); duration != "" {
 			server += " for " + duration
 		}

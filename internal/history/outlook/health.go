@@ -152,9 +152,10 @@ func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 		p.hasOutlivedElapse = p.hasOutlivedElapse || faults.Kind(fault.Do) == faults.Elapse && !fault.OnClock
 	}
 	if fired {
-		h.lastFired, h.longestFault = fault.Text, max(h.longestFault, faults.ForMost)
-		if planned, _ := faults.ParseFault(fault.Text); planned.Lasts == faults.TheRetries {
-			h.longestFault = faults.MaxOutageForRetries
+		planned, _ := faults.ParseFault(fault.Text)
+		h.lastFired, h.longestFault = fault.Text, max(h.longestFault, faults.ForMost, planned.For)
+		if planned.Lasts == faults.TheRetries {
+			h.longestFault = max(h.longestFault, faults.MaxOutageForRetries)
 		}
 		h.firedAtByActiveFault[fault.Index], h.lastFiredAt, h.wasHitByFault[history.RoleOf(fault.On)] = at, at, true
 	} else {

@@ -107,8 +107,8 @@ func (m costModel) waitsOf(s scenario.Scenario, silenceTime time.Duration) time.
 		}
 	}
 	for _, f := range s.AllFaults() {
-		if waits += f.For + f.Later; f.Lasts == faults.TheRetries {
-			waits += faults.MinOutageForWorkload
+		if waits += f.For + f.Later; f.Lasts.AwaitsRetries() {
+			waits += faults.MinShortOutage
 		}
 		switch traits := f.Do.Traits(); {
 		case f.Do == faults.Silence:

@@ -5,6 +5,7 @@ package meaning
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -19,7 +20,7 @@ func Add(s scenario.Scenario, h []history.Event) scenario.Scenario {
 		return s
 	}
 	trial := history.ReadTraffic(h)
-	return replacePoints(withRelayCount(s, trial.View), func(f plannedFault) faults.Point { return f.pointOf(trial, f.hitIn(trial)) })
+	return rewriteFaults(s, trial.View, func(f plannedFault) faults.Point { return f.pointOf(trial, f.hitIn(trial)) })
 }
 
 // withRelayCount keeps a point on the only relay valid when the manifest gets more replicas, of which any may take the work.
@@ -41,7 +42,7 @@ func Restore(s scenario.Scenario, h, faultFree []history.Event) (restored scenar
 	}
 	trial, baseline := history.ReadTraffic(h), history.ReadTraffic(faultFree)
 	isOrderTable := tablesOfOrders(baseline.View)
-	restored = replacePoints(withRelayCount(s, trial.View), func(f plannedFault) faults.Point {
+	restored = rewriteFaults(s, trial.View, func(f plannedFault) faults.Point {
 		hit := f.hitIn(trial)
 		if hit == nil || !MayHitBackground(f.Fault) || !isBackground(trial.View, hit, isOrderTable) {
 			return f.pointOf(trial, hit)
@@ -113,12 +114,28 @@ type plannedFault struct {
 	segment             scenario.Segment
 }
 
-// replacePoints replaces the point at which each fault fires.
-func replacePoints(s scenario.Scenario, newPoint func(plannedFault) faults.Point) scenario.Scenario {
+// withLength gives an outage the time that it has lasted, so that a replay is as long on either clock. It rounds up, because
+// the outage has ended right after an attempt.
+func withLength(f faults.Fault, lasted time.Duration) faults.Fault {
+	if !f.Lasts.AwaitsRetries() || lasted == 0 {
+		return f
+	}
+	unit := 5 * time.Second
+	if lasted >= faults.MinLongOutage {
+		unit = time.Minute
+	}
+	f.Lasts, f.For = "", min(lasted.Round(unit)+unit, faults.MaxCut)
+	return f
+}
+
+// rewriteFaults replaces the point at which each fault fires, and writes down what else the trial has decided.
+func rewriteFaults(s scenario.Scenario, v *history.View, newPoint func(plannedFault) faults.Point) scenario.Scenario {
+	s = withRelayCount(s, v)
 	segments, index := s.All(), 0
 	for i, segment := range segments {
 		segments[i].Faults = slices.Clone(segment.Faults)
 		for j, f := range segment.Faults {
+			segments[i].Faults[j] = withLength(f, history.DurationOfFault(v.Events, index))
 			if f.At != nil {
 				segments[i].Faults[j].At = new(newPoint(plannedFault{f, index, i, segment}))
 			}

@@ -97,7 +97,7 @@ const (
 	// The next four reasons are assigned while the sweep runs. [ReasonDependsOnTiming] can also be assigned when
 	// the results of shards are merged.
 	ReasonDependsOnTiming   = "an exchange that some fault-free runs have and others have not: the schedule's choice"
-	ReasonDifferentRecovery = "a second fault that did not fire in three trials: the target recovered in another way"
+	ReasonDifferentRecovery = "a second fault that did not fire in two trials: the target recovered in another way"
 	ReasonAlreadyFailed     = "the same fault at the same point has already failed with another order"
 	ReasonAlreadyStalled    = "a silence on the same link has already stalled the role, and this one stalled it too in a trial with short waits"
 )

@@ -8,7 +8,7 @@ import (
 )
 
 func TestAServerIsAwayForAWhile(t *testing.T) {
-	const away = `cut at relay.0/broker "publish" #1 before, for the retries; ` +
+	const away = `cut at relay.0/broker "publish" #1 before, for the first retries; ` +
 		`cut relay.0/postgres at relay.0/broker "publish" #1 before, for 8s; cut at relay.0/broker "publish" #1 before`
 	consumer := newTape("consumer")
 	consumer.wire("consumer.0/broker", 9, properties.WirePush, 1, "deliver", 1, "", false)
@@ -24,7 +24,7 @@ func TestAServerIsAwayForAWhile(t *testing.T) {
 	}{
 		{"a publish", relay(""), RunStepwise, Options{}, away},
 		{"a publish that nothing answers", relay(properties.WireOneWay), RunStepwise, Options{}, away},
-		{"an app that publishes", service, RunStepwise, Options{}, `cut at app.0/broker "publish" #1 before, for the retries`},
+		{"an app that publishes", service, RunStepwise, Options{}, `cut at app.0/broker "publish" #1 before, for the first retries`},
 		{"a consumer", consumer, RunStepwise, Options{}, `cut at consumer.0/postgres "insert effects" #1 before, for 8s; ` +
 			`cut consumer.0/broker at consumer.0/postgres "insert effects" #1 before, for 8s`},
 		{"a publish in another run", relay(""), RunBatch, Options{}, ""},

@@ -115,13 +115,14 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 	return d.cells
 }
 
-// AbandonedRowCells returns a kill at the first publish after a long outage, if the trial has passed with a row still pending.
+// AbandonedRowCells returns a kill at the first publish after an outage, if the trial has passed with a row still pending.
 // The publisher may then have given the row up, while its client library still held the event in a buffer.
 func AbandonedRowCells(rec Recording) []Cell {
 	run := parseRecording(rec)
 	on, firedAt, fired := run.firstFiredFault()
 	pending := run.traffic.View.LatestReading(history.LedgerPending).Pending
-	if !fired || len(run.Scenario.Faults) != 1 || run.Scenario.Faults[0].Lasts != faults.TheRetries || pending == nil || *pending == 0 {
+	wasOutage := fired && len(run.Scenario.Faults) == 1 && run.Scenario.Faults[0].Lasts.AwaitsRetries()
+	if !wasOutage || pending == nil || *pending == 0 {
 		return nil
 	}
 	d := newCellBuilder(run, Options{})

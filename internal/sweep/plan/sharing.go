@@ -28,6 +28,8 @@ func (c Cell) OutageTime() time.Duration {
 	switch {
 	case c.Fault.Do != faults.Cut:
 		return 0
+	case c.Fault.Lasts == faults.TheFirstRetries:
+		return faults.ForMost
 	case c.Fault.Lasts != "":
 		return math.MaxInt64
 	}

@@ -199,7 +199,7 @@ func proposeFewerDelays(s scenario.Scenario) (list []scenario.Scenario) {
 			now.Later = 0
 			list = append(list, replaceFault(s, i, now))
 		}
-		if now := f; (f.For != 0 || f.Lasts == faults.TheRetries) && f.Do.Traits().For == faults.Optional {
+		if now := f; (f.For != 0 || f.Lasts.AwaitsRetries()) && f.Do.Traits().For == faults.Optional {
 			now.For, now.Lasts = 0, ""
 			list = append(list, replaceFault(s, i, now))
 		}

@@ -63,8 +63,8 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 	if err := n.sleep(ctx, leastDowntime(f.Fault, elapse.Fault.Elapse)); err != nil {
 		return err
 	}
-	if f.Fault.Lasts == faults.TheRetries {
-		k.awaitRetries(ctx, attempts)
+	if f.Fault.Lasts.AwaitsRetries() {
+		k.awaitRetries(ctx, f.Fault.Lasts, attempts)
 	}
 	if f.Fault.Lasts == faults.TheWorkload {
 		// Several such faults make up one outage, so none of them ends before the time has passed.
@@ -85,8 +85,8 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 // passes in the database during the fault, or 0.
 func leastDowntime(f faults.Fault, elapse time.Duration) time.Duration {
 	switch {
-	case f.Lasts == faults.TheRetries:
-		return faults.MinOutageForWorkload
+	case f.Lasts.AwaitsRetries():
+		return faults.MinShortOutage
 	case f.Lasts != faults.TheWorkload:
 		return f.For
 	case f.Do.OnProcess():

@@ -8,26 +8,24 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
-// These values say how long an outage lasts for [faults.TheRetries].
+// These values say how long an outage lasts for [faults.TheFirstRetries] and [faults.TheRetries].
 const (
 	// enoughAttempts is one more than most senders make.
 	enoughAttempts = 6
-	// A clock that skips can afford to outlast a policy that counts minutes, and not attempts.
-	minSkippedOutage, maxRealOutage = 10 * time.Minute, time.Minute
 	// skipInterval is the real time without a step after which the clock counts as real, because the target is never idle.
 	skipInterval = 30 * time.Second
 )
 
 // awaitRetries waits for the rest of an outage that has lasted for its least time.
-func (k *timekeeper) awaitRetries(ctx context.Context, attempts *attemptCounter) {
+func (k *timekeeper) awaitRetries(ctx context.Context, span faults.Span, attempts *attemptCounter) {
 	n := k.nemesis
-	begin := n.Recorder.Elapsed() - faults.MinOutageForWorkload
-	n.awaitCondition(ctx, faults.MaxOutageForRetries-faults.MinOutageForWorkload, func() bool {
+	begin := n.Recorder.Elapsed() - faults.MinShortOutage
+	n.awaitCondition(ctx, faults.MaxOutageForRetries-faults.MinShortOutage, func() bool {
 		hasTriedEnough, lasted := attempts.countIn(n.Recorder.History()) >= enoughAttempts, n.Recorder.Elapsed()-begin
-		if n.Recorder.HasSkippedWithin(skipInterval) {
-			return hasTriedEnough && lasted >= minSkippedOutage
+		if span == faults.TheRetries && n.Recorder.HasSkippedWithin(skipInterval) {
+			return hasTriedEnough && lasted >= faults.MinLongOutage
 		}
-		return hasTriedEnough || lasted >= maxRealOutage
+		return hasTriedEnough || lasted >= faults.ForMost
 	})
 }
 
