@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -115,7 +116,11 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	if err := s.servers().Build(ctx, target, o.Progress); err != nil {
 		return nil, err
 	}
-	return s.servers().NewRun(ctx, target, o.sweepOptions(), time.Now())
+	options := o.sweepOptions()
+	if target, options.LearnedKeys, err = watch.Complete(ctx, s.servers(), target); err != nil {
+		return nil, err
+	}
+	return s.servers().NewRun(ctx, target, options, time.Now())
 }
 
 // Examine checks a target step by step: it builds the target, creates the schema, and observes one fault-free

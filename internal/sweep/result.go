@@ -45,6 +45,9 @@ func (r *Run) Result() report.Result {
 	if r.Options.Shard.Of > 0 {
 		out.Shard = new(r.Options.Shard)
 	}
+	if r.Options.LearnedKeys != "" {
+		r.notes.add(properties.Note{Text: r.Options.LearnedKeys})
+	}
 	out.Notes, out.Crashes = r.notes.result()
 	out.Incidents = r.incidents.results()
 	out.Count()

@@ -33,6 +33,8 @@ import (
 // Options holds the fields of harness.Options that concern one run, with all defaults filled in. See
 // harness.Options for the meaning of each field.
 type Options struct {
+	// LearnedKeys is a note on the keys that a fault-free run has added to the manifest, or "".
+	LearnedKeys                                           string
 	Orders, Depth, MaxChainLength, ExploreTrials, Replays int
 	Faults                                                []faults.Kind
 	PointFilter, OutputDir, KeepLogsDir                   string

@@ -28,6 +28,16 @@ func (t *trial) appliedQueries() (list []*ledger.AppliedQuery) {
 	return list
 }
 
+// footprints returns the consumers that have the key effects.
+func (t *trial) footprints() (list []*ledger.ConsumerFootprint) {
+	for _, c := range manifest.ConsumersOf(t.launcher.Target.Manifest) {
+		if f := manifest.FootprintOf(c.Consumer); len(f) > 0 {
+			list = append(list, &ledger.ConsumerFootprint{Program: faults.Role(c.Key), Name: c.Names[0], DB: database.Of(t.db, c.Key), Footprint: f})
+		}
+	}
+	return list
+}
+
 // stateQueries returns the manifest's state queries with the databases that they read.
 func (t *trial) stateQueries() (list []ledger.StateQueries) {
 	m := t.launcher.Target.Manifest

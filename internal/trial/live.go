@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -80,13 +79,6 @@ type Origin struct {
 
 // OriginsOf returns the origin of each of the commits of all databases.
 func (l *Live) OriginsOf(decoded []database.Commit) (origins []Origin) {
-	commits := make([]history.Commit, len(decoded))
-	for i, tx := range decoded {
-		commits[i].At = l.trial.recorder.TimeSinceTrialStart(tx.CommittedAt)
-		for _, change := range tx.Changes {
-			commits[i].Others = append(commits[i].Others, history.Changed{Table: history.TableIn(tx.Owner, change.Table), Database: tx.Owner, Kind: strings.ToLower(string(change.Kind))})
-		}
-	}
 	view := history.NewView(l.History())
 	var publishTimes []time.Duration
 	for _, x := range view.ExchangesAsSent() {
@@ -94,7 +86,7 @@ func (l *Live) OriginsOf(decoded []database.Commit) (origins []Origin) {
 			publishTimes = append(publishTimes, x.SentAt())
 		}
 	}
-	for _, tx := range view.MatchCommitsToExchanges(commits) {
+	for _, tx := range l.trial.commitLog.MatchToExchanges(view, decoded) {
 		count, _ := slices.BinarySearch(publishTimes, tx.At)
 		origins = append(origins, Origin{tx.CommittedBy.Program(), count})
 	}

@@ -103,7 +103,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	}
 	t.connections = &connections.Monitor{DB: t.db, Broker: l.Stack.Broker, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime, Log: l.Log}
 	t.ledgers = ledger.NewReader(ledger.Config{
-		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, Applied: t.appliedQueries(), PendingQuery: l.Target.Pending,
+		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, Applied: t.appliedQueries(), Footprints: t.footprints(), PendingQuery: l.Target.Pending,
 		Consumers: l.Consumers(), EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
 		Names: t.commitLog.Names, Operations: t.commitLog.Operations, Commits: t.commitLog, GivesUpQuery: l.Target.Limits.GivesUp,
 		State: ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,

@@ -82,6 +82,10 @@ func (e missingEffect) explain() Step {
 	if step, found := e.explainByTraffic(); found {
 		return step
 	}
+	if f := manifest.FootprintOf(*o.manifest.Consumer); len(f) > 0 {
+		return e.wrongStep(fmt.Sprintf("a message was delivered and the consumer wrote into %s, but it did not commit all of %s", o.traffic.summarizeBetween(faults.Consumer, faults.Postgres).describeWrittenTables(), f),
+			"if the consumer is meant to have changed, correct its key effects").markPossibleOutboxBug()
+	}
 	query := truncate(o.manifest.Consumer.Applied)
 	others := strings.Join(slices.DeleteFunc(slices.Clone(o.manifest.Consumer.Names), func(name string) bool { return slices.Contains(e.consumers, name) }), ", ")
 	if others != "" {

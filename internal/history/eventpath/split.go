@@ -1,6 +1,7 @@
 package eventpath
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -46,22 +47,22 @@ func (s Split) String() string {
 
 // Splits returns the first split of each kind.
 func (f *Finder) Splits() (splits []Split) {
-	var apart []Split
-	placedCount := 0
+	var apart []request
+	isEverTogether := map[string]bool{}
 	for _, r := range f.soleRequests() {
 		if split, found := f.findLostWrite(r); found && !slices.ContainsFunc(splits, func(s Split) bool { return s.Kind == split.Kind }) {
 			splits = append(splits, split)
 		}
-		if r.isOK {
-			placedCount++
-			if split, found := f.findSeparateCommits(r); found {
-				apart = append(apart, split)
-			}
+		if _, found := f.findSeparateCommits(r); found && r.isOK {
+			apart = append(apart, r)
+		} else if r.isOK {
+			isEverTogether[r.operation.Name] = true
 		}
 	}
-	// A loop of the app that copies orders to the outbox may run during one request by chance, but not during all.
-	if placedCount > 0 && len(apart) == placedCount {
-		splits = append(splits, apart[0])
+	// A loop of the app that copies orders to the outbox may run during one request by chance, but not during all of an operation.
+	if i := slices.IndexFunc(apart, func(r request) bool { return !isEverTogether[r.operation.Name] }); i >= 0 {
+		split, _ := f.findSeparateCommits(apart[i])
+		splits = append(splits, split)
 	}
 	return splits
 }
@@ -69,22 +70,28 @@ func (f *Finder) Splits() (splits []Split) {
 // request is the traffic between an app instance and Postgres during a call that overlaps no other.
 type request struct {
 	order     string
-	isOK      bool // an order was placed, and answered ok
+	operation history.Operation
+	isOK      bool // the call was to change something, and was answered ok
 	exchanges history.Exchanges
 }
 
 func (f *Finder) soleRequests() (requests []request) {
 	v, lastAnswerSeq := f.view, 0
-	for i, call := range v.Calls[:min(len(v.Calls), maxOrders)] {
+	countByOperation := map[string]int{}
+	for i, call := range v.Calls {
 		answer := v.Answer(call.Call.Order)
 		if answer == nil {
 			break
 		}
 		overlaps := lastAnswerSeq > call.Seq || i+1 < len(v.Calls) && v.Calls[i+1].Seq < answer.Seq
-		if lastAnswerSeq = max(lastAnswerSeq, answer.Seq); overlaps || call.Call.ChangesOrder() {
+		operation := *cmp.Or(call.Call.Operation, &history.Operation{})
+		countByOperation[operation.Name]++
+		// An app may answer a repeated call with ok, and roll it back.
+		isLeftOut := countByOperation[operation.Name] > maxOrders || call.Call.ChangesOrder() && !operation.MustCommit
+		if lastAnswerSeq = max(lastAnswerSeq, answer.Seq); overlaps || isLeftOut {
 			continue
 		}
-		r := request{order: call.Call.Order, isOK: call.Call.Op == history.OpPlace && answer.Answer.Outcome == history.OK}
+		r := request{order: call.Call.Order, operation: operation, isOK: call.Call.Op != history.OpAbort && answer.Answer.Outcome == history.OK}
 		for _, x := range v.ExchangesAsSent() {
 			if x.Request != nil && x.Request.Seq > call.Seq && x.Request.Seq < answer.Seq && x.Instance() == call.Call.Instance && x.Server() == faults.Postgres {
 				r.exchanges = append(r.exchanges, x)
@@ -99,7 +106,8 @@ func (f *Finder) soleRequests() (requests []request) {
 func (f *Finder) findSeparateCommits(r request) (_ Split, found bool) {
 	addsEvent := func(c history.Changed) bool { return c.Adds() && f.IsOutbox(c.Table) }
 	changesOrder := func(c history.Changed) bool {
-		return c.Table == f.view.Trial.OrderTable && (slices.Contains(c.Orders, r.order) || slices.Contains(c.AddedWith, r.order))
+		isOfOrder := c.Table == f.view.Trial.OrderTable || r.operation.ReadsTable(c.Table)
+		return isOfOrder && (slices.Contains(c.Orders, r.order) || slices.Contains(c.AddedWith, r.order))
 	}
 	isOwnEvent := func(c history.Changed) bool {
 		return addsEvent(c) && (f.isUnnamed || slices.Contains(c.Orders, r.order))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -116,6 +117,10 @@ func (x *examiner) examine(ctx context.Context, s *session.Session, o sweep.Opti
 	}
 	if n := len(x.target.Build); n > 0 {
 		ok(diagnosis.Build, fmt.Sprintf("%d of %d commands succeeded", n, n))
+	}
+	var err error
+	if x.target, o.LearnedKeys, err = watch.Complete(ctx, s, x.target); err != nil {
+		return x.endIfTargetError(err)
 	}
 	costOfSchemas := startCounting()
 	r, err := s.NewRun(ctx, x.target, o, start)

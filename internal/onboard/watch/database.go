@@ -3,7 +3,6 @@ package watch
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -42,12 +41,14 @@ func (w *watcher) readTablesOf(ctx context.Context, db database.Database) (map[s
 
 // read returns all that the service has committed and published so far.
 func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
-	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule, StepTables: w.stepTables}
-	w.traffic.withLock(func() { seen.Delivered = slices.Clone(w.traffic.delivered) })
+	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule, IDRule: w.IDRule, Type: infer.Key{Value: w.Target.Event.Type}, StepTables: w.stepTables}
 	for _, p := range w.traffic.published() {
 		seen.Messages = append(seen.Messages, p.Message)
 		if p.role == faults.Relay {
 			seen.RelayMessages = append(seen.RelayMessages, p.Message)
+		}
+		if p.role == faults.Consumer {
+			seen.ConsumerMessages = append(seen.ConsumerMessages, p.Message)
 		}
 	}
 	commits, err := database.AllCommits(ctx, w.live.DB)
@@ -63,6 +64,11 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 		changesByOwner[db.Owner()] = changesIn(db.Owner(), tables, commits, origins)
 	}
 	seen.Changes, seen.Programs = changesByOwner[""], w.programs(changesByOwner)
+	for _, p := range seen.Programs {
+		for _, d := range p.Deliveries {
+			seen.Delivered = append(seen.Delivered, d.Message)
+		}
+	}
 	return seen, nil
 }
 
@@ -74,7 +80,7 @@ func changesIn(owner string, tables map[string]*infer.Table, commits []database.
 		}
 		program := cmp.Or(faults.Role(owner), origins[i].Program)
 		for j, c := range commit.Changes {
-			change := infer.Change{Table: tables[c.SQLName], Kind: infer.ChangeKind(c.Kind), Row: outboxrow.Parse(c.RowText), Transaction: i,
+			change := infer.Change{Table: tables[c.SQLName], Kind: infer.ChangeKind(c.Kind), Row: outboxrow.Parse(c.RowText), Transaction: i, At: commit.CommittedAt,
 				Program: string(program), IsByConsumer: program.Base() == faults.Consumer, EarlierPublishes: origins[i].EarlierPublishes}
 			if change.Table == nil {
 				if c.SQLName != "" { // the table was dropped, and its changes keep their places so that an earlier count stays right

@@ -28,6 +28,7 @@ type operation struct {
 	sample []exchange
 	// addsRowToOrders means that the table of the orders got another row with the order's name, as an event store does.
 	addsRowToOrders bool
+	events          infer.OperationEvents
 	// orders have this operation as their last, and wait for the next one.
 	orders []*trackedOrder
 }
@@ -62,17 +63,19 @@ type explorer struct {
 
 // exploreOperations finds out after which operation each later request works, and what shows its commit.
 func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*explorer, error) {
+	w.OnProgress(fmt.Sprintf("trying the other requests (%d) on new orders, to see what each commits and publishes", len(w.laterRequests)))
+	w.traffic.withLock(func() { w.traffic.arePollsKnown = true })
 	*w.place[len(w.place)-1] = w.found.Place
 	x := &explorer{watcher: w, watched: watched.Orders, firstMessage: len(watched.Messages), operations: []*operation{{name: manifest.OperationPlace, requests: w.place}}}
 	for _, o := range watched.Orders {
 		step := infer.Step{Operation: manifest.OperationPlace, Answered: len(watched.Changes)}
 		x.timelines = append(x.timelines, &infer.Timeline{Order: o, ID: infer.Find(w.found.Place.ID, o.Answer), Steps: []infer.Step{step}})
 	}
-	study, err := x.study(ctx)
+	countEvents, err := x.eventCounter(ctx)
 	if err != nil {
 		return nil, err
 	}
-	x.messagesOfPlace = study.CountMessages(x.timelines[0], w.found.Each.Value)
+	x.messagesOfPlace, x.operations[0].events.Types = countEvents(x.timelines[0]), w.found.HandlerNames
 	x.stuckCount, _ = x.countPending(ctx)
 	for i, given := range w.laterRequests {
 		whyNot, err := x.explore(ctx, given, i)
@@ -205,14 +208,23 @@ func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot strin
 		}
 		if study.HasRow(&orders[0].Timeline) && study.HasRow(&orders[1].Timeline) && (x.found.Place.ID == "" || orders[0].ID != orders[1].ID) {
 			setOperation(orders, o.name)
-			o.orders, o.sample, x.operations = orders, orders[0].exchanges, append(x.operations, o)
-			return "", x.settle(ctx, orders)
+			return x.addCreator(ctx, study, o, orders)
 		}
 	}
 	if firstRefusal != nil {
 		return describeRefusal(firstRefusal), nil
 	}
 	return "no field of it carried the order's name into the table of the orders", nil
+}
+
+func (x *explorer) addCreator(ctx context.Context, study *infer.Study, o *operation, orders []*trackedOrder) (whyNot string, err error) {
+	if err := x.settle(ctx, orders); err != nil {
+		return "", err
+	}
+	if whyNot, err = x.learnHandlers(ctx, study, o, &orders[0].Timeline); whyNot == "" {
+		o.orders, o.sample, x.operations = orders, orders[0].exchanges, append(x.operations, o)
+	}
+	return whyNot, err
 }
 
 // createOrders sends a request that creates an order for new tokens.

@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"cmp"
 	"context"
 	"path/filepath"
 	"slices"
@@ -147,12 +146,10 @@ func (in *Init) Target() (targets.Target, error) {
 	in.applyEnv()
 	d := draft.Draft{Manifest: in.Draft.Manifest}
 	m := &d.Manifest
-	if m.Committed, m.Handlers = cmp.Or(m.Committed, "SELECT 1"), nil; in.destination().IsAbsent {
+	if m.Handlers = nil; in.destination().IsAbsent {
 		m.Handlers = &manifest.Handlers{Names: []string{"unknown"}, Applied: "SELECT 1"}
-	} else {
-		m.Event.Order, m.Event.ID = cmp.Or(m.Event.Order, "topic"), cmp.Or(m.Event.ID, "key")
 	}
-	manifest.ChangeConsumers(m, func(key string, c *manifest.Consumer) { c.Names, c.Applied = []string{key}, "SELECT 1" })
+	addStandIns(m)
 	if m.Setup, m.Operations = nil, nil; len(m.App.Place) > 0 {
 		m.App.Place = []manifest.Request{{HTTP: "POST /{{.Order}}"}}
 	}
@@ -225,6 +222,7 @@ func (f *Findings) keysOf(m *manifest.Manifest) []foundKey {
 	}
 	return append(keys, []foundKey{
 		{"event.each", &m.Event.Each, f.Each}, {EventOrder.Key(), &m.Event.Order, f.Order}, {EventID.Key(), &m.Event.ID, f.ID}, {"event.when", &m.Event.When, f.When},
+		{"event.type", &m.Event.Type, f.Type},
 	}...)
 }
 
@@ -242,8 +240,8 @@ func (f *Findings) Differences(m manifest.Manifest) (list []Difference) {
 		}
 	}
 	for _, c := range manifest.ConsumersOf(m) {
-		if query := f.EffectsByProgram[c.Key].Applied.Value; query != "" && query != c.Applied {
-			list = append(list, Difference{appliedKey(c.Key), query})
+		if effects := f.EffectsByProgram[c.Key]; effects.AreKnown() && differenceOf(c.Key, effects).Value != c.Applied {
+			list = append(list, differenceOf(c.Key, effects))
 		}
 	}
 	return list
@@ -268,7 +266,7 @@ func (in *Init) Finish() (missing []draft.Key) {
 	mark(EventOrder.Key(), !hasHandlers && m.Event.Order == "", "where an event names its order, such as body:$.order")
 	mark(EventID.Key(), !hasHandlers && m.Event.ID == "", "where an event has its id, such as header:Event-Id")
 	for _, c := range manifest.ConsumersOf(*m) {
-		mark(appliedKey(c.Key), c.Applied == "", "a query for event id, consumer and number of effects, and the consumers under names; or else the key state")
+		mark(appliedKey(c.Key), c.Applied == "" && len(manifest.FootprintOf(c.Consumer)) == 0, "a query for event id, consumer and number of effects, and the consumers under names; or else the key effects or state")
 	}
 	return missing
 }

@@ -125,6 +125,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	}
 	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse]bool{}, messageLimit: maxMessages * max(1, len(o.Requests))}}
 	w.found.Consumers, w.traffic.missingTableErrorByOwner = map[string]*ConsumerFindings{}, map[string]string{}
+	w.traffic.deliveriesByProgram = map[string][]infer.Delivery{}
 	for _, c := range w.consumers() {
 		if w.found.Consumers[c.Key] = new(ConsumerFindings); c.Database != nil {
 			w.traffic.missingTableErrorByOwner[c.Key] = ""
@@ -226,10 +227,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	}
 	w.found.Poll = diagnosis.SteadyPollInterval(w.live.History())
 	if w.Target.Handlers != nil && w.found.Handlers.Value != "" {
-		for _, g := range w.laterRequests {
-			w.found.Operations.leaveOut(g.last(), "with broker: none, init learns only the request that places an order")
-		}
-		return nil
+		return w.watchOperationsOfHandlers(ctx, seen)
 	}
 	if w.found.OrdersWithEvent == 0 {
 		w.explainMissingEvents(seen)
@@ -243,14 +241,15 @@ func (w *watcher) watch(ctx context.Context) error {
 	if seen.Repeat, err = w.provokeDuplicate(ctx); err != nil {
 		return err
 	}
-	w.found.Keys = seen.Infer(w.found.Place.ID != "")
-	w.findAPIDocument(ctx)
-	if err := finishOperations(); err != nil {
+	if seen.AfterDuplicate, err = w.readOnceConsumersRest(ctx, seen.Orders); err != nil {
 		return err
 	}
+	w.found.Keys = seen.Infer(w.found.Place.ID != "")
+	w.findAPIDocument(ctx)
+	finishOperations(seen)
 	if key := w.consumerWithoutEffects(); key != "" {
-		return w.instanceOf(key).NewError(target.StageApplied, "changed no row that names an event",
-			"look for an error in its log; if its effect is no such row, write "+key+".applied or state by hand, or leave out --consumer")
+		return w.instanceOf(key).NewError(target.StageApplied, "committed nothing for each of its events",
+			"look for an error in its log; if only some events have an effect, write "+key+".effects or state by hand, or leave out --consumer")
 	}
 	return nil
 }

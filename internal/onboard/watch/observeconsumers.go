@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -98,6 +99,7 @@ func (w *watcher) noteMissingOwnTables(ctx context.Context) {
 func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []infer.Program) {
 	for _, c := range w.consumers() {
 		p := infer.Program{Key: c.Key, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key]}
+		w.traffic.withLock(func() { p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.Key]) })
 		if c.Key != manifest.RoleConsumer {
 			p.Name = flagName(c.Key)
 		}
@@ -106,10 +108,10 @@ func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []inf
 	return list
 }
 
-// consumerWithoutEffects returns the key of the first program for which no applied query was found, or "".
+// consumerWithoutEffects returns the key of the first program for which no effect was found, or "".
 func (w *watcher) consumerWithoutEffects() string {
 	for _, c := range w.consumers() {
-		if w.found.EffectsByProgram[c.Key].Applied.Value == "" {
+		if !w.found.EffectsByProgram[c.Key].AreKnown() {
 			return c.Key
 		}
 	}
@@ -119,4 +121,15 @@ func (w *watcher) consumerWithoutEffects() string {
 // mergedDatabases lists the isolated consumers that have dialed another database than the app's, and have got the app's.
 func (w *watcher) mergedDatabases() []target.MergedDatabase {
 	return w.live.Instances.MergedDatabases(w.Target.Manifest)
+}
+
+// readOnceConsumersRest returns what was seen when the consumers have had a moment for their last messages.
+func (w *watcher) readOnceConsumersRest(ctx context.Context, orders []infer.Order) (*infer.Seen, error) {
+	if len(w.consumers()) > 0 {
+		if err := w.await(ctx, quietTime, func() (bool, error) { return false, nil }); err != nil {
+			return nil, err
+		}
+	}
+	seen, err := w.read(ctx, orders)
+	return &seen, err
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 const operationsKey draft.Key = "operations"
@@ -34,11 +33,22 @@ type Operation struct {
 	afterWhy, queryWhy string
 }
 
+func (o *Operation) setQuery(q infer.Query) {
+	switch {
+	case q.IsTable:
+		o.Changes = q.Value
+	case q.IsGone:
+		o.Gone = q.Value
+	default:
+		o.Committed = q.Value
+	}
+}
+
 func (o *Operations) leaveOut(r manifest.Request, why string) {
 	o.LeftOut = append(o.LeftOut, fmt.Sprintf("%s: %s.", r.Name(), strings.TrimSuffix(why, ".")))
 }
 
-// chooseQueries gives each operation a query that no other one satisfies. It drops an operation that has none, the last
+// chooseQueries gives each operation a query that no other one satisfies, or else its table. It drops an operation that has neither, the last
 // first, together with those that come after it.
 func (x *explorer) chooseQueries(ctx context.Context) (map[*operation]infer.Query, error) {
 	study, err := x.study(ctx)
@@ -66,6 +76,10 @@ func (x *explorer) chooseQueries(ctx context.Context) (map[*operation]infer.Quer
 				continue
 			}
 			whyNot = fmt.Sprintf("no query tells it from %s; test it in a manifest of its own, with %s", queries[o].SharedWith, queries[o].Value)
+		}
+		if table, isFound := study.ChangedTable(o.name); isFound {
+			queries[o] = table
+			continue
 		}
 		x.operations = slices.DeleteFunc(x.operations, func(other *operation) bool {
 			isDropped := slices.Contains(other.chain(), o)
@@ -98,18 +112,17 @@ func (x *explorer) isConfirmed(ctx context.Context, study *infer.Study, q infer.
 
 // watchOperations watches the later requests, and widens the keys to their events. The returned function completes the
 // findings once the final keys are known. The result seen replaces the argument.
-func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen infer.Seen, finish func() error, err error) {
+func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen infer.Seen, finish func(infer.Seen), err error) {
 	if len(w.laterRequests) == 0 {
-		return ofPlace, func() error { return nil }, nil
+		return ofPlace, func(infer.Seen) {}, nil
 	}
-	w.OnProgress(fmt.Sprintf("trying the other requests (%d) on new orders, to see what each commits and publishes", len(w.laterRequests)))
 	x, err := w.exploreOperations(ctx, ofPlace)
 	if err != nil {
 		return seen, nil, err
 	}
 	queries, err := x.chooseQueries(ctx)
 	if err = cmp.Or(err, w.use(w.found.Place)); err != nil || len(x.operations) == 1 {
-		return ofPlace, func() error { return nil }, err
+		return ofPlace, func(infer.Seen) {}, err
 	}
 	var orders []infer.Order
 	for _, t := range x.timelines {
@@ -118,7 +131,7 @@ func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen
 		}
 	}
 	// The first orders were held back to show the mark of a row. The later ones were not, and can only refute the query.
-	pending, effectsOfPlace := w.found.Pending, w.found.EffectsByProgram
+	pending := w.found.Pending
 	pendingAtRest, doesPendingWork := x.countPending(ctx)
 	if err := w.await(ctx, commitPatience, func() (_ bool, err error) { // the consumer may be behind
 		if seen, err = w.read(ctx, orders); err == nil {
@@ -133,18 +146,12 @@ func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen
 	if err == nil && pending.Value != "" && (!doesPendingWork || pendingAtRest > 0 || study.IsOutboxUnused()) {
 		pending = infer.Key{Why: "A query fitted the first orders, but not the later operations, so it is left out: " + pending.Value}
 	}
-	return seen, func() error {
+	return seen, func(final infer.Seen) {
 		x.takeFindings(study, queries, pending)
-		if f := w.found; f.Operations.Type.Value != "" {
-			seen.FindEffectsByType(&f.Keys, manifest.EventRules{Each: f.Each.Value, ID: cmp.Or(x.IDRule, f.ID.Value), Type: f.Operations.Type.Value})
-		}
-		key := w.consumerWithoutEffects()
-		appliedOfPlace := effectsOfPlace[key].Applied.Value
-		if appliedOfPlace == "" {
-			return nil
-		}
-		return w.instanceOf(key).NewError(target.StageApplied, "left an effect for the events of place, but not in the same way for those of all operations",
-			"write "+key+".applied or state by hand; for place alone it is "+appliedOfPlace)
+		// The effects must go by the same types as the operations.
+		final.Type = cmp.Or(w.found.Operations.Type, infer.Key{Why: "No field of the events was their type."})
+		k := final.Infer(w.found.Place.ID != "")
+		w.found.EffectsByProgram, w.found.Unchecked, w.found.Type = k.EffectsByProgram, k.Unchecked, infer.Key{}
 	}, err
 }
 
@@ -157,21 +164,28 @@ func (x *explorer) takeFindings(study *infer.Study, queries map[*operation]infer
 		names = append(names, o.name)
 	}
 	events := study.Events(manifest.EventRules{Each: f.Each.Value, When: f.When.Value, Order: cmp.Or(x.OrderRule, f.Order.Value), ID: cmp.Or(x.IDRule, f.ID.Value)}, names)
-	f.Operations.Type, f.Operations.Sequence, x.kept = events.Type, events.Sequence, x.operations[1:]
+	f.Operations.Type, f.Operations.Sequence = events.Type, events.Sequence
 	for _, o := range x.operations {
-		found := Operation{Name: o.name, Operation: manifest.Operation{Events: events.ByOperation[o.name].Types}}
+		o.events = events.ByOperation[o.name]
+	}
+	x.listOperations(queries)
+}
+
+func (x *explorer) listOperations(queries map[*operation]infer.Query) {
+	f := x.found
+	x.kept = x.operations[1:]
+	for _, o := range x.operations {
+		found := Operation{Name: o.name, Operation: manifest.Operation{Events: o.events.Types}}
 		if o.name != manifest.OperationPlace {
 			found.afterWhy, found.queryWhy = o.describeAfter(), queries[o].Why
-			if found.Committed = queries[o].Value; queries[o].IsGone {
-				found.Committed, found.Gone = "", found.Committed
-			}
+			found.setQuery(queries[o])
 			if o.after == nil {
 				found.After = manifest.AfterNone
 			} else if o.after.name != manifest.OperationPlace {
 				found.After = o.after.name
 			}
 		}
-		if doubt := events.ByOperation[o.name].Doubt; doubt != "" {
+		if doubt := o.events.Doubt; doubt != "" {
 			found.Warning = fmt.Sprintf("The events of %s are not known. %s", o.name, doubt)
 		} else if found.Events == nil {
 			found.Warning = fmt.Sprintf("%s changed rows and had no event. If that is intended, write events: [] for it. If not, write the type of the event that it owes.", o.name)
@@ -222,6 +236,9 @@ func (in *Init) takeOperations(f *Findings) {
 		d.Notes[operationsKey] = append(d.Notes[operationsKey], "Left out: "+sentence)
 	}
 	if len(found.List) == 0 {
+		if len(f.TypesOfOrder) > 1 {
+			m.Operations = map[string]manifest.Operation{manifest.OperationPlace: {Events: f.TypesOfOrder}}
+		}
 		return
 	}
 	m.Operations, m.Event.Type, m.Event.Sequence = map[string]manifest.Operation{}, found.Type.Value, found.Sequence.Value
@@ -232,7 +249,7 @@ func (in *Init) takeOperations(f *Findings) {
 	}
 	note("event.type", found.Type.Why)
 	note("event.sequence", found.Sequence.Why)
-	if found.Type.Value == "" {
+	if found.Type.Value == "" && m.Handlers == nil {
 		d.Notes[operationsKey] = append(d.Notes[operationsKey], "No field of the events was their type, so only the number of elements under events counts.")
 	}
 	for _, o := range found.List {

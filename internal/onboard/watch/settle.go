@@ -28,9 +28,9 @@ func (x *explorer) awaitRows(ctx context.Context, orders []*trackedOrder) (study
 // awaitEventsOfPlace waits until each new order has as many messages as the first orders had.
 func (x *explorer) awaitEventsOfPlace(ctx context.Context, orders []*trackedOrder) error {
 	return x.await(ctx, x.patience(), func() (bool, error) {
-		study, err := x.study(ctx)
+		countEvents, err := x.eventCounter(ctx)
 		return err != nil || !slices.ContainsFunc(orders, func(o *trackedOrder) bool {
-			return study.CountMessages(&o.Timeline, x.found.Each.Value) < x.messagesOfPlace
+			return countEvents(&o.Timeline) < x.messagesOfPlace
 		}), err
 	})
 }
@@ -44,13 +44,13 @@ func (x *explorer) settle(ctx context.Context, orders []*trackedOrder) error {
 		return err
 	}
 	err := x.await(ctx, x.patience(), func() (bool, error) {
-		study, err := x.study(ctx)
+		countEvents, err := x.eventCounter(ctx)
 		if err != nil {
 			return false, err
 		}
 		n := 0
 		for _, o := range orders {
-			n += study.CountMessages(&o.Timeline, x.found.Each.Value)
+			n += countEvents(&o.Timeline)
 		}
 		if n != count { // the first look counts as no change, because the wait for the new order was quiet too
 			changedAt, count = map[bool]time.Time{true: changedAt, false: time.Now()}[count < 0], n

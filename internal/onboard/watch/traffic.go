@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
@@ -27,12 +28,14 @@ type traffic struct {
 
 	mu       sync.Mutex
 	messages []publish
-	// delivered holds the messages that the consumer has received.
-	delivered []manifest.Message
+	// deliveriesByProgram holds the messages that each consumer has received.
+	deliveriesByProgram map[string][]infer.Delivery
 	// uses holds the tables that each role has polled.
 	uses map[tableUse]bool
 	// readCounts says how often each role has used a table since the last order, other than to add rows.
 	readCounts map[tableUse]int
+	// arePollsKnown is true once operations are tried. A read that finds nothing may then be one of a deleted order.
+	arePollsKnown bool
 	// isPlacing is true while the app answers a request. What the app reads then is no poll.
 	isPlacing         bool
 	hasAppLoggedIn    bool
@@ -64,11 +67,12 @@ func (t *traffic) observe(o wire.Observation) {
 	} else if saysTableIsMissing(errorText) {
 		t.missingTableErrorByOwner[o.Link.Role] = errorText
 	}
+	isDelivery := role == faults.Consumer && (l.Kind() == label.KindDeliver || l.Kind() == label.KindGet)
 	switch m := o.Event.Message; {
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < t.messageLimit:
 		t.messages = append(t.messages, publish{recorder.MessageOf(m), role, o.ConnID, o.Kind == wire.Request})
-	case m != nil && role == faults.Consumer && (l.Kind() == label.KindDeliver || l.Kind() == label.KindGet) && len(t.delivered) < t.messageLimit:
-		t.delivered = append(t.delivered, recorder.MessageOf(m))
+	case m != nil && isDelivery && len(t.deliveriesByProgram[o.Link.Role]) < t.messageLimit:
+		t.deliveriesByProgram[o.Link.Role] = append(t.deliveriesByProgram[o.Link.Role], infer.Delivery{Message: recorder.MessageOf(m), At: time.Now()})
 	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
 		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
 		if t.isPlacing || t.readCounts == nil {
@@ -77,10 +81,14 @@ func (t *traffic) observe(o wire.Observation) {
 		for _, s := range l.Statements() {
 			if use := (tableUse{role, s.WordsAfterVerb()}); s.Kind() != label.KindInsert {
 				t.readCounts[use]++
-				t.uses[use] = t.uses[use] || l.IsIdle() && !(t.isPlacing && role == faults.App)
+				t.uses[use] = t.uses[use] || l.IsIdle() && t.mayPoll(role)
 			}
 		}
 	}
+}
+
+func (t *traffic) mayPoll(role faults.Role) bool {
+	return !t.arePollsKnown && (!t.isPlacing || role != faults.App)
 }
 
 // noteError keeps an error of the database that says that a table is missing. The caller holds the lock.

@@ -66,11 +66,13 @@ func checkTarget(t Target, f *problemList) {
 	checkRelay(t, f)
 	checkConsumers(t, f)
 	checkState(t, f)
-	requireNonBlank(f, "committed", t.Committed, "the query for the committed orders, such as SELECT ref, id FROM orders")
+	if t.Committed != "" || !canLearnKeys(t.Manifest) {
+		requireNonBlank(f, "committed", t.Committed, "the query for the committed orders, such as SELECT ref, id FROM orders")
+	}
 	checkHandlers(t, f)
 	checkAlarm(t, f)
 	if !brokers.Of(t.Broker.Kind).IsAbsent && t.Handlers == nil {
-		checkEventRules(t.Event, f)
+		checkEventRules(t.Event, canLearnKeys(t.Manifest), f)
 	}
 	checkDeliveryDeadlineAndClaims(t.Manifest, f)
 	for _, role := range slices.Sorted(maps.Keys(t.Go)) {
@@ -112,14 +114,14 @@ func keysThatAreSet(choices []manifestKeyPresence) []string {
 	return keys
 }
 
-func checkEventRules(e EventRules, f *problemList) {
+func checkEventRules(e EventRules, areOptional bool, f *problemList) {
 	hints := map[string]string{
 		"event.order": "where an event names its order, such as body:$.order",
 		"event.id":    "where an event carries its id, such as header:Event-Id",
 		"event.each":  "where a message has its events, such as body:$.events",
 	}
 	compileEventRules(e, func(key, rule string, err error) {
-		if requireNonBlank(f, key, rule, cmp.Or(hints[key], "a field rule")) {
+		if (rule != "" || !areOptional) && requireNonBlank(f, key, rule, cmp.Or(hints[key], "a field rule")) {
 			f.add(key, "%v", err)
 		}
 	})

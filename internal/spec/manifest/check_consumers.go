@@ -41,14 +41,19 @@ func checkConsumer(t Target, c ConsumerProgram, f *problemList) {
 	}
 	checkProcess(t, c.Key, c.Process, f)
 	checkConsumerDatabase(c, f)
-	checkConsumerEvents(t, c, f)
 	if c.Ready.Subscribed && t.CallsConsumer() {
 		f.add(c.Key+".ready", `this consumer is called by HTTP, and subscribes to nothing; write "GET /path", or leave the key out`)
 	}
 	if c.State != nil && c.State != t.State {
 		checkStateQueries(c.Key+".state", *c.State, f)
 	}
-	if c.State != nil && len(c.Names) == 0 && c.Applied == "" {
+	if len(c.effectLines()) > 0 {
+		checkEffects(t, c, f)
+		return
+	}
+	checkConsumerEvents(t, c, f)
+	isJudgedByState := c.State != nil && len(c.Names) == 0
+	if isLearned := c.State == nil && !f.isKeyInFile(c.Key+".names") && canLearnKeys(t.Manifest); c.Applied == "" && (isJudgedByState || isLearned) {
 		return
 	}
 	if len(c.Names) == 0 && !f.hasProblem(c.Key+".names") {

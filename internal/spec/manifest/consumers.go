@@ -36,14 +36,14 @@ func ConsumersOf(m Manifest) (list []ConsumerProgram) {
 	if m.Consumer != nil {
 		c := *m.Consumer
 		c.State = cmp.Or(c.State, m.State)
-		list = append(list, ConsumerProgram{RoleConsumer, c})
+		list = append(list, ConsumerProgram{RoleConsumer, c.withNamesOfFootprint(RoleConsumer)})
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Consumers)) {
 		c := m.Consumers[name]
 		if len(c.Names) == 0 && (c.Applied != "" || c.State == nil) {
 			c.Names = []string{name}
 		}
-		list = append(list, ConsumerProgram{string(faults.ConsumerNamed(name)), c})
+		list = append(list, ConsumerProgram{string(faults.ConsumerNamed(name)), c.withNamesOfFootprint(name)})
 	}
 	return list
 }

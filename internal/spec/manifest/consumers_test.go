@@ -50,7 +50,7 @@ func TestSeveralConsumerPrograms(t *testing.T) {
 	with := func(other string) string { return "consumers: {" + billing + ", " + other + "}" }
 	wantProblems(t, map[string]string{
 		with("stock: {start: [s, '{{.App.URL}}'], ready: subscribed, database: {schema: [stock.sql]}, " + state + "}"): "",
-		with("stock: {start: [s]}"):                                      "consumers.stock.applied: the key is missing",
+		with("stock: {start: [s], names: [stock]}"):                      "consumers.stock.applied: the key is missing",
 		with("stock: {applied: SELECT 3}"):                               "consumers.stock.start: the key is missing",
 		with("stock: {start: [s], state: {expected: SELECT 1}}"):         "consumers.stock.state.actual",
 		with("stock: {start: [s], names: [billing], applied: SELECT 3}"): `consumers.billing has the name "billing" too`,

@@ -140,7 +140,7 @@ func compileEventRules(r EventRules, report func(key, text string, err error)) *
 	reader := &EventReader{
 		Format:         r.Format,
 		eventArrayRule: compile("event.each", r.Each, optional, fieldrule.CompileArray),
-		orderRule:      compile("event.order", r.Order, required, fieldrule.Compile),
+		orderRule:      compile("event.order", r.Order, required, fieldrule.CompileFirstOf),
 		eventIDRule:    compile("event.id", r.ID, required, fieldrule.CompileJoined),
 		keyRule:        compile("event.key", r.Key, optional, fieldrule.Compile),
 		sequenceRule:   compile("event.sequence", r.Sequence, optional, fieldrule.Compile),

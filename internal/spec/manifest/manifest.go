@@ -46,7 +46,7 @@ type Manifest struct {
 	Setup []SetupStep `yaml:"setup,omitempty"`
 	// Committed is an SQL query that returns the committed orders. The query selects the order's name, such as o1,
 	// and optionally the row's own id.
-	Committed string `yaml:"committed"`
+	Committed string `yaml:"committed,omitempty"`
 	// Operations is a map from a name to something else that a client does to an order, such as a payment.
 	Operations map[string]Operation `yaml:"operations,omitempty"`
 	// Outbox names the tables that hold the events. It is needed only if a run does not find them by itself.
@@ -206,6 +206,11 @@ func (d Debezium) IsSet() bool { return d.Connector != "" || len(d.Worker) > 0 }
 // Consumer is the target's own consumer, if it has one.
 type Consumer struct {
 	Process `yaml:",inline"`
+	// Effects lists what the consumer commits for each event, such as "insert invoices". It takes the place of Names, Applied
+	// and Events. See docs/guides/footprints.md.
+	Effects []string `yaml:"effects,omitempty"`
+	// EffectsByType is like Effects, but is a map from the type of an event.
+	EffectsByType map[string][]string `yaml:"effects,omitempty" hint:"write what each event causes: [insert invoices]; or what each type does: {OrderPaid: [insert invoices]}"`
 	// Names is the list of consumers whose effects the harness checks. Each name must be spelled exactly as the
 	// query in Applied returns it.
 	Names []string `yaml:"names,omitempty"`
@@ -238,8 +243,8 @@ type EventRules struct {
 	Each string `yaml:"each,omitempty"`
 	// Order is the rule that selects the order's name, the order's UUID, or the id of the order's row. ID is the
 	// rule that selects the event's id.
-	Order string `yaml:"order"`
-	ID    string `yaml:"id"`
+	Order string `yaml:"order,omitempty"`
+	ID    string `yaml:"id,omitempty"`
 	Key   string `yaml:"key,omitempty"`
 	// Type is the rule that selects the event's type, by which [Operation.Events] names it.
 	Type string `yaml:"type,omitempty"`

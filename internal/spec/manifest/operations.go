@@ -31,6 +31,8 @@ type Operation struct {
 	// returns it once less. Only one of the two is set.
 	Committed string `yaml:"committed,omitempty"`
 	Gone      string `yaml:"gone,omitempty"`
+	// Changes takes the place of both queries. It names a table in which the operation's own request changes a row.
+	Changes string `yaml:"changes,omitempty"`
 	// Events has the type of each event that the operation must cause. If it is nil, a fault-free trial shows the types.
 	// If it is empty and not nil, the operation has no event by design.
 	Events []string `yaml:"events,omitempty"`
@@ -41,8 +43,11 @@ type Operation struct {
 // CreatesOrder reports whether the operation is another way to create an order.
 func (o Operation) CreatesOrder() bool { return o.After == AfterNone }
 
-// Query returns the query that shows whether the operation has committed, and the key that holds it.
+// Query returns the query or the table that shows whether the operation has committed, and the key that holds it.
 func (o Operation) Query() (key, sql string) {
+	if o.Changes != "" {
+		return "changes", o.Changes
+	}
 	if o.Gone != "" {
 		return "gone", o.Gone
 	}
@@ -115,7 +120,7 @@ func checkOperations(t Target, f *problemList) {
 		}
 		switch {
 		case name == OperationPlace:
-			if len(o.Request)+len(o.SQL) > 0 || o.Committed+o.Gone+o.After != "" {
+			if len(o.Request)+len(o.SQL) > 0 || o.Committed+o.Gone+o.Changes+o.After != "" {
 				f.add(key, "app and committed already describe how an order is placed; write only events here")
 			} else if o.Events != nil && len(o.Events) == 0 {
 				f.add(key+".events", "the relay is tested with the event of place; let app place an order that has one, and give the silent request after: none")
@@ -147,6 +152,11 @@ func checkAfter(m Manifest, name string, f *problemList) bool {
 
 func checkOperationQuery(o Operation, key string, f *problemList) {
 	switch {
+	case o.Changes != "" && (o.Committed+o.Gone != "" || o.CreatesOrder()):
+		f.add(key+".changes", "changes takes the place of committed and gone, for an operation on an order that exists; leave it out, or the other key")
+	case strings.ContainsAny(o.Changes, " .\t\n"):
+		f.add(key+".changes", "%q is not the name of a table; write it without its schema, such as orders", o.Changes)
+	case o.Changes != "":
 	case o.Committed != "" && o.Gone != "":
 		f.add(key+".gone", "committed and gone are set; keep committed if the operation adds the order to the query's result, and gone if it removes the order")
 	case o.CreatesOrder() && o.Gone != "":

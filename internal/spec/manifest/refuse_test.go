@@ -33,8 +33,7 @@ var refusals = []refusal{
 	{"a key twice", "  dir: .", "  dir: .\n  dir: sub",
 		`m.yaml:6:3: this is not YAML: mapping key "dir" already defined at [5:3]`},
 	{"an unknown key at the top", "committed:", "comitted:",
-		`m.yaml:1:1: committed: the key is missing; write the query for the committed orders, such as SELECT ref, id FROM orders
-m.yaml:13:1: unknown key "comitted"; did you mean "committed"?`},
+		`m.yaml:13:1: unknown key "comitted"; did you mean "committed"?`},
 	{"an unknown key in a role", "  start: [./service", "  strat: [./service",
 		`m.yaml:4:3: app: unknown key "strat"; did you mean "start"?`},
 	{"an unknown key like nothing", "relay: {start", "relay: {colour: red, start",
@@ -76,9 +75,10 @@ m.yaml:8:10: app.abort: the harness can roll sql back without it; leave it out`}
 		`m.yaml:9:1: consumer.start: the key is missing; write the command and its arguments, such as [./service, --verbose]`},
 	{"an empty command", "start: [./relay]", "start: ['']",
 		`m.yaml:8:16: relay.start: the command is empty; write the program first and then its arguments`},
-	{"a consumer without names and query", "  names: [kitchen]\n  applied: SELECT 1\n", "",
-		`m.yaml:9:1: consumer.applied: the key is missing; write the query for the effects: event id, consumer, and their number, such as SELECT event_id, consumer, count(*) FROM effects GROUP BY 1, 2
-m.yaml:9:1: consumer.names: the key is missing; list the consumers as the applied query spells them`},
+	{"a consumer with names and no query", "  applied: SELECT 1\n", "",
+		`m.yaml:9:1: consumer.applied: the key is missing; write the query for the effects: event id, consumer, and their number, such as SELECT event_id, consumer, count(*) FROM effects GROUP BY 1, 2`},
+	{"effects beside a query", "names: [kitchen]", "effects: [insert tickets]",
+		`m.yaml:11:12: consumer.effects: applied and effects both say what the consumer commits; leave one of them out`},
 	{"a consumer's name twice", "names: [kitchen]", "names: [kitchen, kitchen]",
 		`m.yaml:11:20: consumer.names[1]: "kitchen" is listed twice`},
 	{"a broker that is not there", "committed:", "broker: {kind: nat}\ncommitted:",
@@ -125,7 +125,7 @@ m.yaml:8:37: relay.replicas: 2 relays are more than limits.replicas allows, whic
 		`m.yaml:14:16: event.order: "body:$.lines[x]": "$.lines[x]" has "x" for an index; write $ and then .name, [0] or ["a name"]`},
 	{"a bad condition", "event: {", "event: {when: body:$.type, ",
 		`m.yaml:14:15: event.when: "body:$.type" is not a condition; write RULE == VALUE or RULE != VALUE, such as body:$.type == OrderPlaced, and " and " between several`},
-	{"no event id", ", id: 'header:Event-Id'", "",
+	{"no event id in an encoded body", ", id: 'header:Event-Id'", ", format: gzip",
 		`m.yaml:14:8: event.id: the key is missing; write where an event carries its id, such as header:Event-Id`},
 	{"a promise out of range", "committed:", "drain: {polls: -1, seconds: 1e9}\ncommitted:",
 		`m.yaml:13:16: drain.polls: -1 is out of range; write 1 to 1000

@@ -13,7 +13,7 @@ func TestTheStateQueries(t *testing.T) {
 		consumer + state: "",
 		"consumer: {start: [c], names: [a], applied: SELECT 3}\n" + state: "",
 		"consumer: {start: [c], names: [a]}\n" + state:                    "consumer.applied",
-		consumer:                 "consumer.applied",
+		consumer:                 "",
 		state:                    "no role keeps this state",
 		"broker: none\n" + state: "state cannot replace handlers",
 		consumer + "state: {expected: SELECT 1}\n":                   "state.actual",

@@ -11,6 +11,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // This file decides which call a changed row belongs to. A row names only its order, or nothing at all.
@@ -149,4 +151,20 @@ func (c *CommitLog) rowsByCall(ctx context.Context) (map[string][]printedChange,
 		}
 	}
 	return rows, err
+}
+
+// countCallsThatChanged returns for each order how many calls of an operation have changed a row of the table.
+func (c *CommitLog) countCallsThatChanged(ctx context.Context, operation, table string) (map[string]int, error) {
+	if err := c.Err(); err != nil {
+		return nil, &target.TargetError{Stage: target.StageCommitted, What: fmt.Sprintf("%s.changes needs the database's log, but %v", manifest.OperationKey(operation), err), Mend: "write committed in its place, or leave out the server's URL"}
+	}
+	rowsByCall, err := c.rowsByCall(ctx)
+	counts := map[string]int{}
+	for token, rows := range rowsByCall {
+		hasChanged := slices.ContainsFunc(rows, func(row printedChange) bool { return strings.EqualFold(row.Table, table) && !row.IsSame })
+		if name, order := manifest.SplitToken(token); name == operation && hasChanged {
+			counts[order]++
+		}
+	}
+	return counts, err
 }

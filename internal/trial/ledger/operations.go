@@ -80,7 +80,9 @@ func (o *Operations) add(token, name, order string) *operationCall {
 	c := &operationCall{token: token, isGone: defined.Gone != ""}
 	c.Name, c.Order, c.Events, c.AreEventsUnlisted = name, order, defined.Events, defined.Events == nil
 	_, query := defined.Query()
-	c.Query = cmp.Or(query, o.manifest.Committed)
+	if c.Query = cmp.Or(query, o.manifest.Committed); defined.Changes != "" {
+		c.Query += fmt.Sprintf(" (%d)", slices.Index(o.manifest.OperationNames(), name)) // the same text would mean the same change
+	}
 	learned, isLearned := o.learned.EventsByOperation[name]
 	switch c.IsQueryProven = isLearned; {
 	case c.AreEventsUnlisted && name == manifest.OperationPlace && o.manifest.Handlers != nil:
@@ -306,6 +308,13 @@ func (r *Reader) countOrders(ctx context.Context, calls []*operationCall) (map[s
 	countsByQuery := map[string]map[string]int{}
 	for _, c := range calls {
 		if countsByQuery[c.Query] != nil {
+			continue
+		}
+		if table := r.Operations.manifest.Operations[c.Name].Changes; table != "" {
+			counts, err := r.Commits.countCallsThatChanged(ctx, c.Name, table)
+			if countsByQuery[c.Query] = counts; err != nil {
+				return nil, err
+			}
 			continue
 		}
 		q := query{target.StageCommitted, c.Query, 1, maxOperationColumns, "the order's token, its UUID or its row's id in its first column"}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -33,6 +34,7 @@ type Config struct {
 	// These are the manifest's queries. PendingQuery may be empty.
 	CommittedQuery, PendingQuery string
 	Applied                      []*AppliedQuery
+	Footprints                   []*ConsumerFootprint
 	// GivesUpQuery is the manifest's limits.gives-up, and may be empty.
 	GivesUpQuery string
 	State        StateReader
@@ -44,7 +46,7 @@ type Config struct {
 	Handlers *manifest.Handlers
 	// Operations is nil in a trial that only places orders.
 	Operations *Operations
-	// Names is nil unless the app's answers name the orders. Commits is needed only with Names or Operations.
+	// Names is nil unless the app's answers name the orders. Commits is needed only with Names, Operations or Footprints.
 	Names    *RowNames
 	Commits  *CommitLog
 	Recorder *recorder.Recorder
@@ -67,6 +69,7 @@ type Reader struct {
 	givenUpCache       rowCache[string]
 	operationCache     rowCache[string]
 	handlerLog         handlerLog
+	deliveries         deliveryLog
 	// ledgerChangeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
 	// is the time of that read.
 	ledgerChangeCountAtLastRead int
@@ -84,7 +87,10 @@ type Reader struct {
 // NewReader returns a reader that has read nothing yet.
 func NewReader(c Config) *Reader {
 	orders := newOrderIndex(c.OrderFinder)
-	return &Reader{Config: c, orders: orders, handlerLog: handlerLog{config: c, orders: orders}, orderByRowID: orderByRowID{}, lastRecordedByName: map[string]properties.Ledger{}}
+	return &Reader{
+		Config: c, orders: orders, deliveries: deliveryLog{byProgram: map[faults.Role][]footprint.Delivery{}},
+		handlerLog: handlerLog{config: c, orders: orders}, orderByRowID: orderByRowID{}, lastRecordedByName: map[string]properties.Ledger{},
+	}
 }
 
 // Refresh reads the ledgers again if the proxies saw something that may have changed a ledger. It also reads them
@@ -329,12 +335,13 @@ func (r *Reader) readState(ctx context.Context) (err error) {
 }
 
 func (r *Reader) readAppliedEffects(ctx context.Context) error {
-	if len(r.Applied) == 0 {
+	if len(r.Applied)+len(r.Footprints) == 0 {
 		return nil
 	}
 	effects, err := r.queryEffects(ctx)
-	r.LastSnapshot.AppliedEffects = r.setup.withoutEffects(effects, r.LastSnapshot.BrokerLog)
-	return r.Notes.CollectErrorInDryRun(err)
+	logged, logErr := r.countFootprints(ctx)
+	r.LastSnapshot.AppliedEffects = append(r.setup.withoutEffects(effects, r.LastSnapshot.BrokerLog), logged...)
+	return r.Notes.CollectErrorInDryRun(cmp.Or(err, logErr))
 }
 
 // PendingCount runs the manifest's `pending` query. The result is nil if there is none.

@@ -87,11 +87,3 @@ func (t *Table) repeatedRows(number string) string {
 	}
 	return ", generate_series(1, " + number + ")"
 }
-
-// countSteps returns how often the step was added to the start to give the value.
-func (t *Table) countSteps(value, start string, step float64) string {
-	if t.isMySQL() { // the difference of an unsigned column must not be negative
-		return fmt.Sprintf("ROUND((CAST(%s AS DECIMAL(40, 10)) - %s) / %.12g)", value, start, step)
-	}
-	return fmt.Sprintf("((%s - %s) / %.12g)::int", value, start, step)
-}

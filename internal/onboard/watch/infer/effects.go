@@ -3,13 +3,14 @@ package infer
 import (
 	"cmp"
 	"fmt"
-	"math"
-	"regexp"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
+	"time"
 
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // Program is one of the user's consumers.
@@ -19,200 +20,160 @@ type Program struct {
 	// Changes are those in the program's own database, if it has one. They are not in [Seen.Changes].
 	HasDatabase bool
 	Changes     []Change
+	Deliveries  []Delivery
 }
 
-// Effects holds the keys applied and names of one [Program].
+// Delivery is a message that a consumer has received.
+type Delivery struct {
+	Message
+	At time.Time
+}
+
+// Effects says what one [Program] commits for an event. It has a Footprint, or else a query that says the same and needs no
+// commit log.
 type Effects struct {
-	Applied Key
-	Names   []string
-	// Events is set if some of Names apply only some types of event.
-	Events map[string][]string
-
-	rank    int      // a query of a lower rank shows more
-	queries []string // one for each of Names
+	Footprint manifest.Footprint
+	Applied   string
+	Names     []string
+	Why       string
 }
 
-// worseThanAllKinds is the rank of a program without effects.
-const worseThanAllKinds = 100
+// AreKnown reports whether the program was seen to commit something for each event.
+func (e Effects) AreKnown() bool { return e.Applied != "" || len(e.Footprint) > 0 }
 
-// effect is something that the consumer commits once for each event.
-type effect struct {
-	table *Table
-	// column names the event. count and filter are the SQL for the number of effects, and for what follows the table.
-	column, count, filter string
-}
-
-// effectKind is one way in which a consumer can apply an event.
-type effectKind struct {
-	// find gets the rows that name the events, one for each event, as they were inserted.
-	find func(column string, rows []Change) (effect, bool)
-	// why has a verb for the tables. whyRepeatsAreHidden is empty if the query can count to two.
-	why, whyRepeatsAreHidden string
-}
-
-// warning says what the queries of programs with such effects cannot show. It is empty if there is no such thing.
-func (k effectKind) warning(programs ...Program) string {
-	if k.whyRepeatsAreHidden == "" || len(programs) == 0 {
-		return ""
+// findEffects finds what the consumers have committed for each event.
+func (s Seen) findEffects(k *Keys, rows OrderRows, n naming) {
+	if k.EffectsByProgram = map[string]Effects{}; len(s.Programs) == 0 {
+		return
 	}
-	var keys []string
-	for _, p := range programs {
-		keys = append(keys, p.Key+".applied")
+	k.Type = cmp.Or(s.Type, findTypeOfEvents(n.events))
+	if k.Type.Value != "" {
+		k.TypesOfOrder = steadyTypes(n.events, k.Type.Value)
 	}
-	return fmt.Sprintf("%s, so %s cannot show an event that was applied twice. Count the real effect if there is one.", k.whyRepeatsAreHidden, strings.Join(keys, " and "))
+	// With an id that changes, a duplicate would look like a new event, whose effect a correct consumer leaves out.
+	ignoresID := func(p Program) bool {
+		hasWritten := slices.ContainsFunc(s.changesSeenBy(p), func(c Change) bool { return c.isBy(p) })
+		return hasWritten && len(s.findIDColumns(p, idSearch{naming: n}.values(k.ID.Value))) == 0
+	}
+	if k.Finding != "" && len(n.events) == len(firstOfEachOrder(n.events)) && all(s.Programs, ignoresID) {
+		k.ID = Key{n.field.Rule, "No effect has another id, and each order had one event. " + k.Finding}
+	}
+	for _, p := range s.Programs {
+		found, logs := s.effectsOf(p, *k, rows, idSearch{naming: n}.values(cmp.Or(s.IDRule, k.ID.Value)))
+		for _, e := range logs {
+			warning := fmt.Sprintf("init takes %s for a log of attempts, which a duplicate may repeat. If it must not, add %q to %s.effects.", e.Table, e, p.Key)
+			k.Unchecked, found.Why = strings.TrimSpace(k.Unchecked+" "+warning), found.Why+" "+warning
+		}
+		k.EffectsByProgram[p.Key] = found
+	}
 }
 
-// effectKinds returns the kinds whose queries show the most first. A table whose unique index has the event's id is
-// likely the consumer's record of duplicates, and not its effect.
-func (s Seen) effectKinds() []effectKind {
-	inserted := func(isUnique bool) func(string, []Change) (effect, bool) {
-		return func(column string, rows []Change) (effect, bool) {
-			isEffect := all(rows, func(c Change) bool { return c.IsByConsumer }) && isUnique == slices.Contains(rows[0].Table.Unique, column)
-			return effect{rows[0].Table, column, "count(*)", " GROUP BY 1"}, isEffect
+func (s Seen) effectsOf(p Program, k Keys, rows OrderRows, ids []string) (_ Effects, logs []manifest.Effect) {
+	record := s.recordOf(p.Key, k, rows)
+	learned, logs := footprint.WithoutLogs(footprint.Learn(record), cmp.Or(s.AfterDuplicate, &s).recordOf(p.Key, k, rows))
+	getsAll := all(ids, func(id string) bool {
+		return slices.ContainsFunc(record.Deliveries, func(d footprint.Delivery) bool { return d.ID == id })
+	})
+	switch columns := s.findIDColumns(p, ids); {
+	case len(columns) > 0 && len(logs) == 0 && isOneRowEach(learned, columns):
+		return queryOf(p, columns), nil
+	case len(learned) == 0:
+		return Effects{Why: "The consumer committed nothing for each of its events."}, nil
+	case k.Type.Value == "" && !getsAll:
+		return Effects{Why: "The consumer got only some of the events, and no field told them from the others."}, nil
+	}
+	return Effects{Footprint: learned, Why: "The consumer committed this for each event. A run wants each insert and adjust once, and each set and delete at least once."}, logs
+}
+
+// recordOf returns what a program got and committed, as a trial with these keys would read it.
+func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Record {
+	p, r := s.Programs[slices.IndexFunc(s.Programs, func(p Program) bool { return p.Key == programKey })], footprint.Record{OrderTable: rows.Table.unquotedName()}
+	reader, err := manifest.CompileEvent(manifest.EventRules{Each: k.Each.Value, When: k.When.Value, Order: cmp.Or(s.OrderRule, k.Order.Value), ID: cmp.Or(s.IDRule, k.ID.Value), Type: k.Type.Value})
+	if err != nil {
+		return r
+	}
+	for _, d := range p.Deliveries {
+		for _, e := range keep(reader.Events(d.Message), func(e manifest.EventReading) bool { return e.Err == nil }) {
+			event := footprint.Event{ID: e.ID, Type: e.Type, OrderNames: s.namesOfOrder(rows, e.Order)}
+			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: time.Duration(d.At.UnixNano())})
 		}
 	}
-	return []effectKind{
-		{inserted(false), "The consumer added one row for each event to %s.", ""},
-		{s.findCounter, "For each event, the consumer added the same amount to a row of %s.", ""},
-		{s.findMarkedRows, "For each event, the consumer updated a row of %s.", "A second update sets the same value"},
-		{inserted(true), "The consumer added one row for each event to %s.", "A unique index allows no second row"},
-	}
-}
-
-// findEffects writes the queries for what the consumers have committed for each event. All of them must name an event by
-// the same value, which becomes its id.
-func (s Seen) findEffects(k *Keys, n naming) {
-	rules := []string{k.ID.Value}
-	if len(n.events) == len(firstOfEachOrder(n.events)) { // then the order identifies the event just as well
-		rules = append(rules, n.field.Rule)
-		for _, f := range (idSearch{naming: n}).uniqueFields() {
-			rules = append(rules, f.Rule)
+	changes := s.changesSeenBy(p)
+	for i, c := range changes {
+		if i == 0 || changes[i-1].Transaction != c.Transaction {
+			r.Commits = append(r.Commits, footprint.Commit{At: time.Duration(c.At.UnixNano()), IsOwn: c.isBy(p)})
 		}
+		last, table := &r.Commits[len(r.Commits)-1], footprint.Table{Name: c.Table.unquotedName(), Key: c.Table.Key, Unique: c.Table.Unique}
+		last.Changes = append(last.Changes, footprint.Change{Table: table, Kind: strings.ToLower(string(c.Kind)), Row: c.Row})
 	}
-	bestRule, bestRank := k.ID.Value, math.MaxInt
-	for _, rule := range rules {
-		byProgram, rank := map[string]Effects{}, 0
-		for _, p := range s.Programs {
-			byProgram[p.Key] = s.asSeenBy(p).effectsOf(p, idSearch{naming: n}.values(rule))
-			rank += byProgram[p.Key].rank
-		}
-		if rank < bestRank {
-			k.EffectsByProgram, bestRule, bestRank = byProgram, rule, rank
-		}
-	}
-	s.warnOfHiddenRepeats(k)
-	if bestRule != k.ID.Value {
-		k.ID = Key{bestRule, "The consumer's rows name their event by this value, and each order had one event. " + k.Finding}
-	}
+	return r
 }
 
-func (s Seen) warnOfHiddenRepeats(k *Keys) {
-	for rank, kind := range s.effectKinds() {
-		alike := keep(s.Programs, func(p Program) bool { return k.EffectsByProgram[p.Key].rank == rank })
-		k.Unchecked = strings.TrimSpace(k.Unchecked + " " + kind.warning(alike...))
-	}
-}
-
-// asSeenBy returns the changes of the program's database, and takes only the program for a consumer. What another one has
-// committed would be there without any delivery to it.
-func (s Seen) asSeenBy(p Program) Seen {
-	if p.HasDatabase {
-		return Seen{Changes: p.Changes}
-	}
-	s.Changes = slices.Clone(s.Changes)
-	for i, c := range s.Changes {
-		s.Changes[i].IsByConsumer = c.IsByConsumer && c.Program == p.Key
-	}
-	return s
-}
-
-// effectsOf returns the best kind of effects that name the events by these ids.
-func (s Seen) effectsOf(p Program, ids []string) (found Effects) {
-	for rank, kind := range s.effectKinds() {
-		var tables, queries []string
-		effects := s.effectsOfKind(kind, ids)
-		for _, e := range effects {
-			table := e.table.unquotedName()
-			name := cmp.Or(p.Name, table)
-			if p.Name != "" && len(effects) > 1 {
-				name += "." + table
+// namesOfOrder returns the token and the key of the order that an event names by the value.
+func (s Seen) namesOfOrder(rows OrderRows, value string) (names []string) {
+	idColumns := rows.idColumns()
+	for _, c := range s.inserts(func(c Change) bool { return c.Table.Name == rows.Table.Name }) {
+		if slices.ContainsFunc(idColumns, func(column string) bool { return valueOf(c.Row, column) == value }) {
+			for _, column := range keep(idColumns, func(column string) bool { return column == rows.Column || slices.Contains(rows.Table.Key, column) }) {
+				names = append(names, valueOf(c.Row, column))
 			}
-			tables, found.Names = append(tables, table), append(found.Names, name)
-			queries = append(queries, fmt.Sprintf("SELECT %s, %s, %s FROM %s%s", e.table.asText(e.table.sql(e.column)), e.table.literal(name), e.count, e.table.Name, e.filter))
 		}
-		if len(queries) == 0 {
-			continue
-		}
-		why := fmt.Sprintf(kind.why, strings.Join(tables, " and ")) + " " + kind.warning(p)
-		found.Applied, found.rank, found.queries = Key{strings.Join(queries, " UNION ALL "), strings.TrimSpace(why)}, rank, queries
-		return found
 	}
-	return Effects{Applied: Key{Why: "The consumer changed no row that names an event."}, rank: worseThanAllKinds}
+	return append(names, value)
 }
 
-// effectsOfKind returns at most one effect for each table in which a column has each of the ids once.
-func (s Seen) effectsOfKind(kind effectKind, ids []string) (effects []effect) {
-	for _, first := range s.inserts(func(Change) bool { return true }) {
-		for _, column := range keep(first.Row, func(c outboxrow.Column) bool { return c.Value == ids[0] && canBeID(c) }) {
-			rows := s.inserts(func(c Change) bool {
+func (s Seen) changesSeenBy(p Program) []Change {
+	if p.HasDatabase {
+		return p.Changes
+	}
+	return s.Changes
+}
+
+func (c Change) isBy(p Program) bool { return c.IsByConsumer && c.Program == p.Key }
+
+// idColumn is a column without a unique index, in which a consumer has stored each event's id once.
+type idColumn struct {
+	table *Table
+	name  string
+}
+
+// findIDColumns returns at most one column for each table.
+func (s Seen) findIDColumns(p Program, ids []string) (columns []idColumn) {
+	added := keep(s.changesSeenBy(p), func(c Change) bool { return c.Kind == Insert })
+	for _, first := range added {
+		for _, column := range keep(first.Row, func(c outboxrow.Column) bool {
+			return c.Value == ids[0] && canBeID(c) && !slices.Contains(first.Table.Unique, c.Name)
+		}) {
+			rows := keep(added, func(c Change) bool {
 				return c.Table == first.Table && slices.Contains(ids, valueOf(c.Row, column.Name))
 			})
-			if len(rows) != len(ids) || !areDistinct(OrderRows{rows: rows}.values(column.Name)) || slices.ContainsFunc(effects, func(e effect) bool { return e.table == first.Table }) {
-				continue
-			}
-			if e, ok := kind.find(column.Name, rows); ok {
-				effects = append(effects, e)
+			hasEachOnce := len(rows) == len(ids) && areDistinct(OrderRows{rows: rows}.values(column.Name))
+			if hasEachOnce && all(rows, func(c Change) bool { return c.isBy(p) }) && all(columns, func(c idColumn) bool { return c.table != first.Table }) {
+				columns = append(columns, idColumn{first.Table, column.Name})
 			}
 		}
 	}
-	return effects
+	return columns
 }
 
-// versionsAroundConsumer returns a row as it was before the consumer first updated it, and as it is in the end. The result
-// is nil if the consumer has not updated the row.
-func (s Seen) versionsAroundConsumer(inserted Change) []Change {
-	versions := s.versionsOf(inserted)
-	first := slices.IndexFunc(versions[1:], func(c Change) bool { return c.IsByConsumer })
-	if first < 0 {
-		return nil
+// isOneRowEach reports whether the footprint has nothing but the rows with these columns.
+func isOneRowEach(f manifest.Footprint, columns []idColumn) bool {
+	return all(slices.Concat(slices.Collect(maps.Values(f))...), func(e manifest.Effect) bool {
+		return e.Verb == manifest.Insert && slices.ContainsFunc(columns, func(c idColumn) bool { return c.table.unquotedName() == e.Table })
+	})
+}
+
+func queryOf(p Program, columns []idColumn) (found Effects) {
+	var tables, queries []string
+	for _, c := range columns {
+		table := c.table.unquotedName()
+		name := cmp.Or(p.Name, table)
+		if p.Name != "" && len(columns) > 1 {
+			name += "." + table
+		}
+		tables, found.Names = append(tables, table), append(found.Names, name)
+		queries = append(queries, fmt.Sprintf("SELECT %s, %s, count(*) FROM %s GROUP BY 1", c.table.asText(c.table.sql(c.name)), c.table.literal(name), c.table.Name))
 	}
-	last := versions[len(versions)-1]
-	ofConsumer := keep(versions, func(c Change) bool { return c.IsByConsumer })
-	// A value that another role has changed afterwards is not the consumer's.
-	last.Row = keep(last.Row, func(c outboxrow.Column) bool { return slices.Contains(ofConsumer[len(ofConsumer)-1].Row, c) })
-	return append(slices.Clip(versions[:first+1]), last)
-}
-
-// findMarkedRows looks for a column that the consumer sets in each row, such as a status.
-func (s Seen) findMarkedRows(column string, rows []Change) (effect, bool) {
-	m, ok := bestCommonMark(rows, s.versionsAroundConsumer)
-	return effect{rows[0].Table, column, "count(*)", " WHERE " + m.marked + " GROUP BY 1"}, ok
-}
-
-// bookkeepingNamePattern matches a number that grows with every delivery or update, even with one that changes nothing else.
-var bookkeepingNamePattern = regexp.MustCompile(`(?i)version|revision|^rev$|(^|_)lock|attempt|tries|retry|deliveries|delivery_?count|seen|received`)
-
-var numberTypePattern = regexp.MustCompile(`^(smallint|integer|bigint|numeric|real|double precision)$`)
-
-// findCounter looks for a number that the consumer changes from the same value to the same value in each row.
-func (s Seen) findCounter(column string, rows []Change) (effect, bool) {
-	for _, counter := range rows[0].Row {
-		if !numberTypePattern.MatchString(counter.Type) || bookkeepingNamePattern.MatchString(counter.Name) || stateNamePattern.MatchString(counter.Name) {
-			continue
-		}
-		valuesOf := func(inserted Change) (beforeAndAfter [2]string) {
-			if versions := s.versionsAroundConsumer(inserted); versions != nil {
-				return [2]string{valueOf(versions[len(versions)-2].Row, counter.Name), valueOf(versions[len(versions)-1].Row, counter.Name)}
-			}
-			return beforeAndAfter
-		}
-		values := valuesOf(rows[0])
-		before, beforeErr := strconv.ParseFloat(values[0], 64)
-		after, afterErr := strconv.ParseFloat(values[1], 64)
-		if beforeErr == nil && afterErr == nil && before != after && all(rows, func(c Change) bool { return valuesOf(c) == values }) {
-			name := rows[0].Table.sql(counter.Name)
-			return effect{rows[0].Table, column, rows[0].Table.countSteps(name, values[0], after-before), fmt.Sprintf(" WHERE %s <> %s", name, values[0])}, true
-		}
-	}
-	return effect{}, false
+	found.Applied, found.Why = strings.Join(queries, " UNION ALL "), "The consumer added one row for each event to "+strings.Join(tables, " and ")+"."
+	return found
 }

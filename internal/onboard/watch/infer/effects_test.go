@@ -1,11 +1,8 @@
 package infer
 
 import (
-	"reflect"
 	"strings"
 	"testing"
-
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 func TestEachProgramGetsOnlyItsOwnEffects(t *testing.T) {
@@ -29,9 +26,9 @@ func TestEachProgramGetsOnlyItsOwnEffects(t *testing.T) {
 		}
 		got := seen.Infer(false).EffectsByProgram
 		for program, table := range map[string]string{"kitchen": c.kitchenTable, "mailer": c.mailerTable} {
-			_, from, _ := strings.Cut(got[program].Applied.Value, " FROM ")
+			_, from, _ := strings.Cut(got[program].Applied, " FROM ")
 			if strings.TrimSuffix(from, " GROUP BY 1") != table {
-				t.Errorf("%s: %s has the query %q, want one for %q", name, program, got[program].Applied.Value, table)
+				t.Errorf("%s: %s has the query %q, want one for %q", name, program, got[program].Applied, table)
 			}
 		}
 	}
@@ -44,9 +41,7 @@ func TestAConsumerMayApplyOnlySomeTypes(t *testing.T) {
 		messages: []string{`shop||Event-Id=EVENT|{"order":"TOKEN","type":"Placed"}`, `shop||Event-Id=pEVENT|{"order":"TOKEN","type":"Paid"}`},
 	}.watch()
 	k := seen.Infer(false)
-	seen.FindEffectsByType(&k, manifest.EventRules{ID: "header:Event-Id", Type: "body:$.type"})
-	got := k.EffectsByProgram["consumer"]
-	if !strings.Contains(got.Applied.Value, "FROM tickets") || !reflect.DeepEqual(got.Events, map[string][]string{"tickets": {"Placed"}}) || k.Unchecked != "" {
-		t.Errorf("got %+v, with the warning %q", got, k.Unchecked)
+	if got := k.EffectsByProgram["consumer"].Footprint.String(); got != "{Placed: [insert tickets]}" || k.Type.Value != "body:$.type" {
+		t.Errorf("got %s, with the type %q", got, k.Type.Value)
 	}
 }

@@ -14,6 +14,9 @@ import (
 type Keys struct {
 	Committed, Pending    Key
 	Each, When, Order, ID Key
+	// Type and TypesOfOrder are found only for consumers, which may treat each type in another way.
+	Type         Key
+	TypesOfOrder []string
 	// EffectsByProgram has the keys of [Seen.Programs].
 	EffectsByProgram map[string]Effects
 	// Handlers is the query for the effects of HandlerNames. Both are found only if no message names an order.
@@ -25,7 +28,7 @@ type Keys struct {
 	Finding string
 	// LeftOut describes the messages that name an order and that When leaves out. It is empty if there are none.
 	LeftOut string
-	// Unchecked says what the applied queries cannot show. It is empty if there is no such thing.
+	// Unchecked says which of the consumers' rows are not judged. It is empty if there is no such thing.
 	Unchecked string
 	// OrdersWithEvent is the number of orders that a message has named.
 	OrdersWithEvent int
@@ -110,7 +113,10 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 		k.LeftOut = fmt.Sprintf("Other messages also name the orders, in %s. event.when leaves them out, so their loss is no failure.", other.field.Rule)
 		k.When.Why += " " + k.LeftOut
 	}
-	s.findEffects(&k, ids.naming)
+	judged := keep(messages, func(m Message) bool {
+		return slices.ContainsFunc(events, func(e event) bool { return isSameMessage(e.Message, m) })
+	})
+	s.findEffects(&k, rows, s.namingBy(n.field, n.column, rows, judged))
 	return k
 }
 
@@ -126,13 +132,7 @@ func (s Seen) findNaming(rows OrderRows, messages []fieldrule.Message) (naming, 
 				if isKnown || s.orderNamedBy(rows, column, f.Value) < 0 {
 					continue
 				}
-				n := naming{field: f, column: column}
-				for _, m := range messages {
-					isRepeat := slices.ContainsFunc(n.events, func(e event) bool { return isSameMessage(e.Message, m) })
-					if order := s.orderNamedBy(rows, column, find(f.Rule, m)); order >= 0 && !isRepeat {
-						n.events = append(n.events, event{m, order})
-					}
-				}
+				n := s.namingBy(f, column, rows, messages)
 				found, mostEvents = append(found, n), max(mostEvents, len(n.events))
 			}
 		}

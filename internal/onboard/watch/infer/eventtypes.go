@@ -2,6 +2,7 @@ package infer
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -76,6 +77,11 @@ type eventsOfRun struct {
 func (st *Study) mentions(t *Timeline, idColumns []string, value string) bool {
 	row := st.ownRow(t)
 	return value != "" && (t.isNamedBy(value) || row != nil && slices.ContainsFunc(idColumns, func(column string) bool { return row.versions[0].value(column) == value }))
+}
+
+// Names reports whether a value is one by which an effect may name the order.
+func (st *Study) Names(t *Timeline, value string) bool {
+	return st.mentions(t, st.orders.idColumns(), value)
 }
 
 // eventsByRun gives each event to the step of its order in which it was first published.
@@ -198,6 +204,34 @@ func findType(steady, runs []eventsOfRun) Key {
 		return Key{f.Rule, "This field is named like a type. All operations had the same value in it."}
 	}
 	return Key{f.Rule, "This field told the operations' events apart, and was the same for each order."}
+}
+
+// findTypeOfEvents returns a field that tells the events of one order apart, and whose values other orders have too.
+func findTypeOfEvents(events []event) Key {
+	f, ok := best(keep(fieldrule.List(events[0].Message), func(f fieldrule.Field) bool {
+		values := idSearch{naming: naming{events: events}}.values(f.Rule)
+		return isTypeField(f) && len(slices.Compact(values)) > 1 && all(events, func(e event) bool {
+			value := find(f.Rule, e.Message)
+			return value != "" && slices.ContainsFunc(events, func(other event) bool { return other.order != e.order && find(f.Rule, other.Message) == value })
+		})
+	}), typeCriteria)
+	if !ok {
+		return Key{}
+	}
+	return Key{f.Rule, "This field told the events of one order apart, and was the same for each order."}
+}
+
+// steadyTypes returns the types of an order's events, or nil unless all orders had the same.
+func steadyTypes(events []event, rule string) []string {
+	typesByOrder := map[int][]string{}
+	for _, e := range events {
+		typesByOrder[e.order] = append(typesByOrder[e.order], find(rule, e.Message))
+	}
+	first := typesByOrder[events[0].order]
+	if !areDistinct(first) || !all(slices.Collect(maps.Values(typesByOrder)), func(types []string) bool { return areSameTypes(types, first) }) {
+		return nil
+	}
+	return first
 }
 
 // findSequence returns a field that is named like a sequence number, starts alike for all orders, and rises with each event.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -71,10 +72,11 @@ func (s service) watch() (seen Seen) {
 			}
 			parts := strings.SplitN(fill(line), " ", 3)
 			seen.Changes = append(seen.Changes, Change{Table: tableByName[parts[1]], Kind: ChangeKind(parts[0]), Row: outboxrow.Parse(parts[2]), Transaction: transaction,
-				Program: "consumer", IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount})
+				Program: "consumer", IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount, At: time.Unix(int64(n), 0)})
 		}
 		for _, line := range s.messages {
-			seen.Messages = append(seen.Messages, message(line))
+			m := message(line)
+			seen.Messages, seen.Programs[0].Deliveries = append(seen.Messages, m), append(seen.Programs[0].Deliveries, Delivery{m, time.Unix(int64(n), 0)})
 		}
 	}
 	return seen
@@ -182,20 +184,13 @@ func TestABundleIsNoListOfItems(t *testing.T) {
 	}
 }
 
-func TestAppliedCountsEffectsAndNotTheRecordOfDuplicates(t *testing.T) {
-	const inbox = `INSERT inbox event[text]:'EVENT'`
-	for name, c := range map[string]struct {
-		changes        []string
-		table, id, why string
-	}{
-		"an effect with the event's id": {[]string{inbox, `,INSERT tickets event[bigint]:EVENT`}, "tickets", "header:Event-Id", ""},
-		"an effect with the order":      {[]string{inbox, `,INSERT tickets ref[text]:'TOKEN'`}, "tickets", "body:$.order", ""},
-		"only the record":               {[]string{inbox}, "inbox", "header:Event-Id", "cannot show an event that was applied twice"},
-	} {
-		k := service{changes: usualChanges(c.changes...), messages: []string{plainEvent}}.watch().Infer(false)
-		if e := k.EffectsByProgram["consumer"]; !strings.HasSuffix(e.Applied.Value, "FROM "+c.table+" GROUP BY 1") || fmt.Sprint(e.Names) != "["+c.table+"]" || k.ID.Value != c.id || !strings.Contains(e.Applied.Why, c.why) {
-			t.Errorf("%s: the keys are %+v", name, k)
-		}
+func TestEachTypeOfEventMayNameItsOrderInAnotherField(t *testing.T) {
+	seen := service{
+		changes:  usualChanges(`INSERT outbox id[bigint]:9EVENT`),
+		messages: []string{`shop||Event-Id=EVENT|{"id":ROW}`, `shop||Event-Id=9EVENT|{"id":"FRESH","order_id":ROW}`},
+	}.watch()
+	if k := seen.Infer(false); k.Order.Value != "body:$.order_id or body:$.id" || k.When.Value != "" {
+		t.Errorf("event.order is %q and event.when is %q", k.Order.Value, k.When.Value)
 	}
 }
 

@@ -20,6 +20,8 @@ type Operation struct {
 type Query struct {
 	Key
 	IsGone bool
+	// IsTable means that the value is one for the key changes.
+	IsTable bool
 	// SharedWith names another operation that the query would take for this one. It is empty if there is none.
 	SharedWith string
 
@@ -31,6 +33,25 @@ type Query struct {
 func (st *Study) HasChangedRows(operation string) bool {
 	runs := st.runsOf(operation)
 	return slices.ContainsFunc(st.routesOf(runs[0], runs[1]), func(r route) bool { return len(st.changesOn(r, runs[0], runs[0].end)) > 0 })
+}
+
+// ChangedTable returns a table in which each of the operation's requests has changed more than a time before its answer.
+func (st *Study) ChangedTable(operation string) (_ Query, found bool) {
+	runs := st.runsOf(operation)
+	isChange := func(c rowChange) bool {
+		return c.before == nil || c.after == nil || slices.ContainsFunc(c.changedCells(), func(name cellName) bool {
+			return !strings.HasPrefix(c.before.cells[name].sqlType, "timestamp")
+		})
+	}
+	r, found := best(keep(st.routesOf(runs[0], runs[1]), func(r route) bool {
+		return all(runs, func(sample run) bool { return slices.ContainsFunc(st.changesOn(r, sample, sample.Answered), isChange) })
+	}), func(r route) []bool {
+		return []bool{r.table() == st.orders.Table, !sideTablePattern.MatchString(r.table().Name)}
+	})
+	if !found {
+		return Query{}, false
+	}
+	return Query{Key: Key{r.table().unquotedName(), "The request changed a row of the order in this table."}, IsTable: true}, true
 }
 
 func (st *Study) changesOn(r route, sample run, to int) (changes []rowChange) {

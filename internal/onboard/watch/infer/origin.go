@@ -28,6 +28,11 @@ func (s Seen) findOutboxEvents(rows OrderRows, outbox []Change, messages []Messa
 	isDelivered := func(m Message) bool {
 		return slices.ContainsFunc(delivered, func(other Message) bool { return slices.Equal(m.Body, other.Body) })
 	}
+	// One consumer relies on what another one publishes, with or without an outbox.
+	ofConsumers := split(s.ConsumerMessages, each)
+	isStepOfSaga := func(m Message) bool {
+		return isDelivered(m) && slices.ContainsFunc(ofConsumers, func(other Message) bool { return isSameMessage(m, other) })
+	}
 	for _, sign := range []func(Message) bool{
 		func(m Message) bool { return isDelivered(m) && (hasPayload(m) || hasID(m)) },
 		func(m Message) bool { return hasPayload(m) && hasID(m) },
@@ -38,13 +43,55 @@ func (s Seen) findOutboxEvents(rows OrderRows, outbox []Change, messages []Messa
 		},
 		func(Message) bool { return s.OrderRule != "" },
 	} {
-		isEvent = func(m Message) bool { return sign(m) && (s.OrderRule == "" || find(s.OrderRule, m) != "") }
-		if n, ok := s.findNaming(rows, keep(messages, isEvent)); ok {
-			return n, isEvent
+		hasSign := func(m Message) bool { return sign(m) && (s.OrderRule == "" || find(s.OrderRule, m) != "") }
+		if n, ok := s.findNaming(rows, keep(messages, hasSign)); ok {
+			isEvent = func(m Message) bool { return hasSign(m) || isStepOfSaga(m) }
+			return s.withFurtherFields(n, rows, keep(messages, isEvent)), isEvent
 		}
 	}
 	n, _ = s.findNaming(rows, messages)
 	return n, nil
+}
+
+// withFurtherFields widens a naming to the events that have their order in another field, or name it by its other id.
+func (s Seen) withFurtherFields(n naming, rows OrderRows, messages []Message) naming {
+	for n = s.namingBy(n.field, n.column, rows, messages); s.OrderRule == ""; {
+		other, found := s.findNaming(rows, keep(messages, func(m Message) bool {
+			return all(n.events, func(e event) bool { return !isSameMessage(e.Message, m) })
+		}))
+		if !found || other.field.Rule == "body" {
+			break
+		}
+		widest := n
+		// An event may have both fields, of which one holds the id of something else.
+		for _, rule := range []string{other.field.Rule, other.field.Rule + " or " + n.field.Rule, n.field.Rule + " or " + other.field.Rule} {
+			for _, column := range []string{n.column, other.column} {
+				if wider := s.namingBy(fieldrule.Field{Rule: rule, Name: n.field.Name}, column, rows, messages); len(wider.events) > len(widest.events) {
+					widest = wider
+				}
+			}
+		}
+		if len(widest.events) == len(n.events) {
+			break
+		}
+		n = widest
+	}
+	return n
+}
+
+// namingBy returns the events in which the field holds an order's token, or its value in the column. A trial reads both.
+func (s Seen) namingBy(f fieldrule.Field, column string, rows OrderRows, messages []Message) naming {
+	n := naming{field: f, column: column}
+	for _, m := range messages {
+		order := s.orderNamedBy(rows, column, find(f.Rule, m))
+		if order < 0 && rows.AnswerRule == "" {
+			order = s.orderNamedBy(rows, rows.Column, find(f.Rule, m))
+		}
+		if order >= 0 && all(n.events, func(e event) bool { return !isSameMessage(e.Message, m) }) {
+			n.events = append(n.events, event{m, order})
+		}
+	}
+	return n
 }
 
 // idsOf returns the values that identify one of the outbox's rows, and that no row of an order has too.

@@ -97,10 +97,10 @@ func (s Seen) pending(rows []Change) Key {
 	return Key{query + " WHERE " + m.unmarked, fmt.Sprintf("Each order added a row to %s, and its column %s changed when its event was out.", table.Name, m.column)}
 }
 
-// mark is a change of a column that may say that the work on a row is done. The two conditions select the rows with and without it.
+// mark is a change of a column that may say that the work on a row is done. The condition selects the rows without it.
 type mark struct {
-	column, marked, unmarked string
-	isState                  bool
+	column, unmarked string
+	isState          bool
 }
 
 // bestCommonMark returns a mark that all rows have in the last of their versions.
@@ -128,14 +128,14 @@ func finalMarks(versions []Change) (marks []mark) {
 		name := last.Table.sql(c.Name)
 		switch isNew := all(earlier, func(v Change) bool { return valueOf(v.Row, c.Name) != c.Value }); {
 		case isNew && c.Type == "boolean":
-			marks = append(marks, mark{c.Name, name + " IS " + strings.ToUpper(c.Value), name + " IS NOT " + strings.ToUpper(c.Value), true})
+			marks = append(marks, mark{c.Name, name + " IS NOT " + strings.ToUpper(c.Value), true})
 		case isNew && !strings.Contains(c.Type, "time") && (wordPattern.MatchString(c.Value) || stateNamePattern.MatchString(c.Name)):
 			value := last.Table.literal(c.Value)
-			marks = append(marks, mark{c.Name, name + " = " + value, last.Table.differs(name, value), true})
+			marks = append(marks, mark{c.Name, last.Table.differs(name, value), true})
 		case all(earlier, func(v Change) bool {
 			return slices.Contains(v.Row, outboxrow.Column{Name: c.Name, Type: c.Type, IsNull: true})
 		}):
-			marks = append(marks, mark{c.Name, name + " IS NOT NULL", name + " IS NULL", false})
+			marks = append(marks, mark{c.Name, name + " IS NULL", false})
 		}
 	}
 	return marks

@@ -1,9 +1,6 @@
 package infer
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 func TestPendingCountsTheRowsThatChangeAfterThePublish(t *testing.T) {
 	const mail, position = `,INSERT mails id[bigint]:EVENT`, `UPDATE readers name[text]:'mailer' seen[bigint]:EVENT`
@@ -29,7 +26,7 @@ func TestPendingCountsTheRowsThatChangeAfterThePublish(t *testing.T) {
 	}
 }
 
-func TestAppliedCountsOnlyWhatTheConsumerHasCommitted(t *testing.T) {
+func TestEffectsAreOnlyWhatTheConsumerHasCommitted(t *testing.T) {
 	const (
 		before = `INSERT orders id[bigint]:ROW note[text]:'TOKEN' status[text]:'new' points[integer]:10 version[integer]:1`
 		record = `INSERT inbox event[text]:'EVENT'`
@@ -40,15 +37,17 @@ func TestAppliedCountsOnlyWhatTheConsumerHasCommitted(t *testing.T) {
 		changes []string
 		want    string
 	}{
-		"a status":                     {[]string{"consumer " + confirm}, "SELECT note::text, 'orders', count(*) FROM orders WHERE status = 'confirmed' GROUP BY 1"},
-		"a status beside a record":     {[]string{record, "consumer ," + confirm}, "SELECT note::text, 'orders', count(*) FROM orders WHERE status = 'confirmed' GROUP BY 1"},
-		"a status that the app writes": {[]string{confirm}, ""},
-		"a counter beside a status":    {[]string{"consumer " + update(`status[text]:'confirmed' points[integer]:15 version[integer]:2`)}, "SELECT note::text, 'orders', ((points - 10) / 5)::int FROM orders WHERE points <> 10"},
-		"only a version":               {[]string{"consumer " + update(`status[text]:'new' points[integer]:10 version[integer]:2`)}, ""},
+		"a status":                     {[]string{"consumer " + confirm}, "[set orders.status = confirmed]"},
+		"a status beside a record":     {[]string{record, "consumer ," + confirm}, "[set orders.status = confirmed]"},
+		"a status that the app writes": {[]string{confirm}, "[]"},
+		"a counter beside a status":    {[]string{"consumer " + update(`status[text]:'confirmed' points[integer]:15 version[integer]:2`)}, "[set orders.status = confirmed, adjust orders.points]"},
+		"only a version":               {[]string{"consumer " + update(`status[text]:'new' points[integer]:10 version[integer]:2`)}, "[]"},
+		"a row with the order":         {[]string{record, `,INSERT tickets ref[text]:'TOKEN'`}, "[insert tickets]"},
+		"only the record":              {[]string{record}, "[set inbox]"},
 	} {
 		got := service{changes: append([]string{before, outboxRow, markAsSent}, c.changes...), messages: []string{plainEvent}}.watch().Infer(false)
-		if applied := got.EffectsByProgram["consumer"].Applied.Value; applied != c.want || got.Committed.Value != "SELECT note, id FROM orders" || (got.Unchecked != "") != strings.Contains(c.want, "status") {
-			t.Errorf("%s: applied is %q and committed is %q, want %q and the orders", name, applied, got.Committed.Value, c.want)
+		if applied := got.EffectsByProgram["consumer"].Footprint.String(); applied != c.want || got.Committed.Value != "SELECT note, id FROM orders" || got.ID.Value != "header:Event-Id" {
+			t.Errorf("%s: the effects are %s and the keys %+v, want %s", name, applied, got, c.want)
 		}
 	}
 }
@@ -69,7 +68,7 @@ func TestTheEventIsTheMessageThatTheConsumerGets(t *testing.T) {
 		orderRow, `,INSERT outbox id[bigint]:EVENT payload[jsonb]:'{"order":"TOKEN"}'`, `,INSERT outbox id[bigint]:9ROW payload[jsonb]:'{"placed":ROW}'`,
 		`DELETE outbox id[bigint]:EVENT`, `DELETE outbox id[bigint]:9ROW`,
 	}
-	for topic, want := range map[string]string{"": "body:$.order", "placed": "body:$.placed"} {
+	for topic, want := range map[string]string{"": "body:$.placed or body:$.order", "placed": "body:$.placed"} {
 		seen := service{changes: changes, messages: []string{plainEvent, `placed||Event-Id=9ROW|{"placed":ROW}`}}.watch()
 		seen.Delivered = keep(seen.Messages, func(m Message) bool { return m.Topic == topic })
 		if got := seen.Infer(false).Order; got.Value != want {

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -26,8 +27,14 @@ type Seen struct {
 	Programs []Program
 	// Delivered are the messages that the user's consumers have received.
 	Delivered []Message
-	// OrderRule is the user's rule for the order of an event, or "".
-	OrderRule string
+	// ConsumerMessages are those of the Messages that a consumer has published.
+	ConsumerMessages []Message
+	// OrderRule and IDRule are the user's rules for the order and the id of an event, or "".
+	OrderRule, IDRule string
+	// Type is the rule for the type of an event, if it is known already.
+	Type Key
+	// AfterDuplicate is what was seen once the consumers had got the messages of Repeat. It may be nil.
+	AfterDuplicate *Seen
 	// Repeat holds the message at which the publisher was killed, followed by the messages after its restart.
 	Repeat []Message
 	// StepTables names the tables that only the steps before an order's last request fill. Their rows exist before the order does.
@@ -72,6 +79,7 @@ type Change struct {
 	Kind        ChangeKind
 	Row         outboxrow.Row
 	Transaction int
+	At          time.Time
 	// Program is the key of the program that committed the change.
 	Program string
 	// IsByConsumer means that a consumer committed the change. EarlierPublishes is the number of messages before that commit.

@@ -1,6 +1,8 @@
 package fieldrule
 
 import (
+	"cmp"
+	"fmt"
 	"regexp"
 	"strings"
 )
@@ -21,7 +23,7 @@ func CompileJoined(text string) (Rule, error) {
 			part += separator
 			continue
 		}
-		rule, err := Compile(part)
+		rule, err := CompileFirstOf(part)
 		if err != nil {
 			return Rule{}, err
 		}
@@ -42,4 +44,31 @@ func (r Rule) findJoinedValue(m *Input) (string, error) {
 		}
 	}
 	return strings.Join(values, "+"), nil
+}
+
+// CompileFirstOf parses one rule, or several with " or " between them. The first rule that finds a value counts. A regular
+// expression may contain that word, so only the last rule can have one.
+func CompileFirstOf(text string) (Rule, error) {
+	first, rest, hasMore := cutOutsideQuotes(text, " or ")
+	if !hasMore || strings.Contains(first, " ~ ") || !ruleStartPattern.MatchString(rest) {
+		return Compile(text)
+	}
+	r, err := Compile(first)
+	fallback, fallbackErr := CompileFirstOf(rest)
+	r.fallback = &fallback
+	return r, cmp.Or(err, fallbackErr)
+}
+
+func (r Rule) findFirstValue(m *Input) (string, error) {
+	fallback := r.fallback
+	r.fallback = nil
+	value, err := r.FindValue(m)
+	if err == nil {
+		return value, nil
+	}
+	value, fallbackErr := fallback.FindValue(m)
+	if fallbackErr != nil {
+		return "", fmt.Errorf("%w; %w", err, fallbackErr)
+	}
+	return value, nil
 }

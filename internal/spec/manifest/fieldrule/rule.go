@@ -38,6 +38,8 @@ type Rule struct {
 	pattern *regexp.Regexp
 	// parts holds the rules whose values are joined. If it is set, the other fields are not.
 	parts []Rule
+	// fallback, if it is set, reads a message that lacks this rule's field.
+	fallback *Rule
 }
 
 // errFieldMissing means that a field is missing. A body that cannot be parsed is a different error.
@@ -205,6 +207,9 @@ func (m *Input) withBodies(array []any) []*Input {
 func (r Rule) FindValue(m *Input) (string, error) {
 	if r.parts != nil {
 		return r.findJoinedValue(m)
+	}
+	if r.fallback != nil {
+		return r.findFirstValue(m)
 	}
 	values, err := r.fieldValues(m)
 	if err != nil {

@@ -1,0 +1,206 @@
+package footprint
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// Outcome says how often an event has had each of its effects.
+type Outcome struct {
+	EventID string
+	// Missing and Repeated are the effects that it has had less and more than once.
+	Missing, Repeated []manifest.Effect
+	// Doubtful are those that it lacks, unless a commit that names no event has served several events at once.
+	Doubtful []manifest.Effect
+	// Times is the highest count of an effect if one is repeated, and otherwise 0 if one is missing or doubtful.
+	Times int
+}
+
+// Count returns the outcome of each delivered event for which the footprint has an effect.
+func Count(r Record, f manifest.Footprint) (outcomes []Outcome) {
+	t := newTally(r, f)
+	for _, e := range t.events {
+		if len(f.Of(e.Type)) > 0 {
+			outcomes = append(outcomes, t.outcomeOf(e))
+		}
+	}
+	return outcomes
+}
+
+// tally gives each write to the events that have caused it.
+type tally struct {
+	*index
+	footprint manifest.Footprint
+	// accounts has the effects without their counts as keys, because two types of event may add different numbers of rows.
+	accounts    map[manifest.Effect]*account
+	commitCount int
+}
+
+// account follows one effect.
+type account struct {
+	effect       manifest.Effect
+	shareByEvent map[*event]*share
+	// open holds the events that lack the effect, and the last delivered one. A commit that names nothing belongs to one of them.
+	open []*event
+	// hasWriteWithoutCause means that the consumer has made such a write before it had any event for it.
+	hasWriteWithoutCause bool
+	// turnAtLastDelete is the number of deliveries when the consumer last deleted a row of the table.
+	turnAtLastDelete, turn int
+}
+
+// share is what one event has got of one effect.
+type share struct {
+	due, got int
+	// isCovered means that one row stands for a whole batch, or that the rows were complete before they were replaced.
+	isCovered, isDoubtful bool
+	// lastCommit and lastTurn say when the event last got something.
+	lastCommit, lastTurn int
+}
+
+func uncounted(e manifest.Effect) manifest.Effect {
+	e.Times = 1
+	return e
+}
+
+func newTally(r Record, f manifest.Footprint) *tally {
+	t := &tally{index: newIndex(r.OrderTable), footprint: f, accounts: map[manifest.Effect]*account{}}
+	for _, effects := range f {
+		for _, e := range effects {
+			t.accounts[uncounted(e)] = &account{effect: e, shareByEvent: map[*event]*share{}}
+		}
+	}
+	t.replay(r, t.addDelivery, t.addCommit)
+	return t
+}
+
+func (t *tally) addDelivery(e *event) {
+	for _, effect := range t.footprint.Of(e.Type) {
+		a := t.accounts[uncounted(effect)]
+		if a.shareByEvent[e] == nil {
+			a.shareByEvent[e] = &share{due: effect.Times}
+		}
+		a.open, a.turn = append(a.open, e), e.turn
+	}
+}
+
+func (t *tally) addCommit(tx transaction) {
+	t.commitCount++
+	for _, a := range t.accounts {
+		for _, w := range tx.writes {
+			if strings.EqualFold(w.Table.Name, a.effect.Table) {
+				a.addWrite(tx, w, t.commitCount)
+			}
+		}
+	}
+}
+
+func (a *account) lacks(e *event) bool { return a.shareByEvent[e].got < a.shareByEvent[e].due }
+
+func (a *account) addWrite(tx transaction, w write, commit int) {
+	if w.Kind == history.ChangeDelete {
+		a.turnAtLastDelete = a.turn
+	}
+	if !w.fits(a.effect) {
+		return
+	}
+	causes, areAll := tx.causesOf(w, func(e *event) bool { return a.shareByEvent[e] != nil })
+	if tx.namesNothing() {
+		a.open = slices.DeleteFunc(a.open, func(e *event) bool { return !a.lacks(e) && e.turn != a.turn })
+		causes, areAll = a.open, false
+	}
+	switch {
+	case len(causes) == 0:
+		a.hasWriteWithoutCause = a.hasWriteWithoutCause || tx.namesNothing()
+	case a.effect.Verb == manifest.Insert:
+		a.addRow(causes, areAll && len(causes) > 1)
+	case a.effect.Verb == manifest.Adjust && !w.changesNumber(a.effect.Column): // a total that is computed anew may be right already
+		a.markDoubtful(causes)
+	default:
+		a.addUpdate(causes, areAll || a.effect.Verb.IsIdempotent() && !tx.namesNothing(), commit)
+	}
+}
+
+// likeliest returns the event that a write belongs to if it belongs to only one. The total is right even if the choice is not.
+func (a *account) likeliest(causes []*event) *event {
+	if lacking := keep(causes, a.lacks); len(lacking) > 0 {
+		return lastDelivered(lacking)
+	}
+	return lastDelivered(causes)
+}
+
+func (a *account) addRow(causes []*event, isOfBatch bool) {
+	e := a.likeliest(causes)
+	s := a.shareByEvent[e]
+	if s.lastTurn < e.turn && a.turnAtLastDelete >= e.turn { // the consumer replaces the rows of an earlier delivery
+		s.got, s.isCovered = 0, s.isCovered || s.got >= s.due
+	}
+	s.got, s.lastTurn = s.got+1, e.turn
+	for _, other := range causes {
+		a.shareByEvent[other].isCovered = a.shareByEvent[other].isCovered || isOfBatch
+	}
+}
+
+// addUpdate counts a transaction once, however many rows it updates for an event.
+func (a *account) addUpdate(causes []*event, areAll bool, commit int) {
+	if slices.ContainsFunc(causes, func(e *event) bool { return a.shareByEvent[e].lastCommit == commit }) {
+		return
+	}
+	served := keep(causes, a.lacks)
+	if !areAll || len(served) == 0 {
+		served = []*event{a.likeliest(causes)}
+		a.markDoubtful(keep(causes, func(e *event) bool { return e != served[0] && e.earlierFaults == served[0].earlierFaults }))
+	}
+	for _, e := range served {
+		s := a.shareByEvent[e]
+		s.got, s.lastCommit = s.got+1, commit
+	}
+}
+
+func (a *account) markDoubtful(events []*event) {
+	for _, e := range events {
+		a.shareByEvent[e].isDoubtful = true
+	}
+}
+
+func (t *tally) outcomeOf(e *event) Outcome {
+	o := Outcome{EventID: e.ID, Times: 1}
+	for _, effect := range t.footprint.Of(e.Type) {
+		switch s := t.accounts[uncounted(effect)].shareByEvent[e]; {
+		case s.got > s.due && !effect.Verb.IsIdempotent():
+			o.Repeated, o.Times = append(o.Repeated, effect), max(o.Times, (s.got+s.due-1)/s.due)
+		case s.got >= s.due, s.isCovered, e.IsSuperseded && effect.Verb.IsIdempotent():
+		case s.isDoubtful:
+			o.Doubtful = append(o.Doubtful, effect)
+		default:
+			o.Missing = append(o.Missing, effect)
+		}
+	}
+	if len(o.Repeated) == 0 && len(o.Missing)+len(o.Doubtful) > 0 {
+		o.Times = 0
+	}
+	return o
+}
+
+// fits reports whether a write to the effect's table is of the effect's kind. The first event may create the row that later ones update.
+func (w write) fits(e manifest.Effect) bool {
+	switch {
+	case e.Verb == manifest.Insert:
+		return w.Kind == history.ChangeInsert
+	case e.Verb == manifest.Delete, w.Kind == history.ChangeDelete:
+		return e.Verb == manifest.Delete && w.Kind == history.ChangeDelete
+	case e.Column == "":
+		return true
+	}
+	c, isSet := columnOf(w.Row, e.Column)
+	asNumber := map[string]string{"true": "1", "false": "0"} // MySQL logs a truth value so
+	hasValue := c.Value == e.Value || c.Value != "" && c.Value == asNumber[e.Value]
+	return isSet && (e.Value == "" || hasValue)
+}
+
+func (w write) changesNumber(column string) bool {
+	c, isNew := columnOf(w.newColumns(), column)
+	return isNew && (w.Kind != history.ChangeInsert || strings.Trim(c.Value, "0.") != "")
+}

@@ -1,0 +1,83 @@
+// Package footprint relates a consumer's commits to the events that it got. [Learn] finds what each type of event causes without
+// faults, and [Count] says how often each event has caused that in a trial. The package does no I/O.
+package footprint
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+)
+
+// Record is what one consumer program got, and what was committed in its database. Each list is in the order of time.
+type Record struct {
+	Deliveries []Delivery
+	Commits    []Commit
+	// OrderTable helps to tell an order's id from other small numbers.
+	OrderTable string
+}
+
+// Event is an event without its duplicates.
+type Event struct {
+	ID, Type string
+	// OrderNames are the values by which a row may name the event's order. The first is the same for all its events.
+	OrderNames []string
+	// IsSuperseded means that the order has changed again, so that a correct consumer may leave a status as it is.
+	IsSuperseded bool
+}
+
+// Delivery is one copy of an event on its way to the program.
+type Delivery struct {
+	Event
+	At time.Duration
+	// EarlierFaults counts the faults so far. Two deliveries with a fault between them are not in one batch.
+	EarlierFaults int
+}
+
+// Commit is a transaction. Those of other programs show what a row held before the consumer changed it.
+type Commit struct {
+	At      time.Duration
+	IsOwn   bool
+	Changes []Change
+}
+
+// Change is one changed row.
+type Change struct {
+	Table Table
+	// Kind is [history.ChangeInsert], [history.ChangeUpdate] or [history.ChangeDelete].
+	Kind string
+	Row  outboxrow.Row
+}
+
+// Table has the columns of the primary key, and those that are part of any unique index.
+type Table struct {
+	Name        string
+	Key, Unique []string
+}
+
+// identity returns the same text for all versions of a row, or "" if the table has no key.
+func (c Change) identity() string {
+	columns := c.Table.Key
+	if len(columns) == 0 {
+		columns = c.Table.Unique
+	}
+	key := slices.DeleteFunc(slices.Clone(c.Row), func(column outboxrow.Column) bool { return !slices.Contains(columns, column.Name) })
+	if len(key) == 0 {
+		return ""
+	}
+	return fmt.Sprint(c.Table.Name, key)
+}
+
+func columnOf(r outboxrow.Row, name string) (_ outboxrow.Column, isSet bool) {
+	i := slices.IndexFunc(r, func(c outboxrow.Column) bool { return strings.EqualFold(c.Name, name) })
+	if i < 0 {
+		return outboxrow.Column{}, false
+	}
+	return r[i], !r[i].IsNull
+}
+
+func keep[T any](list []T, matches func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !matches(x) })
+}

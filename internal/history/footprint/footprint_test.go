@@ -1,0 +1,183 @@
+package footprint
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+var tables = map[string]Table{
+	"inbox":     {"inbox", []string{"event_id"}, []string{"event_id"}},
+	"orders":    {"orders", []string{"ref"}, []string{"ref"}},
+	"stock":     {"stock", []string{"sku"}, []string{"sku"}},
+	"customers": {"customers", []string{"name"}, []string{"name"}},
+	"carts":     {"carts", []string{"id"}, []string{"id"}},
+}
+
+// recordOf reads steps such as "get 1", "fault" and "insert inbox event_id=e1, update stock sku=a n=9". The event e1 belongs to the
+// order o1, whose row has the id 1. A commit that begins with "app" is not the consumer's.
+func recordOf(steps ...string) (r Record) {
+	faultCount := 0
+	for i, step := range steps {
+		if n, isDelivery := strings.CutPrefix(step, "get "); isDelivery {
+			r.Deliveries = append(r.Deliveries, Delivery{Event{ID: "e" + n, OrderNames: []string{"o" + n, n}}, time.Duration(i), faultCount})
+		} else if step == "fault" {
+			faultCount++
+		} else {
+			text, isOfApp := strings.CutPrefix(step, "app ")
+			r.Commits = append(r.Commits, Commit{time.Duration(i), !isOfApp, changesOf(text)})
+		}
+	}
+	return r
+}
+
+func changesOf(text string) (changes []Change) {
+	for part := range strings.SplitSeq(text, ", ") {
+		words := strings.Fields(part)
+		c := Change{Kind: words[0], Table: tables[words[1]]}
+		c.Table.Name = words[1]
+		for _, word := range words[2:] {
+			column := outboxrow.Column{Type: "text"}
+			if column.Name, column.Value, _ = strings.Cut(word, "="); strings.Trim(column.Value, "0123456789") == "" {
+				column.Type = "integer"
+			}
+			c.Row = append(c.Row, column)
+		}
+		changes = append(changes, c)
+	}
+	return changes
+}
+
+// forOrders repeats the steps for each order, whose number replaces N.
+func forOrders(count int, steps string) (all []string) {
+	for n := 1; n <= count; n++ {
+		all = append(all, strings.Split(strings.ReplaceAll(steps, "N", strconv.Itoa(n)), "; ")...)
+	}
+	return all
+}
+
+func footprintOf(lines ...string) manifest.Footprint {
+	return manifest.FootprintOf(manifest.Consumer{Effects: lines})
+}
+
+// describe returns how often each event was applied, with ? for a doubt.
+func describe(outcomes []Outcome) (text string) {
+	for _, o := range outcomes {
+		if len(o.Doubtful) > 0 {
+			text += "?"
+		} else {
+			text += strconv.Itoa(o.Times)
+		}
+	}
+	return text
+}
+
+func TestCount(t *testing.T) {
+	for _, c := range []struct{ name, effect, steps, want string }{
+		{"a row names its order", "insert notes", "get 1; get 2; insert notes text=for-o1", "10"},
+		{"a duplicate adds a row", "insert notes", "get 1; insert notes ref=o1; get 2; get 1; insert notes ref=o1", "20"},
+		{"a quantity is no id", "insert notes", "get 1; get 2; insert notes order_id=1 quantity=2", "10"},
+		{"another program's row", "insert notes", "get 1; app insert notes ref=o1", "0"},
+		{"half of the rows", "insert notes x2", "get 1; get 2; insert notes ref=o1; insert notes ref=o2, insert notes ref=o2", "01"},
+		{"a duplicate replaces the row", "insert notes", "get 1; insert notes ref=o1; get 1; delete notes, insert notes ref=o1", "1"},
+		{"a clean-up", "insert notes", "get 1; insert notes ref=o1; delete notes", "1"},
+		{"one row for a batch", "insert sums", "get 1; get 2; get 3; insert inbox event_id=e1, insert inbox event_id=e2, insert sums n=2", "110"},
+		{"a counter beside an inbox", "adjust stock.n", "get 1; get 2; insert inbox event_id=e1, update stock sku=a n=9, update stock sku=b n=9", "10"},
+		{"a counter for a batch", "adjust stock.n", "get 1; get 2; insert inbox event_id=e1, insert inbox event_id=e2, update stock sku=a n=8", "11"},
+		{"a counter alone", "adjust stock.n", "get 1; get 2; update stock sku=a n=9; update stock sku=a n=8", "11"},
+		{"a counter alone, twice", "adjust stock.n", "get 1; update stock sku=a n=9; fault; get 1; update stock sku=a n=8", "2"},
+		{"a counter alone, lost", "adjust stock.n", "get 1; fault; get 2; update stock sku=a n=9", "01"},
+		{"a counter alone, perhaps for a batch", "adjust stock.n", "get 1; get 2; update stock sku=a n=8", "?1"},
+		{"a total that is computed anew", "adjust stock.n", "get 1; update stock sku=a n=9; get 1; update stock sku=a n=9", "1"},
+		{"the first event creates the counter", "adjust stock.n", "get 1; insert stock sku=a n=0; update stock sku=a n=1", "1"},
+		{"a status twice", "set orders.status = done", "get 1; update orders ref=o1 status=done; get 1; update orders ref=o1 status=busy; update orders ref=o1 status=done", "1"},
+		{"a status half way", "set orders.status = done", "get 1; update orders ref=o1 status=busy", "0"},
+		{"a deleted row had the order", "delete carts", "app insert carts id=7 ref=o1; get 1; get 2; delete carts id=7", "10"},
+	} {
+		if got := describe(Count(recordOf(strings.Split(c.steps, "; ")...), footprintOf(c.effect))); got != c.want {
+			t.Errorf("%s: the events were applied %s times, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyAnIdempotentEffectEndsWithTheNextOperation(t *testing.T) {
+	r := recordOf("get 1")
+	r.Deliveries[0].IsSuperseded = true
+	for effect, want := range map[string]string{"set orders.status = done": "1", "insert notes": "0"} {
+		if got := describe(Count(r, footprintOf(effect))); got != want {
+			t.Errorf("%s: got %s, want %s", effect, got, want)
+		}
+	}
+}
+
+func TestLearn(t *testing.T) {
+	const newOrder = "app insert orders ref=oN status=new version=0; get N; "
+	for want, steps := range map[string][]string{
+		"[insert notes x2]":          forOrders(3, "get N; insert inbox event_id=eN, insert notes ref=oN, insert notes ref=oN"),
+		"[adjust stock.n]":           forOrders(3, "get N; insert inbox event_id=eN, update stock sku=a n=N version=N"),
+		"[set orders.status = done]": forOrders(3, newOrder+"update orders ref=oN status=busy version=1; update orders ref=oN status=done version=2"),
+		"[delete carts]":             forOrders(3, "app insert carts id=N ref=oN; get N; delete carts id=N"),
+		"[set inbox]":                forOrders(3, "get N; insert inbox event_id=eN; delete inbox event_id=eN"),
+		"[insert notes]":             slices.Insert(forOrders(3, "get N; insert notes ref=oN"), 1, "insert customers name=c1"),
+		"[]":                         slices.Insert(forOrders(3, "get N; insert pings host=a"), 0, "insert pings host=a"),
+	} {
+		if got := Learn(recordOf(steps...)).String(); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestARepeatedRowIsALogOnlyIfTheDuplicateWasRecognized(t *testing.T) {
+	steps := forOrders(3, "get N; insert journal event=eN; insert notes ref=oN")
+	for duplicate, want := range map[string]string{"insert journal event=e3": "[insert notes]", "insert journal event=e3, insert notes ref=o3": "[insert journal, insert notes]"} {
+		if got, _ := WithoutLogs(Learn(recordOf(steps...)), recordOf(slices.Concat(steps, []string{"get 3", duplicate})...)); got.String() != want {
+			t.Errorf("after %q: got %s, want %s", duplicate, got, want)
+		}
+	}
+}
+
+// The commits name nothing, so only their places and their number tell.
+func TestACounterIsRepeatedOnlyIfADuplicateChangedIt(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var steps []string
+		isApplied, hasRepeat, deduplicates := map[int]bool{}, false, rapid.Bool().Draw(t, "deduplicates")
+		for _, batch := range rapid.SliceOf(rapid.SliceOfN(rapid.IntRange(1, 6), 1, 3)).Draw(t, "batches") {
+			for _, n := range batch {
+				steps = append(steps, fmt.Sprint("get ", n))
+			}
+			for _, n := range batch {
+				if !isApplied[n] || !deduplicates {
+					steps, hasRepeat = append(steps, fmt.Sprint("update stock sku=a n=", len(steps))), hasRepeat || isApplied[n]
+				}
+				isApplied[n] = true
+			}
+		}
+		outcomes := Count(recordOf(steps...), footprintOf("adjust stock.n"))
+		if slices.ContainsFunc(outcomes, func(o Outcome) bool { return o.Times != 1 }) != hasRepeat {
+			t.Fatalf("the events were applied %s times in %q", describe(outcomes), steps)
+		}
+	})
+}
+
+// BenchmarkCount prints how much longer ten times the orders take.
+func BenchmarkCount(b *testing.B) {
+	const steps = "get N; insert inbox event_id=eN, insert notes ref=oN; update stock sku=a n=N"
+	records, f := []Record{recordOf(forOrders(1000, steps)...), recordOf(forOrders(10000, steps)...)}, footprintOf("insert notes", "adjust stock.n")
+	var seconds [2]float64
+	for b.Loop() {
+		for i, r := range records {
+			begin := time.Now()
+			Count(r, f)
+			seconds[i] += time.Since(begin).Seconds()
+		}
+	}
+	b.ReportMetric(seconds[1]/seconds[0], "ratio")
+}

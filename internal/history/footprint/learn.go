@@ -1,0 +1,187 @@
+package footprint
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// Learn returns the effects that every event of a type has had once, in a record without faults. Each write proposes effects, and
+// the counting of a trial then has to confirm them.
+func Learn(r Record) manifest.Footprint {
+	l := &learner{index: newIndex(r.OrderTable), countByProposal: map[proposal]int{}, isInbox: map[string]bool{}}
+	l.replay(r, func(e *event) { l.last = e }, l.addCommit)
+	proposed := manifest.Footprint{}
+	for _, p := range l.proposals {
+		if !p.effect.Verb.IsIdempotent() {
+			p.effect.Times = max(1, l.countByProposal[p]/len(keep(l.events, func(e *event) bool { return e.Type == p.eventType })))
+		}
+		if parsed, err := manifest.ParseEffect(p.effect.String()); err == nil && parsed == p.effect {
+			proposed[p.eventType] = append(proposed[p.eventType], p.effect)
+		}
+	}
+	confirmed := keepEffects(proposed, newTally(r, proposed).confirms)
+	// An event that the consumer ignores gets its row in the inbox too. Beside a log alone, that table is the effect.
+	if business := keepEffects(confirmed, func(_ string, e manifest.Effect) bool { return !l.isInbox[e.Table] }); len(withoutNamedLogs(business)) > 0 {
+		confirmed = business
+	}
+	return keepEffects(confirmed, func(eventType string, e manifest.Effect) bool { return !isImplied(e, confirmed[eventType]) })
+}
+
+type proposal struct {
+	eventType string
+	effect    manifest.Effect
+}
+
+type learner struct {
+	*index
+	last            *event
+	proposals       []proposal
+	countByProposal map[proposal]int
+	// isInbox holds the tables with the event's id in a unique index. A consumer recognizes duplicates by such a table.
+	isInbox map[string]bool
+}
+
+func (l *learner) addCommit(tx transaction) {
+	isCounted := map[proposal]bool{}
+	for _, w := range tx.writes {
+		for _, p := range l.proposalsOf(tx, w) {
+			if l.countByProposal[p] == 0 {
+				l.proposals = append(l.proposals, p)
+			}
+			if p.effect.Verb == manifest.Insert || !isCounted[p] {
+				l.countByProposal[p]++
+			}
+			isCounted[p] = true
+		}
+	}
+}
+
+func (l *learner) proposalsOf(tx transaction, w write) (list []proposal) {
+	cause := l.last
+	if causes, _ := tx.causesOf(w, func(*event) bool { return true }); len(causes) > 0 {
+		cause = lastDelivered(causes)
+	}
+	if cause == nil {
+		return nil
+	}
+	for _, e := range l.effectsOf(w) {
+		e.Table, e.Times = w.Table.Name, 1
+		list = append(list, proposal{cause.Type, e})
+	}
+	return list
+}
+
+var (
+	// bookkeepingPattern matches a column that may change with every delivery, even with one that changes nothing else.
+	bookkeepingPattern = regexp.MustCompile(`(?i)version|revision|^rev$|(^|_)lock|lease|attempt|tries|retry|deliveries|delivery_?count|seen|offset|position|seq|beat|updated|modified|^last`)
+	statePattern       = regexp.MustCompile(`(?i)status|state`)
+	notAmountPattern   = regexp.MustCompile(`(^id|_id|Id|ID|_at|At|_ms|[tT]ime|stamp)$`)
+	numberTypePattern  = regexp.MustCompile(`^(smallint|integer|bigint|numeric|real|double precision)`)
+	wordPattern        = regexp.MustCompile(`^[A-Za-z_]+$`)
+	logPattern         = regexp.MustCompile(`(?i)attempt|(deliver|message|event|consum|process|handl|receiv)[a-z]*_?(log|audit)`)
+)
+
+func (l *learner) effectsOf(w write) (effects []manifest.Effect) {
+	switch {
+	case w.Kind == history.ChangeInsert:
+		unique := keep(w.Row, func(c outboxrow.Column) bool { return slices.Contains(w.Table.Unique, c.Name) })
+		if l.isInbox[w.Table.Name] = len(l.eventsNamedIn(unique)) > 0; l.isInbox[w.Table.Name] || len(l.eventsOfOrdersIn(w.Table, unique)) > 0 {
+			return []manifest.Effect{{Verb: manifest.Set}}
+		}
+		return []manifest.Effect{{Verb: manifest.Insert}}
+	case strings.Contains(strings.ToLower(w.Table.Name), "outbox"): // the consumer's own relay is at work
+		return nil
+	case w.Kind == history.ChangeDelete:
+		return []manifest.Effect{{Verb: manifest.Delete}}
+	case w.before == nil:
+		return nil
+	}
+	for _, c := range w.newColumns() {
+		if e, isEffect := effectOfNewValue(c, w.before); isEffect {
+			effects = append(effects, e)
+		}
+	}
+	return effects
+}
+
+func effectOfNewValue(c outboxrow.Column, before outboxrow.Row) (_ manifest.Effect, isEffect bool) {
+	_, wasSet := columnOf(before, c.Name)
+	switch {
+	case c.IsNull, bookkeepingPattern.MatchString(c.Name):
+		return manifest.Effect{}, false
+	case statePattern.MatchString(c.Name) && !strings.Contains(c.Type, "time"), wordPattern.MatchString(c.Value):
+		return manifest.Effect{Verb: manifest.Set, Column: c.Name, Value: c.Value}, true
+	case wasSet && numberTypePattern.MatchString(c.Type) && !notAmountPattern.MatchString(c.Name):
+		return manifest.Effect{Verb: manifest.Adjust, Column: c.Name}, true
+	}
+	return manifest.Effect{Verb: manifest.Set, Column: c.Name}, !wasSet || !strings.Contains(c.Type, "time")
+}
+
+// confirms reports whether each event of the type has had the effect, and only a duplicate has had it again.
+func (t *tally) confirms(eventType string, effect manifest.Effect) bool {
+	events := keep(t.events, func(e *event) bool { return e.Type == eventType })
+	usual := slices.MinFunc(events, func(a, b *event) int { return a.deliveryCount - b.deliveryCount }).deliveryCount
+	return !t.accounts[uncounted(effect)].hasWriteWithoutCause && !slices.ContainsFunc(events, func(e *event) bool {
+		o := t.outcomeOf(e)
+		return slices.Contains(slices.Concat(o.Missing, o.Doubtful), effect) || e.deliveryCount == usual && slices.Contains(o.Repeated, effect)
+	})
+}
+
+// isImplied reports whether another effect on the same table says more. The effects are in the order in which they happen, so
+// of a status that is set twice, the last value counts. A row that the event has added is deleted only by a clean-up.
+func isImplied(e manifest.Effect, all []manifest.Effect) bool {
+	return slices.ContainsFunc(all, func(other manifest.Effect) bool {
+		isLater := slices.Index(all, other) > slices.Index(all, e)
+		switch {
+		case other == e, other.Table != e.Table, !e.Verb.IsIdempotent(), other.Verb == manifest.Delete:
+			return false
+		case e.Verb == manifest.Delete:
+			return true
+		case e.Value != "":
+			return other.Column == e.Column && other.Value != "" && isLater
+		}
+		return other.Value != "" || other.Verb == manifest.Adjust || isLater
+	})
+}
+
+// WithoutLogs takes the logs of attempts out of a footprint, and returns them too. The record must go on to a duplicate. A log is
+// what the duplicate repeats, although the consumer has recognized it: an effect that could be repeated stays single. Where the
+// record does not show that, the table's name decides.
+func WithoutLogs(f manifest.Footprint, r Record) (_ manifest.Footprint, logs []manifest.Effect) {
+	isLog, t := map[manifest.Effect]bool{}, newTally(r, f)
+	for _, e := range t.events {
+		o := t.outcomeOf(e)
+		repeatable := keep(f.Of(e.Type), func(effect manifest.Effect) bool { return !effect.Verb.IsIdempotent() })
+		for _, effect := range o.Repeated {
+			isLog[effect] = effect.Verb == manifest.Insert && len(o.Repeated) < len(repeatable)
+		}
+	}
+	rest := keepEffects(withoutNamedLogs(f), func(_ string, e manifest.Effect) bool { return !isLog[e] })
+	if len(rest) == 0 {
+		return f, nil
+	}
+	for _, eventType := range slices.Sorted(maps.Keys(f)) {
+		logs = append(logs, keep(f[eventType], func(e manifest.Effect) bool { return !slices.Contains(rest[eventType], e) && !slices.Contains(logs, e) })...)
+	}
+	return rest, logs
+}
+
+func withoutNamedLogs(f manifest.Footprint) manifest.Footprint {
+	return keepEffects(f, func(_ string, e manifest.Effect) bool { return !logPattern.MatchString(e.Table) })
+}
+
+func keepEffects(f manifest.Footprint, matches func(eventType string, e manifest.Effect) bool) manifest.Footprint {
+	kept := manifest.Footprint{}
+	for eventType, effects := range f {
+		if effects = keep(effects, func(e manifest.Effect) bool { return matches(eventType, e) }); len(effects) > 0 {
+			kept[eventType] = effects
+		}
+	}
+	return kept
+}

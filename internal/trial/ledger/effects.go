@@ -1,0 +1,198 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// ConsumerFootprint is a consumer program whose effects are read from the commit log.
+type ConsumerFootprint struct {
+	Program   faults.Role
+	Name      string
+	DB        database.Database
+	Footprint manifest.Footprint
+
+	// commits are those of the last reading. Their rows are parsed only once.
+	commits   []footprint.Commit
+	positions []int64
+	// changeCount is the recorder's count of ledger changes when the commits were last matched to their requests.
+	changeCount int
+}
+
+// deliveryLog holds the deliveries in the part of the history that has been read.
+type deliveryLog struct {
+	readCount, faultCount int
+	byProgram             map[faults.Role][]footprint.Delivery
+}
+
+func (r *Reader) readDeliveries() {
+	l, events := &r.deliveries, r.Recorder.History()
+	for _, e := range events[l.readCount:] {
+		if e.Fault != nil || e.Probe != nil {
+			l.faultCount++
+		}
+		if e.Wire == nil || !slices.Contains([]label.Kind{label.KindDeliver, label.KindGet}, label.KindOf(e.Wire.Label)) {
+			continue
+		}
+		for i, c := range e.Wire.Carried() {
+			program, event := history.ProgramOf(e.Wire.Link), footprint.Event{ID: c.EventID, Type: r.Recorder.EventType(e.Wire, i), OrderNames: []string{c.Order}}
+			l.byProgram[program] = append(l.byProgram[program], footprint.Delivery{Event: event, At: e.At, EarlierFaults: l.faultCount})
+		}
+	}
+	l.readCount = len(events)
+}
+
+// deliveriesTo returns a program's deliveries with all that the ledgers know of their orders.
+func (r *Reader) deliveriesTo(program faults.Role) []footprint.Delivery {
+	r.readDeliveries()
+	rowIDByOrder, tokenByEventID := map[string]string{}, map[string]string{}
+	for id, order := range r.orderByRowID {
+		rowIDByOrder[order] = id
+	}
+	for _, m := range r.LastSnapshot.BrokerLog {
+		tokenByEventID[m.EventID] = r.OrderToken(m.Order)
+	}
+	list := slices.Clone(r.deliveries.byProgram[program])
+	for i, d := range list {
+		order := r.OrderToken(d.OrderNames[0])
+		list[i].OrderNames = []string{order, d.OrderNames[0], manifest.UUID(order), manifest.Number(order), rowIDByOrder[order]}
+		list[i].IsSuperseded = r.Operations.isSuperseded(tokenByEventID[d.ID])
+	}
+	return list
+}
+
+// isSuperseded reports whether another call on the order has committed after this one, or in a race with it.
+func (o *Operations) isSuperseded(token string) bool {
+	if o == nil {
+		return false
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	c := o.callByToken[token]
+	return c != nil && slices.ContainsFunc(o.callsByOrder[c.Order], func(other *operationCall) bool {
+		mayBeLater := other.creditedAt >= c.creditedAt || !c.MustCommit && !other.createsOrder()
+		return other != c && other.isCommitted && mayBeLater
+	})
+}
+
+// countFootprints returns the effects that the commit log shows.
+func (r *Reader) countFootprints(ctx context.Context) (effects []history.Effect, _ error) {
+	for _, c := range r.Footprints {
+		outcomes, err := r.outcomesOf(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range outcomes {
+			// Without this effect, the rules would call the event lost.
+			if r.isFinalReading() && o.Times+len(o.Missing) == 0 {
+				o.Times = 1
+				r.Recorder.AddProblem(fmt.Sprintf("the commits of %s do not show whether %q has happened for each event of a batch: judge that consumer by state or applied", c.Program, o.Doubtful[0]))
+			}
+			if o.Times > 0 {
+				effects = append(effects, history.Effect{EventID: o.EventID, Consumer: c.Name, Count: o.Times})
+			}
+		}
+	}
+	return effects, nil
+}
+
+func (r *Reader) isFinalReading() bool { return r.finalEvents != nil }
+
+func (r *Reader) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footprint.Outcome, error) {
+	if err := r.Commits.Err(); err != nil {
+		return nil, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("%s.effects needs the database's log, but %v", c.Program, err), Mend: "write applied in its place, or leave out the server's URL"}
+	}
+	if !r.Commits.IsAvailable || len(r.deliveriesTo(c.Program)) == 0 { // the setup has no log
+		return nil, nil
+	}
+	if r.isFinalReading() {
+		c.commits, c.positions = nil, nil // the replies have since shown who committed what
+		if err := c.DB.FlushCommits(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if err := r.Commits.readFor(ctx, c); err != nil {
+		return nil, err
+	}
+	// The deliveries are read last, so that no commit lacks its own.
+	return footprint.Count(footprint.Record{Deliveries: r.deliveriesTo(c.Program), Commits: c.commits, OrderTable: r.Commits.OrderTable}, c.Footprint), nil
+}
+
+// readFor brings the commits of a consumer's database up to date.
+func (c *CommitLog) readFor(ctx context.Context, consumer *ConsumerFootprint) error {
+	c.reading.Lock()
+	decoded, err := consumer.DB.Commits(ctx)
+	c.reading.Unlock()
+	if err != nil {
+		return err
+	}
+	known := 0 // a failover may take commits away
+	for known < min(len(decoded), len(consumer.positions)) && decoded[known].Position == consumer.positions[known] {
+		known++
+	}
+	if consumer.commits, consumer.positions = consumer.commits[:known], consumer.positions[:known]; known < len(decoded) {
+		tables, err := consumer.DB.Tables(ctx)
+		if err = cmp.Or(err, consumer.checkTables(tables)); err != nil {
+			return err
+		}
+		for _, tx := range decoded[known:] {
+			commit := footprint.Commit{At: c.Recorder.TimeSinceTrialStart(tx.CommittedAt), IsOwn: true, Changes: parseChanges(tx.Changes, tables)}
+			consumer.commits, consumer.positions = append(consumer.commits, commit), append(consumer.positions, tx.Position)
+		}
+	}
+	if changeCount := c.Recorder.LedgerChangeCount(); consumer.DB.Owner() == "" && (known < len(decoded) || changeCount != consumer.changeCount) {
+		consumer.changeCount = changeCount
+		for i, tx := range c.MatchToExchanges(history.NewView(c.Recorder.History()), decoded) {
+			consumer.commits[i].IsOwn = tx.CommittedBy.Program() == consumer.Program
+		}
+	}
+	return nil
+}
+
+// MatchToExchanges finds the request that has committed each transaction.
+func (c *CommitLog) MatchToExchanges(v *history.View, decoded []database.Commit) []history.Transaction {
+	commits := make([]history.Commit, len(decoded))
+	for i, tx := range decoded {
+		commits[i].At = c.Recorder.TimeSinceTrialStart(tx.CommittedAt)
+		for _, change := range tx.Changes {
+			commits[i].Others = append(commits[i].Others, history.Changed{Table: history.TableIn(tx.Owner, change.Table), Database: tx.Owner, Kind: strings.ToLower(string(change.Kind))})
+		}
+	}
+	return v.MatchCommitsToExchanges(commits)
+}
+
+// checkTables keeps a misspelled or renamed table from being reported as a lost effect.
+func (c *ConsumerFootprint) checkTables(tables []database.Table) error {
+	for _, e := range slices.Concat(slices.Collect(maps.Values(c.Footprint))...) {
+		if !slices.ContainsFunc(tables, func(t database.Table) bool {
+			hasColumn := slices.ContainsFunc(slices.Collect(maps.Keys(t.SQLByColumn)), func(name string) bool { return strings.EqualFold(name, e.Column) })
+			return strings.EqualFold(t.RootName, e.Table) && (e.Column == "" || hasColumn)
+		}) {
+			return &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("%s.effects has %q, but the consumer's database has no such table or column", c.Program, e), Mend: "correct that line"}
+		}
+	}
+	return nil
+}
+
+func parseChanges(changes []database.Change, tables []database.Table) (parsed []footprint.Change) {
+	for _, c := range changes {
+		if i := slices.IndexFunc(tables, func(t database.Table) bool { return t.SQLName == c.SQLName }); i >= 0 && c.Kind != database.Truncate {
+			table := footprint.Table{Name: tables[i].RootName, Key: tables[i].Key, Unique: tables[i].Unique}
+			parsed = append(parsed, footprint.Change{Table: table, Kind: strings.ToLower(string(c.Kind)), Row: outboxrow.Parse(c.RowText)})
+		}
+	}
+	return parsed
+}
