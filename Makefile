@@ -1,4 +1,4 @@
-# Inlining and debug information take over a third of a cold build. These targets do without them, and so share one build.
+# Inlining and debug information take about a third of a cold build. These targets do without them, and so share one build.
 # The benchmarks, `make whole` and a release use the compiler's defaults.
 QUICK_BUILDS := run install test test-short test-more test-browser test-own-engine sweep-reference install-check lint api
 QUICK_GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) '-gcflags=all=-l -dwarf=false' -ldflags=-s
@@ -61,7 +61,7 @@ help: ## list the targets of this Makefile
 
 .PHONY: run
 run: ## the main job: eleven broken outboxes fail, and a correct one passes
-	@echo "$$(date +%T) building ./outboxtest: the first time takes one to three minutes, later builds are quick"
+	@echo "$$(date +%T) building ./outboxtest: the first time takes one to four minutes, later builds are quick"
 	@# With GOGC=400 the compiler needs a sixth less processor time for the largest package.
 	@GOGC=400 $(MAKE) --no-print-directory build
 	@echo "$$(date +%T) built"

@@ -26,6 +26,7 @@ jobs:
       # The tests run without root, as they do for users. The script installs missing programs with sudo.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0 # the tests of isolate need user namespaces
       - run: .ci/run
+      - run: make install-check
       - run: make api # the tests compare the API with a list of its names, and this compiles the last release
 
   # Servers and roles in containers, of the official images.

@@ -38,11 +38,6 @@ func TestSmokeRabbitMQ(t *testing.T) {
 	t.Run("an event before the queue", func(t *testing.T) { testUnroutable(t, s, "queue.bind") })
 }
 
-// On NATS, a relay may publish before the stream exists.
-func TestPublishingBeforeTheStreamExists(t *testing.T) {
-	testUnroutable(t, borrowSession(t), "api stream.create")
-}
-
 // On Kafka, whose brokers tell clients where to connect next, the references pass and the mutants fail. The points
 // name replica 0 without its role. This leaves out the points that all relays share, which would take minutes.
 func TestSmokeKafka(t *testing.T) {

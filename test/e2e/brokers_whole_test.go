@@ -30,3 +30,8 @@ func TestBrokerOfAnotherKind(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// On NATS, a relay may publish before the stream exists.
+func TestPublishingBeforeTheStreamExists(t *testing.T) {
+	testUnroutable(t, borrowSession(t), "api stream.create")
+}

@@ -62,16 +62,6 @@ func visitCells(t *testing.T, r *run, cells []plan.Cell) visitCounts {
 	return got
 }
 
-// If a cell's fault does not fire in a chain, the other cells still count. That cell gets its own trial.
-func TestAChainCountsOnlyCellsWhoseFaultsFire(t *testing.T) {
-	r := prepareRun(t, borrowSession(t), reference(t))
-	cells := chainableCells(t, r, "relay.0/broker")
-	cells[1].Segment.Faults[0].At.N = 7
-	if got := visitCells(t, r, cells); got.chains != 1 || got.alone != 1 || got.by[report.Exercised] != len(cells) {
-		t.Errorf("of %d cells: %+v, want one chain, and one cell alone", len(cells), got)
-	}
-}
-
 // A broken target also fails in a chain, and the sweep names the cell that caused the failure.
 func TestABrokenChainNamesTheCell(t *testing.T) {
 	s := borrowSession(t)

@@ -58,3 +58,13 @@ func TestAViolationInAChainIsNotBlamedOnAnotherFault(t *testing.T) {
 		}
 	}
 }
+
+// If a cell's fault does not fire in a chain, the other cells still count. That cell gets its own trial.
+func TestAChainCountsOnlyCellsWhoseFaultsFire(t *testing.T) {
+	r := prepareRun(t, borrowSession(t), reference(t))
+	cells := chainableCells(t, r, "relay.0/broker")
+	cells[1].Segment.Faults[0].At.N = 7
+	if got := visitCells(t, r, cells); got.chains != 1 || got.alone != 1 || got.by[report.Exercised] != len(cells) {
+		t.Errorf("of %d cells: %+v, want one chain, and one cell alone", len(cells), got)
+	}
+}

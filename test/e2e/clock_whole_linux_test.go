@@ -102,3 +102,20 @@ func TestTheShortOutageOutlastsTwentyAttemptsOnTheRealClock(t *testing.T) {
 		})
 	}
 }
+
+func TestAnOutageOutlastsSlowRetries(t *testing.T) {
+	t.Parallel()
+	for tries, want := range map[string][]string{"8": {properties.NoLostEvent}, "1000": nil} {
+		t.Run(tries, func(t *testing.T) {
+			sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut, for: the retries}]`)
+			r := prepareRun(t, borrowSession(t), slowRelay(t, map[string]string{"PAUSE": "30", "TRIES": tries}))
+			v, err := r.recheck(t.Context(), 0, sc)
+			if wantViolated(t, v, err, want...); want != nil {
+				wantCauseOfFirstViolation(t, v, "retries-run-out", "attempts in 3m")
+				if c := r.Result().Clock; !slices.Equal(c.Unconfirmed, want) {
+					t.Errorf("the report has the clock %+v, want a violation that is not confirmed", c)
+				}
+			}
+		})
+	}
+}

@@ -1,10 +1,8 @@
 package e2e
 
 import (
-	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -42,35 +40,4 @@ func TestIsolationKeepsAMutantApartFromItsTwin(t *testing.T) {
 		v, err := prepareRun(t, s, isolatedOnNATS(findBuiltin(t, name).Target)).recheck(t.Context(), 0, sc)
 		wantViolated(t, v, err, want...)
 	}
-}
-
-// The twin notices the silence only by its keepalives, so it passes only if the black hole is on its own socket.
-func TestSilenceActsOnTheSocketOfAnIsolatedRole(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct{ name, target, postgresURL, violated string }{
-		{"twin", "relay-counts-on-tcp", ownPostgresURL, ""},
-		{"twin on IPv6", "relay-counts-on-tcp", "postgres://shop@[::1]/shop", ""},
-		{"mutant", "relay-has-no-timeout", ownPostgresURL, properties.SurvivesSilentConnections},
-	} {
-		if leftToWhole(c.name, "twin") {
-			continue
-		}
-		t.Run(c.name, func(t *testing.T) {
-			r := prepareRun(t, borrowSession(t), isolated(variation(t, c.target), c.postgresURL, "nats://broker.test:4222"))
-			try := r.try
-			if c.violated != "" {
-				try = r.recheck
-			}
-			v, err := try(t.Context(), 0, onlyCell(t, r, faults.Silence, `"update outbox" #1 unanswered`).Scenario)
-			wantViolated(t, v, err, strings.Fields(c.violated)...)
-		})
-	}
-}
-
-// Only a command inside the app's namespace finds the app at this port.
-func TestACommandPlacesOrdersInTheAppsNamespace(t *testing.T) {
-	target := isolatedOnNATS(variation(t, "named-by-answer"))
-	curl := []string{"curl", "--disable", "--silent", "--show-error", "--fail", "--noproxy", "*", "--data", "@-", "http://127.0.0.1:{{.Port}}/orders"}
-	target.App.Place = []targets.Request{{Run: curl, Body: `{"quantity": 2}`, ID: "body:$.id"}}
-	wantUnansweredOrderIsFound(t, target)
 }

@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/onboard/doctor"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 func TestIsolationOnEachBroker(t *testing.T) {
@@ -52,5 +54,36 @@ func TestARefusalDoesNotDisplaceTheAdviceForAFailedRole(t *testing.T) {
 	}
 	if len(e.Refused) != 1 || !strings.HasPrefix(e.Refused[0], "app.0 tried to reach telemetry.test:4318,") {
 		t.Errorf("the refusals are %q", e.Refused)
+	}
+}
+
+// Only a command inside the app's namespace finds the app at this port.
+func TestACommandPlacesOrdersInTheAppsNamespace(t *testing.T) {
+	target := isolatedOnNATS(variation(t, "named-by-answer"))
+	curl := []string{"curl", "--disable", "--silent", "--show-error", "--fail", "--noproxy", "*", "--data", "@-", "http://127.0.0.1:{{.Port}}/orders"}
+	target.App.Place = []targets.Request{{Run: curl, Body: `{"quantity": 2}`, ID: "body:$.id"}}
+	wantUnansweredOrderIsFound(t, target)
+}
+
+// The twin notices the silence only by its keepalives, so it passes only if the black hole is on its own socket.
+func TestSilenceActsOnTheSocketOfAnIsolatedRole(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, target, postgresURL, violated string }{
+		{"twin", "relay-counts-on-tcp", ownPostgresURL, ""},
+		{"twin on IPv6", "relay-counts-on-tcp", "postgres://shop@[::1]/shop", ""},
+		{"mutant", "relay-has-no-timeout", ownPostgresURL, properties.SurvivesSilentConnections},
+	} {
+		if leftToWhole(c.name, "twin") {
+			continue
+		}
+		t.Run(c.name, func(t *testing.T) {
+			r := prepareRun(t, borrowSession(t), isolated(variation(t, c.target), c.postgresURL, "nats://broker.test:4222"))
+			try := r.try
+			if c.violated != "" {
+				try = r.recheck
+			}
+			v, err := try(t.Context(), 0, onlyCell(t, r, faults.Silence, `"update outbox" #1 unanswered`).Scenario)
+			wantViolated(t, v, err, strings.Fields(c.violated)...)
+		})
 	}
 }

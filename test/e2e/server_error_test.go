@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -49,18 +48,4 @@ func killsOfPublish(t *testing.T, target targets.Target) *run {
 	r := prepareRun(t, borrowSession(t), target)
 	r.Options.Orders, r.Options.Faults, r.Options.PointFilter, r.Options.Depth = 1, []faults.Kind{faults.Kill}, `relay.0/broker "publish" #1`, harness.DepthSingle
 	return r
-}
-
-// A server error in a random scenario leaves the run unknown.
-func TestAServerErrorIsNeverAPass(t *testing.T) {
-	r := killsOfPublish(t, reference(t))
-	r.Options.SkipSweep, r.Options.ExploreTrials, r.Options.Seed = true, 2, 1
-	injectServerErrors(r, func(s scenario.Scenario, _ int) bool { return len(s.AllFaults()) > 0 })
-	result, err := r.Execute(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if result.Verdict != properties.UnknownResult || !strings.Contains(strings.Join(result.Why, "\n"), errServer.Error()) {
-		t.Errorf("the verdict is %s: %v", result.Verdict, result.Why)
-	}
 }

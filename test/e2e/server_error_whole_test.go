@@ -185,3 +185,17 @@ func TestADeadBrokerEndsTheRun(t *testing.T) {
 		t.Errorf("the verdict is %s: %+v, %+v", result.Verdict, result.Points, result.Unreached)
 	}
 }
+
+// A server error in a random scenario leaves the run unknown.
+func TestAServerErrorIsNeverAPass(t *testing.T) {
+	r := killsOfPublish(t, reference(t))
+	r.Options.SkipSweep, r.Options.ExploreTrials, r.Options.Seed = true, 2, 1
+	injectServerErrors(r, func(s scenario.Scenario, _ int) bool { return len(s.AllFaults()) > 0 })
+	result, err := r.Execute(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.Verdict != properties.UnknownResult || !strings.Contains(strings.Join(result.Why, "\n"), errServer.Error()) {
+		t.Errorf("the verdict is %s: %v", result.Verdict, result.Why)
+	}
+}

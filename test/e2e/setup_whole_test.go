@@ -35,3 +35,25 @@ func TestALargeIDInJSONStaysExact(t *testing.T) {
 	wantViolated(t, v, nil)
 	hasRowID("9007199254740993")(t, v)
 }
+
+func TestLargeIDs(t *testing.T) {
+	const (
+		orders     = threeOrders + "  - place: {order: o4, customer: c2}\n"
+		near2To31  = "sequences: 2147483645\n" + orders
+		near2To53  = "sequences: 9007199254740990\n" + orders
+		integerIDs = "ALTER TABLE outbox ALTER id TYPE integer"
+	)
+	runIncidentCases(t, []incidentCase{
+		{name: "polling at 2^31", scenario: near2To31, check: hasRowID("2147483648")},
+		{name: "polling at 2^53", scenario: near2To53, check: hasRowID("9007199254740993")},
+		{name: "cdc at 2^31", target: "cdc", scenario: near2To31},
+		{name: "cdc at 2^53", target: "cdc", scenario: near2To53},
+		{name: "an integer id runs out", schema: integerIDs, scenario: near2To31, violated: properties.TakesOrders, cause: "ids-run-out", inMakeTest: true},
+		{name: "an integer id is left alone at 2^53", schema: integerIDs, scenario: near2To53},
+		{name: "the consumer's ids run out", schema: "ALTER TABLE effects ALTER id TYPE integer", scenario: "sequences: 2147483646\n" + twoOrders, violated: properties.AppliedOnce, cause: "ids-run-out"},
+		{name: "a float rounds", target: "relay-rounds-its-ids", scenario: near2To53, violated: properties.ComesToRest, cause: "id-not-exact", inMakeTest: true},
+		{name: "a float is exact at 2^31", target: "relay-rounds-its-ids", scenario: near2To31},
+		{name: "32 bits truncate", target: "relay-truncates-its-ids", scenario: near2To31, violated: properties.ComesToRest, cause: "id-not-exact"},
+		{name: "64 bits are exact", target: "relay-keeps-its-ids", scenario: near2To53, check: hasRowID("9007199254740993"), inMakeTest: true},
+	})
+}

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -107,5 +108,34 @@ func TestAReplayShrinksOnRequest(t *testing.T) {
 	}
 	if small, err := scenario.Load(out.Shrunk[0]); err != nil || len(small.Workload) >= len(s.Workload) {
 		t.Errorf("the saved workload is %+v: %v", small.Workload, err)
+	}
+}
+
+// Shrinking a sweep's cell removes orders and keeps the fault.
+func TestCellsAreShrunkToTheirOrders(t *testing.T) {
+	s := borrowSession(t)
+	r := prepareRun(t, s, findBuiltin(t, "save-then-send").Target)
+	text := withFaults(threeOrders, faultAt(`app.0/postgres "commit" #3 unanswered`, "kill"))
+	v, err := r.try(t.Context(), 0, parseScenario(t, text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := r.Worker(0).Triage(t.Context(), v, "stepwise"); err != nil {
+		t.Fatal(err)
+	}
+	if len(violations(r)) != 1 {
+		t.Fatalf("%d findings: %s", len(violations(r)), judgementText(v))
+	}
+	x := violations(r)[0]
+	if x.Shrunk == nil || x.Shrunk.From != (report.Size{Orders: 3, Faults: 1}) {
+		t.Fatalf("not shrunk: %+v", x.Shrunk)
+	}
+	small := savedScenario(t, x)
+	want := parseScenario(t, withFaults("workload:\n  - place: {order: o3, customer: c2}\n", faultAt(`app.0/postgres "commit" of "insert orders" for o3 #1 unanswered`, "kill")))
+	if !reflect.DeepEqual(small, want) || x.Order != "o3" {
+		t.Errorf("%s of %+v, want %+v", x.Order, small, want)
+	}
+	if x.Reproduced.Failed != x.Reproduced.Runs || !r.Findings.HasViolationForSameFaults(v.Scenario) {
+		t.Errorf("the finding is %+v with %+v", x, x.Reproduced)
 	}
 }

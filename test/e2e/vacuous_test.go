@@ -79,6 +79,10 @@ func directBroker(s *harness.Session) string { return serversOf(s).Stacks[0].Bro
 func TestVacuousPassesAreUnknown(t *testing.T) {
 	t.Parallel()
 	for _, c := range vacuousTargets {
+		if leftToWhole(c.name, "the committed query returns nothing", "the applied query returns another id", "no message is an event",
+			"the relay connects to the broker past its proxy", "the app connects to Postgres past its proxy") {
+			continue
+		}
 		t.Run(c.name, func(t *testing.T) {
 			s := borrowSession(t)
 			target := reference(t)
