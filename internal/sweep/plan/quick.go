@@ -36,6 +36,7 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 	case RunBatch:
 		// In the middle of a batch, one event is out before the fault, and one more is waiting.
 		d.addQuickCellsAtPublish(publishes, len(publishes)/2)
+		d.addQuickCutAtFirstAck()
 	}
 	d.assignSegments()
 	placeOneOrderForSecondFaults(d.cells)
@@ -110,6 +111,18 @@ func (r *parsedRun) exchangeThatMakesLasting(e *history.Exchange) *history.Excha
 		return end
 	}
 	return e
+}
+
+// addQuickCutAtFirstAck makes each consumer get a duplicate after later events. One that remembers only its last event applies
+// that duplicate again.
+func (d *cellBuilder) addQuickCutAtFirstAck() {
+	hasCut := map[faults.Role]bool{}
+	for _, e := range d.run.exchanges {
+		if e.IsBetween(faults.Consumer, faults.Broker) && e.Kind == label.KindAck && !hasCut[e.Program()] {
+			hasCut[e.Program()] = true
+			d.addQuickCut(e, e.Moments()[0])
+		}
+	}
 }
 
 // addQuickCutAtSubscription adds a cut at the request with which the publisher asks Postgres to tell it of new rows.
