@@ -2,6 +2,7 @@ package story
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -25,10 +26,8 @@ func describeFault(f *history.Fault, v *history.View) string {
 		}
 		return "was killed"
 	case faults.Cut:
-		if plan.Lasts == faults.TheRetries {
-			server += " for a long time"
-		} else if plan.Lasts == faults.TheFirstRetries {
-			server += " for up to a minute"
+		if lasted := history.DurationOfFault(v.Events, f.Index); plan.Lasts.AwaitsRetries() && lasted > 0 {
+			server += " for " + formatDuration(lasted.Round(time.Second))
 		} else if duration := plan.DurationText(); duration != "" {
 			server += " for " + duration
 		}

@@ -44,21 +44,19 @@ func (t *orderTrace) attemptsDuringOutage() (times []time.Duration, end time.Dur
 	i := slices.IndexFunc(t.faults, func(e *history.Event) bool {
 		return history.IsLinkBetween(e.Fault.On, t.view.Publisher(), faults.Broker) && parseFault(e.Fault).HasDowntime()
 	})
-	if i < 0 {
+	if i < 0 || len(t.orderCommits) == 0 {
 		return nil, 0
 	}
-	outage := t.faults[i]
+	// Later on, the statement that gives up on each row would be the rarest one.
+	outage, lastChangeAt := t.faults[i], t.orderCommits[len(t.orderCommits)-1].At
 	attempts := history.Attempts{Instance: history.InstanceOf(outage.Fault.On)}
 	for j := outage.Seq; j < len(t.view.Events) && end == 0; j++ {
 		e := &t.view.Events[j]
-		if e.Wire != nil && history.ServerOf(e.Wire.Link) == faults.Postgres { // a library reconnects whether or not anybody tries
+		if e.Wire != nil && e.At <= lastChangeAt && history.ServerOf(e.Wire.Link) == faults.Postgres { // a library reconnects whether or not anybody tries
 			attempts.Observe(e)
 		} else if e.Fault != nil && e.Fault.Index == outage.Fault.Index {
 			end = e.At
 		}
 	}
-	if last := t.orderCommits; len(last) > 0 && last[len(last)-1].At > outage.At {
-		return slices.DeleteFunc(attempts.Times(), func(at time.Duration) bool { return at > last[len(last)-1].At }), end
-	}
-	return nil, end
+	return attempts.Times(), end
 }

@@ -128,7 +128,7 @@ func (n narrator) outcomeSentence() string {
 		if consumer.effectCount > 0 {
 			applied = "applied it " + formatRepeatCount(consumer.effectCount)
 		}
-		return fmt.Sprintf("The consumer %s received the event %s and %s.", consumer.name, formatRepeatCount(len(consumer.deliveries)), applied)
+		return fmt.Sprintf("The %s received the event %s and %s.", consumerCalled(consumer.name), formatRepeatCount(len(consumer.deliveries)), applied)
 	}
 	return "In the end " + n.violationSummary + "."
 }
@@ -219,9 +219,9 @@ func (n narrator) delaySentence() string {
 			text += fmt.Sprintf(", and the pending query returned %d", *pending)
 		}
 	case len(consumer.deliveries) > 0:
-		text += fmt.Sprintf("the consumer %s had received %s %s and not yet applied it", consumer.name, event, formatRepeatCount(len(consumer.deliveries)))
+		text += fmt.Sprintf("the %s had received %s %s and not yet applied it", consumerCalled(consumer.name), event, formatRepeatCount(len(consumer.deliveries)))
 	default:
-		text += fmt.Sprintf("the consumer %s had not yet applied %s", consumer.name, event)
+		text += fmt.Sprintf("the %s had not yet applied %s", consumerCalled(consumer.name), event)
 	}
 	if consumer.wasRemovedByBroker() {
 		text += fmt.Sprintf("; the %s no longer knew that consumer", t.view.Noun)
@@ -243,4 +243,12 @@ func firstLine(text string) string {
 		return strings.ToValidUTF8(text[:maxBytes], "") + "..."
 	}
 	return text
+}
+
+// consumerCalled leaves out the name of a consumer that has only that of its role.
+func consumerCalled(name string) string {
+	if name == string(faults.Consumer) {
+		return name
+	}
+	return "consumer " + name
 }
