@@ -98,6 +98,8 @@ type Trial struct {
 	Consumers []string `json:"consumers"`
 	// Programs is set if the manifest has the key consumers. It lists which of the Consumers each of its programs has.
 	Programs map[faults.Role][]string `json:"programs,omitempty"`
+	// Footprints holds the key effects of each consumer that has it.
+	Footprints map[string]string `json:"footprints,omitempty"`
 	// EventsByConsumer holds the types of the events that a consumer applies, unless it applies all.
 	EventsByConsumer map[string][]string `json:"events_by_consumer,omitempty"`
 	// StateKeeper is the role that the manifest's state queries judge. It is empty if there are no such queries.

@@ -79,9 +79,13 @@ func (r *Run) testedOperations() []report.Operation {
 }
 
 // eventTypesOfOrders returns the types of the events in the stepwise run.
-func (rec *Recorder) eventTypesOfOrders() (types []string) {
+func (rec *Recorder) eventTypesOfOrders() []string {
 	stepwise, _ := rec.recordingOfRun(plan.RunStepwise)
-	for _, m := range history.NewView(stepwise.History).LatestReading(history.LedgerLog).Log {
+	return eventTypesIn(stepwise.History)
+}
+
+func eventTypesIn(h []history.Event) (types []string) {
+	for _, m := range history.NewView(h).LatestReading(history.LedgerLog).Log {
 		types = append(types, m.Type)
 	}
 	slices.Sort(types)
@@ -112,4 +116,22 @@ func untestedConsumerReasons(m manifest.Manifest, list []report.Operation) (reas
 		}
 	}
 	return reasons
+}
+
+// unknownTypeReasons is [untestedConsumerReasons] for a replay, which calls only some operations. A type must be in its fault-free
+// history, or in the manifest's lists.
+func unknownTypeReasons(m manifest.Manifest, faultFree []history.Event) []string {
+	if len(manifest.EventsByConsumer(m)) == 0 {
+		return nil
+	}
+	types := eventTypesIn(faultFree)
+	for _, o := range m.Operations {
+		if types = append(types, o.Events...); o.Events == nil { // it may have any type
+			return nil
+		}
+	}
+	if slices.Contains(types, history.AnyType) { // no event has shown the types of place
+		return nil
+	}
+	return untestedConsumerReasons(m, []report.Operation{{Events: types}})
 }

@@ -38,7 +38,15 @@ func proofOptions(doubtful triage.Trial, p trialPurpose, o trial.Options) trial.
 	// budget must not cut off.
 	o.WaitForFirstPoll = !doubtful.AllFaultsFired()
 	o.TreatDeliveryAsOverdue = o.TreatDeliveryAsOverdue || doubtful.AllFaultsFired() && p != purposeRecording
+	o.RealClock = o.RealClock || hasCrashLoopAfterSkip(doubtful.History)
 	return o
+}
+
+// hasCrashLoopAfterSkip reports whether the skips may have made a process exit again and again. The broker's timers are real, so
+// a client that waits for one of them times out.
+func hasCrashLoopAfterSkip(h []history.Event) bool {
+	_, hasSkipped := history.SkippedTime(h)
+	return hasSkipped && slices.ContainsFunc(h, func(e history.Event) bool { return e.Drain != nil && e.Drain.Looping != "" })
 }
 
 // isDoubtful reports whether a proof could end otherwise than this fast trial.

@@ -103,11 +103,13 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		return Replayed{NotApplicable: why, Why: reasons, Judgement: properties.Judgement{Verdict: properties.UnknownResult, Why: reasons}}, nil
 	}
 	var baseline triage.Trial
+	var whyUntested []string
 	if len(s.AllFaults()) > 0 {
 		if baseline, err = r.Worker(0).Execute(ctx, s.Calm(), trial.Options{}); err != nil {
 			return out, fmt.Errorf("the scenario without its faults: %w", err)
 		}
 		r.Baselines.AddFaultFreeTrial(baseline)
+		whyUntested = unknownTypeReasons(r.Target.Manifest, baseline.History)
 		if baseline.Judgement.Verdict != properties.Fail && !slices.ContainsFunc(s.AllFaults(), meaning.MayHitBackground) {
 			baseline = triage.Trial{} // it will not be reported, and the history of a large workload would double the memory
 		}
@@ -123,6 +125,9 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 		t, err := r.Worker(worker).executeWithRetries(ctx, s, purposeReplay, trial.Options{})
 		if err != nil {
 			return err
+		}
+		if t.Judgement.Verdict == properties.Pass && len(whyUntested) > 0 {
+			t.Judgement.Verdict, t.Judgement.Why = properties.UnknownResult, whyUntested
 		}
 		mu.Lock()
 		defer mu.Unlock()
@@ -149,7 +154,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	if out.Judgement.Verdict == properties.Pass {
 		out.CatchUp = story.CatchUpOf(out.History)
 	}
-	out.Judgement.Caveat = cmp.Or(out.Judgement.Caveat, r.Baselines.eventsPerOrder.uncheckedEventsWarning())
+	out.Judgement.Caveat = r.withLearnedKeys(cmp.Or(out.Judgement.Caveat, r.uncheckedEventsWarning()))
 	return out, cmp.Or(err, r.Pool.StopAddedJobs())
 }
 

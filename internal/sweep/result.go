@@ -6,9 +6,11 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -38,15 +40,12 @@ func (r *Run) Result() report.Result {
 		Jobs: len(r.Pool.Jobs) + r.Pool.peakAddedJobCount, Broker: r.Servers.BrokerVersion,
 	}
 	report.SetDatabase(&out.Environment, r.Servers.Database, r.Servers.DatabaseVersion)
-	out.Caveat = cmp.Or(out.Caveat, events.uncheckedEventsWarning())
+	out.Caveat = r.withLearnedKeys(cmp.Or(out.Caveat, r.uncheckedEventsWarning()))
 	if events.maxEvents > 1 && events.fixedEventCount() == 0 {
 		out.Events = events.maxEvents
 	}
 	if r.Options.Shard.Of > 0 {
 		out.Shard = new(r.Options.Shard)
-	}
-	if r.Options.LearnedKeys != "" {
-		r.notes.add(properties.Note{Text: r.Options.LearnedKeys})
 	}
 	out.Notes, out.Crashes = r.notes.result()
 	out.Incidents = r.incidents.results()
@@ -73,6 +72,18 @@ func (r *Run) Result() report.Result {
 		out.Verdict = out.Verdict.Worse(properties.UnknownResult)
 	}
 	return out
+}
+
+// uncheckedEventsWarning returns "" if the manifest lists the events of an order, because each of them is then due.
+func (r *Run) uncheckedEventsWarning() string {
+	if r.Target.Operations[manifest.OperationPlace].Events != nil {
+		return ""
+	}
+	return r.Baselines.eventsPerOrder.uncheckedEventsWarning()
+}
+
+func (r *Run) withLearnedKeys(caveat string) string {
+	return strings.TrimSpace(r.Options.LearnedKeys + " " + caveat)
 }
 
 // endReason returns the reason why the run ended before it tried all cells.

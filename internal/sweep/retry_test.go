@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -26,7 +27,7 @@ func describeCalls(calls []call) string {
 		for name, set := range map[string]bool{
 			"short": c.options.IsRecheck, "ackwait": c.options.UseFullAckTimeout, "poll": c.options.WaitForFirstPoll,
 			"early": c.options.MoveTimeEarly, "overdue": c.options.TreatDeliveryAsOverdue, "faultfree": len(c.scenario.Faults) == 0,
-			"realtime": c.options.RealTime.For > 0,
+			"realtime": c.options.RealTime.For > 0, "realclock": c.options.RealClock,
 		} {
 			if set {
 				names = append(names, name)
@@ -48,6 +49,8 @@ func earlyRedelivery() answer {
 
 func TestRetryPolicy(t *testing.T) {
 	pass, broken, missed, open := answer{}, answer{err: errServer}, answer{missedOverlap: true}, unknown("so")
+	looping := unknown("the consumer keeps exiting")
+	looping.events = []properties.Event{{Clock: &history.ClockSkip{By: time.Second}}, {Drain: &properties.Drain{Looping: "consumer.0"}}}
 	failedEarly := loss("o1")
 	failedEarly.notFired = true
 	for _, c := range []struct {
@@ -69,6 +72,7 @@ func TestRetryPolicy(t *testing.T) {
 		{"an early redelivery", purposeGeneral, []answer{earlyRedelivery()}, "- ackwait+overdue", properties.UnknownResult},
 		{"a cell that never fires", purposeSweep, []answer{notFired()}, "- ackwait+poll", properties.UnknownResult},
 		{"a cell that stays unknown", purposeSweep, []answer{open}, "- ackwait+overdue", properties.UnknownResult},
+		{"a crash loop after a skip", purposeSweep, []answer{looping, pass}, "- ackwait+overdue+realclock", properties.Pass},
 		{"a cell that fires late", purposeSweep, []answer{notFired(), pass}, "- ackwait+poll", properties.Pass},
 		{"the proof gets its own attempts", purposeSweep, []answer{broken, broken, earlyRedelivery(), broken, broken, pass},
 			"- - - ackwait+overdue ackwait+overdue ackwait+overdue", properties.Pass},

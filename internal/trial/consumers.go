@@ -67,6 +67,10 @@ func (t *trial) writeRolesToHeader(head *history.Trial) {
 		head.Pooled = slices.Compact(append(head.Pooled, role.Base()))
 	}
 	head.EventsByConsumer = manifest.EventsByConsumer(l.Target.Manifest)
+	head.Footprints = map[string]string{}
+	for _, c := range t.ledgers.Footprints {
+		head.Footprints[c.Name] = c.Footprint.String()
+	}
 	if len(l.Target.Consumers) > 0 {
 		head.Programs = map[faults.Role][]string{}
 		for _, c := range manifest.ConsumersOf(l.Target.Manifest) {

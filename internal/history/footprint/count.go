@@ -47,6 +47,8 @@ type account struct {
 	open []*event
 	// hasWriteWithoutCause means that the consumer has made such a write before it had any event for it.
 	hasWriteWithoutCause bool
+	// hasNamedRow means that such a row has named an event or an order.
+	hasNamedRow bool
 	// turnAtLastDelete is the number of deliveries when the consumer last deleted a row of the table.
 	turnAtLastDelete, turn int
 }
@@ -106,6 +108,7 @@ func (a *account) addWrite(tx transaction, w write, commit int) {
 	if !w.fits(a.effect) {
 		return
 	}
+	a.hasNamedRow = a.hasNamedRow || len(w.byID)+len(w.byOrder) > 0
 	causes, areAll := tx.causesOf(w, func(e *event) bool { return a.shareByEvent[e] != nil })
 	if tx.namesNothing() {
 		a.open = slices.DeleteFunc(a.open, func(e *event) bool { return !a.lacks(e) && e.turn != a.turn })

@@ -144,6 +144,15 @@ func TestARepeatedRowIsALogOnlyIfTheDuplicateWasRecognized(t *testing.T) {
 	}
 }
 
+func TestARowThatNamesNothingIsALogBesideAnotherEffect(t *testing.T) {
+	for other, want := range map[string]string{", update stock sku=a n=N": "[adjust stock.n]", "": "[insert rounds]"} {
+		r := recordOf(forOrders(3, "get N; insert inbox event_id=eN, insert rounds size=1"+other)...)
+		if got, _ := WithoutLogs(Learn(r), r); got.String() != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 // The commits name nothing, so only their places and their number tell.
 func TestACounterIsRepeatedOnlyIfADuplicateChangedIt(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

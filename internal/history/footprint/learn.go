@@ -84,7 +84,7 @@ var (
 	notAmountPattern   = regexp.MustCompile(`(^id|_id|Id|ID|_at|At|_ms|[tT]ime|stamp)$`)
 	numberTypePattern  = regexp.MustCompile(`^(smallint|integer|bigint|numeric|real|double precision)`)
 	wordPattern        = regexp.MustCompile(`^[A-Za-z_]+$`)
-	logPattern         = regexp.MustCompile(`(?i)attempt|(deliver|message|event|consum|process|handl|receiv)[a-z]*_?(log|audit)`)
+	logPattern         = regexp.MustCompile(`(?i)attempt|(batch|poll|deliver|message|event|consum|process|handl|receiv)[a-z]*_?(log|audit)`)
 )
 
 func (l *learner) effectsOf(w write) (effects []manifest.Effect) {
@@ -150,16 +150,21 @@ func isImplied(e manifest.Effect, all []manifest.Effect) bool {
 	})
 }
 
-// WithoutLogs takes the logs of attempts out of a footprint, and returns them too. The record must go on to a duplicate. A log is
-// what the duplicate repeats, although the consumer has recognized it: an effect that could be repeated stays single. Where the
-// record does not show that, the table's name decides.
+// WithoutLogs takes the logs of attempts and batches out of a footprint, and returns them too. The record should go on to a
+// duplicate. Beside an effect that could be repeated and stays single, a log is a row that is repeated, or that names nothing.
+// Where the record shows neither, the table's name decides.
 func WithoutLogs(f manifest.Footprint, r Record) (_ manifest.Footprint, logs []manifest.Effect) {
 	isLog, t := map[manifest.Effect]bool{}, newTally(r, f)
 	for _, e := range t.events {
-		o := t.outcomeOf(e)
-		repeatable := keep(f.Of(e.Type), func(effect manifest.Effect) bool { return !effect.Verb.IsIdempotent() })
-		for _, effect := range o.Repeated {
-			isLog[effect] = effect.Verb == manifest.Insert && len(o.Repeated) < len(repeatable)
+		repeated := t.outcomeOf(e).Repeated
+		mayBeLog := func(effect manifest.Effect) bool {
+			return effect.Verb == manifest.Insert && (slices.Contains(repeated, effect) || !t.accounts[uncounted(effect)].hasNamedRow)
+		}
+		hasSingle := slices.ContainsFunc(f.Of(e.Type), func(effect manifest.Effect) bool {
+			return !effect.Verb.IsIdempotent() && !mayBeLog(effect) && !slices.Contains(repeated, effect)
+		})
+		for _, effect := range keep(f.Of(e.Type), mayBeLog) {
+			isLog[effect] = isLog[effect] || hasSingle
 		}
 	}
 	rest := keepEffects(withoutNamedLogs(f), func(_ string, e manifest.Effect) bool { return !isLog[e] })

@@ -53,7 +53,7 @@ func checkConsumer(t Target, c ConsumerProgram, f *problemList) {
 	}
 	checkConsumerEvents(t, c, f)
 	isJudgedByState := c.State != nil && len(c.Names) == 0
-	if isLearned := c.State == nil && !f.isKeyInFile(c.Key+".names") && canLearnKeys(t.Manifest); c.Applied == "" && (isJudgedByState || isLearned) {
+	if isLearned := c.State == nil && canLearnKeys(t.Manifest); c.Applied == "" && (isJudgedByState || isLearned) {
 		return
 	}
 	if len(c.Names) == 0 && !f.hasProblem(c.Key+".names") {

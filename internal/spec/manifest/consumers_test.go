@@ -50,15 +50,15 @@ func TestSeveralConsumerPrograms(t *testing.T) {
 	with := func(other string) string { return "consumers: {" + billing + ", " + other + "}" }
 	wantProblems(t, map[string]string{
 		with("stock: {start: [s, '{{.App.URL}}'], ready: subscribed, database: {schema: [stock.sql]}, " + state + "}"): "",
-		with("stock: {start: [s], names: [stock]}"):                      "consumers.stock.applied: the key is missing",
-		with("stock: {applied: SELECT 3}"):                               "consumers.stock.start: the key is missing",
-		with("stock: {start: [s], state: {expected: SELECT 1}}"):         "consumers.stock.state.actual",
-		with("stock: {start: [s], names: [billing], applied: SELECT 3}"): `consumers.billing has the name "billing" too`,
-		with("a.b: {start: [s], applied: SELECT 3}"):                     "use letters, digits, dashes and underscores",
-		"consumers: {" + billing + "}\n" + state:                         "under the consumer that keeps it",
-		"consumers: {" + billing + "}\nconsumer: {start: [c]}":           "the manifest has consumer too",
-		"consumers: {" + billing + "}\nbroker: http":                     "an HTTP endpoint has one receiver",
-		"consumers: {" + billing + "}\nbroker: smtp":                     "consumers: messages end at",
+		with("stock: {start: [s], effects: [update stock]}"):                                                           "is no effect",
+		with("stock: {applied: SELECT 3}"):                                                                             "consumers.stock.start: the key is missing",
+		with("stock: {start: [s], state: {expected: SELECT 1}}"):                                                       "consumers.stock.state.actual",
+		with("stock: {start: [s], names: [billing], applied: SELECT 3}"):                                               `consumers.billing has the name "billing" too`,
+		with("a.b: {start: [s], applied: SELECT 3}"):                                                                   "use letters, digits, dashes and underscores",
+		"consumers: {" + billing + "}\n" + state:                                                                       "under the consumer that keeps it",
+		"consumers: {" + billing + "}\nconsumer: {start: [c]}":                                                         "the manifest has consumer too",
+		"consumers: {" + billing + "}\nbroker: http":                                                                   "an HTTP endpoint has one receiver",
+		"consumers: {" + billing + "}\nbroker: smtp":                                                                   "consumers: messages end at",
 	})
 }
 

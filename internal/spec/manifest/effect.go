@@ -134,6 +134,9 @@ func (c Consumer) withNamesOfFootprint(name string) Consumer {
 	if len(c.effectLines()) == 0 {
 		return c
 	}
+	if len(c.Names) == 1 {
+		name = c.Names[0]
+	}
 	if c.Names, c.Events = []string{name}, nil; len(c.EffectsByType) > 0 {
 		c.Events = map[string][]string{name: slices.Sorted(maps.Keys(c.EffectsByType))}
 	}

@@ -46,7 +46,7 @@ type Manifest struct {
 	Setup []SetupStep `yaml:"setup,omitempty"`
 	// Committed is an SQL query that returns the committed orders. The query selects the order's name, such as o1,
 	// and optionally the row's own id.
-	Committed string `yaml:"committed,omitempty"`
+	Committed string `yaml:"committed"`
 	// Operations is a map from a name to something else that a client does to an order, such as a payment.
 	Operations map[string]Operation `yaml:"operations,omitempty"`
 	// Outbox names the tables that hold the events. It is needed only if a run does not find them by itself.
@@ -243,8 +243,8 @@ type EventRules struct {
 	Each string `yaml:"each,omitempty"`
 	// Order is the rule that selects the order's name, the order's UUID, or the id of the order's row. ID is the
 	// rule that selects the event's id.
-	Order string `yaml:"order,omitempty"`
-	ID    string `yaml:"id,omitempty"`
+	Order string `yaml:"order"`
+	ID    string `yaml:"id"`
 	Key   string `yaml:"key,omitempty"`
 	// Type is the rule that selects the event's type, by which [Operation.Events] names it.
 	Type string `yaml:"type,omitempty"`

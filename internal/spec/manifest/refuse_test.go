@@ -75,8 +75,6 @@ m.yaml:8:10: app.abort: the harness can roll sql back without it; leave it out`}
 		`m.yaml:9:1: consumer.start: the key is missing; write the command and its arguments, such as [./service, --verbose]`},
 	{"an empty command", "start: [./relay]", "start: ['']",
 		`m.yaml:8:16: relay.start: the command is empty; write the program first and then its arguments`},
-	{"a consumer with names and no query", "  applied: SELECT 1\n", "",
-		`m.yaml:9:1: consumer.applied: the key is missing; write the query for the effects: event id, consumer, and their number, such as SELECT event_id, consumer, count(*) FROM effects GROUP BY 1, 2`},
 	{"effects beside a query", "names: [kitchen]", "effects: [insert tickets]",
 		`m.yaml:11:12: consumer.effects: applied and effects both say what the consumer commits; leave one of them out`},
 	{"a consumer's name twice", "names: [kitchen]", "names: [kitchen, kitchen]",

@@ -28,14 +28,21 @@ type ConsumerFootprint struct {
 	// commits are those of the last reading. Their rows are parsed only once.
 	commits   []footprint.Commit
 	positions []int64
-	// changeCount is the recorder's count of ledger changes when the commits were last matched to their requests.
-	changeCount int
+	outcomes  []footprint.Outcome
+	// activity is [deliveryLog.activityByProgram] at the last reading.
+	activity int
 }
 
 // deliveryLog holds the deliveries in the part of the history that has been read.
 type deliveryLog struct {
 	readCount, faultCount int
 	byProgram             map[faults.Role][]footprint.Delivery
+	// activityByProgram counts the deliveries and the writes.
+	activityByProgram map[faults.Role]int
+}
+
+func newDeliveryLog() deliveryLog {
+	return deliveryLog{byProgram: map[faults.Role][]footprint.Delivery{}, activityByProgram: map[faults.Role]int{}}
 }
 
 func (r *Reader) readDeliveries() {
@@ -44,7 +51,13 @@ func (r *Reader) readDeliveries() {
 		if e.Fault != nil || e.Probe != nil {
 			l.faultCount++
 		}
-		if e.Wire == nil || !slices.Contains([]label.Kind{label.KindDeliver, label.KindGet}, label.KindOf(e.Wire.Label)) {
+		if e.Wire == nil {
+			continue
+		}
+		if e.Wire.Write || e.Wire.Ended != "" || e.Wire.EventID != "" {
+			l.activityByProgram[history.ProgramOf(e.Wire.Link)]++
+		}
+		if !slices.Contains([]label.Kind{label.KindDeliver, label.KindGet}, label.KindOf(e.Wire.Label)) {
 			continue
 		}
 		for i, c := range e.Wire.Carried() {
@@ -96,9 +109,11 @@ func (r *Reader) countFootprints(ctx context.Context) (effects []history.Effect,
 			return nil, err
 		}
 		for _, o := range outcomes {
-			// Without this effect, the rules would call the event lost.
-			if r.isFinalReading() && o.Times+len(o.Missing) == 0 {
+			isDoubtful := o.Times+len(o.Missing) == 0
+			if isDoubtful { // the rules would call the effect lost
 				o.Times = 1
+			}
+			if isDoubtful && r.isFinalReading() {
 				r.Recorder.AddProblem(fmt.Sprintf("the commits of %s do not show whether %q has happened for each event of a batch: judge that consumer by state or applied", c.Program, o.Doubtful[0]))
 			}
 			if o.Times > 0 {
@@ -115,8 +130,14 @@ func (r *Reader) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footpr
 	if err := r.Commits.Err(); err != nil {
 		return nil, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("%s.effects needs the database's log, but %v", c.Program, err), Mend: "write applied in its place, or leave out the server's URL"}
 	}
-	if !r.Commits.IsAvailable || len(r.deliveriesTo(c.Program)) == 0 { // the setup has no log
+	if r.readDeliveries(); !r.Commits.IsAvailable || len(r.deliveries.byProgram[c.Program]) == 0 { // the setup has no log
 		return nil, nil
+	}
+	// PostgreSQL decodes its whole log for each reading, and a relay may commit thousands of attempts during an outage.
+	activity := r.deliveries.activityByProgram[c.Program] + r.deliveries.faultCount
+	hasWorked, isAnyMissing := activity != c.activity, slices.ContainsFunc(c.outcomes, func(o footprint.Outcome) bool { return o.Times == 0 })
+	if c.activity = activity; !hasWorked && !isAnyMissing && !r.isFinalReading() {
+		return c.outcomes, nil
 	}
 	if r.isFinalReading() {
 		c.commits, c.positions = nil, nil // the replies have since shown who committed what
@@ -124,15 +145,16 @@ func (r *Reader) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footpr
 			return nil, err
 		}
 	}
-	if err := r.Commits.readFor(ctx, c); err != nil {
+	if err := r.Commits.readFor(ctx, c, hasWorked); err != nil {
 		return nil, err
 	}
 	// The deliveries are read last, so that no commit lacks its own.
-	return footprint.Count(footprint.Record{Deliveries: r.deliveriesTo(c.Program), Commits: c.commits, OrderTable: r.Commits.OrderTable}, c.Footprint), nil
+	c.outcomes = footprint.Count(footprint.Record{Deliveries: r.deliveriesTo(c.Program), Commits: c.commits, OrderTable: r.Commits.OrderTable}, c.Footprint)
+	return c.outcomes, nil
 }
 
 // readFor brings the commits of a consumer's database up to date.
-func (c *CommitLog) readFor(ctx context.Context, consumer *ConsumerFootprint) error {
+func (c *CommitLog) readFor(ctx context.Context, consumer *ConsumerFootprint, hasWorked bool) error {
 	c.reading.Lock()
 	decoded, err := consumer.DB.Commits(ctx)
 	c.reading.Unlock()
@@ -153,8 +175,7 @@ func (c *CommitLog) readFor(ctx context.Context, consumer *ConsumerFootprint) er
 			consumer.commits, consumer.positions = append(consumer.commits, commit), append(consumer.positions, tx.Position)
 		}
 	}
-	if changeCount := c.Recorder.LedgerChangeCount(); consumer.DB.Owner() == "" && (known < len(decoded) || changeCount != consumer.changeCount) {
-		consumer.changeCount = changeCount
+	if consumer.DB.Owner() == "" && (known < len(decoded) || hasWorked) {
 		for i, tx := range c.MatchToExchanges(history.NewView(c.Recorder.History()), decoded) {
 			consumer.commits[i].IsOwn = tx.CommittedBy.Program() == consumer.Program
 		}

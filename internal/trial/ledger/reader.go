@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -88,7 +87,7 @@ type Reader struct {
 func NewReader(c Config) *Reader {
 	orders := newOrderIndex(c.OrderFinder)
 	return &Reader{
-		Config: c, orders: orders, deliveries: deliveryLog{byProgram: map[faults.Role][]footprint.Delivery{}},
+		Config: c, orders: orders, deliveries: newDeliveryLog(),
 		handlerLog: handlerLog{config: c, orders: orders}, orderByRowID: orderByRowID{}, lastRecordedByName: map[string]properties.Ledger{},
 	}
 }

@@ -161,6 +161,8 @@ func emptyLedgerReasons(f *facts.Facts) (list reasons) {
 		case !slices.ContainsFunc(f.Log.Entries, func(e facts.LogEntry) bool { return f.Trial.Applies(consumer, e.Type) }): // the run checks that another trial has one
 		case !f.History.HasRole(faults.Consumer):
 			list.add(consumer + " applied nothing: it is the harness's own consumer, because the manifest has none")
+		case f.Trial.Footprints[consumer] != "":
+			list.addf("%s has committed all of %s for no event: if it is meant to have changed, correct its key effects", consumer, f.Trial.Footprints[consumer])
 		case f.Deliveries.MayHaveHiddenEffects(f.Trial.ProgramWith(consumer)) || !f.Traffic.HasMessageBetween(f.Trial.ProgramWith(consumer), faults.Postgres):
 			list.add(consumer + " applied nothing: it did not run, or the applied query does not find its effects")
 		default:

@@ -72,8 +72,14 @@ func (a expectedEffect) ackOfLaterMessage() (later []*history.Exchange) {
 func (a expectedEffect) evidenceNotes() []string {
 	f, n := a.facts, a.countEffectsOf(a.consumer)
 	notes := []string{fmt.Sprintf("at the end, the applied query returns %d effects of %s for this event", n, a.consumer)}
+	footprint := f.Trial.Footprints[a.consumer]
+	if footprint != "" && n == 0 {
+		notes[0] = fmt.Sprintf("the commit log lacks one of these effects for this event: %s", footprint)
+	} else if footprint != "" {
+		notes[0] = fmt.Sprintf("the commit log has one of these effects %d times for this event: %s", n, footprint)
+	}
 	for _, other := range f.Trial.Consumers {
-		if other != a.consumer {
+		if other != a.consumer && footprint == "" {
 			notes = append(notes, fmt.Sprintf("it returns %d effects of %s", a.countEffectsOf(other), other))
 		}
 	}

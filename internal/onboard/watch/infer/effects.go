@@ -61,7 +61,7 @@ func (s Seen) findEffects(k *Keys, rows OrderRows, n naming) {
 	for _, p := range s.Programs {
 		found, logs := s.effectsOf(p, *k, rows, idSearch{naming: n}.values(cmp.Or(s.IDRule, k.ID.Value)))
 		for _, e := range logs {
-			warning := fmt.Sprintf("init takes %s for a log of attempts, which a duplicate may repeat. If it must not, add %q to %s.effects.", e.Table, e, p.Key)
+			warning := fmt.Sprintf("init takes %s for a log, which a duplicate may repeat. If it must not, add %q to %s.effects.", e.Table, e, p.Key)
 			k.Unchecked, found.Why = strings.TrimSpace(k.Unchecked+" "+warning), found.Why+" "+warning
 		}
 		k.EffectsByProgram[p.Key] = found

@@ -91,6 +91,7 @@ def ask(broker: nats.Client, subject: str, body: dict[str, object]) -> tuple[str
 def consume(name: str) -> None:
     kind, handle = {"stock": ("Placed", reserve), "shipping": ("Reserved", ship)}[name]
     db, broker, stream = pg.Connection(DATABASE), nats.Client(BROKER), os.environ["OUTBOXTEST_STREAM"]
+    broker.socket.settimeout(None)  # the broker ends a pull by the real clock
     ask(broker, f"CREATE.{stream}.{name}", {"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit", "ack_wait": 10**9}})
     while True:
         acknowledgement, body = ask(broker, f"MSG.NEXT.{stream}.{name}", {"batch": 1, "expires": 10**9})
