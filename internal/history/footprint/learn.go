@@ -14,12 +14,12 @@ import (
 // Learn returns the effects that every event of a type has had once, in a record without faults. Each write proposes effects, and
 // the counting of a trial then has to confirm them.
 func Learn(r Record) manifest.Footprint {
-	l := &learner{index: newIndex(r.OrderTable), countByProposal: map[proposal]int{}, isInbox: map[string]bool{}}
+	l := &learner{index: newIndex(r.OrderTable), countsByProposal: map[proposal]map[*event]int{}, isInbox: map[string]bool{}}
 	l.replay(r, func(e *event) { l.last = e }, l.addCommit)
 	proposed := manifest.Footprint{}
 	for _, p := range l.proposals {
 		if !p.effect.Verb.IsIdempotent() {
-			p.effect.Times = max(1, l.countByProposal[p]/len(keep(l.events, func(e *event) bool { return e.Type == p.eventType })))
+			p.effect.Times = l.timesOf(p)
 		}
 		if parsed, err := manifest.ParseEffect(p.effect.String()); err == nil && parsed == p.effect {
 			proposed[p.eventType] = append(proposed[p.eventType], p.effect)
@@ -40,41 +40,51 @@ type proposal struct {
 
 type learner struct {
 	*index
-	last            *event
-	proposals       []proposal
-	countByProposal map[proposal]int
+	last             *event
+	proposals        []proposal
+	countsByProposal map[proposal]map[*event]int
 	// isInbox holds the tables with the event's id in a unique index. A consumer recognizes duplicates by such a table.
 	isInbox map[string]bool
 }
 
+// timesOf returns the average count of an effect. It leaves out the events with a duplicate, which the consumer may have applied too.
+func (l *learner) timesOf(p proposal) int {
+	events, total := l.leastDelivered(p.eventType), 0
+	for _, e := range events {
+		total += l.countsByProposal[p][e]
+	}
+	return max(1, total/len(events))
+}
+
+// leastDelivered returns the events of a type that had no duplicate. A program with two subscriptions gets each event twice.
+func (x *index) leastDelivered(eventType string) []*event {
+	events := keep(x.events, func(e *event) bool { return e.Type == eventType })
+	least := slices.MinFunc(events, func(a, b *event) int { return a.deliveryCount - b.deliveryCount })
+	return keep(events, func(e *event) bool { return e.deliveryCount == least.deliveryCount })
+}
+
 func (l *learner) addCommit(tx transaction) {
+	if l.last == nil {
+		return
+	}
 	isCounted := map[proposal]bool{}
 	for _, w := range tx.writes {
-		for _, p := range l.proposalsOf(tx, w) {
-			if l.countByProposal[p] == 0 {
-				l.proposals = append(l.proposals, p)
+		cause := l.last
+		if causes, _ := tx.causesOf(w, func(*event) bool { return true }); len(causes) > 0 {
+			cause = lastDelivered(causes)
+		}
+		for _, e := range l.effectsOf(w) {
+			e.Table, e.Times = w.Table.Name, 1
+			p := proposal{cause.Type, e}
+			if l.countsByProposal[p] == nil {
+				l.proposals, l.countsByProposal[p] = append(l.proposals, p), map[*event]int{}
 			}
-			if p.effect.Verb == manifest.Insert || !isCounted[p] {
-				l.countByProposal[p]++
+			if e.Verb == manifest.Insert || !isCounted[p] {
+				l.countsByProposal[p][cause]++
 			}
 			isCounted[p] = true
 		}
 	}
-}
-
-func (l *learner) proposalsOf(tx transaction, w write) (list []proposal) {
-	cause := l.last
-	if causes, _ := tx.causesOf(w, func(*event) bool { return true }); len(causes) > 0 {
-		cause = lastDelivered(causes)
-	}
-	if cause == nil {
-		return nil
-	}
-	for _, e := range l.effectsOf(w) {
-		e.Table, e.Times = w.Table.Name, 1
-		list = append(list, proposal{cause.Type, e})
-	}
-	return list
 }
 
 var (
@@ -126,7 +136,7 @@ func effectOfNewValue(c outboxrow.Column, before outboxrow.Row) (_ manifest.Effe
 // confirms reports whether each event of the type has had the effect, and only a duplicate has had it again.
 func (t *tally) confirms(eventType string, effect manifest.Effect) bool {
 	events := keep(t.events, func(e *event) bool { return e.Type == eventType })
-	usual := slices.MinFunc(events, func(a, b *event) int { return a.deliveryCount - b.deliveryCount }).deliveryCount
+	usual := t.leastDelivered(eventType)[0].deliveryCount
 	return !t.accounts[uncounted(effect)].hasWriteWithoutCause && !slices.ContainsFunc(events, func(e *event) bool {
 		o := t.outcomeOf(e)
 		return slices.Contains(slices.Concat(o.Missing, o.Doubtful), effect) || e.deliveryCount == usual && slices.Contains(o.Repeated, effect)
