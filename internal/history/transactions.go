@@ -80,15 +80,15 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		candidates = preferMatching(candidates, func(x *Exchange) bool {
 			return x.reportsCommit() && !usedRequests[x.Request] && !slices.ContainsFunc(c.changes(), func(r Changed) bool { return !sentLabels[x.Conn][r.Kind+" "+r.TableInSQL()] })
 		})
+		// A cut may take the answer away, while another role's poll has one.
+		candidates = preferMatching(candidates, func(x *Exchange) bool {
+			mayCommit := x.Answer == nil || x.reportsCommit() && !usedRequests[x.Request]
+			return mayCommit && c.mayComeFrom(sentLabels[x.Conn])
+		})
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return hasNewOrder && x.ArrivedFrom(faults.App) })
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && !usedRequests[x.Request] })
 		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.Answer != nil })
-		candidates = preferMatching(candidates, func(x *Exchange) bool {
-			return x.reportsCommit() && slices.ContainsFunc(c.changes(), func(r Changed) bool {
-				// An insert with ON CONFLICT may update a row.
-				return sentLabels[x.Conn][r.Kind+" "+r.TableInSQL()] || r.Kind == ChangeUpdate && sentLabels[x.Conn][ChangeInsert+" "+r.TableInSQL()]
-			})
-		})
+		candidates = preferMatching(candidates, func(x *Exchange) bool { return x.reportsCommit() && c.mayComeFrom(sentLabels[x.Conn]) })
 		t, best := Transaction{c, noExchange}, 0.0
 		for _, x := range candidates {
 			if share := float64(overlapping[x.roleAndLabel()]) / float64(total[x.roleAndLabel()]); share >= best {
@@ -98,6 +98,13 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		list, usedRequests[t.CommittedBy.Request] = append(list, t), true
 	}
 	return list
+}
+
+// mayComeFrom reports whether one of the labels is a statement for a change of the commit. An insert with ON CONFLICT may update a row.
+func (c Commit) mayComeFrom(labels map[string]bool) bool {
+	return slices.ContainsFunc(c.changes(), func(r Changed) bool {
+		return labels[r.Kind+" "+r.TableInSQL()] || r.Kind == ChangeUpdate && labels[ChangeInsert+" "+r.TableInSQL()]
+	})
 }
 
 // Changes returns all rows that the transaction changed, whether they name an order or not.
