@@ -26,6 +26,8 @@ jobs:
       # The tests run without root, as they do for users. The script installs missing programs with sudo.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0 # the tests of isolate need user namespaces
       - run: .ci/run
+      # The tests inject chosen faults. Only a full sweep shows that no cell fails a correct outbox. The night job sweeps three orders.
+      - run: make sweep-reference REFERENCE="--orders 1"
       - run: make install-check
       - run: make api # the tests compare the API with a list of its names, and this compiles the last release
 
