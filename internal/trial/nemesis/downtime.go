@@ -86,7 +86,7 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 func leastDowntime(f faults.Fault, elapse time.Duration) time.Duration {
 	switch {
 	case f.Lasts.AwaitsRetries():
-		return faults.MinShortOutage
+		return faults.MinOutageForWorkload // the attempts are counted from then on
 	case f.Lasts != faults.TheWorkload:
 		return f.For
 	case f.Do.OnProcess():

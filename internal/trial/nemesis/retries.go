@@ -19,13 +19,15 @@ const (
 // awaitRetries waits for the rest of an outage that has lasted for its least time.
 func (k *timekeeper) awaitRetries(ctx context.Context, span faults.Span, attempts *attemptCounter) {
 	n := k.nemesis
-	begin := n.Recorder.Elapsed() - faults.MinShortOutage
-	n.awaitCondition(ctx, faults.MaxOutageForRetries-faults.MinShortOutage, func() bool {
+	begin := n.Recorder.Elapsed() - faults.MinOutageForWorkload
+	hadTriedEnough := false // the count falls when a rarer statement, such as a cleanup, runs a second time
+	n.awaitCondition(ctx, faults.MaxOutageForRetries-faults.MinOutageForWorkload, func() bool {
 		hasTriedEnough, lasted := attempts.countIn(n.Recorder.History()) >= enoughAttempts, n.Recorder.Elapsed()-begin
 		if span == faults.TheRetries && n.Recorder.HasSkippedWithin(skipInterval) {
 			return hasTriedEnough && lasted >= faults.MinLongOutage
 		}
-		return hasTriedEnough || lasted >= faults.ForMost
+		hadTriedEnough = hadTriedEnough || hasTriedEnough
+		return hadTriedEnough && lasted >= faults.MinShortOutage || lasted >= faults.ForMost
 	})
 }
 
