@@ -146,6 +146,9 @@ func Judge(h []Event) Judgement {
 	for _, text := range slices.Concat(rules.PoisonNotes(f), rules.GivenUpNotes(f), rules.StateNotes(f), rules.AlarmNotes(f)) {
 		j.Notes = append(j.Notes, Note{Text: text})
 	}
+	for _, text := range f.History.LatestReading(history.LedgerWitness).Unlisted {
+		j.Notes = append(j.Notes, Note{Text: text, IsAboutTarget: true})
+	}
 	if text := rules.IDOnlyNote(f); text != "" {
 		j.Notes = append(j.Notes, Note{Text: text, IsAboutTarget: true})
 	}

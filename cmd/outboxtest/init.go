@@ -18,7 +18,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -35,6 +34,7 @@ type initCommand struct {
 	manifestFileName, targetName                 string
 	overwriteManifest, acceptAllProposals        bool
 	startsNothing, skipsQuickRun, skipsIsolation bool
+	updatesManifest                              bool
 	envAssignments                               []string
 	textsByPart                                  map[watch.Part]*[]string
 
@@ -75,6 +75,7 @@ see. docs/guides/init.md has the details.`,
 	set.StringVar(&c.manifestFileName, "file", usualManifestName, "write the manifest to the file `NAME` in the folder")
 	set.StringVar(&c.targetName, "name", "", "call the target `NAME` (default: the name of the folder)")
 	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest")
+	set.BoolVar(&c.updatesManifest, "update", false, "write the events and effects that the service has now into the existing manifest, and keep its other lines")
 	set.BoolVar(&c.acceptAllProposals, "yes", false, "ask nothing, and accept the proposed start command")
 	set.BoolVar(&c.startsNothing, "no-trial", false, "start nothing, and write only what the flags say")
 	set.BoolVar(&c.skipsQuickRun, "no-quick", false, "stop when the manifest is written")
@@ -90,6 +91,9 @@ var notInNamePattern = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 
 func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties.Verdict, err error) {
 	ctx, folder := cmd.Context(), cmp.Or(cmd.Flags().Arg(0), ".")
+	if c.updatesManifest {
+		return properties.Pass, c.update(cmd, filepath.Join(folder, c.manifestFileName))
+	}
 	path, err := c.manifestPath(folder)
 	if err != nil {
 		return "", err
@@ -210,7 +214,6 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 		}
 	}
 	empty := targets.Manifest{Consumer: c.service.Draft.Manifest.Consumer, Consumers: c.service.Draft.Manifest.Consumers}
-	manifest.ChangeConsumers(&empty, func(_ string, c *targets.Consumer) { c.Applied = "" })
 	if c.service.Draft.Manifest.Handlers != nil {
 		empty.Handlers = &targets.Handlers{}
 	}

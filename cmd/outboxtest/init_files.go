@@ -35,7 +35,7 @@ func (c *initCommand) manifestPath(folder string) (string, error) {
 	case err == nil && info.IsDir():
 		return "", exit.BadInput("--file %s: %s is a folder; give another name", c.manifestFileName, path)
 	case err == nil && !c.overwriteManifest:
-		return "", exit.BadInput("%s already exists: give --force to overwrite it, or --file with another name", path)
+		return "", exit.BadInput("%s already exists: give --force to overwrite it, or --file with another name; --update renews only its events and effects", path)
 	}
 	return path, nil
 }

@@ -9,12 +9,6 @@ import (
 // printOperations shows what init has learned from the requests after the first, and which routes have no request.
 func (c *initCommand) printOperations(found *watch.Findings) {
 	lines, operations := c.linePrinter, found.Operations
-	if operations.Type.Value != "" {
-		lines.printLineToPaste("event.type", operations.Type.Value)
-	}
-	if operations.Sequence.Value != "" {
-		lines.printLineToPaste("sequence", operations.Sequence.Value)
-	}
 	for _, o := range operations.List {
 		var parts []string
 		if o.After != "" {

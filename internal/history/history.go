@@ -98,14 +98,14 @@ type Trial struct {
 	Consumers []string `json:"consumers"`
 	// Programs is set if the manifest has the key consumers. It lists which of the Consumers each of its programs has.
 	Programs map[faults.Role][]string `json:"programs,omitempty"`
-	// Footprints holds the key effects of each consumer that has it.
+	// Footprints holds the key effects of each consumer or handler that has it.
 	Footprints map[string]string `json:"footprints,omitempty"`
 	// EventsByConsumer holds the types of the events that a consumer applies, unless it applies all.
 	EventsByConsumer map[string][]string `json:"events_by_consumer,omitempty"`
 	// StateKeeper is the role that the manifest's state queries judge. It is empty if there are no such queries.
 	StateKeeper faults.Role `json:"state_keeper,omitempty"`
 	// Handlers is set only for a target without a broker. The log then holds one entry for each effect of a handler.
-	// EffectQuery is the manifest's query for these effects.
+	// EffectQuery is the manifest's query for these effects, or else its lines for them.
 	Handlers    []string `json:"handlers,omitempty"`
 	EffectQuery string   `json:"effect_query,omitempty"`
 	// Claims are the optional properties that the target says it has.
@@ -174,6 +174,14 @@ func (t *Trial) CallsConsumer() bool {
 
 // HasHandlers reports whether the target has no broker, so that the effects of its handlers are the log.
 func (t *Trial) HasHandlers() bool { return len(t.Handlers) > 0 }
+
+// EffectReader returns what a sentence calls the key that finds the handlers' effects.
+func (t *Trial) EffectReader() string {
+	if len(t.Footprints) > 0 {
+		return "handlers.effects"
+	}
+	return "the applied query"
+}
 
 // EffectQueryNames reports whether the query for the handlers' effects mentions the table.
 func (t *Trial) EffectQueryNames(table string) bool { return containsWord(t.EffectQuery, table) }

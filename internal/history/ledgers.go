@@ -25,6 +25,7 @@ const (
 	LedgerGivenUp      = "given-up"     // the manifest's query limits.gives-up
 	LedgerRestart      = "restart"      // what a server has lost in a restart
 	LedgerOverlooked   = "overlooked"   // the parts of the log's newest messages that name an order and that no rule reads
+	LedgerWitness      = "witness"      // where a trial without faults contradicts the manifest, or goes beyond it
 	LedgerControl      = "control"      // what the manifest's queries return at a [ControlStop]
 )
 
@@ -80,6 +81,9 @@ type Ledger struct {
 	Checkpointed bool     `json:"checkpointed,omitempty"`
 	// GivenUp lists the orders whose event the sender says it has given up. A value that names no order stands as it is.
 	GivenUp []string `json:"given_up,omitempty"`
+	// Disagreements and Unlisted belong to the witness. Each is a sentence that names the key to correct.
+	Disagreements []string `json:"disagreements,omitempty"`
+	Unlisted      []string `json:"unlisted,omitempty"`
 	// Stop is set in a control. Committed and Applied then hold only what should not be there yet.
 	Stop ControlStop `json:"stop,omitempty"`
 	// Restart is set in the reading that follows the restart of a server.
@@ -167,6 +171,8 @@ type Effect struct {
 	EventID  string `json:"event_id"`
 	Consumer string `json:"consumer"`
 	Count    int    `json:"count"`
+	// Reverted is the effect of a newer event that this event's duplicate has overwritten, as a line of a footprint.
+	Reverted string `json:"reverted,omitempty"`
 }
 
 // CountEffects returns how often a consumer applied an event. The argument applied is the result of the manifest's

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -93,7 +94,12 @@ func (l *Live) OriginsOf(decoded []database.Commit) (origins []Origin) {
 	return origins
 }
 
-// Place asks the app for an order, and returns the answer. An order that the app refuses does not end the trial.
+// DecodeBody returns the function that decodes the manifest's event.format, or nil.
+func (l *Live) DecodeBody() func([]byte) ([]byte, error) {
+	return l.trial.ledgers.EventReader.DecodeBody
+}
+
+// Place asks the app for an order or for its operation, and returns the answer. A refusal does not end the trial.
 func (l *Live) Place(ctx context.Context, o scenario.Order) target.Answer {
 	if l.Instances.NeedsCustomerRegistration(o.Customer) {
 		if a := l.send(ctx, target.OpRegisterCustomer, o); a.Outcome != properties.OK {
@@ -101,7 +107,7 @@ func (l *Live) Place(ctx context.Context, o scenario.Order) target.Answer {
 		}
 	}
 	l.trial.recorder.Add(properties.Event{Kind: properties.KindCall, Call: &properties.Call{Op: history.OpPlace, Order: o.Order, Instance: faults.App.Instance(0).String()}})
-	a := l.send(ctx, history.OpPlace, o)
+	a := l.send(ctx, cmp.Or(o.Operation, history.OpPlace), o)
 	l.trial.recorder.Add(properties.Event{Kind: properties.KindAnswer, Answer: &properties.Answer{Op: history.OpPlace, Order: o.Order, Outcome: a.Outcome}})
 	return a
 }

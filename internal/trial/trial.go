@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -115,7 +117,11 @@ func (t *trial) run(ctx context.Context, logs string) error {
 	if err := t.ledgers.ReadFinal(ctx); err != nil {
 		return err
 	}
-	t.recordUnrefusedPoison()
+	if t.recordUnrefusedPoison(); !t.limits.HasFaults && t.dryRun == nil {
+		if err := t.ledgers.RecordSecondWitness(ctx); err != nil {
+			return err
+		}
+	}
 	return t.commitLog.Record(ctx, t.ledgers)
 }
 
@@ -197,7 +203,8 @@ func (t *trial) recordHistoryHeader() {
 	head.Alarm = alarm.Describe(m.Manifest, t.watchesAlarm())
 	t.writeRolesToHeader(head)
 	if h := m.Handlers; h != nil {
-		head.Handlers, head.EffectQuery = h.Names, h.Applied
+		head.Handlers, head.Footprints = h.Names, h.Effects
+		head.EffectQuery = h.Applied + strings.Join(slices.Sorted(maps.Values(h.Effects)), ", ")
 	}
 	writeScenarioToHeader(head, t.scenario)
 	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})

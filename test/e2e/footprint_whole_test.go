@@ -3,37 +3,62 @@
 package e2e
 
 import (
-	"cmp"
 	"slices"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/internal/builtin"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-func TestPollingAndItsMutantsNeedNoQuery(t *testing.T) {
+func TestTheMutantsNeedNoQuery(t *testing.T) {
 	t.Parallel()
 	for _, b := range builtin.All() {
-		fitsSession := b.SupportsBroker("nats") && b.SupportsDatabase("postgres") && b.Incident == ""
 		// Only the manifest can say that a second consumer should have had an effect.
-		if cmp.Or(b.ReferenceName, b.Name) != "polling" || !fitsSession || b.Name == "dedupe-shared-between-consumers" {
+		if b.ExpectedViolation == "" || b.Name == "dedupe-shared-between-consumers" {
 			continue
 		}
 		t.Run(b.Name, func(t *testing.T) {
-			target := b.Target
-			target.Committed, target.Pending, target.Event, target.Consumer = "", "", targets.EventRules{}, &targets.Consumer{Process: target.Consumer.Process}
-			result, err := borrowSession(t).Run(t.Context(), target, harness.Options{Orders: 1, Replays: 1, StopAtFirst: true, Out: t.TempDir()})
-			if b.ExpectedViolation == "" {
-				wantVerdictOfResult(t, result, err, properties.Pass)
-				return
-			}
-			wantVerdictOfResult(t, result, err, properties.Fail)
+			result := runWithoutQueries(t, b, properties.Fail)
 			if !slices.ContainsFunc(result.Properties, func(p report.Property) bool { return p.Name == b.ExpectedViolation && len(p.Violations) > 0 }) {
 				t.Errorf("%s was not violated: %+v", b.ExpectedViolation, result.Properties)
 			}
 		})
 	}
+}
+
+func TestTheReferencesNeedNoQuery(t *testing.T) {
+	t.Parallel()
+	for _, b := range builtin.All() {
+		if b.ExpectedViolation == "" {
+			t.Run(b.Name, func(t *testing.T) {
+				runWithoutQueries(t, b, properties.Pass)
+			})
+		}
+	}
+}
+
+func runWithoutQueries(t *testing.T, b builtin.Builtin, want properties.Verdict) harness.Result {
+	target := b.Target
+	target.Committed, target.Pending, target.Event, target.Handlers = "", "", targets.EventRules{}, nil
+	manifest.ChangeConsumers(&target.Manifest, func(_ string, c *targets.Consumer) { c.Names, c.Applied = nil, "" })
+	for name, o := range target.Operations {
+		target.Operations[name] = manifest.Operation{After: o.After}
+	}
+	o := harness.Options{Orders: 1, Replays: 1, StopAtFirst: true, Out: t.TempDir()}
+	if b.Incident != "" {
+		o.Incidents, o.OnlyIncidents, o.Orders = true, []string{b.Incident}, 0
+	} else if b.ExpectedViolation == properties.PerCustomerOrder {
+		o.Orders = 2
+	} else if want == properties.Fail && len(target.Operations) > 0 { // the quick plan comes to the operations sooner
+		o.Quick, o.Orders = true, 0
+	}
+	result, err := openOwnSession(t, session.Options{CanAddJobs: want == properties.Pass}).Run(t.Context(), target, o)
+	t.Log(result.Caveat)
+	wantVerdictOfResult(t, result, err, want)
+	return result
 }

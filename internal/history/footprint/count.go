@@ -17,14 +17,31 @@ type Outcome struct {
 	Doubtful []manifest.Effect
 	// Times is the highest count of an effect if one is repeated, and otherwise 0 if one is missing or doubtful.
 	Times int
+	// Reverted is the effect of the order's newest event that a duplicate of this one has overwritten, or nil. A duplicate of
+	// that newer event may still repair it.
+	Reverted *manifest.Effect
+}
+
+// TimesOf returns how often the event has had one of its effects.
+func (o Outcome) TimesOf(e manifest.Effect) int {
+	switch {
+	case slices.Contains(o.Repeated, e):
+		return o.Times
+	case slices.Contains(o.Missing, e), slices.Contains(o.Doubtful, e):
+		return 0
+	}
+	return 1
 }
 
 // Count returns the outcome of each delivered event for which the footprint has an effect.
 func Count(r Record, f manifest.Footprint) (outcomes []Outcome) {
 	t := newTally(r, f)
+	reverted := t.revertedByDuplicate()
 	for _, e := range t.events {
 		if len(f.Of(e.Type)) > 0 {
-			outcomes = append(outcomes, t.outcomeOf(e))
+			o := t.outcomeOf(e)
+			o.Reverted = reverted[e]
+			outcomes = append(outcomes, o)
 		}
 	}
 	return outcomes
@@ -37,6 +54,7 @@ type tally struct {
 	// accounts has the effects without their counts as keys, because two types of event may add different numbers of rows.
 	accounts    map[manifest.Effect]*account
 	commitCount int
+	statuses    map[statusKey]*status
 }
 
 // account follows one effect.
@@ -68,7 +86,7 @@ func uncounted(e manifest.Effect) manifest.Effect {
 }
 
 func newTally(r Record, f manifest.Footprint) *tally {
-	t := &tally{index: newIndex(r.OrderTable), footprint: f, accounts: map[manifest.Effect]*account{}}
+	t := &tally{index: newIndex(r.OrderTable), footprint: f, accounts: map[manifest.Effect]*account{}, statuses: map[statusKey]*status{}}
 	for _, effects := range f {
 		for _, e := range effects {
 			t.accounts[uncounted(e)] = &account{effect: e, shareByEvent: map[*event]*share{}}
@@ -82,18 +100,21 @@ func (t *tally) addDelivery(e *event) {
 	for _, effect := range t.footprint.Of(e.Type) {
 		a := t.accounts[uncounted(effect)]
 		if a.shareByEvent[e] == nil {
-			a.shareByEvent[e] = &share{due: effect.Times}
+			a.shareByEvent[e] = &share{due: effect.Times, isCovered: effect.Verb == manifest.Ignore}
 		}
-		a.open, a.turn = append(a.open, e), e.turn
+		if a.open = append(a.open, e); !e.IsUncommitted {
+			a.turn = e.turn
+		}
 	}
 }
 
 func (t *tally) addCommit(tx transaction) {
 	t.commitCount++
-	for _, a := range t.accounts {
-		for _, w := range tx.writes {
-			if strings.EqualFold(w.Table.Name, a.effect.Table) {
+	for _, w := range tx.writes {
+		for _, a := range t.accounts {
+			if strings.EqualFold(w.Table.Name, a.effect.Table) && a.effect.Verb != manifest.Ignore {
 				a.addWrite(tx, w, t.commitCount)
+				t.followStatus(a, w)
 			}
 		}
 	}
@@ -114,6 +135,10 @@ func (a *account) addWrite(tx transaction, w write, commit int) {
 		a.open = slices.DeleteFunc(a.open, func(e *event) bool { return !a.lacks(e) && e.turn != a.turn })
 		causes, areAll = a.open, false
 	}
+	// Only a new row can prove an effect without a commit, and only if no committed call accounts for it.
+	if due := keep(causes, func(e *event) bool { return !e.IsUncommitted }); w.Kind != history.ChangeInsert || slices.ContainsFunc(due, a.lacks) {
+		causes = due
+	}
 	switch {
 	case len(causes) == 0:
 		a.hasWriteWithoutCause = a.hasWriteWithoutCause || tx.namesNothing()
@@ -121,6 +146,8 @@ func (a *account) addWrite(tx transaction, w write, commit int) {
 		a.addRow(causes, areAll && len(causes) > 1)
 	case a.effect.Verb == manifest.Adjust && !w.changesNumber(a.effect.Column): // a total that is computed anew may be right already
 		a.markDoubtful(causes)
+	case a.effect.Verb == manifest.Adjust && areAll && tx.mayHoldFailedAttempts(causes):
+		a.cover(causes)
 	default:
 		a.addUpdate(causes, areAll || a.effect.Verb.IsIdempotent() && !tx.namesNothing(), commit)
 	}
@@ -141,8 +168,14 @@ func (a *account) addRow(causes []*event, isOfBatch bool) {
 		s.got, s.isCovered = 0, s.isCovered || s.got >= s.due
 	}
 	s.got, s.lastTurn = s.got+1, e.turn
-	for _, other := range causes {
-		a.shareByEvent[other].isCovered = a.shareByEvent[other].isCovered || isOfBatch
+	if isOfBatch {
+		a.cover(causes)
+	}
+}
+
+func (a *account) cover(events []*event) {
+	for _, e := range events {
+		a.shareByEvent[e].isCovered = true
 	}
 }
 

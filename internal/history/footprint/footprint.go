@@ -3,15 +3,16 @@
 package footprint
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
-// Record is what one consumer program got, and what was committed in its database. Each list is in the order of time.
+// Record is what one consumer program got, and what was committed in its database. Each list is in the order of time. Without
+// a broker, each call stands for a delivery to the handlers, and its operation for the type.
 type Record struct {
 	Deliveries []Delivery
 	Commits    []Commit
@@ -26,6 +27,8 @@ type Event struct {
 	OrderNames []string
 	// IsSuperseded means that the order has changed again, so that a correct consumer may leave a status as it is.
 	IsSuperseded bool
+	// IsUncommitted is set only for handlers, whose events are the calls. No effect is due for such a call.
+	IsUncommitted bool
 }
 
 // Delivery is one copy of an event on its way to the program.
@@ -58,16 +61,11 @@ type Table struct {
 }
 
 // identity returns the same text for all versions of a row, or "" if the table has no key.
-func (c Change) identity() string {
-	columns := c.Table.Key
-	if len(columns) == 0 {
-		columns = c.Table.Unique
-	}
-	key := slices.DeleteFunc(slices.Clone(c.Row), func(column outboxrow.Column) bool { return !slices.Contains(columns, column.Name) })
-	if len(key) == 0 {
-		return ""
-	}
-	return fmt.Sprint(c.Table.Name, key)
+func (c Change) identity() string { return c.Row.Identity(c.Table.Name, c.Table.Key, c.Table.Unique) }
+
+// Inserts reports whether the transaction adds a row to the table.
+func (c Commit) Inserts(table string) bool {
+	return slices.ContainsFunc(c.Changes, func(c Change) bool { return c.Kind == history.ChangeInsert && strings.EqualFold(c.Table.Name, table) })
 }
 
 func columnOf(r outboxrow.Row, name string) (_ outboxrow.Column, isSet bool) {

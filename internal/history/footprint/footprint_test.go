@@ -99,6 +99,8 @@ func TestCount(t *testing.T) {
 		{"a total that is computed anew", "adjust stock.n", "get 1; update stock sku=a n=9; get 1; update stock sku=a n=9", "1"},
 		{"the first event creates the counter", "adjust stock.n", "get 1; insert stock sku=a n=0; update stock sku=a n=1", "1"},
 		{"a status twice", "set orders.status = done", "get 1; update orders ref=o1 status=done; get 1; update orders ref=o1 status=busy; update orders ref=o1 status=done", "1"},
+		{"a batch in which one attempt has failed", "adjust stock.n", "get 1; get 2; update jobs ref=o1, update jobs ref=o2, update stock sku=a n=9; update jobs ref=o2, update stock sku=a n=8", "11"},
+		{"a log", "ignore journal", "get 1; get 2; insert journal ref=o1; insert journal ref=o1", "11"},
 		{"a status half way", "set orders.status = done", "get 1; update orders ref=o1 status=busy", "0"},
 		{"a deleted row had the order", "delete carts", "app insert carts id=7 ref=o1; get 1; get 2; delete carts id=7", "10"},
 	} {
@@ -138,17 +140,17 @@ func TestLearn(t *testing.T) {
 
 func TestARepeatedRowIsALogOnlyIfTheDuplicateWasRecognized(t *testing.T) {
 	steps := forOrders(3, "get N; insert journal event=eN; insert notes ref=oN")
-	for duplicate, want := range map[string]string{"insert journal event=e3": "[insert notes]", "insert journal event=e3, insert notes ref=o3": "[insert journal, insert notes]"} {
-		if got, _ := WithoutLogs(Learn(recordOf(steps...)), recordOf(slices.Concat(steps, []string{"get 3", duplicate})...)); got.String() != want {
+	for duplicate, want := range map[string]string{"insert journal event=e3": "[insert notes, ignore journal]", "insert journal event=e3, insert notes ref=o3": "[insert journal, insert notes]"} {
+		if got := IgnoreLogs(Learn(recordOf(steps...)), recordOf(slices.Concat(steps, []string{"get 3", duplicate})...)); got.String() != want {
 			t.Errorf("after %q: got %s, want %s", duplicate, got, want)
 		}
 	}
 }
 
 func TestARowThatNamesNothingIsALogBesideAnotherEffect(t *testing.T) {
-	for other, want := range map[string]string{", update stock sku=a n=N": "[adjust stock.n]", "": "[insert rounds]"} {
+	for other, want := range map[string]string{", update stock sku=a n=N": "[adjust stock.n, ignore rounds]", "": "[insert rounds]"} {
 		r := recordOf(forOrders(3, "get N; insert inbox event_id=eN, insert rounds size=1"+other)...)
-		if got, _ := WithoutLogs(Learn(r), r); got.String() != want {
+		if got := IgnoreLogs(Learn(r), r); got.String() != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
@@ -190,4 +192,72 @@ func BenchmarkCount(b *testing.B) {
 		}
 	}
 	b.ReportMetric(seconds[1]/seconds[0], "ratio")
+}
+
+func TestAFailureIsNoEffect(t *testing.T) {
+	for value, want := range map[string]string{"failed": "[]", "done": "[set orders.status = done]"} {
+		if got := Learn(recordOf(forOrders(3, "app insert orders ref=oN status=new; get N; update orders ref=oN status="+value)...)).String(); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestADuplicateMustNotSetAStatusBack(t *testing.T) {
+	const start = "get 1; insert orders ref=o1 status=placed; get 2; update orders ref=o1 status=paid; "
+	f := manifest.FootprintOf(manifest.Consumer{EffectsByType: map[string][]string{"e1": {"set orders"}, "e2": {"set orders.status = paid"}}})
+	for rest, isReverted := range map[string]bool{
+		"get 1; update orders ref=o1 status=placed":                                          true,
+		"get 1; update orders ref=o1 status=paid":                                            false,
+		"get 1; update orders ref=o1 status=archived":                                        false,
+		"get 1; update orders ref=o1 status=placed; get 2; update orders ref=o1 status=paid": false,
+	} {
+		r := recordOf(strings.Split(start+rest, "; ")...)
+		for i, d := range r.Deliveries {
+			r.Deliveries[i].Event = Event{ID: d.ID, Type: d.ID, OrderNames: []string{"o1"}, IsSuperseded: d.ID == "e1"}
+		}
+		if got := Count(r, f)[0].Reverted; (got != nil) != isReverted {
+			t.Errorf("after %q, the duplicate has reverted %v", rest, got)
+		}
+	}
+}
+
+func TestACallThatHasNotCommittedGetsOnlyARowThatNoOtherLacks(t *testing.T) {
+	for _, c := range []struct{ effect, steps, want string }{
+		{"insert notes", "insert notes n=7", "10"},
+		{"insert notes", "insert notes ref=o2", "01"},
+		{"adjust stock.n", "update stock sku=a n=9; update stock sku=a n=8", "20"},
+	} {
+		r := recordOf(strings.Split("get 1; get 2; "+c.steps, "; ")...)
+		r.Deliveries[1].IsUncommitted = true
+		if got := describe(Count(r, footprintOf(c.effect))); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.steps, got, c.want)
+		}
+	}
+}
+
+func TestOnlyATableThatNoLineNamesIsUnlisted(t *testing.T) {
+	r := recordOf(forOrders(2, "get N; insert inbox event_id=eN, insert notes ref=oN, insert mails ref=oN")...)
+	for line, want := range map[string]string{"ignore mails": "[]", "ignore journal": "[insert mails]"} {
+		if got := Unlisted(r, footprintOf("insert notes", line)).String(); got != want {
+			t.Errorf("with %s: got %s, want %s", line, got, want)
+		}
+	}
+}
+
+func TestTheLogContradictsAQuery(t *testing.T) {
+	for _, c := range []struct {
+		steps  string
+		counts map[string]int
+		want   bool
+	}{
+		{"get N; insert notes ref=oN, insert notes ref=oN", map[string]int{"e1": 2, "e2": 2}, true},
+		{"get N; insert notes ref=oN; insert notes ref=oN", map[string]int{"e1": 2, "e2": 2}, false},
+		{"get N; get N; insert notes ref=oN, insert notes ref=oN", map[string]int{"e1": 2, "e2": 2}, false},
+		{"get N; insert notes ref=oN", map[string]int{"e2": 1}, true},
+		{"get N; delete notes, insert notes ref=oN", map[string]int{"e2": 1}, false},
+	} {
+		if got := Contradict(recordOf(forOrders(2, c.steps)...), c.counts, 1, func(string) bool { return true }); (got != "") != c.want {
+			t.Errorf("%s: got %q", c.steps, got)
+		}
+	}
 }

@@ -1,7 +1,7 @@
 package footprint
 
 import (
-	"maps"
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,7 +21,7 @@ func Learn(r Record) manifest.Footprint {
 		if !p.effect.Verb.IsIdempotent() {
 			p.effect.Times = l.timesOf(p)
 		}
-		if parsed, err := manifest.ParseEffect(p.effect.String()); err == nil && parsed == p.effect {
+		if parsed, err := manifest.ParseEffect(p.effect.String()); err == nil && parsed == p.effect && !p.recordsFailure() {
 			proposed[p.eventType] = append(proposed[p.eventType], p.effect)
 		}
 	}
@@ -36,6 +36,11 @@ func Learn(r Record) manifest.Footprint {
 type proposal struct {
 	eventType string
 	effect    manifest.Effect
+}
+
+// recordsFailure reports whether the write says that the event could not be applied. That must not become the specification.
+func (p proposal) recordsFailure() bool {
+	return failurePattern.MatchString(p.effect.Table+" "+p.effect.Column+" "+p.effect.Value) && !badNewsPattern.MatchString(p.eventType)
 }
 
 type learner struct {
@@ -94,6 +99,8 @@ var (
 	notAmountPattern   = regexp.MustCompile(`(^id|_id|Id|ID|_at|At|_ms|[tT]ime|stamp)$`)
 	numberTypePattern  = regexp.MustCompile(`^(smallint|integer|bigint|numeric|real|double precision)`)
 	wordPattern        = regexp.MustCompile(`^[A-Za-z_]+$`)
+	failurePattern     = regexp.MustCompile(`(?i)fail|error|dead_?(letter|$)|dlq|poison`)
+	badNewsPattern     = regexp.MustCompile(`(?i)fail|error|reject|declin|cancel|expir`)
 	logPattern         = regexp.MustCompile(`(?i)attempt|(batch|poll|deliver|message|event|consum|process|handl|receiv)[a-z]*_?(log|audit)`)
 )
 
@@ -160,31 +167,67 @@ func isImplied(e manifest.Effect, all []manifest.Effect) bool {
 	})
 }
 
-// WithoutLogs takes the logs of attempts and batches out of a footprint, and returns them too. The record should go on to a
+// IgnoreLogs gives the verb ignore to the logs of attempts and batches in a footprint. The record should go on to a
 // duplicate. Beside an effect that could be repeated and stays single, a log is a row that is repeated, or that names nothing.
 // Where the record shows neither, the table's name decides.
-func WithoutLogs(f manifest.Footprint, r Record) (_ manifest.Footprint, logs []manifest.Effect) {
-	isLog, t := map[manifest.Effect]bool{}, newTally(r, f)
+func IgnoreLogs(f manifest.Footprint, r Record) manifest.Footprint {
+	isLog := newTally(r, f).findLogs()
+	rest := keepEffects(withoutNamedLogs(f), func(_ string, e manifest.Effect) bool { return !isLog[e] })
+	if len(rest) == 0 {
+		return f
+	}
+	for eventType := range rest {
+		for _, e := range f[eventType] {
+			if !slices.ContainsFunc(rest[eventType], func(kept manifest.Effect) bool { return kept.Table == e.Table }) {
+				rest[eventType] = append(rest[eventType], manifest.Effect{Verb: manifest.Ignore, Table: e.Table, Times: 1})
+			}
+		}
+	}
+	return rest
+}
+
+func (t *tally) findLogs() (isLog map[manifest.Effect]bool) {
+	isLog = map[manifest.Effect]bool{}
 	for _, e := range t.events {
-		repeated := t.outcomeOf(e).Repeated
+		effects, repeated := t.footprint.Of(e.Type), t.outcomeOf(e).Repeated
 		mayBeLog := func(effect manifest.Effect) bool {
 			return effect.Verb == manifest.Insert && (slices.Contains(repeated, effect) || !t.accounts[uncounted(effect)].hasNamedRow)
 		}
-		hasSingle := slices.ContainsFunc(f.Of(e.Type), func(effect manifest.Effect) bool {
+		hasSingle := slices.ContainsFunc(effects, func(effect manifest.Effect) bool {
 			return !effect.Verb.IsIdempotent() && !mayBeLog(effect) && !slices.Contains(repeated, effect)
 		})
-		for _, effect := range keep(f.Of(e.Type), mayBeLog) {
+		for _, effect := range keep(effects, mayBeLog) {
 			isLog[effect] = isLog[effect] || hasSingle
 		}
 	}
-	rest := keepEffects(withoutNamedLogs(f), func(_ string, e manifest.Effect) bool { return !isLog[e] })
-	if len(rest) == 0 {
-		return f, nil
+	return isLog
+}
+
+// Unlisted returns the effects that a record without faults shows in tables of which the footprint says nothing. A type needs two
+// events, because only the first one may create a row.
+func Unlisted(r Record, f manifest.Footprint) manifest.Footprint {
+	idByType, hasTwo := map[string]string{}, map[string]bool{}
+	for _, d := range r.Deliveries {
+		idByType[d.Type] = cmp.Or(idByType[d.Type], d.ID)
+		hasTwo[d.Type] = hasTwo[d.Type] || idByType[d.Type] != d.ID
 	}
-	for _, eventType := range slices.Sorted(maps.Keys(f)) {
-		logs = append(logs, keep(f[eventType], func(e manifest.Effect) bool { return !slices.Contains(rest[eventType], e) && !slices.Contains(logs, e) })...)
+	return keepEffects(withoutNamedLogs(Learn(r)), func(eventType string, e manifest.Effect) bool { return hasTwo[eventType] && !f.Names(e.Table) })
+}
+
+// LearnOfHandlers is [Learn] for a record in which no request's transaction is the handlers' own. A trial cannot tell those
+// of an operation apart, so an effect counts only if they do not repeat it.
+func LearnOfHandlers(r Record, isEffect func(manifest.Effect) bool) manifest.Footprint {
+	learned := keepEffects(withoutNamedLogs(Learn(r)), func(_ string, e manifest.Effect) bool { return isEffect(e) })
+	r.Commits = slices.Clone(r.Commits)
+	GiveToHandlers(r.Commits, r.OrderTable)
+	return keepEffects(learned, newTally(r, learned).confirms)
+}
+
+// GiveToHandlers sets [Commit.IsOwn] in each transaction that creates no order. Any process may run a handler.
+func GiveToHandlers(commits []Commit, orderTable string) {
+	for i, c := range commits {
+		commits[i].IsOwn = !c.Inserts(orderTable)
 	}
-	return rest, logs
 }
 
 func withoutNamedLogs(f manifest.Footprint) manifest.Footprint {

@@ -18,8 +18,8 @@ import (
 // event is an [Event] with what has happened to it so far.
 type event struct {
 	Event
-	// turn is the number of its last delivery, from 1.
-	turn, earlierFaults, deliveryCount int
+	// turn is the number of its last delivery, from 1, and firstTurn that of its first.
+	turn, firstTurn, earlierFaults, deliveryCount int
 }
 
 // write is a change by the consumer, with the events that it may serve.
@@ -113,7 +113,7 @@ func (x *index) replay(r Record, onDelivery func(*event), onCommit func(transact
 func (x *index) deliver(d Delivery, turn int) *event {
 	e := x.eventByID[plainID(d.ID)]
 	if e == nil {
-		e = &event{Event: d.Event}
+		e = &event{Event: d.Event, firstTurn: turn}
 		x.events, x.eventByID[plainID(d.ID)] = append(x.events, e), e
 		for _, name := range keep(d.OrderNames, func(name string) bool { return name != "" }) {
 			x.eventsByOrderName[plainID(name)] = union(x.eventsByOrderName[plainID(name)], e)
@@ -200,4 +200,10 @@ func union(events []*event, more ...*event) []*event {
 		}
 	}
 	return events
+}
+
+// mayHoldFailedAttempts reports whether a batch names its events only by their orders. It may then have counted an attempt for one
+// of them, and have applied only the others.
+func (tx transaction) mayHoldFailedAttempts(causes []*event) bool {
+	return len(tx.byID) == 0 && len(causes) > 1
 }

@@ -3,6 +3,7 @@
 package outboxrow
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -99,4 +100,17 @@ func (r Row) MarksSince(earlier Row) (marks []string) {
 		}
 	}
 	return marks
+}
+
+// Identity returns a text that all versions of the row have, and no other row. The unique columns count if there is no primary
+// key. The result is "" if there are none either.
+func (r Row) Identity(table string, key, unique []string) string {
+	if len(key) == 0 {
+		key = unique
+	}
+	values := slices.DeleteFunc(slices.Clone(r), func(c Column) bool { return !slices.Contains(key, c.Name) })
+	if len(values) == 0 {
+		return ""
+	}
+	return fmt.Sprint(table, values)
 }

@@ -23,7 +23,9 @@ func (x *examiner) suggestWatchedKeys(ctx context.Context, s *session.Session, w
 	if len(keys) == 0 || wrong.Outbox {
 		return nil
 	}
-	found, err := watch.Observe(ctx, s, watch.Options{Target: x.target, EndsAtRows: wrong.Name == diagnosis.Committed})
+	onlyPlace := x.target
+	onlyPlace.Operations = nil
+	found, err := watch.Observe(ctx, s, watch.Options{Target: onlyPlace, EndsAtRows: wrong.Name == diagnosis.Committed})
 	if err != nil { // the step has its diagnosis already, and an error here must not replace it
 		wrong.Evidence = append(wrong.Evidence, "three more orders could not be watched: "+err.Error())
 		return ctx.Err()

@@ -11,7 +11,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -90,8 +89,8 @@ func (in *Init) tryNextConsumerSchema(f *Findings) (why string, isCause bool) {
 func (in *Init) takeConsumers(f *Findings) {
 	manifest.ChangeConsumers(&in.Draft.Manifest, func(key string, c *manifest.Consumer) {
 		effects, found := f.EffectsByProgram[key], cmp.Or(f.Consumers[key], &ConsumerFindings{})
-		if setEffects(c, effects); effects.Why != "" {
-			in.Draft.Note(differenceOf(key, effects).Key, "%s", effects.Why)
+		if c.Effects, c.EffectsByType = effects.Footprint.Lines(); effects.Why != "" {
+			in.Draft.Note(effectsKey(key), "%s", effects.Why)
 		}
 		if found.HasCreatedTables && len(c.Database.Schema.Run) == 0 && !in.isGiven[databaseKey(key)] {
 			c.Database.Schema.ByConsumer = true
@@ -108,17 +107,4 @@ func (in *Init) takeConsumers(f *Findings) {
 	})
 }
 
-func appliedKey(consumerKey string) draft.Key { return draft.Key(consumerKey + ".applied") }
-
-func setEffects(c *manifest.Consumer, e infer.Effects) {
-	c.Applied, c.Names, c.Events = e.Applied, e.Names, nil
-	c.Effects, c.EffectsByType = e.Footprint.Lines()
-}
-
-// differenceOf returns the key that holds a consumer's effects, with its value.
-func differenceOf(consumerKey string, e infer.Effects) Difference {
-	if len(e.Footprint) > 0 {
-		return Difference{draft.Key(consumerKey + ".effects"), e.Footprint.String()}
-	}
-	return Difference{appliedKey(consumerKey), e.Applied}
-}
+func effectsKey(consumerKey string) draft.Key { return draft.Key(consumerKey + ".effects") }

@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -19,9 +22,7 @@ func Complete(ctx context.Context, s *session.Session, t targets.Target) (_ targ
 	if len(manifest.KeysToLearn(t.Manifest)) == 0 {
 		return t, "", nil
 	}
-	watched := t
-	addStandIns(&watched.Manifest)
-	found, err := Observe(ctx, s, Options{Target: watched, OrderRule: t.Event.Order, IDRule: t.Event.ID})
+	found, err := observeManifest(ctx, s, t)
 	if err != nil {
 		return t, "", err
 	}
@@ -34,12 +35,20 @@ func Complete(ctx context.Context, s *session.Session, t targets.Target) (_ targ
 		return t, "", &target.TargetError{Stage: target.StageManifest, What: fmt.Sprintf("the manifest leaves out %s, and %s", strings.Join(missing, ", "), what), Mend: fix}
 	}
 	note = "The manifest leaves out keys, so a fault-free run was taken as their specification: " + strings.Join(learned, "; ") + "."
-	return t, strings.TrimSpace(note + " " + strings.TrimSpace(found.LeftOut+" "+found.Unchecked)), nil
+	return t.WithDefaults(), strings.TrimSpace(note + " " + strings.TrimSpace(found.LeftOut+" "+found.Unchecked)), nil
+}
+
+func observeManifest(ctx context.Context, s *session.Session, t targets.Target) (*Findings, error) {
+	o := Options{Target: t, OrderRule: t.Event.Order, IDRule: t.Event.ID}
+	addStandIns(&o.Target.Manifest)
+	return Observe(ctx, s, o)
 }
 
 // addStandIns sets the keys that watching will find, and that a live trial does not use.
 func addStandIns(m *manifest.Manifest) {
-	if m.Committed = cmp.Or(m.Committed, "SELECT 1"); m.Handlers == nil {
+	if m.Committed, m.Handlers = cmp.Or(m.Committed, "SELECT 1"), nil; brokers.Of(m.Broker.Kind).IsAbsent {
+		m.Handlers = &manifest.Handlers{Names: []string{"unknown"}, Applied: "SELECT 1, 1, 1 LIMIT 0"}
+	} else {
 		m.Event.Order, m.Event.ID = cmp.Or(m.Event.Order, "topic"), cmp.Or(m.Event.ID, "key")
 	}
 	manifest.ChangeConsumers(m, func(key string, c *manifest.Consumer) {
@@ -60,10 +69,39 @@ func (f *Findings) fillIn(m *manifest.Manifest) (learned []string) {
 	missing := manifest.KeysToLearn(*m)
 	manifest.ChangeConsumers(m, func(key string, c *manifest.Consumer) {
 		if effects := f.EffectsByProgram[key]; slices.Contains(missing, key+".effects") && effects.AreKnown() {
-			setEffects(c, effects)
-			d := differenceOf(key, effects)
-			learned = append(learned, string(d.Key)+": "+d.Value)
+			c.Effects, c.EffectsByType = effects.Footprint.Lines()
+			c.Names, c.Events, learned = nil, nil, append(learned, key+".effects: "+effects.Footprint.String())
 		}
 	})
+	if slices.Contains(missing, string(HandlersKey)) {
+		m.Handlers = f.handlers()
+		learned = append(learned, string(HandlersKey)+": "+draft.OneLine(m.Handlers.Effects))
+	}
+	return append(learned, f.fillInOperations(m, m.Handlers == nil || slices.Contains(missing, string(HandlersKey)))...)
+}
+
+// fillInOperations is [Findings.fillIn] for the operations. The events that were seen are of no use if the user has named the handlers.
+func (f *Findings) fillInOperations(m *manifest.Manifest, takesEvents bool) (learned []string) {
+	operations := map[string]manifest.Operation{}
+	maps.Copy(operations, m.Operations)
+	for _, seen := range f.seenOperations() {
+		o := operations[seen.Name]
+		if key, query := seen.Query(); query != "" { // none is looked for if the manifest has one
+			o.Committed, o.Gone, o.Changes = seen.Committed, seen.Gone, seen.Changes
+			learned = append(learned, fmt.Sprintf("%s.%s: %s", manifest.OperationKey(seen.Name), key, query))
+		}
+		if o.Events == nil && seen.Events != nil && takesEvents {
+			o.Events, learned = seen.Events, append(learned, manifest.OperationKey(seen.Name)+".events: "+draft.OneLine(seen.Events))
+		}
+		operations[seen.Name], m.Operations = o, operations
+	}
 	return learned
+}
+
+// seenOperations also has place alone, if an order has several events.
+func (f *Findings) seenOperations() []Operation {
+	if len(f.Operations.List) == 0 && len(f.TypesOfOrder) > 1 {
+		return []Operation{{Name: manifest.OperationPlace, Operation: manifest.Operation{Events: f.TypesOfOrder}}}
+	}
+	return f.Operations.List
 }

@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -51,42 +49,45 @@ func (w *watcher) newOrder() *trackedOrder {
 	return &trackedOrder{Timeline: infer.Timeline{Order: infer.Order{Token: "o" + strconv.Itoa(w.orderCount)}}}
 }
 
-// send sends the requests as one step of the order, and stops at a refusal. The step belongs to no operation yet.
+// send sends the requests as one step of the order, and stops at a refusal.
 func (w *watcher) send(ctx context.Context, o *trackedOrder, requests []*manifest.Request) (refusal *target.TargetError, _ error) {
-	seen, err := w.read(ctx, nil)
+	return w.addStep(ctx, o, func() (a target.Answer, _ error) {
+		exchanges := slices.Clone(o.exchanges)
+		for _, r := range requests {
+			plain := request.WithSaved(*r, valuesOf(slices.Concat(w.setupExchanges, exchanges)))
+			plain.Save, plain.ID = nil, ""
+			if err := w.live.Instances.UsePlace([]manifest.Request{plain}); err != nil {
+				return a, err
+			}
+			if a = w.call(ctx, o.Token, manifest.OperationPlace); a.Outcome != properties.OK {
+				a.TargetError.What = strings.ReplaceAll(a.TargetError.What, plain.Name(), r.Name()) // the values may be secrets
+				return a, nil
+			}
+			exchanges = append(exchanges, exchange{r, infer.Answer{Request: r.Name(), Message: messageOf(a)}})
+		}
+		o.exchanges = exchanges
+		return a, nil
+	})
+}
+
+// addStep notes which changes and messages came before a call and before its answer. The step belongs to no operation yet.
+func (w *watcher) addStep(ctx context.Context, o *trackedOrder, call func() (target.Answer, error)) (refusal *target.TargetError, _ error) {
+	before, err := w.read(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
-	step := infer.Step{Start: len(seen.Changes), FirstMessage: len(seen.Messages)}
-	exchanges := slices.Clone(o.exchanges)
-	for _, r := range requests {
-		plain := request.WithSaved(*r, valuesOf(slices.Concat(w.setupExchanges, exchanges)))
-		plain.Save, plain.ID = nil, ""
-		if err := w.live.Instances.UsePlace([]manifest.Request{plain}); err != nil {
-			return nil, err
-		}
-		w.traffic.withLock(func() { w.traffic.isPlacing = true })
-		a := w.live.Place(ctx, scenario.Order{Order: o.Token, Customer: "c1"})
-		w.traffic.withLock(func() { w.traffic.isPlacing = false })
-		if a.Outcome != properties.OK {
-			refusal = cmp.Or(a.TargetError, w.live.Instances.Get(faults.App.Instance(0)).NewError(target.StageOrder, "refused a request: "+a.Reason, ""))
-			refusal.What = strings.ReplaceAll(refusal.What, plain.Name(), r.Name()) // the values may be secrets
-			break
-		}
-		step.IsAcceptedForLater = a.Response.Status == http.StatusAccepted
-		exchanges = append(exchanges, exchange{r, infer.Answer{Request: r.Name(), Message: manifest.Message{Header: a.Response.Header, Body: a.Response.Body}}})
-	}
-	if seen, err = w.read(ctx, nil); err != nil {
+	a, err := call()
+	if err != nil {
 		return nil, err
 	}
-	step.Answered = len(seen.Changes)
-	if refusal == nil {
-		if o.exchanges = exchanges; len(o.Steps) == 0 {
-			o.Answer = exchanges[len(exchanges)-1].answer.Message
-		}
+	after, err := w.read(ctx, nil)
+	if a.Outcome != properties.OK {
+		refusal = a.TargetError
+	} else if len(o.Steps) == 0 {
+		o.Answer = messageOf(a)
 	}
-	o.Steps = append(o.Steps, step)
-	return refusal, cmp.Or(ctx.Err(), w.live.Err())
+	o.Steps = append(o.Steps, infer.Step{Start: len(before.Changes), Answered: len(after.Changes), FirstMessage: len(before.Messages), IsAcceptedForLater: a.Response.Status == http.StatusAccepted})
+	return refusal, cmp.Or(err, ctx.Err(), w.live.Err())
 }
 
 // sendGiven binds the variables of the requests to the order's earlier answers, and sends the requests.

@@ -40,8 +40,8 @@ func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind 
 	if a, ok := in.refusedDestination(attempts, true); ok {
 		return brokers.Kind(a.Protocol), describeAttempt(a)
 	}
-	if f.Handlers.Value != "" && in.mayChangeKind(attempts) && !manifest.HasOwnConsumer(in.Draft.Manifest) && !slices.Contains(in.triedKinds, brokers.None) {
-		return brokers.None, "The service sent no event anywhere, and added rows for each order after its commit."
+	if isUntried := !slices.Contains(in.triedKinds, brokers.None) && in.mayChangeKind(attempts); isUntried && f.Handlers.AreKnown() && !manifest.HasOwnConsumer(in.Draft.Manifest) {
+		return brokers.None, "The service sent no event anywhere, and changed rows for each order after its commit."
 	}
 	return "", ""
 }

@@ -8,12 +8,13 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 func TestTheKindOfDestination(t *testing.T) {
 	refusedHTTP, usedHTTP := isolate.Attempt{Host: "hooks", Port: 80, Protocol: isolate.ProtocolHTTP}, isolate.Attempt{Protocol: isolate.ProtocolHTTP, LedTo: isolate.LedToBroker}
 	refusedKafka, usedNATS := isolate.Attempt{Protocol: isolate.ProtocolKafka}, isolate.Attempt{Protocol: isolate.ProtocolNATS, LedTo: isolate.LedToBroker}
-	effects := infer.Keys{Handlers: infer.Key{Value: "SELECT 1"}}
+	effects := infer.Keys{Handlers: mailForEachOrder()}
 	failed := func(step string, keys infer.Keys, attempts ...isolate.Attempt) *Findings {
 		return &Findings{Failure: &diagnosis.Failure{Step: step}, HasReachedDatabase: true, Keys: keys, Attempts: attempts}
 	}
@@ -50,8 +51,12 @@ func TestAManifestWithoutABrokerNeedsHandlersAndNoEvent(t *testing.T) {
 	if missing := in.Finish(); !slices.Contains(missing, HandlersKey) || slices.Contains(missing, EventID.Key()) {
 		t.Errorf("the missing keys are %v", missing)
 	}
-	in.take(&Findings{Keys: infer.Keys{Committed: infer.Key{Value: "SELECT 1", Why: "Seen."}, Handlers: infer.Key{Value: "SELECT 2", Why: "Seen."}, HandlerNames: []string{"mails"}}})
-	if missing, text := in.Finish(), string(in.Draft.Render("outbox.yaml")); len(missing) > 0 || !strings.Contains(text, "names: [mails]") || strings.Contains(text, "event") {
+	in.take(&Findings{Keys: infer.Keys{Committed: infer.Key{Value: "SELECT 1", Why: "Seen."}, Handlers: mailForEachOrder()}})
+	if missing, text := in.Finish(), string(in.Draft.Render("outbox.yaml")); len(missing) > 0 || !strings.Contains(text, "mails: insert mails") || strings.Contains(text, "event") {
 		t.Errorf("the keys %v are missing in\n%s", missing, text)
 	}
+}
+
+func mailForEachOrder() infer.Effects {
+	return infer.Effects{Footprint: manifest.Footprint{"place": {{Verb: manifest.Insert, Table: "mails", Times: 1}}}, Why: "Seen."}
 }

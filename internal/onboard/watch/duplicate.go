@@ -19,6 +19,7 @@ func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Messag
 	if err != nil {
 		return nil, err
 	}
+	rules.DecodeBody = w.live.DecodeBody()
 	isEvent := func(p publish) bool { return p.role == w.live.Publisher && len(rules.Events(p.Message)) > 0 }
 	earlier, publisher := w.traffic.published(), w.live.Instances.Get(w.live.Publisher.Instance(0))
 	moment, likelyPoll := faults.After, diagnosis.MeasurePace([][]properties.Event{w.live.History()}).Poll

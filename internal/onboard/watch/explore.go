@@ -63,9 +63,11 @@ type explorer struct {
 
 // exploreOperations finds out after which operation each later request works, and what shows its commit.
 func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*explorer, error) {
-	w.OnProgress(fmt.Sprintf("trying the other requests (%d) on new orders, to see what each commits and publishes", len(w.laterRequests)))
+	w.OnProgress(fmt.Sprintf("trying the other requests (%d) on new orders, to see what each commits and publishes", len(w.laterRequests)+len(w.Target.OperationNames())))
 	w.traffic.withLock(func() { w.traffic.arePollsKnown = true })
-	*w.place[len(w.place)-1] = w.found.Place
+	if len(w.place) > 0 {
+		*w.place[len(w.place)-1] = w.found.Place
+	}
 	x := &explorer{watcher: w, watched: watched.Orders, firstMessage: len(watched.Messages), operations: []*operation{{name: manifest.OperationPlace, requests: w.place}}}
 	for _, o := range watched.Orders {
 		step := infer.Step{Operation: manifest.OperationPlace, Answered: len(watched.Changes)}
@@ -75,8 +77,11 @@ func (w *watcher) exploreOperations(ctx context.Context, watched infer.Seen) (*e
 	if err != nil {
 		return nil, err
 	}
-	x.messagesOfPlace, x.operations[0].events.Types = countEvents(x.timelines[0]), w.found.HandlerNames
+	x.messagesOfPlace = countEvents(x.timelines[0])
 	x.stuckCount, _ = x.countPending(ctx)
+	if x.areListed() {
+		return x, x.watchListed(ctx)
+	}
 	for i, given := range w.laterRequests {
 		whyNot, err := x.explore(ctx, given, i)
 		if refusal, ok := errors.AsType[*earlierRefusal](err); ok {
@@ -208,7 +213,8 @@ func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot strin
 		}
 		if study.HasRow(&orders[0].Timeline) && study.HasRow(&orders[1].Timeline) && (x.found.Place.ID == "" || orders[0].ID != orders[1].ID) {
 			setOperation(orders, o.name)
-			return x.addCreator(ctx, study, o, orders)
+			o.orders, o.sample, x.operations = orders, orders[0].exchanges, append(x.operations, o)
+			return "", x.settle(ctx, orders)
 		}
 	}
 	if firstRefusal != nil {
@@ -217,21 +223,11 @@ func (x *explorer) tryAsCreator(ctx context.Context, o *operation) (whyNot strin
 	return "no field of it carried the order's name into the table of the orders", nil
 }
 
-func (x *explorer) addCreator(ctx context.Context, study *infer.Study, o *operation, orders []*trackedOrder) (whyNot string, err error) {
-	if err := x.settle(ctx, orders); err != nil {
-		return "", err
-	}
-	if whyNot, err = x.learnHandlers(ctx, study, o, &orders[0].Timeline); whyNot == "" {
-		o.orders, o.sample, x.operations = orders, orders[0].exchanges, append(x.operations, o)
-	}
-	return whyNot, err
-}
-
 // createOrders sends a request that creates an order for new tokens.
 func (x *explorer) createOrders(ctx context.Context, o *operation, count int) (orders []*trackedOrder, refusal *target.TargetError, err error) {
 	for range count {
 		order := x.newOrder()
-		if refusal, err = x.send(ctx, order, o.requests); refusal != nil || err != nil {
+		if refusal, err = x.sendOperation(ctx, order, o); refusal != nil || err != nil {
 			return nil, refusal, err
 		}
 		order.ID = infer.Find(o.last().ID, order.Answer)
@@ -254,7 +250,7 @@ func (x *explorer) prepareOrders(ctx context.Context, o *operation, count int) (
 		orders, o.after.orders = slices.Clone(o.after.orders[:missing]), o.after.orders[missing:]
 		for i := 0; i < missing && refusal == nil && err == nil; i++ {
 			renewVersions(orders[i].exchanges)
-			refusal, err = x.send(ctx, orders[i], o.requests)
+			refusal, err = x.sendOperation(ctx, orders[i], o)
 		}
 	}
 	if err != nil || refusal != nil {

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"slices"
@@ -146,9 +147,6 @@ func (in *Init) Target() (targets.Target, error) {
 	in.applyEnv()
 	d := draft.Draft{Manifest: in.Draft.Manifest}
 	m := &d.Manifest
-	if m.Handlers = nil; in.destination().IsAbsent {
-		m.Handlers = &manifest.Handlers{Names: []string{"unknown"}, Applied: "SELECT 1"}
-	}
 	addStandIns(m)
 	if m.Setup, m.Operations = nil, nil; len(m.App.Place) > 0 {
 		m.App.Place = []manifest.Request{{HTTP: "POST /{{.Order}}"}}
@@ -185,7 +183,8 @@ func (in *Init) take(f *Findings) {
 		d.Note(Relay.Key(), "The service's own process published the events.")
 	}
 	if in.destination().IsAbsent {
-		m.Handlers = &manifest.Handlers{Names: f.HandlerNames}
+		m.Handlers = f.handlers()
+		d.Note(HandlersKey, "%s", f.Handlers.Why)
 	}
 	for _, k := range f.keysOf(m) {
 		if !in.isGiven[k.name] && k.found.Why != "" {
@@ -205,8 +204,8 @@ func (in *Init) take(f *Findings) {
 	}
 }
 
-// HandlersKey is the key of the query for the handlers' effects. No flag gives it.
-const HandlersKey draft.Key = "handlers.applied"
+// HandlersKey is the key for the handlers' effects. No flag gives it.
+const HandlersKey draft.Key = "handlers.effects"
 
 // foundKey joins a key of a manifest and what was seen for it.
 type foundKey struct {
@@ -218,11 +217,11 @@ type foundKey struct {
 func (f *Findings) keysOf(m *manifest.Manifest) []foundKey {
 	keys := []foundKey{{Committed.Key(), &m.Committed, f.Committed}, {Pending.Key(), &m.Pending, f.Pending}}
 	if m.Handlers != nil {
-		return append(keys, foundKey{HandlersKey, &m.Handlers.Applied, f.Handlers})
+		return keys
 	}
 	return append(keys, []foundKey{
 		{"event.each", &m.Event.Each, f.Each}, {EventOrder.Key(), &m.Event.Order, f.Order}, {EventID.Key(), &m.Event.ID, f.ID}, {"event.when", &m.Event.When, f.When},
-		{"event.type", &m.Event.Type, f.Type},
+		{"event.type", &m.Event.Type, cmp.Or(f.Operations.Type, f.Type)}, {"event.sequence", &m.Event.Sequence, f.Operations.Sequence},
 	}...)
 }
 
@@ -240,11 +239,19 @@ func (f *Findings) Differences(m manifest.Manifest) (list []Difference) {
 		}
 	}
 	for _, c := range manifest.ConsumersOf(m) {
-		if effects := f.EffectsByProgram[c.Key]; effects.AreKnown() && differenceOf(c.Key, effects).Value != c.Applied {
-			list = append(list, differenceOf(c.Key, effects))
+		if effects := f.EffectsByProgram[c.Key]; effects.AreKnown() {
+			list = append(list, Difference{effectsKey(c.Key), effects.Footprint.String()})
 		}
 	}
+	if m.Handlers != nil && f.Handlers.AreKnown() {
+		list = append(list, Difference{HandlersKey, draft.OneLine(f.handlers().Effects)})
+	}
 	return list
+}
+
+func (f *Findings) handlers() *manifest.Handlers {
+	lineByName, _ := infer.NameHandlers(f.Handlers.Footprint)
+	return &manifest.Handlers{Effects: lineByName}
 }
 
 // Finish completes the draft for writing, and marks what it lacks. It returns the keys without which no run can start.
@@ -262,11 +269,11 @@ func (in *Init) Finish() (missing []draft.Key) {
 	mark(Request.Key(), len(m.App.Place)+len(m.App.SQL) == 0 && !m.App.Stdio, `the request that places an order, such as {http: POST /orders, body: '{"ref":"{{.Order}}"}'}`)
 	mark(Committed.Key(), m.Committed == "", "the query for the committed orders, such as SELECT ref, id FROM orders")
 	hasHandlers := in.destination().IsAbsent
-	mark(HandlersKey, hasHandlers && (m.Handlers == nil || m.Handlers.Applied == ""), "a query for order, handler and number of effects, and the handlers under names")
+	mark(HandlersKey, hasHandlers && (m.Handlers == nil || len(m.Handlers.Effects) == 0), "what each handler commits, such as {invoice: insert invoices}")
 	mark(EventOrder.Key(), !hasHandlers && m.Event.Order == "", "where an event names its order, such as body:$.order")
 	mark(EventID.Key(), !hasHandlers && m.Event.ID == "", "where an event has its id, such as header:Event-Id")
 	for _, c := range manifest.ConsumersOf(*m) {
-		mark(appliedKey(c.Key), c.Applied == "" && len(manifest.FootprintOf(c.Consumer)) == 0, "a query for event id, consumer and number of effects, and the consumers under names; or else the key effects or state")
+		mark(effectsKey(c.Key), len(manifest.FootprintOf(c.Consumer)) == 0, "what the consumer commits for an event, such as [insert invoices]; or else the key applied or state")
 	}
 	return missing
 }

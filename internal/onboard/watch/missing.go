@@ -38,7 +38,7 @@ func (w *watcher) explainMissingEvents(seen infer.Seen) {
 	publisher := w.live.Instances.Get(w.live.Publisher.Instance(0))
 	what, fix := fmt.Sprintf("published no message within %v of the orders", w.found.Delay.Round(time.Second)), "look for the reason in its log"
 	if w.Target.Handlers != nil {
-		what, fix = "added no row that names an order after the order's commit", "if a handler's effect is no such row, write handlers by hand"
+		what, fix = "committed no effect for each order after the order's commit", "look for a handler's error in its log, or write handlers by hand"
 	}
 	if w.found.IsUnpolled {
 		what, fix = what+", and polled no table", fixRelay

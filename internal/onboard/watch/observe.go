@@ -123,7 +123,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if o.OnProgress == nil {
 		o.OnProgress = func(string) {}
 	}
-	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse]bool{}, messageLimit: maxMessages * max(1, len(o.Requests))}}
+	w := &watcher{Options: o, found: &Findings{}, traffic: traffic{uses: map[tableUse]bool{}, messageLimit: maxMessages * max(1, len(o.Requests), len(o.Target.Operations))}}
 	w.found.Consumers, w.traffic.missingTableErrorByOwner = map[string]*ConsumerFindings{}, map[string]string{}
 	w.traffic.deliveriesByProgram = map[string][]infer.Delivery{}
 	for _, c := range w.consumers() {
@@ -171,6 +171,7 @@ type watcher struct {
 
 func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) error {
 	w.live = live
+	w.traffic.withLock(func() { w.traffic.format.DecodeBody = live.DecodeBody() })
 	watching, stop := context.WithCancelCause(ctx)
 	stopped := make(chan struct{})
 	go func() {
@@ -226,7 +227,7 @@ func (w *watcher) watch(ctx context.Context) error {
 		return err
 	}
 	w.found.Poll = diagnosis.SteadyPollInterval(w.live.History())
-	if w.Target.Handlers != nil && w.found.Handlers.Value != "" {
+	if w.Target.Handlers != nil && w.found.Handlers.AreKnown() {
 		return w.watchOperationsOfHandlers(ctx, seen)
 	}
 	if w.found.OrdersWithEvent == 0 {
@@ -344,7 +345,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 // expectsNoEvent reports whether the handlers have done their work, or the events seem to go to another destination.
 func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
 	if w.Target.Handlers != nil {
-		return w.found.Handlers.Value != "" && quietFor >= usualPollTime || w.found.Pending.Value != "" && quietFor >= 3*quietTime
+		return w.found.Handlers.AreKnown() && quietFor >= usualPollTime || w.found.Pending.Value != "" && quietFor >= 3*quietTime
 	}
 	if w.OtherDestination == nil {
 		return false

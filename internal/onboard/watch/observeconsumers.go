@@ -100,9 +100,6 @@ func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []inf
 	for _, c := range w.consumers() {
 		p := infer.Program{Key: c.Key, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key]}
 		w.traffic.withLock(func() { p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.Key]) })
-		if c.Key != manifest.RoleConsumer {
-			p.Name = flagName(c.Key)
-		}
 		list = append(list, p)
 	}
 	return list

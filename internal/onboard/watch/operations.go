@@ -58,7 +58,7 @@ func (x *explorer) chooseQueries(ctx context.Context) (map[*operation]infer.Quer
 	queries := map[*operation]infer.Query{}
 	for i := len(x.operations) - 1; i > 0; i-- {
 		o := x.operations[i]
-		if o.after == nil {
+		if _, given := x.Target.Operations[o.name].Query(); o.after == nil || given != "" {
 			continue
 		}
 		var others []string
@@ -113,7 +113,7 @@ func (x *explorer) isConfirmed(ctx context.Context, study *infer.Study, q infer.
 // watchOperations watches the later requests, and widens the keys to their events. The returned function completes the
 // findings once the final keys are known. The result seen replaces the argument.
 func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen infer.Seen, finish func(infer.Seen), err error) {
-	if len(w.laterRequests) == 0 {
+	if !w.hasOperations() {
 		return ofPlace, func(infer.Seen) {}, nil
 	}
 	x, err := w.exploreOperations(ctx, ofPlace)
@@ -149,7 +149,7 @@ func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen
 	return seen, func(final infer.Seen) {
 		x.takeFindings(study, queries, pending)
 		// The effects must go by the same types as the operations.
-		final.Type = cmp.Or(w.found.Operations.Type, infer.Key{Why: "No field of the events was their type."})
+		final.Type = cmp.Or(final.Type, w.found.Operations.Type, infer.Key{Why: "No field of the events was their type."})
 		k := final.Infer(w.found.Place.ID != "")
 		w.found.EffectsByProgram, w.found.Unchecked, w.found.Type = k.EffectsByProgram, k.Unchecked, infer.Key{}
 	}, err
@@ -163,7 +163,7 @@ func (x *explorer) takeFindings(study *infer.Study, queries map[*operation]infer
 	for _, o := range x.operations {
 		names = append(names, o.name)
 	}
-	events := study.Events(manifest.EventRules{Each: f.Each.Value, When: f.When.Value, Order: cmp.Or(x.OrderRule, f.Order.Value), ID: cmp.Or(x.IDRule, f.ID.Value)}, names)
+	events := study.Events(manifest.EventRules{Each: f.Each.Value, When: f.When.Value, Order: cmp.Or(x.OrderRule, f.Order.Value), ID: cmp.Or(x.IDRule, f.ID.Value), Type: x.Target.Event.Type}, names)
 	f.Operations.Type, f.Operations.Sequence = events.Type, events.Sequence
 	for _, o := range x.operations {
 		o.events = events.ByOperation[o.name]
@@ -241,14 +241,12 @@ func (in *Init) takeOperations(f *Findings) {
 		}
 		return
 	}
-	m.Operations, m.Event.Type, m.Event.Sequence = map[string]manifest.Operation{}, found.Type.Value, found.Sequence.Value
+	m.Operations = map[string]manifest.Operation{}
 	note := func(key, text string) {
 		if text != "" {
 			d.Note(draft.Key(key), "%s", text)
 		}
 	}
-	note("event.type", found.Type.Why)
-	note("event.sequence", found.Sequence.Why)
 	if found.Type.Value == "" && m.Handlers == nil {
 		d.Notes[operationsKey] = append(d.Notes[operationsKey], "No field of the events was their type, so only the number of elements under events counts.")
 	}

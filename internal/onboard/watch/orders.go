@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -31,18 +30,30 @@ const (
 
 // placeOrder places the next order with the request that is in use.
 func (w *watcher) placeOrder(ctx context.Context) (infer.Order, target.Answer) {
-	w.orderCount++
-	token := "o" + strconv.Itoa(w.orderCount)
+	token := w.newOrder().Token
+	a := w.call(ctx, token, manifest.OperationPlace)
+	return infer.Order{Token: token, Answer: messageOf(a)}, a
+}
+
+// call sends an operation to the app. An answer that is not ok has a TargetError.
+func (w *watcher) call(ctx context.Context, token, operation string) target.Answer {
 	w.traffic.withLock(func() { w.traffic.isPlacing = true })
 	defer w.traffic.withLock(func() { w.traffic.isPlacing = false })
-	a := w.live.Place(ctx, scenario.Order{Order: token, Customer: "c1"})
-	return infer.Order{Token: token, Answer: manifest.Message{Header: a.Response.Header, Body: a.Response.Body}}, a
+	a := w.live.Place(ctx, scenario.Order{Order: token, Customer: "c1", Operation: operation})
+	if a.Outcome != properties.OK && a.TargetError == nil {
+		a.TargetError = w.live.Instances.Get(faults.App.Instance(0)).NewError(target.StageOrder, "refused a request: "+a.Reason, "")
+	}
+	return a
+}
+
+func messageOf(a target.Answer) manifest.Message {
+	return manifest.Message{Header: a.Response.Header, Body: a.Response.Body}
 }
 
 // use makes r the request that places an order. The requests before the last one in the manifest stay.
 func (w *watcher) use(r manifest.Request) error {
 	place := slices.Clone(w.Target.App.Place)
-	if len(place) == 0 {
+	if len(place) == 0 || !w.MayChangeRequest {
 		return nil
 	}
 	place[len(place)-1] = r
@@ -58,14 +69,13 @@ func (w *watcher) try(ctx context.Context, r manifest.Request, n int) (seen infe
 	if err := w.use(r); err != nil {
 		return seen, err
 	}
-	app := w.live.Instances.Get(faults.App.Instance(0))
 	if seen, err = w.read(ctx, nil); err != nil {
 		return seen, err
 	}
 	for range n {
 		order, a := w.placeOrder(ctx)
 		if a.Outcome != properties.OK {
-			return seen, cmp.Or[error](ctx.Err(), w.live.Err(), cmp.Or(a.TargetError, app.NewError(target.StageOrder, "refused an order: "+a.Reason, "")))
+			return seen, cmp.Or[error](ctx.Err(), w.live.Err(), a.TargetError)
 		}
 		orders, before, begin := append(seen.Orders, order), seen.CountInserts(), time.Now()
 		if err := w.await(ctx, cmp.Or(w.commitDelay, commitPatience), func() (_ bool, err error) {

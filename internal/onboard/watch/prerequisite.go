@@ -175,10 +175,6 @@ func (x *explorer) attempt(ctx context.Context, o *operation) (result attemptRes
 	setOperation(orders, o.name)
 	added := study.AddedOrders(&orders[0].Timeline)
 	_, hasChangedTable := study.ChangedTable(o.name)
-	whyNoEffect, err := x.learnHandlers(ctx, study, o, &orders[0].Timeline)
-	if err != nil {
-		return result, err
-	}
 	switch newName := study.OverwrittenName(&orders[0].Timeline); {
 	case orders[0].ID != "" && slices.ContainsFunc(added, func(name string) bool { return name != orders[0].ID }):
 		result = attemptResult{kind: addedOrder, why: "it needs one order and creates another, which a manifest cannot express"}
@@ -186,8 +182,6 @@ func (x *explorer) attempt(ctx context.Context, o *operation) (result attemptRes
 		result = attemptResult{lostName, "it overwrites the order's token; put {{.Order}} into the field that it changes", newName}
 	case !study.HasChangedRows(o.name):
 		result = attemptResult{kind: changedNothing, why: "it changed no row that belongs to the order, except perhaps in the outbox"}
-	case whyNoEffect != "":
-		result = attemptResult{kind: hasNoQuery, why: whyNoEffect}
 	case !hasChangedTable && len(study.Queries(o.inferred(), nil)) == 0:
 		result = attemptResult{kind: hasNoQuery, why: "it changed rows of the order, but no value there showed its commit; write it by hand, with its committed query"}
 	default:

@@ -26,7 +26,9 @@ type traffic struct {
 	destinations brokerkey.Collector
 	messageLimit int
 
-	mu       sync.Mutex
+	mu sync.Mutex
+	// format decodes the bodies, and has no rules.
+	format   manifest.EventReader
 	messages []publish
 	// deliveriesByProgram holds the messages that each consumer has received.
 	deliveriesByProgram map[string][]infer.Delivery
@@ -70,9 +72,9 @@ func (t *traffic) observe(o wire.Observation) {
 	isDelivery := role == faults.Consumer && (l.Kind() == label.KindDeliver || l.Kind() == label.KindGet)
 	switch m := o.Event.Message; {
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < t.messageLimit:
-		t.messages = append(t.messages, publish{recorder.MessageOf(m), role, o.ConnID, o.Kind == wire.Request})
+		t.messages = append(t.messages, publish{t.format.Decode(recorder.MessageOf(m)), role, o.ConnID, o.Kind == wire.Request})
 	case m != nil && isDelivery && len(t.deliveriesByProgram[o.Link.Role]) < t.messageLimit:
-		t.deliveriesByProgram[o.Link.Role] = append(t.deliveriesByProgram[o.Link.Role], infer.Delivery{Message: recorder.MessageOf(m), At: time.Now()})
+		t.deliveriesByProgram[o.Link.Role] = append(t.deliveriesByProgram[o.Link.Role], infer.Delivery{Message: t.format.Decode(recorder.MessageOf(m)), At: time.Now()})
 	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
 		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
 		if t.isPlacing || t.readCounts == nil {
@@ -113,7 +115,7 @@ func saysTableIsMissing(errorText string) bool {
 // creates that table.
 func unlessCreated(errorText string, tables map[string]*infer.Table) string {
 	for name := range tables {
-		if strings.Contains(errorText, bareTableName(name)+`" does not`) || strings.Contains(errorText, "."+bareTableName(name)+"' doesn't") {
+		if strings.Contains(errorText, infer.BareName(name)+`" does not`) || strings.Contains(errorText, "."+infer.BareName(name)+"' doesn't") {
 			return ""
 		}
 	}
@@ -138,13 +140,8 @@ func (t *traffic) isAnyTablePolled(role faults.Role, seen infer.Seen) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.ContainsFunc(seen.Changes, func(c infer.Change) bool {
-		return c.Table.IsPolled || t.readCounts[tableUse{role, strings.ToLower(bareTableName(c.Table.Name))}] >= minBusyPolls
+		return c.Table.IsPolled || t.readCounts[tableUse{role, strings.ToLower(infer.BareName(c.Table.Name))}] >= minBusyPolls
 	})
-}
-
-// bareTableName returns a table's name without its schema and its quotes.
-func bareTableName(name string) string {
-	return strings.Trim(name[strings.LastIndex(name, ".")+1:], "\"`")
 }
 
 // forgetPolls forgets what the roles have read so far. A migration reads tables that nobody polls.

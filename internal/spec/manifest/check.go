@@ -66,13 +66,13 @@ func checkTarget(t Target, f *problemList) {
 	checkRelay(t, f)
 	checkConsumers(t, f)
 	checkState(t, f)
-	if t.Committed != "" || !canLearnKeys(t.Manifest) {
+	if t.Committed != "" {
 		requireNonBlank(f, "committed", t.Committed, "the query for the committed orders, such as SELECT ref, id FROM orders")
 	}
 	checkHandlers(t, f)
 	checkAlarm(t, f)
 	if !brokers.Of(t.Broker.Kind).IsAbsent && t.Handlers == nil {
-		checkEventRules(t.Event, canLearnKeys(t.Manifest), f)
+		checkEventRules(t.Event, f)
 	}
 	checkDeliveryDeadlineAndClaims(t.Manifest, f)
 	for _, role := range slices.Sorted(maps.Keys(t.Go)) {
@@ -114,14 +114,14 @@ func keysThatAreSet(choices []manifestKeyPresence) []string {
 	return keys
 }
 
-func checkEventRules(e EventRules, areOptional bool, f *problemList) {
+func checkEventRules(e EventRules, f *problemList) {
 	hints := map[string]string{
 		"event.order": "where an event names its order, such as body:$.order",
 		"event.id":    "where an event carries its id, such as header:Event-Id",
 		"event.each":  "where a message has its events, such as body:$.events",
 	}
 	compileEventRules(e, func(key, rule string, err error) {
-		if (rule != "" || !areOptional) && requireNonBlank(f, key, rule, cmp.Or(hints[key], "a field rule")) {
+		if rule != "" && requireNonBlank(f, key, rule, cmp.Or(hints[key], "a field rule")) {
 			f.add(key, "%v", err)
 		}
 	})

@@ -100,33 +100,6 @@ func checkAnswer(t Target, f *problemList) {
 // claimsWithoutBroker returns the claims that need no message to be judged.
 func claimsWithoutBroker() []string { return []string{"survives-silent-connections", "wal-is-bounded"} }
 
-// checkHandlers checks that a target has handlers exactly if it has no broker, and that nothing else then needs a broker.
-func checkHandlers(t Target, f *problemList) {
-	const example = "SELECT order_ref, handler, count(*) FROM effects GROUP BY 1, 2"
-	h := t.Handlers
-	switch isAbsent := brokers.Of(t.Broker.Kind).IsAbsent; {
-	case !isAbsent && h != nil && !f.hasProblem("broker.kind"):
-		f.add("handlers", "only a target without a broker has handlers; write broker: none, or describe what reads the broker under consumer")
-		return
-	case !isAbsent:
-		return
-	case h == nil && !f.hasProblem("handlers"):
-		f.add("handlers", "the key is missing; without a broker only the handlers' effects can be judged: write {names: [email], applied: '%s'}", example)
-	case h != nil:
-		if len(h.Names) == 0 && !f.hasProblem("handlers.names") {
-			f.add("handlers.names", "the key is missing; list the handlers as the applied query spells them")
-		}
-		for i, name := range h.Names {
-			key := fmt.Sprintf("handlers.names[%d]", i)
-			if requireNonBlank(f, key, name, "a handler's name") && slices.Contains(h.Names[:i], name) {
-				f.add(key, "%q is listed twice", name)
-			}
-		}
-		requireNonBlank(f, "handlers.applied", h.Applied, "the query for the effects: order, handler, and their number, such as "+example)
-	}
-	checkNothingNeedsBroker(t, f)
-}
-
 func checkNothingNeedsBroker(t Target, f *problemList) {
 	if HasOwnConsumer(t.Manifest) {
 		f.add(consumersKey(t.Manifest), "there is no consumer without a broker; the process that runs the handlers is the relay, and their effects go under handlers")

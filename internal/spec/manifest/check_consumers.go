@@ -52,8 +52,7 @@ func checkConsumer(t Target, c ConsumerProgram, f *problemList) {
 		return
 	}
 	checkConsumerEvents(t, c, f)
-	isJudgedByState := c.State != nil && len(c.Names) == 0
-	if isLearned := c.State == nil && canLearnKeys(t.Manifest); c.Applied == "" && (isJudgedByState || isLearned) {
+	if c.Applied == "" && (c.State == nil || len(c.Names) == 0) { // the effects are learned, or only the state is judged
 		return
 	}
 	if len(c.Names) == 0 && !f.hasProblem(c.Key+".names") {

@@ -23,10 +23,12 @@ const (
 	// Set writes a row or a value, and Delete removes a row. A second time does no harm.
 	Set    Verb = "set"
 	Delete Verb = "delete"
+	// Ignore names a table that is not judged, such as a log of attempts.
+	Ignore Verb = "ignore"
 )
 
 // IsIdempotent reports whether a repeat leaves the same rows.
-func (v Verb) IsIdempotent() bool { return v == Set || v == Delete }
+func (v Verb) IsIdempotent() bool { return v != Insert && v != Adjust }
 
 // Effect is one line of a footprint, such as "adjust stock.quantity". See docs/guides/footprints.md.
 type Effect struct {
@@ -36,20 +38,20 @@ type Effect struct {
 	Times int
 }
 
-var effectPattern = regexp.MustCompile(`^(insert|adjust|set|delete) ([^\s.=]+)(?:\.([^\s.=]+)(?: ?= ?(\S.*))?)?(?: x([1-9]\d{0,3}))?$`)
+var effectPattern = regexp.MustCompile(`^(insert|adjust|set|delete|ignore) ([^\s.=]+)(?:\.([^\s.=]+)(?: ?= ?(\S.*))?)?(?: x([1-9]\d{0,3}))?$`)
 
 // ParseEffect reads what [Effect.String] writes.
 func ParseEffect(text string) (Effect, error) {
 	parts := effectPattern.FindStringSubmatch(strings.Join(strings.Fields(text), " "))
 	if parts == nil {
-		return Effect{}, fmt.Errorf("%q is no effect; write insert TABLE, adjust TABLE.COLUMN, set TABLE.COLUMN = VALUE or delete TABLE, with no schema before the table", text)
+		return Effect{}, fmt.Errorf("%q is no effect; write insert TABLE, adjust TABLE.COLUMN, set TABLE.COLUMN = VALUE, delete TABLE or ignore TABLE, with no schema before the table", text)
 	}
 	e := Effect{Verb: Verb(parts[1]), Table: parts[2], Column: parts[3], Value: strings.Trim(parts[4], "' ")}
 	e.Times, _ = strconv.Atoi(cmp.Or(parts[5], "1")) // the pattern allows only digits
 	switch {
 	case e.Verb == Adjust && (e.Column == "" || e.Value != ""):
 		return e, fmt.Errorf("%q needs the column of the number, and no value, as in adjust stock.quantity", text)
-	case e.Column != "" && (e.Verb == Insert || e.Verb == Delete):
+	case e.Column != "" && e.Verb != Set && e.Verb != Adjust:
 		return e, fmt.Errorf("%q is about a whole row; write the table alone, without a schema or a column", text)
 	case e.Times > 1 && e.Verb.IsIdempotent():
 		return e, fmt.Errorf("%q may happen any number of times; leave the count out", text)
@@ -148,7 +150,7 @@ func checkEffects(t Target, c ConsumerProgram, f *problemList) {
 	if c.Applied != "" {
 		f.add(key, "applied and effects both say what the consumer commits; leave one of them out")
 	}
-	if len(c.EffectsByType) > 0 && t.Event.Type == "" {
+	if len(c.EffectsByType) > 0 && t.Event.Type == "" && t.Event.ID != "" {
 		f.add(key, "the manifest does not read an event's type; add a rule such as type: 'body:$.type' under event")
 	}
 	for _, eventType := range slices.Sorted(maps.Keys(lines)) {
@@ -156,8 +158,8 @@ func checkEffects(t Target, c ConsumerProgram, f *problemList) {
 		if eventType != "" {
 			at = yamlfile.JoinKey(key, eventType)
 		}
-		if len(lines[eventType]) == 0 {
-			f.add(at, "the list is empty; write an effect such as insert invoices, or leave the key out")
+		if !slices.ContainsFunc(lines[eventType], func(line string) bool { return !strings.HasPrefix(line, string(Ignore)) }) {
+			f.add(at, "the list has no effect; write an effect such as insert invoices, or leave the key out")
 		}
 		for i, line := range lines[eventType] {
 			if _, err := ParseEffect(line); err != nil {
@@ -165,4 +167,9 @@ func checkEffects(t Target, c ConsumerProgram, f *problemList) {
 			}
 		}
 	}
+}
+
+// Names reports whether a line of any type is about the table.
+func (f Footprint) Names(table string) bool {
+	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(f))...), func(e Effect) bool { return strings.EqualFold(e.Table, table) })
 }

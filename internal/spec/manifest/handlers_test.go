@@ -19,7 +19,6 @@ func TestAManifestWithoutABroker(t *testing.T) {
 		{"broker: none", "broker: nome", `did you mean "none"?`},
 		{"broker: none", "broker: kafka", "handlers: only a target without a broker has handlers"},
 		{"broker: none", "broker: {kind: none, topics: [orders]}", "there are no topics without a broker"},
-		{handlersKey, "", "handlers: the key is missing"},
 		{"[email]", "[]", "handlers.names: the key is missing"},
 		{"[email]", "[email, email]", `"email" is listed twice`},
 		{", applied: SELECT 1", "", "handlers.applied: the key is missing"},

@@ -227,12 +227,14 @@ type Consumer struct {
 
 // Handlers describes the functions that a relay calls for each event, in place of publishing it. See docs/destinations/handlers.md.
 type Handlers struct {
+	// Effects holds what each handler commits, such as "insert invoices". It takes the place of Names and Applied.
+	Effects map[string]string `yaml:"effects,omitempty"`
 	// Names lists the handlers, spelled as the query in Applied returns them. Each has to leave one effect for each
 	// committed order.
-	Names []string `yaml:"names"`
+	Names []string `yaml:"names,omitempty"`
 	// Applied is a query that selects the order, the handler, and the number of effects. The order is its name, its
 	// UUID, or the id of its row.
-	Applied string `yaml:"applied"`
+	Applied string `yaml:"applied,omitempty"`
 }
 
 // EventRules says how to extract an event's fields from a message in the broker's log. Each field except When

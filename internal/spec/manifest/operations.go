@@ -110,6 +110,7 @@ func checkOperations(t Target, f *problemList) {
 		f.add("operations", "there are %d operations, and a manifest takes at most %d; split them into several manifests", len(t.Operations), maxOperations)
 		return
 	}
+	t.Handlers = handlersWithDefaults(t.Manifest)
 	for _, name := range slices.Sorted(maps.Keys(t.Operations)) {
 		o, key := t.Operations[name], OperationKey(name)
 		for i, eventType := range o.Events {
@@ -161,7 +162,7 @@ func checkOperationQuery(o Operation, key string, f *problemList) {
 		f.add(key+".gone", "committed and gone are set; keep committed if the operation adds the order to the query's result, and gone if it removes the order")
 	case o.CreatesOrder() && o.Gone != "":
 		f.add(key+".gone", "an operation with after: none creates an order; write committed, or leave the key out if the manifest's own committed finds that order")
-	case !o.CreatesOrder() && o.Gone == "":
+	case !o.CreatesOrder() && o.Committed != "":
 		requireNonBlank(f, key+".committed", o.Committed,
 			"a query that returns the order once the operation has committed, such as SELECT ref FROM orders WHERE status = 'paid'; if the operation deletes the order, write gone: SELECT ref FROM orders")
 	}

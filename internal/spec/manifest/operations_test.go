@@ -20,7 +20,7 @@ func TestAWrongOperationGetsItsLineAndItsFix(t *testing.T) {
 		key + "  a: {after: b, committed: q}\n  b: {after: a, committed: q}":                                                             "m.yaml:7:14: operations.a.after: the operations wait for each other: a after b after a; let one",
 		key + "  a: {after: a, committed: q}":                               "a after a",
 		key + "  pay: {committed: q}\n  refund: {after: pai, committed: q}": `m.yaml:8:19: operations.refund.after: there is no operation "pai"; did you mean "pay"?`,
-		key + "  pay: {events: [Paid]}":                                     "operations.pay.committed",
+		key + "  pay: {committed: ' '}":                                     "operations.pay.committed",
 		key + "  pay: {committed: q, gone: q}":                              "committed and gone are set",
 		key + "  import: {after: none, gone: q}":                            "creates an order",
 		key + "  none: {committed: q}":                                      "cannot be an operation's name",

@@ -163,7 +163,7 @@ func (t Target) WithDefaults() Target {
 		t.Relay.ReadyWithin = cmp.Or(t.Relay.ReadyWithin, debeziumReadyWithinSeconds)
 	}
 	ChangeConsumers(&t.Manifest, func(_ string, c *Consumer) { c.setDefaults(brokers.Of(t.Broker.Kind)) })
-	t.Services = maps.Clone(t.Services)
+	t.Handlers, t.Services = handlersWithDefaults(t.Manifest), maps.Clone(t.Services)
 	for name, s := range t.Services {
 		t.Services[name] = s.withDefaults()
 	}

@@ -123,8 +123,6 @@ m.yaml:8:37: relay.replicas: 2 relays are more than limits.replicas allows, whic
 		`m.yaml:14:16: event.order: "body:$.lines[x]": "$.lines[x]" has "x" for an index; write $ and then .name, [0] or ["a name"]`},
 	{"a bad condition", "event: {", "event: {when: body:$.type, ",
 		`m.yaml:14:15: event.when: "body:$.type" is not a condition; write RULE == VALUE or RULE != VALUE, such as body:$.type == OrderPlaced, and " and " between several`},
-	{"no event id in an encoded body", ", id: 'header:Event-Id'", ", format: gzip",
-		`m.yaml:14:8: event.id: the key is missing; write where an event carries its id, such as header:Event-Id`},
 	{"a promise out of range", "committed:", "drain: {polls: -1, seconds: 1e9}\ncommitted:",
 		`m.yaml:13:16: drain.polls: -1 is out of range; write 1 to 1000
 m.yaml:13:29: drain.seconds: 1e+09 is out of range; write more than 0 and at most 3600`},

@@ -20,9 +20,10 @@ import (
 
 // ConsumerFootprint is a consumer program whose effects are read from the commit log.
 type ConsumerFootprint struct {
-	Program   faults.Role
-	Name      string
-	DB        database.Database
+	Program faults.Role
+	Name    string
+	DB      database.Database
+	// Footprint is empty for a program with an applied query. The log is then only a second witness.
 	Footprint manifest.Footprint
 
 	// commits are those of the last reading. Their rows are parsed only once.
@@ -39,6 +40,8 @@ type deliveryLog struct {
 	byProgram             map[faults.Role][]footprint.Delivery
 	// activityByProgram counts the deliveries and the writes.
 	activityByProgram map[faults.Role]int
+	// calls stand for the deliveries to handlers.
+	calls []footprint.Delivery
 }
 
 func newDeliveryLog() deliveryLog {
@@ -50,6 +53,9 @@ func (r *Reader) readDeliveries() {
 	for _, e := range events[l.readCount:] {
 		if e.Fault != nil || e.Probe != nil {
 			l.faultCount++
+		}
+		if e.Call != nil {
+			l.addCall(e)
 		}
 		if e.Wire == nil {
 			continue
@@ -68,9 +74,20 @@ func (r *Reader) readDeliveries() {
 	l.readCount = len(events)
 }
 
-// deliveriesTo returns a program's deliveries with all that the ledgers know of their orders.
-func (r *Reader) deliveriesTo(program faults.Role) []footprint.Delivery {
-	r.readDeliveries()
+func (l *deliveryLog) addCall(e history.Event) {
+	o := cmp.Or(e.Call.Operation, &history.Operation{Name: manifest.OperationPlace, Order: e.Call.Order})
+	event := footprint.Event{ID: callPrefix + e.Call.Order, Type: o.Name, OrderNames: []string{o.Order}}
+	l.calls = append(l.calls, footprint.Delivery{Event: event, At: e.At, EarlierFaults: l.faultCount})
+}
+
+// recordOf returns the deliveries to a program, and its commits at the last reading.
+func (r *Reader) recordOf(c *ConsumerFootprint) footprint.Record {
+	r.readDeliveries() // they are read last, so that no commit lacks its own
+	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: c.commits, OrderTable: r.Commits.OrderTable}
+}
+
+// withOrderNames returns the deliveries with all that the ledgers know of their orders.
+func (r *Reader) withOrderNames(deliveries []footprint.Delivery) []footprint.Delivery {
 	rowIDByOrder, tokenByEventID := map[string]string{}, map[string]string{}
 	for id, order := range r.orderByRowID {
 		rowIDByOrder[order] = id
@@ -78,7 +95,7 @@ func (r *Reader) deliveriesTo(program faults.Role) []footprint.Delivery {
 	for _, m := range r.LastSnapshot.BrokerLog {
 		tokenByEventID[m.EventID] = r.OrderToken(m.Order)
 	}
-	list := slices.Clone(r.deliveries.byProgram[program])
+	list := slices.Clone(deliveries)
 	for i, d := range list {
 		order := r.OrderToken(d.OrderNames[0])
 		list[i].OrderNames = []string{order, d.OrderNames[0], manifest.UUID(order), manifest.Number(order), rowIDByOrder[order]}
@@ -109,48 +126,64 @@ func (r *Reader) countFootprints(ctx context.Context) (effects []history.Effect,
 			return nil, err
 		}
 		for _, o := range outcomes {
-			isDoubtful := o.Times+len(o.Missing) == 0
-			if isDoubtful { // the rules would call the effect lost
-				o.Times = 1
-			}
-			if isDoubtful && r.isFinalReading() {
-				r.Recorder.AddProblem(fmt.Sprintf("the commits of %s do not show whether %q has happened for each event of a batch: judge that consumer by state or applied", c.Program, o.Doubtful[0]))
-			}
-			if o.Times > 0 {
-				effects = append(effects, history.Effect{EventID: o.EventID, Consumer: c.Name, Count: o.Times})
+			if e := r.effectOf(c, o); e.Count > 0 {
+				effects = append(effects, e)
 			}
 		}
 	}
 	return effects, nil
 }
 
+func (r *Reader) effectOf(c *ConsumerFootprint, o footprint.Outcome) history.Effect {
+	e := history.Effect{EventID: o.EventID, Consumer: c.Name, Count: o.Times}
+	switch {
+	case o.Times+len(o.Missing) == 0: // the rules would call the effect lost
+		e.Count = 1
+		r.reportDoubt(c, o)
+	case o.Times == 1 && o.Reverted != nil && r.isFinalReading():
+		e.Count, e.Reverted = 2, o.Reverted.String()
+	}
+	return e
+}
+
+func (r *Reader) reportDoubt(c *ConsumerFootprint, o footprint.Outcome) {
+	if len(o.Doubtful) > 0 && r.isFinalReading() {
+		r.Recorder.AddProblem(fmt.Sprintf("the commits of %s do not show whether %q has happened for each event of a batch: write state or applied in place of effects", c.Program, o.Doubtful[0]))
+	}
+}
+
 func (r *Reader) isFinalReading() bool { return r.finalEvents != nil }
 
 func (r *Reader) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footprint.Outcome, error) {
+	r.readDeliveries()
+	isRead, err := r.readCommitsIfDue(ctx, c, len(r.deliveries.byProgram[c.Program]), r.deliveries.activityByProgram[c.Program])
+	if isRead {
+		c.outcomes = footprint.Count(r.recordOf(c), c.Footprint)
+	}
+	return c.outcomes, err
+}
+
+// readCommitsIfDue reads the log if the program may have committed something. PostgreSQL decodes its whole log for each reading,
+// and a relay may commit thousands of attempts during an outage.
+func (r *Reader) readCommitsIfDue(ctx context.Context, c *ConsumerFootprint, deliveryCount, activity int) (isRead bool, _ error) {
 	if err := r.Commits.Err(); err != nil {
-		return nil, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("%s.effects needs the database's log, but %v", c.Program, err), Mend: "write applied in its place, or leave out the server's URL"}
+		return false, &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("%s.effects needs the database's log, but %v", c.Program, err), Mend: "write applied in its place, or leave out the server's URL"}
 	}
-	if r.readDeliveries(); !r.Commits.IsAvailable || len(r.deliveries.byProgram[c.Program]) == 0 { // the setup has no log
-		return nil, nil
+	if !r.Commits.IsAvailable || deliveryCount == 0 { // the setup has no log
+		return false, nil
 	}
-	// PostgreSQL decodes its whole log for each reading, and a relay may commit thousands of attempts during an outage.
-	activity := r.deliveries.activityByProgram[c.Program] + r.deliveries.faultCount
+	activity += r.deliveries.faultCount
 	hasWorked, isAnyMissing := activity != c.activity, slices.ContainsFunc(c.outcomes, func(o footprint.Outcome) bool { return o.Times == 0 })
 	if c.activity = activity; !hasWorked && !isAnyMissing && !r.isFinalReading() {
-		return c.outcomes, nil
+		return false, nil
 	}
 	if r.isFinalReading() {
 		c.commits, c.positions = nil, nil // the replies have since shown who committed what
 		if err := c.DB.FlushCommits(ctx); err != nil {
-			return nil, err
+			return false, err
 		}
 	}
-	if err := r.Commits.readFor(ctx, c, hasWorked); err != nil {
-		return nil, err
-	}
-	// The deliveries are read last, so that no commit lacks its own.
-	c.outcomes = footprint.Count(footprint.Record{Deliveries: r.deliveriesTo(c.Program), Commits: c.commits, OrderTable: r.Commits.OrderTable}, c.Footprint)
-	return c.outcomes, nil
+	return true, r.Commits.readFor(ctx, c, hasWorked)
 }
 
 // readFor brings the commits of a consumer's database up to date.
@@ -175,7 +208,9 @@ func (c *CommitLog) readFor(ctx context.Context, consumer *ConsumerFootprint, ha
 			consumer.commits, consumer.positions = append(consumer.commits, commit), append(consumer.positions, tx.Position)
 		}
 	}
-	if consumer.DB.Owner() == "" && (known < len(decoded) || hasWorked) {
+	if consumer.Program == handlersKey {
+		footprint.GiveToHandlers(consumer.commits[known:], c.OrderTable)
+	} else if consumer.DB.Owner() == "" && (known < len(decoded) || hasWorked) {
 		for i, tx := range c.MatchToExchanges(history.NewView(c.Recorder.History()), decoded) {
 			consumer.commits[i].IsOwn = tx.CommittedBy.Program() == consumer.Program
 		}
@@ -198,11 +233,11 @@ func (c *CommitLog) MatchToExchanges(v *history.View, decoded []database.Commit)
 // checkTables keeps a misspelled or renamed table from being reported as a lost effect.
 func (c *ConsumerFootprint) checkTables(tables []database.Table) error {
 	for _, e := range slices.Concat(slices.Collect(maps.Values(c.Footprint))...) {
-		if !slices.ContainsFunc(tables, func(t database.Table) bool {
+		if e.Verb != manifest.Ignore && !slices.ContainsFunc(tables, func(t database.Table) bool {
 			hasColumn := slices.ContainsFunc(slices.Collect(maps.Keys(t.SQLByColumn)), func(name string) bool { return strings.EqualFold(name, e.Column) })
 			return strings.EqualFold(t.RootName, e.Table) && (e.Column == "" || hasColumn)
 		}) {
-			return &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("%s.effects has %q, but the consumer's database has no such table or column", c.Program, e), Mend: "correct that line"}
+			return &target.TargetError{Stage: target.StageApplied, What: fmt.Sprintf("%s.effects has %q, but the database has no such table or column", c.Program, e), Mend: "correct that line"}
 		}
 	}
 	return nil

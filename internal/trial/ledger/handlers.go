@@ -41,12 +41,8 @@ func (l *handlerLog) queryEffects(ctx context.Context) ([]effectCount, error) {
 	return rows, l.config.Notes.CollectErrorInDryRun(err)
 }
 
-// read returns the effects that exist now. A failover or a cleanup may have removed some.
-func (l *handlerLog) read(ctx context.Context) ([]properties.Message, error) {
-	rows, err := l.queryEffects(ctx)
-	if err != nil {
-		return nil, err
-	}
+// entriesOf returns the log of the effects that exist now. A failover or a cleanup may have removed some.
+func (l *handlerLog) entriesOf(rows []effectCount) ([]properties.Message, error) {
 	log, countSoFar := make([]properties.Message, 0, len(rows)), make(map[effectCount]int, len(rows))
 	for _, row := range rows {
 		if l.isFromSetup[row.order] {
@@ -92,7 +88,7 @@ func (l *handlerLog) entryOf(e effectCount) properties.Message {
 
 // ignoreEffectsOfSetup makes later readings leave out the effects that exist now, and all effects for the given rows.
 func (l *handlerLog) ignoreEffectsOfSetup(ctx context.Context, rows Rows) error {
-	if l.config.Handlers == nil {
+	if l.config.Handlers == nil || l.config.Handlers.Applied == "" {
 		return nil
 	}
 	effects, err := l.queryEffects(ctx)

@@ -68,6 +68,7 @@ type Reader struct {
 	givenUpCache       rowCache[string]
 	operationCache     rowCache[string]
 	handlerLog         handlerLog
+	handlerFootprint   *ConsumerFootprint // nil unless the manifest has handlers.effects
 	deliveries         deliveryLog
 	// ledgerChangeCountAtLastRead is the recorder's count of ledger changes when the ledgers were last read. lastReadAt
 	// is the time of that read.
@@ -81,13 +82,15 @@ type Reader struct {
 	brokerAbsenceCount int
 	// finalEvents holds the readable events of the final reading with their bodies. It is nil before that reading.
 	finalEvents []storedEvent
+	// excludedTypes are the types of the messages that event.when has left out of the final reading.
+	excludedTypes []string
 }
 
 // NewReader returns a reader that has read nothing yet.
 func NewReader(c Config) *Reader {
 	orders := newOrderIndex(c.OrderFinder)
 	return &Reader{
-		Config: c, orders: orders, deliveries: newDeliveryLog(),
+		Config: c, orders: orders, deliveries: newDeliveryLog(), handlerFootprint: newFootprintOfHandlers(c),
 		handlerLog: handlerLog{config: c, orders: orders}, orderByRowID: orderByRowID{}, lastRecordedByName: map[string]properties.Ledger{},
 	}
 }
@@ -277,9 +280,9 @@ func (r *Reader) queryOrders(ctx context.Context, sql string) (Rows, error) {
 
 func (r *Reader) readBrokerLog(ctx context.Context) error {
 	if r.Handlers != nil {
-		effects, err := r.handlerLog.read(ctx)
+		effects, err := r.countEffectsOfHandlers(ctx)
 		if err == nil {
-			r.LastSnapshot.BrokerLog = effects
+			r.LastSnapshot.BrokerLog, err = r.handlerLog.entriesOf(effects)
 		}
 		return err
 	}
@@ -301,6 +304,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 		l.overlooked = append(l.overlooked, r.overlookedIn(m, decoded)...)
 		if len(events) == 0 {
 			l.nonEventMessageCount++
+			r.noteExcludedType(decoded)
 		} else if len(events) == 1 && events[0].Unread == "" {
 			events[0].Content = contentHash(m)
 		}

@@ -1,11 +1,9 @@
 package ledger
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 func hasUnnamedChange(commits []history.Commit) bool {
@@ -47,9 +45,5 @@ func attributeUpdates(commits []history.Commit, printed [][]printedChange, keysB
 
 // identity returns a text that is the same for all versions of a row, or "" if its table has no primary key.
 func (c printedChange) identity(keysByTable map[string][]string) string {
-	key := slices.DeleteFunc(c.row(), func(column outboxrow.Column) bool { return !slices.Contains(keysByTable[c.Table], column.Name) })
-	if len(key) == 0 {
-		return ""
-	}
-	return fmt.Sprint(c.Table, key)
+	return c.row().Identity(c.Table, keysByTable[c.Table], nil)
 }

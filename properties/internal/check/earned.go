@@ -185,7 +185,7 @@ func failedControlReasons(f *facts.Facts) (list reasons) {
 		list.addf("the applied query returned an effect of %s while the event was held back at its %s, so it cannot show a missing effect: "+
 			"make consumer.applied in the manifest count only what the consumer writes", control.Applied[0].Consumer, control.Stop)
 	}
-	if handler := f.Log.HandlerWithEffectOfOrderAlone(); handler != "" {
+	if handler := f.Log.HandlerWithEffectOfOrderAlone(); handler != "" && len(f.Trial.Footprints) == 0 {
 		list.addf("the applied query returned an effect of %s when only the order's own transaction had committed, so it cannot show a missing effect: "+
 			"make handlers.applied in the manifest count only what the handler writes", handler)
 	}
@@ -201,7 +201,7 @@ func idleHandlerReasons(f *facts.Facts) (list reasons) {
 	for _, handler := range f.Trial.Handlers {
 		isDue := slices.ContainsFunc(f.Trial.Orders, func(order string) bool { return f.Operations.CountDueEffects(order, handler) > 0 })
 		if isDue && !f.Log.HasEffectOf(handler) {
-			list.add("the handler " + handler + " left no effect: it did not run, or the applied query does not find its effects")
+			list.add("the handler " + handler + " left no effect: it did not run, or " + f.Trial.EffectReader() + " does not find its effects")
 		}
 	}
 	return list

@@ -237,6 +237,8 @@ func validateReadings(h []history.Event) (list reasons) {
 					report("has a slot that keeps a negative number of bytes")
 				}
 			}
+		case history.LedgerWitness: // no verdict may rest on a key that the trial has contradicted
+			list.add(l.Disagreements...)
 		case history.LedgerGivenUp, history.LedgerOverlooked, history.LedgerControl:
 		case history.LedgerCommitted, history.LedgerBroker, history.LedgerBackends, history.LedgerCommits, history.LedgerUndone, history.LedgerTransactions, history.LedgerRestart:
 		default:

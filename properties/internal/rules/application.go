@@ -135,3 +135,13 @@ func (a expectedEffect) stuckConsumerNotes() []string {
 	}
 	return notes
 }
+
+// revertedEffect returns [history.Effect.Reverted].
+func (a expectedEffect) revertedEffect() string {
+	for _, e := range a.facts.History.FinalReading(history.LedgerApplied).Applied {
+		if e.EventID == a.event.EventID && e.Consumer == a.consumer {
+			return e.Reverted
+		}
+	}
+	return ""
+}

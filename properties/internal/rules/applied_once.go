@@ -119,6 +119,9 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	case n == 1, n == 0 && (wasReleasedTooLate(a.facts, a.event) || !a.facts.Trial.Applies(a.consumer, a.event.Type)):
 		return
 	case n > 1:
+		if reverted := a.revertedEffect(); reverted != "" {
+			v.Summary += fmt.Sprintf(", and the duplicate undid %q of a newer event", reverted)
+		}
 		if forced != "" {
 			r.addUnknownReason(v.Summary + ", but " + forced)
 			return

@@ -26,7 +26,7 @@ func effectsNote(f *facts.Facts, order string) string {
 	for _, handler := range f.Trial.Handlers {
 		counts = append(counts, fmt.Sprintf("%d of %s", len(effectsOf(f, order, handler)), handler))
 	}
-	return "the applied query found these effects for " + order + ": " + strings.Join(counts, ", ")
+	return f.Trial.EffectReader() + " found these effects for " + order + ": " + strings.Join(counts, ", ")
 }
 
 // judgeMissingEffects judges [NoLostEvent].
@@ -35,7 +35,7 @@ func judgeMissingEffects(f *facts.Facts) (r Finding) {
 	for _, handler := range f.Trial.Handlers {
 		whyHidden := f.Log.WhyEffectsAreUnreadable()
 		if f.Trial.Baseline == nil && !f.Log.HasEffectOf(handler) {
-			whyHidden = cmp.Or(whyHidden, "the applied query has never shown an effect of "+handler+", so it may look in the wrong place")
+			whyHidden = cmp.Or(whyHidden, f.Trial.EffectReader()+" has never shown an effect of "+handler+", so it may look in the wrong place")
 		}
 		for _, order := range f.Orders.All {
 			if !f.Orders.IsCommitted(order) || f.History.IsProbeOrder(order) || len(effectsOf(f, order, handler)) >= f.Operations.CountDueEffects(order, handler) {

@@ -23,8 +23,11 @@ func (t *Table) ReadFlags(row outboxrow.Row) {
 	}
 }
 
-// unquotedName returns the table's name for a person.
-func (t *Table) unquotedName() string { return strings.NewReplacer(`"`, "", "`", "").Replace(t.Name) }
+// unquotedName returns the table's name as a footprint has it, which is without its schema.
+func (t *Table) unquotedName() string { return BareName(t.Name) }
+
+// BareName returns a table's name without its schema and its quotes.
+func BareName(name string) string { return strings.Trim(name[strings.LastIndex(name, ".")+1:], "\"`") }
 
 func (t *Table) literal(text string) string {
 	if t.isMySQL() {

@@ -19,8 +19,8 @@ func TestQueriesOnMySQL(t *testing.T) {
 	inBytes := rowChange{after: &rowVersion{cells: map[cellName]cell{{column: "data"}: {sqlType: "bytea"}}}}
 	for want, got := range map[string]string{
 		"SELECT count(*) FROM outbox WHERE NOT (status <=> 'SENT')": keys.Pending.Value,
-		"SELECT event, 'tickets', count(*) FROM tickets GROUP BY 1": keys.EffectsByProgram["consumer"].Applied,
-		"SELECT ref FROM `order` WHERE LEFT(note, 2) = 'é\\\\'":     query{route: own, test: hasPrefix, name: cellName{column: "note"}, cell: cell{value: `é\`}}.sql(true),
+		"[insert tickets]": keys.EffectsByProgram["consumer"].Footprint.String(),
+		"SELECT ref FROM `order` WHERE LEFT(note, 2) = 'é\\\\'": query{route: own, test: hasPrefix, name: cellName{column: "note"}, cell: cell{value: `é\`}}.sql(true),
 
 		"SELECT ref FROM `order` WHERE NULLIF(JSON_UNQUOTE(JSON_EXTRACT(CONVERT(data USING utf8mb4), '$.\"a\".\"b\"')), 'null') IS NULL": query{
 			route: own, test: isNull, name: cellName{"data", "a,b"}, change: inBytes,

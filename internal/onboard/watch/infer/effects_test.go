@@ -1,7 +1,6 @@
 package infer
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -12,11 +11,11 @@ func TestEachProgramGetsOnlyItsOwnEffects(t *testing.T) {
 		kitchenTable, mailerTable string
 	}{
 		"two tables": {`consumer INSERT notes event[bigint]:EVENT`, "tickets", "notes"},
-		// A query for that table would count two effects for each event.
-		"one table": {ticket, "", ""},
+		"one table":  {ticket, "tickets", "tickets"},
 	} {
 		seen := service{changes: usualChanges(ticket, c.changeOfMailer), messages: []string{plainEvent}}.watch()
-		seen.Programs = []Program{{Key: "kitchen", Name: "kitchen"}, {Key: "mailer", Name: "mailer"}}
+		deliveries := seen.Programs[0].Deliveries
+		seen.Programs = []Program{{Key: "kitchen", Deliveries: deliveries}, {Key: "mailer", Deliveries: deliveries}}
 		count := 0
 		for i := range seen.Changes {
 			if seen.Changes[i].IsByConsumer {
@@ -26,9 +25,8 @@ func TestEachProgramGetsOnlyItsOwnEffects(t *testing.T) {
 		}
 		got := seen.Infer(false).EffectsByProgram
 		for program, table := range map[string]string{"kitchen": c.kitchenTable, "mailer": c.mailerTable} {
-			_, from, _ := strings.Cut(got[program].Applied, " FROM ")
-			if strings.TrimSuffix(from, " GROUP BY 1") != table {
-				t.Errorf("%s: %s has the query %q, want one for %q", name, program, got[program].Applied, table)
+			if got[program].Footprint.String() != "[insert "+table+"]" {
+				t.Errorf("%s: %s has the effects %s, want one for %q", name, program, got[program].Footprint, table)
 			}
 		}
 	}

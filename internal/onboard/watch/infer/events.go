@@ -19,9 +19,8 @@ type Keys struct {
 	TypesOfOrder []string
 	// EffectsByProgram has the keys of [Seen.Programs].
 	EffectsByProgram map[string]Effects
-	// Handlers is the query for the effects of HandlerNames. Both are found only if no message names an order.
-	Handlers     Key
-	HandlerNames []string
+	// Handlers are found only if no message names an order.
+	Handlers Effects
 	// Alarm is a proposal for that key, in one line. It is empty if there is none.
 	Alarm string
 	// Finding says that the events have no id of their own which stays the same. It is empty if they have one.
@@ -91,7 +90,7 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 			k.Order.Why = fmt.Sprintf("Messages named the orders in %s, but none had the id or the payload of a row in %s, and no such row was marked.", n.field.Rule, outbox[0].Table.Name)
 		}
 		k.ID.Why = "No event of an order was seen."
-		s.findHandlers(&k, rows, outbox)
+		k.Handlers = s.studyOf(rows, nil).Handlers()
 		return k
 	}
 	k.Committed, k.OrdersWithEvent = s.committed(rows, n.column), len(firstOfEachOrder(n.events))

@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -79,11 +80,6 @@ func (st *Study) mentions(t *Timeline, idColumns []string, value string) bool {
 	return value != "" && (t.isNamedBy(value) || row != nil && slices.ContainsFunc(idColumns, func(column string) bool { return row.versions[0].value(column) == value }))
 }
 
-// Names reports whether a value is one by which an effect may name the order.
-func (st *Study) Names(t *Timeline, value string) bool {
-	return st.mentions(t, st.orders.idColumns(), value)
-}
-
 // eventsByRun gives each event to the step of its order in which it was first published.
 func (st *Study) eventsByRun(rules manifest.EventRules, operations []string) (runs []eventsOfRun) {
 	for _, name := range operations {
@@ -132,12 +128,12 @@ func (st *Study) Events(rules manifest.EventRules, operations []string) Events {
 	steady := keep(runs, func(r eventsOfRun) bool {
 		return all(runsOf(r.Operation), func(other eventsOfRun) bool { return len(other.events) == len(r.events) })
 	})
-	found := Events{Type: findType(steady, runs), Sequence: findSequence(runs), ByOperation: map[string]OperationEvents{}}
+	found := Events{Type: cmp.Or(Key{Value: rules.Type}, findType(steady, runs)), Sequence: findSequence(runs), ByOperation: map[string]OperationEvents{}}
 	for _, name := range operations {
 		own := runsOf(name)
 		types := own[0].types(found.Type.Value)
 		switch {
-		case slices.ContainsFunc(own, func(r eventsOfRun) bool { return r.IsUnfinished }):
+		case st.IsUnfinished(name):
 			found.ByOperation[name] = OperationEvents{Doubt: "Its events were still pending when init stopped waiting."}
 		case !all(own, func(r eventsOfRun) bool { return areSameTypes(r.types(found.Type.Value), types) }):
 			found.ByOperation[name] = OperationEvents{Doubt: "Its orders did not all have the same events."}

@@ -1,92 +1,114 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// effectColumn is a column by which the rows that were added after the orders name their orders.
-type effectColumn struct {
-	table *Table
-	name  string
-	// idColumn is the column of the order's row whose value it holds.
-	idColumn    string
-	rowsByOrder [][]Change
+// triedOperation is the type of a request that belongs to no operation.
+const triedOperation = "?"
+
+// Handlers returns what follows each operation in a service that publishes nothing.
+func (st *Study) Handlers() Effects {
+	learned := footprint.LearnOfHandlers(st.recordOfHandlers(), st.isEffectOfHandler)
+	if delete(learned, triedOperation); len(learned[manifest.OperationPlace]) == 0 {
+		return Effects{Why: "Nothing was committed for each order after its own commit."}
+	}
+	return Effects{learned, "This was committed for each request after its own commit. " + meaningOfVerbs}
 }
 
-// findHandlers finds the tables to which handlers add rows for each order, in a service that publishes nothing. A table
-// whose unique index has the order may be a record of duplicates, so it counts only if there is no other.
-func (s Seen) findHandlers(k *Keys, rows OrderRows, outbox []Change) {
-	k.Handlers.Why = "No row that names an order was added after the order's commit."
-	columns := s.findEffectColumns(rows, outbox)
-	plain := keep(columns, func(c effectColumn) bool { return !slices.Contains(c.table.Unique, c.name) })
-	if len(plain) > 0 {
-		columns = plain
-	}
-	var queries, tables []string
-	idColumn := rows.Column
-	for _, c := range columns {
-		names, nameSQL := c.handlerNames()
-		isOtherID := c.idColumn != rows.Column && idColumn != rows.Column && c.idColumn != idColumn // committed has room for one id
-		if len(names) == 0 || isOtherID || slices.Contains(tables, c.table.Name) || slices.ContainsFunc(names, func(name string) bool { return slices.Contains(k.HandlerNames, name) }) {
-			continue
-		}
-		if c.idColumn != rows.Column {
-			idColumn = c.idColumn
-		}
-		k.HandlerNames, tables = append(k.HandlerNames, names...), append(tables, c.table.Name)
-		queries = append(queries, fmt.Sprintf("SELECT %s, %s, count(*) FROM %s GROUP BY 1, 2", c.table.asText(c.table.sql(c.name)), nameSQL, c.table.Name))
-	}
-	if len(queries) == 0 {
-		return
-	}
-	k.Committed = s.committed(rows, idColumn)
-	k.Handlers = Key{strings.Join(queries, " UNION ALL "), "After each order's commit, rows that name the order were added to " + strings.Join(tables, " and ") + "."}
-	if len(plain) == 0 {
-		k.Handlers.Why += " A unique index allows no second row, so this query cannot show a handler that ran twice. Count the real effect if there is one."
+// HasEffectsOfPlace returns a function that reports whether the handlers are done with a new order.
+func (st *Study) HasEffectsOfPlace(f manifest.Footprint) func(*Timeline) bool {
+	outcomes := footprint.Count(st.recordOfHandlers(), f)
+	return func(t *Timeline) bool {
+		return st.HasRow(t) && slices.ContainsFunc(outcomes, func(o footprint.Outcome) bool {
+			return o.EventID == callID(st.ownRow(t).versions[0].index) && len(o.Missing) == 0
+		})
 	}
 }
 
-// findEffectColumns returns the columns that name every order, in rows that came after that order's commit.
-func (s Seen) findEffectColumns(rows OrderRows, outbox []Change) (found []effectColumn) {
-	added := s.inserts(func(c Change) bool { return c.Table != rows.Table && (len(outbox) == 0 || c.Table != outbox[0].Table) })
-	for _, idColumn := range rows.idColumns() {
-		for _, first := range added {
-			for _, column := range keep(first.Row, canBeID) {
-				c := effectColumn{table: first.Table, name: column.Name, idColumn: idColumn}
-				isKnown := slices.ContainsFunc(found, func(other effectColumn) bool { return other.table == c.table && other.name == c.name })
-				if isKnown || s.orderNamedBy(rows, idColumn, column.Value) != 0 {
-					continue
-				}
-				for order, row := range rows.rows {
-					c.rowsByOrder = append(c.rowsByOrder, keep(added, func(e Change) bool {
-						return e.Table == c.table && e.Transaction > row.Transaction && s.orderNamedBy(rows, idColumn, valueOf(e.Row, c.name)) == order
-					}))
-				}
-				if all(c.rowsByOrder, func(list []Change) bool { return len(list) > 0 }) {
-					found = append(found, c)
-				}
+// callID names a request by its first change.
+func callID(index int) string { return fmt.Sprint("call ", index) }
+
+// recordOfHandlers has a delivery for each request, also for those with which the first one was worked out.
+func (st *Study) recordOfHandlers() footprint.Record {
+	r, changes := footprint.Record{OrderTable: st.orders.Table.unquotedName()}, st.seen.Changes
+	isOfRequest := map[int]bool{}
+	for n, row := range st.log.rowsByTable[st.orders.Table] {
+		first := row.versions[0]
+		names := st.seen.namesOfOrder(st.orders, first.value(st.orders.Column))
+		for _, step := range st.stepsOf(row, n == 0) {
+			event := footprint.Event{ID: callID(step.Start), Type: cmp.Or(step.Operation, triedOperation), OrderNames: names}
+			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: time.Duration(changes[step.Start].At.UnixNano())})
+			isOfRequest[st.transactionOf(step)] = true
+		}
+	}
+	slices.SortStableFunc(r.Deliveries, func(a, b footprint.Delivery) int { return cmp.Compare(a.At, b.At) })
+	r.Commits = commitsOf(changes, func(c Change) bool { return !isOfRequest[c.Transaction] })
+	return r
+}
+
+// stepsOf returns the requests that have changed something for an order. The first step ends with the order's row.
+func (st *Study) stepsOf(order *storedRow, isFirst bool) []Step {
+	index := order.versions[0].index
+	if st.seen.Changes[index].Kind != Insert {
+		return nil
+	}
+	steps := []Step{{Operation: manifest.OperationPlace}}
+	if i := slices.IndexFunc(st.timelines, func(t *Timeline) bool { return st.ownRow(t) == order }); i >= 0 {
+		steps = slices.Clone(st.timelines[i].Steps)
+	} else if isFirst && st.seen.HasTriedOnFirstOrder {
+		steps[0].Operation = ""
+	}
+	steps[0].Start, steps[0].Answered = index, index+1
+	return keep(steps, func(s Step) bool { return s.Answered > s.Start })
+}
+
+// transactionOf returns the request's own transaction. A quick handler may commit before the answer too.
+func (st *Study) transactionOf(s Step) int {
+	during := st.seen.Changes[s.Start:s.Answered]
+	return during[max(0, slices.IndexFunc(during, func(c Change) bool { return c.Kind == Insert && c.Table == st.outbox }))].Transaction
+}
+
+// isEffectOfHandler leaves out the queue's own tables. An archive of jobs has the order only in a payload.
+func (st *Study) isEffectOfHandler(e manifest.Effect) bool {
+	idColumns := st.orders.idColumns()
+	namesOrder := func(c outboxrow.Column) bool {
+		return canBeID(c) && slices.ContainsFunc(st.log.rowsByTable[st.orders.Table], func(order *storedRow) bool {
+			return slices.ContainsFunc(idColumns, func(column string) bool {
+				return strings.Contains(c.Value, cmp.Or(order.versions[0].value(column), "\x00"))
+			})
+		})
+	}
+	return slices.ContainsFunc(st.seen.Changes, func(c Change) bool {
+		isBusinessTable := c.Table.unquotedName() == e.Table && c.Table != st.outbox && !queueNamePattern.MatchString(c.Table.Name)
+		return isBusinessTable && (e.Verb == manifest.Adjust || slices.ContainsFunc(c.Row, namesOrder))
+	})
+}
+
+var queueNamePattern = regexp.MustCompile(`(?i)outbox|cursor|checkpoint|offset|queue|worker`)
+
+// NameHandlers gives each effect of the operations a name. It returns the values of handlers.effects, and of each operation's events.
+func NameHandlers(f manifest.Footprint) (lineByName map[string]string, namesByOperation map[string][]string) {
+	lineByName, namesByOperation = map[string]string{}, map[string][]string{}
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(name string) bool { return name == manifest.OperationPlace })
+	for _, operation := range append([]string{manifest.OperationPlace}, others...) {
+		for _, e := range f[operation] {
+			name := e.Table
+			for n := 2; lineByName[name] != "" && lineByName[name] != e.String(); n++ {
+				name = fmt.Sprint(e.Table, "-", n)
 			}
+			lineByName[name], namesByOperation[operation] = e.String(), append(namesByOperation[operation], name)
 		}
 	}
-	return found
-}
-
-// handlerNames returns the handlers that write the table, and the SQL for a row's handler. If each order has one row, the
-// table is the handler. Otherwise a column must tell an order's rows apart, with the same values for every order.
-func (c effectColumn) handlerNames() (names []string, sql string) {
-	if all(c.rowsByOrder, func(list []Change) bool { return len(list) == 1 }) {
-		name := c.table.unquotedName()
-		return []string{name}, c.table.literal(name)
-	}
-	for _, column := range keep(c.rowsByOrder[0][0].Row, canBeID) {
-		valuesOf := func(list []Change) []string {
-			return slices.Sorted(slices.Values(OrderRows{rows: list}.values(column.Name)))
-		}
-		if names = valuesOf(c.rowsByOrder[0]); areDistinct(names) && all(c.rowsByOrder, func(list []Change) bool { return slices.Equal(valuesOf(list), names) }) {
-			return names, c.table.asText(c.table.sql(column.Name))
-		}
-	}
-	return nil, ""
+	return lineByName, namesByOperation
 }

@@ -39,7 +39,7 @@ func newRowLog(changes []Change) rowLog {
 		if c.Table.Name == "" { // it was dropped
 			continue
 		}
-		key := keyOf(c)
+		key := c.Row.Identity(c.Table.Name, c.Table.Key, c.Table.Unique)
 		if isUnreadable[c.Table] = isUnreadable[c.Table] || key == "" && c.Kind != Insert; !slices.Contains(log.tables, c.Table) {
 			log.tables = append(log.tables, c.Table)
 		}
@@ -56,19 +56,6 @@ func newRowLog(changes []Change) rowLog {
 	}
 	log.tables = keep(log.tables, func(t *Table) bool { return !isUnreadable[t] })
 	return log
-}
-
-// keyOf returns what identifies the changed row among those of all tables, or "".
-func keyOf(c Change) string {
-	columns := c.Table.Key
-	if len(columns) == 0 {
-		columns = c.Table.Unique
-	}
-	key := keep(c.Row, func(column outboxrow.Column) bool { return slices.Contains(columns, column.Name) })
-	if len(key) == 0 {
-		return ""
-	}
-	return fmt.Sprint(c.Table.Name, key)
 }
 
 // cellsOf starts from the earlier version, because the log omits a large value that an update has not changed.

@@ -41,6 +41,8 @@ type Seen struct {
 	StepTables []string
 	// FirstOfOperations is the index of the first message after an operation other than place was tried, or 0 if none was.
 	FirstOfOperations int
+	// HasTriedOnFirstOrder means that other requests were sent for the very first order, in the search for the one that creates it.
+	HasTriedOnFirstOrder bool
 }
 
 // Order is an order that the service accepted.

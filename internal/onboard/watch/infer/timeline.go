@@ -56,6 +56,10 @@ func (s Seen) Study(byAnswer bool, timelines []*Timeline) (_ *Study, ok bool) {
 	if !ok {
 		return nil, false
 	}
+	return s.studyOf(rows, timelines), true
+}
+
+func (s Seen) studyOf(rows OrderRows, timelines []*Timeline) *Study {
 	st := &Study{seen: s, timelines: timelines, orders: rows, log: newRowLog(s.Changes), rowsByLookup: map[lookup][]*storedRow{}}
 	// A query that reads the outbox would agree with the events whatever happened to the order.
 	if outbox := s.outboxRows(rows); len(outbox) > 0 {
@@ -64,7 +68,7 @@ func (s Seen) Study(byAnswer bool, timelines []*Timeline) (_ *Study, ok bool) {
 	st.businessTables = keep(st.log.tables, func(t *Table) bool {
 		return t == rows.Table || !t.isOutbox() && t != st.outbox
 	})
-	return st, true
+	return st
 }
 
 // IsOutboxUnused reports whether the table that seemed to hold the first orders' events got no row with the last order. A
@@ -144,6 +148,19 @@ func (st *Study) OverwrittenName(t *Timeline) string {
 		if v := row.at(len(st.seen.Changes)); v != nil && !t.isNamedBy(v.value(st.orders.Column)) {
 			return v.value(st.orders.Column)
 		}
+	}
+	return ""
+}
+
+// IsUnfinished reports whether events of the operation were still pending when init stopped waiting.
+func (st *Study) IsUnfinished(operation string) bool {
+	return slices.ContainsFunc(st.runsOf(operation), func(r run) bool { return r.IsUnfinished })
+}
+
+// RowID returns the value of {{.ID}} for the order, which is the key of its row. It returns "" if there is no single key.
+func (st *Study) RowID(t *Timeline) string {
+	if key := st.orders.Table.Key; len(key) == 1 && st.HasRow(t) {
+		return st.ownRow(t).versions[0].value(key[0])
 	}
 	return ""
 }

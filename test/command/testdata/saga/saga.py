@@ -1,7 +1,7 @@
 """Three services, of which the consumers end at their first error. They need pg.py and nats.py from the example shop.
 
 Without an argument it is the app. The consumer stock handles Placed and announces Reserved, which the consumer shipping handles.
-With the argument local, the app runs a handler in place of publishing. The variable BUG names a bug.
+With the argument local or counter, the app runs a handler in place of publishing. The variable BUG names a bug.
 """
 import json
 import os
@@ -51,12 +51,26 @@ def relay() -> None:
     db = pg.Connection(DATABASE)
     while True:
         for event_id, kind, ref in db.run("SELECT id, type, ref FROM outbox"):
-            if "local" not in sys.argv:
+            if "counter" in sys.argv:
+                count(db, event_id, ref)
+            elif "local" not in sys.argv:
                 publish(event_id, kind, ref)
                 db.run("DELETE FROM outbox WHERE id = %s", event_id)
             elif kind == "Placed" or BUG != "failing-handler":
                 db.run("WITH done AS (DELETE FROM outbox WHERE id = %s RETURNING ref) INSERT INTO activity SELECT ref FROM done", event_id)
         time.sleep(0.1)
+
+
+def count(db: pg.Connection, event_id: str, ref: str) -> None:
+    db.run("BEGIN")
+    if db.run("SELECT 1 FROM outbox WHERE id = %s FOR UPDATE", event_id):
+        db.run("UPDATE stock SET quantity = quantity - 1")
+        if BUG == "early-commit":
+            db.run("COMMIT")
+            db.run("BEGIN")
+        db.run("UPDATE orders SET status = 'reserved' WHERE ref = %s", ref)
+        db.run("DELETE FROM outbox WHERE id = %s", event_id)
+    db.run("COMMIT")
 
 
 def reserve(db: pg.Connection, event: Event) -> None:

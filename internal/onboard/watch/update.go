@@ -1,0 +1,96 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/sweep/session"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// Update is a part of a footprint that the service no longer has as the manifest says. The values are for [draft.Set].
+type Update struct {
+	Key      draft.Key
+	Old, New any
+}
+
+// FindUpdates watches a built target, and compares its events and its effects with the manifest. Queries are left alone.
+func FindUpdates(ctx context.Context, s *session.Session, t targets.Target) ([]Update, error) {
+	found, err := observeManifest(ctx, s, t)
+	if err != nil {
+		return nil, err
+	}
+	if f := found.Failure; f != nil {
+		return nil, &target.TargetError{Stage: target.StageManifest, What: "nothing was updated, because " + f.What, Mend: "look for the reason with outboxtest doctor"}
+	}
+	return slices.DeleteFunc(found.updatesOf(t.Manifest), func(u Update) bool { return sortedWords(u.Old) == sortedWords(u.New) }), nil
+}
+
+// sortedWords makes two values equal if only the order in their lists differs.
+func sortedWords(value any) string {
+	switch v := value.(type) {
+	case []string:
+		value = slices.Sorted(slices.Values(v))
+	case map[string][]string:
+		sorted := map[string]string{}
+		for key, list := range v {
+			sorted[key] = sortedWords(list)
+		}
+		value = sorted
+	}
+	return draft.OneLine(value)
+}
+
+func (f *Findings) updatesOf(m manifest.Manifest) (list []Update) {
+	switch rule := cmp.Or(f.Operations.Type, f.Type).Value; {
+	case m.Handlers != nil && m.Handlers.Applied != "":
+		return nil
+	case m.Handlers != nil:
+		list = append(list, Update{HandlersKey, m.Handlers.Effects, f.handlers().Effects})
+	case m.Event.Type == "":
+		list = append(list, Update{"event.type", "", rule})
+	}
+	for _, o := range f.seenOperations() {
+		if o.Warning == "" { // an operation that has lost all its events has a bug, until the user writes an empty list
+			list = append(list, Update{draft.Key(manifest.OperationKey(o.Name) + ".events"), m.Operations[o.Name].Events, o.Events})
+		}
+	}
+	for _, c := range manifest.ConsumersOf(m) {
+		if old := manifest.FootprintOf(c.Consumer); len(old) > 0 || c.Applied == "" && c.State == nil {
+			list = append(list, Update{effectsKey(c.Key), linesOf(old), linesOf(withChoicesOfLogs(f.EffectsByProgram[c.Key].Footprint, old))})
+		}
+	}
+	return list
+}
+
+func linesOf(f manifest.Footprint) any {
+	forAll, byType := f.Lines()
+	if byType != nil {
+		return byType
+	}
+	return forAll
+}
+
+// withChoicesOfLogs keeps what the manifest says about whether a table is a log, because only the user knows that.
+func withChoicesOfLogs(seen, listed manifest.Footprint) manifest.Footprint {
+	kept := manifest.Footprint{}
+	for eventType, effects := range seen {
+		for _, e := range effects {
+			choices := listed.Of(eventType)
+			if i := slices.IndexFunc(choices, func(old manifest.Effect) bool {
+				return strings.EqualFold(old.Table, e.Table) && (old.Verb == manifest.Ignore || e.Verb == manifest.Ignore)
+			}); i >= 0 {
+				e = choices[i]
+			}
+			if !slices.Contains(kept[eventType], e) {
+				kept[eventType] = append(kept[eventType], e)
+			}
+		}
+	}
+	return kept
+}

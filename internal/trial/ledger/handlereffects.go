@@ -1,0 +1,90 @@
+package ledger
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// This file reads the key handlers.effects from the commit log.
+
+const (
+	// handlersKey stands for the program of the handlers' footprint.
+	handlersKey faults.Role = "handlers"
+	// callPrefix makes an event's id of a token. No row holds that id, so a row names only its order.
+	callPrefix = "call "
+)
+
+// newFootprintOfHandlers returns the effects of each operation, or nil unless the manifest has handlers.effects.
+func newFootprintOfHandlers(c Config) *ConsumerFootprint {
+	if c.Handlers == nil || len(c.Handlers.Effects) == 0 {
+		return nil
+	}
+	namesByOperation := map[string][]string{manifest.OperationPlace: c.Handlers.Names}
+	if c.Operations != nil {
+		for name, o := range c.Operations.manifest.Operations {
+			if o.Events != nil {
+				namesByOperation[name] = o.Events
+			}
+		}
+	}
+	f := manifest.Footprint{}
+	for operation, names := range namesByOperation {
+		for _, name := range names {
+			e, _ := manifest.ParseEffect(c.Handlers.Effects[name]) // the manifest has been checked
+			f[operation] = append(f[operation], e)
+		}
+	}
+	return &ConsumerFootprint{Program: handlersKey, DB: c.DB, Footprint: f}
+}
+
+// countEffectsOfHandlers returns what an applied query would.
+func (r *Reader) countEffectsOfHandlers(ctx context.Context) (rows []effectCount, _ error) {
+	c := r.handlerFootprint
+	if c == nil {
+		return r.handlerLog.queryEffects(ctx)
+	}
+	r.readDeliveries()
+	if _, err := r.readCommitsIfDue(ctx, c, len(r.deliveries.calls), r.deliveries.activityByProgram[faults.App]+r.deliveries.activityByProgram[faults.Relay]); err != nil {
+		return nil, r.Notes.CollectErrorInDryRun(err)
+	}
+	// An effect whose order has committed since the last reading would go to another order.
+	if err := r.readCommittedOrders(ctx); err != nil {
+		return nil, err
+	}
+	calls, callByID := r.callsAsDeliveries(), map[string]footprint.Event{}
+	for _, call := range calls {
+		callByID[call.ID] = call.Event
+	}
+	c.outcomes = footprint.Count(footprint.Record{Deliveries: calls, Commits: c.commits, OrderTable: r.Commits.OrderTable}, c.Footprint)
+	for _, name := range r.Handlers.Names {
+		effect, _ := manifest.ParseEffect(r.Handlers.Effects[name]) // the manifest has been checked
+		for _, o := range c.outcomes {
+			if call := callByID[o.EventID]; slices.Contains(c.Footprint[call.Type], effect) {
+				rows = append(rows, effectCount{call.OrderNames[0], name, o.TimesOf(effect)})
+			}
+		}
+	}
+	for _, o := range c.outcomes {
+		r.reportDoubt(c, o)
+	}
+	return rows, nil
+}
+
+func (r *Reader) callsAsDeliveries() []footprint.Delivery {
+	isCommitted := map[string]bool{}
+	for _, row := range r.LastSnapshot.CommittedRows {
+		isCommitted[row.Order] = true
+	}
+	r.readDeliveries()
+	calls := r.withOrderNames(r.deliveries.calls)
+	for i, call := range calls {
+		token := strings.TrimPrefix(call.ID, callPrefix)
+		calls[i].IsUncommitted, calls[i].IsSuperseded = !isCommitted[token], isCommitted[token] && r.Operations.isSuperseded(token)
+	}
+	return calls
+}
