@@ -124,7 +124,7 @@ func (l *anchorLocator) isPublish(e *history.Exchange) bool {
 
 // publishes returns the publishes that may belong to an order, in the order in which they were sent.
 func (l *anchorLocator) publishes() history.Exchanges {
-	return slices.DeleteFunc(withHandlersInFixedOrder(l.exchangesBySendTime), func(e *history.Exchange) bool { return !l.isPublish(e) })
+	return slices.DeleteFunc(eventpath.WithHandlersInFixedOrder(l.exchangesBySendTime), func(e *history.Exchange) bool { return !l.isPublish(e) })
 }
 
 // carriesEvent reports whether the request or the reply contains an event.
@@ -133,7 +133,7 @@ func (l *anchorLocator) carriesEvent(e *history.Exchange) bool {
 }
 
 func (l *anchorLocator) firstPublishSites(match func(*history.Exchange) bool) []anchorSite {
-	if e := withHandlersInFixedOrder(l.run.exchanges).First(func(e *history.Exchange) bool { return l.isPublish(e) && match(e) }); e != nil {
+	if e := eventpath.WithHandlersInFixedOrder(l.run.exchanges).First(func(e *history.Exchange) bool { return l.isPublish(e) && match(e) }); e != nil {
 		return []anchorSite{siteBefore(e)}
 	}
 	return nil
@@ -236,7 +236,7 @@ func (l *anchorLocator) lateCommitSites() []anchorSite {
 func (l *anchorLocator) eventInProgressSites() (sites []anchorSite) {
 	var published, delivered bool
 	var writes []label.Label
-	for _, e := range withHandlersInFixedOrder(l.exchangesBySendTime) {
+	for _, e := range eventpath.WithHandlersInFixedOrder(l.exchangesBySendTime) {
 		switch {
 		case l.isPublish(e) && !published:
 			published = true

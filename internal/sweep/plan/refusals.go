@@ -197,7 +197,7 @@ func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
 		if len(onPath) > 0 {
 			requests = onPath
 		}
-		requests = withHandlersInFixedOrder(requests)
+		requests = eventpath.WithHandlersInFixedOrder(requests)
 		publish := requests.First((*history.Exchange).PublishesOrWritesEffect)
 		commit := requests.Last(func(e *history.Exchange) bool { return e.Kind == label.KindCommit })
 		write := requests.Last(mayWrite)

@@ -1,4 +1,4 @@
-package plan
+package eventpath
 
 import (
 	"cmp"
@@ -8,9 +8,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// withHandlersInFixedOrder sorts the writes of handlers' effects: the first write to each table by its label, then the second, and
+// WithHandlersInFixedOrder sorts the writes of handlers' effects: the first write to each table by its label, then the second, and
 // so on. Handlers may run side by side, and timing must not decide which of them gets a cell. Other exchanges keep their places.
-func withHandlersInFixedOrder(list history.Exchanges) history.Exchanges {
+func WithHandlersInFixedOrder(list history.Exchanges) history.Exchanges {
 	var writes history.Exchanges
 	countByLabel, rank := map[label.Label]int{}, map[*history.Exchange]int{}
 	for _, e := range list {

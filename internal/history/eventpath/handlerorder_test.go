@@ -1,4 +1,4 @@
-package plan
+package eventpath
 
 import (
 	"slices"
@@ -20,7 +20,7 @@ func TestTimingDoesNotChooseAmongHandlers(t *testing.T) {
 			write.WritesEffect = true
 			list = append(list, write)
 		}
-		got := withHandlersInFixedOrder(list)
+		got := WithHandlersInFixedOrder(list)
 		if got[0] != claim || !slices.EqualFunc(got[1:], want, func(e *history.Exchange, l label.Label) bool { return e.Label == l }) {
 			t.Fatalf("got %v", got)
 		}
