@@ -65,7 +65,10 @@ func (t Tables) FindOutboxRow(commits []Commit) (commitIndex int, row Changed, i
 	return commitIndex, row, best > 0 && best != namesOrder
 }
 
+// NamesTable reports whether a query, a label or a footprint mentions the table.
+func NamesTable(text, table string) bool { return containsWord(text, table) }
+
 // containsWord reports whether the name is one of the words of the text.
 func containsWord(text, name string) bool {
-	return slices.Contains(strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return strings.ContainsRune(" \t\r\n\".,;()", r) }), strings.ToLower(name))
+	return slices.Contains(strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return strings.ContainsRune(" \t\r\n\".,;()[]", r) }), strings.ToLower(name))
 }

@@ -37,13 +37,10 @@ const (
 // The history must be complete, and must come from a trial with one order.
 func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 	o := observe(h, Facts{Manifest: m})
-	commits, tables := o.commitsUntilPublish(), o.view.Tables(m.Committed, m.Pending)
-	if outbox := eventpath.NewFinder(o.view).Tables(); len(outbox) > 0 {
-		tables.PublisherText = strings.Join(outbox, " ")
-	}
-	changesOrder := func(c history.Transaction) bool { return slices.ContainsFunc(c.Rows, tables.InOrdersTable) }
+	commits, outbox := o.commitsUntilPublish(), eventpath.OutboxOf(o.view, eventpath.Hints{CommittedQuery: m.Committed, PendingQuery: m.Pending})
+	changesOrder := func(c history.Transaction) bool { return slices.ContainsFunc(c.Rows, outbox.IsOrderRow) }
 	insertsOrder := func(c history.Transaction) bool {
-		return slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && tables.InOrdersTable(r) })
+		return slices.ContainsFunc(c.Rows, func(r history.Changed) bool { return r.Adds() && outbox.IsOrderRow(r) })
 	}
 	orderAt := slices.IndexFunc(commits, insertsOrder)
 	if orderAt < 0 { // the app may place an order by updating a row that already exists
@@ -58,7 +55,7 @@ func CheckAtomicity(h []history.Event, m targets.Manifest) Transaction {
 			appCommits[i] = c.Commit
 		}
 	}
-	rowAt, row, _ := tables.FindOutboxRow(appCommits)
+	rowAt, row, _ := outbox.FindRow(appCommits)
 	if rowAt < 0 {
 		return Transaction{State: NoOutboxRow, What: fmt.Sprintf("no outbox row was committed with %s: unless the relay reads the orders themselves, a crash loses the event", o.order)}
 	}

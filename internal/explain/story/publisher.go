@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
@@ -18,8 +19,7 @@ type publisherChecks struct {
 	role  faults.Role
 	// firstFault is the first fault on the role, or nil.
 	firstFault *history.Event
-	// outboxTables are the tables on the event's path in the fault-free run. Without that run, they are the tables to which
-	// the order's commit added a row. The orders table is then one of them only if there is no other.
+	// outboxTables are the tables that may hold the order's event.
 	outboxTables []string
 	// outboxRowUpdates are the role's commits that updated or deleted the order's outbox row. lastUpdate is the last of them.
 	outboxRowUpdates []history.Transaction
@@ -28,17 +28,10 @@ type publisherChecks struct {
 
 func newPublisherChecks(t *orderTrace) publisherChecks {
 	p := publisherChecks{trace: t, role: t.view.Publisher(), firstFault: t.firstFault(t.view.Publisher())}
-	for _, r := range t.orderCommit.Changes() {
-		if r.Adds() && r.Table != t.view.Trial.OrderTable && !slices.Contains(p.outboxTables, r.Table) {
-			p.outboxTables = append(p.outboxTables, r.Table)
-		}
-	}
-	if len(p.outboxTables) == 0 {
-		p.outboxTables = []string{t.view.Trial.OrderTable}
-	}
-	holdsEvent := func(table string) bool { return addsRowTo(t.orderCommit, table) }
-	if known := t.view.Trial.KnownOutbox(); len(known) > 0 {
-		p.outboxTables, holdsEvent = known, func(table string) bool { return slices.Contains(known, table) }
+	outbox := eventpath.OutboxOf(t.view, eventpath.Hints{})
+	p.outboxTables = outbox.PossibleTables(t.orderCommit)
+	holdsEvent := func(table string) bool { // without a path, the mark may also be in the order's own row
+		return slices.Contains(outbox.Known(), table) || len(outbox.Known()) == 0 && addsRowTo(t.orderCommit, table)
 	}
 	// In a table without a key, the Postgres WAL does not say which order a deleted row belonged to. Assume that the row
 	// was this order's if there is no other order, or if no row is pending.

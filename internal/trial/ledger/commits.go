@@ -133,7 +133,8 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 	for i, e := range ledgers.finalEvents {
 		ledgers.finalEvents[i].token = ledgers.tokenOfEvent(e.Order, e.EventID, e.Type)
 	}
-	view := history.NewView(c.Recorder.History())
+	// The path of an event follows the commits, which the recorder does not have yet.
+	view := history.NewView(append(slices.Clip(c.Recorder.History()), history.Event{Kind: history.KindLedger, Ledger: &reading}))
 	reading.UnequalCopies = findUnequalCopies(ledgers.finalEvents, c.OrderTable, reading.Commits, printed)
 	rows := findOutboxRows(printed, view, ledgers.PendingQuery)
 	if rows.compareWith(ledgers.finalEvents, ledgers.EventReader.Format.HasSchema(), view, &reading); view.Excuses.HasPoison() || view.Trial.WatchesAlarm() {

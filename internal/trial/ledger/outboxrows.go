@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -50,15 +51,22 @@ type outboxRows struct {
 // findOutboxRows takes from the transactions the changes to the outbox.
 func findOutboxRows(transactions [][]printedChange, view *history.View, pendingQuery string) outboxRows {
 	added := rowsAddedWithOrders(transactions)
-	isOutbox := chooseOutboxTables(added, view, pendingQuery)
-	isForeign := func(c printedChange) bool { return !isOutbox[c.Table] }
+	sampleByTable := map[string]printedChange{}
+	for _, call := range view.Calls {
+		for _, c := range added[call.Call.Order] {
+			sampleByTable[c.Table] = c
+		}
+	}
+	hints := eventpath.Hints{PendingQuery: pendingQuery, HoldsDocuments: func(table string) bool { return sampleByTable[table].row().HasDocument() }}
+	tables := eventpath.OutboxOf(view, hints).Among(slices.Collect(maps.Keys(sampleByTable)))
+	isForeign := func(c printedChange) bool { return !slices.Contains(tables, c.Table) }
 	for order := range added {
 		added[order] = slices.DeleteFunc(added[order], isForeign)
 	}
 	for i := range transactions {
 		transactions[i] = slices.DeleteFunc(transactions[i], isForeign)
 	}
-	return outboxRows{transactions, added, view.Trial.OrderTable != "" && isOutbox[view.Trial.OrderTable]}
+	return outboxRows{transactions, added, view.Trial.OrderTable != "" && slices.Contains(tables, view.Trial.OrderTable)}
 }
 
 // rowsAddedWithOrders returns the rows of each order's first commit. A row that names no order belongs to the order only if
@@ -85,37 +93,6 @@ func rowsAddedWithOrders(transactions [][]printedChange) map[string][]printedCha
 		}
 	}
 	return added
-}
-
-// chooseOutboxTables tells the outbox from the other tables that an app writes with an order, such as its lines or an audit
-// trail. It takes the first sign that some table shows.
-func chooseOutboxTables(added map[string][]printedChange, view *history.View, pendingQuery string) map[string]bool {
-	sampleByTable := map[string]printedChange{}
-	for _, call := range view.Calls {
-		for _, c := range added[call.Call.Order] {
-			sampleByTable[c.Table] = c
-		}
-	}
-	counted, used := history.Tables{PublisherText: pendingQuery}, view.Tables(view.Trial.OrderTable, "")
-	for _, isSign := range []func(printedChange) bool{
-		func(c printedChange) bool {
-			return !used.InOrdersTable(c.Changed) && counted.UsedByPublisher(c.Changed)
-		},
-		func(c printedChange) bool { return !used.InOrdersTable(c.Changed) && used.UsedByPublisher(c.Changed) },
-		func(c printedChange) bool { return !used.InOrdersTable(c.Changed) && c.row().HasDocument() },
-		func(printedChange) bool { return len(sampleByTable) == 1 },
-	} {
-		isOutbox := map[string]bool{}
-		for table, sample := range sampleByTable {
-			if isSign(sample) {
-				isOutbox[table] = true
-			}
-		}
-		if len(isOutbox) > 0 {
-			return isOutbox
-		}
-	}
-	return nil
 }
 
 // compareWith compares each event with its order's rows, and adds the result to the reading.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 )
 
 // ExpectedEvents computes how many events an order must have, for targets that publish several events per order.
@@ -20,15 +21,14 @@ type ExpectedEvents struct {
 	commits *Commits
 	log     *Log
 	health  Health
-	// These two are needed only if an order has too few events, so they are computed on first use.
-	tables           func() history.Tables
+	outbox  eventpath.Outbox
+	// lastBlindChanges is needed only if an order has too few events, so it is computed on first use.
 	lastBlindChanges func() []int
 }
 
-func newExpectedEvents(view *history.View, orders *Orders, commits *Commits, log *Log, health Health) ExpectedEvents {
+func newExpectedEvents(view *history.View, orders *Orders, commits *Commits, log *Log, health Health, outbox eventpath.Outbox) ExpectedEvents {
 	return ExpectedEvents{
-		view: view, orders: orders, commits: commits, log: log, health: health,
-		tables:           sync.OnceValue(func() history.Tables { return view.Tables(view.Trial.OrderTable, "") }),
+		view: view, orders: orders, commits: commits, log: log, health: health, outbox: outbox,
 		lastBlindChanges: sync.OnceValue(func() []int { return findLastBlindChanges(commits.transactions, view.Publisher()) }),
 	}
 }
@@ -75,7 +75,7 @@ func (e ExpectedEvents) countForOrder(order string) int {
 	if trial.Baseline.Whole {
 		return trial.Baseline.Each
 	}
-	if rows, known := countOutboxRows(e.commitsThatDecideRowCount(order), e.tables(), e.view.Publisher(), order); known {
+	if rows, known := countOutboxRows(e.commitsThatDecideRowCount(order), e.outbox.HoldsEvents, e.view.Publisher(), order); known {
 		return min(trial.Baseline.Each, rows)
 	}
 	if !e.health.AppDied() && e.wroteRowForEachEvent(order) {
@@ -87,7 +87,7 @@ func (e ExpectedEvents) countForOrder(order string) int {
 // countOutboxRows counts the order's rows in the outbox. Rows that the business logic may have replaced or deleted do
 // not count. If the publisher uses several tables, the result is the smallest of their counts. The result known is
 // false if none of these tables names the order.
-func countOutboxRows(commits []history.Transaction, tables history.Tables, publisher faults.Role, order string) (rows int, known bool) {
+func countOutboxRows(commits []history.Transaction, holdsEvents func(table string) bool, publisher faults.Role, order string) (rows int, known bool) {
 	byTable := map[string]int{}
 	for _, tx := range commits {
 		added := map[string]int{}
@@ -103,7 +103,7 @@ func countOutboxRows(commits []history.Transaction, tables history.Tables, publi
 			}
 		}
 		for table, n := range added {
-			if row := (history.Changed{Table: table}); tables.UsedByPublisher(row) && !tables.InOrdersTable(row) {
+			if holdsEvents(table) {
 				byTable[table] += n
 			}
 		}

@@ -24,7 +24,7 @@ func parseCommits(text string) (commits []history.Transaction) {
 
 func TestOutboxRows(t *testing.T) {
 	const one = "app: insert orders, insert outbox; "
-	tables := history.Tables{OrdersText: "orders", PublisherText: "select outbox select orders select lines"}
+	holdsEvents := func(table string) bool { return table == "outbox" || table == "lines" }
 	for _, c := range []struct {
 		name, publisher, commits string
 		rows                     int // -1 where the log does not tell
@@ -38,7 +38,7 @@ func TestOutboxRows(t *testing.T) {
 		{"the relay reads the order's lines", "relay", "app: insert orders, insert lines, insert lines, insert outbox", 1},
 		{"nobody reads the table", "relay", "app: insert orders, insert events, insert events", -1},
 	} {
-		if rows, known := countOutboxRows(parseCommits(c.commits), tables, faults.Role(c.publisher), "o1"); known != (c.rows >= 0) || rows != max(0, c.rows) {
+		if rows, known := countOutboxRows(parseCommits(c.commits), holdsEvents, faults.Role(c.publisher), "o1"); known != (c.rows >= 0) || rows != max(0, c.rows) {
 			t.Errorf("%s: %d rows, known: %t", c.name, rows, known)
 		}
 	}

@@ -10,6 +10,7 @@ package facts
 
 import (
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
@@ -46,17 +47,18 @@ func New(events []history.Event) *Facts {
 	commits := newCommits(view, traffic, orders)
 	log := newLog(view, traffic, orders)
 	deliveries := newDeliveries(view, traffic, health)
+	outbox := eventpath.OutboxOf(view, eventpath.Hints{})
 	giveUps := history.GiveUpsOf(events)
 	return &Facts{
 		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil),
 		History: view, Trial: view.Trial, Noun: view.Noun, Database: view.Database, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
 		Delays:         newDelays(view, orders),
 		Effects:        newEffects(view),
-		Operations:     newOperations(view, traffic, orders, log),
+		Operations:     Operations{view, traffic, orders, log, outbox},
 		Publishes:      newPublishes(view, traffic, log, health),
 		Deliveries:     deliveries,
 		Restarts:       Restarts{view, traffic, log, deliveries},
-		ExpectedEvents: newExpectedEvents(view, orders, commits, log, health),
+		ExpectedEvents: newExpectedEvents(view, orders, commits, log, health, outbox),
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -18,16 +17,7 @@ type Operations struct {
 	traffic *Traffic
 	orders  *Orders
 	log     *Log
-	outbox  func() []string
-}
-
-func newOperations(view *history.View, traffic *Traffic, orders *Orders, log *Log) Operations {
-	return Operations{view, traffic, orders, log, sync.OnceValue(func() []string {
-		if known := view.Trial.KnownOutbox(); len(known) > 0 || len(view.Trial.Faults) > 0 {
-			return known
-		}
-		return eventpath.NewFinder(view).Tables()
-	})}
+	outbox  eventpath.Outbox
 }
 
 // MayChangeNothing reports whether the app is free to refuse the call, or to answer ok without a commit. It accepts the
@@ -121,7 +111,7 @@ func (o Operations) Copies(token string) (tokens []string) {
 func (o Operations) WroteEvent(token string) bool {
 	operation, window := o.view.OperationOf(token), o.orders.CommitWindow(token)
 	isOutboxRow := func(r history.Changed) bool {
-		return r.Adds() && (o.isOutbox(r) || len(o.outbox()) == 0 && !operation.ReadsTable(r.Table))
+		return r.Adds() && (o.isOutbox(r) || len(o.outbox.Known()) == 0 && !operation.ReadsTable(r.Table))
 	}
 	return o.changes(token, isOutboxRow) || slices.ContainsFunc(o.Copies(token), func(copy string) bool {
 		return slices.ContainsFunc(o.traffic.PublishesOf(copy), func(x *history.Exchange) bool {
@@ -154,7 +144,7 @@ func (o Operations) WasOverwritten(token string) bool {
 }
 
 func (o Operations) isOutbox(r history.Changed) bool {
-	return r.Kind == history.ChangeMessage || slices.Contains(o.outbox(), r.Table)
+	return r.Kind == history.ChangeMessage || slices.Contains(o.outbox.Known(), r.Table)
 }
 
 func (o Operations) changes(token string, matches func(history.Changed) bool) bool {
