@@ -195,7 +195,7 @@ func BaselineOf(h []Event) *Baseline {
 	f := facts.New(h)
 	baseline := f.Baseline()
 	finder := eventpath.NewFinder(f.History)
-	baseline.Outbox, baseline.Cursor = finder.Tables(), finder.Cursor()
+	baseline.Outbox, baseline.Cursor, baseline.ConsumerOutboxes = finder.Tables(), finder.Cursor(), finder.ConsumerOutboxes()
 	return baseline
 }
 

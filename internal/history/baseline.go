@@ -1,6 +1,10 @@
 package history
 
-import "time"
+import (
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
 
 // Baseline holds the results of a passing, fault-free run of the same workload. That run proves that the
 // manifest's queries and rules work, and shows how many events each order has. The rules compare a trial with
@@ -31,6 +35,9 @@ type Baseline struct {
 	Outbox []string `json:"outbox,omitempty"`
 	// Cursor names the table in which the publisher keeps its position, if the outbox is a log.
 	Cursor string `json:"cursor,omitempty"`
+	// ConsumerOutboxes has the outbox table of each consumer that makes events of its own. The table is "" if the consumer
+	// publishes without an outbox.
+	ConsumerOutboxes map[faults.Role]string `json:"consumer_outboxes,omitempty"`
 	// Altered means that an event had another value than its outbox row.
 	Altered bool `json:"altered,omitempty"`
 }

@@ -90,6 +90,8 @@ type Ledger struct {
 	Restart *Restart `json:"restart,omitempty"`
 	// Commits lists the committed transactions in the order in which they became visible.
 	Commits []Commit `json:"commits,omitempty"`
+	// EffectTables are those tables of the commits that a consumer's applied query or its key effects names.
+	EffectTables []string `json:"effect_tables,omitempty"`
 	// The last four fields belong to the commits. Compared is the number of events that had a key in common with their
 	// outbox rows. Mismatches has the first difference of each such event, for a limited number of orders.
 	Compared   int        `json:"compared,omitempty"`

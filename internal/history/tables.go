@@ -65,6 +65,11 @@ func (t Tables) FindOutboxRow(commits []Commit) (commitIndex int, row Changed, i
 	return commitIndex, row, best > 0 && best != namesOrder
 }
 
+// IsEffect reports whether the row is in one of [Ledger.EffectTables].
+func (v *View) IsEffect(r Changed) bool {
+	return slices.Contains(v.LatestReading(LedgerCommits).EffectTables, r.Table)
+}
+
 // NamesTable reports whether a query, a label or a footprint mentions the table.
 func NamesTable(text, table string) bool { return containsWord(text, table) }
 

@@ -69,6 +69,9 @@ const (
 	idleAfterError        = "idle-after-error"
 	repeatApplied         = "repeat-applied"
 	positionBeforePublish = "position-before-publish"
+	twoTransactions       = "two-transactions"
+	outboxWriteFails      = "outbox-write-fails"
+	outboxWriteRolledBack = "outbox-write-rolled-back"
 	staleApplied          = "stale-event-applied"
 )
 
@@ -82,7 +85,7 @@ type causeRule struct {
 // causeRules returns all rules, in the order in which they are tried.
 func causeRules(c causeChecks) []causeRule {
 	return slices.Concat(c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
-		transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast())
+		transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast(), sagaChecks{c.app.trace}.causeRules())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
@@ -232,7 +235,7 @@ func findCause(t *orderTrace, c causeChecks) *Cause {
 	// not know what the broker did with an event after acknowledging it.
 	acknowledged := t.publishes.Any(func(x *history.Exchange) bool { return x.Succeeded() && x.Message().Transaction == "" })
 	if t.property == properties.NoLostEvent && (len(t.orderCommits) == 0 || acknowledged && !c.publisher.droppedAsDuplicate() && !c.restart.hasNoQueueLeft() || t.ledgers.hasEvent(t.order)) {
-		return firstMatch(t, c, c.operation.rulesFirst()) // these count the rows and the events
+		return firstMatch(t, c, append(c.operation.rulesFirst(), sagaChecks{t}.causeRules()...)) // these count the rows and the events
 	}
 	return firstMatch(t, c, rules)
 }
@@ -283,6 +286,10 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 			cause.What = fmt.Sprintf("The relay saves its position in the %s before the %s has the event.", c.database.LogName, c.noun)
 			cause.Mend = fmt.Sprintf("Save the position of a transaction only when the %s has acknowledged all of its events.", c.noun)
 		}
+	case consumerDualWrite:
+		sagaChecks{t}.nameConsumerIn(cause)
+	case twoTransactions, outboxWriteFails, outboxWriteRolledBack:
+		c.rows.nameConsumerIn(cause)
 	case retriesRunOut:
 		cause.What += t.describeAttempts()
 	case taskFailed:

@@ -3,6 +3,7 @@ package story
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -27,11 +28,11 @@ func (c rowChecks) causeRules() []causeRule {
 		return func() bool { return c.split().Kind == kind }
 	}
 	return []causeRule{
-		{inTransaction, isSplit(eventpath.CommittedApart), Cause{"two-transactions", "The request commits its change and its outbox row apart, so a crash between the two leaves one without the other.",
+		{inTransaction, isSplit(eventpath.CommittedApart), Cause{twoTransactions, "The request commits its change and its outbox row apart, so a crash between the two leaves one without the other.",
 			"Write both on one connection, in one transaction."}},
-		{inTransaction, isSplit(eventpath.WriteFailed), Cause{"outbox-write-fails", "The write of an outbox row fails outside the transaction of a change, so nothing else fails with it.",
+		{inTransaction, isSplit(eventpath.WriteFailed), Cause{outboxWriteFails, "The write of an outbox row fails outside the transaction of a change, so nothing else fails with it.",
 			"Correct the write, and fail the request if its event cannot be stored."}},
-		{inTransaction, isSplit(eventpath.WriteRolledBack), Cause{"outbox-write-rolled-back", "The request writes an outbox row in a transaction that it never commits.",
+		{inTransaction, isSplit(eventpath.WriteRolledBack), Cause{outboxWriteRolledBack, "The request writes an outbox row in a transaction that it never commits.",
 			"Write the row in the transaction of its change, before that commits."}},
 		{owner, func() bool { return c.haveRivalsClaimed(false) }, Cause{"row-not-claimed", "Several relays read the same row, because reading it does not keep the others away until it is marked.",
 			"Select the rows with FOR UPDATE SKIP LOCKED, and mark them in the same transaction. If only one relay may ever run, write limits: {replicas: 1} in the manifest."}},
@@ -53,6 +54,15 @@ func (c rowChecks) split() eventpath.Split {
 		return splits[i]
 	}
 	return eventpath.Split{}
+}
+
+// nameConsumerIn rewords the cause of a split that is a consumer's.
+func (c rowChecks) nameConsumerIn(cause *Cause) {
+	if program := c.split().Consumer; program != "" {
+		who := eventpath.DescribeConsumer(program)
+		words := strings.NewReplacer("The request", "The "+who, "its change", "its effect", "a change", "an effect", "fail the request", "let the "+who+" reject the delivery")
+		cause.What, cause.Mend = words.Replace(cause.What), words.Replace(cause.Mend)
+	}
 }
 
 // mismatch returns the zero value if the order's event matches its row.

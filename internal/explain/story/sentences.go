@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -182,11 +183,11 @@ func (n narrator) missingEventSentence() string {
 	if t.property != properties.NoLostEvent || t.cameInTheEnd || len(arrived) == 0 || arrived[""] {
 		return ""
 	}
-	missing := map[string]bool{}
+	missing, sender := map[string]bool{}, string(t.owingRole)
 	for _, x := range t.publishes {
 		for _, e := range x.Message().Carried() {
 			if e.Order == t.order && e.EventID != "" && !arrived[e.EventID] {
-				missing[e.EventID] = true
+				missing[e.EventID], sender = true, t.senderOf(x)
 			}
 		}
 	}
@@ -199,9 +200,16 @@ func (n narrator) missingEventSentence() string {
 	}
 	text := fmt.Sprintf("Of %s, %s only %s", t.order, t.view.Noun.LogHolds(), describe(arrived))
 	if len(missing) > 0 {
-		text += fmt.Sprintf("; it lacks %s, which the %s tried to publish", describe(missing), t.owingRole)
+		text += fmt.Sprintf("; it lacks %s, which the %s tried to publish", describe(missing), sender)
 	}
 	return text + "."
+}
+
+func (t *orderTrace) senderOf(publish *history.Exchange) string {
+	if publish.Role() == faults.Consumer {
+		return eventpath.DescribeConsumer(publish.Program())
+	}
+	return string(t.owingRole)
 }
 
 // delaySentence says what was still missing when the harness began to probe, although it came in the end.

@@ -41,8 +41,8 @@ type Step struct {
 // Last returns the exchange that completes the step.
 func (s Step) Last() *history.Exchange { return s.Exchanges[len(s.Exchanges)-1] }
 
-// Of returns the steps of an order's first event, with those of every consumer. It returns nil if that event was never
-// published. The orders must have been placed one after another.
+// Of returns the steps of an order's first event, with those of every consumer and of the events that the consumers make. It
+// returns nil if the first event was never published. The orders must have been placed one after another.
 func (f *Finder) Of(order string) (steps []Step) {
 	t := f.traceByOrder[order]
 	if t == nil && f.view.OperationOf(order) != nil {
@@ -70,11 +70,8 @@ func (f *Finder) Of(order string) (steps []Step) {
 	if f.view.Trial.HasHandlers() {
 		publish.Kind = Effect
 	}
-	steps = slices.Concat(steps, []Step{publish}, marks)
-	for _, program := range f.view.Trial.ConsumerPrograms() {
-		steps = append(steps, t.consumerSteps(program)...)
-	}
-	return steps
+	later := f.sagaSteps(t)
+	return slices.Concat(steps, []Step{publish}, withoutSteps(marks, later), later)
 }
 
 // changesOnPath returns those changes of a transaction that move the order's event along.

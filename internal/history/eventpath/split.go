@@ -21,10 +21,12 @@ const (
 	WriteRolledBack
 )
 
-// Split is a request whose outbox row does not share the fate of its change.
+// Split is a request, or a consumer's handling of an event, whose outbox row does not share the fate of its change.
 type Split struct {
 	Kind         SplitKind
 	Order, Table string
+	// Consumer is empty for a request.
+	Consumer faults.Role
 	// Database is what a sentence calls the server.
 	Database string
 	// Exchanges are the write and the end of its transaction, or the two commits.
@@ -35,44 +37,56 @@ type Split struct {
 
 // String returns one sentence without ids or times, so a replay gives the same.
 func (s Split) String() string {
+	who, success, change := "the request for "+s.Order, "was answered ok", "change"
+	if s.Consumer != "" {
+		who, success, change = fmt.Sprintf("for %s the %s", s.Order, DescribeConsumer(s.Consumer)), "acknowledged the event", "effect"
+	}
 	switch s.Kind {
 	case WriteFailed:
-		return fmt.Sprintf("the request for %s could not write its row in %s, and %s answered with the error %s", s.Order, s.Table, s.Database, s.Exchanges[0].ErrorCode())
+		return fmt.Sprintf("%s could not write its row in %s, and %s answered with the error %s", who, s.Table, s.Database, s.Exchanges[0].ErrorCode())
 	case WriteRolledBack:
-		return fmt.Sprintf("the request for %s was answered ok, but its row in %s was rolled back", s.Order, s.Table)
+		return fmt.Sprintf("%s %s, but its row in %s was rolled back", who, success, s.Table)
 	default:
-		return fmt.Sprintf("the request for %s committed its change and its row in %s in two transactions", s.Order, s.Table)
+		return fmt.Sprintf("%s committed its %s and its row in %s in two transactions", who, change, s.Table)
 	}
 }
 
-// Splits returns the first split of each kind.
-func (f *Finder) Splits() (splits []Split) {
+// Splits returns the first split of each kind, for the app and for each consumer.
+func (f *Finder) Splits() []Split {
+	return append(f.splitsOf(f.soleRequests(), f.findSeparateCommits), f.consumerSplits()...)
+}
+
+func (f *Finder) splitsOf(requests []request, findSeparateCommits func(request) (Split, bool)) (splits []Split) {
 	var apart []request
 	isEverTogether := map[string]bool{}
-	for _, r := range f.soleRequests() {
+	for _, r := range requests {
 		if split, found := f.findLostWrite(r); found && !slices.ContainsFunc(splits, func(s Split) bool { return s.Kind == split.Kind }) {
 			splits = append(splits, split)
 		}
-		if _, found := f.findSeparateCommits(r); found && r.isOK {
+		if _, found := findSeparateCommits(r); found && r.isOK {
 			apart = append(apart, r)
-		} else if r.isOK {
+		} else if r.isOK && (r.consumer == "" || r.exchanges.Any(r.sendsEventRow)) { // a consumer may ignore an event
 			isEverTogether[r.operation.Name] = true
 		}
 	}
 	// A loop of the app that copies orders to the outbox may run during one request by chance, but not during all of an operation.
 	if i := slices.IndexFunc(apart, func(r request) bool { return !isEverTogether[r.operation.Name] }); i >= 0 {
-		split, _ := f.findSeparateCommits(apart[i])
+		split, _ := findSeparateCommits(apart[i])
 		splits = append(splits, split)
 	}
 	return splits
 }
 
-// request is the traffic between an app instance and Postgres during a call that overlaps no other.
+// request is the traffic between an app instance and Postgres during a call that overlaps no other. For a consumer,
+// it is the traffic between a delivery and its acknowledgement, and the operation's name is the event's type.
 type request struct {
 	order     string
 	operation history.Operation
 	isOK      bool // the call was to change something, and was answered ok
 	exchanges history.Exchanges
+	consumer  faults.Role
+	// isOutbox takes a table as statements name it.
+	isOutbox func(table string) bool
 }
 
 func (f *Finder) soleRequests() (requests []request) {
@@ -91,7 +105,7 @@ func (f *Finder) soleRequests() (requests []request) {
 		if lastAnswerSeq = max(lastAnswerSeq, answer.Seq); overlaps || isLeftOut {
 			continue
 		}
-		r := request{order: call.Call.Order, operation: operation, isOK: call.Call.Op != history.OpAbort && answer.Answer.Outcome == history.OK}
+		r := request{order: call.Call.Order, operation: operation, isOutbox: f.holdsOnlyEvents, isOK: call.Call.Op != history.OpAbort && answer.Answer.Outcome == history.OK}
 		for _, x := range v.ExchangesAsSent() {
 			if x.Request != nil && x.Request.Seq > call.Seq && x.Request.Seq < answer.Seq && x.Instance() == call.Call.Instance && x.Server() == faults.Postgres {
 				r.exchanges = append(r.exchanges, x)
@@ -126,19 +140,24 @@ func (f *Finder) findSeparateCommits(r request) (_ Split, found bool) {
 	if len(change) == 0 || len(event) == 0 || f.IsOutbox(f.view.Trial.OrderTable) {
 		return Split{}, false
 	}
-	commits := []history.Transaction{change[0], event[0]}
-	if event[0].Position < change[0].Position {
+	return r.committedApart(change[0], event[0]), true
+}
+
+func (r request) committedApart(change, event history.Transaction) Split {
+	commits := []history.Transaction{change, event}
+	if event.Position < change.Position {
 		slices.Reverse(commits)
 	}
-	return Split{Kind: CommittedApart, Order: r.order, Table: event[0].Changes()[0].Table, Exchanges: history.Exchanges{commits[0].CommittedBy, commits[1].CommittedBy}, Commits: commits}, true
+	return Split{
+		Kind: CommittedApart, Order: r.order, Consumer: r.consumer, Table: event.Changes()[0].TableInSQL(),
+		Exchanges: history.Exchanges{commits[0].CommittedBy, commits[1].CommittedBy}, Commits: commits,
+	}
 }
 
 // findLostWrite checks whether the request's last insert into the outbox was undone, and nothing else with it. An earlier
 // insert that failed was retried.
 func (f *Finder) findLostWrite(r request) (_ Split, found bool) {
-	write := r.exchanges.Last(func(x *history.Exchange) bool {
-		return slices.ContainsFunc(x.SentLabel().WritingStatements(), f.insertsEvent)
-	})
+	write := r.exchanges.Last(r.sendsEventRow)
 	if write == nil || write.Answer == nil || write.InsertsNothing() {
 		return Split{}, false
 	}
@@ -147,10 +166,10 @@ func (f *Finder) findLostWrite(r request) (_ Split, found bool) {
 	if all := write.AllOnConn(); isAbandoned {
 		end = all[len(all)-1]
 	}
-	if end == nil || end.TransactionSoFar().Any(f.writesOtherTable) {
+	if end == nil || end.TransactionSoFar().Any(r.writesOtherTable) {
 		return Split{}, false
 	}
-	split := Split{Order: r.order, Database: f.view.Database.Noun, Table: write.SentLabel().WritingStatements()[0].WordsAfterVerb(), Exchanges: slices.Compact(history.Exchanges{write, end})}
+	split := Split{Order: r.order, Consumer: r.consumer, Database: f.view.Database.Noun, Table: write.SentLabel().WritingStatements()[0].WordsAfterVerb(), Exchanges: slices.Compact(history.Exchanges{write, end})}
 	switch {
 	// A request that is refused may stop at its first statement, and that leaves nothing behind. By a duplicate key an
 	// app may recognize an event that it has written before.
@@ -169,11 +188,18 @@ func (f *Finder) isClosedBeforeDrain(conn int) bool {
 	})
 }
 
-func (f *Finder) insertsEvent(statement label.Label) bool {
-	table := statement.OnlyWrittenTable()
-	return statement.Kind() == label.KindInsert && f.IsOutbox(table) && table != f.view.Trial.OrderTable
+func (f *Finder) holdsOnlyEvents(table string) bool {
+	return f.IsOutbox(table) && table != f.view.Trial.OrderTable
 }
 
-func (f *Finder) writesOtherTable(x *history.Exchange) bool {
-	return slices.ContainsFunc(x.SentLabel().WritingStatements(), func(s label.Label) bool { return !f.insertsEvent(s) })
+func (r request) insertsEvent(statement label.Label) bool {
+	return statement.Kind() == label.KindInsert && r.isOutbox(statement.OnlyWrittenTable())
+}
+
+func (r request) sendsEventRow(x *history.Exchange) bool {
+	return slices.ContainsFunc(x.SentLabel().WritingStatements(), r.insertsEvent)
+}
+
+func (r request) writesOtherTable(x *history.Exchange) bool {
+	return slices.ContainsFunc(x.SentLabel().WritingStatements(), func(s label.Label) bool { return !r.insertsEvent(s) })
 }

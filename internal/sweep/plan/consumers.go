@@ -45,7 +45,11 @@ func firstCellOfEachConsumer(cells []Cell) (first []Cell) {
 	return first
 }
 
-// areAlike reports whether two steps do the same. The steps of two consumer programs never do.
+// areAlike reports whether two steps do the same. The steps of a consumer are like those of no other program.
 func areAlike(a, b eventpath.Step) bool {
-	return a.Kind == b.Kind && a.Changes == b.Changes && !history.IsOfOtherConsumer(a.Last().LinkName, b.Last().Program())
+	hasConsumer := a.Last().Role() == faults.Consumer || b.Last().Role() == faults.Consumer
+	if hasConsumer && a.Last().Program() != b.Last().Program() {
+		return false
+	}
+	return a.Kind == b.Kind && a.Changes == b.Changes
 }

@@ -135,6 +135,7 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 	}
 	// The path of an event follows the commits, which the recorder does not have yet.
 	view := history.NewView(append(slices.Clip(c.Recorder.History()), history.Event{Kind: history.KindLedger, Ledger: &reading}))
+	reading.EffectTables = ledgers.effectTables(reading.Commits)
 	reading.UnequalCopies = findUnequalCopies(ledgers.finalEvents, c.OrderTable, reading.Commits, printed)
 	rows := findOutboxRows(printed, view, ledgers.PendingQuery)
 	if rows.compareWith(ledgers.finalEvents, ledgers.EventReader.Format.HasSchema(), view, &reading); view.Excuses.HasPoison() || view.Trial.WatchesAlarm() {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -93,6 +94,27 @@ func rowsAddedWithOrders(transactions [][]printedChange) map[string][]printedCha
 		}
 	}
 	return added
+}
+
+// effectTables returns [history.Ledger.EffectTables].
+func (r *Reader) effectTables(commits []history.Commit) (tables []string) {
+	var texts []string
+	for _, q := range r.Applied {
+		texts = append(texts, q.SQL)
+	}
+	for _, c := range r.Footprints {
+		texts = append(texts, c.Footprint.String())
+	}
+	text, isSeen := strings.Join(texts, " "), map[string]bool{}
+	for _, c := range commits {
+		for _, row := range slices.Concat(c.Rows, c.Others) {
+			if !isSeen[row.Table] && history.NamesTable(text, row.TableInSQL()) {
+				tables = append(tables, row.Table)
+			}
+			isSeen[row.Table] = true
+		}
+	}
+	return tables
 }
 
 // compareWith compares each event with its order's rows, and adds the result to the reading.

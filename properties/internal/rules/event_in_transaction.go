@@ -16,6 +16,7 @@ func eventInTransaction() Rule {
 		Description: "A request commits its change and its outbox row together. Without any fault, it is a violation if every order's request commits " +
 			"a change of the order without an outbox row, and an outbox row without anything else. It is also a violation if the write of an " +
 			"outbox row fails or is rolled back alone. A transaction that hands an event from one table to the next does not count. The " +
+			"same holds for a consumer's effect and its own outbox row, between a delivery and its acknowledgement. The " +
 			"violation is a warning, unless the manifest claims the property.",
 		MayNotApply: true,
 		Warns:       true,

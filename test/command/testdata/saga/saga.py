@@ -2,6 +2,7 @@
 
 Without an argument it is the app. The consumer stock handles Placed and announces Reserved, which the consumer shipping handles.
 With the argument local or counter, the app runs a handler in place of publishing. The variable BUG names a bug.
+With the argument relaying, a consumer publishes from the outbox of its own database.
 """
 import json
 import os
@@ -80,6 +81,9 @@ def reserve(db: pg.Connection, event: Event) -> None:
     if is_new:
         db.run("INSERT INTO shelves VALUES ('tea') ON CONFLICT DO NOTHING")
         db.run("UPDATE stock SET quantity = quantity - 1")
+        if BUG == "consumer-commits-twice":
+            db.run("COMMIT")
+            db.run("BEGIN")
         if BUG != "dual-write":
             add_event(db, "Reserved", event["ref"])
     db.run("COMMIT")
@@ -115,11 +119,17 @@ def consume(name: str) -> None:
             broker.socket.sendall(f"PUB {acknowledgement} 4\r\n+ACK\r\n".encode())
 
 
+def keep_relaying() -> None:
+    while True:
+        try:
+            relay()
+        except OSError:
+            time.sleep(0.5)
+
+
+if "relaying" in sys.argv:
+    threading.Thread(target=keep_relaying, daemon=True).start()
 if sys.argv[-1] in ("stock", "shipping"):
     consume(sys.argv[-1])
 threading.Thread(target=ThreadingHTTPServer(("127.0.0.1", 8080), Handler).serve_forever, daemon=True).start()
-while True:
-    try:
-        relay()
-    except OSError:
-        time.sleep(0.5)
+keep_relaying()

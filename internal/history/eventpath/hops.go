@@ -1,0 +1,241 @@
+package eventpath
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// hop is a later event of an order, which a consumer has made while it handled an earlier one.
+type hop struct {
+	program faults.Role
+	publish *history.Exchange
+	// write has added the event's row. It is nil if no such row is known.
+	write *history.Transaction
+	row   history.Changed
+	// isDirect means that the consumer has published the event, and looks for unsent ones in no table.
+	isDirect bool
+}
+
+// ConsumerOutboxes returns the outbox table of each consumer that makes events of its own. The table is "" for one that
+// publishes without an outbox. [Finder.Tables] has such a table only if the app uses it too.
+func (f *Finder) ConsumerOutboxes() map[faults.Role]string {
+	tables := map[faults.Role]string{}
+	for _, t := range f.traces {
+		for _, h := range f.hopsOf(t) {
+			if tables[h.program] == "" && (h.write != nil || h.isDirect) {
+				tables[h.program] = h.row.Table
+			}
+		}
+	}
+	if len(tables) == 0 {
+		return nil
+	}
+	return tables
+}
+
+// hopsOf searches the whole history, because the next order need not wait for the end of a saga.
+func (f *Finder) hopsOf(t *trace) (hops []hop) {
+	for _, publish := range t.laterPublishes() {
+		commits := keep(t.consumerCommits(), func(tx history.Transaction) bool { return seqOf(tx) < publish.Sent().Seq })
+		h, found := f.findStoredHop(t, publish, keep(commits, func(tx history.Transaction) bool { return !isWriteOfAny(hops, tx) }))
+		if found {
+			hops = append(hops, h)
+		} else if publish.Role() == faults.Consumer {
+			hops = append(hops, hop{program: publish.Program(), publish: publish, isDirect: !f.mayRelay(publish.Program(), commits)})
+		}
+	}
+	return hops
+}
+
+func isWriteOfAny(hops []hop, tx history.Transaction) bool {
+	return slices.ContainsFunc(hops, func(h hop) bool { return h.write != nil && h.write.CommittedBy == tx.CommittedBy })
+}
+
+// laterPublishes returns the first publish of each of the order's events but the first.
+func (t *trace) laterPublishes() (publishes history.Exchanges) {
+	type sending struct {
+		program faults.Role // an event's id may be no more than its order
+		eventID string
+	}
+	isSent := map[sending]bool{}
+	for _, x := range t.view.ExchangesAsSent() {
+		if !x.IsPublish() || x.Arrival() == nil {
+			continue
+		}
+		for _, c := range x.CarriedEvents {
+			if s := (sending{x.Program(), c.EventID}); c.Order == t.order && !isSent[s] {
+				publishes, isSent[s] = append(publishes, x), true
+			}
+		}
+	}
+	return keep(slices.Compact(publishes), func(x *history.Exchange) bool { return x.Sent().Seq > t.publish.Sent().Seq })
+}
+
+// consumerCommits returns the consumers' transactions after the order's first publish, without those of other orders.
+func (t *trace) consumerCommits() []history.Transaction {
+	return keep(t.view.Commits(), func(tx history.Transaction) bool {
+		return tx.CommittedBy.ArrivedFrom(faults.Consumer) && t.isAfterPublish(tx) && mayBeOf(t.order, tx)
+	})
+}
+
+// findStoredHop looks for the row from which the event was published. An inbox may be polled and marked just like an outbox,
+// but it gets its row earlier.
+func (f *Finder) findStoredHop(t *trace, publish *history.Exchange, commits []history.Transaction) (_ hop, found bool) {
+	isTried := map[string]bool{} // each try is a pass over the history
+	for _, tx := range slices.Backward(commits) {
+		for _, r := range keep(tx.Changes(), history.Changed.Adds) {
+			if isTried[r.Table] {
+				continue
+			}
+			isTried[r.Table] = true
+			h := hop{program: tx.CommittedBy.Program(), publish: publish, write: &tx, row: r}
+			if f.IsOutbox(r.Table) || len(t.changesToRow(h)) > 0 && f.pollsAtRest(publish.Program(), r.TableInSQL()) {
+				return h, true
+			}
+		}
+	}
+	return hop{}, false
+}
+
+// mayRelay reports whether the consumer polls the app's outbox, or a table to which one of the commits has added a row.
+func (f *Finder) mayRelay(program faults.Role, commits []history.Transaction) bool {
+	tables := f.Tables()
+	for _, tx := range commits {
+		for _, r := range keep(tx.Changes(), history.Changed.Adds) {
+			tables = append(tables, r.TableInSQL())
+		}
+	}
+	slices.Sort(tables)
+	return slices.ContainsFunc(slices.Compact(tables), func(table string) bool { return f.pollsAtRest(program, table) })
+}
+
+// pollsAtRest reports whether the program looks into the table while it has no work. A consumer's check for a duplicate also
+// finds nothing, but it lies between a delivery and a write.
+func (f *Finder) pollsAtRest(program faults.Role, table string) bool {
+	if program.Base() != faults.Consumer {
+		return f.isPolledBy(program, table)
+	}
+	own := keep(f.view.ExchangesAsSent(), func(x *history.Exchange) bool { return x.Program() == program })
+	first := own.First(isDelivery)
+	last := own.Last(func(x *history.Exchange) bool {
+		return isDelivery(x) || x.Kind.SettlesDelivery() || x.Kind == label.KindInsert
+	})
+	return own.Any(func(x *history.Exchange) bool {
+		isAtRest := first == nil || x.SentIndex < first.SentIndex || x.SentIndex > last.SentIndex
+		return isAtRest && x.Label.IsIdle() && readsOrClaims(x, table)
+	})
+}
+
+// changesToRow returns the publisher's transactions that claim the hop's row, and the first one after the publish.
+func (t *trace) changesToRow(h hop) (list []history.Transaction) {
+	if h.write == nil {
+		return nil
+	}
+	changesRow := func(r history.Changed) bool {
+		orders := slices.Concat(r.Orders, r.AddedWith)
+		mayBeOwn := len(orders) == 0 || slices.Contains(orders, t.order)
+		return r.Table == h.row.Table && !r.Adds() && mayBeOwn
+	}
+	for _, tx := range t.view.Commits() {
+		if tx.CommittedBy.Program() != h.publish.Program() || seqOf(tx) <= seqOf(*h.write) || !slices.ContainsFunc(tx.Changes(), changesRow) {
+			continue
+		}
+		if list = append(list, tx); seqOf(tx) > h.publish.Sent().Seq {
+			break
+		}
+	}
+	return list
+}
+
+// stepsOfHop returns the steps that follow the write of the event's row.
+func (f *Finder) stepsOfHop(t *trace, h hop) []Step {
+	var claims, marks []Step
+	for _, tx := range t.changesToRow(h) {
+		changes := keep(tx.Changes(), func(r history.Changed) bool { return r.Table == h.row.Table })
+		if seqOf(tx) > h.publish.Sent().Seq {
+			marks = append(marks, stepOf(Mark, tx, changes))
+		} else if h.publish.Role() == faults.Consumer || !f.IsOutbox(h.row.Table) { // else it may be the earlier event's mark
+			claims = append(claims, stepOf(Claim, tx, changes))
+		}
+	}
+	return slices.Concat(claims, []Step{{Kind: Publish, Exchanges: history.Exchanges{h.publish}}}, marks)
+}
+
+// sagaSteps returns the steps of all consumers, each followed by those of the events that it has made. Consumers that make
+// no event come last.
+func (f *Finder) sagaSteps(t *trace) (steps []Step) {
+	hops := f.hopsOf(t)
+	var ends []Step
+	for _, program := range t.programsInOrderOfSaga(hops) {
+		own := keep(hops, func(h hop) bool { return h.program == program })
+		if len(own) == 0 {
+			ends = append(ends, t.consumerSteps(program)...)
+			continue
+		}
+		var later []Step
+		for _, h := range own {
+			later = append(later, f.stepsOfHop(t, h)...)
+		}
+		all := append(withoutSteps(t.emitterSteps(program, own), later), later...)
+		if own[0].isDirect { // no relay runs beside the handler, so the order of time is always the same
+			slices.SortStableFunc(all, compareByTime)
+		}
+		steps = append(steps, all...)
+	}
+	return append(steps, ends...)
+}
+
+// programsInOrderOfSaga sorts the consumers by how many hops came before their first delivery, and then by name.
+func (t *trace) programsInOrderOfSaga(hops []hop) []faults.Role {
+	programs := t.view.Trial.ConsumerPrograms()
+	depth := func(program faults.Role) int {
+		first := t.exchanges.First(func(x *history.Exchange) bool { return x.Program() == program && isDelivery(x) && t.isCarriedBy(x) })
+		return slices.IndexFunc(hops, func(h hop) bool { return first != nil && h.publish.HasEvent(first.CarriedEvents[0].EventID) })
+	}
+	slices.SortStableFunc(programs, func(a, b faults.Role) int { return depth(a) - depth(b) })
+	return programs
+}
+
+// emitterSteps is [trace.consumerSteps] for a consumer that makes events. Its outbox row may be its only row that names the order.
+func (t *trace) emitterSteps(program faults.Role, hops []hop) []Step {
+	var writes []Step
+	for _, tx := range t.commits {
+		switch {
+		case tx.CommittedBy.Program() != program || !t.isAfterPublish(tx) || !mayBeOf(t.order, tx):
+		case isWriteOfAny(hops, tx) && len(tx.Changes()) == 1:
+			writes = append(writes, stepOf(Write, tx, tx.Changes()))
+		case isWriteOfAny(hops, tx) || slices.ContainsFunc(tx.Changes(), t.view.IsEffect):
+			writes = append(writes, stepOf(Effect, tx, tx.Changes()))
+		}
+	}
+	steps := append(withoutSteps(t.consumerSteps(program), writes), writes...)
+	slices.SortStableFunc(steps, compareByTime)
+	return steps
+}
+
+func compareByTime(a, b Step) int { return history.CompareBySendTime(a.Last(), b.Last()) }
+
+// withoutSteps removes the steps that end with the same exchange as one of the others.
+func withoutSteps(steps, others []Step) []Step {
+	return keep(steps, func(s Step) bool {
+		return !slices.ContainsFunc(others, func(other Step) bool { return other.Last() == s.Last() })
+	})
+}
+
+func isDelivery(x *history.Exchange) bool {
+	return len(x.CarriedEvents) > 0 && x.SentKind() == label.KindDeliver
+}
+
+func readsOrClaims(x *history.Exchange, table string) bool {
+	poll, mayBePoll := x.Poll()
+	return mayBePoll && poll.ReadsOrClaimsRows() && poll.Label.NamesTable(table)
+}
+
+// mayBeOf reports whether the transaction names the order, or none.
+func mayBeOf(order string, tx history.Transaction) bool { return len(tx.Rows) == 0 || tx.Names(order) }
+
+// seqOf returns the place in the history of a transaction that went through a proxy.
+func seqOf(tx history.Transaction) int { return tx.CommittedBy.Request.Seq }
