@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/properties"
@@ -66,7 +67,7 @@ func (h *commitHolder) findCommitStyle(view *history.View, commits []history.Tra
 // the order. The event's transaction is preferred because the relay reads the event. The result is nil if the
 // order does not appear in PostgreSQL's write-ahead log.
 func (h *commitHolder) findTransactionThatWroteEvent(view *history.View, commits []history.Transaction, order string) *history.Transaction {
-	tables := view.Tables(h.Commits.OrderTable, h.PendingQuery)
+	outbox := eventpath.OutboxOf(view, eventpath.Hints{CommittedQuery: h.Commits.OrderTable, PendingQuery: h.PendingQuery})
 	// A loop may write the outbox row after the answer, or in another instance. No hold on the call reaches that transaction.
 	isOwn := func(tx history.Transaction) bool { return tx.Names(order) && isOfCall(view, tx, order) }
 	if !slices.ContainsFunc(commits, isOwn) {
@@ -78,8 +79,8 @@ func (h *commitHolder) findTransactionThatWroteEvent(view *history.View, commits
 			own[i] = tx.Commit
 		}
 	}
-	at, _, sure := tables.FindOutboxRow(own)
-	if placed := slices.IndexFunc(own, func(c properties.Commit) bool { return slices.ContainsFunc(c.Rows, tables.InOrdersTable) }); !sure && placed >= 0 {
+	at, _, sure := outbox.FindRow(own)
+	if placed := slices.IndexFunc(own, func(c properties.Commit) bool { return slices.ContainsFunc(c.Rows, outbox.IsOrderRow) }); !sure && placed >= 0 {
 		at = placed
 	} else if at < 0 {
 		at = slices.IndexFunc(own, func(c properties.Commit) bool { return c.Names(order) })
