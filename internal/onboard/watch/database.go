@@ -42,6 +42,9 @@ func (w *watcher) readTablesOf(ctx context.Context, db database.Database) (map[s
 // read returns all that the service has committed and published so far.
 func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
 	seen := infer.Seen{Orders: orders, OrderRule: w.OrderRule, IDRule: w.IDRule, Type: infer.Key{Value: w.Target.Event.Type}, StepTables: w.stepTables, HasTriedOnFirstOrder: w.sentBeforeOrders > 0}
+	if w.Target.Handlers != nil {
+		seen.CallTimes = w.callTimes
+	}
 	for _, p := range w.traffic.published() {
 		seen.Messages = append(seen.Messages, p.Message)
 		if p.role == faults.Relay {

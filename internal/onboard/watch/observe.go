@@ -161,6 +161,7 @@ type watcher struct {
 	// savedValues are the values from the answers to [Options.Setup], by the names that later requests use.
 	savedValues map[string]string
 	orderCount  int
+	callTimes   []time.Time
 	// hasRefusedGuess means that the app has refused a request that init had changed.
 	hasRefusedGuess bool
 	// commitDelay is how long after its answer the service commits an order.

@@ -105,7 +105,7 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	}
 	k.ID, k.Finding = ids.choose()
 	events, others := s.separateOthers(rows, ids, k.ID.Value, messages, isEvent)
-	if k.When = findCondition(events, others); k.When.Value == "" && s.FirstOfOperations > 0 {
+	if k.When = findCondition(events, others); k.When.Value == "" {
 		k.When = cmp.Or(excludeKinds(events, others), k.When)
 	}
 	if other, ok := s.findNaming(rows, others); ok && k.When.Value != "" {

@@ -34,7 +34,7 @@ func (s Seen) isTopicOfOperations(topic string) bool {
 }
 
 // excludeKinds returns the condition that names the kinds of the other messages. The events of several operations have no
-// type in common.
+// type in common, and an event may have no type at all.
 func excludeKinds(events []event, others []Message) Key {
 	if len(others) == 0 {
 		return Key{}

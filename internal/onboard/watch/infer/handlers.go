@@ -48,13 +48,21 @@ func (st *Study) recordOfHandlers() footprint.Record {
 		names := st.seen.namesOfOrder(st.orders, first.value(st.orders.Column))
 		for _, step := range st.stepsOf(row, n == 0) {
 			event := footprint.Event{ID: callID(step.Start), Type: cmp.Or(step.Operation, triedOperation), OrderNames: names}
-			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: time.Duration(changes[step.Start].At.UnixNano())})
+			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: time.Duration(st.earliestEffect(changes[step.Start].At).UnixNano())})
 			isOfRequest[st.transactionOf(step)] = true
 		}
 	}
 	slices.SortStableFunc(r.Deliveries, func(a, b footprint.Delivery) int { return cmp.Compare(a.At, b.At) })
 	r.Commits = commitsOf(changes, func(c Change) bool { return !isOfRequest[c.Transaction] })
 	return r
+}
+
+// earliestEffect returns from when on a handler may work for a commit. Without an outbox, the request itself calls the handlers.
+func (st *Study) earliestEffect(committedAt time.Time) time.Time {
+	if n, _ := slices.BinarySearchFunc(st.seen.CallTimes, committedAt, time.Time.Compare); n > 0 && st.outbox == nil {
+		return st.seen.CallTimes[n-1]
+	}
+	return committedAt
 }
 
 // stepsOf returns the requests that have changed something for an order. The first step ends with the order's row.

@@ -76,7 +76,7 @@ func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bo
 func (s Seen) bestRows(found []OrderRows) (OrderRows, bool) {
 	return best(found, func(o OrderRows) []bool {
 		withEvent := s.inserts(func(c Change) bool { return c.Transaction == o.rows[0].Transaction && c.Table.isOutbox() })
-		return []bool{!o.rows[0].IsByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(), slices.Contains(o.Table.Key, o.Column)}
+		return []bool{!o.rows[0].IsByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(), slices.Contains(o.Table.Key, o.Column), s.hasOneRowEach(o)}
 	})
 }
 
@@ -134,4 +134,10 @@ func find(rule string, m fieldrule.Message) string {
 	}
 	value, _ := compiled.FindValue(&fieldrule.Input{Message: m}) // a missing value is empty
 	return value
+}
+
+// hasOneRowEach tells the orders from a table such as their lines.
+func (s Seen) hasOneRowEach(o OrderRows) bool {
+	names := o.values(o.Column)
+	return len(s.inserts(func(c Change) bool { return c.Table == o.Table && slices.Contains(names, valueOf(c.Row, o.Column)) })) == len(names)
 }

@@ -43,6 +43,8 @@ type Seen struct {
 	FirstOfOperations int
 	// HasTriedOnFirstOrder means that other requests were sent for the very first order, in the search for the one that creates it.
 	HasTriedOnFirstOrder bool
+	// CallTimes says when each request began. It is set only for a service that is known to have no broker.
+	CallTimes []time.Time
 }
 
 // Order is an order that the service accepted.
