@@ -131,7 +131,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 		t.watcher = j.Watch()
 		defer func() { t.watcher.Ended(out) }()
 	}
-	if j.clockChoice.WhyReal() == "" && !t.options.RealClock && t.live == nil {
+	if j.clockChoice.WhyReal() == "" && !t.options.RealClock {
 		t.isOnClock, j.launcher.Clock = true, j.launcher.Stack.Clock
 		defer func() { err, j.launcher.Clock = errors.Join(err, j.launcher.Clock.Reset()), nil }()
 	}

@@ -70,12 +70,28 @@ func (l *Live) Err() error { return l.trial.health.Err() }
 // History returns what was recorded so far.
 func (l *Live) History() []properties.Event { return l.trial.recorder.History() }
 
+// Elapsed returns the time since the trial began, with the time that was skipped.
+func (l *Live) Elapsed() time.Duration { return l.trial.recorder.Elapsed() }
+
+// SkipWhileIdle moves the clock until the target is busy, has committed or published something, or has reached the time end.
+func (l *Live) SkipWhileIdle(ctx context.Context, end time.Duration) error {
+	const step = 5 * time.Second
+	for count := l.trial.recorder.LedgerChangeCount(); l.Elapsed() < end && l.trial.recorder.LedgerChangeCount() == count; {
+		if hasSkipped, err := l.trial.skipper.SkipAtMost(ctx, step); !hasSkipped || err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Origin says who made a transaction, and when.
 type Origin struct {
 	// Program is empty if the transaction bypassed the proxies.
 	Program faults.Role
 	// EarlierPublishes is the number of messages that the target had sent before it asked for the commit.
 	EarlierPublishes int
+	// At is the time since the trial began.
+	At time.Duration
 }
 
 // OriginsOf returns the origin of each of the commits of all databases.
@@ -89,7 +105,7 @@ func (l *Live) OriginsOf(decoded []database.Commit) (origins []Origin) {
 	}
 	for _, tx := range l.trial.commitLog.MatchToExchanges(view, decoded) {
 		count, _ := slices.BinarySearch(publishTimes, tx.At)
-		origins = append(origins, Origin{tx.CommittedBy.Program(), count})
+		origins = append(origins, Origin{tx.CommittedBy.Program(), count, tx.At})
 	}
 	return origins
 }

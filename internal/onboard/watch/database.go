@@ -83,7 +83,7 @@ func changesIn(owner string, tables map[string]*infer.Table, commits []database.
 		}
 		program := cmp.Or(faults.Role(owner), origins[i].Program)
 		for j, c := range commit.Changes {
-			change := infer.Change{Table: tables[c.SQLName], Kind: infer.ChangeKind(c.Kind), Row: outboxrow.Parse(c.RowText), Transaction: i, At: commit.CommittedAt,
+			change := infer.Change{Table: tables[c.SQLName], Kind: infer.ChangeKind(c.Kind), Row: outboxrow.Parse(c.RowText), Transaction: i, At: origins[i].At,
 				Program: string(program), IsByConsumer: program.Base() == faults.Consumer, EarlierPublishes: origins[i].EarlierPublishes}
 			if change.Table == nil {
 				if c.SQLName != "" { // the table was dropped, and its changes keep their places so that an earlier count stays right

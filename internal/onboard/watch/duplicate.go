@@ -30,8 +30,8 @@ func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Messag
 		return nil, err
 	}
 	w.placeOrder(ctx) // the kill may come before the answer
-	patience := 2*max(likelyPoll, w.found.Delay) + 3*quietTime
-	if err := w.await(ctx, patience+publisher.ReadyTimeout, func() (bool, error) {
+	patience := 2*max(min(likelyPoll, eventPatience), w.found.Delay) + 3*quietTime
+	if err := w.awaitRelay(ctx, patience+publisher.ReadyTimeout, func() bool { return len(w.traffic.published()) == len(earlier) }, func() (bool, error) {
 		isBack := slices.ContainsFunc(w.live.History(), func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == history.FaultHealed })
 		return isBack && publisher.Status().IsStartupOver && publisher.IsConnected(faults.Postgres), nil
 	}); err != nil {
@@ -41,7 +41,7 @@ func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Messag
 		return nil, err
 	}
 	var later []publish
-	err = w.await(ctx, patience, func() (bool, error) {
+	err = w.awaitRelay(ctx, patience, always, func() (bool, error) {
 		later = slices.DeleteFunc(w.traffic.published()[len(earlier):], func(p publish) bool { return !isEvent(p) })
 		return len(later) > 0 && later[len(later)-1].connection != later[0].connection, nil
 	})

@@ -20,6 +20,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/survey"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -56,6 +57,10 @@ type Options struct {
 	OrderRule, IDRule string
 	// SeeksAPIDocument allows requests for an OpenAPI document.
 	SeeksAPIDocument bool
+	// Survey is set if the requests are not known. The watching then ends with a [Findings.Plan].
+	Survey *SurveyOptions
+	// IsPortGuessed means that the app need not come to listen on its port once it listens on another.
+	IsPortGuessed bool
 	// EndsAtRows ends the watching when the orders' rows are known.
 	EndsAtRows bool
 	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
@@ -85,6 +90,8 @@ type Findings struct {
 	// APIDocumentPath is where the app serves its OpenAPI document, or "".
 	APIDocumentPath string
 	apiDocument     openapi.Document
+	// Plan is nil unless the service has run far enough for [Options.Survey].
+	Plan *survey.Plan
 	// Setup is [Options.Setup] with the rules that save values.
 	Setup []manifest.SetupStep
 	// Poll is the time from poll to poll, or 0 if it was not steady. Delay is the time from the last order until the events were out.
@@ -161,7 +168,7 @@ type watcher struct {
 	// savedValues are the values from the answers to [Options.Setup], by the names that later requests use.
 	savedValues map[string]string
 	orderCount  int
-	callTimes   []time.Time
+	callTimes   []time.Duration
 	// hasRefusedGuess means that the app has refused a request that init had changed.
 	hasRefusedGuess bool
 	// commitDelay is how long after its answer the service commits an order.
@@ -172,7 +179,7 @@ type watcher struct {
 
 func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) error {
 	w.live = live
-	w.traffic.withLock(func() { w.traffic.format.DecodeBody = live.DecodeBody() })
+	w.traffic.withLock(func() { w.traffic.format.DecodeBody, w.traffic.elapsed = live.DecodeBody(), live.Elapsed })
 	watching, stop := context.WithCancelCause(ctx)
 	stopped := make(chan struct{})
 	go func() {
@@ -213,6 +220,9 @@ func (w *watcher) watch(ctx context.Context) error {
 	if err := w.startRoles(ctx); err != nil {
 		return err
 	}
+	if w.Survey != nil {
+		return w.surveyRoutes(ctx)
+	}
 	w.OnProgress("placing orders, to see which row holds them")
 	defer w.takeRequests()
 	defer w.delays.Wait()
@@ -247,7 +257,9 @@ func (w *watcher) watch(ctx context.Context) error {
 		return err
 	}
 	w.found.Keys = seen.Infer(w.found.Place.ID != "")
-	w.findAPIDocument(ctx)
+	if w.SeeksAPIDocument && w.found.Place.Kind() == manifest.RequestHTTP { // it comes last, so that it disturbs nothing
+		_ = w.findAPIDocument(ctx) // the list of routes is only a hint
+	}
 	finishOperations(seen)
 	if key := w.consumerWithoutEffects(); key != "" {
 		return w.instanceOf(key).NewError(target.StageApplied, "committed nothing for each of its events",
@@ -280,80 +292,33 @@ func (w *watcher) startRoles(ctx context.Context) error {
 	return w.live.DB.SeparateSequences(ctx)
 }
 
-// startApp says early that the app listens on another port than the request's. That ends nothing, because a port for
-// metrics or for a debugger may open long before the right one.
+// startApp gives up on an app that listens only on other ports. A port for metrics or for a debugger may open long before the
+// right one, so a port that the user has named gets its whole time.
 func (w *watcher) startApp(ctx context.Context) error {
-	started := make(chan error)
+	const looksAtOtherPort = 3
+	ctx, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	started, app := make(chan error), w.live.Instances.Get(faults.App.Instance(0))
 	go func() { started <- w.live.Start(ctx, faults.App) }()
-	for port := w.Target.App.Port; port != 0; {
+	for port, looks := cmp.Or(w.Target.App.Port, usualPort), 0; ; {
 		select {
 		case err := <-started:
 			return err
 		case <-time.After(quietTime):
 		}
-		if ports := w.live.Instances.Get(faults.App.Instance(0)).ListeningPorts(); len(ports) > 0 && !slices.Contains(ports, port) {
-			w.OnProgress(fmt.Sprintf("the service listens on port %d, but not yet on %d; if %[1]d takes the orders, press Ctrl-C and put that port into --request", ports[0], port))
-			break
+		ports := app.ListeningPorts()
+		if len(ports) == 0 || slices.Contains(ports, port) {
+			continue
 		}
-	}
-	return <-started
-}
-
-// await calls isDone until it returns true, until the time is up, or until a role fails.
-func (w *watcher) await(ctx context.Context, limit time.Duration, isDone func() (bool, error)) error {
-	for begin := time.Now(); ; {
-		if done, err := isDone(); done || err != nil || time.Since(begin) >= limit {
-			return err
-		}
-		if err := cmp.Or(wait.Sleep(ctx, pollInterval), w.live.Err()); err != nil {
-			return err
+		if looks++; looks == 1 && !w.IsPortGuessed {
+			w.OnProgress(fmt.Sprintf("the service listens on port %d, but not yet on %d; if that stays so, init takes %[1]d", ports[0], port))
+		} else if looks == looksAtOtherPort && w.IsPortGuessed {
+			giveUp()
+			<-started
+			return app.NewError(target.StageReady, fmt.Sprintf("listens on port %d, and not on %d", ports[0], port), "")
 		}
 	}
 }
 
-// awaitEvents waits until each order has an event, and the relay and the consumer have done their work on the rows.
-func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen infer.Seen, err error) {
-	const maxSettlingTime = 10 * time.Second // a service may write a heartbeat all the time
-	begin, changedAt, count := time.Now(), time.Now(), 0
-	look := func() (isQuiet bool, err error) {
-		if seen, err = w.read(ctx, orders); err != nil {
-			return false, err
-		}
-		if n := seen.CountChanges() + len(seen.Messages) + len(seen.Delivered); n != count {
-			changedAt, count, w.found.Keys = time.Now(), n, seen.Infer(w.found.Place.ID != "")
-		}
-		return time.Since(changedAt) >= quietTime, nil
-	}
-	err = w.await(ctx, eventPatience, func() (bool, error) {
-		isQuiet, err := look()
-		isUnpolled := w.found.OrdersWithEvent == 0 && w.lacksRelay(seen)
-		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
-		if w.found.OrdersWithEvent == 0 && w.expectsNoEvent(time.Since(begin), time.Since(changedAt)) || time.Since(begin) > usualPollTime && len(w.likelyTopics(seen)) > 0 {
-			return true, err
-		}
-		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isUnpolled && w.UnpolledPatience > 0 && time.Since(begin) > w.UnpolledPatience, err
-	})
-	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {
-		return seen, err
-	}
-	err = w.await(ctx, maxSettlingTime, func() (bool, error) {
-		isQuiet, err := look()
-		return isQuiet && w.consumerWithoutEffects() == "", err
-	})
-	return seen, err
-}
-
-// expectsNoEvent reports whether the handlers have done their work, or the events seem to go to another destination.
-func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
-	if w.Target.Handlers != nil {
-		return w.found.Handlers.AreKnown() && quietFor >= usualPollTime || w.found.Pending.Value != "" && quietFor >= 3*quietTime
-	}
-	if w.OtherDestination == nil {
-		return false
-	}
-	kind := w.OtherDestination(w.live.Instances.Attempts(), w.found)
-	if kind == brokers.None { // the rows may only be the first stage on the way to a broker
-		return quietFor >= usualPollTime
-	}
-	return kind != "" && waited >= 3*quietTime
-}
+// usualPort is the default of app.port.
+const usualPort = 8080

@@ -39,7 +39,7 @@ func (w *watcher) placeOrder(ctx context.Context) (infer.Order, target.Answer) {
 func (w *watcher) call(ctx context.Context, token, operation string) target.Answer {
 	w.traffic.withLock(func() { w.traffic.isPlacing = true })
 	defer w.traffic.withLock(func() { w.traffic.isPlacing = false })
-	w.callTimes = append(w.callTimes, time.Now())
+	w.callTimes = append(w.callTimes, w.live.Elapsed())
 	a := w.live.Place(ctx, scenario.Order{Order: token, Customer: "c1", Operation: operation})
 	if a.Outcome != properties.OK && a.TargetError == nil {
 		a.TargetError = w.live.Instances.Get(faults.App.Instance(0)).NewError(target.StageOrder, "refused a request: "+a.Reason, "")

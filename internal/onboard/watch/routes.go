@@ -1,26 +1,26 @@
 package watch
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/survey"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
-// findAPIDocument asks the app for an OpenAPI document at the usual paths. It comes last, so that it disturbs nothing.
-func (w *watcher) findAPIDocument(ctx context.Context) {
-	const patience = 10 * time.Second // a framework builds the document when it is first asked for
-	if !w.SeeksAPIDocument || w.found.Place.Kind() != manifest.RequestHTTP {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// findAPIDocument asks the app for an OpenAPI document at the usual paths, and says why one could not be read.
+func (w *watcher) findAPIDocument(ctx context.Context) (unread error) {
+	ctx, cancel := context.WithTimeout(ctx, eventPatience) // a framework builds the document when it is first asked for
 	defer cancel()
 	// The document may be behind the login.
 	headers := maps.Clone(request.WithSaved(w.found.Place, w.savedValues).Headers)
@@ -29,11 +29,81 @@ func (w *watcher) findAPIDocument(ctx context.Context) {
 	})
 	for _, path := range openapi.UsualPaths() {
 		a := w.live.Instances.SendSetupRequest(ctx, w.live.Instances.Get(faults.App.Instance(0)), manifest.Request{HTTP: "GET " + path, Headers: headers})
-		if document, ok := openapi.Parse(a.Response.Body); ok && a.Outcome == properties.OK {
+		switch document, err := openapi.Parse(a.Response.Body); {
+		case err == nil:
 			w.found.apiDocument, w.found.APIDocumentPath = document, path
-			return
+			return nil
+		case !errors.Is(err, openapi.ErrNoDocument):
+			unread = fmt.Errorf("%s: %w", path, err)
 		}
 	}
+	return unread
+}
+
+// SurveyOptions say how to find the requests of a service for which the user has given none.
+type SurveyOptions struct {
+	// Document is from the file DocumentName, which may be empty. One that the service serves is newer, unless IsGiven is true.
+	Document     openapi.Document
+	DocumentName string
+	IsGiven      bool
+	APIKey       string
+}
+
+// surveyRoutes tries the routes of the service's OpenAPI document.
+func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
+	f, app := w.found, w.live.Instances.Get(faults.App.Instance(0))
+	if f.apiDocument, f.APIDocumentPath = w.Survey.Document, w.Survey.DocumentName; !w.Survey.IsGiven {
+		if unread := w.findAPIDocument(ctx); f.APIDocumentPath == "" {
+			f.Plan = &survey.Plan{}
+			return &target.TargetError{Stage: target.StageOrder, Mend: "give one request that places an order with --request",
+				What: cmp.Or(unread, errors.New("the service serves no OpenAPI document at a usual path")).Error()}
+		}
+	}
+	w.OnProgress("trying the writing routes of " + f.APIDocumentPath)
+	service := survey.Service{Document: f.apiDocument, APIKey: w.Survey.APIKey, Send: func(r manifest.Request) (reply survey.Reply) {
+		if err == nil {
+			reply, err = w.tryRoute(ctx, r)
+		}
+		return reply
+	}}
+	for _, e := range w.setupExchanges {
+		service.Logins = append(service.Logins, e.answer)
+	}
+	plan := survey.Run(service)
+	if err != nil {
+		return err
+	}
+	if f.Plan = &plan; len(plan.Requests) > 0 {
+		return nil
+	}
+	return app.NewError(target.StageOrder, cmp.Or(plan.Refusal, "added no row for any route of "+f.APIDocumentPath), "give one request that places an order with --request")
+}
+
+func (w *watcher) tryRoute(ctx context.Context, r manifest.Request) (reply survey.Reply, _ error) {
+	if err := w.live.Instances.UsePlace([]manifest.Request{r}); err != nil {
+		return survey.Reply{Refusal: "was not asked, because " + err.Error()}, nil //nolint:nilerr // the other routes may still work
+	}
+	order := w.newOrder()
+	refusal, err := w.addStep(ctx, order, func() (target.Answer, error) {
+		a := w.call(ctx, order.Token, manifest.OperationPlace)
+		reply = survey.Reply{Message: messageOf(a), Status: a.Response.Status}
+		return a, nil
+	})
+	if refusal != nil {
+		reply.Refusal = refusal.What
+	}
+	if refusal != nil || err != nil || strings.HasPrefix(r.HTTP, http.MethodGet) {
+		return reply, err
+	}
+	err = w.await(ctx, quietTime, func() (bool, error) {
+		seen, err := w.read(ctx, nil)
+		if err == nil {
+			_, reply.HasEvent = seen.Creator(order.Steps)
+			reply.AddedTo, reply.Changed = seen.TablesOf(order.Steps[0])
+		}
+		return reply.HasEvent, err
+	})
+	return reply, err
 }
 
 // UncoveredRoutes returns the writing routes of the service's OpenAPI document that no request of the manifest takes.

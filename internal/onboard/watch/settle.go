@@ -12,7 +12,7 @@ import (
 
 // patience is how long the explorer waits for what the first orders have shown to come much sooner.
 func (x *explorer) patience() time.Duration {
-	return 3*max(x.found.Poll, x.found.Delay) + commitPatience
+	return 3*max(min(x.found.Poll, eventPatience), x.found.Delay) + commitPatience
 }
 
 // awaitRows waits until the last of the orders has a row, if its answer has announced a later commit.
@@ -27,7 +27,7 @@ func (x *explorer) awaitRows(ctx context.Context, orders []*trackedOrder) (study
 
 // awaitEventsOfPlace waits until each new order has as many messages as the first orders had.
 func (x *explorer) awaitEventsOfPlace(ctx context.Context, orders []*trackedOrder) error {
-	return x.await(ctx, x.patience(), func() (bool, error) {
+	return x.awaitRelay(ctx, x.patience(), always, func() (bool, error) {
 		countEvents, err := x.eventCounter(ctx)
 		return err != nil || !slices.ContainsFunc(orders, func(o *trackedOrder) bool {
 			return countEvents(&o.Timeline) < x.messagesOfPlace

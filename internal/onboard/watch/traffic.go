@@ -27,6 +27,8 @@ type traffic struct {
 	messageLimit int
 
 	mu sync.Mutex
+	// elapsed returns the time since the trial began, on its own clock.
+	elapsed func() time.Duration
 	// format decodes the bodies, and has no rules.
 	format   manifest.EventReader
 	messages []publish
@@ -74,7 +76,7 @@ func (t *traffic) observe(o wire.Observation) {
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < t.messageLimit:
 		t.messages = append(t.messages, publish{t.format.Decode(recorder.MessageOf(m)), role, o.ConnID, o.Kind == wire.Request})
 	case m != nil && isDelivery && len(t.deliveriesByProgram[o.Link.Role]) < t.messageLimit:
-		t.deliveriesByProgram[o.Link.Role] = append(t.deliveriesByProgram[o.Link.Role], infer.Delivery{Message: t.format.Decode(recorder.MessageOf(m)), At: time.Now()})
+		t.deliveriesByProgram[o.Link.Role] = append(t.deliveriesByProgram[o.Link.Role], infer.Delivery{Message: t.format.Decode(recorder.MessageOf(m)), At: t.elapsed()})
 	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
 		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
 		if t.isPlacing || t.readCounts == nil {

@@ -70,6 +70,20 @@ func (s *Skipper) SkipIfIdle(ctx context.Context) (bool, error) {
 	if step == 0 || !s.AreFaultsWaiting() {
 		return false, nil
 	}
+	return s.stepIfIdle(ctx, step)
+}
+
+// SkipAtMost is [Skipper.SkipIfIdle] for a trial whose caller chooses the step.
+func (s *Skipper) SkipAtMost(ctx context.Context, step time.Duration) (bool, error) {
+	if s == nil || s.Choice.WhyReal() != "" {
+		return false, nil
+	}
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	return s.stepIfIdle(ctx, step)
+}
+
+func (s *Skipper) stepIfIdle(ctx context.Context, step time.Duration) (bool, error) {
 	if step = min(step, s.room().Now); step == 0 || !s.Stack.Clock.CanAdvance(step) {
 		return false, nil
 	}

@@ -11,10 +11,6 @@ import (
 // the counts before one of them. The result is -1 if none has added a row. Without a sign of an event, isSure is false, and
 // the result is the first that has added a row, as a login or a cart does too.
 func (s Seen) Creator(steps []Step) (index int, isSure bool) {
-	holdsEvent := func(c Change) bool {
-		hasPayload := c.Row.HasDocument() || slices.ContainsFunc(c.Row, func(column outboxrow.Column) bool { return column.Type == "bytea" })
-		return outboxNamePattern.MatchString(c.Table.Name) || c.Table.IsPolled && hasPayload
-	}
 	index = -1
 	for i := range steps {
 		added := s.addedIn(steps, i)
@@ -61,4 +57,19 @@ func (s Seen) TablesFilledBefore(steps []Step, index int) (names []string) {
 		}
 	}
 	return names
+}
+
+func holdsEvent(c Change) bool {
+	hasPayload := c.Row.HasDocument() || slices.ContainsFunc(c.Row, func(column outboxrow.Column) bool { return column.Type == "bytea" })
+	return outboxNamePattern.MatchString(c.Table.Name) || c.Table.IsPolled && hasPayload
+}
+
+// TablesOf returns the tables besides the outbox to which a request has added rows, and all that it has changed.
+func (s Seen) TablesOf(step Step) (addedTo, changed []string) {
+	for _, c := range keep(s.Changes[step.Start:], func(c Change) bool { return !holdsEvent(c) && !c.IsByConsumer }) {
+		if changed = append(changed, c.Table.Name); c.Kind == Insert {
+			addedTo = append(addedTo, c.Table.Name)
+		}
+	}
+	return addedTo, changed
 }

@@ -25,7 +25,7 @@ type Program struct {
 // Delivery is a message that a consumer has received.
 type Delivery struct {
 	Message
-	At time.Time
+	At time.Duration
 }
 
 // Effects says what one [Program] commits for an event, or what the handlers commit for an operation.
@@ -108,7 +108,7 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 	for _, d := range p.Deliveries {
 		for _, e := range keep(reader.Events(d.Message), func(e manifest.EventReading) bool { return e.Err == nil }) {
 			event := footprint.Event{ID: e.ID, Type: e.Type, OrderNames: s.namesOfOrder(rows, e.Order)}
-			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: time.Duration(d.At.UnixNano())})
+			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: d.At})
 		}
 	}
 	r.Commits = commitsOf(s.changesSeenBy(p), func(c Change) bool { return c.isBy(p) })
@@ -118,7 +118,7 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 func commitsOf(changes []Change, isOwn func(Change) bool) (commits []footprint.Commit) {
 	for i, c := range changes {
 		if i == 0 || changes[i-1].Transaction != c.Transaction {
-			commits = append(commits, footprint.Commit{At: time.Duration(c.At.UnixNano()), IsOwn: isOwn(c)})
+			commits = append(commits, footprint.Commit{At: c.At, IsOwn: isOwn(c)})
 		}
 		last, table := &commits[len(commits)-1], footprint.Table{Name: c.Table.unquotedName(), Key: c.Table.Key, Unique: c.Table.Unique}
 		last.Changes = append(last.Changes, footprint.Change{Table: table, Kind: strings.ToLower(string(c.Kind)), Row: c.Row})

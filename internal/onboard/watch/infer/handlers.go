@@ -48,7 +48,7 @@ func (st *Study) recordOfHandlers() footprint.Record {
 		names := st.seen.namesOfOrder(st.orders, first.value(st.orders.Column))
 		for _, step := range st.stepsOf(row, n == 0) {
 			event := footprint.Event{ID: callID(step.Start), Type: cmp.Or(step.Operation, triedOperation), OrderNames: names}
-			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: time.Duration(st.earliestEffect(changes[step.Start].At).UnixNano())})
+			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: st.earliestEffect(changes[step.Start].At)})
 			isOfRequest[st.transactionOf(step)] = true
 		}
 	}
@@ -58,8 +58,8 @@ func (st *Study) recordOfHandlers() footprint.Record {
 }
 
 // earliestEffect returns from when on a handler may work for a commit. Without an outbox, the request itself calls the handlers.
-func (st *Study) earliestEffect(committedAt time.Time) time.Time {
-	if n, _ := slices.BinarySearchFunc(st.seen.CallTimes, committedAt, time.Time.Compare); n > 0 && st.outbox == nil {
+func (st *Study) earliestEffect(committedAt time.Duration) time.Duration {
+	if n, _ := slices.BinarySearch(st.seen.CallTimes, committedAt); n > 0 && st.outbox == nil {
 		return st.seen.CallTimes[n-1]
 	}
 	return committedAt

@@ -72,11 +72,11 @@ func (s service) watch() (seen Seen) {
 			}
 			parts := strings.SplitN(fill(line), " ", 3)
 			seen.Changes = append(seen.Changes, Change{Table: tableByName[parts[1]], Kind: ChangeKind(parts[0]), Row: outboxrow.Parse(parts[2]), Transaction: transaction,
-				Program: "consumer", IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount, At: time.Unix(int64(n), 0)})
+				Program: "consumer", IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount, At: time.Duration(n)})
 		}
 		for _, line := range s.messages {
 			m := message(line)
-			seen.Messages, seen.Programs[0].Deliveries = append(seen.Messages, m), append(seen.Programs[0].Deliveries, Delivery{m, time.Unix(int64(n), 0)})
+			seen.Messages, seen.Programs[0].Deliveries = append(seen.Messages, m), append(seen.Programs[0].Deliveries, Delivery{m, time.Duration(n)})
 		}
 	}
 	return seen

@@ -44,7 +44,7 @@ type Seen struct {
 	// HasTriedOnFirstOrder means that other requests were sent for the very first order, in the search for the one that creates it.
 	HasTriedOnFirstOrder bool
 	// CallTimes says when each request began. It is set only for a service that is known to have no broker.
-	CallTimes []time.Time
+	CallTimes []time.Duration
 }
 
 // Order is an order that the service accepted.
@@ -83,7 +83,7 @@ type Change struct {
 	Kind        ChangeKind
 	Row         outboxrow.Row
 	Transaction int
-	At          time.Time
+	At          time.Duration
 	// Program is the key of the program that committed the change.
 	Program string
 	// IsByConsumer means that a consumer committed the change. EarlierPublishes is the number of messages before that commit.

@@ -1,0 +1,88 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/host/wait"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+)
+
+// await calls isDone until it returns true, until the time is up, or until a role fails.
+func (w *watcher) await(ctx context.Context, limit time.Duration, isDone func() (bool, error)) error {
+	for begin := time.Now(); ; {
+		if done, err := isDone(); done || err != nil || time.Since(begin) >= limit {
+			return err
+		}
+		if err := cmp.Or(wait.Sleep(ctx, pollInterval), w.live.Err()); err != nil {
+			return err
+		}
+	}
+}
+
+// awaitEvents waits until each order has an event, and the relay and the consumer have done their work on the rows.
+func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen infer.Seen, err error) {
+	const maxSettlingTime = 10 * time.Second // a service may write a heartbeat all the time
+	begin, changedAt, count := time.Now(), time.Now(), 0
+	look := func() (isQuiet bool, err error) {
+		if seen, err = w.read(ctx, orders); err != nil {
+			return false, err
+		}
+		if n := seen.CountChanges() + len(seen.Messages) + len(seen.Delivered); n != count {
+			changedAt, count, w.found.Keys = time.Now(), n, seen.Infer(w.found.Place.ID != "")
+		}
+		return time.Since(changedAt) >= quietTime, nil
+	}
+	err = w.awaitRelay(ctx, eventPatience, func() bool { return !w.found.Handlers.AreKnown() }, func() (bool, error) {
+		isQuiet, err := look()
+		isUnpolled := w.found.OrdersWithEvent == 0 && w.lacksRelay(seen)
+		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
+		if w.found.OrdersWithEvent == 0 && w.expectsNoEvent(time.Since(begin), time.Since(changedAt)) || time.Since(begin) > usualPollTime && len(w.likelyTopics(seen)) > 0 {
+			return true, err
+		}
+		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isUnpolled && w.UnpolledPatience > 0 && time.Since(begin) > w.UnpolledPatience, err
+	})
+	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {
+		return seen, err
+	}
+	err = w.await(ctx, maxSettlingTime, func() (bool, error) {
+		isQuiet, err := look()
+		return isQuiet && w.consumerWithoutEffects() == "", err
+	})
+	return seen, err
+}
+
+// expectsNoEvent reports whether the handlers have done their work, or the events seem to go to another destination.
+func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
+	if w.Target.Handlers != nil {
+		return w.found.Handlers.AreKnown() && quietFor >= usualPollTime || w.found.Pending.Value != "" && quietFor >= 3*quietTime
+	}
+	if w.OtherDestination == nil {
+		return false
+	}
+	kind := w.OtherDestination(w.live.Instances.Attempts(), w.found)
+	if kind == brokers.None { // the rows may only be the first stage on the way to a broker
+		return quietFor >= usualPollTime
+	}
+	return kind != "" && waited >= 3*quietTime
+}
+
+// awaitRelay is [watcher.await] for the work of a relay, which may poll only every few minutes. If that work does not come soon,
+// and while isMissing returns true, the clock skips the time in which the service is idle.
+func (w *watcher) awaitRelay(ctx context.Context, limit time.Duration, isMissing func() bool, isDone func() (bool, error)) error {
+	const longestPoll = 11 * time.Minute
+	begin, end := time.Now(), w.live.Elapsed()+longestPoll
+	return w.await(ctx, limit, func() (bool, error) {
+		if done, err := isDone(); done || err != nil {
+			return done, err
+		}
+		if time.Since(begin) < 2*quietTime || !isMissing() {
+			return false, nil
+		}
+		return false, w.live.SkipWhileIdle(ctx, end)
+	})
+}
+
+func always() bool { return true }
