@@ -143,11 +143,8 @@ func Judge(h []Event) Judgement {
 	for _, note := range rules.LateNotes(f) {
 		j.Notes = append(j.Notes, Note{Text: note.Text, Outcome: Late, Fault: note.Fault})
 	}
-	for _, text := range slices.Concat(rules.PoisonNotes(f), rules.GivenUpNotes(f), rules.StateNotes(f), rules.AlarmNotes(f)) {
+	for _, text := range slices.Concat(rules.PoisonNotes(f), rules.GivenUpNotes(f), rules.StateNotes(f), rules.AlarmNotes(f), f.History.LatestReading(history.LedgerWitness).Unlisted) {
 		j.Notes = append(j.Notes, Note{Text: text})
-	}
-	for _, text := range f.History.LatestReading(history.LedgerWitness).Unlisted {
-		j.Notes = append(j.Notes, Note{Text: text, IsAboutTarget: true})
 	}
 	if text := rules.IDOnlyNote(f); text != "" {
 		j.Notes = append(j.Notes, Note{Text: text, IsAboutTarget: true})

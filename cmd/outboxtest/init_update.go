@@ -72,6 +72,6 @@ func (c *initCommand) writeUpdates(path string, updates []watch.Update) error {
 	if err := atomicfile.WriteBytes(path, []byte(text)); err != nil {
 		return exit.BadInput("write the manifest: %v", err)
 	}
-	c.linePrinter.printLabeledLine("wrote", "%s; check that the service is meant to have lost whatever is gone from these lines", path)
+	c.linePrinter.printLabeledLine("wrote", "%s; later runs take these lines for correct, so check them", path)
 	return nil
 }

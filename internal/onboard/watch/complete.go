@@ -32,9 +32,12 @@ func Complete(ctx context.Context, s *session.Session, t targets.Target) (_ targ
 		if f := found.Failure; f != nil {
 			what, fix = f.What, "write these keys, and check them with outboxtest doctor"
 		}
+		if found.LacksTables {
+			fix = "the service lacks its tables: say under schema how they are created"
+		}
 		return t, "", &target.TargetError{Stage: target.StageManifest, What: fmt.Sprintf("the manifest leaves out %s, and %s", strings.Join(missing, ", "), what), Mend: fix}
 	}
-	note = "The manifest leaves out keys, so a fault-free run was taken as their specification: " + strings.Join(learned, "; ") + "."
+	note = "The manifest leaves out keys, so a fault-free run was taken as their specification: " + strings.Join(learned, "; ") + ". outboxtest init --update writes them down."
 	return t.WithDefaults(), strings.TrimSpace(note + " " + strings.TrimSpace(found.LeftOut+" "+found.Unchecked)), nil
 }
 

@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -19,7 +18,7 @@ type Update struct {
 	Old, New any
 }
 
-// FindUpdates watches a built target, and compares its events and its effects with the manifest. Queries are left alone.
+// FindUpdates watches a built target, and compares its events and its effects with the manifest. A query is only added, and never replaced.
 func FindUpdates(ctx context.Context, s *session.Session, t targets.Target) ([]Update, error) {
 	found, err := observeManifest(ctx, s, t)
 	if err != nil {
@@ -28,7 +27,13 @@ func FindUpdates(ctx context.Context, s *session.Session, t targets.Target) ([]U
 	if f := found.Failure; f != nil {
 		return nil, &target.TargetError{Stage: target.StageManifest, What: "nothing was updated, because " + f.What, Mend: "look for the reason with outboxtest doctor"}
 	}
-	return slices.DeleteFunc(found.updatesOf(t.Manifest), func(u Update) bool { return sortedWords(u.Old) == sortedWords(u.New) }), nil
+	for _, o := range found.Operations.List {
+		if len(o.Events) == 0 && len(t.Operations[o.Name].Events) > 0 {
+			return nil, &target.TargetError{Stage: target.StageManifest, What: "nothing was updated, because " + o.Name + " no longer showed the events that the manifest lists",
+				Mend: "fix the service; or, if that is intended, write events: [] under " + manifest.OperationKey(o.Name) + " and update again"}
+		}
+	}
+	return slices.DeleteFunc(append(found.missingKeysOf(t.Manifest), found.updatesOf(t.Manifest)...), func(u Update) bool { return sortedWords(u.Old) == sortedWords(u.New) }), nil
 }
 
 // sortedWords makes two values equal if only the order in their lists differs.
@@ -46,17 +51,31 @@ func sortedWords(value any) string {
 	return draft.OneLine(value)
 }
 
+// missingKeysOf returns the queries and rules that each run would otherwise have to learn, and the rule that new types need.
+func (f *Findings) missingKeysOf(m manifest.Manifest) (list []Update) {
+	filled := m
+	f.fillIn(&filled)
+	for i, k := range f.keysOf(&m) {
+		if len(manifest.KeysToLearn(m)) > 0 || k.value == &m.Event.Type {
+			list = append(list, Update{k.name, *k.value, *f.keysOf(&filled)[i].value})
+		}
+	}
+	for _, o := range f.Operations.List {
+		key, query := o.Query()
+		list = append(list, Update{draft.Key(manifest.OperationKey(o.Name) + "." + key), "", query})
+	}
+	return list
+}
+
 func (f *Findings) updatesOf(m manifest.Manifest) (list []Update) {
-	switch rule := cmp.Or(f.Operations.Type, f.Type).Value; {
+	switch {
 	case m.Handlers != nil && m.Handlers.Applied != "":
 		return nil
 	case m.Handlers != nil:
 		list = append(list, Update{HandlersKey, m.Handlers.Effects, f.handlers().Effects})
-	case m.Event.Type == "":
-		list = append(list, Update{"event.type", "", rule})
 	}
 	for _, o := range f.seenOperations() {
-		if o.Warning == "" { // an operation that has lost all its events has a bug, until the user writes an empty list
+		if o.Warning == "" {
 			list = append(list, Update{draft.Key(manifest.OperationKey(o.Name) + ".events"), m.Operations[o.Name].Events, o.Events})
 		}
 	}

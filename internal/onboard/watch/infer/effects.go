@@ -42,9 +42,10 @@ func (s Seen) findEffects(k *Keys, rows OrderRows, n naming) {
 	if k.EffectsByProgram = map[string]Effects{}; len(s.Programs) == 0 {
 		return
 	}
-	k.Type = cmp.Or(s.Type, findTypeOfEvents(n.events))
+	events := withoutCopies(n.events, cmp.Or(s.IDRule, k.ID.Value))
+	k.Type = cmp.Or(s.Type, findTypeOfEvents(events))
 	if k.Type.Value != "" {
-		k.TypesOfOrder = steadyTypes(n.events, k.Type.Value)
+		k.TypesOfOrder = steadyTypes(events, k.Type.Value)
 	}
 	// With an id that changes, a duplicate would look like a new event, whose effect a correct consumer leaves out.
 	ignoresID := func(p Program) bool {
@@ -78,7 +79,7 @@ func (s Seen) effectsOf(p Program, k Keys, rows OrderRows, ids []string) (_ Effe
 	return Effects{learned, "The consumer committed this for each event. " + meaningOfVerbs}, describeUnchecked(p.Key, learned, record)
 }
 
-const meaningOfVerbs = "A run wants each insert and adjust once, and each set and delete at least once."
+const meaningOfVerbs = "A run wants each insert of a row and each adjust of a number once, and each set and delete at least once."
 
 // describeUnchecked returns a sentence for each part of a footprint that may be a bug, and that only the user can judge.
 func describeUnchecked(key string, f manifest.Footprint, r footprint.Record) (sentences []string) {

@@ -43,3 +43,12 @@ func TestAConsumerMayApplyOnlySomeTypes(t *testing.T) {
 		t.Errorf("got %s, with the type %q", got, k.Type.Value)
 	}
 }
+
+func TestTheCopiesOfOneEventAreNoTypes(t *testing.T) {
+	for secondID, want := range map[string]string{"EVENT": "", "pEVENT": "topic"} {
+		messages := []string{`kitchen||Event-Id=EVENT|{"order":"TOKEN"}`, `billing||Event-Id=` + secondID + `|{"order":"TOKEN"}`}
+		if got := (service{changes: []string{orderRow}, messages: messages}).watch().Infer(false).Type.Value; got != want {
+			t.Errorf("with the id %s, the type is %q, want %q", secondID, got, want)
+		}
+	}
+}

@@ -257,3 +257,14 @@ func findSequence(runs []eventsOfRun) Key {
 	}
 	return Key{}
 }
+
+// withoutCopies keeps one message for each id. A relay may send an event to the queue of each consumer.
+func withoutCopies(events []event, idRule string) []event {
+	isSeen := map[string]bool{}
+	return keep(events, func(e event) bool {
+		id := find(idRule, e.Message)
+		isFirst := !isSeen[id]
+		isSeen[id] = true
+		return isFirst
+	})
+}

@@ -7,6 +7,9 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
 // counter is an AUTO_INCREMENT column, or an ascending sequence of MariaDB.
@@ -73,32 +76,38 @@ func (s *Server) HasSequenceFor(n int64) bool {
 
 // ContinueSequencesAt makes n the next value of each counter that can take it, and returns how many there are.
 func (d *Database) ContinueSequencesAt(ctx context.Context, n int64) (int, error) {
-	return d.moveCounters(ctx, func(int, counter) int64 { return n })
-}
-
-// SeparateSequences gives each counter a range of its own.
-func (d *Database) SeparateSequences(ctx context.Context) error {
-	_, err := d.moveCounters(ctx, func(i int, c counter) int64 {
-		if start := 100_000 * int64(i+1); start < c.max/2 {
-			return start
+	counters, err := listCounters(ctx, d.server.admin, d.name)
+	counters = slices.DeleteFunc(counters, func(c counter) bool { return !c.canContinueAt(n) })
+	for _, c := range counters {
+		if err := d.continueAt(ctx, c, n); err != nil {
+			return 0, err
 		}
-		return c.last
-	})
-	return err
+	}
+	return len(counters), err
 }
 
-func (d *Database) moveCounters(ctx context.Context, next func(index int, c counter) int64) (changed int, err error) {
+// SeparateSequences gives each counter a range of its own. It passes over a table that an open transaction has read, because a
+// relay may never end that transaction. One counter in its old range still differs from the others.
+func (d *Database) SeparateSequences(ctx context.Context) error {
 	counters, err := listCounters(ctx, d.server.admin, d.name)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	for i, c := range counters {
-		if n := next(i, c); c.canContinueAt(n) {
-			if _, err := d.server.admin.ExecContext(ctx, c.continueAtSQL(d.name, n)); err != nil {
-				return 0, fmt.Errorf("make the ids of %s continue at %d: %w", c.table, n, err)
-			}
-			changed++
+		start := 100_000 * int64(i+1)
+		if start >= c.max/2 || !c.canContinueAt(start) {
+			continue
+		}
+		if err := d.continueAt(ctx, c, start); err != nil && !strings.Contains(err.Error(), "Error "+string(databases.MySQLLockTimeout)) {
+			return err
 		}
 	}
-	return changed, nil
+	return nil
+}
+
+func (d *Database) continueAt(ctx context.Context, c counter, n int64) error {
+	if _, err := d.server.admin.ExecContext(ctx, c.continueAtSQL(d.name, n)); err != nil {
+		return fmt.Errorf("make the ids of %s continue at %d: %w", c.table, n, err)
+	}
+	return nil
 }
