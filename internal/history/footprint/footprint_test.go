@@ -127,6 +127,7 @@ func TestLearn(t *testing.T) {
 		"[adjust stock.n]":           forOrders(3, "get N; insert inbox event_id=eN, update stock sku=a n=N version=N"),
 		"[set orders.status = done]": forOrders(3, newOrder+"update orders ref=oN status=busy version=1; update orders ref=oN status=done version=2"),
 		"[insert mails]":             slices.Concat(forOrders(3, "get N; insert mails ref=oN"), slices.Repeat([]string{"get 1", "insert mails ref=o1"}, 3)),
+		"[adjust stock.total]":       forOrders(3, "get N; get 1N; update stock sku=a total=N"),
 		"[delete carts]":             forOrders(3, "app insert carts id=N ref=oN; get N; delete carts id=N"),
 		"[set inbox]":                forOrders(3, "get N; insert inbox event_id=eN; delete inbox event_id=eN"),
 		"[insert notes]":             slices.Insert(forOrders(3, "get N; insert notes ref=oN"), 1, "insert customers name=c1"),

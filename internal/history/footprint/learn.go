@@ -25,7 +25,11 @@ func Learn(r Record) manifest.Footprint {
 			proposed[p.eventType] = append(proposed[p.eventType], p.effect)
 		}
 	}
-	confirmed := keepEffects(proposed, newTally(r, proposed).confirms)
+	t := newTally(r, proposed)
+	confirmed := keepEffects(proposed, t.confirms)
+	if len(confirmed) == 0 {
+		confirmed = keepEffects(proposed, t.mayCountBatches)
+	}
 	// An event that the consumer ignores gets its row in the inbox too. Beside a log alone, that table is the effect.
 	if business := keepEffects(confirmed, func(_ string, e manifest.Effect) bool { return !l.isInbox[e.Table] }); len(withoutNamedLogs(business)) > 0 {
 		confirmed = business
@@ -147,6 +151,14 @@ func (t *tally) confirms(eventType string, effect manifest.Effect) bool {
 	return !t.accounts[uncounted(effect)].hasWriteWithoutCause && !slices.ContainsFunc(events, func(e *event) bool {
 		o := t.outcomeOf(e)
 		return slices.Contains(slices.Concat(o.Missing, o.Doubtful), effect) || e.deliveryCount == usual && slices.Contains(o.Repeated, effect)
+	})
+}
+
+// mayCountBatches reports whether a number has changed after each event, although not for each by itself.
+func (t *tally) mayCountBatches(eventType string, effect manifest.Effect) bool {
+	return effect.Verb == manifest.Adjust && !t.accounts[uncounted(effect)].hasWriteWithoutCause && !slices.ContainsFunc(t.events, func(e *event) bool {
+		o := t.outcomeOf(e)
+		return e.Type == eventType && slices.Contains(slices.Concat(o.Missing, o.Repeated), effect)
 	})
 }
 
