@@ -17,6 +17,8 @@ type Set struct {
 
 	mu    sync.Mutex
 	names []string
+	// accounts are the users and roles that the program has created.
+	accounts []string
 }
 
 // New returns a set without aliases. The real name must need no escapes in SQL.
@@ -48,13 +50,19 @@ func (s *Set) Resolve(name string) string {
 	return s.realName
 }
 
-// Rewrite returns the statements with the real name in place of each alias.
+// Rewrite returns the statements with the real name in place of each alias. See also [Set.grantsToMissingAccount].
 func (s *Set) Rewrite(sql string) string {
 	var result strings.Builder
 	copied := 0
 	for st := range statementsOf(sql) {
 		if name, ok := st.selectedDatabase(); ok {
 			s.Resolve(name)
+		}
+		if s.grantsToMissingAccount(st) {
+			last := st[len(st)-1]
+			result.WriteString(sql[copied:st[0].start] + "DO 0")
+			copied = last.start + len(last.text)
+			continue
 		}
 		aliases := s.Names()
 		isAlias := func(name string) bool { return slices.Contains(aliases, name) }
@@ -68,6 +76,25 @@ func (s *Set) Rewrite(sql string) string {
 		return sql
 	}
 	return result.String() + sql[copied:]
+}
+
+// grantsToMissingAccount reports whether a statement changes the rights of an account that the program has not created. The
+// server would refuse it, and no session needs it, because each login leads to an account that has all rights.
+func (s *Set) grantsToMissingAccount(st statement) bool {
+	if !st.at(0).is("create", "grant", "revoke") {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if st[0].is("create") {
+		if st.at(1).is("user", "role") && len(s.accounts) < maxAliases {
+			s.accounts = append(s.accounts, st.accountAfter("user", "role"))
+		}
+		return false
+	}
+	// A grant with a password creates its account, and a prepared statement must keep its parameters.
+	mustRun := slices.ContainsFunc(st, func(t token) bool { return t.is("identified", "?") })
+	return !mustRun && !slices.Contains(s.accounts, st.accountAfter("to", "from"))
 }
 
 func (s *Set) spell(use useKind, aliases []string) string {

@@ -12,7 +12,7 @@ func statements() []string {
 		"USE «shop»", "use «`other`»; SELECT 1 FROM «other».t", "USE mysql", "SELECT 1 FROM unknown.t",
 		"CREATE DATABASE /*!32312 IF NOT EXISTS*/ «shop» CHARACTER SET utf8mb4", "ALTER SCHEMA «shop» COLLATE utf8mb4_bin", "DROP DATABASE unknown",
 		"INSERT INTO «`shop`».`orders` (`ref`) VALUES ('shop.orders'), ('shop') -- shop.orders",
-		"SELECT «`shop`».`orders`.`id`, «shop».total(1) FROM «`shop`».`orders`", "GRANT ALL ON «shop».* TO clerk",
+		"SELECT «`shop`».`orders`.`id`, «shop».total(1) FROM «`shop`».`orders`", "CREATE USER IF NOT EXISTS 'clerk'@'%'; GRANT ALL ON «shop».* TO clerk",
 		"SHOW FULL TABLES FROM «`shop`»", "SHOW COLUMNS FROM shop FROM «shop»", "SHOW DATABASES LIKE «'shop'»",
 		// A table has the name of its database.
 		"SELECT shop.id, EXTRACT(YEAR FROM shop.at) FROM shop JOIN b ON shop.id = b.id ORDER BY shop.id FOR UPDATE",
@@ -70,4 +70,10 @@ func FuzzRewrite(f *testing.F) {
 			t.Errorf("%q became %q", sql, got)
 		}
 	})
+}
+
+func TestAGrantToAMissingAccountDoesNothing(t *testing.T) {
+	if got := New("real").Rewrite("GRANT PROCESS ON *.* TO 'shop'@'%'; REVOKE ALL ON t FROM shop; SELECT 'grant'"); got != "DO 0; DO 0; SELECT 'grant'" {
+		t.Error(got)
+	}
 }

@@ -77,6 +77,15 @@ func (st statement) selectedDatabase() (name string, ok bool) {
 	return st.at(i).name(), i >= 0 && st[0].is("use", "create")
 }
 
+// accountAfter returns the user's name that follows the first of the keywords.
+func (st statement) accountAfter(keywords ...string) string {
+	i := slices.IndexFunc(st, func(t token) bool { return t.is(keywords...) }) + 1
+	for st.at(i).is("if", "not", "exists") {
+		i++
+	}
+	return strings.Trim(st.at(i).text, "'`\"")
+}
+
 // subjectIndex returns the index of the name in a statement about a whole database, or -1.
 func (st statement) subjectIndex() int {
 	i := 1
