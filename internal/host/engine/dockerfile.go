@@ -21,12 +21,14 @@ import (
 type buildRequest struct {
 	*testcontainers.ContainerRequest
 	dockerfileText string // the replacement Dockerfile
+	stage          string
 }
 
 // BuildOptions returns the request's options, with the replacement Dockerfile in the build context.
 func (b buildRequest) BuildOptions() (client.ImageBuildOptions, error) {
 	o, err := b.ContainerRequest.BuildOptions()
 	if err == nil {
+		o.Target = b.stage
 		o.Context = replaceInTar(o.Context, filepath.ToSlash(o.Dockerfile), b.dockerfileText)
 	}
 	return o, err

@@ -25,6 +25,8 @@ type Dockerfile struct {
 	File string
 	// Args are the build's arguments.
 	Args map[string]string
+	// Stage is the stage to build. The default is the last one.
+	Stage string
 }
 
 // Build builds an image and returns the name to use in Spec.Image. Closing the Engine removes the image and its
@@ -36,7 +38,7 @@ func (e *Engine) Build(ctx context.Context, d Dockerfile) (image string, err err
 		return "", fmt.Errorf("build the image of %s: %w", d.Dir, err)
 	}
 	buildLog := &bytes.Buffer{}
-	request := buildRequest{dockerfileText: addLabelsToDockerfile(string(text), e.resourceLabels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
+	request := buildRequest{stage: d.Stage, dockerfileText: addLabelsToDockerfile(string(text), e.resourceLabels()), ContainerRequest: &testcontainers.ContainerRequest{FromDockerfile: testcontainers.FromDockerfile{
 		Context: d.Dir, Dockerfile: d.File, Repo: e.uniqueName("image"), Tag: "built", BuildLogWriter: buildLog, BuildArgs: map[string]*string{},
 		KeepImage: true, // testcontainers must not remove the image, because Engine.Close removes it
 	}}}

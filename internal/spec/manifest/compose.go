@@ -70,7 +70,7 @@ func fillProcessFromComposeFile(t *Target, role string, p *Process, needsPort bo
 // precedence over those in the compose file.
 func (p *Process) fillFromComposeService(s compose.Service) {
 	p.Compose, p.Service = "", ""
-	p.Image, p.Context, p.Dockerfile, p.Arguments = s.Image, s.Context, s.Dockerfile, s.BuildArgs
+	p.Image, p.Context, p.Dockerfile, p.Arguments, p.Stage = s.Image, s.Context, s.Dockerfile, s.BuildArgs, s.BuildTarget
 	p.Entrypoint, p.User, p.Aliases, p.Mounts = s.Entrypoint, s.User, s.ServerByHostName, s.Mounts
 	p.Dir, p.StopSignal = cmp.Or(p.Dir, s.WorkingDir), s.StopSignal
 	if p.Start == nil {

@@ -41,7 +41,7 @@ services:
     depends_on: [db, nats]
     restart: always
   relay:
-    build: {context: relay, args: {A: 1}}
+    build: {context: relay, target: dev, args: {A: 1}}
     expose: ['80', '443']
 volumes: {data: }
 secrets: {key: {file: ./key.txt}}
@@ -112,6 +112,9 @@ func TestComposeSaysWhatToBuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := target.Relay
+	if r.Stage != "dev" {
+		t.Errorf("the stage is %q, want dev", r.Stage)
+	}
 	dir, file := target.BuildFolder(r.Container)
 	if dir != filepath.Join(filepath.Dir(path), "relay") || file != "Dockerfile" || r.Arguments["A"] != "1" || r.Image != "" || !slices.Equal(r.Start, []string{"run"}) {
 		t.Errorf("%s in %s of %+v", file, dir, r)
@@ -129,8 +132,8 @@ func TestComposeRefusals(t *testing.T) {
 			`8:40: relay.service: the harness does not understand cap_add and privileged in the service a of compose.yml; leave it out there, or describe the container here, with image or dockerfile`},
 		{"several ports", "  start: [./service, --port, 8080]\n  dir: .\n  env: {DATABASE_URL: '{{.Postgres.URL}}', RETRIES: 3}\n  stdio: true", "  compose: compose.yml\n  service: relay\n  place: {http: 'GET /{{.Order}}'}", shopFile,
 			`3:1: app.port: the key is missing, and the service relay of compose.yml has several ports: 80 443; write the port that the harness should connect to`},
-		{"a stage of a build", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {build: {context: relay, target: dev}, command: 'a \"'}}\n",
-			`8:40: relay.service: the harness does not understand build.target and command in the service a of compose.yml; leave it out there, or describe the container here, with image or dockerfile`},
+		{"a network for a build", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {build: {context: relay, network: host}, command: 'a \"'}}\n",
+			`8:40: relay.service: the harness does not understand build.network and command in the service a of compose.yml; leave it out there, or describe the container here, with image or dockerfile`},
 		{"a variable that has to be there", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: 'a:${NO_SUCH_TAG:?say which}'}}\n",
 			`8:18: relay.compose: compose.yml cannot be read: services: a: image: required variable NO_SUCH_TAG is missing a value: say which`},
 		{"what Docker would refuse", relay, "relay: {compose: compose.yml, service: a}", "services: {a: {image: 'a b', environment: ['=x']}}\n",

@@ -39,6 +39,8 @@ type Container struct {
 	StopSignal string `yaml:"-"`
 	// Arguments are the build arguments.
 	Arguments map[string]string `yaml:"-"`
+	// Stage is the stage of the Dockerfile to build. Empty means the last one.
+	Stage string `yaml:"-"`
 	// Aliases holds further host names in the same form as Hosts. Unlike a name in Hosts, an alias is skipped if
 	// its port is already in use.
 	Aliases map[string]string `yaml:"-"`

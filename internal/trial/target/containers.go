@@ -21,7 +21,7 @@ type Containers struct {
 
 	mu                     sync.Mutex
 	freeNetworks           []*engine.Network
-	imageNameByBuildInputs map[string]string // the key is the build folder, the Dockerfile and the build arguments
+	imageNameByBuildInputs map[string]string // the key is the build folder, the Dockerfile, its stage and the build arguments
 }
 
 // NewContainers returns a Containers that has no images and no networks yet. The function connect is called each
@@ -58,20 +58,20 @@ func (c *Containers) ensureImage(ctx context.Context, target targets.Target, rol
 		return "", fmt.Errorf("build the image of %s: %w", role, err)
 	}
 	dir, file := target.BuildFolder(config)
-	key := fmt.Sprintf("%q %q %q", dir, file, config.Arguments) // fmt prints a map in the order of its keys
+	key := fmt.Sprintf("%q %q %q %q", dir, file, config.Stage, config.Arguments) // fmt prints a map in the order of its keys
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.imageNameByBuildInputs[key] != "" {
 		return c.imageNameByBuildInputs[key], nil
 	}
-	name, err := e.Build(ctx, engine.Dockerfile{Dir: dir, File: filepath.FromSlash(file), Args: config.Arguments})
+	name, err := e.Build(ctx, engine.Dockerfile{Dir: dir, File: filepath.FromSlash(file), Args: config.Arguments, Stage: config.Stage})
 	if err != nil {
 		if ctx.Err() != nil {
 			return "", ctx.Err()
 		}
 		return "", &TargetError{
 			Stage: StageBuild, What: fmt.Sprintf("the image of %s cannot be built from %s: %v", role, config.Dockerfile, err),
-			Mend: "every file that the Dockerfile copies must exist, or be created by a build command; this command must succeed when you run it yourself: " + dockerBuildCommand(dir, file, config.Arguments),
+			Mend: "every file that the Dockerfile copies must exist, or be created by a build command; this command must succeed when you run it yourself: " + dockerBuildCommand(dir, file, config.Stage, config.Arguments),
 		}
 	}
 	c.imageNameByBuildInputs[key] = name
@@ -80,8 +80,11 @@ func (c *Containers) ensureImage(ctx context.Context, target targets.Target, rol
 
 // dockerBuildCommand returns the docker command with which a user can repeat the build. The command omits the values of
 // the build arguments, because they may be secret. Docker then reads the values from the environment.
-func dockerBuildCommand(dir, file string, arguments map[string]string) string {
+func dockerBuildCommand(dir, file, stage string, arguments map[string]string) string {
 	words := []string{"docker", "build", "--file", filepath.Join(dir, filepath.FromSlash(file))}
+	if stage != "" {
+		words = append(words, "--target", stage)
+	}
 	for _, name := range slices.Sorted(maps.Keys(arguments)) {
 		words = append(words, "--build-arg", name)
 	}

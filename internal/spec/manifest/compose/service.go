@@ -18,6 +18,7 @@ type Service struct {
 	// Image is empty if the image is built from Dockerfile.
 	Image               string
 	Context, Dockerfile string
+	BuildTarget         string
 	BuildArgs           map[string]string
 	Entrypoint, Command []string
 	User, WorkingDir    string
@@ -74,11 +75,11 @@ func (s *yamlMapping) readBuildSection(into *Service) {
 	}
 	into.Image, into.Context = "", s.file.resolvePath(build.stringValue("context"))
 	into.Dockerfile = yamlfile.ResolvePath(into.Context, cmp.Or(build.stringValue("dockerfile"), "Dockerfile"))
-	into.BuildArgs = build.variableMap("args")
+	into.BuildArgs, into.BuildTarget = build.variableMap("args"), build.stringValue("target")
 	for key := range build.valueByKey {
-		// Only context, dockerfile and args are used. The other keys in this list are ignored, because they do not
+		// Only context, dockerfile, args and target are used. The other keys in this list are ignored, because they do not
 		// change the image's content.
-		if !slices.Contains([]string{"context", "dockerfile", "args", "tags", "cache_from", "cache_to", "labels", "no_cache", "pull", "platforms"}, key) {
+		if !slices.Contains([]string{"context", "dockerfile", "args", "target", "tags", "cache_from", "cache_to", "labels", "no_cache", "pull", "platforms"}, key) {
 			build.markInvalid(key)
 		}
 	}
