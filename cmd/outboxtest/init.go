@@ -113,6 +113,9 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties
 	if err := c.setPartsFromFlags(cmd); err != nil {
 		return "", err
 	}
+	for _, p := range c.service.Propose() {
+		c.linePrinter.printLabeledLine(p.Label, "%s, from %s", p.Text, p.Source)
+	}
 	if err := c.askForMissing(ctx, watch.Start, watch.Request); err != nil {
 		return "", err
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"os/exec"
 	"slices"
 	"strings"
@@ -46,6 +45,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	if f.Failure == nil {
 		return "", nil
 	}
+	if f.Failure.Step == diagnosis.Build {
+		return in.tryNextStart(f), nil
+	}
 	if why, isCause := in.tryNextConsumerSchema(f); isCause {
 		return why, nil
 	}
@@ -73,6 +75,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		if names = append(names, in.addVariablesThatLogNames(f.Failure.What+"\n"+strings.Join(f.Failure.Evidence, "\n"), len(names) == 0)...); len(names) > 0 {
 			return "It may need the variables " + strings.Join(names, ", ") + ".", nil
 		}
+		if in.addExampleVariables() {
+			return "It may need all variables of .env or its example.", nil
+		}
 	}
 	switch {
 	case f.LacksTables || step == diagnosis.Schema && !in.isGiven[Schema.Key()]:
@@ -80,7 +85,7 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	case f.IsUnpolled && !in.isGiven[Relay.Key()]:
 		return in.tryNextRelay(ctx)
 	}
-	return "", nil
+	return in.tryOtherProcess(ctx, f)
 }
 
 // shouldRestart reports whether [Init.adapt] would change something even if the service has not failed yet.
@@ -129,9 +134,7 @@ func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err
 	for len(in.untriedSchemas) > 0 && !in.isGiven[Schema.Key()] {
 		next := in.untriedSchemas[0]
 		if in.untriedSchemas = in.untriedSchemas[1:]; len(next.Schema.Run) == 0 || in.Draft.Manifest.Isolate {
-			maps.DeleteFunc(next.Schema.Env, func(name, _ string) bool { return in.env()[name].value != "" }) // the service's own value has worked
-			in.Draft.Manifest.Schema, in.ownEnvByRole[string(Schema)] = next.Schema, next.Schema.Env
-			in.leftOutMigrations = next.LeftOut
+			in.useSchema(next)
 			in.Draft.Note(Schema.Key(), "The service did not create its tables. This comes from %s.", next.Source)
 			return fmt.Sprintf("The service lacks its tables, which %s may create.", describeCreator(next)), nil
 		}
@@ -150,10 +153,10 @@ func (in *Init) tryNextSchema(ctx context.Context, f *Findings) (why string, err
 }
 
 func describeCreator(s hints.Schema) string {
-	if files := s.Schema.Files; len(files) > 1 {
+	if files := s.Schema.Files; len(files) > 1 && len(s.Schema.Run) == 0 {
 		return fmt.Sprintf("the %d files from %s to %s", len(files), files[0], files[len(files)-1])
 	}
-	return cmp.Or(strings.Join(s.Schema.Run, " "), strings.TrimSuffix(s.Source, ":1"))
+	return cmp.Or(strings.Join(s.Schema.Run, " "), strings.Join(s.Schema.Files, " "), strings.TrimSuffix(s.Source, ":1"))
 }
 
 func (in *Init) tryNextRelay(ctx context.Context) (why string, err error) {
@@ -162,8 +165,9 @@ func (in *Init) tryNextRelay(ctx context.Context) (why string, err error) {
 	}
 	next := in.untriedRelays[0]
 	in.untriedRelays = in.untriedRelays[1:]
+	in.useProposal(Relay, next)
 	in.Draft.Note(Relay.Key(), "The service's own process published nothing. This command comes from %s.", next.Source)
-	return "Another process may publish the events: " + next.Text, in.parse(Relay, next.Text)
+	return "Another process may publish the events: " + next.Text, nil
 }
 
 func (in *Init) ask(ctx context.Context, part Part) (why string, err error) {

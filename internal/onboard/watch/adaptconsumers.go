@@ -42,7 +42,7 @@ func (in *Init) schemasFor(c manifest.ConsumerProgram) []hints.Schema {
 	var near, others []hints.Schema
 	for _, s := range in.Folder.Schemas {
 		switch folder, _, isInFolder := strings.Cut(s.Source, "/"); {
-		case slices.Equal(s.Schema.Files, ofApp.Files) && slices.Equal(s.Schema.Run, ofApp.Run):
+		case slices.Equal(s.Schema.Files, ofApp.Files) && slices.Equal(s.Schema.Run, ofApp.Run) && s.Schema.Dir == ofApp.Dir:
 		case isInFolder && strings.Contains(strings.Join(c.Start, " "), folder):
 			near = append(near, s)
 		default:
@@ -71,6 +71,7 @@ func (in *Init) tryNextConsumerSchema(f *Findings) (why string, isCause bool) {
 	if len(untried) > 0 {
 		next := untried[0]
 		in.untriedSchemasByConsumer[c.Key], in.ownEnvByRole[c.SchemaKey()] = untried[1:], next.Schema.Env
+		in.schemaBuildsByConsumer[c.Key] = next.Build
 		in.changeConsumer(c.Key, func(c *manifest.Consumer) { c.Database = &manifest.Database{Schema: next.Schema} })
 		in.Draft.Note(draft.Key(c.SchemaKey()), "The consumer did not create its tables. This comes from %s.", next.Source)
 		return fmt.Sprintf("%s lacks its tables, which %s may create.", c.Key, describeCreator(next)), true

@@ -73,8 +73,8 @@ func (in *Init) setDatabase(ctx context.Context, kind databases.Kind, why string
 	}
 	if dialect := databases.Of(kind).Dialect; dialect != in.Folder.Dialect {
 		in.Folder, err = hints.ReadFor(ctx, manifest.Folder(in.dir), dialect)
-		in.untriedSchemas = in.Folder.Schemas
 		clear(in.foundEnv)
+		in.renewProposals()
 	}
 	return err
 }

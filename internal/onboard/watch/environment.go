@@ -28,6 +28,7 @@ var roleOnlyPattern = regexp.MustCompile(`\{\{\s*\.(App|Broker|Port|Topic|Stream
 // applyEnv writes the variables into each process of the manifest.
 func (in *Init) applyEnv() {
 	m := &in.Draft.Manifest
+	in.applyProposals()
 	in.applyEnvTo(manifest.RoleApp, in.envOf(manifest.RoleApp), m.App.Start, &m.App.Env)
 	in.applyEnvTo(manifest.RoleRelay, in.envOf(manifest.RoleRelay), m.Relay.Start, &m.Relay.Env)
 	in.applyEnvTo(string(Schema), forMigration(in.envOf(string(Schema))), m.Schema.Run, &m.Schema.Env)
@@ -41,6 +42,8 @@ func (in *Init) applyEnv() {
 // envOf returns the variables of the program with this key. What is set for it alone replaces what is set for all.
 func (in *Init) envOf(key string) map[string]variable {
 	env := in.env()
+	maps.Copy(env, in.variablesFromFiles(key))
+	maps.Copy(env, in.givenEnvByKey[""])
 	if faults.Role(key).Base() == faults.Consumer {
 		maps.Copy(env, in.appAddressEnv)
 	}
@@ -56,11 +59,11 @@ func forMigration(env map[string]variable) map[string]variable {
 // leadConsumersToApp replaces the app's usual address in what the consumers get. Without isolation, that address would lead
 // to the user's own app.
 func (in *Init) leadConsumersToApp() {
-	usual := regexp.MustCompile(fmt.Sprintf(`\b(localhost|127\.0\.0\.1):%d\b`, in.port))
+	usual := regexp.MustCompile(fmt.Sprintf(`\b(localhost|127\.0\.0\.1):%d\b`, in.appPort()))
 	lead := func(text string) string { return usual.ReplaceAllLiteralString(text, "{{.App.Addr}}") }
 	for _, s := range in.Folder.Settings {
 		if usual.MatchString(s.Value) && in.env()[s.Name].value == "" {
-			in.appAddressEnv[s.Name] = variable{lead(exampleValue(s)), s.Source + " has the app's address in this variable."}
+			in.appAddressEnv[s.Name] = variable{lead(s.PublicValue()), s.Source + " has the app's address in this variable."}
 		}
 	}
 	for name, v := range in.givenEnvByKey[""] {
@@ -118,6 +121,9 @@ func (in *Init) addVariable(name string, v variable) bool {
 	if _, isSet := in.env()[name]; isSet {
 		return false
 	}
+	if in.isSetByFiles(name) {
+		return false
+	}
 	in.foundEnv[name] = v
 	_, isUsed := in.env()[name]
 	return isUsed
@@ -125,17 +131,76 @@ func (in *Init) addVariable(name string, v variable) bool {
 
 // addAddressVariables leads the addresses in the folder's settings to the trial's servers. It returns the new names.
 func (in *Init) addAddressVariables() (names []string) {
-	for _, s := range slices.Concat(in.Folder.PortVariables(in.port), in.Folder.Settings) {
-		v := variable{value: s.Template, why: s.Source + " has this variable."}
-		// In a network of its own, the address in the file leads to the trial's server, and has the form that the service expects.
-		if m := in.Draft.Manifest; m.Isolate && s.Value != "" && !strings.Contains(s.Value, "$") && !strings.Contains(s.Template, "{{.Port}}") && m.Broker.Kind != string(brokers.SQS) && !in.hasUnknownMySQLPort(s) {
-			v.value = exampleValue(s)
-		}
-		if s.Template != "" && in.addVariable(s.Name, v) {
+	for _, s := range slices.Concat(in.Folder.PortVariables(in.appPort()), in.Folder.Settings) {
+		if s.Template != "" && in.addVariable(s.Name, variable{in.addressOf(s), s.Source + " has this variable."}) {
 			names = append(names, s.Name)
 		}
 	}
 	return names
+}
+
+// addressOf returns the value for a setting that has a template. In a network of its own, the address in the file leads to
+// the trial's server, and has the form that the service expects.
+func (in *Init) addressOf(s hints.Setting) string {
+	switch m := in.Draft.Manifest; {
+	case !m.Isolate, m.Broker.Kind == string(brokers.SQS), in.hasUnknownMySQLPort(s):
+	case unusableAddressPattern.MatchString(s.Value), strings.Contains(s.Template, "{{.Port}}"):
+	default:
+		return s.PublicValue()
+	}
+	return s.Template
+}
+
+// variablesFromFiles returns the variables that the folder's files give to the program with this key.
+func (in *Init) variablesFromFiles(key string) map[string]variable {
+	env, settings := map[string]variable{}, in.settingsOf(key)
+	// The process then listens where the harness expects it, also if the user's request has the port of the host.
+	if p, _ := in.processOf(key); p.Port != 0 && (key == manifest.RoleApp || !in.Draft.Manifest.Isolate) {
+		settings = slices.Concat(settings, hints.Folder{Settings: settings}.PortVariables(p.Port))
+	}
+	for _, s := range settings {
+		if value, ok := in.valueOf(s); ok {
+			env[s.Name] = variable{value, s.Source + " has this variable."}
+		}
+	}
+	return env
+}
+
+// valueOf returns false for a setting that the process must not get.
+func (in *Init) valueOf(s hints.Setting) (value string, ok bool) {
+	m := in.Draft.Manifest
+	switch {
+	case s.Template != "":
+		value = in.addressOf(s)
+		return value, !in.destination().IsAbsent || !brokerPattern.MatchString(value)
+	case s.Value == "" && !strings.Contains(s.Name, "SECRET"):
+		return "", false
+	case !m.Isolate && (s.PointsOutside || outwardSettingPattern.MatchString(s.Name+"="+s.Value)):
+		return "", false
+	}
+	value = s.PublicValue()
+	// The manifest has the key of the user's requests anyway, and the service would refuse them with another.
+	if own := manifest.Escape(s.Value); own != value && own != "" && slices.Contains(requestWordPattern.FindAllString(fmt.Sprint(m.App.Place, m.Setup), -1), own) {
+		return own, true
+	}
+	return value, true
+}
+
+// isSetByFiles reports whether each process has the variable from the folder's files, so that setting it would change nothing.
+func (in *Init) isSetByFiles(name string) bool {
+	m := in.Draft.Manifest
+	has := func(key string) bool {
+		return slices.ContainsFunc(in.settingsOf(key), func(s hints.Setting) bool { return s.Name == name && s.Value != "" })
+	}
+	hasAll := has(manifest.RoleApp) && (m.Relay.InApp || has(manifest.RoleRelay))
+	return m.Isolate && hasAll && !manifest.HasOwnConsumer(m)
+}
+
+// addExampleVariables does what a README asks for first: it takes the example file as a whole. It reports whether that adds a variable.
+func (in *Init) addExampleVariables() bool {
+	before := len(in.envOf(manifest.RoleApp))
+	in.usesExample = in.Draft.Manifest.Isolate
+	return len(in.envOf(manifest.RoleApp)) > before
 }
 
 var portPattern = regexp.MustCompile(`(?i)(?:^|:|port=)(\d{4,5})(?:$|[/);])`)
@@ -151,28 +216,13 @@ func (in *Init) hasUnknownMySQLPort(s hints.Setting) bool {
 }
 
 var (
-	dsnPasswordPattern  = regexp.MustCompile(`^((?:mysql://)?[^:@]*):.*@tcp\(`)
-	wordPattern         = regexp.MustCompile(`[A-Za-z][A-Za-z0-9_]+`)
-	secretNamePattern   = regexp.MustCompile(`(?i)secret|pass|token|key|credential`)
-	loginInURLPattern   = regexp.MustCompile(`://[^/]*@`)
-	postgresUserPattern = regexp.MustCompile(`^[\w:]*postgres[\w+]*://([^:/@]+)(?::[^/]*)?@`)
-	passwordPattern     = regexp.MustCompile(`(?i)\b(password|pwd)=[^&; ]*`)
+	wordPattern        = regexp.MustCompile(`[A-Za-z][A-Za-z0-9_]+`)
+	requestWordPattern = regexp.MustCompile(`[^\s"':=&,{}\[\]]+`)
+	// unusableAddressPattern matches a value that is still to fill in, or that needs TLS.
+	unusableAddressPattern = regexp.MustCompile(`^$|[$<]|(^|sslmode=)(require|verify)|^amqps:`)
+	// outwardSettingPattern matches a NAME=value that may turn on calls to another server, or choose its address.
+	outwardSettingPattern = regexp.MustCompile(`(?i)=(true|yes|on)$|^\w*(ENABLE|PROFILE|CONFIG|SETTINGS|ENV|PORT|HOST|ADDR|SERVER)\w*=|://`)
 )
-
-// exampleValue returns a setting's value for the manifest. A secret is replaced, because the manifest will be committed.
-func exampleValue(s hints.Setting) string {
-	if secretNamePattern.MatchString(s.Name) {
-		return "not-a-secret-only-for-outboxtest"
-	}
-	if dsnPasswordPattern.MatchString(s.Value) {
-		return manifest.Escape(dsnPasswordPattern.ReplaceAllString(s.Value, "${1}:outboxtest@tcp("))
-	}
-	login := "://outboxtest:outboxtest@" // a broker's user may be a token
-	if role := postgresUserPattern.FindStringSubmatch(s.Value); role != nil {
-		login = "://" + role[1] + ":outboxtest@" // the role may have settings
-	}
-	return manifest.Escape(passwordPattern.ReplaceAllString(loginInURLPattern.ReplaceAllLiteralString(s.Value, login), "$1=outboxtest"))
-}
 
 // addVariablesThatLogNames sets the variables that a failed process has named in its log. It returns the new names.
 // Without isolation it sets only addresses, because another setting may make the service call the outside.
@@ -190,7 +240,7 @@ func (in *Init) addVariablesThatLogNames(log string, mayGuess bool) (names []str
 		} // a log omits the prefix
 		if i := slices.IndexFunc(in.Folder.Settings, isNamed); i >= 0 && m.Isolate {
 			name = in.Folder.Settings[i].Name
-			v.value, v.why = exampleValue(in.Folder.Settings[i]), fmt.Sprintf("%s It is in %s.", v.why, in.Folder.Settings[i].Source)
+			v.value, v.why = in.Folder.Settings[i].PublicValue(), fmt.Sprintf("%s It is in %s.", v.why, in.Folder.Settings[i].Source)
 		} else if mayGuess && strings.Contains(name, "_") {
 			v.value = hints.TemplateFor(name, in.Database().Dialect, brokers.Of(m.Broker.Kind).Kind)
 		}

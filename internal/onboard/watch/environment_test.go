@@ -32,7 +32,7 @@ func TestAnIsolatedAddressKeepsItsRoleAndNoSecret(t *testing.T) {
 		"postgresql+asyncpg://clerk:hunter2@db/shop": "postgresql+asyncpg://clerk:outboxtest@db/shop",
 		"nats://hunter2@mq":                          "nats://outboxtest:outboxtest@mq",
 	} {
-		if got := exampleValue(hints.Setting{Name: "ADDRESS", Value: given}); got != want {
+		if got := (hints.Setting{Name: "ADDRESS", Value: given}).PublicValue(); got != want {
 			t.Errorf("%s became %s, want %s", given, got, want)
 		}
 	}

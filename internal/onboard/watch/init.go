@@ -52,6 +52,15 @@ type Init struct {
 	quotedNames                    []string // see [Options.QuotedNames]
 	// triedKinds are the final destinations that init has changed to.
 	triedKinds []brokers.Kind
+
+	// These fields hold what the draft has from the folder. Each is zero if the user has given that part.
+	proposedStart, proposedRelay hints.Proposal
+	proposedSchema               hints.Schema
+	schemaBuildsByConsumer       map[string][]manifest.Command
+	// usesExample means that the user's own commands get the variables of .env.example too.
+	usesExample      bool
+	failedStartCount int
+	firstFailure     failedStart
 }
 
 // NewInit reads the hints in the service's folder. It starts nothing.
@@ -63,7 +72,7 @@ func NewInit(ctx context.Context, dir, name string) (*Init, error) {
 	folder, err := hints.Read(ctx, manifest.Folder(dir))
 	return &Init{
 		Draft:  draft.Draft{Manifest: manifest.Manifest{Name: name, Relay: manifest.Relay{InApp: true}}, Notes: map[draft.Key][]string{}},
-		Folder: folder, dir: dir, untriedSchemas: folder.Schemas,
+		Folder: folder, dir: dir, untriedSchemas: folder.Schemas, schemaBuildsByConsumer: map[string][]manifest.Command{},
 		isGiven: map[draft.Key]bool{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
 		givenEnvByKey: map[string]map[string]variable{}, appAddressEnv: map[string]variable{}, untriedSchemasByConsumer: map[string][]hints.Schema{},
 	}, err
@@ -76,21 +85,17 @@ func (in *Init) Prepare(isolates bool) {
 		m.Broker.Kind = string(in.Folder.Broker)
 		in.Draft.Note(Broker.Key(), "%s names this broker.", in.Folder.BrokerSource)
 	}
-	if isJava(m.App.Start) {
-		m.App.ReadyWithin = 120
-		in.Draft.Note("app.ready-within", "A JVM may need more than the default of 30 seconds, above all while other trials start.")
-	}
-	if m.Isolate = isolates; isolates {
+	m.Isolate = isolates
+	if in.fitToApp(); isolates {
 		in.Draft.Note("isolate", "Each process has a network of its own, in which its usual addresses lead to the trial's servers and nothing else can be reached.")
-		m.App.Port, in.untriedRelays = in.port, in.Folder.Relays
-		in.Draft.Note("app.port", "Your request has this port.")
 	} else {
 		in.addAddressVariables()
 		if manifest.HasOwnConsumer(*m) {
 			in.leadConsumersToApp()
 		}
+		port := strconv.Itoa(in.appPort())
 		for i, word := range m.App.Start {
-			if port := strconv.Itoa(in.port); word == port || strings.HasSuffix(word, ":"+port) || strings.HasSuffix(word, "="+port) {
+			if word == port || strings.HasSuffix(word, ":"+port) || strings.HasSuffix(word, "="+port) {
 				m.App.Start[i] = strings.TrimSuffix(word, port) + "{{.Port}}"
 			}
 		}
@@ -121,7 +126,7 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 		if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
 			o.UnpolledPatience = usualPollTime
 		}
-		found, err := Observe(ctx, s, o)
+		found, err := buildAndObserve(ctx, s, o)
 		if err != nil {
 			return nil, err
 		}

@@ -12,8 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 )
 
-// preparedInit returns an Init for a folder with the files, after the user has given a start command and a request.
-func preparedInit(t *testing.T, isolates bool, files map[string]string) *Init {
+func initIn(t *testing.T, files map[string]string) *Init {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
@@ -26,6 +25,13 @@ func preparedInit(t *testing.T, isolates bool, files map[string]string) *Init {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return in
+}
+
+// preparedInit returns an Init for a folder with the files, after the user has given a start command and a request.
+func preparedInit(t *testing.T, isolates bool, files map[string]string) *Init {
+	t.Helper()
+	in := initIn(t, files)
 	for part, text := range map[Part]string{Start: "./service --listen :8080", Request: "curl localhost:8080/orders -d sku=a"} {
 		if err := in.Set(part, text); err != nil {
 			t.Fatal(err)
@@ -55,6 +61,9 @@ func TestAFailedStartGetsOnlyTheVariablesThatItMayNeed(t *testing.T) {
 		env, text := in.Draft.Manifest.App.Env, string(in.Draft.Render("outbox.yaml"))
 		if !strings.HasPrefix(env["DATABASE_URL"], "postgresql://") || (env["APP_JWT_SECRET"] != "") != isolates || strings.Contains(text, "hunter2") || strings.Contains(text, "PAYMENTS") {
 			t.Errorf("with isolation %v, the manifest is\n%s", isolates, text)
+		}
+		if adapted(t, in, failed); (in.Draft.Manifest.App.Env["PAYMENTS_ENABLED"] != "") != isolates {
+			t.Errorf("with isolation %v, a second failure leads to %v", isolates, in.Draft.Manifest.App.Env)
 		}
 		if why := adapted(t, in, failed); why != "" {
 			t.Errorf("the same failure leads to another start: %s", why)

@@ -6,169 +6,249 @@ import (
 	"io/fs"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// propose files a command by its name as a start of the service or of its relay, or as neither.
-func (r *reader) propose(name, text, source string) {
-	switch p := (Proposal{text, source}); {
-	case !r.matches(`^[\w./:-]*$`, name): // the name is part of the text, where it would need quotes
-	case r.matches(`(?i)migrat|seed|consumer|release|test|lint|build|debug|admin|cron`, name):
-	case r.matches(`(?i)relay|publish|dispatch|worker|poller|outbox$`, name):
-		r.Relays = append(r.Relays, p)
-	default:
-		r.Starts = append(r.Starts, p)
-	}
-}
-
-func (r *reader) scripts() map[string]string {
+func (r *reader) scripts(dir string) map[string]string {
 	var file struct{ Scripts map[string]string }
-	_ = json.Unmarshal([]byte(r.text("package.json")), &file) // a broken file has no scripts
+	_ = json.Unmarshal([]byte(r.text(path.Join(dir, "package.json"))), &file) // a broken file has no scripts
 	return file.Scripts
 }
 
-// installed returns the folder's own copy of a program if it has one, and otherwise the program's name.
-func (r *reader) installed(program string) string {
-	copies := []string{".venv/bin/" + program, "venv/bin/" + program, "node_modules/.bin/" + program, program}
-	return copies[slices.IndexFunc(copies, func(name string) bool { return name == program || r.exists(name) })]
-}
-
-func (r *reader) findCommands() {
-	for _, m := range r.compiled(`(?m)^([\w-]+):[ \t]*(\S.*)`).FindAllStringSubmatch(r.text("Procfile"), 20) {
-		r.propose(m[1], strings.TrimSpace(m[2]), r.source("Procfile", m[0]))
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.scripts())) {
-		if r.matches(`^(start|serve|relay|worker|outbox|publisher)`, name) && !r.matches(`watch|nodemon|docker`, r.scripts()[name]) {
-			r.propose(name, "npm run "+name, r.source("package.json", `"scripts"`, `"`+name+`"`))
-		}
-	}
-	for _, file := range r.files(`(^|/)(pom\.xml|build\.gradle(\.kts)?)$`) {
-		jars, _ := fs.Glob(r.folder, path.Join(path.Dir(file), map[bool]string{true: "target", false: "build/libs"}[path.Ext(file) == ".xml"], "*.jar"))
-		for _, jar := range jars {
-			if !r.matches(`[^\w./+-]|-(plain|sources|javadoc|tests)\.jar$|/original-`, jar) {
-				r.propose(path.Dir(file), "java -jar "+jar, file+":1")
+// installed returns the path from dir to the folder's own copy of a program if it has one, and otherwise the program's name.
+func (r *reader) installed(dir, program string) string {
+	for at := dir; ; at = path.Dir(at) {
+		for _, bin := range []string{".venv/bin", "venv/bin", "node_modules/.bin"} {
+			if file := path.Join(at, bin, program); r.exists(file) {
+				return relative(dir, file)
 			}
 		}
-	}
-	for _, file := range r.files(`(^|/)main\.go$|^(cmd/[^/]+/)?[^/]+\.go$`) {
-		if r.exists("go.mod") && !strings.HasSuffix(file, "_test.go") && r.matches(`(?ms)^package main\b.*^func main\(`, r.text(file)) {
-			r.propose(path.Dir(file), "go run "+strings.TrimSuffix("./"+path.Dir(file), "/."), r.source(file, "func main("))
-		}
-	}
-	section := r.compiled(`(?m)^\[(?:project|tool\.poetry)\.scripts\][^\[]*`).FindString(r.text("pyproject.toml"))
-	for _, m := range r.compiled(`(?m)^"?([\w-]+)"? *=`).FindAllStringSubmatch(section, 20) {
-		r.propose(m[1], r.installed(m[1]), r.source("pyproject.toml", ".scripts]", m[0]))
-	}
-	if r.exists("manage.py") {
-		r.propose("", r.installed("python3")+" manage.py runserver --noreload 127.0.0.1:{{.Port}}", "manage.py:1")
-	}
-	for _, m := range r.compiled(`(?m)^\[(?:package|\[bin\])\][^\[]*?^name *= *"([\w-]+)"`).FindAllStringSubmatch(r.text("Cargo.toml"), 20) {
-		if r.exists("src/main.rs") || strings.HasPrefix(m[0], "[[") {
-			r.propose(m[1], "cargo run --release --bin "+m[1], r.source("Cargo.toml", m[0]))
-		}
-	}
-	for _, s := range r.services { // a compose file comes last, because its commands are written for a container
-		words := s.Command // a list is proposed only if its words need no quotes
-		if text := strings.TrimSpace(strings.Join(words, " ")); s.IsBuilt && r.matches(`^[\w.]`, text) && (len(words) == 1 || r.matches(`^[\w./:=-]+$`, strings.Join(words, ""))) {
-			r.propose(s.Name, text, r.source(s.file, s.Name+":", "command:"))
+		if at == path.Dir(at) {
+			return program
 		}
 	}
 }
 
-func (r *reader) findSchemaFiles() {
-	isRead := map[string]bool{}
-	images := map[databases.Dialect]string{databases.PostgresDialect: `postg|timescale|pgvector`, databases.MySQLDialect: `mysql|maria|percona`}[r.Dialect]
+// projectOf returns the innermost folder around a path that has a file which matches the pattern, or else the top.
+func (r *reader) projectOf(name, pattern string) string {
+	for _, file := range slices.Backward(r.projectFiles) {
+		if isInside(name, path.Dir(file)) && r.matches(pattern, file) {
+			return path.Dir(file)
+		}
+	}
+	return "."
+}
+
+func isInside(name, dir string) bool {
+	return manifestDir(dir) == "" || strings.HasPrefix(name+"/", dir+"/")
+}
+
+// manifestDir returns "" for the top, which a manifest does not name.
+func manifestDir(dir string) string {
+	if dir == "." {
+		return ""
+	}
+	return dir
+}
+
+func (r *reader) isRunnableJar(file string) bool {
+	return path.Ext(file) == ".jar" && !r.matches(`[^\w./+-]|-(plain|sources|javadoc|tests)\.jar$|/original-`, file)
+}
+
+func (r *reader) jarsOf(buildFile string) []string {
+	jars, _ := fs.Glob(r.folder, path.Join(path.Dir(buildFile), map[bool]string{true: "target", false: "build/libs"}[path.Ext(buildFile) == ".xml"], "*.jar"))
+	return slices.DeleteFunc(jars, func(jar string) bool { return !r.isRunnableJar(jar) })
+}
+
+// javaBuildFiles leaves out the libraries among several modules. Only an application has settings.
+func (r *reader) javaBuildFiles() []string {
+	all := r.files(`(^|/)(pom\.xml|build\.gradle(\.kts)?)$`)
+	applications := slices.DeleteFunc(slices.Clone(all), func(file string) bool {
+		settings, _ := fs.Glob(r.folder, path.Join(path.Dir(file), "src/main/resources/application.*"))
+		return len(settings) == 0
+	})
+	if len(applications) > 0 {
+		return applications
+	}
+	return all
+}
+
+func (r *reader) jars() (jars []string) {
+	for _, file := range r.javaBuildFiles() {
+		jars = append(jars, r.jarsOf(file)...)
+	}
+	return jars
+}
+
+// launchIn begins with the variables that a developer has after copying the example file.
+func (r *reader) launchIn(dir, name, source string) *launch {
+	const maxLaunches = 200
+	l := &launch{reader: r, name: name, source: source, dir: dir, settings: map[string]Setting{}}
+	if r.launchCount++; r.launchCount > maxLaunches {
+		l.visits = maxVisits
+		return l
+	}
+	l.set(slices.Concat(r.settingsOrExample(".env"), r.settingsOrExample(path.Join(dir, ".env")))...)
+	return l
+}
+
+// findCommands reads first the files that deploy a process, because they also have its arguments and its variables.
+func (r *reader) findCommands() {
+	r.projectFiles, r.goMainByDir = r.files(dependencyFile), map[string]string{}
+	for _, file := range r.files(`(^|/)main\.go$|(^|(^|/)cmd/([^/]+/)?)[^/]+\.go$`) {
+		hasModule := r.exists(path.Join(r.projectOf(file, `(^|/)go\.mod$`), "go.mod"))
+		if hasModule && !strings.HasSuffix(file, "_test.go") && r.matches(`(?ms)^package main\b.*^func main\(`, r.text(file)) {
+			r.goMainByDir[path.Dir(file)] = file
+		}
+	}
+	r.Example = r.launchIn(".", "", "").localSettings(".")
 	for _, s := range r.services {
-		var files []string
-		targets := map[string]string{} // the server runs the files in the order of their names in the container
-		for to, from := range s.Mounts {
-			if strings.HasPrefix(to, "/docker-entrypoint-initdb.d") && r.matches(images, s.Image) {
-				for _, file := range r.files(`^` + regexp.QuoteMeta(strings.ToValidUTF8(from, "?")) + `(/[^/]+)?$`) {
-					files, targets[file] = append(files, file), to+"/"+path.Base(file)
+		r.proposeService(s)
+	}
+	for _, m := range r.compiled(`(?m)^([\w-]+):[ \t]*(\S.*)`).FindAllStringSubmatch(r.text("Procfile"), 20) {
+		l, words := r.launchIn(".", m[1], r.source("Procfile", m[0])), []string{"sh", "-c", m[2]}
+		if strings.Contains(strings.NewReplacer("$PORT", "", "${PORT", "").Replace(m[2]), "$") { // only a trial has the values of its variables
+			l.steps, words = []step{{words: []string{"sh", "-c", manifest.Escape(m[2])}, dir: ".", home: ".", isMigration: m[1] == "release"}}, nil
+		}
+		l.propose(words, true)
+	}
+	r.proposeDockerfiles()
+	r.proposePackageScripts()
+	for _, m := range r.compiled(`(?m)^((?:run|start|serve|dev|api|relay|worker|outbox|publisher|consumer)[\w-]*|migrate(?:-up)?):.*\n\t@?([^$\n]+)(?:\n$|\n\b|\z)`).FindAllStringSubmatch(r.text("Makefile"), 20) {
+		r.launchIn(".", m[1], r.source("Makefile", m[0])).propose([]string{"sh", "-c", m[2]}, false)
+	}
+	r.proposeCompiledPrograms()
+	r.proposePythonPrograms()
+	r.rankStarts()
+}
+
+func (r *reader) proposeService(s service) {
+	build := s.Build
+	// Several services may run an image that only one of them builds.
+	if i := slices.IndexFunc(r.services, func(other service) bool { return other.IsBuilt && other.Image == s.Image }); !s.IsBuilt && s.Image != "" && i >= 0 {
+		build = r.services[i].Build
+	} else if !s.IsBuilt && r.matches(`^(python|node|golang)$`, s.Image) {
+		build.Context = path.Dir(s.file)
+	}
+	if !fs.ValidPath(build.Context) {
+		return
+	}
+	image := r.readDockerfile(build.Dockerfile, build.Context, build.BuildTarget, build.BuildArgs)
+	if s.Entrypoint != nil {
+		image.entrypoint, image.command = s.Entrypoint, nil
+	}
+	if s.Command != nil {
+		image.command = s.Command
+	}
+	if len(s.Ports) > 0 {
+		image.ports = s.Ports
+	}
+	image.workDir = cmp.Or(s.WorkingDir, image.workDir)
+	for _, target := range slices.Sorted(maps.Keys(s.Mounts)) {
+		image.copies = append(image.copies, copied{source: s.Mounts[target], target: target})
+	}
+	l := r.launchIn(build.Context, s.Name, r.source(s.file, "services:", "\n  "+s.Name+":", " "+s.Name+":"))
+	if len(s.Env)+len(s.EnvFiles) > 0 {
+		clear(l.settings)
+	}
+	l.enter(image, build.Dockerfile)
+	for _, file := range s.EnvFiles {
+		l.set(r.settingsOrExample(file)...)
+	}
+	for name, value := range s.Env {
+		l.set(Setting{Name: name, Value: value, Source: r.source(s.file, s.Name+":", name)})
+	}
+	l.proposeImage()
+}
+
+func (l *launch) enter(image *stage, dockerfile string) {
+	l.image = image
+	l.changeDir(image.workDir)
+	for name, value := range image.env {
+		if _, isSet := l.settings[name]; !isSet {
+			l.set(Setting{Name: name, Value: value, Source: l.reader.source(dockerfile, "ENV", name)})
+		}
+	}
+}
+
+// proposeImage takes the command alone if the entrypoint is a script that cannot be followed to a server.
+func (l *launch) proposeImage() {
+	words := slices.Concat(l.image.entrypoint, l.image.command)
+	if len(l.image.entrypoint) == 0 && len(words) > 0 && l.matches(`\.[cm]?js$`, words[0]) { // the images of Node add their program
+		words = append([]string{"node"}, words...)
+	}
+	if l.propose(words, true); len(l.steps) == 0 {
+		l.propose(l.image.command, true)
+	}
+}
+
+func (r *reader) proposeDockerfiles() {
+	for _, file := range r.files(`(^|/)(Dockerfile(\.[\w-]+)?|[\w-]+\.Dockerfile)$`) {
+		if slices.ContainsFunc(r.services, func(s service) bool { return s.Build.Dockerfile == file }) {
+			continue
+		}
+		context := r.projectOf(file, dependencyFile)
+		l := r.launchIn(context, path.Base(strings.Trim(strings.Replace(file, "Dockerfile", "", 1), "./")), r.source(file, "\nCMD", "CMD"))
+		l.enter(r.readDockerfile(file, context, "", nil), file)
+		l.proposeImage()
+	}
+}
+
+func (r *reader) proposePackageScripts() {
+	for _, file := range r.files(`^([^/]+/){0,2}package\.json$`) {
+		dir := path.Dir(file)
+		names := slices.Sorted(maps.Keys(r.scripts(dir)))
+		for _, pattern := range []string{`^(start|serve|relay|worker|outbox|publisher|consumer)`, `^dev($|:)`} {
+			for _, name := range names {
+				if r.matches(pattern, name) {
+					r.launchIn(dir, path.Join(dir, name), r.source(file, `"scripts"`, `"`+name+`"`)).propose([]string{"npm", "run", name}, false)
 				}
 			}
 		}
-		slices.SortFunc(files, func(a, b string) int { return r.compareNaturally(targets[a], targets[b]) })
-		r.addMigrations(r.separateMigrations(files), r.source(s.file, s.Name+":", "/docker-entrypoint-initdb.d"))
 	}
-	// Flyway and Liquibase refuse tables that they did not make, and Spring Boot runs them when it starts.
-	if files := r.files(`src/main/resources/(db/(migration|changelog)|schema\.sql)`); len(files) > 0 {
-		r.Schemas = append(r.Schemas, Schema{Schema: manifest.Schema{ByApp: true}, Source: files[0] + ":1"})
-	}
-	for _, file := range r.files(sqlFile) {
-		if folder := r.compiled(`(?i)^(.*?/)??[\w-]*(migrat\w+|changelog|drizzle)/|^((db|database)/)?(sql|schema)/`).FindString(file); folder != "" && !isRead[folder] {
-			isRead[folder] = true
-			r.addMigrations(r.sortMigrations(r.files(`^`+regexp.QuoteMeta(strings.ToValidUTF8(folder, "?")))), "")
+}
+
+func (r *reader) proposeCompiledPrograms() {
+	for _, file := range r.javaBuildFiles() {
+		for _, jar := range r.jarsOf(file) {
+			r.launchIn(".", path.Dir(file), file+":1").propose([]string{"java", "-jar", jar}, false)
 		}
 	}
-	for _, file := range r.files(`(^|[/_.-])(schema|init|structure)[\w-]*\.sql$`) {
-		r.addMigrations(r.separateMigrations([]string{file}), "")
+	for _, dir := range slices.Sorted(maps.Keys(r.goMainByDir)) {
+		module := r.goStep(dir).dir
+		r.launchIn(module, dir, r.source(r.goMainByDir[dir], "func main(")).propose([]string{"go", "run", "./" + relative(module, dir)}, false)
 	}
-}
-
-// findOtherSQLFiles proposes the SQL files that neither their names nor their folders mark as a schema. Those of one
-// folder belong together if they are numbered.
-func (r *reader) findOtherSQLFiles() {
-	const maxSchemas = 6 // each costs a start of the service
-	all := r.files(sqlFile)
-	for _, file := range all {
-		isProposed := func(s Schema) bool { return slices.Contains(slices.Concat(s.Schema.Files, s.LeftOut), file) }
-		if len(r.Schemas) >= maxSchemas || slices.ContainsFunc(r.Schemas, isProposed) || !r.createsTable(file) {
-			continue
-		}
-		r.addMigrations(r.sortMigrations(slices.DeleteFunc(slices.Clone(all), func(other string) bool {
-			return other != file && (path.Dir(other) != path.Dir(file) || !r.matches(numberedFile, file) || !r.matches(numberedFile, other))
-		})), "")
-	}
-}
-
-func (r *reader) createsTable(file string) bool {
-	return r.matches(`(?i)create\s+(\w+\s+)?table`, r.text(file))
-}
-
-// addMigrations proposes SQL files if one of them creates a table. A trial leaves out the Down section of such a file.
-func (r *reader) addMigrations(m Migrations, source string) {
-	isKnown := func(s Schema) bool {
-		return len(m.Files) <= len(s.Schema.Files) && slices.Contains(s.Schema.Files, m.Files[0])
-	}
-	if slices.ContainsFunc(m.Files, r.createsTable) && !slices.ContainsFunc(r.Schemas, isKnown) {
-		r.Schemas = append(r.Schemas, Schema{manifest.Schema{Files: m.Files}, cmp.Or(source, m.Files[0]+":1"), m.LeftOut})
-	}
-}
-
-// addCommand proposes a migration command, with the variables that lead it to the database.
-func (r *reader) addCommand(source, program string, args ...string) {
-	env := map[string]string{"DATABASE_URL": "{{.Database.URL}}"}
-	for _, s := range r.Settings {
-		if strings.Contains(s.Template, ".Database.") {
-			env[s.Name] = s.Template
+	for _, m := range r.compiled(`(?m)^\[(?:package|\[bin\])\][^\[]*?^name *= *"([\w-]+)"`).FindAllStringSubmatch(r.text("Cargo.toml"), 20) {
+		if r.exists("src/main.rs") || strings.HasPrefix(m[0], "[[") {
+			r.launchIn(".", m[1], r.source("Cargo.toml", m[0])).propose([]string{"cargo", "run", "--release", "--bin", m[1]}, false)
 		}
 	}
-	r.Schemas = append(r.Schemas, Schema{Schema: manifest.Schema{Run: append([]string{r.installed(program)}, args...), Env: env}, Source: source})
 }
 
-func (r *reader) findMigrationCommands() {
-	for _, file := range r.files(`^([^/]+/)?alembic\.ini$|(^|/)schema\.prisma$|^manage\.py$`) {
-		switch source := file + ":1"; {
-		case path.Ext(file) == ".prisma":
-			verb := map[bool][]string{true: {"migrate", "deploy"}, false: {"db", "push"}}[r.exists(path.Join(path.Dir(file), "migrations"))]
-			r.addCommand(source, "prisma", append(verb, "--schema", manifest.Escape(file))...)
-		case file == "manage.py":
-			r.addCommand(source, "python3", "manage.py", "migrate")
-		case strings.Contains(r.text(path.Join(path.Dir(file), "env.py")), "flask"):
-			r.addCommand(source, "flask", "db", "upgrade")
-		default:
-			r.addCommand(source, "alembic", "-c", manifest.Escape(file), "upgrade", "head")
+func (r *reader) proposePythonPrograms() {
+	section := r.compiled(`(?m)^\[(?:project|tool\.poetry)\.scripts\][^\[]*`).FindString(r.text("pyproject.toml"))
+	for _, m := range r.compiled(`(?m)^"?([\w-]+)"? *=`).FindAllStringSubmatch(section, 20) {
+		r.launchIn(".", m[1], r.source("pyproject.toml", ".scripts]", m[0])).propose([]string{m[1]}, false)
+	}
+	for _, file := range r.files(`^([^/]+/){0,2}manage\.py$`) {
+		dir := path.Dir(file)
+		r.launchIn(dir, "", file+":1").propose([]string{"python3", "manage.py", "runserver", "--noreload", "127.0.0.1:" + portTemplate}, false)
+		for _, command := range r.files(`/management/commands/\w*(relay|publish|dispatch|(process|run)_outbox|outbox_worker)\w*\.py$`) {
+			if isInside(command, dir) {
+				r.launchIn(dir, "relay", command+":1").propose([]string{"python3", "manage.py", strings.TrimSuffix(path.Base(command), ".py")}, false)
+			}
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.scripts())) {
-		if r.matches(`^(\w+:)?migrat\w+(:(run|up|deploy|latest))?$`, name) {
-			r.addCommand(r.source("package.json", `"scripts"`, `"`+name+`"`), "npm", "run", name)
+	for _, file := range r.files(`(^|/)(main|app|api|\w*(relay|publisher|dispatcher|worker))\.py$`) {
+		dir := r.projectOf(file, dependencyFile)
+		module := strings.ReplaceAll(strings.TrimSuffix(relative(dir, file), ".py"), "/", ".")
+		if m := r.compiled(`(?m)^(\w+)(?:: \w+)? = (?:FastAPI|create_app)\(`).FindStringSubmatch(r.text(file)); m != nil && strings.Contains(r.text(file), "FastAPI") {
+			r.launchIn(dir, dir, r.source(file, m[0])).propose([]string{"uvicorn", module + ":" + m[1], "--port", portTemplate}, false)
+		} else if strings.Contains(r.text(file), "__main__") {
+			r.launchIn(dir, module, r.source(file, "__main__")).propose([]string{"python3", "-m", module}, false)
 		}
 	}
 }

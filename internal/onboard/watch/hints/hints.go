@@ -25,18 +25,16 @@ const maxEntries, maxDepth, maxFileBytes, maxTotalBytes, maxValues = 20000, 10, 
 
 // Folder holds the hints of one folder. Each list has its likeliest entry first, and each source is "file:line".
 type Folder struct {
-	Starts, Relays []Proposal
-	Schemas        []Schema
-	Broker         brokers.Kind // empty if the files name no broker, or several
-	BrokerSource   string
-	Settings       []Setting // each name appears once
+	Starts, Relays, Consumers []Proposal
+	Schemas                   []Schema
+	Broker                    brokers.Kind // empty if the files name no broker, or several
+	BrokerSource              string
+	Settings                  []Setting // each name appears once
+	Example                   []Setting // those of .env and of its example
 	// Database is what the files suggest. Dialect is the one that Schemas and Settings are made for.
 	Database Database
 	Dialect  databases.Dialect
 }
-
-// Proposal is a command as a user would type it.
-type Proposal struct{ Text, Source string }
 
 // Schema is one way to create the service's tables.
 type Schema struct {
@@ -44,6 +42,12 @@ type Schema struct {
 	Source string
 	// LeftOut is explained at [Migrations].
 	LeftOut []string
+	// Build and Settings are those of the command.
+	Build    []manifest.Command
+	Settings []Setting
+
+	home       string
+	isDeployed bool
 }
 
 // Read returns the hints of a folder. It passes over a file that it cannot read or understand.
@@ -72,6 +76,7 @@ func ReadFor(ctx context.Context, folder fs.FS, dialect databases.Dialect) (Fold
 	r.Dialect = cmp.Or(dialect, databases.Of(r.Database.Kind).Dialect)
 	r.forgetFilesOfOtherDialect()
 	r.findSettings()
+	r.findServerFiles()
 	r.findCommands()
 	r.findSchemaFiles()
 	r.findMigrationCommands()
@@ -96,11 +101,19 @@ func (p patterns) matches(pattern, text string) bool { return p.compiled(pattern
 type reader struct {
 	Folder
 	patterns
-	folder     fs.FS
-	names      []string // the files, those nearest to the top first
-	textByName map[string]string
-	totalBytes int64
-	services   []service
+	folder        fs.FS
+	names         []string // the files, those nearest to the top first
+	textByName    map[string]string
+	totalBytes    int64
+	services      []service
+	projectFiles  []string // those that match [dependencyFile]
+	goMainByDir   map[string]string
+	privateValues []string
+	// serverFiles come before any migration. See [reader.preparesMigrations].
+	serverFiles []string
+	// migrations are the processes that have turned out to be one.
+	migrations  []Schema
+	launchCount int
 }
 
 func (r *reader) files(pattern string) []string {
@@ -108,6 +121,11 @@ func (r *reader) files(pattern string) []string {
 }
 
 func (r *reader) exists(name string) bool { _, err := fs.Stat(r.folder, name); return err == nil }
+
+func (r *reader) isDir(name string) bool {
+	info, err := fs.Stat(r.folder, name)
+	return err == nil && info.IsDir()
+}
 
 // text returns a file's content with plain line ends, or "" if the file is missing, too large, or a pipe.
 func (r *reader) text(name string) string {
@@ -173,9 +191,10 @@ type service struct {
 }
 
 func (r *reader) readComposeFiles() {
-	for _, file := range r.files(`(^|/)(docker-)?compose[\w.-]*\.ya?ml$`) {
+	// A file such as compose.prod.yml often has only what differs from the main one.
+	for _, file := range append(r.files(`(^|/)(docker-)?compose\.ya?ml$`), r.files(`(^|/)(docker-)?compose[\w.-]+\.ya?ml$`)...) {
 		variables := map[string]string{}
-		for _, s := range slices.Concat(r.dotenvSettings(path.Join(path.Dir(file), ".env.example")), r.dotenvSettings(path.Join(path.Dir(file), ".env"))) {
+		for _, s := range r.settingsOrExample(path.Join(path.Dir(file), ".env")) {
 			variables[s.Name] = s.Value
 		}
 		// The user may not have set a required variable yet, and the rest of the file is still of use.

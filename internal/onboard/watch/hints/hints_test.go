@@ -90,13 +90,16 @@ func TestCommandsAndSchemas(t *testing.T) {
 		"compose.yaml": stackFile, "a.sql": table, "b.sql": table, "alembic.ini": "", ".venv/bin/alembic": "",
 		"migrations/10_b.up.sql": "", "migrations/2_a.up.sql": table, "migrations/2_a.down.sql": "", "x/migrations/1.sql": table + "\n-- +goose Down",
 	})
-	got := fmt.Sprint(f.Starts, f.Relays)
+	got := ""
+	for _, p := range slices.Concat(f.Starts, f.Relays) {
+		got += "{" + p.Text + " " + p.Source + "}"
+	}
 	for _, s := range f.Schemas {
 		got += fmt.Sprint(" ", slices.Concat(s.Schema.Files, s.Schema.Run))
 	}
-	const want = "[{./shop Procfile:1} {npm run start package.json:1} {java -jar target/a.jar pom.xml:1} {go run ./cmd/api cmd/api/main.go:2}] [{./relay -v Procfile:2}]" +
+	const want = "{./shop Procfile:1}{.outboxtest/bin/api cmd/api/main.go:2}{node . package.json:1}{java -jar target/a.jar pom.xml:1}{./relay -v Procfile:2}" +
 		" [b.sql a.sql] [migrations/2_a.up.sql migrations/10_b.up.sql] [x/migrations/1.sql]" +
-		" [.venv/bin/alembic -c alembic.ini upgrade head] [npm run db:migrate]"
+		" [.venv/bin/alembic -c alembic.ini upgrade head] [npm run db:migrate] [./migrate]"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -110,12 +113,12 @@ func TestTopicsInSettings(t *testing.T) {
 }
 
 func FuzzRead(f *testing.F) {
-	for _, seed := range []string{dotenvFile, springFile, stackFile, "DB_URL=postgres+x://h/d?a={{", "a: &a [*a]", "\\u12"} {
+	for _, seed := range []string{dotenvFile, springFile, stackFile, "DB_URL=postgres+x://h/d?a={{", "a: &a [*a]", "FROM a\nCOPY . .\nCMD cd a && b $C", "\\u12"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		files := map[string]string{}
-		for name := range strings.FieldsSeq(".env application.yml application.properties compose.yaml Procfile package.json pyproject.toml Cargo.toml schema.sql") {
+		for name := range strings.FieldsSeq(".env application.yml application.properties compose.yaml Dockerfile Makefile Procfile package.json pyproject.toml Cargo.toml schema.sql") {
 			files[name] = text
 		}
 		for _, s := range read(t, files).Settings {

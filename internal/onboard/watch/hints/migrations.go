@@ -44,7 +44,15 @@ func FindMigrations(folder fs.FS, pattern string) Migrations {
 		}
 		roots = below
 	}
-	return patterns{}.sortMigrations(files)
+	r := &reader{folder: folder, textByName: map[string]string{}, patterns: patterns{}}
+	m := r.sortMigrations(files)
+	for _, file := range m.Files {
+		if r.hasOnlyQueries(file) {
+			m.LeftOut = append(m.LeftOut, file)
+		}
+	}
+	m.Files = slices.DeleteFunc(m.Files, r.hasOnlyQueries)
+	return m
 }
 
 // sortMigrations puts files into the order in which their migration tool would apply them.

@@ -2,6 +2,7 @@ package hints
 
 import (
 	"fmt"
+	"io/fs"
 	"maps"
 	"path"
 	"slices"
@@ -21,6 +22,7 @@ type Setting struct {
 	Template            string // leads the variable to the trial's database or broker; empty for any other variable
 	IsLoaded            bool   // the service probably reads the file by itself
 	PointsOutside       bool   // Value names another machine, or a server on this one that no Template replaces
+	isPrivate           bool   // see [reader.notePrivateValues]
 }
 
 // TemplateFor returns the template for a variable that is known only by its name, or "" if the name says too little.
@@ -55,7 +57,7 @@ func (f Folder) Topics() (topics []string) {
 
 // declaredSettings returns the variables in all files. A name may appear several times.
 func (r *reader) declaredSettings() (all []Setting) {
-	for _, file := range r.files(`(^|/)(\.env[\w.-]*|[\w-]+\.env)$`) {
+	for _, file := range r.files(variablesFile) {
 		all = append(all, r.dotenvSettings(file)...)
 	}
 	for _, file := range append(r.files(`(^|/)application\.(properties|ya?ml)$`), r.files(`(^|/)application-\w+\.(properties|ya?ml)$`)...) {
@@ -75,18 +77,46 @@ func (r *reader) findSettings() {
 	all := r.declaredSettings()
 	r.Broker, r.BrokerSource = r.findBroker(all)
 	all, indexByName := append(all, r.impliedSettings()...), map[string]int{}
-	isNode := r.Broker == brokers.NATS && r.matches(`"(nats|@nats-io/.*)"`, r.text("package.json"))
 	for _, s := range all {
-		if s.Template = r.template(s.Name, s.Value, r.Dialect, r.Broker); isNode {
-			s.Template = strings.Replace(s.Template, brokerURL, "nats://"+brokerAddr, 1) // nats.js cannot read a login in a URL
-		}
-		s.PointsOutside = r.pointsOutside(s)
+		s = r.completed(s)
 		if i, ok := indexByName[s.Name]; !ok && r.matches(`^[A-Za-z_]\w*$`, s.Name) {
 			indexByName[s.Name], r.Settings = len(r.Settings), append(r.Settings, s)
 		} else if ok && s.weight() > r.Settings[i].weight() {
 			r.Settings[i] = s
 		}
 	}
+}
+
+// completed adds what follows from a setting's name and value.
+func (r *reader) completed(s Setting) Setting {
+	s.Template = r.template(s.Name, s.Value, r.Dialect, r.Broker)
+	if s.Template != "" && r.Broker == brokers.NATS && r.matches(`"(nats|@nats-io/.*)"`, r.text("package.json")) {
+		s.Template = strings.Replace(s.Template, brokerURL, "nats://"+brokerAddr, 1) // nats.js cannot read a login in a URL
+	}
+	s.PointsOutside, s.isPrivate = r.pointsOutside(s), s.Template == "" && r.hasPrivateValue(s.Value)
+	return s
+}
+
+const variablesFile = `(^|/)(\.env[\w.-]*|[\w-]+\.env|env\.(example|sample))$`
+
+// exampleOf returns the file that a developer copies to get this file of variables, or "".
+func (r *reader) exampleOf(file string) string {
+	dir := path.Dir(file)
+	for _, name := range []string{file + ".example", file + ".sample", file + ".template", file + ".dist", file + "-example", file + "_example", dir + "/.env.example", dir + "/env.example", dir + "/example.env"} {
+		if r.exists(path.Clean(name)) {
+			return path.Clean(name)
+		}
+	}
+	return ""
+}
+
+// settingsOrExample returns the variables of a file's example, and then its own. A file outside the folder is not read.
+func (r *reader) settingsOrExample(file string) []Setting {
+	if !fs.ValidPath(file) {
+		return nil
+	}
+	r.notePrivateValues(file)
+	return append(r.dotenvSettings(r.exampleOf(file)), r.dotenvSettings(file)...)
 }
 
 // weight chooses among the settings of one name. One that would lead the service outside must not be hidden.
