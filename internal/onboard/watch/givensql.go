@@ -57,7 +57,7 @@ func (in *Init) parseSetup(text string) (steps []manifest.SetupStep, _ error) {
 	}
 	if len(found.Files) == 0 {
 		parsed, err := in.parseRequest(text)
-		return []manifest.SetupStep{{Request: parsed.Request}}, err
+		return []manifest.SetupStep{{Request: parsed.Request, Port: parsed.Port}}, err
 	}
 	for _, file := range found.Files {
 		sql, err := fs.ReadFile(folder, file)

@@ -85,6 +85,7 @@ func (in *Init) Prepare(isolates bool) {
 		m.Broker.Kind = string(in.Folder.Broker)
 		in.Draft.Note(Broker.Key(), "%s names this broker.", in.Folder.BrokerSource)
 	}
+	in.guessSetupRecipients(isolates)
 	m.Isolate = isolates
 	if in.fitToApp(); isolates {
 		in.Draft.Note("isolate", "Each process has a network of its own, in which its usual addresses lead to the trial's servers and nothing else can be reached.")

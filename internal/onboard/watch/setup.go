@@ -23,9 +23,12 @@ func (w *watcher) runSetup(ctx context.Context) error {
 	if len(w.Setup) == 0 {
 		return nil
 	}
-	w.found.Setup, w.savedValues = slices.Clone(w.Setup), map[string]string{}
+	steps, err := w.setupWithRecipients(ctx)
+	if err != nil {
+		return err
+	}
+	w.found.Setup, w.savedValues = slices.Clone(steps), map[string]string{}
 	var answers []infer.Answer
-	steps := slices.Clone(w.Setup)
 	if len(w.Requests) == 0 { // several requests may also use each other's answers, see [watcher.bindVariables]
 		for _, r := range w.Target.App.Place {
 			steps = append(steps, manifest.SetupStep{Request: r})
@@ -89,8 +92,13 @@ func (w *watcher) runSetupStep(ctx context.Context, step manifest.SetupStep) (in
 		}
 		return infer.Answer{Request: step.SQL, Message: manifest.Message{Body: row}}, err
 	}
-	a := w.live.Instances.SendSetupRequest(ctx, app, request.WithSaved(step.Request, w.savedValues))
+	plain := step
+	plain.Request = request.WithSaved(step.Request, w.savedValues)
+	a := w.live.Instances.SendSetupStep(ctx, app, plain)
 	if a.TargetError != nil {
+		if step.Role != "" { // an error about an order would get the app's log
+			a.TargetError.Stage = target.StageSetup
+		}
 		return infer.Answer{}, a.TargetError
 	}
 	return infer.Answer{Request: step.Name(), Message: manifest.Message{Header: a.Response.Header, Body: a.Response.Body}}, nil

@@ -111,11 +111,11 @@ func checkAlarmSource(t Target, key string, a Alarm, role string, f *problemList
 		return
 	case a.Metric != "":
 		checkAlarmMetric(key, a, thresholds, f)
-		checkAlarmServer(t, key, a, role, f)
+		checkRoleAndPort(t, key, role, a.Port, f)
 		return
 	case a.Health != "":
 		checkAlarmPath(key+".health", a.Health, f)
-		checkAlarmServer(t, key, a, role, f)
+		checkRoleAndPort(t, key, role, a.Port, f)
 	default:
 		misplaced = append(misplaced, keysThatAreSet([]manifestKeyPresence{{"role", a.Role != ""}, {"port", a.Port != 0}})...)
 	}
@@ -149,8 +149,8 @@ func checkAlarmPath(key, path string, f *problemList) {
 	}
 }
 
-// checkAlarmServer checks the role and the port at which the harness asks.
-func checkAlarmServer(t Target, key string, a Alarm, role string, f *problemList) {
+// checkRoleAndPort checks the role and the port at which the harness asks.
+func checkRoleAndPort(t Target, key, role string, port int, f *problemList) {
 	var roles []string
 	forEachProcess(t, func(name string, _ Process) {
 		if !strings.HasPrefix(name, ServiceKey("")) && (name != RoleApp || len(t.App.SQL) == 0) {
@@ -160,9 +160,9 @@ func checkAlarmServer(t Target, key string, a Alarm, role string, f *problemList
 	switch {
 	case !slices.Contains(roles, role):
 		f.add(key+".role", "the manifest starts no role %q; %s", role, yamlfile.SuggestName(role, roles))
-	case a.Port < 0 || a.Port > maxPort:
-		f.add(key+".port", "%d is out of range; write 1 to %d", a.Port, maxPort)
-	case a.Port != 0 && !t.Isolate && !t.Process(role).InContainer():
+	case port < 0 || port > maxPort:
+		f.add(key+".port", "%d is out of range; write 1 to %d", port, maxPort)
+	case port != 0 && !t.Isolate && !t.Process(role).InContainer():
 		f.add(key+".port", "trials run side by side, so only a role in a container or with isolate: true can have a fixed port; let the role listen on {{.Port}}, and leave the key out")
 	}
 }

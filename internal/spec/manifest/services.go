@@ -1,10 +1,12 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
@@ -25,11 +27,15 @@ type ServiceAddress struct {
 	Host, Port, Addr string
 }
 
-// SetupStep is a request to the app, or an SQL statement, that runs once in each trial before the first order.
+// SetupStep is a request, or an SQL statement, that runs once in each trial before the first order.
 type SetupStep struct {
 	Request `yaml:",inline"`
 	// SQL runs on the trial's database, and may contain templates. For Save, the first row of its result is a JSON body.
 	SQL string `yaml:"sql,omitempty"`
+	// Role is the key of the process that gets the request, such as consumer or services.login. The default is the app.
+	Role string `yaml:"role,omitempty"`
+	// Port replaces the role's own port, for a role that has a network of its own.
+	Port int `yaml:"port,omitempty"`
 }
 
 // ServiceNames returns the names of the side services, sorted.
@@ -181,12 +187,28 @@ func checkSetup(t Target, f *problemList) {
 			checkTemplate(f, at+".sql", step.SQL, known)
 		case !isRequest:
 			f.add(at, "the step does nothing; %s", setupStepHint)
-		case len(t.App.Place) == 0 && step.Kind() != RequestCommand:
+		case len(t.App.Place) == 0 && step.Kind() != RequestCommand && step.Role == "":
 			f.add(at, "the app takes no requests, because it has no place; write the step as sql or as run")
 		default:
 			checkRequest(at, step.Request, known, f)
 		}
+		checkSetupRecipient(t, at, step, f)
 		saved = append(saved, checkSavedValues(at, step.Save, f)...)
+	}
+}
+
+func checkSetupRecipient(t Target, at string, step SetupStep, f *problemList) {
+	name, isService := strings.CutPrefix(step.Role, ServiceKey(""))
+	switch {
+	case step.Role == "" && step.Port == 0:
+	case step.SQL != "":
+		f.add(at, "sql runs on the app's database; leave out role and port")
+	case !isService:
+		checkRoleAndPort(t, at, cmp.Or(step.Role, RoleApp), step.Port, f)
+	case !slices.Contains(t.ServiceNames(), name):
+		f.add(at+".role", "the manifest has no side service %q; add it to services", name)
+	case step.Port != 0:
+		f.add(at+".port", "a side service has only one port; leave the key out")
 	}
 }
 

@@ -3,6 +3,7 @@ package manifest
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -14,7 +15,7 @@ import (
 
 // Expand replaces the templates in a text, such as {{.Postgres.URL}}. A template can use the fields of
 // [Addresses], and an unknown name is an error. The syntax is that of text/template, plus the function json, which
-// quotes a string for JSON.
+// quotes a string for JSON, and urldecode, which undoes percent-encoding.
 func Expand(text string, a Addresses) (string, error) {
 	return expandTemplate(text, a, "missingkey=error")
 }
@@ -23,7 +24,7 @@ func expandTemplate(text string, names any, option string) (string, error) {
 	if !strings.Contains(text, "{{") {
 		return text, nil
 	}
-	parsed, err := template.New("").Option(option).Funcs(template.FuncMap{"json": quoteJSON}).Parse(text)
+	parsed, err := template.New("").Option(option).Funcs(template.FuncMap{"json": quoteJSON, "urldecode": url.PathUnescape}).Parse(text)
 	if err != nil {
 		return "", fmt.Errorf("read the template %s: %s", fieldrule.QuoteTruncated(text), simplifyTemplateError(err))
 	}

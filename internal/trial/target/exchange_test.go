@@ -70,6 +70,23 @@ func TestValuesOfTheSetupReachOtherRequests(t *testing.T) {
 	}
 }
 
+func TestASetupStepAndItsRepeatedLoginGoToItsRole(t *testing.T) {
+	app, consumer := &shop{answer: status(401, "")}, &shop{answer: status(200, `{"key":"k1"}`)}
+	d := driverFor(t, app, targets.App{Place: []targets.Request{{HTTP: "POST /orders", Headers: map[string]string{"Authorization": "{{.Saved.key}}"}}}})
+	g, other := &Group{requests: d.requests}, driverFor(t, consumer, targets.App{}).instance
+	other.ID.Role = targets.RoleConsumer
+	g.Add(d.instance)
+	g.Add(other)
+	d.requests.setupSteps = []targets.SetupStep{{Role: targets.RoleConsumer, Request: targets.Request{HTTP: "POST /login", Save: map[string]string{"key": "body:$.key"}}}}
+	if err := g.RunSetup(t.Context(), d.requests.setupSteps, nil); err != nil {
+		t.Fatal(err)
+	}
+	d.must(t, history.OpPlace, "o1")
+	if strings.Join(consumer.asked, ", ") != "POST /login, POST /login" || strings.Join(app.asked, ", ") != "POST /orders k1, POST /orders k1" {
+		t.Errorf("the consumer was asked %q, and the app %q", consumer.asked, app.asked)
+	}
+}
+
 func TestCommandOutcomes(t *testing.T) {
 	for name, c := range map[string]struct {
 		script      string

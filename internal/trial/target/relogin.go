@@ -50,7 +50,7 @@ func (e exchange) repeatLoginOfSetup(ctx context.Context) (isLoggedIn bool) {
 		}
 		reader, err := manifest.CompileSave(step.Request)
 		e.addresses.Order, e.addresses.Customer = "", ""
-		return err == nil && e.logIn(ctx, request{step.Request, reader, step.Accepts}, func(saved map[string]string) {
+		return err == nil && e.toRecipientOf(step).logIn(ctx, request{step.Request, reader, step.Accepts}, func(saved map[string]string) {
 			// Each customer has a copy of the setup's values, unless a request of its own has replaced one.
 			for _, values := range e.app.savedValuesByCustomer {
 				maps.DeleteFunc(values, func(name, value string) bool { return value == e.app.savedBySetup[name] })

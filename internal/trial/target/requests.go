@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -98,6 +99,12 @@ func (g *Group) UsePlace(requests []targets.Request) error {
 // SendSetupRequest sends one request that belongs to no order. The values that it saves are available to all later
 // requests. If the request fails, the answer has a TargetError.
 func (g *Group) SendSetupRequest(ctx context.Context, app *Instance, r targets.Request) Answer {
+	return g.SendSetupStep(ctx, app, targets.SetupStep{Request: r})
+}
+
+// SendSetupStep is like [Group.SendSetupRequest], but the step may name another process than the app.
+func (g *Group) SendSetupStep(ctx context.Context, app *Instance, step targets.SetupStep) Answer {
+	r := step.Request
 	reader, err := manifest.CompileSave(r)
 	if err != nil {
 		return Answer{Outcome: properties.Failed, Reason: err.Error(), TargetError: &TargetError{Stage: StageManifest, What: err.Error()}}
@@ -105,7 +112,13 @@ func (g *Group) SendSetupRequest(ctx context.Context, app *Instance, r targets.R
 	h := g.requests
 	e := exchange{request: request{r, reader, r.Accepts}, app: h, instance: app, addresses: manifest.WithSharedBroker(app.Addresses), dial: app.dial}
 	e.addresses.Saved = g.SetupValues()
+	if e = e.toRecipientOf(step); step.Role != "" || step.Port != 0 {
+		e.awaitListener(ctx)
+	}
 	a := e.send(ctx)
+	if failed := a.TargetError; failed != nil && strings.HasPrefix(step.Role, manifest.ServiceKey("")) {
+		a.TargetError = &TargetError{Stage: StageSetup, What: step.Role + " " + failed.What, Mend: failed.Mend} // the app's log would mislead
+	}
 	if a.Outcome != properties.OK {
 		return a
 	}

@@ -6,10 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/targets"
@@ -46,13 +50,57 @@ func (g *Group) runSetupStep(ctx context.Context, app *Instance, step targets.Se
 		_, err := g.RunSetupSQL(ctx, app, step, db)
 		return err
 	}
-	switch a := g.SendSetupRequest(ctx, app, step.Request); {
+	switch a := g.SendSetupStep(ctx, app, step); {
 	case a.TargetError == nil:
 		return nil
 	case ctx.Err() != nil:
 		return app.NewError(StageSetup, fmt.Sprintf("did not finish %s within %v", step.Name(), setupStepTimeout), "")
 	default:
 		return a.TargetError
+	}
+}
+
+// toRecipientOf turns an exchange with the app into one with the process that the step names.
+func (e exchange) toRecipientOf(step targets.SetupStep) exchange {
+	if step.Role == "" && step.Port == 0 {
+		return e
+	}
+	g := e.instance.group
+	if name, isService := strings.CutPrefix(step.Role, manifest.ServiceKey("")); isService {
+		addressByName, err := g.services.addressesFor(nil)
+		e.addresses.Port = addressByName[name].Port
+		e.dial = func(ctx context.Context) (net.Conn, error) {
+			if err != nil {
+				return nil, err
+			}
+			return (&net.Dialer{}).DialContext(ctx, "tcp", addressByName[name].Addr)
+		}
+		return e
+	}
+	if step.Role != "" {
+		e.instance = g.Get(faults.Role(step.Role).Instance(0))
+	}
+	if e.addresses.Port = e.instance.Addresses.Port; step.Port != 0 {
+		e.addresses.Port = strconv.Itoa(step.Port)
+	}
+	e.dial = func(ctx context.Context) (net.Conn, error) { return e.instance.dialPort(ctx, step.Port) }
+	return e
+}
+
+// awaitListener waits for a port that no readiness rule covers: a consumer may subscribe before it listens. If the port
+// stays closed, the request reports that.
+func (e exchange) awaitListener(ctx context.Context) {
+	const minPatience, interval = 30 * time.Second, 50 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, max(e.instance.ReadyTimeout, minPatience))
+	defer cancel()
+	for e.instance.Status().IsRunning {
+		if conn, err := e.dial(ctx); err == nil {
+			_ = conn.Close() // nothing was sent on it
+			return
+		}
+		if wait.Sleep(ctx, interval) != nil {
+			return
+		}
 	}
 }
 
