@@ -2,6 +2,7 @@ package har
 
 import (
 	"fmt"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -92,4 +93,30 @@ func (f *flows) setterOf(cookie pair, index int) (_ source, isSet bool) {
 		}
 	}
 	return from, true
+}
+
+// templateFromCookie returns the template for a token that the page's script has copied from a cookie, or "".
+// Such a script decodes the cookie first.
+func (f *flows) templateFromCookie(v request.Value, index int) string {
+	if !forgeryToken.MatchString(v.Name) {
+		return ""
+	}
+	for _, cookie := range f.calls[index].cookies() {
+		if plain, err := url.PathUnescape(cookie.Value); err != nil || plain != v.Text {
+			continue
+		}
+		from, isSet := f.setterOf(cookie, index)
+		if !isSet {
+			continue
+		}
+		name := f.save(from, f.calls[index], true)
+		if v.IsEscaped && v.Text != cookie.Value {
+			return "{{.Saved." + name + "}}"
+		}
+		if v.IsEscaped {
+			return savedTemplate(name, v)
+		}
+		return "{{urldecode .Saved." + name + "}}" // the next token may have an escape, even if this one has none
+	}
+	return ""
 }

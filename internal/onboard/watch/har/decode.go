@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -88,6 +89,7 @@ func decode(r io.Reader) ([]entry, error) {
 		if e.Request.Method = strings.ToUpper(e.Request.Method); !methodPattern.MatchString(e.Request.Method) || e.Request.URL == "" {
 			return nil, fmt.Errorf("%s: it needs a request.method such as POST, and a request.url; remove the entry, or %s", e.position(), exportAgain)
 		}
+		e.Request.Headers = slices.DeleteFunc(e.Request.Headers, isRedacted)
 		// A page also loads data: URLs, and what extensions add.
 		if e.address, err = url.Parse(e.Request.URL); err == nil && (e.address.Scheme == "http" || e.address.Scheme == "https") {
 			entries = append(entries, e)

@@ -60,7 +60,7 @@ func (f *flows) connect(calls []*call) error {
 				f.firstSenderByValue[v.Text] = i
 			}
 		}
-		if kind := kindOf(c.request); originalByKind[kind] == nil || c.isLikeLogin() {
+		if kind := request.Kind(c.request); originalByKind[kind] == nil || c.isLikeLogin() {
 			originalByKind[kind] = c
 		} else {
 			f.takeAsRepeat(c, originalByKind[kind])
@@ -112,20 +112,6 @@ func cookieRule(name string) string {
 	return "header:Set-Cookie ~ ^" + regexp.QuoteMeta(name) + "=([^;]+)"
 }
 
-// kindOf returns what two requests have in common if they do the same to different orders.
-func kindOf(r manifest.Request) string {
-	method, _, _ := strings.Cut(r.HTTP, " ")
-	words := []string{method, request.OperationName(r, nil)}
-	for _, v := range request.Values(r) {
-		if v.IsInPath && !digit.MatchString(v.Text) {
-			words = append(words, v.Text)
-		} else if !v.IsInPath && !v.IsInHeader {
-			words = append(words, v.Name)
-		}
-	}
-	return strings.Join(words, " ")
-}
-
 // takeAsRepeat lets the original stand for a write of the same kind. A test often places a second order only to cancel it.
 func (f *flows) takeAsRepeat(c, original *call) {
 	c.original = original
@@ -150,8 +136,9 @@ func (f *flows) keep(index int) error {
 	c.isKept = true
 	var fields []request.Field
 	for _, v := range request.Values(c.request) {
-		template := ""
+		template := f.templateFromCookie(v, index)
 		switch from, hasSource := f.sourceOf(v, index); {
+		case template != "":
 		case hasSource && request.IsVersionName(v.Name) && !f.calls[from.index].isRead():
 			// Which answer has the latest version depends on the operations that come before, so init looks for it by name.
 			template = savedTemplate(variableName(from.Name), v)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"regexp"
 	"slices"
@@ -65,6 +64,7 @@ func Read(r io.Reader, hasLogin bool) (Recording, error) {
 	if err := f.connect(calls); err != nil {
 		return Recording{}, err
 	}
+	f.restoreCredentials()
 	f.moveLoginsToSetup(calls)
 	var recording Recording
 	var writes []*call
@@ -85,16 +85,9 @@ func Read(r io.Reader, hasLogin bool) (Recording, error) {
 	return recording, nil
 }
 
-var graphQLQuery = regexp.MustCompile(`"query"\s*:\s*"(?:\s|\\[nt])*(?:query\b|\{)`)
+func (e entry) isRead() bool { return !request.IsWrite(e.Request.Method, e.Request.PostData.Text) }
 
-func (e entry) isRead() bool {
-	return !slices.Contains([]string{"POST", "PUT", "PATCH", "DELETE"}, e.Request.Method) || graphQLQuery.MatchString(e.Request.PostData.Text)
-}
-
-func (e entry) isLocal() bool {
-	host := e.address.Hostname()
-	return host == "localhost" || net.ParseIP(host).IsLoopback() || net.ParseIP(host).IsUnspecified()
-}
+func (e entry) isLocal() bool { return request.IsLocal(e.address) }
 
 // serviceHost returns the host with the most writes. A page also writes to trackers, so a local host comes first.
 func serviceHost(entries []entry) (host string) {
@@ -153,7 +146,7 @@ func (f *flows) callsToService(entries []entry) (calls []*call, _ error) {
 }
 
 // browserHeader matches the headers that describe the client or the connection. Cookies are added back one by one.
-var browserHeader = regexp.MustCompile(`(?i)^(:.*|sec-.*|accept-.*|x-forwarded-.*|x-b3-.*|postman-token|host|origin|referer|user-agent|cookie|content-length|` +
+var browserHeader = regexp.MustCompile(`(?i)^(:.*|sec-.*|accept-.*|x-forwarded-.*|x-b3-.*|postman-token|host|referer|user-agent|cookie|content-length|` +
 	`content-encoding|transfer-encoding|connection|proxy-.*|keep-alive|te|expect|cache-control|pragma|priority|dnt|upgrade-insecure-requests|` +
 	`if-none-match|if-modified-since|traceparent|tracestate|baggage|sentry-trace)$`)
 
@@ -170,22 +163,18 @@ func (e entry) toRequest() manifest.Request {
 			r.Headers[name] = manifest.Escape(h.Value)
 		}
 	}
+	request.KeepAddress(&r, e.address)
 	if e.Response.Status/100 == 3 { // a form answers with a redirect
 		r.Accepted = []int{e.Response.Status}
 	}
 	return r
 }
 
-var (
-	passwordName = regexp.MustCompile(`(?i)passw|passphrase|^pwd?$|client_?secret`)
-	loginPath    = regexp.MustCompile(`(?i)/(log_?-?in|sign_?-?in|sessions?|o?auth\w*|token)\b`)
-)
+var loginPath = regexp.MustCompile(`(?i)/(log_?-?in|sign_?-?in|sessions?|o?auth\w*|token)\b`)
 
 // isLikeLogin reports whether the call sends a password, or goes where a login does.
 func (c *call) isLikeLogin() bool {
-	return loginPath.MatchString(c.address.Path) || slices.ContainsFunc(request.Fields(c.request), func(f request.Field) bool {
-		return passwordName.MatchString(f.Name[strings.LastIndexAny(f.Name, " .")+1:])
-	})
+	return loginPath.MatchString(c.address.Path) || request.SendsPassword(c.request)
 }
 
 // moveLoginsToSetup marks the calls that a trial makes only once: the logins, the registrations before them, the reads

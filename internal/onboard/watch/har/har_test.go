@@ -27,7 +27,7 @@ func record(lines ...string) string {
 		parts := append(strings.Split(line, "|"), make([]string, 5)...)
 		method, address, _ := strings.Cut(parts[0], " ")
 		if strings.HasPrefix(address, "/") {
-			address = "http://localhost:3000" + address
+			address = "http://127.0.0.1:3000" + address
 		}
 		status, _ := strconv.Atoi(parts[3]) // a request without an answer has the status 0
 		entry, _ := json.Marshal(map[string]any{
@@ -108,6 +108,22 @@ creator POST /orders csrf_token={{urlquery .Saved.csrf_token}}&note=x [302]`, fi
 		"the user's own login": {hasLogin: true, want: `
 creator POST /orders [Authorization:Bearer {{.Saved.TOKEN}} Cookie:{{.Saved.COOKIE}}]`,
 			file: record(`POST /orders|Authorization: Bearer s3cret & Cookie: a=b; session=s3cret & X-CSRF-Token: s3cret||201`)},
+		"an origin": {want: `creator POST /orders [Host:localhost:3000 Origin:http://localhost:3000]`,
+			file: record(`POST http://localhost:3000/orders|origin: http://localhost:3000||201`)},
+		"an origin with TLS": {want: `creator POST /orders [Origin:http://127.0.0.1:{{.Port}}]`,
+			file: record(`POST https://localhost:3000/orders|origin: https://localhost:3000||201`)},
+		"a token from an encoded cookie that each answer renews": {want: `
+setup GET / [XSRF:header:Set-Cookie ~ ^XSRF=([^;]+)]
+creator POST /orders [Cookie:XSRF={{.Saved.XSRF}} X-Xsrf:{{urldecode .Saved.XSRF}}]
+write POST /pay [Cookie:XSRF={{.Saved.XSRF}} X-Xsrf:{{urldecode .Saved.XSRF}}]`, file: record(`GET /|||200|Set-Cookie: XSRF=s3cret%3D`,
+			`POST /orders|Cookie: XSRF=s3cret%3D & X-XSRF: s3cret=||201|Set-Cookie: XSRF=s3cret2`, `POST /pay|Cookie: XSRF=s3cret2 & X-XSRF: s3cret2||200`)},
+		"a sanitized token": {note: "sanitized", want: `
+setup POST /login password=pw [token:body:$.token]
+creator POST /orders [Authorization:Bearer {{.Saved.token}}]`,
+			file: record(`POST /login||password=pw|200||{"token":"s3cret"}`, `POST /orders|Authorization: [REDACTED]||201`)},
+		"a sanitized cookie": {note: "sanitized", want: `
+setup POST /login password=pw
+creator POST /orders [Cookie:{{.Saved.COOKIE}}]`, file: record(`POST /login||password=pw|200`, `POST /orders|||201`)},
 		"a fixed key": {note: "the manifest has its value", want: `
 creator POST /orders [X-Api-Key:fixed]`, file: record(`POST /orders|X-Api-Key: fixed & Cookie: session=s3cret||201`)},
 	} {

@@ -33,8 +33,10 @@ func newCurlFlags(program string, folder fs.FS) *curlFlags {
 	c := &curlFlags{FlagSet: pflag.NewFlagSet(program, pflag.ContinueOnError), folder: folder, headers: map[string]string{}}
 	c.SetOutput(io.Discard)
 	c.define("silent/s show-error/S include/i verbose/v location/L insecure/k fail/f globoff/g no-buffer/N ipv4/4 progress-bar/# compressed fail-with-body http1.1 no-progress-meter basic plaintext emit-defaults vv", "true", func(string) {})
-	c.define("output/o write-out/w max-time/m dump-header/D cookie-jar/c user-agent/A referer/e connect-timeout retry noproxy", "", func(string) {})
+	c.define("output/o write-out/w max-time/m dump-header/D cookie-jar/c connect-timeout retry noproxy", "", func(string) {})
 	c.define("header/H rpc-header", "", c.addHeader)
+	c.define("user-agent/A", "", func(agent string) { c.addHeader("User-Agent:" + agent) })
+	c.define("referer/e", "", func(page string) { c.addHeader("Referer:" + strings.TrimSuffix(page, ";auto")) })
 	c.define("cookie/b", "", func(cookie string) {
 		c.refuseIf(!matches(`=|\{\{`, cookie), "the request takes its cookies from a file; write the file's content into the command")
 		c.addHeader("Cookie:" + cookie)
@@ -70,6 +72,10 @@ func (c *curlFlags) refuseIf(isWrong bool, message string) {
 
 func (c *curlFlags) addHeader(line string) {
 	name, value, ok := strings.Cut(line, ":")
+	if empty, isEmpty := strings.CutSuffix(strings.TrimSpace(line), ";"); isEmpty && !ok { // curl's form for a header without a value
+		c.headers[empty] = ""
+		return
+	}
 	c.refuseIf(!ok, `a header has no colon; write it as -H 'Name: value'`)
 	if value = strings.TrimSpace(value); value != "" && !matches(`(?i)^(content-length|accept-encoding|connection)$`, name) { // our client sets these
 		separator := map[bool]string{true: "; ", false: ", "}[strings.EqualFold(name, "Cookie")]
@@ -157,15 +163,5 @@ func (p *Parsed) readCurl(program string, args []string, folder fs.FS) error {
 	if matches(`^\s*[^\s{\[]`, p.Request.Body) && !c.Changed("json") && c.headerName("Content-Type") == "" {
 		c.addHeader("Content-Type: application/x-www-form-urlencoded")
 	}
-	c.keepHostForOrigin(address)
 	return cmp.Or(c.err, p.setURL(strings.ToUpper(cmp.Or(*method, "GET")), address))
-}
-
-// keepHostForOrigin adds the header Host that curl would send, if the request says where it comes from. Frameworks compare
-// the two to detect a forgery, and a trial reaches the service at another address.
-func (c *curlFlags) keepHostForOrigin(address string) {
-	host := regexp.MustCompile(`^(?i:http://)?([^/?#]*)`).FindStringSubmatch(address)[1]
-	if c.headerName("Origin")+c.headerName("Referer") != "" && c.headerName("Host") == "" && !matches(`^:|\.Saved\.`, host) {
-		c.addHeader("Host:" + host)
-	}
 }

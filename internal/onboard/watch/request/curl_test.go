@@ -43,10 +43,44 @@ func TestAFormIsSentAsCurlSendsIt(t *testing.T) {
 		}
 	}
 	const rest = ` doc(note.txt text/csv)=x y kind( )=x y status( )=@x POST EOF]`
-	if got := fmt.Sprint(describe(p.Request)); got != `[ref( )=a;"b" meta( application/json)={"note":"n"}`+rest || len(p.Request.Headers) != 1 {
+	if got := fmt.Sprint(describe(p.Request)); got != `[ref( )=a;"b" meta( application/json)={"note":"n"}`+rest || len(p.Request.Headers) != 2 {
 		t.Errorf("the form is %s, with %v", got, p.Request.Headers)
 	}
 	if got := fmt.Sprint(describe(request.WithFresh(p.Request, request.Fields(p.Request)[:2]...))); got != `[ref( )=o1 meta( application/json)={"note":"o1"}`+rest {
 		t.Errorf("with fresh values, the form is %s", got)
+	}
+}
+
+func TestTheHeadersAreThoseThatCurlSends(t *testing.T) {
+	for text, want := range map[string]string{
+		`curl localhost:81/o`:                        "map[Host:localhost:{{.Port}}]",
+		`POST http://localhost:81/o`:                 "map[Host:localhost:{{.Port}}]",
+		`curl localhost:81 -H 'host: a.test'`:        "map[host:a.test]",
+		`curl localhost:81 -e http://localhost:81`:   "map[Host:localhost:81 Referer:http://localhost:81]",
+		`curl 127.0.0.1:81 -H 'a;' -H 'b: c;' -H d:`: "map[a: b:c;]",
+		`curl $BASE/o`:                               "map[]",
+		`grpcurl localhost:81 a.B/C`:                 "map[]",
+	} {
+		if p, err := parse(text); err != nil || fmt.Sprint(p.Request.Headers) != want {
+			t.Errorf("%s: got %v (error: %v), want %s", text, p.Request.Headers, err, want)
+		}
+	}
+}
+
+func TestAnotherStatusIsAnotherKindOfRequest(t *testing.T) {
+	for text, differs := range map[string]bool{
+		`POST /orders/1/status {"status":"X"}`:    true,
+		`POST /orders/1/transitions {"to":"X"}`:   true,
+		`POST /orders/1?newState=X`:               true,
+		`PUT /orders/1/status "X"`:                true,
+		`POST /change {"orderId":1,"action":"X"}`: true,
+		`POST /orders/1/notes {"text":"X"}`:       false,
+		`POST /v1/orders {"state":"X"}`:           false,
+	} {
+		a, _ := parse(strings.Replace(text, "X", "paid", 1))
+		b, _ := parse(strings.Replace(text, "X", "cancelled", 1))
+		if got := request.Kind(a.Request) != request.Kind(b.Request); got != differs {
+			t.Errorf("%s: the kinds differ: %v", text, got)
+		}
 	}
 }

@@ -71,7 +71,7 @@ func action(r manifest.Request) string {
 		return "set-" + chosen
 	case isWholeOrder:
 		return "update"
-	case method != "POST" && matches(`^(status|state)$`, last):
+	case (method != "POST" || chosen != "") && matches(`^(status|state)$`, last):
 		return "set-" + cmp.Or(chosen, last)
 	case method != "POST":
 		return "set-" + thing

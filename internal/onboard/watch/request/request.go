@@ -37,7 +37,7 @@ type Options struct {
 const runAsCommand = `to run it as a command instead, write sh -c "..."`
 
 var (
-	ownTemplate = regexp.MustCompile(`\{\{ *(?:(?:json|urlquery) )?\.[A-Z][\w.]* *\}\}`)
+	ownTemplate = regexp.MustCompile(`\{\{ *(?:(?:json|urlquery|urldecode) )?\.[A-Z][\w.]* *\}\}`)
 	requestLine = regexp.MustCompile(`(?s)^([A-Z]+) +((?:/|https?://)(?:\{\{.*?\}\}|\S)*)\s*(.*)$`)
 	ownAddress  = regexp.MustCompile(`^(?i:http://)?(?:(?i:localhost)|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]|\{\{\.Saved\.\w+\}\}|)(?::(\d{1,5})|:\{\{[\w.]+\}\})?([/?][^#]*)?(?:#.*)?$`)
 	localURL    = regexp.MustCompile(`http://(?:localhost|127\.0\.0\.1):(\d{1,5})\b`)
@@ -157,5 +157,8 @@ func (p *Parsed) setURL(method, address string) error {
 		return errors.New("outboxtest sends requests only to the service that it starts, and without TLS; write the address as http://localhost:PORT, and a login with -u")
 	}
 	p.Request.HTTP = method + " /" + changeOutsideTemplates(strings.TrimPrefix(parts[2], "/"), strings.NewReplacer(" ", "%20").Replace)
+	if method != "" { // gRPC has no such header
+		KeepHost(&p.Request, hostInURL.FindStringSubmatch(address)[1])
+	}
 	return nil
 }

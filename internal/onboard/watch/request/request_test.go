@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -25,6 +26,9 @@ func parse(text string) (request.Parsed, error) {
 // summary writes the parts of a parsed request that are set.
 func summary(p request.Parsed) string {
 	r := p.Request
+	if r.Headers = maps.Clone(r.Headers); r.Headers["origin"] == "" {
+		delete(r.Headers, "Host") // it has a test of its own
+	}
 	var parts []string
 	for _, part := range []any{p.Port, r.HTTP, r.GRPC, r.Proto, strings.Join(r.Run, "·"), r.Headers, r.Body, slices.Compact(slices.Sorted(slices.Values(request.SavedNames(r))))} {
 		if text := strings.TrimPrefix(fmt.Sprint(part), "map"); text != "" && text != "[]" {

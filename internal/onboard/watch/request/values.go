@@ -64,7 +64,7 @@ func Values(r manifest.Request) (values []Value) {
 		}
 		switch word := i - 2; {
 		case word >= len(r.Run):
-			if at := lastWord.FindStringIndex(masked); at != nil { // a scheme such as Bearer may stand before it
+			if at := lastWord.FindStringIndex(masked); at != nil && !addressHeader.MatchString(headers[word-len(r.Run)]) { // a scheme such as Bearer may stand before it
 				add(Value{Name: headers[word-len(r.Run)], IsInHeader: true}, at[0], at[1])
 			}
 		case word == 0:
