@@ -31,7 +31,7 @@ func initParts() []initPart {
 		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
 		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command; repeat the flag for each further operation, which uses a field of an earlier answer as $NAME", "Which request places one order?",
 			`curl -X POST localhost:8080/orders -d '{"sku":"a","note":"x"}'`},
-		{watch.Requests, "take the requests from the HAR `FILE` of a browser or an end-to-end test", "", ""},
+		{watch.Requests, "take the requests from a `FILE`: the HAR file of a browser or an end-to-end test, or an .http file", "", ""},
 		{watch.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
 		{watch.Service, "a side service such as a cache, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
 		{watch.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/har"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/httpfile"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
@@ -64,7 +66,7 @@ func (in *Init) guessPlace() {
 	}
 }
 
-// parseRecording reads the HAR file of --requests.
+// parseRecording reads the HAR file or the .http file of --requests.
 func (in *Init) parseRecording(path string) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -79,17 +81,12 @@ func (in *Init) parseRecording(path string) error {
 	case len(in.requests) > 0:
 		return errors.New("give one file, with all requests in the order in which they work")
 	case info.IsDir():
-		return fmt.Errorf("%s is a folder; name the HAR file", path)
-	case info.Size() > har.MaxBytes:
+		return fmt.Errorf("%s is a folder; name a HAR file or an .http file", path)
+	case info.Size() > har.MaxBytes && !httpfile.HasExtension(path):
 		return fmt.Errorf("%s: %w", path, har.ErrTooLarge)
 	}
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = file.Close() }() // it was only read
 	m := &in.Draft.Manifest
-	recording, err := har.Read(file, len(m.Setup) > 0)
+	recording, err := in.readRecording(path, len(m.Setup) > 0)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
@@ -104,4 +101,34 @@ func (in *Init) parseRecording(path string) error {
 	}
 	in.guessPlace()
 	return nil
+}
+
+func (in *Init) readRecording(path string, hasLogin bool) (har.Recording, error) {
+	if httpfile.HasExtension(path) {
+		return in.readHTTPFile(path, hasLogin)
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return har.Recording{}, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	return har.Read(file, hasLogin)
+}
+
+// readHTTPFile confines a file to the service's folder, or else to its own, because what it includes is copied into the manifest.
+func (in *Init) readHTTPFile(path string, hasLogin bool) (har.Recording, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return har.Recording{}, err
+	}
+	dir, name := filepath.Split(path)
+	if inside, err := filepath.Rel(in.dir, path); err == nil && filepath.IsLocal(inside) {
+		dir, name = in.dir, inside
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return har.Recording{}, err
+	}
+	defer func() { _ = root.Close() }() // it was only read
+	return httpfile.Read(root.FS(), filepath.ToSlash(name), hasLogin)
 }
