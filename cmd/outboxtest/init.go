@@ -38,8 +38,10 @@ type initCommand struct {
 	envAssignments                               []string
 	textsByPart                                  map[watch.Part]*[]string
 
-	service  *watch.Init
-	terminal *dialogue.Terminal // nil if nobody can answer questions
+	// givenWords are the arguments so far, for the command that is to be tried next.
+	givenWords []string
+	service    *watch.Init
+	terminal   *dialogue.Terminal // nil if nobody can answer questions
 }
 
 func newInitCommand(a *cliApp) *cobra.Command {
@@ -47,8 +49,9 @@ func newInitCommand(a *cliApp) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER]",
 		Short: "Watch a service, write its manifest, and test it",
-		Long: `init needs the command that starts your service, and one request that places an
-order. It starts the service against its own database and broker, places a few
+		Long: `In the folder of a built service, init proposes its processes, settings and schema
+from the files there, and takes its requests from OpenAPI or an .http file.
+It starts the service against its own database and broker, places a few
 orders, and watches: which row holds an order, which row is written with it, which
 message names it, and which value stays the same in a duplicate. Further requests,
 such as a payment or a cancellation, become operations.
@@ -76,7 +79,7 @@ see. docs/guides/init.md has the details.`,
 	set.StringVar(&c.targetName, "name", "", "call the target `NAME` (default: the name of the folder)")
 	set.BoolVar(&c.overwriteManifest, "force", false, "overwrite an existing manifest")
 	set.BoolVar(&c.updatesManifest, "update", false, "write the events and effects that the service has now into the existing manifest, and keep its other lines")
-	set.BoolVar(&c.acceptAllProposals, "yes", false, "ask nothing, and accept the proposed start command")
+	set.BoolVar(&c.acceptAllProposals, "yes", false, "ask nothing, and accept what init proposes")
 	set.BoolVar(&c.startsNothing, "no-trial", false, "start nothing, and write only what the flags say")
 	set.BoolVar(&c.skipsQuickRun, "no-quick", false, "stop when the manifest is written")
 	set.BoolVar(&c.skipsIsolation, "no-isolate", false, "give the service its addresses by variables, so that the manifest also works on macOS")
@@ -102,6 +105,7 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties
 	if err != nil {
 		return "", err
 	}
+	c.givenWords = wordsOf(cmd)
 	name := cmp.Or(c.targetName, strings.Trim(notInNamePattern.ReplaceAllString(folderName(folder), "-"), "-._"), "service")
 	if c.service, err = watch.NewInit(ctx, folder, name); err != nil {
 		return "", exit.BadInput("%v", err)
@@ -113,17 +117,13 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties
 	if err := c.setPartsFromFlags(cmd); err != nil {
 		return "", err
 	}
-	for _, p := range c.service.Propose() {
-		c.linePrinter.printLabeledLine(p.Label, "%s, from %s", p.Text, p.Source)
-	}
-	if err := c.askForMissing(ctx, watch.Start, watch.Request); err != nil {
+	canStart, err := c.propose(ctx)
+	if err != nil {
 		return "", err
 	}
 	if err := c.service.ChooseDatabase(ctx, databaseKindOfFlags(o), o.DatabaseBin); err != nil {
 		return "", exit.BadInput("%v", err)
 	}
-	missing := c.service.Finish()
-	canStart := !slices.Contains(missing, watch.Start.Key()) && !slices.Contains(missing, watch.Request.Key())
 	if canStart {
 		if _, err := c.service.Target(); err != nil {
 			return "", addFlagNamesToManifestErrors(err)
@@ -170,7 +170,8 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 		for _, line := range f.Evidence {
 			fmt.Fprintln(c.app.stdout, "  "+line)
 		}
-		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or run init again with --force.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForFailure(f)+flagsForRefusedCall(found.Attempts))
+		c.printNextAttempt(found)
+		return "", exit.BadInput("%s; %s\n  Complete %s by hand, or correct the command above.%s", f.What, cmp.Or(f.Fix, "look for the reason in its log above"), path, flagsForFailure(f)+flagsForRefusedCall(found.Attempts))
 	}
 	if writeErr != nil {
 		return properties.Pass, writeErr

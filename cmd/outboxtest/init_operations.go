@@ -27,10 +27,13 @@ func (c *initCommand) printOperations(found *watch.Findings) {
 			lines.printLabeledLine("events", "%s", o.Warning)
 		}
 	}
+	for _, sentence := range c.service.Plan.Warnings {
+		lines.printLabeledLine("warning", "%s", sentence)
+	}
 	for _, sentence := range operations.LeftOut {
 		lines.printLabeledLine("left out", "%s", sentence)
 	}
-	if routes := found.UncoveredRoutes(c.service.Draft.Manifest); len(routes) > 0 {
+	if routes := found.UncoveredRoutes(c.service.Draft.Manifest); len(routes) > 0 && found.Plan == nil {
 		lines.printLabeledLine("not covered", "%s has writing routes that no operation covers. Give a --request for each one that changes an order:", found.APIDocumentPath)
 		for _, route := range routes {
 			lines.printLineToPaste("", strings.Join(strings.Fields(route), " "))

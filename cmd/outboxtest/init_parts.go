@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -13,7 +14,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -31,7 +31,7 @@ func initParts() []initPart {
 		{watch.Setup, "a `REQUEST` that comes before the first order, such as a login, an SQL file, or sql followed by statements; later requests use a field of its answer as $NAME; the flag may be repeated", "", ""},
 		{watch.Request, "the `REQUEST` that places one order: a curl or grpcurl command, or any other command; repeat the flag for each further operation, which uses a field of an earlier answer as $NAME", "Which request places one order?",
 			`curl -X POST localhost:8080/orders -d '{"sku":"a","note":"x"}'`},
-		{watch.Requests, "take the requests from a `FILE`: the HAR file of a browser or an end-to-end test, or an .http file", "", ""},
+		{watch.Requests, "take the requests from a `FILE`: the HAR file of a browser or an end-to-end test, an .http file, or an OpenAPI document", "", ""},
 		{watch.Order, "like --request, as `TEXT`: POST /orders and a body, or sql followed by statements, or stdio", "", ""},
 		{watch.Service, "a side service such as a cache, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
 		{watch.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},
@@ -90,27 +90,25 @@ func (c *initCommand) setPartsFromFlags(cmd *cobra.Command) error {
 	return nil
 }
 
-// ask asks for a part on a terminal. Elsewhere, or with --yes, it takes the folder's proposal for the start command.
+// ask asks for a part, if there is a terminal.
 func (c *initCommand) ask(ctx context.Context, part watch.Part) error {
+	if c.terminal == nil {
+		return nil
+	}
 	described, _ := findInitPart(func(p initPart) bool { return p.Part == part })
 	q := dialogue.Question{Text: described.question, Help: []string{"For example: " + described.example}}
-	var proposals []hints.Proposal
 	if part == watch.Start {
-		proposals = c.service.Folder.Starts
-	}
-	for i, p := range proposals {
-		if q.Help = append(q.Help, p.Source+" has: "+p.Text); i == 0 {
-			q.Proposal = p.Text
+		for _, p := range c.service.Folder.Starts {
+			q.Help, q.Proposal = append(q.Help, p.Source+" has: "+p.Text), cmp.Or(q.Proposal, p.Text)
 		}
 	}
-	switch {
-	case c.terminal != nil:
-		return c.terminal.Ask(ctx, q, func(answer string) error { return c.service.Set(part, answer) })
-	case q.Proposal != "" && c.service.Set(part, q.Proposal) == nil:
-		c.service.Draft.Note(part.Key(), "This comes from %s.", proposals[0].Source)
-		c.linePrinter.printLabeledLine(string(part), "%s, from %s", q.Proposal, proposals[0].Source)
-	}
-	return nil
+	return c.terminal.Ask(ctx, q, func(answer string) error {
+		if answer == q.Proposal { // the draft has that command, with its folder and its build
+			return nil
+		}
+		c.givenWords = append(c.givenWords, "--"+string(part), answer)
+		return c.service.Set(part, answer)
+	})
 }
 
 // confirmRisks asks before a service is started that might reach something outside the trial.
@@ -118,10 +116,8 @@ func (c *initCommand) confirmRisks(ctx context.Context, risks []string) error {
 	isConfirmed := len(risks) == 0
 	if !isConfirmed && c.terminal != nil {
 		q := dialogue.Question{Text: "The service is not isolated. Start it anyway? (yes or no)", Help: risks, Proposal: "no"}
-		if err := c.terminal.Ask(ctx, q, func(answer string) error {
-			isConfirmed = strings.EqualFold(answer, "yes") || strings.EqualFold(answer, "y")
-			return nil
-		}); err != nil {
+		var err error
+		if isConfirmed, err = c.confirm(ctx, q); err != nil {
 			return err
 		}
 	}

@@ -61,10 +61,8 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		return why, nil
 	}
 	step := f.Failure.Step
-	if step == diagnosis.App && len(f.ListeningPorts) > 0 && in.port == 0 && !slices.Contains(f.ListeningPorts, m.App.Port) {
-		m.App.Port = f.ListeningPorts[0]
-		in.Draft.Note("app.port", "The service listened on this port.")
-		return fmt.Sprintf("The service listens on port %d.", m.App.Port), nil
+	if why := in.takeSeenPort(f); why != "" {
+		return why, nil
 	}
 	// A process that connects only when it has work fails later than at its start.
 	mayLackVariables := slices.Contains([]string{diagnosis.Schema, diagnosis.App, diagnosis.Relay, diagnosis.Applied}, step) || !f.HasReachedDatabase ||

@@ -85,6 +85,9 @@ func (in *Init) parseRecording(path string) error {
 	case info.Size() > har.MaxBytes && !httpfile.HasExtension(path):
 		return fmt.Errorf("%s: %w", path, har.ErrTooLarge)
 	}
+	if isDocument, err := in.parseDocument(path); isDocument {
+		return err
+	}
 	m := &in.Draft.Manifest
 	recording, err := in.readRecording(path, len(m.Setup) > 0)
 	if err != nil {

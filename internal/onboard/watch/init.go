@@ -13,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/survey"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -27,6 +28,8 @@ type Init struct {
 	// Draft is the manifest so far.
 	Draft  draft.Draft
 	Folder hints.Folder
+	// Plan is what the routes of an OpenAPI document have shown. It is zero if the requests come from elsewhere.
+	Plan survey.Plan
 	// Tell shows a line of progress. Ask asks the user for a part and calls [Init.Set], or does nothing if nobody can answer.
 	Tell func(label, text string)
 	Ask  func(context.Context, Part) error
@@ -42,6 +45,7 @@ type Init struct {
 	ownEnvByRole      map[string]map[string]string
 	port              int // the port in the user's request, or 0
 	requests          []GivenRequest
+	survey            SurveyOptions
 	createsTopicsLate bool
 	untriedSchemas    []hints.Schema
 	// untriedSchemasByConsumer has an entry once a consumer has lacked its tables.
@@ -113,21 +117,7 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 			return nil, err
 		}
 		in.Tell("watch", "starting the service, with "+in.Database().DisplayName+" and "+brokers.Of(target.Broker.Kind).DisplayName)
-		o := Options{Target: target, Setup: in.Draft.Manifest.Setup, QuotedNames: in.quotedNames, MayChangeRequest: true, ShouldStop: in.shouldRestart, OnProgress: func(text string) { in.Tell("watch", text) }}
-		o.OtherDestination = func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
-			kind, _ := in.finalDestination(attempts, f)
-			return kind
-		}
-		o.OrderRule, o.IDRule = in.Draft.Manifest.Event.Order, in.Draft.Manifest.Event.ID // only the user has set them so far
-		if o.SeeksAPIDocument = true; len(in.requests) > 1 {
-			o.Requests, _ = in.requestsToApp()
-		}
-		o.NeedsOwnDatabase = in.needsOwnDatabase
-		o.MayAddTopics, o.ConfiguredTopics = !in.isGiven[Topic.Key()], in.Folder.Topics()
-		if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
-			o.UnpolledPatience = usualPollTime
-		}
-		found, err := buildAndObserve(ctx, s, o)
+		found, err := buildAndObserve(ctx, s, in.optionsFor(target))
 		if err != nil {
 			return nil, err
 		}
@@ -136,8 +126,11 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 			in.Tell("seen", found.Failure.What)
 		}
 		why := ""
-		if start < maxStarts {
+		if lacksDocument := found.Plan != nil && found.APIDocumentPath == ""; start < maxStarts && !lacksDocument {
 			why, err = in.adapt(ctx, found)
+		}
+		if why == "" && err == nil && found.Plan != nil {
+			why, err = in.takePlan(ctx, found)
 		}
 		if why == "" || err != nil {
 			in.take(found)
@@ -147,6 +140,28 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 	}
 }
 
+func (in *Init) optionsFor(target targets.Target) Options {
+	m, isSurveyed := in.Draft.Manifest, len(in.Plan.Requests) > 0
+	o := Options{
+		Target: target, Setup: m.Setup, QuotedNames: in.quotedNames, MayChangeRequest: true, Survey: in.surveyOptions(), SeeksAPIDocument: !isSurveyed,
+		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
+		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0,
+		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(),
+		OnProgress: func(text string) { in.Tell("watch", text) },
+		OtherDestination: func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
+			kind, _ := in.finalDestination(attempts, f)
+			return kind
+		},
+	}
+	if len(in.requests) > 1 || isSurveyed {
+		o.Requests, _ = in.requestsToApp()
+	}
+	if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
+		o.UnpolledPatience = usualPollTime
+	}
+	return o
+}
+
 // Target returns the draft as a target that can be watched. The keys that watching will find get stand-ins, which a live
 // trial does not use.
 func (in *Init) Target() (targets.Target, error) {
@@ -154,11 +169,13 @@ func (in *Init) Target() (targets.Target, error) {
 	d := draft.Draft{Manifest: in.Draft.Manifest}
 	m := &d.Manifest
 	addStandIns(m)
-	if m.Setup, m.Operations = nil, nil; len(m.App.Place) > 0 {
+	if m.Setup, m.Operations = nil, nil; len(m.App.Place) > 0 || in.lacksRequests() {
 		m.App.Place = []manifest.Request{{HTTP: "POST /{{.Order}}"}}
 	}
 	t, err := manifest.Parse("the manifest", d.Render(""), manifest.Folder(in.dir), nil)
-	t.Dir, t.App.Place = in.dir, in.Draft.Manifest.App.Place
+	if t.Dir = in.dir; !in.lacksRequests() {
+		t.App.Place = in.Draft.Manifest.App.Place
+	}
 	manifest.ChangeConsumers(&t.Manifest, func(_ string, c *manifest.Consumer) { // its first start is the one to watch
 		if c.Ready.Subscribed = false; c.Database != nil {
 			c.Database.Schema.ByConsumer = false
@@ -272,7 +289,7 @@ func (in *Init) Finish() (missing []draft.Key) {
 		}
 	}
 	mark(Start.Key(), len(m.App.Start)+len(m.App.SQL) == 0, "the command that starts the service, such as [./service]")
-	mark(Request.Key(), len(m.App.Place)+len(m.App.SQL) == 0 && !m.App.Stdio, `the request that places an order, such as {http: POST /orders, body: '{"ref":"{{.Order}}"}'}`)
+	mark(Request.Key(), in.lacksRequests(), `the request that places an order, such as {http: POST /orders, body: '{"ref":"{{.Order}}"}'}`)
 	mark(Committed.Key(), m.Committed == "", "the query for the committed orders, such as SELECT ref, id FROM orders")
 	hasHandlers := in.destination().IsAbsent
 	mark(HandlersKey, hasHandlers && (m.Handlers == nil || len(m.Handlers.Effects) == 0), "what each handler commits, such as {invoice: insert invoices}")

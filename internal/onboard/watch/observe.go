@@ -307,7 +307,7 @@ func (w *watcher) startApp(ctx context.Context) error {
 		case <-time.After(quietTime):
 		}
 		ports := app.ListeningPorts()
-		if len(ports) == 0 || slices.Contains(ports, port) {
+		if len(ports) == 0 || len(w.Target.App.Place) == 0 || slices.Contains(ports, port) {
 			continue
 		}
 		if looks++; looks == 1 && !w.IsPortGuessed {

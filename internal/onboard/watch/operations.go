@@ -224,6 +224,7 @@ func (w *watcher) takeRequests() {
 // takeOperations puts the operations into the draft.
 func (in *Init) takeOperations(f *Findings) {
 	m, d, found := &in.Draft.Manifest, &in.Draft, &f.Operations
+	found.LeftOut = append(found.LeftOut, in.Plan.LeftOut...)
 	_, others := in.requestsToApp()
 	for _, g := range others {
 		found.leaveOut(g.last(), fmt.Sprintf("it goes to port %d, and a manifest sends all requests to one port, here %d", g.port, in.port))

@@ -28,7 +28,9 @@ func (w *watcher) findAPIDocument(ctx context.Context) (unread error) {
 		return !slices.Contains([]string{"authorization", "cookie", "host"}, strings.ToLower(name)) || manifest.SavedNamesIn(value) != nil
 	})
 	for _, path := range openapi.UsualPaths() {
-		a := w.live.Instances.SendSetupRequest(ctx, w.live.Instances.Get(faults.App.Instance(0)), manifest.Request{HTTP: "GET " + path, Headers: headers})
+		r := manifest.Request{HTTP: "GET " + path, Headers: headers}
+		request.KeepHost(&r, "localhost:{{.Port}}")
+		a := w.live.Instances.SendSetupRequest(ctx, w.live.Instances.Get(faults.App.Instance(0)), r)
 		switch document, err := openapi.Parse(a.Response.Body); {
 		case err == nil:
 			w.found.apiDocument, w.found.APIDocumentPath = document, path

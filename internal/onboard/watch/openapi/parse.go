@@ -146,6 +146,9 @@ func documentOf(loaded *openapi3.T) (d Document) {
 		}
 	}
 	d.readSchemes(cmp.Or(loaded.Components, &openapi3.Components{}).SecuritySchemes)
+	for _, r := range d.Routes { // a service that checks the header by itself declares no scheme
+		d.KeyHeader = cmp.Or(d.KeyHeader, r.keyHeader())
+	}
 	return d
 }
 

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -163,4 +164,18 @@ func (g *generator) json(slot Slot, value any) string {
 func encode(value any) string {
 	text, _ := json.Marshal(value) // the value has been JSON before
 	return string(text)
+}
+
+var keyNamePattern = regexp.MustCompile(`(?i)api[-_]?(key|token)s?$`)
+
+// IsKeyName reports whether a header or a variable is named like an API key.
+func IsKeyName(name string) bool { return keyNamePattern.MatchString(name) }
+
+func (r *Route) keyHeader() string {
+	for _, ref := range r.parameters {
+		if p := ref.Value; p != nil && p.In == openapi3.ParameterInHeader && IsKeyName(p.Name) {
+			return p.Name
+		}
+	}
+	return ""
 }

@@ -19,8 +19,8 @@ type Plan struct {
 	Requests [][]manifest.Request
 	// LeftOut has a sentence for each other writing route. Warnings are about those that change the orders without an event.
 	LeftOut, Warnings []string
-	// Refused is the likeliest request for an order among those that did not work, and Refusal the service's answer to it.
-	Refused manifest.Request
+	// Refused takes the place of both. It ends with the likeliest request for an order, and Refusal is the service's answer to that.
+	Refused []manifest.Request
 	Refusal string
 }
 
@@ -67,9 +67,6 @@ func (s *survey) plan(routes []*openapi.Route) (p Plan) {
 		calls = append(calls, s.callByKey[callKey{r, 0}])
 	}
 	refused := s.likeliestOrder(slices.DeleteFunc(slices.Clone(calls), func(c *call) bool { return c.hasWorked() || c.route.Method != http.MethodPost }))
-	if refused != nil {
-		p.Refused, p.Refusal = refused.request, refused.Refusal
-	}
 	place := s.likeliestOrder(slices.DeleteFunc(slices.Clone(calls), func(c *call) bool {
 		mayHaveEvent := c.HasEvent || refused == nil || stageOf(refused.route) > 0
 		return !c.hasWorked() || len(c.AddedTo) == 0 || !mayHaveEvent
@@ -77,6 +74,10 @@ func (s *survey) plan(routes []*openapi.Route) (p Plan) {
 	var used []*call
 	if place != nil {
 		used = s.takeRequests(&p, place, calls)
+	} else if refused != nil {
+		var attempt Plan
+		s.takeRequests(&attempt, refused, nil)
+		p.Refused, p.Refusal = slices.Concat(attempt.Setup, attempt.Requests[0]), refused.Refusal
 	}
 	for _, r := range s.Document.Routes {
 		if c := s.callByKey[callKey{r, 0}]; r.Writes() && !slices.Contains(used, c) {

@@ -161,6 +161,7 @@ func (s *survey) prepare(key callKey, base string, style openapi.Style) *call {
 		maps.DeleteFunc(c.request.Headers, func(other, _ string) bool { return strings.EqualFold(other, name) })
 		c.request.Headers[name] = value
 	}
+	request.KeepHost(&c.request, "localhost:{{.Port}}") // that is the name which a service in development accepts
 	c.needs = append(c.needs, s.account.calls...)
 	return c
 }

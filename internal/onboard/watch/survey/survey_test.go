@@ -79,7 +79,7 @@ func TestIdsAndTheTokenFlowIntoLaterRequests(t *testing.T) {
 
 func TestWithoutALoginTheOrderIsTheRequestToCorrect(t *testing.T) {
 	p := surveyShop(t, strings.Replace(shopDocument, "/auth/register", "/auth/invite", 1))
-	if len(p.Requests) > 0 || p.Refused.HTTP != "POST /api/orders" {
+	if len(p.Requests) > 0 || namesOf(p.Refused) != "POST /orders; " {
 		t.Errorf("got %+v", p)
 	}
 }

@@ -1,0 +1,107 @@
+package main
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/dialogue"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch"
+)
+
+// propose shows what the folder says about the service, and has it confirmed. It reports whether the service can be watched.
+func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
+	lacks := func(part watch.Part) bool { return slices.Contains(c.service.Finish(), part.Key()) }
+	proposesStart, proposesRequests := lacks(watch.Start), lacks(watch.Request) && !c.service.HasGivenDocument()
+	lines := c.service.Propose()
+	if err := c.askForMissing(ctx, watch.Start); err != nil || lacks(watch.Start) {
+		return false, err
+	}
+	if proposesRequests && !c.startsNothing {
+		lines = append(lines, c.service.ProposeRequests())
+	}
+	for _, p := range lines {
+		c.linePrinter.printLabeledLine(p.Label, "%s", strings.TrimSuffix(p.Text+", from "+p.Source, ", from "))
+	}
+	switch {
+	case c.terminal != nil && (proposesStart || proposesRequests):
+		isAccepted, err := c.confirmProposal(ctx)
+		return isAccepted || !lacks(watch.Request), err
+	case proposesRequests && !c.acceptAllProposals && !c.startsNothing:
+		c.linePrinter.printLineToPaste("next", "to accept this: "+c.nextAttempt("--yes"))
+		return false, nil
+	}
+	return true, nil
+}
+
+// confirmProposal asks for the start command and the request if the user declines.
+func (c *initCommand) confirmProposal(ctx context.Context) (isAccepted bool, err error) {
+	if !c.startsNothing {
+		if isAccepted, err = c.confirm(ctx, dialogue.Question{Text: "Try the service in this way? (yes or no)", Proposal: "yes"}); isAccepted || err != nil {
+			return isAccepted, err
+		}
+	}
+	if !c.service.IsGiven(watch.Start.Key()) {
+		if err := c.ask(ctx, watch.Start); err != nil {
+			return false, err
+		}
+	}
+	return false, c.askForMissing(ctx, watch.Request)
+}
+
+func (c *initCommand) confirm(ctx context.Context, q dialogue.Question) (isConfirmed bool, err error) {
+	err = c.terminal.Ask(ctx, q, func(answer string) error {
+		isConfirmed = strings.EqualFold(answer, "yes") || strings.EqualFold(answer, "y")
+		return nil
+	})
+	return isConfirmed, err
+}
+
+// wordsOf returns the arguments of a command, except for --force.
+func wordsOf(cmd *cobra.Command) []string {
+	words := slices.Clone(cmd.Flags().Args())
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		switch list, isList := f.Value.(pflag.SliceValue); {
+		case f.Name == "force":
+		case isList:
+			for _, value := range list.GetSlice() {
+				words = append(words, "--"+f.Name, value)
+			}
+		default:
+			words = append(words, strings.TrimSuffix("--"+f.Name+"="+f.Value.String(), "=true"))
+		}
+	})
+	return words
+}
+
+// secretPattern matches a password or a token, and has what stands before it as its group. A variable or a template is none.
+var secretPattern = regexp.MustCompile(`(?i)((?:pass\w*|pwd|secret\w*|token|api[-_]?key|cookie)\\?["']?\s*[:=]\s*\\?["']?|\b(?:bearer|basic) |(?:-u|--user) ['"]?[^\s:]+:)[^\s"'\\&${][^\s"'\\&]*|(\w:)[^\s:/@{"']+(@)`)
+
+// nextAttempt returns this command with further flags. It hides the user's secrets, because the output may end up in a log.
+func (c *initCommand) nextAttempt(more ...string) string {
+	words := []string{"init", "--force"}
+	for _, word := range c.givenWords {
+		words = append(words, secretPattern.ReplaceAllString(word, "${1}${2}SECRET$3"))
+	}
+	return report.ShellCommand(append(words, more...)...)
+}
+
+// printNextAttempt prints the command to try after a failure, with a place for what init could not find.
+func (c *initCommand) printNextAttempt(found *watch.Findings) {
+	words := c.service.LearnedFlags(found)
+	switch {
+	case found.LacksTables && !c.service.IsGiven(watch.Schema.Key()):
+		words = append(words, "--schema", "FILES or COMMAND")
+	case found.IsUnpolled && !c.service.IsGiven(watch.Relay.Key()):
+		words = append(words, "--relay", "COMMAND")
+	case found.Failure.Step == diagnosis.App && !c.service.IsGiven(watch.Start.Key()):
+		words = append(words, "--start", c.service.Folder.Starts[0].Text)
+	}
+	c.linePrinter.printLineToPaste("next", c.nextAttempt(words...))
+}

@@ -1,0 +1,153 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/survey"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// This file finds the requests of a service for which the user has given none.
+
+// ProposeRequests reads the folder's OpenAPI document, and says where the requests would come from.
+func (in *Init) ProposeRequests() Proposed {
+	const maxFiles = 20
+	for _, name := range in.nearAppFirst(in.Folder.APIDocuments, maxFiles) {
+		document, err := openapi.Read(manifest.Folder(in.dir), name)
+		if err == nil {
+			in.survey = SurveyOptions{Document: document, DocumentName: name}
+			return Proposed{string(Requests), fmt.Sprintf("each of %d writing routes", len(document.Uncovered(nil))), name}
+		}
+		if !errors.Is(err, openapi.ErrNoDocument) {
+			in.Tell(string(Requests), fmt.Sprintf("%s is left out: %v", name, err))
+		}
+	}
+	text := "each writing route of the OpenAPI document, if the service serves one"
+	if files := in.nearAppFirst(in.Folder.RequestFiles, 1); len(files) > 0 {
+		text += ", or else those of " + files[0]
+	}
+	return Proposed{Label: string(Requests), Text: text}
+}
+
+// nearAppFirst returns the first files of a list, and prefers those below the app's own folder.
+func (in *Init) nearAppFirst(names []string, limit int) []string {
+	isNear := func(name string) bool { return strings.HasPrefix(name, in.Draft.Manifest.App.Dir+"/") }
+	near := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !isNear(name) })
+	return append(near, slices.DeleteFunc(slices.Clone(names), isNear)...)[:min(len(names), limit)]
+}
+
+// HasGivenDocument reports whether --requests has named an OpenAPI document.
+func (in *Init) HasGivenDocument() bool { return in.survey.IsGiven }
+
+// parseDocument reads the file of --requests, and reports whether it is an OpenAPI document.
+func (in *Init) parseDocument(path string) (isDocument bool, _ error) {
+	if !slices.Contains([]string{".json", ".yaml", ".yml"}, strings.ToLower(filepath.Ext(path))) {
+		return false, nil
+	}
+	document, err := openapi.Read(os.DirFS(filepath.Dir(path)), filepath.Base(path))
+	if errors.Is(err, openapi.ErrNoDocument) {
+		return false, nil
+	} else if err != nil {
+		return true, fmt.Errorf("%s: %w", path, err)
+	}
+	in.survey = SurveyOptions{Document: document, DocumentName: filepath.Base(path), IsGiven: true}
+	return true, nil
+}
+
+func (in *Init) lacksRequests() bool {
+	app := in.Draft.Manifest.App
+	return len(app.Place)+len(app.SQL) == 0 && !app.Stdio
+}
+
+// surveyOptions returns nil if the requests are known.
+func (in *Init) surveyOptions() *SurveyOptions {
+	if !in.lacksRequests() {
+		return nil
+	}
+	o, env := in.survey, in.Draft.Manifest.App.Env
+	// The keys of other services have longer names, such as STRIPE_API_KEY.
+	if names := slices.DeleteFunc(slices.Sorted(maps.Keys(env)), func(name string) bool { return !openapi.IsKeyName(name) }); len(names) > 0 {
+		o.APIKey = env[slices.MinFunc(names, func(a, b string) int { return len(a) - len(b) })]
+	}
+	return &o
+}
+
+// takePlan takes the requests that a survey has found, or else those of a file or of the user. It returns why the service is
+// started again, or "".
+func (in *Init) takePlan(ctx context.Context, f *Findings) (why string, _ error) {
+	if in.Plan = *f.Plan; len(in.Plan.Requests) == 0 {
+		const maxFiles = 5
+		for _, name := range in.nearAppFirst(in.Folder.RequestFiles, maxFiles) {
+			err := in.parseRecording(filepath.Join(in.dir, name))
+			if err == nil {
+				in.Plan = survey.Plan{}
+				return name + " has requests.", nil
+			}
+			in.Tell(string(Requests), err.Error())
+		}
+		if err := in.Ask(ctx, Request); err != nil || in.lacksRequests() {
+			return "", err
+		}
+		in.Plan = survey.Plan{}
+		return "You have given a request.", nil
+	}
+	m := &in.Draft.Manifest
+	for _, r := range in.Plan.Setup {
+		m.Setup = append(m.Setup, manifest.SetupStep{Request: r})
+	}
+	for _, steps := range in.Plan.Requests {
+		in.requests = append(in.requests, GivenRequest{Steps: steps})
+	}
+	in.guessPlace()
+	return fmt.Sprintf("%s places an order. The service gets an empty database for the next requests.", in.requests[0].last().Name()), nil
+}
+
+// takeSeenPort makes the app's port one on which it has listened, and returns why.
+func (in *Init) takeSeenPort(f *Findings) (why string) {
+	m := &in.Draft.Manifest
+	port := cmp.Or(m.App.Port, usualPort)
+	if f.Failure.Step != diagnosis.App || len(f.ListeningPorts) == 0 || slices.Contains(f.ListeningPorts, port) {
+		return ""
+	}
+	m.App.Port = slices.Min(f.ListeningPorts) // those for metrics and for gRPC are usually higher
+	in.Draft.Note("app.port", "The service listened on this port.")
+	return fmt.Sprintf("The service listens on port %d.", m.App.Port)
+}
+
+// LearnedFlags returns the flags with which another attempt begins where this one has ended.
+func (in *Init) LearnedFlags(f *Findings) (words []string) {
+	m := in.Draft.Manifest
+	add := func(part Part, isKnown bool, text string) {
+		if isKnown && text != "" && !in.isGiven[part.Key()] {
+			words = append(words, "--"+string(part), text)
+		}
+	}
+	add(Broker, in.hasSeenBroker, m.Broker.Kind)
+	add(Schema, f.Committed.Why != "" && len(m.Schema.Run) == 0, strings.Join(m.Schema.Files, " "))
+	if in.hasSeenDatabase {
+		words = append(words, "--database", string(in.Database().Kind))
+	}
+	if !in.lacksRequests() || f.Plan == nil {
+		return words
+	}
+	requests := in.Plan.Refused
+	if len(requests) == 0 {
+		requests = []manifest.Request{{HTTP: "POST /PATH", Body: "BODY"}}
+	}
+	for _, r := range requests {
+		words = append(words, "--"+string(Setup), request.AsCurl(r, cmp.Or(m.App.Port, usualPort)))
+	}
+	words[len(words)-2] = "--" + string(Request)
+	return words
+}
