@@ -35,6 +35,16 @@ func (o Outcome) TimesOf(e manifest.Effect) int {
 
 // Count returns the outcome of each delivered event for which the footprint has an effect.
 func Count(r Record, f manifest.Footprint) (outcomes []Outcome) {
+	// Most commits are the app's and the relay's. They matter only if the consumer changes their tables too.
+	isWritten := map[string]bool{}
+	for _, c := range r.Commits {
+		for _, change := range c.Changes {
+			isWritten[change.Table.Name] = isWritten[change.Table.Name] || c.IsOwn
+		}
+	}
+	r.Commits = keep(r.Commits, func(c Commit) bool {
+		return slices.ContainsFunc(c.Changes, func(change Change) bool { return isWritten[change.Table.Name] })
+	})
 	t := newTally(r, f)
 	reverted := t.revertedByDuplicate()
 	for _, e := range t.events {

@@ -29,6 +29,7 @@ type ConsumerFootprint struct {
 	// commits are those of the last reading. Their rows are parsed only once.
 	commits   []footprint.Commit
 	positions []int64
+	tables    []database.Table
 	outcomes  []footprint.Outcome
 	// activity is [deliveryLog.activityByProgram] at the last reading.
 	activity int
@@ -183,39 +184,64 @@ func (r *Reader) readCommitsIfDue(ctx context.Context, c *ConsumerFootprint, del
 			return false, err
 		}
 	}
-	return true, r.Commits.readFor(ctx, c, hasWorked)
+	decoded, known, err := r.Commits.readFor(ctx, c)
+	if err == nil && (hasWorked || known < len(decoded)) {
+		r.findOwnCommits(c, decoded)
+	}
+	return true, err
 }
 
-// readFor brings the commits of a consumer's database up to date.
-func (c *CommitLog) readFor(ctx context.Context, consumer *ConsumerFootprint, hasWorked bool) error {
+// readFor brings the commits of a consumer's database up to date, and returns the index of the first new one.
+func (c *CommitLog) readFor(ctx context.Context, consumer *ConsumerFootprint) (decoded []database.Commit, known int, err error) {
 	c.reading.Lock()
-	decoded, err := consumer.DB.Commits(ctx)
+	decoded, err = consumer.DB.Commits(ctx)
 	c.reading.Unlock()
 	if err != nil {
-		return err
+		return nil, 0, err
 	}
-	known := 0 // a failover may take commits away
-	for known < min(len(decoded), len(consumer.positions)) && decoded[known].Position == consumer.positions[known] {
+	for known < min(len(decoded), len(consumer.positions)) && decoded[known].Position == consumer.positions[known] { // a failover may take commits away
 		known++
 	}
-	if consumer.commits, consumer.positions = consumer.commits[:known], consumer.positions[:known]; known < len(decoded) {
-		tables, err := consumer.DB.Tables(ctx)
-		if err = cmp.Or(err, consumer.checkTables(tables)); err != nil {
-			return err
-		}
-		for _, tx := range decoded[known:] {
-			commit := footprint.Commit{At: c.Recorder.TimeSinceTrialStart(tx.CommittedAt), IsOwn: true, Changes: parseChanges(tx.Changes, tables)}
-			consumer.commits, consumer.positions = append(consumer.commits, commit), append(consumer.positions, tx.Position)
+	if consumer.commits, consumer.positions = consumer.commits[:known], consumer.positions[:known]; known == len(decoded) {
+		return decoded, known, nil
+	}
+	if err := consumer.readTablesOf(ctx, decoded[known:]); err != nil {
+		return nil, 0, err
+	}
+	for _, tx := range decoded[known:] {
+		commit := footprint.Commit{At: c.Recorder.TimeSinceTrialStart(tx.CommittedAt), IsOwn: consumer.DB.Owner() != "", Changes: parseChanges(tx.Changes, consumer.tables)}
+		consumer.commits, consumer.positions = append(consumer.commits, commit), append(consumer.positions, tx.Position)
+	}
+	return decoded, known, nil
+}
+
+// readTablesOf asks the catalog only if a commit has changed a table that is not known yet.
+func (c *ConsumerFootprint) readTablesOf(ctx context.Context, commits []database.Commit) (err error) {
+	isNew := func(change database.Change) bool {
+		return change.SQLName != "" && !slices.ContainsFunc(c.tables, func(t database.Table) bool { return t.SQLName == change.SQLName })
+	}
+	if slices.ContainsFunc(commits, func(tx database.Commit) bool { return slices.ContainsFunc(tx.Changes, isNew) }) || c.tables == nil {
+		c.tables, err = c.DB.Tables(ctx)
+	}
+	return cmp.Or(err, c.checkTables(c.tables))
+}
+
+// mayBeUnmatchedEffect reports whether it matters who has made a commit. Finding that out takes a pass over the history.
+func (c *ConsumerFootprint) mayBeUnmatchedEffect(commit footprint.Commit) bool {
+	return !commit.IsOwn && slices.ContainsFunc(commit.Changes, func(change footprint.Change) bool { return c.Footprint.Names(change.Table.Name) })
+}
+
+// findOwnCommits says which commits are the program's. The reply that shows this may come after a reading.
+func (r *Reader) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit) {
+	switch {
+	case c.Program == handlersKey:
+		footprint.GiveToHandlers(c.commits, r.Commits.OrderTable)
+	case c.DB.Owner() != "":
+	case r.isFinalReading(), slices.ContainsFunc(c.commits, c.mayBeUnmatchedEffect):
+		for i, tx := range r.Commits.MatchToExchanges(history.NewView(r.Recorder.History()), decoded) {
+			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program
 		}
 	}
-	if consumer.Program == handlersKey {
-		footprint.GiveToHandlers(consumer.commits[known:], c.OrderTable)
-	} else if consumer.DB.Owner() == "" && (known < len(decoded) || hasWorked) {
-		for i, tx := range c.MatchToExchanges(history.NewView(c.Recorder.History()), decoded) {
-			consumer.commits[i].IsOwn = tx.CommittedBy.Program() == consumer.Program
-		}
-	}
-	return nil
 }
 
 // MatchToExchanges finds the request that has committed each transaction.
@@ -247,7 +273,7 @@ func parseChanges(changes []database.Change, tables []database.Table) (parsed []
 	for _, c := range changes {
 		if i := slices.IndexFunc(tables, func(t database.Table) bool { return t.SQLName == c.SQLName }); i >= 0 && c.Kind != database.Truncate {
 			table := footprint.Table{Name: tables[i].RootName, Key: tables[i].Key, Unique: tables[i].Unique}
-			parsed = append(parsed, footprint.Change{Table: table, Kind: strings.ToLower(string(c.Kind)), Row: outboxrow.Parse(c.RowText)})
+			parsed = append(parsed, footprint.Change{Table: table, Kind: strings.ToLower(string(c.Kind)), Row: outboxrow.Parse(manifest.ShortenPadding(c.RowText))})
 		}
 	}
 	return parsed
