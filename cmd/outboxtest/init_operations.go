@@ -30,8 +30,12 @@ func (c *initCommand) printOperations(found *watch.Findings) {
 	for _, sentence := range c.service.Plan.Warnings {
 		lines.printLabeledLine("warning", "%s", sentence)
 	}
-	for _, sentence := range operations.LeftOut {
+	const maxLeftOut = 10
+	for _, sentence := range operations.LeftOut[:min(len(operations.LeftOut), maxLeftOut)] {
 		lines.printLabeledLine("left out", "%s", sentence)
+	}
+	if more := len(operations.LeftOut) - maxLeftOut; more > 0 {
+		lines.printLabeledLine("left out", "%s lists %d more, each with its reason.", c.manifestFileName, more)
 	}
 	if routes := found.UncoveredRoutes(c.service.Draft.Manifest); len(routes) > 0 && found.Plan == nil {
 		lines.printLabeledLine("not covered", "%s has writing routes that no operation covers. Give a --request for each one that changes an order:", found.APIDocumentPath)

@@ -26,7 +26,7 @@ func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 	if proposesRequests && !c.startsNothing {
 		lines = append(lines, c.service.ProposeRequests())
 	}
-	for _, p := range lines {
+	for _, p := range slices.CompactFunc(lines, func(a, b watch.Proposed) bool { return a.Text == b.Text }) {
 		c.linePrinter.printLabeledLine(p.Label, "%s", strings.TrimSuffix(p.Text+", from "+p.Source, ", from "))
 	}
 	switch {

@@ -22,9 +22,21 @@ func TargetShape(t targets.Target, orders int) plan.TargetShape {
 		ClaimsOneEventPerChange: slices.Contains(t.Claims, properties.OneEventPerChange), ClaimsEventsInOrder: slices.Contains(t.Claims, properties.EventsInOrder),
 	}
 	for _, name := range t.OperationNames() {
-		shape.Operations = append(shape.Operations, plan.OperationShape{Name: name, Before: t.StepsBefore(name)})
+		shape.Operations = append(shape.Operations, plan.OperationShape{Name: name, Before: t.StepsBefore(name), SetsStatus: setsStatus(t.Manifest, name)})
 	}
 	return shape
+}
+
+// setsStatus returns the value of [plan.OperationShape.SetsStatus].
+func setsStatus(m manifest.Manifest, operation string) bool {
+	for _, c := range manifest.ConsumersOf(m) {
+		for _, eventType := range m.Operations[operation].Events {
+			if slices.ContainsFunc(manifest.FootprintOf(c.Consumer)[eventType], func(e manifest.Effect) bool { return e.Value != "" }) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // canRollBackOrders reports whether the app can be asked to roll an order back. The result is always true if the harness

@@ -64,6 +64,14 @@ func (l *Live) Start(ctx context.Context, roles ...faults.Role) error {
 	return l.trial.awaitReady(ctx, roles...)
 }
 
+// RestartPublisher kills the publisher, and waits until it is ready again.
+func (l *Live) RestartPublisher(ctx context.Context) error {
+	if err := l.trial.nemesis.Restart(l.Publisher); err != nil {
+		return err
+	}
+	return l.trial.awaitReady(ctx, l.Publisher)
+}
+
 // Err returns the error of a role that has exited or was not ready in time, or nil.
 func (l *Live) Err() error { return l.trial.health.Err() }
 

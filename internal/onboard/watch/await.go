@@ -3,6 +3,7 @@ package watch
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/wait"
@@ -22,8 +23,25 @@ func (w *watcher) await(ctx context.Context, limit time.Duration, isDone func() 
 	}
 }
 
+// awaitEventsOrRestart gives a second start to a relay that polls and sends nothing. One that sees only the rows from before its
+// start has a bug, and a run needs the keys to show that.
+func (w *watcher) awaitEventsOrRestart(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
+	seen, err := w.awaitEvents(ctx, orders, eventPatience)
+	if isStalled := len(seen.Messages) == 0 && w.found.Delay >= eventPatience && !w.lacksRelay(seen); !isStalled || err != nil {
+		return seen, err
+	}
+	w.OnProgress(fmt.Sprintf("restarting the %s, which has polled and sent nothing", w.live.Publisher))
+	if err := w.live.RestartPublisher(ctx); err != nil {
+		return seen, err
+	}
+	if seen, err = w.awaitEvents(ctx, orders, usualPollTime); len(seen.Messages) == 0 {
+		w.found.Delay += eventPatience
+	}
+	return seen, err
+}
+
 // awaitEvents waits until each order has an event, and the relay and the consumer have done their work on the rows.
-func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen infer.Seen, err error) {
+func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patience time.Duration) (seen infer.Seen, err error) {
 	const maxSettlingTime = 10 * time.Second // a service may write a heartbeat all the time
 	begin, changedAt, count := time.Now(), time.Now(), 0
 	look := func() (isQuiet bool, err error) {
@@ -35,7 +53,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order) (seen i
 		}
 		return time.Since(changedAt) >= quietTime, nil
 	}
-	err = w.awaitRelay(ctx, eventPatience, func() bool { return !w.found.Handlers.AreKnown() }, func() (bool, error) {
+	err = w.awaitRelay(ctx, patience, func() bool { return !w.found.Handlers.AreKnown() }, func() (bool, error) {
 		isQuiet, err := look()
 		isUnpolled := w.found.OrdersWithEvent == 0 && w.lacksRelay(seen)
 		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come

@@ -87,20 +87,7 @@ func (in *Init) surveyOptions() *SurveyOptions {
 // started again, or "".
 func (in *Init) takePlan(ctx context.Context, f *Findings) (why string, _ error) {
 	if in.Plan = *f.Plan; len(in.Plan.Requests) == 0 {
-		const maxFiles = 5
-		for _, name := range in.nearAppFirst(in.Folder.RequestFiles, maxFiles) {
-			err := in.parseRecording(filepath.Join(in.dir, name))
-			if err == nil {
-				in.Plan = survey.Plan{}
-				return name + " has requests.", nil
-			}
-			in.Tell(string(Requests), err.Error())
-		}
-		if err := in.Ask(ctx, Request); err != nil || in.lacksRequests() {
-			return "", err
-		}
-		in.Plan = survey.Plan{}
-		return "You have given a request.", nil
+		return in.tryOtherRequests(ctx)
 	}
 	m := &in.Draft.Manifest
 	for _, r := range in.Plan.Setup {
@@ -111,6 +98,30 @@ func (in *Init) takePlan(ctx context.Context, f *Findings) (why string, _ error)
 	}
 	in.guessPlace()
 	return fmt.Sprintf("%s places an order. The service gets an empty database for the next requests.", in.requests[0].last().Name()), nil
+}
+
+// tryOtherRequests follows a survey in which no route has placed an order.
+func (in *Init) tryOtherRequests(ctx context.Context) (why string, _ error) {
+	// Without isolation, the command might fill the user's own database.
+	if m, seed := in.Draft.Manifest, in.Folder.Seed; m.Isolate && len(m.Setup) == 0 && len(in.Plan.Refused) > 0 {
+		if seed != "" && in.parse(Setup, seed) == nil {
+			return "The request may need the rows of " + seed + ".", nil
+		}
+	}
+	const maxFiles = 5
+	for _, name := range in.nearAppFirst(in.Folder.RequestFiles, maxFiles) {
+		err := in.parseRecording(filepath.Join(in.dir, name))
+		if err == nil {
+			in.Plan = survey.Plan{}
+			return name + " has requests.", nil
+		}
+		in.Tell(string(Requests), err.Error())
+	}
+	if err := in.Ask(ctx, Request); err != nil || in.lacksRequests() {
+		return "", err
+	}
+	in.Plan = survey.Plan{}
+	return "You have given a request.", nil
 }
 
 // takeSeenPort makes the app's port one on which it has listened, and returns why.

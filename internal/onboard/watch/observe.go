@@ -233,7 +233,7 @@ func (w *watcher) watch(ctx context.Context) error {
 		return err
 	}
 	w.OnProgress(fmt.Sprintf("waiting for the orders' events, for at most %v", eventPatience))
-	seen, err := w.awaitEvents(ctx, orders)
+	seen, err := w.awaitEventsOrRestart(ctx, orders)
 	if endDelays(); err != nil {
 		return err
 	}

@@ -134,11 +134,13 @@ func (r *parsedRun) asOperationCells(planned []Cell, first, last int) (cells []C
 	return cells
 }
 
-// orderingCells makes the publish of an order's event fail or wait, while a later event of that order is ready.
+// orderingCells makes the publish or the acknowledgement of an order's event fail or wait, while a later event of that order is ready.
 func orderingCells(run *parsedRun, o Options) []Cell {
 	const maxPublishes = 2
 	d, publishes := newCellBuilder(run, o), newAnchorLocator(run, o).publishes()
 	switch {
+	case run.Name == RunStaleDuplicate:
+		d.addQuickCutAtFirstAck()
 	case run.Name == RunOrderedBatch:
 		for _, e := range publishes[:min(maxPublishes, len(publishes))] {
 			d.addQuickCut(e, e.Moments()[0])

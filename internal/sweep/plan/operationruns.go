@@ -18,6 +18,8 @@ const (
 	// order at once. In the second, two relays share them.
 	RunOrderedBatch  = "ordered-batch"
 	RunOrderedRelays = "ordered-relays"
+	// RunStaleDuplicate gives a consumer that sets a status all events of an order at once. Its cell delivers the first one again.
+	RunStaleDuplicate = "stale-duplicate"
 )
 
 // maxRivals is the number of other operations that one operation is held for. With it, the races grow no faster than the
@@ -30,6 +32,8 @@ type OperationShape struct {
 	// Before lists the operations that an order goes through first, beginning with the one that creates it. It is empty for
 	// an operation that creates an order.
 	Before []string
+	// SetsStatus means that a consumer sets a fixed value for one of the operation's events.
+	SetsStatus bool
 }
 
 // allSteps returns the operations that an order goes through, up to this one.
@@ -79,6 +83,9 @@ func operationRuns(s TargetShape) (runs []Run) {
 	}
 	if s.ClaimsEventsInOrder && len(s.Operations) > 0 {
 		runs = append(runs, orderedRuns(s)...)
+	}
+	if i := slices.IndexFunc(s.Operations, func(o OperationShape) bool { return o.SetsStatus && len(o.Before) > 0 }); i >= 0 {
+		runs = append(runs, Run{RunStaleDuplicate, scenario.Scenario{Target: s.Target, Pace: scenario.Held, Workload: stepsOn(numberedOrder(1), s.Operations[i].allSteps())}})
 	}
 	return runs
 }
@@ -170,7 +177,7 @@ func orderedRuns(s TargetShape) []Run {
 
 // IsOperationRun reports whether the named run is one of a target's operations.
 func IsOperationRun(name string) bool {
-	return slices.Contains([]string{RunOperations, RunOperationRaces, RunOrderedBatch, RunOrderedRelays}, name)
+	return slices.Contains([]string{RunOperations, RunOperationRaces, RunOrderedBatch, RunOrderedRelays, RunStaleDuplicate}, name)
 }
 
 // runNameOf returns the name under which the crash matrix lists the cells of an operation.

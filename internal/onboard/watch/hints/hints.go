@@ -33,6 +33,8 @@ type Folder struct {
 	Example                   []Setting // those of .env and of its example
 	// APIDocuments may be OpenAPI documents, and RequestFiles are .http files.
 	APIDocuments, RequestFiles []string
+	// Seed is a command or an SQL file that loads sample rows, or "".
+	Seed string
 	// Database is what the files suggest. Dialect is the one that Schemas and Settings are made for.
 	Database Database
 	Dialect  databases.Dialect
@@ -83,7 +85,7 @@ func ReadFor(ctx context.Context, folder fs.FS, dialect databases.Dialect) (Fold
 	r.findSchemaFiles()
 	r.findMigrationCommands()
 	r.findOtherSQLFiles()
-	r.APIDocuments, r.RequestFiles = r.files(`(?i)(openapi|swagger|(^|/)api)[^/]*(/[^/]*)?\.(json|ya?ml)$`), r.files(`\.(http|rest)$`)
+	r.findRequestSources()
 	return r.Folder, ctx.Err()
 }
 

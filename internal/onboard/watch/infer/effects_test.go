@@ -52,3 +52,13 @@ func TestTheCopiesOfOneEventAreNoTypes(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIdThatTheClientAddsIsNotTheEvents(t *testing.T) {
+	for header, want := range map[string]string{"message-id": "body:$.order", "Event-Id": "header:Event-Id"} {
+		seen := service{changes: usualChanges(), messages: []string{`shop||` + header + `=FRESH|{"order":"TOKEN"}`}}.watch()
+		seen.Programs = nil
+		if k := seen.Infer(false); k.ID.Value != want || k.Finding == "" {
+			t.Errorf("with %s, the id is %+v and the finding %q", header, k.ID, k.Finding)
+		}
+	}
+}

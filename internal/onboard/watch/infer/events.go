@@ -104,6 +104,10 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 		}
 	}
 	k.ID, k.Finding = ids.choose()
+	// Some clients give each message this id by themselves. Only a consumer could show that anybody relies on it.
+	if isOfClient := k.Finding != "" && k.ID.Value == "header:message-id"; isOfClient && len(s.Programs) == 0 && len(n.events) == k.OrdersWithEvent {
+		k.ID = Key{n.field.Rule, k.Finding + " So the order stands for the id. If your consumers go by that header, write it here."}
+	}
 	events, others := s.separateOthers(rows, ids, k.ID.Value, messages, isEvent)
 	if k.When = findCondition(events, others); k.When.Value == "" {
 		k.When = cmp.Or(excludeKinds(events, others), k.When)

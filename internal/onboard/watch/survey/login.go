@@ -114,3 +114,13 @@ func (s *survey) takeCredentials(c *call) bool {
 	}
 	return false
 }
+
+// whyNotLoggedIn returns the earlier refusal that explains a missing login, as the end of a sentence, or "".
+func (s *survey) whyNotLoggedIn(refused *call) string {
+	for _, r := range []*openapi.Route{s.account.registration, s.account.login} {
+		if c := s.callByKey[callKey{r, 0}]; c != nil && !c.hasWorked() && refused.Status == http.StatusUnauthorized {
+			return ", after it had " + c.Refusal
+		}
+	}
+	return ""
+}

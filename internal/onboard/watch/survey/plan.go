@@ -39,8 +39,9 @@ func (c *call) allNeeds(list []*call) []*call {
 }
 
 var (
-	orderPattern = regexp.MustCompile(`(?i)(order|checkout|booking|reservation|transfer|purchase)\w*$`)
-	cartPattern  = regexp.MustCompile(`(?i)cart|basket`)
+	orderPattern    = regexp.MustCompile(`(?i)(order|checkout|booking|reservation|transfer|purchase)\w*$`)
+	answeredPattern = regexp.MustCompile(`^answered .*? with `)
+	cartPattern     = regexp.MustCompile(`(?i)cart|basket`)
 )
 
 // likeliestOrder prefers a call with an event. The event of a service without an outbox table may just not have come yet.
@@ -77,7 +78,7 @@ func (s *survey) plan(routes []*openapi.Route) (p Plan) {
 	} else if refused != nil {
 		var attempt Plan
 		s.takeRequests(&attempt, refused, nil)
-		p.Refused, p.Refusal = slices.Concat(attempt.Setup, attempt.Requests[0]), refused.Refusal
+		p.Refused, p.Refusal = slices.Concat(attempt.Setup, attempt.Requests[0]), refused.Refusal+s.whyNotLoggedIn(refused)
 	}
 	for _, r := range s.Document.Routes {
 		if c := s.callByKey[callKey{r, 0}]; r.Writes() && !slices.Contains(used, c) {
@@ -120,7 +121,7 @@ func (p *Plan) leaveOut(r *openapi.Route, c, place *call) {
 	case c == nil:
 		why = fmt.Sprintf("only %d routes are tried", maxRoutes)
 	case !c.hasWorked():
-		why = "the service " + c.Refusal
+		why = "the service " + answeredPattern.ReplaceAllString(c.Refusal, "answered ")
 	case c.HasEvent:
 		why = "it has an event, but is no step of the order; test it in a manifest of its own, with --file and --request"
 	case len(c.Changed) == 0:
