@@ -25,6 +25,9 @@ func (in *Init) mayChangeKind(attempts []isolate.Attempt) bool {
 // if isFinal is true, and otherwise to a broker.
 func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
+		if isTelemetry(a) {
+			return false
+		}
 		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol })
 		return a.LedTo == "" && isKnown && d.IsFinal == isFinal && !slices.Contains(in.triedKinds, d.Kind)
 	})
@@ -32,6 +35,11 @@ func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (is
 		return isolate.Attempt{}, false
 	}
 	return attempts[i], true
+}
+
+// isTelemetry goes by the ports of OpenTelemetry, Datadog, Zipkin and Jaeger. Their exporters often connect before a broker's client does.
+func isTelemetry(a isolate.Attempt) bool {
+	return slices.Contains([]int{4317, 4318, 8126, 9411, 14268}, a.Port)
 }
 
 // finalDestination returns the kind to try for a service whose events were not seen, and what suggests that kind. The

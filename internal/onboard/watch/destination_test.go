@@ -27,6 +27,7 @@ func TestTheKindOfDestination(t *testing.T) {
 		"a refused call during the order": {[]*Findings{failed(diagnosis.Order, infer.Keys{}, refusedHTTP)}, ""},
 		"a refused call, and events":      {[]*Findings{{Attempts: []isolate.Attempt{refusedHTTP}}}, ""},
 		"telemetry, and then a broker":    {[]*Findings{failed(diagnosis.Event, infer.Keys{}, refusedHTTP), {Attempts: []isolate.Attempt{usedHTTP, refusedKafka}}}, "kafka"},
+		"only traces":                     {[]*Findings{failed(diagnosis.Event, infer.Keys{}, isolate.Attempt{Port: 4318, Protocol: isolate.ProtocolHTTP})}, ""},
 		"only effects":                    {[]*Findings{failed(diagnosis.Event, effects)}, "none"},
 		"telemetry and effects":           {[]*Findings{failed(diagnosis.Event, effects, refusedHTTP), failed(diagnosis.Understood, effects, usedHTTP), failed(diagnosis.Event, effects, refusedHTTP)}, "none"},
 	} {

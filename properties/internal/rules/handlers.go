@@ -58,7 +58,7 @@ func judgeMissingEffects(f *facts.Facts) (r Finding) {
 	}
 	for _, order := range f.Orders.All {
 		if f.Orders.IsCommitted(order) && f.History.OperationOf(order) != nil && slices.Contains(f.Operations.MissingEvents(order), history.AnyType) {
-			r.addUnknownReason(fmt.Sprintf("no handler left an effect for %s: list its handlers under operations.%s.events, or write an empty list", order, f.History.OperationOf(order).Name))
+			r.addUnknownReason(fmt.Sprintf("no handler left an effect for %s: fix its handler if that fails, or list its handlers under operations.%s.events, or write an empty list", order, f.History.OperationOf(order).Name))
 		}
 	}
 	return r

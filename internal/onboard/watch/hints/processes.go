@@ -130,7 +130,8 @@ func (l *launch) migration() *Schema {
 
 // localSettings leaves out the variables that describe the image, or that the harness sets.
 func (l *launch) localSettings(dir string) (settings []Setting) {
-	const ofImage = `^(PATH|HOME|USER|LANG|VIRTUAL_ENV|DEBIAN_FRONTEND|JAVA_TOOL_OPTIONS|GO(OS|ARCH|PATH|PROXY|FLAGS|CACHE)|\w+_HOME|(LC|LD|PIP|UV|POETRY|NPM|CGO|COMPOSE|OUTBOXTEST)_\w+)$`
+	// Without its bytecode, Python would compile all libraries again in each trial.
+	const ofImage = `^(PYTHONDONTWRITEBYTECODE|PATH|HOME|USER|LANG|VIRTUAL_ENV|DEBIAN_FRONTEND|JAVA_TOOL_OPTIONS|GO(OS|ARCH|PATH|PROXY|FLAGS|CACHE)|\w+_HOME|(LC|LD|PIP|UV|POETRY|NPM|CGO|COMPOSE|OUTBOXTEST)_\w+)$`
 	for _, name := range slices.Sorted(maps.Keys(l.settings)) {
 		s := l.completed(l.settings[name])
 		if l.matches(`(?i)path|dir|file|config`, name) {
