@@ -156,14 +156,34 @@ func (t *trace) consumerSteps(program faults.Role) (steps []Step) {
 	effects := slices.DeleteFunc(slices.Clone(t.commits), func(tx history.Transaction) bool {
 		return tx.CommittedBy.Program() != program || tx.At < firstDelivery.Sent().At
 	})
-	// A row that holds only the event's id names no order. The first transaction after each delivery then stands for the effect.
-	if namesOrder := func(tx history.Transaction) bool { return tx.Names(t.order) }; slices.ContainsFunc(effects, namesOrder) {
-		effects = slices.DeleteFunc(effects, func(tx history.Transaction) bool { return !namesOrder(tx) })
-	} else {
-		effects = effects[:min(len(effects), deliveryCount)]
-	}
-	for _, tx := range effects {
-		steps = append(steps, stepOf(Effect, tx, tx.Changes()))
-	}
+	steps = append(steps, t.effectSteps(effects, deliveryCount)...)
 	return append(steps, acknowledgements...)
+}
+
+// effectSteps returns those transactions of a consumer that name the order, or that change a table of its effects. If none names
+// the order, the first one after each delivery counts too.
+func (t *trace) effectSteps(commits []history.Transaction, deliveryCount int) (steps []Step) {
+	isAnyNamed := slices.ContainsFunc(commits, func(tx history.Transaction) bool { return tx.Names(t.order) })
+	for i, tx := range commits {
+		isListed := slices.ContainsFunc(tx.Changes(), t.view.IsEffect)
+		if isFirst := !isAnyNamed && i < deliveryCount; isFirst || isListed || tx.Names(t.order) {
+			steps = append(steps, stepOf(Effect, tx, tx.Changes()))
+		}
+	}
+	return steps
+}
+
+// HandlerStepsOf returns the transactions in which the handlers commit the effects of a call. [Finder.Of] has only the first write.
+func (f *Finder) HandlerStepsOf(token string) (steps []Step) {
+	v := f.view
+	if !v.Trial.HasHandlers() || v.Call(token) == nil {
+		return nil
+	}
+	for _, tx := range newTrace(v, slices.Index(v.Calls, v.Call(token))).commits {
+		hasEffect := slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return v.Trial.EffectQueryNames(r.Table) })
+		if hasEffect && tx.CommittedBy.ArrivedFrom(v.Publisher()) {
+			steps = append(steps, stepOf(Effect, tx, tx.Changes()))
+		}
+	}
+	return steps
 }

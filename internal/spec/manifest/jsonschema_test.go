@@ -106,7 +106,7 @@ func (w *schemaWriter) object(t reflect.Type) map[string]any {
 		value["description"] = meaning
 		properties[name] = value
 		// The tags are part of the promised API, so they cannot say that a fault-free run may supply a key.
-		isLearned := slices.Contains([]string{"Manifest.committed", "EventRules.order", "EventRules.id"}, t.Name()+"."+name)
+		isLearned := slices.Contains([]string{"Manifest.committed", "EventRules.order", "EventRules.id", "Handlers.names", "Handlers.applied"}, t.Name()+"."+name)
 		if !strings.Contains(field.Tag.Get("yaml"), "omitempty") && !isLearned {
 			needed = append(needed, name)
 		}

@@ -231,10 +231,10 @@ type Handlers struct {
 	Effects map[string]string `yaml:"effects,omitempty"`
 	// Names lists the handlers, spelled as the query in Applied returns them. Each has to leave one effect for each
 	// committed order.
-	Names []string `yaml:"names,omitempty"`
+	Names []string `yaml:"names"`
 	// Applied is a query that selects the order, the handler, and the number of effects. The order is its name, its
 	// UUID, or the id of its row.
-	Applied string `yaml:"applied,omitempty"`
+	Applied string `yaml:"applied"`
 }
 
 // EventRules says how to extract an event's fields from a message in the broker's log. Each field except When

@@ -26,7 +26,7 @@ func operationCells(run *parsedRun, o Options) (cells []Cell) {
 	}
 	steps := run.Scenario.Workload
 	isCovered := map[string]bool{}
-	for _, step := range run.finder().Of(steps[len(steps)-1].Subject()) {
+	for _, step := range run.stepsOfCall(steps[len(steps)-1].Subject()) {
 		isCovered[describeStep(step)] = true
 	}
 	for i, first := 0, 0; i < len(steps)-1 && i < len(run.steps); i++ {
@@ -92,7 +92,7 @@ func (d *cellBuilder) addCellsAt(e *history.Exchange) {
 
 // addCellsOnOtherPath adds cells at the steps of the publisher and the consumers that no earlier event has taken.
 func (d *cellBuilder) addCellsOnOtherPath(token string, isCovered map[string]bool) {
-	for _, step := range d.run.completedSteps(d.run.finder().Of(token)) {
+	for _, step := range d.run.completedSteps(d.run.stepsOfCall(token)) {
 		if step.Kind == eventpath.Commit || isCovered[describeStep(step)] {
 			continue
 		}
@@ -101,6 +101,10 @@ func (d *cellBuilder) addCellsOnOtherPath(token string, isCovered map[string]boo
 			d.addCellsAt(e)
 		}
 	}
+}
+
+func (r *parsedRun) stepsOfCall(token string) []eventpath.Step {
+	return append(r.finder().Of(token), r.finder().HandlerStepsOf(token)...)
 }
 
 // describeStep returns the same text for the steps of two events that run the same code, as far as the traffic shows.

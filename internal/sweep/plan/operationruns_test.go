@@ -39,7 +39,7 @@ func TestTheRunsGrowNoFasterThanTheOperations(t *testing.T) {
 
 func TestEachOperationMeetsItsCopyAndItsRivals(t *testing.T) {
 	s := TargetShape{CanRunTwoApps: true, Operations: []OperationShape{
-		{"cancel", []string{"place"}}, {"pay", []string{"place"}}, {"refund", []string{"place", "pay"}},
+		{Name: "cancel", Before: []string{"place"}}, {Name: "pay", Before: []string{"place"}}, {Name: "refund", Before: []string{"place", "pay"}},
 	}}
 	var got []string
 	for _, segment := range operationRacesRun(s).Scenario.Segments {
@@ -77,5 +77,14 @@ func TestARandomClientRetriesACreationOnlyAtOnce(t *testing.T) {
 	})
 	if retries == 0 {
 		t.Error("no creation was retried")
+	}
+}
+
+func TestOnlyAStatusCallsForAStaleDuplicate(t *testing.T) {
+	for _, setsStatus := range []bool{false, true} {
+		runs := operationRuns(TargetShape{Operations: []OperationShape{{Name: "pay", Before: []string{"place"}, SetsStatus: setsStatus}}})
+		if slices.ContainsFunc(runs, func(r Run) bool { return r.Name == RunStaleDuplicate }) != setsStatus {
+			t.Errorf("with SetsStatus %v, the runs are %v", setsStatus, runs)
+		}
 	}
 }

@@ -25,3 +25,10 @@ func TestTheEffectsOfHandlers(t *testing.T) {
 		}
 	}
 }
+
+func TestARowThatIsKeyedByTheTokenIsNotTheOrder(t *testing.T) {
+	changes := []string{orderRow, `,INSERT readers name[text]:'TOKEN'`, outboxRow, markAsSent}
+	if got := (service{changes: changes, answer: `{"id":ROW}`}).watch().Infer(false).Committed.Value; got != "SELECT note, id FROM orders" {
+		t.Errorf("committed is %s", got)
+	}
+}

@@ -26,7 +26,14 @@ func (o OrderRows) isDocument() bool {
 
 // RowsByToken finds the column in which the service stores the orders' tokens.
 func (s Seen) RowsByToken() (OrderRows, bool) {
-	return s.bestRows(s.findRows("", func(o Order, c outboxrow.Column) bool { return c.Type != "bytea" && hasToken(c.Value, o.Token) }))
+	found := s.findRows("", func(o Order, c outboxrow.Column) bool { return c.Type != "bytea" && hasToken(c.Value, o.Token) })
+	// A reservation may have the token too. The answer has the id of the order's own row.
+	if byAnswer, ok := s.RowsByAnswer(); ok && !byAnswer.IsInOutbox() {
+		if rows, ok := s.bestRows(keep(found, func(o OrderRows) bool { return o.Table == byAnswer.Table && o.Column != byAnswer.Column })); ok {
+			return rows, true
+		}
+	}
+	return s.bestRows(found)
 }
 
 // RowsByAnswer finds a value of the service's answers that is the id of the order's row.
@@ -76,7 +83,8 @@ func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bo
 func (s Seen) bestRows(found []OrderRows) (OrderRows, bool) {
 	return best(found, func(o OrderRows) []bool {
 		withEvent := s.inserts(func(c Change) bool { return c.Transaction == o.rows[0].Transaction && c.Table.isOutbox() })
-		return []bool{!o.rows[0].IsByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(), slices.Contains(o.Table.Key, o.Column), s.hasOneRowEach(o)}
+		return []bool{!o.rows[0].IsByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(),
+			slices.Contains(o.Table.Unique, o.Column), o.AnswerRule != "" && slices.Contains(o.Table.Key, o.Column), s.hasOneRowEach(o)}
 	})
 }
 

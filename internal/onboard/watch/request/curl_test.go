@@ -87,7 +87,7 @@ func TestAnotherStatusIsAnotherKindOfRequest(t *testing.T) {
 
 func TestARequestSurvivesItsCurlCommand(t *testing.T) {
 	r := manifest.Request{HTTP: "PUT /a/{{.Saved.a_id}}?b=1&c=2", Body: `{"note":"it's $5","n":{{.Saved.n}}}`, Headers: map[string]string{"Authorization": "Bearer {{.Saved.token}}"}}
-	p, err := Parse(AsCurl(r, 3000), Options{HasEarlierAnswers: true})
+	p, err := request.Parse(request.AsCurl(r, 3000), request.Options{HasEarlierAnswers: true})
 	if got, want := fmt.Sprint(p.Port, p.Request.HTTP, p.Request.Body, p.Request.Headers["Authorization"]), fmt.Sprint(3000, r.HTTP, r.Body, r.Headers["Authorization"]); err != nil || got != want {
 		t.Errorf("got %s and %v, want %s", got, err, want)
 	}

@@ -53,7 +53,7 @@ def relay() -> None:
     while True:
         for event_id, kind, ref in db.run("SELECT id, type, ref FROM outbox"):
             if "counter" in sys.argv:
-                count(db, event_id, ref)
+                count(db, event_id, kind, ref)
             elif "local" not in sys.argv:
                 publish(event_id, kind, ref)
                 db.run("DELETE FROM outbox WHERE id = %s", event_id)
@@ -62,11 +62,14 @@ def relay() -> None:
         time.sleep(0.1)
 
 
-def count(db: pg.Connection, event_id: str, ref: str) -> None:
+def count(db: pg.Connection, event_id: str, kind: str, ref: str) -> None:
     db.run("BEGIN")
     if db.run("SELECT 1 FROM outbox WHERE id = %s FOR UPDATE", event_id):
-        db.run("UPDATE stock SET quantity = quantity - 1")
-        if BUG == "early-commit":
+        if kind == "Placed":
+            db.run("UPDATE stock SET quantity = quantity - 1")
+        else:
+            db.run("INSERT INTO activity VALUES (%s)", ref)
+        if BUG == "early-commit-" + kind:
             db.run("COMMIT")
             db.run("BEGIN")
         db.run("UPDATE orders SET status = 'reserved' WHERE ref = %s", ref)
