@@ -27,7 +27,7 @@ func (w *watcher) await(ctx context.Context, limit time.Duration, isDone func() 
 // start has a bug, and a run needs the keys to show that.
 func (w *watcher) awaitEventsOrRestart(ctx context.Context, orders []infer.Order) (infer.Seen, error) {
 	seen, err := w.awaitEvents(ctx, orders, eventPatience)
-	if isStalled := len(seen.Messages) == 0 && w.found.Delay >= eventPatience && !w.lacksRelay(seen); !isStalled || err != nil {
+	if isStalled := len(seen.Messages) == 0 && w.found.Delay >= eventPatience && !w.lacksRelay(seen); !isStalled || err != nil || w.found.Pending.Value != "" {
 		return seen, err
 	}
 	w.OnProgress(fmt.Sprintf("restarting the %s, which has polled and sent nothing", w.live.Publisher))

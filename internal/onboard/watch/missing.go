@@ -18,7 +18,7 @@ import (
 
 // lacksRelay reports whether no process seems to work on the outbox. The app may still publish other messages.
 func (w *watcher) lacksRelay(seen infer.Seen) bool {
-	hasPublishedRows := len(seen.RelayMessages) > 0 || len(seen.Messages) > 0 && w.found.Pending.Value != ""
+	hasPublishedRows := len(seen.RelayMessages) > 0 || w.found.Pending.Value != ""
 	return !hasPublishedRows && !w.traffic.isAnyTablePolled(w.live.Publisher, seen)
 }
 
@@ -42,6 +42,8 @@ func (w *watcher) explainMissingEvents(seen infer.Seen) {
 	}
 	if w.found.IsUnpolled {
 		what, fix = what+", and polled no table", fixRelay
+	} else if w.Target.Handlers == nil && w.found.Pending.Value != "" && w.Target.Isolate {
+		what, fix = what+", although it has finished with their rows in the outbox", "look in its log for a failed publish; if it only logs its events, choose a real publisher with --env"
 	} else if w.Target.Handlers == nil && !publisher.IsConnected(faults.Broker) {
 		what, fix = what+", and has no connection to the broker", "check --broker-kind, and give it the broker's address with --env 'NAME={{.Broker.URL}}'"
 	}

@@ -3,6 +3,7 @@ package watch
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -132,6 +133,17 @@ func (w *watcher) errNoRow() error {
 		Mend: "put {{.Order}} or {{.UUID}} into a field of the request that the order's row stores"}
 }
 
+// errNoSecondOrder explains why none of the tried requests can place one order after another.
+func (w *watcher) errNoSecondOrder(refusals []error, triedCount int) error {
+	refusal, isRefusal := errors.AsType[*target.TargetError](errors.Join(refusals...))
+	if !isRefusal || len(refusals) < triedCount {
+		return w.errNoRow()
+	}
+	refusal.What = "accepted the request once, and then " + refusal.What
+	refusal.Mend = "a run needs many orders: load enough stock with --setup, or give the request that creates what an order uses up as an earlier --request"
+	return refusal
+}
+
 // findRequest returns the request with a token in a field that the order's row stores, or else with a rule that reads
 // the order's id from the answer. Fields that must be new for each order get a template too. A template that the user
 // wrote names the order only if a row stores it, because it may just keep a header new.
@@ -146,6 +158,7 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 	}
 	var fallback manifest.Request
 	var mainTable string
+	var refusals []error
 	isRepeatable := false
 	for i, fresh := range combinations(fields) {
 		if len(fresh) > 1 && isRepeatable {
@@ -157,7 +170,7 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 			return typed, "", err
 		}
 		if isRepeatable = isRepeatable || err == nil && i == 0; err != nil {
-			w.hasRefusedGuess = true
+			w.hasRefusedGuess, refusals = true, append(refusals, err)
 			continue
 		}
 		if byAnswer, ok := seen.RowsByAnswer(); ok && mainTable == "" && !byAnswer.IsInOutbox() {
@@ -180,7 +193,7 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 		}
 	}
 	if why == "" {
-		return typed, "", w.errNoRow()
+		return typed, "", w.errNoSecondOrder(refusals, len(combinations(fields)))
 	}
 	return fallback, why, nil
 }

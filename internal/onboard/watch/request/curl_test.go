@@ -92,3 +92,12 @@ func TestARequestSurvivesItsCurlCommand(t *testing.T) {
 		t.Errorf("got %s and %v, want %s", got, err, want)
 	}
 }
+
+func TestAnIdempotencyKeyGetsNoShorter(t *testing.T) {
+	for key, want := range map[string]string{"k1": "{{.Order}}", "purchase-001": "purchase-001-{{.Order}}"} {
+		r := manifest.Request{HTTP: "POST /orders", Headers: map[string]string{"Idempotency-Key": key}}
+		if got := request.WithFresh(r, request.Fields(r)...).Headers["Idempotency-Key"]; got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

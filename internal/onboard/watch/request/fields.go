@@ -178,6 +178,8 @@ func describe(name, value string) Field {
 		f.Template = orderTemplate + "@example.com"
 	case matches(`^\d+$`, value):
 		f.Template = numberTemplate
+	case f.IsIdempotencyKey && matches(`^[\w-]{8,}$`, value): // a service may refuse a key as short as a token
+		f.Template = value + "-" + orderTemplate
 	}
 	isConstant := matches(`^([A-Z_]+|-?\d+\.\d+|\d{4}-\d\d-\d\d.*|\w+://.*|true|false)$`, value)
 	f.rank = slices.Index([]bool{
