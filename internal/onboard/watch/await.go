@@ -55,12 +55,8 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 	}
 	err = w.awaitRelay(ctx, patience, func() bool { return !w.found.Handlers.AreKnown() }, func() (bool, error) {
 		isQuiet, err := look()
-		isUnpolled := w.found.OrdersWithEvent == 0 && w.lacksRelay(seen)
 		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
-		if w.found.OrdersWithEvent == 0 && w.expectsNoEvent(time.Since(begin), time.Since(changedAt)) || time.Since(begin) > usualPollTime && len(w.likelyTopics(seen)) > 0 {
-			return true, err
-		}
-		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isUnpolled && w.UnpolledPatience > 0 && time.Since(begin) > w.UnpolledPatience, err
+		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || w.isWaitInVain(seen, time.Since(begin), time.Since(changedAt)), err
 	})
 	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {
 		return seen, err
@@ -72,10 +68,20 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 	return seen, err
 }
 
+// isWaitInVain reports whether a topic, a relay or the destination is missing, or whether the service has handlers.
+func (w *watcher) isWaitInVain(seen infer.Seen, waited, quietFor time.Duration) bool {
+	if waited > usualPollTime && len(w.likelyTopics(seen)) > 0 {
+		return true
+	}
+	isUnpolled := w.UnpolledPatience > 0 && waited > w.UnpolledPatience && w.lacksRelay(seen)
+	return w.found.OrdersWithEvent == 0 && (isUnpolled || w.expectsNoEvent(waited, quietFor))
+}
+
 // expectsNoEvent reports whether the handlers have done their work, or the events seem to go to another destination.
 func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
 	if w.Target.Handlers != nil {
-		return w.found.Handlers.AreKnown() && quietFor >= usualPollTime || w.found.Pending.Value != "" && quietFor >= 3*quietTime
+		areRowsMarked := w.found.Pending.Value != "" && quietFor >= 3*quietTime
+		return areRowsMarked || w.found.Handlers.AreKnown() && quietFor >= usualPollTime
 	}
 	if w.OtherDestination == nil {
 		return false

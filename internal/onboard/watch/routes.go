@@ -56,6 +56,9 @@ func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
 	f, app := w.found, w.live.Instances.Get(faults.App.Instance(0))
 	if f.apiDocument, f.APIDocumentPath = w.Survey.Document, w.Survey.DocumentName; !w.Survey.IsGiven {
 		if unread := w.findAPIDocument(ctx); f.APIDocumentPath == "" {
+			if ctx.Err() != nil { // the service is to start again
+				return ctx.Err()
+			}
 			f.Plan = &survey.Plan{}
 			return &target.TargetError{Stage: target.StageOrder, Mend: "give one request that places an order with --request",
 				What: cmp.Or(unread, errors.New("the service serves no OpenAPI document at a usual path")).Error()}

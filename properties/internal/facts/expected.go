@@ -90,12 +90,7 @@ func (e ExpectedEvents) countForOrder(order string) int {
 func countOutboxRows(commits []history.Transaction, holdsEvents func(table string) bool, publisher faults.Role, order string) (rows int, known bool) {
 	byTable := map[string]int{}
 	for _, tx := range commits {
-		added := map[string]int{}
-		for _, r := range tx.Rows {
-			if r.Adds() && slices.Contains(r.Orders, order) {
-				added[r.Table]++
-			}
-		}
+		added := countAddedRows(tx, order)
 		for _, r := range tx.Changes() {
 			mayBeOfOrder := len(r.Orders) == 0 || slices.Contains(r.Orders, order) // the WAL has only the key of a deleted row
 			if byTable[r.Table] > 0 && !r.Adds() && mayBeOfOrder && (tx.CommittedBy.Role() != publisher || added[r.Table] > 0) {
@@ -112,6 +107,16 @@ func countOutboxRows(commits []history.Transaction, holdsEvents func(table strin
 		return 0, false
 	}
 	return slices.Min(slices.Collect(maps.Values(byTable))), true
+}
+
+func countAddedRows(tx history.Transaction, order string) (countByTable map[string]int) {
+	countByTable = map[string]int{}
+	for _, r := range tx.Rows {
+		if r.Adds() && slices.Contains(r.Orders, order) {
+			countByTable[r.Table]++
+		}
+	}
+	return countByTable
 }
 
 // wroteRowForEachEvent reports whether the proxy saw the app write one row for each event, in addition to the

@@ -111,7 +111,8 @@ func (o Operations) Copies(token string) (tokens []string) {
 func (o Operations) WroteEvent(token string) bool {
 	operation, window := o.view.OperationOf(token), o.orders.CommitWindow(token)
 	isOutboxRow := func(r history.Changed) bool {
-		return r.Adds() && (o.isOutbox(r) || len(o.outbox.Known()) == 0 && !operation.ReadsTable(r.Table))
+		mayBeOutbox := len(o.outbox.Known()) == 0 && !operation.ReadsTable(r.Table)
+		return r.Adds() && (o.isOutbox(r) || mayBeOutbox)
 	}
 	return o.changes(token, isOutboxRow) || slices.ContainsFunc(o.Copies(token), func(copy string) bool {
 		return slices.ContainsFunc(o.traffic.PublishesOf(copy), func(x *history.Exchange) bool {

@@ -63,7 +63,8 @@ func (r *reader) build(c *call) error {
 	c.request.HTTP = method + " /" + toTemplate(strings.Join(strings.Fields(strings.TrimLeft(parts[3], "/")), "%20"))
 	c.request.Body, c.request.Headers, c.address = toTemplate(body), headers, address
 	request.KeepAddress(&c.request, address)
-	c.isLogin = method == "POST" && request.HasLoginPath(c.request) && (request.SendsPassword(c.request) || !strings.Contains(c.request.HTTP, "session"))
+	isOtherSession := strings.Contains(c.request.HTTP, "session") && !request.SendsPassword(c.request)
+	c.isLogin = method == "POST" && request.HasLoginPath(c.request) && !isOtherSession
 	return nil
 }
 

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/getkin/kin-openapi/openapi3"
 )
@@ -128,30 +127,26 @@ func numberWithin(s *openapi3.Schema, n float64) float64 {
 	return min(max(n, *cmp.Or(s.Min, &n)), *cmp.Or(s.Max, new(math.MaxFloat64)))
 }
 
-// samples are texts for the usual formats and names. N stands for the number of the request. The hosts can never be real.
-var samples = sync.OnceValue(func() (list []sample) {
+// sampleFor returns a text for a format and a name. N stands for the number of the request. The hosts can never be real.
+func sampleFor(format, name string) string {
 	for _, pair := range [][2]string{
 		{`^uuid`, "5a3e0000-0000-4000-8000-00000000000N"}, {`mail`, "buyerN@example.com"},
 		{`^date .*birth`, "1990-01-0N"}, {`^date .*(end|until|out|to$)`, "2099-02-0N"}, {`^date `, "2099-01-0N"},
 		{`^date-time .*(end|until|out|to$)`, "2099-01-0NT13:00:00Z"}, {`^date-time |_at$|date$`, "2099-01-0NT12:00:00Z"},
 		{`^ur[il]|ur[il]$`, "http://receiver.example/events"}, {`(id|ids|key)$`, "5a3e0000-0000-4000-8000-00000000000N"},
 		{`currency`, "USD"}, {`country`, "US"}, {`phone`, "+1202555010N"}, {`zip|postal`, "1000N"}, {`grant_type`, "password"},
-		{`balance|limit`, "1000000"}, {`^decimal|amount|price|total`, "10.00"}, {``, "sampleN"},
+		{`balance|limit`, "1000000"}, {`^decimal|amount|price|total`, "10.00"},
 	} {
-		list = append(list, sample{regexp.MustCompile("(?i)" + pair[0]), pair[1]})
+		if regexp.MustCompile("(?i)" + pair[0]).MatchString(format + " " + name) {
+			return pair[1]
+		}
 	}
-	return list
-})
-
-type sample struct {
-	formatAndName *regexp.Regexp
-	text          string
+	return "sampleN"
 }
 
 func (g *generator) textFor(name string, s *openapi3.Schema) string {
 	const maxLength = 1000
-	i := slices.IndexFunc(samples(), func(x sample) bool { return x.formatAndName.MatchString(s.Format + " " + name) })
-	text := strings.ReplaceAll(samples()[i].text, "N", strconv.Itoa(1+g.Nth))
+	text := strings.ReplaceAll(sampleFor(s.Format, name), "N", strconv.Itoa(1+g.Nth))
 	if matches, err := regexp.MatchString(s.Pattern, text); err == nil && !matches {
 		parsed, _ := syntax.Parse(s.Pattern, syntax.Perl) // it has just compiled
 		text = shortestMatch(parsed)

@@ -91,10 +91,9 @@ func Run(service Service) Plan {
 	return s.plan(slices.Concat(changes, deletions))
 }
 
-// stages has the usual life of an order. A request is tried after those before it.
-var stages = []string{`submit|confirm|approv|authori|accept|assign`, `pay|captur|start`, `ship|dispatch|fulfil`, `deliver|complet|finish`, `refund|return|cancel|reject|close|archiv|deactivat|block|freez`}
-
+// stageOf returns a route's place in the usual life of an order, which is 0 for one that takes no id.
 func stageOf(r *openapi.Route) int {
+	stages := []string{`submit|confirm|approv|authori|accept|assign`, `pay|captur|start`, `ship|dispatch|fulfil`, `deliver|complet|finish`, `refund|return|cancel|reject|close|archiv|deactivat|block|freez`}
 	if !strings.Contains(r.Path, "{") {
 		return 0
 	}
