@@ -269,7 +269,7 @@ type failedStart struct {
 }
 
 // tryNextStart replaces a proposed command that does not start. If none starts, it returns to the first and to its
-// failure, which is the one that the user can mend.
+// failure, which is the one that the user can fix.
 func (in *Init) tryNextStart(f *Findings) (why string) {
 	m, starts := &in.Draft.Manifest, in.Folder.Starts
 	if in.isGiven[Start.Key()] || !m.Isolate || len(starts) < 2 {
