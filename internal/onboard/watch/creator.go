@@ -31,6 +31,7 @@ type severalRequests struct {
 	freshFields []request.Field
 	// stepTables is [infer.Seen.StepTables].
 	stepTables []string
+	transition infer.Transition
 	// laterRequests come after place. The first sentBeforeOrders of them have been sent once in the search for it.
 	laterRequests    []GivenRequest
 	sentBeforeOrders int
@@ -151,7 +152,7 @@ func (w *watcher) findCreator(ctx context.Context) error {
 		w.place = append(w.place, a.requests...)
 	}
 	w.stepTables, w.laterRequests = seen.TablesFilledBefore(steps, creator), w.Requests[worked[creator].index+1:]
-	w.sentBeforeOrders = worked[len(worked)-1].index - worked[creator].index
+	w.transition, w.sentBeforeOrders = seen.TransitionIn(steps[creator]), worked[len(worked)-1].index-worked[creator].index
 	return w.moveSingleStepsToSetup(ctx, order.exchanges[:len(w.place)-1])
 }
 

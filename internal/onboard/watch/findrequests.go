@@ -90,14 +90,16 @@ func (in *Init) takePlan(ctx context.Context, f *Findings) (why string, _ error)
 		return in.tryOtherRequests(ctx)
 	}
 	m := &in.Draft.Manifest
-	for _, r := range in.Plan.Setup {
-		m.Setup = append(m.Setup, manifest.SetupStep{Request: r})
+	m.Setup = append(m.Setup, in.Plan.Setup...)
+	for _, r := range in.Plan.Steps {
+		keys, _ := splitFields(r)
+		in.requests = append(in.requests, GivenRequest{Steps: []manifest.Request{request.WithFresh(r, keys...)}, OnlyPrepares: true})
 	}
-	for _, steps := range in.Plan.Requests {
-		in.requests = append(in.requests, GivenRequest{Steps: steps})
+	for _, r := range in.Plan.Requests {
+		in.requests = append(in.requests, GivenRequest{Steps: []manifest.Request{r}})
 	}
 	in.guessPlace()
-	return fmt.Sprintf("%s places an order. The service gets an empty database for the next requests.", in.requests[0].last().Name()), nil
+	return fmt.Sprintf("%s places an order. The service gets an empty database for the next requests.", in.Plan.Requests[0].Name()), nil
 }
 
 // tryOtherRequests follows a survey in which no route has placed an order.
@@ -149,15 +151,19 @@ func (in *Init) LearnedFlags(f *Findings) (words []string) {
 	if in.hasSeenDatabase {
 		words = append(words, "--database", string(in.Database().Kind))
 	}
-	if !in.lacksRequests() || f.Plan == nil {
+	steps := in.Plan.UpToFirstOrder()
+	if isSurveyed := len(steps) > 0 || f.Plan != nil; !isSurveyed || f.Committed.Why != "" {
 		return words
 	}
-	requests := in.Plan.Refused
-	if len(requests) == 0 {
-		requests = []manifest.Request{{HTTP: "POST /PATH", Body: "BODY"}}
+	if len(steps) == 0 {
+		steps = []manifest.SetupStep{{Request: manifest.Request{HTTP: "POST /PATH", Body: "BODY"}}}
 	}
-	for _, r := range requests {
-		words = append(words, "--"+string(Setup), request.AsCurl(r, cmp.Or(m.App.Port, usualPort)))
+	for _, step := range steps {
+		text := "sql " + step.SQL
+		if step.SQL == "" {
+			text = request.AsCurl(step.Request, cmp.Or(m.App.Port, usualPort))
+		}
+		words = append(words, "--"+string(Setup), text)
 	}
 	words[len(words)-2] = "--" + string(Request)
 	return words

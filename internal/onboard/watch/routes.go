@@ -71,6 +71,7 @@ func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
 		}
 		return reply
 	}}
+	service.Promote = func(names ...string) string { return w.promote(ctx, names) }
 	for _, e := range w.setupExchanges {
 		service.Logins = append(service.Logins, e.answer)
 	}
@@ -82,6 +83,20 @@ func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
 		return nil
 	}
 	return app.NewError(target.StageOrder, cmp.Or(plan.Refusal, "added no row for any route of "+f.APIDocumentPath), "give one request that places an order with --request")
+}
+
+// promote is [survey.Service.Promote].
+func (w *watcher) promote(ctx context.Context, names []string) string {
+	seen, err := w.read(ctx, nil)
+	sql := manifest.Escape(seen.Promotion(names...))
+	if err != nil || sql == "" {
+		return ""
+	}
+	w.OnProgress("giving the new account more rights in the trial's database: " + sql)
+	if _, err := w.runSetupStep(ctx, manifest.SetupStep{SQL: sql}); err != nil { // the service has no such role
+		return ""
+	}
+	return sql
 }
 
 func (w *watcher) tryRoute(ctx context.Context, r manifest.Request) (reply survey.Reply, _ error) {
@@ -105,6 +120,7 @@ func (w *watcher) tryRoute(ctx context.Context, r manifest.Request) (reply surve
 		if err == nil {
 			_, reply.HasEvent = seen.Creator(order.Steps)
 			reply.AddedTo, reply.Changed = seen.TablesOf(order.Steps[0])
+			reply.IsTransition = seen.TransitionIn(order.Steps[0]).Table != ""
 		}
 		return reply.HasEvent, err
 	})

@@ -36,6 +36,7 @@ const (
 	clearRelayName = `(?i)relay|publisher|publish.(outbox|events)|outbox.?(worker|dispatch|poll|process)|(^|[ ./:_])outbox(\.\w+)?$`
 	relayName      = clearRelayName + `|publish|dispatch|worker|poller|scheduler|outbox$`
 	toolName       = `(?i)seed|release|(^|[^a-z])test|lint|build|debug|admin|cron|frontend|flower|mock|bench|loadgen|(^|[/_-])(ui|tools?|scripts?)($|/)`
+	testRunner     = `(^|[ /])(jest|vitest|mocha|pytest|go test|manage\.py test)( |$)`
 	webServer      = `uvicorn|gunicorn|hypercorn|granian|daphne|runserver|fastapi run`
 )
 
@@ -60,7 +61,7 @@ func (l *launch) propose(words []string, isDeployed bool) {
 
 func (l *launch) proposeStep(s step, words []string, isDeployed bool) {
 	line := l.shellLine(s.words)
-	if line == "" || l.matches(toolName, l.name) {
+	if line == "" || l.matches(toolName, l.name) || l.matches(testRunner, line) {
 		return
 	}
 	p := Proposal{

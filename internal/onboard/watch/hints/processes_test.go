@@ -53,6 +53,10 @@ func TestACommandOfAContainerRunsInTheFolder(t *testing.T) {
 		"node dist/src/main.js | 83 | PORT=83 | [npm run db:migrate]": {
 			"package.json": `{"scripts":{"start":"yarn db:migrate && nest start --watch","db:migrate":"x"}}`, "dist/src/main.js": "", ".env.sample": "PORT=83",
 		},
+		"node api.js | 0": {
+			"compose.yaml": "services:\n  api: {build: ., command: npm run check}", "Dockerfile": "FROM node\nCOPY . .",
+			"package.json": `{"scripts":{"check":"jest --ci","api:start":"node api.js"}}`, "api.js": "",
+		},
 		"./api | 0 | relay ./relay":       {"Procfile": "web: docker compose run migrate; ./api & ./relay"},
 		"sh -c './api $DATABASE_URL' | 0": {"Procfile": "web: ./api $DATABASE_URL"},
 		"":                                {"Dockerfile": "FROM a\nCOPY . .\nCMD ./loop.sh", "loop.sh": "./loop.sh <(a) $(b)\n./loop.sh"},

@@ -30,10 +30,13 @@ func (s Seen) Creator(steps []Step) (index int, isSure bool) {
 			})
 		}
 		for i, step := range slices.Backward(steps) { // the order's event may name the customer too
-			if step.FirstMessage <= n && slices.ContainsFunc(s.addedIn(steps, i), isNamed) {
+			if step.FirstMessage <= n && (slices.ContainsFunc(s.addedIn(steps, i), isNamed) || s.TransitionIn(step).Table != "") {
 				return i, true
 			}
 		}
+	}
+	if last := len(steps) - 1; s.TransitionIn(steps[last]).Table != "" {
+		return last, true
 	}
 	return index, false
 }

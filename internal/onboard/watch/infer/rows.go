@@ -61,11 +61,12 @@ func answerRules(o Order) (rules []string) {
 
 // findRows returns each column in which every order has a row of its own.
 func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bool) (found []OrderRows) {
-	for _, first := range s.inserts(func(c Change) bool { return !slices.Contains(s.StepTables, c.Table.Name) }) {
+	creations := s.creations()
+	for _, first := range creations {
 		for _, column := range keep(first.Row, func(c outboxrow.Column) bool { return holds(s.Orders[0], c) }) {
 			candidate := OrderRows{Table: first.Table, Column: column.Name, AnswerRule: answerRule}
 			for _, o := range s.Orders {
-				rows := s.inserts(func(c Change) bool {
+				rows := keep(creations, func(c Change) bool {
 					return c.Table == first.Table && slices.ContainsFunc(c.Row, func(c outboxrow.Column) bool { return c.Name == column.Name && holds(o, c) })
 				})
 				candidate.rows = append(candidate.rows, rows[:min(1, len(rows))]...)
@@ -128,10 +129,14 @@ func (s Seen) committed(o OrderRows, idColumn string) Key {
 	if o.AnswerRule != "" {
 		what = "the id from the answer"
 	}
-	return Key{
+	key := Key{
 		Value: fmt.Sprintf("SELECT %s FROM %s", strings.Join(columns, ", "), o.Table.Name),
 		Why:   fmt.Sprintf("Each order added a row to %s, with %s in the column %s.", o.Table.Name, what, o.Column),
 	}
+	if s.Transition.Table != "" {
+		return s.afterTransition(key, o.Table)
+	}
+	return key
 }
 
 // find returns the value that the rule selects in the message, or an empty string.

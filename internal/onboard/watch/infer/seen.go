@@ -39,6 +39,8 @@ type Seen struct {
 	Repeat []Message
 	// StepTables names the tables that only the steps before an order's last request fill. Their rows exist before the order does.
 	StepTables []string
+	// Transition is zero if the last request of an order adds its row.
+	Transition Transition
 	// FirstOfOperations is the index of the first message after an operation other than place was tried, or 0 if none was.
 	FirstOfOperations int
 	// HasTriedOnFirstOrder means that other requests were sent for the very first order, in the search for the one that creates it.

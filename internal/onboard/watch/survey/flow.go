@@ -98,6 +98,9 @@ func (c *call) findID(name, kind string, nth int) (_ fieldrule.Field, isFound bo
 		isChosen := c.route.Writes() || strings.Contains(f.Rule, fmt.Sprintf("[%d]", nth))
 		return !isID || !isChosen || !strings.HasPrefix(f.Rule, "body:")
 	})
+	if i := slices.IndexFunc(fields, func(f fieldrule.Field) bool { return letters(f.Name) == name }); i >= 0 && name != kind {
+		return fields[i], true
+	}
 	if len(fields) > 0 {
 		return slices.MinFunc(fields, func(a, b fieldrule.Field) int { return strings.Count(a.Rule, ".") - strings.Count(b.Rule, ".") }), true
 	}

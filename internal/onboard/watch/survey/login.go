@@ -2,6 +2,7 @@ package survey
 
 import (
 	"encoding/base64"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -25,6 +26,8 @@ var (
 type account struct {
 	registration, login *openapi.Route
 	isRegistered        bool
+	// promotion is the statement that follows the registration, or "".
+	promotion string
 	// calls supply the values of the headers.
 	calls   []*call
 	headers map[string]string
@@ -57,6 +60,27 @@ func (s *survey) logIn() {
 	if a.isRegistered && !s.takeCredentials(a.calls[0]) && s.Document.HasBasicLogin {
 		a.headers["Authorization"] = "Basic " + base64.StdEncoding.EncodeToString([]byte(userName+":"+password))
 	}
+}
+
+// promoteIfForbidden gives the account more rights if the service has asked for them, and no order has worked without them.
+// Usually only an administrator can create the products, and no route makes the first one. It forgets the refused calls.
+func (s *survey) promoteIfForbidden() bool {
+	a, isForbidden := &s.account, false
+	for key, c := range s.callByKey {
+		if c.HasEvent && !slices.Contains(a.calls, c) {
+			return false
+		}
+		isForbidden = isForbidden || c.Status == http.StatusForbidden || key.route == a.login && !c.hasWorked()
+	}
+	if !isForbidden || !a.isRegistered {
+		return false
+	}
+	if a.promotion = s.Promote(userMail, userName); a.promotion == "" {
+		return false
+	}
+	maps.DeleteFunc(s.callByKey, func(key callKey, c *call) bool { return !c.hasWorked() || key.route == a.login }) // a token may hold the role
+	s.logIn()
+	return true
 }
 
 func (s *survey) routesWithPassword(pattern *regexp.Regexp) []*openapi.Route {

@@ -14,14 +14,28 @@ import (
 
 // Plan holds the requests for a manifest.
 type Plan struct {
-	// Setup comes once. Requests begins with the steps that create an order, and is empty if no route was seen to do that.
-	Setup    []manifest.Request
-	Requests [][]manifest.Request
+	// Setup comes once, and Steps come before each order.
+	Setup []manifest.SetupStep
+	Steps []manifest.Request
+	// Requests begins with the one that creates an order, and is empty if no route was seen to do that.
+	Requests []manifest.Request
 	// LeftOut has a sentence for each other writing route. Warnings are about those that change the orders without an event.
 	LeftOut, Warnings []string
-	// Refused takes the place of both. It ends with the likeliest request for an order, and Refusal is the service's answer to that.
-	Refused []manifest.Request
+	// Refused takes the place of the requests. It ends with the likeliest request for an order, and Refusal is the service's answer to that.
+	Refused []manifest.SetupStep
 	Refusal string
+}
+
+// UpToFirstOrder returns what leads to one order, for the user to correct.
+func (p *Plan) UpToFirstOrder() []manifest.SetupStep {
+	if len(p.Requests) == 0 {
+		return p.Refused
+	}
+	steps := slices.Clone(p.Setup)
+	for _, r := range slices.Concat(p.Steps, p.Requests[:1]) {
+		steps = append(steps, manifest.SetupStep{Request: r})
+	}
+	return steps
 }
 
 func (c *call) dependsOn(other *call) bool {
@@ -47,7 +61,7 @@ var (
 // likeliestOrder prefers a call with an event. The event of a service without an outbox table may just not have come yet.
 func (s *survey) likeliestOrder(calls []*call) *call {
 	rank := func(c *call) (n int) {
-		for _, holds := range []bool{c.HasEvent, !slices.Contains(s.account.calls, c), orderPattern.MatchString(collectionOf(c.route.Path)), stageOf(c.route) == 0} {
+		for _, holds := range []bool{c.HasEvent, !slices.Contains(s.account.calls, c), !c.IsTransition, orderPattern.MatchString(collectionOf(c.route.Path)), stageOf(c.route) == 0} {
 			if n *= 2; holds {
 				n++
 			}
@@ -70,7 +84,8 @@ func (s *survey) plan(routes []*openapi.Route) (p Plan) {
 	refused := s.likeliestOrder(slices.DeleteFunc(slices.Clone(calls), func(c *call) bool { return c.hasWorked() || c.route.Method != http.MethodPost }))
 	place := s.likeliestOrder(slices.DeleteFunc(slices.Clone(calls), func(c *call) bool {
 		mayHaveEvent := c.HasEvent || refused == nil || stageOf(refused.route) > 0
-		return !c.hasWorked() || len(c.AddedTo) == 0 || !mayHaveEvent
+		makesOrder := len(c.AddedTo) > 0 || c.IsTransition
+		return !c.hasWorked() || !makesOrder || !mayHaveEvent
 	}))
 	var used []*call
 	if place != nil {
@@ -78,7 +93,7 @@ func (s *survey) plan(routes []*openapi.Route) (p Plan) {
 	} else if refused != nil {
 		var attempt Plan
 		s.takeRequests(&attempt, refused, nil)
-		p.Refused, p.Refusal = slices.Concat(attempt.Setup, attempt.Requests[0]), refused.Refusal+s.whyNotLoggedIn(refused)
+		p.Refused, p.Refusal = attempt.UpToFirstOrder(), refused.Refusal+s.whyNotLoggedIn(refused)
 	}
 	for _, r := range s.Document.Routes {
 		if c := s.callByKey[callKey{r, 0}]; r.Writes() && !slices.Contains(used, c) {
@@ -96,22 +111,32 @@ func (s *survey) takeRequests(p *Plan, place *call, calls []*call) []*call {
 	for _, c := range operations {
 		needs = c.allNeeds(needs)
 	}
-	var steps []manifest.Request
 	for _, c := range s.accepted {
 		switch {
 		case !slices.Contains(needs, c), c == place, c.dependsOn(place):
-		case cartPattern.MatchString(c.route.Path): // an order empties the cart
-			steps = append(steps, c.request)
+		case place.usesUp(c):
+			p.Steps = append(p.Steps, c.request)
+		case s.account.promotion != "" && c == s.account.calls[0]:
+			p.Setup = append(p.Setup, manifest.SetupStep{Request: c.request}, manifest.SetupStep{SQL: s.account.promotion})
 		default:
-			p.Setup = append(p.Setup, c.request)
+			p.Setup = append(p.Setup, manifest.SetupStep{Request: c.request})
 		}
 	}
-	p.Requests = append(p.Requests, append(steps, place.request))
+	p.Requests = append(p.Requests, place.request)
 	for _, c := range operations {
-		p.Requests = append(p.Requests, []manifest.Request{c.request})
+		p.Requests = append(p.Requests, c.request)
 	}
 	return slices.Concat(needs, operations, []*call{place})
 }
+
+// usesUp reports whether each order needs the earlier call anew. An order empties its cart, and a draft is submitted only once.
+func (c *call) usesUp(earlier *call) bool {
+	isChanged := func(table string) bool { return slices.Contains(c.Changed, table) }
+	return cartPattern.MatchString(earlier.route.Path) || c.IsTransition && slices.ContainsFunc(earlier.AddedTo, isChanged)
+}
+
+// table returns the table of the order that the call has placed.
+func (c *call) table() string { return slices.Concat(c.AddedTo, c.Changed)[0] }
 
 func (p *Plan) leaveOut(r *openapi.Route, c, place *call) {
 	why := "it had no event"
@@ -126,8 +151,8 @@ func (p *Plan) leaveOut(r *openapi.Route, c, place *call) {
 		why = "it has an event, but is no step of the order; test it in a manifest of its own, with --file and --request"
 	case len(c.Changed) == 0:
 		why = "it changed no row"
-	case place != nil && place.HasEvent && slices.Contains(c.Changed, place.AddedTo[0]):
-		p.Warnings = append(p.Warnings, fmt.Sprintf("%s changes %s as %s does, and has no event.", r, place.AddedTo[0], place.route))
+	case place != nil && place.HasEvent && slices.Contains(c.Changed, place.table()):
+		p.Warnings = append(p.Warnings, fmt.Sprintf("%s changes %s as %s does, and has no event.", r, place.table(), place.route))
 	}
 	p.LeftOut = append(p.LeftOut, fmt.Sprintf("%s: %s.", r, why))
 }

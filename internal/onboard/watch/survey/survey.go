@@ -28,6 +28,8 @@ type Reply struct {
 	// AddedTo and Changed are tables other than the outbox. The second includes the first.
 	AddedTo, Changed []string
 	HasEvent         bool
+	// IsTransition means that the event came with a new state of an older row.
+	IsTransition bool
 }
 
 // Service is a running service whose database will be thrown away.
@@ -35,6 +37,8 @@ type Service struct {
 	Document openapi.Document
 	// Send sends a request that uses no saved value.
 	Send func(manifest.Request) Reply
+	// Promote makes the account with one of these names an administrator, and returns the statement, or "".
+	Promote func(names ...string) string
 	// Logins are the answers to the user's own setup. APIKey is the key that the service was started with, or "".
 	Logins []infer.Answer
 	APIKey string
@@ -81,10 +85,9 @@ func Run(service Service) Plan {
 		}
 	}
 	slices.SortStableFunc(changes, func(a, b *openapi.Route) int { return stageOf(a) - stageOf(b) })
-	for _, r := range changes {
-		s.ensure(callKey{r, 0})
+	if s.tryAll(changes); s.promoteIfForbidden() {
+		s.tryAll(changes)
 	}
-	s.retryCreations(changes)
 	for _, r := range slices.Backward(deletions) { // a part goes before the whole
 		s.ensure(callKey{r, 0})
 	}
@@ -98,6 +101,20 @@ func stageOf(r *openapi.Route) int {
 		return 0
 	}
 	return 2 + slices.IndexFunc(stages, func(words string) bool { return regexp.MustCompile(`\}.*(` + words + `)`).MatchString(r.Path) })
+}
+
+// tryAll tries the routes that take an id again if a creation has worked only at a later attempt.
+func (s *survey) tryAll(routes []*openapi.Route) {
+	for {
+		for _, r := range routes {
+			s.ensure(callKey{r, 0})
+		}
+		acceptedCount := len(s.accepted)
+		if s.retryCreations(routes); len(s.accepted) == acceptedCount {
+			return
+		}
+		maps.DeleteFunc(s.callByKey, func(key callKey, c *call) bool { return !c.hasWorked() && stageOf(key.route) > 0 })
+	}
 }
 
 // retryCreations sends the refused ones again, because an order may need stock or a cart that its request does not name.
@@ -132,6 +149,7 @@ func (s *survey) try(key callKey) (refused *call) {
 			}
 			isSent[request.Text(c.request)] = true
 			if c.Reply = s.Send(request.WithSaved(c.request, s.values)); c.hasWorked() {
+				c.needs = append(c.needs, slices.DeleteFunc(slices.Clone(s.accepted), func(earlier *call) bool { return !s.mayHavePrepared(earlier, c) })...)
 				s.accepted = append(s.accepted, c)
 				return c
 			}
@@ -141,6 +159,21 @@ func (s *survey) try(key callKey) (refused *call) {
 		}
 	}
 	return refused
+}
+
+// mayHavePrepared reports whether a creation may have worked only because an earlier call had added rows that its request does
+// not name. Such rows are the stock of the same product, or a cart that it has emptied.
+func (s *survey) mayHavePrepared(earlier, c *call) bool {
+	if stageOf(c.route) > 0 || earlier.route == c.route {
+		return false
+	}
+	isUsed := func(table string) bool {
+		return slices.Contains(c.Changed, table) && !slices.Contains(c.AddedTo, table)
+	}
+	isShared := func(need *call) bool {
+		return slices.Contains(c.needs, need) && !slices.Contains(s.account.calls, need)
+	}
+	return slices.ContainsFunc(earlier.AddedTo, isUsed) || !earlier.HasEvent && slices.ContainsFunc(earlier.needs, isShared)
 }
 
 func (s *survey) prepare(key callKey, base string, style openapi.Style) *call {

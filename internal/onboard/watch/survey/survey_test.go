@@ -1,7 +1,6 @@
 package survey
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"text/template"
@@ -56,7 +55,14 @@ func surveyShop(t *testing.T, text string) Plan {
 	return Run(Service{Document: document, Send: func(r manifest.Request) Reply { return askShop(t, r) }})
 }
 
-func namesOf(requests []manifest.Request) (names string) {
+func namesOfSteps(steps []manifest.SetupStep) (names string) {
+	for _, step := range steps {
+		names += step.SQL + namesOf(step.Request)
+	}
+	return names
+}
+
+func namesOf(requests ...manifest.Request) (names string) {
 	for _, r := range requests {
 		names += strings.Replace(r.HTTP, "/api", "", 1) + "; "
 	}
@@ -66,10 +72,10 @@ func namesOf(requests []manifest.Request) (names string) {
 func TestIdsAndTheTokenFlowIntoLaterRequests(t *testing.T) {
 	p := surveyShop(t, shopDocument)
 	for got, want := range map[string]string{
-		namesOf(p.Setup):                      "POST /auth/register; POST /auth/token; GET /depots; POST /products; GET /depots; ",
-		namesOf(slices.Concat(p.Requests...)): "POST /orders; POST /orders/{{.Saved.orders_id}}/pay; POST /orders/{{.Saved.orders_id}}/cancel; ",
-		strings.Join(p.LeftOut, " "):          "POST /auth/logout: it was not tried, because it could end the login. POST /imports: it had no event.",
-		strings.Join(p.Warnings, " "):         "POST /imports changes orders as POST /orders does, and has no event.",
+		namesOfSteps(p.Setup):         "POST /auth/register; POST /auth/token; GET /depots; POST /products; GET /depots; ",
+		namesOf(p.Requests...):        "POST /orders; POST /orders/{{.Saved.orders_id}}/pay; POST /orders/{{.Saved.orders_id}}/cancel; ",
+		strings.Join(p.LeftOut, " "):  "POST /auth/logout: it was not tried, because it could end the login. POST /imports: it had no event.",
+		strings.Join(p.Warnings, " "): "POST /imports changes orders as POST /orders does, and has no event.",
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -79,7 +85,68 @@ func TestIdsAndTheTokenFlowIntoLaterRequests(t *testing.T) {
 
 func TestWithoutALoginTheOrderIsTheRequestToCorrect(t *testing.T) {
 	p := surveyShop(t, strings.Replace(shopDocument, "/auth/register", "/auth/invite", 1))
-	if len(p.Requests) > 0 || namesOf(p.Refused) != "POST /orders; " {
+	if len(p.Requests) > 0 || namesOfSteps(p.Refused) != "POST /orders; " {
 		t.Errorf("got %+v", p)
+	}
+}
+
+func TestTheAccountIsPromotedOnlyIfAnOrderNeedsThat(t *testing.T) {
+	document, err := openapi.Parse([]byte(shopDocument))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for guarded, want := range map[string]string{
+		"POST /api/products": "POST /auth/register; PROMOTE; ",
+		"POST /api/imports":  "POST /auth/register; POST /auth/token; ",
+	} {
+		isAdmin := false
+		p := Run(Service{Document: document, Promote: func(...string) string { isAdmin = true; return "PROMOTE" }, Send: func(r manifest.Request) Reply {
+			if r.HTTP == guarded && !isAdmin {
+				return Reply{Status: 403, Refusal: "forbade it"}
+			}
+			return askShop(t, r)
+		}})
+		if got := namesOfSteps(p.Setup); !strings.HasPrefix(got, want) || len(p.Requests) != 3 {
+			t.Errorf("with %s guarded, the setup is %q and the requests are %q", guarded, got, namesOf(p.Requests...))
+		}
+	}
+}
+
+func TestAnOrderWithoutAnEventIsAStepOfItsPayment(t *testing.T) {
+	document, err := openapi.Parse([]byte(shopDocument))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := Run(Service{Document: document, Send: func(r manifest.Request) Reply {
+		reply := askShop(t, r)
+		if reply.HasEvent = strings.HasSuffix(r.HTTP, "/pay"); reply.HasEvent {
+			reply.IsTransition, reply.Changed = true, []string{"orders"}
+		}
+		return reply
+	}})
+	if got := namesOf(p.Steps...) + namesOf(p.Requests...); got != "POST /orders; POST /orders/{{.Saved.orders_id}}/pay; " || len(p.Steps) != 1 {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestRowsThatTheOrderUsesAreSetUpAlthoughNoIdNamesThem(t *testing.T) {
+	document, err := openapi.Parse([]byte(shopDocument))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, table := range []string{"stock", "notes"} {
+		p := Run(Service{Document: document, Send: func(r manifest.Request) Reply {
+			reply := askShop(t, r)
+			if r.HTTP == "POST /api/imports" {
+				reply.AddedTo = []string{table}
+			}
+			if r.HTTP == "POST /api/orders" {
+				reply.Changed = []string{"orders", "stock"}
+			}
+			return reply
+		}})
+		if got := namesOfSteps(p.Setup); strings.Contains(got, "/imports") != (table == "stock") {
+			t.Errorf("the import fills %s, and the setup is %q", table, got)
+		}
 	}
 }

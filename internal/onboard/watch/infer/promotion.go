@@ -1,0 +1,48 @@
+package infer
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+)
+
+var (
+	rightPattern = regexp.MustCompile(`(?i)(admin|staff|superuser|verified|confirmed|activated|enabled|(^|_|is)active)$`)
+	rolePattern  = regexp.MustCompile(`(?i)^(user_?)?roles?$`)
+	// roleWordPattern matches the last word of USER, ROLE_USER or {user}.
+	roleWordPattern = regexp.MustCompile(`[A-Za-z]+(\W*)$`)
+)
+
+// Promotion returns the statement that makes a new account a verified administrator, or "". The account is the row with one
+// of these names.
+func (s Seen) Promotion(names ...string) string {
+	for _, c := range s.inserts(func(c Change) bool { return !holdsEvent(c) }) {
+		i := slices.IndexFunc(c.Row, func(column outboxrow.Column) bool { return slices.Contains(names, column.Value) })
+		if rights := rightsFor(c); i >= 0 && len(rights) > 0 {
+			return fmt.Sprintf("UPDATE %s SET %s WHERE %s = %s", c.Table.Name, strings.Join(rights, ", "), c.Table.sql(c.Row[i].Name), c.Table.literal(c.Row[i].Value))
+		}
+	}
+	return ""
+}
+
+func rightsFor(account Change) (assignments []string) {
+	for _, c := range account.Row {
+		switch {
+		case c.Value == "false" && rightPattern.MatchString(c.Name):
+			assignments = append(assignments, account.Table.sql(c.Name)+" = true")
+		case rolePattern.MatchString(c.Name) && roleWordPattern.MatchString(c.Value):
+			admin := "Admin"
+			switch c.Value {
+			case strings.ToUpper(c.Value):
+				admin = "ADMIN"
+			case strings.ToLower(c.Value):
+				admin = "admin"
+			}
+			assignments = append(assignments, account.Table.sql(c.Name)+" = "+account.Table.literal(roleWordPattern.ReplaceAllString(c.Value, admin+"$1")))
+		}
+	}
+	return assignments
+}
