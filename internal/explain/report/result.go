@@ -173,6 +173,8 @@ type Violation struct {
 	Sighting Sighting `json:"sighting,omitzero"`
 	// Story is a human-readable explanation of the violation. It is nil in the results of older releases.
 	Story *story.Story `json:"story,omitempty"`
+	// Places are the exchanges between which the bug lies, in their order. No verdict depends on them.
+	Places []Place `json:"places,omitempty"`
 	// Point is where the fault fired, or "no fault" if the violation needed none.
 	Point string `json:"point"`
 	Fault string `json:"fault"`
