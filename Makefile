@@ -171,7 +171,7 @@ bench: ## print the speed benchmarks as ratios; docs/internals/benchmarks.md exp
 bench-sweeps: build ## seconds, processor seconds and process starts of a whole sweep, for each of SWEEPS
 	@set -e; result=$$(mktemp); trap 'rm -f "$$result"' EXIT; for target in $(SWEEPS); do \
 		: > "$$result"; \
-		bash -c 'TIMEFORMAT="  %0R s; processor: %0U s, and %0S s in the kernel"; time ./outboxtest run "$$0" --json "$$1" 2>/dev/null | sed -n 1p' "$$target" "$$result"; \
+		bash -c 'TIMEFORMAT="  %0R s; processor: %0U s, and %0S s in the kernel"; time ./outboxtest run "$$0" --evidence --json "$$1" 2>/dev/null | sed -n 1p' "$$target" "$$result"; \
 		awk '/"starts": / { seen = 1 } seen && /"total": / { starts = $$2 + 0 } \
 			seen && /"kills": / { kills = $$2 + 0; printf "  %d process starts for %d kills: %.2f for each kill\n", starts, kills, starts / (kills ? kills : 1); exit }' "$$result"; \
 	done
@@ -206,7 +206,7 @@ replays: build ## find the failures of each mutant on NATS (or of MUTANTS), and 
 		for scenario in "$$dir"/failures/$$mutant-*.yaml targets/violations/$$mutant-*.yaml; do \
 			[ -e "$$scenario" ] || continue; \
 			./outboxtest replay "$$scenario" --times $(REPLAYS) --out "$$dir/replays" >"$$dir/replay.txt" 2>"$$dir/errors.txt" || [ $$? -lt 3 ] || { cat "$$dir/errors.txt"; exit 1; }; \
-			sed -n '1s|^[^ ]*/||p' "$$dir/replay.txt" | tee -a "$$dir/replayed"; \
+			sed -n '1s|^[A-Z]*  [^ ]*/||p' "$$dir/replay.txt" | tee -a "$$dir/replayed"; \
 			sed -n '/^faults:/,$$p' "$$scenario"; \
 		done; \
 	done; \

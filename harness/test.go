@@ -12,7 +12,7 @@ import (
 )
 
 // Test replays the scenario files in the package's folder [Regressions], and then sweeps a target.
-// Every violation fails the test, with its evidence and the file that replays it. An unknown verdict
+// Every bug fails the test, with its evidence and the file that replays it. An unknown verdict
 // also fails the test, because something that was planned was not exercised. Warnings and notes are logged.
 //
 // Set Options.Quick for the tests of a pull request. The log then says what was left to the whole sweep.
@@ -78,19 +78,22 @@ func reportToTest(t testing.TB, result Result) {
 	if lines := report.IncidentLines(result, false); lines != nil {
 		t.Log("incidents:\n" + strings.Join(lines, "\n"))
 	}
-	if line := report.QuickLine(result); line != "" {
-		t.Log(line)
+	for _, line := range []string{report.LongOutageLine(result), report.QuickLine(result)} {
+		if line != "" {
+			t.Log(line)
+		}
 	}
 	for _, p := range result.Properties {
 		if p.Claimed && p.Untested {
 			t.Logf("%s: %s", p.Name, report.VerdictText(result, p))
 		}
-		for _, v := range p.Violations {
-			if details := strings.Join(report.ViolationDetails(v), "\n"); p.Claimed {
-				t.Errorf("%s: %s\n%s", p.Name, report.ViolationTitle(v), details)
-			} else if p.Warning {
-				t.Logf("warning: %s: %s\n%s", p.Name, report.ViolationTitle(v), details)
-			}
+	}
+	// A Go test writes no HTML report, so each bug comes with its evidence.
+	for _, b := range report.Bugs(result) {
+		if details := strings.Join(report.ViolationDetails(b.Violation), "\n"); b.Property.Claimed {
+			t.Errorf("%s: %s\n%s", b.Property.Name, report.ViolationTitle(b.Violation), details)
+		} else if b.Property.Warning {
+			t.Logf("warning: %s: %s\n%s", b.Property.Name, report.ViolationTitle(b.Violation), details)
 		}
 	}
 	if len(result.Notes) > 0 {

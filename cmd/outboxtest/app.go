@@ -56,7 +56,7 @@ func (a *cliApp) executeCommandLine(args []string) int {
 	ctx, stop := a.handleInterrupts(context.Background())
 	defer stop()
 	root := a.newRootCommand()
-	root.SetArgs(args)
+	root.SetArgs(output.JoinEvidenceLevel(args))
 	err := root.ExecuteContext(ctx)
 	a.progressMeter.ClearStatusLine()
 	if err == nil {
@@ -87,7 +87,7 @@ func (a *cliApp) printError(status int, err error) {
 	// Cobra, the command-line library, puts an empty line before its "Did you mean" suggestions. Remove that line.
 	fmt.Fprintf(a.stderr, "outboxtest: %s\n", strings.TrimSpace(strings.ReplaceAll(err.Error(), "\n\n", "\n")))
 	if log, ok := a.stderr.Writer.(*github.Log); ok {
-		_ = log.WriteCommands(report.Annotation("", fmt.Sprintf("exit status %d", status), err.Error())) // a failed write to stderr cannot be reported anywhere
+		_ = log.WriteCommands(report.Annotation(fmt.Sprintf("exit status %d", status), err.Error())) // a failed write to stderr cannot be reported anywhere
 	}
 }
 

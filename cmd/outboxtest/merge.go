@@ -38,7 +38,7 @@ PATH is the --out folder of a shard, or its --json file.`,
 		RunE: a.withVerdictRecording(endingAtInterrupt(c.run)),
 	}
 	c.outputFlags.AddCIFlags(cmd)
-	cmd.Flags().StringVar(&c.outDir, "out", "", "write the joined "+report.ResultFile+" and "+report.CoverageFile+" to `DIR` (default: do not write them)")
+	cmd.Flags().StringVar(&c.outDir, "out", "", "write the joined "+report.ResultFile+", "+report.CoverageFile+" and "+report.HTMLFile+" to `DIR` (default: do not write them)")
 	return cmd
 }
 

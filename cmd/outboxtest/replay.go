@@ -173,7 +173,7 @@ func (c *replayCommand) replay(ctx context.Context, in replayInput, o harness.Op
 	})
 }
 
-// writeReplay saves the histories of a replay in dir, and prints its report.
+// writeReplay saves the histories and the HTML report of a replay in dir, and prints its report.
 func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc scenario.Scenario, replayed harness.Replayed, elapsed time.Duration) finishedReplay {
 	targetName := cmp.Or(c.targetOverride, sc.Target)
 	saved, saveErr := saveReplay(dir, source, replayed)
@@ -181,17 +181,25 @@ func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc sc
 	if isFaultTextRatherThanPath(source) {
 		title = faults.FormatFaults(sc.Faults)
 	}
+	result := saved.toResult(targetName, c.commandLine(source), sc, elapsed)
+	var page string
+	if saved.HistoryFile != "" && saveErr == nil {
+		page, saveErr = output.SavePage(replayOutputPath(dir, source, ".html"), result)
+	}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s on %s: %s\n", title, targetName, formatVerdictCounts(replayed))
+	fmt.Fprintln(&b, report.VerdictLine(result.Verdict, fmt.Sprintf("%s on %s: %s", title, targetName, formatVerdictCounts(replayed)), out.Text.UseColor))
 	c.printBackgroundHits(&b, source, replayed.BackgroundHits)
-	saved.print(&b, c.outputFlags.Evidence)
+	if c.outputFlags.Evidence.IsWanted() {
+		saved.printEvidence(&b, c.outputFlags.Evidence)
+	} else {
+		saved.printScreen(&b, result, page, out.Text.UseColor)
+	}
 	for _, path := range replayed.Shrunk {
 		fmt.Fprintf(&b, "a smaller scenario fails too: %s\n", path)
 	}
 	if c.serverFlags.unvalidatedOptions.Shrink && replayed.Failed > 0 && len(replayed.Shrunk) == 0 {
 		fmt.Fprintln(&b, "no smaller scenario was found")
 	}
-	result := saved.toResult(targetName, c.commandLine(source), sc, elapsed)
 	rewriteErr := c.saveWithMeanings(&b, replayed, result)
 	_, printErr := fmt.Fprint(out.Text, databases.Of(result.Environment.Database).Spell(b.String()))
 	return finishedReplay{saved, result, errors.Join(saveErr, rewriteErr, printErr)}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -81,7 +80,7 @@ func saveAndPrint(t *testing.T, out string, r harness.Replayed) (savedReplay, st
 		t.Fatal(err)
 	}
 	var b bytes.Buffer
-	saved.print(&b, output.Evidence{})
+	saved.printEvidence(&b, "story")
 	return saved, b.String()
 }
 

@@ -86,7 +86,7 @@ func (c *replayCommand) replayFolder(ctx context.Context, folder string, files [
 		}
 		fmt.Fprintln(&summary, "  "+line)
 	}
-	_, err := fmt.Fprintf(out.Text, "%s: %s\n%s", folder, all.Verdict, &summary)
+	_, err := fmt.Fprintf(out.Text, "%s\n%s", report.VerdictLine(all.Verdict, folder, out.Text.UseColor), &summary)
 	return all.Verdict, output.JoinWriteErrors(append(writeErrs, err, out.WriteJSON(all), out.WriteReports(joinReplayResults(results)))...)
 }
 

@@ -1,11 +1,11 @@
 package main
 
 import (
+	"path"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/outboxtest/outboxtest/cmd/outboxtest/internal/output"
 	"github.com/outboxtest/outboxtest/harness"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -32,11 +32,11 @@ func TestAReplaySaysWhatHappened(t *testing.T) {
 		}
 		saved := savedReplay{Replayed: c.replayed, HistoryFile: "h.jsonl"}
 		var text strings.Builder
-		if saved.print(&text, output.Evidence{}); !strings.HasSuffix(text.String(), note+"\n") {
+		if saved.printEvidence(&text, "story"); !strings.HasSuffix(text.String(), note+"\n") {
 			t.Errorf("the report does not end with the note:\n%s", &text)
 		}
 		r := saved.toResult("shop.yaml", "", scenario.Scenario{}, time.Second)
-		if lines := report.Annotations(r, ""); len(lines) != 1 || !strings.HasPrefix(lines[0], c.annotation) || !strings.Contains(lines[0], "::stalled: o1 waited") || len(r.Notes) != 1 {
+		if lines := report.Annotations(r, path.Clean); len(lines) != 1 || !strings.HasPrefix(lines[0], c.annotation) || !strings.Contains(lines[0], "::stalled: o1 waited") || len(r.Notes) != 1 {
 			t.Errorf("the annotations are %q and the notes are %v", lines, r.Notes)
 		}
 	}

@@ -47,11 +47,40 @@ func formatVerdictCounts(r harness.Replayed) string {
 	return strings.Join(parts, ", ") + details.Remarks
 }
 
-// The print method writes the details of the trial with the worst verdict. It also writes why any other trials had
-// an unknown verdict, where the histories are saved, and the notes.
-func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
+// printScreen writes the short report of a replay, given its result and the path of its HTML report.
+func (r savedReplay) printScreen(w io.Writer, result report.Result, page string, color bool) {
+	output.PrintLines(w, append(report.BugLines(result, color), ""))
+	if doubts := report.DoubtLines(result); len(doubts) > 0 {
+		output.PrintLines(w, append(doubts, ""))
+	}
+	r.printTrials(w)
+	if result.Verdict == properties.UnknownResult && r.Logs != "" {
+		fmt.Fprintln(w, "if a change has removed the message at which the fault fires, only a new run can test that change")
+		fmt.Fprintf(w, "logs of the processes: %s\n", r.Logs)
+	}
+	output.PrintLines(w, append(report.RemarkLines(result), output.PageLine(page)))
+}
+
+// printEvidence writes the long report: the details of the trial with the worst verdict, its files and its notes.
+func (r savedReplay) printEvidence(w io.Writer, evidence output.Evidence) {
 	evidence.PrintJudgement(w, r.Judgement, r.History)
-	passed := r.Judgement.Verdict == properties.Pass && !triage.HasWarning(r.Judgement)
+	r.printTrials(w)
+	if r.HistoryFile != "" {
+		fmt.Fprintf(w, "judge this history again: outboxtest check %s\n", r.HistoryFile)
+	}
+	if !r.hasPassedCleanly() && r.Logs != "" {
+		fmt.Fprintf(w, "logs of the processes: %s\n", r.Logs)
+	}
+	output.PrintLines(w, report.NoteLines(r.Judgement.Notes))
+}
+
+func (r savedReplay) hasPassedCleanly() bool {
+	return r.Judgement.Verdict == properties.Pass && !triage.HasWarning(r.Judgement)
+}
+
+// printTrials says what the trials survived, how far their verdict can be trusted, and why some of them had none.
+func (r savedReplay) printTrials(w io.Writer) {
+	passed := r.hasPassedCleanly()
 	if passed {
 		for _, event := range history.NewView(r.History).FiredFaults {
 			fmt.Fprintf(w, "survived: %s\n", event.Fault.Text)
@@ -75,16 +104,9 @@ func (r savedReplay) print(w io.Writer, evidence output.Evidence) {
 	if r.Unknown > 1 || r.UnknownHistoryFile != "" {
 		output.PrintLines(w, report.UnknownReplayLines(r.Unknown, r.Runs, r.Why))
 	}
-	if r.HistoryFile != "" {
-		fmt.Fprintf(w, "judge this history again: outboxtest check %s\n", r.HistoryFile)
-	}
-	if !passed && r.Logs != "" {
-		fmt.Fprintf(w, "logs of the processes: %s\n", r.Logs)
-	}
 	if r.UnknownHistoryFile != "" {
 		fmt.Fprintf(w, "judge the first unknown trial again: outboxtest check %s\n", r.UnknownHistoryFile)
 	}
-	output.PrintLines(w, report.NoteLines(r.Judgement.Notes))
 }
 
 // toResult converts the outcome of a replay to a [report.Result], because the JUnit, HTML and GitHub reports need

@@ -38,7 +38,8 @@ func (c *runCommand) command() *cobra.Command {
 		Long: `run first records fault-free runs of a target. Then it repeats those runs, injects
 a fault at every point that they show, and judges each trial. This is the sweep,
 and one fault at one point is a cell. run replays a violation before it reports
-it. The report has the evidence and names a file that replays the violation.
+it. The report shows each bug once, with its fix and a file that replays it.
+DIR/report.html (see --out) and --evidence add the timelines and the evidence.
 
 --quick replaces the whole sweep with a small fixed plan (docs/guides/quick.md). Use it
 for every pull request, and run the whole sweep at night.

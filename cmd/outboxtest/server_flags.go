@@ -51,7 +51,7 @@ func (f *serverFlags) addToCommand(cmd *cobra.Command) {
 	set.StringVar(&o.Registry, "registry", "", "pull from `HOST/PATH` every image whose name has no registry")
 	set.StringVar(&o.Pull, "pull", "missing", "`WHEN` to pull images: missing, always or never")
 	set.StringVar(&f.clock, "clock", string(manifest.ClockAuto), "the `KIND` of clock: auto skips the time in which the target only waits, wherever that works; real never does")
-	set.StringVar(&o.Out, "out", harness.DefaultOut, "write the scenarios, histories and logs of the run to `DIR`")
+	set.StringVar(&o.Out, "out", harness.DefaultOut, "write the HTML report, scenarios, histories and logs of the run to `DIR`")
 	set.BoolVar(&f.verbose, "verbose", false, "log what the harness does to standard error")
 }
 

@@ -35,7 +35,7 @@ func TestContainerRuns(t *testing.T) {
 				"run", "polling", "--jobs", "1", "--orders", "1", "--depth", "1", "--faults", "kill", "--points", `relay.0/postgres "commit" #1`,
 			}, args...)...)
 			said, err := cmd.CombinedOutput()
-			if err != nil || !strings.Contains(string(said), "polling: pass, ") {
+			if err != nil || !strings.Contains(string(said), "PASS  polling ") {
 				t.Errorf("%v: %s", err, said)
 			}
 		})

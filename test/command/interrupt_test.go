@@ -28,7 +28,7 @@ type interruption struct {
 func TestCtrlCAfterAViolation(t *testing.T) {
 	needsServers(t)
 	const scenario = ".outboxtest/failures/save-then-send-no-lost-event-1.yaml"
-	interruption{os.Interrupt, []string{"save-then-send", "--jobs", "2", "--replays", "1000"}, scenario, properties.Fail, "replay it: outboxtest replay " + scenario}.test(t)
+	interruption{os.Interrupt, []string{"save-then-send", "--jobs", "2", "--replays", "1000"}, scenario, properties.Fail, "replay: outboxtest replay " + scenario}.test(t)
 }
 
 func (c interruption) test(t *testing.T) {
@@ -61,7 +61,7 @@ func (c interruption) test(t *testing.T) {
 	if !strings.Contains(said.get(), "outboxtest: stopping and cleaning up\n") || !strings.HasSuffix(said.get(), "outboxtest: interrupted\n") {
 		t.Errorf("it said:\n%s", said.get())
 	}
-	if head := c.run[0] + ": " + string(c.verdict); !strings.HasPrefix(printed.String(), head) || !strings.Contains(printed.String(), c.printed) {
+	if head := strings.ToUpper(string(c.verdict)) + "  " + c.run[0]; !strings.HasPrefix(printed.String(), head) || !strings.Contains(printed.String(), c.printed) {
 		t.Errorf("it printed:\n%s", &printed)
 	}
 	if left, err := filepath.Glob(filepath.Join(cmd.Dir, "*")); err != nil || len(left) != 2 {

@@ -5,46 +5,56 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Annotations returns a GitHub Actions error annotation for each violation of a claimed property, and a warning
-// annotation for each violation that is a warning. It leaves out known failures. GitHub shows each annotation at line
-// 1 of the given file. If file is empty, the annotations have no location.
-func Annotations(r Result, file string) []string {
-	var lines []string
-	for _, p := range r.Properties {
-		for _, v := range p.Violations {
-			if !p.Claimed && !p.Warning || p.knownFailureReason(v) != "" {
-				continue
-			}
-			text := ViolationTitle(v) + "\nfault: " + faultText(v)
-			if v.Story != nil && v.Story.Cause != nil {
-				text += "\ncause: " + v.Story.Cause.What + "\nfix: " + v.Story.Cause.Mend
-			}
-			if line := ReplayLine(v); line != "" {
-				text += "\nreplay it: " + line
-			}
-			if text = r.database().Spell(text); p.Warning {
-				lines = append(lines, workflowCommand("warning", file, p.Name, text+"\n"+howToClaim(p.Name)))
-			} else {
-				lines = append(lines, Annotation(file, p.Name, text))
-			}
+// Annotations returns a GitHub Actions annotation for each bug and each warning, except for known failures. The function
+// inRepository gives a file's path from the root of the repository, or "" if the file is not in it.
+func Annotations(r Result, inRepository func(file string) string) (lines []string) {
+	for _, b := range Bugs(r) {
+		text := slices.Concat([]string{ViolationTitle(b.Violation)}, placeLines("", b.Places), []string{"fault: " + faultText(b.Violation)})
+		if b.causeName() != "" {
+			text = append(text, "cause: "+b.Story.Cause.What, "fix: "+b.Story.Cause.Mend)
+		}
+		if line := ReplayLine(b.Violation); line != "" {
+			text = append(text, "replay it: "+line)
+		}
+		at, message := annotatedLine(b.Places, r.Target, inRepository), r.database().Spell(strings.Join(text, "\n"))
+		if b.severity() == failsRun {
+			lines = append(lines, workflowCommand("error", at, b.Property.Name, message))
+		} else if b.severity() == onlyWarns {
+			lines = append(lines, workflowCommand("warning", at, b.Property.Name, message+"\n"+howToClaim(b.Property.Name)))
 		}
 	}
 	return lines
 }
 
-// Annotation returns the workflow command that reports one error.
-func Annotation(file, title, text string) string { return workflowCommand("error", file, title, text) }
-
-func workflowCommand(name, file, title, text string) string {
-	if file != "" {
-		file = "file=" + escapeWorkflowCommandProperty(file) + ",line=1,"
+// annotatedLine returns the first line of the places that is in the repository, or else the first line of the manifest.
+func annotatedLine(places []Place, manifest string, inRepository func(string) string) SourceLine {
+	for _, p := range places {
+		for _, l := range p.Lines {
+			if l.File = inRepository(l.File); l.File != "" {
+				return l
+			}
+		}
 	}
-	return fmt.Sprintf("::%s %stitle=%s::%s", name, file, escapeWorkflowCommandProperty("outboxtest: "+title), escapeWorkflowCommandText(text))
+	return SourceLine{File: inRepository(manifest), Number: 1}
+}
+
+// Annotation returns the workflow command that reports an error which belongs to no file.
+func Annotation(title, text string) string {
+	return workflowCommand("error", SourceLine{}, title, text)
+}
+
+func workflowCommand(name string, at SourceLine, title, text string) string {
+	location := ""
+	if at.File != "" {
+		location = fmt.Sprintf("file=%s,line=%d,", escapeWorkflowCommandProperty(at.File), at.Number)
+	}
+	return fmt.Sprintf("::%s %stitle=%s::%s", name, location, escapeWorkflowCommandProperty("outboxtest: "+title), escapeWorkflowCommandText(text))
 }
 
 // escapeWorkflowCommandText escapes the message of a workflow command.
@@ -62,6 +72,9 @@ func WriteMarkdown(w io.Writer, r Result) error {
 	w = r.spelled(w)
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "### %s: %s%s\n\n%s\n\n", r.commandName(), r.Verdict, r.verdictDetails(), markdownInlineCode(Headline(r)))
+	if lines := BugLines(r, false); lines != nil {
+		b.WriteString(markdownCodeBlock(strings.Join(lines[1:], "\n")+"\n") + "\n")
+	}
 	if lines := IncidentLines(r, false); lines != nil {
 		b.WriteString(markdownCodeBlock(strings.Join(lines, "\n")) + "\n")
 	}
@@ -75,16 +88,12 @@ func WriteMarkdown(w io.Writer, r Result) error {
 	if line := r.DescribeOperations(); line != "" {
 		fmt.Fprintf(&b, "\n%s\n", markdownInlineCode(line))
 	}
-	if line := QuickLine(r); line != "" {
-		fmt.Fprintf(&b, "\n%s\n", line)
-	}
-	for _, p := range r.Properties {
-		if len(p.Violations) > 0 {
-			var lines bytes.Buffer
-			writeProperty(&lines, r, p, 0, false)
-			b.WriteString("\n" + markdownCodeBlock(lines.String()))
+	for _, line := range []string{LongOutageLine(r), QuickLine(r)} {
+		if line != "" {
+			fmt.Fprintf(&b, "\n%s\n", line)
 		}
 	}
+	b.WriteString(markdownEvidence(r))
 	if reasons := UnknownReasons(r); len(reasons) > 0 {
 		b.WriteString("\nWhat is not known, and why:\n\n" + markdownCodeBlock(strings.Join(wrapEach("", reasons...), "\n")+"\n"))
 	}
@@ -97,6 +106,22 @@ func WriteMarkdown(w io.Writer, r Result) error {
 	b.WriteString("\n")
 	_, err := w.Write(b.Bytes())
 	return err
+}
+
+// markdownEvidence returns all violations in their long form, folded away.
+func markdownEvidence(r Result) string {
+	var blocks []string
+	for _, p := range r.Properties {
+		if len(p.Violations) > 0 {
+			var lines bytes.Buffer
+			writeProperty(&lines, r, p, 0, false)
+			blocks = append(blocks, markdownCodeBlock(lines.String()))
+		}
+	}
+	if blocks == nil {
+		return ""
+	}
+	return "\n<details><summary>Timelines and evidence</summary>\n\n" + strings.Join(blocks, "\n") + "\n</details>\n"
 }
 
 // markdownInlineCode formats a text as inline code, so that Markdown interprets nothing in it.
@@ -113,7 +138,7 @@ const maxCodeBlockBytes = 64 << 10
 func markdownCodeBlock(text string) string {
 	if len(text) > maxCodeBlockBytes {
 		end := strings.LastIndexByte(text[:maxCodeBlockBytes], '\n') + 1
-		text = text[:end] + "... the job's log has the rest\n"
+		text = text[:end] + "... the HTML report has the rest\n"
 	}
 	fence := backtickFenceFor(text, 3)
 	return fence + "text\n" + text + fence + "\n"

@@ -3,6 +3,7 @@ package report
 import (
 	"bytes"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -21,11 +22,11 @@ func TestAnnotations(t *testing.T) {
 		"a,b/50%:\nx.yaml": "::error file=a%2Cb/50%25%3A%0Ax.yaml,line=1,title=outboxtest%3A no-lost-event" + text,
 	} {
 		// What the target does not claim is no error.
-		if got := Annotations(r, file); !slices.Equal(got, []string{want}) {
+		if got := Annotations(r, func(string) string { return file }); !slices.Equal(got, []string{want}) {
 			t.Errorf("%q:\n%q, want\n%q", file, got, want)
 		}
 	}
-	if got := Annotations(passed(), "x.yaml"); len(got) > 0 {
+	if got := Annotations(passed(), path.Clean); len(got) > 0 {
 		t.Errorf("a pass is annotated: %q", got)
 	}
 }
@@ -93,7 +94,7 @@ func TestTextStaysTextInMarkdown(t *testing.T) {
 	with := func(text string) Result {
 		r := failed()
 		r.Target, r.Why, r.Properties[1].Name = text, []string{text}, text
-		r.Properties[0].Violations = []Violation{{Summary: text, Evidence: []string{text}, Fault: text}}
+		r.Properties[0].Violations = []Violation{{Summary: text, Evidence: []string{text}, Fault: text, Places: []Place{{Action: text, Then: text, Lines: []SourceLine{{File: text, Text: text}}}}}}
 		return r
 	}
 	want := text(with("plain"))
@@ -117,7 +118,7 @@ func TestASummaryIsBounded(t *testing.T) {
 	if err := WriteMarkdown(&b, r); err != nil {
 		t.Fatal(err)
 	}
-	if text := b.String(); len(text) > 2*maxCodeBlockBytes || !strings.Contains(text, "\n... the job's log has the rest\n```\n") {
+	if text := b.String(); len(text) > 2*maxCodeBlockBytes || !strings.Contains(text, "\n... the HTML report has the rest\n```\n") {
 		t.Errorf("%d bytes", len(text))
 	}
 }

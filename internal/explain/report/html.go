@@ -39,6 +39,7 @@ type htmlPageData struct {
 	ShownIncidents                        []shownIncident
 	Verdicts                              []htmlPageVerdict
 	Reasons, KnownLines, NoteTexts        []string
+	ScopeLines                            []string
 	Violations                            []htmlPageViolation
 	Grid                                  htmlMatrix
 	TimeShares                            []activityTimeShare
@@ -55,7 +56,8 @@ type htmlPageVerdict struct {
 // htmlPageViolation is one violation as the HTML template shows it.
 type htmlPageViolation struct {
 	Violation
-	Number                                          int
+	Shrinking                                       []string
+	Number, FirstOfBug                              int
 	Property                                        Property
 	Title, Known, FaultText, Replay, ReproducedText string
 }
@@ -76,7 +78,8 @@ func WriteHTML(w io.Writer, r Result) error {
 		Result: r, CoverageText: coverageText(r), VerdictDetails: r.verdictDetails(), NoteTexts: noteTexts(r.Notes),
 		CommandName: r.commandName(), QuickLine: QuickLine(r), LongOutageLine: LongOutageLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
 		Reasons: UnknownReasons(r), Violations: htmlPageViolations(r), TimeShares: activityTimeShares(r.Time),
-		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
+		ScopeLines: append(furtherTrialLines(r), varyingEventsLines(r)...),
+		Style:      template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
 	isPartial := isPartialRun(r) || len(r.Matrix)+len(r.Incidents) == 0
@@ -106,12 +109,17 @@ func WriteHTML(w io.Writer, r Result) error {
 
 func htmlPageViolations(r Result) (list []htmlPageViolation) {
 	logs := 0
-	for _, p := range r.Properties {
-		for _, v := range p.Violations {
+	for _, bug := range Bugs(r) {
+		first := len(list) + 1
+		for _, f := range bug.findings() {
+			v := f.Violation
 			if logs += len(strings.Join(v.Evidence, "")); logs > maxProxyLogBytesPerPage {
 				v.Evidence = nil
 			}
-			list = append(list, htmlPageViolation{v, len(list) + 1, p, ViolationTitle(v), p.knownFailureReason(v), faultText(v), ReplayLine(v), replayCountsText(v)})
+			list = append(list, htmlPageViolation{
+				Violation: v, Number: len(list) + 1, FirstOfBug: first, Property: f.Property, Title: ViolationTitle(v), Known: f.Property.knownFailureReason(v),
+				FaultText: faultText(v), Replay: ReplayLine(v), ReproducedText: replayCountsText(v), Shrinking: describeShrinking(v),
+			})
 		}
 	}
 	return list

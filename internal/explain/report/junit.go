@@ -68,7 +68,7 @@ func WriteJUnit(w io.Writer, r Result) error {
 	if len(r.Incidents) > 0 {
 		out.addSuite(r.Target, "incidents", junitCasesForIncidents(r))
 	}
-	out.addSuite(r.Target, "coverage", junitCasesForCoverage(withoutKnown))
+	out.addSuite(r.Target, "coverage", append(junitCasesForCoverage(withoutKnown), junitCasesForLongOutage(r)...))
 	if cases := junitCasesForOperations(r.Operations); len(cases) > 0 {
 		out.addSuite(r.Target, "operations", cases)
 	}
@@ -172,7 +172,7 @@ func junitCasesForViolations(p Property) (cases []junitCase) {
 // junitViolationLines returns the evidence for a violation and the command that replays it. Unlike
 // [ViolationDetails], it does not wrap the evidence lines.
 func junitViolationLines(v Violation) []string {
-	lines := slices.Concat([]string{ViolationTitle(v)}, violationExplanationLines("  ", v.Story, replayCommandLines(v)...), []string{"  fault: " + faultText(v)})
+	lines := slices.Concat([]string{ViolationTitle(v)}, placeLines("  ", v.Places), violationExplanationLines("  ", v.Story, replayCommandLines(v)...), []string{"  fault: " + faultText(v)})
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 	}
@@ -232,6 +232,13 @@ func junitCasesForCoverage(r Result) []junitCase {
 	}
 	tried.Name = "every cell of the quick plan was tried"
 	return []junitCase{tried, fired, judged, {Name: "the whole sweep", Skipped: newJUnitMessage("quick", QuickLine(r))}}
+}
+
+func junitCasesForLongOutage(r Result) []junitCase {
+	if line := LongOutageLine(r); line != "" {
+		return []junitCase{{Name: "a long outage", Skipped: newJUnitMessage("unknown", line)}}
+	}
+	return nil
 }
 
 // junitCasesForOperations returns one test for each operation, which passes if the run has seen that operation commit.

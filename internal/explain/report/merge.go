@@ -236,7 +236,7 @@ func withoutDuplicateFaults(more []More, violations []Violation) (list []More) {
 
 // addOrMergeViolation adds a violation to the list. If the list already has a violation with the same outcome,
 // and with the same fault according to [generalizeFault], the two violations are merged. The merge keeps the violation
-// that reproduces more often, and adds up the two cell counts.
+// that has places, or else reproduces more often, and adds up the two cell counts.
 func addOrMergeViolation(list []Violation, v Violation) []Violation {
 	kind := generalizeFault(v.Fault)
 	i := slices.IndexFunc(list, func(joined Violation) bool {
@@ -246,7 +246,7 @@ func addOrMergeViolation(list []Violation, v Violation) []Violation {
 		return append(list, v)
 	}
 	v.Cells += list[i].Cells
-	if v.Reproduced.Compare(list[i].Reproduced) < 0 {
+	if cmp.Or(trueFirst(len(v.Places) > 0, len(list[i].Places) > 0), v.Reproduced.Compare(list[i].Reproduced)) < 0 {
 		list[i] = v
 	}
 	list[i].Cells = v.Cells

@@ -13,10 +13,11 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// Every run writes ResultFile and CoverageFile into its folder.
+// Every run writes these files into its folder.
 const (
 	ResultFile   = "result.json"
 	CoverageFile = "coverage.txt"
+	HTMLFile     = "report.html"
 )
 
 // MaxShards is the largest number of shards for one run. Each shard repeats the fault-free runs, so more shards

@@ -31,18 +31,24 @@ func replaceControlChars(text string) string {
 
 // Wrap breaks a text at spaces into indented lines of at most 100 columns, and replaces control characters.
 // Continuation lines are indented by two more columns. A word that is longer than a line is not split.
-func Wrap(indent, text string) []string {
-	var lines []string
-	line, width := indent, len(indent)
-	for _, word := range strings.Fields(replaceControlChars(text)) {
+func Wrap(indent, text string) []string { return wrapBehind(indent, indent+"  ", text) }
+
+// hangingLines wraps a text behind a prefix, with all its lines beginning in the same column.
+func hangingLines(prefix, text string) []string {
+	return wrapBehind(prefix, strings.Repeat(" ", len(prefix)), text)
+}
+
+func wrapBehind(firstPrefix, laterPrefix, text string) (lines []string) {
+	line, width := firstPrefix, len(firstPrefix)
+	for i, word := range strings.Fields(replaceControlChars(text)) {
 		n := utf8.RuneCountInString(word)
-		if strings.TrimSpace(line) != "" {
-			if width+1+n > maxLineWidth {
-				lines = append(lines, line)
-				line, width = indent+"  ", len(indent)+2
-			} else {
-				line, width = line+" ", width+1
-			}
+		switch {
+		case i == 0:
+		case width+1+n > maxLineWidth:
+			lines = append(lines, line)
+			line, width = laterPrefix, len(laterPrefix)
+		default:
+			line, width = line+" ", width+1
 		}
 		line, width = line+word, width+n
 	}

@@ -36,14 +36,7 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 		}
 		writeProperty(&b, r, property, width, color)
 	}
-	if x := r.Explored; x != nil {
-		text := fmt.Sprintf("explored %s: %d of %s fired", countWithNoun(x.Trials, "random scenario"), x.Struck, countWithNoun(x.Faults, "fault"))
-		if x.Partly > 0 {
-			text += fmt.Sprintf("; in %d of the scenarios a fault did not fire", x.Partly)
-		}
-		writeParagraph(&b, "", text)
-	}
-	for _, line := range furtherCellLines(r) {
+	for _, line := range furtherTrialLines(r) {
 		writeParagraph(&b, "", line)
 	}
 	if len(r.Path) > 0 {
@@ -81,10 +74,7 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	}
 	if r.Verdict == properties.Pass {
 		writeLines(&b, Wrap("", "A pass is no proof: no event was lost, invented or applied twice at the points that were exercised."))
-		if r.Events > 1 {
-			writeLines(&b, Wrap("", fmt.Sprintf("An order has up to %d events here. The number varies, so any one event of an order is enough to pass. To check one kind of event at a time, "+
-				"set event.when in the manifest, such as when: 'body:$.type == OrderPlaced'.", r.Events)))
-		}
+		writeLines(&b, wrapEach("", varyingEventsLines(r)...))
 	}
 	writeLines(&b, fileLines)
 	writeLines(&b, NoteLines(r.Notes))
@@ -138,6 +128,27 @@ func writeUnreplayedFaults(b *bytes.Buffer, more []More) {
 		}
 		writeLines(b, Wrap("    ", replaceControlChars(cmp.Or(m.Command, m.Fault))))
 	}
+}
+
+// varyingEventsLines says that a pass means less if the number of an order's events varies.
+func varyingEventsLines(r Result) []string {
+	if r.Events <= 1 {
+		return nil
+	}
+	return []string{fmt.Sprintf("An order has up to %d events here. The number varies, so any one event of an order is enough to pass. To check one kind of event at a time, "+
+		"set event.when in the manifest, such as when: 'body:$.type == OrderPlaced'.", r.Events)}
+}
+
+// furtherTrialLines counts the random scenarios, and the cells of [furtherCellLines].
+func furtherTrialLines(r Result) (lines []string) {
+	if x := r.Explored; x != nil {
+		text := fmt.Sprintf("explored %s: %d of %s fired", countWithNoun(x.Trials, "random scenario"), x.Struck, countWithNoun(x.Faults, "fault"))
+		if x.Partly > 0 {
+			text += fmt.Sprintf("; in %d of the scenarios a fault did not fire", x.Partly)
+		}
+		lines = append(lines, text)
+	}
+	return append(lines, furtherCellLines(r)...)
 }
 
 // furtherCellLines counts the cells that the first line of a report leaves out, because they may differ between two runs.

@@ -86,7 +86,7 @@ func TestAWarningIsNoFailure(t *testing.T) {
 	for _, isClaimed := range []bool{false, true} {
 		r := withSilentStall(isClaimed)
 		texts := inEveryFormat(t, r)
-		texts["annotations"] = strings.Join(Annotations(r, "outbox.yaml"), "\n")
+		texts["annotations"] = strings.Join(Annotations(r, func(string) string { return "outbox.yaml" }), "\n")
 		for format, text := range texts {
 			if !strings.Contains(text, "Give each call a deadline.") || !strings.Contains(text, "stalled: o1") {
 				t.Errorf("claimed %t: the %s lacks the fix or the outcome:\n%s", isClaimed, format, text)
@@ -121,7 +121,7 @@ func TestAWarningIsNoFailure(t *testing.T) {
 func TestAnUnclaimedViolationThatIsNoWarningGetsNoAnnotation(t *testing.T) {
 	r := withSilentStall(false)
 	r.Properties[len(r.Properties)-1].Warning = false
-	if lines := Annotations(r, ""); len(lines) > 0 || strings.Contains(Headline(r), "warning") {
+	if lines := Annotations(r, func(string) string { return "" }); len(lines) > 0 || strings.Contains(Headline(r), "warning") {
 		t.Errorf("%s\n%q", Headline(r), lines)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"unicode"
 	"unicode/utf8"
@@ -118,19 +117,24 @@ func AppendSummary(write func(io.Writer) error) error {
 	return nil
 }
 
-// PathInRepository returns the path of a manifest relative to the root of the job's repository.
-// It returns "" if the target is not a file in that repository.
-func PathInRepository(target string) string {
-	path, err := filepath.Abs(target)
-	if err != nil {
-		return ""
-	}
-	if info, err := os.Stat(path); err != nil || info.IsDir() {
-		return ""
-	}
+// PathInRepository returns the path of a file relative to the root of the job's repository.
+// It returns "" if there is no such file in that repository.
+func PathInRepository(file string) string {
 	root := os.Getenv("GITHUB_WORKSPACE")
-	if relative, err := filepath.Rel(root, path); err == nil && root != "" && !strings.HasPrefix(relative, "..") {
+	if info, err := os.Stat(file); err != nil || info.IsDir() || root == "" {
+		return ""
+	}
+	if relative, err := filepath.Rel(realPath(root), realPath(file)); err == nil && filepath.IsLocal(relative) {
 		return filepath.ToSlash(relative)
 	}
 	return ""
+}
+
+// realPath returns an absolute path without links, because a runner may name its workspace through one.
+func realPath(path string) string {
+	path, _ = filepath.Abs(path)
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	return path
 }

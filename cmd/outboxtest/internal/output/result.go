@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -32,29 +33,57 @@ func JoinWriteErrors(errs ...error) error {
 // verdict that decides the exit status.
 func (o Output) WriteResult(dir string, result report.Result) (properties.Verdict, error) {
 	lastLines, knownErr := o.flags.KnownFailures.markKnownViolations(&result)
-	var coverageErr, resultErr error
+	var coverageErr, resultErr, pageErr error
+	var coverage, page string
 	if dir != "" {
-		coverageErr, resultErr = saveResult(dir, result)
-	}
-	var fileLines []string
-	if len(result.Matrix) > 0 && dir != "" && coverageErr == nil {
-		fileLines = append(fileLines, "cell by cell: "+report.DisplayPath(filepath.Join(dir, report.CoverageFile)))
-	}
-	if len(result.Incidents) > 0 && dir != "" && coverageErr == nil {
-		fileLines = append(fileLines, "variant by variant: "+report.DisplayPath(filepath.Join(dir, report.CoverageFile)))
+		if coverageErr, resultErr = saveResult(dir, result); coverageErr == nil {
+			coverage = filepath.Join(dir, report.CoverageFile)
+		}
+		page, pageErr = SavePage(filepath.Join(dir, report.HTMLFile), result)
 	}
 	withoutKnown := report.WithoutKnownFailures(result)
 	if o.flags.allowPartialRun && withoutKnown.Verdict == properties.UnknownResult {
 		lastLines = append(lastLines, report.PartialOKLine(withoutKnown))
 	}
-	printErr := report.Write(o.Text, o.flags.Evidence.removeProxyLogUnlessRequested(result), o.Text.UseColor, fileLines...)
-	if len(lastLines) > 0 && printErr == nil {
-		if len(result.Notes) > 0 { // these lines explain the exit status, and must not read as more notes
-			lastLines = append([]string{""}, lastLines...)
-		}
-		_, printErr = fmt.Fprintln(o.Text, strings.Join(lastLines, "\n"))
+	printErr := o.printReport(result, coverage, cmp.Or(o.flags.htmlFile, page))
+	if len(lastLines) > 0 && printErr == nil { // these lines explain the exit status, so they stand apart
+		_, printErr = fmt.Fprintln(o.Text, "\n"+strings.Join(lastLines, "\n"))
 	}
-	return o.verdictForExitStatus(withoutKnown), JoinWriteErrors(knownErr, resultErr, coverageErr, wrapError("print the report", printErr), o.WriteJSON(result), o.WriteReports(result))
+	return o.verdictForExitStatus(withoutKnown), JoinWriteErrors(knownErr, resultErr, coverageErr, pageErr, wrapError("print the report", printErr), o.WriteJSON(result), o.WriteReports(result))
+}
+
+// printReport prints the short or the long report. The path of a file that was not written is empty.
+func (o Output) printReport(r report.Result, coverage, page string) error {
+	if !o.flags.Evidence.IsWanted() {
+		return report.WriteScreen(o.Text, r, o.Text.UseColor, PageLine(page))
+	}
+	var fileLines []string
+	if len(r.Matrix) > 0 && coverage != "" {
+		fileLines = append(fileLines, "cell by cell: "+report.DisplayPath(coverage))
+	}
+	if len(r.Incidents) > 0 && coverage != "" {
+		fileLines = append(fileLines, "variant by variant: "+report.DisplayPath(coverage))
+	}
+	if page != "" {
+		fileLines = append(fileLines, "as a web page: "+report.DisplayPath(page))
+	}
+	return report.Write(o.Text, o.flags.Evidence.removeProxyLogUnlessRequested(r), o.Text.UseColor, fileLines...)
+}
+
+// SavePage writes the HTML report. It returns the path, or "" after an error.
+func SavePage(path string, r report.Result) (string, error) {
+	if err := atomicfile.WriteFile(path, func(w io.Writer) error { return report.WriteHTML(w, r) }); err != nil {
+		return "", fmt.Errorf("write the HTML report: %w", err)
+	}
+	return path, nil
+}
+
+// PageLine ends a short report. It names the HTML report, or says how to get the rest if the path is empty.
+func PageLine(path string) string {
+	if path == "" {
+		return "Full report: add --evidence, or --html FILE"
+	}
+	return "Full report: " + report.PrintableLine(report.DisplayPath(path))
 }
 
 // verdictForExitStatus returns the verdict that decides the exit status. With --partial-ok, an unknown verdict can
@@ -82,7 +111,7 @@ func saveResult(dir string, r report.Result) (coverageErr, resultErr error) {
 // RemoveOldResult deletes the result of an earlier run from dir. Otherwise, if this run ended without a result, a
 // user could mistake the old result for the new one.
 func RemoveOldResult(dir string) error {
-	for _, name := range []string{report.ResultFile, report.CoverageFile} {
+	for _, name := range []string{report.ResultFile, report.CoverageFile, report.HTMLFile} {
 		if err := os.Remove(filepath.Join(dir, name)); err != nil && !os.IsNotExist(err) {
 			return fmt.Errorf("remove the result of an earlier run: %w", err)
 		}
@@ -103,11 +132,11 @@ func (o Output) WriteReports(r report.Result) error {
 	return errors.Join(errs...)
 }
 
-// writeToGitHub shows each violation as an annotation on the manifest, and adds the result to the job's summary.
+// writeToGitHub shows each bug as an annotation, and adds the result to the job's summary.
 func (o Output) writeToGitHub(log *github.Log, r report.Result) error {
-	lines := report.Annotations(r, github.PathInRepository(r.Target))
+	lines := report.Annotations(r, github.PathInRepository)
 	if withoutKnown := report.WithoutKnownFailures(r); o.verdictForExitStatus(withoutKnown) == properties.UnknownResult {
-		lines = append(lines, report.Annotation("", "no verdict", strings.Join(report.UnknownReasons(withoutKnown), "\n")))
+		lines = append(lines, report.Annotation("no verdict", strings.Join(report.UnknownReasons(withoutKnown), "\n")))
 	}
 	if err := log.WriteCommands(lines...); err != nil {
 		return err

@@ -4,6 +4,7 @@ package progress
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -36,6 +37,7 @@ type Meter struct {
 	lastPrintTime           time.Time
 	lastPrintInterval       time.Duration
 	hasPrintedSlowRunReason bool
+	announced               []string
 
 	target, phase          string
 	phaseStartTime         time.Time
@@ -68,8 +70,7 @@ func (m *Meter) show(target string, p harness.Progress) {
 		m.target, m.phase, m.phaseStartTime, m.trialCountAtPhaseStart = target, p.Phase, now, p.Trials
 	}
 	if p.Found != "" {
-		m.eraseStatusLine()
-		fmt.Fprintf(m.w, "%s: %s\n", target, p.Found)
+		m.announce(target, p.Found)
 		return
 	}
 	interval := min(max(minLogInterval, 2*m.lastPrintInterval), maxLogInterval)
@@ -91,6 +92,16 @@ func (m *Meter) show(target string, p harness.Progress) {
 	}
 	fmt.Fprint(m.w, eraseLineSequence+text[:min(len(text), maxStatusLineWidth)])
 	m.isStatusLineOnScreen = true
+}
+
+// announce prints only the first violation of each property, because one bug shows at many faults. The caller holds the lock.
+func (m *Meter) announce(target, finding string) {
+	kind, _, _ := strings.Cut(finding, ": ")
+	if key := target + ": " + kind; !slices.Contains(m.announced, key) {
+		m.announced = append(m.announced, key)
+		m.eraseStatusLine()
+		fmt.Fprintf(m.w, "%s: %s\n", target, report.PrintableLine(finding))
+	}
 }
 
 // ClearStatusLine erases the status line, so that other text can be printed.

@@ -91,6 +91,7 @@ func TestAViolationIsShownAtOnceAndStays(t *testing.T) {
 	advance(time.Second)
 	show(harness.Progress{Phase: "sweep"})
 	show(harness.Progress{Phase: "sweep", Found: "violation of no-lost-event: o1 has no event"})
+	show(harness.Progress{Phase: "sweep", Found: "violation of no-lost-event: o2 has no event"})
 	m.ClearStatusLine()
 	if want := "\r\x1b[2Kshop: sweep 0\r\x1b[2Kshop: violation of no-lost-event: o1 has no event\n"; printed.String() != want {
 		t.Errorf("got  %q\nwant %q", printed, want)

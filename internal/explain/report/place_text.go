@@ -1,0 +1,47 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+)
+
+// minCodeWidth is how much of a line of code is shown beside a very long path.
+const minCodeWidth = 60
+
+// placeLines formats places as a table: what was done and where on the left, and the code on the right. A path is never cut,
+// so that a terminal can link to it.
+func placeLines(indent string, places []Place) (lines []string) {
+	type row struct{ where, code string }
+	var rows []row
+	width := 0
+	add := func(where, code string) {
+		rows = append(rows, row{replaceControlChars(where), replaceControlChars(strings.TrimSpace(code))})
+		width = max(width, utf8.RuneCountInString(where))
+	}
+	for _, p := range places {
+		if len(p.Lines) == 0 {
+			add(p.Action, p.Statement)
+		}
+		verb := p.Action + " at"
+		for _, l := range p.Lines {
+			add(fmt.Sprintf("%s %s:%d", verb, l.File, l.Number), l.Text)
+			verb = "  called from"
+		}
+		if p.Then != "" {
+			add("", "-- "+p.Then)
+		}
+	}
+	for _, r := range rows {
+		code := truncate(r.code, max(minCodeWidth, maxLineWidth-len(indent)-width-2))
+		lines = append(lines, fmt.Sprintf("%s%-*s  %s", indent, width, r.where, code))
+	}
+	return lines
+}
+
+func truncate(text string, width int) string {
+	if runes := []rune(text); len(runes) > width {
+		return string(runes[:width-len("...")]) + "..."
+	}
+	return text
+}

@@ -1,0 +1,131 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// testedLines says what a pass stands for.
+func (r Result) testedLines() []string {
+	if r.Verdict != properties.Pass {
+		return nil
+	}
+	var held, operations, kinds []string
+	for _, p := range r.Properties {
+		if p.Claimed && p.Verdict == properties.Pass && !p.Untested {
+			held = append(held, p.Name)
+		}
+	}
+	for _, o := range r.Operations {
+		if !o.IsUntested {
+			operations = append(operations, o.describe())
+		}
+	}
+	r.Explored = nil // the kinds of random faults are not recorded
+	for _, k := range faults.Kinds() {
+		if r.mayHaveInjected(k.Kind) {
+			kinds = append(kinds, string(k.Kind))
+		}
+	}
+	if r.NoFaultInjected {
+		kinds = []string{"none"}
+	}
+	return slices.Concat(labelled("held", strings.Join(held, ", ")), labelled("called", strings.Join(operations, ", ")), labelled("faults", strings.Join(kinds, ", ")))
+}
+
+// incidentStatusLines names the incidents of each status on one line. Those that did not apply count as not tested.
+func (r Result) incidentStatusLines() (lines []string) {
+	for _, status := range variantStatusesWorstFirst() {
+		var names []string
+		for _, in := range r.Incidents {
+			if in.Status == status && status != VariantNotApplicable {
+				names = append(names, in.Name)
+			}
+		}
+		if len(names) > 0 {
+			lines = append(lines, hangingLines("  "+status.shown().Word+": ", strings.Join(names, ", "))...)
+		}
+	}
+	return lines
+}
+
+// untestedLines says what the run has left out. A pass lists it, because there it is all that the user has to weigh.
+func (r Result) untestedLines() []string {
+	parts := slices.Concat(r.untestedParts(), r.untestedFaults(), r.untestedIncidents())
+	if r.Verdict != properties.Pass {
+		if len(parts) == 0 {
+			return nil
+		}
+		return Wrap("", "Not tested: "+strings.Join(parts, "; ")+".")
+	}
+	if r.Events > 1 {
+		parts = append(parts, "the loss of one of an order's events, because their number varies (event.when checks one kind)")
+	}
+	lines := []string{"A pass is no proof. Not tested:"}
+	for _, part := range append(parts, "requests that the manifest does not name") {
+		lines = append(lines, hangingLines("  - ", part)...)
+	}
+	return lines
+}
+
+// untestedParts names the operations, claims and services that the run has not tested.
+func (r Result) untestedParts() (parts []string) {
+	for _, o := range r.Operations {
+		if o.IsUntested {
+			parts = append(parts, "the operation "+o.Name)
+		}
+	}
+	for _, p := range r.Properties {
+		if p.Claimed && p.Untested {
+			parts = append(parts, p.Name+", because "+whyUntested(p.Name))
+		}
+	}
+	if len(r.Services) > 0 {
+		parts = append(parts, "faults in the side services ("+strings.Join(r.Services, ", ")+")")
+	}
+	return parts
+}
+
+func (r Result) untestedFaults() (parts []string) {
+	switch {
+	case r.NoFaultInjected && slices.ContainsFunc(Bugs(r), func(b Bug) bool { return b.Property.Claimed && b.Fault == "" }):
+		return []string{"any fault, because it fails without one"}
+	case len(r.gapLines(ReasonStopped)) > 0:
+		return []string{"the remaining faults, because " + ReasonStopped}
+	}
+	if LongOutageLine(r) != "" {
+		parts = append(parts, "an outage of ten minutes, because the clock could not skip")
+	}
+	if r.Quick != nil {
+		parts = append(parts, "what --quick leaves out, such as silent connections, pauses, races and most outages")
+	}
+	if r.Only != "" {
+		parts = append(parts, "faults at points without "+shellQuote(r.Only))
+	}
+	if r.shardOrDefault().Of > 1 {
+		parts = append(parts, "the faults of the other shards")
+	}
+	return parts
+}
+
+func (r Result) untestedIncidents() (parts []string) {
+	unjudged := 0
+	for _, in := range r.Incidents {
+		if in.Status == VariantNotApplicable && len(in.Variants) > 0 {
+			parts = append(parts, "the incident "+in.Name+" ("+in.Variants[0].Reason+")")
+			continue
+		}
+		for _, v := range in.Variants {
+			if v.Status == VariantNotApplicable || v.Status == VariantUnknown {
+				unjudged++
+			}
+		}
+	}
+	if unjudged > 0 {
+		parts = append(parts, countWithNoun(unjudged, "variant")+" that did not apply or had no verdict")
+	}
+	return parts
+}
