@@ -35,6 +35,8 @@ type (
 	Violation   = report.Violation
 	More        = report.More
 	Reproduced  = report.Reproduced
+	Place       = report.Place
+	SourceLine  = report.SourceLine
 	Shrunk      = report.Shrunk
 	Holds       = report.Holds
 	Seen        = report.Seen

@@ -79,7 +79,7 @@ func wantShownLines(t *testing.T, command, output, shown string) {
 	t.Helper()
 	normalize := func(text string) string {
 		if command != "echo $?" {
-			text = number.ReplaceAllString(text, "N")
+			text = strings.ReplaceAll(number.ReplaceAllString(text, "N"), "N faults", "N fault")
 		}
 		return strings.Join(strings.Fields(text), " ")
 	}
