@@ -51,6 +51,8 @@ type SurveyOptions struct {
 	APIKey       string
 }
 
+const fixForNoRequest = "give one request that places an order with --request"
+
 // surveyRoutes tries the routes of the service's OpenAPI document.
 func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
 	f, app := w.found, w.live.Instances.Get(faults.App.Instance(0))
@@ -60,7 +62,7 @@ func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
 				return ctx.Err()
 			}
 			f.Plan = &survey.Plan{}
-			return &target.TargetError{Stage: target.StageOrder, Mend: "give one request that places an order with --request",
+			return &target.TargetError{Stage: target.StageOrder, Mend: fixForNoRequest,
 				What: cmp.Or(unread, errors.New("the service serves no OpenAPI document at a usual path")).Error()}
 		}
 	}
@@ -82,7 +84,10 @@ func (w *watcher) surveyRoutes(ctx context.Context) (err error) {
 	if f.Plan = &plan; len(plan.Requests) > 0 {
 		return nil
 	}
-	return app.NewError(target.StageOrder, cmp.Or(plan.Refusal, "added no row for any route of "+f.APIDocumentPath), "give one request that places an order with --request")
+	if plan.IsRequestWrong {
+		return &target.TargetError{Stage: target.StageOrder, What: "the service " + plan.Refusal, Mend: fixForNoRequest}
+	}
+	return app.NewError(target.StageOrder, cmp.Or(plan.Refusal, "added no row for any route of "+f.APIDocumentPath), fixForNoRequest)
 }
 
 // promote is [survey.Service.Promote].

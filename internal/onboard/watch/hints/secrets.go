@@ -34,7 +34,7 @@ func (s Setting) withoutSecrets(p patterns) string {
 	case p.matches(`(?i)(REDIS|VALKEY)_PASS`, s.Name): // a trial's Redis would refuse a password
 		return ""
 	case p.matches(secretName, s.Name) && !p.matches(aboutSecretName, s.Name), s.isPrivate && !strings.Contains(value, "://"):
-		return p.standInFor(value)
+		return p.standInFor(s.Name, value)
 	case strings.Contains(value, "@tcp("):
 		replace(`^((?:mysql://)?[^:@]*):.*@tcp\(`, "${1}:outboxtest@tcp(")
 	case p.matches(`^[\w:]*postgres[\w+]*://[^:/@]`, value): // the role may have settings
@@ -51,11 +51,20 @@ func (s Setting) withoutSecrets(p patterns) string {
 	return value
 }
 
-// standInFor keeps the length and the encoding of a key, which a service checks when it starts.
-func (p patterns) standInFor(secret string) string {
+// standInFor keeps the length and the encoding of a key, which a service checks when it starts. An example that is still to fill
+// in shows neither. A key for signing or encrypting then gets Base64, which serves as plain text too.
+func (p patterns) standInFor(name, secret string) string {
 	fill := func(text string, length int) string { return strings.Repeat(text, length/len(text)+1)[:length] }
 	decoded, err := base64.StdEncoding.DecodeString(strings.NewReplacer("-", "+", "_", "/").Replace(secret))
+	const usualKeySize = 32
+	isToFillIn := p.matches(`(?i)^$|^<|generate|base64|openssl|fernet`, secret) && p.matches(`(?i)jwt|crypt|fernet|sign`, name)
 	switch {
+	case isToFillIn && strings.Contains(secret, "hex"):
+		return fill("0123456789abcdef", 2*usualKeySize)
+	case isToFillIn && p.matches(`(?i)jwt`, name): // HS512 needs this much
+		return base64.StdEncoding.EncodeToString([]byte(fill(standIn, 2*usualKeySize)))
+	case isToFillIn:
+		return base64.StdEncoding.EncodeToString([]byte(fill(standIn, usualKeySize)))
 	case len(secret) < len(standIn):
 		return standIn
 	case p.matches(`^[0-9a-fA-F]+$`, secret):

@@ -229,3 +229,14 @@ func FuzzInferredRulesFindTheOrder(f *testing.F) {
 		}
 	})
 }
+
+func TestATokenInsideAListIsReadAsText(t *testing.T) {
+	for column, want := range map[string]string{
+		`items[json]:'[{"sku":"TOKEN"}]'`: "SELECT items::text, id FROM orders",
+		`items[text]:'TOKEN'`:             "SELECT items, id FROM orders",
+	} {
+		if got := (service{changes: []string{"INSERT orders id[bigint]:ROW " + column}}).watch().Infer(false).Committed.Value; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

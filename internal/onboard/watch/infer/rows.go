@@ -21,7 +21,7 @@ type OrderRows struct {
 func (o OrderRows) IsInOutbox() bool { return o.Table.isOutbox() }
 
 func (o OrderRows) isDocument() bool {
-	return outboxrow.Row{{Value: valueOf(o.rows[0].Row, o.Column)}}.HasDocument()
+	return strings.IndexAny(valueOf(o.rows[0].Row, o.Column), "[{") == 0
 }
 
 // RowsByToken finds the column in which the service stores the orders' tokens.

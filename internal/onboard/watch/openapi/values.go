@@ -62,10 +62,14 @@ func (g *generator) value(name string, ref *openapi3.SchemaRef) any {
 	return g.textFor(name, s)
 }
 
-// choiceAmong avoids the first value for a change, because a new order usually has that one already.
+// choiceAmong avoids the first value for a change, because a new order usually has that one already. The last attempt
+// at a creation takes the second value, because the other fields may not fit the first.
 func (g *generator) choiceAmong(count int) int {
 	if strings.Contains(g.route.Path, "{") {
 		return (1 + int(g.Style)) % count
+	}
+	if g.Style == MadeUp {
+		return 1 % count
 	}
 	return 0
 }

@@ -141,8 +141,9 @@ func (s *survey) takeCredentials(c *call) bool {
 
 // whyNotLoggedIn returns the earlier refusal that explains a missing login, as the end of a sentence, or "".
 func (s *survey) whyNotLoggedIn(refused *call) string {
+	lacksLogin := refused.Status == http.StatusUnauthorized || refused.Status == http.StatusForbidden
 	for _, r := range []*openapi.Route{s.account.registration, s.account.login} {
-		if c := s.callByKey[callKey{r, 0}]; c != nil && !c.hasWorked() && refused.Status == http.StatusUnauthorized {
+		if c := s.callByKey[callKey{r, 0}]; c != nil && !c.hasWorked() && lacksLogin {
 			return ", after it had " + c.Refusal
 		}
 	}

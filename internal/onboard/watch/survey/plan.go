@@ -24,6 +24,8 @@ type Plan struct {
 	// Refused takes the place of the requests. It ends with the likeliest request for an order, and Refusal is the service's answer to that.
 	Refused []manifest.SetupStep
 	Refusal string
+	// IsRequestWrong means that the answer blames the request, so the service's log would add nothing.
+	IsRequestWrong bool
 }
 
 // UpToFirstOrder returns what leads to one order, for the user to correct.
@@ -94,6 +96,7 @@ func (s *survey) plan(routes []*openapi.Route) (p Plan) {
 		var attempt Plan
 		s.takeRequests(&attempt, refused, nil)
 		p.Refused, p.Refusal = attempt.UpToFirstOrder(), refused.Refusal+s.whyNotLoggedIn(refused)
+		p.IsRequestWrong = refused.Status >= http.StatusBadRequest && refused.Status < http.StatusInternalServerError
 	}
 	for _, r := range s.Document.Routes {
 		if c := s.callByKey[callKey{r, 0}]; r.Writes() && !slices.Contains(used, c) {
