@@ -22,6 +22,7 @@ const (
 	OneEventPerChange           = rules.OneEventPerChange           // "one-event-per-change"
 	EveryChangeHasEvent         = rules.EveryChangeHasEvent         // "every-change-has-event"
 	EventsInOrder               = rules.EventsInOrder               // "events-in-order"
+	NoDeadlock                  = rules.NoDeadlock                  // "no-deadlock"
 	AlarmFires                  = rules.AlarmFires                  // "alarm-fires"
 )
 

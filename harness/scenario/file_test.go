@@ -124,7 +124,7 @@ func TestParseRefuses(t *testing.T) {
 		{"two in one of two", "version: 1\nworkload: [{together: [{place: {order: o1}}, {place: {order: o2}, abort: {order: o3}}]}]", "found 2 of them"},
 		{"the same order twice together", "version: 1\nworkload: [{together: [{place: {order: o1}}, {place: {order: o1}}]}]", "placed twice"},
 		{"a token to quote", "version: 1\nworkload: [{place: {order: \"o'1\"}}]", "letters, digits and dashes"},
-		{"a pace", head + "pace: fast", "use stepwise, batch, held or burst"},
+		{"a pace", head + "pace: fast", "use stepwise, batch, held, burst or slow"},
 		{"no moment", head + `faults: [{at: relay.0/postgres "commit" #1, do: kill}]`, "fault 1"},
 		{"an unknown moment", head + `faults: [{at: relay.0/postgres "commit" #1 during, do: kill}]`, "before, unanswered or after"},
 		{"an unknown role", head + `faults: [{at: 'relais.0/postgres "commit" #1 after', do: kill}]`, "relais.0"},

@@ -33,6 +33,9 @@ const (
 	Held Pace = "held"
 	// Burst means that the relays run, and that each step follows the answer to the previous one at once.
 	Burst Pace = "burst"
+	// Slow means that the destination takes a moment for each of the first publishes, and that the orders come at the same rate.
+	// An app that is its own relay runs twice, if the manifest allows that.
+	Slow Pace = "slow"
 )
 
 // PilesUpOrders reports whether the relays see the orders only after the whole workload.
@@ -170,6 +173,11 @@ func (s Scenario) allSteps() (list []Step) {
 // Overlaps reports whether any step of the scenario sets [Step.Overlap].
 func (s Scenario) Overlaps() bool {
 	return slices.ContainsFunc(s.allSteps(), func(step Step) bool { return len(step.Overlap) > 0 })
+}
+
+// HasSlowPace reports whether any segment has the pace [Slow].
+func (s Scenario) HasSlowPace() bool {
+	return slices.ContainsFunc(s.All(), func(segment Segment) bool { return segment.Pace == Slow })
 }
 
 // Pause returns the sum of [Step.Open] and [Step.Blocked] over all steps, which is the time that the workload

@@ -95,9 +95,9 @@ func (s Step) Has(order string) bool {
 // validate adds this segment's order names to the set.
 func (s Segment) validate(seen map[string]bool) error {
 	switch s.Pace {
-	case "", Stepwise, Batch, Held, Burst:
+	case "", Stepwise, Batch, Held, Burst, Slow:
 	default:
-		return fmt.Errorf("pace: %q is not a pace: use stepwise, batch, held or burst", s.Pace)
+		return fmt.Errorf("pace: %q is not a pace: use stepwise, batch, held, burst or slow", s.Pace)
 	}
 	if len(s.Workload) == 0 {
 		return fmt.Errorf("workload: is empty: a scenario places at least one order")

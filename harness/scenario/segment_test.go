@@ -44,7 +44,7 @@ func TestSegmentsRoundTrip(t *testing.T) {
 func TestSegmentsAreRefusedByNumber(t *testing.T) {
 	for was, is := range map[string]string{
 		"order: o3":    "order: o2",
-		"pace: batch":  "pace: slow",
+		"pace: batch":  "pace: fast",
 		"order: x1":    "order: 'x 1'",
 		"do: cut}":     "do: burn}",
 		"{abort: {ord": "{abort: {odr",

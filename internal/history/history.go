@@ -123,9 +123,12 @@ type Trial struct {
 	Faults []string `json:"faults,omitempty"`
 	// Roles are the roles that the target runs as processes of its own, behind proxies.
 	Roles []string `json:"roles"`
-	// Contest means that the trial has no fault, and that several relays compete for the rows. Only such a trial shows
-	// whether each row has one owner.
+	// Contest means that the trial has no fault, and that several relays compete for the rows.
 	Contest bool `json:"contest,omitempty"`
+	// Slow means that some publishes took [SlowPublishTime].
+	Slow bool `json:"slow,omitempty"`
+	// Unordered means that the manifest allows the events of an order in any sequence.
+	Unordered bool `json:"unordered,omitempty"`
 	// Baseline holds the results of a fault-free run of the same workload. It is nil if there was no such run, or
 	// if that run did not pass.
 	Baseline *Baseline `json:"baseline,omitempty"`
@@ -379,6 +382,8 @@ type Drain struct {
 	// Restless is the id of an event that was already in the log, and that the relays were still publishing again
 	// and again when the wait ended.
 	Restless string `json:"restless,omitempty"`
+	// Requeued is the id of an event that a consumer was still getting again and again, although no effect was missing.
+	Requeued string `json:"requeued,omitempty"`
 	// Looping is the instance whose crash loop ended the wait.
 	Looping string `json:"looping,omitempty"`
 	// Decided is the point of the history at which the harness stopped waiting. It is nil after a crash loop, and in

@@ -13,6 +13,9 @@ import (
 // that a consumer does not apply, a publish of an event that the broker already has, or a restart in a crash loop.
 const MinFailedAttempts = 5
 
+// MinEndlessDeliveries is more than the usual limits on the deliveries of one message, such as the 20 of a quorum queue.
+const MinEndlessDeliveries = 26
+
 // MaxRedeliveryWait is the longest time that a trial waits for a redelivery. JetStream and SQS redeliver after 30
 // seconds by default.
 const MaxRedeliveryWait = time.Minute

@@ -16,18 +16,29 @@ import (
 
 func claimsOneOwner(t targets.Target) bool { return slices.Contains(t.Claims, properties.OneOwner) }
 
-// runContest executes the fault-free run in which three relays compete for the same rows. The run gets no cells.
-//
-// If the manifest has never asked for so many relays and claims nothing about them, they may be unable to run side by side,
-// for example because they need one port. The run is then only a try, of which nothing counts but a warning of one-owner.
-func (r *Run) runContest(ctx context.Context) error {
-	run := plan.Contest(r.Target.Ref, r.Target.Relays(trial.ContestRelays))
-	isOnlyTry := run.Scenario.Replicas > r.Target.Relays(0) && !claimsOneOwner(r.Target)
-	// A target without a broker has no one-owner to warn of.
-	if run.Scenario.Replicas < 2 || isOnlyTry && (r.Target.Handlers != nil || readsReplicationSlot(r.Recorder.passedRecordings())) {
-		return nil
+// contestRun returns [plan.Contest] for the target. In a quick run, a mere warning gets no more starts than it needs.
+func (r *Run) contestRun() plan.Run {
+	relays := trial.ContestRelays
+	if r.Options.Quick && !claimsOneOwner(r.Target) {
+		relays = 2
 	}
-	w, purpose := r.recordingWorker(0), purposeRecording
+	return plan.Contest(TargetShape(r.Target, r.Options.Orders), r.Target.Relays(relays))
+}
+
+// hasContestForWarnings is false without a broker, and for a reader of the log, which gets each row once and in order.
+func (r *Run) hasContestForWarnings() bool {
+	return !claimsOneOwner(r.Target) && r.Target.Handlers == nil && !readsReplicationSlot(r.Recorder.passedRecordings())
+}
+
+// runContest executes the fault-free run that provokes duplicates.
+//
+// If the manifest has never asked for so many publishers and claims nothing about them, they may be unable to run side by side, for
+// example because they need one port. The run is then only a try, of which nothing counts but the warnings that it is meant for.
+func (r *Run) runContest(ctx context.Context, worker int) error {
+	run := r.contestRun()
+	areRivalsUsual := !r.Options.Quick && run.Scenario.Replicas > 1 && run.Scenario.Replicas <= r.Target.Relays(0)
+	isOnlyTry := !areRivalsUsual && !claimsOneOwner(r.Target)
+	w, purpose := r.recordingWorker(worker), purposeRecording
 	if isOnlyTry {
 		purpose = purposeGeneral
 	}
@@ -35,24 +46,34 @@ func (r *Run) runContest(ctx context.Context) error {
 	_, isTargetErr := errors.AsType[*trial.TargetError](err)
 	switch {
 	case errors.Is(err, trial.ErrGivenUp) && claimsOneOwner(r.Target):
-		r.Findings.AddUnknownReason("the time budget ended before three relays had competed, so one-owner was not tested")
+		r.Findings.AddUnknownReason("the time budget ended before the publishers had competed, so one-owner was not tested")
 	case err == nil && !isOnlyTry:
 		err = w.Triage(ctx, t, run.Name)
-	case err == nil && triage.Violates(t.Judgement, properties.OneOwner):
-		warning := slices.DeleteFunc(slices.Clone(t.Judgement.Results), func(p properties.Result) bool { return p.Property != properties.OneOwner })
-		t.Judgement = properties.Judgement{Verdict: properties.Pass, Results: warning}
-		if err = w.Triage(ctx, t, run.Name); errors.As(err, new(*trial.TargetError)) {
-			err = nil // the warning is saved, and only a replay could not start
-		}
-	case isOnlyTry && (isTargetErr || err == nil && t.Judgement.Verdict != properties.Pass):
-		r.notes.add(properties.Note{Text: fmt.Sprintf("A fault-free trial with %d relays did not pass, so one-owner was not tested. To see why, write replicas: %[1]d under relay in the manifest. "+
-			"If fewer must run, say so with limits.replicas.", run.Scenario.Replicas)})
-		err = nil
+	case isOnlyTry && (err == nil || isTargetErr):
+		err = w.triageContestWarnings(ctx, t)
 	}
 	if err != nil {
 		return errUnlessGivenUp(fmt.Errorf("the fault-free %s run: %w", run.Name, err))
 	}
 	return nil
+}
+
+func (w Worker) triageContestWarnings(ctx context.Context, t triage.Trial) error {
+	warnings := slices.DeleteFunc(slices.Clone(t.Judgement.Results), func(p properties.Result) bool {
+		return !p.Warning || p.Property != properties.OneOwner && p.Property != properties.EventsInOrder
+	})
+	if len(warnings) == 0 {
+		if t.Judgement.Verdict != properties.Pass {
+			w.run.notes.add(properties.Note{Text: "The fault-free trial for duplicates did not pass, so one-owner was not tested. To see why, claim one-owner in the manifest. " +
+				"If only one publisher may run, write limits: {replicas: 1}."})
+		}
+		return nil
+	}
+	t.Judgement = properties.Judgement{Verdict: properties.Pass, Results: warnings}
+	if err := w.Triage(ctx, t, plan.RunContest); !errors.As(err, new(*trial.TargetError)) {
+		return err
+	}
+	return nil // the warning is saved, and only a replay could not start
 }
 
 // readsReplicationSlot reports whether the target streams from a slot. PostgreSQL lets only one client do so at a time.

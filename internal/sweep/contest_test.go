@@ -10,7 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-func TestWhenThreeRelaysCompete(t *testing.T) {
+func TestWhenRelaysCompete(t *testing.T) {
 	twoOwners := answer{judgement: properties.Judgement{Verdict: properties.Fail, Results: []properties.Result{
 		{Property: properties.AppliedOnce, Claimed: true, Verdict: properties.Fail, Violations: []properties.Violation{{Order: "o2"}}},
 		{Property: properties.OneOwner, Warning: true, Verdict: properties.Fail, Violations: []properties.Violation{{Order: "o2"}}},
@@ -23,7 +23,8 @@ func TestWhenThreeRelaysCompete(t *testing.T) {
 		isNoted, isSeen bool
 	}{
 		"a whole sweep":            {relays: 3},
-		"a quick run":              {change: func(r *Run) { r.Options.Quick = true }},
+		"a quick run":              {change: func(r *Run) { r.Options.Quick = true }, relays: 2},
+		"only some points": {change: func(r *Run) { r.Options.PointFilter = "publish" }},
 		"a quick run with a claim": {change: func(r *Run) { r.Options.Quick, r.Target.Claims = true, []string{properties.OneOwner} }, relays: 3},
 		"a relay that is alone":    {change: func(r *Run) { r.Target.Limits.Replicas, r.Target.Relay.Replicas = 1, 1 }},
 		"a third relay cannot run": {answer: answer{err: &trial.TargetError{What: "the port is in use"}}, relays: 3, isNoted: true},
@@ -32,7 +33,7 @@ func TestWhenThreeRelaysCompete(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, job := newThreeOrderRun(t, "polling", 2)
-			r.Options.PointFilter, r.Options.Faults = `"publish" #1 before`, []faults.Kind{faults.Kill} // few cells are enough
+			r.Options.Faults = []faults.Kind{faults.Kill} // few cells are enough
 			if c.change != nil {
 				c.change(r)
 			}

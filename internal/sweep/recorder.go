@@ -293,7 +293,7 @@ func (rec *Recorder) CellDependsOnTiming(ctx context.Context, w Worker, c plan.C
 			if err != nil {
 				return false, fmt.Errorf("the fault-free %s run again: %w", run.Name, err)
 			}
-			if t.Judgement.Verdict != properties.Pass || len(triage.ViolatedProperties(t.Judgement)) > 0 {
+			if t.Judgement.Verdict != properties.Pass {
 				// This trial has a different outcome than the recording, so it is reported separately.
 				return false, w.Triage(ctx, t, run.Name)
 			}

@@ -51,7 +51,7 @@ func trialKinds(job *fakeJob) string {
 func TestFaultsBeginAfterTheFirstRecording(t *testing.T) {
 	r, job := newThreeOrderRun(t, "polling", 2)
 	result := execute(t, r)
-	if kinds := trialKinds(job); !strings.HasPrefix(kinds, "rfffffrfrfrfrfrfrfrff") || strings.Count(kinds, "r") != len(r.FaultFreeRuns())+1 { // the last is the contest
+	if kinds := trialKinds(job); !strings.HasPrefix(kinds, "rfffffrfrfrfrfrfrfrfrff") || strings.Count(kinds, "r") != len(r.FaultFreeRuns())+1 { // the last is the contest
 		t.Errorf("the trials are %s", kinds)
 	}
 	if p := result.Points; result.Verdict != properties.Pass || p.Exercised+p.NotApplicable != p.Total || result.Quick != nil || result.RunsNotRecorded != nil {
@@ -142,7 +142,7 @@ func TestAQuickRunPassesAndCountsWhatItLeft(t *testing.T) {
 	if p := result.Points; result.Verdict != properties.Pass || p.Exercised != p.Total || result.Quick == nil || result.Quick.CellsLeft < 3*p.Total {
 		t.Errorf("%s: %+v, %+v, %q", result.Verdict, p, result.Quick, result.Why)
 	}
-	if kinds := trialKinds(job); strings.Count(kinds, "r") != 3 || len(kinds) > 14 {
+	if kinds := trialKinds(job); strings.Count(kinds, "r") != 4 || len(kinds) > 15 {
 		t.Errorf("the trials are %s", kinds)
 	}
 	whole, _ := newThreeOrderRun(t, "polling", 2)

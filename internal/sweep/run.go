@@ -169,9 +169,9 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 		return r.incidents.play(ctx)
 	}
 	allowsFaults := r.Recorder.allowsFaults()
-	// A claim is tested at either depth, and early. A mere warning must delay neither the first fault nor a quick run.
+	// A claim is tested at either depth, and early. For a mere warning, the contest takes its turn among the cells.
 	if allowsFaults && claimsOneOwner(r.Target) {
-		if err := r.runContest(ctx); err != nil || r.HasStoppedAtViolation() {
+		if err := r.runContest(ctx, 0); err != nil || r.HasStoppedAtViolation() {
 			return err
 		}
 	}
@@ -180,11 +180,6 @@ func (r *Run) executePhases(ctx context.Context) (err error) {
 			return err
 		}
 		r.Recorder.reportUnsweptRuns()
-		if !claimsOneOwner(r.Target) && !r.Options.Quick && !r.Budget.isUsedUp() {
-			if err := r.runContest(ctx); err != nil || r.HasStoppedAtViolation() {
-				return err
-			}
-		}
 	}
 	r.reportBudget()
 	if allowsFaults && r.Options.explores() {

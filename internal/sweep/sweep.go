@@ -31,7 +31,11 @@ func (r *Run) Sweep(ctx context.Context) error {
 	if r.Options.Quick {
 		cellsFirst = 1
 	}
-	s.queue.addRuns(r.Recorder.missingRuns(), cellsFirst)
+	runs := r.Recorder.missingRuns()
+	if r.hasContestForWarnings() && r.Options.PointFilter == "" {
+		runs = append(runs, r.contestRun())
+	}
+	s.queue.addRuns(runs, cellsFirst)
 	for _, rec := range r.Recorder.passedRecordings() {
 		if err := s.queueCellsOf(ctx, rec); err != nil {
 			return err
@@ -54,6 +58,12 @@ func (s *scheduler) recordAndQueueCells(ctx context.Context, worker int, item *w
 	r, run := s.run, *item.faultFreeRun
 	if confirmed, _ := r.Findings.FirstConfirmedStatus(); confirmed && r.Options.StopAtFirst {
 		return nil
+	}
+	if run.Name == plan.RunContest {
+		if r.Budget.isUsedUp() {
+			return nil
+		}
+		return cmp.Or(r.runContest(ctx, worker), r.errIfStopped())
 	}
 	if err := r.Recorder.record(ctx, worker, run, func() bool { return s.queue.retryAlone(item) }); err != nil {
 		return err

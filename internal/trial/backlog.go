@@ -28,11 +28,12 @@ type backlog struct {
 // ContestRelays is the number of relays that compete in a test of the property one-owner, if the manifest allows so many.
 const ContestRelays = 3
 
-// isContest reports whether the trial tests the property one-owner. If fewer relays run, it is a matter of chance whether
-// they meet, so such a trial counts only for a target that claims the property.
+// isContest reports whether the trial tests the property one-owner. If fewer relays run and the destination is fast, it is a
+// matter of chance whether they meet, so such a trial counts only for a target that claims the property.
 func isContest(m targets.Target, s scenario.Scenario) bool {
 	relays := m.Relays(s.Replicas)
-	return len(s.AllFaults())+len(s.PoisonOrders()) == 0 && relays > 1 && (relays >= m.Relays(ContestRelays) || slices.Contains(m.Claims, properties.OneOwner))
+	mustMeet := relays >= m.Relays(ContestRelays) || s.HasSlowPace() || slices.Contains(m.Claims, properties.OneOwner)
+	return len(s.AllFaults())+len(s.PoisonOrders()) == 0 && relays > 1 && mustMeet
 }
 
 // No verdict depends on these durations. When one of them is over, the relays are killed, and the orders pile up all

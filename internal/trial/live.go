@@ -11,13 +11,11 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
-	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/internal/wire"
-	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -165,17 +163,7 @@ func (l *Live) send(ctx context.Context, op string, o scenario.Order) target.Ans
 // DelayPublishes holds back the next publishes for a while each, until the context ends. What the target changes meanwhile
 // is not the mark of those events. The call returns when it has released the last of them.
 func (l *Live) DelayPublishes(ctx context.Context, count int, delay time.Duration) {
-	for ; count > 0 && ctx.Err() == nil; count-- {
-		hold := l.trial.proxyBoard.HoldMessages(func(link faults.Link, kind label.Kind, _ *frame.Message) bool {
-			return kind == label.KindPublish && link.Is(l.Publisher)
-		})
-		select {
-		case <-ctx.Done():
-		case <-hold.Held():
-			_ = wait.Sleep(ctx, delay) // an early end only shortens the delay
-		}
-		hold.Release()
-	}
+	l.trial.delayPublishes(ctx, count, delay)
 }
 
 // KillAtNextPublish kills the publisher at a moment of its next publish that the rules do not leave out, and restarts it.

@@ -111,7 +111,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	if t.isOnClock {
 		t.skipper = skipper.New(skipper.Config{
-			Choice: j.clockChoice, AreFaultsWaiting: func() bool { return t.nemesis.AreFaultsWaiting() },
+			Choice: j.clockChoice, AreFaultsWaiting: func() bool { return t.nemesis.AreFaultsWaiting() && !t.isDelayingPublish.Load() },
 			Stack: l.Stack, Stream: t.stream, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime,
 		})
 	}

@@ -37,7 +37,7 @@ func (t *trial) playSegments(ctx context.Context) error {
 		for played := &t.playedSegments[at]; want != nil && len(played.Faults) > 0 && t.proxyBoard.RemoveLastCancelledFault(); {
 			played.Faults = played.Faults[:len(played.Faults)-1]
 		}
-		if drained := complete && result.Restless == ""; !drained || t.drain.HasUnfiredFault() {
+		if drained := complete && result.Restless+result.Requeued == ""; !drained || t.drain.HasUnfiredFault() {
 			t.segmentSkipReason = fmt.Sprintf("segment %d %s, and the later segments were left out", at, t.explainIncompleteSegment(result))
 			t.isDrainResultRecorded = !drained && (result.Basis != properties.BasisNone || result.Looping != "")
 			if !t.isDrainResultRecorded { // a forced redelivery is kept, because the trial is then retried without one
@@ -65,7 +65,8 @@ func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) 
 	if err == nil && index > 0 {
 		err = t.beginLaterSegment(index, s)
 	}
-	if err == nil {
+	if t.endSlowPace(); err == nil {
+		t.endSlowPace = t.slowDownPublishes(ctx, s)
 		err = t.workload.Run(ctx, s)
 	}
 	if err == nil && s.Pace.PilesUpOrders() && t.readsControls() && len(t.instances.WithRole(faults.Relay)) > 0 {

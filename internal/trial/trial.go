@@ -73,6 +73,10 @@ type trial struct {
 	trafficOrders      []string
 	placedTrafficCount int
 
+	endSlowPace func()
+	// isDelayingPublish keeps the clock from skipping, which would make a timeout of the delay.
+	isDelayingPublish atomic.Bool
+
 	playedSegments      []scenario.Segment
 	drainedSegmentCount int    // the number of segments in which all faults fired and the outbox then drained
 	segmentSkipReason   string // why the remaining segments were skipped; empty if no segment was skipped
@@ -97,6 +101,8 @@ func (t *trial) run(ctx context.Context, logs string) error {
 		if t.dryRun != nil {
 			return t.playDryRun(ctx)
 		}
+		t.endSlowPace = func() {}
+		defer func() { t.endSlowPace() }()
 		// The roles start and the orders are placed. Meanwhile the proxies and the nemesis inject the faults.
 		if err := t.playSegments(ctx); err != nil || t.segmentSkipReason != "" {
 			return err
@@ -193,6 +199,7 @@ func (t *trial) recordHistoryHeader() {
 		Version: properties.Version, Target: m.Name, Consumers: t.ledgers.Consumers, Claims: manifest.PropertyClaims(m.Claims), Promise: t.limits.DeadlineForProof(),
 		OrderTable: t.commitLog.OrderTable, Pending: m.Pending != "", Baseline: t.baseline,
 		Waits: &t.limits.Waits, Contest: isContest(m, t.scenario), Sequences: t.scenario.Sequences,
+		Slow: t.scenario.HasSlowPace(), Unordered: m.Limits.Ordering != "",
 	}
 	if d := t.launcher.Stack.Broker.Descriptor(); d.IsFinal {
 		head.Destination = d.Kind

@@ -15,6 +15,7 @@ type consumers struct {
 	lastAckAtByInstance map[string]time.Duration
 	lastDeliveryAt      time.Duration
 	statements          polls
+	requeues            requeues
 	// applyDelay is the time from a consumer's acknowledgement to its effect in the fault-free run. It is 0 unless
 	// the consumers apply events from an inbox table.
 	applyDelay time.Duration
@@ -31,10 +32,11 @@ type brokerConns struct {
 }
 
 func newConsumers() consumers {
-	return consumers{statements: newPolls(), connsByInstance: map[string]*brokerConns{}, lastAckAtByInstance: map[string]time.Duration{}}
+	return consumers{statements: newPolls(), requeues: requeues{}, connsByInstance: map[string]*brokerConns{}, lastAckAtByInstance: map[string]time.Duration{}}
 }
 
 func (c *consumers) observe(e *history.Event) {
+	c.requeues.observe(e)
 	if p := e.Process; p != nil && p.What == history.ProcessStarted && c.connsByInstance[p.Instance] != nil {
 		clear(c.connsByInstance[p.Instance].openedAtByOpenConn) // the dead process's connections may linger
 	}

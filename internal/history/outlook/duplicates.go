@@ -35,11 +35,15 @@ type duplicates struct {
 // destination identifies an event on one topic. An event that goes to several topics is not a duplicate.
 type destination struct{ eventID, route string }
 
-// streak describes how often and when one event was published to one topic.
+// streak describes how often and when one event was published to one topic, or delivered to one subscriber.
 type streak struct {
 	duplicates               int
 	firstAt, lastAt, lastGap time.Duration
 	wasInLogBefore           bool
+}
+
+func (s *streak) add(at time.Duration) {
+	s.duplicates, s.lastGap, s.lastAt = s.duplicates+1, at-s.lastAt, at
 }
 
 func newDuplicates() duplicates {
@@ -83,7 +87,7 @@ func (d *duplicates) observePublish(at time.Duration, w *history.Wire, l *ledger
 	for _, event := range events {
 		to, isInLog := destination{event.EventID, w.Route}, len(l.ordersByEventID[event.EventID]) > 0
 		if s := d.streaks[to]; s != nil && isInLog {
-			s.duplicates, s.lastGap, s.lastAt = s.duplicates+1, at-s.lastAt, at
+			s.add(at)
 			d.count++
 		} else {
 			d.streaks[to] = &streak{firstAt: at, lastAt: at, wasInLogBefore: isInLog}
@@ -171,15 +175,19 @@ func (f *Fold) endlessDuplicate(now time.Duration) (eventID string) {
 	if d.count <= most || len(f.ledgers.events.missing) > 0 {
 		return ""
 	}
-	calm, limit := f.calmSince(now), f.Limits.shorten(max(endlessDuplicatesTime, f.Limits.TenDeadlines()))
 	for to, s := range d.streaks {
-		duration := s.lastAt - max(s.firstAt, calm)
-		isEndless := now <= f.streakEnd(s) && (duration >= limit || duration >= f.Limits.Deadline.Time && d.count >= duplicateFlood)
+		isEndless := now <= f.streakEnd(s) && f.hasLastedTooLong(s, d.count, now)
 		if isEndless && (s.duplicates > most || s.duplicates == most && to.eventID < eventID) {
 			eventID, most = to.eventID, s.duplicates
 		}
 	}
 	return eventID
+}
+
+// hasLastedTooLong reports whether a streak counts as endless. The count is that of all duplicates which go with it.
+func (f *Fold) hasLastedTooLong(s *streak, count int, now time.Duration) bool {
+	duration, limit := s.lastAt-max(s.firstAt, f.calmSince(now)), f.Limits.shorten(max(endlessDuplicatesTime, f.Limits.TenDeadlines()))
+	return duration >= limit || duration >= f.Limits.Deadline.Time && count >= duplicateFlood
 }
 
 // IsRepublishing reports whether a relay has just published a duplicate that no fault explains.

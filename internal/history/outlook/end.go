@@ -74,7 +74,7 @@ func (f *Fold) describeWait(o Outlook, now time.Duration) history.Drain {
 	if o.Step == GiveUp {
 		d.Basis, d.Why = history.BasisNone, o.Why
 	} else {
-		d.Restless = f.endlessDuplicate(now)
+		d.Restless, d.Requeued = f.endlessDuplicate(now), f.endlessRequeue(now)
 	}
 	return d
 }

@@ -213,7 +213,7 @@ func (f *Fold) Ask(q Question) Outlook {
 // is missing any more, it waits until the target has come to rest.
 func (f *Fold) decideVerdictWait(o *Outlook, r *reasons, q Question) {
 	for _, role := range []faults.Role{f.publisher, faults.Consumer} {
-		if role == faults.Consumer && f.endlessDuplicate(q.Now) != "" {
+		if role == faults.Consumer && f.endlessDuplicate(q.Now)+f.endlessRequeue(q.Now) != "" {
 			return
 		}
 		if f.inquire(o, r, role); o.Step != Wait || !r.isEmpty() {

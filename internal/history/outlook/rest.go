@@ -90,6 +90,8 @@ func (w waitRules) awaitDuplicates(purpose Purpose) {
 			end = max(end, w.streakEnd(s))
 		}
 		w.until(end, "a relay may publish an event again")
+		_, end, _ = w.requeuedEvent(w.now)
+		w.until(end, "a consumer may get a duplicate again")
 	}
 }
 

@@ -240,3 +240,22 @@ func TestAHeartbeatIsNoWorkOfTheRelay(t *testing.T) {
 		}
 	}
 }
+
+func TestARequeueIsEndlessUnlessTheConsumerGivesUp(t *testing.T) {
+	for limit, want := range map[int]string{1000: "e-o1", 20: ""} {
+		w := newWorld(t, stated())
+		w.place("o1")
+		w.deliver("o1")
+		redeliver := func() {
+			if limit--; limit >= 0 {
+				w.add(history.Event{Wire: &history.Wire{Link: "consumer.0/broker", What: history.WirePush, Label: "deliver", EventID: "e-o1"}})
+			}
+		}
+		for range history.MinFailedAttempts + 1 {
+			redeliver()
+		}
+		if w.every(second, redeliver); w.waitForVerdict().Drain.Requeued != want {
+			t.Errorf("the requeued event is not %q", want)
+		}
+	}
+}

@@ -28,7 +28,7 @@ const (
 func ClaimNames() []string {
 	return []string{
 		"writes-survive-broker-outage", "survives-silent-connections", perCustomerOrderClaim, "position-never-passes-delivery", "wal-is-bounded",
-		oneOwnerClaim, "event-matches-row", "event-in-transaction", "one-event-per-change", "every-change-has-event", eventsInOrderClaim,
+		oneOwnerClaim, "event-matches-row", "event-in-transaction", "one-event-per-change", "every-change-has-event", eventsInOrderClaim, "no-deadlock",
 	}
 }
 
@@ -151,8 +151,6 @@ func checkDeliveryDeadlineAndClaims(m Manifest, f *problemList) {
 			f.add(key, "%s compares the events of one order; add operations, or event.sequence", claim)
 		case (claim == perCustomerOrderClaim || claim == eventsInOrderClaim) && m.Limits.Ordering == orderingNone:
 			f.add(key, "%s is claimed, and limits.ordering says that there is no order: leave one of them out", claim)
-		case claim == oneOwnerClaim && m.Relay.InApp:
-			f.add(key, "%s is about relays that have processes of their own, and the manifest says relay: app; leave the claim out", claim)
 		case claim == oneOwnerClaim && (m.Limits.Replicas == 1 || m.Limits.Partitioned && m.Relay.Replicas < 2):
 			f.add(key, "%s is claimed, and limits allows only one relay: leave one of them out", claim)
 		case slices.Contains(ClaimNames(), claim), slices.Contains(IncidentClaims(), claim):

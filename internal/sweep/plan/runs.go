@@ -70,13 +70,23 @@ func Runs(s TargetShape) []Run {
 // RunContest is the name of the run that [Contest] returns.
 const RunContest = "contest"
 
-// Contest returns the fault-free run in which several relays compete for the same rows. Its first order lets all relays
-// start. The other orders pile up while the relays are held, so that all relays find them at the same moment. The run
-// gets no cells, so it is not one of [Runs].
-func Contest(target string, relays int) Run {
-	const orders = 9
-	steps := basicWorkload(orders, false)
-	return Run{RunContest, scenario.Scenario{Target: target, Replicas: relays, Workload: steps[:1], Segments: []scenario.Segment{{Pace: scenario.Held, Workload: steps[1:]}}}}
+// Contest returns the fault-free run that provokes duplicates. Its first order lets all publishers start. If there are several
+// relays, orders then pile up while these are held, so that all find them at the same moment. Last, the destination is slow, and the
+// events of an order's operations wait together. The run gets no cells, so it is not one of [Runs].
+func Contest(s TargetShape, relays int) Run {
+	const ordersPerSegment = 8
+	steps := basicWorkload(1+ordersPerSegment, false)
+	contest := scenario.Scenario{Target: s.Target, Replicas: relays, Workload: steps[:1]}
+	if relays > 1 {
+		contest.Segments = []scenario.Segment{{Pace: scenario.Held, Workload: steps[1:]}}
+	}
+	placed, _ := contest.Orders()
+	slow := scenario.Segment{Pace: scenario.Slow}
+	for i := range ordersPerSegment {
+		slow.Workload = append(slow.Workload, stepsOn(numberedOrder(len(placed)+1+i), s.operationsWithPlace()[0].allSteps())...)
+	}
+	contest.Segments = append(contest.Segments, slow)
+	return Run{RunContest, contest}
 }
 
 // RunRaces is the one run in which the quick plan joins all special runs of the [Catalogue].

@@ -87,7 +87,8 @@ func NewGroup(ctx context.Context, app targets.App) (*Group, error) {
 // InstanceCountByRole returns how many instances of each role a scenario runs, by the role's name.
 func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 	n := map[string]int{targets.RoleApp: 1, targets.RoleRelay: t.Relays(s.Replicas)}
-	if s.Overlaps() || s.Races() {
+	hasRivalApps := s.HasSlowPace() && t.Relay.InApp && t.CanRunTwoApps()
+	if s.Overlaps() || s.Races() || hasRivalApps {
 		n[targets.RoleApp] = 2
 	}
 	for _, c := range manifest.ConsumersOf(t.Manifest) {

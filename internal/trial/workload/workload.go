@@ -83,8 +83,8 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 	w.Progress.BeginSegment(s.Workload)
 	defer w.Progress.setEnded(true)
 	for i, step := range s.Workload {
-		if w.StepDelay > 0 {
-			if err := wait.Sleep(ctx, w.StepDelay); err != nil {
+		if delay := w.delayBefore(s, i); delay > 0 {
+			if err := wait.Sleep(ctx, delay); err != nil {
 				return err
 			}
 		}
@@ -111,6 +111,14 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 		}
 	}
 	return nil
+}
+
+// delayBefore spaces the orders for a slow destination, so that one of their events is always in flight.
+func (w *Workload) delayBefore(s scenario.Segment, step int) time.Duration {
+	if s.Pace == scenario.Slow && step > 0 && s.Workload[step].Place != nil {
+		return w.StepDelay + history.SlowPublishTime(w.Limits.Deadline.Time)
+	}
+	return w.StepDelay
 }
 
 func (w *Workload) runStep(ctx context.Context, pace scenario.Pace, step scenario.Step) error {

@@ -34,6 +34,7 @@ type Facts struct {
 	Operations     Operations
 	Delays         Delays
 	Restarts       Restarts
+	Outbox         eventpath.Outbox
 	// GiveUps knows the traces of the events that the sender has given up. IsGivenUp holds the orders that they excuse.
 	GiveUps   *history.GiveUps
 	IsGivenUp map[string]bool
@@ -50,7 +51,7 @@ func New(events []history.Event) *Facts {
 	outbox := eventpath.OutboxOf(view, eventpath.Hints{})
 	giveUps := history.GiveUpsOf(events)
 	return &Facts{
-		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil),
+		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil), Outbox: outbox,
 		History: view, Trial: view.Trial, Noun: view.Noun, Database: view.Database, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
 		Delays:         newDelays(view, orders),
 		Effects:        newEffects(view),

@@ -2,7 +2,9 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties/internal/evidence"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
@@ -14,14 +16,18 @@ func comesToRest() Rule {
 		IsAlwaysRequired: true,
 		Description: "When everything is healthy, a relay stops publishing an event that has reached the broker. It is a violation if the relay still " +
 			"publishes such an event again and again after ten times the delivery deadline, for example because it cannot mark the row. Heartbeats, " +
-			"new events, and one event that goes to several topics do not count as duplicates.",
+			"new events, and one event that goes to several topics do not count as duplicates. It is also a violation if a consumer gets an event that it has " +
+			"applied for so long, and more than 25 times.",
 		Judge: judgeComesToRest,
 	}
 }
 
 func judgeComesToRest(f *facts.Facts) (r Finding) {
-	if f.History.Drain == nil || f.History.Drain.Drain.Restless == "" {
+	if f.History.Drain == nil {
 		return r
+	}
+	if f.History.Drain.Drain.Restless == "" {
+		return judgeRequeues(f, f.History.Drain.Drain.Requeued)
 	}
 	id, healthySince := f.History.Drain.Drain.Restless, f.Health.LastDisturbanceSeq()
 	entries := f.Log.EntriesWithID(id)
@@ -50,4 +56,37 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 		return evidence.Lines(f, "", "", notes, append(evidence.ExchangesStartingAt(f, duplicates[0]), last)...)
 	})
 	return r
+}
+
+func judgeRequeues(f *facts.Facts, eventID string) (r Finding) {
+	entries, healthySince := f.Log.EntriesWithID(eventID), f.Health.LastDisturbanceSeq()
+	if eventID == "" || len(entries) == 0 {
+		return r
+	}
+	deliveries := f.Traffic.Where(func(x *history.Exchange) bool {
+		return x.Push != nil && x.HasEvent(eventID) && x.Push.Seq > healthySince
+	})
+	if len(deliveries) < history.MinEndlessDeliveries {
+		return r
+	}
+	order, last := entries[0].OrderToken, deliveries[len(deliveries)-1]
+	if mayWaitForOwnLock(f, last.Program(), healthySince) {
+		return r
+	}
+	r.addViolation(Violation{Summary: "a consumer gets the event of " + order + " again and again, although no effect is missing", Order: order, EventID: eventID}, func() []string {
+		note := fmt.Sprintf("the event was delivered %d times while everything was healthy, last at %s", len(deliveries), evidence.FormatTime(last.First.At))
+		return evidence.Lines(f, "", "", []string{note}, deliveries[0], last)
+	})
+	return r
+}
+
+// mayWaitForOwnLock reports whether a fault may have kept the consumer from releasing a lock on the event, which will expire by
+// itself. One whose statements fail again and again waits for no such thing.
+func mayWaitForOwnLock(f *facts.Facts, program faults.Role, healthySince int) bool {
+	failures := f.Traffic.Where(func(x *history.Exchange) bool {
+		return x.Program() == program && x.Refused() && x.First.Seq > healthySince
+	})
+	return len(failures) < history.MinFailedAttempts && slices.ContainsFunc(f.History.FiredFaults, func(e *history.Event) bool {
+		return e.Fault.InterruptedServer() != "" || history.ProgramOf(history.InstanceOf(e.Fault.On)) == program
+	})
 }

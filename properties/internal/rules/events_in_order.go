@@ -15,8 +15,11 @@ func eventsInOrder() Rule {
 		Name: EventsInOrder,
 		Description: "The events of one order first reach the broker in the order in which its operations committed. Duplicates may come later. " +
 			"Events in different Kafka partitions have no order at all, so that is a violation too. If the manifest has event.sequence, " +
-			"the numbers of an order's events must not fall in the order of their first arrival, and each operation needs a higher number than the one before.",
+			"the numbers of an order's events must not fall in the order of their first arrival, and each operation needs a higher number than the one before. " +
+			"Without the claim, it is a warning if one publisher sends a later operation's event first although nothing has failed, unless " +
+			"limits.ordering is none.",
 		MayNotApply: true,
+		Warns:       true,
 		NeedsBroker: true,
 		Judge:       judgeEventOrder,
 	}
@@ -24,17 +27,40 @@ func eventsInOrder() Rule {
 
 func judgeEventOrder(f *facts.Facts) (r Finding) {
 	if !slices.Contains(f.Trial.Claims, EventsInOrder) {
-		return Finding{NotApplicable: true} // most outboxes do not guarantee the sequence of events
+		return judgeUnclaimedOrder(f)
 	}
 	if f.Log.HasLostMessages {
 		return unknownFinding(fmt.Sprintf("messages have disappeared from the %s's log, so the first arrival of each event is not known", f.Noun))
 	}
 	for _, call := range f.History.CreatingCalls() {
-		if arrivals := dueArrivalsOf(f, call.Call.Order); !r.judgeArrivalOrder(f, arrivals) {
+		if arrivals := dueArrivalsOf(f, call.Call.Order); !r.judgeArrivalOrder(f, arrivals, func(_, _ facts.LogEntry) bool { return true }) {
 			r.judgeSequenceNumbers(f, arrivals)
 		}
 	}
 	return r
+}
+
+// judgeUnclaimedOrder leaves out what most outboxes accept: an event that is overtaken after a fault, by another relay or in a race.
+func judgeUnclaimedOrder(f *facts.Facts) (r Finding) {
+	if isUndisturbed(f) && !f.Trial.Unordered {
+		for _, call := range f.History.CreatingCalls() {
+			r.judgeArrivalOrder(f, dueArrivalsOf(f, call.Call.Order), func(early, late facts.LogEntry) bool { return wasSentTooEarly(f, early, late) })
+		}
+	}
+	r.NotApplicable = len(r.Violations) == 0
+	return r
+}
+
+// wasSentTooEarly reports whether one publisher has sent the first event before it tried the second, which had committed earlier.
+func wasSentTooEarly(f *facts.Facts, early, late facts.LogEntry) bool {
+	if f.History.OperationOf(early.OrderToken).Rival != "" || !committedBefore(f, late.OrderToken, early.OrderToken) {
+		return false
+	}
+	a, b := f.Traffic.PublishesOf(early.OrderToken), f.Traffic.PublishesOf(late.OrderToken)
+	if len(a) == 0 || len(b) == 0 || early.Partition != late.Partition {
+		return false
+	}
+	return a[0].Instance() == b[0].Instance() && a[0].First.Seq <= b[0].First.Seq
 }
 
 // dueArrivalsOf returns the first arrivals of the events of an order's committed calls, in the order of the log. It leaves
@@ -55,13 +81,13 @@ func dueArrivalsOf(f *facts.Facts, order string) (arrivals []facts.LogEntry) {
 	return arrivals
 }
 
-// judgeArrivalOrder reports whether it has found a violation.
-func (r *Finding) judgeArrivalOrder(f *facts.Facts, arrivals []facts.LogEntry) bool {
+// judgeArrivalOrder reports whether it has found a violation among the pairs that count.
+func (r *Finding) judgeArrivalOrder(f *facts.Facts, arrivals []facts.LogEntry, counts func(early, late facts.LogEntry) bool) bool {
 	for i, early := range arrivals {
 		for _, late := range arrivals[i+1:] {
 			var summary string
 			switch {
-			case early.OrderToken == late.OrderToken:
+			case early.OrderToken == late.OrderToken, !counts(early, late):
 				continue
 			case early.Partition != late.Partition:
 				summary = fmt.Sprintf("the events of %s and %s are in different partitions: nothing keeps them in order", early.OrderToken, late.OrderToken)

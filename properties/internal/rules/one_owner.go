@@ -9,6 +9,8 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/properties/internal/evidence"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
 )
@@ -16,12 +18,16 @@ import (
 // shortestLease is less than any lease or timeout after which one relay may take a row over from another.
 const shortestLease = 200 * time.Millisecond
 
+// shortestTimeout is less than the time after which a usual client retries a publish, or a usual sweep takes over a direct send.
+const shortestTimeout = 900 * time.Millisecond
+
 func oneOwner() Rule {
 	return Rule{
 		Name: OneOwner,
-		Description: "Without faults, three relays never publish the same row. It is a violation if the broker accepts one event on one topic from two " +
-			"relays that read their rows at nearly the same time: within 200 milliseconds, and within half the delivery deadline. A relay that reads " +
-			"the row later may have taken it over, because a slow machine can end a lease or a timeout. A relay's own retry does not count. The " +
+		Description: "Without faults, each row is published once. It is a violation if the broker accepts one event on one topic from two " +
+			"publishers that read their rows within 200 milliseconds, or that never claim a row. It is one too if a publisher sends the event " +
+			"twice within 900 milliseconds, for two readings of the outbox, or for one and the request. Anything later may be a retry or a takeover, " +
+			"because a slow machine can end a timeout or a lease. Neither time is more than half the delivery deadline. The " +
 			"violation is a warning, unless the manifest claims the property.",
 		MayNotApply: true,
 		Warns:       true,
@@ -30,22 +36,29 @@ func oneOwner() Rule {
 	}
 }
 
+// isUndisturbed reports whether the harness has done nothing that excuses a duplicate or a late event.
+func isUndisturbed(f *facts.Facts) bool {
+	return len(f.Trial.Faults)+len(f.Trial.Poison)+len(f.History.Probes) == 0
+}
+
 func judgeOwners(f *facts.Facts) (r Finding) {
-	if !f.Trial.Contest {
+	if !f.Trial.Contest && !isUndisturbed(f) {
 		return Finding{NotApplicable: true}
 	}
-	r.addUnknownReason(cmp.Or(f.Traffic.WhyUnreadable(faults.Relay, ""), f.Traffic.WhyBypassed()))
+	if f.Trial.Contest || f.Trial.Slow {
+		r.addUnknownReason(cmp.Or(f.Traffic.WhyUnreadable(f.Trial.Publisher(), ""), f.Traffic.WhyBypassed()))
+	}
 	j := newOwnerJudge(f)
 	for _, order := range f.Trial.Orders {
 		first, second, eventID := j.findRivalPublishes(order)
 		if first == nil {
 			continue
 		}
-		r.addViolation(Violation{Summary: "two relays published the event of " + order + ", although nothing had failed", Order: order, EventID: eventID}, func() []string {
+		r.addViolation(Violation{Summary: describeDuplicate(f, first, second, order), Order: order, EventID: eventID}, func() []string {
 			a, b := j.readsOf(first, order), j.readsOf(second, order)
 			return evidence.Lines(f, order, eventID, []string{
-				fmt.Sprintf("%s read rows at %s, and sent the event in %s", first.Instance(), evidence.FormatTime(a.latest), first.Name()),
-				fmt.Sprintf("%s read rows at %s, and sent the same event in %s", second.Instance(), evidence.FormatTime(b.latest), second.Name()),
+				fmt.Sprintf("%s %s sent the event in %s", first.Instance(), a, first.Name()),
+				fmt.Sprintf("%s %s sent the same event in %s", second.Instance(), b, second.Name()),
 			})
 		})
 	}
@@ -53,12 +66,30 @@ func judgeOwners(f *facts.Facts) (r Finding) {
 	return r
 }
 
-// ownerJudge compares the times at which the relays took a row.
+func describeDuplicate(f *facts.Facts, first, second *history.Exchange, order string) string {
+	text := "two relays published the event of " + order
+	switch {
+	case first.Instance() == second.Instance():
+		text = fmt.Sprintf("the %s published the event of %s twice", first.Role(), order)
+	case first.Role() != second.Role():
+		text = "both the app and a relay published the event of " + order
+	case first.Role() == faults.App:
+		text = "two instances of the app published the event of " + order
+	}
+	if text += ", although nothing had failed"; f.Trial.Destination == brokers.SMTP {
+		text += ", so a person gets the mail twice"
+	}
+	return text
+}
+
+// ownerJudge compares the times at which the publishers took a row.
 type ownerJudge struct {
 	facts *facts.Facts
-	// readsByRelay holds the exchanges in which Postgres gave a relay rows or told it of rows, sorted by their end.
-	readsByRelay map[string][]*history.Exchange
-	lease        time.Duration
+	// readsByInstance holds the exchanges in which the database gave a publisher rows or told it of rows, sorted by their end.
+	readsByInstance map[string][]*history.Exchange
+	lease, timeout  time.Duration
+	// claimsRows means that a publisher has written before the trial's first publish, so that it may hold a lease.
+	claimsRows bool
 }
 
 func newOwnerJudge(f *facts.Facts) ownerJudge {
@@ -66,66 +97,115 @@ func newOwnerJudge(f *facts.Facts) ownerJudge {
 	if f.Trial.Waits != nil {
 		deadline = f.Trial.Waits.Deadline.Time // a recheck shortens the other one
 	}
-	j := ownerJudge{f, map[string][]*history.Exchange{}, min(shortestLease, deadline/2)}
+	j := ownerJudge{facts: f, readsByInstance: map[string][]*history.Exchange{}, lease: min(shortestLease, deadline/2), timeout: min(shortestTimeout, deadline/2)}
+	hasPublished := false
 	for _, x := range f.Traffic.Exchanges {
-		// A pool's ping returns a row too, but it names no table.
-		hasRows := x.Reply != nil && x.Reply.Wire.Rows > 0 && x.Label.HasObject()
-		if x.IsBetween(faults.Relay, faults.Postgres) && (hasRows || x.Push != nil) {
-			j.readsByRelay[x.Instance()] = append(j.readsByRelay[x.Instance()], x)
+		if hasPublished = hasPublished || x.IsPublish(); takesRows(f, x) {
+			j.readsByInstance[x.Instance()] = append(j.readsByInstance[x.Instance()], x)
+			j.claimsRows = j.claimsRows || x.Writes() && !hasPublished
 		}
 	}
-	for _, reads := range j.readsByRelay {
+	for _, reads := range j.readsByInstance {
 		slices.SortFunc(reads, func(a, b *history.Exchange) int { return endOfRead(a).Seq - endOfRead(b).Seq })
 	}
 	return j
 }
 
+// takesRows reports whether a publisher may have got outbox rows in the exchange.
+func takesRows(f *facts.Facts, x *history.Exchange) bool {
+	// A pool's ping returns a row too, but it names no table.
+	hasRows := x.Reply != nil && x.Reply.Wire.Rows > 0 && x.Label.HasObject()
+	if x.IsBetween(faults.App, faults.Postgres) {
+		return hasRows && x.Kind != label.KindInsert && slices.ContainsFunc(x.Label.WithoutIdle().Words()[1:], f.Outbox.HoldsEvents)
+	}
+	return x.IsBetween(faults.Relay, faults.Postgres) && (hasRows || x.Push != nil)
+}
+
 func endOfRead(x *history.Exchange) *history.Event { return cmp.Or(x.Reply, x.Push) }
 
-// findRivalPublishes returns two publishes of one event of the order whose relays held the row at once, or nil.
+// findRivalPublishes returns two publishes of one event of the order whose senders held the row at once, or nil.
 func (j ownerJudge) findRivalPublishes(order string) (first, second *history.Exchange, eventID string) {
 	type copyOfEvent struct{ eventID, route string }
-	firstByRelay := map[copyOfEvent][]*history.Exchange{}
+	const maxCopies = 8 // a relay that never comes to rest makes thousands
+	earlierByCopy := map[copyOfEvent]history.Exchanges{}
 	for _, x := range j.facts.Traffic.PublishesOf(order) {
-		if x.Role() != faults.Relay || !x.Acknowledged() && x.OneWay == nil {
+		if x.Role() == faults.Consumer || !x.Acknowledged() && x.OneWay == nil {
 			continue
 		}
 		for _, event := range x.CarriedEvents {
 			key := copyOfEvent{event.EventID, x.Sent().Wire.Route}
-			if event.Order != order || slices.ContainsFunc(firstByRelay[key], func(earlier *history.Exchange) bool { return earlier.Instance() == x.Instance() }) {
+			if event.Order != order || len(earlierByCopy[key]) == maxCopies {
 				continue
 			}
-			for _, earlier := range firstByRelay[key] {
-				if !j.mayBeTakeover(earlier, x, order) {
-					return earlier, x, event.EventID
-				}
+			if rival := earlierByCopy[key].First(func(earlier *history.Exchange) bool { return j.areRivals(earlier, x, event) }); rival != nil {
+				return rival, x, event.EventID
 			}
-			firstByRelay[key] = append(firstByRelay[key], x)
+			earlierByCopy[key] = append(earlierByCopy[key], x)
 		}
 	}
 	return nil, nil, ""
 }
 
-// mayBeTakeover reports whether one of the two relays may have taken the row after the other had lost it. Either of them
-// may be the one that lost it, because a relay that was slow publishes late.
-func (j ownerJudge) mayBeTakeover(first, second *history.Exchange, order string) bool {
-	a, b := j.readsOf(first, order), j.readsOf(second, order)
-	hasFirstEnded := j.facts.Health.ProcessEndSeqAfter(first.Instance(), first.First.Seq) < second.First.Seq
-	return hasFirstEnded || b.latest-a.earliest >= j.lease || a.latest-b.earliest >= j.lease
+// areRivals is false if the second publish may be a retry, or if one of the two senders may have taken the row after the other had
+// lost it. Either may be the one that lost it, because a relay that was slow publishes late.
+func (j ownerJudge) areRivals(first, second *history.Exchange, event history.Carried) bool {
+	f, a, b := j.facts, j.readsOf(first, event.Order), j.readsOf(second, event.Order)
+	if first == second || f.Health.ProcessEndSeqAfter(first.Instance(), first.First.Seq) < second.First.Seq {
+		return false
+	}
+	apart, isOneInstance := max(b.latest-a.earliest, a.latest-b.earliest), first.Instance() == second.Instance()
+	switch {
+	case f.Trial.Contest && !isOneInstance && apart < j.lease:
+		return true
+	case !isUndisturbed(f), !isStoredTwice(f, event, isOneInstance):
+		return false
+	case j.claimsRows && a.hasRead && apart >= j.lease:
+		return false
+	case isOneInstance:
+		hasOwnReason := b.hasRead && (b.latest > a.latest || first.Role() == faults.App)
+		return hasOwnReason && second.First.At-first.First.At < j.timeout
+	case a.hasRead && b.hasRead:
+		return f.Trial.Slow // elsewhere they meet only by chance
+	}
+	return apart < j.timeout
+}
+
+// isStoredTwice reports whether the log has two equal copies of the event. If the order stands for the id, equal messages of one
+// sender may be several events, such as one for each line of the order.
+func isStoredTwice(f *facts.Facts, event history.Carried, needsOwnID bool) bool {
+	hasContent := map[string]bool{}
+	for _, e := range f.Log.EntriesWithID(event.EventID) {
+		if hasContent[e.Content] {
+			return !needsOwnID || e.EventID != e.Order
+		}
+		hasContent[e.Content] = true
+	}
+	return false
 }
 
 // readSpan is the time within which a relay must have taken a row. The wire does not show which rows a read returned.
-type readSpan struct{ earliest, latest time.Duration }
+type readSpan struct {
+	earliest, latest time.Duration
+	hasRead          bool
+}
+
+// String returns the words between a sender's name and what it did next.
+func (s readSpan) String() string {
+	if !s.hasRead {
+		return "read no rows, and"
+	}
+	return "read rows at " + evidence.FormatTime(s.latest) + ", and"
+}
 
 // readsOf returns the span of the relay's reads between the call for the order and the publish.
 func (j ownerJudge) readsOf(publish *history.Exchange, order string) readSpan {
-	reads, call := j.readsByRelay[publish.Instance()], cmp.Or(j.facts.History.Call(order), &history.Event{})
+	reads, call := j.readsByInstance[publish.Instance()], cmp.Or(j.facts.History.Call(order), &history.Event{})
 	indexAfter := func(e *history.Event) int {
 		return sort.Search(len(reads), func(i int) bool { return endOfRead(reads[i]).Seq > e.Seq })
 	}
 	from, to := indexAfter(call), indexAfter(publish.First)
 	if from >= to {
-		return readSpan{call.At, publish.First.At}
+		return readSpan{call.At, publish.First.At, false}
 	}
-	return readSpan{reads[from].Sent().At, endOfRead(reads[to-1]).At}
+	return readSpan{reads[from].Sent().At, endOfRead(reads[to-1]).At, true}
 }

@@ -29,6 +29,7 @@ const (
 	OneEventPerChange           = "one-event-per-change"
 	EveryChangeHasEvent         = "every-change-has-event"
 	EventsInOrder               = "events-in-order"
+	NoDeadlock                  = "no-deadlock"
 )
 
 // Rule is a property and the function that judges it.
@@ -53,7 +54,7 @@ func All() []Rule {
 	return []Rule{
 		noLostEvent(), noGhostEvent(), appliedOnce(), noStall(), okMeansCommitted(), comesToRest(), takesOrders(),
 		survivesSilentConnections(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded(),
-		oneOwner(), eventMatchesRow(), eventInTransaction(), oneEventPerChange(), everyChangeHasEvent(), eventsInOrder(), alarmFires(),
+		oneOwner(), eventMatchesRow(), eventInTransaction(), oneEventPerChange(), everyChangeHasEvent(), eventsInOrder(), noDeadlock(), alarmFires(),
 	}
 }
 
