@@ -53,6 +53,8 @@ type Replayed struct {
 	Shrunk []string `json:"shrunk,omitempty"`
 	// BackgroundHits has a sentence for each fault whose number has led it to traffic that belongs to no order.
 	BackgroundHits []string `json:"background_hits,omitempty"`
+	// Places has the places of the first violation of each failed property.
+	Places map[string][]report.Place `json:"places,omitempty"`
 	// WithMeanings is the scenario with points that name what they are meant to hit.
 	WithMeanings scenario.Scenario `json:"-"`
 	// FirstUnknown is the history of the first trial with an unknown verdict, or nil.
@@ -151,6 +153,9 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	}
 	out.preferFailedBaseline(baseline)
 	out.Clock = r.describeClock()
+	if err == nil && out.Failed > 0 {
+		out.Places = r.placesOfReplay(ctx, s, out)
+	}
 	if out.Judgement.Verdict == properties.Pass {
 		out.CatchUp = story.CatchUpOf(out.History)
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/trial/origins"
 	"github.com/outboxtest/outboxtest/internal/trial/skipper"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -239,6 +240,8 @@ type Options struct {
 	// RecordsClasses makes the target's JVMs write the class archives that they lack. They are shut down for that, so such a
 	// trial must not be judged.
 	RecordsClasses bool
+	// Origins records which lines of code make the exchanges. It may be nil. It slows the target, so such a trial must not be judged.
+	Origins *origins.Recorder
 	// SharedSetup lets the trial begin from the result of an earlier trial's setup. It may be nil.
 	SharedSetup *SharedSetup
 	// Learned is what the fault-free trial of the operations has shown, for a scenario that names operations.

@@ -82,6 +82,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 			t.instances.ObserveSubscriptions(o)
 			t.observePooler(j.poolerObstacles, o)
 		},
+		OnSent:         t.options.Origins.OnSent(),
 		OnFaultFired:   func(f wire.FiredFault) { t.nemesis.OnFaultFired(f) },
 		OnHoldReleased: func(f wire.FiredFault) { t.nemesis.OnHoldReleased(f) },
 		PoisonRefusal:  t.recorder.RefusalOfPoison(poisonOrderSet(t.scenario), t.launcher.Stack.Broker.Descriptor().PoisonRefusal),

@@ -94,6 +94,7 @@ func (t *trial) startInstances(ctx context.Context, pace scenario.Pace) error {
 	if err := t.cluster.BeginLag(ctx); err != nil {
 		return err
 	}
+	t.options.Origins.Begin()
 	t.proxyBoard.StartTimedFaults()
 	if pace == scenario.Held {
 		return t.drain.AwaitFirstPoll(ctx)

@@ -136,11 +136,14 @@ func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play fu
 	stopNemesis := t.nemesis.Start(ctx)
 	defer func() {
 		stopNemesis() // the nemesis stops first, or it would restart the processes that are killed now
-		err = errors.Join(err, t.instances.Stop())
+		err = errors.Join(err, t.instances.Stop(), t.options.Origins.End())
 		t.workload.Wait()
 		t.cluster.StopFollowing()
 	}()
 	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, t.db, t.stream, logs); err != nil {
+		return err
+	}
+	if err := t.options.Origins.Prepare(t.launcher, t.instances); err != nil {
 		return err
 	}
 	if err := t.cluster.PrepareDatabase(ctx, t.scenario.AllFaults()); err != nil {

@@ -18,6 +18,8 @@ import (
 type Options struct {
 	// OnObservation is called for everything that happens on the links.
 	OnObservation func(Observation)
+	// OnSent is called for each request and one-way message of a client. It may be nil.
+	OnSent func(Sent)
 	// OnFaultFired is called when a fault fires. For a kill, the instance's traffic is already blocked when the callback is
 	// called. Every message that the proxy accepted for forwarding before the fault has already been written to
 	// its socket. For each kill, the caller must kill the process from another goroutine, wait for its exit, and

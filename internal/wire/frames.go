@@ -101,6 +101,7 @@ func (h *connDirection) fireFaultsForFrame(w *queuedFrame) {
 			continue
 		}
 		if h.dir == frame.FromClient {
+			h.reportSent(w, e)
 			c.refusePoison(&m)
 		}
 		hits, holders := c.board.triggers.fireMatchingFaults(c, &m, moment)

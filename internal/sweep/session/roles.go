@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 
+	"github.com/outboxtest/outboxtest/internal/host/callsite/tracer"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
@@ -38,6 +39,8 @@ func RunRole(ctx context.Context, role string, list []targets.Target) error {
 		return proc.GuardMain(os.Stdin, os.Stdout, stack.CleanupFuncs())
 	case isolate.KeeperRole:
 		return isolate.KeeperMain()
+	case tracer.Role:
+		return tracer.Main()
 	case debezium.Role:
 		return debezium.Main(ctx)
 	case roles.SQLApp:

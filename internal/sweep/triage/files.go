@@ -195,6 +195,7 @@ func (tr *Triager) updateReportEntry(x *finding, t Trial, violation explainedVio
 	}
 	text, _ := scenario.Format(inFile) // saved.err already contains any error from formatting this scenario
 	tr.Findings.withLock(func() {
+		x.bug = t.Bug(x.judgedProperty, violation.Violation)
 		record := x.reportEntry
 		record.Story, record.ScenarioText, record.Incident = violation.story, string(text), t.Variant
 		record.Summary, record.Order, record.Outcome, record.Evidence = violation.Summary, violation.Order, violation.Outcome, violation.Evidence

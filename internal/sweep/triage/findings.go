@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/places"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -63,6 +64,7 @@ type finding struct {
 	singleFaultKey       string        // the [faultKey] of the saved scenario, if it has exactly one fault
 	basePath             string        // the path of the saved files without extension; empty if saving failed
 	reportEntry          *report.Violation
+	bug                  places.Bug    // the saved trial
 	replayTime           time.Duration // how long the latest replay took
 	isReplayDone         bool          // true if all replays have finished
 	isShrinkingDone      bool          // true if the search for a smaller or more reliable scenario has finished

@@ -135,6 +135,9 @@ func (in *Instance) launchProcess() (Process, *readinessProbe, error) {
 	return p, probe, nil
 }
 
+// FreezeCommand puts the flags that each start would add into Spec, so that the caller can wrap the command before the first start.
+func (in *Instance) FreezeCommand() { in.Spec.Argv, in.java = in.java.WithFlags(in.Spec.Argv), nil }
+
 // prepareStart writes the instance's files and frees its port. It returns the process spec and the readiness probe
 // for this start.
 func (in *Instance) prepareStart() (proc.Spec, *readinessProbe, error) {

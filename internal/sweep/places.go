@@ -1,0 +1,73 @@
+package sweep
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/host/callsite"
+	"github.com/outboxtest/outboxtest/internal/sweep/places"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/trial/origins"
+)
+
+// The search for all places of a run may take placesTimeout, and the time of startsForPlaces starts of a role.
+const (
+	placesTimeout   = 90 * time.Second
+	startsForPlaces = 10
+)
+
+// newPlaceFinder returns a function that finds the places of a bug. Its trials go straight to a job, so they are neither
+// judged nor counted, and their errors only cost the places.
+func (r *Run) newPlaceFinder(ctx context.Context) func(places.Bug) []report.Place {
+	folders := origins.SourceFolders(r.Target)
+	project := sync.OnceValue(func() *callsite.Project { return callsite.NewProject(folders...) })
+	deadline := time.Now().Add(placesTimeout + startsForPlaces*r.Pool.startCost())
+	isOver := func(bool) bool { return time.Now().After(deadline) || r.Budget.isUsedUp() }
+	finder := &places.Finder{Trace: func(s scenario.Scenario) places.Traced {
+		if len(folders) == 0 || ctx.Err() != nil || isOver(false) {
+			return places.Traced{View: history.NewView(nil)}
+		}
+		// A thread that waits for the tracer looks idle, so the clock must not skip.
+		o := trial.Options{Origins: &origins.Recorder{}, RealClock: true, IsRecheck: len(s.AllFaults()) > 0, ShouldGiveUp: isOver}
+		if len(s.Operations()) > 0 {
+			o.Learned = r.operations.learned
+		}
+		begin := time.Now()
+		out, err := r.Pool.Jobs[0].Execute(ctx, s, r.Baselines.ForScenario(s), o)
+		r.Options.Log.Debug("trial for the lines of code", "took", time.Since(begin), "error", err)
+		if err != nil && !o.IsRecheck { // without its commits, the path would lack steps
+			out.History = nil
+		}
+		return places.Traced{View: history.NewView(out.History), Lines: func(x *history.Exchange) []report.SourceLine {
+			return sourceLines(o.Origins.Lines(project(), x))
+		}}
+	}}
+	return finder.Find
+}
+
+func sourceLines(lines []callsite.Line) (list []report.SourceLine) {
+	for _, l := range lines {
+		list = append(list, report.SourceLine{File: report.DisplayPath(l.Path), Number: l.Number, Text: l.Text})
+	}
+	return list
+}
+
+// placesOfReplay returns the places of the first violation of each property that fails the replay.
+func (r *Run) placesOfReplay(ctx context.Context, s scenario.Scenario, out Replayed) map[string][]report.Place {
+	find, byProperty := r.newPlaceFinder(ctx), map[string][]report.Place{}
+	t := triage.Trial{Scenario: s, Outcome: trial.Outcome{History: out.History}}
+	for _, p := range out.Judgement.Results {
+		if !p.Claimed || len(p.Violations) == 0 {
+			continue
+		}
+		if found := find(t.Bug(p.Property, p.Violations[0])); len(found) > 0 {
+			byProperty[p.Property] = found
+		}
+	}
+	return byProperty
+}

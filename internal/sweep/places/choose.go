@@ -1,0 +1,105 @@
+package places
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// liesOnPath reports whether the property is about the hand-overs of one event.
+func liesOnPath(property string) bool {
+	return slices.Contains([]string{
+		properties.NoLostEvent, properties.NoGhostEvent, properties.AppliedOnce, properties.NoStall,
+		properties.OKMeansCommitted, properties.EventInTransaction,
+	}, property)
+}
+
+// chooseSteps returns at most two steps, in the order of time. An event is handed over three times: from the order to the
+// outbox, from there to the destination, and from there to an effect. The bug lies in the hand-over at which it went wrong.
+func (f failure) chooseSteps(path []eventpath.Step) []eventpath.Step {
+	steps := f.handOver(path)
+	slices.SortStableFunc(steps, func(a, b eventpath.Step) int { return a.Last().ReceivedIndex - b.Last().ReceivedIndex })
+	hit := slices.IndexFunc(steps, f.hits)
+	if f.Property == properties.NoStall { // the order of the steps is right, and only the place of the error says something
+		return steps[max(hit, 0) : hit+1]
+	}
+	if len(steps) <= 2 {
+		return steps
+	}
+	switch {
+	case hit < 0:
+		return nil
+	case steps[0].Kind == eventpath.Acknowledgement:
+		return []eventpath.Step{steps[0], steps[max(hit, 1)]}
+	case !f.isAfterHit(steps[hit]):
+		hit--
+	}
+	first := min(max(hit, 0), len(steps)-2)
+	return steps[first : first+2]
+}
+
+func (f failure) handOver(path []eventpath.Step) []eventpath.Step {
+	if f.Consumer != "" && !f.view.Trial.HasHandlers() {
+		own := slices.DeleteFunc(slices.Clone(path), func(s eventpath.Step) bool { return !f.isOfConsumer(s) })
+		return ofKind(own, eventpath.Effect, eventpath.Acknowledgement)
+	}
+	if f.hit != nil && f.hit.Role() == faults.Consumer { // the event is one that a consumer makes
+		own := slices.DeleteFunc(slices.Clone(path), func(s eventpath.Step) bool { return s.Last().Program() != f.hit.Program() })
+		if len(ofKind(own, eventpath.Write, eventpath.Publish)) > 0 {
+			return ofKind(own, eventpath.Effect, eventpath.Write, eventpath.Publish, eventpath.Mark)
+		}
+	}
+	if end := slices.IndexFunc(path, func(s eventpath.Step) bool { return s.Last().Role() == faults.Consumer }); end >= 0 {
+		path = path[:end]
+	}
+	return f.handOverOfProducer(path)
+}
+
+func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
+	stores, sends := ofKind(path, eventpath.Commit, eventpath.Write), ofKind(path, eventpath.Publish, eventpath.Effect)
+	hasRelay := slices.ContainsFunc(path, func(s eventpath.Step) bool {
+		return s.Kind == eventpath.Claim || s.Kind == eventpath.Mark || s.Last().Role() == faults.Relay
+	})
+	switch {
+	case f.Property == properties.OKMeansCommitted:
+		return ofKind(path, eventpath.Commit)
+	case !hasRelay:
+		return append(stores, sends...)
+	case f.Property == properties.EventInTransaction || f.Property == properties.NoGhostEvent:
+		return stores
+	case slices.ContainsFunc(stores, f.lacks):
+		return stores
+	}
+	marks := ofKind(path, eventpath.Mark)
+	if len(marks) == 0 { // the relay is done with the row before it publishes
+		marks = slices.DeleteFunc(ofKind(path, eventpath.Claim), func(s eventpath.Step) bool { return s.Changes == "" })
+		for i := range marks {
+			marks[i].Kind = eventpath.Mark
+		}
+		return append(marks, sends...)
+	}
+	if claims := ofKind(path, eventpath.Claim); len(claims) > 0 && claims[0].Changes != "" && f.lacks(marks[0]) {
+		return slices.Concat(claims[:1], sends, marks[:1]) // the row may be stuck with its claim
+	}
+	return append(sends, marks[0])
+}
+
+func (f failure) isOfConsumer(s eventpath.Step) bool {
+	programs := f.view.Trial.Programs
+	return s.Last().Role() == faults.Consumer && (len(programs) == 0 || slices.Contains(programs[s.Last().Program()], f.Consumer))
+}
+
+// lacks reports whether the failing trial has not committed all statements of the step for the order.
+func (f failure) lacks(s eventpath.Step) bool {
+	return !slices.ContainsFunc(f.view.Commits(), func(tx history.Transaction) bool {
+		x := tx.CommittedBy
+		return x.Request != nil && f.mayServeOrder(x) && completes(x, s)
+	})
+}
+
+func ofKind(path []eventpath.Step, kinds ...eventpath.Kind) []eventpath.Step {
+	return slices.DeleteFunc(slices.Clone(path), func(s eventpath.Step) bool { return !slices.Contains(kinds, s.Kind) })
+}

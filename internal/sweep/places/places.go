@@ -1,0 +1,115 @@
+// Package places finds the exchanges between which a bug lies, and the lines of the user's code that make them.
+//
+// The second exchange has often never happened in the failing trial. So both come from the path of the same order's event in
+// a fault-free trial. Only what a process did after an error is taken from a replay with the faults, since an error
+// handler has lines of its own.
+package places
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Bug is a violation with its trial.
+type Bug struct {
+	properties.Violation
+	Property string
+	Scenario scenario.Scenario
+	History  []properties.Event
+}
+
+// Traced is a trial that knows the lines of its exchanges. Its history is empty if the trial could not be carried out.
+type Traced struct {
+	View  *history.View
+	Lines func(*history.Exchange) []report.SourceLine
+}
+
+// Finder executes each scenario at most once, however many bugs need it.
+type Finder struct {
+	Trace func(scenario.Scenario) Traced
+
+	scenarios []scenario.Scenario
+	trials    []Traced
+}
+
+func (f *Finder) traceOnce(s scenario.Scenario) Traced {
+	if i := slices.IndexFunc(f.scenarios, func(known scenario.Scenario) bool { return reflect.DeepEqual(known, s) }); i >= 0 {
+		return f.trials[i]
+	}
+	f.scenarios, f.trials = append(f.scenarios, s), append(f.trials, f.Trace(s))
+	return f.trials[len(f.trials)-1]
+}
+
+// Find returns the places of a bug in their order, or nil if it does not lie between two steps of an event.
+func (f *Finder) Find(b Bug) (places []report.Place) {
+	alone, token := b.orderAlone()
+	if len(alone.Workload) == 0 || !liesOnPath(b.Property) {
+		return nil
+	}
+	calm, failed := f.traceOnce(alone), newFailure(b, history.NewView(b.History))
+	steps := failed.chooseSteps(eventpath.NewFinder(calm.View).Of(token))
+	for _, step := range steps {
+		x, lines := step.Last(), calm.Lines(step.Last())
+		if reaction := failed.reaction(step); reaction != nil {
+			x, lines = reaction, f.linesOfReaction(b, step, reaction)
+		}
+		places = append(places, report.Place{Action: actionOf(step, x), Statement: statementOf(step, x), Lines: lines})
+	}
+	failed.addFault(steps, places)
+	return places
+}
+
+func (f *Finder) linesOfReaction(b Bug, step eventpath.Step, reaction *history.Exchange) []report.SourceLine {
+	replay := f.traceOnce(b.Scenario)
+	if x := newFailure(b, replay.View).reaction(step); x != nil && x.SentLabel() == reaction.SentLabel() {
+		return replay.Lines(x)
+	}
+	return nil
+}
+
+// orderAlone returns a fault-free scenario with the calls on the bug's order, and the token of the bug's call in it. The
+// order always has the same name, so that bugs share the trial.
+func (b Bug) orderAlone() (s scenario.Scenario, token string) {
+	const name = "o1"
+	operation, order := manifest.SplitToken(b.Order)
+	s = scenario.Scenario{Target: b.Scenario.Target, Database: b.Scenario.Database, Pace: scenario.Stepwise}
+	for step := range b.Scenario.SingleSteps() {
+		switch o := cmp.Or(step.Place, step.Abort); {
+		case step.Subject() != order:
+		case o != nil:
+			s.Workload = append(s.Workload, scenario.Step{Place: &scenario.Order{Order: name, Customer: "c1", Operation: o.Operation}})
+		case b.Order != order:
+			s.Workload = append(s.Workload, scenario.Step{Do: &scenario.Action{Order: name, Operation: step.Do.Operation}})
+		}
+	}
+	if b.Order == order {
+		return s, name
+	}
+	return s, manifest.TokenOf(operation, name, 1)
+}
+
+func actionOf(step eventpath.Step, x *history.Exchange) string {
+	if x.Kind.SettlesDelivery() && x.Kind != label.KindAck {
+		return "rejected"
+	}
+	return map[eventpath.Kind]string{
+		eventpath.Commit: "committed", eventpath.Write: "stored", eventpath.Claim: "claimed", eventpath.Publish: "published",
+		eventpath.Mark: "marked", eventpath.Effect: "applied", eventpath.Acknowledgement: "acknowledged",
+	}[step.Kind]
+}
+
+func statementOf(step eventpath.Step, x *history.Exchange) string {
+	if x.Kind == label.KindCommit && step.Changes != "" {
+		return "commit of " + step.Changes
+	}
+	return string(x.SentLabel())
+}
