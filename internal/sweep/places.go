@@ -34,6 +34,7 @@ func (r *Run) newPlaceFinder(ctx context.Context) func(places.Bug) []report.Plac
 		}
 		// A thread that waits for the tracer looks idle, so the clock must not skip.
 		o := trial.Options{Origins: &origins.Recorder{}, RealClock: true, IsRecheck: len(s.AllFaults()) > 0, ShouldGiveUp: isOver}
+		o.UseFullAckTimeout = !o.IsRecheck // a slowed consumer would get its event twice
 		if len(s.Operations()) > 0 {
 			o.Learned = r.operations.learned
 		}
@@ -47,7 +48,12 @@ func (r *Run) newPlaceFinder(ctx context.Context) func(places.Bug) []report.Plac
 			return sourceLines(o.Origins.Lines(project(), x))
 		}}
 	}}
-	return finder.Find
+	return func(b places.Bug) []report.Place {
+		if b.Consumer != "" && r.Target.HasBuiltinConsumer() { // the bug is not in that consumer
+			return nil
+		}
+		return finder.Find(b)
+	}
 }
 
 func sourceLines(lines []callsite.Line) (list []report.SourceLine) {

@@ -17,7 +17,7 @@ type machine struct{ path, hidden, root string }
 // requiredPrograms maps each program that the tests need to a stub, which prints what the script reads.
 var requiredPrograms = map[string]string{
 	"go": "echo cc", "make": "", "git": "", "cc": "", "initdb": "", "mariadbd": "", "mariadb": "", "rabbitmq-server": "", "pgbouncer": "", "redis-server": "",
-	"java": `echo 'openjdk version "17.0.15" 2025-04-15' >&2`, "mvn": "", "python3": "",
+	"java": `echo 'openjdk version "17.0.15" 2025-04-15' >&2`, "mvn": "", "python3": "", "node": "",
 }
 
 // These are stubs for id, sudo and the package managers. An install moves the hidden programs back onto the PATH.
@@ -82,7 +82,7 @@ func (m machine) needs(t *testing.T, env ...string) (status int, said string) {
 
 func TestTheNeedsScriptInstallsOrNamesMissingPrograms(t *testing.T) {
 	everything := slices.DeleteFunc(slices.Sorted(maps.Keys(requiredPrograms)), func(name string) bool { return name == "go" })
-	const debian = "make git gcc libc6-dev postgresql mariadb-server-core mariadb-client-core rabbitmq-server pgbouncer redis-server openjdk-17-jre-headless maven python3"
+	const debian = "make git gcc libc6-dev postgresql mariadb-server-core mariadb-client-core rabbitmq-server pgbouncer redis-server openjdk-17-jre-headless maven python3 nodejs"
 	for name, c := range map[string]struct {
 		programs map[string]string
 		lacks    []string
@@ -123,7 +123,7 @@ func TestTheNeedsScriptInstallsOrNamesMissingPrograms(t *testing.T) {
 		},
 		"Homebrew": {
 			programs: map[string]string{"id": someone, "brew": installs}, lacks: everything,
-			says: "brew install make git gcc postgresql mariadb rabbitmq pgbouncer redis openjdk maven python3\n",
+			says: "brew install make git gcc postgresql mariadb rabbitmq pgbouncer redis openjdk maven python3 node\n",
 		},
 		"another system": {
 			programs: map[string]string{"id": root}, lacks: []string{"java"},

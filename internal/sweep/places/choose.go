@@ -43,8 +43,10 @@ func (f failure) chooseSteps(path []eventpath.Step) []eventpath.Step {
 
 func (f failure) handOver(path []eventpath.Step) []eventpath.Step {
 	if f.Consumer != "" && !f.view.Trial.HasHandlers() {
-		own := slices.DeleteFunc(slices.Clone(path), func(s eventpath.Step) bool { return !f.isOfConsumer(s) })
-		return ofKind(own, eventpath.Effect, eventpath.Acknowledgement)
+		if f.Outcome == "" && f.hasSeveralEventIDs() {
+			return nil
+		}
+		return ofKind(path, eventpath.Effect, eventpath.Acknowledgement)
 	}
 	if f.hit != nil && f.hit.Role() == faults.Consumer { // the event is one that a consumer makes
 		own := slices.DeleteFunc(slices.Clone(path), func(s eventpath.Step) bool { return s.Last().Program() != f.hit.Program() })
@@ -66,7 +68,7 @@ func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
 	switch {
 	case f.Property == properties.OKMeansCommitted:
 		return ofKind(path, eventpath.Commit)
-	case !hasRelay:
+	case !hasRelay || beginsEarlier(sends, stores):
 		return append(stores, sends...)
 	case f.Property == properties.EventInTransaction || f.Property == properties.NoGhostEvent:
 		return stores
@@ -87,17 +89,16 @@ func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
 	return append(sends, marks[0])
 }
 
-func (f failure) isOfConsumer(s eventpath.Step) bool {
-	programs := f.view.Trial.Programs
-	return s.Last().Role() == faults.Consumer && (len(programs) == 0 || slices.Contains(programs[s.Last().Program()], f.Consumer))
-}
-
 // lacks reports whether the failing trial has not committed all statements of the step for the order.
 func (f failure) lacks(s eventpath.Step) bool {
 	return !slices.ContainsFunc(f.view.Commits(), func(tx history.Transaction) bool {
 		x := tx.CommittedBy
 		return x.Request != nil && f.mayServeOrder(x) && completes(x, s)
 	})
+}
+
+func beginsEarlier(a, b []eventpath.Step) bool {
+	return len(a) > 0 && len(b) > 0 && a[0].Last().ReceivedIndex < b[0].Last().ReceivedIndex
 }
 
 func ofKind(path []eventpath.Step, kinds ...eventpath.Kind) []eventpath.Step {

@@ -42,8 +42,29 @@ func completes(x *history.Exchange, s eventpath.Step) bool {
 		return x.Kind.SettlesDelivery()
 	}
 	return x.SentLabel() == last.SentLabel() && !slices.ContainsFunc(s.Exchanges[:len(s.Exchanges)-1], func(statement *history.Exchange) bool {
-		return !x.TransactionSoFar().Any(func(y *history.Exchange) bool { return y.Label == statement.Label && !y.Refused() })
+		return !transactionOf(x).Any(func(y *history.Exchange) bool { return y.Label == statement.Label && !y.Refused() })
 	})
+}
+
+// transactionOf also knows the transaction of a request that never reached the database.
+func transactionOf(x *history.Exchange) history.Exchanges {
+	if soFar := x.SoFarOnConn(); x.Request == nil && len(soFar) > 1 {
+		return soFar[len(soFar)-2].TransactionSoFar()
+	}
+	return x.TransactionSoFar()
+}
+
+// hasSeveralEventIDs reports whether a second effect may be the publisher's doing.
+func (f failure) hasSeveralEventIDs() bool {
+	ids := map[string]bool{}
+	for _, x := range f.view.Exchanges() {
+		for _, event := range x.CarriedEvents {
+			if event.Order == f.Order {
+				ids[event.EventID] = true
+			}
+		}
+	}
+	return len(ids) > 1
 }
 
 func (f failure) mayServeOrder(x *history.Exchange) bool {

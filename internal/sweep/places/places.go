@@ -52,11 +52,12 @@ func (f *Finder) traceOnce(s scenario.Scenario) Traced {
 // Find returns the places of a bug in their order, or nil if it does not lie between two steps of an event.
 func (f *Finder) Find(b Bug) (places []report.Place) {
 	alone, token := b.orderAlone()
-	if len(alone.Workload) == 0 || !liesOnPath(b.Property) {
+	isMissingWithoutFaults := b.Outcome != "" && len(b.Scenario.AllFaults()) == 0 // no hand-over was interrupted
+	if len(alone.Workload) == 0 || !liesOnPath(b.Property) || isMissingWithoutFaults {
 		return nil
 	}
 	calm, failed := f.traceOnce(alone), newFailure(b, history.NewView(b.History))
-	steps := failed.chooseSteps(eventpath.NewFinder(calm.View).Of(token))
+	steps := failed.chooseSteps(b.pathIn(calm.View, token))
 	for _, step := range steps {
 		x, lines := step.Last(), calm.Lines(step.Last())
 		if reaction := failed.reaction(step); reaction != nil {

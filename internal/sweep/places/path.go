@@ -1,0 +1,49 @@
+package places
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+)
+
+// pathIn returns those steps of a call's event in a fault-free trial that may have to do with the bug.
+func (b Bug) pathIn(v *history.View, token string) []eventpath.Step {
+	path := eventpath.NewFinder(v).Of(token)
+	switch {
+	case len(v.Trial.Handlers) > 1: // the path has only the first handler's effect
+		return slices.DeleteFunc(path, func(s eventpath.Step) bool { return s.Kind == eventpath.Effect })
+	case b.Consumer != "" && !v.Trial.HasHandlers():
+		return slices.DeleteFunc(path, func(s eventpath.Step) bool { return !isOfConsumer(v, s.Last(), b.Consumer) })
+	case len(path) > 0 && len(ofKind(path, eventpath.Commit)) == 0:
+		return append(commitAfterPublish(v, token), path...)
+	}
+	return path
+}
+
+// isOfConsumer needs a row that names the consumer, if its program runs others too.
+func isOfConsumer(v *history.View, x *history.Exchange, name string) bool {
+	names := v.Trial.Consumers
+	if len(v.Trial.Programs) > 0 {
+		names = v.Trial.Programs[x.Program()]
+	}
+	if x.Role() != faults.Consumer || !slices.Contains(names, name) {
+		return false
+	}
+	return len(names) == 1 || slices.ContainsFunc(v.Commits(), func(tx history.Transaction) bool {
+		return tx.CommittedBy == x && slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return r.Consumer == name })
+	})
+}
+
+// commitAfterPublish returns the order's commit. It is no step of the path if the event has left before it.
+func commitAfterPublish(v *history.View, token string) []eventpath.Step {
+	for _, tx := range v.Commits() {
+		x := tx.CommittedBy
+		changesOrder := slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool { return r.Table == v.Trial.OrderTable })
+		if changesOrder && x.ArrivedFrom(faults.App) && x.First.Seq > v.Call(token).Seq {
+			return []eventpath.Step{{Kind: eventpath.Commit, Exchanges: history.Exchanges{x}, Changes: history.DescribeChanges(tx.Commit)}}
+		}
+	}
+	return nil
+}
