@@ -68,7 +68,7 @@ func (s *Session) Run(ctx context.Context, target targets.Target, o Options) (Re
 		return Result{}, err
 	}
 	r.Options.Incidents = incidents
-	return r.Execute(ctx)
+	return r.ExecuteWithPlaces(ctx)
 }
 
 // Replay executes a scenario the given number of times, spread over all jobs of the session. It first executes the

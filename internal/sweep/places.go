@@ -13,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/origins"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // The search for all places of a run may take placesTimeout, and the time of startsForPlaces starts of a role.
@@ -20,6 +21,17 @@ const (
 	placesTimeout   = 90 * time.Second
 	startsForPlaces = 10
 )
+
+// ExecuteWithPlaces is [Run.Execute] for a result that a person will read. Its failures have their places.
+func (r *Run) ExecuteWithPlaces(ctx context.Context) (report.Result, error) {
+	result, err := r.Execute(ctx)
+	if err == nil && result.Verdict == properties.Fail {
+		endReason := r.endReason() // the budget may end during the search
+		r.Findings.AddPlaces(r.newPlaceFinder(ctx))
+		result.Properties, result.Seconds = r.Findings.Result(endReason).Properties, time.Since(r.startedAt).Seconds()
+	}
+	return result, err
+}
 
 // newPlaceFinder returns a function that finds the places of a bug. Its trials go straight to a job, so they are neither
 // judged nor counted, and their errors only cost the places.

@@ -152,9 +152,6 @@ func (r *Run) Execute(ctx context.Context) (report.Result, error) {
 	} else if err != nil {
 		r.Findings.AddUnknownReason("the run did not finish: " + err.Error())
 	}
-	if err == nil {
-		r.Findings.AddPlaces(r.newPlaceFinder(ctx))
-	}
 	return r.Result(), err
 }
 

@@ -162,6 +162,22 @@ def watch_socket_method(name: str) -> None:
     setattr(socket.socket, name, send)
 
 
+def pause_profile_during_imports() -> None:
+    """Imports are most of a start, and take several times as long with a profiler."""
+    original = importlib._bootstrap._find_and_load
+
+    def find_and_load(*args: Any, **keywords: Any) -> Any:
+        if sys.getprofile() is not profile:
+            return original(*args, **keywords)
+        sys.setprofile(None)
+        try:
+            return original(*args, **keywords)
+        finally:
+            sys.setprofile(profile)
+
+    importlib._bootstrap._find_and_load = find_and_load
+
+
 def load_hidden_sitecustomize() -> None:
     others = [folder for folder in sys.path if folder != os.path.dirname(__file__)]
     spec = importlib.machinery.PathFinder.find_spec("sitecustomize", others)
@@ -171,6 +187,7 @@ def load_hidden_sitecustomize() -> None:
 
 for method in ("send", "sendall", "sendmsg"):
     watch_socket_method(method)
+pause_profile_during_imports()
 threading.setprofile(profile)
 sys.setprofile(profile)
 load_hidden_sitecustomize()
