@@ -48,7 +48,7 @@ func (f *Fold) requeuedEvent(now time.Duration) (eventID string, nextBy time.Dur
 	if f.ledgers.isAnythingMissing() {
 		return "", 0, false
 	}
-	most := history.MinFailedAttempts - 1
+	most := 1 // one redelivery is ordinary
 	for id, bySubscriber := range f.consumers.requeues {
 		for _, s := range bySubscriber {
 			end := max(s.lastAt, f.health.lastStallEnd) + f.Limits.Deadline.Time

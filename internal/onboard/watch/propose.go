@@ -192,7 +192,7 @@ func (in *Init) settingsOf(key string) []hints.Setting {
 	switch p, isWhole := in.processOf(key); {
 	case p.IsDeployed:
 		return p.Settings
-	case key == manifest.RoleRelay: // it needs the app's database and broker
+	case key == manifest.RoleRelay, in.runsAppCommand(key): // it needs the app's database and broker
 		return slices.Concat(p.Settings, in.settingsOf(manifest.RoleApp))
 	case isWhole:
 		return p.Settings
@@ -200,6 +200,14 @@ func (in *Init) settingsOf(key string) []hints.Setting {
 		return slices.Concat(in.Folder.Example, p.Settings)
 	}
 	return nil
+}
+
+// runsAppCommand reports whether the consumer with this key is the app's own command with further arguments.
+func (in *Init) runsAppCommand(key string) bool {
+	app := in.Draft.Manifest.App.Start
+	return slices.ContainsFunc(manifest.ConsumersOf(in.Draft.Manifest), func(c manifest.ConsumerProgram) bool {
+		return c.Key == key && len(c.Start) > len(app) && slices.Equal(c.Start[:len(app)], app)
+	})
 }
 
 // applyProposals writes the builds and the working directories of the commands that the draft has now.

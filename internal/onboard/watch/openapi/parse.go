@@ -32,6 +32,7 @@ var (
 	ErrTooLarge = errors.New("the OpenAPI document is larger than 1 MiB; cut it down to the routes that matter, or give those with --request")
 
 	versionPattern = regexp.MustCompile(`(?m)(?:^|["'])(openapi|swagger)["']?\s*:\s*["']?[23]`)
+	prefixPattern  = regexp.MustCompile(`["'](Token|JWT)["' ]`)
 	originPattern  = regexp.MustCompile(`^([\w{}]*:)?//[^/]*`)
 )
 
@@ -43,6 +44,8 @@ type Document struct {
 	Bases []string
 	// TokenPath is where OAuth's password flow logs in, and KeyHeader the header for an API key. Both may be empty.
 	TokenPath, KeyHeader string
+	// TokenPrefix is the word before a token in the header Authorization. It is empty for Bearer.
+	TokenPrefix string
 	// HasBasicLogin means that each request carries the user's name and password.
 	HasBasicLogin bool
 }
@@ -161,6 +164,8 @@ func (d *Document) readSchemes(schemes openapi3.SecuritySchemes) {
 			d.HasBasicLogin = true
 		case s.In == openapi3.ParameterInHeader && !strings.EqualFold(s.Name, "Authorization"):
 			d.KeyHeader = cmp.Or(d.KeyHeader, s.Name)
+		case s.In == openapi3.ParameterInHeader && !strings.Contains(s.Description, "Bearer"): // OpenAPI has no field for the prefix
+			d.TokenPrefix = strings.Trim(prefixPattern.FindString(s.Description), `"' `)
 		}
 	}
 }

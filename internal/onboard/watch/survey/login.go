@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"cmp"
 	"encoding/base64"
 	"maps"
 	"net/http"
@@ -132,7 +133,7 @@ func (s *survey) takeCredentials(c *call) bool {
 		case name == "api_key" && s.Document.KeyHeader != "":
 			s.account.headers[s.Document.KeyHeader] = value
 		default:
-			s.account.headers["Authorization"] = "Bearer " + value
+			s.account.headers["Authorization"] = cmp.Or(s.Document.TokenPrefix, "Bearer") + " " + value
 		}
 		return true
 	}

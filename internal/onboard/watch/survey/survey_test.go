@@ -150,3 +150,17 @@ func TestRowsThatTheOrderUsesAreSetUpAlthoughNoIdNamesThem(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTokenGetsThePrefixOfTheScheme(t *testing.T) {
+	for description, want := range map[string]string{`It needs the prefix "Token"`: "Token ", "A JWT": "Bearer "} {
+		document, err := openapi.Parse([]byte(shopDocument + "components: {securitySchemes: {a: {type: apiKey, in: header, name: Authorization, description: '" + description + "'}}}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		Run(Service{Document: document, Send: func(r manifest.Request) Reply { got = r.Headers["Authorization"]; return askShop(t, r) }})
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("the header is %q, want %q", got, want)
+		}
+	}
+}
