@@ -50,7 +50,7 @@ func formatVerdictCounts(r harness.Replayed) string {
 // printScreen writes the short report of a replay, given its result and the path of its HTML report.
 func (r savedReplay) printScreen(w io.Writer, result report.Result, page string, color bool) {
 	output.PrintLines(w, append(report.BugLines(result, color), ""))
-	if doubts := report.DoubtLines(result); len(doubts) > 0 {
+	if doubts := report.DoubtLines(result); len(doubts) > 0 && r.Unknown <= 1 { // printTrials has the reasons of several trials
 		output.PrintLines(w, append(doubts, ""))
 	}
 	r.printTrials(w)

@@ -93,7 +93,7 @@ func (b Bug) adviceLines(furtherFaults int, clock *Clock) (lines []string) {
 	if b.Incident != "" {
 		lines = labelled("fault", FaultOfVariant(b.Incident))
 	} else if hasUntoldFault {
-		lines = labelled("fault", faultText(b.Violation))
+		lines = labelled("fault", b.Fault)
 	}
 	if b.causeName() != "" {
 		c := b.Story.Cause
@@ -129,7 +129,7 @@ func (b Bug) remarks(furtherFaults int, clock *Clock) string {
 		sentences = append(sentences, fmt.Sprintf("It showed in only %d of %s.", n.Failed, countWithNoun(n.Runs, "replay")))
 	}
 	if clock != nil && slices.Contains(clock.Unconfirmed, b.Property.Name) {
-		sentences = append(sentences, "It was not confirmed in real time: replay it with --clock real.")
+		sentences = append(sentences, "Time was skipped, so confirm it with --clock real.")
 	}
 	if b.Unkept != "" {
 		sentences = append(sentences, "Not saved: "+b.Unkept)

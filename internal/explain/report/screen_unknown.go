@@ -62,7 +62,7 @@ func (r Result) nextStepLines() []string {
 func (r Result) nextStep() (advice, command string) {
 	endedBy := func(reason string) bool { return len(r.gapLines(reason)) > 0 || slices.Contains(r.Why, reason) }
 	undecided := slices.IndexFunc(r.variants(), func(v Variant) bool { return v.Scenario != "" && v.WarnsUnless == "" })
-	const lookAtTrial = "Replay a trial that had no verdict, and read the logs that the replay names."
+	const lookAtTrial = "Correct what the reasons name. This command repeats a trial that had no verdict."
 	switch {
 	case r.Wrong != nil:
 		return "", r.Look
