@@ -64,6 +64,11 @@ func (r savedReplay) printScreen(w io.Writer, result report.Result, page string,
 // printEvidence writes the long report: the details of the trial with the worst verdict, its files and its notes.
 func (r savedReplay) printEvidence(w io.Writer, evidence output.Evidence) {
 	evidence.PrintJudgement(w, r.Judgement, r.History)
+	for _, p := range r.Judgement.Results {
+		if places := r.Places[p.Property]; len(places) > 0 {
+			output.PrintLines(w, append([]string{"where " + p.Property + " is violated:"}, report.PlaceLines("  ", places)...))
+		}
+	}
 	r.printTrials(w)
 	if r.HistoryFile != "" {
 		fmt.Fprintf(w, "judge this history again: outboxtest check %s\n", r.HistoryFile)
@@ -129,7 +134,9 @@ func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elap
 		out.Properties[i].Violations = out.Properties[i].Violations[:len(listed)]
 		for n, judged := range listed {
 			v := &out.Properties[i].Violations[n]
-			v.Fault, v.Command = faultLine, command
+			if v.Fault, v.Command = faultLine, command; n == 0 {
+				v.Places = r.Places[p.Property]
+			}
 			v.Story, v.ScenarioText = story.ExplainViolation(r.History, p.Property, judged), string(text)
 			v.History, v.Logs, v.Reproduced, v.Cells = r.HistoryFile, r.Logs, reproduced, 1
 		}

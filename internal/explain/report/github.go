@@ -15,7 +15,7 @@ import (
 // inRepository gives a file's path from the root of the repository, or "" if the file is not in it.
 func Annotations(r Result, inRepository func(file string) string) (lines []string) {
 	for _, b := range Bugs(r) {
-		text := slices.Concat([]string{ViolationTitle(b.Violation)}, placeLines("", b.Places), []string{"fault: " + faultText(b.Violation)})
+		text := slices.Concat([]string{ViolationTitle(b.Violation)}, PlaceLines("", b.Places), []string{"fault: " + faultText(b.Violation)})
 		if b.causeName() != "" {
 			text = append(text, "cause: "+b.Story.Cause.What, "fix: "+b.Story.Cause.Mend)
 		}

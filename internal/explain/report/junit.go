@@ -172,7 +172,7 @@ func junitCasesForViolations(p Property) (cases []junitCase) {
 // junitViolationLines returns the evidence for a violation and the command that replays it. Unlike
 // [ViolationDetails], it does not wrap the evidence lines.
 func junitViolationLines(v Violation) []string {
-	lines := slices.Concat([]string{ViolationTitle(v)}, placeLines("  ", v.Places), violationExplanationLines("  ", v.Story, replayCommandLines(v)...), []string{"  fault: " + faultText(v)})
+	lines := slices.Concat([]string{ViolationTitle(v)}, PlaceLines("  ", v.Places), violationExplanationLines("  ", v.Story, replayCommandLines(v)...), []string{"  fault: " + faultText(v)})
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 	}

@@ -74,7 +74,7 @@ func countWithNoun(n int, noun string) string {
 // ViolationDetails returns the lines that are printed below a violation's summary, indented by two columns. The
 // lines show the places, the explanation, the replay command, the fault, the evidence and the number of failed replays.
 func ViolationDetails(v Violation) []string {
-	lines := slices.Concat(placeLines("  ", v.Places), violationExplanationLines("  ", v.Story, replayCommandLines(v)...), Wrap("  ", "fault: "+faultText(v)))
+	lines := slices.Concat(PlaceLines("  ", v.Places), violationExplanationLines("  ", v.Story, replayCommandLines(v)...), Wrap("  ", "fault: "+faultText(v)))
 	if len(v.Evidence) > 0 {
 		lines = append(lines, "  evidence:")
 		lines = append(lines, wrapEach("    ", v.Evidence...)...)

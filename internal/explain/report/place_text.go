@@ -9,9 +9,9 @@ import (
 // minCodeWidth is how much of a line of code is shown beside a very long path.
 const minCodeWidth = 60
 
-// placeLines formats places as a table: what was done and where on the left, and the code on the right. A path is never cut,
+// PlaceLines formats places as a table: what was done and where on the left, and the code on the right. A path is never cut,
 // so that a terminal can link to it.
-func placeLines(indent string, places []Place) (lines []string) {
+func PlaceLines(indent string, places []Place) (lines []string) {
 	type row struct{ where, code string }
 	var rows []row
 	width := 0
