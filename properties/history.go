@@ -83,6 +83,7 @@ type (
 	StoredID      = history.StoredID      // an id from one such message in a row of the database
 	Alteration    = history.Alteration    // rounded, shifted or other
 	RowEnd        = history.RowEnd        // what had become of an outbox row by the end
+	DeadLetter    = history.DeadLetter    // an event in a dead-letter queue
 )
 
 // These constants are the kinds of events in a history.
@@ -143,6 +144,7 @@ const (
 	LedgerTransactions = history.LedgerTransactions
 	LedgerUndone       = history.LedgerUndone
 	LedgerCommits      = history.LedgerCommits
+	LedgerDeadLetters  = history.LedgerDeadLetters
 	LedgerGivenUp      = history.LedgerGivenUp
 	LedgerRestart      = history.LedgerRestart
 	LedgerOverlooked   = history.LedgerOverlooked

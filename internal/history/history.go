@@ -119,6 +119,8 @@ type Trial struct {
 	Pending bool `json:"pending"`
 	// GivesUp tells whether the manifest has a query for the events that the sender gives up by design.
 	GivesUp bool `json:"gives_up,omitempty"`
+	// DeadLetterQueues is the manifest's limits.dead-letters.
+	DeadLetterQueues []string `json:"dead_letter_queues,omitempty"`
 	// Faults are the planned faults, one line each; empty for a fault-free run.
 	Faults []string `json:"faults,omitempty"`
 	// Roles are the roles that the target runs as processes of its own, behind proxies.

@@ -23,6 +23,7 @@ const (
 	LedgerUndone       = "undone"       // the orders and the transactions that a lagging standby lacked when it was promoted
 	LedgerCommits      = "commits"      // the committed transactions, read from the Postgres WAL
 	LedgerGivenUp      = "given-up"     // the manifest's query limits.gives-up
+	LedgerDeadLetters  = "dead-letters" // the events in dead-letter queues
 	LedgerRestart      = "restart"      // what a server has lost in a restart
 	LedgerOverlooked   = "overlooked"   // the parts of the log's newest messages that name an order and that no rule reads
 	LedgerWitness      = "witness"      // where a trial without faults contradicts the manifest, or goes beyond it
@@ -81,6 +82,8 @@ type Ledger struct {
 	Checkpointed bool     `json:"checkpointed,omitempty"`
 	// GivenUp lists the orders whose event the sender says it has given up. A value that names no order stands as it is.
 	GivenUp []string `json:"given_up,omitempty"`
+	// DeadLetters lists the events in dead-letter queues.
+	DeadLetters []DeadLetter `json:"dead_letters,omitempty"`
 	// Disagreements and Unlisted belong to the witness. Each is a sentence that names the key to correct.
 	Disagreements []string `json:"disagreements,omitempty"`
 	Unlisted      []string `json:"unlisted,omitempty"`

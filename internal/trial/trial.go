@@ -209,7 +209,7 @@ func (t *trial) recordHistoryHeader() {
 	}
 	head.Database = databases.UnlessDefault(t.launcher.Stack.Database.Descriptor().Kind)
 	head.Outbox, head.LearnedOutbox = m.OutboxTables(), t.options.Learned.Outbox
-	head.GivesUp = m.Limits.GivesUp != ""
+	head.GivesUp, head.DeadLetterQueues = m.Limits.GivesUp != "", m.Limits.DeadLetterQueues()
 	head.Alarm = alarm.Describe(m.Manifest, t.watchesAlarm())
 	t.writeRolesToHeader(head)
 	if h := m.Handlers; h != nil {

@@ -91,6 +91,8 @@ type ledgers struct {
 	state           state
 	giveUps         history.GiveUps
 	isGivenUp       map[string]bool // by order, at the last reading
+	parking         history.Parking
+	isParked        map[Item]bool
 	// pending is the last result of the manifest's pending query, or nil.
 	pending          *int64
 	pendingChangedAt time.Duration
@@ -113,7 +115,7 @@ func newLedgers(findOrder func(string) string) ledgers {
 		findOrder: findOrder, eventsPerOrder: 1, customerByOrder: map[string]string{}, probeOrders: map[string]bool{}, committed: map[string]bool{},
 		orderByRowID: map[string]string{}, unmatched: map[history.Message]bool{}, idsByOrder: map[string]map[string]bool{},
 		ordersByEventID: map[string]map[string]bool{}, copiesByOrder: map[string]int{}, seenMessages: map[history.Message]bool{},
-		effectCounts: map[Item]int{}, undoneOrders: map[string]bool{}, events: newDebts(), effects: newDebts(), poison: newPoison(),
+		effectCounts: map[Item]int{}, isParked: map[Item]bool{}, undoneOrders: map[string]bool{}, events: newDebts(), effects: newDebts(), poison: newPoison(),
 		state: state{ordersWithoutEvent: map[string]bool{}}, operationByToken: map[string]*history.Operation{}, typesByToken: map[string]map[typedEvent]bool{},
 	}
 }
@@ -132,6 +134,7 @@ func (l *ledgers) observeHeader(t *history.Trial) {
 func (l *ledgers) observe(e *history.Event) {
 	l.poison.Observe(e)
 	l.giveUps.Observe(e)
+	l.parking.Observe(e)
 	l.handlers.observe(e)
 	switch {
 	case e.Call != nil:
@@ -145,6 +148,7 @@ func (l *ledgers) observe(e *history.Event) {
 		l.observeReading(e.At, e.Ledger)
 		l.unread.observe(e.Ledger)
 		l.excuseGivenUp(e.At)
+		l.excuseParked(e.At)
 	}
 	l.observeState(e)
 }

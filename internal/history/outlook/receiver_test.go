@@ -63,3 +63,19 @@ func TestProbesIncludeAReceiverOnlyIfItFailsWhileHealthy(t *testing.T) {
 		}
 	}
 }
+
+func TestTheWaitEndsWhenAnEventIsParkedInAnAcceptedQueue(t *testing.T) {
+	for queue, isAccepted := range map[string]bool{"aside": true, "other": false} {
+		w := newWorld(t, stated()).withHeader(func(head *history.Trial) { head.DeadLetterQueues = []string{"aside"} })
+		w.place("o1")
+		w.publish("o1")
+		id := history.NewView(w.events).LatestReading(history.LedgerLog).Log[0].EventID
+		w.add(history.Event{Wire: &history.Wire{Link: consumerToBroker, Conn: 99, What: history.WirePush, Label: "deliver", EventID: id}})
+		w.cut("consumer.0/postgres")
+		w.reading(history.Ledger{Name: history.LedgerDeadLetters, DeadLetters: []history.DeadLetter{{Queue: queue, EventID: id}}})
+		w.backlog(history.Backlog{Consumer: "billing"})
+		if r := w.waitForVerdict(); r.IsComplete != isAccepted || (len(r.probeAt) == 0) != isAccepted {
+			t.Errorf("in %s, complete: %v, with the probes %v", queue, r.IsComplete, r.probeAt)
+		}
+	}
+}

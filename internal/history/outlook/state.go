@@ -73,7 +73,7 @@ func (l *ledgers) updateStateDebt(at time.Duration) {
 			owed.update(at, s.item, false, false)
 		}
 		s.isDifferent = false
-	case len(s.ordersWithoutEvent) > 0 || s.hasUndoneCommits:
+	case len(s.ordersWithoutEvent) > 0 || s.hasUndoneCommits || len(l.parking.AcceptedQueues()) > 0:
 		delete(owed.missing, s.item)
 	default:
 		if !s.isDifferent && !s.isAfterOrder {

@@ -20,3 +20,21 @@ func TestTheEndpointsAnswerIsChecked(t *testing.T) {
 		}
 	}
 }
+
+func TestDeadLettersNeedAConsumerAndABrokerThatHasThem(t *testing.T) {
+	limits := Limits{DeadLetters: "a.dlq, b.dlq"}
+	if got := fmt.Sprintf("%q", limits.DeadLetterQueues()); got != `["a.dlq" "b.dlq"]` {
+		t.Errorf("the queues are %s", got)
+	}
+	for want, m := range map[string]Manifest{
+		"<nil>":                  {Broker: Broker{Kind: "rabbitmq"}, Consumer: &Consumer{}},
+		"a consumer of your own": {Broker: Broker{Kind: "rabbitmq"}},
+		"only from RabbitMQ":     {Broker: Broker{Kind: "nats"}, Consumer: &Consumer{}},
+	} {
+		f := newProblemList("m.yaml")
+		m.Limits = limits
+		if checkDeadLetters(Target{Manifest: m}, f); !strings.Contains(fmt.Sprint(f.asError()), want) {
+			t.Errorf("got %v, want %q", f.asError(), want)
+		}
+	}
+}

@@ -59,6 +59,7 @@ func checkTarget(t Target, f *problemList) {
 	checkDatabase(t.Manifest, f)
 	checkBroker(t.Broker, f)
 	checkAnswer(t, f)
+	checkDeadLetters(t, f)
 	checkOutbox(t.Manifest, f)
 	checkClock(t.Manifest, f)
 	checkApp(t, f)

@@ -97,6 +97,17 @@ func checkAnswer(t Target, f *problemList) {
 	}
 }
 
+func checkDeadLetters(t Target, f *problemList) {
+	const key = "limits.dead-letters"
+	switch {
+	case t.Limits.DeadLetters == "":
+	case !HasOwnConsumer(t.Manifest):
+		f.add(key, "only a consumer of your own parks events; for a sender that gives up, write limits.gives-up")
+	case !slices.Contains([]brokers.Kind{brokers.RabbitMQ, brokers.Kafka, brokers.SQS}, brokers.Of(t.Broker.Kind).Kind):
+		f.add(key, "outboxtest reads dead letters only from RabbitMQ, Kafka and SQS; leave the key out")
+	}
+}
+
 // claimsWithoutBroker returns the claims that need no message to be judged.
 func claimsWithoutBroker() []string { return []string{"survives-silent-connections", "wal-is-bounded"} }
 

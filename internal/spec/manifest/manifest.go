@@ -288,6 +288,18 @@ type Limits struct {
 	// GivesUp is for a sender that stops after some failed attempts by design. It is a query that returns the orders whose
 	// event the sender has given up.
 	GivesUp string `yaml:"gives-up,omitempty"`
+	// DeadLetters names the queues or topics in which a consumer may park an event after a failure, with commas between them.
+	DeadLetters string `yaml:"dead-letters,omitempty"` // a list would end the comparability of this released type
+}
+
+// DeadLetterQueues returns the names in DeadLetters.
+func (l Limits) DeadLetterQueues() (names []string) {
+	for name := range strings.SplitSeq(l.DeadLetters, ",") {
+		if name = strings.TrimSpace(name); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // orderingNone is the only valid value of Limits.Ordering.

@@ -36,7 +36,9 @@ type Config struct {
 	Footprints                   []*ConsumerFootprint
 	// GivesUpQuery is the manifest's limits.gives-up, and may be empty.
 	GivesUpQuery string
-	State        StateReader
+	// DeadLetterQueues is the manifest's limits.dead-letters.
+	DeadLetterQueues []string
+	State            StateReader
 	// Consumers are the names of the consumers whose effects are judged.
 	Consumers   []string
 	EventReader *manifest.EventReader
@@ -187,6 +189,9 @@ func (r *Reader) DelayNextRead(ctx context.Context) error {
 // ledgers that have new content.
 func (r *Reader) readAndRecord(ctx context.Context, final bool) error {
 	if err := r.readAllLedgers(ctx); err != nil {
+		return err
+	}
+	if err := r.readDeadLetters(ctx, final); err != nil {
 		return err
 	}
 	for _, l := range r.LastSnapshot.toHistoryLedgers() {

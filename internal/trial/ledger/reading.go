@@ -38,6 +38,7 @@ type Snapshot struct {
 	lastBrokerLogPosition uint64
 	messagesLostByBroker  int
 	givenUpOrders         []string             // nil if the manifest has no query for them
+	deadLetters           *properties.Ledger   // nil if they were not read
 	nonEventMessageCount  int                  // messages that contain no event
 	unroutableEvents      []properties.Message // events for which the broker had no queue
 	overlooked            []properties.Message // only what has not been recorded yet
@@ -73,6 +74,9 @@ func (r *Snapshot) toHistoryLedgers() []properties.Ledger {
 	}
 	if r.givenUpOrders != nil {
 		list = append(list, properties.Ledger{Name: properties.LedgerGivenUp, GivenUp: r.givenUpOrders})
+	}
+	if r.deadLetters != nil {
+		list = append(list, *r.deadLetters)
 	}
 	if r.PendingCount != nil {
 		list = append(list, properties.Ledger{Name: properties.LedgerPending, Pending: r.PendingCount})

@@ -38,6 +38,7 @@ type Facts struct {
 	// GiveUps knows the traces of the events that the sender has given up. IsGivenUp holds the orders that they excuse.
 	GiveUps   *history.GiveUps
 	IsGivenUp map[string]bool
+	Parking   *history.Parking
 }
 
 // New derives the facts from a history. The result is meaningful only if the history is valid.
@@ -51,7 +52,7 @@ func New(events []history.Event) *Facts {
 	outbox := eventpath.OutboxOf(view, eventpath.Hints{})
 	giveUps := history.GiveUpsOf(events)
 	return &Facts{
-		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil), Outbox: outbox,
+		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil), Outbox: outbox, Parking: history.ParkingOf(events),
 		History: view, Trial: view.Trial, Noun: view.Noun, Database: view.Database, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
 		Delays:         newDelays(view, orders),
 		Effects:        newEffects(view),

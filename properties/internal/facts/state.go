@@ -32,6 +32,9 @@ func (f *Facts) WhyStateIsNotDue() string {
 	if slices.ContainsFunc(f.History.Readings(history.LedgerUndone), func(e *history.Event) bool { return len(e.Ledger.Committed)+len(e.Ledger.Commits) > 0 }) {
 		return "a failover has undone commits"
 	}
+	if len(f.Parking.AcceptedQueues()) > 0 {
+		return "an event is parked in a dead-letter queue"
+	}
 	for _, order := range f.Orders.All {
 		missing, _ := f.ExpectedEvents.CountMissing(order)
 		lacksHandler := slices.ContainsFunc(f.Trial.Handlers, func(handler string) bool {

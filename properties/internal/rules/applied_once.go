@@ -25,7 +25,8 @@ func appliedOnce() Rule {
 			"duplicate. If events of different orders share an id, although other ids tell a customer's orders apart, a consumer skips one event as " +
 			"a duplicate of the other. An event that never reached the log belongs to no-lost-event. If the events end at their destination, " +
 			"such as an HTTP endpoint, and the manifest has no consumer, only the ids are judged. If the manifest has state queries, " +
-			"they must return the same rows in the end, after the same wait and the same probes. Without a broker, no handler may leave two effects for one order.",
+			"they must return the same rows in the end, after the same wait and the same probes. Without a broker, no handler may leave two effects for one order. " +
+			"No effect is due for an event that the consumer has parked, after a fault, in a queue of limits.dead-letters.",
 		Judge: judgeAppliedOnce,
 	}
 }
@@ -118,6 +119,8 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	switch {
 	case n == 1, n == 0 && (wasReleasedTooLate(a.facts, a.event) || !a.facts.Trial.Applies(a.consumer, a.event.Type)):
 		return
+	case a.facts.Parking.Accepts(a.deadLetterQueues()...):
+		return
 	case n > 1:
 		if reverted := a.revertedEffect(); reverted != "" {
 			v.Summary += fmt.Sprintf(", and the duplicate undid %q of a newer event", reverted)
@@ -133,6 +136,9 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 			return
 		}
 		v.Summary, v.Outcome = fmt.Sprintf("%s never applied %s", a.consumer, event), outcome
+		if queues := a.deadLetterQueues(); len(queues) > 0 {
+			v.Summary += ", which is parked in the dead-letter queue " + strings.Join(queues, " or ")
+		}
 	}
 	r.addViolation(v, func() []string { return a.evidenceLines(a.event.OrderToken, a.ackOfLaterMessage()...) })
 }

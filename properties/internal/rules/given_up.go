@@ -29,3 +29,18 @@ func whyNotGivenUpNotes(f *facts.Facts, order string) []string {
 	}
 	return []string{"the query limits.gives-up does not return " + order}
 }
+
+// ParkedNotes says that a consumer has given up an event by design.
+func ParkedNotes(f *facts.Facts) (notes []string) {
+	for _, queue := range f.Parking.AcceptedQueues() {
+		notes = append(notes, fmt.Sprintf("A consumer parked an event in %s after a fault. limits.dead-letters names that queue, so the event is not lost.", queue))
+	}
+	return notes
+}
+
+// deadLetterQueues returns where the consumer has parked the event instead of applying it.
+func (a expectedEffect) deadLetterQueues() []string {
+	return a.facts.Parking.QueuesOf(a.event.EventID, a.consumer, func(consumer string) bool {
+		return a.facts.Trial.Applies(consumer, a.event.Type) && a.countEffectsOf(consumer) == 0
+	})
+}

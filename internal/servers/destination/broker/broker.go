@@ -154,6 +154,24 @@ type RetryTopicObserver interface {
 	ObserveRetryTopics(fetched map[string]bool)
 }
 
+// DeadLetterReader is a [Stream] that can tell what has been set aside.
+type DeadLetterReader interface {
+	// DeadLetters returns the messages of the included queues or topics that may be dead letters, and leaves them there. It
+	// must not be called concurrently.
+	DeadLetters(ctx context.Context, includes func(queue string) bool) ([]DeadLetter, error)
+}
+
+// MaxDeadLetters is the number of messages after which a look into one queue may stop.
+const MaxDeadLetters = 20_000
+
+// DeadLetter is a message in a queue or a topic that no consumer is expected to empty.
+type DeadLetter struct {
+	Queue   string
+	Message Message
+	// WasMoved means that the broker has moved the message from another queue.
+	WasMoved bool
+}
+
 // Address holds what a client needs to connect to a broker.
 type Address struct {
 	// URL is the broker's URL, including the credentials.

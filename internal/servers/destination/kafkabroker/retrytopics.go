@@ -81,3 +81,22 @@ func (s *Stream) groupsReadingTopic(topic string, groups []consumerGroup) (list 
 	}
 	return list
 }
+
+var _ broker.DeadLetterReader = (*Stream)(nil)
+
+// DeadLetters implements [broker.DeadLetterReader]. It reads the topics to which consumers have published. A record stays
+// in such a topic even if a client reads it, as a handler that only logs dead letters does.
+func (s *Stream) DeadLetters(ctx context.Context, includes func(topic string) bool) (list []broker.DeadLetter, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.retryTopics == nil || !slices.ContainsFunc(s.retryTopics.Names, includes) {
+		return nil, nil
+	}
+	log, err := s.retryTopics.readLog(ctx, 1)
+	for _, m := range log.Messages {
+		if includes(m.Topic) {
+			list = append(list, broker.DeadLetter{Queue: m.Topic, Message: m})
+		}
+	}
+	return list, err
+}

@@ -1,7 +1,6 @@
 package rabbitbroker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,8 +92,7 @@ func asError(err *amqp.Error) error {
 }
 
 func handleDelivery(ctx context.Context, d amqp.Delivery, sub broker.Subscription) error {
-	m := broker.Message{Topic: cmp.Or(d.Exchange, d.RoutingKey), Key: d.RoutingKey, Header: headerOfDelivery(d), Data: d.Body}
-	if sub.HandleMessage(ctx, m) == nil {
+	if sub.HandleMessage(ctx, messageOfDelivery(d)) == nil {
 		if err := d.Ack(false); err != nil {
 			return fmt.Errorf("ack: %w", err)
 		}

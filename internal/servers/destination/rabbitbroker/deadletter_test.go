@@ -168,3 +168,33 @@ func testStreams(t *testing.T, r *RabbitMQ) {
 		}
 	}
 }
+
+// A look finds the rejected message with its first route, leaves it in its queue, and does not count as a reader.
+func testDeadLetters(t *testing.T, r *RabbitMQ) {
+	s := freshStream(t, r, broker.Layout{})
+	ch := client(t, s)
+	for name, arguments := range map[string]amqp.Table{"aside": nil, "work": {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "aside"}} {
+		if _, err := ch.QueueDeclare(name, true, false, false, false, arguments); err != nil {
+			t.Fatal(err)
+		}
+	}
+	publish(t, ch, "", "work", "rejected")
+	publish(t, ch, "", "work", "kept")
+	err := next(t, consume(t, ch, "work")).Reject(false)
+	var letters []broker.DeadLetter
+	for deadline := time.Now().Add(time.Minute); err == nil && len(letters) == 0 && time.Now().Before(deadline); {
+		letters, err = s.DeadLetters(t.Context(), func(string) bool { return true })
+	}
+	if err != nil || len(letters) != 1 {
+		t.Fatalf("got %+v, %v, want one dead letter", letters, err)
+	}
+	if l := letters[0]; l.Queue != "aside" || !l.WasMoved || l.Message.Key != "work" {
+		t.Errorf("got %+v", l)
+	}
+	if slices.ContainsFunc(consumersOf(t, s), func(c broker.Consumer) bool { return c.Name == "aside" }) {
+		t.Error("the look has made the queue a consumer")
+	}
+	if body := string(next(t, consume(t, ch, "aside")).Body); body != "rejected" {
+		t.Errorf("the queue holds %q", body)
+	}
+}

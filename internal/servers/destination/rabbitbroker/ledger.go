@@ -30,6 +30,7 @@ type ledger struct {
 	lastTracedMarkerID      string // the last marker message whose trace has arrived
 	waiterByMarkerID        map[string]chan bool
 	unboundQueuesByExchange map[string][]string // the bindings that have failed
+	inspectedQueue          string              // the queue into which the harness is looking
 	restartRisks
 }
 
@@ -53,6 +54,9 @@ func (l *ledger) handleObserverMessage(d amqp.Delivery) {
 		return
 	}
 	if queue, ok := strings.CutPrefix(d.RoutingKey, deliveryTracePrefix); ok {
+		if queue == l.inspectedQueue {
+			return
+		}
 		l.lastDeliveryByQueue[queue] = time.Now()
 		m, _ := parseTrace(d)
 		l.recordDelivery(m)

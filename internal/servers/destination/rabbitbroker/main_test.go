@@ -84,6 +84,7 @@ func TestRabbitMQ(t *testing.T) {
 	t.Run("consumers", func(t *testing.T) { testConsumers(t, r) })
 	t.Run("numbers are live", func(t *testing.T) { testLive(t, r, 10) })
 	t.Run("who reads", func(t *testing.T) { testReaders(t, r) })
+	t.Run("dead letters", func(t *testing.T) { testDeadLetters(t, r) })
 	t.Run("delayed retries", func(t *testing.T) { testReturns(t, r) })
 	t.Run("quorum queues", func(t *testing.T) { testQuorum(t, r) })
 	t.Run("streams", func(t *testing.T) { testStreams(t, r) })

@@ -25,6 +25,8 @@ type Stream struct {
 	queues                     []string
 	deliveryLimitByQuorumQueue map[string]int
 	imitatesDeliveryLimit      atomic.Bool
+	// deadLettersByQueue holds what the last look into each queue has found.
+	deadLettersByQueue map[string][]broker.DeadLetter
 }
 
 // NewStream returns a virtual host that contains only the layout's exchanges and queues. Each topic becomes a

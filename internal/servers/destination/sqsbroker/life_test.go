@@ -276,3 +276,34 @@ func testDeath(t *testing.T, s *SQS) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func testDeadLetters(t *testing.T, s *SQS) {
+	stream := freshStream(t, s)
+	c := connect(t, stream.Address(""))
+	for _, queue := range []*sqs.CreateQueueInput{{QueueName: aws.String("aside")}, {QueueName: aws.String("work"), Attributes: map[string]string{
+		"VisibilityTimeout": "0", "RedrivePolicy": `{"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:aside","maxReceiveCount":"1"}`,
+	}}} {
+		if _, err := c.CreateQueue(t.Context(), queue); err != nil {
+			t.Fatal(err)
+		}
+	}
+	look := func() []broker.DeadLetter {
+		letters, err := stream.DeadLetters(t.Context(), func(string) bool { return true })
+		if err != nil {
+			t.Fatal(err)
+		}
+		return letters
+	}
+	work := urlOf(t, c, "work")
+	if publish(t, c, work, "a"); len(look()) > 0 {
+		t.Error("a message that waits counts as a dead letter")
+	}
+	for deadline := time.Now().Add(time.Minute); len(look()) == 0 && time.Now().Before(deadline); {
+		if _, err := c.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: work}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := look(); len(got) != 1 || got[0].Queue != "aside" || !got[0].WasMoved {
+		t.Errorf("a second look finds %+v", got)
+	}
+}

@@ -53,6 +53,7 @@ func TestSQS(t *testing.T) {
 	t.Run("query", func(t *testing.T) { testQuery(t, s) })
 	t.Run("queues", func(t *testing.T) { testQueues(t, s) })
 	t.Run("made again", func(t *testing.T) { testMadeAgain(t, s) })
+	t.Run("dead letters", func(t *testing.T) { testDeadLetters(t, s) })
 	t.Run("consumers", func(t *testing.T) { testConsumers(t, s) })
 	t.Run("refused", func(t *testing.T) { testRefused(t, s) })
 	t.Run("gone", func(t *testing.T) { testGone(t, s) })
