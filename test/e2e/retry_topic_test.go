@@ -67,5 +67,11 @@ func testParked(t *testing.T, s *harness.Session) {
 		if v.Judgement.Verdict != want || slices.Contains(triage.ViolatedProperties(v.Judgement), properties.AppliedOnce) != (want == properties.Fail) {
 			t.Errorf("%s: %s, want %s: %s", name, v.Judgement.Verdict, want, judgementText(v))
 		}
+		if want == properties.Fail {
+			wantCauseOfFirstViolation(t, v, "dead-lettered", "queue dead, and nothing brings it back. It had 1 delivery attempt.")
+			target.Limits.DeadLetters = "dead"
+			afterFault := withFaults(twoOrders, faultAt(`relay.0/postgres "commit" #1 after`, "cut"))
+			wantViolated(t, runTrials(t, s, target, parseScenario(t, afterFault), 1)[0], nil)
+		}
 	}
 }

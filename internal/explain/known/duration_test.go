@@ -16,3 +16,12 @@ func TestAnEntryAcceptsItsOutageOfAnyLength(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEntryAcceptsAMoreExactCause(t *testing.T) {
+	for cause, want := range map[string]bool{"gave-up-after-error": true, "repeat-applied": false} {
+		e := Entry{Property: properties.AppliedOnce, Cause: cause}
+		if got := e.matchesViolation(properties.AppliedOnce, report.Sighting{Cause: "dead-lettered"}, false); got != want {
+			t.Errorf("an entry with %s accepts a dead letter: %t", cause, got)
+		}
+	}
+}

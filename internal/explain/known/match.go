@@ -18,7 +18,8 @@ func (e Entry) matchesViolation(property string, s report.Sighting, isQuick bool
 		return false
 	}
 	if e.Cause != "" && s.Cause != "" {
-		return e.Cause == s.Cause || e.hadEarlierCauseOf(s) || e.ignoresEveryError(s)
+		isEarlierName := e.hadEarlierCauseOf(s) || e.hadVaguerCauseOf(s)
+		return e.Cause == s.Cause || isEarlierName || e.ignoresEveryError(s)
 	}
 	// The long transaction is a cell with a hold in the whole sweep, and part of a fault-free run in the quick plan.
 	noFault := report.NewSighting("", "").Fault
@@ -49,6 +50,21 @@ func (e Entry) hadEarlierCauseOf(s report.Sighting) bool {
 		return e.Outcome == "" && (isListed || e.Cause == "claim-never-ends")
 	}
 	return isListed && e.Cause == "repeat-applied" && slices.Contains([]string{"record-deleted", "new-id-for-a-repeat", "row-written-twice"}, s.Cause)
+}
+
+// hadVaguerCauseOf reports whether the violation had the entry's cause before a more exact one was recognized.
+func (e Entry) hadVaguerCauseOf(s report.Sighting) bool {
+	switch s.Cause {
+	case "dead-lettered":
+		return e.Cause == "gave-up-after-error" || e.Cause == "ack-before-effect"
+	case "stream-resumed-past-event":
+		return e.Cause == "position-before-publish"
+	case "channel-not-reopened":
+		return slices.Contains([]string{"publishing-stopped", "row-not-taken-up", "retries-run-out"}, e.Cause)
+	case "retries-run-out":
+		return e.Cause == "row-not-taken-up" && e.listsFault(s.Fault)
+	}
+	return false
 }
 
 // ignoresEveryError reports whether the entry's bug explains that a role gave up after a refusal. A role that marks or

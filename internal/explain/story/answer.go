@@ -3,6 +3,7 @@ package story
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -53,7 +54,17 @@ func (a appChecks) failureBeforeAnswer() string {
 			return fmt.Sprintf("its connection had broken during %q", x.SentLabel())
 		}
 	}
+	if last := statements.Last((*history.Exchange).Writes); last != nil && closedBeforeAnswer[last.Conn] && a.wasCutAfterUncommittedWrite(last) {
+		return fmt.Sprintf("its connection had broken after %q", last.SentLabel())
+	}
 	return ""
+}
+
+func (a appChecks) wasCutAfterUncommittedWrite(write *history.Exchange) bool {
+	return a.trace.firstFault(faults.App, faults.Cut) != nil && !a.trace.exchanges.Any(func(x *history.Exchange) bool {
+		isSince := x.Conn == write.Conn && x.First.Seq >= write.First.Seq
+		return isSince && x.Answer != nil && x.Answer.Wire.Ended != ""
+	})
 }
 
 func (a appChecks) answeredAfterFailure() bool { return a.failureBeforeAnswer() != "" }
@@ -88,4 +99,21 @@ func (n narrator) answerSentence() string {
 		text += ", before " + t.view.Database.Noun + " had confirmed a commit"
 	}
 	return text + "."
+}
+
+// explainEmptyAnswerOfSpring rewords the cause if a JDBC client answered 200 without a body after its connection broke. The
+// history does not name the framework, so the text says what it matches.
+func (a appChecks) explainEmptyAnswerOfSpring(cause *Cause) {
+	t := a.trace
+	answer, cut := t.view.Answer(t.order).Answer, t.firstFault(faults.App, faults.Cut)
+	if cut == nil || answer.Status != "HTTP 200" || answer.Body != "" {
+		return
+	}
+	if library := libraryOfLink(t.wholeHistory, cut.Fault.On); library != "pgJDBC" && !strings.HasSuffix(library, "Connector/J") {
+		return
+	}
+	cause.What = "The app answers 200 with an empty body after its connection to " + t.view.Database.Noun + " broke. " +
+		"Spring MVC 6.2 does that by itself: it takes the driver's error for a client's disconnect (spring-framework issue 34481)."
+	cause.Mend = "With Spring, add a @RestControllerAdvice whose @ExceptionHandler({DataAccessException.class, TransactionException.class}) returns status 503. " +
+		"Otherwise, answer with an error if a statement or the commit fails."
 }

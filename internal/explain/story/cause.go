@@ -85,7 +85,8 @@ type causeRule struct {
 // causeRules returns all rules, in the order in which they are tried.
 func causeRules(c causeChecks) []causeRule {
 	return slices.Concat(c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
-		transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast(), sagaChecks{c.app.trace}.causeRules())
+		transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast(), sagaChecks{c.app.trace}.causeRules(),
+		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun))
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
@@ -96,6 +97,7 @@ func generalRules(c causeChecks) []causeRule {
 	const lost, ghost, once = properties.NoLostEvent, properties.NoGhostEvent, properties.AppliedOnce
 	const useOneTransaction = "Write the order and its outbox row in one transaction, and publish from that row."
 	const recordWithEffect = "Insert the event's own id and the consumer's name under a unique key, in the same transaction as the effect."
+	reconnect := reconnectChecks{publisher, consumer, c.probes}
 	timeout := noTimeoutCause()
 	position := Cause{positionBeforePublish, fmt.Sprintf("The relay confirms the slot's position before the %s has the event.", c.noun), fmt.Sprintf("Confirm a transaction only when the %s has acknowledged all of its events.", c.noun)}
 	loop := crashLoopCause()
@@ -124,7 +126,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, c.restart.hasNoQueueLeft, notMadeAgainCause(c.noun)},
 		{lost, c.restart.stoppedWorking, stoppedAfterRestartCause()},
 		{lost, publisher.droppedAsDuplicate, Cause{"taken-for-a-repeat", fmt.Sprintf("The %s treats the event as a duplicate of another message, so it acknowledges and drops it.", c.noun), "Give each event its own deduplication id or sequence number. Do not share one within a batch or a customer."}},
-		{lost, app.omittedOutboxRow, Cause{rowLeftOut, "The order commits without the outbox row that other orders have.", "Fail the order if its row is not written, for example after a caught error, an inner rollback, or an insert that adds nothing."}},
+		{lost, app.omittedOutboxRow, rowLeftOutCause()},
 		{lost, app.hasNoOutbox, noRow},
 		{lost, publisher.markedSentBeforePublish, Cause{"marked-before-publish", fmt.Sprintf("The row is marked as sent before the %s has the event.", c.noun), "Publish, wait for the acknowledgement, then mark the row. A claim on a row must expire."}},
 		{lost, publisher.markedSentBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked as sent while its event is still in an open broker transaction.", fmt.Sprintf("Commit the %s transaction first, then mark the row.", c.noun)}},
@@ -132,6 +134,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, publisher.markedSentWithoutAck, Cause{markedWithoutAck, fmt.Sprintf("The row is marked as sent although the %s never acknowledged the event.", c.noun), fmt.Sprintf("Mark only the rows that the %s has acknowledged, and retry the others.", c.noun)}},
 		{lost, publisher.rowLeaseNeverExpires, Cause{"claim-never-ends", "A relay claimed the row before the fault, and no relay picks it up again.", "Let claims expire, in a loop that continues after errors. Do not let a crash use up the last attempt."}},
 		{lost, publisher.skippedLateCommit, Cause{"late-commit-skipped", "The relay skips a row that commits after a newer row.", "Select all rows that are not marked as sent. Ids and timestamps are not in commit order."}},
+		{lost, publisher.resumedStreamPastOrder, Cause{"stream-resumed-past-event", "The relay starts its replication stream again beyond an event that it has neither published nor confirmed.", "Start at the slot's confirmed position, by asking for 0/0, and not at the last position that was received."}},
 		{lost, publisher.confirmedPositionPastOrder, position},
 		{lost, publisher.savedPositionPastOrder, position},
 		{lost, publisher.readsSlotCreatedTooLate, Cause{"slot-made-too-late", "The replication slot is created after the order's commit, so it reads only later changes.", "Create one permanent slot before the first order, and never recreate it."}},
@@ -145,7 +148,8 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, c.errors.publisherStopped, Cause{stoppedAfterError, "After a server's error the relay keeps running, but never queries " + db + " again.", "Do not let an error end the polling loop. Poll again, or exit the process."}},
 		{lost, hangs, timeout},
 		{lost, c.recovery.onlyWaitsForNotifications, noFallbackPoll()},
-		{lost, c.recovery.publishesOnlyAfterRestart, Cause{"publishing-stopped", "After a broken connection the relay keeps running, but publishes nothing until it is restarted.", "Do not let an error end the task that publishes. Connect again and go on, or exit the process when that task ends."}},
+		reconnect.closedChannelRule(c.noun),
+		{lost, c.recovery.publishesOnlyAfterRestart, publishingStopped()},
 		{lost, c.recovery.deletedPendingRow, Cause{"deleted-unpublished", "The relay deletes a row whose event was never published.", "Let a cleanup delete only rows that are marked as sent, however old the others are."}},
 		{lost, c.recovery.waitsForLockOfDeadProcess, Cause{"lock-never-released", "A killed relay leaves a lock in a table, and no relay can take that lock again.", "Let the lock expire, or use an advisory lock, which ends with its session."}},
 		{lost, idlesAfterRefusal, idle},
@@ -164,6 +168,7 @@ func generalRules(c causeChecks) []causeRule {
 		{once, consumer.appliedAgainAfterRedelivery, Cause{repeatApplied, "The consumer does not recognize a duplicate event, and applies it again.", fmt.Sprintf("Deduplicate by the event's own id, not by the id that the %s gives each copy, and not in memory. Insert that id and the consumer's name under a unique key, in the same transaction as the effect.", c.noun)}},
 		{once, consumer.sharesDedupRecord, Cause{"record-shared", "The consumer mistakes another consumer's deduplication record for its own, and skips the event.", recordWithEffect}},
 		{once, consumer.wroteDedupRecordBeforeEffect, Cause{"recorded-before-effect", "The consumer records the event as seen in one transaction, and applies it in another.", recordWithEffect}},
+		settlementChecks{consumer}.deadLetterRule(),
 		{once, c.errors.consumerGaveUpAfterRefusal, gaveUp},
 		{once, consumer.ackedBeforeEffect, Cause{ackBeforeEffect, "The consumer acknowledges the message although its effect has not committed.", "Commit the effect first, then acknowledge. Never acknowledge after an error."}},
 		{once, consumer.waitsOnSilentLink, timeout},
@@ -182,7 +187,8 @@ func generalRules(c causeChecks) []causeRule {
 	}
 	// Poison explains more than the server's error that it brings about. No earlier release had poison orders.
 	firstAboutErrors := slices.IndexFunc(rules, func(r causeRule) bool { return r.Name == gaveUpAfterError })
-	return slices.Concat(slices.Insert(rules, firstAboutErrors, c.poison.causeRules(c.noun)...), c.rows.causeRules(), pathChecks{publisher}.causeRules(noRow))
+	return slices.Concat(slices.Insert(rules, firstAboutErrors, c.poison.causeRules(c.noun)...), c.rows.causeRules(),
+		reconnect.causeRules(c.noun, db), pathChecks{publisher}.causeRules(noRow))
 }
 
 func noTimeoutCause() Cause {
@@ -252,7 +258,7 @@ func rulesForState(t *orderTrace, all []causeRule) (rules []causeRule) {
 		if holdsByName[r.Name] {
 			r.matches = func() bool { return true }
 			rules = append(rules, r)
-		} else if r.Name == staleApplied || t.outcome != "" && slices.Contains([]string{noTimeout, stoppedAfterRestart, idleAfterError}, r.Name) {
+		} else if r.Name == staleApplied || t.outcome != "" && slices.Contains([]string{noTimeout, stoppedAfterRestart, idleAfterError, notSubscribedAgain}, r.Name) {
 			rules = append(rules, r)
 		}
 	}
@@ -291,7 +297,17 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	case twoTransactions, outboxWriteFails, outboxWriteRolledBack:
 		c.rows.nameConsumerIn(cause)
 	case retriesRunOut:
-		cause.What += t.describeAttempts()
+		cause.What += c.publisher.attempts().describe()
+	case deadLettered:
+		settlementChecks{c.consumer}.nameQueueIn(cause)
+	case messageRejected, ackAfterError, deliveriesRunOut:
+		cause.What += settlementChecks{c.consumer}.describeAttempts()
+	case ackBeforeEffect, gaveUpAfterError:
+		settlementChecks{c.consumer}.addSettlementTo(cause)
+		c.errors.addTo(cause)
+	case okAfterError:
+		c.app.explainEmptyAnswerOfSpring(cause)
+		c.errors.addTo(cause)
 	case taskFailed:
 		cause.What += " The worker reports: " + c.probes.failureOfRestartedTask()
 	case stoppedAfterRestart:
@@ -311,12 +327,14 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 		}
 	case markedWithoutAck: // the name stays, because lists of known failures have it
 		const changesOfOneAttempt = 3 // a claim, a mark and a cleanup
-		if len(t.publishes) > 1 || len(c.publisher.outboxRowUpdates) > changesOfOneAttempt || t.describeAttempts() != "" {
-			cause.What = fmt.Sprintf("After failed attempts the row is given up or marked as sent, although the %s never acknowledged the event.", c.noun)
+		if len(t.publishes) > 1 || len(c.publisher.outboxRowUpdates) > changesOfOneAttempt || c.publisher.attempts().areSeveral() {
+			cause.What = fmt.Sprintf("After failed attempts the row is given up or marked as sent, although the %s never acknowledged the event.", c.noun) + c.publisher.attempts().describe()
 			cause.Mend = "Retry for as long as an outage can last. If giving up is the design, say so with limits.gives-up."
+		} else if c.publisher.publishesWithoutConfirms() {
+			cause.Mend = "Turn on publisher confirms for the channel, and wait for each. " + cause.Mend
 		}
 		c.errors.addTo(cause)
-	case crashLoop, rowLeftOut, ackBeforeEffect, gaveUpAfterError, stoppedAfterError, requestKeepsFailing, okAfterError, noRollback, idleAfterError:
+	case crashLoop, rowLeftOut, stoppedAfterError, requestKeepsFailing, noRollback, idleAfterError:
 		c.errors.addTo(cause)
 	}
 	return cause

@@ -50,6 +50,8 @@ func (c handlerChecks) rulesForWrongEffects() []causeRule {
 			"Write the effect in the transaction that marks the event. Or insert the event's id and the handler's name under a unique key, in the same transaction as the effect."}},
 		{once, c.ranInTwoWorkers, Cause{"handled-by-two-workers", "Two workers run the handler for the same event, and both commit their effects.",
 			"Claim the row with FOR UPDATE SKIP LOCKED. If the claim is a lease, commit the effect only if the worker still holds it."}},
+		{once, c.reopenedRowAfterLostReply, Cause{"success-overwritten", "The effect and its mark commit, but the reply is lost. The worker then updates the row again, and the handler runs a second time.",
+			"A commit that returns an error may have succeeded. Record a failure only in a row that is not marked as finished."}},
 	}
 }
 
@@ -137,4 +139,19 @@ func (c handlerChecks) ranInTwoWorkers() bool {
 		slices.ContainsFunc(commits, func(tx history.Transaction) bool {
 			return tx.CommittedBy.Request != nil && commits[0].CommittedBy.Request != nil && tx.CommittedBy.Instance() != commits[0].CommittedBy.Instance()
 		})
+}
+
+// reopenedRowAfterLostReply reports whether an effect committed with its mark and without a reply, and the worker's next
+// update of the order's row had no effect.
+func (c handlerChecks) reopenedRowAfterLostReply() bool {
+	commits, nameOrder := c.effectCommits()
+	i := slices.IndexFunc(commits, func(tx history.Transaction) bool {
+		return tx.CommittedBy.Request != nil && !tx.CommittedBy.ReplyDelivered() && !c.writes.AreUnmarkedIn(tx)
+	})
+	if !nameOrder || i < 0 || c.trace.survivedCut(c.publisher.role, faults.Postgres) == nil {
+		return false
+	}
+	updates := c.publisher.outboxRowUpdates
+	next := slices.IndexFunc(updates, func(tx history.Transaction) bool { return tx.At > commits[i].At })
+	return next >= 0 && !c.writes.AreIn(updates[next]) && updates[next].At < commits[len(commits)-1].At
 }

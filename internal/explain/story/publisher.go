@@ -175,6 +175,36 @@ func (p publisherChecks) confirmedPositionPastOrder() bool {
 	})
 }
 
+// resumedStreamPastOrder reports whether the relay read the order from its slot, started the stream again before it had
+// confirmed that position, and did not get the order again.
+func (p publisherChecks) resumedStreamPastOrder() bool {
+	t := p.trace
+	read := t.exchanges.Last(func(x *history.Exchange) bool {
+		return x.SentKind() == label.KindXLogData && x.Arrival() != nil && slices.Contains(x.Message().Orders, t.order)
+	})
+	if read == nil || t.outcome != history.Lost || !t.view.Database.HasSlots {
+		return false
+	}
+	if len(p.outboxRowUpdates) > 0 || p.createdSlotAfterOrderCommit() || p.savedPositionPastOrder() {
+		return false
+	}
+	resume := t.exchanges.First(func(x *history.Exchange) bool {
+		return x.SentKind() == label.KindStartReplication && x.Succeeded() && x.SentAt() > read.SentAt()
+	})
+	return resume != nil && !t.exchanges.Any(func(x *history.Exchange) bool {
+		return x.SentKind() == label.KindStatus && x.SentAt() < resume.SentAt() && x.Message().Position > read.Message().Position
+	})
+}
+
+// publishesWithoutConfirms reports whether the publisher has opened an AMQP channel, and has asked neither for confirms nor
+// for transactions.
+func (p publisherChecks) publishesWithoutConfirms() bool {
+	hasSent := func(labels ...label.Label) bool {
+		return p.trace.exchanges.Any(func(x *history.Exchange) bool { return x.Role() == p.role && slices.Contains(labels, x.SentLabel()) })
+	}
+	return len(p.trace.publishes) > 0 && hasSent(label.ChannelOpen) && !hasSent(label.ConfirmSelect, label.TxSelect)
+}
+
 // savedPositionPastOrder reports whether the relay read the order from the log, then saved its position in a table, and
 // never read the order again.
 func (p publisherChecks) savedPositionPastOrder() bool {

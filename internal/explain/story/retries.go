@@ -20,43 +20,142 @@ func (c pathChecks) retriesRunOutRule() causeRule {
 // stoppedTryingDuringOutage reports whether the publisher tried several times during an outage, and never after it.
 func (c pathChecks) stoppedTryingDuringOutage() bool {
 	const pausesOfSilence = 4 // a pause that doubles would explain a silence of twice the longest one
-	t := c.publisher.trace
-	times, end := t.attemptsDuringOutage()
+	t, tried := c.publisher.trace, c.publisher.attempts()
+	outage := t.outageOfDestination()
+	if outage == nil || !tried.areSeveral() {
+		return false
+	}
 	var longestPause time.Duration
-	for i := 1; i < len(times); i++ {
-		longestPause = max(longestPause, times[i]-times[i-1])
+	for i := 1; i < len(tried.times); i++ {
+		longestPause = max(longestPause, tried.times[i]-tried.times[i-1])
 	}
-	return len(times) > 1 && t.orderCommits[len(t.orderCommits)-1].At < end && t.drainEndedAt-times[len(times)-1] > pausesOfSilence*longestPause && !t.publishes.Any(func(x *history.Exchange) bool { return x.SentAt() > end && x.Arrival() != nil })
+	last, end := len(tried.times)-1, outage.Healed.At
+	// The last failure may be recorded just after the outage.
+	return tried.times[last-1] < end && t.drainEndedAt-tried.times[last] > pausesOfSilence*longestPause &&
+		!t.publishes.Any(func(x *history.Exchange) bool { return x.SentAt() > end && x.Arrival() != nil })
 }
 
-// describeAttempts returns a sentence about the attempts of a publisher that has given up, or "" if none were seen.
-func (t *orderTrace) describeAttempts() string {
-	times, _ := t.attemptsDuringOutage()
-	if len(times) < 2 {
-		return ""
-	}
-	return fmt.Sprintf(" It made about %d attempts in %s.", len(times), formatDuration((times[len(times)-1] - times[0]).Round(time.Second)))
-}
-
-// attemptsDuringOutage returns when the publisher worked on its rows during the first outage of its link to the destination, and
-// when that outage ended. The times end with the last change of the order's own row, and are empty without one.
-func (t *orderTrace) attemptsDuringOutage() (times []time.Duration, end time.Duration) {
-	i := slices.IndexFunc(t.faults, func(e *history.Event) bool {
-		return history.IsLinkBetween(e.Fault.On, t.view.Publisher(), faults.Broker) && parseFault(e.Fault).HasDowntime()
-	})
-	if i < 0 || len(t.orderCommits) == 0 {
-		return nil, 0
-	}
-	// Later on, the statement that gives up on each row would be the rarest one.
-	outage, lastChangeAt := t.faults[i], t.orderCommits[len(t.orderCommits)-1].At
-	attempts := history.Attempts{Instance: history.InstanceOf(outage.Fault.On)}
-	for j := outage.Seq; j < len(t.view.Events) && end == 0; j++ {
-		e := &t.view.Events[j]
-		if e.Wire != nil && e.At <= lastChangeAt && history.ServerOf(e.Wire.Link) == faults.Postgres { // a library reconnects whether or not anybody tries
-			attempts.Observe(e)
-		} else if e.Fault != nil && e.Fault.Index == outage.Fault.Index {
-			end = e.At
+// outageOfDestination returns the first outage between the publisher and the destination that the order has met, or nil.
+func (t *orderTrace) outageOfDestination() *history.FaultRecord {
+	for _, f := range t.view.Faults {
+		if f.Healed == nil || f.Healed.At < t.orderCommit.At || !slices.Contains(t.faults, f.Fired) {
+			continue
+		}
+		isOfDestination := history.IsLinkBetween(f.On, t.view.Publisher(), faults.Broker) || f.Fired.Fault.InterruptedServer() == faults.Broker
+		if isOfDestination && parseFault(f.Fired.Fault).HasDowntime() {
+			return &f
 		}
 	}
-	return attempts.Times(), end
+	return nil
+}
+
+// attempts is what a history shows of the attempts to publish one event.
+type attempts struct {
+	times    []time.Duration
+	evidence attemptEvidence
+}
+
+// attemptEvidence says what each time of [attempts] stands for.
+type attemptEvidence int
+
+const (
+	oneForEachAttempt attemptEvidence = iota
+	lastMayOnlyGiveUp                 // the last update of the row has a statement of its own
+	onlyRowUpdates                    // an attempt may update the row more than once
+)
+
+func (a attempts) areSeveral() bool {
+	const updatesOfOneAttempt = 2 // a claim and a mark
+	return len(a.times) > updatesOfOneAttempt || len(a.times) > 1 && a.evidence == oneForEachAttempt
+}
+
+// describe returns a sentence with the number, or "" unless there were several attempts.
+func (a attempts) describe() string {
+	if !a.areSeveral() {
+		return ""
+	}
+	n := len(a.times)
+	span := formatSpan(a.times[n-1] - a.times[0])
+	switch a.evidence {
+	case lastMayOnlyGiveUp:
+		return fmt.Sprintf(" It made %d or %d attempts in %s.", n-1, n, span)
+	case onlyRowUpdates:
+		return fmt.Sprintf(" It updated the event's row %d times in %s.", n, span)
+	default:
+		return fmt.Sprintf(" It made %d attempts in %s.", n, span)
+	}
+}
+
+func formatSpan(d time.Duration) string {
+	if d < time.Second {
+		return "less than a second"
+	}
+	return formatDuration(d)
+}
+
+// attempts counts the event's publishes. While the destination is away no publish is seen, so it then counts by the
+// updates of the event's own row.
+func (p publisherChecks) attempts() (a attempts) {
+	t := p.trace
+	outage := t.outageOfDestination()
+	if outage == nil || outage.Kind == faults.Refuse {
+		for _, x := range t.publishes {
+			a.times = append(a.times, x.SentAt())
+		}
+		return a
+	}
+	timesByStatement := map[uint32][]time.Duration{}
+	var statements []uint32
+	for _, tx := range p.outboxRowUpdates {
+		if !p.updatesRowOf(t.order, tx) {
+			continue
+		}
+		statement := p.lastOutboxWriteOf(tx)
+		a.times, statements = append(a.times, tx.At), append(statements, statement)
+		timesByStatement[statement] = append(timesByStatement[statement], tx.At)
+	}
+	if len(statements) == 0 {
+		return a
+	}
+	likeFirst, isUnclaimed := timesByStatement[statements[0]], p.publishesWithoutClaim()
+	// An ORM writes only the columns that change, so attempts may differ. Statements that take turns are steps of one attempt.
+	isOneForEach := isUnclaimed && len(slices.Compact(slices.Clone(statements))) == len(timesByStatement)
+	switch {
+	case isOneForEach && len(timesByStatement[statements[len(statements)-1]]) == 1:
+		a.evidence = lastMayOnlyGiveUp
+	case isOneForEach:
+	case !isUnclaimed && len(a.times) == 2*len(likeFirst): // each claim has its outcome
+		a.times = likeFirst
+	default:
+		a.evidence = onlyRowUpdates
+	}
+	return a
+}
+
+func (p publisherChecks) updatesRowOf(order string, tx history.Transaction) bool {
+	return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
+		return r.Kind == history.ChangeUpdate && slices.Contains(p.outboxTables, r.Table) && slices.Contains(slices.Concat(r.Orders, r.AddedWith), order)
+	})
+}
+
+// publishesWithoutClaim reports whether some event was published before any update of its row had committed.
+func (p publisherChecks) publishesWithoutClaim() bool {
+	whole := history.NewView(p.trace.wholeHistory)
+	return whole.ExchangesAsSent().Any(func(x *history.Exchange) bool {
+		return isPublish(x) && whole.Call(x.Message().Order) != nil && !slices.ContainsFunc(whole.Commits(), func(tx history.Transaction) bool {
+			return tx.At < x.First.At && p.updatesRowOf(x.Message().Order, tx)
+		})
+	})
+}
+
+// lastOutboxWriteOf returns the digest of the transaction's last statement that wrote to the outbox, or 0.
+func (p publisherChecks) lastOutboxWriteOf(tx history.Transaction) uint32 {
+	write := p.trace.exchanges.Last(func(x *history.Exchange) bool {
+		isBefore := x.Conn == tx.CommittedBy.Conn && x.SentAt() <= tx.At
+		return isBefore && x.Writes() && p.usesOutboxTable(x)
+	})
+	if write == nil {
+		return 0
+	}
+	return write.Answer.Wire.SQL
 }

@@ -57,6 +57,8 @@ func TestCauses(t *testing.T) {
 	label := func(label string) func(properties.Event) bool {
 		return func(e properties.Event) bool { return e.Wire != nil && strings.HasPrefix(e.Wire.Label, label) }
 	}
+	// What is left of these histories is the trace of another bug.
+	causeOfRest := map[string]string{"lock-timeout-as-repeat": "redelivery-skipped", "effect-outside-dedupe-transaction": deliveriesRunOut}
 	for name, c := range map[string]struct {
 		cause   string
 		without func(properties.Event) bool
@@ -81,17 +83,17 @@ func TestCauses(t *testing.T) {
 		"batch-has-its-first-id":            {"taken-for-a-repeat", ledger(properties.LedgerLog)},
 		"go-pq-cdc-in-its-snapshot":         {"no-timeout", fault},
 		"recovery-forgets-a-branch":         {"", fault},
-		"high-water-mark":                   {"", fault},
+		"high-water-mark":                   {"redelivery-skipped", fault},
 		"mark-before-transaction":           {"marked-before-broker-commit", fault},
 		"overtake-locked-rows":              {"published-out-of-turn", label("publish")},
 		"publish-without-key":               {"", fault},
 		"flush-cut-short":                   {"marked-without-ack", fault},
-		"theschwartz":                       {"", ledger(properties.LedgerPending)},
+		"theschwartz":                       {"dropped-after-broken-connection", ledger(properties.LedgerPending)},
 		"confirm-only-own":                  {"", fault},
 		"graphile-worker":                   {"", fault},
 		"never-reconnects":                  {"", fault},
 		"lock-timeout-as-repeat":            {"ack-before-effect", label("insert inbox")},
-		"inner-rollback":                    {"", fault},
+		"inner-rollback":                    {"row-left-out", ledger(properties.LedgerLog)},
 		"row-left-out":                      {"row-left-out", label("update outbox")},
 		"confirms-one-byte-more":            {"position-before-publish", label("status")},
 		"listener-skips-a-late-commit":      {"late-commit-skipped", ledger(properties.LedgerLog)},
@@ -99,12 +101,16 @@ func TestCauses(t *testing.T) {
 		"forgets-at-its-start":              {"record-deleted", label("deliver")},
 		"applies-twice-from-its-inbox":      {"", fault},
 		"reaper-ends":                       {"claim-never-ends", ledger(properties.LedgerPending)},
+		"failure-overwrites-success":        {"success-overwritten", fault},
+		"polls-another-channel":             {"row-never-selected", label("select pgpubsub")},
+		"resumes-at-last-received":          {"stream-resumed-past-event", label("xlogdata")},
+		"commits-after-an-error":            {"failed-request-committed", ledger(properties.LedgerLog)},
 	} {
 		h, property, v := recorded(t, name)
 		if got := nameOf(ExplainViolation(h, property, v)); got != c.cause {
 			t.Errorf("%s: the cause is %q, want %q", name, got, c.cause)
 		}
-		if got := nameOf(ExplainViolation(slices.DeleteFunc(h, c.without), property, v)); got != "" {
+		if got := nameOf(ExplainViolation(slices.DeleteFunc(h, c.without), property, v)); got != causeOfRest[name] {
 			t.Errorf("%s: without its trace the cause is %q", name, got)
 		}
 	}

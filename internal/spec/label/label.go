@@ -24,16 +24,19 @@ const (
 
 // These labels are used only for some brokers.
 const (
-	Nack         Label = "nack"   // RabbitMQ and SQS: a consumer rejects a message
-	Nak          Label = "nak"    // JetStream: a consumer asks for redelivery of a message
-	Reject       Label = "reject" // RabbitMQ: a consumer rejects one message
-	Term         Label = "term"   // JetStream: a consumer asks that a message is not delivered again
-	BatchAck     Label = "batch ack"
-	Get          Label = "get" // RabbitMQ: a consumer fetches one message with basic.get
-	BasicConsume Label = "basic.consume"
-	TxCommit     Label = "tx.commit"
-	QueueBind    Label = "queue.bind"
-	StreamCreate Label = "api stream.create"
+	Nack          Label = "nack"   // RabbitMQ and SQS: a consumer rejects a message
+	Nak           Label = "nak"    // JetStream: a consumer asks for redelivery of a message
+	Reject        Label = "reject" // RabbitMQ: a consumer rejects one message
+	Term          Label = "term"   // JetStream: a consumer asks that a message is not delivered again
+	BatchAck      Label = "batch ack"
+	Get           Label = "get" // RabbitMQ: a consumer fetches one message with basic.get
+	BasicConsume  Label = "basic.consume"
+	ChannelOpen   Label = "channel.open"
+	ConfirmSelect Label = "confirm.select"
+	TxSelect      Label = "tx.select"
+	TxCommit      Label = "tx.commit"
+	QueueBind     Label = "queue.bind"
+	StreamCreate  Label = "api stream.create"
 )
 
 // These labels are used for databases. In a full label, a table name follows verbs such as Select and Insert.
@@ -106,7 +109,7 @@ func (l Label) Statements() (statements []Label) {
 func (l Label) IsConnectionSetup() bool {
 	switch l {
 	case Connect, "set", "show", Listen, "unlisten", "discard", "deallocate", Pull, Begin,
-		"channel.open", "channel.close", "connection.close", "confirm.select", "tx.select", "basic.qos", BasicConsume, "basic.cancel":
+		ChannelOpen, "channel.close", "connection.close", ConfirmSelect, TxSelect, "basic.qos", BasicConsume, "basic.cancel":
 		return true
 	}
 	return strings.HasPrefix(string(l), "api ")

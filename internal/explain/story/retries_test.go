@@ -1,0 +1,43 @@
+package story
+
+import (
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+func TestAttemptsAreCountedForOneEvent(t *testing.T) {
+	const claim, failure, giveUp = 1, 2, 3
+	update := func(s *script, order string, statement uint32) {
+		reply := len(s.events) + 1
+		s.commit(relayDB, order, "update outbox")
+		s.events[reply].Wire.SQL, s.events[reply].Wire.Write = statement, true
+	}
+	for want, c := range map[string]struct{ before, after []uint32 }{
+		"made 5 attempts in 4s": {nil, []uint32{failure, failure, failure, failure, failure}},
+		"made 2 or 3 attempts":  {nil, []uint32{failure, failure, giveUp}},
+		"made 3 attempts":       {[]uint32{claim}, []uint32{failure, claim, failure, claim, giveUp}},
+		"row 4 times":           {[]uint32{claim}, []uint32{claim, claim, claim}},
+		"does not try":          {[]uint32{claim}, []uint32{failure}},
+	} {
+		s := scriptAfterRun(history.Baseline{Outbox: []string{"outbox"}}).place("o1").place("o2")
+		for _, statement := range c.before {
+			update(s, "o1", statement)
+		}
+		s.send(relayBroker, history.WireHeld, history.Wire{Label: "publish", Order: "o1"}).fault(faults.Cut, relayBroker)
+		s.events[len(s.events)-1].Fault.Text = `cut at relay.0/broker "publish" #1 before, for 8s`
+		for _, statement := range c.after {
+			update(s.wait(time.Second), "o1", statement)
+			update(s, "o2", statement)
+		}
+		s.add(history.Event{Fault: &history.Fault{What: history.FaultHealed, On: relayBroker}}).wait(time.Minute).ask(relayDB, "select outbox idle", "")
+		cause := retriesRunOut
+		if len(c.after) == 1 {
+			cause = "row-not-taken-up"
+		}
+		expect(t, want, s.tell(properties.NoLostEvent, "", history.Lost), cause, want)
+	}
+}
