@@ -172,7 +172,7 @@ func (l *faultParser) parseOptions(f *Fault) error {
 	f.OneConnection = l.consumeBoth(",", "one connection")
 	if l.consumeBoth(",", "for ") {
 		duration := l.nextWord()
-		if duration == "the" {
+		for duration == "the" || duration == "the first" {
 			duration += " " + l.nextWord()
 		}
 		if err := f.SetDuration(duration); err != nil {

@@ -8,6 +8,8 @@ import (
 
 // oneOfEach are lines as Fault.String writes them.
 var oneOfEach = []string{
+	`cut at relay.0/broker "publish" #1 before, for the retries`,
+	`cut at relay.0/broker "publish" #1 before, for the first retries`,
 	`kill at relay.0/postgres "update outbox" #1 unanswered`,
 	`kill at relay.*/broker "publish" #12 before, restart when backends are gone`,
 	`kill at app.0/postgres "commit" #2 after, restart while backends linger`,
