@@ -50,7 +50,7 @@ func TestAFailedReplayNamesTheLineOfAnErrorHandler(t *testing.T) {
 	s, dir := borrowSession(t), t.TempDir()
 	files := map[string]string{"outbox.yaml": shopWithLines, "relay.py": relayWithTwoMarks}
 	for _, name := range []string{"service.py", "schema.sql", "vendor/pg.py", "vendor/nats.py"} {
-		text, err := os.ReadFile(filepath.Join("../../docs/examples/shop", filepath.Base(name)))
+		text, err := os.ReadFile(filepath.Join("../../docs/examples/shop", name))
 		if files[name] = string(text); err != nil {
 			t.Fatal(err)
 		}

@@ -3,8 +3,7 @@ import os
 import sys
 import time
 
-import nats
-import pg
+from vendor import nats, pg
 
 
 def one_round(db, broker, subject):

@@ -4,8 +4,8 @@ import os
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-import pg
 import relay
+from vendor import pg
 
 
 def place(order):

@@ -1,6 +1,6 @@
 """A service as teams write it: fixed addresses and port, a login, an idempotency key, and two processes.
 
-It needs pg.py and nats.py from ../shop. The first argument chooses the process.
+It needs pg.py and nats.py from the example shop. The first argument chooses the process.
 """
 import json
 import os

@@ -7,7 +7,7 @@ app:
     - INSERT INTO outbox (id, payload) VALUES (gen_random_uuid(), '{"order":"{{.Order}}"}')
 relay:
   start: [python3, -B, relay.py]
-  env: {PYTHONPATH: ../../../../docs/examples/shop}
+  env: {PYTHONPATH: ../../../../docs/examples/shop/vendor}
   ready: port
 committed: SELECT ref FROM orders
 pending: SELECT count(*) FROM outbox WHERE status <> 'sent'

@@ -5,7 +5,7 @@ setup:
   - {http: POST /login, save: {token: 'header:Token'}}
 app:
   start: [python3, -B, service.py, '{{.Port}}']
-  env: {PYTHONPATH: ../../../../docs/examples/shop}
+  env: {PYTHONPATH: ../../../../docs/examples/shop/vendor}
   place: {http: 'POST /orders/{{.Order}}', headers: {Authorization: '{{.Saved.token}}'}}
 relay: app
 committed: SELECT ref FROM orders

@@ -6,7 +6,7 @@ app:
     - INSERT INTO outbox (id, payload) VALUES (gen_random_uuid(), '{"order":"{{.Order}}"}')
 relay:
   start: [python3, -B, relay.py]
-  env: {PYTHONPATH: ../../../../docs/examples/shop}
+  env: {PYTHONPATH: ../../../../docs/examples/shop/vendor}
 committed: SELECT ref FROM orders
 pending: SELECT count(*) FROM outbox WHERE sent_at IS NULL
 event: {order: 'body:$.order', id: 'header:Event-Id'}
