@@ -148,9 +148,9 @@ func (f Finding) hitsOtherCodeThan(other Finding) bool {
 	if f.Outcome == "" || other.Outcome == "" {
 		return false
 	}
-	// Each client has its own timeouts, and its own handling of errors.
-	hasTwoCauses := other.causeName() != "" && f.causeName() != other.causeName()
-	byServer := hasTwoCauses || strings.HasPrefix(f.Fault, string(faults.Silence))
+	// Each client has its own timeouts, and its own way to connect again.
+	stallsInTwoWays := f.Outcome != properties.Lost && other.causeName() != "" && f.causeName() != other.causeName()
+	byServer := stallsInTwoWays || strings.HasPrefix(f.Fault, string(faults.Silence))
 	mine, others := faultedPrograms(f.Fault, byServer), faultedPrograms(other.Fault, byServer)
 	return len(mine) > 0 && len(others) > 0 && !slices.ContainsFunc(mine, func(name string) bool { return slices.Contains(others, name) })
 }
@@ -176,7 +176,10 @@ func relatedCauses() [][]string {
 		{"consumer-dual-write", "two-transactions"},
 		{"no-outbox-row", "published-uncommitted"},
 		{"marked-without-ack", "gave-up-after-error", "retries-run-out"},
-		{"stopped-for-good", "stopped-after-error", "idle-after-error", "publishing-stopped", "stopped-after-restart"},
+		{"marked-before-publish", "marked-without-ack"},
+		{"ack-before-effect", "ack-after-error", "auto-ack", "offset-skipped"},
+		{"recorded-before-effect", "redelivery-skipped"},
+		{"stopped-for-good", "stopped-after-error", "idle-after-error", "publishing-stopped", "stopped-after-restart", "channel-not-reopened", "not-subscribed-again"},
 		{"event-overtaken", "published-out-of-turn"},
 	}
 }

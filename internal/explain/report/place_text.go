@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -19,7 +20,10 @@ func PlaceLines(indent string, places []Place) (lines []string) {
 		rows = append(rows, row{replaceControlChars(where), replaceControlChars(strings.TrimSpace(code))})
 		width = max(width, utf8.RuneCountInString(where))
 	}
-	for _, p := range places {
+	for i, p := range places {
+		if i+1 < len(places) && haveSameCaller(p, places[i+1]) { // the last of them shows it
+			p.Lines = p.Lines[:1]
+		}
 		if len(p.Lines) == 0 {
 			add(p.Action, p.Statement)
 		}
@@ -37,6 +41,10 @@ func PlaceLines(indent string, places []Place) (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s%-*s  %s", indent, width, r.where, code))
 	}
 	return lines
+}
+
+func haveSameCaller(a, b Place) bool {
+	return len(a.Lines) > 1 && len(b.Lines) > 1 && slices.Equal(a.Lines[1:], b.Lines[1:])
 }
 
 func truncate(text string, width int) string {

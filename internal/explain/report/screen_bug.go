@@ -119,11 +119,25 @@ func (b Bug) otherSymptoms() (texts []string) {
 	return firstFew(texts, maxSymptoms)
 }
 
+// otherCauses names the related causes that no other symptom stands for, because one of them may need a fix of its own.
+func (b Bug) otherCauses() (names []string) {
+	for _, f := range b.others {
+		isNew := !slices.Contains(append([]string{"", b.causeName()}, names...), f.causeName())
+		if isNew && f.symptom() == b.symptom() {
+			names = append(names, f.causeName())
+		}
+	}
+	return names
+}
+
 // remarks says how often the bug showed, and what a user must know before trusting its replay.
 func (b Bug) remarks(furtherFaults int, clock *Clock) string {
 	var sentences []string
 	if furtherFaults > 0 && !b.Property.Warning {
 		sentences = append(sentences, countWithNoun(furtherFaults, "more fault")+" showed the same.")
+	}
+	if names := b.otherCauses(); len(names) > 0 {
+		sentences = append(sentences, "It also showed as "+strings.Join(names, " and ")+".")
 	}
 	if n := b.Reproduced; n.Failed < n.Runs {
 		sentences = append(sentences, fmt.Sprintf("It showed in only %d of %s.", n.Failed, countWithNoun(n.Runs, "replay")))

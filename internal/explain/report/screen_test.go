@@ -26,7 +26,7 @@ func writtenBy(t *testing.T, write func(io.Writer, Result) error, r Result) stri
 
 // dualWrite has one bug that two properties and three faults show, and a cause that was not replayed.
 func dualWrite() Result {
-	return resultWithFindings(lossBy("", "two-transactions", asWarning), lossBy(cutOfApp, "no-outbox-row"), lossBy(killOfApp, "no-outbox-row", func(f *Finding) {
+	return resultWithFindings(lossBy("", "two-transactions", asWarning), lossBy(cutOfApp, "outbox-write-rolled-back"), lossBy(killOfApp, "no-outbox-row", func(f *Finding) {
 		f.Scenario, f.Story.Sentences = "lost.yaml", []string{"o1 was committed.", "At +9 ms app.0 was killed."}
 		f.Property.Seen = []Seen{{Sighting: NewSighting(`cut at app.0/postgres "begin" #2 before`, "no-outbox-row")}, {Sighting: NewSighting(killOfRelay, "claim-never-ends")}}
 		f.Places = []Place{
@@ -76,6 +76,15 @@ func TestEveryFormatShowsThePlaces(t *testing.T) {
 	}
 	if strings.Contains(writtenBy(t, WriteHTML, dualWrite()), "# <script>") {
 		t.Error("a line of code became markup")
+	}
+}
+
+func TestACommonCallerIsShownOnce(t *testing.T) {
+	calledFrom := func(line int) Place { return Place{Lines: []SourceLine{{File: "a.py"}, {File: "b.py", Number: line}}} }
+	for line, want := range map[int]int{7: 3, 8: 4} {
+		if got := PlaceLines("", []Place{calledFrom(7), calledFrom(line)}); len(got) != want {
+			t.Errorf("got %q, want %d lines", got, want)
+		}
 	}
 }
 
