@@ -18,7 +18,7 @@ func TestThreeRelaysCompeteForTheSameRows(t *testing.T) {
 			target := pairTarget(t, name)
 			addSchema(leaseSchema)(&target)
 			target.Drain.Seconds, target.Claims = 1, []string{properties.OneOwner}
-			r, contest := prepareRun(t, borrowSession(t), target), plan.Contest("", trial.ContestRelays).Scenario
+			r, contest := prepareRun(t, borrowSession(t), target), plan.Contest(plan.TargetShape{}, trial.ContestRelays).Scenario
 			v, err := r.try(t.Context(), 0, contest)
 			if cause == "" {
 				wantViolated(t, v, err)

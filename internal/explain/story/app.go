@@ -6,10 +6,56 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // appChecks holds the checks for bugs in how the app writes an order and its event.
 type appChecks struct{ trace *orderTrace }
+
+const useOneTransaction = "Write the order and its outbox row in one transaction, and publish from that row."
+
+func noRowCause() Cause {
+	return Cause{noOutboxRow, "The order commits without an outbox row, so the unsent event exists only in the app's memory.", useOneTransaction}
+}
+
+// directSendRules need no knowledge of the order's table, so they come last.
+func (a appChecks) directSendRules() []causeRule {
+	return []causeRule{
+		{properties.NoLostEvent, a.sendsBesideOutbox, Cause{"sent-beside-outbox", "The app publishes an event by itself, beside the one that the relay takes from the outbox.",
+			"Remove the direct publish if it repeats the outbox's event, and otherwise give it an outbox row of its own."}},
+		{properties.NoLostEvent, a.wroteNothingThatIsRead, noRowCause()},
+	}
+}
+
+// sendsBesideOutbox reports whether the app's own publish has failed, and the relay has sent only other events of the order.
+func (a appChecks) sendsBesideOutbox() bool {
+	t := a.trace
+	arrived, _ := t.ledgers.eventIDs(t.order)
+	own := t.publishes.First(func(x *history.Exchange) bool { return x.Role() == faults.App && !arrived[x.Message().EventID] })
+	if own == nil || t.view.Publisher() != faults.Relay || !t.ledgers.nothingPending() {
+		return false
+	}
+	return len(arrived) > 0 && !t.publishes.Any(func(x *history.Exchange) bool { return x.Role() == faults.Relay && x.HasEvent(own.Message().EventID) })
+}
+
+// wroteNothingThatIsRead reports whether a fault has hit an app that publishes by itself, and no background task ever uses a table
+// that the order has written.
+func (a appChecks) wroteNothingThatIsRead() bool {
+	t := a.trace
+	mayHaveOutbox := len(t.view.Trial.KnownOutbox()) > 0 || history.HasPendingEvents(t.view.Events) || t.exchanges.UseReplication()
+	if mayHaveOutbox || t.firstFault(faults.App) == nil || t.view.Trial.Baseline == nil {
+		return false
+	}
+	if t.cameInTheEnd || t.publishes.Any((*history.Exchange).Succeeded) || len(t.orderCommits) == 0 {
+		return false
+	}
+	hasPublished := history.NewView(t.wholeHistory).ExchangesAsSent().Any(func(x *history.Exchange) bool { return x.Role() == faults.App && isPublish(x) })
+	isPartOfCall := a.sentDuringCalls()
+	return hasPublished && !t.exchanges.Any(func(x *history.Exchange) bool {
+		isInBackground := x.Role() != faults.Consumer && !isPartOfCall[x.First] && !x.IsStatement(label.KindInsert)
+		return isInBackground && slices.ContainsFunc(t.orderCommit.Changes(), func(r history.Changed) bool { return x.SentLabel().NamesTable(r.Table) })
+	})
+}
 
 // committedOnlyOrderRow reports whether the transaction that inserted the order's row wrote nothing else, and no later
 // transaction did more for the order than to update that row.

@@ -86,7 +86,7 @@ type causeRule struct {
 func causeRules(c causeChecks) []causeRule {
 	return slices.Concat(c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
 		transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast(), sagaChecks{c.app.trace}.causeRules(),
-		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun))
+		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
@@ -95,7 +95,6 @@ func causeRules(c causeChecks) []causeRule {
 func generalRules(c causeChecks) []causeRule {
 	app, publisher, consumer := c.app, c.publisher, c.consumer
 	const lost, ghost, once = properties.NoLostEvent, properties.NoGhostEvent, properties.AppliedOnce
-	const useOneTransaction = "Write the order and its outbox row in one transaction, and publish from that row."
 	const recordWithEffect = "Insert the event's own id and the consumer's name under a unique key, in the same transaction as the effect."
 	reconnect := reconnectChecks{publisher, consumer, c.probes}
 	timeout := noTimeoutCause()
@@ -108,7 +107,7 @@ func generalRules(c causeChecks) []causeRule {
 	aborted := Cause{noRollback, "After an error the role goes on in the aborted transaction, in which Postgres refuses every statement with the error 25P02.", "Roll back after every error, or close the connection."}
 	idle := Cause{idleAfterError, "After a server's error the role keeps running, but does not take up its work until it is restarted.", "Do not let an error end the loop or the task. Try again, or exit the process when that task ends."}
 	late := Cause{"due-too-late", "A lease or a retry delay in a row ends long after the delivery deadline.", "Shorten the lease or the delay, or state a longer drain in the manifest."}
-	noRow := Cause{noOutboxRow, "The order commits without an outbox row, so the unsent event exists only in the app's memory.", useOneTransaction}
+	noRow := noRowCause()
 	hangs := func() bool {
 		return c.probes.cameAfterRestart() && app.trace.neverRepeatsSilencedRequest()
 	}
@@ -241,7 +240,7 @@ func findCause(t *orderTrace, c causeChecks) *Cause {
 	// not know what the broker did with an event after acknowledging it.
 	acknowledged := t.publishes.Any(func(x *history.Exchange) bool { return x.Succeeded() && x.Message().Transaction == "" })
 	if t.property == properties.NoLostEvent && (len(t.orderCommits) == 0 || acknowledged && !c.publisher.droppedAsDuplicate() && !c.restart.hasNoQueueLeft() || t.ledgers.hasEvent(t.order)) {
-		return firstMatch(t, c, append(c.operation.rulesFirst(), sagaChecks{t}.causeRules()...)) // these count the rows and the events
+		return firstMatch(t, c, slices.Concat(c.operation.rulesFirst(), sagaChecks{t}.causeRules(), c.app.directSendRules())) // these count the rows and the events
 	}
 	return firstMatch(t, c, rules)
 }

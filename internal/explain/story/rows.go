@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -38,6 +38,8 @@ func (c rowChecks) causeRules() []causeRule {
 			"Select the rows with FOR UPDATE SKIP LOCKED, and mark them in the same transaction. If only one relay may ever run, write limits: {replicas: 1} in the manifest."}},
 		{owner, func() bool { return c.haveRivalsClaimed(true) }, Cause{"claim-not-exclusive", "Several relays write their claim to the outbox, and each of them then publishes the same row.",
 			"Claim in one UPDATE whose sub-select has FOR UPDATE SKIP LOCKED, and publish only the rows that this UPDATE returns."}},
+		{properties.NoDeadlock, func() bool { return true }, Cause{"locks-in-opposite-order", "The request and another transaction each wait for a lock of the other.",
+			"Take locks in the same order everywhere, and retry the request after a deadlock. A clean-up should lock only the old rows, and no table."}},
 		{matches, isAltered(history.AlterationRounded), Cause{"number-rounded", "A number loses digits between the row and the event, as it does in a floating-point variable.",
 			"Publish the payload as the text that was stored, without parsing it. Or write large integers and decimals as strings."}},
 		{matches, isAltered(history.AlterationShifted), Cause{"time-zone-lost", "A time is off by the offset of a time zone, so its zone was dropped or replaced between the row and the event.",
@@ -75,10 +77,10 @@ func (c rowChecks) mismatch() history.Mismatch {
 	return history.Mismatch{}
 }
 
-// rivals returns the relays that published the order's event.
+// rivals returns the instances that published the order's event.
 func (c rowChecks) rivals() (instances []string) {
 	for _, x := range c.publisher.trace.publishes {
-		if x.ArrivedFrom(faults.Relay) && !x.Refused() && !slices.Contains(instances, x.Instance()) {
+		if x.Arrival() != nil && !x.Refused() && !slices.Contains(instances, x.Instance()) {
 			instances = append(instances, x.Instance())
 		}
 	}
@@ -89,16 +91,16 @@ func (c rowChecks) rivals() (instances []string) {
 // If want is false, it reports whether they all only read it.
 func (c rowChecks) haveRivalsClaimed(want bool) bool {
 	t := c.publisher.trace
-	return !slices.ContainsFunc(c.rivals(), func(instance string) bool {
+	return len(c.rivals()) > 1 && !slices.ContainsFunc(c.rivals(), func(instance string) bool {
 		hasRead, hasWritten := false, false
 		for _, x := range t.exchanges {
 			if x.Instance() != instance || x.SentAt() < t.orderRequestedAt {
 				continue
 			}
-			if isPublish(x) {
+			if isPublish(x) && (hasRead || slices.Contains(t.publishes, x)) {
 				break
 			}
-			if x.Succeeded() && c.publisher.usesOutboxTable(x) {
+			if x.Succeeded() && c.publisher.usesOutboxTable(x) && !x.IsStatement(label.KindInsert) {
 				hasRead, hasWritten = true, hasWritten || x.Answer.Wire.Write
 			}
 		}

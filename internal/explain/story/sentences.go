@@ -209,7 +209,7 @@ func (t *orderTrace) senderOf(publish *history.Exchange) string {
 	if publish.Role() == faults.Consumer {
 		return eventpath.DescribeConsumer(publish.Program())
 	}
-	return string(t.owingRole)
+	return string(publish.Role())
 }
 
 // delaySentence says what was still missing when the harness began to probe, although it came in the end.

@@ -49,6 +49,9 @@ func (f *Fold) requeuedEvent(now time.Duration) (eventID string, nextBy time.Dur
 		return "", 0, false
 	}
 	most := 1 // one redelivery is ordinary
+	if !f.ledgers.isBacklogEmpty() {
+		most = -1
+	}
 	for id, bySubscriber := range f.consumers.requeues {
 		for _, s := range bySubscriber {
 			end := max(s.lastAt, f.health.lastStallEnd) + f.Limits.Deadline.Time

@@ -1,0 +1,48 @@
+package story
+
+import (
+	"testing"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+func TestTheCausesOfDuplicatesAndOfDirectSends(t *testing.T) {
+	sendDirectly := func(s *script, eventID string) *script {
+		return s.send("app.0/broker", history.WireRequest, history.Wire{Label: "publish", Order: "o1", EventID: eventID})
+	}
+	withLines := func(polledTable string) *Story {
+		s := newScript()
+		s.events[0].Trial.Baseline = &history.Baseline{}
+		s.call("o1").commit(appDB, "o1", "insert orders", "insert lines").answer("o1", history.OK).seeCommitted("o1")
+		return sendDirectly(s, "eo1").fault(faults.Kill, "app.0").ask(relayDB, "select "+polledTable, "").tell(properties.NoLostEvent, "", history.Lost)
+	}
+	requeued := func(sqlError string) *Story {
+		s := newScript().place("o1").publish("o1", "").deliver("o1").ask("consumer.0/postgres", "insert inbox", sqlError)
+		s.tell(properties.ComesToRest, "", "")
+		history.NewView(s.events).Drain.Drain.Requeued = "eo1"
+		return ExplainViolation(s.events, properties.ComesToRest, properties.Violation{Order: "o1"})
+	}
+	beside := func(eventID string) *Story {
+		return sendDirectly(newScript().place("o1"), eventID).fault(faults.Kill, "app.0").publish("o1", "").mark().tell(properties.NoLostEvent, "", history.Lost)
+	}
+	for i, c := range []struct {
+		story *Story
+		want  string
+	}{
+		{newScript().place("o1").publish("o1", "").publish("o1", "").tell(properties.OneOwner, "", ""), "polls-overlap"},
+		{sendDirectly(newScript().place("o1"), "eo1").publish("o1", "").tell(properties.OneOwner, "", ""), "two-senders"},
+		{requeued("23505"), "duplicate-taken-for-error"}, {requeued(""), "duplicate-requeued"},
+		{withLines("outbox"), noOutboxRow}, {withLines("lines"), ""},
+		{beside("other"), "sent-beside-outbox"}, {beside("eo1"), ""},
+	} {
+		got := ""
+		if c.story.Cause != nil {
+			got = c.story.Cause.Name
+		}
+		if got != c.want {
+			t.Errorf("case %d has the cause %q, want %q", i, got, c.want)
+		}
+	}
+}
