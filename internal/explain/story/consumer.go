@@ -185,8 +185,14 @@ func (c consumerChecks) wasRemovedByBroker() bool {
 // A consumer that applies events later from an inbox table does not count.
 func (c consumerChecks) ackedWithoutEffect() bool {
 	baseline := c.trace.view.Trial.Baseline
-	return c.effectCount == 0 && (baseline == nil || baseline.Later == 0) &&
-		c.trace.exchanges.Any(func(x *history.Exchange) bool { return c.isAck(x, c.deliveries) && x.Arrival() != nil })
+	ack := c.trace.exchanges.First(func(x *history.Exchange) bool { return c.isAck(x, c.deliveries) && x.Arrival() != nil })
+	if c.effectCount > 0 || ack == nil {
+		return false
+	}
+	// A consumer that acknowledges first applies its events later too, but it has stored nothing by then.
+	return baseline == nil || baseline.Later == 0 || !c.trace.anyCommit(func(commit history.Transaction) bool {
+		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].SentAt() && commit.At < ack.SentAt()
+	})
 }
 
 // anyQueryAfterDelivery reports whether a consumer sent Postgres a request that meets the condition, after the last delivery.

@@ -2,13 +2,14 @@ package story
 
 import (
 	"testing"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-func TestTheCausesOfDuplicatesAndOfDirectSends(t *testing.T) {
+func TestTheCausesOfDuplicatesAndOfUnstoredEvents(t *testing.T) {
 	sendDirectly := func(s *script, eventID string) *script {
 		return s.send("app.0/broker", history.WireRequest, history.Wire{Label: "publish", Order: "o1", EventID: eventID})
 	}
@@ -27,6 +28,13 @@ func TestTheCausesOfDuplicatesAndOfDirectSends(t *testing.T) {
 	beside := func(eventID string) *Story {
 		return sendDirectly(newScript().place("o1"), eventID).fault(faults.Kill, "app.0").publish("o1", "").mark().tell(properties.NoLostEvent, "", history.Lost)
 	}
+	ackedFirst := func(hasInbox bool) *Story {
+		s := newScript().place("o1").publish("o1", "").deliver("o1")
+		if s.events[0].Trial.Baseline = (&history.Baseline{Later: time.Second}); hasInbox {
+			s.commit("consumer.0/postgres", "o1", "insert inbox")
+		}
+		return s.settle("ack").fault(faults.Kill, "consumer.0").tell(properties.AppliedOnce, "billing", history.Lost)
+	}
 	for i, c := range []struct {
 		story *Story
 		want  string
@@ -35,6 +43,7 @@ func TestTheCausesOfDuplicatesAndOfDirectSends(t *testing.T) {
 		{sendDirectly(newScript().place("o1"), "eo1").publish("o1", "").tell(properties.OneOwner, "", ""), "two-senders"},
 		{requeued("23505"), "duplicate-taken-for-error"}, {requeued(""), "duplicate-requeued"},
 		{withLines("outbox"), noOutboxRow}, {withLines("lines"), ""},
+		{ackedFirst(false), ackBeforeEffect}, {ackedFirst(true), ""},
 		{beside("other"), "sent-beside-outbox"}, {beside("eo1"), ""},
 	} {
 		got := ""
