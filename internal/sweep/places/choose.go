@@ -83,8 +83,8 @@ func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
 		}
 		return append(marks, sends...)
 	}
-	if claims := ofKind(path, eventpath.Claim); len(claims) > 0 && claims[0].Changes != "" && f.lacks(marks[0]) {
-		return slices.Concat(claims[:1], sends, marks[:1]) // the row may be stuck with its claim
+	if claims := ofKind(path, eventpath.Claim); len(claims) > 0 && claims[0].Changes != "" && f.firedBeforePublish() {
+		return append(claims[:1], sends...) // the row may be stuck with its claim
 	}
 	return append(sends, marks[0])
 }

@@ -54,6 +54,16 @@ func transactionOf(x *history.Exchange) history.Exchanges {
 	return x.TransactionSoFar()
 }
 
+// firedBeforePublish reports whether the fault kept the order's publisher from getting as far as a publish. The time has to
+// tell a claim from a mark, because both are often an update of the same table.
+func (f failure) firedBeforePublish() bool {
+	publish := f.view.Exchanges().First(func(x *history.Exchange) bool { return x.IsPublish() && len(x.CarriedEvents) > 0 && f.mayServeOrder(x) })
+	if f.fired == nil || publish == nil {
+		return f.fired != nil
+	}
+	return publish.First.Seq > f.fired.Seq || publish.Arrival() == nil && f.fault.Do == faults.Kill
+}
+
 // hasSeveralEventIDs reports whether a second effect may be the publisher's doing.
 func (f failure) hasSeveralEventIDs() bool {
 	ids := map[string]bool{}
