@@ -24,7 +24,7 @@ func TestWhenRelaysCompete(t *testing.T) {
 	}{
 		"a whole sweep":            {relays: 3},
 		"a quick run":              {change: func(r *Run) { r.Options.Quick = true }, relays: 2},
-		"only some points": {change: func(r *Run) { r.Options.PointFilter = "publish" }},
+		"only some points":         {change: func(r *Run) { r.Options.PointFilter = "publish" }},
 		"a quick run with a claim": {change: func(r *Run) { r.Options.Quick, r.Target.Claims = true, []string{properties.OneOwner} }, relays: 3},
 		"a relay that is alone":    {change: func(r *Run) { r.Target.Limits.Replicas, r.Target.Relay.Replicas = 1, 1 }},
 		"a third relay cannot run": {answer: answer{err: &trial.TargetError{What: "the port is in use"}}, relays: 3, isNoted: true},
