@@ -24,7 +24,9 @@ func noDeadlock() Rule {
 
 func judgeDeadlocks(f *facts.Facts) (r Finding) {
 	// The victim may also be a relay or a clean-up inside the app.
-	isOfRequest := func(x *history.Exchange) bool { return x.Kind == label.KindInsert || x.Label.LastWord() == f.Trial.OrderTable }
+	isOfRequest := func(x *history.Exchange) bool {
+		return x.Kind == label.KindInsert || x.Label.LastWord() == f.Trial.OrderTable
+	}
 	for _, call := range f.History.Calls {
 		order := call.Call.Order
 		isInRace := call.Call.Operation != nil && call.Call.Operation.Rival != ""

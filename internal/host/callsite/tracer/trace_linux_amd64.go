@@ -100,7 +100,7 @@ func awaitStops(stops chan<- stop) {
 		tid, err := unix.Wait4(-1, &status, unix.WALL, nil)
 		if err == nil {
 			stops <- stop{tid, status}
-		} else if err != unix.EINTR { //nolint:errorlint // a system call's error is not wrapped
+		} else if err != unix.EINTR {
 			return
 		}
 	}

@@ -71,7 +71,8 @@ func (s *survey) promoteIfForbidden() bool {
 		if c.HasEvent && !slices.Contains(a.calls, c) {
 			return false
 		}
-		isForbidden = isForbidden || c.Status == http.StatusForbidden || key.route == a.login && !c.hasWorked()
+		isLockedOut := key.route == a.login && !c.hasWorked()
+		isForbidden = isForbidden || c.Status == http.StatusForbidden || isLockedOut
 	}
 	if !isForbidden || !a.isRegistered {
 		return false
