@@ -5,12 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
-	"github.com/outboxtest/outboxtest/internal/spec/label"
-	"github.com/outboxtest/outboxtest/internal/wire/frame"
 )
 
 // maxSlowPublishes keeps a delivery in flight for longer than a poll interval of five seconds.
@@ -29,11 +26,8 @@ func (t *trial) slowDownPublishes(ctx context.Context, s scenario.Segment) (stop
 // delayPublishes holds back the next publishes for a while each. It returns when it has released the last of them, or when the
 // context ends.
 func (t *trial) delayPublishes(ctx context.Context, count int, delay time.Duration) {
-	publisher := t.launcher.PublisherRole()
 	for ; count > 0 && ctx.Err() == nil; count-- {
-		hold := t.proxyBoard.HoldMessages(func(link faults.Link, kind label.Kind, _ *frame.Message) bool {
-			return kind == label.KindPublish && link.Is(publisher)
-		})
+		hold := t.proxyBoard.HoldPublishes(t.launcher.PublisherRole())
 		select {
 		case <-ctx.Done():
 		case <-hold.Held():

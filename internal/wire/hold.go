@@ -81,6 +81,14 @@ func (b *Board) HoldMessages(selects func(faults.Link, label.Kind, *frame.Messag
 	})
 }
 
+// HoldPublishes holds back the publishes of a role, but not the answers to them, until Release is called.
+func (b *Board) HoldPublishes(role faults.Role) *MessageHold {
+	return b.addMessageHold(func(c *conn, m numberedEvent) bool {
+		isFromClient := m.event.Kind == frame.Request || m.event.Kind == frame.OneWay
+		return isFromClient && label.KindOf(m.label) == label.KindPublish && c.link.name.Is(role)
+	})
+}
+
 // HoldRequestWhere holds back the first request on the link that the function selects, until Release is called. The function
 // gets the number of the request's connection. The Board calls it while it holds its lock.
 func (b *Board) HoldRequestWhere(name faults.Link, selects func(conn int, request label.Label) bool) *MessageHold {

@@ -35,6 +35,17 @@ func TestTheCausesOfDuplicatesAndOfUnstoredEvents(t *testing.T) {
 		}
 		return s.settle("ack").fault(faults.Kill, "consumer.0").tell(properties.AppliedOnce, "billing", history.Lost)
 	}
+	writesFirst := func(hasPublishedBefore bool) *Story {
+		s := newScript().place("o1")
+		for _, relay := range []string{"relay.0", "relay.1"} {
+			if hasPublishedBefore {
+				s.send(relay+"/broker", history.WireRequest, history.Wire{Label: "publish", Order: "o0"})
+			}
+			s.exchange(relay+"/postgres", history.Wire{Label: "update outbox", Write: true})
+			s.send(relay+"/broker", history.WireRequest, history.Wire{Label: "publish", Order: "o1"})
+		}
+		return s.tell(properties.OneOwner, "", "")
+	}
 	for i, c := range []struct {
 		story *Story
 		want  string
@@ -44,6 +55,7 @@ func TestTheCausesOfDuplicatesAndOfUnstoredEvents(t *testing.T) {
 		{requeued("23505"), "duplicate-taken-for-error"}, {requeued(""), "duplicate-requeued"},
 		{withLines("outbox"), noOutboxRow}, {withLines("lines"), ""},
 		{ackedFirst(false), ackBeforeEffect}, {ackedFirst(true), ""},
+		{writesFirst(false), "claim-not-exclusive"}, {writesFirst(true), "row-not-claimed"},
 		{beside("other"), "sent-beside-outbox"}, {beside("eo1"), ""},
 	} {
 		got := ""

@@ -87,24 +87,22 @@ func (c rowChecks) rivals() (instances []string) {
 	return instances
 }
 
-// haveRivalsClaimed reports whether all rivals wrote to the outbox between the call for the order and their next publish.
-// If want is false, it reports whether they all only read it.
+// haveRivalsClaimed reports whether several rivals took the row from the outbox, and whether they claim their rows as wanted. Only
+// a write before a rival's very first publish is a claim, because a later one may be the mark of another row.
 func (c rowChecks) haveRivalsClaimed(want bool) bool {
 	t := c.publisher.trace
 	return len(c.rivals()) > 1 && !slices.ContainsFunc(c.rivals(), func(instance string) bool {
-		hasRead, hasWritten := false, false
-		for _, x := range t.exchanges {
-			if x.Instance() != instance || x.SentAt() < t.orderRequestedAt {
-				continue
-			}
-			if isPublish(x) && (hasRead || slices.Contains(t.publishes, x)) {
-				break
-			}
-			if x.Succeeded() && c.publisher.usesOutboxTable(x) && !x.IsStatement(label.KindInsert) {
-				hasRead, hasWritten = true, hasWritten || x.Answer.Wire.Write
-			}
+		isOwnPublish := func(x *history.Exchange) bool { return x.Instance() == instance && isPublish(x) }
+		takesRowsBefore := func(x, publish *history.Exchange) bool {
+			isEarlier := x.Instance() == instance && x.SentAt() < publish.SentAt() && x.Succeeded()
+			return isEarlier && c.publisher.usesOutboxTable(x) && !x.IsStatement(label.KindInsert)
 		}
-		return !hasRead || hasWritten != want
+		first, rival := t.exchanges.First(isOwnPublish), t.publishes.First(isOwnPublish)
+		if rival == nil {
+			return true
+		}
+		hasRead := t.exchanges.Any(func(x *history.Exchange) bool { return takesRowsBefore(x, rival) && x.SentAt() >= t.orderRequestedAt })
+		return !hasRead || want != t.exchanges.Any(func(x *history.Exchange) bool { return takesRowsBefore(x, first) && x.Writes() })
 	})
 }
 

@@ -26,7 +26,8 @@ func oneOwner() Rule {
 		Name: OneOwner,
 		Description: "Without faults, each row is published once. It is a violation if the broker accepts one event on one topic from two " +
 			"publishers that read their rows within 200 milliseconds, or that never claim a row. It is one too if a publisher sends the event " +
-			"twice within 900 milliseconds, for two readings of the outbox, or for one and the request. Anything later may be a retry or a takeover, " +
+			"twice within 900 milliseconds, for two readings of the outbox, or for one and the request. A second reading does not count if the first sender had let go of the row. " +
+			"Anything later may be a retry or a takeover, " +
 			"because a slow machine can end a timeout or a lease. Neither time is more than half the delivery deadline. The " +
 			"violation is a warning, unless the manifest claims the property.",
 		MayNotApply: true,
@@ -159,15 +160,46 @@ func (j ownerJudge) areRivals(first, second *history.Exchange, event history.Car
 		return true
 	case !isUndisturbed(f), !isStoredTwice(f, event, isOneInstance):
 		return false
-	case j.claimsRows && a.hasRead && apart >= j.lease:
+	case j.claimsRows && a.hasRead() && apart >= j.lease, j.hasLetGoBefore(first, a, b):
 		return false
 	case isOneInstance:
-		hasOwnReason := b.hasRead && (b.latest > a.latest || first.Role() == faults.App)
+		wasAnsweredAtOnce := first.OneWay != nil || first.Reply != nil && first.Reply.At-first.First.At < j.lease
+		mayBeDirectSend := first.Role() == faults.App && wasAnsweredAtOnce
+		hasOwnReason := b.hasRead() && (b.last != a.last || mayBeDirectSend)
 		return hasOwnReason && second.First.At-first.First.At < j.timeout
-	case a.hasRead && b.hasRead:
+	case a.hasRead() && b.hasRead():
 		return f.Trial.Slow // elsewhere they meet only by chance
 	}
 	return apart < j.timeout
+}
+
+// hasLetGoBefore reports whether the first sender was done with the row before the second took it, as after a timeout or a failed
+// mark. It has then closed its connection, ended the transaction of its read, or tried to write to the outbox.
+func (j ownerJudge) hasLetGoBefore(first *history.Exchange, own, next readSpan) bool {
+	if first.IsTwoWay() && !first.ReplyDelivered() {
+		return true
+	}
+	if !next.hasRead() {
+		return false
+	}
+	isBetween := func(x *history.Exchange) bool {
+		isOther := x != nil && x != next.last
+		return isOther && x.First.Seq > first.First.Seq && x.First.Seq < endOfRead(next.last).Seq
+	}
+	if own.hasRead() && isBetween(own.last.EndOfTransaction()) {
+		return true
+	}
+	all := j.facts.Traffic.Exchanges
+	for _, x := range all[sort.Search(len(all), func(i int) bool { return all[i].First.Seq > first.First.Seq }):] {
+		if x.First.Seq > endOfRead(next.last).Seq {
+			break
+		}
+		triesToWrite := x.Refused() || x.Writes() && takesRows(j.facts, x)
+		if isBetween(x) && x.Instance() == first.Instance() && triesToWrite {
+			return true
+		}
+	}
+	return false
 }
 
 // isStoredTwice reports whether the log has two equal copies of the event. If the order stands for the id, equal messages of one
@@ -186,12 +218,15 @@ func isStoredTwice(f *facts.Facts, event history.Carried, needsOwnID bool) bool 
 // readSpan is the time within which a relay must have taken a row. The wire does not show which rows a read returned.
 type readSpan struct {
 	earliest, latest time.Duration
-	hasRead          bool
+	// last is nil if the sender has read no rows.
+	last *history.Exchange
 }
+
+func (s readSpan) hasRead() bool { return s.last != nil }
 
 // String returns the words between a sender's name and what it did next.
 func (s readSpan) String() string {
-	if !s.hasRead {
+	if !s.hasRead() {
 		return "read no rows, and"
 	}
 	return "read rows at " + evidence.FormatTime(s.latest) + ", and"
@@ -205,7 +240,7 @@ func (j ownerJudge) readsOf(publish *history.Exchange, order string) readSpan {
 	}
 	from, to := indexAfter(call), indexAfter(publish.First)
 	if from >= to {
-		return readSpan{call.At, publish.First.At, false}
+		return readSpan{call.At, publish.First.At, nil}
 	}
-	return readSpan{reads[from].Sent().At, endOfRead(reads[to-1]).At, true}
+	return readSpan{reads[from].Sent().At, endOfRead(reads[to-1]).At, reads[to-1]}
 }
