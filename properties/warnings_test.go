@@ -44,6 +44,9 @@ func TestADuplicateWithoutAFaultIsAWarning(t *testing.T) {
 		"a sweep follows a grace period": {sendsAfter(late), ""},
 		"two polls overlap":              {pollsAfter(soon, "relay.0", false), "the relay published the event of o1 twice"},
 		"a poll follows a timeout":       {pollsAfter(late, "relay.0", false), ""},
+		"a short timeout ends a transaction": {func(b *builder) {
+			b.sql(relay, "begin").readRows("relay.0").publish(broker, "o1").wait(soon).sql(relay, "rollback").readRows("relay.1").publish("relay.1/broker", "o1")
+		}, ""},
 		"two relays claim nothing":       {pollsAfter(late, "relay.1", false), "two relays published"},
 		"a second relay follows a lease": {pollsAfter(soon, "relay.1", true), ""},
 		"the broker drops the duplicate": {func(b *builder) { sendsAfter(soon)(b); b.log = b.log[:1] }, ""},
@@ -94,5 +97,15 @@ func TestOnePublisherThatSwapsTwoEventsGetsAWarning(t *testing.T) {
 		b.trial.Unordered = c.isUnordered
 		b.publish(broker, "pay(o1)").publish(c.secondLink, "o1").apply("o1", "pay(o1)")
 		wantViolation(t, b.drain(BasisComplete).end(), EventsInOrder, c.want)
+	}
+}
+
+func TestAnIdleRelayBesideADualWriteIsNoMistakeOfTheManifest(t *testing.T) {
+	for hasOutbox, want := range map[bool]Verdict{false: Pass, true: UnknownResult} {
+		b := begin("o1").place("o1").sql(relay, "select outbox idle").publish("app.0/broker", "o1").apply("o1")
+		b.trial.Pending = hasOutbox
+		if j := Judge(b.drain(BasisComplete).end()); j.Verdict != want {
+			t.Errorf("with an outbox: %t, the verdict is %s: %v", hasOutbox, j.Verdict, j.Why)
+		}
 	}
 }

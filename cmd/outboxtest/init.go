@@ -40,8 +40,10 @@ type initCommand struct {
 
 	// givenWords are the arguments so far, for the command that is to be tried next.
 	givenWords []string
-	service    *watch.Init
-	terminal   *dialogue.Terminal // nil if nobody can answer questions
+	// awaitsAcceptance means that only --yes is missing, so that the flags for the missing keys would be wrong advice.
+	awaitsAcceptance bool
+	service          *watch.Init
+	terminal         *dialogue.Terminal // nil if nobody can answer questions
 }
 
 func newInitCommand(a *cliApp) *cobra.Command {
@@ -185,7 +187,11 @@ func (c *initCommand) watchAndTest(ctx context.Context, s *harness.Session, o ha
 	run := runCommand{app: c.app}
 	verdict, err := run.runAndReport(ctx, target, o, func(use func(*harness.Session) error) error { return use(s) })
 	if err == nil {
-		c.linePrinter.printLineToPaste("next", "for every pull request: "+c.serverFlags.nextCommand("run", path, "--quick"))
+		when := "for every pull request: "
+		if verdict != properties.Pass {
+			when = "after your fix, and " + when
+		}
+		c.linePrinter.printLineToPaste("next", when+c.serverFlags.nextCommand("run", path, "--quick"))
 		c.linePrinter.printLineToPaste("", "every night: "+c.serverFlags.nextCommand("run", path)+", and "+c.serverFlags.nextCommand("incidents", path))
 	}
 	return verdict, err
@@ -246,6 +252,9 @@ func (c *initCommand) writeManifest(path string) (targets.Target, error) {
 	missing := c.service.Finish()
 	if err := c.saveManifest(path, c.service.Draft.Render(c.manifestFileName)); err != nil {
 		return targets.Target{}, err
+	}
+	if c.awaitsAcceptance {
+		return targets.Target{}, exit.BadInput("%s is not complete, because nobody has accepted the proposal: run the command above", path)
 	}
 	var lines []string
 	for _, key := range missing {

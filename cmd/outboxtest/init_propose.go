@@ -35,6 +35,7 @@ func (c *initCommand) propose(ctx context.Context) (canStart bool, err error) {
 		return isAccepted || !lacks(watch.Request), err
 	case proposesRequests && !c.acceptAllProposals && !c.startsNothing:
 		c.linePrinter.printLineToPaste("next", "to accept this: "+c.nextAttempt("--yes"))
+		c.awaitsAcceptance = proposesStart
 		return false, nil
 	}
 	return true, nil

@@ -241,10 +241,11 @@ func (v *View) FinalReading(ledger string) *Ledger {
 	return nil
 }
 
-// AppSendsToDestination reports whether the app itself has published to a destination at which messages end. A relay
-// that only sends what the app could not send then need not have connected, because its client does so on demand.
+// AppSendsToDestination reports whether the app itself has published to a destination at which messages end, or without any
+// known outbox. A relay that only sends what the app could not send then need not have connected, because its client does so on demand.
 func (v *View) AppSendsToDestination() bool {
-	return v.Trial.Destination != "" && slices.ContainsFunc(v.Events, func(e Event) bool {
+	mayRelayIdle := v.Trial.Destination != "" || !v.Trial.Pending
+	return mayRelayIdle && slices.ContainsFunc(v.Events, func(e Event) bool {
 		return e.Wire != nil && label.KindOf(e.Wire.Label).IsPublish() && IsLinkBetween(e.Wire.Link, faults.App, faults.Broker)
 	})
 }

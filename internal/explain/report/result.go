@@ -59,6 +59,8 @@ type Result struct {
 	Caveat string `json:"caveat,omitempty"`
 	// Services names the target's side services. Each trial started them afresh, and no fault was injected into them.
 	Services []string `json:"services,omitempty"`
+	// BuiltinConsumer means that the harness's own consumer has stood in for the user's.
+	BuiltinConsumer bool `json:"builtin_consumer,omitempty"`
 	// Notes say what the user should know although it breaks no rule. Each note occurs once.
 	Notes []properties.Note `json:"notes,omitempty"`
 	// Crashes holds the counts behind the notes about instances that exit after a broken connection.

@@ -83,7 +83,8 @@ func (b Bug) storyLines() []string {
 	if b.Story == nil || len(b.Story.Sentences) == 0 {
 		return nil
 	}
-	return hangingLines("  ", strings.Join(b.Story.Sentences, " "))
+	repeatsTitle := func(sentence string) bool { return strings.HasSuffix(sentence, " "+b.Summary+".") }
+	return hangingLines("  ", strings.Join(slices.DeleteFunc(slices.Clone(b.Story.Sentences), repeatsTitle), " "))
 }
 
 // adviceLines returns the labelled lines that end a bug.

@@ -61,6 +61,9 @@ func (r Result) untestedLines() []string {
 		}
 		return Wrap("", "Not tested: "+strings.Join(parts, "; ")+".")
 	}
+	if r.BuiltinConsumer {
+		parts = slices.Insert(parts, 0, "your consumers, which init --consumer COMMAND adds")
+	}
 	if r.Events > 1 {
 		parts = append(parts, "the loss of one of an order's events, because their number varies (event.when checks one kind)")
 	}

@@ -52,6 +52,11 @@ func (in *Init) Propose() (lines []Proposed) {
 		for _, p := range in.Folder.Consumers {
 			lines = append(lines, Proposed{"not tested", fmt.Sprintf("a consumer, which --consumer %q adds", p.Text), p.Source})
 		}
+		for _, p := range in.Folder.Starts {
+			if p.IsDeployed && in.app().IsDeployed && p.Text != in.app().Text {
+				lines = append(lines, Proposed{"not tested", fmt.Sprintf("another process; if it is a consumer, add --consumer %q", p.Text), p.Source})
+			}
+		}
 	}
 	in.applyEnv()
 	return lines

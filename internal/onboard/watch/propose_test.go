@@ -25,7 +25,7 @@ func TestTheFolderProposesEachProcessWithItsOwnSettings(t *testing.T) {
 	in.Prepare(true)
 	m := in.Draft.Manifest
 	got := fmt.Sprintln(m.App.Start, m.App.Dir, m.App.Port, len(m.Build), m.App.Env["MODE"], m.Relay.Env, m.Schema.Run, m.Schema.Env["DB_URL"], m.Consumer, len(lines))
-	if want := "[../.outboxtest/bin/shop/api] shop 81 1 api map[MODE:relay] [goose up] postgres://a:outboxtest@db/a <nil> 5\n"; got != want {
+	if want := "[../.outboxtest/bin/shop/api] shop 81 1 api map[MODE:relay] [goose up] postgres://a:outboxtest@db/a <nil> 6\n"; got != want {
 		t.Errorf("got  %swant %s", got, want)
 	}
 }

@@ -144,7 +144,8 @@ func (r *parsedRun) mayBelongTo(kind eventpath.Kind) func(*history.Exchange) boo
 }
 
 // withKillInSplitFirst puts the kill between the two commits of a request before all other cells, if the run shows that the
-// request commits its change and its outbox row apart.
+// request commits its change and its outbox row apart. A quick run does so too between a commit and a publish without any row. Unlike a
+// fault at that publish, this kill can still be replayed after the fix.
 func withKillInSplitFirst(cells []Cell, run *parsedRun, o Options) []Cell {
 	if run.Name != RunStepwise || !o.wantsFaultKind(faults.Kill) {
 		return cells
@@ -155,10 +156,26 @@ func withKillInSplitFirst(cells []Cell, run *parsedRun, o Options) []Cell {
 			d.addCell(faults.Fault{At: run.faultPoint(first, first.ProcessedMoment()), Do: faults.Kill}, rankKillInSplit)
 		}
 	}
+	if commit := run.commitBeforeDirectSend(); commit != nil && o.Quick {
+		d.addCell(faults.Fault{At: run.faultPoint(commit, commit.ProcessedMoment()), Do: faults.Kill}, rankKillInSplit)
+	}
 	others := slices.DeleteFunc(cells, func(c Cell) bool {
 		return slices.ContainsFunc(d.cells, func(first Cell) bool { return first.String() == c.String() })
 	})
 	return append(WithoutChains(d.cells...), others...)
+}
+
+// commitBeforeDirectSend returns the first order's commit, if the app then publishes an event whose row nobody reads or marks.
+func (r *parsedRun) commitBeforeDirectSend() *history.Exchange {
+	placed, _ := r.Scenario.Orders()
+	if len(placed) == 0 {
+		return nil
+	}
+	steps := slices.DeleteFunc(r.completedSteps(r.finder().Of(placed[0])), func(s eventpath.Step) bool { return s.Last().Role() == faults.Consumer })
+	if len(steps) == 2 && steps[0].Kind == eventpath.Commit && steps[1].Last().IsBetween(faults.App, faults.Broker) {
+		return steps[0].Last()
+	}
+	return nil
 }
 
 // completedExchange returns the run's own copy of an exchange, or nil if no fault can fire at it.
