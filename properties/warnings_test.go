@@ -84,6 +84,14 @@ func TestAnEndlessRequeueFailsUnlessALockMayExpire(t *testing.T) {
 	}
 }
 
+func TestManyCopiesOfAnEventAreNoRequeue(t *testing.T) {
+	b := begin("o1").place("o1").relay("o1").apply("o1")
+	for range history.MinEndlessDeliveries {
+		b.publish(broker, "o1").deliver("o1")
+	}
+	wantViolation(t, b.drain(BasisComplete, func(d *Drain) { d.Requeued = "e-o1" }).end(), ComesToRest, "")
+}
+
 func TestOnePublisherThatSwapsTwoEventsGetsAWarning(t *testing.T) {
 	for _, c := range []struct {
 		secondLink  string

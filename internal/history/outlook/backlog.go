@@ -137,3 +137,32 @@ func (p Pace) WorkLeft() int {
 	l := &p.fold.ledgers
 	return len(l.events.missing)*(1+len(l.consumers)) + len(l.effects.missing)
 }
+
+// pile follows the messages that the broker holds, if they are more than a few orders make. Only a new low is progress.
+type pile struct {
+	peak, low int64
+	shrankAt  time.Duration
+}
+
+func (p *pile) observe(at time.Duration, backlogs []history.Backlog) {
+	const minPile = 20
+	var count int64
+	for _, b := range backlogs {
+		count += b.Pending + b.Unacked
+	}
+	if count > p.peak || count == 0 {
+		p.peak, p.low = count, count
+	} else if count < p.low && p.peak > minPile {
+		p.low, p.shrankAt = count, at
+	}
+}
+
+// awaitPileOfDuplicates waits while the consumers work off the copies that a client has buffered during an outage. A missing effect
+// may lie behind them, and so may an event that a consumer makes. A pile that a relay keeps filling would never end.
+func (w waitRules) awaitPileOfDuplicates(n int) {
+	l := &w.ledgers
+	isRefilled := l.pile.shrankAt <= w.relays.duplicates.lastAt()+w.Limits.Deadline.Time
+	if !isRefilled && !w.Limits.HasBulk && len(l.effects.missing) > 0 {
+		w.until(l.pile.shrankAt+w.Limits.deadlines(n), "the consumers are still working through duplicates")
+	}
+}

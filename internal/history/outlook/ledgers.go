@@ -102,6 +102,7 @@ type ledgers struct {
 	hasNoBacklog bool
 	// consumersChangedAt is when the effects or the broker's backlog last changed.
 	consumersChangedAt       time.Duration
+	pile                     pile
 	hasOpenBrokerTransaction bool
 	// brokerTransactionEndedAt and preparedEndedAt are when the last such transaction was seen to be over.
 	brokerTransactionEndedAt, preparedEndedAt time.Duration
@@ -170,6 +171,7 @@ func (l *ledgers) observeReading(at time.Duration, reading *history.Ledger) {
 		if !slices.Equal(l.broker.Broker, reading.Broker) {
 			l.consumersChangedAt = at
 		}
+		l.pile.observe(at, reading.Broker)
 		l.broker = *reading
 	case history.LedgerTransactions:
 		switch {

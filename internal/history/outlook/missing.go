@@ -16,6 +16,7 @@ func (w waitRules) awaitMissing(role faults.Role, n int) {
 	w.while(w.ledgers.hasOpenBrokerTransaction, fmt.Sprintf("an open transaction at the %s may hide events", w.noun))
 	since := max(w.calmSince(w.now), w.ledgers.debtsOf(role).changedAt, w.ledgers.brokerTransactionEndedAt)
 	w.until(w.calmSince(w.now)+w.Limits.shorten(w.health.timeToNoticeSilence(role)), "the "+string(role)+" may still notice that a connection is silent")
+	w.awaitPileOfDuplicates(n)
 	if role == faults.Consumer {
 		w.awaitEffects(since, n)
 	} else {

@@ -11,6 +11,19 @@ import (
 
 const second = time.Second
 
+// pileOfDuplicates puts the effect of another order behind 60 messages.
+func pileOfDuplicates(handledPerSecond int64) func(*world) {
+	return func(w *world) {
+		w.place("o2")
+		w.publish("o2")
+		left := int64(60)
+		w.every(second, func() {
+			left -= handledPerSecond
+			w.backlog(history.Backlog{Pending: max(1, left)})
+		})
+	}
+}
+
 // Each row has one reason to wait, and checks when the first probe comes. The deadline is 3 polls and 2 seconds.
 func TestHowLongAMissingEventIsWaitedFor(t *testing.T) {
 	for _, c := range []struct {
@@ -20,6 +33,8 @@ func TestHowLongAMissingEventIsWaitedFor(t *testing.T) {
 	}{
 		{"ten deadlines", func(*world) {}, 20 * second},
 		{"nothing is pending", func(w *world) { w.pending(0) }, 20 * second},
+		{"a consumer works off a pile", pileOfDuplicates(1), 79 * second},
+		{"a pile stays as it is", pileOfDuplicates(0), 20 * second},
 		{"a stall starts the time again", func(w *world) { w.after(15*second, func() { w.stall(time.Minute) }) }, 95 * second},
 		{"a fault starts the time again", func(w *world) { w.after(15*second, func() { w.cut("app.0/postgres") }) }, 35 * second},
 		{"another event arrives", func(w *world) {

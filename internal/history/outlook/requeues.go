@@ -5,40 +5,59 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// requeues tracks how often the consumers have got each event since it was last published, and since the last fault.
-type requeues map[string]map[subscriber]*streak
+// requeues tracks how often the consumers have got each event since its last publish, their last acknowledgement and the last fault.
+type requeues map[faults.Role]map[string]streaksBySubscription
 
-// subscriber tells apart those who each get their own copy of an event.
-type subscriber struct {
-	program faults.Role
-	name    string
-}
+// streaksBySubscription tells apart the subscriptions of one program, which each get their own copy of an event.
+type streaksBySubscription map[string]*streak
 
 func (r requeues) observe(e *history.Event) {
 	if e.Fault != nil || e.Probe != nil || e.Process != nil {
 		clear(r)
 	}
 	w := e.Wire
-	if w == nil || w.EventID == "" {
+	if w == nil || history.ServerOf(w.Link) != faults.Broker {
 		return
 	}
-	if history.RoleOf(history.InstanceOf(w.Link)) != faults.Consumer {
-		delete(r, w.EventID)
-		return
+	switch program := history.ProgramOf(history.InstanceOf(w.Link)); {
+	case program.Base() != faults.Consumer:
+		for _, byEventID := range r {
+			delete(byEventID, w.EventID)
+		}
+	case label.Of(w.Label) == label.Ack: // the consumer is working through copies
+		delete(r, program)
+	case w.What == history.WirePush && w.EventID != "":
+		r.addDelivery(e.At, program, w)
 	}
-	if w.What != history.WirePush {
-		return
+}
+
+func (r requeues) addDelivery(at time.Duration, program faults.Role, w *history.Wire) {
+	if r[program] == nil {
+		r[program] = map[string]streaksBySubscription{}
 	}
-	if r[w.EventID] == nil {
-		r[w.EventID] = map[subscriber]*streak{}
+	if r[program][w.EventID] == nil {
+		r[program][w.EventID] = streaksBySubscription{}
 	}
-	to := subscriber{history.ProgramOf(history.InstanceOf(w.Link)), w.Consumer}
-	if s := r[w.EventID][to]; s != nil {
-		s.add(e.At)
+	if streaks := r[program][w.EventID]; streaks[w.Consumer] == nil {
+		streaks[w.Consumer] = &streak{firstAt: at, lastAt: at}
 	} else {
-		r[w.EventID][to] = &streak{firstAt: e.At, lastAt: e.At}
+		streaks[w.Consumer].add(at)
+	}
+}
+
+// all yields each streak with the id of its event.
+func (r requeues) all(yield func(string, *streak) bool) {
+	for _, byEventID := range r {
+		for id, streaks := range byEventID {
+			for _, s := range streaks {
+				if !yield(id, s) {
+					return
+				}
+			}
+		}
 	}
 }
 
@@ -52,14 +71,12 @@ func (f *Fold) requeuedEvent(now time.Duration) (eventID string, nextBy time.Dur
 	if !f.ledgers.isBacklogEmpty() {
 		most = -1
 	}
-	for id, bySubscriber := range f.consumers.requeues {
-		for _, s := range bySubscriber {
-			end := max(s.lastAt, f.health.lastStallEnd) + f.Limits.Deadline.Time
-			isFirst := s.duplicates > most || s.duplicates == most && id < eventID
-			if now <= end && isFirst {
-				eventID, nextBy, most = id, end, s.duplicates
-				isEndless = s.duplicates >= history.MinEndlessDeliveries && f.hasLastedTooLong(s, s.duplicates, now)
-			}
+	for id, s := range f.consumers.requeues.all {
+		end := max(s.lastAt, f.health.lastStallEnd) + f.Limits.Deadline.Time
+		isFirst := s.duplicates > most || s.duplicates == most && id < eventID
+		if now <= end && isFirst {
+			eventID, nextBy, most = id, end, s.duplicates
+			isEndless = s.duplicates >= history.MinEndlessDeliveries && f.hasLastedTooLong(s, s.duplicates, now)
 		}
 	}
 	return eventID, nextBy, isEndless

@@ -66,7 +66,8 @@ func judgeRequeues(f *facts.Facts, eventID string) (r Finding) {
 	deliveries := f.Traffic.Where(func(x *history.Exchange) bool {
 		return x.Push != nil && x.HasEvent(eventID) && x.Push.Seq > healthySince
 	})
-	if len(deliveries) < history.MinEndlessDeliveries {
+	// Each copy in the log explains one delivery to each consumer.
+	if len(deliveries) < history.MinEndlessDeliveries || len(deliveries) <= len(entries)*len(f.Trial.Consumers) {
 		return r
 	}
 	order, last := entries[0].OrderToken, deliveries[len(deliveries)-1]
