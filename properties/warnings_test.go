@@ -98,10 +98,7 @@ func TestOnePublisherThatSwapsTwoEventsGetsAWarning(t *testing.T) {
 		isUnordered bool
 		want        string
 	}{{broker, false, "came before that of o1"}, {"relay.1/broker", false, ""}, {broker, true, ""}} {
-		b := begin("o1", "pay(o1)").process("relay.1", "started").place("o1", "pay(o1)")
-		for i, call := range history.NewView(b.h).Calls {
-			call.Call.Operation = &history.Operation{Name: []string{"place", "pay"}[i], Order: "o1", Events: []string{history.AnyType}}
-		}
+		b := placedAndPaid()
 		b.trial.Unordered = c.isUnordered
 		b.publish(broker, "pay(o1)").publish(c.secondLink, "o1").apply("o1", "pay(o1)")
 		wantViolation(t, b.drain(BasisComplete).end(), EventsInOrder, c.want)
@@ -116,4 +113,22 @@ func TestAnIdleRelayBesideADualWriteIsNoMistakeOfTheManifest(t *testing.T) {
 			t.Errorf("with an outbox: %t, the verdict is %s: %v", hasOutbox, j.Verdict, j.Why)
 		}
 	}
+}
+
+func TestOnlyNumberedEventsMustKeepTheirOrderAfterAFailedPublish(t *testing.T) {
+	for number, want := range map[string]string{"2": "came before that of o1", "": ""} {
+		b := placedAndPaid()
+		b.trial.Faults = []string{`cut at relay.0/broker "publish" #1 before`}
+		b.refuse("o1").fault("fired", "cut", broker).fault("healed", "cut", broker).publish(broker, "pay(o1)", "o1").apply("o1", "pay(o1)")
+		b.log[0].Sequence = number
+		wantViolation(t, b.drain(BasisComplete).end(), EventsInOrder, want)
+	}
+}
+
+func placedAndPaid() *builder {
+	b := begin("o1", "pay(o1)").process("relay.1", "started").place("o1", "pay(o1)")
+	for i, call := range history.NewView(b.h).Calls {
+		call.Call.Operation = &history.Operation{Name: []string{"place", "pay"}[i], Order: "o1", Events: []string{history.AnyType}}
+	}
+	return b
 }

@@ -19,6 +19,7 @@ func TargetShape(t targets.Target, orders int) plan.TargetShape {
 	shape := plan.TargetShape{
 		Target: t.Ref, Orders: orders, CanRollBackOrders: canRollBackOrders(t), CanRunTwoApps: t.CanRunTwoApps(), TakesConcurrentOrders: len(t.App.SQL) == 0,
 		Relays: t.Relays(0), MaxRelays: t.Relays(MaxExploredRelays), IsPartitioned: t.Limits.Partitioned, CanRepeatCreation: !t.App.NamesOrders(),
+		NumbersEvents:           t.Event.Sequence != "" && t.Limits.Ordering == "",
 		ClaimsOneEventPerChange: slices.Contains(t.Claims, properties.OneEventPerChange), ClaimsEventsInOrder: slices.Contains(t.Claims, properties.EventsInOrder),
 	}
 	for _, name := range t.OperationNames() {

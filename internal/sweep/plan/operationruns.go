@@ -14,7 +14,7 @@ const (
 	RunOperations = "operations"
 	// RunOperationRaces repeats each operation, lets operations race, and lets their events pile up. It gets no cells.
 	RunOperationRaces = "operation-races"
-	// RunOrderedBatch and RunOrderedRelays test the claim events-in-order. In the first, the relay finds all events of an
+	// RunOrderedBatch and RunOrderedRelays test events-in-order. In the first, the relay finds all events of an
 	// order at once. In the second, two relays share them.
 	RunOrderedBatch  = "ordered-batch"
 	RunOrderedRelays = "ordered-relays"
@@ -81,7 +81,7 @@ func operationRuns(s TargetShape) (runs []Run) {
 	if len(s.Operations) > 0 || s.ClaimsOneEventPerChange && s.CanRepeatCreation {
 		runs = append(runs, operationRacesRun(s))
 	}
-	if s.ClaimsEventsInOrder && len(s.Operations) > 0 {
+	if (s.ClaimsEventsInOrder || s.NumbersEvents) && len(s.Operations) > 0 {
 		runs = append(runs, orderedRuns(s)...)
 	}
 	if i := slices.IndexFunc(s.Operations, func(o OperationShape) bool { return o.SetsStatus && len(o.Before) > 0 }); i >= 0 {
@@ -164,12 +164,12 @@ func prepareTogether(stories []orderStory) (segments []scenario.Segment) {
 	return segments
 }
 
-// orderedRuns returns the runs for the claim events-in-order. Their order goes through as many operations as it can.
+// orderedRuns returns the runs for events-in-order. Their order goes through as many operations as it can.
 func orderedRuns(s TargetShape) []Run {
 	longest := slices.MaxFunc(s.Operations, func(a, b OperationShape) int { return len(a.Before) - len(b.Before) })
 	workload := slices.Concat(stepsOn(numberedOrder(1), longest.allSteps()), []scenario.Step{placeOrderStep(2)})
 	runs := []Run{{RunOrderedBatch, scenario.Scenario{Target: s.Target, Pace: scenario.Batch, Workload: workload}}}
-	if s.MaxRelays > 1 {
+	if s.MaxRelays > 1 && s.ClaimsEventsInOrder {
 		runs = append(runs, Run{RunOrderedRelays, scenario.Scenario{Target: s.Target, Replicas: max(2, s.Relays), Workload: workload}})
 	}
 	return runs

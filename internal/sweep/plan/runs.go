@@ -37,6 +37,8 @@ type TargetShape struct {
 	Operations []OperationShape
 	// CanRepeatCreation is true if a second request to create an order names the same order.
 	CanRepeatCreation bool
+	// NumbersEvents is true if the events have sequence numbers, and the manifest does not allow them in any order.
+	NumbersEvents bool
 	// These claims call for runs of their own. MaxRelays is the number of relays that may run in them.
 	ClaimsOneEventPerChange, ClaimsEventsInOrder bool
 	MaxRelays                                    int

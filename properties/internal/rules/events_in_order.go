@@ -5,6 +5,7 @@ import (
 	"math/big"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/properties/internal/evidence"
 	"github.com/outboxtest/outboxtest/properties/internal/facts"
@@ -16,8 +17,8 @@ func eventsInOrder() Rule {
 		Description: "The events of one order first reach the broker in the order in which its operations committed. Duplicates may come later. " +
 			"Events in different Kafka partitions have no order at all, so that is a violation too. If the manifest has event.sequence, " +
 			"the numbers of an order's events must not fall in the order of their first arrival, and each operation needs a higher number than the one before. " +
-			"Without the claim, it is a warning if one publisher sends a later operation's event first although nothing has failed, unless " +
-			"limits.ordering is none.",
+			"Without the claim, it is a warning if one publisher sends a later operation's event first although nothing has failed, " +
+			"or after a failed publish if the events are numbered, unless limits.ordering is none.",
 		MayNotApply: true,
 		Warns:       true,
 		NeedsBroker: true,
@@ -40,9 +41,13 @@ func judgeEventOrder(f *facts.Facts) (r Finding) {
 	return r
 }
 
-// judgeUnclaimedOrder leaves out what most outboxes accept: an event that is overtaken after a fault, by another relay or in a race.
+// judgeUnclaimedOrder leaves out what most outboxes accept: an event that is overtaken after a crash, by another relay or in a race.
+// A failed publish is no excuse if the events are numbered, because that shows that their order matters.
 func judgeUnclaimedOrder(f *facts.Facts) (r Finding) {
-	if isUndisturbed(f) && !f.Trial.Unordered {
+	hasOnlyPublishFailed := !slices.ContainsFunc(f.History.Faults, func(fault history.FaultRecord) bool {
+		return fault.Kind != faults.Cut && fault.Kind != faults.Refuse || history.ServerOf(fault.On) != faults.Broker
+	})
+	if hasOnlyPublishFailed && len(f.Trial.Poison)+len(f.History.Probes) == 0 && !f.Trial.Unordered {
 		for _, call := range f.History.CreatingCalls() {
 			r.judgeArrivalOrder(f, dueArrivalsOf(f, call.Call.Order), func(early, late facts.LogEntry) bool { return wasSentTooEarly(f, early, late) })
 		}
@@ -51,7 +56,7 @@ func judgeUnclaimedOrder(f *facts.Facts) (r Finding) {
 	return r
 }
 
-// wasSentTooEarly reports whether one publisher has sent the first event before it tried the second, which had committed earlier.
+// wasSentTooEarly reports whether one publisher has let the first event overtake the second, which had committed earlier.
 func wasSentTooEarly(f *facts.Facts, early, late facts.LogEntry) bool {
 	if f.History.OperationOf(early.OrderToken).Rival != "" || !committedBefore(f, late.OrderToken, early.OrderToken) {
 		return false
@@ -60,7 +65,11 @@ func wasSentTooEarly(f *facts.Facts, early, late facts.LogEntry) bool {
 	if len(a) == 0 || len(b) == 0 || early.Partition != late.Partition {
 		return false
 	}
-	return a[0].Instance() == b[0].Instance() && a[0].First.Seq <= b[0].First.Seq
+	isOvertaken := a[0].First.Seq <= b[0].First.Seq
+	if !isUndisturbed(f) {
+		isOvertaken = early.Sequence != ""
+	}
+	return a[0].Instance() == b[0].Instance() && isOvertaken
 }
 
 // dueArrivalsOf returns the first arrivals of the events of an order's committed calls, in the order of the log. It leaves

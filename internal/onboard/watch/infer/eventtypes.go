@@ -252,7 +252,7 @@ func findSequence(runs []eventsOfRun) Key {
 			}
 		}
 		if isSequence {
-			return Key{f.Rule, "This number started alike for all orders, and rose with each of an order's events. To test that this holds after a fault too, write claims: [events-in-order]."}
+			return Key{f.Rule, "This number started alike for all orders, and rose with each of an order's events. To test that this holds after a crash too, write claims: [events-in-order]."}
 		}
 	}
 	return Key{}
