@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/trial/origins"
@@ -121,6 +122,11 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 // cause. Execute removes everything that the trial created, except the folder with the logs.
 func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o Options) (Outcome, error) {
 	s = withDefaultRefusalTimes(s, j.launcher.Stack.Broker.Descriptor())
+	if slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Server == faults.Broker }) {
+		if err := j.launcher.Stack.UseOwnBroker(ctx); err != nil {
+			return Outcome{}, err
+		}
+	}
 	return j.executeWithAcceptedLogin(ctx, func() *trial { return &trial{scenario: s, baseline: baseline, options: o} })
 }
 

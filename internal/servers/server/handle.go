@@ -111,8 +111,18 @@ func (l *Handle) Stop() error {
 
 // LocalPID returns the id of the server's process, or 0 if the server has no process of its own on this machine.
 func (l *Handle) LocalPID() int {
-	if child, ok := l.Managed.(interface{ Process() *proc.Process }); ok {
+	managed := l.Managed
+	if tenant, ok := managed.(*Tenant); ok {
+		managed = tenant.Managed
+	}
+	if child, ok := managed.(interface{ Process() *proc.Process }); ok {
 		return child.Process().Pid()
 	}
 	return 0
+}
+
+// TakeOver reports whether no other job shares the server. If so, none will from now on.
+func (l *Handle) TakeOver() bool {
+	tenant, isPooled := l.Managed.(*Tenant)
+	return !isPooled || tenant.TakeOver()
 }

@@ -48,6 +48,8 @@ type Options struct {
 	Image  string
 	// Dir is an existing folder for the server's data and log.
 	Dir string
+	// Pool may be nil. A kind of server that keeps its jobs apart joins it, and then does not use Dir.
+	Pool *Pool
 	// MaxLogBytes is the size limit of a managed server's log file, as in [proc.Spec]. Zero selects the default limit.
 	MaxLogBytes int64
 	// Guard is the process that cleans up if the harness is killed. If it is nil, nothing is cleaned up.

@@ -47,7 +47,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 		Fix:    "leave out --broker container: then the broker runs on this machine, where it is installed; or give the URL of one",
 	}
 	if o.BrokerSource != Container || d.ServerURLScheme == "" { // the harness's own server needs no container
-		b, err := s.launchBroker(ctx, d, server.Options{})
+		b, err := s.launchBroker(ctx, d, server.Options{Pool: o.BrokerPool})
 		if err == nil || o.BrokerSource == Local || d.DefaultImage == "" || !errors.As(err, &missing) {
 			return b, err
 		}

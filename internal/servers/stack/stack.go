@@ -60,6 +60,8 @@ type Options struct {
 	// BrokerKind is the kind of broker, one of [brokers.Kinds]. If this field is empty, the scheme of the broker's URL
 	// selects the kind. Without a URL the default is NATS.
 	BrokerKind string
+	// BrokerPool lets several stacks share a broker, if its kind can keep them apart. It may be nil.
+	BrokerPool *server.Pool
 	// FindEngine returns the container engine. The function must return the same engine for all jobs of a run. The
 	// caller must close every [Stack] first, and then the engine. If the function is nil, containers are not
 	// available.
@@ -197,6 +199,21 @@ func (s *Stack) UseBroker(ctx context.Context, kind string) error {
 	var err error
 	s.Broker, err = startBroker(ctx, s)
 	return err
+}
+
+// UseOwnBroker makes sure that no other job shares the broker, so that a fault may end it. The job must have no stream. If a new
+// broker does not start, the shared one stays.
+func (s *Stack) UseOwnBroker(ctx context.Context) error {
+	shared := s.Broker
+	if shared.TakeOver() {
+		return nil
+	}
+	own, err := s.launchBroker(ctx, shared.Descriptor(), server.Options{})
+	if err != nil {
+		return fmt.Errorf("start a broker for one job alone: %w", err)
+	}
+	s.Broker = own
+	return shared.Close()
 }
 
 // Dir returns the folder with the servers' data and logs. Close removes it.

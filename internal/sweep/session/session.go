@@ -23,6 +23,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database/engines"
+	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -32,7 +33,7 @@ import (
 
 // Options describes which servers a session starts. Most fields are documented in harness.Options.
 type Options struct {
-	// JobCount is the number of parallel jobs, each with its own database server and broker. If CanAddJobs is true,
+	// JobCount is the number of parallel jobs, each with a database server and a broker. If CanAddJobs is true,
 	// the session starts only the first job's servers. A run starts the others when it needs them, and may start more
 	// than JobCount when the machine has spare capacity.
 	JobCount   int
@@ -69,7 +70,7 @@ func SourceAndKind(option string, kinds []string) (source, kind string) {
 // IsURL reports whether an option names a running server by its URL.
 func IsURL(option string) bool { return strings.Contains(option, "://") }
 
-// Session holds the servers that runs use: one database server and one broker for each job.
+// Session holds the servers that runs use: one database server and one broker for each job. Jobs may share a broker.
 type Session struct {
 	Options Options
 	// Stacks are the servers of the jobs with which each run starts.
@@ -142,6 +143,7 @@ func (s *Session) startStacks(ctx context.Context) error {
 	shared.FindEngine, shared.Guard, shared.RoleCommand = s.Engine.Connect, s.Guard, s.RoleCommand
 	if s.Options.JobCount > 1 {
 		shared.DatabaseSeeds = engines.NewSeeds(s.Dir + "/seed")
+		shared.BrokerPool = &server.Pool{Dir: s.Dir}
 	}
 	if !s.Options.RealClock {
 		shared.InstallClock = sync.OnceValues(func() (*clock.Library, error) { return s.installClock(ctx) })

@@ -26,6 +26,8 @@ type Broker interface {
 	URL() string
 	// IsManaged reports whether the harness started the server. Kill and Restart work only on such a server.
 	IsManaged() bool
+	// TakeOver reports whether no other job shares the server. If so, none will from now on. A shared server cannot be ended.
+	TakeOver() bool
 	// LocalPID returns the id of the server's process, or 0 if it has no process of its own on this machine.
 	LocalPID() int
 	// NewStream creates the stream that a trial publishes to. The caller must drop the stream.

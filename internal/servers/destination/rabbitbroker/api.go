@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -28,6 +29,9 @@ type managementAPI struct {
 	baseURL     *url.URL
 	credentials *url.Userinfo
 	client      *http.Client
+	// tracingTurn is held while tracing is switched on. The server reads and rewrites its list of traced virtual hosts without
+	// a lock (rabbit_trace.erl, update_config), so one of two concurrent requests could be lost.
+	tracingTurn sync.Mutex
 }
 
 func newManagementAPI(base *url.URL, user *url.Userinfo) *managementAPI {
@@ -99,6 +103,8 @@ func (a *managementAPI) createVhost(ctx context.Context, name string) error {
 // enableTracing switches on RabbitMQ's message tracing (the firehose) for a virtual host. It creates the virtual
 // host if it does not exist.
 func (a *managementAPI) enableTracing(ctx context.Context, name string) error {
+	a.tracingTurn.Lock()
+	defer a.tracingTurn.Unlock()
 	return a.do(ctx, http.MethodPut, "vhosts/"+url.PathEscape(name), map[string]bool{"tracing": true}, nil)
 }
 

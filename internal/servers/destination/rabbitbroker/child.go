@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,33 +35,75 @@ type childProcesses struct {
 }
 
 // ports holds the loopback ports of a managed broker.
-type ports struct{ amqpPort, managementAPIPort, erlangDistributionPort, epmdPort int }
+type ports struct {
+	amqpPort, managementAPIPort, erlangDistributionPort, epmdPort int
+	// furtherAMQPPorts are for the jobs that share the server with the first one.
+	furtherAMQPPorts []int
+}
 
-func assignPorts(free []int) ports { return ports{free[0], free[1], free[2], free[3]} }
+// portCountForOneJob is the number of ports without the further ones.
+const portCountForOneJob = 4
+
+func assignPorts(free []int) ports {
+	return ports{free[0], free[1], free[2], free[3], free[portCountForOneJob:]}
+}
+
+func (p ports) amqpPorts() []int { return append([]int{p.amqpPort}, p.furtherAMQPPorts...) }
+
+func (p ports) isAnyOfServerTaken() bool {
+	return server.AnyPortTaken(append(p.amqpPorts(), p.managementAPIPort, p.erlangDistributionPort)...)
+}
 
 func (r *RabbitMQ) startChild(ctx context.Context, o server.Options, choose func(free []int) ports) error {
-	found, err := findPrograms(lookPath, commonInstallDirs())
+	c, err := startProcesses(ctx, o, 1, choose)
+	if err == nil {
+		r.useChild(c, c, c.ports.amqpPort)
+	}
+	return err
+}
+
+// joinPool shares a server with other jobs. Virtual hosts keep their trials apart. Each job has a port of its own, so that a
+// connection that bypasses the proxies, such as that of a schema step, does not count against another job's trial.
+func (r *RabbitMQ) joinPool(ctx context.Context, o server.Options) error {
+	tenant, err := o.Pool.Join(ctx, func(dir string) (server.Managed, error) {
+		o.Dir = dir
+		return startProcesses(ctx, o, server.MaxTenants, assignPorts)
+	})
 	if err != nil {
 		return err
+	}
+	c, ok := tenant.Managed.(*childProcesses)
+	if !ok {
+		return errors.Join(errors.New("the pool holds another kind of server"), tenant.Close())
+	}
+	r.Options.RunID += "t" + strconv.Itoa(tenant.Number) // a job that joins again must not meet its old virtual hosts
+	r.useChild(c, tenant, c.ports.amqpPorts()[tenant.Number])
+	return nil
+}
+
+func (r *RabbitMQ) useChild(c *childProcesses, managed server.Managed, port int) {
+	r.setManagedAddresses(server.LoopbackAddr(port), c.api.baseURL.Host, c.password)
+	r.Managed, r.api, r.enableTracingAfterRestart = managed, c.api, c.writeConfig
+}
+
+func startProcesses(ctx context.Context, o server.Options, jobCount int, choose func(free []int) ports) (*childProcesses, error) {
+	found, err := findPrograms(lookPath, commonInstallDirs())
+	if err != nil {
+		return nil, err
 	}
 	c := &childProcesses{
 		programs: found, dir: filepath.Join(o.Dir, "rabbitmq"), password: rand.Text(), erlangCookie: rand.Text(),
 		logPath: filepath.Join(o.Dir, "rabbitmq.log"), options: o,
 	}
-	if err := server.StartOnFreePorts(ctx, 4, func(free []int) error {
+	return c, server.StartOnFreePorts(ctx, portCountForOneJob+jobCount-1, func(free []int) error {
 		c.ports = choose(free)
-		return c.startEpmdAndServer(ctx, r)
-	}); err != nil {
-		return err
-	}
-	r.Managed, r.enableTracingAfterRestart = c, c.writeConfig
-	return nil
+		return c.startEpmdAndServer(ctx)
+	})
 }
 
 // startEpmdAndServer starts the port mapper and the server. After an error neither is running.
-func (c *childProcesses) startEpmdAndServer(ctx context.Context, r *RabbitMQ) error {
-	r.setManagedAddresses(server.LoopbackAddr(c.ports.amqpPort), server.LoopbackAddr(c.ports.managementAPIPort), c.password)
-	c.api = r.api
+func (c *childProcesses) startEpmdAndServer(ctx context.Context) error {
+	c.api = newManagementAPI(&url.URL{Scheme: "http", Host: server.LoopbackAddr(c.ports.managementAPIPort)}, url.UserPassword(server.User, c.password))
 	if err := errors.Join(os.RemoveAll(c.dir), c.createFiles(), c.writeConfig(ctx, nil)); err != nil {
 		return err
 	}
@@ -73,8 +116,8 @@ func (c *childProcesses) startEpmdAndServer(ctx context.Context, r *RabbitMQ) er
 	}
 	c.usesOnlyNeededPlugins = c.linkNeededPlugins() == nil // after an error the server starts with all plugins
 	err := c.Restart(ctx)
-	if err != nil && c.usesOnlyNeededPlugins && ctx.Err() == nil && !server.AnyPortTaken(c.ports.amqpPort, c.ports.managementAPIPort, c.ports.erlangDistributionPort) {
-		r.Options.Log.Warn("the broker does not start with the plugins that it says it needs", "err", err)
+	if hasFailed := err != nil && ctx.Err() == nil; hasFailed && c.usesOnlyNeededPlugins && !c.ports.isAnyOfServerTaken() {
+		c.options.Log.Warn("the broker does not start with the plugins that it says it needs", "err", err)
 		c.usesOnlyNeededPlugins = false
 		err = c.Restart(ctx)
 	}
@@ -92,20 +135,25 @@ func (c *childProcesses) writeConfig(_ context.Context, vhosts []string) error {
 	return os.WriteFile(c.pathInServerDir(configFile), []byte(configFileText(c.ports, "127.0.0.1", c.password, vhosts)), 0o600)
 }
 
+// withEnoughFiles is a shell script that runs its argument. The usual limit of 256 or 1024 open files is too low for several jobs.
+const withEnoughFiles = `[ "$(ulimit -n)" -ge 8192 ] || ulimit -S -n 8192 || ulimit -S -n "$(ulimit -H -n)"; exec "$0"`
+
 // Restart implements [server.Managed]. It restarts only the server, because the port mapper keeps running after a
 // kill, as it would after a real crash.
 func (c *childProcesses) Restart(ctx context.Context) error {
 	return c.Start(ctx, proc.Spec{
-		Name: serverProgram, Argv: []string{c.programs.startScriptPath}, Dir: c.dir, Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLogBytes,
+		Name: serverProgram, Argv: []string{"/bin/sh", "-c", withEnoughFiles, c.programs.startScriptPath}, Dir: c.dir, Env: c.environment(), LogPath: c.logPath, MaxLogBytes: c.options.MaxLogBytes,
 		Guard: c.options.Guard, Secrets: []string{c.password, c.erlangCookie},
 	}, func(ctx context.Context, p *proc.Process) error {
-		if err := server.WhenListening(server.LoopbackAddr(c.ports.amqpPort))(ctx, p); err != nil {
+		all := c.ports.amqpPorts()
+		last := all[len(all)-1] // the server opens them in order, and exits if it cannot open one
+		if err := server.WhenListening(server.LoopbackAddr(last))(ctx, p); err != nil {
 			return err
 		}
 		// Another program could be listening on that port, so the server must confirm that the listener is its
 		// own.
 		return server.PollUntilReady(ctx, p, func() error {
-			return c.api.do(ctx, http.MethodGet, "health/checks/port-listener/"+strconv.Itoa(c.ports.amqpPort), nil, nil)
+			return c.api.do(ctx, http.MethodGet, "health/checks/port-listener/"+strconv.Itoa(last), nil, nil)
 		})
 	})
 }

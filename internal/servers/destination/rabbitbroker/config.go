@@ -47,9 +47,13 @@ func configFileText(p ports, listen, password string, traced []string) string {
 	for i, name := range traced {
 		names[i] = erlangBinary(name)
 	}
+	var listeners []string
+	for _, port := range p.amqpPorts() {
+		listeners = append(listeners, fmt.Sprintf("{%q, %d}", listen, port))
+	}
 	return fmt.Sprintf(`[
  {rabbit, [
-  {tcp_listeners, [{%q, %d}]},
+  {tcp_listeners, [%s]},
   {default_user, %s},
   {default_pass, %s},
   {default_vhost, %s},
@@ -61,7 +65,7 @@ func configFileText(p ports, listen, password string, traced []string) string {
  {rabbitmq_management_agent, [{disable_metrics_collector, true}]},
  {rabbitmq_management, [{tcp_config, [{port, %d}, {ip, %q}]}]}
 ].
-`, listen, p.amqpPort, erlangBinary(server.User), erlangBinary(password), erlangBinary(server.User), strings.Join(names, ", "), quorumTickInterval.Milliseconds(), p.managementAPIPort, listen)
+`, strings.Join(listeners, ", "), erlangBinary(server.User), erlangBinary(password), erlangBinary(server.User), strings.Join(names, ", "), quorumTickInterval.Milliseconds(), p.managementAPIPort, listen)
 }
 
 // erlangBinary formats a text as an Erlang binary literal. The text must not contain quotes.

@@ -78,6 +78,8 @@ func Start(ctx context.Context, o server.Options) (*RabbitMQ, error) {
 		}
 	case o.Engine != nil:
 		err = r.startContainer(ctx, o)
+	case o.Pool != nil:
+		err = r.joinPool(ctx, o)
 	default:
 		err = r.startChild(ctx, o, assignPorts)
 	}
@@ -186,7 +188,7 @@ func (r *RabbitMQ) currentVhosts() []*vhost {
 // server.
 const closeTimeout = 10 * time.Second
 
-// Close stops a managed server. On an external server it removes the virtual host that was prepared for the next
+// Close stops a managed server, unless other jobs still share it. On an external server it removes the virtual host that was prepared for the next
 // trial.
 func (r *RabbitMQ) Close() error {
 	r.mu.Lock()
