@@ -90,6 +90,11 @@ func (l *Live) SkipWhileIdle(ctx context.Context, end time.Duration) error {
 	return nil
 }
 
+// SkipIfIdle moves the clock by at most one step if the target is idle, and reports whether it did.
+func (l *Live) SkipIfIdle(ctx context.Context, step time.Duration) (bool, error) {
+	return l.trial.skipper.SkipAtMost(ctx, step)
+}
+
 // Origin says who made a transaction, and when.
 type Origin struct {
 	// Program is empty if the transaction bypassed the proxies.
