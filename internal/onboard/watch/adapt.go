@@ -46,7 +46,7 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		return "", nil
 	}
 	if f.Failure.Step == diagnosis.Build {
-		return in.tryNextStart(f), nil
+		return in.adaptToFailedBuild(f), nil
 	}
 	if why, isCause := in.tryNextConsumerSchema(f); isCause {
 		return why, nil

@@ -59,7 +59,7 @@ func (in *Init) Propose() (lines []Proposed) {
 		}
 	}
 	in.applyEnv()
-	return lines
+	return append(lines, in.proposeRebuilds()...)
 }
 
 func describeProcess(p hints.Proposal) string {
@@ -241,6 +241,7 @@ func (in *Init) applyProposals() {
 		}
 	}
 	in.addBuilds(in.proposedSchema.Build)
+	in.addBuilds(in.rebuilds())
 }
 
 func (in *Init) addBuilds(commands []manifest.Command) {

@@ -38,6 +38,8 @@ type Folder struct {
 	// Database is what the files suggest. Dialect is the one that Schemas and Settings are made for.
 	Database Database
 	Dialect  databases.Dialect
+
+	goMainByImportPath map[string][]goMain
 }
 
 // Schema is one way to create the service's tables.
@@ -82,6 +84,7 @@ func ReadFor(ctx context.Context, folder fs.FS, dialect databases.Dialect) (Fold
 	r.findSettings()
 	r.findServerFiles()
 	r.findCommands()
+	r.findGoImportPaths()
 	r.findSchemaFiles()
 	r.findMigrationCommands()
 	r.findOtherSQLFiles()

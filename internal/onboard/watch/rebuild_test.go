@@ -1,0 +1,30 @@
+package watch
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+)
+
+func TestAGivenGoBinaryGetsABuildStepUntilThatFails(t *testing.T) {
+	in := initIn(t, map[string]string{"go.mod": "module shop", "cmd/send/main.go": "package main\nfunc main() {}", "bin/script": "#!/bin/sh"})
+	if output, err := exec.CommandContext(t.Context(), "go", "build", "-C", in.dir, "-trimpath=false", "-o", "bin/x", "./cmd/send").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
+	}
+	for part, command := range map[Part]string{Start: "bin/script", Relay: "./bin/x --fast"} {
+		if err := in.Set(part, command); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in.Prepare(true)
+	m := &in.Draft.Manifest
+	if len(m.Build) != 1 || !strings.HasSuffix(strings.Join(m.Build[0].Run, " "), "-o bin/x ./cmd/send") {
+		t.Fatalf("the build is %v", m.Build)
+	}
+	why := adapted(t, in, &Findings{Failure: &diagnosis.Failure{Step: diagnosis.Build}})
+	if in.applyEnv(); why == "" || len(m.Build) > 0 {
+		t.Errorf("after a failure the build is %v, and init says %q", m.Build, why)
+	}
+}
