@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/targets"
@@ -46,6 +47,9 @@ func NewContainers(connect func(context.Context) (*engine.Engine, error)) *Conta
 
 // Build runs the target's build commands. See [target.Build].
 func Build(ctx context.Context, t targets.Target, guard *proc.Guard, dir string, progress func(done, total int)) error {
+	if skipper.WhyTargetNeedsRealClock(t) != "" {
+		t.Clock = manifest.ClockReal
+	}
 	return target.Build(ctx, t, guard, dir, progress)
 }
 

@@ -110,6 +110,9 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 		poolerObstacles: cmp.Or(c.PoolerObstacles, &PoolerObstacles{}), clockChoice: cmp.Or(c.ClockChoice, &ClockChoice{}),
 	}
 	j.clockChoice.UseRealClock(cmp.Or(skipper.WhyTargetNeedsRealClock(c.Target), c.Stack.WhyTimeCannotSkip()))
+	if j.clockChoice.WhyReal() == "" {
+		launcher.PutGoRunOnClock(ctx)
+	}
 	if err := j.prepareTarget(ctx); err != nil {
 		return nil, err
 	}

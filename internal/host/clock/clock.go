@@ -1,5 +1,5 @@
 // Package clock gives the processes of one job a clock that the harness can move forward. A process is on the clock if it
-// has loaded the library in library/clock.c. Go programs and static binaries cannot be, because they bypass the C library.
+// has loaded the library in library/clock.c. Go programs bypass the C library, and package goclock builds them for the clock.
 package clock
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// The library has the same values.
+// The library and goclock/source/runtime.go have the same values.
 const (
 	shortestSlice = 2 * time.Millisecond
 	longestSlice  = 50 * time.Millisecond

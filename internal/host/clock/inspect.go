@@ -3,11 +3,14 @@ package clock
 import (
 	"bytes"
 	"debug/buildinfo"
+	"debug/elf"
 	"errors"
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/host/goclock"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
@@ -41,7 +44,7 @@ func (i *Inspector) WhyNotOnClock(pid int) (why string, isKnown bool) {
 	return why, true
 }
 
-// whyNotOnClock returns a phrase such as "relay is a Go program". It returns "" for a process that follows the clock, or that has ended.
+// whyNotOnClock returns a phrase such as "relay is a static binary". It returns "" for a process that follows the clock, or that has ended.
 func (c *Clock) whyNotOnClock(pid int) string {
 	dir := "/proc/" + strconv.Itoa(pid)
 	program, _ := os.Readlink(dir + "/exe")
@@ -49,11 +52,47 @@ func (c *Clock) whyNotOnClock(pid int) string {
 	if errors.Is(err, os.ErrPermission) {
 		return "the process " + strconv.Itoa(pid) + " cannot be inspected"
 	}
-	switch _, notGo := buildinfo.ReadFile(dir + "/exe"); {
-	case notGo == nil:
-		return filepath.Base(program) + " is a Go program"
-	case len(mappings) > 0 && !bytes.Contains(mappings, []byte(filepath.Base(c.path))):
-		return filepath.Base(program) + " is a static binary, or was started without LD_PRELOAD"
+	if len(mappings) == 0 {
+		return ""
+	}
+	name, pageCount := filepath.Base(program), c.countReadersOfPage(mappings)
+	lacksLibrary := name + " is a static binary, or was started without LD_PRELOAD"
+	build, notGo := buildinfo.ReadFile(dir + "/exe")
+	// The library and Go's edited runtime each map the page once, and a program that uses cgo has both.
+	switch hasLibrary := bytes.Contains(mappings, []byte(ShippedName)); {
+	case notGo != nil && pageCount == 0:
+		return lacksLibrary
+	case notGo != nil, isGoTool(build):
+		return ""
+	case pageCount == 0, hasLibrary && pageCount == 1:
+		return goclock.WhyNotFollowing(name, build.GoVersion)
+	case !hasLibrary && hasCCode(dir+"/exe"):
+		return lacksLibrary
 	}
 	return ""
+}
+
+// countReadersOfPage takes the content of /proc/PID/maps.
+func (c *Clock) countReadersOfPage(mappings []byte) (n int) {
+	for line := range bytes.Lines(mappings) {
+		if bytes.Contains(line, []byte(" r--s ")) && bytes.Contains(line, []byte(filepath.Base(c.path))) {
+			n++
+		}
+	}
+	return n
+}
+
+// isGoTool is true for "go run" and its compiler. They only wait for their children, which are inspected too.
+func isGoTool(build *buildinfo.BuildInfo) bool {
+	return build.Main.Path == "" && strings.HasPrefix(build.Path, "cmd/")
+}
+
+// hasCCode reports whether a Go program has a section that only a C compiler writes.
+func hasCCode(program string) bool {
+	file, err := elf.Open(program)
+	if err != nil {
+		return false // its process has ended
+	}
+	defer file.Close()
+	return file.Section(".eh_frame") != nil
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/targets"
@@ -40,6 +41,9 @@ func (s *Session) runBuildCommands(ctx context.Context, target targets.Target, p
 	defer s.builds.mu.Unlock()
 	if s.builds.succeededBuildKeys[key] {
 		return nil
+	}
+	if s.Options.RealClock {
+		target.Clock = manifest.ClockReal
 	}
 	err = trial.Build(ctx, target, s.Guard, filepath.Join(s.Dir, "build"), func(done, total int) {
 		if progress != nil {

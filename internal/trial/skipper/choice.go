@@ -44,7 +44,7 @@ func WhyTargetNeedsRealClock(t targets.Target) string {
 	case t.Clock == manifest.ClockReal:
 		return "the manifest asks for it"
 	case len(t.Go) > 0:
-		return "the target is a Go program"
+		return "the target runs in the harness's own binary"
 	case slices.ContainsFunc(processes, targets.Process.InContainer):
 		return "a part of the target runs in a container"
 	case t.Relay.Debezium.IsSet():

@@ -9,9 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/host/goclock"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/debezium"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -31,19 +33,36 @@ func Build(ctx context.Context, target targets.Target, guard *proc.Guard, dir st
 		if progress != nil {
 			progress(i, len(target.Build))
 		}
-		env := environmentWithoutHarnessVars()
-		for name, value := range c.Env {
-			env = append(env, name+"="+value)
-		}
-		err := runCommand(ctx, StageBuild, proc.Spec{
-			Name: fmt.Sprintf("build[%d]", i), Argv: c.Run, Dir: target.CommandDir(c), Env: env, Guard: guard,
+		s := proc.Spec{
+			Name: fmt.Sprintf("build[%d]", i), Argv: c.Run, Dir: target.CommandDir(c), Env: buildEnvironment(c.Env), Guard: guard,
 			LogPath: filepath.Join(dir, fmt.Sprintf("build-%d.log", i)),
-		}, 0)
-		if err != nil {
+		}
+		if target.Clock != manifest.ClockReal && tryBuildOnClock(ctx, s) != nil {
+			continue
+		}
+		if err := runCommand(ctx, StageBuild, s, 0); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func buildEnvironment(own map[string]string) []string {
+	env := environmentWithoutHarnessVars()
+	for name, value := range own {
+		env = append(env, name+"="+value)
+	}
+	return env
+}
+
+// tryBuildOnClock runs a command with the overlay that puts Go programs on the clock, and returns that overlay. It returns nil
+// if there is none, or if the command fails. The overlay may have caused that, so only a failure without it is the user's.
+func tryBuildOnClock(ctx context.Context, s proc.Spec) *goclock.Overlay {
+	overlay := goclock.For(ctx, s)
+	if overlay == nil || runCommand(ctx, StageBuild, overlay.Apply(s), 0) != nil {
+		return nil
+	}
+	return overlay
 }
 
 // installConnectWorker installs Kafka Connect and Debezium, if they are the target's relay.

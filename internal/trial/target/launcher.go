@@ -15,6 +15,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/goclock"
 	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -47,6 +48,8 @@ type Launcher struct {
 
 	connectWorker *debezium.Worker       // set by Prepare if the relay is a Kafka Connect worker
 	schemaSlots   []database.LogicalSlot // set by Prepare
+
+	goOverlayByRole map[string]*goclock.Overlay // set by PutGoRunOnClock
 }
 
 // Prepare builds the target's images and creates its schema in the template database.

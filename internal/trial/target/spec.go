@@ -86,6 +86,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	}
 	err := expandCommand(s, in.ID.Role+".start", command, in.ID.Role+".env", p.Env, a)
 	if !in.IsBuiltin {
+		*s = l.goOverlayByRole[in.ID.Role].Apply(*s)
 		s.Env = l.Clock.Env(s.Env)
 	}
 	if err == nil && !p.InContainer() && l.ClassArchives != nil {

@@ -1,0 +1,21 @@
+// This program prints the time, waits for an hour, and prints the time again.
+package main
+
+import (
+	"runtime"
+	"sync/atomic"
+	"time"
+)
+
+func main() {
+	runtime.GOMAXPROCS(1)
+	timer := time.NewTimer(time.Hour)
+	println(time.Now().Unix())
+	<-timer.C
+	// This loop ends only if the thread that preempts goroutines has noticed the skip too.
+	var hasRun atomic.Bool
+	go hasRun.Store(true)
+	for !hasRun.Load() {
+	}
+	println(time.Now().Unix())
+}
