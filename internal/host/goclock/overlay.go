@@ -15,7 +15,7 @@ var runtimeSource string
 
 // The tests have passed with these versions of Go and with those between them. A newer runtime may wait in a way that neither
 // the edits nor the self-test know.
-const oldestVersion, newestVersion = "go1.21", "go1.26"
+const oldestVersion, newestVersion = "go1.21", "go1.27"
 
 // isKnownVersion takes a text such as "go1.25.1 X:jsonv2".
 func isKnownVersion(text string) bool {
