@@ -10,7 +10,7 @@ import (
 )
 
 // slowSchemaTime is the time from which a schema step takes longer than a dump of its result.
-const slowSchemaTime = 2 * time.Second
+const slowSchemaTime = 500 * time.Millisecond
 
 // SharedSchema lets the jobs of a run execute a slow schema step once. The first job dumps its result, and the others
 // restore it. Where that is not possible, each job runs the step. The zero value is ready for use.

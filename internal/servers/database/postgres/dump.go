@@ -19,6 +19,8 @@ import (
 type serverState struct {
 	// roles describes the roles with their settings and memberships.
 	roles string
+	// loginStatements have created the names of [Server.CreateLoginNames].
+	loginStatements []string
 	// A row may hold a transaction id or a WAL position as its cursor. That must not be in another server's future.
 	transactionID, walPosition int64
 }
@@ -50,6 +52,7 @@ func (p *Server) Dump(ctx context.Context, name, path string) (_ *database.Dump,
 		return nil, err
 	}
 	source, err := p.readState(ctx)
+	source.loginStatements = p.loginNames.statements()
 	return &database.Dump{Path: path, Source: source}, err
 }
 
@@ -70,6 +73,9 @@ func checkDumpable(ctx context.Context, conn *pgx.Conn) error {
 // unchanged.
 func (p *Server) Restore(ctx context.Context, name string, d *database.Dump) error {
 	source, _ := d.Source.(serverState)
+	if err := p.createLoginNamesBy(ctx, source.loginStatements); err != nil {
+		return err
+	}
 	state, err := p.readState(ctx)
 	if err == nil && state.roles != source.roles {
 		return errors.New("the dump's server has other roles")

@@ -32,6 +32,10 @@ func TestADumpCarriesADatabaseToAnotherServer(t *testing.T) {
 	other, otherDB, onOther := newDatabase()
 	onSource(`DO $$ BEGIN FOR i IN 1..100 LOOP PERFORM pg_logical_emit_message(true, 'test', repeat('x', 20000)); COMMIT; END LOOP; END $$`)
 	onSource(`CREATE TABLE position AS SELECT txid_current() AS id, pg_current_wal_insert_lsn() AS lsn`)
+	if err := source.CreateLoginNames(ctx, "shop", "orders"); err != nil {
+		t.Fatal(err)
+	}
+	onSource(`ALTER TABLE position OWNER TO shop`)
 	dump, err := source.Dump(ctx, sourceDB.name, path)
 	if err != nil {
 		t.Fatal(err)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -41,13 +43,28 @@ type loginNames struct {
 // leads to the trial's database instead, but its migrations may say OWNER TO the role, or GRANT ON the database. An
 // external server is not changed.
 func (p *Server) CreateLoginNames(ctx context.Context, user, database string) error {
+	var statements []string
+	for _, wanted := range []struct{ name, statement string }{{user, "CREATE ROLE %s SUPERUSER NOLOGIN"}, {database, "CREATE DATABASE %s TEMPLATE template0" + p.copyStrategy()}} {
+		if p.IsManaged() && wanted.name != "" && !strings.HasPrefix(wanted.name, server.NamePrefix) {
+			statements = append(statements, fmt.Sprintf(wanted.statement, pgx.Identifier{wanted.name}.Sanitize()))
+		}
+	}
+	return p.createLoginNamesBy(ctx, statements)
+}
+
+func (n *loginNames) statements() []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Sorted(maps.Keys(n.created))
+}
+
+func (p *Server) createLoginNamesBy(ctx context.Context, statements []string) error {
 	const duplicateRole, duplicateDatabase = "42710", "42P04"
 	names := &p.loginNames
 	names.mu.Lock()
 	defer names.mu.Unlock()
-	for _, wanted := range []struct{ name, statement string }{{user, "CREATE ROLE %s SUPERUSER NOLOGIN"}, {database, "CREATE DATABASE %s TEMPLATE template0"}} {
-		statement := fmt.Sprintf(wanted.statement, pgx.Identifier{wanted.name}.Sanitize())
-		if !p.IsManaged() || wanted.name == "" || strings.HasPrefix(wanted.name, server.NamePrefix) || names.created[statement] {
+	for _, statement := range statements {
+		if names.created[statement] {
 			continue
 		}
 		err := p.createConn.exec(ctx, statement)
