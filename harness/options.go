@@ -58,7 +58,7 @@ type Options struct {
 	// OnlyIncidents restricts the run to the incidents or variants with these names, such as "failover" or
 	// "failover/lagging". Their violations fail the run even if the target lacks the claim that they depend on.
 	OnlyIncidents []string
-	// Jobs is the number of trials that run in parallel, each on its own servers. With 0, a run starts with one job
+	// Jobs is the number of trials that run in parallel, each with its own database server. With 0, a run starts with one job
 	// and grows to two jobs per processor, but no more than eight in total. On Linux the run then adds more jobs while
 	// processors are idle and memory is free. With 0, a target that is slow to start also gets no further trial while
 	// its starts keep the processors busy. If the database or the broker is given by URL, there is one job.
@@ -141,7 +141,8 @@ type Options struct {
 	Log *slog.Logger
 
 	firstDatabase databases.Kind // see [Options.For]
-	mayAddJobs    bool           // if true, the run may start more jobs than Jobs
+	firstBroker   string
+	mayAddJobs    bool // if true, the run may start more jobs than Jobs
 }
 
 // withSeed picks a seed if the options have none. Incidents need none.
@@ -180,7 +181,7 @@ func (o Options) withDefaults() (Options, error) {
 	case o.Shard != Shard{} && checkShard(o.Shard) != nil:
 		return o, sweep.InputErrorf("--shard %v", checkShard(o.Shard))
 	case o.Jobs > sweep.MaxJobs:
-		return o, sweep.InputErrorf("--jobs %d: each job has a database and a broker of its own; at most %d are started", o.Jobs, sweep.MaxJobs)
+		return o, sweep.InputErrorf("--jobs %d: each job has a database server of its own; at most %d are started", o.Jobs, sweep.MaxJobs)
 	case o.Jobs > 1 && byURL:
 		return o, sweep.InputErrorf("--jobs %d needs as many servers: with a database or a broker by URL there is one job", o.Jobs)
 	case byURL:
@@ -225,10 +226,10 @@ func (o Options) claimsFor(target targets.Target, sc scenario.Scenario) []string
 	return append(slices.Clone(target.Claims), properties.SurvivesSilentConnections)
 }
 
-// For returns the options for a session that begins with the target. [Open] then starts the target's kind of database at once,
-// and no PostgreSQL that would be replaced.
+// For returns the options for a session that begins with the target. [Open] then starts the target's kinds of server at once,
+// and none that would be replaced.
 func (o Options) For(target targets.Target) Options {
-	o.firstDatabase = databases.Of(target.Database.Kind).Kind
+	o.firstDatabase, o.firstBroker = databases.Of(target.Database.Kind).Kind, target.Broker.Kind
 	return o
 }
 
@@ -239,7 +240,7 @@ func (o Options) choosesPostgres() bool {
 // sessionOptions returns the options that choose the servers.
 func (o Options) sessionOptions() session.Options {
 	s := session.Options{
-		JobCount: o.Jobs, CanAddJobs: o.mayAddJobs, Broker: o.Broker, Registry: o.Registry, PullPolicy: o.Pull, RealClock: o.RealClock, DatabaseFlag: "--database",
+		JobCount: o.Jobs, CanAddJobs: o.mayAddJobs, Broker: o.Broker, LikelyBroker: o.firstBroker, Registry: o.Registry, PullPolicy: o.Pull, RealClock: o.RealClock, DatabaseFlag: "--database",
 		Stack: stack.Options{DatabaseBinDir: cmp.Or(o.DatabaseBin, o.PostgresBin), DatabaseImage: cmp.Or(o.DatabaseImage, o.PostgresImage), BrokerImage: o.BrokerImage, Log: o.Log},
 	}
 	source, kind := session.SourceAndKind(o.Database, databases.Kinds())

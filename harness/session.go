@@ -109,11 +109,8 @@ func (s *Session) newRun(ctx context.Context, target targets.Target, o Options, 
 	if err := s.servers().CheckRefusals(target, sc.AllFaults()); err != nil {
 		return nil, err
 	}
-	// The budget begins after the build, so a broker that has to be downloaded or started comes before it.
-	if err := s.servers().EnsureServersFor(ctx, target); err != nil {
-		return nil, err
-	}
-	if err := s.servers().Build(ctx, target, o.Progress); err != nil {
+	// The budget begins afterwards, so it does not pay for a broker that has to be downloaded or started.
+	if err := s.servers().BuildBesideServers(ctx, target, o.Progress); err != nil {
 		return nil, err
 	}
 	options := o.sweepOptions()

@@ -139,7 +139,9 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties
 		c.linePrinter.printLineToPaste("next", c.serverFlags.nextCommand("doctor", path))
 		return properties.Pass, nil
 	}
-	err = c.app.withHarnessSession(ctx, o.For(targets.Target{Manifest: c.service.Draft.Manifest}), func(s *harness.Session) (err error) {
+	likely := targets.Target{Manifest: c.service.Draft.Manifest}
+	likely.Broker.Kind = cmp.Or(likely.Broker.Kind, string(c.service.Folder.Broker))
+	err = c.app.withHarnessSession(ctx, o.For(likely), func(s *harness.Session) (err error) {
 		verdict, err = c.watchAndTest(ctx, s, o, path)
 		return err
 	})

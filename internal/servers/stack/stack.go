@@ -54,8 +54,8 @@ type Options struct {
 	// BrokerSource is a URL or a start method. Local starts a child process, and Container starts a container. The
 	// default, Auto, tries these two methods in that order.
 	BrokerSource string
-	// StartsBrokerLater tells Start not to start a broker. Set this field if you do not know the kind of broker yet, and
-	// call UseBroker later.
+	// StartsBrokerLater tells Start to return without a broker, for which the caller then calls UseBroker. If BrokerKind is
+	// set, that broker starts in the background meanwhile.
 	StartsBrokerLater bool
 	// BrokerKind is the kind of broker, one of [brokers.Kinds]. If this field is empty, the scheme of the broker's URL
 	// selects the kind. Without a URL the default is NATS.
@@ -94,7 +94,8 @@ type Stack struct {
 	WhyRealClock string
 
 	options            Options
-	brokerImage        string // empty unless the broker runs in a container
+	brokerImage        string      // empty unless the broker runs in a container
+	earlyStart         *earlyStart // nil once the broker has been asked for
 	dir                string
 	startedBrokerCount int // brokers started so far; used in the names of their folders
 	// targetSettings are the settings that UseDatabase has added to those of the options.
@@ -151,6 +152,8 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 				time.AfterFunc(startFailureGracePeriod, cancelStart)
 			}
 		})
+	} else if o.BrokerKind != "" {
+		s.startBrokerEarly(ctx)
 	}
 	servers.Wait()
 	switch {
@@ -187,6 +190,11 @@ func (s *Stack) createDataDir() error {
 // kind is closed, and its data is lost. Cancelling the context after UseBroker has returned does not stop the
 // broker.
 func (s *Stack) UseBroker(ctx context.Context, kind string) error {
+	if kind != s.options.BrokerKind {
+		s.endEarlyStart()
+	} else if err := s.awaitEarlyBroker(ctx); err != nil {
+		return err
+	}
 	if s.Broker != nil && s.Broker.Descriptor().Kind == brokers.Kind(kind) {
 		return nil
 	}
@@ -227,6 +235,7 @@ func (s *Stack) BrokerImage() string { return s.brokerImage }
 func (s *Stack) Close() error {
 	s.closeOnce.Do(func() {
 		var errs []error
+		s.endEarlyStart()
 		if s.Broker != nil {
 			errs = append(errs, s.Broker.Close())
 		}

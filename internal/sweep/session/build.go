@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -26,6 +27,21 @@ func (s *Session) Build(ctx context.Context, target targets.Target, progress fun
 		return err
 	}
 	return trial.BuildImages(ctx, target, s.containers)
+}
+
+// BuildBesideServers calls [Session.Build] and [Session.EnsureServersFor] side by side. An error of the servers ends the build.
+func (s *Session) BuildBesideServers(ctx context.Context, target targets.Target, progress func(sweep.Progress)) error {
+	building, cancel := context.WithCancel(ctx)
+	defer cancel()
+	ensured := make(chan error, 1)
+	go func() {
+		err := s.EnsureServersFor(ctx, target)
+		if ensured <- err; err != nil {
+			cancel()
+		}
+	}()
+	err := s.Build(building, target, progress)
+	return cmp.Or(<-ensured, err)
 }
 
 func (s *Session) runBuildCommands(ctx context.Context, target targets.Target, progress func(sweep.Progress)) error {

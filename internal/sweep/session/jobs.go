@@ -31,8 +31,9 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	descriptor := broker.Descriptor()
 	shared := trial.Config{
 		Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: &trial.ClockChoice{},
-		SharedSchema: &trial.SharedSchema{}, ClassArchives: jvm.NewCache(),
+		SharedSchema: s.watchedSchema.forTarget(target).result, ClassArchives: jvm.NewCache(),
 	}
+	s.watchedSchema = watchedSchema{} // the migrations may change before the next run
 	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
 	pool.Starts, pool.HasFixedSize = shared.StartMonitor.Status, !s.Options.CanAddJobs
 	pool.StartJob = func(ctx context.Context) (sweep.Job, func() error, error) {
@@ -61,7 +62,12 @@ func (s *Session) NewJob(ctx context.Context, target targets.Target) (*trial.Job
 	if err := s.EnsureServersFor(ctx, target); err != nil {
 		return nil, err
 	}
-	return s.newJob(ctx, target, s.Stacks[0], trial.Config{})
+	s.watchedSchema = s.watchedSchema.forTarget(target)
+	job, err := s.newJob(ctx, target, s.Stacks[0], trial.Config{SharedSchema: s.watchedSchema.result})
+	if err != nil {
+		s.watchedSchema = watchedSchema{}
+	}
+	return job, err
 }
 
 // newJob creates a job on the stack. The parameter shared holds what the jobs of a run learn together.

@@ -42,6 +42,8 @@ type Options struct {
 	// differ between jobs.
 	Stack                        stack.Options
 	Broker, Registry, PullPolicy string
+	// LikelyBroker is the kind that the first target will probably need, or "". It starts while the session does other work.
+	LikelyBroker string
 	// Database, if set, replaces the kind of database that a manifest names. DatabaseFlag is the flag that has chosen it.
 	Database     databases.Kind
 	DatabaseFlag string
@@ -91,6 +93,7 @@ type Session struct {
 	ports               *trial.Ports
 	containers          *trial.Containers
 	builds              *buildCache
+	watchedSchema       watchedSchema
 	sharesParentServers bool   // true for a result of Split, whose servers belong to the original session
 	clockDir            string // holds the library of the clock that skips
 }
@@ -152,7 +155,10 @@ func (s *Session) startStacks(ctx context.Context) error {
 	s.startStack = func(ctx context.Context, brokerKind string) (*stack.Stack, error) {
 		i, o := started.Add(1)-1, shared
 		o.BrokerKind, o.Dir, o.RunID = cmp.Or(brokerKind, o.BrokerKind), fmt.Sprintf("%s/job-%d", s.Dir, i), fmt.Sprintf("%s%d", runID, i)
-		o.StartsBrokerLater = o.BrokerSource == stack.Container && o.BrokerKind == ""
+		if o.BrokerKind == "" && !IsURL(o.BrokerSource) {
+			o.BrokerKind = s.Options.LikelyBroker
+			o.StartsBrokerLater = o.BrokerKind != "" || o.BrokerSource == stack.Container
+		}
 		return stack.Start(ctx, o)
 	}
 	// A run adds jobs only on Linux. On other operating systems, containers run in a virtual machine whose load
