@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // await calls isDone until it returns true, until the time is up, or until a role fails.
@@ -21,6 +23,40 @@ func (w *watcher) await(ctx context.Context, limit time.Duration, isDone func() 
 			return err
 		}
 	}
+}
+
+// awaitOnClock is [watcher.await] with a limit on the service's own clock, which skips the pauses in which the service is idle.
+func (w *watcher) awaitOnClock(ctx context.Context, limit time.Duration, isDone func() (bool, error)) error {
+	for end := w.live.Elapsed() + limit; ; {
+		if done, err := isDone(); done || err != nil || w.live.Elapsed() >= end {
+			return err
+		}
+		if err := cmp.Or(w.pause(ctx), w.live.Err()); err != nil {
+			return err
+		}
+	}
+}
+
+// mayGetWorkFromOutside reports whether a broker or a side service may be about to hand work to an idle process. Neither is on the clock.
+func (w *watcher) mayGetWorkFromOutside() bool {
+	return len(w.Target.Services) > 0 || slices.ContainsFunc(w.live.Instances.All(), (*target.Instance).HasSubscribed)
+}
+
+// pause lets a moment pass on the service's clock.
+func (w *watcher) pause(ctx context.Context) error {
+	const step, looks = quietTime / 4, 5
+	if w.mayGetWorkFromOutside() {
+		return wait.Sleep(ctx, pollInterval)
+	}
+	for range looks {
+		if err := wait.Sleep(ctx, pollInterval/looks); err != nil {
+			return err
+		}
+		if hasSkipped, err := w.live.SkipIfIdle(ctx, step); hasSkipped || err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // awaitEventsOrRestart gives a second start to a relay that polls and sends nothing. One that sees only the rows from before its
@@ -44,6 +80,7 @@ func (w *watcher) awaitEventsOrRestart(ctx context.Context, orders []infer.Order
 func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patience time.Duration) (seen infer.Seen, err error) {
 	const maxSettlingTime = 10 * time.Second // a service may write a heartbeat all the time
 	begin, changedAt, count := time.Now(), time.Now(), 0
+	beginOnClock := w.live.Elapsed()
 	look := func() (isQuiet bool, err error) {
 		if seen, err = w.read(ctx, orders); err != nil {
 			return false, err
@@ -53,10 +90,14 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 		}
 		return time.Since(changedAt) >= quietTime, nil
 	}
-	err = w.awaitRelay(ctx, patience, func() bool { return !w.found.Handlers.AreKnown() }, func() (bool, error) {
+	// The first publishes are held back for a moment. A skip would make that longer than the client's timeout.
+	maySkip := func() bool { return time.Since(begin) >= 2*quietTime && !w.found.Handlers.AreKnown() }
+	err = w.awaitRelay(ctx, patience, maySkip, func() (bool, error) {
 		isQuiet, err := look()
 		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
-		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || w.isWaitInVain(seen, time.Since(begin), time.Since(changedAt)), err
+		waited := time.Since(begin)
+		isInVain := w.isWaitInVain(seen, waited, time.Since(changedAt)) || w.isUnpolled(seen, waited, w.live.Elapsed()-beginOnClock)
+		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isInVain, err
 	})
 	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {
 		return seen, err
@@ -68,13 +109,21 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 	return seen, err
 }
 
-// isWaitInVain reports whether a topic, a relay or the destination is missing, or whether the service has handlers.
+// isWaitInVain reports whether a topic or the destination is missing, or whether the service has handlers.
 func (w *watcher) isWaitInVain(seen infer.Seen, waited, quietFor time.Duration) bool {
 	if waited > usualPollTime && len(w.likelyTopics(seen)) > 0 {
 		return true
 	}
-	isUnpolled := w.UnpolledPatience > 0 && waited > w.UnpolledPatience && w.lacksRelay(seen)
-	return w.found.OrdersWithEvent == 0 && (isUnpolled || w.expectsNoEvent(waited, quietFor))
+	return w.found.OrdersWithEvent == 0 && w.expectsNoEvent(waited, quietFor)
+}
+
+// isUnpolled reports whether another process should be tried as the relay. The real time need not be waited for once the
+// clock has skipped the longest poll interval.
+func (w *watcher) isUnpolled(seen infer.Seen, waited, waitedOnClock time.Duration) bool {
+	if w.UnpolledPatience == 0 || w.found.OrdersWithEvent > 0 {
+		return false
+	}
+	return (waited > w.UnpolledPatience || waitedOnClock >= longestPoll) && w.lacksRelay(seen)
 }
 
 // expectsNoEvent reports whether the handlers have done their work, or the events seem to go to another destination.
@@ -96,13 +145,16 @@ func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
 // awaitRelay is [watcher.await] for the work of a relay, which may poll only every few minutes. If that work does not come soon,
 // and while isMissing returns true, the clock skips the time in which the service is idle.
 func (w *watcher) awaitRelay(ctx context.Context, limit time.Duration, isMissing func() bool, isDone func() (bool, error)) error {
-	const longestPoll = 11 * time.Minute
 	begin, end := time.Now(), w.live.Elapsed()+longestPoll
 	return w.await(ctx, limit, func() (bool, error) {
 		if done, err := isDone(); done || err != nil {
 			return done, err
 		}
-		if time.Since(begin) < 2*quietTime || !isMissing() {
+		soon := 2 * pollInterval
+		if w.mayGetWorkFromOutside() {
+			soon = 2 * quietTime
+		}
+		if time.Since(begin) < soon || !isMissing() {
 			return false, nil
 		}
 		return false, w.live.SkipWhileIdle(ctx, end)

@@ -130,7 +130,7 @@ func (w *watcher) findCreator(ctx context.Context) error {
 			continue
 		}
 		patience := map[bool]time.Duration{false: 3 * quietTime, true: commitPatience}[steps[len(steps)-1].IsAcceptedForLater]
-		if err := w.await(ctx, patience, func() (_ bool, err error) {
+		if err := w.awaitOnClock(ctx, patience, func() (_ bool, err error) {
 			if seen, err = w.read(ctx, nil); err == nil {
 				creator, isSure = seen.Creator(steps[prepared:])
 			}

@@ -36,6 +36,8 @@ const (
 	eventPatience = 65 * time.Second
 	// usualPollTime is longer than the usual poll intervals of five and ten seconds.
 	usualPollTime = 12 * time.Second
+	// longestPoll is how much idle time is skipped for a slow relay.
+	longestPoll = 11 * time.Minute
 	// quietTime is how long nothing must happen before the rows count as final.
 	quietTime    = time.Second
 	pollInterval = 100 * time.Millisecond

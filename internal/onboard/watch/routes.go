@@ -120,7 +120,7 @@ func (w *watcher) tryRoute(ctx context.Context, r manifest.Request) (reply surve
 	if refusal != nil || err != nil || strings.HasPrefix(r.HTTP, http.MethodGet) {
 		return reply, err
 	}
-	err = w.await(ctx, quietTime, func() (bool, error) {
+	err = w.awaitOnClock(ctx, quietTime, func() (bool, error) {
 		seen, err := w.read(ctx, nil)
 		if err == nil {
 			_, reply.HasEvent = seen.Creator(order.Steps)

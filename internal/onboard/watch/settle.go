@@ -38,12 +38,12 @@ func (x *explorer) awaitEventsOfPlace(ctx context.Context, orders []*trackedOrde
 // settle waits until the events of the orders' last step are out. Silence alone does not show that there is none. So one
 // more order is placed: when its event is out and nothing is pending, the relay has passed all earlier rows.
 func (x *explorer) settle(ctx context.Context, orders []*trackedOrder) error {
-	place, changedAt, count, pending := x.operations[0], time.Now(), -1, 0
+	place, changedAt, count, pending := x.operations[0], x.live.Elapsed(), -1, 0
 	// If the service takes no further order, the pending query and the silence have to do.
 	if err := x.prepareOrders(ctx, place, len(place.orders)+1); err != nil && !errors.As(err, new(*earlierRefusal)) {
 		return err
 	}
-	err := x.await(ctx, x.patience(), func() (bool, error) {
+	err := x.awaitOnClock(ctx, x.patience(), func() (bool, error) {
 		countEvents, err := x.eventCounter(ctx)
 		if err != nil {
 			return false, err
@@ -53,10 +53,10 @@ func (x *explorer) settle(ctx context.Context, orders []*trackedOrder) error {
 			n += countEvents(&o.Timeline)
 		}
 		if n != count { // the first look counts as no change, because the wait for the new order was quiet too
-			changedAt, count = map[bool]time.Time{true: changedAt, false: time.Now()}[count < 0], n
+			changedAt, count = map[bool]time.Duration{true: changedAt, false: x.live.Elapsed()}[count < 0], n
 		}
 		pending, _ = x.countPending(ctx)
-		return pending <= x.stuckCount && time.Since(changedAt) >= quietTime, nil
+		return pending <= x.stuckCount && x.live.Elapsed()-changedAt >= quietTime, nil
 	})
 	for _, o := range orders {
 		o.Steps[len(o.Steps)-1].IsUnfinished = pending > x.stuckCount
