@@ -29,7 +29,7 @@ func (c *childProcesses) createFiles() error {
 			return fmt.Errorf("make the broker's folder: %w", err)
 		}
 	}
-	for name, text := range map[string]string{pluginsFile: enabledPlugins, cookieFile: c.erlangCookie} {
+	for name, text := range map[string]string{pluginsFile: enabledPlugins, cookieFile: c.erlangCookie, preloadFile: preloadScript} {
 		// Erlang refuses a cookie file that other users can read.
 		if err := os.WriteFile(c.pathInServerDir(name), []byte(text), 0o600); err != nil {
 			return fmt.Errorf("write the broker's files: %w", err)
@@ -77,6 +77,9 @@ func (c *childProcesses) environment() []string {
 	// The start script splits these arguments at spaces, so none may contain one.
 	arguments := []string{
 		"-noinput",
+		// By default, the server binds its threads to processors, which the target needs too. It also prepares for a million
+		// Erlang processes, and has ten threads for files, each of which is looked at before the clock skips.
+		"+stbt", "u", "+P", "262144", "+SDio", "4",
 		// If the node's name is on the command line, the server skips its check for a running port mapper. That
 		// check starts another program and takes almost a second.
 		"-sname", c.erlangNodeName(), "-start_epmd", "false",
@@ -87,6 +90,7 @@ func (c *childProcesses) environment() []string {
 		"HOME="+c.pathInServerDir(homeFolder),
 		"ERL_EPMD_PORT="+strconv.Itoa(c.ports.epmdPort),
 		"ERL_EPMD_ADDRESS=127.0.0.1",
+		"ERL_AFLAGS=-run file eval "+preloadFile, // these flags come before those that start the server
 		"RABBITMQ_CONF_ENV_FILE=/dev/null",
 		"RABBITMQ_CONFIG_FILE="+c.pathInServerDir(configFile),
 		"RABBITMQ_ADVANCED_CONFIG_FILE="+c.pathInServerDir("none"),

@@ -106,7 +106,7 @@ func (s *Stream) inspectQueue(q queue) (ready, readers int, exists bool, err err
 	if q.Exclusive {
 		return 0, 1, true, nil
 	}
-	err = s.observer.withChannel(func(ch *amqp.Channel) error {
+	err = s.observer.withQueryChannel(func(ch *amqp.Channel) error {
 		now, err := ch.QueueDeclarePassive(q.Name, q.Durable, false, false, false, nil)
 		ready, readers = now.Messages, now.Consumers
 		return err

@@ -40,6 +40,9 @@ type observer struct {
 	channel      *amqp.Channel
 	disconnected chan struct{} // closed when the connection's last trace message is in the ledger
 	isClosed     bool
+
+	queryTurn    sync.Mutex
+	queryChannel *amqp.Channel // see withQueryChannel
 }
 
 func newObserver(v *vhost) *observer {
@@ -227,4 +230,25 @@ func (o *observer) withChannel(do func(*amqp.Channel) error) error {
 		return err
 	}
 	return ch.Close()
+}
+
+// withQueryChannel is withChannel for a request that leaves nothing on its channel. The channel stays open for the next one,
+// because opening it costs the server more than the request.
+func (o *observer) withQueryChannel(do func(*amqp.Channel) error) (err error) {
+	o.queryTurn.Lock()
+	defer o.queryTurn.Unlock()
+	if o.queryChannel == nil || o.queryChannel.IsClosed() {
+		conn := o.connection()
+		if conn == nil {
+			return amqp.ErrClosed
+		}
+		if o.queryChannel, err = conn.Channel(); err != nil {
+			return err
+		}
+	}
+	if err = do(o.queryChannel); err != nil {
+		_ = o.queryChannel.Close() // after a refusal the server has closed it already
+		o.queryChannel = nil
+	}
+	return err
 }
