@@ -37,7 +37,7 @@ type serverFlags struct {
 
 func (f *serverFlags) addToCommand(cmd *cobra.Command) {
 	set, o := cmd.Flags(), &f.unvalidatedOptions
-	set.IntVar(&o.Jobs, "jobs", 0, "run `N` trials in parallel, each with its own servers (default: as many as this machine can handle; 1 if a server is given by URL)")
+	set.IntVar(&o.Jobs, "jobs", 0, "run `N` trials in parallel, each with its own database server (default: as many as this machine can handle; 1 if a server is given by URL)")
 	set.StringVar(&o.Database, "database", serverSourceAuto, "`WHERE` the database comes from: auto, local or container start the kind that the manifest names; "+
 		strings.Join(databases.Kinds(), ", ")+" or container:KIND start that kind instead; or give a URL: "+strings.Join(databases.Schemes(), "://, ")+"://")
 	set.StringVar(&o.DatabaseBin, "database-bin", "", "use the programs of the database server in `DIR` (default: those on the PATH, then those in the usual places)")

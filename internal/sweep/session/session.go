@@ -144,8 +144,8 @@ func (s *Session) startStacks(ctx context.Context) error {
 	runID, shared := randomID(), s.Options.Stack
 	shared.BrokerSource, shared.BrokerKind = s.Options.brokerSourceAndKind()
 	shared.FindEngine, shared.Guard, shared.RoleCommand = s.Engine.Connect, s.Guard, s.RoleCommand
+	shared.DatabaseSeeds = engines.NewSeeds(s.Dir + "/seed")
 	if s.Options.JobCount > 1 {
-		shared.DatabaseSeeds = engines.NewSeeds(s.Dir + "/seed")
 		shared.BrokerPool = &server.Pool{Dir: s.Dir}
 	}
 	if !s.Options.RealClock {

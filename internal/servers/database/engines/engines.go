@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/servers/database/mysql"
@@ -76,7 +78,13 @@ func CleanupFuncs() map[string]proc.CleanupFunc {
 type Seeds struct{ postgres *postgres.Seed }
 
 // NewSeeds returns seeds that will keep their data in dir, which must not exist yet. The caller removes it.
-func NewSeeds(dir string) *Seeds { return &Seeds{postgres.NewSeed(dir)} }
+func NewSeeds(dir string) *Seeds {
+	seed := postgres.NewSeed(dir)
+	if cache, err := os.UserCacheDir(); err == nil {
+		seed.CacheDir = filepath.Join(cache, "outboxtest", "initdb")
+	}
+	return &Seeds{seed}
+}
 
 func startPostgres(ctx context.Context, o database.Options, seeds *Seeds) (database.Server, error) {
 	s, err := postgres.Start(ctx, postgres.Options{Options: o, Seed: cmp.Or(seeds, &Seeds{}).postgres})

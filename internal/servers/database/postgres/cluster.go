@@ -97,7 +97,7 @@ func (c *cluster) createDataDir(ctx context.Context) (err error) {
 	if c.Seed != nil {
 		return c.Seed.copyToCluster(ctx, c)
 	}
-	return c.initdb(ctx, c.dataDir)
+	return c.initdb(ctx, c.dataDir, c.password)
 }
 
 // serverEnvironment returns a minimal environment for a managed server. The user's own variables, such as PGPORT,

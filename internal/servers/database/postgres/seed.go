@@ -19,6 +19,9 @@ import (
 // and copying is ten times cheaper. All servers that share a seed must use the same binaries. All those servers
 // also get the same password.
 type Seed struct {
+	// CacheDir keeps the result of initdb for later runs. It may be empty.
+	CacheDir string
+
 	dir        string
 	password   string
 	createOnce sync.Once
@@ -31,11 +34,7 @@ func NewSeed(dir string) *Seed { return &Seed{dir: dir, password: rand.Text()} }
 
 // copyToCluster fills the data folder of a new cluster.
 func (s *Seed) copyToCluster(ctx context.Context, c *cluster) error {
-	s.createOnce.Do(func() {
-		if s.createErr = c.makeFolder(s.dir); s.createErr == nil {
-			s.createErr = c.initdb(ctx, s.dir)
-		}
-	})
+	s.createOnce.Do(func() { s.createErr = s.create(ctx, c) })
 	if s.createErr != nil {
 		return s.createErr
 	}
@@ -51,20 +50,32 @@ func (c *cluster) makeFolder(path string) error {
 }
 
 // initdb creates the data of a cluster in an empty folder.
-func (c *cluster) initdb(ctx context.Context, data string) (err error) {
+func (c *cluster) initdb(ctx context.Context, data, password string) error {
+	argv := append([]string{filepath.Join(c.binaries.dir, "initdb"), "--pgdata", data}, initdbFlags()...)
+	return c.runWithSecret(ctx, data, password, append(argv, "--pwfile")...)
+}
+
+// initdbFlags chooses md5, the fastest password method that every driver supports. SCRAM would more than double the cost of
+// opening a connection, so only a client that requires it gets it: see [Server.RequireSCRAM].
+func initdbFlags() []string {
+	return []string{"--username", server.User, "--auth", "md5", "--encoding", "UTF8", "--locale", "C", "--no-sync"}
+}
+
+// runWithSecret runs a program that works on a data folder. Its last argument is the path of a file with the line.
+func (c *cluster) runWithSecret(ctx context.Context, data, line string, argv ...string) (err error) {
 	secret := filepath.Join(c.Dir, "postgres-password")
-	if err := os.WriteFile(secret, []byte(c.password+"\n"), 0o600); err != nil {
-		return fmt.Errorf("write the password for initdb: %w", err)
+	if err := os.WriteFile(secret, []byte(line+"\n"), 0o600); err != nil {
+		return fmt.Errorf("write the file with the password: %w", err)
 	}
 	defer func() {
 		if removeErr := os.Remove(secret); removeErr != nil {
-			err = errors.Join(err, fmt.Errorf("remove the password for initdb: %w", removeErr))
+			err = errors.Join(err, fmt.Errorf("remove the file with the password: %w", removeErr))
 		}
 	}()
 	if err := server.GiveToUser(c.osUser, secret); err != nil {
 		return err
 	}
-	// An interrupted initdb leaves its backend's shared memory behind.
+	// An interrupted program leaves its backend's shared memory behind.
 	release, err := server.RegisterCleanup(c.Guard, undoRemoveSharedMemory, data)
 	if err != nil {
 		return err
@@ -74,11 +85,7 @@ func (c *cluster) initdb(ctx context.Context, data string) (err error) {
 			release()
 		}
 	}()
-	// md5 is the fastest password method that every driver supports. SCRAM would more than double the cost of
-	// opening a connection, so only a client that requires it gets it: see [Server.RequireSCRAM].
-	return c.runAsServerUser(ctx, filepath.Join(c.binaries.dir, "initdb"), "--pgdata", data,
-		"--username", server.User, "--pwfile", secret, "--auth", "md5", "--encoding", "UTF8",
-		"--locale", "C", "--no-sync")
+	return c.runAsServerUser(ctx, append(argv, secret)...)
 }
 
 // helperProgramGracePeriod is how long initdb or cp may keep running after the context has ended.
