@@ -90,8 +90,8 @@ func testLive(t *testing.T, r *RabbitMQ, rounds int) {
 		if err := m.Ack(false); err != nil {
 			t.Fatal(err)
 		}
-		// An acknowledgement has no answer; what is asked on its channel comes after it.
-		if err := consumer.Qos(10, 0, false); err != nil {
+		// An acknowledgement has no answer. A get on its channel comes after it, and is answered by the queue itself.
+		if _, _, err := consumer.Get("q", true); err != nil {
 			t.Fatal(err)
 		}
 		if got := consumersOf(t, s); got[0].Pending != 0 || got[0].AckPending != 0 {
