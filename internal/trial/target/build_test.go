@@ -71,6 +71,14 @@ func TestABuildThatFails(t *testing.T) {
 	}
 }
 
+func TestOnlyGoRunIsCompiledAhead(t *testing.T) {
+	for command, want := range map[string]string{"go run . -v": "go run -exec=true . -v", "go run -exec sudo .": "", "go tool air": "", "npm run start": ""} {
+		if got := strings.Join(goRunWithoutRunning(strings.Fields(command)), " "); got != want {
+			t.Errorf("%s: got %q, want %q", command, got, want)
+		}
+	}
+}
+
 // An interrupted command ends with its whole group.
 func TestAnInterruptedCommandEndsWithItsChildren(t *testing.T) {
 	dir := t.TempDir()

@@ -1,12 +1,12 @@
 name: slowgo-gives-up
-build: [[go, build, -o, bin/relay, .]]
+build: [[go, build, -o, bin/gives-up, .]]
 schema: [../slow/schema.sql]
 app:
   sql:
     - INSERT INTO orders VALUES ('{{.Order}}')
     - INSERT INTO outbox (id, payload) VALUES (gen_random_uuid(), '{"order":"{{.Order}}"}')
 relay:
-  start: [bin/relay, -tries=6]
+  start: [bin/gives-up, -tries=6]
 committed: SELECT ref FROM orders
 pending: SELECT count(*) FROM outbox WHERE sent_at IS NULL
 event: {order: 'body:$.order', id: 'header:Event-Id'}
