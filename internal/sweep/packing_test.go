@@ -116,20 +116,3 @@ func TestBatchCellsKeepTheirChainIfABatchHasOtherEvents(t *testing.T) {
 		t.Errorf("the runs are alike: %t, and with merged events: %t", wasAlike, r.isBatchLikeStepwise())
 	}
 }
-
-func TestClassesAreRecordedOnceAndOnlyForSlowStarts(t *testing.T) {
-	for cost, want := range map[time.Duration]int{slowStartTime: 1, slowStartTime - 1: 0} {
-		r, job := newFakeRun(t, func(c call) answer {
-			if c.options.RecordsClasses {
-				return loss("o1")
-			}
-			return answer{}
-		})
-		withStartCost(r, cost)
-		r.LacksClassArchive = func() bool { return true }
-		visit(t, r, plan.WithoutChains(killCells(t, "a", "b")...))
-		if violations, _ := r.Findings.Counts(); len(job.calls) != 2+want || violations > 0 {
-			t.Errorf("with starts of %v there were %d trials and %d violations", cost, len(job.calls), violations)
-		}
-	}
-}

@@ -97,8 +97,6 @@ type Run struct {
 	Recorder  *Recorder
 	Baselines *Baselines
 	Findings  *triage.Findings
-	// LacksClassArchive reports whether a JVM that has run could start sooner with a class archive. It may be nil.
-	LacksClassArchive func() bool
 
 	startedAt        time.Time
 	judgeHistory     func([]properties.Event) properties.Judgement // [properties.Judge], except in tests
@@ -122,8 +120,6 @@ type Run struct {
 	hasWaitedOutLease atomic.Bool
 	// sharedSetup is nil while each trial runs the setup itself.
 	sharedSetup atomic.Pointer[trial.SharedSetup]
-	// hasRecordedClasses is true once a worker has taken on [Worker.recordClassesOnce].
-	hasRecordedClasses atomic.Bool
 	// hasOverrunBudget is true once a trial has gone on beyond the time budget, because an event or effect was overdue.
 	hasOverrunBudget atomic.Bool
 }

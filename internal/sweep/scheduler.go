@@ -56,7 +56,6 @@ func (s *scheduler) runAll(ctx context.Context) error {
 	}
 	err := parallel.While(ctx, r.Pool, awaitWork, func(ctx context.Context, worker, _ int) error {
 		w := Worker{r, worker, r.ShouldGiveUp}
-		w.recordClassesOnce(ctx)
 		for item := s.queue.nextItem(); item != nil; item = s.queue.nextItem() {
 			if executed, err := s.runItem(ctx, w, item); executed {
 				return err

@@ -18,7 +18,7 @@ func (w Worker) executeOnJob(ctx context.Context, s scenario.Scenario, o trial.O
 		o.SharedSetup = r.sharedSetup.Load()
 	}
 	out, err := w.executeAndCount(ctx, s, o)
-	if !out.HasReusedSetup || o.RecordsClasses || ctx.Err() != nil || errors.Is(err, trial.ErrGivenUp) {
+	if !out.HasReusedSetup || ctx.Err() != nil || errors.Is(err, trial.ErrGivenUp) {
 		return out, err
 	}
 	if err == nil {

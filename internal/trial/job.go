@@ -54,7 +54,7 @@ type Config struct {
 	StartMonitor *StartMonitor
 	// SharedSchema is shared by the jobs of a run. If the field is nil, the job runs the schema step itself.
 	SharedSchema *SharedSchema
-	// ClassArchives is shared by the jobs of a run. If the field is nil, the job has its own view of the cache.
+	// ClassArchives is shared by the jobs of a session. If the field is nil, a java command runs as it is given.
 	ClassArchives *jvm.Cache
 	// Containers is shared by the jobs of a run. The field is needed only if a role runs in a container.
 	Containers *Containers
@@ -102,7 +102,7 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	launcher := &target.Launcher{
 		Target: c.Target, Stack: c.Stack, Guard: c.Guard, SelfCommand: c.SelfCommand, LogsDir: c.LogsDir, ConfigFilesDir: files,
 		Ports: cmp.Or(c.Ports, NewPortPool()), Containers: c.Containers, Log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)),
-		SharedSchema: c.SharedSchema, ClassArchives: cmp.Or(c.ClassArchives, jvm.NewCache()),
+		SharedSchema: c.SharedSchema, ClassArchives: c.ClassArchives,
 	}
 	j := &Job{
 		launcher: launcher, eventReader: events, cannotBeJudged: c.CannotBeJudged, cannotConnect: c.CannotConnect,
@@ -246,9 +246,6 @@ type Options struct {
 	// ReadsControls makes a fault-free trial read the manifest's queries at moments at which their right result is known.
 	// The trial holds back its first event for that.
 	ReadsControls bool
-	// RecordsClasses makes the target's JVMs write the class archives that they lack. They are shut down for that, so such a
-	// trial must not be judged.
-	RecordsClasses bool
 	// Origins records which lines of code make the exchanges. It may be nil. It slows the target, so such a trial must not be judged.
 	Origins *origins.Recorder
 	// SharedSetup lets the trial begin from the result of an earlier trial's setup. It may be nil.

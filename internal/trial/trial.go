@@ -94,9 +94,6 @@ func (t *trial) run(ctx context.Context, logs string) error {
 		if t.live != nil {
 			return t.live.play(ctx, t)
 		}
-		if t.options.RecordsClasses {
-			defer t.instances.RecordClasses()(ctx)
-		}
 		defer t.startControls(ctx)()
 		if t.dryRun != nil {
 			return t.playDryRun(ctx)

@@ -1,102 +1,119 @@
 package jvm
 
 import (
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
-// maxCachedFiles limits the cache folder. The archive of a large service has about 100 MB, and each build needs a new one.
-const maxCachedFiles = 8
+// layoutVersion is part of each folder's key. Raise it when the content of a folder changes.
+const layoutVersion = 1
 
-// Cache is the folder of class archives, as one run sees it. An empty file stands for a command whose JVM writes no usable
-// archive, so that later runs do not try again. A Cache is safe for concurrent use.
+// Cache is the user's folder of extracted jars and class archives, as one session sees it. It is safe for concurrent use,
+// also by several processes.
 type Cache struct {
-	dir string // empty if the user has no cache folder
+	dir    string // empty if the user has no usable cache folder
+	runDir string
+	log    *slog.Logger
+
+	// An archive is written beside the trials, and outlives the one that has caused it.
+	ctx       context.Context
+	cancel    context.CancelFunc
+	archivers sync.WaitGroup
 
 	mu          sync.Mutex
-	wantedPaths []string
+	programs    map[string]*program // nil for a command that runs as it is given
+	heldFolders []*os.File
 }
 
-// NewCache returns the user's cache.
-func NewCache() *Cache {
-	dir, err := os.UserCacheDir()
-	if err != nil {
-		return &Cache{}
+// NewCache returns the user's cache. The JVMs list their classes in runDir. The log may be nil.
+func NewCache(runDir string, log *slog.Logger) *Cache {
+	c := &Cache{runDir: runDir, log: cmp.Or(log, slog.New(slog.DiscardHandler)), programs: map[string]*program{}}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	// A JVM takes a colon for the separator between two paths, and an exclamation mark for the end of a jar's path.
+	if dir, err := os.UserCacheDir(); err == nil && !strings.ContainsAny(dir, ":!") {
+		c.dir = filepath.Join(dir, "outboxtest", "class-archives")
 	}
-	return &Cache{dir: filepath.Join(dir, "outboxtest", "class-archives")}
+	return c
 }
 
-// LacksArchive reports whether a command that [Cache.Find] has seen could have an archive and has none.
-func (c *Cache) LacksArchive() bool {
+// Close gives up the archives that are being written, and lets other runs remove the folders. Call it when all JVMs have
+// ended. The cache may be nil.
+func (c *Cache) Close() {
+	if c == nil {
+		return
+	}
+	c.cancel()
+	c.archivers.Wait()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.ContainsFunc(c.wantedPaths, func(path string) bool { return fileSize(path) < 0 })
+	for _, held := range c.heldFolders {
+		_ = held.Close() // nothing was written to it
+	}
+	c.heldFolders = nil
 }
 
-// pathOfArchive returns a path that changes whenever java or a jar file does, because a JVM then ignores the archive. It
-// returns "" for a command without a jar file: a JVM archives no class from a folder.
-func (c *Cache) pathOfArchive(name string, s proc.Spec) string {
+// programOf returns the same program for all roles that run the same jar files, or nil.
+func (c *Cache) programOf(s proc.Spec, line commandLine) *program {
 	java, err := s.Program()
-	jars := jarsOf(s)
-	// A JVM takes a colon in the path for the separator between two archives.
-	if err != nil || len(jars) == 0 || c.dir == "" || strings.Contains(c.dir, ":") || os.MkdirAll(c.dir, 0o700) != nil {
-		return ""
+	if err != nil || line.classPathIndex == 0 || c.dir == "" {
+		return nil
 	}
-	key := name
-	for _, file := range append(jars, java) {
-		info, err := os.Stat(file)
-		if err != nil {
-			return ""
-		}
-		key += fmt.Sprintf("\n%s %d %d", file, info.Size(), info.ModTime().UnixNano())
+	p := &program{cache: c, java: line.bareJava(java, s), classPath: s.Argv[line.classPathIndex]}
+	jars := jarsOf(p.classPath, s.Dir)
+	if len(jars) == 0 {
+		return nil
 	}
-	sum := sha256.Sum256([]byte(key))
-	path := filepath.Join(c.dir, fmt.Sprintf("%x.jsa", sum[:12]))
+	javaKey := fmt.Sprintln(stampsOf(java), p.java.Argv)
+	key := fmt.Sprintln(javaKey, line.isJar, p.classPath, stampsOf(jars...))
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !slices.Contains(c.wantedPaths, path) {
-		c.wantedPaths = append(c.wantedPaths, path)
+	if known, isKnown := c.programs[key]; isKnown {
+		return known
 	}
-	return path
-}
-
-// jarsOf returns the existing jar files that the arguments name, also in a class path and by its wildcard.
-func jarsOf(s proc.Spec) (jars []string) {
-	for _, arg := range s.Argv[1:] {
-		for _, entry := range filepath.SplitList(arg) {
-			if !filepath.IsAbs(entry) {
-				entry, _ = filepath.Abs(filepath.Join(s.Dir, entry)) // after an error it names no file
-			}
-			found := []string{entry}
-			if filepath.Base(entry) == "*" {
-				found, _ = filepath.Glob(entry) // a folder whose name is no valid pattern gets no archive
-			}
-			jars = append(jars, slices.DeleteFunc(found, func(path string) bool {
-				return filepath.Ext(path) != ".jar" && filepath.Ext(path) != ".war" || fileSize(path) < 0
-			})...)
+	c.programs[key] = nil
+	defer removeLeastUsed(c.dir)
+	if line.isJar {
+		if err := p.extractIfBootJar(jars[0], javaKey); err != nil {
+			c.log.Info("a jar is not extracted", "jar", jars[0], "why", err)
 		}
 	}
-	return jars
-}
-
-// removeOldest keeps the folder within [maxCachedFiles]. A JVM that has a removed archive open is not disturbed.
-func removeOldest(dir string) {
-	entries, _ := os.ReadDir(dir) // a cache that cannot be tidied still works
-	var files []os.FileInfo
-	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil {
-			files = append(files, info)
+	if !p.isExtracted {
+		if p.dir, err = c.hold(key); err != nil {
+			c.log.Info("a JVM gets no class archive", "why", err)
+			return nil
 		}
 	}
-	slices.SortFunc(files, func(a, b os.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
-	for _, old := range files[min(len(files), maxCachedFiles):] {
-		_ = os.Remove(filepath.Join(dir, old.Name()))
+	p.adoptArchive()
+	c.programs[key] = p
+	return p
+}
+
+// hold returns the folder for a key, and keeps it until the cache is closed. The caller holds the mutex.
+func (c *Cache) hold(key string) (string, error) {
+	sum := sha256.Sum256(fmt.Append(nil, layoutVersion, key))
+	held, err := holdFolder(filepath.Join(c.dir, fmt.Sprintf("%x", sum[:12])))
+	if err != nil {
+		return "", err
 	}
+	c.heldFolders = append(c.heldFolders, held)
+	return held.Name(), nil
+}
+
+// stampsOf returns what a JVM compares before it accepts an archive.
+func stampsOf(files ...string) (stamps []string) {
+	for _, file := range files {
+		if info, err := os.Stat(file); err == nil {
+			stamps = append(stamps, fmt.Sprintln(file, info.Size(), info.ModTime().UnixNano()))
+		}
+	}
+	return stamps
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/servers/stack"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -31,7 +30,7 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	descriptor := broker.Descriptor()
 	shared := trial.Config{
 		Login: &trial.LoginChoice{}, StartMonitor: trial.NewStartMonitor(), PoolerObstacles: &trial.PoolerObstacles{}, ClockChoice: &trial.ClockChoice{},
-		SharedSchema: s.watchedSchema.forTarget(target).result, ClassArchives: jvm.NewCache(),
+		SharedSchema: s.watchedSchema.forTarget(target).result,
 	}
 	s.watchedSchema = watchedSchema{} // the migrations may change before the next run
 	pool := &sweep.Pool{Jobs: make([]sweep.Job, len(s.Stacks)), BaseJobCount: s.Options.JobCount, HasCapacity: s.tryReserveCapacity, Log: o.Log}
@@ -51,7 +50,6 @@ func (s *Session) NewRun(ctx context.Context, target targets.Target, o sweep.Opt
 	servers.Broker, servers.CannotSilence = descriptor.Kind, wire.CheckSilence() != nil
 	servers.Clock = shared.ClockChoice
 	r := sweep.New(target, o, servers, pool, start)
-	r.LacksClassArchive = shared.ClassArchives.LacksArchive
 	return r, r.CreateJobs(ctx, func(ctx context.Context, i int) (sweep.Job, error) {
 		return s.newJob(ctx, target, s.Stacks[i], shared)
 	})
@@ -76,7 +74,7 @@ func (s *Session) newJob(ctx context.Context, target targets.Target, st *stack.S
 	return trial.NewJob(ctx, trial.Config{
 		Target: target, Stack: st, Guard: s.Guard, SelfCommand: s.RoleCommand, LogsDir: s.Dir + "/logs-" + number, ConfigFilesDir: s.Dir + "/files-" + number,
 		Ports: s.ports, Login: shared.Login, StartMonitor: shared.StartMonitor, PoolerObstacles: shared.PoolerObstacles, ClockChoice: shared.ClockChoice,
-		SharedSchema: shared.SharedSchema, ClassArchives: shared.ClassArchives, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
+		SharedSchema: shared.SharedSchema, ClassArchives: s.classArchives, Containers: s.containers, CannotBeJudged: symptom.NewPermanentFailureCheck(target.Manifest),
 		CannotConnect: symptom.CannotConnect, Log: s.Options.Stack.Log,
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 
 	"github.com/outboxtest/outboxtest/internal/host/engine"
+	"github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/machine"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
@@ -94,6 +95,7 @@ type Session struct {
 	containers          *trial.Containers
 	builds              *buildCache
 	watchedSchema       watchedSchema
+	classArchives       *jvm.Cache
 	sharesParentServers bool   // true for a result of Split, whose servers belong to the original session
 	clockDir            string // holds the library of the clock that skips
 }
@@ -133,6 +135,7 @@ func Open(ctx context.Context, o Options) (s *Session, err error) {
 	if _, err = s.Guard.RegisterCleanup("remove-all", s.Dir); err != nil {
 		return s, err
 	}
+	s.classArchives = jvm.NewCache(s.Dir, o.Stack.Log)
 	// The servers may run as other users, who must be able to reach their data.
 	if err = os.Chmod(s.Dir, 0o755); err != nil {
 		return s, fmt.Errorf("open the run's folder to the servers: %w", err)
@@ -202,6 +205,7 @@ func (s *Session) Close() error {
 	if s.sharesParentServers {
 		return nil
 	}
+	s.classArchives.Close()
 	stacks := slices.Concat(s.Stacks, s.spares.stacks)
 	errs := []error{parallel.All(len(stacks), func(i int) error { return stacks[i].Close() }), s.Engine.close()}
 	s.Stacks, s.spares.stacks = nil, nil

@@ -82,7 +82,8 @@ func (in *Instance) Start() error {
 	}
 	in.launchFinished = make(chan struct{})
 	in.mu.Unlock()
-	p, probe, err := in.launchProcess()
+	argv, classes := in.java.QuickenAndList(in.Spec.Argv)
+	p, probe, err := in.launchProcess(argv)
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	close(in.launchFinished)
@@ -92,13 +93,19 @@ func (in *Instance) Start() error {
 	}
 	exitRecorded := make(chan struct{})
 	in.process, in.isExitExpected, in.exitRecorded, in.driver = p, false, exitRecorded, in.newDriver(p)
-	in.group.watcherGoroutines.Go(func() { in.watchExit(p, probe, exitRecorded) })
+	in.group.watcherGoroutines.Go(func() {
+		defer classes.Close()
+		in.watchExit(p, probe, exitRecorded)
+	})
 	if probe == nil {
 		in.isReady = true
 		in.hasFinishedFirstStart.Store(true)
 		close(in.readySignal)
 	} else {
-		in.group.watcherGoroutines.Go(func() { in.watchReadiness(p, probe) })
+		in.group.watcherGoroutines.Go(func() {
+			defer classes.Collect()
+			in.watchReadiness(p, probe)
+		})
 	}
 	return nil
 }
@@ -116,8 +123,8 @@ func (in *Instance) awaitLaunchThenLock() {
 	}
 }
 
-func (in *Instance) launchProcess() (Process, *readinessProbe, error) {
-	spec, probe, err := in.prepareStart()
+func (in *Instance) launchProcess(argv []string) (Process, *readinessProbe, error) {
+	spec, probe, err := in.prepareStart(argv)
 	if err != nil {
 		return nil, nil, fmt.Errorf("start %s: %w", in.ID, err)
 	}
@@ -136,13 +143,13 @@ func (in *Instance) launchProcess() (Process, *readinessProbe, error) {
 }
 
 // FreezeCommand puts the flags that each start would add into Spec, so that the caller can wrap the command before the first start.
-func (in *Instance) FreezeCommand() { in.Spec.Argv, in.java = in.java.WithFlags(in.Spec.Argv), nil }
+func (in *Instance) FreezeCommand() { in.Spec.Argv, in.java = in.java.Quicken(in.Spec.Argv), nil }
 
 // prepareStart writes the instance's files and frees its port. It returns the process spec and the readiness probe
 // for this start.
-func (in *Instance) prepareStart() (proc.Spec, *readinessProbe, error) {
+func (in *Instance) prepareStart(argv []string) (proc.Spec, *readinessProbe, error) {
 	spec := in.Spec
-	spec.Argv = in.java.WithFlags(spec.Argv)
+	spec.Argv = argv
 	in.subscription.reset()
 	if err := in.files.write(); err != nil {
 		return spec, nil, err

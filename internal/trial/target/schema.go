@@ -143,7 +143,9 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string,
 
 // runUntilReady runs the app until the app is ready. Nothing is recorded in a history.
 func (in *Instance) runUntilReady(ctx context.Context) error {
-	s, probe, err := in.prepareStart()
+	argv, classes := in.java.QuickenAndList(in.Spec.Argv)
+	defer classes.Close()
+	s, probe, err := in.prepareStart(argv)
 	if err != nil {
 		return err
 	}

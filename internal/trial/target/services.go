@@ -137,7 +137,7 @@ func (l *Launcher) configureService(ctx context.Context, s *sideService, used *s
 }
 
 func (s *sideService) start(ctx context.Context) error {
-	spec, probe, err := s.instance.prepareStart()
+	spec, probe, err := s.instance.prepareStart(s.instance.Spec.Argv)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", spec.Name, err)
 	}

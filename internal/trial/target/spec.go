@@ -90,7 +90,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 		s.Env = l.Clock.Env(s.Env)
 	}
 	if err == nil && !p.InContainer() && l.ClassArchives != nil {
-		in.java = l.ClassArchives.Find(l.Target.Name+" "+in.ID.Role, *s)
+		in.java = l.ClassArchives.Find(*s)
 	}
 	return err
 }

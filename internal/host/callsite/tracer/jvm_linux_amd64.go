@@ -1,6 +1,7 @@
 package tracer
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net"
@@ -16,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/outboxtest/outboxtest/internal/host/callsite"
+	quickjvm "github.com/outboxtest/outboxtest/internal/host/jvm"
 )
 
 const (
@@ -95,8 +97,9 @@ func (j *jvm) readClassPath() {
 		return
 	}
 	dir, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", j.pid))
+	argv, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", j.pid))
 	var newest time.Time
-	for entry := range strings.SplitSeq(match[1], `\:`) {
+	for entry := range strings.SplitSeq(cmp.Or(originalJar(string(argv)), match[1]), `\:`) {
 		if !filepath.IsAbs(entry) {
 			entry = filepath.Join(dir, entry)
 		}
@@ -108,6 +111,13 @@ func (j *jvm) readClassPath() {
 			j.newestArchive, newest = entry, info.ModTime()
 		}
 	}
+}
+
+// originalJar returns the user's jar if the JVM runs an extracted copy, whose time says nothing about the build.
+func originalJar(argv string) string {
+	_, rest, _ := strings.Cut(argv, "\x00"+quickjvm.OriginalJarFlag)
+	jar, _, _ := strings.Cut(rest, "\x00")
+	return jar
 }
 
 // compiledFileOf returns the file of a class in a folder, or else the newest archive, since dependencies precede a build.

@@ -14,6 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/outboxtest/outboxtest/internal/host/callsite"
+	quickjvm "github.com/outboxtest/outboxtest/internal/host/jvm"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 )
 
@@ -127,6 +128,14 @@ func TestADumpGivesOnlyTheThreadsOwnFrames(t *testing.T) {
 	}
 	if got := parseJavaStack(javaDump, 19, (&jvm{}).compiledFileOf); got != nil {
 		t.Errorf("a thread that is not in the dump has %v", got)
+	}
+}
+
+func TestAnExtractedJarIsAsOldAsItsOriginal(t *testing.T) {
+	for flag, want := range map[string]string{quickjvm.OriginalJarFlag + "my shop.jar": "my shop.jar", "-Djar=shop.jar": ""} {
+		if got := originalJar("java\x00" + flag + "\x00-jar\x00copy.jar\x00"); got != want {
+			t.Errorf("with %s the original is %q", flag, got)
+		}
 	}
 }
 
