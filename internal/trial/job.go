@@ -119,6 +119,9 @@ func NewJob(ctx context.Context, c Config) (*Job, error) {
 	return j, nil
 }
 
+// AwaitClassArchives waits until the next start of a JVM has the archive that earlier trials have begun.
+func (j *Job) AwaitClassArchives(ctx context.Context) { j.launcher.ClassArchives.AwaitArchives(ctx) }
+
 // Execute runs one trial of a scenario, without retries. The baseline describes a fault-free run of the scenario's
 // workload, and may be nil. The outcome includes any history that was recorded, even if Execute returns an error.
 // An error means that the trial could not be carried out. The error is a *[TargetError] if the target is the

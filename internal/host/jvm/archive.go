@@ -36,15 +36,16 @@ func (p *program) learn(entries []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.classes.add(entries)
-	if p.isArchiving || p.cannotArchive.Load() || !p.classes.isWorthArchiving() {
+	if p.isArchiving.Load() || p.cannotArchive.Load() || !p.classes.isWorthArchiving() {
 		return
 	}
-	p.isArchiving = true
+	p.isArchiving.Store(true)
 	all := p.classes.markArchived()
 	p.cache.archivers.Go(func() { p.archive(all) })
 }
 
 func (p *program) archive(entries []string) {
+	defer p.isArchiving.Store(false)
 	begin := time.Now()
 	err := withScratchFolder(p.cache.dir, func(scratch string) error { return p.writeArchive(entries, scratch) })
 	p.cannotArchive.Store(err != nil)
@@ -54,9 +55,6 @@ func (p *program) archive(entries []string) {
 	} else if p.cache.ctx.Err() == nil {
 		p.cache.log.Info("a JVM gets no class archive", "why", err)
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.isArchiving = false
 }
 
 // writeArchive runs none of the program's code. The rename does not disturb a JVM that has the former archive open.

@@ -10,8 +10,10 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 )
 
 // layoutVersion is part of each folder's key. Raise it when the content of a folder changes.
@@ -59,6 +61,27 @@ func (c *Cache) Close() {
 		_ = held.Close() // nothing was written to it
 	}
 	c.heldFolders = nil
+}
+
+// AwaitArchives waits for the archives that are being written, or until the context ends. The cache may be nil.
+func (c *Cache) AwaitArchives(ctx context.Context) {
+	const interval = 10 * time.Millisecond
+	for c != nil && c.isArchiving() {
+		if wait.Sleep(ctx, interval) != nil {
+			return
+		}
+	}
+}
+
+func (c *Cache) isArchiving() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, p := range c.programs {
+		if p != nil && p.isArchiving.Load() {
+			return true
+		}
+	}
+	return false
 }
 
 // programOf returns the same program for all roles that run the same jar files, or nil.

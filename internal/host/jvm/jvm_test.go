@@ -63,7 +63,7 @@ func load(t *testing.T, c *Cache, s proc.Spec, count int) {
 	writeFile(t, "", list.path, text.String())
 	list.Collect()
 	list.Close()
-	c.archivers.Wait()
+	c.AwaitArchives(t.Context())
 }
 
 // archivedCount returns the number of classes in the archive of the next start, or -1.

@@ -26,11 +26,10 @@ type program struct {
 	classPath   string
 	isExtracted bool
 
-	hasArchive, cannotArchive atomic.Bool
+	hasArchive, isArchiving, cannotArchive atomic.Bool
 
-	mu          sync.Mutex
-	classes     classTally
-	isArchiving bool
+	mu      sync.Mutex
+	classes classTally
 }
 
 // extractIfBootJar makes the program run from plain jars. An error says why the jar runs as it is.

@@ -64,6 +64,7 @@ func (x *examiner) compareJVMFlags(ctx context.Context, r *sweep.Run) error {
 	c := flagComparison{target: x.target, inherited: os.Environ(), dryRun: func(variant targets.Target) startSample {
 		r.ReportProgress("trying flags for the JVM", done, 0)
 		done++
+		job.AwaitClassArchives(ctx) // an archive that came between two samples would outweigh the flags
 		return sampleStarts(ctx, job.WithTarget(variant), variant)
 	}}
 	jvms := c.compare(sampleOf(trials[len(trials)-1]))
