@@ -6,7 +6,7 @@ app:
     - INSERT INTO orders VALUES ('{{.Order}}')
     - INSERT INTO outbox (id, payload) VALUES (gen_random_uuid(), '{"order":"{{.Order}}"}')
 relay:
-  start: [bin/gives-up, -tries=6]
+  start: [bin/gives-up, -tries=3]
 committed: SELECT ref FROM orders
 pending: SELECT count(*) FROM outbox WHERE sent_at IS NULL
 event: {order: 'body:$.order', id: 'header:Event-Id'}
