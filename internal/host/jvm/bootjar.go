@@ -126,6 +126,9 @@ func belongsToLauncher(f *zip.File) bool {
 		text, _ := readEntry(f) // the extraction reports an entry that cannot be read
 		return loaderProvider.Match(text)
 	}
+	if signatureFile.MatchString(f.Name) {
+		return f.UncompressedSize64 == 0 // Spring Boot adds an empty one if a library is signed
+	}
 	return f.Name == manifestPath || strings.HasPrefix(f.Name, loaderFolder)
 }
 
