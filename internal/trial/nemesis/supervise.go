@@ -38,7 +38,53 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 		return
 	}
 	backoff := min(time.Duration(status.UnexpectedExitCount)*20*time.Millisecond, time.Second)
-	n.runAfterDelay(ctx, backoff, func() { h.Fail(in.Start()) })
+	n.runAfterDelay(ctx, backoff, func() {
+		if n.awaitTurnInOutage(ctx, in.ID); ctx.Err() == nil {
+			h.Fail(in.Start())
+		}
+	})
+}
+
+// awaitTurnInOutage backs off as a supervisor does, if the instance keeps exiting during an outage of its link. A start takes
+// real time, so a long outage would otherwise be filled with hundreds of them. The end of the outage ends the wait.
+func (n *Nemesis) awaitTurnInOutage(ctx context.Context, id faults.Instance) {
+	isInOutage := func() bool {
+		return n.Health.anyActiveFault(func(_ int, f faults.Fault) bool {
+			hasOwnEnd := f.Lasts.AwaitsRetries() || f.For > 0
+			return f.Do == faults.Cut && hasOwnEnd && f.Instance().Matches(id)
+		})
+	}
+	if isInOutage() {
+		n.awaitCondition(ctx, restartDelayInOutage(n.Recorder.History(), id.String()), func() bool { return !isInOutage() })
+	}
+}
+
+// restartDelayInOutage grows with the time from the last fault to the instance's last exit. It grows slowly if that process has
+// written a row or taken a message, because something may then count its attempts and give up.
+func restartDelayInOutage(h []history.Event, instance string) time.Duration {
+	const factorWithoutTrace, divisorWithTrace = 3, 10
+	var faultAt, exitAt time.Duration
+	exits, hasLeftTrace := 0, false
+	for _, e := range h {
+		switch p, w := e.Process, e.Wire; {
+		case e.Fault != nil:
+			faultAt, exits = e.At, 0
+		case w != nil && history.InstanceOf(w.Link) == instance:
+			hasLeftTrace = hasLeftTrace || w.Write || w.What == history.WirePush
+		case p == nil || p.Instance != instance:
+		case p.What == history.ProcessStarted:
+			hasLeftTrace = false
+		case p.What == history.ProcessExited:
+			exitAt, exits = e.At, exits+1
+		}
+	}
+	switch {
+	case exits <= enoughAttempts:
+		return 0
+	case hasLeftTrace:
+		return (exitAt - faultAt) / divisorWithTrace
+	}
+	return (exitAt - faultAt) * factorWithoutTrace
 }
 
 // recordInstanceExit notes an endless crash loop, and reports whether the instance should be restarted.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -232,5 +233,29 @@ func TestAnExitBecauseThePortIsTaken(t *testing.T) {
 	}
 	if err := relay.Start(); !errors.As(err, &taken) {
 		t.Errorf("started: %v", err)
+	}
+}
+
+func TestRestartsSlowDownDuringAnOutage(t *testing.T) {
+	for name, c := range map[string]struct {
+		exits  int
+		writes bool
+		want   time.Duration
+	}{
+		"the first attempts":           {enoughAttempts, false, 0},
+		"a start that changes nothing": {10, false, 30 * time.Second},
+		"a start that may be counted":  {10, true, time.Second},
+	} {
+		h := []history.Event{{At: time.Minute, Fault: &history.Fault{What: history.FaultFired}}}
+		for i := range c.exits {
+			h = append(h,
+				history.Event{Process: &history.Process{Instance: "relay.0", What: history.ProcessStarted}},
+				history.Event{Wire: &history.Wire{Link: "relay.0/postgres", Write: c.writes || i == 0}},
+				history.Event{Wire: &history.Wire{Link: "app.0/postgres", Write: true}},
+				history.Event{At: time.Minute + time.Duration(i+1)*time.Second, Process: &history.Process{Instance: "relay.0", What: history.ProcessExited}})
+		}
+		if got := restartDelayInOutage(h, "relay.0"); got != c.want {
+			t.Errorf("%s: the delay is %v, want %v", name, got, c.want)
+		}
 	}
 }
