@@ -40,12 +40,12 @@ func (r *Run) newPlaceFinder(ctx context.Context) func(places.Bug) []report.Plac
 	project := sync.OnceValue(func() *callsite.Project { return callsite.NewProject(folders...) })
 	deadline := time.Now().Add(placesTimeout + startsForPlaces*r.Pool.startCost())
 	isOver := func(bool) bool { return time.Now().After(deadline) || r.Budget.isUsedUp() }
-	finder := &places.Finder{Trace: func(s scenario.Scenario) places.Traced {
+	finder := &places.Finder{Trace: func(s scenario.Scenario, isEnough func([]history.Event) bool) places.Traced {
 		if len(folders) == 0 || ctx.Err() != nil || isOver(false) {
 			return places.Traced{View: history.NewView(nil)}
 		}
 		// A thread that waits for the tracer looks idle, so the clock must not skip.
-		o := trial.Options{Origins: &origins.Recorder{}, RealClock: true, IsRecheck: len(s.AllFaults()) > 0, ShouldGiveUp: isOver}
+		o := trial.Options{Origins: &origins.Recorder{}, RealClock: true, IsRecheck: len(s.AllFaults()) > 0, ShouldGiveUp: isOver, IsEnough: isEnough}
 		o.UseFullAckTimeout = !o.IsRecheck // a slowed consumer would get its event twice
 		if len(s.Operations()) > 0 {
 			o.Learned = r.operations.learned

@@ -251,6 +251,8 @@ type Options struct {
 	ReadsControls bool
 	// Origins records which lines of code make the exchanges. It may be nil. It slows the target, so such a trial must not be judged.
 	Origins *origins.Recorder
+	// IsEnough ends all waits of a trial that is not judged, once it is true of the history. It may be nil.
+	IsEnough func([]properties.Event) bool
 	// SharedSetup lets the trial begin from the result of an earlier trial's setup. It may be nil.
 	SharedSetup *SharedSetup
 	// Learned is what the fault-free trial of the operations has shown, for a scenario that names operations.

@@ -108,6 +108,16 @@ func (f failure) isAfterHit(s eventpath.Step) bool {
 	return f.fault.At != nil && f.fault.At.Moment != faults.Before && completes(f.hit, s)
 }
 
+// countAttempts returns how often the step was taken for any order, from the fault up to the given exchange.
+func (f failure) countAttempts(s eventpath.Step, last *history.Exchange) (count int) {
+	for _, x := range f.view.Exchanges() {
+		if f.fired.Seq < x.First.Seq && x.First.Seq <= last.First.Seq && completes(x, s) {
+			count++
+		}
+	}
+	return count
+}
+
 // reaction returns the exchange with which a process that has survived the fault took the step, or nil.
 func (f failure) reaction(s eventpath.Step) *history.Exchange {
 	if f.fired == nil || f.fault.Do == faults.Kill || f.hits(s) {

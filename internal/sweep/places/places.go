@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -33,9 +34,10 @@ type Traced struct {
 	Lines func(*history.Exchange) []report.SourceLine
 }
 
-// Finder executes each scenario at most once, however many bugs need it.
+// Finder executes each fault-free scenario at most once, however many bugs need it.
 type Finder struct {
-	Trace func(scenario.Scenario) Traced
+	// Trace may end its trial as soon as isEnough is true of the history. That function may be nil.
+	Trace func(s scenario.Scenario, isEnough func([]history.Event) bool) Traced
 
 	scenarios []scenario.Scenario
 	trials    []Traced
@@ -45,7 +47,7 @@ func (f *Finder) traceOnce(s scenario.Scenario) Traced {
 	if i := slices.IndexFunc(f.scenarios, func(known scenario.Scenario) bool { return reflect.DeepEqual(known, s) }); i >= 0 {
 		return f.trials[i]
 	}
-	f.scenarios, f.trials = append(f.scenarios, s), append(f.trials, f.Trace(s))
+	f.scenarios, f.trials = append(f.scenarios, s), append(f.trials, f.Trace(s, nil))
 	return f.trials[len(f.trials)-1]
 }
 
@@ -61,7 +63,7 @@ func (f *Finder) Find(b Bug) (places []report.Place) {
 	for _, step := range steps {
 		x, lines := step.Last(), calm.Lines(step.Last())
 		if reaction := failed.reaction(step); reaction != nil {
-			x, lines = reaction, f.linesOfReaction(b, step, reaction)
+			x, lines = reaction, f.linesOfReaction(failed, step, reaction)
 		}
 		places = append(places, report.Place{Action: actionOf(step, x), Statement: statementOf(step, x), Lines: lines})
 	}
@@ -69,8 +71,19 @@ func (f *Finder) Find(b Bug) (places []report.Place) {
 	return places
 }
 
-func (f *Finder) linesOfReaction(b Bug, step eventpath.Step, reaction *history.Exchange) []report.SourceLine {
-	replay := f.traceOnce(b.Scenario)
+func (f *Finder) linesOfReaction(failed failure, step eventpath.Step, reaction *history.Exchange) []report.SourceLine {
+	b := failed.Bug
+	const longestReplay = time.Minute // a traced trial is on the real clock
+	if _, hasSkipped := history.SkippedTime(b.History); hasSkipped && reaction.First.At > longestReplay {
+		return nil
+	}
+	// The waits that prove the violation come after the reaction, and take far longer.
+	attempts := failed.countAttempts(step, reaction)
+	replay := f.Trace(b.Scenario, func(h []history.Event) bool {
+		soFar := newFailure(b, history.NewView(h))
+		x := soFar.reaction(step)
+		return x != nil && soFar.countAttempts(step, x) >= attempts
+	})
 	if x := newFailure(b, replay.View).reaction(step); x != nil && x.SentLabel() == reaction.SentLabel() {
 		return replay.Lines(x)
 	}
