@@ -203,6 +203,8 @@ type Backlog struct {
 	// Abandoned means that nobody will ever consume this backlog. It belonged to a process that died, and the new
 	// process has created a new consumer.
 	Abandoned bool `json:"abandoned,omitempty"`
+	// Untimed means that these messages wait for the target alone, and for no timer of the broker or of the harness.
+	Untimed bool `json:"untimed,omitempty"`
 }
 
 // Holds reports whether the broker still has a message that the consumer may receive or has not acknowledged.

@@ -107,8 +107,8 @@ func (t *trial) createRemainingComponents(j *Job) {
 		DB: t.db, Stream: t.stream, CommittedQuery: l.Target.Committed, Applied: t.appliedQueries(), Footprints: t.footprints(), PendingQuery: l.Target.Pending,
 		Consumers: l.Consumers(), EventReader: j.eventReader, OrderFinder: t.orderFinder, Recorder: t.recorder, Notes: t.notes, Uptime: t.health.Uptime,
 		Names: t.commitLog.Names, Operations: t.commitLog.Operations, Commits: t.commitLog, GivesUpQuery: l.Target.Limits.GivesUp,
-		DeadLetterQueues: l.Target.Limits.DeadLetterQueues(),
-		State:            ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
+		DeadLetterQueues: l.Target.Limits.DeadLetterQueues(), BuiltinConsumerQueue: l.BrokerLayout().BuiltinConsumerQueue,
+		State: ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
 	})
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	if t.isOnClock {
@@ -140,6 +140,9 @@ func (t *trial) createRemainingComponents(j *Job) {
 			seen.RelaysAreIdle = relaysAreIdle
 			return j.cannotBeJudged(events, seen)
 		}
+	}
+	if isEnough := t.options.IsEnough; isEnough != nil {
+		t.drain.CannotBeJudged = func(events []properties.Event, _ bool) bool { return isEnough(events) }
 	}
 	t.workload = workload.New(workload.Config{
 		AwaitAppRecovery: t.cluster.AwaitAppRecovery,

@@ -213,10 +213,15 @@ func (h *health) whyUnhealthy(now time.Duration, isDryRun bool) string {
 // healthySince returns the start of the period in which the target has been healthy and the harness has not
 // stalled. It returns now if the target is not healthy.
 func (h *health) healthySince(now time.Duration, isDryRun bool) time.Duration {
+	return max(h.undisturbedSince(now, isDryRun), h.lastStallEnd)
+}
+
+// undisturbedSince is like healthySince, but ignores the stalls.
+func (h *health) undisturbedSince(now time.Duration, isDryRun bool) time.Duration {
 	if h.whyUnhealthy(now, isDryRun) != "" {
 		return now
 	}
-	since := max(h.disturbedAt, h.lastStallEnd, h.pauses.end())
+	since := max(h.disturbedAt, h.pauses.end())
 	for _, p := range h.processes {
 		if p.isStarting && !p.hasEnded {
 			since = max(since, p.readyDeadline())

@@ -99,8 +99,10 @@ const (
 const (
 	// minQuietBeforeSkip leaves the workload's steps during a fault, and the short timers of the target, their real time.
 	minQuietBeforeSkip = stepTimeDuringFault + 20*time.Millisecond
-	// maxSkip is the longest step. A longer one would make a client miss the heartbeats and the polls that it owes.
+	// maxSkip is the longest step for some minutes. A longer one would make a client miss the heartbeats and the polls that it owes.
 	maxSkip = 2 * time.Second
+	// maxLateSkip is the longest step after those minutes. Each step runs a poll, and thousands more would show nothing new.
+	maxLateSkip = 30 * time.Second
 )
 
 // MaxStalls is how often the harness may get no CPU time during one wait. With more stalls, the machine is too busy

@@ -60,7 +60,7 @@ func (w waitRules) awaitEvents(since time.Duration, n int) {
 	}
 	w.until(max(since, atWork, reconnected)+wait, why)
 	w.awaitSlowPoll(max(since, atWork, reconnected) + wait)
-	w.awaitBackoff(since, "the "+string(w.publisher))
+	w.awaitBackoff(w.publisher, "the "+string(w.publisher))
 	if opened := w.health.lastOpenAt(w.publisher); !w.Limits.Recheck && n > 1 && w.now < opened+wait {
 		w.until(since+connectTime, "the "+string(w.publisher)+" has just opened a connection")
 	}
@@ -73,7 +73,9 @@ func (w waitRules) awaitEvents(since time.Duration, n int) {
 }
 
 // awaitBackoff adds the pause that a client with exponential backoff may make after the longest outage.
-func (w waitRules) awaitBackoff(since time.Duration, who string) {
+// A timer runs on while the harness stalls, so a stall does not start this wait again.
+func (w waitRules) awaitBackoff(role faults.Role, who string) {
+	since := max(w.health.undisturbedSince(w.now, w.Limits.DryRun), w.lastStepAt, w.ledgers.preparedEndedAt, w.ledgers.debtsOf(role).changedAt, w.ledgers.brokerTransactionEndedAt)
 	if end := since + outageBackoffFactor*w.Limits.shorten(w.health.longestOutage); end > w.now {
 		w.list = append(w.list, Reason{Why: who + " may be backing off after an outage", Until: end, isBackoff: true})
 	}
@@ -99,7 +101,7 @@ func (w waitRules) awaitEffects(since time.Duration, n int) {
 	wait := max(applyTime, w.Limits.deadlines(n))
 	w.until(available+wait, "the consumer gets several delivery deadlines while it is connected")
 	if w.health.wasServerInterrupted || w.Limits.HasBulk { // an outage that lasts for a large workload may outlast the timeouts below
-		w.awaitBackoff(since, "a consumer")
+		w.awaitBackoff(faults.Consumer, "a consumer")
 	}
 	if l.isBacklogEmpty() || n < deadlinesUntilProbe {
 		w.until(max(since, l.consumersChangedAt)+wait, "a consumer may apply an event after it has acknowledged it")

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
@@ -12,7 +13,17 @@ import (
 //
 // Every timer that ends within a step ends late. So the steps grow with the time for which nothing has happened, and no wait
 // of the target gets longer by more than a fraction of that time.
-func (p Pace) NextSkip(now time.Duration) time.Duration { return min(p.longestSkip(now), maxSkip) }
+func (p Pace) NextSkip(now time.Duration) time.Duration {
+	// A sender gets all its attempts in an outage. Afterwards, a backoff that sleeps in slices gets enough of them.
+	shortStepsFor := LongestRealWait
+	if len(p.fold.health.firedAtByActiveFault) > 0 {
+		shortStepsFor = faults.MinLongOutage
+	}
+	step := p.longestSkip(now)
+	return min(step, max(maxSkip, step-shortStepsFor/quietTimePerStep), maxLateSkip)
+}
+
+const quietTimePerStep = 4
 
 // BusySkip is a step of the clock for a target that never becomes idle.
 type BusySkip struct {
@@ -40,17 +51,23 @@ func (p Pace) NextBusySkip(o Outlook) BusySkip {
 }
 
 func (p Pace) longestSkip(now time.Duration) time.Duration {
-	const quietTimePerStep = 4
 	f, l := p.fold, &p.fold.ledgers
 	quiet := now - max(f.lastStepAt, f.health.disturbedAt, f.health.lastStallEnd, l.events.changedAt, l.effects.changedAt, f.relays.duplicates.lastAt())
 	isStarting := slices.ContainsFunc(f.health.processes, func(p *process) bool { return p.isStarting && !p.hasEnded && now < p.readyDeadline() })
-	if quiet < minQuietBeforeSkip || isStarting || p.IsBrokerAtWork() || l.transactions.Orphaned > 0 {
+	if quiet < minQuietBeforeSkip || isStarting || p.mayRealTimerEnd() {
 		return 0
 	}
 	return quiet / quietTimePerStep
 }
 
-// IsBrokerAtWork reports whether one of the broker's timers, which are real, may redeliver a message or end a transaction.
+// mayRealTimerEnd reports whether a server may redeliver a message or end a transaction by a timer that does not skip.
+func (p Pace) mayRealTimerEnd() bool {
+	l := &p.fold.ledgers
+	isTimed := func(b history.Backlog) bool { return b.Holds() && !b.Untimed }
+	return slices.ContainsFunc(l.broker.Broker, isTimed) || l.hasOpenBrokerTransaction || l.transactions.Orphaned > 0
+}
+
+// IsBrokerAtWork reports whether the broker holds a message for a consumer, or an open transaction.
 func (p Pace) IsBrokerAtWork() bool {
 	return slices.ContainsFunc(p.fold.ledgers.broker.Broker, history.Backlog.Holds) || p.fold.ledgers.hasOpenBrokerTransaction
 }

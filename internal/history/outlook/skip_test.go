@@ -1,9 +1,11 @@
 package outlook
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
@@ -13,15 +15,22 @@ func TestTheClockSkipsOnlyWhileNothingRealIsAwaited(t *testing.T) {
 	backlog := func(unacked int64) history.Event {
 		return history.Event{Ledger: &history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{{Consumer: "a", Unacked: unacked}}}}
 	}
+	untimed := backlog(1)
+	untimed.Ledger.Broker[0].Untimed = true
+	outage := history.Event{Fault: &history.Fault{What: history.FaultFired, Do: "cut", On: "relay.0/broker"}}
 	for name, c := range map[string]struct {
 		events    []history.Event
 		now, want time.Duration
 	}{
-		"just after a change":         {[]history.Event{starting, ready}, 50 * time.Millisecond, 0},
-		"a moment later":              {[]history.Event{starting, ready}, time.Second, 250 * time.Millisecond},
-		"much later":                  {[]history.Event{starting, ready, backlog(0)}, time.Minute, maxSkip},
-		"a process starts":            {[]history.Event{starting}, time.Minute, 0},
-		"the broker has to redeliver": {[]history.Event{starting, ready, backlog(1)}, time.Minute, 0},
+		"just after a change":          {[]history.Event{starting, ready}, 50 * time.Millisecond, 0},
+		"a moment later":               {[]history.Event{starting, ready}, time.Second, 250 * time.Millisecond},
+		"much later":                   {[]history.Event{starting, ready, backlog(0)}, time.Minute, maxSkip},
+		"after six minutes":            {[]history.Event{starting, ready}, 6 * time.Minute, 15 * time.Second},
+		"six minutes into an outage":   {[]history.Event{starting, ready, outage}, 6 * time.Minute, maxSkip},
+		"an hour later":                {[]history.Event{starting, ready}, time.Hour, maxLateSkip},
+		"only the consumer is awaited": {[]history.Event{starting, ready, untimed}, time.Minute, maxSkip},
+		"a process starts":             {[]history.Event{starting}, time.Minute, 0},
+		"the broker has to redeliver":  {[]history.Event{starting, ready, backlog(1)}, time.Minute, 0},
 	} {
 		f := New(nil)
 		for i := range c.events {
@@ -63,6 +72,27 @@ func TestABusyTargetSeesTimePassOnlyForItsBackoff(t *testing.T) {
 	} {
 		if got := New(nil).Pace().NextBusySkip(Outlook{Decided: history.Decision{At: now}, Reasons: c.reasons}); got.Step != c.want {
 			t.Errorf("%s: the step is %v, want %v", name, got.Step, c.want)
+		}
+	}
+}
+
+// The wait would otherwise outlast its overall timeout, and the whole outage would be repeated as proof.
+func TestOnlyADisturbanceStartsTheWaitForABackoffAgain(t *testing.T) {
+	for want, interrupt := range map[time.Duration]func(*world){
+		30 * time.Minute: func(w *world) { w.stall(2 * time.Second) },
+		35 * time.Minute: func(w *world) { w.cut("relay.0/postgres") },
+	} {
+		w := newWorld(t, stated())
+		w.place("o1")
+		w.fault(history.FaultFired, faults.Cut, "relay.0/broker", 0)
+		w.now += 10 * time.Minute
+		w.fault(history.FaultHealed, faults.Cut, "relay.0/broker", 0)
+		healedAt := w.now
+		w.now += 5 * time.Minute
+		interrupt(w)
+		list := w.fold.Ask(Question{Purpose: ForVerdict, Now: w.now}).Reasons
+		if !slices.ContainsFunc(list, func(r Reason) bool { return r.isBackoff && (r.Until-healedAt).Round(time.Minute) == want }) {
+			t.Errorf("no backoff ends %v after the outage: %v", want, list)
 		}
 	}
 }

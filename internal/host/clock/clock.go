@@ -19,10 +19,11 @@ import (
 
 // The library and goclock/source/runtime.go have the same values.
 const (
-	shortestSlice = 2 * time.Millisecond
-	longestSlice  = 50 * time.Millisecond
-	maxSpeed      = 512
-	maxSteps      = 65536
+	shortestSlice     = 2 * time.Millisecond
+	longestSlice      = 50 * time.Millisecond
+	longestAlertSlice = 10 * time.Millisecond
+	maxSpeed          = 512
+	maxSteps          = 65536
 )
 
 // alertTime is how long the waits stay in short slices after [Clock.Alert].
@@ -150,7 +151,7 @@ func (c *Clock) Advance(d time.Duration) {
 
 // SettleTime returns the real time that has to pass after a step of the clock.
 func SettleTime(step time.Duration) time.Duration {
-	return min(step/maxSpeed, longestSlice) + shortestSlice
+	return min(step/maxSpeed, longestAlertSlice) + shortestSlice
 }
 
 // Alert tells the waiting threads that a step may come soon. It reports whether all of them have had the time to notice.

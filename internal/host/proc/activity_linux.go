@@ -2,20 +2,74 @@ package proc
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"time"
 )
 
 // SleepingFamilies returns the given processes and their descendants, if none of their threads is at work.
 func SleepingFamilies(pids []int) (family []int, isAsleep bool) {
-	var r procReader
+	return new(FamilyWatch).Sleeping(pids)
+}
+
+// FamilyWatch is for a caller that asks about the same processes again and again. It searches for their threads and children
+// only if the machine has made a process or a thread since the last search. It is not safe for concurrent use.
+type FamilyWatch struct {
+	reader       procReader
+	pids, family []int
+	threads      []string
+	// forks is the [forkCount] before the last search, or 0 if that search did not reach its end.
+	forks int
+	// lastAwake is the thread that was last seen at work. It is the likeliest to be at work still.
+	lastAwake string
+}
+
+// Sleeping is like [SleepingFamilies].
+func (w *FamilyWatch) Sleeping(pids []int) (family []int, isAsleep bool) {
+	if !slices.Equal(pids, w.pids) || w.lastAwake != "" && !w.exists(w.lastAwake) {
+		w.forks, w.lastAwake = 0, ""
+	}
+	if w.lastAwake != "" && w.isAwake(w.lastAwake) {
+		return nil, false
+	}
+	forks := w.reader.forkCount()
+	if forks > 0 && forks == w.forks {
+		if slices.ContainsFunc(w.threads, w.isAwake) {
+			return nil, false
+		}
+		if forks = w.reader.forkCount(); forks == w.forks {
+			return slices.Clip(w.family), true
+		}
+	}
+	w.pids, w.threads, w.forks, w.lastAwake = slices.Clone(pids), w.threads[:0], 0, ""
+	if w.family, isAsleep = w.search(pids); isAsleep {
+		w.forks = forks
+	}
+	return slices.Clip(w.family), isAsleep
+}
+
+func (w *FamilyWatch) exists(thread string) bool {
+	_, exists := w.reader.isAsleep(thread)
+	return exists
+}
+
+func (w *FamilyWatch) isAwake(thread string) bool {
+	if w.reader.isAsleepOrDozing(thread) {
+		return false
+	}
+	w.lastAwake = thread
+	return true
+}
+
+func (w *FamilyWatch) search(pids []int) (family []int, isAsleep bool) {
+	r := &w.reader
 	family = append(family, pids...)
 	hasChildLists := true
 	for i := 0; i < len(family); i++ {
 		tasks := "/proc/" + strconv.Itoa(family[i]) + "/task/"
 		for _, thread := range listPIDs(tasks, 0) {
 			dir := tasks + strconv.Itoa(thread)
-			if !r.isAsleepOrDozing(dir) {
+			if w.threads = append(w.threads, dir); w.isAwake(dir) {
 				return nil, false
 			}
 			if !hasChildLists {

@@ -28,3 +28,25 @@ func TestAFamilySleepsOnlyIfNoDescendantWorks(t *testing.T) {
 		_ = cmd.Wait()
 	}
 }
+
+func TestAWatchNoticesChildrenThatComeAndGo(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", "read x; sh -c 'echo; read x'; echo; read x")
+	input, _ := cmd.StdinPipe()
+	output, _ := cmd.StdoutPipe()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	var watch FamilyWatch
+	for _, want := range []int{1, 2, 1} {
+		family, isAsleep := watch.Sleeping([]int{cmd.Process.Pid})
+		for ; !isAsleep; family, isAsleep = watch.Sleeping([]int{cmd.Process.Pid}) {
+			time.Sleep(time.Millisecond)
+		}
+		if len(family) != want {
+			t.Errorf("the family is %v, want %d processes", family, want)
+		}
+		_, _ = input.Write([]byte("\n"))
+		_, _ = output.Read(make([]byte, 1)) // the shell has taken its next step
+	}
+	_ = cmd.Wait()
+}

@@ -71,6 +71,12 @@ func ProgramsWithLibrary(int, string) (found []Program, isKnown bool) { return n
 // SleepingFamilies knows of no process that sleeps, because this system has no /proc.
 func SleepingFamilies([]int) (family []int, isAsleep bool) { return nil, false }
 
+// FamilyWatch has nothing to remember on this system.
+type FamilyWatch struct{}
+
+// Sleeping is [SleepingFamilies].
+func (*FamilyWatch) Sleeping(pids []int) (family []int, isAsleep bool) { return SleepingFamilies(pids) }
+
 // AnyTimeoutBetween knows of no wait, because this system has no /proc.
 func AnyTimeoutBetween([]int, time.Duration, time.Duration) bool { return false }
 

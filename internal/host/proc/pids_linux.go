@@ -10,8 +10,9 @@ import (
 const minForksBeforePIDWrap = 10_000
 
 // forkCount returns how many processes and threads the machine has created since boot, or 0 if that is unknown.
-func forkCount() int {
-	var r procReader
+func forkCount() int { return new(procReader).forkCount() }
+
+func (r *procReader) forkCount() int {
 	text, _ := r.read("/proc/stat")
 	_, text, _ = bytes.Cut(text, []byte("\nprocesses "))
 	text, _, _ = bytes.Cut(text, []byte("\n"))

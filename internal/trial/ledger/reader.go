@@ -36,6 +36,8 @@ type Config struct {
 	Footprints                   []*ConsumerFootprint
 	// GivesUpQuery is the manifest's limits.gives-up, and may be empty.
 	GivesUpQuery string
+	// BuiltinConsumerQueue is read by a process on the real clock. It may be empty.
+	BuiltinConsumerQueue string
 	// DeadLetterQueues is the manifest's limits.dead-letters.
 	DeadLetterQueues []string
 	State            StateReader
@@ -382,6 +384,7 @@ func (r *Reader) readBacklog(ctx context.Context) error {
 		skipped := int64(deliveries.CountSkippedMessages(c))
 		b := properties.Backlog{Consumer: c.Name, Pending: int64(c.Pending) - skipped, Unacked: int64(c.AckPending), PassedOver: skipped}
 		b.Abandoned = deliveries.IsConsumerAbandoned(c, consumers) || r.setup.hasAbandoned(c, consumers)
+		b.Untimed = b.Holds() && c.IsUntimed && c.Name != r.BuiltinConsumerQueue
 		l.Backlog = append(l.Backlog, b)
 		if !b.Abandoned {
 			l.RedeliveredMessageCount += c.Redelivered

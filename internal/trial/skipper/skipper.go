@@ -43,6 +43,11 @@ type Skipper struct {
 	Config
 	turn sync.Mutex // held for each step
 
+	target, database, broker proc.FamilyWatch
+	// lastIdle is the state of the connections when everything was last seen idle, at lastIdleAt.
+	lastIdle   wire.SkipRoom
+	lastIdleAt time.Time
+
 	inspector  *clock.Inspector
 	hasSkipped bool
 	// isNeverIdle is true once a wait for an idle moment has failed.
@@ -129,27 +134,47 @@ func (s *Skipper) room() wire.SkipRoom {
 	if s.Choice.UseRealClock(room.WhyNever); room.Now == 0 || !isNoticed {
 		return wire.SkipRoom{Usual: room.Usual}
 	}
-	servers := []int{s.Stack.Database.LocalPID()} // it may be about to send a notification, or its log
-	if room.MayAwaitBroker {
-		servers = append(servers, s.Stack.Broker.LocalPID())
-	}
-	_, isAsleep := proc.SleepingFamilies(servers)
-	if isAsleep {
-		var family []int
-		family, isAsleep = proc.SleepingFamilies(s.Instances.LocalPIDs())
-		if isAsleep {
-			s.hasForkedWorker = slices.ContainsFunc(family, proc.IsForkedWorker)
-		}
-		isAsleep = s.checkProcesses(family) && isAsleep && !clock.WaitsInRealTime(family)
-	}
-	// A process that was asleep may have been woken by one that was read later.
-	if !isAsleep || s.Board.SkipRoom(s.isOnClock) != room || s.Choice.WhyReal() != "" {
+	if !s.isIdle(room) {
 		room.Now = 0
 	}
 	if s.hasForkedWorker {
 		room.Now = min(room.Now, maxStepOfWorker)
 	}
 	return room
+}
+
+// isIdle reports whether all processes sleep, and the connections are still as given.
+func (s *Skipper) isIdle(connections wire.SkipRoom) bool {
+	// The look that ends one step also begins the next. It takes about this long itself, so another would be no newer.
+	const stillNew = time.Millisecond
+	if connections == s.lastIdle && time.Since(s.lastIdleAt) < stillNew {
+		return true
+	}
+	// A process that was asleep may have been woken by one that was read later.
+	isIdle := s.areServersAsleep(connections) && s.isTargetAsleep() && s.Board.SkipRoom(s.isOnClock) == connections
+	if !isIdle || s.Choice.WhyReal() != "" {
+		return false
+	}
+	s.lastIdle, s.lastIdleAt = connections, time.Now()
+	return true
+}
+
+// areServersAsleep always asks about the database, which may be about to send a notification, or its log.
+func (s *Skipper) areServersAsleep(room wire.SkipRoom) bool {
+	_, isAsleep := s.database.Sleeping([]int{s.Stack.Database.LocalPID()})
+	holdsMessage := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.Pace().IsBrokerAtWork() })
+	if isAsleep && (room.MayAwaitBroker || holdsMessage) {
+		_, isAsleep = s.broker.Sleeping([]int{s.Stack.Broker.LocalPID()})
+	}
+	return isAsleep
+}
+
+func (s *Skipper) isTargetAsleep() bool {
+	family, isAsleep := s.target.Sleeping(s.Instances.LocalPIDs())
+	if isAsleep {
+		s.hasForkedWorker = slices.ContainsFunc(family, proc.IsForkedWorker)
+	}
+	return s.checkProcesses(family) && isAsleep && !clock.WaitsInRealTime(family)
 }
 
 // maxStepOfWorker keeps a master, such as that of gunicorn or puma, from missing the heartbeats of its workers. It would replace
@@ -184,7 +209,7 @@ func (s *Skipper) step(ctx context.Context, step history.ClockSkip) error {
 	if err := s.endDuplicateWindow(ctx, step); err != nil {
 		return err
 	}
-	s.hasSkipped = true
+	s.hasSkipped, s.lastIdleAt = true, time.Time{}
 	s.Recorder.Skip(step, s.Stack.Clock.Advance)
 	s.Board.NoteSkip(step.By, s.isOnClock)
 	return wait.Sleep(ctx, clock.SettleTime(step.By))

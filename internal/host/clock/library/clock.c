@@ -36,9 +36,10 @@ typedef int64_t nanos;
 #define MILLISECOND ((nanos)1000000)
 #define SECOND (1000 * MILLISECOND)
 
-// The harness relies on these three values. They also stand in clock.go.
+// The harness relies on these four values. They also stand in clock.go.
 #define SHORTEST_SLICE (2 * MILLISECOND)
 #define LONGEST_SLICE (50 * MILLISECOND)
+#define LONGEST_ALERT_SLICE (10 * MILLISECOND)
 #define MAX_SPEED 512
 
 // A longer wait never ends in a test, and its end would overflow.
@@ -277,8 +278,9 @@ static nanos time_left(nanos end) {
 // next_slice returns how long to wait in real time. The clock runs at most MAX_SPEED times as fast, so no slice outlasts the end.
 static nanos next_slice(nanos end) {
 	nanos left = time_left(end), slice = LONGEST_SLICE;
-	if (real_now(CLOCK_MONOTONIC) < LOAD(alert_until) && left / MAX_SPEED < slice) {
+	if (real_now(CLOCK_MONOTONIC) < LOAD(alert_until)) {
 		slice = left / MAX_SPEED > SHORTEST_SLICE ? left / MAX_SPEED : SHORTEST_SLICE;
+		if (slice > LONGEST_ALERT_SLICE) slice = LONGEST_ALERT_SLICE;
 	}
 	return left < slice ? left : slice;
 }

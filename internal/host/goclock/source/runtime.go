@@ -8,9 +8,10 @@ import "unsafe"
 
 // These values also stand in package clock.
 const (
-	sharedClockShortestSlice = 2e6
-	sharedClockLongestSlice  = 50e6
-	sharedClockMaxSpeed      = 512
+	sharedClockShortestSlice     = 2e6
+	sharedClockLongestSlice      = 50e6
+	sharedClockLongestAlertSlice = 10e6
+	sharedClockMaxSpeed          = 512
 )
 
 // sharedClockPage is the start of the mapped file. Both supported processors read such a field in one piece.
@@ -64,7 +65,7 @@ func sharedClockSlice(left int64) int64 {
 	}
 	slice := int64(sharedClockLongestSlice)
 	if nanotime1() < sharedClock.page.alertUntil {
-		slice = min(slice, max(left/sharedClockMaxSpeed, sharedClockShortestSlice))
+		slice = min(sharedClockLongestAlertSlice, max(left/sharedClockMaxSpeed, sharedClockShortestSlice))
 	}
 	return min(left, slice)
 }

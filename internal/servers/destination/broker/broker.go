@@ -239,6 +239,8 @@ type Consumer struct {
 	// Durable means that the broker keeps the consumer while no client is connected. HasReader means that a client
 	// is waiting for the next message.
 	Durable, HasReader bool
+	// IsUntimed means that no timer of the broker redelivers, expires or counts these messages.
+	IsUntimed bool
 }
 
 // RecordPosition is the location of a message on a broker that has partitions.

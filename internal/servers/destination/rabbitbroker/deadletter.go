@@ -66,6 +66,9 @@ func (s *Stream) addDelayedMessages(ctx context.Context, queues []queue, message
 			r.policyByName[p.Name] = p.Definition
 		}
 	}
+	for i, c := range consumers {
+		consumers[i].IsUntimed = r.isUntimed(r.queueByName[c.Name])
+	}
 	waiting := slices.DeleteFunc(slices.Clone(queues), func(q queue) bool {
 		_, deadLetters := r.queueSettingAsString(q, "dead-letter-exchange")
 		return messageCounts[q.Name] == 0 || !deadLetters || r.maxTimeUntilExpiry(q) == 0
@@ -87,11 +90,20 @@ func (s *Stream) addDelayedMessages(ctx context.Context, queues []queue, message
 		for i := range consumers {
 			if delay, reaches := to[consumers[i].Name]; reaches && consumers[i].Name != q.Name {
 				consumers[i].Pending += messageCounts[q.Name]
+				consumers[i].IsUntimed = false
 				consumers[i].MaxRetryDelay = max(consumers[i].MaxRetryDelay, delay)
 			}
 		}
 	}
 	return nil
+}
+
+// isUntimed is false for a quorum queue, because a timer updates its counters.
+func (r *deadLetterGraph) isUntimed(q queue) bool {
+	_, expires := r.queueSetting(q, "expires")
+	_, hasAckTimeout := r.queueSetting(q, "consumer-timeout")
+	hasTimer := expires || hasAckTimeout || r.maxTimeUntilExpiry(q) > 0
+	return q.Type == queueTypeClassic && !hasTimer
 }
 
 // queueSetting returns the value of a queue's setting, such as message-ttl. An argument in the queue's declaration
