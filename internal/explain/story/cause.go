@@ -107,6 +107,7 @@ func generalRules(c causeChecks) []causeRule {
 	aborted := Cause{noRollback, "After an error the role goes on in the aborted transaction, in which Postgres refuses every statement with the error 25P02.", "Roll back after every error, or close the connection."}
 	idle := Cause{idleAfterError, "After a server's error the role keeps running, but does not take up its work until it is restarted.", "Do not let an error end the loop or the task. Try again, or exit the process when that task ends."}
 	late := Cause{"due-too-late", "A lease or a retry delay in a row ends long after the delivery deadline.", "Shorten the lease or the delay, or state a longer drain in the manifest."}
+	lateOnClock := Cause{late.Name, "A lease, a retry delay or a timer ends long after the delivery deadline.", late.Mend}
 	noRow := noRowCause()
 	hangs := func() bool {
 		return c.probes.cameAfterRestart() && app.trace.neverRepeatsSilencedRequest()
@@ -183,6 +184,8 @@ func generalRules(c causeChecks) []causeRule {
 		{properties.TakesOrders, c.errors.isReadOnlyError, readOnly},                    // the rule has checked that the app kept the connection
 		{properties.PositionNeverPassesDelivery, func() bool { return true }, position}, // the rule checks exactly this bug
 		{properties.PerCustomerOrder, publisher.publishedOutOfOrder, Cause{"published-out-of-turn", "The relay publishes an event while an earlier event of the same customer is still unpublished.", "Take only a customer's oldest unpublished row, even if that row is locked or has failed."}},
+		{lost, c.probes.cameAsClockMoved, lateOnClock},
+		{once, c.probes.cameAsClockMoved, lateOnClock},
 	}
 	// Poison explains more than the server's error that it brings about. No earlier release had poison orders.
 	firstAboutErrors := slices.IndexFunc(rules, func(r causeRule) bool { return r.Name == gaveUpAfterError })

@@ -164,6 +164,12 @@ func (r probeResults) cameWhenDue() bool {
 	return r.violation.Outcome == history.Late && p != nil && len(p.Columns)+len(p.Future) > 0
 }
 
+// cameAsClockMoved is like cameWhenDue for a probe that cannot tell a time in a row from a timer in memory.
+func (r probeResults) cameAsClockMoved() bool {
+	p := r.bringer()
+	return r.violation.Outcome == history.Late && p != nil && p.OnClock
+}
+
 // whatBroughtIt describes the probe after which the event or the effect came. A time probe that follows another probe
 // only ended a lease or a delay, so the description names both.
 func (r probeResults) whatBroughtIt() string {

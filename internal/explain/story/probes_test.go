@@ -31,6 +31,8 @@ func TestTheProbesAreTold(t *testing.T) {
 		"stopped-for-good", "and o1 did not, until relay.0 was restarted.", "!stalled")
 	expect(t, "late", newScript().place("o1").wait(20*time.Second).moveTime(relay).publish("o1", "").tell(properties.NoStall, "", history.Late),
 		"due-too-late", "o1 went out, after the time in outbox.due_at was moved by 10m.", "!stalled", "!did not arrive")
+	onClock := history.Probe{Kind: history.ProbeTime, Role: relay, Moved: 10 * time.Minute, OnClock: true}
+	expect(t, "late on the clock", newScript().place("o1").wait(20*time.Second).probe(onClock).publish("o1", "").tell(properties.NoStall, "", history.Late), "due-too-late")
 	expect(t, "late by itself", newScript().place("o1").wait(20*time.Second).publish("o1", "").tell(properties.NoStall, "", history.Late), "", "!did not arrive", "!still waiting")
 }
 
