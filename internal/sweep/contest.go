@@ -25,9 +25,17 @@ func (r *Run) contestRun() plan.Run {
 	return plan.Contest(TargetShape(r.Target, r.Options.Orders), r.Target.Relays(relays))
 }
 
-// hasContestForWarnings is false without a broker, and for a reader of the log, which gets each row once and in order.
-func (r *Run) hasContestForWarnings() bool {
-	return !claimsOneOwner(r.Target) && r.Target.Handlers == nil && !readsReplicationSlot(r.Recorder.passedRecordings())
+// hasContestAmongCells is false if the contest has run for a claim. A mere try is left out without a broker, and for a reader of
+// the log, which gets each row once and in order.
+func (r *Run) hasContestAmongCells() bool {
+	mayWarn := r.Target.Handlers == nil && !readsReplicationSlot(r.Recorder.passedRecordings())
+	return !claimsOneOwner(r.Target) && (mayWarn || r.areRivalsUsual())
+}
+
+// areRivalsUsual reports whether the manifest itself asks for as many relays as a whole sweep's contest has.
+func (r *Run) areRivalsUsual() bool {
+	relays := r.contestRun().Scenario.Replicas
+	return !r.Options.Quick && relays > 1 && relays <= r.Target.Relays(0)
 }
 
 // runContest executes the fault-free run that provokes duplicates.
@@ -36,18 +44,18 @@ func (r *Run) hasContestForWarnings() bool {
 // example because they need one port. The run is then only a try, of which nothing counts but the warnings that it is meant for.
 func (r *Run) runContest(ctx context.Context, worker int) error {
 	run := r.contestRun()
-	areRivalsUsual := !r.Options.Quick && run.Scenario.Replicas > 1 && run.Scenario.Replicas <= r.Target.Relays(0)
-	isOnlyTry := !areRivalsUsual && !claimsOneOwner(r.Target)
+	isOnlyTry := !r.areRivalsUsual() && !claimsOneOwner(r.Target)
 	w, purpose := r.recordingWorker(worker), purposeRecording
 	if isOnlyTry {
 		purpose = purposeGeneral
 	}
 	t, err := w.executeWithRetries(ctx, run.Scenario, purpose, trial.Options{})
 	_, isTargetErr := errors.AsType[*trial.TargetError](err)
+	failsAsDeployed := t.Judgement.Verdict == properties.Fail && run.Scenario.Replicas <= r.Target.Relays(0)
 	switch {
 	case errors.Is(err, trial.ErrGivenUp) && claimsOneOwner(r.Target):
 		r.Findings.AddUnknownReason("the time budget ended before the publishers had competed, so one-owner was not tested")
-	case err == nil && !isOnlyTry:
+	case err == nil && (!isOnlyTry || failsAsDeployed):
 		err = w.Triage(ctx, t, run.Name)
 	case isOnlyTry && (err == nil || isTargetErr):
 		err = w.triageContestWarnings(ctx, t)

@@ -29,6 +29,7 @@ func TestWhenRelaysCompete(t *testing.T) {
 		"a relay that is alone":    {change: func(r *Run) { r.Target.Limits.Replicas, r.Target.Relay.Replicas = 1, 1 }},
 		"a third relay cannot run": {answer: answer{err: &trial.TargetError{What: "the port is in use"}}, relays: 3, isNoted: true},
 		"a mere try finds bugs":    {answer: twoOwners, relays: 3, isSeen: true},
+		"two are usual, and quick": {change: func(r *Run) { r.Options.Quick = true }, answer: twoOwners, relays: 2, verdict: properties.Fail, isSeen: true},
 		"three relays are usual":   {change: func(r *Run) { r.Target.Relay.Replicas = 3 }, answer: twoOwners, relays: 3, verdict: properties.Fail, isSeen: true},
 	} {
 		t.Run(name, func(t *testing.T) {

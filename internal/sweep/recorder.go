@@ -297,6 +297,11 @@ func (rec *Recorder) CellDependsOnTiming(ctx context.Context, w Worker, c plan.C
 				// This trial has a different outcome than the recording, so it is reported separately.
 				return false, w.Triage(ctx, t, run.Name)
 			}
+			if triage.HasWarning(t.Judgement) {
+				if err := w.Triage(ctx, t, run.Name); err != nil {
+					return false, err
+				}
+			}
 			rec.extraRecordingsByRun[run.Name] = append(rec.extraRecordingsByRun[run.Name], plan.Recording{Run: run, History: t.History})
 		}
 		if !rec.extraRecordingsByRun[run.Name][i].HasPointsOf(c.Fault) {

@@ -32,7 +32,7 @@ func (r *Run) Sweep(ctx context.Context) error {
 		cellsFirst = 1
 	}
 	runs := r.Recorder.missingRuns()
-	if r.hasContestForWarnings() && r.Options.PointFilter == "" {
+	if r.hasContestAmongCells() && r.Options.PointFilter == "" {
 		runs = append(runs, r.contestRun())
 	}
 	s.queue.addRuns(runs, cellsFirst)

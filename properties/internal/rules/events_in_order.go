@@ -45,7 +45,8 @@ func judgeEventOrder(f *facts.Facts) (r Finding) {
 // A failed publish is no excuse if the events are numbered, because that shows that their order matters.
 func judgeUnclaimedOrder(f *facts.Facts) (r Finding) {
 	hasOnlyPublishFailed := !slices.ContainsFunc(f.History.Faults, func(fault history.FaultRecord) bool {
-		return fault.Kind != faults.Cut && fault.Kind != faults.Refuse || history.ServerOf(fault.On) != faults.Broker
+		isOnPublish := history.ServerOf(fault.On) == faults.Broker && history.RoleOf(fault.On) != faults.Consumer
+		return fault.Kind != faults.Cut && fault.Kind != faults.Refuse || !isOnPublish
 	})
 	if hasOnlyPublishFailed && len(f.Trial.Poison)+len(f.History.Probes) == 0 && !f.Trial.Unordered {
 		for _, call := range f.History.CreatingCalls() {
