@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
-	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -18,48 +17,17 @@ import (
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-// chainResult is the outcome of a chain. It identifies each cell by the cell's index in the work item.
-type chainResult struct {
-	triage.Trial
-	// cellIndexBySegment holds, for each executed segment, the index of the cell of which a fault fired, or -1.
-	cellIndexBySegment []int
-	// cellsWithAllFaults lists the cells of which every fault fired.
-	cellsWithAllFaults []int
-	// wasCellExecuted is true for the index of each cell that the chain executed.
-	wasCellExecuted map[int]bool
-	// hasLeader is true if the chain began with the first cell's own scenario.
-	hasLeader bool
-}
-
-// blamedCell is [BlamedCell] for a chain that may have a leader.
-func (c chainResult) blamedCell() (cell int, found bool) {
-	if !c.hasLeader {
-		return BlamedCell(c.Trial, c.cellIndexBySegment)
-	}
-	c.Scenario.Segments, c.DrainedSegmentCount = c.Scenario.All(), c.DrainedSegmentCount+1
-	return BlamedCell(c.Trial, append([]int{0}, c.cellIndexBySegment...))
-}
-
-// trialOfLeader returns the beginning of a chain that has passed, as if its leader had had a trial of its own.
-func (c chainResult) trialOfLeader() triage.Trial {
-	if i := slices.IndexFunc(c.History, func(e properties.Event) bool { return e.Kind == properties.KindSegment }); i > 0 {
-		c.History = history.Before(c.History, i+1)
-	}
-	c.Scenario.Segments = nil
-	return c.Trial
-}
-
-// runChain injects the faults of several cells into one running target, one after another. The cells count as
-// tested only if the whole chain passes. A cell whose fault did not fire gets a separate trial. If the chain does
-// not pass, the responsible cell also gets a separate trial, and the other cells go back to the queue.
+// runChain injects the faults of several cells into one running target, one after another. A cell whose fault did not fire gets a
+// separate trial. If the chain does not pass, the responsible cell gets one too. The cells in the part of the chain that has passed
+// count as tested, and the others go back to the queue.
 func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) error {
 	chain, err := s.executeChain(ctx, w, item)
 	unvisited := s.queue.takeUntestedCells(item)
 	if err != nil {
 		return fmt.Errorf("%s: %w", chainName(item.cells[0]), err)
 	}
-	if chain.hasLeader && len(chain.Scenario.Segments) == 0 && chain.Judgement.Verdict == properties.Fail && slices.Contains(chain.cellsWithAllFaults, 0) {
-		// Nothing but the leader's own scenario has run, so another trial would show no more.
+	isProven := !chain.IsShortened || s.run.Findings.AcceptsShortenedTrial(chain.Trial, false)
+	if chain.hasOnlyLeaderFailed() && isProven { // another trial would show no more
 		s.queue.countChainFailure(item.cells[0])
 		s.queue.insert(0, unvisited...)
 		t, err := w.confirmOnRealClock(ctx, chain.Scenario, trial.Options{}, chain.Trial)
@@ -68,67 +36,89 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 		}
 		return s.finishCell(ctx, w, item.cells[0], t)
 	}
-	w.newTriager().AnnounceEarly(chain.Trial)
-	log := s.run.Options.Log
+	if !chain.IsShortened {
+		w.newTriager().AnnounceEarly(chain.Trial)
+	}
+	blamed := s.settleCellsOfChain(chain, item.cells, unvisited)
+	s.run.keepLogsIfViolated(&chain.Trial)
+	if blamed != noCell && s.needsTrial(item.cells[blamed]) {
+		err = s.runCell(ctx, w, item.cells[blamed])
+	}
+	return cmp.Or(err, w.triageChain(ctx, chain.Trial, chainName(item.cells[0])), s.run.errIfStopped())
+}
+
+// settleCellsOfChain gives each cell its status, or puts it back into the queue. The exception is the cell that is to blame for the
+// chain's result. Its index is returned, or [noCell].
+func (s *scheduler) settleCellsOfChain(chain chainResult, cells, unvisited []plan.Cell) (blamed int) {
 	// A chain that a warning has ended early has the verdict pass, but it has not checked that every role still works.
 	passed := chain.Judgement.Verdict == properties.Pass && chain.AllFaultsFired() && len(unvisited) == 0
-	blamed, hasBlamed := chain.blamedCell()
+	blamed, passedCount := chain.blamedCell(), len(cells)
+	if !passed {
+		s.run.Options.Log.Debug("chain did not pass", "segments", chain.DrainedSegmentCount, "why", chain.WhyNotFired(), "reasons", chain.UnknownReasons())
+		passedCount = chain.countPassedCells(s.run.judgeHistory)
+	}
 	if !passed && len(chain.wasCellExecuted) == 0 {
 		// The chain ended at its first order, perhaps on a busy machine. One separate trial shows as much as one for
 		// each cell would.
-		blamed, hasBlamed, unvisited = 0, true, unvisited[1:]
+		blamed, unvisited = 0, unvisited[1:]
 	}
-	if !passed {
-		log.Debug("chain did not pass", "segments", chain.DrainedSegmentCount, "why", chain.WhyNotFired(), "reasons", chain.UnknownReasons())
-	}
-	var requeue, suspects []plan.Cell
-	exercised := 0
-	for i, c := range item.cells {
-		switch {
-		case !chain.wasCellExecuted[i] || hasBlamed && i == blamed:
-		case !slices.Contains(chain.cellsWithAllFaults, i):
-			log.Debug("a fault did not fire in a chain", "cell", c.String())
-			requeue = append(requeue, plan.WithoutChains(c)...)
-		case passed:
-			exercised++
-			s.setCellStatus(c, report.Exercised, "")
-			if i == 0 && chain.hasLeader {
-				s.queueSecondFaultsAfter(c, chain.trialOfLeader())
-			}
-		default:
-			requeue = append(requeue, c)
-		}
-	}
-	s.run.progress.countChainedCells(max(0, exercised-1))
-	requeue = append(requeue, unvisited...)
-	if hasBlamed {
-		if suspects = item.cells[blamed : blamed+1]; !passed {
+	requeue := append(s.creditCells(chain, cells, passedCount, blamed), unvisited...)
+	var suspects []plan.Cell
+	if blamed != noCell {
+		if suspects = cells[blamed : blamed+1]; !passed {
 			s.queue.countChainFailure(suspects[0])
 		}
 	} else if !passed {
 		requeue = plan.WithoutChains(requeue...)
 		suspects = requeue
 	}
-	for _, c := range suspects {
-		if chain.Judgement.Verdict == properties.UnknownResult {
-			s.withLock(func() {
+	if chain.Judgement.Verdict == properties.UnknownResult {
+		s.withLock(func() {
+			for _, c := range suspects {
 				s.unknownReasonByCell[c.String()] = chainName(c) + ": " + strings.Join(chain.UnknownReasons(), "; ")
-			})
-		}
+			}
+		})
 	}
 	s.countCellsAsOpen(slices.Concat(requeue, suspects))
 	s.queue.insert(0, requeue...)
+	return blamed
+}
 
-	s.run.keepLogsIfViolated(&chain.Trial)
-	if hasBlamed && s.needsTrial(item.cells[blamed]) {
-		err = s.runCell(ctx, w, item.cells[blamed])
+// creditCells marks the first passedCount cells as exercised. It returns the executed cells that need another trial.
+func (s *scheduler) creditCells(chain chainResult, cells []plan.Cell, passedCount, blamed int) (requeue []plan.Cell) {
+	exercised := 0
+	for i, c := range cells {
+		switch {
+		case !chain.wasCellExecuted[i] || i == blamed:
+		case !slices.Contains(chain.cellsWithAllFaults, i):
+			s.run.Options.Log.Debug("a fault did not fire in a chain", "cell", c.String())
+			requeue = append(requeue, plan.WithoutChains(c)...)
+		case i < passedCount:
+			exercised++
+			s.setCellStatus(c, report.Exercised, "")
+			if i == 0 && chain.hasLeader {
+				s.queueSecondFaultsAfter(c, chain.firstSegments(1, s.run.judgeHistory))
+			}
+		default:
+			requeue = append(requeue, c)
+		}
 	}
-	// A violation is never dropped. If no single-cell trial has shown the same violation for the same fault, the
-	// whole chain is reported. The whole chain is also reported if it ended with an error of the target.
-	if chain.TargetMisbehaved || !s.run.Findings.HasSeenChainViolations(chain.Trial) {
-		err = cmp.Or(err, w.Triage(ctx, chain.Trial, chainName(item.cells[0])))
+	s.run.progress.countChainedCells(max(0, exercised-1))
+	return requeue
+}
+
+// triageChain makes sure that no violation is dropped. It reports the whole chain if no trial of a single cell has shown the same
+// violation for the same fault, or if an error of the target has ended the chain.
+func (w Worker) triageChain(ctx context.Context, chain triage.Trial, name string) (err error) {
+	if !chain.TargetMisbehaved && w.run.Findings.HasSeenChainViolations(chain) {
+		return nil
 	}
-	return cmp.Or(err, s.run.errIfStopped())
+	if chain.IsShortened { // short waits prove nothing new
+		if chain, err = w.Execute(ctx, chain.Scenario, trial.Options{TreatDeliveryAsOverdue: true}); err != nil {
+			return err
+		}
+	}
+	return w.Triage(ctx, chain, name)
 }
 
 // executeChain executes the cells of a work item in one trial. It skips the cells that no longer
@@ -136,18 +126,23 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) (chainResult, error) {
 	chain, included := plan.NewChain(item.cells), map[int]bool{}
 	baseline := s.run.Baselines.DeriveForChain(chain, item.cells[0])
+	var begun []int // the cell of each segment that has begun, or noCell
 	if chain.HasLeader {
-		included[0] = true
-		s.countCellAsDone(item.cells[0])
+		included[0], begun = true, []int{0}
 	}
 	t, err := w.executeWithRetries(ctx, chain.Scenario, purposeChain, trial.Options{ShouldRunSegment: func(segment int) bool {
 		// A fault-free segment is skipped if the cell before it is skipped. The chain's last segment is always
 		// executed. A retry of the trial calls this function again, and must get the same answers.
 		i, _ := lastCellUpToSegment(chain.CellIndexBySegment, segment)
 		if _, asked := included[i]; !asked {
-			if included[i] = s.queue.advanceToCell(item, i) && s.needsTrial(item.cells[i]); included[i] {
-				s.countCellAsDone(item.cells[i])
-			}
+			included[i] = s.queue.advanceToCell(item, i) && s.needsTrial(item.cells[i])
+		}
+		// A cell will keep its result once the segment after it has drained too, whatever the rest of the chain shows.
+		if n := len(begun); n >= 2 && begun[n-2] != noCell {
+			s.countCellAsDone(item.cells[begun[n-2]])
+		}
+		if included[i] {
+			begun = append(begun, chain.CellIndexBySegment[segment])
 		}
 		return included[i] || segment == len(chain.CellIndexBySegment)-1
 	}})
@@ -163,17 +158,6 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 	return result, err
 }
 
-// dropCellsWithAnotherFault treats such cells as if their fault had not fired, so that each gets a trial of its own.
-func (c *chainResult) dropCellsWithAnotherFault(cells []plan.Cell) {
-	lastFault := len(c.Scenario.Faults) - 1
-	lastFaultByCell, view := map[int]int{0: lastFault}, history.NewView(c.History)
-	for i, segment := range c.Scenario.Segments {
-		lastFault += len(segment.Faults)
-		lastFaultByCell[c.cellIndexBySegment[i]] = lastFault
-	}
-	c.cellsWithAllFaults = slices.DeleteFunc(c.cellsWithAllFaults, func(i int) bool { return whyFaultWasAnother(cells[i], view, lastFaultByCell[i]) != "" })
-}
-
 // keepLogsIfViolated copies the logs of a trial with a violation, because the job's next trial deletes them.
 func (r *Run) keepLogsIfViolated(t *triage.Trial) {
 	if len(triage.ViolatedProperties(t.Judgement)) == 0 {
@@ -185,41 +169,6 @@ func (r *Run) keepLogsIfViolated(t *triage.Trial) {
 		r.Options.Log.Warn("the logs of a violation are lost", "error", err)
 	}
 	t.LogsDir = copied
-}
-
-// BlamedCell returns the index of the cell that made a chain fail. That is the cell whose order appears in a
-// violation, or whose segment did not finish. A violation of a claimed property goes before a warning. The argument
-// cellOfSegment holds the cell index of each segment, or -1.
-func BlamedCell(chain triage.Trial, cellOfSegment []int) (cell int, found bool) {
-	var claimed, unclaimed []properties.Violation
-	for _, p := range chain.Judgement.Results {
-		if p.Claimed {
-			claimed = append(claimed, p.Violations...)
-		} else {
-			unclaimed = append(unclaimed, p.Violations...)
-		}
-	}
-	for _, violation := range slices.Concat(claimed, unclaimed) {
-		if segment := triage.SegmentOf(chain.Scenario.Segments, violation.Order); segment >= 0 {
-			return lastCellUpToSegment(cellOfSegment, segment)
-		}
-	}
-	if chain.InfraErr != nil || chain.DrainedSegmentCount > len(cellOfSegment) {
-		return 0, false
-	}
-	// chain.Segments also counts the workload before the first segment, which has no cell.
-	return lastCellUpToSegment(cellOfSegment, chain.DrainedSegmentCount-1)
-}
-
-// lastCellUpToSegment returns the cell of the given segment. For a fault-free segment it returns the nearest earlier
-// cell, because only an earlier fault can make that segment fail.
-func lastCellUpToSegment(cellOfSegment []int, segment int) (cell int, found bool) {
-	for i := min(segment, len(cellOfSegment)-1); i >= 0; i-- {
-		if cellOfSegment[i] >= 0 {
-			return cellOfSegment[i], true
-		}
-	}
-	return 0, false
 }
 
 // chainName returns the name that messages use for the chain that contains the cell.

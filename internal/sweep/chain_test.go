@@ -87,3 +87,23 @@ func TestAChainThatEndsBeforeItsFirstCellIsTriedAgain(t *testing.T) {
 		wantEqual(t, "trials", job.executed(), want...)
 	}
 }
+
+// Once a bug is proven, a chain waits less. What only such a chain shows must recur with the full waits.
+func TestAChainWithShortWaitsProvesNothingNew(t *testing.T) {
+	for recurs, want := range map[bool]int{true: 2, false: 1} {
+		r, job := newFakeRun(t, losesAt("a", false))
+		r.Findings.TriagedPerRole = 1
+		visit(t, r, killCells(t, "a"))
+		job.calls, job.answer = nil, func(c call) answer {
+			if !c.options.IsRecheck && !recurs {
+				return answer{}
+			}
+			return losesAt("c", true)(c)
+		}
+		visit(t, r, killCells(t, "b", "c"))
+		wantEqual(t, "trials with full waits", job.executed(), "b c")
+		if p := r.Result().Properties[0]; !job.calls[0].options.IsRecheck || len(p.Violations)+len(p.More) != want {
+			t.Errorf("the loss recurs: %t; the trials %q found %+v", recurs, describeCalls(job.calls), p)
+		}
+	}
+}

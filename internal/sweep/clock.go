@@ -87,6 +87,9 @@ func (r *Run) describeClock() *report.Clock {
 // confirmOnRealClock returns the trial that counts, for one whose violation may come from a skip. That is the given trial,
 // unless the violation recurs only where the clock skips. The run then goes on in real time.
 func (w Worker) confirmOnRealClock(ctx context.Context, s scenario.Scenario, o trial.Options, t triage.Trial) (triage.Trial, error) {
+	if t.IsShortened {
+		return t, nil
+	}
 	property := w.run.skippedTime.takeUnconfirmed(t)
 	if property == "" {
 		return t, nil

@@ -81,3 +81,14 @@ func TestOnlyAFullWaitShowsThatAnEventIsLate(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTimeIsNotMovedEarlyAfterAnOutage(t *testing.T) {
+	for fault, want := range map[string]bool{"do: cut": true, "do: cut, for: the retries": false} {
+		r := newTestRun(t)
+		r.hasWaitedOutLease.Store(true)
+		s := parse(t, oneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', `+fault+"}]\n")
+		if got := r.fastOptions(s, purposeSweep, trial.Options{}).MoveTimeEarly; got != want {
+			t.Errorf("%s: the time moves early: %t", fault, got)
+		}
+	}
+}

@@ -14,13 +14,17 @@ const (
 	// each failure would waste a chain.
 	maxChainFailures = 2
 	// costlyStartTime is the processor time of a role's start from which a quick run saves starts. A cheaper target is
-	// done sooner if its timed cells wait side by side.
-	costlyStartTime = 2 * time.Second
+	// done sooner if its timed cells wait side by side. A clock that skips makes those waits short, and has a lower limit.
+	costlyStartTime, costlyStartTimeWithSkips = 2 * time.Second, 500 * time.Millisecond
 )
 
 // sharesStarts reports whether the run packs its cells into as few trials as it can. The first recording decides that.
 func (r *Run) sharesStarts() bool {
-	return r.Options.Quick && r.Options.MaxChainLength > 1 && r.Pool.startCost() >= costlyStartTime
+	limit := costlyStartTime
+	if r.Servers.Clock != nil && r.Servers.Clock.WhyReal() == "" {
+		limit = costlyStartTimeWithSkips
+	}
+	return r.Options.Quick && r.Options.MaxChainLength > 1 && r.Pool.startCost() >= limit
 }
 
 // packer decides which of the waiting cells share the next trial. It never decides which cells are tested.

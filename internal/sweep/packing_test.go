@@ -33,7 +33,7 @@ func withLeaders(t *testing.T, all, leaders string) []plan.Cell {
 
 func TestCostlyStartsChangeTheTrialsAndNotTheCells(t *testing.T) {
 	var matrices [][]report.Row
-	for cost, want := range map[time.Duration]int{costlyStartTime: 2, costlyStartTime - 1: 10} {
+	for cost, want := range map[time.Duration]int{costlyStartTime: 3, costlyStartTime - 1: 10} {
 		r, job := newThreeOrderRun(t, "polling-in-order", 1)
 		withStartCost(r, cost)
 		result := execute(t, r)

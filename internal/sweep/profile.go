@@ -3,6 +3,7 @@ package sweep
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -18,15 +19,21 @@ import (
 // order at once.
 func (r *Run) fastOptions(s scenario.Scenario, p trialPurpose, o trial.Options) trial.Options {
 	// After similar faults have caused a known violation, a much shorter wait shows it again.
-	if p.mayShortenWaits() && r.Findings.ExpectsViolation(s, p == purposeExplore) {
+	if (p.mayShortenWaits() || p == purposeChain) && r.Findings.ExpectsViolation(s, p == purposeExplore) {
 		o.IsRecheck = true
 		return o
 	}
 	// A target with a lease would otherwise spend ten deadlines in each trial that interrupts its work.
 	hasLease := r.hasSeenLateDelivery.Load() || r.hasWaitedOutLease.Load()
 	isPlanned := p.testsOneCell() || p == purposeChain || p == purposeIncident
-	o.MoveTimeEarly = hasLease && isPlanned
+	o.MoveTimeEarly = hasLease && isPlanned && !awaitsRetries(s)
 	return o
+}
+
+// awaitsRetries reports whether the scenario has an outage whose backoff outlasts ten deadlines. An early move would save nothing
+// then, and a violation would need the whole outage again.
+func awaitsRetries(s scenario.Scenario) bool {
+	return len(s.Segments) == 0 && slices.ContainsFunc(s.Faults, func(f faults.Fault) bool { return f.Lasts.AwaitsRetries() })
 }
 
 func (p trialPurpose) mayShortenWaits() bool { return p == purposeSweep || p == purposeExplore }

@@ -16,6 +16,8 @@ type Progress struct {
 	// Done is the number of finished cells in the phase, and Total is the number of all its cells. A phase without
 	// cells counts trials instead. Total is 0 if the number is not known.
 	Done, Total int
+	// Left is an estimate of the time until all known cells are done. It is 0 if there is none.
+	Left time.Duration
 	// Trials is the number of trials in the whole run so far.
 	Trials int
 	// Violations is the number of different violations so far.
@@ -56,7 +58,7 @@ const quietTimeBeforeWaits = 3 * time.Second
 
 // ReportProgress passes the progress of a phase to the callback Options.Progress.
 func (r *Run) ReportProgress(phase string, done, total int) {
-	r.progress.update(func(p *Progress) { p.Phase, p.Done, p.Total = phase, done, total })
+	r.progress.update(func(p *Progress) { p.Phase, p.Done, p.Total, p.Left = phase, done, total, 0 })
 }
 
 // countTrial counts one trial and reports the progress. Because every trial is reported, the user also sees

@@ -23,6 +23,7 @@ type queue struct {
 	itemsBeforeRun int
 	// runsToRetryAlone are recorded again as soon as no other item runs. No other item begins until they have ended.
 	runsToRetryAlone []plan.Run
+	finishedTimes    workTimes
 }
 
 // workItem is what one worker does at a time: one cell in a trial of its own, or several cells
@@ -196,5 +197,6 @@ func (q *queue) takeUntestedCells(item *workItem) []plan.Cell {
 func (q *queue) finishItem(item *workItem) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	q.finishedTimes = q.finishedTimes.with(item, time.Now())
 	q.runningItems = slices.DeleteFunc(q.runningItems, func(other *workItem) bool { return other == item })
 }

@@ -60,7 +60,7 @@ func (w Worker) executeWithRetries(ctx context.Context, s scenario.Scenario, p t
 		o.RealTime = t.Judgement.RealTimeToConfirm
 		t, err = w.executeOnWorkingServers(ctx, s, o)
 	}
-	if err == nil && p != purposeChain && !o.IsRecheck {
+	if err == nil && p != purposeChain {
 		t, err = w.confirmOnRealClock(ctx, s, o, t)
 	}
 	if err == nil {

@@ -30,6 +30,8 @@ type scheduler struct {
 	isCountedAsDone     map[string]bool // true for each cell that is already counted as done
 	// The progress counts the cells in the same three groups as the report.
 	firstFaultProgress, offPathProgress, secondFaultProgress Progress
+	timeLeft                                                 time.Duration
+	estimatedAt                                              time.Time
 	// hasFollowedRecordedHazard is true once a hazard in a fault-free run has added cells.
 	hasFollowedRecordedHazard atomic.Bool
 }
@@ -218,8 +220,8 @@ func (s *scheduler) takeOutOfProgress(c plan.Cell) {
 	s.reportProgress(p)
 }
 
-// countCellAsDone counts a cell as done, unless it is counted already. A cell in a chain counts as soon as its segment starts, before
-// the chain has a verdict.
+// countCellAsDone counts a cell as done, unless it is counted already. A cell in a chain counts before the chain
+// has a verdict.
 func (s *scheduler) countCellAsDone(c plan.Cell) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -266,7 +268,12 @@ func (s *scheduler) reportProgress(p *Progress) {
 	if s.firstFaultProgress.Done < s.firstFaultProgress.Total {
 		p = &s.firstFaultProgress
 	}
-	s.run.ReportProgress(p.Phase, p.Done, p.Total)
+	if now := time.Now(); now.Sub(s.estimatedAt) >= time.Second { // an estimate looks at every waiting cell
+		s.timeLeft, s.estimatedAt = s.queue.timeLeft(now), now
+	}
+	s.run.progress.update(func(shown *Progress) {
+		shown.Phase, shown.Done, shown.Total, shown.Left = p.Phase, p.Done, p.Total, s.timeLeft
+	})
 }
 
 func (s *scheduler) withLock(do func()) {

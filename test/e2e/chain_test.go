@@ -1,9 +1,11 @@
 package e2e
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/sweep"
@@ -79,6 +81,31 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 	i, known := sweep.BlamedCell(v, links.CellIndexBySegment)
 	if !known || cells[i].Fault.Do != "kill" {
 		t.Errorf("blamed: %v, %v", i, known)
+	}
+}
+
+// The last cell fails. The kill before it may be the cause and runs again, but the first cell is done.
+func TestABrokenChainKeepsTheCellsThatHadPassed(t *testing.T) {
+	r := prepareRun(t, borrowSession(t), findBuiltin(t, "mark-before-publish").Target)
+	all := chainableCells(t, r, "")
+	var cells []plan.Cell
+	for _, name := range []string{`kill at app.0/postgres "rollback"`, `kill at consumer.0/postgres "commit"`, `kill at relay.0/postgres "commit" of "update outbox" #2 unanswered`} {
+		i := slices.IndexFunc(all, func(c plan.Cell) bool { return strings.Contains(c.String(), name) })
+		if i < 0 {
+			t.Fatalf("none of %v is %s", all, name)
+		}
+		cells = append(cells, all[i])
+	}
+	runs := make([]int, 2)
+	injectServerErrors(r, func(s scenario.Scenario, _ int) bool {
+		for i := range runs {
+			runs[i] += strings.Count(faults.FormatFaults(s.AllFaults()), cells[i].Fault.At.Link.String())
+		}
+		return false
+	})
+	got := visitCells(t, r, cells)
+	if got.by[report.Exercised] != 2 || got.by[report.Violated] != 1 || !slices.Equal(runs, []int{1, 2}) {
+		t.Errorf("the cells are %v, and the harmless ones ran %v times", got.by, runs)
 	}
 }
 

@@ -209,6 +209,9 @@ func (r *parsedRun) exchangesOfOneOrder() (list history.Exchanges) {
 			limit = 2
 		}
 		slices.SortFunc(all, history.CompareBySendTime) // timing decides which of two connections gets its reply first
+		if all[len(all)-1].DoneIndex < r.steps[min(indexOfTypicalOrder(len(placed)), len(r.steps)-1)].startIndex {
+			continue // a driver has asked several times for the first order only, as it does to fill a cache
+		}
 		all = all[perOrder*indexOfTypicalOrder(len(placed)):]
 		list = append(list, all[:min(perOrder, limit)]...)
 	}

@@ -28,7 +28,11 @@ func TestSharedStartsKeepTheCellsAndMakeValidChains(t *testing.T) {
 				t.Error("the outage needs a trial of its own")
 			}
 			for _, c := range shared {
-				if c.Segment == nil {
+				if c.CatalogueRowName == "long-broker-outage" {
+					if c.Segment != nil || c.MayLeadChain {
+						t.Error("the long outage shares a trial")
+					}
+				} else if c.Segment == nil {
 					checkChainWithLeader(t, c, followers)
 				}
 			}

@@ -2,6 +2,7 @@
 package progress
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -141,14 +142,14 @@ func formatProgress(target string, p harness.Progress, trials int, elapsed time.
 	return b.String()
 }
 
-// formatTimeLeft estimates the remaining time of the run's current phase from the speed so far. It returns "" at
+// formatTimeLeft shows the run's estimate, or else one from the speed of the current phase. It returns "" at
 // the start of a phase. It also returns "" near the end, where the estimate would be too low because the slowest
 // cells finish last.
 func formatTimeLeft(p harness.Progress, elapsed time.Duration) string {
 	if elapsed < 10*time.Second || p.Done < 5 || p.Done < p.Total/10 || p.Done >= p.Total-p.Total/30 {
 		return ""
 	}
-	left, qualifier := elapsed/time.Duration(p.Done)*time.Duration(p.Total-p.Done), "about"
+	left, qualifier := cmp.Or(p.Left, elapsed/time.Duration(p.Done)*time.Duration(p.Total-p.Done)), "about"
 	if p.Violations > 0 { // the estimate leaves out the replays of violations, which may take longer than all cells together
 		qualifier = "over"
 	}
