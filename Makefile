@@ -177,11 +177,11 @@ bench-sweeps: build ## seconds, processor seconds and process starts of a whole 
 	done
 
 .PHONY: bench-quick
-bench-quick: build ## the time of --quick for each of TARGETS, as a ratio against the commit AGAINST
+bench-quick: build ## the time of --quick for each of TARGETS, as a ratio against the commit AGAINST; INIT=1 times init in folders
 	@set -e; old=$$(mktemp -d); trap 'rm -rf "$$old"' EXIT; trap 'exit 130' INT TERM; \
 	git archive '$(AGAINST)' | tar -x -C "$$old"; \
 	(cd "$$old" && go build -o outboxtest ./cmd/outboxtest); \
-	go run ./tools/quickratio -rounds $(ROUNDS) -flags '$(QUICKFLAGS)' "$$old/outboxtest" ./outboxtest $(TARGETS)
+	go run ./tools/quickratio -rounds $(ROUNDS) -flags '$(QUICKFLAGS)' $(if $(INIT),-init) "$$old/outboxtest" ./outboxtest $(TARGETS)
 
 .PHONY: bench-search
 bench-search: ## how many trials until each mutant is caught: sweep, random moments, random times

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// MaxJobs is the maximum number of parallel jobs in one run. Each job has its own servers.
+	// MaxJobs is the maximum number of parallel jobs in one run. Each job has its own database server.
 	MaxJobs = 64
 	// maxJobsPerCPU is the maximum number of jobs per CPU, even on an idle machine. A target that only waits still
 	// uses some CPU time for polling.

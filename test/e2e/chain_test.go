@@ -87,6 +87,7 @@ func TestABrokenChainNamesTheCell(t *testing.T) {
 // The last cell fails. The kill before it may be the cause and runs again, but the first cell is done.
 func TestABrokenChainKeepsTheCellsThatHadPassed(t *testing.T) {
 	r := prepareRun(t, borrowSession(t), findBuiltin(t, "mark-before-publish").Target)
+	r.Options.Replays = 1
 	all := chainableCells(t, r, "")
 	var cells []plan.Cell
 	for _, name := range []string{`kill at app.0/postgres "rollback"`, `kill at consumer.0/postgres "commit"`, `kill at relay.0/postgres "commit" of "update outbox" #2 unanswered`} {

@@ -1,7 +1,8 @@
 // Command quickratio runs "outboxtest run TARGET --quick" with two builds in turns, and prints what the second takes in
-// relation to the first. "make bench-quick" calls it.
+// relation to the first. "make bench-quick" calls it. With -init, each target is a folder, and the time is that from
+// "outboxtest init" to the first violation.
 //
-//	quickratio [-rounds N] [-flags FLAGS] OLD NEW TARGET...
+//	quickratio [-rounds N] [-flags FLAGS] [-init] OLD NEW TARGET...
 package main
 
 import (
@@ -31,10 +32,15 @@ type measurement struct {
 func main() {
 	rounds := flag.Int("rounds", 3, "how often each build runs each target")
 	flags := flag.String("flags", "", "more flags of outboxtest run, such as --stop-at-first")
+	isInit := flag.Bool("init", false, "time outboxtest init in each TARGET, a folder, until its first violation")
 	flag.Parse()
 	if flag.NArg() < 3 || *rounds < 1 {
-		fmt.Fprintln(os.Stderr, "usage: quickratio [-rounds N] [-flags FLAGS] OLD NEW TARGET...")
+		fmt.Fprintln(os.Stderr, "usage: quickratio [-rounds N] [-flags FLAGS] [-init] OLD NEW TARGET...")
 		os.Exit(2)
+	}
+	measure := measureRun
+	if *isInit {
+		measure = measureInit
 	}
 	for _, target := range flag.Args()[2:] {
 		run := func(program string) (measurement, error) { return measure(program, target, strings.Fields(*flags)) }
@@ -72,10 +78,14 @@ func medianOf(runs []measurement) measurement {
 }
 
 func (m measurement) String() string {
-	return fmt.Sprintf("%.0f s, %.0f processor seconds, %d starts for %d kills", m.wall.Seconds(), m.processor.Seconds(), m.Starts.Total, m.Starts.Kills)
+	text := fmt.Sprintf("%.0f s, %.0f processor seconds", m.wall.Seconds(), m.processor.Seconds())
+	if m.Starts.Total > 0 {
+		text += fmt.Sprintf(", %d starts for %d kills", m.Starts.Total, m.Starts.Kills)
+	}
+	return text
 }
 
-func measure(program, target string, flags []string) (m measurement, err error) {
+func measureRun(program, target string, flags []string) (m measurement, err error) {
 	dir, err := os.MkdirTemp("", "quickratio-")
 	if err != nil {
 		return m, err

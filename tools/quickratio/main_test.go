@@ -26,3 +26,11 @@ func TestDifferentVerdictsGetNoRatio(t *testing.T) {
 		t.Errorf("the output is %q: %v", &printed, err)
 	}
 }
+
+func TestOnlyAViolationStopsTheClockOfInit(t *testing.T) {
+	for line, want := range map[string]bool{"outbox.yaml: violation of no-lost-event: o1": true, "outbox.yaml: warning, one-owner: o1": false} {
+		if text, got := readUntilViolation(strings.NewReader(line + "\nthe report\n")); got != want || strings.Contains(text, "report") == want {
+			t.Errorf("it read %q, and found a violation: %t", text, got)
+		}
+	}
+}
