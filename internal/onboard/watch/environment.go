@@ -28,6 +28,8 @@ var roleOnlyPattern = regexp.MustCompile(`\{\{\s*\.(App|Broker|Port|Topic|Stream
 // applyEnv writes the variables into each process of the manifest.
 func (in *Init) applyEnv() {
 	m := &in.Draft.Manifest
+	in.useGivenBinaries()
+	defer in.useRebuiltBinaries()
 	in.applyProposals()
 	in.applyEnvTo(manifest.RoleApp, in.envOf(manifest.RoleApp), m.App.Start, &m.App.Env)
 	in.applyEnvTo(manifest.RoleRelay, in.envOf(manifest.RoleRelay), m.Relay.Start, &m.Relay.Env)

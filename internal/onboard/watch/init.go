@@ -47,6 +47,7 @@ type Init struct {
 	requests          []GivenRequest
 	survey            SurveyOptions
 	createsTopicsLate bool
+	rebuilds          []rebuild
 	hasRebuildFailed  bool
 	untriedSchemas    []hints.Schema
 	// untriedSchemasByConsumer has an entry once a consumer has lacked its tables.

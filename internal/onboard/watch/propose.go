@@ -241,7 +241,6 @@ func (in *Init) applyProposals() {
 		}
 	}
 	in.addBuilds(in.proposedSchema.Build)
-	in.addBuilds(in.rebuilds())
 }
 
 func (in *Init) addBuilds(commands []manifest.Command) {

@@ -4,11 +4,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-// rebuilds returns the build steps for the Go binaries that the commands name, and that no proposal builds.
-func (in *Init) rebuilds() (steps []manifest.Command) {
+// rebuild is the step that builds a copy of a Go binary, and the draft's command that names the binary.
+type rebuild struct {
+	step  manifest.Command
+	start []string
+	given string
+}
+
+// findRebuilds looks at the Go binaries that the commands name, and that no proposal builds.
+func (in *Init) findRebuilds() (list []rebuild) {
 	if in.hasRebuildFailed {
 		return nil
 	}
@@ -19,9 +27,8 @@ func (in *Init) rebuilds() (steps []manifest.Command) {
 		if len(p.Start) == 0 || p.Dir != "" {
 			return
 		}
-		step, isFound := in.Folder.RebuildOf(manifest.Folder(in.dir), p.Start[0])
-		if isFound && !slices.ContainsFunc(steps, func(other manifest.Command) bool { return slices.Equal(other.Run, step.Run) }) {
-			steps = append(steps, step)
+		if step, isFound := in.Folder.RebuildOf(manifest.Folder(in.dir), p.Start[0]); isFound {
+			list = append(list, rebuild{step, p.Start, p.Start[0]})
 		}
 	}
 	m := in.Draft.Manifest
@@ -30,20 +37,39 @@ func (in *Init) rebuilds() (steps []manifest.Command) {
 	for _, c := range manifest.ConsumersOf(m) {
 		add(c.Key, c.Process)
 	}
-	return steps
+	return list
 }
 
-// proposeRebuilds tells the user which binaries will be replaced.
+// useRebuiltBinaries starts the copies. The user's own binaries stay as they are, because a copy has a changed runtime.
+func (in *Init) useRebuiltBinaries() {
+	in.rebuilds = in.findRebuilds()
+	for _, r := range in.rebuilds {
+		in.addBuilds([]manifest.Command{r.step})
+		r.start[0] = hints.RebuiltPath(r.given)
+	}
+}
+
+// useGivenBinaries puts back the commands by which the folder's files know the processes.
+func (in *Init) useGivenBinaries() {
+	for _, r := range in.rebuilds {
+		r.start[0] = r.given
+	}
+}
+
+// proposeRebuilds tells the user which binaries will be built again.
 func (in *Init) proposeRebuilds() (lines []Proposed) {
-	for _, step := range in.rebuilds() {
-		lines = append(lines, Proposed{Label: "build", Text: strings.Join(step.Run, " ") + ", so that its idle time can be skipped"})
+	for _, r := range slices.Concat(in.rebuilds, in.findRebuilds()) {
+		text := strings.Join(r.step.Run, " ") + ", so that its idle time can be skipped"
+		if !slices.ContainsFunc(lines, func(p Proposed) bool { return p.Text == text }) {
+			lines = append(lines, Proposed{Label: "build", Text: text})
+		}
 	}
 	return lines
 }
 
 // adaptToFailedBuild first does without the rebuilds, which only save time.
 func (in *Init) adaptToFailedBuild(f *Findings) (why string) {
-	if len(in.rebuilds()) == 0 {
+	if len(in.rebuilds) == 0 {
 		return in.tryNextStart(f)
 	}
 	in.hasRebuildFailed = true

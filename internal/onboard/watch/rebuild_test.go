@@ -20,11 +20,11 @@ func TestAGivenGoBinaryGetsABuildStepUntilThatFails(t *testing.T) {
 	}
 	in.Prepare(true)
 	m := &in.Draft.Manifest
-	if len(m.Build) != 1 || !strings.HasSuffix(strings.Join(m.Build[0].Run, " "), "-o bin/x ./cmd/send") {
-		t.Fatalf("the build is %v", m.Build)
+	if len(m.Build) != 1 || !strings.HasSuffix(strings.Join(m.Build[0].Run, " "), "-o .outboxtest/rebuilt/bin/x ./cmd/send") || m.Relay.Start[0] != ".outboxtest/rebuilt/bin/x" {
+		t.Fatalf("the build is %v for %v", m.Build, m.Relay.Start)
 	}
 	why := adapted(t, in, &Findings{Failure: &diagnosis.Failure{Step: diagnosis.Build}})
-	if in.applyEnv(); why == "" || len(m.Build) > 0 {
+	if in.applyEnv(); why == "" || len(m.Build) > 0 || m.Relay.Start[0] != "./bin/x" {
 		t.Errorf("after a failure the build is %v, and init says %q", m.Build, why)
 	}
 }

@@ -24,6 +24,13 @@ func (r *reader) findGoImportPaths() {
 	}
 }
 
+const rebuiltDir = ".outboxtest/rebuilt/"
+
+// RebuiltPath returns where the step of [Folder.RebuildOf] puts its copy of a program.
+func RebuiltPath(program string) string {
+	return rebuiltDir + strings.TrimPrefix(path.Clean(program), rebuiltDir)
+}
+
 // RebuildOf returns the step that builds a Go binary of the folder again, because only a program that the harness builds can
 // follow the clock. The binary itself names its package and its flags, so nothing is guessed.
 func (f Folder) RebuildOf(folder fs.FS, program string) (_ manifest.Command, isFound bool) {
@@ -62,6 +69,6 @@ func (f Folder) rebuildFrom(info *buildinfo.BuildInfo, binary string) (_ manifes
 			c.Env[s.Key] = s.Value
 		}
 	}
-	c.Run = append(c.Run, "-o", relative(main.moduleDir, binary), strings.TrimSuffix("./"+relative(main.moduleDir, main.dir), "/."))
+	c.Run = append(c.Run, "-o", relative(main.moduleDir, RebuiltPath(binary)), strings.TrimSuffix("./"+relative(main.moduleDir, main.dir), "/."))
 	return c, true
 }

@@ -17,9 +17,9 @@ func TestAGoBinaryIsRebuiltAsItWasBuilt(t *testing.T) {
 	}
 	const own = "path\texample.com/shop/cmd/billing\nbuild\t-buildmode=exe\n"
 	for recorded, want := range map[string]string{
-		own + "build\tCGO_ENABLED=1\n":                     "shop map[] [go build -o ../bin/x ./cmd/billing]",
-		own + "build\t-tags=kafka\nbuild\tCGO_ENABLED=0\n": "shop map[CGO_ENABLED:0] [go build -tags=kafka -o ../bin/x ./cmd/billing]",
-		own + "build\t-ldflags=-X=main.version=1\n":        "shop map[] [go build -ldflags=-X=main.version=1 -o ../bin/x ./cmd/billing]",
+		own + "build\tCGO_ENABLED=1\n":                     "shop map[] [go build -o ../.outboxtest/rebuilt/bin/x ./cmd/billing]",
+		own + "build\t-tags=kafka\nbuild\tCGO_ENABLED=0\n": "shop map[CGO_ENABLED:0] [go build -tags=kafka -o ../.outboxtest/rebuilt/bin/x ./cmd/billing]",
+		own + "build\t-ldflags=-X=main.version=1\n":        "shop map[] [go build -ldflags=-X=main.version=1 -o ../.outboxtest/rebuilt/bin/x ./cmd/billing]",
 		own + "build\t-ldflags=-X=main.token=1\n":          "",
 		own + "build\t-trimpath=true\n":                    "",
 		"path\texample.com/other/cmd/billing\n":            "",
