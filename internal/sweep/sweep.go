@@ -133,6 +133,10 @@ func (r *Run) addRunPlan(run plan.RunPlan) {
 			r.Baselines.setBaseline(c.Scenario, baseline)
 		}
 	}
+	if first := run.Recording.Run.Scenario; r.Options.Quick && run.Recording.Run.Name == plan.RunStepwise { // some cells place only one order
+		first.Workload = first.Workload[:1]
+		r.Baselines.tryBorrow(first, run.Recording.Run.Scenario)
+	}
 	names := namesOf(r.FaultFreeRuns())
 	r.runPlans = append(r.runPlans, run)
 	slices.SortStableFunc(r.runPlans, func(a, b plan.RunPlan) int {

@@ -153,6 +153,9 @@ func (p probeRules) afterTimeProbe() history.Probe {
 	if step := p.nextTimeStep(); step > 0 {
 		return history.Probe{Kind: history.ProbeTime, Role: p.role, Moved: step}
 	}
+	if p.role == faults.Consumer && p.movesTimeEarly(p.role) && !p.ledgers.isBacklogEmpty() { // giving up would cost another trial
+		p.until(p.beganAt+p.Limits.deadlines(deadlinesUntilProbe), "the consumer may pause before it returns a message")
+	}
 	return history.Probe{Kind: history.ProbeOrder, Role: p.role}
 }
 

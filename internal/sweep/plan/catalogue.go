@@ -104,7 +104,7 @@ func Catalogue() []Row {
 			{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration},
 			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Broker, Duration: outageDuration},
 		},
-		Mutant: "consumer-has-five-deliveries", Twin: "consumer-acknowledges-each", IsQuick: true,
+		Mutant: "consumer-has-five-deliveries", Twin: "consumer-acknowledges-each", IsQuick: true, HasOneOrderInQuick: true,
 	}, {
 		Name:   "claim-outage",
 		Reason: "The event is claimed and not finished. It needs the loop that frees old claims, and that loop may have ended during the outage.",

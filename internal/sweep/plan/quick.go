@@ -70,6 +70,11 @@ func quickCatalogueCells(all []Cell) (cells []Cell) {
 		if !row.HasAllCellsInQuick {
 			own = firstCellOfEachConsumer(own)
 		}
+		for i := range own {
+			if row.HasOneOrderInQuick {
+				own[i].Scenario.Workload = own[i].Scenario.Workload[:1:1]
+			}
+		}
 		cells = append(cells, own...)
 	}
 	return cells

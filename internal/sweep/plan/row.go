@@ -34,6 +34,8 @@ type Row struct {
 	HasManyCellsPerRole bool
 	// IsQuick puts the row's first cell into the quick plan. With HasAllCellsInQuick, its other cells follow.
 	IsQuick, HasAllCellsInQuick bool
+	// HasOneOrderInQuick lets one event get all the attempts that fit into the fault. Several events would take turns.
+	HasOneOrderInQuick bool
 }
 
 // RunCells says which exchanges of a fault-free run get cells. The docs print the value.

@@ -12,6 +12,8 @@ import (
 const (
 	// enoughAttempts is one more than most senders make.
 	enoughAttempts = 6
+	// enoughAttemptsInLongOutage covers the highest usual limit, 25, for each of three events that take turns.
+	enoughAttemptsInLongOutage = 3*25 + 1
 	// skipInterval is the real time without a step after which the clock counts as real, because the target is never idle.
 	skipInterval = 30 * time.Second
 )
@@ -22,11 +24,11 @@ func (k *timekeeper) awaitRetries(ctx context.Context, span faults.Span, attempt
 	begin := n.Recorder.Elapsed() - faults.MinOutageForWorkload
 	hadTriedEnough := false // the count falls when a rarer statement, such as a cleanup, runs a second time
 	n.awaitCondition(ctx, faults.MaxOutageForRetries-faults.MinOutageForWorkload, func() bool {
-		hasTriedEnough, lasted := attempts.countIn(n.Recorder.History()) >= enoughAttempts, n.Recorder.Elapsed()-begin
+		count, lasted := attempts.countIn(n.Recorder.History()), n.Recorder.Elapsed()-begin
 		if span == faults.TheRetries && n.Recorder.HasSkippedWithin(skipInterval) {
-			return hasTriedEnough && lasted >= faults.MinLongOutage
+			return count >= enoughAttemptsInLongOutage && lasted >= faults.MinLongOutage
 		}
-		hadTriedEnough = hadTriedEnough || hasTriedEnough
+		hadTriedEnough = hadTriedEnough || count >= enoughAttempts
 		return hadTriedEnough && lasted >= faults.MinShortOutage || lasted >= faults.ForMost
 	})
 }
