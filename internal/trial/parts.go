@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/trial/skipper"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -113,13 +114,13 @@ func (t *trial) createRemainingComponents(j *Job) {
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	if t.isOnClock {
 		t.skipper = skipper.New(skipper.Config{
-			Choice: j.clockChoice, AreFaultsWaiting: func() bool { return t.nemesis.AreFaultsWaiting() && !t.isDelayingPublish.Load() },
+			Choice: j.clockChoice, AreFaultsWaiting: func() bool { return t.nemesis.AreFaultsWaiting() }, IsDelayingPublish: t.isDelayingPublish,
 			Stack: l.Stack, Stream: t.stream, Board: t.proxyBoard, Instances: g, Recorder: t.recorder, Uptime: t.health.Uptime,
 		})
 	}
 	t.nemesis = nemesis.New(nemesis.Config{
 		FailOver: t.cluster.FailOver, PassTime: t.passTime, Skipper: t.skipper,
-		Limits: t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError, PublisherRole: l.PublisherRole(),
+		Limits: t.limits, TotalWorkloadPause: t.scenario.Pause(), TargetExitsOnError: l.Target.Limits.ExitsOnError || holdsTransactionLong(t.scenario), PublisherRole: l.PublisherRole(),
 		Board: t.proxyBoard, Instances: g, Health: t.health, Recorder: t.recorder, BackendMonitor: t.connections, WorkloadProgress: progress,
 		Stack: l.Stack, DB: t.db, Stream: t.stream,
 	})
@@ -157,4 +158,11 @@ func (t *trial) createRemainingComponents(j *Job) {
 	if t.options.IsRecheck && j.startedTrialCount%2 == 1 {
 		t.workload.StepDelay = recheckStepDelay
 	}
+}
+
+// holdsTransactionLong reports whether the harness may make a call time out. A process that exits then has a reason to.
+func holdsTransactionLong(s scenario.Scenario) bool {
+	return slices.ContainsFunc(s.All(), func(segment scenario.Segment) bool {
+		return slices.ContainsFunc(segment.Workload, func(step scenario.Step) bool { return step.Open+step.Blocked > 0 })
+	})
 }

@@ -28,13 +28,26 @@ func (t *trial) slowDownPublishes(ctx context.Context, s scenario.Segment) (stop
 func (t *trial) delayPublishes(ctx context.Context, count int, delay time.Duration) {
 	for ; count > 0 && ctx.Err() == nil; count-- {
 		hold := t.proxyBoard.HoldPublishes(t.launcher.PublisherRole())
+		t.publishHeld.Store(new(hold.Held()))
 		select {
 		case <-ctx.Done():
 		case <-hold.Held():
-			t.isDelayingPublish.Store(true)
 			_ = wait.Sleep(ctx, delay) // an early end only shortens the delay
 		}
 		hold.Release()
-		t.isDelayingPublish.Store(false)
+		t.publishHeld.Store(nil)
+	}
+}
+
+func (t *trial) isDelayingPublish() bool {
+	held := t.publishHeld.Load()
+	if held == nil {
+		return false
+	}
+	select {
+	case <-*held:
+		return true
+	default:
+		return false
 	}
 }

@@ -74,8 +74,8 @@ type trial struct {
 	placedTrafficCount int
 
 	endSlowPace func()
-	// isDelayingPublish keeps the clock from skipping, which would make a timeout of the delay.
-	isDelayingPublish atomic.Bool
+	// publishHeld is closed while [trial.delayPublishes] holds a publish back.
+	publishHeld atomic.Pointer[<-chan struct{}]
 
 	playedSegments      []scenario.Segment
 	drainedSegmentCount int    // the number of segments in which all faults fired and the outbox then drained

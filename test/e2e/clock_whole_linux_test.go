@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -10,10 +11,14 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -48,7 +53,7 @@ func TestAQuickRunOfARelayThatPollsOnceAMinute(t *testing.T) {
 	}
 }
 
-// The sixth attempt ends the outage after 25 minutes. The relay then spins, and its next attempt is five minutes away.
+// The relay spins from its sixth attempt on, which ends the outage after 25 minutes. Its next attempt is five minutes away.
 func TestASpinningRelayGetsItsBackoffInSkippedTime(t *testing.T) {
 	t.Parallel()
 	for tries, want := range map[string][]string{"6": {properties.NoLostEvent}, "1000": nil} {
@@ -117,5 +122,42 @@ func TestAnOutageOutlastsSlowRetries(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestTheLongOutageOutlastsTwentyAttemptsAMinuteApart(t *testing.T) {
+	t.Parallel()
+	for tries, want := range map[string][]string{"20": {properties.NoLostEvent}, "1000": nil} {
+		t.Run(tries, func(t *testing.T) {
+			sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut, for: the retries}]`)
+			v, err := prepareRun(t, borrowSession(t), slowRelay(t, map[string]string{"PAUSE": "60", "TRIES": tries})).recheck(t.Context(), 0, sc)
+			wantViolated(t, v, err, want...)
+		})
+	}
+}
+
+// init holds a publish for a real moment. A skip would make the relay time out, and init would blame the relay.
+func TestTheClockStandsWhileInitDelaysAPublish(t *testing.T) {
+	t.Parallel()
+	job, err := serversOf(borrowSession(t)).NewJob(t.Context(), slowRelay(t, nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const delay = 300 * time.Millisecond
+	out, err := job.RunLive(t.Context(), func(wire.Observation) {}, func(ctx context.Context, l *trial.Live) error {
+		delaying, end := context.WithCancel(ctx)
+		go func() { defer end(); l.DelayPublishes(ctx, 1, delay) }()
+		err := l.Start(ctx, faults.App, faults.Relay)
+		for l.Place(ctx, scenario.Order{Order: "o1", Customer: "c1"}); err == nil && wait.Sleep(delaying, time.Millisecond) == nil; {
+			_, err = l.SkipIfIdle(ctx, 5*time.Second)
+		}
+		return err
+	})
+	claim := slices.IndexFunc(out.History, func(e history.Event) bool { return e.Wire != nil && e.Wire.Label == "select outbox" && e.Wire.Rows > 0 })
+	if err != nil || claim < 0 {
+		t.Fatalf("the relay has not found its row: %v", err)
+	}
+	if skipped, _ := history.SkippedTime(out.History[claim:]); skipped > 0 {
+		t.Errorf("the clock skipped %v after the relay had found its row", skipped)
 	}
 }

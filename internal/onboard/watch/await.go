@@ -90,8 +90,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 		}
 		return time.Since(changedAt) >= quietTime, nil
 	}
-	// The first publishes are held back for a moment. A skip would make that longer than the client's timeout.
-	maySkip := func() bool { return time.Since(begin) >= 2*quietTime && !w.found.Handlers.AreKnown() }
+	maySkip := func() bool { return !w.found.Handlers.AreKnown() }
 	err = w.awaitRelay(ctx, patience, maySkip, func() (bool, error) {
 		isQuiet, err := look()
 		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come

@@ -29,6 +29,8 @@ type Config struct {
 	Choice *Choice
 	// AreFaultsWaiting reports whether each active fault only waits for time to pass, or for the target to do something.
 	AreFaultsWaiting func() bool
+	// IsDelayingPublish reports whether the harness holds a publish for a real time. A step would turn that into a timeout.
+	IsDelayingPublish func() bool
 
 	Stack     *stack.Stack
 	Stream    broker.Stream
@@ -131,7 +133,7 @@ func (s *Skipper) awaitIdleAgain(ctx context.Context, step time.Duration) error 
 // room returns how far the clock can skip. Its field Now is 0 unless everything is idle.
 func (s *Skipper) room() wire.SkipRoom {
 	isNoticed, room := s.Stack.Clock.Alert(), s.Board.SkipRoom(s.isOnClock)
-	if s.Choice.UseRealClock(room.WhyNever); room.Now == 0 || !isNoticed {
+	if s.Choice.UseRealClock(room.WhyNever); room.Now == 0 || !isNoticed || s.IsDelayingPublish() {
 		return wire.SkipRoom{Usual: room.Usual}
 	}
 	if !s.isIdle(room) {
