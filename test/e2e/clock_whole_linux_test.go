@@ -138,7 +138,6 @@ func TestTheLongOutageOutlastsTwentyAttemptsAMinuteApart(t *testing.T) {
 
 // init holds a publish for a real moment. A skip would make the relay time out, and init would blame the relay.
 func TestTheClockStandsWhileInitDelaysAPublish(t *testing.T) {
-	t.Parallel()
 	job, err := serversOf(borrowSession(t)).NewJob(t.Context(), slowRelay(t, nil))
 	if err != nil {
 		t.Fatal(err)

@@ -25,12 +25,16 @@ func TestABugLiesBetweenTwoSteps(t *testing.T) {
 			s, target := borrowSession(t), findBuiltin(t, c.mutant).Target
 			target.Relay.Replicas = min(1, target.Relay.Replicas)
 			failed := runTrials(t, s, target, oneOrderWithFault(t, c.fault), 1)[0]
-			finder := places.Finder{Trace: func(sc scenario.Scenario) places.Traced {
+			finder := places.Finder{Trace: func(sc scenario.Scenario, isEnough func([]history.Event) bool) places.Traced {
 				lines := []report.SourceLine{{Text: "calm"}}
 				if len(sc.Faults) > 0 {
 					lines[0].Text = "faulty"
 				}
-				return places.Traced{View: history.NewView(runTrials(t, s, target, sc, 1)[0].History), Lines: func(*history.Exchange) []report.SourceLine { return lines }}
+				h := runTrials(t, s, target, sc, 1)[0].History
+				if isEnough != nil && (!isEnough(h) || isEnough(h[:history.NewView(h).FiredFaults[0].Seq])) {
+					t.Error("the replay would not end between its fault and its last event")
+				}
+				return places.Traced{View: history.NewView(h), Lines: func(*history.Exchange) []report.SourceLine { return lines }}
 			}}
 			violation, _ := triage.ViolationOf(failed.Judgement, c.property, "")
 			if got := describePlaces(finder.Find(failed.Bug(c.property, violation))); got != c.want {

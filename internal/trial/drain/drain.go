@@ -62,10 +62,11 @@ type Drain struct {
 	// WasEventPassedOver is true once an outlook has had [outlook.Outlook.IsPassedOver].
 	WasEventPassedOver bool
 
-	transactions     transactionWatch
-	lastVerdictCheck verdictCheck
-	lastReportAt     time.Time
-	estimate         estimate
+	transactions      transactionWatch
+	lastVerdictCheck  verdictCheck
+	lastReportAt      time.Time
+	lastReportOnClock time.Duration
+	estimate          estimate
 	// isProvingViolation is true once a probe has placed an order or has restarted a role.
 	isProvingViolation bool
 }

@@ -169,14 +169,15 @@ func (d *Drain) reportReasons(o outlook.Outlook) {
 	if time.Since(d.lastReportAt) < time.Second || len(o.Reasons) == 0 {
 		return
 	}
-	d.lastReportAt = time.Now()
+	speed := max(1, (now-d.lastReportOnClock)/time.Since(d.lastReportAt)) // the user waits in real time
+	d.lastReportAt, d.lastReportOnClock = time.Now(), now
 	d.Log.Debug("draining", "why", outlook.Describe(o.Reasons))
 	if d.reportWork(now) {
 		return
 	}
 	if longest := slices.MaxFunc(o.Reasons, func(a, b outlook.Reason) int { return cmp.Compare(a.Until, b.Until) }); d.OnWait != nil && o.IsOverdue && longest.Until != outlook.Indefinitely {
 		missing := recorder.Ask(d.Recorder, func(f *outlook.Fold, _ time.Duration) string { return f.DescribeMissing() })
-		d.OnWait(missing+", and "+longest.Why, longest.Until-now)
+		d.OnWait(missing+", and "+longest.Why, (longest.Until-now)/speed)
 	}
 }
 
