@@ -32,8 +32,6 @@ var (
 	jarLauncher    = regexp.MustCompile(`^org\.springframework\.boot\.loader\.(launch\.)?JarLauncher$`)
 	signatureFile  = regexp.MustCompile(`(?i)^META-INF/[^/]+\.SF$`)
 	loaderProvider = regexp.MustCompile(`^\s*org\.springframework\.boot\.loader\.[\w.]+\s*$`)
-	// locationWords are in a class that asks where its jar is or how it is laid out, for example to read a file beside it.
-	locationWords = []string{"boot/system/ApplicationHome", "getCodeSource", "java.class.path", "BOOT-INF", loaderFolder}
 )
 
 // bootJar is an executable jar of Spring Boot that can run without its launcher. A JVM archives the classes of plain jars
@@ -140,6 +138,8 @@ func checkIgnoresLocation(f *zip.File) error {
 	if err != nil {
 		return fmt.Errorf("cannot be read: %w", err)
 	}
+	// locationWords are in a class that asks where its jar is or how it is laid out, for example to read a file beside it.
+	locationWords := []string{"boot/system/ApplicationHome", "getCodeSource", "java.class.path", "BOOT-INF", loaderFolder}
 	for _, word := range locationWords {
 		if bytes.Contains(class, []byte(word)) {
 			return fmt.Errorf("may depend on the place of its jar, because it mentions %s", word)
