@@ -57,8 +57,8 @@ func testConsumers(t *testing.T, r *RabbitMQ) {
 	}
 	next(t, messages)
 	next(t, messages)
-	billing := broker.Consumer{Name: "billing", Pending: 4, Durable: true}
-	want := []broker.Consumer{billing, {Name: "kitchen", Pending: 1, AckPending: 2, Durable: true, HasReader: true}}
+	billing := broker.Consumer{Name: "billing", Pending: 4, Durable: true, IsUntimed: true}
+	want := []broker.Consumer{billing, {Name: "kitchen", Pending: 1, AckPending: 2, Durable: true, HasReader: true, IsUntimed: true}}
 	if got := consumersOf(t, s); !reflect.DeepEqual(got, want) || broker.LongestAckWait(got) != 0 {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
@@ -69,7 +69,7 @@ func testConsumers(t *testing.T, r *RabbitMQ) {
 	if err := kitchen.Close(); err != nil {
 		t.Fatal(err)
 	}
-	want[1] = broker.Consumer{Name: "kitchen", Pending: 3, Durable: true}
+	want[1] = broker.Consumer{Name: "kitchen", Pending: 3, Durable: true, IsUntimed: true}
 	if got := consumersOf(t, s); !reflect.DeepEqual(got, want) {
 		t.Errorf("without a consumer: got %+v, want %+v", got, want)
 	}
@@ -127,9 +127,9 @@ func testReaders(t *testing.T, r *RabbitMQ) {
 	next(t, consume(t, reader, "quorum"))
 	got := slices.DeleteFunc(consumersOf(t, s), func(c broker.Consumer) bool { return c.Name == own.Name })
 	want := []broker.Consumer{
-		{Name: "got", Durable: true},
+		{Name: "got", Durable: true, IsUntimed: true},
 		{Name: "quorum", AckPending: 1, Durable: true, HasReader: true},
-		{Name: "read", AckPending: 1, Durable: true, HasReader: true},
+		{Name: "read", AckPending: 1, Durable: true, HasReader: true, IsUntimed: true},
 	}
 	// The quorum queue may still tell that its message waits.
 	for i := range got {
