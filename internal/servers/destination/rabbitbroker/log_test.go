@@ -187,4 +187,13 @@ func testUntraced(t *testing.T, r *RabbitMQ) {
 	if log := logOf(t, s, 3); !slices.Equal(dataOf(log.Messages), []string{"after"}) || len(log.MissingSequences) > 0 {
 		t.Errorf("with tracing again: %+v", log)
 	}
+	<-r.spareVhost.done
+	if err := r.api.do(t.Context(), "PUT", "vhosts/"+r.spareVhost.vhost.name, map[string]bool{"tracing": false}, nil); err != nil {
+		t.Fatal(err)
+	}
+	s = freshStream(t, r, broker.Layout{Queues: []string{"q"}})
+	publish(t, client(t, s), "events", "", "first")
+	if log := logOf(t, s, 0); len(log.Messages) != 1 || len(log.MissingSequences) > 0 {
+		t.Errorf("in a spare virtual host that had lost its tracing: %+v", log)
+	}
 }

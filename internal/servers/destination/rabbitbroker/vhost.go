@@ -71,8 +71,8 @@ func (r *RabbitMQ) takeSpareVhost(ctx context.Context) (*vhost, error) {
 		}
 		r.mu.Unlock()
 		if mine && m.err == nil {
-			// The server may have been restarted since the spare was created.
-			if err := m.vhost.observer.ensureConnected(ctx); err != nil {
+			// The server may have been restarted since the spare was created, or another client's request may have ended its tracing.
+			if err := m.vhost.observer.awaitPendingTraces(ctx); err != nil {
 				return nil, errors.Join(err, m.vhost.drop(ctx))
 			}
 			m.vhost.observer.ledger.reset()
