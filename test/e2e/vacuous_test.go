@@ -92,6 +92,10 @@ func TestVacuousPassesAreUnknown(t *testing.T) {
 			if c.vary != nil {
 				consumer := *target.Consumer
 				target.Consumer = &consumer
+				// The session may still have the broker of its last test, whose address would be gone in the trial.
+				if err := serversOf(s).EnsureServersFor(t.Context(), target); err != nil {
+					t.Fatal(err)
+				}
 				c.vary(&target, s)
 			}
 			sc := parseScenario(t, "workload:\n  - place: {order: o1, customer: c1}\n  - place: {order: o2, customer: c1}\n")
