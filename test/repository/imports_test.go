@@ -127,8 +127,13 @@ func TestTheImportRulesForbidSomething(t *testing.T) {
 // would reuse a cached result from before a change.
 func dependOnAllFolders(t *testing.T) {
 	t.Helper()
-	err := filepath.WalkDir(".", func(_ string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && strings.HasPrefix(d.Name(), ".") && d.Name() != "." {
+	// The paths are absolute, because go test does not see that TestMain has left the package's folder.
+	root, err := filepath.Abs(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = filepath.WalkDir(root, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && d.IsDir() && d.Name() == ".git" {
 			return filepath.SkipDir
 		}
 		return err
