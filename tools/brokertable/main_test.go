@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -27,8 +28,8 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows := brokerRowPattern.FindAllSubmatch(text, -1)
-	if len(rows) != 7 {
-		t.Fatalf("docs/destinations/README.md has %d rows of brokers, want 7", len(rows))
+	if len(rows) != len(brokers.All()) {
+		t.Fatalf("docs/destinations/README.md has %d rows of brokers, want one for each of %v", len(rows), brokers.Kinds())
 	}
 	next := replaceBrokerResultCell(text, "kafka", "this")
 	changed := 0

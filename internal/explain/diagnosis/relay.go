@@ -58,7 +58,7 @@ func (e missingEvent) wrongStep(why, fix string) Step {
 
 // unconnectedStep is the failed step for a publisher that works with Postgres and has not connected to its broker proxy.
 func (e missingEvent) unconnectedStep(why, fix string) Step {
-	if o := e.observation; brokers.Of(o.manifest.Broker.Kind).Kind == brokers.HTTP {
+	if o := e.observation; brokers.Of(o.manifest.Broker.Kind).IsWebEndpoint {
 		why, fix = WithPlainHTTPAdvice(why, fix, o.facts.RefusedTLSByRole[e.publisher])
 	}
 	return e.wrongStep(why, fix)
@@ -109,7 +109,7 @@ func (e missingEvent) explain() Step {
 	}
 	fix := e.adviceForUnreadEvent()
 	// A mail client that requires STARTTLS does not send that command, because the server's greeting does not offer it.
-	if greetings := e.brokerTraffic.countByKind[label.KindConnect]; brokers.Of(o.manifest.Broker.Kind).Kind == brokers.SMTP && greetings > 0 && len(e.brokerTraffic.errors) == 0 {
+	if greetings := e.brokerTraffic.countByKind[label.KindConnect]; brokers.Of(o.manifest.Broker.Kind).TakesMail && greetings > 0 && len(e.brokerTraffic.errors) == 0 {
 		step := e.wrongStep(relay+" greeted "+o.noun.The()+" "+plural(greetings, "time")+" and sent no mail", disableMailTLSAdvice+"; if the client does not use them, "+fix)
 		if greetings >= minFailuresToGiveUp && e.keepsFindingRows() {
 			return step.markCertainIf(true)

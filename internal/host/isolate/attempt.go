@@ -15,15 +15,11 @@ import (
 // [databases.Dialect].
 type Protocol string
 
-// These are the protocols that a namespace tells apart.
+// These are the protocols that a namespace tells apart, besides those of the brokers.
 const (
 	ProtocolUnknown  Protocol = ""
 	ProtocolPostgres          = Protocol(databases.PostgresDialect)
 	ProtocolMySQL             = Protocol(databases.MySQLDialect)
-	ProtocolNATS              = Protocol(brokers.NATS)
-	ProtocolRabbitMQ          = Protocol(brokers.RabbitMQ)
-	ProtocolKafka             = Protocol(brokers.Kafka)
-	ProtocolSQS               = Protocol(brokers.SQS)
 	ProtocolRedis    Protocol = "redis"
 	ProtocolHTTP     Protocol = "http"
 	ProtocolTLS      Protocol = "tls"
@@ -126,8 +122,8 @@ func (a Attempt) fix(database databases.Dialect, broker brokers.Kind) string {
 		return fmt.Sprintf("it uses TLS at %s, so turn TLS off with env if that is its database or its broker", a.Addr())
 	case a.Protocol == ProtocolUnknown && database == databases.MySQLDialect && !isPortOfOtherGreetingServer(a.Port):
 		return fmt.Sprintf("if %s is its database or its broker, hand it {{.Database.Port}} or {{.Broker.URL}} with env, or else %s", a.Addr(), fixOtherCall)
-	case a.Protocol == ProtocolUnknown && broker == brokers.NATS && !isPortOfOtherGreetingServer(a.Port):
-		return fmt.Sprintf("if %s is its NATS server, hand it {{.Broker.URL}} with env, or else %s", a.Addr(), fixOtherCall)
+	case a.Protocol == ProtocolUnknown && brokers.Of(broker).Opening.GreetsAtHost != "" && !isPortOfOtherGreetingServer(a.Port):
+		return fmt.Sprintf("if %s is its %s server, hand it {{.Broker.URL}} with env, or else %s", a.Addr(), brokers.Of(broker).DisplayName, fixOtherCall)
 	}
 	return fixOtherCall
 }

@@ -13,15 +13,15 @@ func firstBytesOfClients() map[string]Protocol {
 		"\x00\x00\x00\x08\x04\xd2\x16\x2f":                                                   ProtocolPostgres, // a request for TLS
 		"\x00\x00\x00\x13\x00\x03\x00\x00user\x00shop\x00\x00":                               ProtocolPostgres,
 		"\x00\x00\x00\x13\x00\x03\x00\x02user\x00shop\x00\x00":                               ProtocolPostgres,
-		"\x00\x00\x00\x0d\x00\x12\x00\x03\x00\x00\x00\x00\x00\x03kgo":                        ProtocolKafka, // ApiVersions
-		"\x00\x00\x00\x0e\x00\x03\x00\x00\x00\x00\x00\x01\xff\xff\x00\x00":                   ProtocolKafka, // Metadata, whose key is PostgreSQL's version
-		"AMQP\x00\x00\x09\x01":                                                               ProtocolRabbitMQ,
-		"CONNECT {\"verbose\":false}\r\n":                                                    ProtocolNATS,
+		"\x00\x00\x00\x0d\x00\x12\x00\x03\x00\x00\x00\x00\x00\x03kgo":                        "kafka", // ApiVersions
+		"\x00\x00\x00\x0e\x00\x03\x00\x00\x00\x00\x00\x01\xff\xff\x00\x00":                   "kafka", // Metadata, whose key is PostgreSQL's version
+		"AMQP\x00\x00\x09\x01":                                                               "rabbitmq",
+		"CONNECT {\"verbose\":false}\r\n":                                                    "nats",
 		"*1\r\n$4\r\nPING\r\n":                                                               ProtocolRedis,
 		"\x16\x03\x01\x02\x00":                                                               ProtocolTLS,
 		"GET / HTTP/1.1\r\nHost: a.test\r\n\r\n":                                             ProtocolHTTP,
-		"POST / HTTP/1.1\r\nX-Amz-Target: AmazonSQS.SendMessage\r\n\r\n":                     ProtocolSQS,
-		"POST / HTTP/1.1\r\nAuthorization: Credential=k/20260101/r/sqs/aws4_request\r\n\r\n": ProtocolSQS,
+		"POST / HTTP/1.1\r\nX-Amz-Target: AmazonSQS.SendMessage\r\n\r\n":                     "sqs",
+		"POST / HTTP/1.1\r\nAuthorization: Credential=k/20260101/r/sqs/aws4_request\r\n\r\n": "sqs",
 		"POST / HTTP/1.1\r\nHost: a.test\r\n\r\nAmazonSQS.SendMessage":                       ProtocolHTTP,
 		"CONNECT a.test:443 HTTP/1.1\r\n\r\n":                                                ProtocolUnknown,
 		"\x00\x00\x00\x20\xff\xff\xff\xff":                                                   ProtocolUnknown,
@@ -68,9 +68,9 @@ func TestASilentClientIsKnownByItsAddress(t *testing.T) {
 		want     Protocol
 		isSilent bool
 	}{
-		{"localhost", 4222, ProtocolNATS, true},
-		{"events.test", 14229, ProtocolNATS, true},
-		{"my-nats-1.test", 7000, ProtocolNATS, true},
+		{"localhost", 4222, "nats", true},
+		{"events.test", 14229, "nats", true},
+		{"my-nats-1.test", 7000, "nats", true},
 		{"nats.test", 8222, ProtocolUnknown, false},
 		{"gnats.test", 7000, ProtocolUnknown, false},
 		{"events.test", 4230, ProtocolUnknown, false},

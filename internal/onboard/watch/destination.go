@@ -28,7 +28,7 @@ func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (is
 		if isTelemetry(a) {
 			return false
 		}
-		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol })
+		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol && !d.MayBeCache })
 		return a.LedTo == "" && isKnown && d.IsFinal == isFinal && !slices.Contains(in.triedKinds, d.Kind)
 	})
 	if i < 0 || !in.mayChangeKind(attempts) {
@@ -56,7 +56,7 @@ func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind 
 
 // explainRefusedTLS adds the publisher's refused TLS handshakes to the failure, if the destination is or may be HTTP.
 func (in *Init) explainRefusedTLS(f *Findings) {
-	if in.destination().Kind == brokers.HTTP || in.mayChangeKind(f.Attempts) {
+	if in.destination().IsWebEndpoint || in.mayChangeKind(f.Attempts) {
 		f.Failure.What, f.Failure.Fix = diagnosis.WithPlainHTTPAdvice(f.Failure.What, f.Failure.Fix, f.refusedTLS)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 func TestTheKindOfDestination(t *testing.T) {
 	refusedHTTP, usedHTTP := isolate.Attempt{Host: "hooks", Port: 80, Protocol: isolate.ProtocolHTTP}, isolate.Attempt{Protocol: isolate.ProtocolHTTP, LedTo: isolate.LedToBroker}
-	refusedKafka, usedNATS := isolate.Attempt{Protocol: isolate.ProtocolKafka}, isolate.Attempt{Protocol: isolate.ProtocolNATS, LedTo: isolate.LedToBroker}
+	refusedKafka, usedNATS := isolate.Attempt{Protocol: "kafka"}, isolate.Attempt{Protocol: "nats", LedTo: isolate.LedToBroker}
 	effects := infer.Keys{Handlers: mailForEachOrder()}
 	failed := func(step string, keys infer.Keys, attempts ...isolate.Attempt) *Findings {
 		return &Findings{Failure: &diagnosis.Failure{Step: step}, HasReachedDatabase: true, Keys: keys, Attempts: attempts}

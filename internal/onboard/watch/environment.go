@@ -145,7 +145,7 @@ func (in *Init) addAddressVariables() (names []string) {
 // the trial's server, and has the form that the service expects.
 func (in *Init) addressOf(s hints.Setting) string {
 	switch m := in.Draft.Manifest; {
-	case !m.Isolate, m.Broker.Kind == string(brokers.SQS), in.hasUnknownMySQLPort(s):
+	case !m.Isolate, in.destination().Hints.NeedsTemplates, in.hasUnknownMySQLPort(s):
 	case unusableAddressPattern.MatchString(s.Value), strings.Contains(s.Template, "{{.Port}}"):
 	default:
 		return s.PublicValue()

@@ -91,8 +91,8 @@ func TestWithoutIsolationAServiceMustNotReachItsOwnServers(t *testing.T) {
 }
 
 func TestTheBrokerFollowsTheProtocolThatTheServiceSpeaks(t *testing.T) {
-	kafka := isolate.Attempt{Host: "localhost", Port: 29092, Protocol: isolate.ProtocolKafka}
-	nats := isolate.Attempt{Host: "localhost", Port: 4222, Protocol: isolate.ProtocolNATS, LedTo: isolate.LedToBroker}
+	kafka := isolate.Attempt{Host: "localhost", Port: 29092, Protocol: "kafka"}
+	nats := isolate.Attempt{Host: "localhost", Port: 4222, Protocol: "nats", LedTo: isolate.LedToBroker}
 	for want, attempts := range map[string][]isolate.Attempt{"kafka": {kafka}, "": {nats, kafka}} {
 		in := preparedInit(t, true, nil)
 		if adapted(t, in, &Findings{Attempts: attempts}); in.Draft.Manifest.Broker.Kind != want {

@@ -2,7 +2,7 @@
 // field of a [Descriptor] and do not compare kinds. The package imports no server and no
 // client library, so that a manifest can be checked without them.
 //
-// A new kind needs a descriptor in [All], a package beside internal/servers/destination/natsbroker, and a
+// A new kind needs a file with its descriptor, a line in [All], a package beside internal/servers/destination/natsbroker, and a
 // row in internal/servers/destination/driver that names that package.
 package brokers
 
@@ -31,13 +31,14 @@ type Descriptor struct {
 	ClientURLScheme string
 	// DefaultPort is the broker's default port.
 	DefaultPort string
-	// GreetingPorts are the usual ports of a server that speaks first. A client that connects to one of them waits in
-	// silence, so only the port tells its protocol.
-	GreetingPorts []int
 	// DefaultImage is the container image that the harness runs by default.
 	DefaultImage string
 	// Compose describes how to recognize this broker in a Docker Compose file.
 	Compose Compose
+	// Opening describes how to recognize a connection to this broker.
+	Opening Opening
+	// Hints describes how to recognize this broker in the files of a service.
+	Hints Hints
 
 	// WordForTopic is what error messages call an entry of broker.topics, for example "a subject".
 	WordForTopic string
@@ -61,6 +62,17 @@ type Descriptor struct {
 	// HasFIFOQueues means that the broker has FIFO queues. The manifest key broker.deduplication-scope applies
 	// only to brokers with FIFO queues.
 	HasFIFOQueues bool
+	// HasDeadLetters means that the harness can read the place that the manifest key limits.dead-letters names.
+	HasDeadLetters bool
+	// HasKafkaConnect means that a Kafka Connect worker can publish to the broker, as relay.debezium requires.
+	HasKafkaConnect bool
+	// MayBeCache means that many services use such a server for other things than events. So neither a connection to it
+	// nor a mention in a file shows that it is the destination.
+	MayBeCache bool
+	// IsWebEndpoint means that any HTTP request may carry an event, and that the manifest key broker.answer applies.
+	IsWebEndpoint bool
+	// TakesMail means that each message is a mail, which a person reads.
+	TakesMail bool
 	// IsFinal means that messages end at this destination: nobody subscribes to it, so there is no built-in consumer.
 	IsFinal bool
 	// HasSharedURL means that services keep the destination's address in their database, so that an instance may dial
@@ -134,6 +146,16 @@ func Kinds() []string { return fieldOfEachBroker(func(d Descriptor) string { ret
 // Schemes returns the schemes of the URLs that --broker accepts.
 func Schemes() []string {
 	return fieldOfEachBroker(func(d Descriptor) string { return d.ServerURLScheme })
+}
+
+// DisplayNames returns the names of the brokers that match.
+func DisplayNames(matches func(Descriptor) bool) (names []string) {
+	for _, d := range All() {
+		if matches(d) {
+			names = append(names, d.DisplayName)
+		}
+	}
+	return names
 }
 
 func fieldOfEachBroker(field func(Descriptor) string) (values []string) {

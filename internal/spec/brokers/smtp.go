@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 )
@@ -21,10 +22,11 @@ const (
 // smtpDescriptor knows no images, because a mail catcher in a Compose file is usually a side service beside a broker.
 func smtpDescriptor() Descriptor {
 	return Descriptor{
-		Kind: SMTP, DisplayName: "SMTP", Noun: "mail server", ClientURLScheme: "smtp", DefaultPort: "25", GreetingPorts: []int{25, 587, 1025, 2525},
+		Kind: SMTP, DisplayName: "SMTP", Noun: "mail server", ClientURLScheme: "smtp", DefaultPort: "25",
 		WordForTopic: "a recipient", CheckTopic: refuseMailTopic,
-		IsFinal: true, IsEmulatedInMemory: true, ConnectsOnDemand: true,
+		IsFinal: true, TakesMail: true, IsEmulatedInMemory: true, ConnectsOnDemand: true,
 		DefaultRefusals: []faults.Refusal{SMTPLocalError, SMTPClosing}, PoisonRefusal: SMTPRejected, Refusals: smtpRefusals,
+		Opening: Opening{GreetsAtPort: func(port int) bool { return slices.Contains([]int{25, 587, 1025, 2525}, port) }},
 	}
 }
 

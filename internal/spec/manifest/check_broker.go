@@ -86,7 +86,7 @@ func checkAnswer(t Target, f *problemList) {
 	const key = "broker.answer"
 	switch a := t.Broker.Answer; {
 	case a == Answer{}:
-	case brokers.Of(t.Broker.Kind).Kind != brokers.HTTP:
+	case !brokers.Of(t.Broker.Kind).IsWebEndpoint:
 		f.add(key, "only an HTTP endpoint has an answer to set; write kind: http, or leave this key out")
 	case t.Consumer != nil:
 		f.add(key, "your consumer answers the requests; leave this key out")
@@ -103,8 +103,9 @@ func checkDeadLetters(t Target, f *problemList) {
 	case t.Limits.DeadLetters == "":
 	case !HasOwnConsumer(t.Manifest):
 		f.add(key, "only a consumer of your own parks events; for a sender that gives up, write limits.gives-up")
-	case !slices.Contains([]brokers.Kind{brokers.RabbitMQ, brokers.Kafka, brokers.SQS}, brokers.Of(t.Broker.Kind).Kind):
-		f.add(key, "outboxtest reads dead letters only from RabbitMQ, Kafka and SQS; leave the key out")
+	case !brokers.Of(t.Broker.Kind).HasDeadLetters:
+		names := brokers.DisplayNames(func(d brokers.Descriptor) bool { return d.HasDeadLetters })
+		f.add(key, "outboxtest reads dead letters only from %s and %s; leave the key out", strings.Join(names[:len(names)-1], ", "), names[len(names)-1])
 	}
 }
 

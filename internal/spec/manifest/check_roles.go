@@ -108,7 +108,7 @@ func checkDebezium(t Target, f *problemList) {
 	if r.Debezium.Connector == "" && !f.hasProblem(debeziumKey) {
 		f.add(debeziumKey, "the connector is missing; %s", debeziumHint)
 	}
-	if t.Broker.Kind != string(brokers.Kafka) {
+	if !brokers.Of(t.Broker.Kind).HasKafkaConnect {
 		f.add(debeziumKey, "Kafka Connect publishes to Kafka; write broker: {kind: kafka}")
 	}
 	// A flag can choose another database after the connector's file was checked.

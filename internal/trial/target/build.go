@@ -12,7 +12,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/goclock"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/debezium"
 	"github.com/outboxtest/outboxtest/targets"
@@ -71,7 +70,7 @@ func (l *Launcher) installConnectWorker(ctx context.Context) (err error) {
 		return nil
 	}
 	// The worker makes topics and a group, which the harness removes after each trial only from a broker of its own.
-	if b := l.Stack.Broker; b.Descriptor().Kind != brokers.Kafka || !b.IsManaged() {
+	if b := l.Stack.Broker; !b.Descriptor().HasKafkaConnect || !b.IsManaged() {
 		return &TargetError{Stage: StageStart, What: "relay.debezium needs a Kafka broker that outboxtest starts", Mend: "leave out --broker, or write --broker container:kafka"}
 	}
 	l.connectWorker, err = debezium.Install(ctx, l.Stack, server.Options{Dir: l.Stack.Dir(), Guard: l.Guard, RoleCommand: l.SelfCommand, Log: l.Log})

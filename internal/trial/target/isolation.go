@@ -19,6 +19,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate/login"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/driver"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -176,8 +177,8 @@ func brokerLogin(kind brokers.Kind, a manifest.BrokerAddress) func(server net.Co
 	if u, err := url.Parse(a.URL); err == nil {
 		account.Database = strings.TrimPrefix(u.Path, "/")
 	}
-	if handshake := login.ForBroker(kind, account); handshake != nil {
-		return handshake.Wrap
+	if handshake := driver.Of(kind).Login; handshake != nil {
+		return handshake(account).Wrap
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func describeDuplicate(f *facts.Facts, first, second *history.Exchange, order st
 	case first.Role() == faults.App:
 		text = "two instances of the app published the event of " + order
 	}
-	if text += ", although nothing had failed"; f.Trial.Destination == brokers.SMTP {
+	if text += ", although nothing had failed"; brokers.Of(f.Trial.Destination).TakesMail {
 		text += ", so a person gets the mail twice"
 	}
 	return text

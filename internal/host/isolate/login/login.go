@@ -6,8 +6,6 @@ import (
 	"errors"
 	"io"
 	"net"
-
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 // Account is the login of a trial.
@@ -20,11 +18,6 @@ type Account struct {
 // Handshake carries the start of a connection between a client and a server, up to the end of the login. It must pass
 // on every byte that it reads beyond that end.
 type Handshake func(client, server io.ReadWriter) error
-
-// ForBroker returns the handshake of a broker. It returns nil for one that takes any client as it comes.
-func ForBroker(kind brokers.Kind, a Account) Handshake {
-	return map[brokers.Kind]Handshake{brokers.NATS: NATS(a), brokers.RabbitMQ: AMQP(a)}[kind]
-}
 
 // maxMessageBytes limits the size of a message in a handshake.
 const maxMessageBytes = 1 << 20

@@ -224,10 +224,9 @@ const dependencyFile = `(^|/)(go\.mod|package\.json|pom\.xml|build\.gradle(\.kts
 // findBroker asks the compose files, the settings and the dependencies in turn, until one of them names a broker.
 func (r *reader) findBroker(settings []Setting) (kind brokers.Kind, source string) {
 	byImage, byURL, byLibrary := map[brokers.Kind]string{}, map[brokers.Kind]string{}, map[brokers.Kind]string{}
-	libraries := map[brokers.Kind]string{brokers.NATS: `\bj?nats\b`, brokers.RabbitMQ: `amqp|rabbit|\b(pika|lapin|bunny)\b`, brokers.Kafka: `kafka|sarama|franz-go`, brokers.SQS: `sqs\b`}
 	for _, d := range brokers.All() {
 		for _, s := range r.services {
-			if slices.Contains(d.Compose.Images, s.Image) {
+			if slices.Contains(d.Compose.Images, s.Image) && !d.MayBeCache {
 				byImage[d.Kind] = cmp.Or(byImage[d.Kind], r.source(s.file, s.Name+":", "image:"))
 			}
 		}
@@ -237,7 +236,7 @@ func (r *reader) findBroker(settings []Setting) (kind brokers.Kind, source strin
 			}
 		}
 		for _, file := range r.files(dependencyFile) {
-			if word := r.compiled("(?i)" + libraries[d.Kind]).FindString(r.text(file)); word != "" {
+			if word := r.compiled("(?i)" + d.Hints.Libraries).FindString(r.text(file)); word != "" {
 				byLibrary[d.Kind] = cmp.Or(byLibrary[d.Kind], r.source(file, word))
 			}
 		}

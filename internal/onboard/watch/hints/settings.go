@@ -90,8 +90,8 @@ func (r *reader) findSettings() {
 // completed adds what follows from a setting's name and value.
 func (r *reader) completed(s Setting) Setting {
 	s.Template = r.template(s.Name, s.Value, r.Dialect, r.Broker)
-	if s.Template != "" && r.Broker == brokers.NATS && r.matches(`"(nats|@nats-io/.*)"`, r.text("package.json")) {
-		s.Template = strings.Replace(s.Template, brokerURL, "nats://"+brokerAddr, 1) // nats.js cannot read a login in a URL
+	if s.Template != "" && r.matchesHint(hintsOf(r.Broker).NodeLibrariesWithoutURLLogin, r.text("package.json")) {
+		s.Template = strings.Replace(s.Template, brokerURL, brokers.Of(r.Broker).ClientURLScheme+"://"+brokerAddr, 1)
 	}
 	s.PointsOutside, s.isPrivate = r.pointsOutside(s), s.Template == "" && r.hasPrivateValue(s.Value)
 	return s
@@ -124,20 +124,18 @@ func (s Setting) weight() int {
 	return -slices.Index([]bool{s.IsLoaded && s.PointsOutside, s.IsLoaded && s.Value != "", s.Template != "" && s.Value != "", true}, true)
 }
 
-// impliedSettings returns the variables that Spring Boot and the clients of AWS read although no file names them.
+// impliedSettings returns the variables that Spring Boot and a broker's clients read although no file names them.
 func (r *reader) impliedSettings() (implied []Setting) {
 	add := func(source, names string) {
 		for name := range strings.FieldsSeq(names) {
 			implied = append(implied, Setting{Name: name, Value: map[string]string{"SERVER_PORT": "8080"}[name], Source: source})
 		}
 	}
-	if r.Broker == brokers.SQS {
-		add(r.BrokerSource, "AWS_ENDPOINT_URL_SQS AWS_REGION AWS_DEFAULT_REGION AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY")
-	}
+	add(r.BrokerSource, hintsOf(r.Broker).ImpliedVariables)
 	for _, file := range r.files(`^(pom\.xml|build\.gradle(\.kts)?)$`) {
 		if source := r.source(file, "springframework"); strings.Contains(r.text(file), "springframework") {
 			add(source, "SERVER_PORT SPRING_DATASOURCE_URL SPRING_DATASOURCE_USERNAME SPRING_DATASOURCE_PASSWORD")
-			add(source, map[brokers.Kind]string{brokers.RabbitMQ: "SPRING_RABBITMQ_ADDRESSES", brokers.Kafka: "SPRING_KAFKA_BOOTSTRAPSERVERS"}[r.Broker])
+			add(source, hintsOf(r.Broker).SpringVariables)
 		}
 	}
 	return implied
@@ -183,29 +181,24 @@ func (r *reader) propertySettings(file string) (settings []Setting) {
 const (
 	database              brokers.Kind = "database" // only [patterns.serverOf] returns it
 	brokerURL, brokerAddr              = "{{.Broker.URL}}", "{{.Broker.Addr}}"
+	anyAddress                         = `^(jdbc:|[\w+:]+://)|@tcp\(`
 	serverImages                       = `postg|timescale|pg|kafka|^cp-|redpanda|zookeeper|debezium|connect|console|rabbit|nats|elastic|localstack|redis|mongo|mysql|maria|percona|phpmyadmin|grafana|keycloak|kong|exporter|flyway|liquibase`
-	addressName                        = `(URLS?|URIS?|DSN|CONNECTION_?(STRING)?|ADDR(ESS)?(ES|S)?|SERVERS|BROKERS?|BOOTSTRAP|HOSTS|ENDPOINTS?|LIST|SEEDS)$`
 )
 
 // serverOf returns the server that a variable is about, or "" for another. A name such as BROKER_URL is about the given kind.
 func (p patterns) serverOf(name, value string, dialect databases.Dialect, kind brokers.Kind) brokers.Kind {
-	name, isOther := strings.ToUpper(name), p.matches(`^(jdbc:|[\w+:]+://)|@tcp\(`, value)
+	name, isOther := strings.ToUpper(name), p.matches(anyAddress, value)
 	address, ownNames, otherNames := postgresAddress, `POSTGRES|(^|_)(PG|PSQL)`, `MYSQL|MARIADB`
 	if dialect == databases.MySQLDialect {
 		address, ownNames, otherNames = mysqlAddress, otherNames, ownNames
 	}
+	broker, isBroker := p.brokerOf(name, value, kind)
 	switch {
 	case p.matches(`(^|_)TEST|MGMT|MANAGEMENT|PROMETHEUS|METRICS|MONITOR|EXPORTER|REGISTRY|ZOOKEEPER|_UI_|PGADMIN|REDIS|MONGO|INFLUX|CLICKHOUSE|DYNAMO|S3|SNS|JPA|PROXY|`+otherNames, name):
 	case p.matches(address, value):
 		return database
-	case p.matches(`^amqps?://`, value) || !isOther && p.matches(`RABBIT|AMQP|RMQ`, name):
-		return brokers.RabbitMQ
-	case strings.HasPrefix(value, "nats://") || !isOther && p.matches(`(^|_)NATS`, name):
-		return brokers.NATS
-	case p.matches(`^(?i:kafka|plaintext)://|^[\w.-]+:[12]?909[2-4]\b`, value) || !isOther && p.matches(`KAFKA|BOOTSTRAP_?SERVER`, name):
-		return brokers.Kafka
-	case strings.Contains(name, "SQS") || p.matches(`^https?://(sqs\.|[^/]*/\d{12}/)`, value) || kind == brokers.SQS && p.matches(`AWS|LOCALSTACK|QUEUE_?URL`, name):
-		return brokers.SQS
+	case isBroker:
+		return broker.Kind
 	case !isOther && p.matches(ownNames+`|(^|_)(DB|DATABASE|DATASOURCE|JDBC)`, name):
 		return database
 	case !isOther && p.matches(`(^|_)(BROKERS?|MQ)(_|$)`, name):
@@ -219,36 +212,26 @@ func (p patterns) template(name, value string, dialect databases.Dialect, kind b
 	owner, name := p.serverOf(name, value, dialect, kind), strings.ToUpper(name)
 	is := func(pattern string) bool { return p.matches(pattern, name) }
 	of := map[bool]string{true: "{{.Database.", false: "{{.Broker."}[owner == database]
-	queue := p.compiled(`^https?://[^/]*/(?:\d+|queue)/([\w.-]+)$`).FindStringSubmatch(value)
+	special := p.specialTemplate(hintsOf(owner), name, value)
 	isURL, hasPort := strings.Contains(value, "://"), p.matches(`^[\w.-]+:\d+(,|$)`, value)
 	isWholeAddress := isURL || strings.Contains(value, "@tcp(") || strings.Contains(value, "=") && !is(`PASS|PWD`) || value == "" && is(`(URL|URI|DSN|CONNECTION_STRING)$`)
 	switch {
 	case owner == "" || owner != database && kind != "" && owner != kind || p.matches(`^(true|false)$`, value):
-	case owner == brokers.SQS && (queue != nil || is(`QUEUE_?URL$`)):
-		return brokerURL + "/000000000000/" + append(queue, "", "{{.Topic}}")[1]
-	case owner == brokers.SQS && is(`(ENDPOINT|URL|URL_SQS)$`):
-		return brokerURL
-	case owner == brokers.SQS && is(`REGION(_STATIC)?$`):
-		return "us-east-1"
-	case owner == brokers.SQS && is(`(ACCESS|SECRET)_?KEY(_?ID)?$`):
-		return "any"
+	case special != "":
+		return special
 	case owner == database && isWholeAddress && dialect == databases.MySQLDialect:
 		return p.mysqlTemplate(name, value)
 	case owner == database && isWholeAddress:
 		return p.postgresTemplate(name, value)
-	case owner == brokers.RabbitMQ && is(`(VHOST|VIRTUAL_?HOST)$`):
-		return "{{.Stream}}"
-	case owner == brokers.Kafka && p.matches(`^\w+://`, value):
-		return value[:strings.Index(value, "://")] + "://" + brokerAddr
-	case isURL || owner != database && owner != brokers.Kafka && is(addressName) && (value == "" || is(`^SPRING_RABBITMQ`)):
+	case isURL, owner != database && is(brokers.AddressName) && value == "":
 		return brokerURL + p.brokerParameters(value)
-	case hasPort && !is(`PASS|PWD`) || owner == brokers.Kafka && is(addressName):
+	case hasPort && !is(`PASS|PWD`):
 		return of + "Host}}:" + of + "Port}}"
 	case is(`(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`):
 		return of + "Host}}"
 	case is(`(^|_|PG|DB)PORT$`):
 		return of + "Port}}"
-	case owner == brokers.Kafka || owner == brokers.SQS: // these two have no login in a trial
+	case hintsOf(owner).HasNoLogin:
 	case is(`(USER|USER_?NAME|LOGIN)$`):
 		return of + "User}}"
 	case is(`(PASS|PASSWORD|PASSWD|PWD)$`):

@@ -5,6 +5,7 @@ package driver
 import (
 	"context"
 
+	"github.com/outboxtest/outboxtest/internal/host/isolate/login"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/httpbroker"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/kafkabroker"
@@ -26,15 +27,17 @@ type Driver struct {
 	Drop func(context.Context, server.Resource) error
 	// Consume runs the built-in consumer until the context ends. It is nil if messages end at the destination.
 	Consume func(context.Context, broker.Subscription) error
+	// Login replaces the login of an isolated client with the trial's. It is nil if the server takes any client as it comes.
+	Login func(login.Account) login.Handshake
 }
 
 // Of returns the driver for a kind of broker. The kind must be one of those in [brokers.All].
 func Of(kind brokers.Kind) Driver {
 	return map[brokers.Kind]Driver{
-		brokers.NATS:     {returningBrokerInterface(natsbroker.Start), natsbroker.Drop, natsbroker.Consume},
-		brokers.RabbitMQ: {returningBrokerInterface(rabbitbroker.Start), rabbitbroker.Drop, rabbitbroker.Consume},
-		brokers.Kafka:    {returningBrokerInterface(kafkabroker.Start), kafkabroker.Drop, kafkabroker.Consume},
-		brokers.SQS:      {returningBrokerInterface(sqsbroker.Start), sqsbroker.Drop, sqsbroker.Consume},
+		brokers.NATS:     {returningBrokerInterface(natsbroker.Start), natsbroker.Drop, natsbroker.Consume, login.NATS},
+		brokers.RabbitMQ: {returningBrokerInterface(rabbitbroker.Start), rabbitbroker.Drop, rabbitbroker.Consume, login.AMQP},
+		brokers.Kafka:    {returningBrokerInterface(kafkabroker.Start), kafkabroker.Drop, kafkabroker.Consume, nil},
+		brokers.SQS:      {returningBrokerInterface(sqsbroker.Start), sqsbroker.Drop, sqsbroker.Consume, nil},
 		brokers.HTTP:     {Start: returningBrokerInterface(httpbroker.Start)},
 		brokers.SMTP:     {Start: returningBrokerInterface(smtpbroker.Start)},
 		brokers.None:     {Start: returningBrokerInterface(nobroker.Start)},

@@ -13,7 +13,7 @@ func TestEveryBrokerHasACompleteDriver(t *testing.T) {
 		for i := range entries.NumField() {
 			name := entries.Type().Field(i).Name
 			isUnneeded := name == "Consume" && d.IsFinal || name == "Drop" && d.ServerURLScheme == ""
-			if entries.Field(i).IsNil() && !isUnneeded {
+			if entries.Field(i).IsNil() && !isUnneeded && name != "Login" {
 				t.Errorf("the driver of %s has no %s", d.Kind, name)
 			}
 		}
