@@ -146,6 +146,8 @@ type Fold struct {
 	inquiries []*inquiry
 	// lastStepAt is when the workload last did something, or when a probe began.
 	lastStepAt time.Duration
+	// segmentAt is when the current segment began.
+	segmentAt time.Duration
 }
 
 // New returns the fold of an empty history. The function findOrder returns the token of the order that a value
@@ -169,7 +171,9 @@ func (f *Fold) Observe(e *history.Event) {
 		if e.Trial.Baseline != nil {
 			f.consumers.applyDelay = e.Trial.Baseline.Later
 		}
-	case e.Call != nil, e.Answer != nil, e.Kind == history.KindSegment:
+	case e.Kind == history.KindSegment:
+		f.segmentAt, f.lastStepAt, f.health.stalls = e.At, e.At, nil
+	case e.Call != nil, e.Answer != nil:
 		f.lastStepAt, f.health.stalls = e.At, nil
 	case e.Probe != nil:
 		f.observeProbe(e)

@@ -24,14 +24,24 @@ func (p Pace) isNextStepDue(now time.Duration) bool {
 	if !p.fold.Limits.HasFaults {
 		since, deadline.Time = max(since, p.fold.health.atWorkSince(p.fold.publisher)), max(deadline.Time, minStepTime)
 	}
-	if l := &p.fold.ledgers; p.fold.health.lastFiredAt == 0 {
-		// A slow poller gets each order by itself too. The path of an event is read from the traffic between two steps.
-		since = max(since, l.events.changedAt)
-		if len(l.events.missing) > 0 && l.isSomethingPending() && p.fold.relays.polls.countSince(since) <= 1 && !p.fold.relays.isStreaming() && !p.fold.Limits.Stated {
+	if p.fold.health.lastFiredAt <= p.fold.segmentAt {
+		// A slow poller gets each order by itself too. The path of an event is read from the traffic between two steps, and the
+		// segment's fault is numbered by it.
+		if since = max(since, p.fold.ledgers.events.changedAt); p.mayAwaitSlowPoll(since) {
 			return now > since+slowTimerTime
 		}
 	}
 	return now > since+deadline.Time && (p.fold.relays.polls.countSince(since) >= deadline.Polls || now > since+3*deadline.Time)
+}
+
+// mayAwaitSlowPoll reports whether a pending event may only wait for its poll. A few idle polls do not rule that out, because
+// they may be for other types of event, or for a gauge.
+func (p Pace) mayAwaitSlowPoll(since time.Duration) bool {
+	f := p.fold
+	if f.relays.isStreaming() || f.Limits.Stated {
+		return false
+	}
+	return len(f.ledgers.events.missing) > 0 && f.ledgers.isSomethingPending() && f.relays.polls.countSince(since) < deadlinesUntilProbe*f.Limits.Deadline.Polls
 }
 
 // NextStepByTraffic says whether the workload may go on without reading the ledgers. Reading them after every order

@@ -29,6 +29,29 @@ func TestWhenTheWorkloadGoesOnWithoutTheEvent(t *testing.T) {
 	}
 }
 
+func TestTheNextStepWaitsForASlowPollUntilTheSegmentsFaultHasFired(t *testing.T) {
+	cut := func(w *world) { w.pass(tick); w.cut(relayToBroker); w.pass(tick) }
+	for name, c := range map[string]struct {
+		setUp func(*world)
+		waits bool
+	}{
+		"another job polls now and then": {func(*world) {}, true},
+		"the relay polls past the row":   {func(w *world) { w.pollEvery = 100 * time.Millisecond }, false},
+		"the fault has fired":            {cut, false},
+		"an earlier segment had a fault": {func(w *world) { cut(w); w.add(history.Event{Kind: history.KindSegment}) }, true},
+	} {
+		w := newWorld(t, unstated())
+		w.pollEvery = 2 * second
+		c.setUp(w)
+		w.place("o1")
+		w.pending(1)
+		w.after(30*second, func() { w.deliver("o1"); w.pending(0) })
+		if took := w.wait(Question{Purpose: ForNextStep}).took; took >= 30*second != c.waits {
+			t.Errorf("%s: it went on after %v", name, took)
+		}
+	}
+}
+
 // Nothing is diagnosed before the relay has started, and has had as long as a run would give it.
 func TestHowLongADryRunWaits(t *testing.T) {
 	const fast = 100 * time.Millisecond
