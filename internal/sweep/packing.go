@@ -19,6 +19,7 @@ const (
 )
 
 // sharesStarts reports whether the run packs its cells into as few trials as it can. The first recording decides that.
+// A clock that turns real may change the answer later. Every cell can run alone too, so only the packing changes then.
 func (r *Run) sharesStarts() bool {
 	limit := costlyStartTime
 	if r.Servers.Clock != nil && r.Servers.Clock.WhyReal() == "" {

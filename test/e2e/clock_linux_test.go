@@ -22,6 +22,17 @@ func TestAPauseOfFiveMinutesInMemoryIsNoStall(t *testing.T) {
 	}
 }
 
+func TestALongStepDoesNotMakeAPublishTimeOut(t *testing.T) {
+	sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/postgres "update outbox" #1 unanswered', do: kill}]`)
+	s := borrowSession(t)
+	for linger, violated := range map[string][]string{"0.3": nil, "21": {properties.NoLostEvent}} {
+		target := slowRelay(t, map[string]string{"LINGER": linger})
+		target.Relay.Start = []string{"python3", "-B", "leased.py"}
+		v, err := prepareRun(t, s, target).try(t.Context(), 0, sc)
+		wantViolated(t, v, err, violated...)
+	}
+}
+
 func TestTheBrokersDuplicateWindowEndsWithSkippedTime(t *testing.T) {
 	t.Parallel()
 	for elapse, want := range map[string]int{"10s": 1, "10m": 2} {

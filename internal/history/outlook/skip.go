@@ -79,3 +79,6 @@ func (p Pace) LastEventAt() time.Duration { return p.fold.ledgers.events.changed
 func (p Pace) LastChangeAt() time.Duration {
 	return max(p.fold.ledgers.events.changedAt, p.fold.ledgers.effects.changedAt)
 }
+
+// LastWorkAt returns when the publisher last found rows, changed rows or published.
+func (p Pace) LastWorkAt() time.Duration { return p.fold.relays.lastWorkAt }

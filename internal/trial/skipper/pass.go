@@ -61,7 +61,8 @@ func (s *Skipper) Pass(ctx context.Context, d time.Duration, isOver func() (bool
 		if !s.isNeverIdle { // a target that has become busy for good only sees long pauses
 			room := s.awaitRoom(ctx)
 			if s.isNeverIdle = room == 0; !s.isNeverIdle {
-				step = min(step, room)
+				workedAt := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastWorkAt() })
+				step = s.ramp.limit(min(step, room), workedAt)
 			}
 		}
 		if isOver != nil {
@@ -75,6 +76,24 @@ func (s *Skipper) Pass(ctx context.Context, d time.Duration, isOver func() (bool
 		left -= step
 	}
 	return nil
+}
+
+// ramp puts a few short steps before a long one if the publisher has just worked. A client sleeps briefly within a publish, to
+// collect a batch or before it reconnects. A long step would turn that sleep into a timeout, and use up one of the row's attempts.
+type ramp struct {
+	// workedAt is the publisher's last work before the last long step.
+	workedAt   time.Duration
+	shortSteps int
+}
+
+func (r *ramp) limit(step, workedAt time.Duration) time.Duration {
+	const shortSteps, shortStep = 4, 500 * time.Millisecond
+	if workedAt != r.workedAt && r.shortSteps < shortSteps {
+		r.shortSteps++
+		return min(step, shortStep)
+	}
+	*r = ramp{workedAt: workedAt}
+	return step
 }
 
 // duplicateWindow follows how much time has passed on the target's clock since the last event.

@@ -57,6 +57,7 @@ type Skipper struct {
 	// hasForkedWorker is true if the target had such a process when it was last seen asleep.
 	hasForkedWorker bool
 	window          duplicateWindow
+	ramp            ramp
 }
 
 // New returns the skipper of a trial whose processes start on the stack's clock.
@@ -113,7 +114,7 @@ func (s *Skipper) SkipWhileBusy(ctx context.Context, o outlook.Outlook) error {
 		return nil
 	}
 	step := min(skip.Step, s.longestStep())
-	if !s.Stack.Clock.CanAdvance(step) || !s.Stack.Clock.Alert() {
+	if s.IsDelayingPublish() || !s.Stack.Clock.CanAdvance(step) || !s.Stack.Clock.Alert() {
 		return nil
 	}
 	return s.step(ctx, history.ClockSkip{By: step})
@@ -164,8 +165,11 @@ func (s *Skipper) isIdle(connections wire.SkipRoom) bool {
 // areServersAsleep always asks about the database, which may be about to send a notification, or its log.
 func (s *Skipper) areServersAsleep(room wire.SkipRoom) bool {
 	_, isAsleep := s.database.Sleeping([]int{s.Stack.Database.LocalPID()})
+	if !isAsleep {
+		return false
+	}
 	holdsMessage := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.Pace().IsBrokerAtWork() })
-	if isAsleep && (room.MayAwaitBroker || holdsMessage) {
+	if room.MayAwaitBroker || holdsMessage {
 		_, isAsleep = s.broker.Sleeping([]int{s.Stack.Broker.LocalPID()})
 	}
 	return isAsleep
