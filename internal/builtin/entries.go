@@ -200,7 +200,7 @@ func targetEntries() []targetEntry {
 		{
 			name: "ack-before-apply", neutralName: "outbox-58", expectedViolation: appliedOnce,
 			description: "the consumer acknowledges a message and then applies it: a crash between the two loses the effect",
-			reference:   onPolling, mutatedRole: targets.RoleConsumer, mutatedRoleFunc: ackbeforeapply.Consumer, brokerKinds: []string{rabbitMQ, kafka, sqs},
+			reference:   onPolling, mutatedRole: targets.RoleConsumer, mutatedRoleFunc: ackbeforeapply.Consumer, brokerKinds: []string{rabbitMQ, kafka, sqs, string(brokers.Redis)},
 		},
 		{
 			name: "outbox-error-swallowed", neutralName: "outbox-35", expectedViolation: noLostEvent, database: databases.MariaDB,

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/host/clock"
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/host/logcause"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
@@ -48,6 +49,8 @@ type Options struct {
 	Image  string
 	// Dir is an existing folder for the server's data and log.
 	Dir string
+	// BrokerClock is the target's clock, for a broker on this machine that follows it. It may be nil.
+	BrokerClock *clock.Clock
 	// Pool may be nil. A kind of server that keeps its jobs apart joins it, and then does not use Dir.
 	Pool *Pool
 	// MaxLogBytes is the size limit of a managed server's log file, as in [proc.Spec]. Zero selects the default limit.

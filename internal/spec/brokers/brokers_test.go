@@ -18,6 +18,9 @@ func TestDescriptorsAreCompleteAndDistinct(t *testing.T) {
 				"Kind": string(d.Kind), "Title": d.DisplayName, "Scheme": d.ServerURLScheme, "ClientScheme": d.ClientURLScheme, "Port": d.DefaultPort, "TopicNoun": d.WordForTopic,
 			}
 		}
+		if d.MayBeCache { // a trial empties such a server, so it is never the user's
+			delete(fields, "Scheme")
+		}
 		for field, value := range fields {
 			if value == "" || seen[field+" "+value] {
 				t.Errorf("%s: the %s %q is empty, or another broker has it too", d.Kind, field, value)

@@ -10,6 +10,7 @@ func All() []Descriptor {
 		rabbitMQDescriptor(),
 		kafkaDescriptor(),
 		sqsDescriptor(),
+		redisDescriptor(),
 		httpDescriptor(),
 		smtpDescriptor(),
 		noneDescriptor(),

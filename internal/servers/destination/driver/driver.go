@@ -12,6 +12,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/destination/natsbroker"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/nobroker"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/rabbitbroker"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/redisbroker"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/smtpbroker"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/sqsbroker"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
@@ -38,6 +39,7 @@ func Of(kind brokers.Kind) Driver {
 		brokers.RabbitMQ: {returningBrokerInterface(rabbitbroker.Start), rabbitbroker.Drop, rabbitbroker.Consume, login.AMQP},
 		brokers.Kafka:    {returningBrokerInterface(kafkabroker.Start), kafkabroker.Drop, kafkabroker.Consume, nil},
 		brokers.SQS:      {returningBrokerInterface(sqsbroker.Start), sqsbroker.Drop, sqsbroker.Consume, nil},
+		brokers.Redis:    {Start: returningBrokerInterface(redisbroker.Start), Consume: redisbroker.Consume},
 		brokers.HTTP:     {Start: returningBrokerInterface(httpbroker.Start)},
 		brokers.SMTP:     {Start: returningBrokerInterface(smtpbroker.Start)},
 		brokers.None:     {Start: returningBrokerInterface(nobroker.Start)},

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// ackTimeout is how long a publish waits for the broker's acknowledgement. Other clients than those of NATS and
+// ackTimeout is how long a publish waits for the broker's acknowledgement. Other clients than those of NATS, Redis and
 // RabbitMQ use longAckTimeout instead. They need the extra time to connect, or to look up the topic.
 const (
 	ackTimeout     = 250 * time.Millisecond
@@ -99,6 +99,8 @@ func (b *Broker) open() (publisher, error) {
 		} else {
 			b.publisher = openSQS(url, topic)
 		}
+	case "redis":
+		b.publisher = &redisClient{url: url, stream: topic}
 	case "smtp":
 		b.publisher = sendFunc(mailClient{addr: strings.TrimPrefix(url, "smtp://"), recipient: topic}.send)
 	case "kafka":

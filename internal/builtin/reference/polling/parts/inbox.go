@@ -24,7 +24,7 @@ type Delivery interface {
 }
 
 // Inbox receives the messages of the trial's topic for one consumer. The scheme of the broker's URL selects NATS,
-// RabbitMQ, Kafka or SQS. The broker redelivers an unacknowledged message, possibly to another process. An Inbox
+// RabbitMQ, Kafka, SQS or Redis. The broker redelivers an unacknowledged message, possibly to another process. An Inbox
 // has its own connection. An Inbox subscribes on first use, and again after a connection loss.
 type Inbox struct {
 	// Name is the consumer's name. The broker tracks the consumer's progress under this name.
@@ -89,6 +89,8 @@ func (i *Inbox) open() error {
 		i.subscription = &rabbitInbox{name: i.Name, url: url, exchange: topic}
 	case "http": // an SQS endpoint
 		i.subscription = sqsInbox{newSQSQueues(url, topic), i.Name}
+	case "redis":
+		i.subscription = &redisInbox{redisClient: &redisClient{url: url, stream: topic}, group: i.Name}
 	case "kafka":
 		s, err := openKafkaInbox(i.Name, url, topic)
 		if err != nil {

@@ -1,0 +1,32 @@
+-- Counts what waits in the keys, all at one moment. ARGV has the database of each key. A row of the result is the key's
+-- index, a stream's group, the number of elements, the unacknowledged and the redelivered entries, and the highest score.
+local rows = {}
+
+local function addGroup(index, key, fields)
+  local group = {}
+  for i = 1, #fields, 2 do
+    group[fields[i]] = fields[i + 1]
+  end
+  local redelivered = 0
+  for _, entry in ipairs(redis.call('XPENDING', key, group.name, '-', '+', 1000)) do
+    redelivered = redelivered + (entry[4] > 1 and 1 or 0)
+  end
+  -- The server's own count, lag, is wrong after a deletion or a restart.
+  local unread = #redis.call('XRANGE', key, '(' .. group['last-delivered-id'], '+')
+  rows[#rows + 1] = {index, group.name, unread, group.pending, redelivered, '0'}
+end
+
+for i, key in ipairs(KEYS) do
+  redis.call('SELECT', ARGV[i])
+  local kind = redis.call('TYPE', key).ok
+  local count = ({list = 'LLEN', zset = 'ZCARD', hash = 'HLEN'})[kind]
+  if kind == 'stream' then
+    for _, fields in ipairs(redis.call('XINFO', 'GROUPS', key)) do
+      addGroup(i - 1, key, fields)
+    end
+  else
+    local score = kind == 'zset' and redis.call('ZRANGE', key, -1, -1, 'WITHSCORES')[2] or '0'
+    rows[#rows + 1] = {i - 1, '', count and redis.call(count, key) or 0, 0, 0, score}
+  end
+end
+return rows

@@ -1,0 +1,136 @@
+package redisbroker
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/wire/rediswire"
+)
+
+// structure is the data type of a key.
+type structure uint8
+
+const (
+	list structure = iota
+	sortedSet
+	hash
+	stream
+	channel
+)
+
+// stage says what the messages in a key wait for.
+type stage uint8
+
+const (
+	waiting stage = iota // for a consumer, or for their time
+	held                 // for the acknowledgement of a consumer
+	dead                 // for a person
+	done                 // for nothing
+)
+
+// place is a key that has had messages.
+type place struct {
+	key, topic string
+	database   int
+	structure  structure
+	stage      stage
+}
+
+// handle is a text by which clients refer to a message: the message itself, or its id. The topic is empty for a search in
+// all topics.
+type handle struct{ topic, text string }
+
+// queues is what the server's writes have shown in one trial.
+type queues struct {
+	topics           broker.Names
+	log              []broker.Message
+	sequenceByHandle map[handle]uint64
+	placeByKey       map[string]place
+	// jobQueues are the topics whose messages are hashes. Every key that begins with such a topic is part of its machinery.
+	jobQueues   []string
+	deadLetters []broker.DeadLetter
+	leases      leases
+}
+
+func newQueues(topics broker.Names) *queues {
+	if len(topics) == 0 {
+		topics = broker.Names{"events", "*"}
+	}
+	return &queues{topics: topics, sequenceByHandle: map[handle]uint64{}, placeByKey: map[string]place{}}
+}
+
+// jobQueueOf returns the one of the job queues to which a key belongs, or "".
+func (q *queues) jobQueueOf(key string, jobQueues []string) string {
+	i := slices.IndexFunc(jobQueues, func(topic string) bool { return strings.HasPrefix(key, topic+":") })
+	if i < 0 || slices.Contains(q.topics, key) {
+		return ""
+	}
+	return jobQueues[i]
+}
+
+func (q *queues) topicOf(key string) string {
+	return cmp.Or(q.jobQueueOf(key, q.jobQueues), q.placeByKey[key].topic, withoutPriority(key))
+}
+
+// find returns the sequence number of the message that a text in a key stands for, or 0.
+func (q *queues) find(key, text string) uint64 {
+	sequence := q.sequenceByHandle[handle{q.topicOf(key), text}]
+	if sequence == 0 && q.isHolding(key) && q.jobQueueOf(key, q.jobQueues) == "" { // a consumer may have one key for all its queues
+		return q.sequenceByHandle[handle{text: text}]
+	}
+	return sequence
+}
+
+// isHolding reports whether a key has the messages that consumers are working on.
+func (q *queues) isHolding(key string) bool {
+	if p, isKnown := q.placeByKey[key]; isKnown {
+		return p.stage == held
+	}
+	return stageByName(key) == held
+}
+
+// record notes the writes of a transaction that the server has run.
+func (q *queues) record(database int, commands []rediswire.Command) {
+	r := q.readAll(commands)
+	q.jobQueues = r.jobQueues
+	for _, a := range r.additions {
+		switch {
+		case a.place.stage == dead:
+			q.deadLetters = append(q.deadLetters, broker.DeadLetter{Queue: a.place.key, Message: a.message})
+		case a.isEvent:
+			q.appendToLog(a)
+			q.addPlace(database, a.place)
+		case a.place.structure == sortedSet && a.message.BrokerID == "": // the retries of all queues may share a key
+			q.addPlace(database, a.place)
+		}
+	}
+	for _, m := range r.moves {
+		if q.addPlace(database, m.to); m.to.stage == dead && m.sequence != 0 {
+			q.deadLetters = append(q.deadLetters, broker.DeadLetter{Queue: m.to.key, Message: q.log[m.sequence-1], WasMoved: true})
+		}
+	}
+}
+
+func (q *queues) addPlace(database int, p place) {
+	if _, isKnown := q.placeByKey[p.key]; !isKnown && p.structure != channel {
+		p.database = database
+		q.placeByKey[p.key] = p
+	}
+}
+
+// appendToLog keeps a handle for the first message that has it, so that a delivery and its acknowledgement agree. Only the
+// id of a job passes to a new message.
+func (q *queues) appendToLog(a addition) {
+	a.message.Sequence = uint64(len(q.log)) + 1
+	q.log = append(q.log, a.message)
+	for _, text := range a.handles {
+		for _, h := range []handle{{a.message.Topic, text}, {text: text}} {
+			if q.sequenceByHandle[h] == 0 || a.message.BrokerID != "" {
+				q.sequenceByHandle[h] = a.message.Sequence
+			}
+		}
+	}
+	q.leases.observeMessage(a.message)
+}

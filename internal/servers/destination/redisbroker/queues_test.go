@@ -1,0 +1,75 @@
+package redisbroker
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/server"
+	"github.com/outboxtest/outboxtest/internal/wire/rediswire"
+)
+
+type queueCase struct{ name, topics, commands, traffic, log, backlog string }
+
+func queueCases() []queueCase {
+	const (
+		envelope = `{"body":"W1sxXSx7fSx7fV0=","headers":{"task":"t"},"properties":{"delivery_tag":"tag"}}`
+		task     = `{"args": [1], "kwargs": {}}`
+		heldTask = "LPUSH celery " + envelope + ";BRPOP celery 1;MULTI;ZADD unacked_index 1 tag;HSET unacked tag x;EXEC"
+		heldJob  = "EVAL add.lua 0 a;EVALSHA sha:add.lua 0 b;EVAL take.lua 0"
+		twoJobs  = "app:q a, app:q b"
+	)
+	return []queueCase{
+		{name: "a cache", commands: `AUTH ann secret;SET k a;GET k;HSET h data a;ZADD top 1 {};PUBLISH /0.celeryev/worker a;LPUSH 1.reply.celery.pidbox a`},
+		{"a list beside the topics", "q*", "LPUSH recent a;LPUSH q b;RPOP recent", "publish b", "q b", "q 1+0"},
+		{"a discarded transaction", "", "MULTI;LPUSH q a;DISCARD;MULTI;LPUSH q b;EXEC", "publish b", "q b", "q 1+0"},
+		{"a pop", "", "LPUSH q a a;BRPOP other q 1", "publish a, publish a, deliver a", "q a, q a", "q 1+0"},
+		{"a list of held messages", "", "LPUSH q a b;BRPOPLPUSH q mine 1;LMOVE q mine RIGHT LEFT;LREM mine 1 a", "publish a, publish b, deliver a, deliver b, ack a", "q a, q b", "q 0+1"},
+		{"a message that goes back", "", "LPUSH q a;RPOPLPUSH q mine;RPOPLPUSH mine q", "publish a, deliver a", "q a", "q 1+0"},
+		{"streams with equal ids", "", "XADD s MAXLEN ~ 9 1-1 data a;XADD t 1-1 order b;XGROUP CREATE s g 0;XGROUP CREATE t g 0;XGROUP CREATE t h 0;XREADGROUP GROUP g me STREAMS s t > >;XACK s g 1-1",
+			`publish a, publish {"order":"b"}, deliver a, deliver {"order":"b"}, ack a`, `s a, t {"order":"b"}`, "g 0+1, h 1+0"},
+		{"a script runs once", "", "SCRIPT LOAD both.lua;EVALSHA sha:both.lua 0", "publish a, publish b", "q a, news b", "q 1+0"},
+		{"a held job", "", heldJob, "publish a, publish b, deliver a", twoJobs, "app:q 1+1"},
+		{"a completed job", "app:q", heldJob + ";EVAL move.lua 1 app:q:completed 1", "publish a, publish b, deliver a, ack a", twoJobs, "app:q 1+0"},
+		{"a delayed job", "", heldJob + ";EVAL move.lua 1 app:q:delayed 1", "publish a, publish b, deliver a, nack a", twoJobs, "app:q 2+0"},
+		{"a failed job", "", heldJob + ";EVAL move.lua 1 app:q:failed 1", "publish a, publish b, deliver a, reject a", twoJobs, "app:q 1+0, a in app:q:failed"},
+		{"a job whose id is taken", "", "EVAL add.lua 0 a x;EVAL add.lua 0 b x", "publish a, publish b", "app:q a", "app:q 1+0"},
+		{"a held task", "", heldTask, "publish " + task + ", deliver " + task, "celery " + task, "celery 0+1"},
+		{"a restored task", "", heldTask + ";MULTI;HDEL unacked tag;RPUSH celery " + envelope + ";EXEC", "publish " + task + ", deliver " + task + ", nack " + task, "celery " + task, "celery 1+0"},
+		{"a shared set of retries", "queue:a", "LPUSH queue:a {};RPOP queue:a;ZADD retry 1 {1}", "publish {}, deliver {}", "queue:a {}", "queue:a 0+0, retry 1+0"},
+	}
+}
+
+func TestTheProxyAndTheLogFindTheMessages(t *testing.T) {
+	r := startServer(t, server.Options{})
+	for _, c := range queueCases() {
+		t.Run(c.name, func(t *testing.T) {
+			x := newTrial(t, r, broker.Layout{Topics: strings.Fields(c.topics)})
+			check(t, send(x.conn, c.commands))
+			x.wantTraffic(c.traffic)
+			x.wantLog(c.log)
+			x.wantBacklog(c.backlog)
+		})
+	}
+}
+
+// The proxy reads a command before the server has checked it.
+func FuzzReading(f *testing.F) {
+	for _, c := range queueCases() {
+		f.Add(c.commands)
+	}
+	f.Add("BRPOP;XADD s MAXLEN;LMPOP -1 q;BLMPOP 0 9;ZADD z NX;XREAD STREAMS;HSET a:1 data x;LPUSH a:q 1")
+	f.Fuzz(func(t *testing.T, text string) {
+		q := newQueues(nil)
+		var commands []rediswire.Command
+		for command := range strings.SplitSeq(text, ";") {
+			commands = append(commands, strings.Fields(command))
+		}
+		for range 2 {
+			limit := len(q.log) + len(q.readAll(commands).intent().Actions)
+			if q.record(0, commands); len(q.log) > limit {
+				t.Errorf("the log has a message that was no publish: %+v", q.log)
+			}
+		}
+	})
+}
