@@ -65,6 +65,9 @@ func (r *Run) Result() report.Result {
 	if why := r.pendingControl.whyUnproven(); why != "" && out.Verdict == properties.Pass {
 		out.Why = append(out.Why, why)
 	}
+	if out.Verdict == properties.Pass {
+		out.Why = append(out.Why, r.untestedSubscriberReasons()...)
+	}
 	if out.Seconds > 0 {
 		out.TrialsPerSecond = float64(out.Trials) / out.Seconds
 	}

@@ -177,7 +177,7 @@ func relatedCauses() [][]string {
 		{"no-outbox-row", "published-uncommitted"},
 		{"marked-without-ack", "gave-up-after-error", "retries-run-out"},
 		{"marked-before-publish", "marked-without-ack"},
-		{"ack-before-effect", "ack-after-error", "auto-ack", "offset-skipped"},
+		{"ack-before-effect", "ack-after-error", "auto-ack", "offset-skipped", "taken-before-effect"},
 		{"recorded-before-effect", "redelivery-skipped"},
 		{"stopped-for-good", "stopped-after-error", "idle-after-error", "publishing-stopped", "stopped-after-restart", "channel-not-reopened", "not-subscribed-again"},
 		{"row-not-claimed", "polls-overlap", "two-senders"},

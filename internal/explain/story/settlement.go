@@ -32,7 +32,7 @@ func (c settlementChecks) causeRules() []causeRule {
 	when := func(check func() bool) func() bool {
 		return func() bool { return c.lacksEffect() && len(c.deliveries) > 0 && check() }
 	}
-	return []causeRule{
+	return slices.Concat(c.unkeptRules(), []causeRule{
 		{once, c.startedAtNewestOffset, Cause{"starts-at-newest-offset", "The consumer dies before its first offset commit, and its next process starts at the newest message.",
 			"Set auto.offset.reset to earliest, or the same setting of your client, such as fromBeginning."}},
 		{once, when(c.wasRejected), Cause{messageRejected, "The consumer rejects the message without applying it, and does not get it again.",
@@ -49,7 +49,7 @@ func (c settlementChecks) causeRules() []causeRule {
 			"Raise the limit on deliveries, such as delivery-limit, max_deliver or maxReceiveCount, and pause between attempts."}},
 		{once, when(c.leftUnsettled), Cause{"message-left-unsettled", "After a failure the consumer neither tries the message again nor returns it to its queue.",
 			"Catch every error of the handler. Then requeue the message, seek back to it, or exit the process."}},
-	}
+	})
 }
 
 // deadLetterQueues needs the whole history, because the queues are read at its end.
