@@ -102,6 +102,7 @@ const (
 	KindClock      = history.KindClock
 	KindRedelivery = history.KindRedelivery
 	KindProbe      = history.KindProbe
+	KindRun        = history.KindRun
 	KindAlarm      = history.KindAlarm
 	KindDrain      = history.KindDrain
 	KindQuiesced   = history.KindQuiesced

@@ -38,7 +38,7 @@ func initParts() []initPart {
 		// The consumers are read first, because a schema may name one.
 		{watch.Consumer, "the `COMMAND` that starts your consumer, if it is to be tested too; for several, repeat the flag with NAME:COMMAND", "", ""},
 		{watch.Schema, "`HOW` the tables are created: SQL files, their folder, a migration command, by app, or none; consumer:HOW is for a database that the consumer has to itself", "How are the tables created? Name SQL files, or a command.", "npm run migrate"},
-		{watch.Relay, "the `COMMAND` that starts the relay, or app if the service publishes the events itself", "Which command starts the process that publishes the events?", "./relay"},
+		{watch.Relay, "the `COMMAND` that starts the relay, the curl command that a scheduler sends, or app if the service publishes the events itself; a period may come first, as in every 5m COMMAND", "Which command starts the process that publishes the events?", "./relay"},
 		{watch.Broker, "the `KIND` of destination that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},
 		{watch.Topic, "the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues", "", ""},
 		{watch.Committed, "the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id", "Which query returns the committed orders?", "SELECT ref, id FROM orders"},

@@ -90,6 +90,7 @@ func CheckPayload(e Event) error {
 		{KindSkip, e.Skip != nil},
 		{KindWire, e.Wire != nil},
 		{KindProcess, e.Process != nil},
+		{KindRun, e.Run != nil},
 		{KindFault, e.Fault != nil},
 		{KindLedger, e.Ledger != nil},
 		{KindProbe, e.Probe != nil},

@@ -33,6 +33,7 @@ const (
 	KindSkip       Kind = "skip"       // the harness gave up on placing some of the planned orders
 	KindWire       Kind = "wire"       // a proxy forwarded, held or dropped something
 	KindProcess    Kind = "process"    // a process started, became ready or ended
+	KindRun        Kind = "run"        // a run of a scheduled relay began or ended
 	KindFault      Kind = "fault"      // a fault fired, was healed, or did not fire
 	KindLedger     Kind = "ledger"     // one reading of one ledger
 	KindSegment    Kind = "segment"    // the next part of the workload begins, after the outbox has drained
@@ -62,6 +63,7 @@ type Event struct {
 	Skip    *Skip      `json:"skip,omitempty"`
 	Wire    *Wire      `json:"wire,omitempty"`
 	Process *Process   `json:"process,omitempty"`
+	Run     *Run       `json:"run,omitempty"`
 	Fault   *Fault     `json:"fault,omitempty"`
 	Ledger  *Ledger    `json:"ledger,omitempty"`
 	Stall   *Stall     `json:"stall,omitempty"`
@@ -125,6 +127,8 @@ type Trial struct {
 	Faults []string `json:"faults,omitempty"`
 	// Roles are the roles that the target runs as processes of its own, behind proxies.
 	Roles []string `json:"roles"`
+	// Schedule is nil unless the harness runs the relay, as a scheduler would.
+	Schedule *Schedule `json:"schedule,omitempty"`
 	// Contest means that the trial has no fault, and that several relays compete for the rows.
 	Contest bool `json:"contest,omitempty"`
 	// Slow means that some publishes took [SlowPublishTime].

@@ -44,6 +44,7 @@ func (l *Live) play(ctx context.Context, t *trial) error {
 		return fmt.Errorf("outboxtest watches a service through the log of its database, but %w: change that, or leave out the server's URL", t.commitLog.Err())
 	}
 	l.trial, l.DB, l.Instances, l.Publisher = t, t.db, t.instances, t.launcher.PublisherRole()
+	t.scheduler.Suspend()
 	return l.use(ctx, l)
 }
 
@@ -61,6 +62,9 @@ func (l *Live) Start(ctx context.Context, roles ...faults.Role) error {
 	}
 	return l.trial.awaitReady(ctx, roles...)
 }
+
+// BeginSchedule lets a scheduled relay run. Call it after the setup, because a run may need what that creates.
+func (l *Live) BeginSchedule() { l.trial.scheduler.Resume() }
 
 // RestartPublisher kills the publisher, and waits until it is ready again.
 func (l *Live) RestartPublisher(ctx context.Context) error {

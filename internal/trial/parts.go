@@ -76,6 +76,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		OnObservation: func(o wire.Observation) {
 			t.loginWatcher.observe(o)
 			t.live.observe(o)
+			t.inspectScheduledCommand(o)
 			j.startMonitor.observeWire(t, o)
 			t.notes.ObserveWire(o)
 			t.recorder.Observe(o)
@@ -147,7 +148,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	}
 	t.workload = workload.New(workload.Config{
 		AwaitAppRecovery: t.cluster.AwaitAppRecovery,
-		Scenario:         t.scenario, Limits: t.limits, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.limits.HasFaults,
+		Scenario:         t.scenario, Limits: t.limits, WaitForFirstPoll: t.options.WaitForFirstPoll || !t.limits.HasFaults || l.Target.Relay.Every > 0,
 		PendingQuery: l.Target.Pending, CommitStyle: j.commitStyle, Progress: progress, Drain: t.drain, OnWork: t.options.OnWork, DB: t.db, Board: t.proxyBoard,
 		Instances: g, Health: t.health, Recorder: t.recorder, Ledgers: t.ledgers, Commits: t.commitLog, Connections: t.connections,
 	})

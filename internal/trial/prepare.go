@@ -136,6 +136,7 @@ func (t *trial) playSetup(ctx context.Context) error {
 			return nil
 		}
 	}
+	t.scheduler.Suspend() // a run may need what the steps create
 	for _, role := range []faults.Role{faults.App, faults.Consumer, faults.Relay} {
 		if err := t.notes.CollectErrorInDryRun(t.instances.Start(role)); err != nil {
 			return err
@@ -152,6 +153,7 @@ func (t *trial) playSetup(ctx context.Context) error {
 	if err := t.instances.RunSetup(ctx, steps, t.db); err != nil {
 		return err
 	}
+	t.scheduler.Resume()
 	if err := t.awaitSetupDrained(ctx); err != nil {
 		return err
 	}

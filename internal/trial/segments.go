@@ -54,6 +54,10 @@ func (t *trial) playSegments(ctx context.Context) error {
 // playSegment places the orders of one segment.
 func (t *trial) playSegment(ctx context.Context, index int, s scenario.Segment) error {
 	t.workload.Progress.ExpectSegment()
+	if s.Pace == scenario.Batch {
+		t.scheduler.Suspend()
+		defer t.scheduler.Resume()
+	}
 	if index == 0 {
 		if err := t.startInstances(ctx, s.Pace); err != nil {
 			return err

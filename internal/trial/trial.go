@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/trial/scheduler"
 	"github.com/outboxtest/outboxtest/internal/trial/skipper"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -73,6 +74,9 @@ type trial struct {
 	trafficOrders      []string
 	placedTrafficCount int
 
+	scheduler       scheduler.Scheduler
+	hasInspectedRun atomic.Bool
+
 	endSlowPace func()
 	// publishHeld is closed while [trial.delayPublishes] holds a publish back.
 	publishHeld atomic.Pointer[<-chan struct{}]
@@ -135,6 +139,7 @@ func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play fu
 		stopNemesis() // the nemesis stops first, or it would restart the processes that are killed now
 		err = errors.Join(err, t.instances.Stop(), t.options.Origins.End())
 		t.workload.Wait()
+		t.scheduler.Wait()
 		t.cluster.StopFollowing()
 	}()
 	if err := t.launcher.AddInstancesToGroup(t.instances, t.scenario, t.db, t.stream, logs); err != nil {
@@ -152,6 +157,7 @@ func (t *trial) runWithTargetProcesses(ctx context.Context, logs string, play fu
 	if err := t.proxyBoard.ScheduleFaults(t.scenario.Faults); err != nil {
 		return fmt.Errorf("arm the faults: %w", err)
 	}
+	defer t.startScheduler(ctx)()
 	err = t.playWatched(ctx, play)
 	if t.skipper.Check(); err != nil {
 		return err
@@ -208,6 +214,7 @@ func (t *trial) recordHistoryHeader() {
 	head.Outbox, head.LearnedOutbox = m.OutboxTables(), t.options.Learned.Outbox
 	head.GivesUp, head.DeadLetterQueues = m.Limits.GivesUp != "", m.Limits.DeadLetterQueues()
 	head.Alarm = alarm.Describe(m.Manifest, t.watchesAlarm())
+	head.Schedule = t.describeSchedule()
 	t.writeRolesToHeader(head)
 	if h := m.Handlers; h != nil {
 		head.Handlers, head.Footprints = h.Names, h.Effects

@@ -54,7 +54,9 @@ func MeasurePace(histories [][]history.Event) (p Pace) {
 				starts[role] = append(starts[role], up.At-life.Started.At)
 			}
 		}
-		polls, events = append(polls, idlePeriods(v)...), append(events, publishDelays(h)...)
+		if events = append(events, publishDelays(h)...); v.Trial.Schedule == nil { // the harness chooses when a scheduled relay polls
+			polls = append(polls, idlePeriods(v)...)
+		}
 		if n := len(v.Calls); n > 1 {
 			orders, p.Orders = append(orders, (v.Calls[n-1].At-v.Calls[0].At)/time.Duration(n-1)), max(p.Orders, n)
 		}

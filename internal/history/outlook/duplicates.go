@@ -166,6 +166,9 @@ func (f *Fold) streakEnd(s *streak) time.Duration {
 	if s.duplicates == 0 && !isDue {
 		return 0
 	}
+	if f.schedule != nil && s.lastAt > f.schedule.lastAttemptBeganAt { // only the next run shows whether the streak goes on
+		return s.lastAt + f.schedule.Every + callTime
+	}
 	return max(s.lastAt, f.health.lastStallEnd) + max(f.Limits.Deadline.Time, 3*s.lastGap)
 }
 
@@ -186,7 +189,7 @@ func (f *Fold) endlessDuplicate(now time.Duration) (eventID string) {
 
 // hasLastedTooLong reports whether a streak counts as endless. The count is that of all duplicates which go with it.
 func (f *Fold) hasLastedTooLong(s *streak, count int, now time.Duration) bool {
-	duration, limit := s.lastAt-max(s.firstAt, f.calmSince(now)), f.Limits.shorten(max(endlessDuplicatesTime, f.Limits.TenDeadlines()))
+	duration, limit := s.lastAt-max(s.firstAt, f.calmSince(now)), f.Limits.shorten(max(endlessDuplicatesTime, f.Limits.TenDeadlines(), deadlinesUntilProbe*f.schedule.period()))
 	return duration >= limit || duration >= f.Limits.Deadline.Time && count >= duplicateFlood
 }
 

@@ -18,6 +18,7 @@ func (f *Fold) overallTimeout() time.Duration {
 	timeout := max(minOverallTime, 2*f.Limits.TenDeadlines(), 3*broker.AckTimeout) + h.longestStartTimeout() + h.crashLoopTime
 	timeout += min(broker.Delay, LongestRealWait) + min(time.Duration(f.Limits.Deadline.Polls)*f.relays.polls.interval, LongestRealWait)
 	timeout += f.Limits.RealTime.For + outageBackoffFactor*h.longestOutage + max(h.timeToNoticeSilence(f.publisher), h.timeToNoticeSilence(faults.Consumer))
+	timeout += (deadlinesUntilProbe + 1) * min(f.schedule.period(), LongestRealWait)
 	if f.ledgers.hasOpenBrokerTransaction {
 		timeout += brokerTransactionTime
 	}

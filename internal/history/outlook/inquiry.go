@@ -124,11 +124,12 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 	if q != nil {
 		waitRules{f, r}.awaitProgress(role)
 	}
+	waitRules{f, r}.awaitRuns()
 	var whyMayStillCome string
 	// The rows must not grow much older while a time that no probe moves keeps the role from them: they might expire.
 	if q != nil && len(q.lastRound()) > 0 && (next.Kind != history.ProbeTime || q.movedInLastRound() >= LongestLease) {
 		rules := probeRules{waitRules{f, r}, q}
-		whyMayStillCome = cmp.Or(rules.awaitSideServices(), rules.awaitUnmovedTimes())
+		whyMayStillCome = cmp.Or(rules.awaitSideServices(), rules.awaitUnmovedTimes(), rules.whyLockMayEnd())
 	}
 	switch {
 	case r.isEmpty() && whyMayStillCome != "" && next.Kind != history.ProbeTime:

@@ -42,6 +42,8 @@ const (
 	LongestRealWait = 5 * time.Minute
 	// minOverallTime is the least time after which a wait gives up.
 	minOverallTime = 90 * time.Second
+	// maxHungRuns is how many runs of a scheduled relay may hang side by side, before no further one begins.
+	maxHungRuns = 8
 	// MaxExits is how many times in a row a process may exit by itself. A RabbitMQ quorum queue drops a message that
 	// has crashed its consumer this often.
 	MaxExits = 20

@@ -143,6 +143,7 @@ type Fold struct {
 	consumers consumers
 	backlog   backlog
 	receiver  *receiver // nil unless the destination calls the consumer
+	schedule  *schedule // nil unless the harness runs the relay
 	inquiries []*inquiry
 	// lastStepAt is when the workload last did something, or when a probe began.
 	lastStepAt time.Duration
@@ -163,6 +164,7 @@ func (f *Fold) Observe(e *history.Event) {
 	case e.Trial != nil:
 		f.Limits, f.publisher, f.noun = LimitsOf(e.Trial), e.Trial.Publisher(), brokers.Of(e.Trial.Destination).Noun
 		f.database = e.Trial.Database
+		f.schedule = newSchedule(e.Trial.Schedule)
 		f.ledgers.observeHeader(e.Trial)
 		f.relays.polls.outbox = e.Trial.KnownOutbox()
 		if e.Trial.CallsConsumer() {
@@ -188,6 +190,7 @@ func (f *Fold) Observe(e *history.Event) {
 	f.relays.observe(e, f.publisher, &f.ledgers)
 	f.consumers.observe(e)
 	f.receiver.observe(e)
+	f.schedule.observe(e, f)
 }
 
 // Ask returns the outlook of a wait.

@@ -20,6 +20,9 @@ func (p Pace) isNextStepDue(now time.Duration) bool {
 		// If all orders came while a server restarts, none would show whether the target recovers.
 		return len(p.fold.health.briefServerFaults) == 0 && now > max(p.fold.lastStepAt, p.fold.health.lastFiredAt)+stepTimeDuringFault
 	}
+	if p.fold.isRunAwaited(now) {
+		return false
+	}
 	since, deadline := p.fold.calmSince(now), p.fold.Limits.Deadline
 	if !p.fold.Limits.HasFaults {
 		since, deadline.Time = max(since, p.fold.health.atWorkSince(p.fold.publisher)), max(deadline.Time, minStepTime)
@@ -81,7 +84,7 @@ func (p Pace) isDryRunOver(now time.Duration) bool {
 // that owes an event and has not shown its poll interval may be sleeping before its next poll.
 func (p Pace) hasDeadlinePassed(now, since, leastTime time.Duration) bool {
 	deadline := p.fold.Limits.Deadline
-	if now < since+max(deadline.Time, leastTime) || now < p.fold.pollsDoneAt(since, deadline.Polls) {
+	if now < since+max(deadline.Time, leastTime) || now < p.fold.pollsDoneAt(since, deadline.Polls) || p.fold.isRunAwaited(now) {
 		return false
 	}
 	mayBeSleeping := p.fold.relays.polls.countSince(since) < deadline.Polls && len(p.fold.ledgers.events.missing) > 0 && !p.fold.relays.isStreaming()
@@ -103,6 +106,8 @@ func (p Pace) StepAfterSetup(since, now time.Duration) Step {
 	f, l := p.fold, &p.fold.ledgers
 	since = max(since, f.relays.lastPublishAt, f.health.atWorkSince(f.publisher), f.health.lastStallEnd)
 	switch {
+	case f.isRunAwaited(now):
+		return Wait
 	case l.isSomethingPending():
 		if since = max(since, l.pendingChangedAt); p.hasDeadlinePassed(now, since, minStepTime) && (f.Limits.DryRun || now > since+max(slowTimerTime, f.Limits.TenDeadlines())) {
 			return GiveUp
@@ -120,6 +125,9 @@ func (p Pace) StepAfterSetup(since, now time.Duration) Step {
 // HasFirstPollPassed reports whether the first order may be placed, in a wait that began at the time since. Every
 // recorded run then shows the relays starting before the first order, on a fast machine and on a slow one.
 func (p Pace) HasFirstPollPassed(since, now time.Duration) bool {
+	if p.fold.schedule != nil {
+		return !p.fold.isRunAwaited(now) || len(p.fold.health.firedAtByActiveFault) > 0
+	}
 	r := &p.fold.relays
 	if !r.hasAnyExchange {
 		return now > since+firstExchangeTime
@@ -133,12 +141,16 @@ func (p Pace) HasFirstPollPassed(since, now time.Duration) bool {
 func (p Pace) HasEventPassed(order string, since, now time.Duration) bool {
 	deadline, copies, polls := p.fold.Limits.Deadline, p.fold.ledgers.copiesByOrder[order], p.fold.relays.polls.countSince(since)
 	switch {
+	case p.fold.isRunAwaited(now) && len(p.fold.health.firedAtByActiveFault) == 0:
+		return false
 	case copies > maxCopies, copies > 0 && (p.fold.relays.hasIdlePollSinceWork || now > p.fold.relays.lastExchangeAt+idleTime):
 		return true
 	case copies == 0 && !p.fold.ledgers.committed[order] && p.fold.health.lastFiredAt > 0 && polls > deadline.Polls:
 		return true // a fault has prevented the order's commit
 	case p.fold.health.whyUnhealthy(now, false) != "":
 		return now > since+stepTimeDuringFault
+	case p.fold.schedule != nil:
+		return now > since+deadline.Time
 	}
 	return polls > 3*deadline.Polls && now > since+deadline.Time || now > since+max(quietTime, p.fold.Limits.TenDeadlines())
 }

@@ -120,7 +120,7 @@ func timeForSecondRun(name label.Label) time.Duration {
 func (f *Fold) pollsDoneAt(since time.Duration, n int) time.Duration {
 	p, quiet := &f.relays.polls, f.Limits.shorten(quietTime)
 	switch {
-	case p.countSince(since) >= n:
+	case p.countSince(since) >= n, f.schedule != nil: // a scheduled relay has its runs awaited instead
 		return since
 	case f.relays.isStreaming():
 		return since + quiet

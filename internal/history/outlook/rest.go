@@ -10,6 +10,7 @@ import (
 // complete, and a consumer may apply it.
 func (w waitRules) awaitRest(q Question) {
 	w.awaitHealth()
+	w.awaitRuns()
 	w.awaitIdleRelays(q)
 	w.awaitRedeliveries()
 	w.while(w.ledgers.transactions.Orphaned > 0, "the transaction of a broken connection may still commit")
@@ -47,7 +48,7 @@ func (w waitRules) awaitPreparedTransactions() {
 // never answered, the delivery deadline ends the wait.
 func (w waitRules) awaitIdleRelays(q Question) {
 	relays, deadlineEnd := &w.relays, w.restDeadlineEnd(w.now)
-	if relays.any(func(in *relay) bool { return !in.hasBegunWork(w.Limits.ConnectsOnDemand) || !in.hasResumed() }) {
+	if w.schedule == nil && relays.any(func(in *relay) bool { return !in.hasBegunWork(w.Limits.ConnectsOnDemand) || !in.hasResumed() }) {
 		since := max(w.calmSince(w.now), w.health.atWorkSince(w.publisher))
 		w.until(since+max(quietTime, w.Limits.Deadline.Time), "a relay has not begun or resumed its work")
 	}
@@ -67,7 +68,7 @@ func (w waitRules) awaitIdleRelays(q Question) {
 // not poll, only the time can show that. It is then generous, because a slow machine needs longer to run a relay.
 func (w waitRules) restDeadlineEnd(now time.Duration) time.Duration {
 	since, deadline := max(w.calmSince(now), w.ledgers.events.changedAt), w.Limits.Deadline // a late event has yet to be marked
-	if w.relays.polls.countSince(since) >= deadline.Polls {
+	if w.schedule != nil || w.relays.polls.countSince(since) >= deadline.Polls {
 		return since + deadline.Time
 	}
 	return min(

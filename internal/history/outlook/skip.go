@@ -51,6 +51,9 @@ func (p Pace) NextBusySkip(o Outlook) BusySkip {
 }
 
 func (p Pace) longestSkip(now time.Duration) time.Duration {
+	if p.fold.isAnyRunDue(now) {
+		return 0
+	}
 	f, l := p.fold, &p.fold.ledgers
 	quiet := now - max(f.lastStepAt, f.health.disturbedAt, f.health.lastStallEnd, l.events.changedAt, l.effects.changedAt, f.relays.duplicates.lastAt())
 	isStarting := slices.ContainsFunc(f.health.processes, func(p *process) bool { return p.isStarting && !p.hasEnded && now < p.readyDeadline() })

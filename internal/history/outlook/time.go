@@ -56,6 +56,9 @@ func (p probeRules) mayClockEndTimer(last probe) bool {
 	if slices.ContainsFunc(last.Services, func(s history.ServiceTimers) bool { return !s.WasRead || len(s.Expiries) > 0 }) {
 		limit = LongestLease
 	}
+	if p.schedule != nil && p.role == p.publisher { // a lock in a file may last for a day
+		limit = longestDelay
+	}
 	return last.OnClock && p.movedSince(p.health.lastFaultAt) <= limit
 }
 

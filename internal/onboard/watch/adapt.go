@@ -45,6 +45,10 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	if f.Failure == nil {
 		return "", nil
 	}
+	if f.hasRelayFinished {
+		in.assumePeriod()
+		return "The relay has exited with status 0, so outboxtest runs it as a scheduler would.", nil
+	}
 	if f.Failure.Step == diagnosis.Build {
 		return in.adaptToFailedBuild(f), nil
 	}

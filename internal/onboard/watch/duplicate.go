@@ -33,7 +33,8 @@ func (w *watcher) provokeDuplicate(ctx context.Context) (messages []infer.Messag
 	patience := 2*max(min(likelyPoll, eventPatience), w.found.Delay) + 3*quietTime
 	if err := w.awaitRelay(ctx, patience+publisher.ReadyTimeout, func() bool { return len(w.traffic.published()) == len(earlier) }, func() (bool, error) {
 		isBack := slices.ContainsFunc(w.live.History(), func(e properties.Event) bool { return e.Fault != nil && e.Fault.What == history.FaultHealed })
-		return isBack && publisher.Status().IsStartupOver && publisher.IsConnected(faults.Postgres), nil
+		isAtWork := w.Target.Relay.Every > 0 || publisher.IsConnected(faults.Postgres)
+		return isBack && publisher.Status().IsStartupOver && isAtWork, nil
 	}); err != nil {
 		return nil, err
 	}

@@ -96,9 +96,7 @@ func (in *Init) parse(part Part, text string) (err error) {
 	case Schema:
 		return in.parseSchema(text)
 	case Relay:
-		if m.Relay = (manifest.Relay{InApp: text == "app"}); !m.Relay.InApp {
-			return in.parseCommand(manifest.RoleRelay, &m.Relay.Process, text)
-		}
+		return in.parseRelay(text)
 	case Consumer:
 		return in.parseConsumer(text)
 	case Broker:

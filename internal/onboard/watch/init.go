@@ -222,6 +222,9 @@ func (in *Init) take(f *Findings) {
 	}
 	in.takeOperations(f)
 	in.takeConsumers(f)
+	if m.Relay.Every > 0 {
+		return // the harness has chosen the times of the polls
+	}
 	if f.Poll > 0 {
 		d.Note("drain", "The relay polled every %v. To promise a deadline, write drain: {polls: 3, seconds: %.0f}", f.Poll.Round(10*time.Millisecond), max(2, 3*f.Poll.Seconds()))
 	} else if f.OrdersWithEvent > 0 {

@@ -121,6 +121,8 @@ type Findings struct {
 	WasStopped bool
 	// LogsDir is the folder with the logs of the processes, until the service is started again. It may be empty.
 	LogsDir string
+	// hasRelayFinished means that the relay has exited with status 0.
+	hasRelayFinished bool
 	// refusedTLS holds the addresses at which a publisher that sent no message has begun a TLS handshake in vain.
 	refusedTLS []string
 }
@@ -145,6 +147,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if err == nil {
 		out, err = job.RunLive(ctx, w.traffic.observe, w.watchUnlessStopped)
 		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
+		w.found.hasRelayFinished = hasRelayFinished(out.History)
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
@@ -291,6 +294,7 @@ func (w *watcher) startRoles(ctx context.Context) error {
 	if err := w.runSetup(ctx); err != nil {
 		return err
 	}
+	defer w.live.BeginSchedule()
 	return w.live.DB.SeparateSequences(ctx)
 }
 

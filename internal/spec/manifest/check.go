@@ -48,6 +48,7 @@ var targetNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 // checkTarget validates a decoded target and adds each problem to f. It skips the keys that already have a problem
 // from decoding.
 func checkTarget(t Target, f *problemList) {
+	t = t.withScheduleDefaults()
 	if requireNonBlank(f, "name", t.Name, "the name that reports use for the target") && !targetNamePattern.MatchString(t.Name) {
 		f.add("name", "%q cannot be part of a file's name; use up to 64 letters, digits, dots, dashes and underscores", t.Name)
 	}
@@ -65,6 +66,7 @@ func checkTarget(t Target, f *problemList) {
 	checkApp(t, f)
 	checkOperations(t, f)
 	checkRelay(t, f)
+	checkSchedule(t, f)
 	checkConsumers(t, f)
 	checkState(t, f)
 	if t.Committed != "" {

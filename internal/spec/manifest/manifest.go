@@ -190,6 +190,11 @@ type Relay struct {
 	InApp   bool `yaml:"-"`
 	// Debezium makes the relay a Kafka Connect worker, which the harness installs and starts.
 	Debezium Debezium `yaml:"debezium,omitempty"`
+	// Every is set for a relay that works once and ends. It is the period at which a scheduler runs it in production. See
+	// docs/guides/scheduled.md.
+	Every time.Duration `yaml:"every,omitempty"`
+	// Request is what the scheduler sends to the app, in place of starting a command. It implies InApp.
+	Request *Request `yaml:"request,omitempty"`
 }
 
 // Debezium describes a Kafka Connect worker that runs a connector of Debezium. See docs/destinations/debezium.md.
@@ -349,4 +354,6 @@ func (t Target) Relays(asked int) int {
 
 // CanRunTwoApps reports whether two instances of the app may run at once. They may not if each is also a relay, and only
 // one relay is allowed.
-func (m Manifest) CanRunTwoApps() bool { return !m.Relay.InApp || m.Limits.Replicas != 1 }
+func (m Manifest) CanRunTwoApps() bool {
+	return !m.Relay.InApp || m.Relay.Request != nil || m.Limits.Replicas != 1
+}

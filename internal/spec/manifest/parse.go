@@ -148,6 +148,7 @@ const (
 // WithDefaults returns the target with the defaults filled in: one replica of each role, NATS, and a delivery
 // deadline of 3 polls and 2 seconds. An HTTP app is by default ready when its port accepts connections.
 func (t Target) WithDefaults() Target {
+	t = t.withScheduleDefaults()
 	t.Broker.Kind = cmp.Or(t.Broker.Kind, string(brokers.Default))
 	t.Drain.IsDefault = !t.Drain.IsStated()
 	t.Drain.Polls = cmp.Or(t.Drain.Polls, defaultDrainPolls)

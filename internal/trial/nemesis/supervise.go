@@ -28,6 +28,9 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 			fix = fmt.Sprintf("limits.exits-on-error allows %d exits with healthy servers: fix the error in its log", outlook.MaxExits)
 		} else if strings.HasPrefix(status.LastExitDescription, "exited with status 0") {
 			fix = target.FixRunInForeground // a program that daemonizes exits in this way
+			if in.ID.Is(faults.Relay) {
+				fix = "if a scheduler runs it, write its period, as in relay: {every: 1m}; otherwise " + fix
+			}
 		}
 		h.Fail(in.NewError(target.StageExit, "exited by itself, without a fault: it "+status.LastExitDescription, fix))
 		return

@@ -87,6 +87,7 @@ const (
 	StageStart     Stage = "start"     // a program cannot be started
 	StageReady     Stage = "ready"     // an instance is not ready in time
 	StageExit      Stage = "exit"      // an instance exited by itself
+	StageRelay     Stage = "relay"     // the app does not accept the request of a scheduled relay
 	StageSetup     Stage = "setup"     // a setup step fails
 	StageOrder     Stage = "order"     // the app does not accept an order
 	StageCommitted Stage = "committed" // the manifest's `committed` query fails

@@ -284,9 +284,7 @@ func (g *Group) Release() error {
 // LocalPIDs returns the running processes of the target and its side services.
 func (g *Group) LocalPIDs() (own []int) {
 	for _, in := range g.instances {
-		if local, ok := in.Status().process.(*proc.Process); ok && !in.IsBuiltin {
-			own = append(own, local.Pid())
-		}
+		own = append(own, in.LocalPIDs()...)
 	}
 	if g.services != nil {
 		for _, s := range g.services.list {

@@ -40,6 +40,8 @@ type Instance struct {
 	isolation *isolation   // nil unless the instance has a network namespace
 	java      *jvm.Command // nil unless the instance's program is java
 	group     *Group
+	// isScheduled is true if the command runs only in [Instance.RunOnce].
+	isScheduled bool
 	// taskWatcher is nil unless the instance is a Kafka Connect worker.
 	taskWatcher  *debezium.TaskWatcher
 	subscription subscription
@@ -131,6 +133,9 @@ func (in *Instance) launchProcess(argv []string) (Process, *readinessProbe, erro
 	in.group.RecordEvent(properties.Event{Kind: properties.KindProcess, Process: &properties.Process{
 		Instance: in.ID.String(), What: history.ProcessStarted, HasReadyRule: probe != nil, StartTimeout: in.ReadyTimeout,
 	}})
+	if in.isScheduled {
+		return newCommandRuns(), nil, nil
+	}
 	p, err := startProcess(in.group.ctx, spec, in.container)
 	if err != nil {
 		in.recordProcessEvent(history.ProcessFailedToStart, err.Error())

@@ -10,7 +10,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
-	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -65,11 +64,7 @@ func (g *Group) addLine(in *Instance, isPublisher bool, upstream string, protoco
 	entrance, err := g.Board.NewEntrance(in.ID.To(faults.Broker), addr, upstream, protocol)
 	g.lines = append(g.lines, switchboardLine{
 		Instance: in.ID, IsPublisher: isPublisher, Admit: func(client *net.TCPConn) { entrance.Admit(client, nil, nil) },
-		Process: func() *proc.Process {
-			running, _ := in.Process(false)
-			local, _ := running.(*proc.Process)
-			return local
-		},
+		Process: in.newestLocalProcess,
 	})
 	return addr, err
 }

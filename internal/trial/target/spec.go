@@ -44,6 +44,7 @@ func (l *Launcher) databaseAddress(database, addr string) manifest.DatabaseAddre
 func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) error {
 	p := l.Target.Process(in.ID.Role)
 	in.ReadyRule, in.ReadyTimeout = p.Ready, p.StartBudget()
+	in.isScheduled = in.ID.Is(faults.Relay) && l.Target.Relay.Every > 0
 	builtin, settings := l.builtinRole(in.ID)
 	if in.IsBuiltin = builtin != ""; !in.IsBuiltin {
 		if err := l.assignPortAndFiles(in, p.Files, filesDir); err != nil {

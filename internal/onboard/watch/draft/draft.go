@@ -171,7 +171,7 @@ func shorthand(value any) string {
 	switch ready, _ := value.(manifest.Ready); {
 	case database.Kind != "" && len(database.Settings) == 0:
 		return database.Kind
-	case relay.InApp:
+	case relay.InApp && relay.Request == nil:
 		return manifest.RoleApp
 	case schema.ByApp && len(schema.Files) == 0:
 		return "by app"

@@ -1,0 +1,71 @@
+package watch
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/request"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+const (
+	periodKey draft.Key = "relay.every"
+	// usualPeriod is the shortest that cron has.
+	usualPeriod = time.Minute
+)
+
+var (
+	periodPattern  = regexp.MustCompile(`(?s)^every +(\S+)\s*(.*)$`)
+	requestPattern = regexp.MustCompile(`^(\$ )?(curl|grpcurl|GET|POST|PUT)\s`)
+)
+
+// parseRelay reads the word app, a command or a request. The last two may follow a period, such as "every 5m".
+func (in *Init) parseRelay(text string) (err error) {
+	relay := &in.Draft.Manifest.Relay
+	if *relay = (manifest.Relay{InApp: text == manifest.RoleApp}); relay.InApp {
+		return nil
+	}
+	delete(in.Draft.Notes, periodKey)
+	if groups := periodPattern.FindStringSubmatch(text); groups != nil {
+		if relay.Every, err = time.ParseDuration(groups[1]); err != nil || relay.Every <= 0 || groups[2] == "" {
+			return fmt.Errorf("write a period and then the command or the request, such as %q", "every 5m ./send")
+		}
+		text = groups[2]
+	}
+	if !requestPattern.MatchString(text) {
+		return in.parseCommand(manifest.RoleRelay, &relay.Process, text)
+	}
+	parsed, err := in.parseRequest(text)
+	if err != nil {
+		return err
+	}
+	if len(request.SavedNames(parsed.Request)) > 0 {
+		return fmt.Errorf("the request has the variable $%s: write a value for the test, and give the service the same one with --env", request.SavedNames(parsed.Request)[0])
+	}
+	if in.port = cmp.Or(in.port, parsed.Port); parsed.Port != 0 && parsed.Port != in.port {
+		return fmt.Errorf("the request goes to port %d, and the orders to %d: outboxtest can only send it to the service that takes the orders", parsed.Port, in.port)
+	}
+	if relay.InApp, relay.Request = true, &parsed.Request; relay.Every == 0 {
+		in.assumePeriod()
+	}
+	return nil
+}
+
+func (in *Init) assumePeriod() {
+	in.Draft.Manifest.Relay.Every = usualPeriod
+	in.Draft.Note(periodKey, "This period is assumed. Write your scheduler's own, because it decides how many attempts an outage uses up. "+
+		"If your scheduler never lets two runs overlap, also write limits: {replicas: 1}")
+}
+
+// hasRelayFinished reports whether the relay's process has exited with status 0.
+func hasRelayFinished(h []history.Event) bool {
+	success := history.Process{Instance: faults.Relay.Instance(0).String(), What: history.ProcessExited, Status: proc.State{Exited: true}.String()}
+	return slices.ContainsFunc(h, func(e history.Event) bool { return e.Process != nil && *e.Process == success })
+}
