@@ -34,7 +34,7 @@ type initCommand struct {
 	manifestFileName, targetName                 string
 	overwriteManifest, acceptAllProposals        bool
 	startsNothing, skipsQuickRun, skipsIsolation bool
-	updatesManifest                              bool
+	updatesManifest, offersTLS                   bool
 	envAssignments                               []string
 	textsByPart                                  map[watch.Part]*[]string
 
@@ -85,6 +85,7 @@ see. docs/guides/init.md has the details.`,
 	set.BoolVar(&c.startsNothing, "no-trial", false, "start nothing, and write only what the flags say")
 	set.BoolVar(&c.skipsQuickRun, "no-quick", false, "stop when the manifest is written")
 	set.BoolVar(&c.skipsIsolation, "no-isolate", false, "give the service its addresses by variables, so that the manifest also works on macOS")
+	set.BoolVar(&c.offersTLS, "tls", false, "offer TLS from the first start, and not only once the service is seen to need it")
 	set.StringArrayVar(&c.envAssignments, "env", nil, "set the variable `NAME=VALUE` for the processes, or ROLE:NAME=VALUE for one of app, relay, schema and consumer; VALUE may contain templates, and the flag may be repeated")
 	for _, part := range initParts() {
 		c.textsByPart[part.Part] = set.StringArray(string(part.Part), nil, part.usage)
@@ -113,6 +114,9 @@ func (c *initCommand) run(cmd *cobra.Command, args []string) (verdict properties
 		return "", exit.BadInput("%v", err)
 	}
 	c.service.Ask, c.service.Tell = c.ask, func(label, text string) { c.linePrinter.printLabeledLine(label, "%s", text) }
+	if c.offersTLS {
+		c.service.OfferTLS("You have given --tls.")
+	}
 	if c.app.isInteractive && !c.acceptAllProposals {
 		c.terminal = dialogue.NewTerminal(c.app.stdin, c.app.stderr)
 	}

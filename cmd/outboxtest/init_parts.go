@@ -146,7 +146,7 @@ func flagsForRefusedCall(attempts []isolate.Attempt) string {
 	if i < 0 {
 		return ""
 	}
-	return "\n  If the service needs " + attempts[i].Addr() + ", start a stub with --service PORT=COMMAND. For a stub without TLS, change an https:// URL to http:// with --env."
+	return "\n  If the service needs " + attempts[i].Addr() + ", start a stub with --service PORT=COMMAND. If it calls that address with TLS, add --tls."
 }
 
 // addFlagNamesToManifestErrors rewrites a manifest's validation errors, so that each error names the flag that caused it.

@@ -72,7 +72,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	if t.scenario.CountOnlyEvents {
 		t.recorder.CountOnlyEventsOf(j.eventReader)
 	}
-	t.proxyBoard = wire.New(wire.Options{
+	t.proxyBoard = j.launcher.NewBoard(wire.Options{
 		OnObservation: func(o wire.Observation) {
 			t.loginWatcher.observe(o)
 			t.live.observe(o)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	toxiproxy "github.com/Shopify/toxiproxy/v2"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/tlsend"
 )
 
 // Options holds the callbacks of a [Board]. The Board calls them one at a time while it holds its lock. A callback
@@ -39,6 +41,8 @@ type Options struct {
 	// ClientDelay returns how long to keep the bytes that have just arrived from a client, as a slow network would. It
 	// is called without the Board's lock, and may be nil.
 	ClientDelay func() time.Duration
+	// IssueCertificate makes the proxies offer TLS beside plain text. It is called without the Board's lock, and may be nil.
+	IssueCertificate tlsend.Issuer
 	// Log receives debug messages. If Log is nil, nothing is logged.
 	Log *slog.Logger
 }
@@ -50,7 +54,9 @@ type Board struct {
 	toxiproxyServer      *toxiproxy.ApiServer
 	setupMu              sync.Mutex     // held by Link and Close while they start or stop proxies
 	forwardingGoroutines sync.WaitGroup // the goroutines that forward bytes, two for each connection
+	acceptingGoroutines  sync.WaitGroup // one for each link with a listener of its own
 	faultTimers          sync.WaitGroup // the timers of faults that fire later
+	tlsArrivalCount      atomic.Int64   // the reads from clients that are offered TLS; a handshake reaches no link
 	checkSilence         func() error   // [CheckSilence], which runs when the first silence fault fires
 
 	mu                 sync.Mutex // guards the fields below, and every link and connection
@@ -64,7 +70,8 @@ type Board struct {
 	serverFaults       []*armedFault // the faults on a server that have fired and are not healed
 	triggers           triggerIndex
 	messageHolds       []*MessageHold
-	blackHoles         []*blackHole // they stay open until Close
+	blackHoles         []*blackHole   // they stay open until Close
+	clientsWithoutLink []*tlsend.Conn // see [Board.OfferTLS]
 }
 
 // New returns a Board that has no proxies yet. The caller must close it.
@@ -106,6 +113,7 @@ func (b *Board) ScheduleFaults(fs []faults.Fault) error {
 //
 // Toxiproxy's own goroutines end when their sockets close. All these sockets are closed when Close returns.
 func (b *Board) Close() error {
+	defer b.acceptingGoroutines.Wait() // they may be waiting for setupMu
 	b.setupMu.Lock()
 	defer b.setupMu.Unlock()
 	b.mu.Lock()
@@ -136,7 +144,7 @@ func (b *Board) Close() error {
 
 	b.faultTimers.Wait()
 	for _, l := range links {
-		l.proxy.Stop()
+		l.stopListening()
 	}
 	for _, h := range handed {
 		h.close()

@@ -56,7 +56,7 @@ func (l *link) newConn() *conn {
 	b := l.board
 	b.connCount++
 	c := &conn{
-		board: b, link: l, id: b.connCount, clientAddr: l.latestClientAddr, handed: l.latestHanded, upstream: l.proxy.Upstream,
+		board: b, link: l, id: b.connCount, clientAddr: l.latestClientAddr, upstream: l.proxy.Upstream,
 		openRequestsByID:  make(map[uint64]*exchange),
 		numbering:         numbering{linkAndRoleCounters: l.requestCounters},
 		runningForwarders: 2,
@@ -99,8 +99,15 @@ func (c *conn) reportClose() {
 
 // whyClientLeftHandshake returns "" unless the client itself hung up when it was its turn in the handshake.
 func (c *conn) whyClientLeftHandshake() string {
+	hasClientLeft := c.toServer.senderClosed && !c.toClient.senderClosed
+	if c.isBroken || c.clientKilled || !hasClientLeft {
+		return ""
+	}
+	if plain := c.tlsEnd(); plain != nil && plain.Failure() != "" {
+		return plain.Failure()
+	}
 	codec, ok := c.codec.(frame.Handshaker)
-	if !ok || c.isUndecodable || c.isBroken || c.clientKilled || !c.toServer.senderClosed || c.toClient.senderClosed || codec.UnansweredOffer() == "" {
+	if !ok || c.isUndecodable || codec.UnansweredOffer() == "" {
 		return ""
 	}
 	return "the client hung up after " + codec.UnansweredOffer()

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"net"
@@ -9,6 +8,7 @@ import (
 	"github.com/Shopify/toxiproxy/v2/stream"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/wire/tlsend"
 )
 
 // Entrance is a proxy without a listener. It serves an instance whose connections are accepted elsewhere, such as in its
@@ -29,10 +29,22 @@ type handedConn struct {
 
 func (h handedConn) close() { _, _ = h.client.Close(), h.server.Close() }
 
+// socket returns nil for a connection of [Entrance.Join].
+func (h handedConn) socket() *net.TCPConn {
+	if plain, ok := h.client.(*tlsend.Conn); ok {
+		return plain.Socket()
+	}
+	socket, _ := h.client.(*net.TCPConn)
+	return socket
+}
+
 // Admit connects a client to the server, and closes it in the end. The parameter firstBytes holds what has been read from
 // the client already. If wrap is not nil, the proxy talks to the server through its result.
-func (e Entrance) Admit(client *net.TCPConn, firstBytes []byte, wrap func(server net.Conn) io.ReadWriteCloser) {
+func (e Entrance) Admit(client net.Conn, firstBytes []byte, wrap func(server net.Conn) io.ReadWriteCloser) {
 	l, b := e.link, e.link.board
+	if socket, isBare := client.(*net.TCPConn); isBare && b.options.IssueCertificate != nil {
+		client = b.OfferTLS(socket, "")
+	}
 	b.mu.Lock()
 	upstream := l.awaitUpstream()
 	b.mu.Unlock()
@@ -57,14 +69,17 @@ func (l *link) startHandedConn(client net.Conn, firstBytes []byte, server io.Rea
 	b.setupMu.Lock() // the two directions of a connection must start one after the other, and not during Close
 	defer b.setupMu.Unlock()
 	b.mu.Lock()
-	l.latestHanded, l.proxy.Upstream = handed, upstream
-	isClosed := b.closed
-	b.mu.Unlock()
-	if isClosed {
+	if b.closed {
+		b.mu.Unlock()
 		handed.close()
 		return
 	}
+	l.proxy.Upstream = upstream
+	c := l.newConn()
+	c.handed, l.connBeingAccepted = handed, c
+	fromClient, toClient := c.clientStreams(firstBytes)
+	b.mu.Unlock()
 	name := fmt.Sprintf("%p", handed)
-	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"upstream", io.MultiReader(bytes.NewReader(firstBytes), client), server, stream.Upstream)
-	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"downstream", server, client, stream.Downstream)
+	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"upstream", fromClient, server, stream.Upstream)
+	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"downstream", server, toClient, stream.Downstream)
 }

@@ -2,7 +2,9 @@ package wire
 
 import (
 	"fmt"
+	"net"
 	"net/netip"
+	"slices"
 	"strings"
 
 	toxiproxy "github.com/Shopify/toxiproxy/v2"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
+	"github.com/outboxtest/outboxtest/internal/wire/tlsend"
 )
 
 // Protocol creates the codec for one connection. If a link's Protocol is nil, its proxy forwards the bytes without
@@ -31,6 +34,7 @@ type link struct {
 	board           *Board
 	name            faults.Link
 	proxy           *toxiproxy.Proxy
+	listener        net.Listener // nil unless it stands in for the proxy's own, see [link.listen]
 	newCodec        Protocol
 	upstream        string        // the address to which new connections go
 	redirected      chan struct{} // not nil while a [Redirection] holds them
@@ -40,7 +44,6 @@ type link struct {
 	conns                     map[*conn]struct{}
 	connBeingAccepted         *conn          // a new connection for which Toxiproxy has started only one direction so far
 	latestClientAddr          netip.AddrPort // the address of the client that Toxiproxy accepted last
-	latestHanded              *handedConn    // the connection that an [Entrance] admitted last
 	activeHangCount           int            // the number of hang faults in effect
 	pendingCutAndSilenceCount int            // the number of cut and silence faults that have fired but not yet taken full effect
 	activeOutageCount         int            // outages in progress, during which new connections are closed
@@ -66,7 +69,7 @@ func (b *Board) LinkAt(name faults.Link, listen, upstream string, protocol Proto
 	if err != nil {
 		return "", err
 	}
-	if err := l.proxy.Start(); err != nil {
+	if err := l.listen(); err != nil {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.network.remove(l)
@@ -111,9 +114,12 @@ func (l *link) attachConnDirection(dir frame.Direction) *connDirection {
 	defer b.mu.Unlock()
 	b.forwardingGoroutines.Add(1)
 	if dir == frame.FromClient {
-		c := l.newConn()
+		if l.connBeingAccepted == nil { // an [Entrance] brings its own
+			l.connBeingAccepted = l.newConn()
+		}
+		c := l.connBeingAccepted
 		l.conns[c] = struct{}{}
-		l.connBeingAccepted = c
+		b.clientsWithoutLink = slices.DeleteFunc(b.clientsWithoutLink, func(plain *tlsend.Conn) bool { return plain == c.tlsEnd() })
 		c.notifyObserver(Open, nil)
 		return &c.toServer
 	}

@@ -18,8 +18,8 @@ type Sent struct {
 	ExchangeID uint64
 	Label      string
 	ClientPort int
-	// Tail holds the last bytes of the message.
-	Tail []byte
+	// Tail holds the last bytes of the message. Under TLS, EncryptedTail holds those of its last record.
+	Tail, EncryptedTail []byte
 }
 
 // reportSent tells Options.OnSent of an event of the last queued frame.
@@ -36,5 +36,9 @@ func (h *connDirection) reportSent(w *queuedFrame, e frame.Event) {
 	}
 	end := min(h.queuedBytes, len(h.buffer))
 	tail := h.buffer[end-min(end, w.bytesLeftToForward, tailBytes) : end]
-	c.board.options.OnSent(Sent{Link: c.link.name, ConnID: c.id, ExchangeID: e.Exchange, Label: e.Label, ClientPort: port, Tail: bytes.Clone(tail)})
+	sent := Sent{Link: c.link.name, ConnID: c.id, ExchangeID: e.Exchange, Label: e.Label, ClientPort: port, Tail: bytes.Clone(tail)}
+	if plain := c.tlsEnd(); plain != nil {
+		sent.EncryptedTail = plain.EncryptedTail(c.clientBytes.received - uint64(len(h.buffer)-end))
+	}
+	c.board.options.OnSent(sent)
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 
@@ -73,7 +72,7 @@ func (l *link) silenceOpenConns() (silencedConns, error) {
 // openBlackHole returns nil if the connection has ended.
 func (c *conn) openBlackHole() (*blackHole, error) {
 	if c.handed != nil { // its addresses would not identify it, because another namespace may have the same
-		return openBlackHoleOn(c.handed.client.(*net.TCPConn))
+		return openBlackHoleOn(c.handed.socket())
 	}
 	proxy, _ := netip.ParseAddrPort(c.link.proxy.Listen) // openBlackHole refuses an invalid address
 	return openBlackHole(proxy, c.clientAddr)

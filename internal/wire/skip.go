@@ -40,6 +40,9 @@ func (c *conn) noteArrival(dir frame.Direction, length int) {
 // hasBytesInTransit reports whether bytes lie between the client and the proxy: in the socket, or in Toxiproxy's goroutines.
 // On a busy machine they lie there for milliseconds, in which the client sleeps and no request seems to be open.
 func (c *conn) hasBytesInTransit() bool {
+	if plain := c.tlsEnd(); plain != nil {
+		return c.hasTLSBytesInTransit(plain)
+	}
 	if c.countClientBytes == nil {
 		c.countClientBytes = c.newByteCounter()
 	}
@@ -52,7 +55,10 @@ func (c *conn) hasBytesInTransit() bool {
 func (b *Board) SkipRoom(isOnClock func(faults.Instance) bool) SkipRoom {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	room := SkipRoom{Now: math.MaxInt64, Usual: math.MaxInt64, Arrivals: b.arrivalCount + b.connCount}
+	room := SkipRoom{Now: math.MaxInt64, Usual: math.MaxInt64, Arrivals: b.arrivalCount + b.connCount + int(b.tlsArrivalCount.Load())}
+	if slices.ContainsFunc(b.clientsWithoutLink, isBehind) {
+		room.Now = 0
+	}
 	for _, l := range b.network.linksByName {
 		for c := range l.conns {
 			if c.keepsClockReal() {

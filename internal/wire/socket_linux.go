@@ -38,16 +38,11 @@ func isSocketBetween(fd int, local, peer netip.AddrPort) bool {
 func (c *conn) newByteCounter() func() byteCounts {
 	unknown := func() byteCounts { return byteCounts{} }
 	if c.handed != nil {
-		socket, isTCP := c.handed.client.(*net.TCPConn)
-		if !isTCP {
+		socket := c.handed.socket()
+		if socket == nil {
 			return unknown
 		}
-		return func() (counts byteCounts) {
-			if raw, err := socket.SyscallConn(); err == nil {
-				_ = raw.Control(func(fd uintptr) { counts = countBytesOf(int(fd)) }) // a closed socket has no counts
-			}
-			return counts
-		}
+		return func() byteCounts { return countBytesOn(socket) }
 	}
 	proxy, _ := netip.ParseAddrPort(c.link.proxy.Listen) // no socket has an invalid address
 	fd, isFound, _ := findSocket(proxy, c.clientAddr)
@@ -56,6 +51,13 @@ func (c *conn) newByteCounter() func() byteCounts {
 	}
 	// Once Toxiproxy has closed the socket, the number may be another's. The connection then ends in a moment anyway.
 	return func() byteCounts { return countBytesOf(fd) }
+}
+
+func countBytesOn(socket *net.TCPConn) (counts byteCounts) {
+	if raw, err := socket.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { counts = countBytesOf(int(fd)) }) // a closed socket has no counts
+	}
+	return counts
 }
 
 func countBytesOf(fd int) byteCounts {

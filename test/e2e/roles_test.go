@@ -28,6 +28,7 @@ func oneRoleVariations(reference targets.Target) (list []targets.Target) {
 	}{
 		{"relay-sleeps", targets.RoleRelay, sleepForever},
 		{"relay-by-file", targets.RoleRelay, relayByFile},
+		{"relay-in-tls", targets.RoleRelay, relayInTLS},
 		{"relay-connects-for-seconds", targets.RoleRelay, connectForSeconds},
 		{"app-makes-its-schema", targets.RoleApp, appMakesSchema},
 		{"consumer-applies-nothing", targets.RoleConsumer, applyNothing},

@@ -109,7 +109,7 @@ func (e missingEffect) explainByTraffic() (Step, bool) {
 	db, broker := o.traffic.summarizeBetween(faults.Consumer, faults.Postgres), o.traffic.summarizeBetween(faults.Consumer, faults.Broker)
 	switch {
 	case broker.wasConnected && !broker.hasTraffic:
-		return e.wrongStep(sentNoRequest("the consumer", o.servers)), true
+		return e.wrongStep(o.sentNoRequest("the consumer")), true
 	case !broker.hasTraffic:
 		return e.wrongStep("nothing passed between the consumer and its proxy to "+o.noun.The()+o.ledgers.bypassNote(), o.adviceForUnusedProxy(faults.Consumer, faults.Broker)), true
 	case broker.countByKind[label.KindDeliver] == 0:

@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // failedHandshake says why a role's connections to a server carry nothing that the harness can read.
@@ -34,22 +35,15 @@ func HasHandshakeFailedPermanently(h []history.Event, role faults.Role) bool {
 	return found && failed.isPermanent
 }
 
-// WithPlainHTTPAdvice extends what was seen of a publisher whose events are missing, and the fix, by the addresses at
-// which its TLS handshakes were refused. The fix keeps its alternative, because those calls may carry only telemetry.
-func WithPlainHTTPAdvice(what, fix string, refusedTLS []string) (string, string) {
-	if len(refusedTLS) == 0 {
-		return what, fix
-	}
-	return what + "; it began a TLS handshake with " + strings.Join(refusedTLS, ", ") + ", which was refused",
-		"the endpoint of a trial speaks plain HTTP, so write http:// instead of https:// in the URL of the events; if they do not go to that address: " + fix
-}
-
 // findFailedHandshake looks for a server that the role reached through its proxy, but with which it shares no
 // protocol, no encryption setting or no login.
 func (t traffic) findFailedHandshake(role faults.Role, names servers) (failedHandshake, bool) {
 	for _, server := range []faults.Server{faults.Postgres, faults.Broker} {
 		if s := t.summarizeBetween(role, server); s.isUnreadable {
 			return failedHandshake{fmt.Sprintf("sends traffic to %s that the proxy cannot read (%s)", serverName(server, names), s.whyUnreadable), unreadableTrafficAdvice(s.whyUnreadable, names), true}, true
+		}
+		if failed, found := findFailedTLS(t.eventsBetween(role, server), serverName(server, names)); found {
+			return failed, true
 		}
 	}
 	return findFailedLogin(t.eventsBetween(role, faults.Postgres), names)
@@ -93,22 +87,17 @@ func isWrongLoginError(err string) bool {
 }
 
 const (
-	disableMailTLSAdvice = "turn STARTTLS and SSL off in the mail client for the trial, because the server offers neither"
-	disableGSSAdvice     = "turn GSS encryption off for the trial (gssencmode=disable): the proxies must be able to read the traffic"
-	refusedLoginAdvice   = "log in with the user, the password and the database of {{.Database.URL}}; they are also available as {{.Database.User}}, {{.Database.Password}} and {{.Database.Name}}"
+	disableGSSAdvice   = "turn GSS encryption off for the trial (gssencmode=disable): the proxies must be able to read the traffic"
+	refusedLoginAdvice = "log in with the user, the password and the database of {{.Database.URL}}; they are also available as {{.Database.User}}, {{.Database.Password}} and {{.Database.Name}}"
 )
-
-func disableTLSAdvice(names servers) string {
-	return fmt.Sprintf("turn TLS off for the trial (%s, and no tls://, amqps:// or https:// for the %s): the proxies listen on loopback and must be able to read the traffic", names.database.PlainTextOption, names.broker)
-}
 
 // unreadableTrafficAdvice returns the fix for the reason that a proxy gave when it stopped decoding a connection.
 func unreadableTrafficAdvice(reason string, names servers) string {
 	switch {
 	case strings.Contains(reason, "STARTTLS"):
-		return disableMailTLSAdvice
+		return manifest.OfferTLSAdvice + "; a client that begins with TLS also needs isolate and port 465, so let it use STARTTLS otherwise"
 	case strings.Contains(reason, "TLS"):
-		return disableTLSAdvice(names)
+		return manifest.OfferTLSAdvice + ", or turn TLS off in the client"
 	case strings.Contains(reason, "GSS"):
 		return disableGSSAdvice
 	case strings.Contains(reason, "HTTP/2"):
@@ -123,11 +112,11 @@ func unreadableTrafficAdvice(reason string, names servers) string {
 func abandonedLoginAdvice(reason string, names servers) string {
 	switch {
 	case strings.Contains(reason, "TLS"):
-		return disableTLSAdvice(names) + "; " + names.database.PlainTextHint
+		return manifest.OfferTLSAdvice + ", or turn TLS off in the client with " + names.database.PlainTextOption
 	case strings.Contains(reason, "GSS"):
 		return disableGSSAdvice
 	case strings.Contains(reason, "SCRAM"):
-		return "the client's log says which of these applies: if it requires channel binding, which needs TLS, set channel_binding=disable; " +
+		return "the client's log says which of these applies: if it requires channel binding, which no proxy can pass on, set channel_binding=disable; " +
 			"if it has no password, pass {{.Database.Password}}; if it does not know SCRAM, update it"
 	}
 	return "the client's log says which of these applies: if it has no password, pass {{.Database.Password}}; " + names.database.LoginHint

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -44,7 +45,13 @@ func TestFailedHandshakes(t *testing.T) {
 		"a client that requires TLS":             {hangUp(db, leftAfterTLS, 3), true, "sslmode=disable", "its proxy"},
 		"a client that has hung up once":         {hangUp(db, leftAfterTLS, 1), false, "sslmode=disable", "its proxy"},
 		"a client that requires channel binding": {hangUp(db, leftAfterSCRAM, 3), true, "channel_binding=disable", "published nothing"},
-		"a check of the port":                    {hangUp(db, "", 3), false, "still starting", "TLS"},
+		"a refused certificate":                  {hangUp(broker, frame.CertificateRefused, 3), true, "{{.TLS.CAFile}}", "tls: true"},
+		"a hang-up at the certificate":           {hangUp(db, frame.LeftAtCertificate, 3), false, "{{.TLS.CAFile}}", "Password"},
+		"a client that falls back to plain text": {func(b *builder) {
+			hangUp(db, frame.CertificateRefused, 3)(b)
+			logIn(db, "", 1)(b)
+		}, false, "published nothing", "TLS"},
+		"a check of the port": {hangUp(db, "", 3), false, "still starting", "TLS"},
 		"a client that only prefers TLS": {func(b *builder) {
 			hangUp(db, leftAfterTLS, 3)(b)
 			logIn(db, "", 1)(b)

@@ -58,9 +58,8 @@ func (e missingEvent) wrongStep(why, fix string) Step {
 
 // unconnectedStep is the failed step for a publisher that works with Postgres and has not connected to its broker proxy.
 func (e missingEvent) unconnectedStep(why, fix string) Step {
-	if o := e.observation; brokers.Of(o.manifest.Broker.Kind).IsWebEndpoint {
-		why, fix = WithPlainHTTPAdvice(why, fix, o.facts.RefusedTLSByRole[e.publisher])
-	}
+	o := e.observation
+	why, fix = WithTLSAdvice(why, fix, DestinationsInTLS(o.facts.RefusedTLSByRole[e.publisher], brokers.Of(o.manifest.Broker.Kind)), o.manifest.TLS)
 	return e.wrongStep(why, fix)
 }
 
@@ -90,7 +89,7 @@ func (e missingEvent) explain() Step {
 	case slices.ContainsFunc(e.brokerTraffic.errors, isBrokerLoginError) && e.brokerTraffic.countByKind[label.KindPublish]+e.brokerTraffic.countByKind[label.KindPublishOther] == 0: // checked first, because the relay may connect to Postgres only afterwards
 		return e.wrongStep(fmt.Sprintf("%s connected to the %s, but the %s did not accept it", relay, o.noun, o.noun), brokerLoginAdvice(brokers.Of(o.manifest.Broker.Kind)))
 	case e.brokerTraffic.wasConnected && !e.brokerTraffic.hasTraffic:
-		return e.wrongStep(sentNoRequest(relay, o.servers)).markCertainIf(e.keepsFindingRows())
+		return e.wrongStep(o.sentNoRequest(relay)).markCertainIf(e.keepsFindingRows())
 	case !e.postgresTraffic.hasTraffic && !e.brokerTraffic.hasTraffic:
 		fix := fmt.Sprintf("connect the %s to the addresses that it is given: %s; and %s", e.publisher, whereToFindAddress(faults.Postgres), whereToFindAddress(faults.Broker))
 		if bypassed == "" {
@@ -108,9 +107,9 @@ func (e missingEvent) explain() Step {
 			e.adviceForUnreadEvent()+"; if it did find the event, "+proxyAddressAdvice(e.publisher, faults.Broker))
 	}
 	fix := e.adviceForUnreadEvent()
-	// A mail client that requires STARTTLS does not send that command, because the server's greeting does not offer it.
+	// A mail client that requires STARTTLS does not send that command, unless the server's greeting offers it.
 	if greetings := e.brokerTraffic.countByKind[label.KindConnect]; brokers.Of(o.manifest.Broker.Kind).TakesMail && greetings > 0 && len(e.brokerTraffic.errors) == 0 {
-		step := e.wrongStep(relay+" greeted "+o.noun.The()+" "+plural(greetings, "time")+" and sent no mail", disableMailTLSAdvice+"; if the client does not use them, "+fix)
+		step := e.wrongStep(relay+" greeted "+o.noun.The()+" "+plural(greetings, "time")+" and sent no mail", o.unlessTLSIsOffered("if the client requires STARTTLS, %s; otherwise ")+fix)
 		if greetings >= minFailuresToGiveUp && e.keepsFindingRows() {
 			return step.markCertainIf(true)
 		}
@@ -135,8 +134,8 @@ func isBrokerLoginError(err string) bool {
 }
 
 // sentNoRequest describes a client that hangs up at the broker's greeting. A NATS client does so if it requires TLS.
-func sentNoRequest(client string, names servers) (what, fix string) {
-	return client + " opened a connection to " + names.broker.The() + " and sent no request", "read its log; if it requires TLS, " + disableTLSAdvice(names)
+func (o *observation) sentNoRequest(client string) (what, fix string) {
+	return client + " opened a connection to " + o.noun.The() + " and sent no request", "read its log" + o.unlessTLSIsOffered("; if it requires TLS, %s")
 }
 
 // brokerLoginAdvice returns the fix for a client that the broker did not accept.

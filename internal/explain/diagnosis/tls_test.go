@@ -18,7 +18,7 @@ func TestARefusedTLSHandshakeExplainsOnlyMissingWebhooks(t *testing.T) {
 		h = neverAtBroker(5, time.Minute)(h, &f)
 		f.Manifest.Broker.Kind, f.RefusedTLSByRole = c.kind, map[faults.Role][]string{c.role: {"hooks:443"}}
 		step, _ := FirstWrongStep(Steps(h, f))
-		if strings.Contains(step.What, "hooks:443") != c.want || strings.Contains(step.Mend, "write http://") != c.want {
+		if strings.Contains(step.What, "hooks:443") != c.want || strings.Contains(step.Mend, "write tls: true") != c.want {
 			t.Errorf("%+v: got %+v", c, step)
 		}
 	}

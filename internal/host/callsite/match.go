@@ -10,9 +10,9 @@ type Arrival struct {
 	// Kind is the kind of call that makes such a message. It is [Write] if there is none.
 	Kind Kind
 	Port int
-	// Tail holds the message's last bytes.
-	Tail []byte
-	At   Position
+	// Tail holds the message's last bytes. A hook that sits below the client's TLS sees EncryptedTail instead.
+	Tail, EncryptedTail []byte
+	At                  Position
 }
 
 // Recording is what one instance has sent, as its runtime and the proxies saw it. Both lists are in the order of time.
@@ -48,7 +48,8 @@ func (r Recording) writeOf(a Arrival) *Entry {
 }
 
 func (e Entry) carries(a Arrival) bool {
-	return e.Port == a.Port && len(a.Tail) > 0 && bytes.Contains(e.Data, a.Tail)
+	has := func(tail []byte) bool { return len(tail) > 0 && bytes.Contains(e.Data, tail) }
+	return e.Port == a.Port && (has(a.Tail) || has(a.EncryptedTail))
 }
 
 // isShared reports whether the write's stack has sent another message too. The code that flushes a buffer, or that wakes a

@@ -9,6 +9,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // Protocol is what a client speaks. The protocol of a broker is spelled as its [brokers.Kind], and that of a database as its
@@ -41,6 +42,8 @@ type Attempt struct {
 	Protocol Protocol
 	// LedTo is [LedToDatabase], [LedToBroker], [LedToApp] or the name of a side service. It is empty if the connection led nowhere.
 	LedTo string
+	// TLSFailure says why a client that was offered TLS has sent nothing through it, or is "".
+	TLSFailure string
 }
 
 // Addr returns the host and the port.
@@ -107,6 +110,8 @@ const fixOtherCall = "turn the call off with env, or give it a stub under servic
 func (a Attempt) fix(database databases.Dialect, broker brokers.Kind) string {
 	spoken, isBroker := brokers.Find(func(d brokers.Descriptor) bool { return Protocol(d.Kind) == a.Protocol })
 	switch {
+	case a.TLSFailure != "":
+		return fmt.Sprintf("at %s %s; if it does not trust the run's authority, %s", a.Addr(), a.TLSFailure, manifest.TrustAdvice)
 	case a.IsToDatabase():
 		d := databases.Of(a.Protocol)
 		return fmt.Sprintf("it expects %s at %s, so write database: %s if its outbox is there", d.DisplayName, a.Addr(), d.Kind)
@@ -117,9 +122,9 @@ func (a Attempt) fix(database databases.Dialect, broker brokers.Kind) string {
 	case a.Protocol == ProtocolRedis:
 		return fmt.Sprintf("it expects Redis at %s, so start one under services, with replaces: [%d]", a.Addr(), a.Port)
 	case a.Protocol == ProtocolTLS && Protocol(broker) == ProtocolHTTP:
-		return fmt.Sprintf("it uses TLS at %s, so write that URL with http:// if its events go there, or else turn the call off with env", a.Addr())
+		return fmt.Sprintf("it uses TLS at %s, so %s if its events go there, or else turn the call off with env", a.Addr(), manifest.OfferTLSAdvice)
 	case a.Protocol == ProtocolTLS && (a.Port != 443 || strings.HasPrefix(a.Host, "sqs.")):
-		return fmt.Sprintf("it uses TLS at %s, so turn TLS off with env if that is its database or its broker", a.Addr())
+		return fmt.Sprintf("it uses TLS at %s, so %s if that is its database or its broker", a.Addr(), manifest.OfferTLSAdvice)
 	case a.Protocol == ProtocolUnknown && database == databases.MySQLDialect && !isPortOfOtherGreetingServer(a.Port):
 		return fmt.Sprintf("if %s is its database or its broker, hand it {{.Database.Port}} or {{.Broker.URL}} with env, or else %s", a.Addr(), fixOtherCall)
 	case a.Protocol == ProtocolUnknown && brokers.Of(broker).Opening.GreetsAtHost != "" && !isPortOfOtherGreetingServer(a.Port):

@@ -38,7 +38,9 @@ type Routes struct {
 	AppPort int
 	// HandOver takes a connection that leads to [LedToDatabase] or [LedToBroker], with the bytes that have been read from
 	// it already. It must close the connection in the end.
-	HandOver func(a Attempt, client *net.TCPConn, firstBytes []byte)
+	HandOver func(a Attempt, client net.Conn, firstBytes []byte)
+	// OfferTLS is nil unless TLS ends here. What is inside then decides where a connection leads.
+	OfferTLS func(client *net.TCPConn, host string) TLSClient
 }
 
 // router leads each connection of a namespace to its place, and remembers the attempts.
@@ -76,11 +78,15 @@ func (r *router) acceptAt(listener *net.UnixListener, dial func(context.Context)
 	}
 }
 
-func (r *router) route(client *net.TCPConn) {
-	keepOpen := context.AfterFunc(r.ctx, func() { _ = client.Close() })
+func (r *router) route(socket *net.TCPConn) {
+	keepOpen := context.AfterFunc(r.ctx, func() { _ = socket.Close() })
 	defer keepOpen()
-	dialed := client.LocalAddr().(*net.TCPAddr).AddrPort()
+	dialed := socket.LocalAddr().(*net.TCPAddr).AddrPort()
 	a := Attempt{Host: r.names.hostOf(dialed.Addr().Unmap()), Port: int(dialed.Port())}
+	client, isOpen := r.plainTextOf(socket, a)
+	if !isOpen {
+		return
+	}
 	if service, ok := r.serviceAt(a.Port); ok {
 		a.LedTo = service.Name
 		r.record(a)
@@ -98,7 +104,7 @@ func (r *router) route(client *net.TCPConn) {
 			r.record(a)
 		}
 		if a.Protocol, firstBytes = readProtocol(client); len(firstBytes) == 0 {
-			_ = client.Close()
+			r.closeUnused(client, a)
 			return
 		}
 	}
@@ -146,6 +152,9 @@ func (r *router) protocolByAddress(a Attempt) (Protocol, bool) {
 	case portOf(BrokerAddr):
 		return r.routes.Broker, true
 	}
+	if protocol, isSilent := r.protocolOfSilentTLSClient(a.Port); isSilent {
+		return protocol, true
+	}
 	return protocolOfSilentClient(a.Host, a.Port)
 }
 
@@ -169,7 +178,7 @@ type stream interface {
 
 // reset ends a connection with RST, which is as close to a refusal as an accepted connection can come.
 func reset(client stream) {
-	if tcp, ok := client.(*net.TCPConn); ok {
+	if tcp, ok := client.(interface{ SetLinger(seconds int) error }); ok {
 		_ = tcp.SetLinger(0)
 	}
 	_ = client.Close()
@@ -225,5 +234,5 @@ func (r *router) record(a Attempt) {
 func (r *router) attemptsSoFar() []Attempt {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.attempts)
+	return withoutPassingTLSFailures(r.attempts)
 }

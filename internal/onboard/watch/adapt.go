@@ -22,6 +22,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	if a, ok := in.refusedDatabase(f.Attempts); ok {
 		return in.changeDatabase(ctx, a)
 	}
+	if why := in.whyServerNeedsTLS(f); why != "" {
+		return in.OfferTLS(why), nil
+	}
 	if a, ok := in.refusedDestination(f.Attempts, false); ok {
 		in.setKind(brokers.Kind(a.Protocol), describeAttempt(a))
 		in.hasSeenBroker = true
@@ -61,6 +64,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		in.Draft.Note(Topic.Key(), "%s", why)
 		return why, nil
 	}
+	if why := in.whyEventsMayNeedTLS(f); why != "" {
+		return in.OfferTLS(why), nil
+	}
 	if why := in.tryFinalDestination(f); why != "" {
 		return why, nil
 	}
@@ -92,6 +98,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 
 // shouldRestart reports whether [Init.adapt] would change something even if the service has not failed yet.
 func (in *Init) shouldRestart(attempts []isolate.Attempt, uses brokerkey.Uses) bool {
+	if in.serverInTLS(attempts) != "" {
+		return true
+	}
 	_, isOtherBroker := in.refusedDestination(attempts, false)
 	_, _, lacksRedis := in.missingRedis(attempts)
 	_, isOtherDatabase := in.refusedDatabase(attempts)

@@ -108,9 +108,9 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 	return seen, err
 }
 
-// isWaitInVain reports whether a topic or the destination is missing, or whether the service has handlers.
+// isWaitInVain reports whether a topic, TLS or the destination is missing, or whether the service has handlers.
 func (w *watcher) isWaitInVain(seen infer.Seen, waited, quietFor time.Duration) bool {
-	if waited > usualPollTime && len(w.likelyTopics(seen)) > 0 {
+	if waited > usualPollTime && (len(w.likelyTopics(seen)) > 0 || w.waitsForTLS()) {
 		return true
 	}
 	return w.found.OrdersWithEvent == 0 && w.expectsNoEvent(waited, quietFor)

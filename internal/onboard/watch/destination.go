@@ -54,13 +54,6 @@ func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind 
 	return "", ""
 }
 
-// explainRefusedTLS adds the publisher's refused TLS handshakes to the failure, if the destination is or may be HTTP.
-func (in *Init) explainRefusedTLS(f *Findings) {
-	if in.destination().IsWebEndpoint || in.mayChangeKind(f.Attempts) {
-		f.Failure.What, f.Failure.Fix = diagnosis.WithPlainHTTPAdvice(f.Failure.What, f.Failure.Fix, f.refusedTLS)
-	}
-}
-
 // tryFinalDestination changes the kind if the orders were committed and no event came. If nothing has polled, the
 // processes that may be the relay come first.
 func (in *Init) tryFinalDestination(f *Findings) (why string) {

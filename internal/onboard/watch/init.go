@@ -148,7 +148,7 @@ func (in *Init) optionsFor(target targets.Target) Options {
 		Target: target, Setup: m.Setup, QuotedNames: in.quotedNames, MayChangeRequest: true, Survey: in.surveyOptions(), SeeksAPIDocument: !isSurveyed,
 		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
 		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0,
-		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(),
+		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(), DestinationsInTLS: in.destinationsInTLS,
 		OnProgress: func(text string) { in.Tell("watch", text) },
 		OtherDestination: func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
 			kind, _ := in.finalDestination(attempts, f)

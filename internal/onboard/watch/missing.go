@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -50,7 +51,7 @@ func (w *watcher) explainMissingEvents(seen infer.Seen) {
 	if w.traffic.destinations.Uses().MayMissUnnamedTopic(w.live.Publisher) {
 		fix = "it asked for the list of topics, so if it expects its topic to exist, name that topic with --topic; otherwise " + fix
 	}
-	err := publisher.NewError(trial.StageLog, what, fix)
+	err := publisher.NewError(trial.StageLog, what, cmp.Or(diagnosis.AdviceForFailedHandshake(w.live.History(), w.live.Publisher), fix))
 	if w.hasRefusedGuess && w.live.Publisher == faults.App {
 		err.Cause = "" // the last error in the log may be about that request
 	}

@@ -32,7 +32,7 @@ func TestARefusedTLSHandshakeIsNamedUnlessABrokerIsUsed(t *testing.T) {
 	for want, attempts := range map[bool][]isolate.Attempt{true: nil, false: {{Protocol: "nats", LedTo: isolate.LedToBroker}}} {
 		f := &Findings{Failure: &diagnosis.Failure{}, Attempts: attempts, refusedTLS: []string{"hooks:443"}}
 		preparedInit(t, true, nil).explainRefusedTLS(f)
-		if strings.Contains(f.Failure.What, "hooks:443") != want || strings.Contains(f.Failure.Fix, "write http://") != want {
+		if strings.Contains(f.Failure.What, "hooks:443") != want || strings.Contains(f.Failure.Fix, "write tls: true") != want {
 			t.Errorf("with %v: got %+v", attempts, f.Failure)
 		}
 	}

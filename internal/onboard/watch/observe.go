@@ -76,6 +76,8 @@ type Options struct {
 	NeedsOwnDatabase func(target.MergedDatabase) bool
 	// OtherDestination returns the kind that the caller would try next if no event came, or "". It may be nil.
 	OtherDestination func([]isolate.Attempt, *Findings) brokers.Kind
+	// DestinationsInTLS returns those of the addresses for which the caller would offer TLS if no event came. It may be nil.
+	DestinationsInTLS func(addrs []string, attempts []isolate.Attempt) []string
 	// OnProgress is told what happens next. It may be nil.
 	OnProgress func(text string)
 }
@@ -125,6 +127,7 @@ type Findings struct {
 	hasRelayFinished bool
 	// refusedTLS holds the addresses at which a publisher that sent no message has begun a TLS handshake in vain.
 	refusedTLS []string
+	tlsSigns   diagnosis.TLSSigns
 }
 
 var errStopped = errors.New("the service has to start again")
@@ -148,6 +151,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 		out, err = job.RunLive(ctx, w.traffic.observe, w.watchUnlessStopped)
 		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
 		w.found.hasRelayFinished = hasRelayFinished(out.History)
+		w.found.tlsSigns = diagnosis.FindTLSSigns(out.History)
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrTLSRequired means that an external server accepts no connection without TLS.
-var ErrTLSRequired = errors.New("outboxtest cannot use TLS, because its proxies must read the target's traffic")
+var ErrTLSRequired = errors.New("outboxtest's proxies speak TLS only to the target, and plain text to the servers")
 
 // TLSRequiredError returns the error for an external server that demands TLS. The evidence may be nil.
 func TLSRequiredError(name, addr string, evidence error) error {

@@ -106,7 +106,7 @@ func selectBroker(kind, where string) (brokers.Descriptor, error) {
 	if isURL {
 		d, found := brokers.Find(func(d brokers.Descriptor) bool { return d.ServerURLScheme == scheme && scheme != "" })
 		if !found {
-			return d, fmt.Errorf("the broker's URL %s must begin with one of %s://; outboxtest cannot use TLS", server.RedactURL(where), strings.Join(brokers.Schemes(), "://, "))
+			return d, fmt.Errorf("the broker's URL %s must begin with one of %s://; the proxies speak no TLS to a server", server.RedactURL(where), strings.Join(brokers.Schemes(), "://, "))
 		}
 		if kind != "" && kind != string(d.Kind) {
 			return d, fmt.Errorf("the broker at %s is %s, but the run needs %s", server.RedactURL(where), d.Kind, kind)

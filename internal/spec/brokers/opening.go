@@ -17,6 +17,8 @@ type Opening struct {
 	// names. Its clients wait in silence, so only the address tells their protocol.
 	GreetsAtPort func(port int) bool
 	GreetsAtHost string
+	// GreetsInTLSAtPorts lists the ports at which such a server speaks only after the client's TLS handshake.
+	GreetsInTLSAtPorts []int
 }
 
 // Recognizes reports whether p are the first bytes of a client. If isDecided is false, more bytes may change the answer.

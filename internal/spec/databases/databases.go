@@ -58,8 +58,8 @@ type Descriptor struct {
 	StreamName string
 	// StatementTimeout is the setting that cancels a slow statement.
 	StatementTimeout string
-	// These texts are parts of advice: the client's option that turns TLS off, a remark on it, and why else a login may fail.
-	PlainTextOption, PlainTextHint, LoginHint string
+	// These texts are parts of advice: the client's option that turns TLS off, and why else a login may fail.
+	PlainTextOption, LoginHint string
 }
 
 // All returns the descriptors of all kinds.
@@ -77,7 +77,6 @@ func postgres() Descriptor {
 		DefaultRefusals:  faults.DefaultPostgresRefusals(),
 		Errors:           postgresErrors(), CodeLength: 5, HasSlots: true, StreamName: "its slot", StatementTimeout: "statement_timeout",
 		PlainTextOption: "sslmode=disable",
-		PlainTextHint:   "a client that requires channel binding needs TLS too, so set channel_binding=disable",
 		LoginHint:       "if it requires SCRAM or channel binding, drop that requirement for the trial, or store the user's password with SCRAM on the server",
 	}
 }
@@ -92,7 +91,6 @@ func mysqlAs(kind Kind, name, image, statementTimeout string) Descriptor {
 		DefaultRefusals:  []faults.Refusal{MySQLDeadlock, MySQLLockTimeout, MySQLTooManyConnections, MySQLReadOnly},
 		Errors:           mysqlErrors(), CodeLength: 4, KeepsSnapshot: true, StreamName: "the binary log", StatementTimeout: statementTimeout,
 		PlainTextOption: "tls=false, sslMode=DISABLED or the client's like option",
-		PlainTextHint:   "a client that only prefers TLS works as it is",
 		LoginHint:       "if it does not know the server's authentication plugin, update it; Connector/J may need allowPublicKeyRetrieval=true",
 	}
 }

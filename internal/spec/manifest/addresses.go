@@ -30,6 +30,8 @@ type Addresses struct {
 	Files string
 	// Data is the folder that the roles of a trial share, without a trailing slash.
 	Data string
+	// TLS is set only with [Manifest.TLS].
+	TLS TrustFiles
 	// Order and Customer are set only when the template belongs to an order's SQL statement or HTTP request.
 	Order, Customer string
 	// ID is the id of the order's row. It is set only for the requests of an operation on an order that exists.
@@ -39,6 +41,15 @@ type Addresses struct {
 	// Saved holds the values that earlier requests saved from their responses.
 	Saved map[string]string
 }
+
+// TrustFiles holds the paths of the files with the certificate of the run's authority: one in PEM, and one for Java in JKS.
+type TrustFiles struct{ CAFile, TrustStore string }
+
+// These are the fixes for a client that needs TLS, and for one that then refuses the certificate.
+const (
+	OfferTLSAdvice = "write tls: true in the manifest"
+	TrustAdvice    = "give the client {{.TLS.CAFile}} as its CA file, or {{.TLS.TrustStore}} as its Java trust store, with env or in its URL"
+)
 
 // DatabaseAddress is the address of the trial's database, as one instance sees it. The host and port are those of
 // the instance's own proxy.

@@ -52,7 +52,7 @@ func checkTarget(t Target, f *problemList) {
 	if requireNonBlank(f, "name", t.Name, "the name that reports use for the target") && !targetNamePattern.MatchString(t.Name) {
 		f.add("name", "%q cannot be part of a file's name; use up to 64 letters, digits, dots, dashes and underscores", t.Name)
 	}
-	f.serviceNames, f.hasSharedURL = t.ServiceNames(), t.HasSharedURL()
+	f.serviceNames, f.hasSharedURL, f.hasTLS = t.ServiceNames(), t.HasSharedURL(), t.TLS
 	checkBuild(t.Build, f)
 	checkServices(t, f)
 	checkSetup(t, f)

@@ -21,6 +21,9 @@ type Manifest struct {
 	// Isolate runs each of the target's processes in a network of its own, in which the addresses and logins that
 	// the program uses by itself lead to the trial's servers. See docs/guides/isolate.md.
 	Isolate bool `yaml:"isolate,omitempty"`
+	// TLS makes the proxies offer TLS beside plain text, with an authority that only the target's processes trust. See
+	// docs/guides/tls.md.
+	TLS bool `yaml:"tls,omitempty"`
 	// Build is a list of commands that run once, in order, before anything else.
 	Build []Command `yaml:"build,omitempty"`
 	// Schema says how to create the template database. Each trial gets a copy of that database.

@@ -54,6 +54,7 @@ type problemList struct {
 	problems      Problems
 	serviceNames  []string // the side services that templates may name
 	hasSharedURL  bool
+	hasTLS        bool
 }
 
 func newProblemList(source string) *problemList {

@@ -66,6 +66,7 @@ func migrationTemplateScope() templateScope {
 		databaseTemplateFields
 		serviceTemplateFields
 		Data string
+		TLS  TrustFiles
 	}{}, nil)
 }
 
@@ -87,6 +88,7 @@ type processTemplateFields struct {
 	commonTemplateFields
 	serviceTemplateFields
 	Port, Data string
+	TLS        TrustFiles
 }
 
 // processTemplateScope returns the names that the templates in a role's command, environment and files may use. The
@@ -206,7 +208,10 @@ func checkTemplate(f *problemList, key, text string, n templateScope) (string, b
 	switch {
 	case err != nil:
 		known := slices.DeleteFunc(slices.Clone(n.allowedNames), func(name string) bool { return name == sharedURL && !f.hasSharedURL })
+		known = slices.DeleteFunc(known, func(name string) bool { return strings.HasPrefix(name, ".TLS.") && !f.hasTLS })
 		f.add(key, "%v; known: %s", err, strings.Join(known, ", "))
+	case !f.hasTLS && templateDependsOn(text, nil, func(a *Addresses, word string) { a.TLS = TrustFiles{word, word} }):
+		f.add(key, "the files of {{.TLS}} exist only with tls: true; write that at the top level")
 	case !f.hasSharedURL && templateDependsOn(text, nil, func(a *Addresses, word string) { a.Broker.SharedURL = word }):
 		f.add(key, "{{%s}} exists only with broker: {kind: http}, and not for a sender in a container; write {{.Broker.URL}}", sharedURL)
 	}

@@ -104,7 +104,7 @@ func (r *Recorder) noteArrival(s wire.Sent) {
 		return
 	}
 	if at, err := in.journal.Mark(); err == nil {
-		a := callsite.Arrival{Kind: kindOf(s), Port: s.ClientPort, Tail: s.Tail, At: at}
+		a := callsite.Arrival{Kind: kindOf(s), Port: s.ClientPort, Tail: s.Tail, EncryptedTail: s.EncryptedTail, At: at}
 		in.Arrivals = append(in.Arrivals, a)
 		r.arrivals[history.ExchangeKeyOf(&history.Wire{Conn: s.ConnID, Exchange: s.ExchangeID})] = a
 	}

@@ -65,6 +65,7 @@ type container struct {
 	config          targets.Container
 	image           string
 	files           instanceFiles     // the path is inside the container
+	trustFiles      instanceFiles     // the same for the certificate of the run's authority
 	ipByHostName    map[string]string // a map from host name to IP address
 
 	forwarders      forwarders        // they lead from the container to side services, or to the side service in it
@@ -94,10 +95,12 @@ func (l *Launcher) newContainer(ctx context.Context, role string) (*container, e
 func (c *container) start(ctx context.Context, s proc.Spec) (Process, error) {
 	c.logLineWatcher.Store(&s.OnLine)
 	files := map[string]engine.File{}
-	for name, text := range c.files.contentByPath {
-		// The file is readable by all users, because the image may run as any user. This is safe because nobody
-		// outside the container can read the file.
-		files[path.Join(c.files.dir, name)] = engine.File{Text: []byte(text), Mode: 0o644}
+	for _, folder := range []instanceFiles{c.files, c.trustFiles} {
+		for name, text := range folder.contentByPath {
+			// The file is readable by all users, because the image may run as any user. This is safe because nobody
+			// outside the container can read the file.
+			files[path.Join(folder.dir, name)] = engine.File{Text: []byte(text), Mode: 0o644}
+		}
 	}
 	if c.engineContainer == nil {
 		started, err := c.engine.StartRole(ctx, engine.Spec{

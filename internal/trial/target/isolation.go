@@ -39,6 +39,7 @@ type isolation struct {
 	port     int
 	// createsSchema is true for the migration command, and for the app on the template database.
 	createsSchema bool
+	board         *wire.Board // that of the entrances
 	entrances     map[faults.Server]wire.Entrance
 	dialApp       func(context.Context) (net.Conn, error) // nil unless the instance may call the app
 	namespace     *isolate.Namespace                      // nil until open
@@ -75,6 +76,7 @@ func (s *isolation) addProxy(board *wire.Board, name faults.Link, upstream strin
 	if addr = isolate.BrokerAddr; name.Server == faults.Postgres {
 		addr = isolate.DatabaseAddr
 	}
+	s.board = board
 	s.entrances[name.Server], err = board.NewEntrance(name, addr, upstream, protocol)
 	return addr, err
 }
@@ -91,14 +93,14 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 		return err
 	}
 	toBroker := brokerLogin(s.brokerKind(), a.Broker)
-	routes := isolate.Routes{Database: isolate.Protocol(s.dialect()), HandOver: func(at isolate.Attempt, client *net.TCPConn, firstBytes []byte) {
+	routes := isolate.Routes{Database: isolate.Protocol(s.dialect()), HandOver: func(at isolate.Attempt, client net.Conn, firstBytes []byte) {
 		if at.LedTo == isolate.LedToDatabase {
 			s.entrances[faults.Postgres].Admit(client, firstBytes, func(server net.Conn) io.ReadWriteCloser { return toDatabase(at, server) })
 		} else {
 			s.entrances[faults.Broker].Admit(client, firstBytes, toBroker)
 		}
 	}}
-	routes.DialApp, routes.AppPort = s.dialApp, l.Target.App.Port
+	routes.DialApp, routes.AppPort, routes.OfferTLS = s.dialApp, l.Target.App.Port, s.tlsOffer()
 	if _, hasBroker := s.entrances[faults.Broker]; hasBroker {
 		routes.Broker = isolate.Protocol(s.brokerKind())
 	}
@@ -250,10 +252,10 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 
 // migrateInIsolation runs the migration command in a namespace that leads to the database and to the side services.
 func (l *Launcher) migrateInIsolation(ctx context.Context, a manifest.Addresses, spec proc.Spec) (err error) {
-	board := wire.New(wire.Options{Log: l.Log})
+	board := l.NewBoard(wire.Options{Log: l.Log})
 	s := &isolation{launcher: l, name: spec.Name, createsSchema: true, entrances: map[faults.Server]wire.Entrance{}}
 	defer func() { err = errors.Join(err, board.Close(), s.close()) }()
-	if _, err := s.addProxy(board, faults.App.Instance(0).To(faults.Postgres), l.Stack.Database.Addr(), nil); err != nil {
+	if _, err := s.addProxy(board, faults.App.Instance(0).To(faults.Postgres), l.Stack.Database.Addr(), l.migrationCodec(a.Database.Name)); err != nil {
 		return err
 	}
 	if err := s.open(ctx, a, &spec); err != nil {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/host/authority"
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -48,6 +49,8 @@ type Launcher struct {
 
 	connectWorker *debezium.Worker       // set by Prepare if the relay is a Kafka Connect worker
 	schemaSlots   []database.LogicalSlot // set by Prepare
+	authority     *authority.Authority   // set by Prepare if the manifest has tls
+	trustDir      string                 // the folder with its certificate
 
 	goOverlayByRole map[string]*goclock.Overlay // set by PutGoRunOnClock
 }
@@ -58,6 +61,9 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 		return err
 	}
 	if err := l.checkIsolation(ctx); err != nil {
+		return err
+	}
+	if err := l.prepareTLS(); err != nil {
 		return err
 	}
 	if err := l.PrepareImages(ctx); err != nil {

@@ -69,20 +69,26 @@ func (l *Launcher) runSchemaProgram(ctx context.Context, session database.Sessio
 		run = l.migrate
 	}
 	if err := run(ctx, session.DatabaseName(), logs, services); err != nil {
-		return err
+		return l.withTLSAdvice(err)
 	}
 	return awaitOtherConnectionsClosed(ctx, session)
 }
 
-// migrate runs the migration command. Unless it is isolated, the command connects to PostgreSQL without a proxy,
+// migrate runs the migration command. Unless it is isolated or may need TLS, the command connects to PostgreSQL without a proxy,
 // because no trial has begun.
 func (l *Launcher) migrate(ctx context.Context, database, logs string, services *sideServices) (err error) {
 	c := l.Target.Schema.Command()
 	addr := l.Stack.Database.Addr()
 	if l.Target.Isolate {
 		addr = isolate.DatabaseAddr
+	} else if l.Target.TLS {
+		board := l.NewBoard(wire.Options{Log: l.Log})
+		defer func() { err = errors.Join(err, board.Close()) }()
+		if addr, err = board.Link(faults.App.Instance(0).To(faults.Postgres), addr, l.migrationCodec(database)); err != nil {
+			return err
+		}
 	}
-	a := manifest.Addresses{Database: l.databaseAddress(database, addr), Data: l.dataDir()}
+	a := manifest.Addresses{Database: l.databaseAddress(database, addr), Data: l.dataDir(), TLS: l.provideTrustFiles(nil)}
 	if a.Services, err = services.addressesFor(nil); err != nil {
 		return err
 	}
@@ -94,7 +100,7 @@ func (l *Launcher) migrate(ctx context.Context, database, logs string, services 
 	if err := expandCommand(&s, "schema.run", c.Run, "schema.env", c.Env, a); err != nil {
 		return err
 	}
-	if l.Target.Isolate {
+	if s.Env = withTrust(s.Env, a.TLS); l.Target.Isolate {
 		return l.migrateInIsolation(ctx, a, s)
 	}
 	return runCommand(ctx, StageSchema, s, migrationTimeout)
@@ -116,8 +122,8 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string,
 	if app.container != nil {
 		defer func() { err = errors.Join(err, app.container.remove()) }()
 	}
-	if app.container != nil || l.Target.Isolate { // such an app reaches the servers only through proxies
-		board := wire.New(wire.Options{Log: l.Log})
+	if app.container != nil || l.Target.Isolate || l.Target.TLS { // such an app reaches the servers only through proxies
+		board := l.NewBoard(wire.Options{Log: l.Log})
 		defer func() { err = errors.Join(err, board.Close()) }()
 		if databaseAddr, brokerAddr, err = l.addProxies(board, app, database); err != nil {
 			return err

@@ -47,6 +47,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	in.isScheduled = in.ID.Is(faults.Relay) && l.Target.Relay.Every > 0
 	builtin, settings := l.builtinRole(in.ID)
 	if in.IsBuiltin = builtin != ""; !in.IsBuiltin {
+		in.Addresses.TLS = l.provideTrustFiles(in.container)
 		if err := l.assignPortAndFiles(in, p.Files, filesDir); err != nil {
 			return err
 		}
@@ -88,7 +89,7 @@ func (l *Launcher) configureInstance(in *Instance, filesDir, logsDir string) err
 	err := expandCommand(s, in.ID.Role+".start", command, in.ID.Role+".env", p.Env, a)
 	if !in.IsBuiltin {
 		*s = l.goOverlayByRole[in.ID.Role].Apply(*s)
-		s.Env = l.Clock.Env(s.Env)
+		s.Env = l.Clock.Env(withTrust(s.Env, a.TLS))
 	}
 	if err == nil && !p.InContainer() && l.ClassArchives != nil {
 		in.java = l.ClassArchives.Find(*s)

@@ -31,7 +31,7 @@ const (
 	tlsHandshake = 0x16
 )
 
-var errTLS = errors.New("amqp: the connection is in TLS, which cannot be read; use amqp:// and a listener without tls")
+var errTLS = errors.New("amqp: the client uses TLS, which the proxy has not offered")
 
 // Split returns the length of the first frame in p. If the whole frame has arrived, Split also checks its end
 // byte. Split keeps no state.

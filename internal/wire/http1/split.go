@@ -30,7 +30,7 @@ const (
 )
 
 var (
-	errTLS             = errors.New("the connection is in TLS, which cannot be read; use an endpoint that begins with http://")
+	errTLS             = errors.New("the client uses TLS, which the proxy has not offered")
 	errHTTP2           = errors.New("the connection is in HTTP/2 (h2c), which cannot be followed; let the client use HTTP/1.1")
 	errNoContentLength = errors.New("a response that ends with its connection cannot be followed")
 )

@@ -20,7 +20,7 @@ const (
 	minResponseBytes = sizeFieldLength + 4
 )
 
-var errTLS = errors.New("kafka: the connection is in TLS, which cannot be read; use a PLAINTEXT listener")
+var errTLS = errors.New("kafka: the client uses TLS, which the proxy has not offered")
 
 // Split returns the length of the first message in p. It reads only the size field.
 func (c *Conversation) Split(dir frame.Direction, p []byte) (int, error) {

@@ -31,15 +31,14 @@ const (
 )
 
 var (
-	errTLS = errors.New("mysql: the connection goes on in TLS, which cannot be read; " +
-		"turn TLS off in the client, for example with sslMode=DISABLED or tls=false")
+	errTLS         = errors.New("mysql: the client uses TLS, which the proxy has not offered")
 	errCompression = errors.New("mysql: the connection goes on compressed, which cannot be read; " +
 		"turn compression off in the client, for example with useCompression=false or compress=false")
 )
 
 // handshake is the state of the login.
 type handshake struct {
-	hasGreeting, hasLogin bool
+	hasGreeting, hasLogin, isTLSOffered bool
 	// capabilities holds what the server offers, and after the login what both sides have.
 	capabilities    capabilities
 	unansweredOffer string
@@ -100,7 +99,9 @@ func (c *Conversation) readGreeting(p packet) error {
 	if !ok {
 		return errors.New("mysql: the server's first packet is no greeting of protocol 10")
 	}
-	c.handshake.capabilities, c.handshake.unansweredOffer = g.capabilities, "the server had greeted it without an offer of TLS"
+	if c.handshake.capabilities = g.capabilities; !c.handshake.isTLSOffered {
+		c.handshake.unansweredOffer = "the server had greeted it without an offer of TLS"
+	}
 	c.recordStatus(g.status)
 	c.events.Add(frame.Event{Kind: frame.Part, BackendID: g.connectionID})
 	return nil
@@ -165,11 +166,10 @@ func usualLibraryName(attribute string) string {
 
 // describeLoginStep returns what a packet of the server asks of the client during a login, or "".
 func describeLoginStep(p packet) string {
-	const fullAuthentication = 4 // of caching_sha2_password
 	switch {
 	case p.beginsWith(eofHeader):
 		return "the server had asked for a login with " + frame.OneLine(p.fieldsFrom(1).terminatedString(), frame.MaxClientNameBytes)
-	case len(p.payload) == 2 && p.payload[0] == moreAuthHeader && p.payload[1] == fullAuthentication:
+	case len(p.payload) == 2 && p.payload[0] == moreAuthHeader && p.payload[1] == passwordRequest:
 		return "the server had asked for the password itself, encrypted with its public key"
 	}
 	return ""

@@ -20,7 +20,7 @@ const (
 	tlsHandshake = 0x16
 )
 
-var errTLS = errors.New("nats: the connection goes on in TLS, which cannot be read; use a server without tls")
+var errTLS = errors.New("nats: the connection goes on in TLS, which the proxy has not offered")
 
 // verb is the first word of a control line, such as PUB or MSG.
 type verb uint8

@@ -18,7 +18,7 @@ const (
 )
 
 var (
-	errTLS = errors.New("postgres: the connection goes on in TLS, which cannot be read; connect with sslmode=disable")
+	errTLS = errors.New("postgres: the client uses TLS, which the proxy has not offered")
 	errGSS = errors.New("postgres: the connection goes on in GSS encryption, which cannot be read; connect with gssencmode=disable")
 )
 

@@ -25,7 +25,7 @@ const (
 )
 
 var (
-	errTLS      = errors.New("smtp: the client asks for TLS, which cannot be read; turn off SSL and STARTTLS in the client")
+	errTLS      = errors.New("smtp: the client begins with TLS, or sends a STARTTLS that was not offered")
 	errChunking = errors.New("smtp: the client sends BDAT, which the server has not offered")
 	errNoSMTP   = errors.New("smtp: the bytes are neither a command nor a reply")
 )

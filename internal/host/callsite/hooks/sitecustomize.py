@@ -148,8 +148,8 @@ def profile(frame: FrameType, event: str, arg: Any) -> None:
         end_call(frame, is_native)
 
 
-def watch_socket_method(name: str) -> None:
-    original = getattr(socket.socket, name)
+def watch_socket_method(owner: type, name: str) -> None:
+    original = getattr(owner, name)
 
     def send(self: socket.socket, data: Any, *rest: Any) -> Any:
         if self.family in (socket.AF_INET, socket.AF_INET6) and os.path.exists(JOURNAL):
@@ -159,7 +159,13 @@ def watch_socket_method(name: str) -> None:
             append({"kind": "write", "port": self.getsockname()[1], "data": base64.b64encode(tail).decode(), "stack": stack_of(sys._getframe(1))})
         return original(self, data, *rest)
 
-    setattr(socket.socket, name, send)
+    setattr(owner, name, send)
+
+
+def watch_tls_socket(subclass: type) -> None:
+    """An SSLSocket writes from C. This waits for the program to import ssl, because gevent must patch that module first."""
+    if subclass.__module__ == "ssl":
+        watch_socket_method(subclass, "send")
 
 
 def pause_profile_during_imports() -> None:
@@ -186,7 +192,8 @@ def load_hidden_sitecustomize() -> None:
 
 
 for method in ("send", "sendall", "sendmsg"):
-    watch_socket_method(method)
+    watch_socket_method(socket.socket, method)
+socket.socket.__init_subclass__ = classmethod(watch_tls_socket)
 pause_profile_during_imports()
 threading.setprofile(profile)
 sys.setprofile(profile)

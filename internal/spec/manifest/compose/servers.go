@@ -169,7 +169,7 @@ func PostgresURLTemplate(value string) string {
 }
 
 // rewriteURLQueryForHarnessServer replaces the address and the credentials in a URL's query. It also turns TLS off, because the
-// harness's servers have none.
+// proxies offer none by default.
 func rewriteURLQueryForHarnessServer(query string) string {
 	if query == "" {
 		return ""
