@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Server names one of the two servers that an instance talks to.
+// Server names one of the servers that an instance talks to.
 type Server string
 
 // Every trial has a database and a broker. The database has the name Postgres, whatever its kind.
@@ -111,7 +111,7 @@ func ParseLink(text string) (Link, error) {
 	if err != nil {
 		return Link{}, err
 	}
-	switch s := ServerNamed(server); s {
+	switch s := ServerNamed(server); s.Base() {
 	case Postgres, Broker:
 		return Link{Instance: i, Server: s}, nil
 	}

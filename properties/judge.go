@@ -43,6 +43,8 @@ type Violation struct {
 	Consumer string `json:"consumer,omitempty"`
 	// Handler is set if the target has no broker, and the violation is about the effects of one handler.
 	Handler string `json:"handler,omitempty"`
+	// Destination is set if the violation is about an entry under the manifest's key destinations, such as destinations.mail.
+	Destination string `json:"destination,omitempty"`
 	// Outcome says what became of a missing event or effect. It is empty for other violations, and in the history of
 	// a release that had no probes.
 	Outcome Delivery `json:"outcome,omitempty"`
@@ -217,7 +219,7 @@ func factsOf(h []Event) (f *facts.Facts, invalid []string) {
 }
 
 func applyRule(rule rules.Rule, review rules.MoveReview) (finding rules.Finding) {
-	crash := runCatchingPanic("judging "+rule.Name, func() { finding = review.Judge(rule) })
+	crash := runCatchingPanic("judging "+rule.Name, func() { finding = review.JudgeAtEachDestination(rule) })
 	finding.UnknownReasons = append(finding.UnknownReasons, crash...)
 	return finding
 }

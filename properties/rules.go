@@ -23,6 +23,8 @@ const (
 	EveryChangeHasEvent         = rules.EveryChangeHasEvent         // "every-change-has-event"
 	EventsInOrder               = rules.EventsInOrder               // "events-in-order"
 	NoDeadlock                  = rules.NoDeadlock                  // "no-deadlock"
+	OthersNotHeldUp             = rules.OthersNotHeldUp             // "others-not-held-up"
+	OthersGetNoDuplicates       = rules.OthersGetNoDuplicates       // "others-get-no-duplicates"
 	AlarmFires                  = rules.AlarmFires                  // "alarm-fires"
 )
 

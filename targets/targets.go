@@ -22,6 +22,7 @@ type (
 	DatabaseServer = manifest.DatabaseServer // the kind of database, and its settings
 	Postgres       = manifest.Postgres       // the settings of the PostgreSQL server
 	Broker         = manifest.Broker         // the kind of broker and its topics
+	Destination    = manifest.Destination    // a further place to which the events go
 	Queue          = manifest.Queue          // the settings of a RabbitMQ queue
 	Answer         = manifest.Answer         // how an HTTP endpoint answers an event
 	Process        = manifest.Process        // how a role is started

@@ -29,6 +29,8 @@ type Baseline struct {
 	// that the consumer made while it had no unacknowledged message count. Such writes show that the consumer
 	// stores a message first and applies it later. The value is 0 if no consumer made such a write.
 	Later time.Duration `json:"later_ns,omitempty"`
+	// Delivery is the longest time from a call until a destination had its event. It is set only with several destinations.
+	Delivery time.Duration `json:"delivery_ns,omitempty"`
 	// Told means that the Postgres WAL showed every committed order as a row of the orders table.
 	Told bool `json:"told,omitempty"`
 	// Outbox names the tables on the path of an event. It is empty if the publisher changed no row of an order.

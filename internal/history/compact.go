@@ -34,7 +34,7 @@ func (c *Compactor) Compact(reading Ledger) Ledger {
 		return reading
 	}
 	partial := reading
-	switch reading.Name {
+	switch BaseNameOf(&reading) {
 	case LedgerCommitted:
 		partial.Committed, partial.Partial = addedRows(previous.Committed, reading.Committed)
 	case LedgerLog:

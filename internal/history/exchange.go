@@ -91,8 +91,8 @@ func (x *Exchange) Program() faults.Role { return faults.Role(x.Link.Role) }
 // Instance returns the client's instance, such as relay.0 for an exchange on relay.0/postgres.
 func (x *Exchange) Instance() string { return InstanceOf(x.LinkName) }
 
-// Server returns the link's server, such as postgres for an exchange on relay.0/postgres.
-func (x *Exchange) Server() faults.Server { return x.Link.Server }
+// Server returns the link's server, such as postgres for an exchange on relay.0/postgres. Every destination gives broker.
+func (x *Exchange) Server() faults.Server { return x.Link.Server.Base() }
 
 // IsBetween reports whether the exchange is on a link from the role to the server.
 func (x *Exchange) IsBetween(role faults.Role, server faults.Server) bool {

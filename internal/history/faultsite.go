@@ -74,7 +74,7 @@ func (x *Exchange) MayChangeServerState() bool { return x.IsWork() && x.Kind != 
 
 // HasVisibleEffect reports whether the exchange changes something that other clients can see.
 func (x *Exchange) HasVisibleEffect() bool {
-	if x.Link.Server == faults.Broker {
+	if x.Server() == faults.Broker {
 		return x.IsWork() && x.Push == nil
 	}
 	// A one-way message to Postgres advances the position of a replication slot.

@@ -108,7 +108,7 @@ func groupEvents(h []Event) (list, exchangeOfEvent Exchanges) {
 func parseLinkLeniently(name string) faults.Link {
 	link, err := faults.ParseLink(name)
 	if err != nil {
-		link.Role, link.Server = string(RoleOf(name)), ServerOf(name)
+		link.Role, link.Server = string(RoleOf(name)), ExactServerOf(name)
 	}
 	return link
 }

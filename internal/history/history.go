@@ -96,6 +96,10 @@ type Trial struct {
 	Database databases.Kind `json:"database,omitempty"`
 	// Destination is the kind of the destination if messages end there, such as http. It is empty for a broker.
 	Destination brokers.Kind `json:"destination,omitempty"`
+	// Destinations is set if the manifest has that key. It begins with the broker.
+	Destinations []Destination `json:"destinations,omitempty"`
+	// Focus is the destination to which [At] has narrowed the history. No stored history has one.
+	Focus faults.Server `json:"-"`
 	// Consumers lists the names of the consumers whose effects the rules check.
 	Consumers []string `json:"consumers"`
 	// Programs is set if the manifest has the key consumers. It lists which of the Consumers each of its programs has.
@@ -172,7 +176,7 @@ func (t *Trial) Publisher() faults.Role {
 
 // EndsAtDestination reports whether no consumer is meant to get the trial's events, so that there are no effects to read.
 func (t *Trial) EndsAtDestination() bool {
-	return brokers.Of(t.Destination).IsFinal && !slices.Contains(t.Roles, string(faults.Consumer))
+	return IsAtFurtherDestination(t) || brokers.Of(t.Destination).IsFinal && !slices.Contains(t.Roles, string(faults.Consumer))
 }
 
 // CallsConsumer reports whether the destination passes its requests to the target's consumer. The log then holds the events

@@ -27,8 +27,11 @@ func ProgramOf(link string) faults.Role {
 }
 
 // ServerOf returns the server part of a link's name. For example, relay.0/postgres gives postgres, and relay.0
-// gives "".
-func ServerOf(link string) faults.Server {
+// gives "". Every destination gives broker.
+func ServerOf(link string) faults.Server { return ExactServerOf(link).Base() }
+
+// ExactServerOf is like [ServerOf], but tells several destinations apart.
+func ExactServerOf(link string) faults.Server {
 	_, server, _ := strings.Cut(link, "/")
 	return faults.Server(server)
 }

@@ -38,7 +38,7 @@ func roleOccurrenceByExchange(h []Event) map[ExchangeKey]roleOccurrence {
 // addEvent updates the occurrence numbers with the next network event of the history.
 func (c *occurrenceCounter) addEvent(w *Wire) {
 	key, l := ExchangeKeyOf(w), label.Of(w.Label)
-	series := Series{ProgramOf(w.Link), ServerOf(w.Link), l}
+	series := Series{ProgramOf(w.Link), ExactServerOf(w.Link), l}
 	switch old, known := c.occurrenceByExchange[key]; {
 	case !known && l.Kind() == label.KindBegin:
 		c.releaseEmptyTxOccurrence(w.Conn)

@@ -43,5 +43,5 @@ func KeyOf(e Effect) EffectKey { return EffectKey{e.EventID, e.Consumer} }
 
 // CanBePartial reports whether a reading may be [Ledger.Partial].
 func (l *Ledger) CanBePartial() bool {
-	return !l.Final && slices.Contains([]string{LedgerCommitted, LedgerLog, LedgerApplied}, l.Name)
+	return !l.Final && slices.Contains([]string{LedgerCommitted, LedgerLog, LedgerApplied}, BaseNameOf(l))
 }

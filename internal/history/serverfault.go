@@ -31,7 +31,7 @@ func (f *Fault) InterruptedServer() faults.Server {
 
 // Interrupts reports whether the fault acts on the link, or interrupts the link's server.
 func (f *Fault) Interrupts(link string) bool {
-	return ServerOf(link) != "" && (f.On == link || f.InterruptedServer() == ServerOf(link))
+	return ServerOf(link) != "" && (f.On == link || f.InterruptedServer() == ExactServerOf(link))
 }
 
 // Restart says what a server had lost when it came back from a restart, before any client could use it.

@@ -89,7 +89,7 @@ func NewView(events []Event) *View {
 		v.Excuses.Observe(&events[i])
 	}
 	v.Trial = cmp.Or(v.Trial, &Trial{})
-	v.Noun, v.Database = brokers.Of(v.Trial.Destination).Noun, databases.Of(v.Trial.Database)
+	v.Noun, v.Database = NounOf(v.Trial, v.Trial.Focus), databases.Of(v.Trial.Database)
 	v.traffic = sync.OnceValue(v.readTraffic)
 	return v
 }

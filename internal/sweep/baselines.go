@@ -80,7 +80,7 @@ func (b *Baselines) areAlike(one, other scenario.Scenario) bool {
 		return false
 	}
 	withSameTime := *second
-	withSameTime.Later = first.Later // no two trials measure the same
+	withSameTime.Later, withSameTime.Delivery = first.Later, first.Delivery // no two trials measure the same
 	return reflect.DeepEqual(*first, withSameTime)
 }
 
@@ -151,7 +151,7 @@ func interruptsApp(s scenario.Scenario) bool {
 			return f.Server == faults.Postgres
 		}
 		link := f.Target()
-		return link.Is(faults.App) && (f.Do.OnProcess() || link.Server != faults.Broker)
+		return link.Is(faults.App) && (f.Do.OnProcess() || link.Server.Base() != faults.Broker)
 	})
 }
 

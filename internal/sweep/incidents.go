@@ -83,7 +83,7 @@ func (p *incidentPlayer) play(ctx context.Context) error {
 func (p *incidentPlayer) fit(recording plan.Recording) (cases []*incidentCase) {
 	r := p.run
 	target := incident.Target{
-		Locator: plan.NewLocator(recording, r.planOptions()), Broker: brokers.Of(r.Servers.Broker), IsPartitioned: r.Target.Limits.Partitioned,
+		Locator: plan.NewLocator(plan.Recording{Run: recording.Run, History: history.At(recording.History, faults.Broker)}, r.planOptions()), Broker: brokers.Of(r.Servers.Broker), IsPartitioned: r.Target.Limits.Partitioned,
 		HasAlarm:       r.Target.Alarm != nil,
 		InstanceCounts: func(s scenario.Scenario) map[string]int { return trial.InstanceCountByRole(r.Target, s) },
 	}

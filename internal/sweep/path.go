@@ -36,7 +36,11 @@ func (r *Run) describePath(countFaults func(plan.PathStep) map[faults.Kind]int) 
 		return nil
 	}
 	for _, s := range plan.Path(rec) {
-		path = append(path, report.PathStep{Step: s.Kind, Role: s.Last().Program(), What: cmp.Or(s.Changes, string(s.Last().Label)), Faults: countFaults(s)})
+		what := cmp.Or(s.Changes, string(s.Last().Label))
+		if name := s.Last().Link.Server.DestinationName(); name != "" {
+			what += " to " + name
+		}
+		path = append(path, report.PathStep{Step: s.Kind, Role: s.Last().Program(), What: what, Faults: countFaults(s)})
 	}
 	return path
 }

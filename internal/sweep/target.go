@@ -55,7 +55,7 @@ func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	if _, aborted := s.Orders(); len(aborted) > 0 && !canRollBackOrders(target) {
 		return InputErrorf("the scenario aborts an order, but the app of %s cannot be asked to: its manifest says abort: true if it can", target.Name)
 	}
-	if why := trial.WhyOperationsAreUnknown(target, s); why != "" {
+	if why := cmp.Or(trial.WhyOperationsAreUnknown(target, s), trial.WhyDestinationsAreUnknown(target, s)); why != "" {
 		return InputErrorf("the scenario does not fit %s: %s", target.Name, why)
 	}
 	instances := trial.InstanceCountByRole(target, s)

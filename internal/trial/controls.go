@@ -61,7 +61,7 @@ func (t *trial) readsControls() bool {
 func (c controls) holdEvents(ctx context.Context, stop history.ControlStop, isAtStop func(faults.Link, label.Kind) bool) (read func()) {
 	var first []history.Carried // written before the hold signals its first message, and never afterwards
 	hold := c.board.HoldMessages(func(link faults.Link, kind label.Kind, m *frame.Message) bool {
-		if !isAtStop(link, kind) {
+		if link.Server != faults.Broker || !isAtStop(link, kind) {
 			return false
 		}
 		events := c.recorder.EventsIn(m)

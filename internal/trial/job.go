@@ -127,7 +127,7 @@ func (j *Job) AwaitClassArchives(ctx context.Context) { j.launcher.ClassArchives
 // An error means that the trial could not be carried out. The error is a *[TargetError] if the target is the
 // cause. Execute removes everything that the trial created, except the folder with the logs.
 func (j *Job) Execute(ctx context.Context, s scenario.Scenario, baseline *properties.Baseline, o Options) (Outcome, error) {
-	s = withDefaultRefusalTimes(s, j.launcher.Stack.Broker.Descriptor())
+	s = withDefaultRefusalTimes(s, j.launcher.Target, j.launcher.Stack.Broker.Descriptor())
 	if slices.ContainsFunc(s.AllFaults(), func(f faults.Fault) bool { return f.Server == faults.Broker }) {
 		if err := j.launcher.Stack.UseOwnBroker(ctx); err != nil {
 			return Outcome{}, err
@@ -196,13 +196,13 @@ func (t *trial) createResources(ctx context.Context) (err error) {
 		return fmt.Errorf("make the trial's stream: %w", err)
 	}
 	t.stream = stream
-	return nil
+	return t.launcher.CreateDestinationStreams(ctx)
 }
 
 // dropResources drops what [trial.createResources] has created on the servers.
 func (t *trial) dropResources(ctx context.Context) (err error) {
 	if t.stream != nil {
-		err = t.stream.Drop(ctx)
+		err = errors.Join(t.stream.Drop(ctx), t.launcher.DropDestinationStreams(ctx))
 	}
 	if t.cluster != nil {
 		err = errors.Join(err, t.cluster.Close(ctx))

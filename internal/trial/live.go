@@ -111,7 +111,7 @@ type Origin struct {
 
 // OriginsOf returns the origin of each of the commits of all databases.
 func (l *Live) OriginsOf(decoded []database.Commit) (origins []Origin) {
-	view := history.NewView(l.History())
+	view := history.NewView(history.At(l.History(), faults.Broker))
 	var publishTimes []time.Duration
 	for _, x := range view.ExchangesAsSent() {
 		if x.SentKind() == label.KindPublish && x.Role() != faults.Consumer {

@@ -112,6 +112,9 @@ func (t *trial) createRemainingComponents(j *Job) {
 		DeadLetterQueues: l.Target.Limits.DeadLetterQueues(), BuiltinConsumerQueue: l.BrokerLayout().BuiltinConsumerQueue,
 		State: ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
 	})
+	for _, d := range l.Destinations {
+		t.ledgers.AddDestination(d)
+	}
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}
 	if t.isOnClock {
 		t.skipper = skipper.New(skipper.Config{

@@ -9,14 +9,15 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // withDefaultRefusalTimes returns a copy of the scenario in which each refusal that must end has a duration.
-func withDefaultRefusalTimes(s scenario.Scenario, broker brokers.Descriptor) scenario.Scenario {
+func withDefaultRefusalTimes(s scenario.Scenario, t targets.Target, broker brokers.Descriptor) scenario.Scenario {
 	complete := func(list []faults.Fault) []faults.Fault {
 		list = slices.Clone(list)
 		for i, f := range list {
-			list[i] = broker.WithDefaultTime(f)
+			list[i] = DestinationOf(f, t, broker).WithDefaultTime(f)
 		}
 		return list
 	}
@@ -42,7 +43,7 @@ func (t *trial) recordUnrefusedPoison() {
 	if len(isPoison) == 0 {
 		return
 	}
-	for _, e := range t.recorder.History() {
+	for _, e := range history.At(t.recorder.History(), faults.Broker) {
 		w := e.Wire
 		if w == nil || w.What != history.WireRequest && w.What != history.WireOneWay || !label.KindOf(w.Label).IsPublish() || w.RefusedWith != "" {
 			continue

@@ -22,7 +22,7 @@ type failedHandshake struct {
 // AdviceForFailedHandshake returns the reason and the fix if the role could not set up a connection to one of its
 // servers. Otherwise it returns "". Many programs exit, or never become ready, after such a failure.
 func AdviceForFailedHandshake(h []history.Event, role faults.Role) string {
-	v := history.NewView(h)
+	v := history.NewView(history.At(h, faults.Broker))
 	if failed, found := newTraffic(h).findFailedHandshake(role, servers{v.Noun, v.Database}); found {
 		return fmt.Sprintf("the %s %s; %s", role, failed.what, failed.fix)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
@@ -28,7 +29,7 @@ type observation struct {
 }
 
 func observe(h []history.Event, f Facts) *observation {
-	v, order := history.NewView(h), ""
+	v, order := history.NewView(history.At(h, faults.Broker)), ""
 	if len(v.Trial.Orders) > 0 {
 		order = v.Trial.Orders[0]
 	}

@@ -86,7 +86,7 @@ type causeRule struct {
 func causeRules(c causeChecks) []causeRule {
 	return slices.Concat(c.operation.rulesFirst(), failoverChecks{c.app.trace}.causeRules(), c.setup.rulesFirst(), receiverChecks{c.app.trace}.causeRules(c.database.Noun),
 		transactionChecks{c.app, c.publisher, c.consumer}.causeRules(), generalRules(c), c.setup.rulesLast(), sagaChecks{c.app.trace}.causeRules(),
-		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules())
+		settlementChecks{c.consumer}.causeRules(), unpublishedChecks{c.publisher}.causeRules(c.database.Noun), duplicateChecks{c.rows}.causeRules(), c.app.directSendRules(), rulesForOtherDestinations())
 }
 
 // generalRules returns the rules for any trial, in the order in which they are tried. Each check requires complete evidence,
@@ -130,6 +130,7 @@ func generalRules(c causeChecks) []causeRule {
 		{lost, app.hasNoOutbox, noRow},
 		{lost, publisher.markedSentBeforePublish, Cause{"marked-before-publish", fmt.Sprintf("The row is marked as sent before the %s has the event.", c.noun), "Publish, wait for the acknowledgement, then mark the row. A claim on a row must expire."}},
 		{lost, publisher.markedSentBeforeBrokerCommit, Cause{"marked-before-broker-commit", "The row is marked as sent while its event is still in an open broker transaction.", fmt.Sprintf("Commit the %s transaction first, then mark the row.", c.noun)}},
+		publisher.markedForSomeRule(),
 		{lost, c.errors.publisherGaveUpAfterRefusal, gaveUp}, // only an injected error matches, so no earlier violation changes its cause
 		{lost, publisher.markedSentWithoutAck, Cause{markedWithoutAck, fmt.Sprintf("The row is marked as sent although the %s never acknowledged the event.", c.noun), fmt.Sprintf("Mark only the rows that the %s has acknowledged, and retry the others.", c.noun)}},
 		{lost, publisher.rowLeaseNeverExpires, Cause{"claim-never-ends", "A relay claimed the row before the fault, and no relay picks it up again.", "Let claims expire, in a loop that continues after errors. Do not let a crash use up the last attempt."}},

@@ -12,7 +12,7 @@ import (
 // describeFault returns a phrase that says what a fault did to its instance, such as "was killed". For a kind of
 // fault without its own phrase, the result contains the name of the kind.
 func describeFault(f *history.Fault, v *history.View) string {
-	server := map[faults.Server]string{faults.Postgres: v.Database.Noun, faults.Broker: v.Noun.The(), "": "its servers"}[history.ServerOf(f.On)]
+	server := map[faults.Server]string{faults.Postgres: v.Database.Noun, faults.Broker: history.NounOf(v.Trial, history.ExactServerOf(f.On)).The(), "": "its servers"}[history.ServerOf(f.On)]
 	plan := parseFault(f)
 	switch faults.Kind(f.Do) {
 	case faults.Kill:

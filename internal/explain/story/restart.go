@@ -41,7 +41,7 @@ func describeRestart(plan faults.Fault) string {
 
 // subjectOf returns the name of what a fault acted on, as the subject of a sentence.
 func subjectOf(f *history.Fault, v *history.View) string {
-	return cmp.Or(map[faults.Server]string{faults.Postgres: v.Database.Noun, faults.Broker: v.Noun.The()}[f.Server()], history.InstanceOf(f.On))
+	return cmp.Or(map[faults.Server]string{faults.Postgres: v.Database.Noun, faults.Broker: history.NounOf(v.Trial, faults.Broker).The()}[f.Server()], history.InstanceOf(f.On))
 }
 
 // restartChecks holds the checks for bugs in how a role gets over the restart of a server.

@@ -121,6 +121,8 @@ func (p publisherChecks) attempts() (a attempts) {
 	// An ORM writes only the columns that change, so attempts may differ. Statements that take turns are steps of one attempt.
 	isOneForEach := isUnclaimed && len(slices.Compact(slices.Clone(statements))) == len(timesByStatement)
 	switch {
+	case len(t.view.Trial.Destinations) > 0: // some of the updates may be for another destination
+		a.evidence = onlyRowUpdates
 	case isOneForEach && len(timesByStatement[statements[len(statements)-1]]) == 1:
 		a.evidence = lastMayOnlyGiveUp
 	case isOneForEach:

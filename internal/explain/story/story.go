@@ -9,6 +9,7 @@ package story
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/properties"
@@ -37,6 +38,8 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	if property == properties.AlarmFires {
 		return explainAlarm(h, v)
 	}
+	allDestinations := h
+	h = history.At(h, faults.Server(v.Destination))
 	view, mistake := history.NewView(historyToExplain(h, v.Outcome)), history.ConsumerMistake{}
 	if v.State != nil && v.Outcome == "" { // the story is about the event that spoiled the state, if the history shows it
 		mistake = view.FindConsumerMistake()
@@ -44,11 +47,12 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	}
 	t := newTrace(view, property, v)
 	t.wholeHistory, t.mistake, v.Handler = h, mistake, t.handler
+	t.acceptedElsewhere = acceptedElsewhere(allDestinations, view.Trial.Focus, v.Order)
 	c := newCauseChecks(t, v, readProbes(h, t, v))
 	d := diagram{t, c.consumer, c.errors.serverError}
 	actions := d.actions()
 	n := narrator{t, c, v.Summary}
-	sentences := []string{n.orderSentence(), c.operation.raceSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), n.missingEventSentence(), n.otherLossesSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole), alarmSentence(t)}
+	sentences := []string{n.orderSentence(), c.operation.raceSentence(), n.faultSentence(actions, d.processActions()), c.poison.sentence(), c.errors.sentence(), n.outcomeSentence(), n.missingEventSentence(), t.elsewhereSentence(), n.otherLossesSentence(), c.consumer.copiesSentence(), c.rows.sentence(), c.probes.sentence(t.owingRole), alarmSentence(t)}
 	ledgers := t.ledgers
 	if len(c.probes.list) > 0 || t.handler != "" {
 		ledgers = readLedgers(history.NewView(h)) // the accounts show the real end, at which a stalled event has arrived

@@ -44,6 +44,8 @@ type orderTrace struct {
 	drainEndedAt     time.Duration // when the wait for the outbox ended
 
 	publishes history.Exchanges // the publishes of the order's events
+	// acceptedElsewhere has the first publish of the order that each other destination has accepted.
+	acceptedElsewhere history.Exchanges
 	// orderCommits are all transactions that name the order. orderCommit is the one that added the order's own row.
 	orderCommits []history.Transaction
 	orderCommit  history.Transaction

@@ -71,7 +71,18 @@ func (f *Finder) Of(order string) (steps []Step) {
 		publish.Kind = Effect
 	}
 	later := f.sagaSteps(t)
-	return slices.Concat(steps, []Step{publish}, withoutSteps(marks, later), later)
+	return slices.Concat(steps, []Step{publish}, t.publishesElsewhere(), withoutSteps(marks, later), later)
+}
+
+// publishesElsewhere returns the order's first publish to each destination but the one that was served first.
+func (t *trace) publishesElsewhere() (steps []Step) {
+	for _, d := range t.view.Trial.Destinations {
+		first := t.view.ExchangesAsSent().First(func(x *history.Exchange) bool { return x.Link.Server == d.Server && t.isPublishedBy(x) })
+		if first != nil && first != t.publish {
+			steps = append(steps, Step{Kind: Publish, Exchanges: history.Exchanges{first}})
+		}
+	}
+	return steps
 }
 
 // changesOnPath returns those changes of a transaction that move the order's event along.

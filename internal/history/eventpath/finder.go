@@ -297,11 +297,14 @@ func newTrace(v *history.View, callIndex int) *trace {
 	if v.Trial.HasHandlers() && call.Call.Op == history.OpPlace {
 		t.publish = t.exchanges.First(v.FindEffectWrites().IsWrite)
 	} else {
-		t.publish = v.ExchangesAsSent().First(func(x *history.Exchange) bool {
-			return x.SentKind() == label.KindPublish && x.Role() != faults.Consumer && x.Arrival() != nil && t.isCarriedBy(x)
-		})
+		t.publish = v.ExchangesAsSent().First(t.isPublishedBy)
 	}
 	return t
+}
+
+func (t *trace) isPublishedBy(x *history.Exchange) bool {
+	isPublish := x.SentKind() == label.KindPublish && x.Role() != faults.Consumer
+	return isPublish && x.Arrival() != nil && t.isCarriedBy(x)
 }
 
 func (t *trace) isCarriedBy(x *history.Exchange) bool {

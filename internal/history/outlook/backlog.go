@@ -47,7 +47,7 @@ func (b *backlog) observe(e *history.Event, f *Fold) {
 	case e.Ledger == nil:
 	case e.Ledger.Name == history.LedgerPending && e.Ledger.Pending != nil && b.pending.sinksTo(*e.Ledger.Pending):
 		b.noteProgress(e.At, b.pending.lowest, &l.events, f.Limits)
-	case e.Ledger.Name == history.LedgerLog && l.events.changedAt == e.At:
+	case history.BaseNameOf(e.Ledger) == history.LedgerLog && l.events.changedAt == e.At:
 		b.held = lowWaterMark{} // the broker has got new messages
 	case e.Ledger.Name == history.LedgerBroker && b.held.sinksTo(countHeld(e.Ledger.Broker)):
 		b.noteProgress(e.At, b.held.lowest, &l.effects, f.Limits)

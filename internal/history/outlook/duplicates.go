@@ -85,7 +85,7 @@ func (d *duplicates) observePublish(at time.Duration, w *history.Wire, l *ledger
 	d.unmarkedByRelay[relay][message] = true
 	delete(d.interrupted, message)
 	for _, event := range events {
-		to, isInLog := destination{event.EventID, w.Route}, len(l.ordersByEventID[event.EventID]) > 0
+		to, isInLog := destination{event.EventID, w.Route}, l.isInLogOf(history.ExactServerOf(w.Link), event.EventID)
 		if s := d.streaks[to]; s != nil && isInLog {
 			s.add(at)
 			d.count++

@@ -17,6 +17,8 @@ type inquiry struct {
 	probes []probe
 	// items are the events or effects that were missing at one of the probes.
 	items map[Item]bool
+	// destinationByItem names the further destination that an event was last seen to wait for.
+	destinationByItem map[Item]string
 	// beganAt is when the wait for these items began.
 	beganAt   time.Duration
 	lastFault string
@@ -77,11 +79,13 @@ func (f *Fold) observeProbe(e *history.Event) {
 	role := e.Probe.Role
 	q := f.openInquiry(role)
 	if q == nil {
-		q = &inquiry{role: role, items: map[Item]bool{}, beganAt: f.calmSince(e.At), lastFault: f.health.lastFired}
+		q = &inquiry{role: role, items: map[Item]bool{}, destinationByItem: map[Item]string{}, beganAt: f.calmSince(e.At), lastFault: f.health.lastFired}
 		f.inquiries = append(f.inquiries, q)
 	}
 	for item := range f.ledgers.debtsOf(role).missing {
-		q.items[item] = true
+		if q.items[item] = true; item.Order != "" {
+			q.destinationByItem[item] = f.ledgers.firstThatLacks(item.Order).DestinationName()
+		}
 	}
 	if e.Probe.Kind == history.ProbeOrder {
 		q.wasSilent, q.wasNothingOwing = f.health.timeToNoticeSilence(role) > 0, f.ledgers.isNothingPending()

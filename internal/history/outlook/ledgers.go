@@ -65,6 +65,7 @@ type ledgers struct {
 	hasPrograms    bool
 	eventsPerOrder int
 	handlers       handlers
+	further        []*furtherLog
 
 	customerByOrder map[string]string
 	// operationByToken has the calls whose due events are known. typesByToken has the type of each of their events so far.
@@ -124,6 +125,7 @@ func newLedgers(findOrder func(string) string) ledgers {
 func (l *ledgers) observeHeader(t *history.Trial) {
 	l.state.keeper, l.hasPrograms = t.StateKeeper, len(t.Programs) > 0
 	l.applies, l.typeByEventID = t.Applies, map[string]string{}
+	l.further = newFurtherLogs(t)
 	if l.consumers = t.Consumers; t.Baseline != nil {
 		l.eventsPerOrder = max(1, t.Baseline.Each)
 	}
@@ -147,6 +149,7 @@ func (l *ledgers) observe(e *history.Event) {
 		l.probeOrders[e.Probe.Order] = true
 	case e.Ledger != nil:
 		l.observeReading(e.At, e.Ledger)
+		l.observeFurtherLogs(e.At, e.Ledger)
 		l.unread.observe(e.Ledger)
 		l.excuseGivenUp(e.At)
 		l.excuseParked(e.At)
@@ -187,7 +190,7 @@ func (l *ledgers) observeReading(at time.Duration, reading *history.Ledger) {
 func (l *ledgers) observeRows(at time.Duration, rows []history.Row) {
 	for _, row := range rows {
 		if row.HasNoEvent {
-			l.operationByToken[row.Order] = &history.Operation{}
+			l.operationByToken[row.Order] = &history.Operation{Name: cmp.Or(l.operationByToken[row.Order], &history.Operation{}).Name}
 		}
 		if !l.committed[row.Order] {
 			l.committed[row.Order] = true
@@ -259,8 +262,9 @@ func (l *ledgers) orderNamedBy(value string) string {
 func (l *ledgers) addEvent(at time.Duration, order string, event history.Message) {
 	eventID := event.EventID
 	l.copiesByOrder[order]++
-	// One handler may work through a whole backlog before the next one begins.
-	if l.handlers.exist() && l.events.missing[Item{Order: order}] && !l.idsByOrder[order][eventID] {
+	// One handler or destination may work through a whole backlog before the next one begins.
+	isOneOfSeveral := l.handlers.exist() || len(l.further) > 0 && l.lacksEventAtBroker(order)
+	if isOneOfSeveral && l.events.missing[Item{Order: order}] && !l.idsByOrder[order][eventID] {
 		l.events.changedAt = at
 	}
 	addToSet(l.idsByOrder, order, eventID)
@@ -308,7 +312,7 @@ func (l *ledgers) updateEvent(at time.Duration, order string) {
 	}
 }
 
-func (l *ledgers) lacksEvent(order string) bool {
+func (l *ledgers) lacksEventAtBroker(order string) bool {
 	operation := l.operationByToken[order]
 	if operation == nil {
 		return len(l.idsByOrder[order]) < l.eventsPerOrder

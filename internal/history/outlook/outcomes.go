@@ -15,6 +15,8 @@ type Delay struct {
 	Item
 	Role    faults.Role
 	Outcome history.Delivery
+	// Destination is the name of the further destination that had to wait, or "".
+	Destination string
 	// LastFault is the last fault that had fired before the wait, or "".
 	LastFault string
 	// BroughtBy is the probe after which a stalled or late item came.
@@ -133,7 +135,7 @@ type inquiryReview struct {
 
 // delayOf returns what became of an item. The outcome is empty if the probes have not shown it.
 func (v inquiryReview) delayOf(item Item) Delay {
-	d := Delay{Item: item, Role: v.role, WasSilent: v.wasSilent, LastFault: v.lastFault}
+	d := Delay{Item: item, Role: v.role, Destination: v.destinationByItem[item], WasSilent: v.wasSilent, LastFault: v.lastFault}
 	order, restart := v.find(history.ProbeOrder), v.find(history.ProbeRestart)
 	arrivedAt, hasArrived := v.fold.ledgers.debtsOf(v.role).arrivedAt[item]
 	first := v.probes[0]

@@ -11,7 +11,7 @@ import (
 // pauses tracks how long an injected refusal keeps a sender waiting after the fault has ended. The destination may have
 // asked for a pause with Retry-After, or may still keep back its answer. That time does not count against the sender.
 type pauses struct {
-	destination brokers.Kind
+	trial *history.Trial
 	// answerDueAtByConn holds the connections on which the destination keeps back an answer.
 	answerDueAtByConn map[int]time.Duration
 	lastEnd           time.Duration
@@ -19,10 +19,10 @@ type pauses struct {
 
 func (p *pauses) observe(e *history.Event) {
 	if e.Trial != nil {
-		p.destination, p.answerDueAtByConn = e.Trial.Destination, map[int]time.Duration{}
+		p.trial, p.answerDueAtByConn = e.Trial, map[int]time.Duration{}
 	}
 	w := e.Wire
-	if w == nil || p.destination == "" || history.ServerOf(w.Link) != faults.Broker {
+	if w == nil || p.trial == nil || history.ServerOf(w.Link) != faults.Broker {
 		return
 	}
 	if _, isWaiting := p.answerDueAtByConn[w.Conn]; isWaiting && (w.What == history.WireReply || w.What == history.WireClose) {
@@ -32,7 +32,8 @@ func (p *pauses) observe(e *history.Event) {
 	if w.RefusedWith == "" {
 		return
 	}
-	switch refusal, _ := brokers.Of(p.destination).Refusal(faults.Refusal(w.RefusedWith)); { // an unknown refusal causes no pause
+	kind := history.DestinationAt(p.trial, history.ExactServerOf(w.Link)).Kind
+	switch refusal, _ := brokers.Of(kind).Refusal(faults.Refusal(w.RefusedWith)); { // an unknown refusal causes no pause
 	case w.What == history.WireRequest && refusal.AnswerDelay > 0:
 		p.answerDueAtByConn[w.Conn] = e.At + refusal.AnswerDelay
 	case w.What == history.WireReply && refusal.RetryAfter > 0:

@@ -30,8 +30,9 @@ type Routes struct {
 	// Database is the protocol of the database's proxy.
 	Database Protocol
 	// Broker is the protocol of the broker's proxy. It is unknown if there is no such proxy.
-	Broker   Protocol
-	Services []Service
+	Broker       Protocol
+	Services     []Service
+	Destinations []Destination
 	// DialApp is nil unless the program may call the app. Connections to AppPort on any host then lead there, unless they
 	// speak the protocol of one of the proxies.
 	DialApp func(context.Context) (net.Conn, error)
@@ -84,7 +85,7 @@ func (r *router) route(socket *net.TCPConn) {
 	dialed := socket.LocalAddr().(*net.TCPAddr).AddrPort()
 	a := Attempt{Host: r.names.hostOf(dialed.Addr().Unmap()), Port: int(dialed.Port())}
 	client, isOpen := r.plainTextOf(socket, a)
-	if !isOpen {
+	if !isOpen || r.tryDestination(a, client) {
 		return
 	}
 	if service, ok := r.serviceAt(a.Port); ok {

@@ -45,8 +45,8 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		in.createsTopicsLate = true
 		return "The service was stopped for a missing topic, which it then created.", nil
 	}
-	if f.Failure == nil {
-		return "", nil
+	if why := in.adaptDestinations(f); why != "" || f.Failure == nil {
+		return why, nil
 	}
 	if f.hasRelayFinished {
 		in.assumePeriod()

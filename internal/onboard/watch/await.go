@@ -101,9 +101,12 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {
 		return seen, err
 	}
+	if err := w.awaitFurtherMessages(ctx, len(orders)); err != nil {
+		return seen, err
+	}
 	err = w.await(ctx, maxSettlingTime, func() (bool, error) {
 		isQuiet, err := look()
-		return isQuiet && w.consumerWithoutEffects() == "", err
+		return isQuiet && w.consumerWithoutEffects() == "" || w.lacksDestination(), err
 	})
 	return seen, err
 }
@@ -130,6 +133,9 @@ func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
 	if w.Target.Handlers != nil {
 		areRowsMarked := w.found.Pending.Value != "" && quietFor >= 3*quietTime
 		return areRowsMarked || w.found.Handlers.AreKnown() && quietFor >= usualPollTime
+	}
+	if w.lacksDestination() {
+		return waited >= 3*quietTime
 	}
 	if w.OtherDestination == nil {
 		return false

@@ -87,7 +87,7 @@ func (w *watcher) addStep(ctx context.Context, o *trackedOrder, call func() (tar
 	} else if len(o.Steps) == 0 {
 		o.Answer = messageOf(a)
 	}
-	o.Steps = append(o.Steps, infer.Step{Start: len(before.Changes), Answered: len(after.Changes), FirstMessage: len(before.Messages), IsAcceptedForLater: a.Response.Status == http.StatusAccepted})
+	o.Steps = append(o.Steps, infer.Step{Start: len(before.Changes), Answered: len(after.Changes), FirstMessage: len(before.Messages), FirstFurtherMessage: len(before.FurtherMessages), IsAcceptedForLater: a.Response.Status == http.StatusAccepted})
 	return refusal, cmp.Or(err, ctx.Err(), w.live.Err())
 }
 

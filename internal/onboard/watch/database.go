@@ -45,6 +45,7 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 	if w.Target.Handlers != nil {
 		seen.CallTimes = w.callTimes
 	}
+	seen.FurtherMessages = w.furtherMessages()
 	for _, p := range w.traffic.published() {
 		seen.Messages = append(seen.Messages, p.Message)
 		if p.role == faults.Relay {

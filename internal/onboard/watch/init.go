@@ -21,7 +21,7 @@ import (
 )
 
 // maxStarts limits how often [Init.Watch] starts a service.
-const maxStarts = 10
+const maxStarts = 14
 
 // Init builds the manifest of one service from what the user says and from what the service does.
 type Init struct {
@@ -58,6 +58,10 @@ type Init struct {
 	quotedNames                    []string // see [Options.QuotedNames]
 	// triedKinds are the final destinations that init has changed to.
 	triedKinds []brokers.Kind
+	// triedAddrs are the addresses that init has given a further destination.
+	triedAddrs []string
+	// isTLSOnTrial means that TLS is offered only because a further destination may need it.
+	isTLSOnTrial bool
 
 	// These fields hold what the draft has from the folder. Each is zero if the user has given that part.
 	proposedStart, proposedRelay hints.Proposal
@@ -149,7 +153,8 @@ func (in *Init) optionsFor(target targets.Target) Options {
 		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
 		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0,
 		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(), DestinationsInTLS: in.destinationsInTLS,
-		OnProgress: func(text string) { in.Tell("watch", text) },
+		OnProgress:       func(text string) { in.Tell("watch", text) },
+		LacksDestination: func(attempts []isolate.Attempt) bool { return len(in.furtherAttempts(attempts)) > 0 },
 		OtherDestination: func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
 			kind, _ := in.finalDestination(attempts, f)
 			return kind
@@ -221,6 +226,7 @@ func (in *Init) take(f *Findings) {
 		d.ProposedAlarm = ""
 	}
 	in.takeOperations(f)
+	in.takeDestinations(f)
 	in.takeConsumers(f)
 	if m.Relay.Every > 0 {
 		return // the harness has chosen the times of the polls

@@ -78,6 +78,8 @@ type Options struct {
 	OtherDestination func([]isolate.Attempt, *Findings) brokers.Kind
 	// DestinationsInTLS returns those of the addresses for which the caller would offer TLS if no event came. It may be nil.
 	DestinationsInTLS func(addrs []string, attempts []isolate.Attempt) []string
+	// LacksDestination reports whether the caller would add a further destination, and start again. It may be nil.
+	LacksDestination func([]isolate.Attempt) bool
 	// OnProgress is told what happens next. It may be nil.
 	OnProgress func(text string)
 }
@@ -109,6 +111,9 @@ type Findings struct {
 	IsUnpolled   bool
 	Attempts     []isolate.Attempt
 	Destinations brokerkey.Uses
+	// Further has the keys of each destination after the first, and furtherUses the topics that were used there.
+	Further     map[string]infer.Destination
+	furtherUses map[string]*brokerkey.Collector
 	// LikelyTopics do not exist, and the publisher may have missed one of them in the broker's list.
 	LikelyTopics []string
 	// ListeningPorts are the ports of an isolated app.
@@ -152,6 +157,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
 		w.found.hasRelayFinished = hasRelayFinished(out.History)
 		w.found.tlsSigns = diagnosis.FindTLSSigns(out.History)
+		w.found.furtherUses = w.traffic.further.usesByName
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
@@ -254,6 +260,9 @@ func (w *watcher) watch(ctx context.Context) error {
 		w.explainMissingEvents(seen)
 		return nil
 	}
+	if w.lacksDestination() {
+		return nil
+	}
 	seen, finishOperations, err := w.watchOperations(ctx, seen)
 	if err != nil {
 		return err
@@ -269,6 +278,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	if w.SeeksAPIDocument && w.found.Place.Kind() == manifest.RequestHTTP { // it comes last, so that it disturbs nothing
 		_ = w.findAPIDocument(ctx) // the list of routes is only a hint
 	}
+	w.inferDestinations(seen)
 	finishOperations(seen)
 	if key := w.consumerWithoutEffects(); key != "" {
 		return w.instanceOf(key).NewError(target.StageApplied, "committed nothing for each of its events",

@@ -168,6 +168,9 @@ func (x *explorer) takeFindings(study *infer.Study, queries map[*operation]infer
 	for _, o := range x.operations {
 		o.events = events.ByOperation[o.name]
 	}
+	for name, d := range f.Further {
+		f.Further[name] = study.WithEventsAt(name, d, names)
+	}
 	x.listOperations(queries)
 }
 

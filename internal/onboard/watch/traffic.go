@@ -32,6 +32,8 @@ type traffic struct {
 	// format decodes the bodies, and has no rules.
 	format   manifest.EventReader
 	messages []publish
+	// further holds what went to the destinations after the first.
+	further furtherTraffic
 	// deliveriesByProgram holds the messages that each consumer has received.
 	deliveriesByProgram map[string][]infer.Delivery
 	// uses holds the tables that each role has polled.
@@ -61,6 +63,10 @@ type tableUse struct {
 }
 
 func (t *traffic) observe(o wire.Observation) {
+	if name := o.Link.Server.DestinationName(); name != "" {
+		t.withLock(func() { t.further.observe(name, o, t.messageLimit, t.isPlacing) })
+		return
+	}
 	t.destinations.Observe(o)
 	t.mu.Lock()
 	defer t.mu.Unlock()

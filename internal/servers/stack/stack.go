@@ -98,6 +98,8 @@ type Stack struct {
 	earlyStart         *earlyStart // nil once the broker has been asked for
 	dir                string
 	startedBrokerCount int // brokers started so far; used in the names of their folders
+	// destinations holds the servers that UseDestination has started, by name and kind.
+	destinations map[string]broker.Broker
 	// targetSettings are the settings that UseDatabase has added to those of the options.
 	targetSettings map[string]string
 	cancelCleanup  func() // tells the guard process that dir is gone
@@ -234,7 +236,7 @@ func (s *Stack) BrokerImage() string { return s.brokerImage }
 // folder. A second call returns the same result.
 func (s *Stack) Close() error {
 	s.closeOnce.Do(func() {
-		var errs []error
+		errs := []error{s.forEachDestination(broker.Broker.Close)}
 		s.endEarlyStart()
 		if s.Broker != nil {
 			errs = append(errs, s.Broker.Close())
@@ -258,7 +260,7 @@ func (s *Stack) Check() error {
 	if s.Broker == nil {
 		return errors.Join(s.Database.Check(), errors.New("there is no broker: its start failed"))
 	}
-	return errors.Join(s.Database.Check(), s.Broker.Check())
+	return errors.Join(s.Database.Check(), s.Broker.Check(), s.forEachDestination(broker.Broker.Check))
 }
 
 // containerEngine returns the container engine. The first call searches for it.

@@ -100,5 +100,5 @@ func (d Descriptor) WithDefaultTime(f faults.Fault) faults.Fault {
 }
 
 func isBrokerRefusal(f faults.Fault) bool {
-	return f.Do == faults.Refuse && f.At != nil && f.At.Link.Server == faults.Broker
+	return f.Do == faults.Refuse && f.At != nil && f.At.Link.Server.Base() == faults.Broker
 }

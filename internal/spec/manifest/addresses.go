@@ -19,6 +19,8 @@ type Addresses struct {
 	App AppAddress
 	// Services holds the address of each side service, by its name.
 	Services map[string]ServiceAddress
+	// Destinations holds the address of each further destination, by its name.
+	Destinations map[string]DestinationAddress
 	// Topic is the name of the trial's own topic. Stream is the name of the JetStream stream that stores this
 	// topic.
 	Topic, Stream string

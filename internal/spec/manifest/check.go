@@ -29,6 +29,7 @@ func ClaimNames() []string {
 	return []string{
 		"writes-survive-broker-outage", "survives-silent-connections", perCustomerOrderClaim, "position-never-passes-delivery", "wal-is-bounded",
 		oneOwnerClaim, "event-matches-row", "event-in-transaction", "one-event-per-change", "every-change-has-event", eventsInOrderClaim, "no-deadlock",
+		"others-not-held-up", "others-get-no-duplicates",
 	}
 }
 
@@ -53,6 +54,7 @@ func checkTarget(t Target, f *problemList) {
 		f.add("name", "%q cannot be part of a file's name; use up to 64 letters, digits, dots, dashes and underscores", t.Name)
 	}
 	f.serviceNames, f.hasSharedURL, f.hasTLS = t.ServiceNames(), t.HasSharedURL(), t.TLS
+	f.destinationNames = DestinationNames(t.Manifest)
 	checkBuild(t.Build, f)
 	checkServices(t, f)
 	checkSetup(t, f)
@@ -60,6 +62,7 @@ func checkTarget(t Target, f *problemList) {
 	checkDatabase(t.Manifest, f)
 	checkBroker(t.Broker, f)
 	checkAnswer(t, f)
+	checkDestinations(t, f)
 	checkDeadLetters(t, f)
 	checkOutbox(t.Manifest, f)
 	checkClock(t.Manifest, f)

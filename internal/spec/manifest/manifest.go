@@ -39,6 +39,8 @@ type Manifest struct {
 	Consumer *Consumer `yaml:"consumer,omitempty"`
 	// Consumers takes the place of Consumer if several programs apply the events. It is a map from a program's name.
 	Consumers map[string]Consumer `yaml:"consumers,omitempty"`
+	// Destinations is a map from a name to a further place to which the events go, beside Broker.
+	Destinations map[string]Destination `json:",omitempty" yaml:"destinations,omitempty"`
 	// State holds two queries that judge a consumer by the state that it keeps. It is nil for most targets.
 	State *State `yaml:"state,omitempty"`
 	// Handlers says how to read the effects of a target without a broker. It is set only with "broker: none".

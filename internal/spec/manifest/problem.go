@@ -53,8 +53,10 @@ type problemList struct {
 	positionByKey map[string]yamlfile.Position
 	problems      Problems
 	serviceNames  []string // the side services that templates may name
-	hasSharedURL  bool
-	hasTLS        bool
+	// destinationNames are the further destinations that templates may name.
+	destinationNames []string
+	hasSharedURL     bool
+	hasTLS           bool
 }
 
 func newProblemList(source string) *problemList {

@@ -234,17 +234,24 @@ func checkSavedValues(at string, save map[string]string, f *problemList) (names 
 
 // withServices returns the scope with the names of the manifest's side services, if the scope may use them.
 func (n templateScope) withServices(names []string) templateScope {
+	return withAddresses[ServiceAddress](n, "Services", names, "Host", "Port", "Addr")
+}
+
+// withAddresses fills a map of the scope's sample with an empty address for each name. An error lists the parts of each.
+func withAddresses[Address any](n templateScope, mapName string, names []string, parts ...string) templateScope {
 	sample := reflect.New(reflect.TypeOf(n.sampleData)).Elem()
 	sample.Set(reflect.ValueOf(n.sampleData))
-	field := sample.FieldByName("Services")
+	field := sample.FieldByName(mapName)
 	if !field.IsValid() {
 		return n
 	}
-	addresses := map[string]ServiceAddress{}
+	addresses := map[string]Address{}
 	n.allowedNames = slices.Clone(n.allowedNames)
 	for _, name := range names {
-		addresses[name] = ServiceAddress{}
-		n.allowedNames = append(n.allowedNames, ".Services."+name+".Host", ".Services."+name+".Port", ".Services."+name+".Addr")
+		addresses[name] = *new(Address)
+		for _, part := range parts {
+			n.allowedNames = append(n.allowedNames, "."+mapName+"."+name+"."+part)
+		}
 	}
 	field.Set(reflect.ValueOf(addresses))
 	n.sampleData = sample.Interface()

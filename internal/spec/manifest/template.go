@@ -87,6 +87,7 @@ type commonTemplateFields struct {
 type processTemplateFields struct {
 	commonTemplateFields
 	serviceTemplateFields
+	destinationTemplateFields
 	Port, Data string
 	TLS        TrustFiles
 }
@@ -147,6 +148,7 @@ func operationTemplateScope(saved []string) templateScope {
 type requestTemplateFields struct {
 	commonTemplateFields
 	serviceTemplateFields
+	destinationTemplateFields
 	Port, Data string
 	orderTemplateFields
 	Saved map[string]string
@@ -168,6 +170,7 @@ func newTemplateScope(sample any, saved []string) templateScope {
 		for field := range t.Fields() {
 			switch {
 			case field.Type == reflect.TypeFor[serviceTemplateFields](): // see withServices
+			case field.Type == reflect.TypeFor[destinationTemplateFields](): // see withDestinations
 			case field.Type == reflect.TypeFor[PostgresAddress](): // an error lists only one spelling
 			case field.Anonymous:
 				walk(prefix, field.Type)
@@ -202,7 +205,7 @@ func templateDependsOn(text string, saved []string, vary func(a *Addresses, word
 // checkTemplate expands a text with the scope's sample values. If that fails, it records a problem and returns
 // false.
 func checkTemplate(f *problemList, key, text string, n templateScope) (string, bool) {
-	n = n.withServices(f.serviceNames)
+	n = n.withServices(f.serviceNames).withDestinations(f.destinationNames)
 	out, err := expandTemplate(text, n.sampleData, "missingkey=error")
 	const sharedURL = ".Broker.SharedURL"
 	switch {

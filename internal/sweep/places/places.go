@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -58,8 +59,8 @@ func (f *Finder) Find(b Bug) (places []report.Place) {
 	if len(alone.Workload) == 0 || !liesOnPath(b.Property) || isMissingWithoutFaults {
 		return nil
 	}
-	calm, failed := f.traceOnce(alone), newFailure(b, history.NewView(b.History))
-	steps := failed.chooseSteps(b.pathIn(calm.View, token))
+	calm, failed := f.traceOnce(alone), newFailure(b, b.viewOf(b.History))
+	steps := failed.chooseSteps(b.pathIn(b.viewOf(calm.View.Events), token))
 	for _, step := range steps {
 		x, lines := step.Last(), calm.Lines(step.Last())
 		if reaction := failed.reaction(step); reaction != nil {
@@ -80,14 +81,19 @@ func (f *Finder) linesOfReaction(failed failure, step eventpath.Step, reaction *
 	// The waits that prove the violation come after the reaction, and take far longer.
 	attempts := failed.countAttempts(step, reaction)
 	replay := f.Trace(b.Scenario, func(h []history.Event) bool {
-		soFar := newFailure(b, history.NewView(h))
+		soFar := newFailure(b, b.viewOf(h))
 		x := soFar.reaction(step)
 		return x != nil && soFar.countAttempts(step, x) >= attempts
 	})
-	if x := newFailure(b, replay.View).reaction(step); x != nil && x.SentLabel() == reaction.SentLabel() {
+	if x := newFailure(b, b.viewOf(replay.View.Events)).reaction(step); x != nil && x.SentLabel() == reaction.SentLabel() {
 		return replay.Lines(x)
 	}
 	return nil
+}
+
+// viewOf leaves out the destinations that the bug is not about.
+func (b Bug) viewOf(h []history.Event) *history.View {
+	return history.NewView(history.At(h, faults.Server(b.Destination)))
 }
 
 // orderAlone returns a fault-free scenario with the calls on the bug's order, and the token of the bug's call in it. The

@@ -72,11 +72,6 @@ func newAnchorLocator(run *parsedRun, o Options) *anchorLocator {
 	return &anchorLocator{run, o, slices.SortedFunc(slices.Values(run.exchanges), history.CompareBySendTime)}
 }
 
-// findSites returns the places that match an anchor, in the order in which they occur in the run.
-func (l *anchorLocator) findSites(a Anchor) []anchorSite {
-	return l.forEachConsumer(func(l *anchorLocator) []anchorSite { return l.findSitesWithOneConsumer(a) })
-}
-
 func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 	switch a {
 	case FirstPublish:

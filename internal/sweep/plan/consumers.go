@@ -51,5 +51,5 @@ func areAlike(a, b eventpath.Step) bool {
 	if hasConsumer && a.Last().Program() != b.Last().Program() {
 		return false
 	}
-	return a.Kind == b.Kind && a.Changes == b.Changes
+	return a.Kind == b.Kind && a.Changes == b.Changes && a.Last().Link.Server == b.Last().Link.Server
 }

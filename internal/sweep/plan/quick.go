@@ -26,16 +26,21 @@ func QuickFaults() []faults.Kind { return []faults.Kind{faults.Kill, faults.Cut,
 
 // quickPlan returns the quick plan's cells for one run. The argument whole is the whole sweep's plan for that run.
 func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
-	d, publishes := newCellBuilder(run, o), newAnchorLocator(run, o).publishes()
+	d, destinations := newCellBuilder(run, o), newAnchorLocator(run, o).atEachDestination()
 	switch run.Name {
 	case RunStepwise:
-		d.addQuickCellsAtPublish(publishes, 0)
+		for _, at := range destinations {
+			d.addQuickCellsAtPublish(at.publishes(), 0)
+		}
 		d.addQuickCutAtSubscription()
 		d.addQuickCellsOfEachOrder()
 		d.addRefusals(refusalChooser{run, o}.forQuickPlan()...)
 	case RunBatch:
 		// In the middle of a batch, one event is out before the fault, and one more is waiting.
-		d.addQuickCellsAtPublish(publishes, len(publishes)/2)
+		for _, at := range destinations {
+			publishes := at.publishes()
+			d.addQuickCellsAtPublish(publishes, len(publishes)/2)
+		}
 		d.addQuickCutAtFirstAck()
 	}
 	d.assignSegments()
@@ -68,7 +73,7 @@ func quickCatalogueCells(all []Cell) (cells []Cell) {
 	for _, row := range Catalogue() {
 		own := slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return !row.IsQuick || c.CatalogueRowName != row.Name })
 		if !row.HasAllCellsInQuick {
-			own = firstCellOfEachConsumer(own)
+			own = withFirstCellOfEachDestination(firstCellOfEachConsumer(own), own)
 		}
 		for i := range own {
 			if row.HasOneOrderInQuick {

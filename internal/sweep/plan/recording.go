@@ -245,5 +245,5 @@ func (r *parsedRun) firstFiredFault() (on faults.Link, index int, fired bool) {
 	}
 	e := r.traffic.View.FiredFaults[0]
 	instance, err := faults.ParseInstance(history.InstanceOf(e.Fault.On))
-	return instance.To(history.ServerOf(e.Fault.On)), r.traffic.View.IndexOf(e), err == nil
+	return instance.To(history.ExactServerOf(e.Fault.On)), r.traffic.View.IndexOf(e), err == nil
 }

@@ -34,8 +34,8 @@ func refusalsOf(t *history.Traffic, e *history.Exchange, broker brokers.Kind) []
 	switch {
 	case !e.IsWork() || e.Push != nil:
 		return nil
-	case e.Link.Server == faults.Broker:
-		d, request := brokers.Of(broker), t.WireEventAt(e.ReceivedIndex)
+	case e.Server() == faults.Broker:
+		d, request := descriptorAt(t, e, broker), t.WireEventAt(e.ReceivedIndex)
 		return slices.DeleteFunc(d.DefaultRefusals, func(with faults.Refusal) bool {
 			return e.Kind != label.KindPublish || !d.CanRefuse(with, request.Answers)
 		})
@@ -74,7 +74,7 @@ func (d *cellBuilder) addRefusals(requests ...refusedRequest) {
 	}
 	for _, r := range requests {
 		f := faults.Fault{At: d.pointOnAnyReplica(r.Exchange, faults.Before), Do: faults.Refuse, With: r.with}
-		d.addCell(brokers.Of(d.options.Broker).WithDefaultTime(f), rankRefusal)
+		d.addCell(descriptorAt(d.run.traffic, r.Exchange, d.options.Broker).WithDefaultTime(f), rankRefusal)
 	}
 }
 
@@ -98,8 +98,10 @@ func (c refusalChooser) forWholeSweep() (list []refusedRequest) {
 	case c.run.Name == RunBatch && c.options.PointFilter == "":
 		// A publisher may mark a whole batch although one of its events was refused. A broker may also refuse one entry
 		// of a request only if the request has several.
-		if publishes := newAnchorLocator(c.run, c.options).publishes(); len(publishes) > 1 {
-			return c.withEveryRefusal(publishes[len(publishes)/2])
+		for _, at := range newAnchorLocator(c.run, c.options).atEachDestination() {
+			if publishes := at.publishes(); len(publishes) > 1 {
+				list = append(list, c.withEveryRefusal(publishes[len(publishes)/2])...)
+			}
 		}
 	case c.run.Name != RunStepwise:
 	case c.options.PointFilter != "": // the user may name any request
@@ -178,7 +180,7 @@ func (c refusalChooser) spreadRefusals(requests history.Exchanges) (list []refus
 	}
 	for _, e := range requests {
 		for _, r := range c.withEveryRefusal(e) {
-			if !slices.ContainsFunc(list, func(met refusedRequest) bool { return met.with == r.with }) {
+			if !slices.ContainsFunc(list, func(met refusedRequest) bool { return met.with == r.with && met.Link.Server == r.Link.Server }) {
 				list = append(list, r)
 			}
 		}
@@ -198,7 +200,7 @@ func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
 			requests = onPath
 		}
 		requests = eventpath.WithHandlersInFixedOrder(requests)
-		publish := requests.First((*history.Exchange).PublishesOrWritesEffect)
+		publishes := firstPublishToEachDestination(requests)
 		commit := requests.Last(func(e *history.Exchange) bool { return e.Kind == label.KindCommit })
 		write := requests.Last(mayWrite)
 		switch {
@@ -211,7 +213,7 @@ func (c refusalChooser) forQuickPlan() (list []refusedRequest) {
 			write = nil
 		}
 		outboxWrite := requests.First(func(e *history.Exchange) bool { return isOutboxWrite[e] })
-		for _, e := range slices.Compact(history.Exchanges{publish, outboxWrite, write, commit}) {
+		for _, e := range slices.Compact(append(publishes, outboxWrite, write, commit)) {
 			if e != nil {
 				list = append(list, c.withEveryRefusal(e)[0])
 			}

@@ -97,7 +97,7 @@ func (c Condition) isTrueAt(run *parsedRun, s anchorSite, earlier []anchorSite) 
 	case FirstOfRole:
 		return !slices.ContainsFunc(earlier, func(other anchorSite) bool { return other.link.Role == s.link.Role })
 	case Streaming:
-		return run.usesReplicationStream && s.link.Server == faults.Broker
+		return run.usesReplicationStream && s.link.Server.Base() == faults.Broker
 	}
 	return true
 }

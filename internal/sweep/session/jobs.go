@@ -120,7 +120,7 @@ func (s *Session) OnChosenServers(target targets.Target) (targets.Target, error)
 func (s *Session) CheckRefusals(target targets.Target, list []faults.Fault) error {
 	database := databases.Of(cmp.Or(s.chosenDatabase(), databases.Kind(target.Database.Kind)))
 	for i, f := range list {
-		if err := cmp.Or(brokers.Of(s.brokerKindFor(target)).CheckFault(f), database.CheckFault(f)); err != nil {
+		if err := cmp.Or(trial.DestinationOf(f, target, brokers.Of(s.brokerKindFor(target))).CheckFault(f), database.CheckFault(f)); err != nil {
 			return sweep.InputErrorf("fault %d: %v", i+1, err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
@@ -14,7 +15,10 @@ import (
 
 // eventKey identifies an event and its duplicates. The type is part of it, because an app with a bug may give all events
 // of an order one id.
-type eventKey struct{ order, id, eventType string }
+type eventKey struct {
+	order, id, eventType string
+	destination          faults.Server
+}
 
 // candidatesFor returns the calls that a new event may belong to, the likeliest first. Those are the calls that lack an
 // event of its type. The caller holds the lock.
@@ -22,8 +26,8 @@ func (o *Operations) candidatesFor(key eventKey) []*operationCall {
 	rankByCall := map[*operationCall]int{}
 	var list []*operationCall
 	for _, c := range o.callsByOrder[key.order] {
-		missing := c.MissingEvents(c.eventTypes)
-		isDue, rank := c.isCommitted && !c.hasNoEvent, 0
+		missing, isDue := o.missingAt(key.destination, c)
+		rank := 0
 		switch namesType := slices.Contains(missing, key.eventType); {
 		case !namesType && !slices.Contains(missing, history.AnyType):
 			continue
@@ -46,7 +50,7 @@ func (o *Operations) ownerOfExtraEvent(key eventKey) *operationCall {
 	calls := o.callsByOrder[key.order]
 	for _, mustHaveType := range []bool{true, false} {
 		for _, c := range slices.Backward(calls) {
-			if c.isCommitted && (!mustHaveType || slices.Contains(c.eventTypes, key.eventType)) {
+			if c.isCommitted && (!mustHaveType || slices.Contains(c.eventTypesAt[key.destination], key.eventType)) {
 				return c
 			}
 		}
@@ -79,7 +83,8 @@ func (o *Operations) tokenOfEvent(key eventKey, rowsByCall map[string][]printedC
 		!slices.ContainsFunc(rowsByCall[first.token], func(row printedChange) bool { return o.mayBeOutboxRow(first, row) }) {
 		owner = first
 	}
-	owner.eventIDs, owner.eventTypes, o.tokenByEvent[key] = append(owner.eventIDs, key.id), append(owner.eventTypes, key.eventType), owner.token
+	owner.eventIDs, o.tokenByEvent[key] = append(owner.eventIDs, key.id), owner.token
+	owner.eventTypesAt[key.destination] = append(owner.eventTypesAt[key.destination], key.eventType)
 	return owner.token
 }
 
@@ -114,7 +119,7 @@ func (r *Reader) assignEvents(ctx context.Context) (err error) {
 			if m.Order == "" || r.Operations.isToken(m.Order) {
 				continue
 			}
-			key := eventKey{r.OrderToken(m.Order), m.EventID, m.Type}
+			key := eventKey{r.OrderToken(m.Order), m.EventID, m.Type, r.destination}
 			if rowsByCall == nil && r.Operations.isAmbiguous(key) {
 				if rowsByCall, err = r.Commits.rowsByCall(ctx); err != nil {
 					return err
@@ -134,7 +139,7 @@ func (r *Reader) tokenOfEvent(order, id, eventType string) string {
 	if r.Operations == nil || r.Operations.isToken(token) {
 		return token
 	}
-	return r.Operations.tokenOfEvent(eventKey{token, id, eventType}, nil)
+	return r.Operations.tokenOfEvent(eventKey{token, id, eventType, r.destination}, nil)
 }
 
 // findCallsWithoutEvent looks at the calls whose events nobody knows yet. No event is due for one that has written nothing

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
@@ -55,8 +56,9 @@ type operationCall struct {
 	// isLearning means that nobody knows the operation's events yet. hasNoEvent then means that the call wrote none.
 	isLearning, hasNoEvent bool
 	outcome                history.Outcome
-	// eventIDs and eventTypes describe the events that belong to the call.
-	eventIDs, eventTypes []string
+	// eventIDs and eventTypesAt describe the events that belong to the call. The first destination has the empty key.
+	eventIDs     []string
+	eventTypesAt map[faults.Server][]string
 }
 
 func (c *operationCall) createsOrder() bool { return c.token == c.Order }
@@ -77,7 +79,7 @@ func NewOperations(m manifest.Manifest, named []string, learned history.Learned)
 // add registers a call. The caller holds the lock.
 func (o *Operations) add(token, name, order string) *operationCall {
 	defined := o.manifest.Operations[name]
-	c := &operationCall{token: token, isGone: defined.Gone != ""}
+	c := &operationCall{token: token, isGone: defined.Gone != "", eventTypesAt: map[faults.Server][]string{}}
 	c.Name, c.Order, c.Events, c.AreEventsUnlisted = name, order, defined.Events, defined.Events == nil
 	_, query := defined.Query()
 	if c.Query = cmp.Or(query, o.manifest.Committed); defined.Changes != "" {

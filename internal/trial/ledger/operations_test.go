@@ -31,7 +31,7 @@ func TestAnEventBelongsToTheCopyThatWroteIt(t *testing.T) {
 		if c.isCommitSeenFirst {
 			read()
 		}
-		got := o.tokenOfEvent(eventKey{"o1", eventID, "Noted"}, c.rowsByCall)
+		got := o.tokenOfEvent(eventKey{order: "o1", id: eventID, eventType: "Noted"}, c.rowsByCall)
 		if read(); got != c.want || !c.isCommitSeenFirst && !o.callByToken[got].isCommitted {
 			t.Errorf("%s: the event belongs to %s (committed: %t), want %s", name, got, o.callByToken[got].isCommitted, c.want)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
@@ -125,20 +126,22 @@ func (r *Reader) OrderToken(value string) string {
 // is final only after all committed rows have been read.
 func (r *Reader) ResolveOrderTokens(e properties.Event) {
 	if w := e.Wire; w != nil {
-		w.Order = r.tokenOfEvent(w.Order, w.EventID, r.Recorder.EventType(w, 0))
+		at := r.at(history.ExactServerOf(w.Link))
+		w.Order = at.tokenOfEvent(w.Order, w.EventID, r.Recorder.EventType(w, 0))
 		for i := range w.More {
-			w.More[i].Order = r.tokenOfEvent(w.More[i].Order, w.More[i].EventID, r.Recorder.EventType(w, i+1))
+			w.More[i].Order = at.tokenOfEvent(w.More[i].Order, w.More[i].EventID, r.Recorder.EventType(w, i+1))
 		}
 	}
 	if e.Ledger == nil {
 		return
 	}
+	_, destination := history.SplitNameOf(e.Ledger)
 	for _, list := range [][]properties.Message{e.Ledger.Log, e.Ledger.Unroutable, e.Ledger.Overlooked} {
 		for i := range list {
 			m := &list[i]
 			token, err := r.orders.resolveOrderToken(m.Order, r.orderByRowID)
 			if err == nil && m.Unread == "" {
-				token = r.tokenOfEvent(m.Order, m.EventID, m.Type)
+				token = r.at(destination).tokenOfEvent(m.Order, m.EventID, m.Type)
 			}
 			if err != nil {
 				*m = properties.Message{Position: m.Position, Part: m.Part, Unread: explainAmbiguousOrderError(err).Error()}

@@ -64,6 +64,10 @@ type Reader struct {
 	// LastSnapshot is the content of the ledgers when they were last read.
 	LastSnapshot Snapshot
 
+	// further has a reader for the log of each destination after the first. Only those have a destination.
+	further     []*Reader
+	destination faults.Server
+
 	setup              setupTraces
 	orders             *orderIndex
 	orderByRowID       orderByRowID // includes the rows from all earlier reads
@@ -196,7 +200,7 @@ func (r *Reader) readAndRecord(ctx context.Context, final bool) error {
 	if err := r.readDeadLetters(ctx, final); err != nil {
 		return err
 	}
-	for _, l := range r.LastSnapshot.toHistoryLedgers() {
+	for _, l := range append(r.LastSnapshot.toHistoryLedgers(), r.takeFurtherLedgers()...) {
 		if l.Final = final; final || r.isNewContent(l) {
 			r.Recorder.AddLedger(l)
 		}
@@ -224,7 +228,7 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 		return err
 	}
 	// The state comes after the backlog, so that it includes what the consumers did with each message that has left it.
-	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readBrokerLog, r.assignEvents, r.readAppliedEffects, r.readBacklog, r.readState} {
+	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readBrokerLog, r.assignEvents, r.readFurtherLogs, r.readAppliedEffects, r.readBacklog, r.readState} {
 		if err := read(ctx); err != nil {
 			return err
 		}

@@ -27,8 +27,7 @@ type setupTraces struct {
 // duplicates of these messages. Call it before any process starts.
 func (r *Reader) IgnoreSetup(ctx context.Context) error {
 	s := setupTraces{
-		rows: map[properties.Row]bool{}, messages: map[string]bool{}, messageShapes: map[string]bool{}, eventIDs: map[string]bool{},
-		effectCounts: map[properties.Effect]int{}, transientConsumers: map[string]bool{},
+		rows: map[properties.Row]bool{}, effectCounts: map[properties.Effect]int{}, transientConsumers: map[string]bool{},
 	}
 	rows, err := r.queryCommittedRows(ctx)
 	if err != nil {
@@ -40,16 +39,8 @@ func (r *Reader) IgnoreSetup(ctx context.Context) error {
 	if err := r.handlerLog.ignoreEffectsOfSetup(ctx, rows); err != nil {
 		return err
 	}
-	log, err := r.Stream.Log(ctx, 0)
-	if err != nil {
-		return fmt.Errorf("read the messages of the setup: %w", err)
-	}
-	for _, m := range slices.Concat(log.Messages, log.Unroutable) {
-		exact, shape := r.identify(r.decode(m))
-		s.messages[exact], s.messageShapes[shape] = true, true
-		for _, e := range r.EventReader.Events(r.decode(m)) {
-			s.eventIDs[e.ID] = true
-		}
+	if err := r.readMessagesOfSetup(ctx, &s); err != nil {
+		return err
 	}
 	if err := r.readAppliedEffects(ctx); err != nil {
 		return err
@@ -67,6 +58,22 @@ func (r *Reader) IgnoreSetup(ctx context.Context) error {
 	}
 	r.State.RememberInitial(ctx)
 	r.setup, r.LastSnapshot, r.Recorder.IsFromSetup = s, Snapshot{}, r.isFromSetup
+	return r.ignoreSetupAtFurtherDestinations(ctx)
+}
+
+func (r *Reader) readMessagesOfSetup(ctx context.Context, s *setupTraces) error {
+	s.messages, s.messageShapes, s.eventIDs = map[string]bool{}, map[string]bool{}, map[string]bool{}
+	log, err := r.Stream.Log(ctx, 0)
+	if err != nil {
+		return fmt.Errorf("read the messages of the setup: %w", err)
+	}
+	for _, m := range slices.Concat(log.Messages, log.Unroutable) {
+		exact, shape := r.identify(r.decode(m))
+		s.messages[exact], s.messageShapes[shape] = true, true
+		for _, e := range r.EventReader.Events(r.decode(m)) {
+			s.eventIDs[e.ID] = true
+		}
+	}
 	return nil
 }
 

@@ -91,6 +91,9 @@ func (c *Collector) AddAckWait(timeout time.Duration) {
 
 // ObserveWire notes the destinations that an observation names, and a message on its way to the broker.
 func (c *Collector) ObserveWire(o wire.Observation) {
+	if o.Link.Server.DestinationName() != "" { // the diagnosis is about the first destination
+		return
+	}
 	c.withLock(func() {
 		c.destinations.Observe(o)
 		if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(c.observations.PublishedMessages) < maxSamples {

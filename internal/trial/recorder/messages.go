@@ -35,6 +35,9 @@ func (r *Recorder) CountOnlyEventsOf(rules *manifest.EventReader) { r.countedEve
 // is no other message.
 func (r *Recorder) IsOtherMessage(link faults.Link, m *frame.Message) bool {
 	rules := r.countedEvents.Load()
+	if d := r.further[link.Server]; d != nil && rules != nil {
+		rules = d.eventReader
+	}
 	return rules != nil && !link.Is(faults.Consumer) && len(rules.Events(MessageOf(m))) == 0
 }
 
@@ -54,12 +57,12 @@ func (r *Recorder) EventsIn(m *frame.Message) []properties.Carried {
 	return events
 }
 
-func (r *Recorder) eventsWithTypesIn(m *frame.Message) (events []properties.Carried, types []string) {
-	message := r.eventReader.Decode(MessageOf(m))
-	if r.IsFromSetup != nil && r.IsFromSetup(message) {
+func (d *Destination) eventsWithTypesIn(m *frame.Message) (events []properties.Carried, types []string) {
+	message := d.eventReader.Decode(MessageOf(m))
+	if d.IsFromSetup != nil && d.IsFromSetup(message) {
 		return nil, nil
 	}
-	for _, e := range r.eventReader.Events(message) {
+	for _, e := range d.eventReader.Events(message) {
 		if e.Err == nil && e.Event {
 			events, types = append(events, properties.Carried{Order: e.Order, EventID: e.ID}), append(types, e.Type)
 		}

@@ -30,11 +30,10 @@ type Recorder struct {
 	StartTime time.Time
 	// Deliveries shares the recorder's mutex, so it always agrees with the history.
 	Deliveries *Deliveries
-	// IsFromSetup reports whether the setup steps have caused a message, which then carries no event of the trial. The
-	// function may be nil. Set it before the first [Recorder.Observe].
-	IsFromSetup func(manifest.Message) bool
+	// Destination is the first one.
+	Destination
 
-	eventReader   *manifest.EventReader
+	further       map[faults.Server]*Destination
 	countedEvents atomic.Pointer[manifest.EventReader] // nil if every message counts as a publish
 	orderFinder   *manifest.OrderFinder
 
@@ -44,14 +43,12 @@ type Recorder struct {
 	compactorMu sync.Mutex
 	compactor   history.Compactor
 
-	mu                  sync.Mutex
-	events              []properties.Event
-	wallClock           wallClock
-	changed             chan struct{}
-	publishResults      publishResults
-	nackObserver        broker.NackObserver        // nil unless the stream has to know of nacks
-	declarationObserver broker.DeclarationObserver // nil unless the stream has to know of declarations
-	rereads             rereadTracker
+	mu           sync.Mutex
+	events       []properties.Event
+	wallClock    wallClock
+	changed      chan struct{}
+	nackObserver broker.NackObserver // nil unless the stream has to know of nacks
+	rereads      rereadTracker
 	// typesByWire holds the types of the events that each message carries, if the manifest reads them.
 	typesByWire map[*properties.Wire][]string
 	// ledgerChangeCount is the number of events that may have changed a ledger.
@@ -70,9 +67,10 @@ type Recorder struct {
 // New returns an empty recorder. The parameter reader finds the events in broker messages. The parameter orders
 // finds the trial's orders in database rows.
 func New(reader *manifest.EventReader, orders *manifest.OrderFinder, now func() time.Time) *Recorder {
-	r := &Recorder{StartTime: now(), eventReader: reader, orderFinder: orders, changed: make(chan struct{}), rereads: rereadTracker{}}
+	r := &Recorder{StartTime: now(), orderFinder: orders, changed: make(chan struct{}), rereads: rereadTracker{}}
 	r.clock.realNow, r.clock.stepped = now, make(chan struct{})
 	r.typesByWire = map[*properties.Wire][]string{}
+	r.eventReader, r.further = reader, map[faults.Server]*Destination{}
 	r.fold = outlook.New(r.findOrder)
 	r.Deliveries = newDeliveries(&r.mu)
 	return r
@@ -87,10 +85,10 @@ func (r *Recorder) ReportPublishesTo(stream broker.Stream) {
 	r.declarationObserver, _ = stream.(broker.DeclarationObserver)
 }
 
-func (r *Recorder) reportDeclarations(list []frame.Destination) {
-	for _, d := range list {
-		if r.declarationObserver != nil && d.Use == frame.Declared {
-			r.declarationObserver.ObserveDeclaration(d)
+func (d *Destination) reportDeclarations(list []frame.Destination) {
+	for _, named := range list {
+		if d.declarationObserver != nil && named.Use == frame.Declared {
+			d.declarationObserver.ObserveDeclaration(named)
 		}
 	}
 }
@@ -218,7 +216,7 @@ func (r *Recorder) TimeSinceTrialStart(wall time.Time) time.Duration {
 // wire.Board.
 func (r *Recorder) Observe(o wire.Observation) {
 	if o.Kind == wire.Noted {
-		r.reportDeclarations(o.Event.Destinations)
+		r.At(o.Link.Server).reportDeclarations(o.Event.Destinations)
 		return
 	}
 	w, types := r.toWireEvent(o)
@@ -233,9 +231,13 @@ func (r *Recorder) Observe(o wire.Observation) {
 		r.typesByWire[w] = types
 	}
 	w.Again = r.rereads.isWorkReadAgain(o)
-	r.Deliveries.observe(o)
-	r.publishResults.observe(o)
-	if o.Event.TransactionOutcome == history.EndedCommit && !o.Event.Idle || o.Kind == properties.WireOneWay || o.Link.Server == faults.Broker && o.Label != "" {
+	if r.further[o.Link.Server] == nil {
+		r.Deliveries.observe(o)
+	}
+	r.At(o.Link.Server).publishResults.observe(o)
+	isCommit := o.Event.TransactionOutcome == history.EndedCommit && !o.Event.Idle
+	isAtDestination := o.Link.Server.Base() == faults.Broker && o.Label != ""
+	if isCommit || isAtDestination || o.Kind == properties.WireOneWay {
 		r.ledgerChangeCount++
 	}
 	r.append(properties.Event{Kind: properties.KindWire, Wire: w})
@@ -258,11 +260,11 @@ func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTyp
 		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.DeliveryTag
 		if kind := label.KindOf(o.Label); kind == label.KindPublish || kind == label.KindDeliver || kind == label.KindGet {
 			var events []properties.Carried
-			events, eventTypes = r.eventsWithTypesIn(m)
+			events, eventTypes = r.At(o.Link.Server).eventsWithTypesIn(m)
 			w.Carry(events)
 		}
 		if IsPublish(o) {
-			digest := sha256.Sum256([]byte(m.Subject + "\x00" + m.Key))
+			digest := sha256.Sum256([]byte(o.Link.Server.DestinationName() + m.Subject + "\x00" + m.Key))
 			w.Route = hex.EncodeToString(digest[:4])
 		}
 	}

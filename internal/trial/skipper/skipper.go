@@ -170,7 +170,7 @@ func (s *Skipper) areServersAsleep(room wire.SkipRoom) bool {
 	}
 	holdsMessage := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.Pace().IsBrokerAtWork() })
 	if room.MayAwaitBroker || holdsMessage {
-		_, isAsleep = s.broker.Sleeping([]int{s.Stack.Broker.LocalPID()})
+		_, isAsleep = s.broker.Sleeping(s.Stack.DestinationPIDs())
 	}
 	return isAsleep
 }

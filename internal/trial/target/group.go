@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,17 +12,15 @@ import (
 	"sync"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/host/proc"
-
-	"github.com/outboxtest/outboxtest/internal/spec/databases"
-	"github.com/outboxtest/outboxtest/internal/spec/manifest"
-
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/database/pgbouncer"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/receiver"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
@@ -129,7 +128,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, db databas
 			if in.Addresses.Services, err = g.services.addressesFor(in.container); err != nil {
 				return err
 			}
-			if err := l.leadToApp(in); err != nil {
+			if err := cmp.Or(l.leadToApp(in), l.leadToDestinations(g.Board, in)); err != nil {
 				return err
 			}
 			if in.IsPooled {

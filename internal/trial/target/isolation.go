@@ -44,6 +44,7 @@ type isolation struct {
 	dialApp       func(context.Context) (net.Conn, error) // nil unless the instance may call the app
 	namespace     *isolate.Namespace                      // nil until open
 	dialed        dialedDatabases
+	destinations  []isolate.Destination
 	mysql         *login.MySQL // nil unless the database speaks that protocol
 }
 
@@ -100,6 +101,7 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 			s.entrances[faults.Broker].Admit(client, firstBytes, toBroker)
 		}
 	}}
+	routes.Destinations = s.destinations
 	routes.DialApp, routes.AppPort, routes.OfferTLS = s.dialApp, l.Target.App.Port, s.tlsOffer()
 	if _, hasBroker := s.entrances[faults.Broker]; hasBroker {
 		routes.Broker = isolate.Protocol(s.brokerKind())

@@ -46,6 +46,8 @@ type Launcher struct {
 	Log                     *slog.Logger
 	// Clock is the clock of the current trial's processes. It is nil for the real clock.
 	Clock *clock.Clock
+	// Destinations are those after the first. Prepare sets the field.
+	Destinations []*Destination
 
 	connectWorker *debezium.Worker       // set by Prepare if the relay is a Kafka Connect worker
 	schemaSlots   []database.LogicalSlot // set by Prepare
@@ -64,6 +66,9 @@ func (l *Launcher) Prepare(ctx context.Context) error {
 		return err
 	}
 	if err := l.prepareTLS(); err != nil {
+		return err
+	}
+	if err := l.startDestinations(ctx); err != nil {
 		return err
 	}
 	if err := l.PrepareImages(ctx); err != nil {

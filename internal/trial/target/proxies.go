@@ -32,7 +32,7 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance, database string) 
 			return in.isolation.addProxy(board, in.ID.To(server), upstream, protocol)
 		}
 		if in.container == nil && server == faults.Broker && l.Target.HasSharedURL() && in.group != nil {
-			return in.group.addLine(in, in.ID.Is(l.PublisherRole()), upstream, protocol)
+			return in.group.addLine(in, server, in.ID.Is(l.PublisherRole()), upstream, protocol)
 		}
 		if in.container == nil {
 			return board.Link(in.ID.To(server), upstream, protocol)
@@ -56,23 +56,25 @@ func (l *Launcher) addProxies(board *wire.Board, in *Instance, database string) 
 }
 
 // addLine creates a proxy to the destination that gets its connections from the switchboard, and returns its address.
-func (g *Group) addLine(in *Instance, isPublisher bool, upstream string, protocol wire.Protocol) (string, error) {
-	addr, err := g.switchboard.Addr(in.ID)
+func (g *Group) addLine(in *Instance, server faults.Server, isPublisher bool, upstream string, protocol wire.Protocol) (string, error) {
+	addr, err := g.switchboard.Addr(in.ID.To(server))
 	if err != nil {
 		return "", err
 	}
-	entrance, err := g.Board.NewEntrance(in.ID.To(faults.Broker), addr, upstream, protocol)
+	entrance, err := g.Board.NewEntrance(in.ID.To(server), addr, upstream, protocol)
 	g.lines = append(g.lines, switchboardLine{
-		Instance: in.ID, IsPublisher: isPublisher, Admit: func(client *net.TCPConn) { entrance.Admit(client, nil, nil) },
+		Instance: in.ID, Server: server, IsPublisher: isPublisher, Admit: func(client *net.TCPConn) { entrance.Admit(client, nil, nil) },
 		Process: in.newestLocalProcess,
 	})
 	return addr, err
 }
 
+// nowhere is an address that refuses every connection.
+const nowhere = "127.0.0.1:0"
+
 // addReceiver creates the link on which the destination calls a consumer. The consumer itself has nothing to dial, so its
 // address is one that refuses every connection.
 func (g *Group) addReceiver(in *Instance) (string, error) {
-	const nowhere = "127.0.0.1:0"
 	link, err := g.Board.NewEntrance(in.ID.To(faults.Broker), nowhere, "", g.receivers.NewCodec)
 	g.receivers.Replicas = append(g.receivers.Replicas, receiver.Replica{Link: link, Dial: in.dial, IsReady: func() bool {
 		s := in.Status()

@@ -113,7 +113,13 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string,
 	if err != nil {
 		return fmt.Errorf("make a stream for the app that makes the schema: %w", err)
 	}
-	defer func() { err = errors.Join(err, stream.Drop(context.WithoutCancel(ctx))) }()
+	defer func() {
+		err = errors.Join(err, stream.Drop(context.WithoutCancel(ctx)), l.DropDestinationStreams(context.WithoutCancel(ctx)))
+	}()
+	if err := l.CreateDestinationStreams(ctx); err != nil {
+		return err
+	}
+	var board *wire.Board
 	app := &Instance{ID: faults.App.Instance(0)}
 	if app.container, err = l.newContainer(ctx, app.ID.Role); err != nil {
 		return err
@@ -123,13 +129,16 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string,
 		defer func() { err = errors.Join(err, app.container.remove()) }()
 	}
 	if app.container != nil || l.Target.Isolate || l.Target.TLS { // such an app reaches the servers only through proxies
-		board := l.NewBoard(wire.Options{Log: l.Log})
+		board = l.NewBoard(wire.Options{Log: l.Log})
 		defer func() { err = errors.Join(err, board.Close()) }()
 		if databaseAddr, brokerAddr, err = l.addProxies(board, app, database); err != nil {
 			return err
 		}
 	}
 	app.Addresses = l.instanceAddresses(app.ID, database, databaseAddr, brokerAddr, stream)
+	if err := l.leadToDestinations(board, app); err != nil {
+		return err
+	}
 	if l.Target.HasSharedURL() {
 		app.Addresses.Broker.SharedURL = app.Addresses.Broker.URL
 	}

@@ -144,7 +144,11 @@ func (l *Launcher) assignPortAndFiles(in *Instance, templates map[string]string,
 // passwordsIn returns the passwords in an instance's addresses, both plain and escaped as in a URL.
 func passwordsIn(a manifest.Addresses) []string {
 	var list []string
-	for _, password := range []string{a.Database.Password, a.Broker.Password} {
+	passwords := []string{a.Database.Password, a.Broker.Password}
+	for _, d := range a.Destinations {
+		passwords = append(passwords, d.Password)
+	}
+	for _, password := range passwords {
 		list = append(list, password)
 		_, inURL, _ := strings.Cut(url.UserPassword("", password).String(), ":")
 		if escaped := url.QueryEscape(password); inURL != password || escaped != password {

@@ -14,6 +14,7 @@ import (
 // switchboardLine is the way from the switchboard to the proxy of one instance.
 type switchboardLine struct {
 	Instance faults.Instance
+	Server   faults.Server
 	// IsPublisher is true if the instance's role takes the events out of the outbox.
 	IsPublisher bool
 	// Process returns the instance's running process, or nil.
@@ -32,31 +33,31 @@ type switchboard struct {
 	goroutines sync.WaitGroup
 
 	mu                  sync.Mutex
-	listenerByInstance  map[faults.Instance]*net.TCPListener // the shared listener has the zero key
+	listenerByLink      map[faults.Link]*net.TCPListener // the shared listener has no instance
 	lines               []switchboardLine
 	reportUnknownCaller func(why string, hasHungUp bool)
 }
 
 // SharedAddr returns the host:port that belongs to no instance.
-func (s *switchboard) SharedAddr() (string, error) { return s.Addr(faults.Instance{}) }
+func (s *switchboard) SharedAddr() (string, error) { return s.Addr(faults.Link{Server: faults.Broker}) }
 
 // Addr returns the instance's own host:port. A connection to it counts as the instance's, unless another instance is
 // known to have opened it.
-func (s *switchboard) Addr(id faults.Instance) (string, error) {
+func (s *switchboard) Addr(id faults.Link) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.listenerByInstance[id] == nil {
+	if s.listenerByLink[id] == nil {
 		listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 		if err != nil {
 			return "", fmt.Errorf("listen for the connections to the destination: %w", err)
 		}
-		if s.listenerByInstance == nil {
-			s.listenerByInstance = map[faults.Instance]*net.TCPListener{}
+		if s.listenerByLink == nil {
+			s.listenerByLink = map[faults.Link]*net.TCPListener{}
 		}
-		s.listenerByInstance[id] = listener
+		s.listenerByLink[id] = listener
 		s.goroutines.Go(func() { s.accept(listener, id) })
 	}
-	return s.listenerByInstance[id].Addr().String(), nil
+	return s.listenerByLink[id].Addr().String(), nil
 }
 
 // Connect replaces the lines. The switchboard closes a connection to the shared address whose instance it cannot find,
@@ -80,16 +81,16 @@ func (s *switchboard) Close() (err error) {
 		return nil
 	}
 	s.mu.Lock()
-	for _, listener := range s.listenerByInstance {
+	for _, listener := range s.listenerByLink {
 		err = errors.Join(err, listener.Close())
 	}
-	clear(s.listenerByInstance)
+	clear(s.listenerByLink)
 	s.mu.Unlock()
 	s.goroutines.Wait()
 	return err
 }
 
-func (s *switchboard) accept(listener *net.TCPListener, dialled faults.Instance) {
+func (s *switchboard) accept(listener *net.TCPListener, dialled faults.Link) {
 	for {
 		client, err := listener.AcceptTCP()
 		if errors.Is(err, net.ErrClosed) {
@@ -100,11 +101,12 @@ func (s *switchboard) accept(listener *net.TCPListener, dialled faults.Instance)
 	}
 }
 
-func (s *switchboard) route(client *net.TCPConn, dialled faults.Instance) {
+func (s *switchboard) route(client *net.TCPConn, dialled faults.Link) {
 	s.mu.Lock()
 	lines, report := s.lines, s.reportUnknownCaller
 	s.mu.Unlock()
-	line, err := findCaller(lines, client, dialled)
+	lines = slices.DeleteFunc(slices.Clone(lines), func(l switchboardLine) bool { return l.Server != dialled.Server })
+	line, err := findCaller(lines, client, dialled.Instance)
 	if err == nil {
 		line.Admit(client)
 		return

@@ -47,7 +47,7 @@ func TestAConnectionGoesToTheInstanceThatOpenedIt(t *testing.T) {
 				})
 			}
 			s.Connect(lines, func(why string, _ bool) { got <- why })
-			addr, err := s.Addr(c.dialled)
+			addr, err := s.Addr(faults.Link{Instance: c.dialled})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -17,6 +17,9 @@ import (
 // produced all the data that the rules read. A run with faults must have injected every planned fault.
 func ReasonsNotToPass(f *facts.Facts) []string {
 	list := faultNotInjectedReasons(f)
+	for _, at := range f.Further {
+		list.add(furtherDestinationReasons(at)...)
+	}
 	list.add(f.Log.WhyIncomplete(), whyPoisonWasNotRefused(f), history.WhyElapseWasPartial(f.History.Events))
 	if len(f.Trial.Faults) == 0 {
 		return slices.Concat(list, emptyLedgerReasons(f), missingOrderReasons(f), skippedOperationReasons(f), failedControlReasons(f), unobservedLinkReasons(f), bypassedProxyReasons(f))
@@ -47,7 +50,7 @@ func faultNotInjectedReasons(f *facts.Facts) (list reasons) {
 			}
 		}
 		if fault.Fired != nil {
-			list.add(f.History.WhyFaultMissed(fault.Fired.Fault))
+			list.add(f.Whole.WhyFaultMissed(fault.Fired.Fault))
 		}
 		recorded++
 	}

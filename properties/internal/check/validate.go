@@ -169,12 +169,20 @@ func validateFinalReadings(h []history.Event) (list reasons) {
 			list.addf("event %d: the target was still active after the servers were idle", e.Seq)
 		}
 	}
-	for _, name := range []string{history.LedgerCommitted, history.LedgerLog, history.LedgerApplied} {
+	for _, name := range ledgersThatDecide(h[0].Trial) {
 		if n := finals[name]; n != 1 {
 			list.addf("the final %s ledger was read %d times, and must be read once", name, n)
 		}
 	}
 	return list
+}
+
+func ledgersThatDecide(t *history.Trial) []string {
+	names := []string{history.LedgerCommitted, history.LedgerLog, history.LedgerApplied}
+	for _, d := range history.FurtherDestinations(t) {
+		names = append(names, history.LedgerOf(history.LedgerLog, d.Server))
+	}
+	return names
 }
 
 // isValidNextLogMessage reports whether m is a valid next entry of the broker's log. If a message holds several events, they
@@ -199,7 +207,7 @@ func validateReadings(h []history.Event) (list reasons) {
 		report := func(what string) {
 			list.addf("event %d: the %s ledger %s", e.Seq, l.Name, what)
 		}
-		decidesVerdict := l.Name == history.LedgerCommitted || l.Name == history.LedgerLog || l.Name == history.LedgerApplied
+		decidesVerdict := l.Name == history.LedgerCommitted || history.BaseNameOf(l) == history.LedgerLog || l.Name == history.LedgerApplied
 		if decidesVerdict && final[l.Name] {
 			report("was read again after its final reading")
 		}
@@ -207,7 +215,7 @@ func validateReadings(h []history.Event) (list reasons) {
 			report("is partial, although this reading must be complete")
 		}
 		final[l.Name] = final[l.Name] || l.Final
-		switch l.Name {
+		switch history.BaseNameOf(l) {
 		case history.LedgerLog:
 			for i, m := range l.Log {
 				if continuesEarlierReading := l.Partial && i == 0; !continuesEarlierReading && !isValidNextLogMessage(l.Log[:i], m) {

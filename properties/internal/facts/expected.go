@@ -143,6 +143,7 @@ func (f *Facts) Baseline() *history.Baseline {
 	hasSeveralEvents := slices.ContainsFunc(orders, func(order string) bool { return events[order] > 1 })
 	return &history.Baseline{
 		Events:      events,
+		Delivery:    f.longestDelivery(),
 		OrderWrites: f.Orders.AreWrittenByDirectSQL(),
 		Told:        f.Commits.ContainAllOrderRows(),
 		Altered:     len(f.History.LatestReading(history.LedgerCommits).Mismatches) > 0,

@@ -9,6 +9,7 @@
 package facts
 
 import (
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -18,7 +19,10 @@ import (
 // Facts holds everything that is known about one trial, grouped by topic. The value does not change after [New]
 // has built it.
 type Facts struct {
-	History        *history.View
+	// History has only one destination. Whole has all, and is the same view if the trial has only one.
+	History, Whole *history.View
+	// Further holds the facts of each destination after the first. They have no such list themselves.
+	Further        []*Facts
 	Trial          *history.Trial
 	Noun           brokers.Noun
 	Database       databases.Descriptor
@@ -43,18 +47,29 @@ type Facts struct {
 
 // New derives the facts from a history. The result is meaningful only if the history is valid.
 func New(events []history.Event) *Facts {
-	view := history.NewView(events)
+	whole := history.NewView(events)
+	if len(whole.Trial.Destinations) == 0 || whole.Trial.Focus != "" {
+		return newFacts(whole, whole)
+	}
+	f := newFacts(history.NewView(history.At(events, faults.Broker)), whole)
+	for _, d := range history.FurtherDestinations(whole.Trial) {
+		f.Further = append(f.Further, newFacts(history.NewView(history.At(events, d.Server)), whole))
+	}
+	return f
+}
+
+func newFacts(view, whole *history.View) *Facts {
 	traffic, health := newTraffic(view), newHealth(view)
 	orders := newOrders(view, traffic, health)
 	commits := newCommits(view, traffic, orders)
 	log := newLog(view, traffic, orders)
 	deliveries := newDeliveries(view, traffic, health)
 	outbox := eventpath.OutboxOf(view, eventpath.Hints{})
-	giveUps := history.GiveUpsOf(events)
+	giveUps := history.GiveUpsOf(whole.Events)
 	return &Facts{
-		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil), Outbox: outbox, Parking: history.ParkingOf(events),
-		History: view, Trial: view.Trial, Noun: view.Noun, Database: view.Database, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
-		Delays:         newDelays(view, orders),
+		GiveUps: giveUps, IsGivenUp: giveUps.Excused(nil), Outbox: outbox, Parking: history.ParkingOf(view.Events),
+		History: view, Whole: whole, Trial: view.Trial, Noun: view.Noun, Database: view.Database, Traffic: traffic, Orders: orders, Commits: commits, Log: log, Health: health,
+		Delays:         newDelays(whole, orders),
 		Effects:        newEffects(view),
 		Operations:     Operations{view, traffic, orders, log, outbox},
 		Publishes:      newPublishes(view, traffic, log, health),

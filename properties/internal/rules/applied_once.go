@@ -15,8 +15,9 @@ import (
 
 func appliedOnce() Rule {
 	return Rule{
-		Name:             AppliedOnce,
-		IsAlwaysRequired: true,
+		Name:                 AppliedOnce,
+		IsForEachDestination: true,
+		IsAlwaysRequired:     true,
 		Description: "Every consumer applies every event of the broker's log exactly once, however often the event was delivered. Events are identified by " +
 			"their ids. More than one effect is always a violation. An effect is missing if the consumer has had ten times the delivery deadline, " +
 			"and every timer of the broker has ended. It is lost if the consumer applies a newer event, or if the broker holds nothing for the " +

@@ -12,8 +12,9 @@ import (
 
 func comesToRest() Rule {
 	return Rule{
-		Name:             ComesToRest,
-		IsAlwaysRequired: true,
+		Name:                 ComesToRest,
+		IsForEachDestination: true,
+		IsAlwaysRequired:     true,
 		Description: "When everything is healthy, a relay stops publishing an event that has reached the broker. It is a violation if the relay still " +
 			"publishes such an event again and again after ten times the delivery deadline, for example because it cannot mark the row. Heartbeats, " +
 			"new events, and one event that goes to several topics do not count as duplicates. It is also a violation if a consumer gets an event that it has " +

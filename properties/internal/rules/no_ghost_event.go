@@ -13,8 +13,9 @@ import (
 
 func noGhostEvent() Rule {
 	return Rule{
-		Name:             NoGhostEvent,
-		IsAlwaysRequired: true,
+		Name:                 NoGhostEvent,
+		IsForEachDestination: true,
+		IsAlwaysRequired:     true,
 		Description: "No event exists without a committed order. An event is a ghost if the committed query never finds its order, and the order cannot have " +
 			"committed unseen. That means that the app committed no transaction while it placed the order, and that no commit of the app was left " +
 			"without a reply. A transaction that changed only other tables does not count, if the fault-free run shows which table holds the orders. " +

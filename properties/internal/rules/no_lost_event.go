@@ -15,8 +15,9 @@ import (
 
 func noLostEvent() Rule {
 	return Rule{
-		Name:             NoLostEvent,
-		IsAlwaysRequired: true,
+		Name:                 NoLostEvent,
+		IsForEachDestination: true,
+		IsAlwaysRequired:     true,
 		Description: "Every committed order has at least one event in the broker's log. If every order has the same number of events without faults, an order " +
 			"needs all events that come from its one commit, or else one event for each of its outbox rows. An order counts as committed if any " +
 			"reading of the trial finds its row, and as published if any reading of the log finds its event. An event that is missing after ten " +
@@ -105,7 +106,7 @@ func lostIfProbed(f *facts.Facts) history.Delivery {
 
 // whyNotLostByTarget says why the broker or the harness may be the reason that an event is missing.
 func whyNotLostByTarget(f *facts.Facts, order string) string {
-	if why := cmp.Or(f.Log.WhyEventMayBeHidden(order), f.Log.WhyIncomplete()); why != "" {
+	if why := cmp.Or(f.WhyNeverReached(), f.Log.WhyEventMayBeHidden(order), f.Log.WhyIncomplete()); why != "" {
 		return why
 	}
 	switch lostByBroker, deletion := f.Publishes.LostByBroker(order), f.Traffic.FirstDeleteRequest(); {

@@ -15,8 +15,9 @@ import (
 
 func noStall() Rule {
 	return Rule{
-		Name:             NoStall,
-		IsAlwaysRequired: true,
+		Name:                 NoStall,
+		IsForEachDestination: true,
+		IsAlwaysRequired:     true,
 		Description: "When everything is healthy again, events go out and are applied without anybody's help. It is a violation if an event or an " +
 			"effect is still missing after ten times the delivery deadline, and comes only with the next order or after its role is restarted. " +
 			"An event that comes when the time in its row has passed is only late. That is a violation if the manifest states a drain, because the " +
@@ -28,7 +29,8 @@ func noStall() Rule {
 
 func survivesSilentConnections() Rule {
 	return Rule{
-		Name: SurvivesSilentConnections,
+		Name:                 SurvivesSilentConnections,
+		IsForEachDestination: true,
 		Description: "A role notices that a connection has gone silent, and goes on with a new one. It is a violation if the role stalls as no-stall " +
 			"describes, for more than a minute, while it has such a connection. Most clients need a setting for this. The violation is a warning, " +
 			"unless the manifest claims the property or the fault silence is asked for by name.",
@@ -48,6 +50,9 @@ func survivesSilentConnections() Rule {
 // judgeStalls judges either the stalls of the roles that had a silent connection, or the other stalls.
 func judgeStalls(f *facts.Facts, onSilentConn bool) (r Finding) {
 	for _, d := range f.Delays.Delays {
+		if d.Destination != f.Trial.Focus.DestinationName() {
+			continue
+		}
 		if d.WasSilent != onSilentConn || !isStall(f, d) || f.History.Excuses.Cover(d.Order) || d.IsState() && f.WhyStateIsNotDue() != "" {
 			continue
 		}

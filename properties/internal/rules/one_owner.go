@@ -23,7 +23,8 @@ const shortestTimeout = 900 * time.Millisecond
 
 func oneOwner() Rule {
 	return Rule{
-		Name: OneOwner,
+		Name:                 OneOwner,
+		IsForEachDestination: true,
 		Description: "Without faults, each row is published once. It is a violation if the broker accepts one event on one topic from two " +
 			"publishers that read their rows within 200 milliseconds, or that never claim a row. It is one too if a publisher sends the event " +
 			"twice within 900 milliseconds, for two readings of the outbox, or for one and the request. A second reading does not count if the first sender had let go of the row. " +

@@ -30,6 +30,8 @@ const (
 	EveryChangeHasEvent         = "every-change-has-event"
 	EventsInOrder               = "events-in-order"
 	NoDeadlock                  = "no-deadlock"
+	OthersNotHeldUp             = "others-not-held-up"
+	OthersGetNoDuplicates       = "others-get-no-duplicates"
 )
 
 // Rule is a property and the function that judges it.
@@ -46,7 +48,9 @@ type Rule struct {
 	NeedsProbes bool
 	// NeedsBroker means that the property is judged by messages, so a target without a broker does not have it.
 	NeedsBroker bool
-	Judge       func(*facts.Facts) Finding
+	// IsForEachDestination means that the further destinations are judged too, and not only the first.
+	IsForEachDestination bool
+	Judge                func(*facts.Facts) Finding
 }
 
 // All returns the rules, in the order in which they are reported.
@@ -55,15 +59,16 @@ func All() []Rule {
 		noLostEvent(), noGhostEvent(), appliedOnce(), noStall(), okMeansCommitted(), comesToRest(), takesOrders(),
 		survivesSilentConnections(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded(),
 		oneOwner(), eventMatchesRow(), eventInTransaction(), oneEventPerChange(), everyChangeHasEvent(), eventsInOrder(), noDeadlock(), alarmFires(),
+		othersNotHeldUp(), othersGetNoDuplicates(),
 	}
 }
 
 // Violation has the same fields as the public type properties.Violation, which explains them.
 type Violation struct {
-	Summary, Order, EventID, Consumer, Handler string
-	Outcome                                    history.Delivery
-	State                                      *history.State
-	Evidence                                   []string
+	Summary, Order, EventID, Consumer, Handler, Destination string
+	Outcome                                                 history.Delivery
+	State                                                   *history.State
+	Evidence                                                []string
 }
 
 // Finding is what one rule found in one history.

@@ -91,6 +91,11 @@ func (s idSearch) choose() (id Key, finding string) {
 			"A consumer cannot recognize that duplicate by its id.", changed[0].Rule)
 		return Key{changed[0].Rule, finding + " If your consumers go by the order instead, write " + s.field.Rule + " here."}, finding
 	}
+	return s.byOrder(stayed)
+}
+
+// byOrder is [idSearch.choose] for events without an id of their own.
+func (s idSearch) byOrder(stayed string) (id Key, finding string) {
 	rule := s.field.Rule
 	if slices.Equal(s.values("key"), s.values(rule)) {
 		rule = "key"

@@ -21,6 +21,8 @@ type Seen struct {
 	Orders   []Order
 	Changes  []Change
 	Messages []Message
+	// FurtherMessages are not among the Messages.
+	FurtherMessages []FurtherMessage
 	// RelayMessages are those of the Messages that a separate relay has published.
 	RelayMessages []Message
 	// Programs are the user's consumers.

@@ -22,6 +22,8 @@ type Step struct {
 	Operation string
 	// Start and Answered count the changes before the request and before its answer. FirstMessage counts the messages before the request.
 	Start, Answered, FirstMessage int
+	// FirstFurtherMessage is like FirstMessage, for [Seen.FurtherMessages].
+	FirstFurtherMessage int
 	// IsAcceptedForLater means that the answer announced a later commit.
 	IsAcceptedForLater bool
 	// IsUnfinished means that events were still pending when init stopped waiting.

@@ -1,0 +1,45 @@
+package isolate
+
+import (
+	"net"
+	"strconv"
+	"strings"
+)
+
+// Destination is a further place to which the events go. Only its address tells it from the broker, which may be of the same kind.
+type Destination struct {
+	// Name is the value of [Attempt.LedTo].
+	Name     string
+	Protocol Protocol
+	// UsualAddr is the host:port at which the program expects the destination. It may be empty.
+	UsualAddr string
+	// HandOver takes a connection, and must close it in the end.
+	HandOver func(client net.Conn)
+}
+
+// DestinationAddr returns the address that always leads to the element of [Routes.Destinations] with this index.
+func DestinationAddr(index int) string {
+	const firstPort = 14440
+	return "127.0.0.1:" + strconv.Itoa(firstPort+index)
+}
+
+// tryDestination hands the connection over if it is meant for a further destination, and reports whether it was.
+func (r *router) tryDestination(a Attempt, client net.Conn) bool {
+	for i, d := range r.routes.Destinations {
+		if a.Port == portOf(DestinationAddr(i)) || a.isAt(d.UsualAddr) {
+			a.Protocol, a.LedTo = d.Protocol, d.Name
+			r.record(a)
+			d.HandOver(client)
+			return true
+		}
+	}
+	return false
+}
+
+func (a Attempt) isAt(addr string) bool {
+	host, _, _ := net.SplitHostPort(addr)
+	if net.ParseIP(host).IsLoopback() {
+		host = "localhost"
+	}
+	return a.Port == portOf(addr) && strings.EqualFold(a.Host, host)
+}

@@ -1,0 +1,185 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// This file finds the destinations after the first. Each other address that the service dials gets a server for one start, and
+// keeps it if the publisher sends the orders' events there.
+
+const destinationsKey draft.Key = "destinations"
+
+// furtherTraffic is the part of [traffic] for these destinations.
+type furtherTraffic struct {
+	messagesByRole map[faults.Role][]infer.FurtherMessage
+	usesByName     map[string]*brokerkey.Collector
+}
+
+func (t *furtherTraffic) observe(name string, o wire.Observation, limitForEach int, isPlacing bool) {
+	if t.usesByName == nil {
+		t.usesByName, t.messagesByRole = map[string]*brokerkey.Collector{}, map[faults.Role][]infer.FurtherMessage{}
+	}
+	t.usesByName[name] = cmp.Or(t.usesByName[name], &brokerkey.Collector{})
+	t.usesByName[name].Observe(o)
+	role := faults.Role(o.Link.Role)
+	if m := o.Event.Message; m != nil && recorder.IsPublish(o) && len(t.messagesByRole[role]) < limitForEach*len(t.usesByName) {
+		t.messagesByRole[role] = append(t.messagesByRole[role], infer.FurtherMessage{Message: recorder.MessageOf(m), Destination: name, IsDuringRequest: isPlacing && role == faults.App})
+	}
+}
+
+// furtherMessages leaves out what an app sends beside its relay, because that does not come from the outbox.
+func (w *watcher) furtherMessages() (list []infer.FurtherMessage) {
+	w.traffic.withLock(func() { list = slices.Clone(w.traffic.further.messagesByRole[w.live.Publisher]) })
+	return list
+}
+
+func (w *watcher) lacksDestination() bool {
+	return w.LacksDestination != nil && w.LacksDestination(w.live.Instances.Attempts())
+}
+
+// awaitFurtherMessages gives a slower worker the time to catch up with the one that serves the first destination.
+func (w *watcher) awaitFurtherMessages(ctx context.Context, orderCount int) error {
+	return w.awaitRelay(ctx, usualPollTime, always, func() (bool, error) {
+		countByName := map[string]int{}
+		for _, m := range w.furtherMessages() {
+			countByName[m.Destination]++
+		}
+		isBehind := func(name string) bool { return countByName[name] < orderCount }
+		return w.lacksDestination() || !slices.ContainsFunc(manifest.DestinationNames(w.Target.Manifest), isBehind), nil
+	})
+}
+
+func (w *watcher) inferDestinations(seen infer.Seen) {
+	w.found.Further = map[string]infer.Destination{}
+	for name := range w.Target.Destinations {
+		w.found.Further[name] = seen.InferDestination(name, w.found.Place.ID != "", w.found.Committed.Value)
+	}
+}
+
+// furtherAttempts returns the untried addresses that may be further destinations. There are none until the first one is known.
+func (in *Init) furtherAttempts(attempts []isolate.Attempt) (list []isolate.Attempt) {
+	first := slices.IndexFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker && !isTelemetry(a) })
+	if in.destination().IsAbsent || first < 0 && in.mayChangeKind(attempts) {
+		return nil
+	}
+	known := slices.Clone(in.triedAddrs)
+	if first >= 0 {
+		known = append(known, attempts[first].Addr())
+	}
+	for _, a := range attempts {
+		mayBeWebhook := first >= 0 && !in.Draft.Manifest.TLS && isHTTPS(a)
+		if (mayBeWebhook || mayBeFurtherDestination(a)) && !slices.Contains(known, a.Addr()) {
+			list, known = append(list, a), append(known, a.Addr())
+		}
+	}
+	return list[:min(len(list), manifest.MaxDestinations-len(in.triedAddrs))]
+}
+
+func isHTTPS(a isolate.Attempt) bool { return a.Protocol == isolate.ProtocolTLS && a.Port%1000 == 443 }
+
+// mayBeFurtherDestination takes a second HTTP host for another receiver, and a second host of a broker for a node of its cluster.
+// Redis beside another destination is usually a cache.
+func mayBeFurtherDestination(a isolate.Attempt) bool {
+	d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol })
+	if !isKnown || isTelemetry(a) || a.Protocol == isolate.ProtocolRedis {
+		return false
+	}
+	return a.LedTo == "" || a.LedTo == isolate.LedToBroker && d.IsFinal
+}
+
+// adaptDestinations is the part of [Init.adapt] for the further destinations.
+func (in *Init) adaptDestinations(f *Findings) (why string) {
+	lacksEvents := f.Failure != nil && (f.Failure.Step == diagnosis.Event || f.Failure.Step == diagnosis.Understood)
+	var reasons []string
+	for _, a := range in.furtherAttempts(f.Attempts) {
+		switch hasPlacedOrders := f.Failure == nil || lacksEvents; {
+		case isHTTPS(a) && hasPlacedOrders: // only the next start can show what it speaks
+			in.isTLSOnTrial = true
+			reasons = append(reasons, in.OfferTLS(describeHandshake(a.Addr())))
+		case isHTTPS(a):
+		// A service that does not start without an HTTP server needs more of it than an empty answer.
+		case hasPlacedOrders || !brokers.Of(a.Protocol).CallsConsumer:
+			reasons = append(reasons, in.addDestination(a))
+		}
+	}
+	if reasons = append(reasons, in.fitFurtherTopics(f)...); len(reasons) > 0 {
+		return strings.Join(reasons, " ")
+	}
+	// The events may go only to one of the further ones, which then has to become the first.
+	if m := &in.Draft.Manifest; lacksEvents && !f.IsUnpolled && len(m.Destinations) > 0 {
+		m.Destinations = nil
+		return "No event reached the first destination, so the others are left out."
+	}
+	return ""
+}
+
+func (in *Init) addDestination(a isolate.Attempt) (why string) {
+	m, name := &in.Draft.Manifest, string(a.Protocol)
+	for n := 2; m.Destinations[name].Kind != ""; n++ {
+		name = fmt.Sprint(a.Protocol, n)
+	}
+	if m.Destinations == nil {
+		m.Destinations = map[string]manifest.Destination{}
+	}
+	m.Destinations[name] = manifest.Destination{Broker: manifest.Broker{Kind: string(a.Protocol)}, Address: a.Addr()}
+	in.triedAddrs = append(in.triedAddrs, a.Addr())
+	why = fmt.Sprintf("The service also spoke to %s at %s.", brokers.Of(a.Protocol).DisplayName, a.Addr())
+	in.Draft.Note(draft.Key(faults.DestinationNamed(name)), "%s If these messages may get lost by design, remove this entry.", why)
+	return why
+}
+
+// fitFurtherTopics gives each destination the topics that were used there, and returns what the servers have refused.
+func (in *Init) fitFurtherTopics(f *Findings) (refusals []string) {
+	m := &in.Draft.Manifest
+	for _, name := range slices.Sorted(maps.Keys(f.furtherUses)) {
+		d := m.Destinations[name]
+		proposal := f.furtherUses[name].Uses().Fit(d.Broker)
+		for _, r := range proposal.Reasons {
+			if d.Broker = proposal.Broker; r.IsRefusal {
+				refusals = append(refusals, fmt.Sprintf("At %s, %s.", d.Address, r.What))
+			}
+		}
+		m.Destinations[name] = d
+	}
+	return refusals
+}
+
+// takeDestinations puts their keys into the draft, and removes those that cannot be judged.
+func (in *Init) takeDestinations(f *Findings) {
+	m := &in.Draft.Manifest
+	for _, name := range slices.Sorted(maps.Keys(f.Further)) {
+		d, found := m.Destinations[name], f.Further[name]
+		if found.WhyNot != "" {
+			text := fmt.Sprintf("%s at %s is not tested as a destination, because %s.", brokers.Of(d.Kind).DisplayName, d.Address, found.WhyNot)
+			in.Draft.Notes[destinationsKey] = append(in.Draft.Notes[destinationsKey], text)
+			in.Tell("seen", text)
+			delete(m.Destinations, name)
+			continue
+		}
+		d.Event, d.Events = found.Rules(), found.Events
+		m.Destinations[name] = d
+		for key, k := range map[string]infer.Key{"each": found.Each, "when": found.When, "order": found.Order, "id": found.ID, "type": found.Type} {
+			in.Draft.Note(draft.Key(string(faults.DestinationNamed(name))+".event."+key), "%s", k.Why)
+		}
+	}
+	if in.isTLSOnTrial && len(m.Destinations) == 0 && !in.destination().CallsConsumer { // the HTTPS calls carried no events
+		m.TLS = false
+		delete(in.Draft.Notes, "tls")
+	}
+}

@@ -1,0 +1,47 @@
+package stack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/server"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+)
+
+// UseDestination returns the server of a further destination, and starts it unless it runs already. It always runs on this machine
+// and for this job alone, whatever the options say about the broker.
+func (s *Stack) UseDestination(ctx context.Context, name string, kind brokers.Kind) (broker.Broker, error) {
+	key := name + " " + string(kind)
+	if running := s.destinations[key]; running != nil {
+		return running, nil
+	}
+	imageOfBroker := s.brokerImage
+	started, err := s.launchBroker(ctx, brokers.Of(kind), server.Options{})
+	s.brokerImage = imageOfBroker
+	if err != nil {
+		return nil, fmt.Errorf("start the destination %s: %w", name, err)
+	}
+	if s.destinations == nil {
+		s.destinations = map[string]broker.Broker{}
+	}
+	s.destinations[key] = started
+	return started, nil
+}
+
+// DestinationPIDs returns the result of LocalPID for the broker and for each further destination.
+func (s *Stack) DestinationPIDs() []int {
+	pids := []int{s.Broker.LocalPID()}
+	for _, d := range s.destinations {
+		pids = append(pids, d.LocalPID())
+	}
+	return pids
+}
+
+func (s *Stack) forEachDestination(do func(broker.Broker) error) (err error) {
+	for _, d := range s.destinations {
+		err = errors.Join(err, do(d))
+	}
+	return err
+}

@@ -1,0 +1,55 @@
+package trial
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// DestinationOf describes the destination at which a fault has its point. That is the first, unless the point names another.
+func DestinationOf(f faults.Fault, t targets.Target, first brokers.Descriptor) brokers.Descriptor {
+	if f.At != nil && f.At.Link.Server.DestinationName() != "" {
+		return brokers.Of(t.Destinations[f.At.Link.Server.DestinationName()].Kind)
+	}
+	return first
+}
+
+// WhyDestinationsAreUnknown names the first link to a further destination that the target lacks, or returns "".
+func WhyDestinationsAreUnknown(t targets.Target, s scenario.Scenario) string {
+	var links []faults.Link
+	for _, f := range s.AllFaults() {
+		links = append(links, f.On, cmp.Or(f.At, &faults.Point{}).Link, cmp.Or(f.Until, &faults.Point{}).Link)
+		for _, p := range f.Drop {
+			links = append(links, p.Link)
+		}
+	}
+	for _, link := range links {
+		switch name := link.Server.DestinationName(); {
+		case name == "":
+		case t.Destinations[name].Kind == "":
+			return fmt.Sprintf("the manifest has no destination %s; its key destinations has %v", name, manifest.DestinationNames(t.Manifest))
+		case link.Is(faults.Consumer):
+			return fmt.Sprintf("there is no link %s: only the app and the relay reach a further destination", link)
+		}
+	}
+	return ""
+}
+
+// describeDestinations returns the value of [history.Trial.Destinations].
+func (t *trial) describeDestinations() []history.Destination {
+	l := t.launcher
+	if len(l.Destinations) == 0 {
+		return nil
+	}
+	list := []history.Destination{{Server: faults.Broker, Kind: l.Stack.Broker.Descriptor().Kind}}
+	for _, d := range l.Destinations {
+		list = append(list, history.Destination{Server: d.Server, Kind: d.Kind(), Events: manifest.EventsDueAt(l.Target.Manifest, d.Server.DestinationName())})
+	}
+	return list
+}

@@ -1,0 +1,75 @@
+package ledger
+
+import (
+	"context"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
+)
+
+// AddDestination makes the reader and its recorder read the messages of a further destination too.
+func (r *Reader) AddDestination(d *target.Destination) {
+	c := r.Config
+	c.Stream, c.EventReader, c.Notes, c.Noun = d.Stream, d.EventReader, nil, history.NounOf(&history.Trial{}, d.Server)
+	r.further = append(r.further, &Reader{Config: c, destination: d.Server, orders: r.orders, orderByRowID: r.orderByRowID})
+	r.Recorder.AddDestination(d.Server, d.EventReader, d.Stream)
+}
+
+// at returns the reader of the further destination with this server, or else r.
+func (r *Reader) at(s faults.Server) *Reader {
+	if i := slices.IndexFunc(r.further, func(d *Reader) bool { return d.destination == s }); i >= 0 {
+		return r.further[i]
+	}
+	return r
+}
+
+func (r *Reader) readFurtherLogs(ctx context.Context) error {
+	for _, d := range r.further {
+		if r.isFinalReading() {
+			d.LastSnapshot.forgetBrokerLog()
+		}
+		if err := d.readBrokerLog(ctx); err != nil {
+			return err
+		}
+		if err := d.assignEvents(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// takeFurtherLedgers returns what [Reader.readFurtherLogs] has read, in the form of the history.
+func (r *Reader) takeFurtherLedgers() (list []history.Ledger) {
+	for _, d := range r.further {
+		for _, l := range d.LastSnapshot.toHistoryLedgers() {
+			if l.Name == history.LedgerLog || l.Name == history.LedgerOverlooked {
+				l.Name = history.LedgerOf(l.Name, d.destination)
+				list = append(list, l)
+			}
+		}
+		d.LastSnapshot.overlooked = nil
+	}
+	return list
+}
+
+func (r *Reader) ignoreSetupAtFurtherDestinations(ctx context.Context) error {
+	for _, d := range r.further {
+		if err := d.readMessagesOfSetup(ctx, &d.setup); err != nil {
+			return err
+		}
+		r.Recorder.At(d.destination).IsFromSetup = d.isFromSetup
+	}
+	return nil
+}
+
+// missingAt returns the types of the events that a destination still lacks of a call, and whether they are due. The caller holds the lock.
+func (o *Operations) missingAt(s faults.Server, c *operationCall) (missing []string, isDue bool) {
+	if name := s.DestinationName(); name != "" {
+		due := history.Operation{Events: manifest.EventsDueAt(o.manifest, name)[c.Name]}
+		return due.MissingEvents(c.eventTypesAt[s]), c.isCommitted
+	}
+	return c.MissingEvents(c.eventTypesAt[s]), c.isCommitted && !c.hasNoEvent
+}

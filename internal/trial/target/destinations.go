@@ -1,0 +1,121 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
+	"github.com/outboxtest/outboxtest/internal/servers/stack"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/payload"
+	"github.com/outboxtest/outboxtest/internal/wire"
+)
+
+// Destination is an entry under the manifest's key destinations, with its server.
+type Destination struct {
+	Server      faults.Server
+	EventReader *manifest.EventReader
+	// Stream is that of the current trial, or nil.
+	Stream broker.Stream
+
+	// alone is a launcher for which this destination is the broker. It provides the layout and the codec, and starts nothing.
+	alone *Launcher
+}
+
+// Kind returns the kind of the destination.
+func (d *Destination) Kind() brokers.Kind { return d.alone.Stack.Broker.Descriptor().Kind }
+
+// startDestinations sets the field Destinations.
+func (l *Launcher) startDestinations(ctx context.Context) error {
+	l.Destinations = nil
+	for _, name := range manifest.DestinationNames(l.Target.Manifest) {
+		alone := manifest.AtDestination(l.Target, name)
+		reader, err := payload.NewEventReader(ctx, alone.EventWithAbsolutePaths())
+		if err != nil {
+			return &TargetError{Stage: StageManifest, What: fmt.Sprintf("%s: %v", faults.DestinationNamed(name), err)}
+		}
+		running, err := l.Stack.UseDestination(ctx, name, brokers.Kind(alone.Broker.Kind))
+		if err != nil {
+			return err
+		}
+		l.Destinations = append(l.Destinations, &Destination{
+			Server: faults.DestinationNamed(name), EventReader: reader, alone: &Launcher{Target: alone, Stack: &stack.Stack{Broker: running}},
+		})
+	}
+	return nil
+}
+
+// CreateDestinationStreams gives each further destination a new stream. The caller must drop them, even after an error.
+func (l *Launcher) CreateDestinationStreams(ctx context.Context) error {
+	for _, d := range l.Destinations {
+		stream, err := d.alone.Stack.Broker.NewStream(ctx, d.alone.BrokerLayout())
+		if err != nil {
+			return fmt.Errorf("make the stream of %s: %w", d.Server, err)
+		}
+		d.Stream = stream
+	}
+	return nil
+}
+
+// DropDestinationStreams drops what [Launcher.CreateDestinationStreams] has created.
+func (l *Launcher) DropDestinationStreams(ctx context.Context) (err error) {
+	for _, d := range l.Destinations {
+		if d.Stream != nil {
+			err, d.Stream = errors.Join(err, d.Stream.Drop(ctx)), nil
+		}
+	}
+	return err
+}
+
+// leadToDestinations creates the instance's proxies to the further destinations, and adds them to its addresses.
+func (l *Launcher) leadToDestinations(board *wire.Board, in *Instance) error {
+	in.Addresses.Destinations = map[string]manifest.DestinationAddress{}
+	for _, d := range l.Destinations {
+		addr, err := d.addProxy(board, in)
+		if err != nil {
+			return fmt.Errorf("make the proxy of %s to %s: %w", in.ID, d.Server, err)
+		}
+		host, port, _ := net.SplitHostPort(addr)
+		a := d.Stream.Address(addr)
+		in.Addresses.Destinations[d.Server.DestinationName()] = manifest.DestinationAddress{
+			URL: a.URL, Addr: addr, Host: host, Port: port, User: a.User, Password: a.Password, Topic: d.Stream.Topic(),
+		}
+	}
+	return nil
+}
+
+// addProxy returns the address at which the instance reaches the destination. The board is nil if the instance needs no proxy.
+func (d *Destination) addProxy(board *wire.Board, in *Instance) (string, error) {
+	link, upstream, protocol := in.ID.To(d.Server), d.alone.Stack.Broker.Addr(), d.alone.brokerCodec()
+	switch {
+	case in.ID.Is(faults.Consumer): // what a consumer sends is an effect, and no event of the outbox
+		return nowhere, nil
+	case board == nil:
+		return upstream, nil
+	case in.isolation != nil:
+		return in.isolation.addDestination(board, link, d)
+	case in.container != nil:
+		return board.LinkAt(link, net.JoinHostPort(in.container.network.GatewayIP, "0"), upstream, protocol)
+	case d.alone.Target.HasSharedURL():
+		return in.group.addLine(in, d.Server, in.ID.Is(d.alone.PublisherRole()), upstream, protocol)
+	}
+	return board.Link(link, upstream, protocol)
+}
+
+// addDestination returns the address of the new proxy in the namespace.
+func (s *isolation) addDestination(board *wire.Board, link faults.Link, d *Destination) (string, error) {
+	addr := isolate.DestinationAddr(len(s.destinations))
+	entrance, err := board.NewEntrance(link, addr, d.alone.Stack.Broker.Addr(), d.alone.brokerCodec())
+	a := d.Stream.Address(addr)
+	replaceLogin := brokerLogin(d.Kind(), manifest.BrokerAddress{URL: a.URL, User: a.User, Password: a.Password})
+	s.destinations = append(s.destinations, isolate.Destination{
+		Name: string(d.Server), Protocol: isolate.Protocol(d.Kind()), UsualAddr: s.launcher.Target.Destinations[d.Server.DestinationName()].Address,
+		HandOver: func(client net.Conn) { entrance.Admit(client, nil, replaceLogin) },
+	})
+	return addr, err
+}
