@@ -117,10 +117,10 @@ func (a Attempt) fix(database databases.Dialect, broker brokers.Kind) string {
 		return fmt.Sprintf("it expects %s at %s, so write database: %s if its outbox is there", d.DisplayName, a.Addr(), d.Kind)
 	case isBroker && spoken.Kind != broker && spoken.IsFinal: // most such calls carry no event
 		return fmt.Sprintf("%s, or write broker: {kind: %s} if its events go there", fixOtherCall, spoken.Kind)
+	case spoken.MayBeCache && spoken.Kind != broker:
+		return fmt.Sprintf("it expects %s at %s, so start one under services, with replaces: [%d], or write broker: {kind: %s} if its events go there", spoken.DisplayName, a.Addr(), a.Port, spoken.Kind)
 	case isBroker && spoken.Kind != broker:
 		return fmt.Sprintf("it expects %s at %s, so write broker: {kind: %s} if its events go there", spoken.DisplayName, a.Addr(), spoken.Kind)
-	case a.Protocol == ProtocolRedis:
-		return fmt.Sprintf("it expects Redis at %s, so start one under services, with replaces: [%d]", a.Addr(), a.Port)
 	case a.Protocol == ProtocolTLS && Protocol(broker) == ProtocolHTTP:
 		return fmt.Sprintf("it uses TLS at %s, so %s if its events go there, or else turn the call off with env", a.Addr(), manifest.OfferTLSAdvice)
 	case a.Protocol == ProtocolTLS && (a.Port != 443 || strings.HasPrefix(a.Host, "sqs.")):

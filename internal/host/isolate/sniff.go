@@ -22,7 +22,6 @@ func sniff(p []byte) (protocol Protocol, isDecided bool) {
 	candidates := []candidate{
 		{ProtocolTLS, brokers.Opening{Starts: []string{"\x16\x03"}}},
 		{ProtocolPostgres, brokers.Opening{Matches: isPostgresStartup}},
-		{ProtocolRedis, brokers.Opening{Starts: []string{"*", "PING\r\n"}}},
 	}
 	for _, d := range brokers.All() {
 		candidates = append(candidates, candidate{Protocol(d.Kind), d.Opening})

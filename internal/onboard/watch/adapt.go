@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 
@@ -30,10 +29,8 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 		in.hasSeenBroker = true
 		return describeAttempt(a), nil
 	}
-	if a, program, ok := in.missingRedis(f.Attempts); ok {
-		why = fmt.Sprintf("The service spoke to Redis at %s:%d, so each trial starts one.", a.Host, a.Port)
-		in.Draft.Note(Service.Key(), "%s", why)
-		return why, in.parseService(fmt.Sprintf("%d=%s --bind 127.0.0.1 --port {{.Port}} --dir {{.Files}}", a.Port, program))
+	if why := in.adaptToCache(f); why != "" {
+		return why, nil
 	}
 	if why := in.addOwnDatabases(f); why != "" {
 		return why, nil
@@ -102,22 +99,9 @@ func (in *Init) shouldRestart(attempts []isolate.Attempt, uses brokerkey.Uses) b
 		return true
 	}
 	_, isOtherBroker := in.refusedDestination(attempts, false)
-	_, _, lacksRedis := in.missingRedis(attempts)
+	_, lacksCache := in.refusedCache(attempts)
 	_, isOtherDatabase := in.refusedDatabase(attempts)
-	return isOtherDatabase || isOtherBroker || lacksRedis || !in.createsTopicsLate && in.needsOtherTopics(uses)
-}
-
-// missingRedis returns a refused connection to Redis, if this machine has a server that can stand in.
-func (in *Init) missingRedis(attempts []isolate.Attempt) (_ isolate.Attempt, program string, ok bool) {
-	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == "" && a.Protocol == isolate.ProtocolRedis })
-	for _, program := range []string{"redis-server", "valkey-server"} {
-		if i >= 0 && in.Draft.Manifest.Services[fmt.Sprint("port", attempts[i].Port)].Start == nil {
-			if _, err := exec.LookPath(program); err == nil {
-				return attempts[i], program, true
-			}
-		}
-	}
-	return isolate.Attempt{}, "", false
+	return isOtherDatabase || isOtherBroker || lacksCache || !in.createsTopicsLate && in.needsOtherTopics(uses)
 }
 
 // needsOtherTopics reports whether the broker has refused the service something that another key would provide.

@@ -141,6 +141,9 @@ func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
 		return false
 	}
 	kind := w.OtherDestination(w.live.Instances.Attempts(), w.found)
+	if brokers.Of(kind).MayBeCache { // a slow relay may still dial its broker, unless it has done its work
+		return quietFor >= usualPollTime && (w.found.Pending.Value != "" || w.found.Handlers.AreKnown())
+	}
 	if kind == brokers.None { // the rows may only be the first stage on the way to a broker
 		return quietFor >= usualPollTime
 	}

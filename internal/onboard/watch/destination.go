@@ -15,9 +15,9 @@ import (
 func (in *Init) destination() brokers.Descriptor { return brokers.Of(in.Draft.Manifest.Broker.Kind) }
 
 // mayChangeKind reports whether the kind of destination is still a guess. A connection to a broker settles it. One to an
-// HTTP endpoint does not, because it may carry telemetry.
+// HTTP endpoint does not, because it may carry telemetry, and neither does one to a server that may be a cache.
 func (in *Init) mayChangeKind(attempts []isolate.Attempt) bool {
-	usesBroker := !in.destination().IsFinal && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
+	usesBroker := !in.destination().IsFinal && !in.destination().MayBeCache && slices.ContainsFunc(attempts, func(a isolate.Attempt) bool { return a.LedTo == isolate.LedToBroker })
 	return in.Draft.Manifest.Isolate && !in.hasSeenBroker && !in.isGiven[Broker.Key()] && !usesBroker
 }
 
@@ -48,6 +48,9 @@ func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind 
 	if a, ok := in.refusedDestination(attempts, true); ok {
 		return brokers.Kind(a.Protocol), describeAttempt(a)
 	}
+	if a, ok := in.untriedCache(attempts); ok {
+		return brokers.Kind(a.Protocol), describeAttempt(a)
+	}
 	if isUntried := !slices.Contains(in.triedKinds, brokers.None) && in.mayChangeKind(attempts); isUntried && f.Handlers.AreKnown() && !manifest.HasOwnConsumer(in.Draft.Manifest) {
 		return brokers.None, "The service sent no event anywhere, and changed rows for each order after its commit."
 	}
@@ -72,6 +75,7 @@ func (in *Init) tryFinalDestination(f *Findings) (why string) {
 func (in *Init) setKind(kind brokers.Kind, why string) {
 	in.Draft.Manifest.Broker = manifest.Broker{Kind: string(kind), Topics: in.Draft.Manifest.Broker.Topics}
 	in.Draft.Note(Broker.Key(), "%s", why)
+	in.placeCaches()
 }
 
 func describeAttempt(a isolate.Attempt) string {

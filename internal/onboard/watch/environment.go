@@ -14,7 +14,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
-	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
@@ -133,7 +132,7 @@ func (in *Init) addVariable(name string, v variable) bool {
 
 // addAddressVariables leads the addresses in the folder's settings to the trial's servers. It returns the new names.
 func (in *Init) addAddressVariables() (names []string) {
-	for _, s := range slices.Concat(in.Folder.PortVariables(in.appPort()), in.Folder.Settings) {
+	for _, s := range slices.Concat(in.Folder.PortVariables(in.appPort()), in.Folder.Settings, in.Folder.SettingsFor(in.certainKind())) {
 		if s.Template != "" && in.addVariable(s.Name, variable{in.addressOf(s), s.Source + " has this variable."}) {
 			names = append(names, s.Name)
 		}
@@ -244,7 +243,7 @@ func (in *Init) addVariablesThatLogNames(log string, mayGuess bool) (names []str
 			name = in.Folder.Settings[i].Name
 			v.value, v.why = in.Folder.Settings[i].PublicValue(), fmt.Sprintf("%s It is in %s.", v.why, in.Folder.Settings[i].Source)
 		} else if mayGuess && strings.Contains(name, "_") {
-			v.value = hints.TemplateFor(name, in.Database().Dialect, brokers.Of(m.Broker.Kind).Kind)
+			v.value = hints.TemplateFor(name, in.Database().Dialect, in.certainKind())
 		}
 		if v.value != "" && in.addVariable(name, v) {
 			names = append(names, name)

@@ -56,7 +56,9 @@ type Init struct {
 	untriedRelays                  []hints.Proposal
 	hasSeenBroker, hasSeenDatabase bool
 	quotedNames                    []string // see [Options.QuotedNames]
-	// triedKinds are the final destinations that init has changed to.
+	// caches are the first connections to each port of a server that may be a cache.
+	caches []isolate.Attempt
+	// triedKinds are the final destinations and the caches that init has changed to.
 	triedKinds []brokers.Kind
 	// triedAddrs are the addresses that init has given a further destination.
 	triedAddrs []string
@@ -151,7 +153,7 @@ func (in *Init) optionsFor(target targets.Target) Options {
 	o := Options{
 		Target: target, Setup: m.Setup, QuotedNames: in.quotedNames, MayChangeRequest: true, Survey: in.surveyOptions(), SeeksAPIDocument: !isSurveyed,
 		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
-		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0,
+		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0, MayBeCache: in.isCacheOnTrial(),
 		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(), DestinationsInTLS: in.destinationsInTLS,
 		OnProgress:       func(text string) { in.Tell("watch", text) },
 		LacksDestination: func(attempts []isolate.Attempt) bool { return len(in.furtherAttempts(attempts)) > 0 },

@@ -57,6 +57,8 @@ type Options struct {
 	MayChangeRequest bool
 	// OrderRule is [infer.Seen.OrderRule], and IDRule is the user's rule for the id of an event.
 	OrderRule, IDRule string
+	// MayBeCache is [infer.Seen.MayBeCache].
+	MayBeCache bool
 	// SeeksAPIDocument allows requests for an OpenAPI document.
 	SeeksAPIDocument bool
 	// Survey is set if the requests are not known. The watching then ends with a [Findings.Plan].

@@ -103,6 +103,8 @@ type Compose struct {
 	// URLSchemes lists the schemes of this broker's URLs. The harness can replace such a URL with the URL of its own
 	// broker.
 	URLSchemes []string
+	// KeepsURLPath means that the path of such a URL still holds in a trial, as the number of a database does.
+	KeepsURLPath bool
 	// Port is the port that the broker listens on in all of Images. Port is empty if the images use different
 	// ports.
 	Port string

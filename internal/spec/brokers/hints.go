@@ -17,6 +17,8 @@ type Hints struct {
 	ImpliedVariables, SpringVariables string
 	// Variables lists those that hold something else than the usual URL, host, port or login. The first match counts.
 	Variables []Variable
+	// SideServices are commands that start such a server on {{.Port}}, for a service that uses it only as a cache.
+	SideServices []string
 	// HasNoLogin means that a trial has no user and no password for this broker.
 	HasNoLogin bool
 	// NeedsTemplates means that the values in a service's files do not work in a trial, even with isolate.

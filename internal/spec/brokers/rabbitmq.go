@@ -38,7 +38,8 @@ func rabbitMQDescriptor() Descriptor {
 		},
 		Opening: Opening{Starts: []string{"AMQP"}},
 		Hints: Hints{
-			Libraries: `amqp|rabbit|\b(pika|lapin|bunny)\b`, Names: `RABBIT|AMQP|RMQ`, Addresses: `^amqps?://`, SpringVariables: "SPRING_RABBITMQ_ADDRESSES",
+			// Celery brings a pinned amqp== along, whichever broker it uses.
+			Libraries: `amqp[^=\n]|rabbit|\b(pika|lapin|bunny)\b`, Names: `RABBIT|AMQP|RMQ`, Addresses: `^amqps?://`, SpringVariables: "SPRING_RABBITMQ_ADDRESSES",
 			Variables: []Variable{
 				{Name: `(VHOST|VIRTUAL_?HOST)$`, Template: "{{.Stream}}"},
 				{Name: `^SPRING_RABBITMQ.*` + AddressName, Value: `^([^:]|:[^/])*$`, Template: "{{.Broker.URL}}"},

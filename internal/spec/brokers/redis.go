@@ -28,12 +28,19 @@ const (
 
 // redisDescriptor has no ServerURLScheme, because each trial empties the whole server.
 func redisDescriptor() Descriptor {
+	const sideServiceFlags = " --bind 127.0.0.1 --port {{.Port}} --dir {{.Files}}"
 	return Descriptor{
 		Kind: Redis, DisplayName: "Redis", ClientURLScheme: "redis", DefaultPort: "6379", DefaultImage: "redis:7",
 		WordForTopic: "a key or a channel", CheckTopic: checkRedisTopic,
 		ConnectsOnDemand: true, MayBeCache: true, HasDeadLetters: true,
 		Opening:         Opening{Starts: []string{"*", "PING\r\n"}},
 		DefaultRefusals: []faults.Refusal{RedisOutOfMemory, RedisReadOnly, RedisLoading}, PoisonRefusal: TooLarge, Refusals: redisRefusals,
+		Compose: Compose{Images: []string{"redis", "valkey", "redis-stack", "redis-stack-server"}, URLSchemes: []string{"redis"}, KeepsURLPath: true, Port: "6379"},
+		Hints: Hints{
+			Names: `REDIS|VALKEY`, Addresses: `^rediss?://`, HasNoLogin: true,
+			Variables:    []Variable{{Value: `^rediss?://.*?(/\d+)?(\?.*)?$`, Template: "redis://{{.Broker.Addr}}${1}"}},
+			SideServices: []string{"redis-server" + sideServiceFlags, "valkey-server" + sideServiceFlags},
+		},
 	}
 }
 

@@ -194,6 +194,8 @@ func (p patterns) serverOf(name, value string, dialect databases.Dialect, kind b
 	}
 	broker, isBroker := p.brokerOf(name, value, kind)
 	switch {
+	case broker.MayBeCache:
+		return kind
 	case p.matches(`(^|_)TEST|MGMT|MANAGEMENT|PROMETHEUS|METRICS|MONITOR|EXPORTER|REGISTRY|ZOOKEEPER|_UI_|PGADMIN|REDIS|MONGO|INFLUX|CLICKHOUSE|DYNAMO|S3|SNS|JPA|PROXY|`+otherNames, name):
 	case p.matches(address, value):
 		return database

@@ -49,6 +49,10 @@ func (s Seen) findOutboxEvents(rows OrderRows, outbox []Change, messages []Messa
 			return s.withFurtherFields(n, rows, keep(messages, isEvent)), isEvent
 		}
 	}
+	// Nothing ties these messages to the outbox, and handlers explain what the outbox is for.
+	if mayBeUnrelated := s.MayBeCache && len(outbox) > 0 && len(s.Programs) == 0; mayBeUnrelated && s.studyOf(rows, nil).Handlers().AreKnown() {
+		return naming{}, nil
+	}
 	n, _ = s.findNaming(rows, messages)
 	return n, nil
 }

@@ -33,6 +33,8 @@ type Seen struct {
 	ConsumerMessages []Message
 	// OrderRule and IDRule are the user's rules for the order and the id of an event, or "".
 	OrderRule, IDRule string
+	// MayBeCache means that the messages may only be what a cache holds, such as a list of the latest orders.
+	MayBeCache bool
 	// Type is the rule for the type of an event, if it is known already.
 	Type Key
 	// AfterDuplicate is what was seen once the consumers had got the messages of Repeat. It may be nil.

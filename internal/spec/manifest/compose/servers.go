@@ -24,7 +24,8 @@ type composeServer struct {
 	hostNames []string          // the names under which other services reach the server
 	// urlSchemes lists the schemes of the broker's client URLs. A URL with such a scheme is replaced with the
 	// harness's broker URL.
-	urlSchemes []string
+	urlSchemes   []string
+	keepsURLPath bool
 	// These fields are the connection settings that a client needs. For a broker, database is the virtual host.
 	port, user, password, database string
 	// rootPassword belongs to the second login that an image of MySQL has.
@@ -69,7 +70,7 @@ func findServers(file *File, dialect databases.Dialect, brokerKind string) []com
 			found.password = cmp.Or(env["POSTGRES_PASSWORD"], env["POSTGRESQL_PASSWORD"])
 			found.database = cmp.Or(env["POSTGRES_DB"], env["POSTGRESQL_DATABASE"], found.user)
 		case slices.Contains(broker.Images, image):
-			found.kind, found.urlSchemes, found.port = HostBroker, broker.URLSchemes, broker.Port
+			found.kind, found.urlSchemes, found.keepsURLPath, found.port = HostBroker, broker.URLSchemes, broker.KeepsURLPath, broker.Port
 			command := slices.Concat(s.commandWords("entrypoint"), s.commandWords("command"))
 			found.user = brokerSettingValue(broker.User, command, env)
 			found.password = brokerSettingValue(broker.Password, command, env)
@@ -146,6 +147,9 @@ func (s composeServer) rewriteURLToHarnessServer(value string) (string, bool) {
 	}
 	scheme, user, query := m[1], m[2], m[5]
 	if s.kind == HostBroker {
+		if s.keepsURLPath {
+			query = m[4] + query
+		}
 		return "{{.Broker.URL}}" + Escape(query), slices.Contains(s.urlSchemes, scheme) // a URL of the broker's web console is not redirected
 	}
 	if !containsAny(scheme, "postgres", "pgsql") {

@@ -41,6 +41,7 @@ func TestComposeCredentials(t *testing.T) {
 		{"another image", "rabbitmq", bitnami, map[string]string{"MQ_LOGIN": "me", "MQ_PWD": "hush", "MQ_VHOST": "v"}, map[string]string{"MQ_LOGIN": user, "MQ_PWD": pass, "MQ_VHOST": "{{.Stream}}"}},
 		{"NATS by its command", "nats", nats, map[string]string{"NATS_USER": "shop", "NATS_PASSWORD": "hush"}, map[string]string{"NATS_USER": user, "NATS_PASSWORD": pass}},
 		{"NATS by its environment, of a manifest that names no broker", "", natsInFile, map[string]string{"events.user": "shop", "events.password": "hush"}, map[string]string{"events.user": user, "events.password": pass}},
+		{"Redis keeps its database", "redis", "cache: {image: valkey/valkey}", map[string]string{"JOBS": "redis://:hush@cache:6379/2"}, map[string]string{"JOBS": "{{.Broker.URL}}/2"}},
 		{"NATS that lets in anybody", "nats", natsForAll, map[string]string{"NATS_USER": "shop", "NATS_PASSWORD": ""}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
