@@ -106,6 +106,19 @@ func TestDecodingEndsWithTheReplies(t *testing.T) {
 	}
 }
 
+func TestAnExpectedErrorIsNoFailure(t *testing.T) {
+	for _, x := range []dialogue{
+		{sent: "CLIENT SETINFO", answer: "ERR"}, {sent: "EVALSHA 1 0", answer: "NOSCRIPT"},
+		{sent: "EVALSHA 1 0", answer: "ERR", outcome: "ERR"}, {sent: "EVALSHA 1 0 LPUSH q a", answer: "NOSCRIPT", outcome: "NOSCRIPT"},
+	} {
+		c := New(pushesOnly{})
+		_, _ = c.Read(frame.FromClient, encode(x.sent))
+		if events, err := c.Read(frame.FromServer, []byte("-"+x.answer+"\r\n")); err != nil || events[0].Error != x.outcome {
+			t.Errorf("%+v: %+v, %v", x, events, err)
+		}
+	}
+}
+
 // The driver panics if the client would get a part of a frame.
 func FuzzConversation(f *testing.F) {
 	for _, x := range dialogues() {

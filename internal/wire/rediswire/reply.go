@@ -2,6 +2,7 @@ package rediswire
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
@@ -69,7 +70,7 @@ func (r *request) replyEvent(i int, reply Value) frame.Event {
 		reply = reply.Item(a.CommandIndex)
 	}
 	e := frame.Event{Kind: frame.Reply, Exchange: r.firstExchange + uint64(i), Label: string(a.Label), Rows: -1}
-	if reply.Kind == Error {
+	if reply.Kind == Error && (a.Message != nil || !r.expects(reply.Text)) {
 		e.Error, e.RefusedWith = frame.OneLine(reply.Text, frame.MaxErrorTextBytes), string(r.refusedWith)
 		return e
 	}
@@ -77,4 +78,10 @@ func (r *request) replyEvent(i int, reply Value) frame.Event {
 		e.StoredMessageID = a.IDPrefix + reply.Text
 	}
 	return e
+}
+
+// expects reports whether an error only tells a client what the server has or lacks. Healthy clients get these at each start.
+func (r *request) expects(errorText string) bool {
+	code, _, _ := strings.Cut(errorText, " ")
+	return r.command.Name() == "client" || code == "NOSCRIPT" || code == "BUSYGROUP"
 }
