@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/trial/skipper"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -85,6 +86,16 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	return ctx.Err()
 }
 
+// timersOutsideDatabase treats a broker that may hold the target's locks as one more side service.
+func (p *prober) timersOutsideDatabase(ctx context.Context) []history.ServiceTimers {
+	timers := p.ServiceTimers(ctx, outlook.LongestLease)
+	if b := p.Nemesis.Stack.Broker; b.Descriptor().MayBeCache {
+		expiries, wasRead := target.ReadRedisExpiries(ctx, b.Addr(), outlook.LongestLease)
+		timers = append(timers, history.ServiceTimers{Service: b.Descriptor().DisplayName, Expiries: expiries, WasRead: wasRead})
+	}
+	return timers
+}
+
 func (p *prober) record(probe history.Probe) {
 	p.Recorder.Add(properties.Event{Kind: properties.KindProbe, Probe: &probe})
 }
@@ -94,7 +105,7 @@ func (p *prober) passTime(ctx context.Context, probe history.Probe) error {
 	lastChangeAt := func() time.Duration {
 		return recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastChangeAt() })
 	}
-	probe.OnClock, probe.Services = true, p.ServiceTimers(ctx, outlook.LongestLease)
+	probe.OnClock, probe.Services = true, p.timersOutsideDatabase(ctx)
 	p.record(probe)
 	before := lastChangeAt()
 	return p.Skipper.Pass(ctx, probe.Moved, func() (bool, error) {
@@ -137,7 +148,7 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 	if err != nil {
 		return fmt.Errorf("find the times that were not moved: %w", err)
 	}
-	probe.Services = p.ServiceTimers(ctx, outlook.LongestLease)
+	probe.Services = p.timersOutsideDatabase(ctx)
 	p.record(probe)
 	return nil
 }

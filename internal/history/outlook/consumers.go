@@ -128,3 +128,13 @@ func (f *Fold) ShouldForceRedelivery(now time.Duration, duringFault bool) bool {
 	}
 	return now-max(since, f.ledgers.consumersChangedAt) >= ForcedRedeliveryDelay
 }
+
+// timeToTakeOver returns how long the consumers may need to fetch back a message that no timer of the broker redelivers. The
+// harness cannot do that for them, and only the second delivery shows whether they apply it twice.
+func (f *Fold) timeToTakeOver() time.Duration {
+	broker := &f.ledgers.broker
+	if !f.Limits.HasFaults || !slices.ContainsFunc(broker.Broker, func(b history.Backlog) bool { return b.Untimed && b.Unacked > 0 }) {
+		return 0
+	}
+	return min(broker.Delay, LongestRealWait)
+}

@@ -108,6 +108,7 @@ func (w waitRules) awaitRedeliveries() {
 	if !w.Limits.FullAckTimeout {
 		timeout = min(timeout, affordableRedeliveryTime)
 	}
+	timeout += w.timeToTakeOver()
 	if w.ledgers.broker.Redelivered > 0 {
 		timeout = max(timeout, w.Limits.TenDeadlines())
 	}

@@ -70,6 +70,9 @@ func TestHowLongATrialWaitsWhenNothingIsMissing(t *testing.T) {
 		{"a standby has claimed rows", withStandby("select ping", "update claims"), 2 * second},
 		{"a standby only pings", withStandby("select ping", "select ping"), 0},
 		{"a message is not acknowledged", func(w *world) { w.backlog(unacked) }, 3 * second},
+		{"only a consumer can fetch a message back", func(w *world) {
+			w.reading(history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{{Unacked: 1, Untimed: true}}, Delay: 40 * second})
+		}, 40 * second},
 		{"a message has been redelivered", func(w *world) {
 			w.reading(history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{unacked}, Redelivered: 1})
 		}, 20 * second},

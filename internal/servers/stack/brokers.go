@@ -46,7 +46,7 @@ func startBroker(ctx context.Context, s *Stack) (broker.Broker, error) {
 		Server: string(d.Kind) + " in a container",
 		Fix:    "leave out --broker container: then the broker runs on this machine, where it is installed; or give the URL of one",
 	}
-	if o.BrokerSource != Container || d.ServerURLScheme == "" { // the harness's own server needs no container
+	if o.BrokerSource != Container || d.ServerURLScheme == "" && d.DefaultImage == "" { // the harness's own server needs no container
 		b, err := s.launchBroker(ctx, d, server.Options{Pool: o.BrokerPool})
 		if err == nil || o.BrokerSource == Local || d.DefaultImage == "" || !errors.As(err, &missing) {
 			return b, err
@@ -93,6 +93,10 @@ func (s *Stack) launchBroker(ctx context.Context, d brokers.Descriptor, o server
 	}
 	all := s.options
 	o.MaxLogBytes, o.Guard, o.RoleCommand, o.Log, o.RunID = all.MaxLogBytes, all.Guard, all.RoleCommand, all.Log, all.RunID
+	if d.MayBeCache { // its keys must expire by the target's time
+		s.clockOnce.Do(s.createClock)
+		o.BrokerClock = s.Clock
+	}
 	b, err := driver.Of(d.Kind).Start(ctx, o)
 	if err == nil {
 		s.brokerImage = o.Image

@@ -103,6 +103,7 @@ type Stack struct {
 	// targetSettings are the settings that UseDatabase has added to those of the options.
 	targetSettings map[string]string
 	cancelCleanup  func() // tells the guard process that dir is gone
+	clockOnce      sync.Once
 	closeOnce      sync.Once
 	closeErr       error
 }
@@ -143,7 +144,7 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 	var servers sync.WaitGroup
 	var errDatabase, errBroker error
 	servers.Go(func() {
-		s.createClock()
+		s.clockOnce.Do(s.createClock)
 		if s.Database, errDatabase = s.startDatabase(starting, o.firstDatabaseKind(), s.dir, nil); errDatabase != nil {
 			time.AfterFunc(startFailureGracePeriod, cancelStart)
 		}

@@ -40,7 +40,7 @@ func (g *Group) ServiceTimers(ctx context.Context, within time.Duration) (list [
 	for _, s := range g.services.services() {
 		timers := history.ServiceTimers{Service: s.name}
 		if s.isRedis() {
-			timers.Expiries, timers.WasRead = readRedisExpiries(ctx, s.addr, within)
+			timers.Expiries, timers.WasRead = ReadRedisExpiries(ctx, s.addr, within)
 		}
 		list = append(list, timers)
 	}
@@ -52,9 +52,9 @@ func (s *sideService) isRedis() bool {
 	return slices.ContainsFunc(words, redisNamePattern.MatchString) || slices.Contains(s.config.Replaces, redisPort)
 }
 
-// readRedisExpiries returns the sorted expiries of a Redis. It returns false if the server does not tell them, as when it
+// ReadRedisExpiries returns the sorted expiries of a Redis. It returns false if the server does not tell them, as when it
 // wants a password.
-func readRedisExpiries(ctx context.Context, addr string, within time.Duration) (expiries []time.Duration, wasRead bool) {
+func ReadRedisExpiries(ctx context.Context, addr string, within time.Duration) (expiries []time.Duration, wasRead bool) {
 	const timeout, maxReplyBytes = 10 * time.Second, 1 << 20
 	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", addr)
 	if err != nil {

@@ -49,13 +49,15 @@ func (s *Stream) contents() (all []content, err error) {
 		if _, err := redis.Scan(columns, &index, &c.group, &c.count, &c.unacked, &c.redelivered, &c.highestScore); err != nil {
 			return nil, err
 		}
-		c.place = places[index]
+		if c.place = places[index]; c.structure == channel {
+			c = content{place: c.place}
+		}
 		all = append(all, c)
 	}
 	return all, err
 }
 
-// Consumers lists the groups of the streams, and one consumer for each other topic. A channel has none, as it holds nothing.
+// Consumers lists the groups of the streams, and one consumer for each other topic.
 func (s *Stream) Consumers(context.Context) ([]broker.Consumer, error) {
 	byName := map[string]broker.Consumer{}
 	err := s.whenCurrent(func() error {
@@ -71,7 +73,7 @@ func (s *Stream) Consumers(context.Context) ([]broker.Consumer, error) {
 
 func (s *Stream) withContent(sum broker.Consumer, c content) broker.Consumer {
 	// The server's only timers are expiries, and it is on the clock whenever the target is.
-	sum.Name, sum.Durable, sum.IsUntimed = cmp.Or(c.group, c.topic), true, s.server.Options.BrokerClock != nil
+	sum.Name, sum.Durable, sum.IsUntimed = cmp.Or(c.group, c.topic), true, true
 	if c.stage == held {
 		c.count, c.unacked = 0, c.count
 	}

@@ -30,7 +30,7 @@ const (
 	done                 // for nothing
 )
 
-// place is a key that has had messages.
+// place is a key or a channel that has had messages.
 type place struct {
 	key, topic string
 	database   int
@@ -114,7 +114,7 @@ func (q *queues) record(database int, commands []rediswire.Command) {
 }
 
 func (q *queues) addPlace(database int, p place) {
-	if _, isKnown := q.placeByKey[p.key]; !isKnown && p.structure != channel {
+	if known, isKnown := q.placeByKey[p.key]; !isKnown || known.structure == channel { // a key may have the name of a channel
 		p.database = database
 		q.placeByKey[p.key] = p
 	}

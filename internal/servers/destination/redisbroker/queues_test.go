@@ -28,7 +28,7 @@ func queueCases() []queueCase {
 		{"a message that goes back", "", "LPUSH q a;RPOPLPUSH q mine;RPOPLPUSH mine q", "publish a, deliver a", "q a", "q 1+0"},
 		{"streams with equal ids", "", "XADD s MAXLEN ~ 9 1-1 data a;XADD t 1-1 order b;XGROUP CREATE s g 0;XGROUP CREATE t g 0;XGROUP CREATE t h 0;XREADGROUP GROUP g me STREAMS s t > >;XACK s g 1-1",
 			`publish a, publish {"order":"b"}, deliver a, deliver {"order":"b"}, ack a`, `s a, t {"order":"b"}`, "g 0+1, h 1+0"},
-		{"a script runs once", "", "SCRIPT LOAD both.lua;EVALSHA sha:both.lua 0", "publish a, publish b", "q a, news b", "q 1+0"},
+		{"a script runs once", "", "SCRIPT LOAD both.lua;EVALSHA sha:both.lua 0", "publish a, publish b", "q a, news b", "news 0+0, q 1+0"},
 		{"a held job", "", heldJob, "publish a, publish b, deliver a", twoJobs, "app:q 1+1"},
 		{"a completed job", "app:q", heldJob + ";EVAL move.lua 1 app:q:completed 1", "publish a, publish b, deliver a, ack a", twoJobs, "app:q 1+0"},
 		{"a delayed job", "", heldJob + ";EVAL move.lua 1 app:q:delayed 1", "publish a, publish b, deliver a, nack a", twoJobs, "app:q 2+0"},
