@@ -17,7 +17,7 @@ import (
 // variations returns the targets that these tests define, each with its own Go functions as roles.
 func variations() []targets.Target {
 	return slices.Concat(oneRoleVariations(polling.Target()), []targets.Target{appRelays(), scriptBesideCursor(), receiverOfOneAttempt()}, httpVariations(), namedVariations(), cdcVariations(),
-		jetStreamVariations(), restartVariations(), handlerVariations(), consumerServiceVariations(), wholeVariations())
+		jetStreamVariations(), restartVariations(), handlerVariations(), consumerServiceVariations(), redisVariations(), wholeVariations())
 }
 
 // oneRoleVariations returns copies of the reference, each with one role replaced.

@@ -23,7 +23,9 @@ func (c settlementChecks) isLostAfterPublishWith(flag brokers.Answers) bool {
 	if !c.lacksEffect() || t.cameInTheEnd || len(t.view.FiredFaults) == 0 {
 		return false
 	}
-	return t.exchanges.Any(func(x *history.Exchange) bool { return x.Message().Answers&flag != 0 && x.Message().EventID == c.eventID })
+	return t.exchanges.Any(func(x *history.Exchange) bool {
+		return x.Message().Answers&flag != 0 && x.Message().EventID == c.eventID
+	})
 }
 
 // wasTakenWithoutAck needs no delivery, because a fault may have dropped the reply to the pop.
