@@ -21,7 +21,6 @@ const (
 	ProtocolUnknown  Protocol = ""
 	ProtocolPostgres          = Protocol(databases.PostgresDialect)
 	ProtocolMySQL             = Protocol(databases.MySQLDialect)
-	ProtocolRedis    Protocol = "redis"
 	ProtocolHTTP     Protocol = "http"
 	ProtocolTLS      Protocol = "tls"
 )

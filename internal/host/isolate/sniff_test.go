@@ -17,7 +17,7 @@ func firstBytesOfClients() map[string]Protocol {
 		"\x00\x00\x00\x0e\x00\x03\x00\x00\x00\x00\x00\x01\xff\xff\x00\x00":                   "kafka", // Metadata, whose key is PostgreSQL's version
 		"AMQP\x00\x00\x09\x01":                                                               "rabbitmq",
 		"CONNECT {\"verbose\":false}\r\n":                                                    "nats",
-		"*1\r\n$4\r\nPING\r\n":                                                               ProtocolRedis,
+		"*1\r\n$4\r\nPING\r\n":                                                               "redis",
 		"\x16\x03\x01\x02\x00":                                                               ProtocolTLS,
 		"GET / HTTP/1.1\r\nHost: a.test\r\n\r\n":                                             ProtocolHTTP,
 		"POST / HTTP/1.1\r\nX-Amz-Target: AmazonSQS.SendMessage\r\n\r\n":                     "sqs",

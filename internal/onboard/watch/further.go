@@ -97,7 +97,7 @@ func isHTTPS(a isolate.Attempt) bool { return a.Protocol == isolate.ProtocolTLS 
 // Redis beside another destination is usually a cache.
 func mayBeFurtherDestination(a isolate.Attempt) bool {
 	d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol })
-	if !isKnown || isTelemetry(a) || a.Protocol == isolate.ProtocolRedis {
+	if !isKnown || isTelemetry(a) || d.MayBeCache {
 		return false
 	}
 	return a.LedTo == "" || a.LedTo == isolate.LedToBroker && d.IsFinal
