@@ -66,7 +66,7 @@ func (w *watcher) awaitFurtherMessages(ctx context.Context, orderCount int) erro
 }
 
 func (w *watcher) inferDestinations(seen infer.Seen) {
-	w.found.Further = map[string]infer.Destination{}
+	w.found.Further, seen.FurtherMessages = map[string]infer.Destination{}, w.furtherMessages() // a slow worker has had more time
 	for name := range w.Target.Destinations {
 		w.found.Further[name] = seen.InferDestination(name, w.found.Place.ID != "", w.found.Committed.Value)
 	}
@@ -166,11 +166,15 @@ func (in *Init) takeDestinations(f *Findings) {
 	for _, name := range slices.Sorted(maps.Keys(f.Further)) {
 		d, found := m.Destinations[name], f.Further[name]
 		if found.WhyNot != "" {
-			text := fmt.Sprintf("%s at %s is not tested as a destination, because %s.", brokers.Of(d.Kind).DisplayName, d.Address, found.WhyNot)
+			text := fmt.Sprintf("%s at %s is not tested as a destination, because %s. If the outbox sends there, add it under destinations.", brokers.Of(d.Kind).DisplayName, d.Address, found.WhyNot)
 			in.Draft.Notes[destinationsKey] = append(in.Draft.Notes[destinationsKey], text)
 			in.Tell("seen", text)
 			delete(m.Destinations, name)
 			continue
+		}
+		// A relay that cannot reach one of its destinations fails for no fault of its own, so the entry stays in spite of a doubt.
+		if found.Doubt != "" {
+			in.Tell("seen", fmt.Sprintf("Check %s.events, because %s.", faults.DestinationNamed(name), found.Doubt))
 		}
 		d.Event, d.Events = found.Rules(), found.Events
 		m.Destinations[name] = d

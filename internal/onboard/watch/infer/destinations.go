@@ -21,8 +21,10 @@ type Destination struct {
 	Each, When, Order, ID, Type Key
 	// Events is nil if each order had one event, and no other operation had any.
 	Events map[string][]string
-	// WhyNot says why the destination cannot be judged. It is empty if it can.
+	// WhyNot says why the server seems to get no events. It is empty if it gets some.
 	WhyNot string
+	// Doubt says why Events may be incomplete, or is empty.
+	Doubt string
 }
 
 // Rules returns the value of the key event.
@@ -75,7 +77,7 @@ func (d *Destination) countEventsOfPlace(events []event, orderCount int) {
 		counts[e.order]++
 	}
 	if slices.Min(counts) != slices.Max(counts) {
-		d.WhyNot = "the orders did not all send as many messages there"
+		d.Doubt = "the orders did not all send the same number of messages there"
 	} else if counts[0] > 1 {
 		d.Events = map[string][]string{manifest.OperationPlace: slices.Repeat([]string{manifest.OperationPlace}, counts[0])}
 	}
@@ -102,16 +104,16 @@ func (st *Study) WithEventsAt(name string, d Destination, operations []string) D
 		at.timelines = append(at.timelines, &own)
 	}
 	found := at.Events(d.Rules(), operations)
-	d.Type, d.Events, d.WhyNot = found.Type, map[string][]string{}, ""
+	d.Type, d.Events, d.Doubt = found.Type, map[string][]string{}, ""
 	for _, operation := range operations {
 		if events := found.ByOperation[operation]; events.Doubt != "" {
-			d.WhyNot = "it is not clear which messages " + operation + " sends there"
+			d.Doubt = "it is not clear which messages " + operation + " sends there"
 		} else if events.Types != nil {
 			d.Events[operation] = events.Types
 		}
 	}
 	if len(d.Events) == 0 {
-		d.WhyNot = cmp.Or(d.WhyNot, "no operation sent an event there")
+		d.Doubt = cmp.Or(d.Doubt, "no operation sent an event there")
 	}
 	return d
 }

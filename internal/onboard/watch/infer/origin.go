@@ -91,7 +91,8 @@ func (s Seen) namingBy(f fieldrule.Field, column string, rows OrderRows, message
 		if order < 0 && rows.AnswerRule == "" {
 			order = s.orderNamedBy(rows, rows.Column, find(f.Rule, m))
 		}
-		if order >= 0 && all(n.events, func(e event) bool { return !isSameMessage(e.Message, m) }) {
+		// The mails for two orders may differ only in a header.
+		if order >= 0 && all(n.events, func(e event) bool { return e.order != order || !isSameMessage(e.Message, m) }) {
 			n.events = append(n.events, event{m, order})
 		}
 	}
