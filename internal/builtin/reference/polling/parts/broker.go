@@ -100,7 +100,7 @@ func (b *Broker) open() (publisher, error) {
 			b.publisher = openSQS(url, topic)
 		}
 	case "redis":
-		b.publisher = &redisClient{url: url, stream: topic}
+		b.publisher = openRedis(url, topic)
 	case "smtp":
 		b.publisher = sendFunc(mailClient{addr: strings.TrimPrefix(url, "smtp://"), recipient: topic}.send)
 	case "kafka":

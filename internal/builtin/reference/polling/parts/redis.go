@@ -27,6 +27,15 @@ type redisClient struct {
 	conn redis.Conn
 }
 
+// openRedis tries to connect once. If Redis is down, the first publish tries again.
+func openRedis(url, stream string) *redisClient {
+	ctx, cancel := context.WithTimeout(context.Background(), longAckTimeout)
+	defer cancel()
+	c := &redisClient{url: url, stream: stream}
+	_, _ = c.do(ctx, "PING")
+	return c
+}
+
 func (c *redisClient) withConn(ctx context.Context, use func(redis.Conn) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
