@@ -1,0 +1,28 @@
+package redisbroker
+
+import (
+	"testing"
+	"time"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/outboxtest/outboxtest/internal/host/clock"
+	"github.com/outboxtest/outboxtest/internal/servers/server"
+)
+
+func TestKeysExpireByTheClockThatSkips(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it compiles the clock's library")
+	}
+	library, err := clock.Install(t.Context(), t.TempDir())
+	check(t, err)
+	c, err := library.NewClock()
+	check(t, err)
+	t.Cleanup(func() { check(t, c.Close()) })
+	conn := dial(t, startServer(t, server.Options{BrokerClock: c}).Addr())
+	check(t, send(conn, "SET hour 1 EX 3600;SET day 1 EX 86400"))
+	c.Advance(2 * time.Hour)
+	if count, err := redis.Int(conn.Do("EXISTS", "hour", "day")); count != 1 {
+		t.Errorf("%d keys are left: %v", count, err)
+	}
+}
