@@ -39,7 +39,7 @@ func (s Setting) withoutSecrets(p patterns) string {
 		replace(`^((?:mysql://)?[^:@]*):.*@tcp\(`, "${1}:outboxtest@tcp(")
 	case p.matches(`^[\w:]*postgres[\w+]*://[^:/@]`, value): // the role may have settings
 		replace(`://([^:/@]+)(?::[^?]*|:[^/]*)?@`, "://${1}:outboxtest@")
-	case strings.HasPrefix(value, "redis://"):
+	case p.matches(`^rediss?://`, value):
 		replace(`://.*@`, "://")
 	default:
 		replace(`://[^/]*@`, "://outboxtest:outboxtest@")                                         // a broker's user may be a token
