@@ -88,7 +88,7 @@ func TestAMessageGetsALineOnlyIfNoOtherCanHaveSentIt(t *testing.T) {
 		"calls in a queue":     {Publish, []Entry{call(Publish, 1, 0, 1), call(Publish, 2, 0, 2), call(Publish, 3, 0, 11)}, ""},
 		"an unseen call":       {Publish, []Entry{call(Publish, 2, 0, 11)}, ""},
 	} {
-		r := Recording{c.entries, []Arrival{{c.kind, 7, []byte("a"), 10}, {c.kind, 7, []byte("b"), 20}}}
+		r := Recording{c.entries, []Arrival{{c.kind, 7, []byte("a"), nil, 10}, {c.kind, 7, []byte("b"), nil, 20}}}
 		if got := textOf(r.Lines(p, r.Arrivals[1])); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
@@ -98,6 +98,6 @@ func TestAMessageGetsALineOnlyIfNoOtherCanHaveSentIt(t *testing.T) {
 func FuzzJournal(f *testing.F) {
 	f.Add([]byte("\n" + `{"kind":"write","port":7,"data":"YQ==","stack":[{"file":"shop.py","line":1}]}` + "\n"))
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		Recording{Entries: parseEntries(text)}.Lines(NewProject(), Arrival{Query, 7, []byte("a"), 99})
+		Recording{Entries: parseEntries(text)}.Lines(NewProject(), Arrival{Query, 7, []byte("a"), nil, 99})
 	})
 }

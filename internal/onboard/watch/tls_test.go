@@ -7,7 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 )
 
-func TestTLSIsOfferedOnlyToAServiceThatNeedsIt(t *testing.T) {
+func TestTLSIsSettledOnlyForAServiceThatNeedsIt(t *testing.T) {
 	https := []isolate.Attempt{{Host: "api", Port: 443, Protocol: isolate.ProtocolTLS}}
 	noEvent, refused := &diagnosis.Failure{Step: diagnosis.Event}, []string{"api:443"}
 	for name, c := range map[string]struct {
@@ -24,8 +24,9 @@ func TestTLSIsOfferedOnlyToAServiceThatNeedsIt(t *testing.T) {
 		"a build's error":                   {Findings{Failure: &diagnosis.Failure{Step: diagnosis.Build, What: "TLS handshake timeout"}}, false},
 	} {
 		in := preparedInit(t, true, nil)
-		if _, err := in.adapt(t.Context(), &c.found); err != nil || in.Draft.Manifest.TLS != c.want {
-			t.Errorf("%s: tls is %v (%v)", name, in.Draft.Manifest.TLS, err)
+		_, err := in.adapt(t.Context(), &c.found)
+		if isSettled := in.Draft.Manifest.TLS && !in.isTLSOnTrial; err != nil || isSettled != c.want {
+			t.Errorf("%s: tls is settled: %v (%v)", name, isSettled, err)
 		}
 	}
 }
