@@ -110,7 +110,7 @@ func (in *Init) adaptDestinations(f *Findings) (why string) {
 	for _, a := range in.furtherAttempts(f.Attempts) {
 		switch hasPlacedOrders := f.Failure == nil || lacksEvents; {
 		case isHTTPS(a) && hasPlacedOrders: // only the next start can show what it speaks
-			in.isTLSOnTrial = true
+			in.isTLSOnTrial = f.Failure == nil || !f.tlsSigns.HasLeftAtGreeting // otherwise the first destination may need it too
 			reasons = append(reasons, in.OfferTLS(describeHandshake(a.Addr())))
 		case isHTTPS(a):
 		// A service that does not start without an HTTP server needs more of it than an empty answer.

@@ -30,6 +30,7 @@ const (
 )
 
 var (
+	errTunnel          = errors.New("the client asks for a tunnel; give it this address as its endpoint, and not as its proxy")
 	errTLS             = errors.New("the client uses TLS, which the proxy has not offered")
 	errHTTP2           = errors.New("the connection is in HTTP/2 (h2c), which cannot be followed; let the client use HTTP/1.1")
 	errNoContentLength = errors.New("a response that ends with its connection cannot be followed")
@@ -79,7 +80,7 @@ func parseHead(dir frame.Direction, p []byte, method string) (h Head, err error)
 		case h.Request.ProtoMajor != 1:
 			return Head{}, errHTTP2
 		case h.Request.Method == http.MethodConnect: // a client asks its proxy for a tunnel to an https:// address
-			return Head{}, errTLS
+			return Head{}, errTunnel
 		}
 		length, chunks = h.Request.ContentLength, len(h.Request.TransferEncoding) > 0
 	} else {

@@ -71,8 +71,8 @@ func TestRequestsAndTheirAnswers(t *testing.T) {
 
 func TestOtherProtocolsAreNamedWithTheFix(t *testing.T) {
 	for text, want := range map[string]string{
-		"\x16\x03\x01\x02\x00":                "begins with http://",
-		"CONNECT a.test:443 HTTP/1.1\r\n\r\n": "begins with http://",
+		"\x16\x03\x01\x02\x00":                "uses TLS",
+		"CONNECT a.test:443 HTTP/1.1\r\n\r\n": "not as its proxy",
 		"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n":    "let the client use HTTP/1.1",
 	} {
 		if _, err := describe(New(nil), text); err == nil || !strings.Contains(err.Error(), want) {
