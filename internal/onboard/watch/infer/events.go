@@ -57,11 +57,14 @@ func (s Seen) Infer(byAnswer bool) (k Keys) {
 	}
 	k = s.inferWithBundles(rows, s.findBundles(rows))
 	// A batch has only one event if the publisher was faster than the orders.
-	if array := arrayOf(k.Order.Value); k.Each.Value == "" && array != "" && array == arrayOf(k.ID.Value) {
+	if array := arrayOf(k.Order.Value); k.Each.Value == "" && mayBeBatch(array) && array == arrayOf(k.ID.Value) {
 		return s.inferWithBundles(rows, Key{array, "An element of this array held the order and the id of an event, so a message may have several."})
 	}
 	return k
 }
+
+// mayBeBatch reports whether there is an array, and whether it is another than the arguments of a job, as in Celery and Sidekiq.
+func mayBeBatch(array string) bool { return array != "" && array != "body:$.args" }
 
 // arrayOf returns the rule for the first array whose element a rule reads, or "".
 func arrayOf(rule string) string {

@@ -240,3 +240,11 @@ func TestATokenInsideAListIsReadAsText(t *testing.T) {
 		}
 	}
 }
+
+func TestTheArgumentsOfAJobAreNoBatch(t *testing.T) {
+	for body, each := range map[string]string{`{"args":["TOKEN","en"]}`: "", `{"orders":["TOKEN"]}`: "body:$.orders"} {
+		if k := (service{changes: []string{orderRow}, messages: []string{"shop|||" + body}}).watch().Infer(false); k.Each.Value != each || k.Order.Value == "" {
+			t.Errorf("%s: event.each is %q and event.order is %q", body, k.Each.Value, k.Order.Value)
+		}
+	}
+}
