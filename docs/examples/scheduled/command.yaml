@@ -6,7 +6,7 @@ app:
     - INSERT INTO outbox (payload) VALUES ('{"order":"{{.Order}}"}')
 relay:
   every: 1m
-  start: [python3, -B, send.py]
+  start: [python3, -BS, send.py]
   env:
     PYTHONPATH: ../shop/vendor
     DATABASE_URL: '{{.Database.URL}}'
