@@ -131,6 +131,7 @@ func runScripts(t *testing.T, dir string) {
 			e.Setenv("HISTORIES", histories)
 			e.Setenv("SHOP", correctShop)
 			e.Setenv("CAFE", filepath.Join(testdata, "cafe"))
+			e.Setenv("SCHEDULED", filepath.Join(testdata, "../../../docs/examples/scheduled"))
 			e.Setenv("FANOUT", filepath.Join(testdata, "fanout"))
 			e.Setenv("RELEASED", filepath.Join(testdata, "released"))
 			e.Setenv("DEAD_SERVER", deadServer)
