@@ -74,3 +74,14 @@ func TestWhatAFailedRunOfAScheduledRelayLeavesBehind(t *testing.T) {
 		})
 	}
 }
+
+func TestAScheduledCommandThatCannotSkipGetsTheRealClock(t *testing.T) {
+	target := scheduledRelay(t, "command", "")
+	target.Relay.Start, target.Relay.Every = append([]string{"env", "-u", "LD_PRELOAD"}, target.Relay.Start...), time.Hour
+	r := prepareRun(t, borrowSession(t), target)
+	v, err := r.recheck(t.Context(), 0, parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: kill}]`))
+	wantViolated(t, v, err)
+	if r.Result().Clock.WhyReal == "" {
+		t.Error("the clock has skipped, although the command does not follow it")
+	}
+}
