@@ -67,7 +67,8 @@ def run() -> None:
     while True:
         try:
             with closing(pg.Connection(DATABASE_URL)) as db:
-                db.run("SELECT pg_advisory_lock(1)")
+                while not db.run("SELECT 1 WHERE pg_try_advisory_lock(1)"):
+                    time.sleep(0.2)
                 while True:
                     one_round(db)
                     time.sleep(0.2)
