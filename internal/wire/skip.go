@@ -96,7 +96,8 @@ func (c *conn) pace() frame.Pace {
 
 func (r *SkipRoom) limitBy(c *conn) {
 	pace := c.pace()
-	if c.link.name.Server.Base() == faults.Broker && (!c.hasServerSpoken || c.hasClientLastWord && !pace.IsOnlyForRequests) {
+	isServersTurn := !c.hasServerSpoken || c.hasClientLastWord && !pace.IsOnlyForRequests
+	if c.link.name.Server.Base() == faults.Broker && isServersTurn {
 		r.MayAwaitBroker = true
 	}
 	switch {

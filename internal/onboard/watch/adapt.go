@@ -101,7 +101,8 @@ func (in *Init) shouldRestart(attempts []isolate.Attempt, uses brokerkey.Uses) b
 	_, isOtherBroker := in.refusedDestination(attempts, false)
 	_, lacksCache := in.refusedCache(attempts)
 	_, isOtherDatabase := in.refusedDatabase(attempts)
-	return isOtherDatabase || isOtherBroker || lacksCache || !in.createsTopicsLate && in.needsOtherTopics(uses)
+	lacksServer := isOtherDatabase || isOtherBroker || lacksCache
+	return lacksServer || !in.createsTopicsLate && in.needsOtherTopics(uses)
 }
 
 // needsOtherTopics reports whether the broker has refused the service something that another key would provide.

@@ -83,7 +83,8 @@ func rankOfKill(e *history.Exchange, later history.Exchanges) int {
 
 // rankOfConnectionBreak returns the rank of a cell that breaks a connection at a moment of an exchange.
 func rankOfConnectionBreak(e *history.Exchange, m faults.Moment) int {
-	if e.HasVisibleEffect() && m != faults.After && (e.Server() == faults.Broker || e.EndsTx()) {
+	decidesOutcome := e.Server() == faults.Broker || e.EndsTx()
+	if e.HasVisibleEffect() && m != faults.After && decidesOutcome {
 		return rankUnknownOutcome
 	}
 	return rankOtherBreak

@@ -104,7 +104,8 @@ func RecoveryCells(rec Recording, limit int) []Cell {
 			seen[kind] = true
 			d.addCell(faults.Fault{At: at, Do: faults.Kill}, rankOfKill(e, run.exchanges[i+1:]))
 		}
-		if first.Do == faults.Cut && on.Server.Base() == faults.Broker && e.Link.Server == faults.Postgres && writeBeforeRetry && e.Kind != label.KindRollback {
+		recordsFailure := e.Link.Server == faults.Postgres && writeBeforeRetry && e.Kind != label.KindRollback
+		if first.Do == faults.Cut && on.Server.Base() == faults.Broker && recordsFailure {
 			d.addCell(faults.Fault{At: at, Do: faults.Cut}, rankOfConnectionBreak(e, at.Moment))
 		}
 	}

@@ -171,7 +171,8 @@ func (r *reading) moveTo(p place, sequence uint64) {
 // moveNext reads a move between two lists. It is a delivery, unless it gives a message back or up.
 func (r *reading) moveNext(from, to string) {
 	target, isKnown := r.queues.placeByKey[to]
-	if from != to && (holdsDeadLetters(to) || isKnown && target.stage != held) {
+	isGivenBack := isKnown && target.stage != held
+	if from != to && (holdsDeadLetters(to) || isGivenBack) {
 		return
 	}
 	r.takeFrom(rediswire.Source{}, from)
