@@ -170,6 +170,8 @@ func subscriptionAdvice(broker brokers.Descriptor) string {
 		return fmt.Sprintf("consume from a queue that is bound to the exchange {{.Topic}} (the variable %s), in the virtual host of {{.Broker.URL}}", targets.EnvTopic)
 	case broker.HasConsumerGroups:
 		return fmt.Sprintf("join a consumer group that subscribes to {{.Topic}} (the variable %s) and begins at the earliest offset", targets.EnvTopic)
+	case broker.MayBeCache:
+		return "read the key or channel that the event is sent to, with the relay's database number and key prefix"
 	case broker.HasStreams:
 		return fmt.Sprintf("create a JetStream consumer on the stream {{.Stream}} (the variable %s), for all subjects or for {{.Topic}}", targets.EnvStream)
 	}

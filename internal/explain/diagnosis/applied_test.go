@@ -8,7 +8,7 @@ import (
 )
 
 func TestSubscriptionAdviceFitsTheBroker(t *testing.T) {
-	words := map[brokers.Kind]string{brokers.NATS: "JetStream", brokers.RabbitMQ: "exchange", brokers.Kafka: "consumer group", brokers.SQS: "a queue of its own"}
+	words := map[brokers.Kind]string{brokers.NATS: "JetStream", brokers.RabbitMQ: "exchange", brokers.Kafka: "consumer group", brokers.SQS: "a queue of its own", brokers.Redis: "database number"}
 	for _, broker := range brokers.All() {
 		if broker.IsFinal { // nobody subscribes
 			continue
