@@ -2,6 +2,7 @@ package proc
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -104,14 +105,13 @@ func startGuard(ctx context.Context, exe string, env []string) (*Guard, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, guardStartTimeout)
 	defer cancel()
-	if err = g.send(guardCommand{Action: "begin", CleanupArg: g.runToken}); err == nil {
-		select {
-		case err = <-ready:
-		case <-ctx.Done():
-			err = ctx.Err()
-		}
+	sendErr := g.send(guardCommand{Action: "begin", CleanupArg: g.runToken})
+	select {
+	case err = <-ready: // a process that has ended also breaks the pipe, and its exit status says more
+	case <-ctx.Done():
+		err = ctx.Err()
 	}
-	if err != nil {
+	if err = cmp.Or(err, sendErr); err != nil {
 		g.killAfterFailedStart()
 		return nil, err
 	}
