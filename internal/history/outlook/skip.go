@@ -55,7 +55,10 @@ func (p Pace) longestSkip(now time.Duration) time.Duration {
 		return 0
 	}
 	f, l := p.fold, &p.fold.ledgers
-	quiet := now - max(f.lastStepAt, f.health.disturbedAt, f.health.lastStallEnd, l.events.changedAt, l.effects.changedAt, f.relays.duplicates.lastAt())
+	quiet := now - max(f.lastStepAt, f.health.disturbedAt, f.health.lastStallEnd, l.events.changedAt, l.effects.changedAt)
+	if len(f.health.firedAtByActiveFault) == 0 { // while one destination is away, each retry may go to the others too
+		quiet = min(quiet, now-f.relays.duplicates.lastAt())
+	}
 	isStarting := slices.ContainsFunc(f.health.processes, func(p *process) bool { return p.isStarting && !p.hasEnded && now < p.readyDeadline() })
 	if quiet < minQuietBeforeSkip || isStarting || p.mayRealTimerEnd() {
 		return 0
