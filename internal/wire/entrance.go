@@ -77,6 +77,7 @@ func (l *link) startHandedConn(client net.Conn, firstBytes []byte, server io.Rea
 	l.proxy.Upstream = upstream
 	c := l.newConn()
 	c.handed, l.connBeingAccepted = handed, c
+	c.failHandshakeInOutage()
 	fromClient, toClient := c.clientStreams(firstBytes)
 	b.mu.Unlock()
 	name := fmt.Sprintf("%p", handed)

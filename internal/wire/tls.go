@@ -6,13 +6,14 @@ import (
 	"io"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/outboxtest/outboxtest/internal/wire/frame"
 	"github.com/outboxtest/outboxtest/internal/wire/tlsend"
 )
 
 // This file has what differs if the proxies offer TLS. To a fault, the handshake belongs to opening the connection, as that
-// of TCP does: it is no exchange, and nothing holds it back.
+// of TCP does: it is no exchange, and only an outage breaks it.
 
 // OfferTLS returns the plain text of a client whose link is not known yet. The host is what the client has dialed. The caller
 // must close the result, or pass it to [Entrance.Admit]. The Board must have [Options.IssueCertificate].
@@ -27,6 +28,7 @@ func (b *Board) OfferTLS(client *net.TCPConn, host string) *tlsend.Conn {
 
 // listen starts the link's proxy. Toxiproxy's own listener keeps its sockets to itself, so it cannot serve TLS.
 func (l *link) listen() (err error) {
+	const acceptRetryDelay = 10 * time.Millisecond
 	if l.board.options.IssueCertificate == nil {
 		return l.proxy.Start()
 	}
@@ -36,10 +38,13 @@ func (l *link) listen() (err error) {
 	l.proxy.Listen = l.listener.Addr().String()
 	l.board.acceptingGoroutines.Go(func() {
 		for {
-			if client, err := l.listener.Accept(); err == nil {
+			switch client, err := l.listener.Accept(); {
+			case err == nil:
 				Entrance{l}.Admit(client, nil, nil) // one at a time, so that the connections keep their order
-			} else if errors.Is(err, net.ErrClosed) {
+			case errors.Is(err, net.ErrClosed):
 				return
+			default: // a lack of file descriptors lasts until another connection ends
+				time.Sleep(acceptRetryDelay)
 			}
 		}
 	})
@@ -59,6 +64,15 @@ func (c *conn) tlsEnd() *tlsend.Conn {
 	}
 	plain, _ := c.handed.client.(*tlsend.Conn)
 	return plain
+}
+
+// failHandshakeInOutage ends a new connection as a load balancer without a backend does. Clients raise a TLS error for that, which
+// many senders do not retry. A plain close would race with the handshake.
+func (c *conn) failHandshakeInOutage() {
+	if plain := c.tlsEnd(); plain != nil && c.link.activeOutageCount > 0 {
+		c.breakConnection()
+		_ = plain.Socket().CloseWrite() // the client may have gone
+	}
 }
 
 // clientStreams returns the client's side of a handed connection, from which firstBytes have been read already.

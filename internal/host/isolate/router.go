@@ -153,6 +153,9 @@ func (r *router) protocolByAddress(a Attempt) (Protocol, bool) {
 	case portOf(BrokerAddr):
 		return r.routes.Broker, true
 	}
+	if r.routes.OfferTLS != nil && r.hasLedToBroker(a) { // the proxy gets it before the handshake, which an outage must break
+		return r.routes.Broker, true
+	}
 	if protocol, isSilent := r.protocolOfSilentTLSClient(a.Port); isSilent {
 		return protocol, true
 	}
@@ -230,6 +233,12 @@ func (r *router) record(a Attempt) {
 	if alike < maxAttempts {
 		r.attempts = append(r.attempts, a)
 	}
+}
+
+func (r *router) hasLedToBroker(a Attempt) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.attempts, func(earlier Attempt) bool { return earlier.LedTo == LedToBroker && earlier.Addr() == a.Addr() })
 }
 
 func (r *router) attemptsSoFar() []Attempt {
