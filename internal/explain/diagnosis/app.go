@@ -65,11 +65,11 @@ func (o *observation) checkOrderAccepted() Step {
 	log := slices.Concat(sinceCall.errorEvidence(faults.App, faults.Postgres, o.servers), sinceCall.errorEvidence(faults.App, faults.Broker, o.servers), o.facts.logEvidence(faults.App))
 	switch {
 	case a.Outcome == history.OK && a.Accepted:
-		return okStep(fmt.Sprintf("the app accepted %s (HTTP 202), and it was committed after %s", o.order, took))
+		return okStep(fmt.Sprintf("the app accepted %s (%s), and it was committed after %s", o.order, a.Status, took))
 	case a.Outcome == history.OK:
 		return okStep(fmt.Sprintf("%s was answered ok after %s", o.order, took))
 	case a.Accepted:
-		return okStep(fmt.Sprintf("the app accepted %s (HTTP 202)", o.order))
+		return okStep(fmt.Sprintf("the app accepted %s (%s)", o.order, a.Status))
 	case a.Outcome == history.Failed:
 		return o.facts.failedStepIfTrialEnded(fmt.Sprintf("the app refused %s: %s", o.order, truncate(a.Error)), o.fixForRefusedOrder(a.Error), log...).markCertainIf(refusesEveryOrder(o.view))
 	}

@@ -47,7 +47,7 @@ func (o *observation) checkLinks() Step {
 		return o.facts.failedStepIfTrialEnded(strings.TrimPrefix(note, "; "), fix).markCertainIf(true)
 	}
 	// A fault-free run can pass all steps and still not have tested enough for the verdict pass.
-	if reasons := properties.Earned(o.view.Events); len(reasons) > 0 {
+	if reasons := properties.Earned(o.wholeHistory); len(reasons) > 0 {
 		return o.facts.failedStepIfTrialEnded(reasons[0], "fix this first: until then the target cannot earn a pass", reasons[1:]...)
 	}
 	return okStep(strings.Join(used, ", ") + ": all traffic was read")

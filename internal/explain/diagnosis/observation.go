@@ -15,14 +15,16 @@ import (
 
 // observation is everything that a fault-free trial showed about its first order. Its methods check the steps.
 type observation struct {
-	view     *history.View
-	facts    Facts
-	manifest targets.Manifest
-	noun     brokers.Noun
-	servers  servers
-	traffic  traffic
-	ledgers  ledgers
-	order    string
+	// view has only the first destination, and wholeHistory has all.
+	view         *history.View
+	wholeHistory []history.Event
+	facts        Facts
+	manifest     targets.Manifest
+	noun         brokers.Noun
+	servers      servers
+	traffic      traffic
+	ledgers      ledgers
+	order        string
 	// call is the history event of the request for the order, and answer is the event of the app's answer. Each is
 	// nil until it happens.
 	call, answer *history.Event
@@ -34,7 +36,7 @@ func observe(h []history.Event, f Facts) *observation {
 		order = v.Trial.Orders[0]
 	}
 	names := servers{brokers.Of(f.Manifest.Broker.Kind).Noun, databases.Of(cmp.Or(v.Trial.Database, databases.Kind(f.Manifest.Database.Kind)))}
-	return &observation{v, f, f.Manifest, names.broker, names, newTraffic(h), readLedgers(v), order, v.Call(order), v.Answer(order)}
+	return &observation{v, h, f, f.Manifest, names.broker, names, newTraffic(h), readLedgers(v), order, v.Call(order), v.Answer(order)}
 }
 
 // allEventsPublished reports whether the relays are idle, and the broker's log has as many messages as there are committed orders.
