@@ -117,6 +117,7 @@ func (c *Conversation) begin(r *request, commands []Command) {
 		// The moment at which a group is created decides which messages it gets.
 		c.events.BeginExchange(frame.Request, name, nil).Idle = r.command.Name() != "xgroup"
 	}
+	c.events.AddDestinations(r.Unread)
 }
 
 // readSetting notes what a command says about its connection.

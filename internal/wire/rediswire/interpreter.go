@@ -18,6 +18,8 @@ type Interpreter interface {
 type Intent struct {
 	Actions []Action
 	Sources []Source
+	// Unread are the queues outside the manifest's topics that get a message. If no event arrives, the doctor names them.
+	Unread []frame.Destination
 }
 
 // Action publishes or settles one message.

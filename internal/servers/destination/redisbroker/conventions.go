@@ -98,12 +98,14 @@ func messageOfFields(fields []string) broker.Message {
 	return m
 }
 
-// messageOfJob adds the id that the sender has chosen in BullMQ's options. An id that the queue counts up names no event.
-func messageOfJob(fields []string) broker.Message {
+// messageOfJob adds the job's id. A number that the queue counts up names no event, so it counts only if BullMQ's options have it.
+func messageOfJob(id string, fields []string) broker.Message {
 	m := messageOfFields(fields)
 	var options struct{ JobID string }
 	if text := m.Header["opts"]; text != nil && json.Unmarshal([]byte(text[0]), &options) == nil && options.JobID != "" {
 		m.Header["jobId"] = []string{options.JobID}
+	} else if strings.Trim(id, "0123456789") != "" {
+		m.Header["jobId"] = []string{id}
 	}
 	delete(m.Header, "opts") // the order of its keys is chance
 	return m

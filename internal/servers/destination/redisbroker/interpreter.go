@@ -51,6 +51,9 @@ func (i interpreter) expand(database int, command rediswire.Command) []rediswire
 func (r *reading) intent() rediswire.Intent {
 	intent := rediswire.Intent{Sources: r.sources}
 	for _, a := range r.additions {
+		if !a.isEvent && a.place.stage == waiting {
+			intent.Unread = append(intent.Unread, frame.Destination{Name: a.place.topic, Use: frame.Published})
+		}
 		if !a.isEvent && a.place.stage != dead {
 			continue
 		}

@@ -138,7 +138,7 @@ func (r *reading) addJob(p place, id string) bool {
 		r.jobQueues = append(r.jobQueues, p.topic)
 	}
 	r.additions = slices.DeleteFunc(r.additions, func(a addition) bool { return a.message.BrokerID == "" && r.isInJobQueue(a.place.key) })
-	message := messageOfJob(record.From(2))
+	message := messageOfJob(id, record.From(2))
 	message.BrokerID = p.topic + ":" + id
 	r.add(p, message, id, string(message.Data))
 	return true
