@@ -54,6 +54,14 @@ func (p publisherChecks) markedSentForSomeDestinations() bool {
 	return len(marks) == 1 && p.countOutboxRows() <= 1
 }
 
+// countRowsOfOtherDestinations is 0 unless the outbox has a row for each of several destinations.
+func (p publisherChecks) countRowsOfOtherDestinations() int {
+	if len(p.trace.view.Trial.Destinations) == 0 {
+		return 0
+	}
+	return max(0, p.countOutboxRows()-1)
+}
+
 // countOutboxRows counts the added rows that name the order.
 func (p publisherChecks) countOutboxRows() (count int) {
 	for _, tx := range p.trace.orderCommits {

@@ -53,6 +53,8 @@ func (t *orderTrace) outageOfDestination() *history.FaultRecord {
 type attempts struct {
 	times    []time.Duration
 	evidence attemptEvidence
+	// furtherRowCount is the number of rows for other destinations, whose updates are among the times.
+	furtherRowCount int
 }
 
 // attemptEvidence says what each time of [attempts] stands for.
@@ -66,12 +68,12 @@ const (
 
 func (a attempts) areSeveral() bool {
 	const updatesOfOneAttempt = 2 // a claim and a mark
-	return len(a.times) > updatesOfOneAttempt || len(a.times) > 1 && a.evidence == oneForEachAttempt
+	return len(a.times) > updatesOfOneAttempt*(1+a.furtherRowCount) || len(a.times) > 1 && a.evidence == oneForEachAttempt
 }
 
-// describe returns a sentence with the number, or "" unless there were several attempts.
+// describe returns a sentence with the number, or "" unless several attempts can be counted.
 func (a attempts) describe() string {
-	if !a.areSeveral() {
+	if !a.areSeveral() || a.furtherRowCount > 0 {
 		return ""
 	}
 	n := len(a.times)
@@ -122,7 +124,7 @@ func (p publisherChecks) attempts() (a attempts) {
 	isOneForEach := isUnclaimed && len(slices.Compact(slices.Clone(statements))) == len(timesByStatement)
 	switch {
 	case len(t.view.Trial.Destinations) > 0: // some of the updates may be for another destination
-		a.evidence = onlyRowUpdates
+		a.evidence, a.furtherRowCount = onlyRowUpdates, p.countRowsOfOtherDestinations()
 	case isOneForEach && len(timesByStatement[statements[len(statements)-1]]) == 1:
 		a.evidence = lastMayOnlyGiveUp
 	case isOneForEach:
