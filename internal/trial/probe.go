@@ -86,10 +86,13 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	return ctx.Err()
 }
 
-// timersOutsideDatabase treats a broker that may hold the target's locks as one more side service.
+// timersOutsideDatabase treats each destination that may hold the target's locks as one more side service.
 func (p *prober) timersOutsideDatabase(ctx context.Context) []history.ServiceTimers {
 	timers := p.ServiceTimers(ctx, outlook.LongestLease)
-	if b := p.Nemesis.Stack.Broker; b.Descriptor().MayBeCache {
+	for _, b := range p.Nemesis.Stack.AllDestinations() {
+		if !b.Descriptor().MayBeCache {
+			continue
+		}
 		expiries, wasRead := target.ReadRedisExpiries(ctx, b.Addr(), outlook.LongestLease)
 		timers = append(timers, history.ServiceTimers{Service: b.Descriptor().DisplayName, Expiries: expiries, WasRead: wasRead})
 	}

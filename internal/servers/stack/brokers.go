@@ -81,7 +81,12 @@ func (s *Stack) startBrokerContainer(ctx context.Context, d brokers.Descriptor) 
 	if err != nil {
 		return nil, err
 	}
-	return s.launchBroker(ctx, d, server.Options{Engine: e, Image: cmp.Or(s.options.BrokerImage, d.DefaultImage)})
+	image := cmp.Or(s.options.BrokerImage, d.DefaultImage)
+	b, err := s.launchBroker(ctx, d, server.Options{Engine: e, Image: image})
+	if err == nil {
+		s.brokerImage = image
+	}
+	return b, err
 }
 
 // launchBroker creates a new folder for the broker and calls the Start function of the broker's driver.
@@ -97,11 +102,7 @@ func (s *Stack) launchBroker(ctx context.Context, d brokers.Descriptor, o server
 		s.clockOnce.Do(s.createClock)
 		o.BrokerClock = s.Clock
 	}
-	b, err := driver.Of(d.Kind).Start(ctx, o)
-	if err == nil {
-		s.brokerImage = o.Image
-	}
-	return b, err
+	return driver.Of(d.Kind).Start(ctx, o)
 }
 
 // selectBroker returns the descriptor of the broker that Options.BrokerKind and Options.BrokerSource ask for.

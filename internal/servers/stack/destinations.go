@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
@@ -17,9 +19,7 @@ func (s *Stack) UseDestination(ctx context.Context, name string, kind brokers.Ki
 	if running := s.destinations[key]; running != nil {
 		return running, nil
 	}
-	imageOfBroker := s.brokerImage
 	started, err := s.launchBroker(ctx, brokers.Of(kind), server.Options{})
-	s.brokerImage = imageOfBroker
 	if err != nil {
 		return nil, fmt.Errorf("start the destination %s: %w", name, err)
 	}
@@ -30,10 +30,18 @@ func (s *Stack) UseDestination(ctx context.Context, name string, kind brokers.Ki
 	return started, nil
 }
 
-// DestinationPIDs returns the result of LocalPID for the broker and for each further destination.
-func (s *Stack) DestinationPIDs() []int {
-	pids := []int{s.Broker.LocalPID()}
-	for _, d := range s.destinations {
+// AllDestinations returns the broker, and then each further destination.
+func (s *Stack) AllDestinations() []broker.Broker {
+	all := []broker.Broker{s.Broker}
+	for _, key := range slices.Sorted(maps.Keys(s.destinations)) {
+		all = append(all, s.destinations[key])
+	}
+	return all
+}
+
+// DestinationPIDs returns the result of LocalPID for each of [Stack.AllDestinations].
+func (s *Stack) DestinationPIDs() (pids []int) {
+	for _, d := range s.AllDestinations() {
 		pids = append(pids, d.LocalPID())
 	}
 	return pids
