@@ -261,7 +261,7 @@ type Answer struct {
 	Order   string  `json:"order"`
 	Outcome Outcome `json:"outcome"`
 	Error   string  `json:"error,omitempty"`
-	// Accepted means that the app took the order to commit it later, as with HTTP status 202. The outcome is then
+	// Accepted means that the app took the order to commit it later, as with HTTP status 202, or has redirected. The outcome is then
 	// ok only if the harness has seen the order committed.
 	Accepted bool `json:"accepted,omitempty"`
 	// ID is the id that the answer gave the order, if the manifest says where to find it.

@@ -5,6 +5,7 @@ package skipper
 import (
 	"cmp"
 	"context"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -245,15 +246,18 @@ func whyLoginHasExpired(h []history.Event) string {
 	hasSkipped := false
 	for _, e := range h {
 		hasSkipped = hasSkipped || e.Clock != nil
-		if a := e.Answer; hasSkipped && a != nil && slices.Contains([]string{"HTTP 401", "HTTP 403"}, a.Status) && isCreation(a.Order) {
+		if a := e.Answer; hasSkipped && a != nil && isOrderWithoutLogin(a) {
 			return "the app refused a request after a skip, and a new login did not help"
 		}
 	}
 	return ""
 }
 
-// isCreation reports whether the token is that of an order. An app may forbid any other call, such as a repeated one.
-func isCreation(token string) bool {
-	operation, _ := manifest.SplitToken(token)
-	return operation == ""
+var loginStatusPattern = regexp.MustCompile(`(?i)^HTTP (40[13]$|30.*(log|sign)[-_]?in)`)
+
+// isOrderWithoutLogin reports whether the app has refused a new order, and asks for a login. An app may forbid any other call, such as
+// a repeated one.
+func isOrderWithoutLogin(a *history.Answer) bool {
+	operation, _ := manifest.SplitToken(a.Order)
+	return operation == "" && a.Outcome != history.OK && loginStatusPattern.MatchString(a.Status)
 }

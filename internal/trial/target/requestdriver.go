@@ -138,7 +138,7 @@ func (c *requestCall) sendRequests(op string, o scenario.Order) (a Answer) {
 			return a
 		}
 		if i == len(requests)-1 && op != OpRegisterCustomer {
-			a.WasOrderAccepted = op != history.OpAbort && r.isAcceptedForLater(a.Response.Status)
+			a.WasOrderAccepted = op != history.OpAbort && r.promisesNoCommit(a.Response.Status)
 			a = e.withOrderID(a)
 			saved, _ := r.responseReader.Read(a.Response.Header, a.Response.Body) // the request that needs a missing value reports it
 			app.rememberForOrder(o.Order, orderValues{a.OrderID, saved})

@@ -49,9 +49,11 @@ func (r request) wantsLogin(status int) bool {
 	return r.Kind() == manifest.RequestHTTP && (status == http.StatusUnauthorized || status == http.StatusForbidden)
 }
 
-// isAcceptedForLater reports whether the status says that the app may commit the order after its answer.
-func (r request) isAcceptedForLater(status int) bool {
-	return r.Kind() == manifest.RequestHTTP && status == http.StatusAccepted
+// promisesNoCommit reports whether only the database can show that a request with this accepted status has worked. After a 202, the
+// app commits later. A form redirects after an error too, often to the same page, unless the key success says otherwise.
+func (r request) promisesNoCommit(status int) bool {
+	isRedirect := status/100 == 3 && r.Success == ""
+	return r.Kind() == manifest.RequestHTTP && (status == http.StatusAccepted || isRedirect)
 }
 
 // newAppRequests compiles the app's requests from the manifest.
