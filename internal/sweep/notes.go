@@ -39,6 +39,9 @@ func (c *closingNotes) add(notes ...properties.Note) {
 // addTrial keeps the notes of a trial's judgement, and counts the crashes in its history.
 func (c *closingNotes) addTrial(t triage.Trial) {
 	c.add(t.Judgement.Notes...)
+	for _, addr := range t.Observations.RefusedOfPublisher {
+		c.add(properties.Note{Text: "The publisher also called " + addr + ", which isolate refuses. If events go there, add it under destinations."})
+	}
 	if c.isExitExpected {
 		return
 	}

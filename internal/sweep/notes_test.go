@@ -67,3 +67,15 @@ func TestCrashesAfterBrokenConnectionsAreCounted(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedAddressGetsOneNote(t *testing.T) {
+	var notes closingNotes
+	var refused triage.Trial
+	refused.Observations.RefusedOfPublisher = []string{"mail.shop.test:587"}
+	for _, ended := range []triage.Trial{{}, refused, refused} {
+		notes.addTrial(ended)
+	}
+	if got, _ := notes.result(); len(got) != 1 || !strings.Contains(got[0].Text, "mail.shop.test:587") {
+		t.Errorf("the notes are %v", got)
+	}
+}

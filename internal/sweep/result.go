@@ -33,7 +33,7 @@ func (r *Run) Result() report.Result {
 	r.coverage.sortRows(namesOf(r.FaultFreeRuns()))
 	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
 	out.Starts = r.progress.starts
-	out.Services, out.BuiltinConsumer = r.Target.ServiceNames(), r.Target.HasBuiltinConsumer()
+	out.Services, out.BuiltinConsumer = append(r.Target.ServiceNames(), manifest.StubKeys(r.Target.Manifest)...), r.Target.HasBuiltinConsumer()
 	out.Clock = r.describeClock()
 	out.Environment = report.Environment{
 		Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(),

@@ -34,6 +34,8 @@ func WhyDestinationsAreUnknown(t targets.Target, s scenario.Scenario) string {
 		case name == "":
 		case t.Destinations[name].Kind == "":
 			return fmt.Sprintf("the manifest has no destination %s; its key destinations has %v", name, manifest.DestinationNames(t.Manifest))
+		case manifest.IsStub(t.Destinations[name]):
+			return fmt.Sprintf("no event is due at the destination %s, so it gets no faults", name)
 		case link.Is(faults.Consumer):
 			return fmt.Sprintf("there is no link %s: only the app and the relay reach a further destination", link)
 		}
@@ -44,11 +46,11 @@ func WhyDestinationsAreUnknown(t targets.Target, s scenario.Scenario) string {
 // describeDestinations returns the value of [history.Trial.Destinations].
 func (t *trial) describeDestinations() []history.Destination {
 	l := t.launcher
-	if len(l.Destinations) == 0 {
+	if len(l.TestedDestinations()) == 0 {
 		return nil
 	}
 	list := []history.Destination{{Server: faults.Broker, Kind: l.Stack.Broker.Descriptor().Kind}}
-	for _, d := range l.Destinations {
+	for _, d := range l.TestedDestinations() {
 		list = append(list, history.Destination{Server: d.Server, Kind: d.Kind(), Events: manifest.EventsDueAt(l.Target.Manifest, d.Server.DestinationName())})
 	}
 	return list

@@ -174,6 +174,7 @@ func (j *Job) execute(ctx context.Context, t *trial) (out Outcome, err error) {
 	out.DrainedSegmentCount, out.Observations, out.IsVerdictImpossible = t.drainedSegmentCount, t.notes.Observations(), t.drain.IsVerdictImpossible
 	out.WasEventPassedOver, out.NeedsRealClock = t.drain.WasEventPassedOver, t.skipper.IsSpoiled()
 	out.Observations.Refused, out.Observations.RefusedTLSByRole = t.instances.DescribeRefused(), t.instances.RefusedTLSByRole()
+	out.Observations.RefusedOfPublisher = t.instances.RefusedAddrsOf(j.launcher.PublisherRole())
 	out.Observations.MergedDatabases = t.instances.MergedDatabases(j.launcher.Target.Manifest)
 	return out, err
 }

@@ -74,6 +74,9 @@ func (t *trial) createRemainingComponents(j *Job) {
 	}
 	t.proxyBoard = j.launcher.NewBoard(wire.Options{
 		OnObservation: func(o wire.Observation) {
+			if l.IsStub(o.Link.Server) {
+				return
+			}
 			t.loginWatcher.observe(o)
 			t.live.observe(o)
 			t.inspectScheduledCommand(o)
@@ -112,7 +115,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 		DeadLetterQueues: l.Target.Limits.DeadLetterQueues(), BuiltinConsumerQueue: l.BrokerLayout().BuiltinConsumerQueue,
 		State: ledger.NewStateReader(t.stateQueries()), Handlers: l.Target.Handlers, Noun: l.Stack.Broker.Descriptor().Noun,
 	})
-	for _, d := range l.Destinations {
+	for _, d := range l.TestedDestinations() {
 		t.ledgers.AddDestination(d)
 	}
 	t.cluster = &failover.Cluster{Config: failover.Config{DB: t.db, Board: t.proxyBoard, Instances: g, Ledgers: t.ledgers, Commits: t.commitLog, Recorder: t.recorder}}

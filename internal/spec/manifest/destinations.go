@@ -35,6 +35,21 @@ type DestinationAddress struct {
 // DestinationNames returns the sorted names under the key destinations.
 func DestinationNames(m Manifest) []string { return slices.Sorted(maps.Keys(m.Destinations)) }
 
+// IsStub reports whether no event is due at the destination. It then accepts every message, and is tested as little as a side service.
+func IsStub(d Destination) bool {
+	return d.Events != nil && len(slices.Concat(slices.Collect(maps.Values(d.Events))...)) == 0
+}
+
+// StubKeys returns the sorted keys of the destinations for which [IsStub] is true.
+func StubKeys(m Manifest) (keys []string) {
+	for _, name := range DestinationNames(m) {
+		if IsStub(m.Destinations[name]) {
+			keys = append(keys, string(faults.DestinationNamed(name)))
+		}
+	}
+	return keys
+}
+
 // AtDestination returns the target as if the named destination were its only one, and had no consumer.
 func AtDestination(t Target, name string) Target {
 	d := t.Destinations[name]
@@ -108,14 +123,11 @@ func checkKeysSharedWithBroker(t Target, name string, f *problemList) {
 }
 
 func checkDueEvents(m Manifest, key string, events map[string][]string, f *problemList) {
-	known, count := append(m.OperationNames(), OperationPlace), 0
+	known := append(m.OperationNames(), OperationPlace)
 	for _, operation := range slices.Sorted(maps.Keys(events)) {
-		if count += len(events[operation]); !slices.Contains(known, operation) {
+		if !slices.Contains(known, operation) {
 			f.add(key+"."+operation, "there is no operation %q; %s", operation, yamlfile.SuggestName(operation, known))
 		}
-	}
-	if events != nil && count == 0 {
-		f.add(key, "no event is due here, so nothing could fail; list one, such as {place: [OrderPlaced]}")
 	}
 }
 

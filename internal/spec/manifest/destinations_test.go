@@ -22,7 +22,7 @@ event: {order: key, id: key}
 		"{a: {kind: http, topics: [x]}}":                        "destinations.a.topics[0]",
 		"{a: {kind: http, event: {order: key}}}":                "destinations.a.event.id: the key is missing",
 		"{a: {kind: http, events: {pay: [x]}}}":                 `there is no operation "pay"`,
-		"{a: {kind: http, events: {place: []}}}":                "nothing could fail",
+		"{a: {kind: http, events: {place: []}}}":                "",
 		"{a: {kind: http}, my-b: {kind: http}}":                 "cannot stand in a template",
 		"{a: {kind: http, address: 'h:80'}}":                    "only isolate",
 		"{a: {kind: http, address: 'h:80'}}\nisolate: true":     "",

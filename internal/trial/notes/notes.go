@@ -46,6 +46,8 @@ type Observations struct {
 	Refused []string
 	// RefusedTLSByRole holds the addresses of those attempts that began with a TLS handshake.
 	RefusedTLSByRole map[faults.Role][]string
+	// RefusedOfPublisher holds those of the publisher's attempts that may have been meant for a destination.
+	RefusedOfPublisher []string
 	// Outbox is set when a dry run has ended.
 	Outbox OutboxChanges
 	// MergedDatabases is set when the trial has ended, too.

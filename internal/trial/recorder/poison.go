@@ -14,8 +14,8 @@ func (r *Recorder) RefusalOfPoison(isPoison map[string]bool, refusal faults.Refu
 	if len(isPoison) == 0 {
 		return nil
 	}
-	return func(_ faults.Link, m *frame.Message) faults.Refusal {
-		if r.carriesOneOf(m, isPoison) {
+	return func(link faults.Link, m *frame.Message) faults.Refusal {
+		if link.Server.DestinationName() == "" && r.carriesOneOf(m, isPoison) { // the refusal is in the first destination's protocol
 			return refusal
 		}
 		return ""

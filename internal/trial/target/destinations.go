@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
@@ -48,6 +49,16 @@ func (l *Launcher) startDestinations(ctx context.Context) error {
 		})
 	}
 	return nil
+}
+
+// TestedDestinations returns the further destinations at which events are due.
+func (l *Launcher) TestedDestinations() []*Destination {
+	return slices.DeleteFunc(slices.Clone(l.Destinations), func(d *Destination) bool { return l.IsStub(d.Server) })
+}
+
+// IsStub reports whether the server is a destination for which [manifest.IsStub] is true.
+func (l *Launcher) IsStub(s faults.Server) bool {
+	return manifest.IsStub(l.Target.Destinations[s.DestinationName()])
 }
 
 // CreateDestinationStreams gives each further destination a new stream. The caller must drop them, even after an error.

@@ -240,6 +240,9 @@ func (s *isolation) explain(e *TargetError) *TargetError {
 	if fix := s.fixForUnreplacedName(e.Cause + "\n" + e.Log); fix != "" {
 		e.Mend = fix
 	}
+	if addrs := isolate.RefusedTLSAddrs(e.Attempts); len(addrs) > 0 && e.Stage == StageExit && !s.launcher.Target.TLS {
+		e.Mend = fmt.Sprintf("if it needs %s, %s; otherwise %s", addrs[0], manifest.OfferTLSAdvice, cmp.Or(e.Mend, "check its log"))
+	}
 	ready := s.launcher.Target.Process(s.role).Ready
 	if ports := s.namespace.ListeningPorts(); e.Stage == StageReady && (ready.Port || ready.Get != "") && len(ports) > 0 && !slices.Contains(ports, s.port) {
 		list := strings.ReplaceAll(strings.Trim(fmt.Sprint(ports), "[]"), " ", " and ")
@@ -287,6 +290,20 @@ func (g *Group) RefusedTLSByRole() map[faults.Role][]string {
 		}
 	}
 	return addrsByRole
+}
+
+// RefusedAddrsOf returns the addresses of possible destinations that an isolated instance of the role has dialed in vain.
+func (g *Group) RefusedAddrsOf(role faults.Role) (addrs []string) {
+	for _, in := range g.instances {
+		for _, a := range in.isolation.attempts() {
+			if in.ID.Is(role) && a.LedTo == "" && a.Protocol != isolate.ProtocolUnknown {
+				addrs = append(addrs, a.Addr())
+			}
+		}
+	}
+	const maxAddrs = 3 // each gets a line in the report
+	addrs = slices.Compact(slices.Sorted(slices.Values(addrs)))
+	return addrs[:min(len(addrs), maxAddrs)]
 }
 
 // DescribeRefused returns a text for each isolated instance that has tried to reach something in vain.

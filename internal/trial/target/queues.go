@@ -1,0 +1,32 @@
+package target
+
+import (
+	"context"
+	"regexp"
+	"time"
+
+	"github.com/gomodule/redigo/redis"
+)
+
+// queueCommandPattern matches a line of Redis's statistics, which count the commands in scripts too.
+var queueCommandPattern = regexp.MustCompile(`(?m)^cmdstat_(xadd|lpush|rpush):`)
+
+// ServicesWithQueues names each Redis among the side services in which something has been added to a list or a stream.
+func (g *Group) ServicesWithQueues(ctx context.Context) (names []string) {
+	for _, s := range g.services.services() {
+		if s.isRedis() && hasQueue(ctx, s.addr) {
+			names = append(names, s.name)
+		}
+	}
+	return names
+}
+
+func hasQueue(ctx context.Context, addr string) bool {
+	conn, err := redis.DialContext(ctx, "tcp", addr, redis.DialReadTimeout(10*time.Second))
+	if err != nil {
+		return false
+	}
+	defer func() { _ = conn.Close() }()
+	statistics, err := redis.String(conn.Do("INFO", "commandstats"))
+	return err == nil && queueCommandPattern.MatchString(statistics)
+}
