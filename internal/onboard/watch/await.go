@@ -80,10 +80,13 @@ func (w *watcher) awaitEventsOrRestart(ctx context.Context, orders []infer.Order
 func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patience time.Duration) (seen infer.Seen, err error) {
 	const maxSettlingTime = 10 * time.Second // a service may write a heartbeat all the time
 	begin, changedAt, count := time.Now(), time.Now(), 0
-	beginOnClock := w.live.Elapsed()
+	beginOnClock, publishedAt, messageCount := w.live.Elapsed(), begin, 0
 	look := func() (isQuiet bool, err error) {
 		if seen, err = w.read(ctx, orders); err != nil {
 			return false, err
+		}
+		if len(seen.Messages) > messageCount && time.Since(begin) < maxSettlingTime { // the relay may still be at the orders of the search
+			publishedAt, messageCount = time.Now(), len(seen.Messages)
 		}
 		if n := seen.CountChanges() + len(seen.Messages) + len(seen.Delivered); n != count {
 			changedAt, count, w.found.Keys = time.Now(), n, seen.Infer(w.found.Place.ID != "")
@@ -95,7 +98,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 		isQuiet, err := look()
 		areRowsMarked := isQuiet && w.found.Pending.Value != "" && len(seen.Messages) >= len(orders) // no further event will come
 		waited := time.Since(begin)
-		isInVain := w.isWaitInVain(seen, waited, time.Since(changedAt)) || w.isUnpolled(seen, waited, w.live.Elapsed()-beginOnClock)
+		isInVain := w.isWaitInVain(seen, time.Since(publishedAt), time.Since(changedAt)) || w.isUnpolled(seen, waited, w.live.Elapsed()-beginOnClock)
 		return w.found.OrdersWithEvent == len(orders) || areRowsMarked || isInVain, err
 	})
 	if w.found.Delay = time.Since(begin); err != nil || w.found.OrdersWithEvent == 0 {

@@ -17,6 +17,9 @@ import (
 
 // adaptToCache is the part of [Init.adapt] for such a server.
 func (in *Init) adaptToCache(f *Findings) (why string) {
+	if why := in.restoreCache(f); why != "" {
+		return why
+	}
 	if in.isCacheOnTrial() && hasMigrationMissedCache(f) {
 		in.Draft.Manifest.Broker = manifest.Broker{Topics: in.Draft.Manifest.Broker.Topics}
 		delete(in.Draft.Notes, Broker.Key())

@@ -60,7 +60,7 @@ func (w *watcher) send(ctx context.Context, o *trackedOrder, requests []*manifes
 			if err := w.live.Instances.UsePlace([]manifest.Request{plain}); err != nil {
 				return a, err
 			}
-			if a = w.call(ctx, o.Token, manifest.OperationPlace); a.Outcome != properties.OK {
+			if a = acceptRedirect(r, w.call(ctx, o.Token, manifest.OperationPlace)); a.Outcome != properties.OK {
 				a.TargetError.What = strings.ReplaceAll(a.TargetError.What, plain.Name(), r.Name()) // the values may be secrets
 				return a, nil
 			}

@@ -1,13 +1,15 @@
 package watch
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
 
 // This file finds out to which kind of destination a service sends its events.
@@ -60,8 +62,7 @@ func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind 
 // tryFinalDestination changes the kind if the orders were committed and no event came. If nothing has polled, the
 // processes that may be the relay come first.
 func (in *Init) tryFinalDestination(f *Findings) (why string) {
-	lacksEvents := f.Failure.Step == diagnosis.Event || f.Failure.Step == diagnosis.Understood
-	if !lacksEvents || f.IsUnpolled && len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
+	if !f.mayLackDestination() || f.IsUnpolled && len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
 		return ""
 	}
 	kind, why := in.finalDestination(f.Attempts, f)
@@ -70,6 +71,17 @@ func (in *Init) tryFinalDestination(f *Findings) (why string) {
 		in.setKind(kind, why)
 	}
 	return why
+}
+
+// noteFailedPublisher looks at the error with which a start has ended.
+func (w *watcher) noteFailedPublisher(err error) {
+	e, hasFailed := errors.AsType[*target.TargetError](err)
+	if !hasFailed || w.orderCount == 0 || history.ProgramOf(e.Instance) != w.live.Publisher {
+		return
+	}
+	if e.Stage != target.StageOrder && e.Stage != target.StageCommitted {
+		w.found.hasPublisherFailedAtWork, w.found.refusedTLS = true, w.live.Instances.RefusedTLSByRole()[w.live.Publisher]
+	}
 }
 
 func (in *Init) setKind(kind brokers.Kind, why string) {

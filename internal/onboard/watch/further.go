@@ -10,7 +10,6 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
-	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
@@ -20,21 +19,22 @@ import (
 	"github.com/outboxtest/outboxtest/internal/wire"
 )
 
-// This file finds the destinations after the first. Each other address that the service dials gets a server for one start, and
-// keeps it if the publisher sends the orders' events there.
-
-const destinationsKey draft.Key = "destinations"
+// This file finds the destinations after the first. Each other address that the service dials gets a server, which is
+// tested if the publisher sends the orders' events there.
 
 // furtherTraffic is the part of [traffic] for these destinations.
 type furtherTraffic struct {
 	messagesByRole map[faults.Role][]infer.FurtherMessage
 	usesByName     map[string]*brokerkey.Collector
+	hasMessage     map[string]bool
 }
 
 func (t *furtherTraffic) observe(name string, o wire.Observation, limitForEach int, isPlacing bool) {
 	if t.usesByName == nil {
 		t.usesByName, t.messagesByRole = map[string]*brokerkey.Collector{}, map[faults.Role][]infer.FurtherMessage{}
+		t.hasMessage = map[string]bool{}
 	}
+	t.hasMessage[name] = t.hasMessage[name] || recorder.IsPublish(o)
 	t.usesByName[name] = cmp.Or(t.usesByName[name], &brokerkey.Collector{})
 	t.usesByName[name].Observe(o)
 	role := faults.Role(o.Link.Role)
@@ -105,10 +105,9 @@ func mayBeFurtherDestination(a isolate.Attempt) bool {
 
 // adaptDestinations is the part of [Init.adapt] for the further destinations.
 func (in *Init) adaptDestinations(f *Findings) (why string) {
-	lacksEvents := f.Failure != nil && (f.Failure.Step == diagnosis.Event || f.Failure.Step == diagnosis.Understood)
 	var reasons []string
 	for _, a := range in.furtherAttempts(f.Attempts) {
-		switch hasPlacedOrders := f.Failure == nil || lacksEvents; {
+		switch hasPlacedOrders := f.Failure == nil || f.mayLackDestination(); {
 		case isHTTPS(a) && hasPlacedOrders: // only the next start can show what it speaks
 			in.isTLSOnTrial = f.Failure == nil || !f.tlsSigns.HasLeftAtGreeting // otherwise the first destination may need it too
 			reasons = append(reasons, in.OfferTLS(describeHandshake(a.Addr())))
@@ -121,10 +120,29 @@ func (in *Init) adaptDestinations(f *Findings) (why string) {
 	if reasons = append(reasons, in.fitFurtherTopics(f)...); len(reasons) > 0 {
 		return strings.Join(reasons, " ")
 	}
+	if addr := in.destinationThatMayNeedTLS(f); addr != "" {
+		in.isTLSOnTrial = f.Failure == nil
+		return in.OfferTLS("The service connected to " + addr + ", which offered no TLS, and sent no message.")
+	}
 	// The events may go only to one of the further ones, which then has to become the first.
-	if m := &in.Draft.Manifest; lacksEvents && !f.IsUnpolled && len(m.Destinations) > 0 {
+	if m := &in.Draft.Manifest; f.lacksEvents() && !f.IsUnpolled && len(m.Destinations) > 0 {
 		m.Destinations = nil
 		return "No event reached the first destination, so the others are left out."
+	}
+	return in.tryCacheAsDestination(f)
+}
+
+// destinationThatMayNeedTLS returns the address of a further destination that was dialed in vain, or "". A client that requires
+// STARTTLS leaves after the greeting. HTTP has no such upgrade.
+func (in *Init) destinationThatMayNeedTLS(f *Findings) string {
+	m := &in.Draft.Manifest
+	if m.TLS || f.Failure != nil && !f.mayLackDestination() {
+		return ""
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.hasFurtherMessage)) {
+		if d := m.Destinations[name]; !f.hasFurtherMessage[name] && !brokers.Of(d.Kind).CallsConsumer {
+			return d.Address
+		}
 	}
 	return ""
 }
@@ -140,7 +158,7 @@ func (in *Init) addDestination(a isolate.Attempt) (why string) {
 	m.Destinations[name] = manifest.Destination{Broker: manifest.Broker{Kind: string(a.Protocol)}, Address: a.Addr()}
 	in.triedAddrs = append(in.triedAddrs, a.Addr())
 	why = fmt.Sprintf("The service also spoke to %s at %s.", brokers.Of(a.Protocol).DisplayName, a.Addr())
-	in.Draft.Note(draft.Key(faults.DestinationNamed(name)), "%s If these messages may get lost by design, remove this entry.", why)
+	in.Draft.Note(draft.Key(faults.DestinationNamed(name)), "%s If these messages may get lost by design, write events: {place: []}.", why)
 	return why
 }
 
@@ -160,22 +178,24 @@ func (in *Init) fitFurtherTopics(f *Findings) (refusals []string) {
 	return refusals
 }
 
-// takeDestinations puts their keys into the draft, and removes those that cannot be judged.
+// takeDestinations puts their keys into the draft. One that cannot be judged stays as a stub, because a relay that cannot reach it
+// would fail for no fault of its own.
 func (in *Init) takeDestinations(f *Findings) {
 	m := &in.Draft.Manifest
 	for _, name := range slices.Sorted(maps.Keys(f.Further)) {
 		d, found := m.Destinations[name], f.Further[name]
 		if found.WhyNot != "" {
-			text := fmt.Sprintf("%s at %s is not tested as a destination, because %s. If the outbox sends there, add it under destinations.", brokers.Of(d.Kind).DisplayName, d.Address, found.WhyNot)
-			in.Draft.Notes[destinationsKey] = append(in.Draft.Notes[destinationsKey], text)
+			text := fmt.Sprintf("%s at %s only accepts what it gets, and is not tested, because %s. If events are due there, correct its keys event and events.", brokers.Of(d.Kind).DisplayName, d.Address, found.WhyNot)
+			in.Draft.Notes[draft.Key(faults.DestinationNamed(name))] = []string{text}
 			in.Tell("seen", text)
-			delete(m.Destinations, name)
+			d.Events = map[string][]string{manifest.OperationPlace: {}}
+			m.Destinations[name] = d
 			continue
 		}
-		// A relay that cannot reach one of its destinations fails for no fault of its own, so the entry stays in spite of a doubt.
 		if found.Doubt != "" {
 			in.Tell("seen", fmt.Sprintf("Check %s.events, because %s.", faults.DestinationNamed(name), found.Doubt))
 		}
+		in.Tell("seen", fmt.Sprintf("The events also go to %s, which is tested as %s.", d.Address, faults.DestinationNamed(name)))
 		d.Event, d.Events = found.Rules(), found.Events
 		m.Destinations[name] = d
 		for key, k := range map[string]infer.Key{"each": found.Each, "when": found.When, "order": found.Order, "id": found.ID, "type": found.Type} {

@@ -135,7 +135,20 @@ type Findings struct {
 	// refusedTLS holds the addresses at which a publisher that sent no message has begun a TLS handshake in vain.
 	refusedTLS []string
 	tlsSigns   diagnosis.TLSSigns
+	// hasPublisherFailedAtWork means that the publisher or one of its scheduled runs has ended with an error after an order.
+	hasPublisherFailedAtWork bool
+	// hasFurtherMessage says for each further destination that was dialed whether it has got a message.
+	hasFurtherMessage  map[string]bool
+	servicesWithQueues []string
 }
+
+// lacksEvents reports whether the service has kept running, and no event of its orders was found.
+func (f *Findings) lacksEvents() bool {
+	return f.Failure != nil && (f.Failure.Step == diagnosis.Event || f.Failure.Step == diagnosis.Understood)
+}
+
+// mayLackDestination reports whether a refused connection would explain the failure. A script usually exits with that error.
+func (f *Findings) mayLackDestination() bool { return f.lacksEvents() || f.hasPublisherFailedAtWork }
 
 var errStopped = errors.New("the service has to start again")
 
@@ -159,7 +172,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 		w.found.Destinations, w.found.LogsDir = w.traffic.destinations.Uses(), out.LogsDir
 		w.found.hasRelayFinished = hasRelayFinished(out.History)
 		w.found.tlsSigns = diagnosis.FindTLSSigns(out.History)
-		w.found.furtherUses = w.traffic.further.usesByName
+		w.found.furtherUses, w.found.hasFurtherMessage = w.traffic.further.usesByName, w.traffic.further.hasMessage
 	}
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
@@ -186,6 +199,8 @@ type watcher struct {
 	savedValues map[string]string
 	orderCount  int
 	callTimes   []time.Duration
+	// lastRedirect describes the answer to the last call, if that was a redirect.
+	lastRedirect string
 	// hasRefusedGuess means that the app has refused a request that init had changed.
 	hasRefusedGuess bool
 	// commitDelay is how long after its answer the service commits an order.
@@ -220,6 +235,7 @@ func (w *watcher) watchUnlessStopped(ctx context.Context, live *trial.Live) erro
 	<-stopped
 	w.found.Attempts, w.found.ListeningPorts = live.Instances.Attempts(), live.Instances.Get(faults.App.Instance(0)).ListeningPorts()
 	w.found.MergedDatabases = w.mergedDatabases()
+	w.noteFailedPublisher(err)
 	w.noteMissingOwnTables(ctx)
 	if tables, readErr := w.readTables(ctx); readErr == nil {
 		w.traffic.withLock(func() {
@@ -280,6 +296,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	if w.SeeksAPIDocument && w.found.Place.Kind() == manifest.RequestHTTP { // it comes last, so that it disturbs nothing
 		_ = w.findAPIDocument(ctx) // the list of routes is only a hint
 	}
+	w.found.servicesWithQueues = w.live.Instances.ServicesWithQueues(ctx)
 	w.inferDestinations(seen)
 	finishOperations(seen)
 	if key := w.consumerWithoutEffects(); key != "" {

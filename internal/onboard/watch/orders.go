@@ -42,6 +42,9 @@ func (w *watcher) call(ctx context.Context, token, operation string) target.Answ
 	defer w.traffic.withLock(func() { w.traffic.isPlacing = false })
 	w.callTimes = append(w.callTimes, w.live.Elapsed())
 	a := w.live.Place(ctx, scenario.Order{Order: token, Customer: "c1", Operation: operation})
+	if w.lastRedirect = ""; a.Response.Status/100 == 3 {
+		w.lastRedirect = a.Status
+	}
 	if a.Outcome != properties.OK && a.TargetError == nil {
 		a.TargetError = w.live.Instances.Get(faults.App.Instance(0)).NewError(target.StageOrder, "refused a request: "+a.Reason, "")
 	}
@@ -67,8 +70,9 @@ func (w *watcher) use(r manifest.Request) error {
 }
 
 // try places n orders with the request. The error is a [*target.TargetError] if the service refuses an order or stores none.
-func (w *watcher) try(ctx context.Context, r manifest.Request, n int) (seen infer.Seen, err error) {
-	if err := w.use(r); err != nil {
+// The request may come to accept a redirect.
+func (w *watcher) try(ctx context.Context, r *manifest.Request, n int) (seen infer.Seen, err error) {
+	if err := w.use(*r); err != nil {
 		return seen, err
 	}
 	if seen, err = w.read(ctx, nil); err != nil {
@@ -76,6 +80,9 @@ func (w *watcher) try(ctx context.Context, r manifest.Request, n int) (seen infe
 	}
 	for range n {
 		order, a := w.placeOrder(ctx)
+		if w.MayChangeRequest && len(w.callTimes) == 1 {
+			a = acceptRedirect(r, a)
+		}
 		if a.Outcome != properties.OK {
 			return seen, cmp.Or[error](ctx.Err(), w.live.Err(), a.TargetError)
 		}
@@ -112,7 +119,7 @@ func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 	}
 	w.found.Place, w.commitDelay = r, commitPatience
 	w.delays.Go(func() { w.live.DelayPublishes(ctx, watchedOrderCount, publishDelay) })
-	seen, err := w.try(ctx, r, watchedOrderCount)
+	seen, err := w.try(ctx, &r, watchedOrderCount)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +130,12 @@ func (w *watcher) placeOrders(ctx context.Context) ([]infer.Order, error) {
 }
 
 func (w *watcher) errNoNewRow() *target.TargetError {
-	return w.live.Instances.Get(faults.App.Instance(0)).NewError(target.StageOrder, "accepted the request, but added no row to the trial's database",
+	app := w.live.Instances.Get(faults.App.Instance(0))
+	if w.lastRedirect != "" {
+		return app.NewError(target.StageOrder, "answered the request with "+w.lastRedirect+", and added no row to the trial's database",
+			"if that is a login page, log in with --setup; otherwise correct the request's path and fields")
+	}
+	return app.NewError(target.StageOrder, "accepted the request, but added no row to the trial's database",
 		"check that the request places an order, and give the service the database's address with --env 'NAME={{.Database.URL}}'")
 }
 
@@ -152,9 +164,11 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 	fields, w.typedPlace = w.preferRepeatedFields(typed, fields)[:min(len(fields), maxTriedFields)], typed
 	// The request as it was typed comes first, so that an error is about what the user knows. One of several was already sent so.
 	if len(w.Requests) == 0 {
-		if _, err := w.try(ctx, request.WithFresh(typed, always...), 1); err != nil {
+		first := request.WithFresh(typed, always...)
+		if _, err := w.try(ctx, &first, 1); err != nil {
 			return typed, "", err
 		}
+		typed.Accepted = first.Accepted
 	}
 	var fallback manifest.Request
 	var mainTable string
@@ -165,7 +179,7 @@ func (w *watcher) findRequest(ctx context.Context, typed manifest.Request) (_ ma
 			break
 		}
 		r := request.WithFresh(typed, slices.Concat(always, fresh)...)
-		seen, err := w.try(ctx, r, 2)
+		seen, err := w.try(ctx, &r, 2)
 		if err := cmp.Or(ctx.Err(), w.live.Err()); err != nil {
 			return typed, "", err
 		}

@@ -98,7 +98,7 @@ func (w *watcher) promote(ctx context.Context, names []string) string {
 		return ""
 	}
 	w.OnProgress("giving the new account more rights in the trial's database: " + sql)
-	if _, err := w.runSetupStep(ctx, manifest.SetupStep{SQL: sql}); err != nil { // the service has no such role
+	if _, err := w.runSetupStep(ctx, &manifest.SetupStep{SQL: sql}); err != nil { // the service has no such role
 		return ""
 	}
 	return sql

@@ -23,6 +23,7 @@ const (
 
 var (
 	periodPattern  = regexp.MustCompile(`(?s)^every +(\S+)\s*(.*)$`)
+	crontabPattern = regexp.MustCompile(`^([\d*/,-]+ +){4}`)
 	requestPattern = regexp.MustCompile(`^(\$ )?(curl|grpcurl|GET|POST|PUT)\s`)
 )
 
@@ -33,9 +34,12 @@ func (in *Init) parseRelay(text string) (err error) {
 		return nil
 	}
 	delete(in.Draft.Notes, periodKey)
+	if crontabPattern.MatchString(text) {
+		return fmt.Errorf("write the period in place of the crontab's fields, such as %q", "every 5m ./send")
+	}
 	if groups := periodPattern.FindStringSubmatch(text); groups != nil {
 		if relay.Every, err = time.ParseDuration(groups[1]); err != nil || relay.Every <= 0 || groups[2] == "" {
-			return fmt.Errorf("write a period and then the command or the request, such as %q", "every 5m ./send")
+			return fmt.Errorf("write a period in s, m or h, and then the command or the request, such as %q", "every 5m ./send")
 		}
 		text = groups[2]
 	}

@@ -56,10 +56,11 @@ func (w *watcher) runSetup(ctx context.Context) error {
 		if i >= len(w.Setup) {
 			continue
 		}
-		answer, err := w.runSetupStep(ctx, next)
+		answer, err := w.runSetupStep(ctx, &next)
 		if err != nil {
 			return cmp.Or(ctx.Err(), err)
 		}
+		w.found.Setup[i].Accepted = next.Accepted
 		answers, w.setupExchanges = append(answers, answer), append(w.setupExchanges, exchange{&w.found.Setup[i].Request, answer})
 		maps.Copy(w.savedValues, valuesOf(w.setupExchanges[i:])) // a step from a recording has its rules already
 	}
@@ -80,21 +81,21 @@ func (w *watcher) keepAsText(index int, name string) manifest.Request {
 	return *r
 }
 
-func (w *watcher) runSetupStep(ctx context.Context, step manifest.SetupStep) (infer.Answer, error) {
+func (w *watcher) runSetupStep(ctx context.Context, step *manifest.SetupStep) (infer.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, outlook.AnswerTime)
 	defer cancel()
 	app := w.live.Instances.Get(faults.App.Instance(0))
 	if step.SQL != "" {
-		row, err := w.live.Instances.RunSetupSQL(ctx, app, step, w.live.DB)
+		row, err := w.live.Instances.RunSetupSQL(ctx, app, *step, w.live.DB)
 		if failed, ok := errors.AsType[*target.TargetError](err); ok {
 			w.traffic.withLock(func() { w.traffic.noteError(failed.What) }) // this SQL passes no proxy
 			failed.Stage, failed.What = target.StageSetup, "the SQL of --setup failed: "+failed.What
 		}
 		return infer.Answer{Request: step.SQL, Message: manifest.Message{Body: row}}, err
 	}
-	plain := step
+	plain := *step
 	plain.Request = request.WithSaved(step.Request, w.savedValues)
-	a := w.live.Instances.SendSetupStep(ctx, app, plain)
+	a := acceptRedirect(&step.Request, w.live.Instances.SendSetupStep(ctx, app, plain))
 	if a.TargetError != nil {
 		if step.Role != "" { // an error about an order would get the app's log
 			a.TargetError.Stage = target.StageSetup

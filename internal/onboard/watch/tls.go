@@ -47,7 +47,7 @@ func (in *Init) whyEventsMayNeedTLS(f *Findings) string {
 	case in.Draft.Manifest.TLS, f.LacksTables, f.IsUnpolled && len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()]:
 	case len(addrs) > 0:
 		return describeHandshake(addrs[0])
-	case f.tlsSigns.HasLeftAtGreeting && f.Failure.Step == diagnosis.Event && !f.IsUnpolled:
+	case f.tlsSigns.HasLeftAtGreeting && (f.Failure.Step == diagnosis.Event || f.hasPublisherFailedAtWork) && !f.IsUnpolled:
 		return "The service connected to " + in.destination().Noun.The() + ", which offered no TLS, and sent no event."
 	}
 	return ""

@@ -23,6 +23,8 @@ type Destination struct {
 	Events map[string][]string
 	// WhyNot says why the server seems to get no events. It is empty if it gets some.
 	WhyNot string
+	// HasIDOfOutbox means that the messages carry an id that the outbox stores.
+	HasIDOfOutbox bool
 	// Doubt says why Events may be incomplete, or is empty.
 	Doubt string
 }
@@ -55,8 +57,8 @@ func (s Seen) InferDestination(name string, byAnswer bool, committed string) (d 
 	}
 	d.Order = Key{n.field.Rule, fmt.Sprintf("This field held the value of %s.%s.", rows.Table.Name, n.column)}
 	ids := idSearch{naming: n, outbox: s.outboxRows(rows)}
-	switch {
-	case len(ids.ownIDs()) > 0:
+	switch d.HasIDOfOutbox = len(ids.ownIDs()) > 0; {
+	case d.HasIDOfOutbox:
 		d.ID, _ = ids.choose()
 		d.ID.Why = "This value differed between events, and is stored in the outbox."
 	case all(own, func(m FurtherMessage) bool { return m.IsDuringRequest }): // such as a check for fraud

@@ -115,7 +115,7 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	if k.When = findCondition(events, others); k.When.Value == "" {
 		k.When = cmp.Or(excludeKinds(events, others), k.When)
 	}
-	if other, ok := s.findNaming(rows, others); ok && k.When.Value != "" {
+	if other, ok := s.findNamingAmong(fieldrule.List, rows, others); ok && k.When.Value != "" {
 		k.LeftOut = fmt.Sprintf("Other messages also name the orders, in %s. event.when leaves them out, so their loss is no failure.", other.field.Rule)
 		k.When.Why += " " + k.LeftOut
 	}
@@ -129,11 +129,22 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 // findNaming finds the field by which the events name their orders. It prefers a field that more events have, and then
 // one that holds the token: an event of an order that was rolled back has no row whose id could be looked up.
 func (s Seen) findNaming(rows OrderRows, messages []fieldrule.Message) (naming, bool) {
+	if n, isNamed := s.findNamingAmong(fieldrule.List, rows, messages); isNamed {
+		return n, true
+	}
+	// A small number in a text may be an id by chance, so it has to fit every order.
+	if n, isNamed := s.findNamingAmong(fieldrule.ListIDsInTexts, rows, messages); isNamed && len(firstOfEachOrder(n.events)) == len(s.Orders) {
+		return n, true
+	}
+	return naming{}, false
+}
+
+func (s Seen) findNamingAmong(fieldsOf func(fieldrule.Message) []fieldrule.Field, rows OrderRows, messages []fieldrule.Message) (naming, bool) {
 	var found []naming
 	mostEvents := 0
 	for _, column := range rows.idColumns() {
 		for _, m := range messages {
-			for _, f := range fieldrule.List(m) {
+			for _, f := range fieldsOf(m) {
 				isKnown := slices.ContainsFunc(found, func(n naming) bool { return n.column == column && n.field.Rule == f.Rule })
 				if isKnown || s.orderNamedBy(rows, column, f.Value) < 0 {
 					continue
@@ -144,9 +155,9 @@ func (s Seen) findNaming(rows OrderRows, messages []fieldrule.Message) (naming, 
 		}
 	}
 	return best(found, func(n naming) []bool {
-		name := plainName(n.field.Name)
+		name, isWholeBody := plainName(n.field.Name), n.field.Rule == "body" || strings.HasPrefix(n.field.Rule, "body ~")
 		return []bool{
-			n.field.Rule == s.OrderRule, len(firstOfEachOrder(n.events)) == len(s.Orders), n.field.Rule != "body", len(n.events) == mostEvents,
+			n.field.Rule == s.OrderRule, len(firstOfEachOrder(n.events)) == len(s.Orders), !isWholeBody, len(n.events) == mostEvents,
 			!strings.Contains(strings.ToLower(n.events[0].Topic), "audit"), n.column == rows.Column,
 			!strings.Contains(n.field.Rule, "["), name == plainName(n.column) || strings.Contains(name, "order") || strings.Contains(name, "aggregate"),
 		}

@@ -248,3 +248,16 @@ func TestTheArgumentsOfAJobAreNoBatch(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIDInATextNamesTheOrder(t *testing.T) {
+	for message, want := range map[string]string{
+		"ann||Subject=Your order #ROW is confirmed|See orders/ROW.": `header:Subject ~ order\s#([\w-]*\d[\w-]*)`,
+		"ann||Subject=Thank you|See orders/ROW.":                    `body ~ orders/([\w-]*\d[\w-]*)`,
+		"ann||Subject=Your order #ROW|{\"id\":ROW}":                 "body:$.id",
+		"ann||Subject=You have won 100001 points|Thank you.":        "",
+	} {
+		if got := (service{changes: usualChanges(), messages: []string{message}}).watch().Infer(false).Order.Value; got != want {
+			t.Errorf("%s: event.order is %q, want %q", message, got, want)
+		}
+	}
+}

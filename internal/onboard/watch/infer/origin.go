@@ -60,7 +60,7 @@ func (s Seen) findOutboxEvents(rows OrderRows, outbox []Change, messages []Messa
 // withFurtherFields widens a naming to the events that have their order in another field, or name it by its other id.
 func (s Seen) withFurtherFields(n naming, rows OrderRows, messages []Message) naming {
 	for n = s.namingBy(n.field, n.column, rows, messages); s.OrderRule == ""; {
-		other, found := s.findNaming(rows, keep(messages, func(m Message) bool {
+		other, found := s.findNamingAmong(fieldrule.List, rows, keep(messages, func(m Message) bool {
 			return all(n.events, func(e event) bool { return !isSameMessage(e.Message, m) })
 		}))
 		if !found || other.field.Rule == "body" {

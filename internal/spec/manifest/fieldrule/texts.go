@@ -1,0 +1,23 @@
+package fieldrule
+
+import (
+	"regexp"
+	"strings"
+)
+
+// idInTextPattern matches a word, the signs after it, and then a value with a digit, as in "order #17" or "orders/17".
+var idInTextPattern = regexp.MustCompile(`(\pL+)([^\pL\w]{1,4})([\w-]*\d[\w-]*)`)
+
+// ListIDsInTexts returns the values that may be ids within the fields of [List], as in a mail's subject. Each rule finds its
+// value by the word before it.
+func ListIDsInTexts(m Message) (list []Field) {
+	const maxForEachField = 50
+	withoutSpace := strings.NewReplacer(" ", `\s`, "\t", `\s`, "\r", `\s`, "\n", `\s`) // spaces separate the parts of a rule
+	for _, f := range List(m) {
+		for _, groups := range idInTextPattern.FindAllStringSubmatch(f.Value, maxForEachField) {
+			prefix := withoutSpace.Replace(regexp.QuoteMeta(groups[1] + groups[2]))
+			list = append(list, Field{f.Rule + " ~ " + prefix + `([\w-]*\d[\w-]*)`, groups[1], groups[3]})
+		}
+	}
+	return list
+}
