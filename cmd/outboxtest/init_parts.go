@@ -40,7 +40,7 @@ func initParts() []initPart {
 		{watch.Schema, "`HOW` the tables are created: SQL files, their folder, a migration command, by app, or none; consumer:HOW is for a database that the consumer has to itself", "How are the tables created? Name SQL files, or a command.", "npm run migrate"},
 		{watch.Relay, "the `COMMAND` that starts the relay, the curl command that a scheduler sends, or app if the service publishes the events itself; a period may come first, as in every 5m COMMAND", "Which command starts the process that publishes the events?", "./relay"},
 		{watch.Broker, "the `KIND` of destination that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},
-		{watch.Topic, "the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics or SQS queues", "", ""},
+		{watch.Topic, "the `NAMES` of the NATS subjects, RabbitMQ exchanges, Kafka topics, SQS queues, Redis keys or HTTP paths", "", ""},
 		{watch.Committed, "the `QUERY` for committed orders: it selects the column with the order's name, and the row's own id", "Which query returns the committed orders?", "SELECT ref, id FROM orders"},
 		{watch.Pending, "the `QUERY` that counts the events that are not published yet", "", ""},
 		{watch.EventOrder, "the `RULE` that finds the order in an event, such as body:$.order", "Where does an event name its order?", "body:$.order"},
@@ -146,7 +146,11 @@ func flagsForRefusedCall(attempts []isolate.Attempt) string {
 	if i < 0 {
 		return ""
 	}
-	return "\n  If the service needs " + attempts[i].Addr() + ", start a stub with --service PORT=COMMAND. If it calls that address with TLS, add --tls."
+	advice := "\n  If the service needs " + attempts[i].Addr() + ", start a stub with --service PORT=COMMAND."
+	if attempts[i].Protocol == isolate.ProtocolTLS && attempts[i].TLSFailure == "" {
+		advice += " It calls that address with TLS, so add --tls too."
+	}
+	return advice
 }
 
 // addFlagNamesToManifestErrors rewrites a manifest's validation errors, so that each error names the flag that caused it.

@@ -140,7 +140,9 @@ func (b Bug) remarks(furtherFaults int, clock *Clock) string {
 	if names := b.otherCauses(); len(names) > 0 {
 		sentences = append(sentences, "It also showed as "+strings.Join(names, " and ")+".")
 	}
-	if n := b.Reproduced; n.Failed < n.Runs {
+	if n := b.Reproduced; n.Failed == 0 && n.Runs > 0 {
+		sentences = append(sentences, "It did not show again in "+countWithNoun(n.Runs, "replay")+".")
+	} else if n.Failed < n.Runs {
 		sentences = append(sentences, fmt.Sprintf("It showed in only %d of %s.", n.Failed, countWithNoun(n.Runs, "replay")))
 	}
 	if clock != nil && slices.Contains(clock.Unconfirmed, b.Property.Name) {

@@ -54,6 +54,10 @@ func warningPhrase(property string) string {
 		return "stalled on a silent connection"
 	case properties.PositionNeverPassesDelivery:
 		return "confirmed a position before its event was delivered"
+	case properties.OthersNotHeldUp:
+		return "let one destination hold up another"
+	case properties.OthersGetNoDuplicates:
+		return "sent the retries for one destination to another"
 	}
 	return "violated an unclaimed property"
 }

@@ -115,7 +115,7 @@ func (a Attempt) fix(database databases.Dialect, broker brokers.Kind) string {
 		d := databases.Of(a.Protocol)
 		return fmt.Sprintf("it expects %s at %s, so write database: %s if its outbox is there", d.DisplayName, a.Addr(), d.Kind)
 	case isBroker && spoken.Kind != broker && spoken.IsFinal: // most such calls carry no event
-		return fmt.Sprintf("%s, or write broker: {kind: %s} if its events go there", fixOtherCall, spoken.Kind)
+		return fmt.Sprintf("%s, or write broker: {kind: %s} if its events go there, or that address under destinations if they go there too", fixOtherCall, spoken.Kind)
 	case spoken.MayBeCache && spoken.Kind != broker:
 		return fmt.Sprintf("it expects %s at %s, so start one under services, with replaces: [%d], or write broker: {kind: %s} if its events go there", spoken.DisplayName, a.Addr(), a.Port, spoken.Kind)
 	case isBroker && spoken.Kind != broker:

@@ -90,7 +90,9 @@ func checkRelay(t Target, f *problemList) {
 	if t.Relay.Pooler != "" {
 		f.add("relay.pooler", "the app's process is the relay; write app.pooler instead")
 	}
-	if len(t.Relay.Start) > 0 || t.Relay.Replicas > 1 || t.Go[RoleRelay] != nil {
+	if len(t.Relay.Start) > 0 && t.Relay.Request != nil {
+		f.add("relay", "a scheduled relay is a command or a request; leave out start or request")
+	} else if len(t.Relay.Start) > 0 || t.Relay.Replicas > 1 || t.Go[RoleRelay] != nil {
 		f.add("relay", "the app's process is the relay; leave out start and replicas, or give the relay its own process")
 	}
 }

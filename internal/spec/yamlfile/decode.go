@@ -288,7 +288,7 @@ func (d *Decoder) decodeScalar(key string, node ast.Node, into reflect.Value) {
 	if into.Type() == reflect.TypeFor[time.Duration]() {
 		duration, err := time.ParseDuration(word)
 		if err != nil {
-			d.reportWrongValueType(key, node, "write a time, such as 5s")
+			d.reportWrongValueType(key, node, "write a time, such as 5s, 10m or 24h")
 		}
 		into.SetInt(int64(duration))
 		return
