@@ -64,14 +64,18 @@ func applyFromInbox(ctx context.Context) error {
 	var applying sync.WaitGroup
 	defer applying.Wait()
 	defer cancel()
+	// A redelivery that came before the first round would still find its row, and hide the bug.
+	firstRound, endFirstRound := context.WithCancel(ctx)
 	applying.Go(func() {
 		_ = parts.Loop(ctx, func(ctx context.Context, conn parts.Conn) (bool, error) { // returns only when ctx ends
+			defer endFirstRound()
 			time.Sleep(500 * time.Millisecond)
 			_, err := conn.Exec(ctx, `WITH taken AS (DELETE FROM inbox RETURNING *)
 				INSERT INTO effects (event_id, consumer, order_ref) SELECT event_id, consumer, order_ref FROM taken`)
 			return true, err
 		})
 	})
+	<-firstRound.Done()
 	return consumeOneByOne(ctx, func(ctx context.Context, conn parts.Conn, name, event, order string) error {
 		_, err := conn.Exec(ctx, `INSERT INTO inbox VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`, event, name, order)
 		return err

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -73,6 +74,8 @@ func TestARelayWithAFileAPortAndReadiness(t *testing.T) {
 		t.Error("the relay's log contains the password")
 	}
 	left, err := filepath.Glob(filepath.Join(serversOf(s).Dir, "files-*", "*"))
+	// An earlier test may have left the dump of its schema, which lasts as long as the session.
+	left = slices.DeleteFunc(left, func(path string) bool { return filepath.Base(path) == "schema.sql" })
 	if err != nil || len(left) > 0 {
 		t.Errorf("left behind: %q, %v", left, err)
 	}

@@ -96,3 +96,15 @@ func TestOnlyADisturbanceStartsTheWaitForABackoffAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestDuplicatesDuringAnOutageDoNotStopTheClock(t *testing.T) {
+	w := newWorld(t, stated())
+	w.place("o1")
+	w.deliver("o1")
+	w.fault(history.FaultFired, "cut", "relay.0/destinations.mail", 0)
+	w.now += time.Minute
+	w.publishWithoutMark("o1")
+	if got := w.fold.Pace().NextSkip(w.now); got != maxSkip {
+		t.Errorf("the step is %v, want %v", got, maxSkip)
+	}
+}
