@@ -50,7 +50,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [packages, command, queues, incidents-1, incidents-2, e2e-1, e2e-2, e2e-3, e2e-4, mariadb, mysql]
+        part: [packages, command, queues, incidents-1, incidents-2, incidents-3, e2e-1, e2e-2, e2e-3, e2e-4, mariadb, mysql]
     runs-on: ubuntu-24.04
     timeout-minutes: 45 # at most 30 minutes for a part, after everything is installed and compiled
     steps:
