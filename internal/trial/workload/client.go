@@ -134,11 +134,13 @@ func (c *client) failOnUnexpectedError(ctx context.Context, r request, a target.
 
 // hasConflictingOrder reports whether the app may correctly refuse the order because of a concurrent order. The app may
 // refuse one of two orders that are sent together. It may also refuse one of two orders whose transactions overlap
-// for a long time, or overlap and have the same customer.
+// for a long time, or overlap and have the same customer. On a slow machine, it may time out on the commit that the harness holds.
 func hasConflictingOrder(s scenario.Scenario, o scenario.Order) bool {
 	return slices.ContainsFunc(s.All(), func(segment scenario.Segment) bool {
 		return slices.ContainsFunc(segment.Workload, func(step scenario.Step) bool {
-			return step.Has(o.Order) && (len(step.Together) == 2 || step.Open > 0 || len(step.Overlap) == 2 && step.Overlap[0].Customer == step.Overlap[1].Customer)
+			waitsForHeldCommit := len(step.Overlap) == 2 && (step.Overlap[0].Order == o.Order || step.Overlap[0].Customer == step.Overlap[1].Customer)
+			mayConflict := len(step.Together) == 2 || step.Open > 0 || waitsForHeldCommit
+			return step.Has(o.Order) && mayConflict
 		})
 	})
 }

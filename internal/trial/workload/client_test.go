@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -43,4 +44,15 @@ func TestAnAppThatStartsIsWaitedFor(t *testing.T) {
 		t.Fatalf("the client timed out while the app was starting: %v", err)
 	}
 	call.Discard()
+}
+
+func TestOnlyTheHeldOrderOfAnOverlapMayTimeOut(t *testing.T) {
+	late, early := scenario.Order{Order: "o1", Customer: "c1"}, scenario.Order{Order: "o2", Customer: "c2"}
+	s := scenario.Scenario{Workload: []scenario.Step{{Overlap: []scenario.Order{late, early}}}}
+	if !hasConflictingOrder(s, late) {
+		t.Error("a timeout on the held commit ends the run")
+	}
+	if hasConflictingOrder(s, early) {
+		t.Error("an error of the other order is excused")
+	}
 }
