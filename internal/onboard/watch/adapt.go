@@ -155,6 +155,11 @@ func describeCreator(s hints.Schema) string {
 	return cmp.Or(strings.Join(s.Schema.Run, " "), strings.Join(s.Schema.Files, " "), strings.TrimSuffix(s.Source, ":1"))
 }
 
+// hasRelayToTry reports whether nothing has polled the outbox, and the folder suggests another process that may.
+func (in *Init) hasRelayToTry(f *Findings) bool {
+	return f.IsUnpolled && len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()]
+}
+
 func (in *Init) tryNextRelay(ctx context.Context) (why string, err error) {
 	if len(in.untriedRelays) == 0 {
 		return in.ask(ctx, Relay)

@@ -62,7 +62,7 @@ func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind 
 // tryFinalDestination changes the kind if the orders were committed and no event came. If nothing has polled, the
 // processes that may be the relay come first.
 func (in *Init) tryFinalDestination(f *Findings) (why string) {
-	if !f.mayLackDestination() || f.IsUnpolled && len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
+	if !f.mayLackDestination() || in.hasRelayToTry(f) {
 		return ""
 	}
 	kind, why := in.finalDestination(f.Attempts, f)

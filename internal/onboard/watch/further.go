@@ -121,7 +121,6 @@ func (in *Init) adaptDestinations(f *Findings) (why string) {
 		return strings.Join(reasons, " ")
 	}
 	if addr := in.destinationThatMayNeedTLS(f); addr != "" {
-		in.isTLSOnTrial = f.Failure == nil
 		return in.OfferTLS("The service connected to " + addr + ", which offered no TLS, and sent no message.")
 	}
 	// The events may go only to one of the further ones, which then has to become the first.

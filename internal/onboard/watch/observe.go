@@ -19,8 +19,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/openapi"
-	"github.com/outboxtest/outboxtest/internal/onboard/watch/survey"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/session"
@@ -85,70 +83,6 @@ type Options struct {
 	// OnProgress is told what happens next. It may be nil.
 	OnProgress func(text string)
 }
-
-// Findings is what one start of a service has shown.
-type Findings struct {
-	infer.Keys
-	// Place is the request with which the service takes one order after another, and PlaceWhy says how it was found.
-	Place    manifest.Request
-	PlaceWhy string
-	// PlaceSteps come before Place for each order.
-	PlaceSteps []manifest.Request
-	Operations Operations
-	// APIDocumentPath is where the app serves its OpenAPI document, or "".
-	APIDocumentPath string
-	apiDocument     openapi.Document
-	// Plan is nil unless the service has run far enough for [Options.Survey].
-	Plan *survey.Plan
-	// Setup is [Options.Setup] with the rules that save values.
-	Setup []manifest.SetupStep
-	// Poll is the time from poll to poll, or 0 if it was not steady. Delay is the time from the last order until the events were out.
-	Poll, Delay time.Duration
-	// HasCreatedTables means that the app created tables when it started. LacksTables means that the database gave a
-	// role the MissingTableError, or that the app did not start on a database without tables.
-	HasCreatedTables, LacksTables bool
-	HasReachedDatabase            bool
-	MissingTableError             string
-	// IsUnpolled means that the orders were committed, no event came, and nothing polled a table.
-	IsUnpolled   bool
-	Attempts     []isolate.Attempt
-	Destinations brokerkey.Uses
-	// Further has the keys of each destination after the first, and furtherUses the topics that were used there.
-	Further     map[string]infer.Destination
-	furtherUses map[string]*brokerkey.Collector
-	// LikelyTopics do not exist, and the publisher may have missed one of them in the broker's list.
-	LikelyTopics []string
-	// ListeningPorts are the ports of an isolated app.
-	ListeningPorts []int
-	// Consumers has an entry for the key of each consumer program.
-	Consumers       map[string]*ConsumerFindings
-	MergedDatabases []target.MergedDatabase
-	// FailedProgram is the key of the program that the Failure is about. It may be empty.
-	FailedProgram string
-	// Failure is why the watching ended early, or nil. WasStopped means that [Options.ShouldStop] ended it.
-	Failure    *diagnosis.Failure
-	WasStopped bool
-	// LogsDir is the folder with the logs of the processes, until the service is started again. It may be empty.
-	LogsDir string
-	// hasRelayFinished means that the relay has exited with status 0.
-	hasRelayFinished bool
-	// refusedTLS holds the addresses at which a publisher that sent no message has begun a TLS handshake in vain.
-	refusedTLS []string
-	tlsSigns   diagnosis.TLSSigns
-	// hasPublisherFailedAtWork means that the publisher or one of its scheduled runs has ended with an error after an order.
-	hasPublisherFailedAtWork bool
-	// hasFurtherMessage says for each further destination that was dialed whether it has got a message.
-	hasFurtherMessage  map[string]bool
-	servicesWithQueues []string
-}
-
-// lacksEvents reports whether the service has kept running, and no event of its orders was found.
-func (f *Findings) lacksEvents() bool {
-	return f.Failure != nil && (f.Failure.Step == diagnosis.Event || f.Failure.Step == diagnosis.Understood)
-}
-
-// mayLackDestination reports whether a refused connection would explain the failure. A script usually exits with that error.
-func (f *Findings) mayLackDestination() bool { return f.lacksEvents() || f.hasPublisherFailedAtWork }
 
 var errStopped = errors.New("the service has to start again")
 

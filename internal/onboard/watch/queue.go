@@ -34,7 +34,7 @@ func (in *Init) restoreCache(f *Findings) (why string) {
 	m := &in.Draft.Manifest
 	for name, d := range m.Destinations {
 		isCache := slices.ContainsFunc(in.caches, func(a isolate.Attempt) bool { return a.Addr() == d.Address })
-		if isCache && (f.Failure != nil || f.WasStopped || !f.Further[name].HasIDOfOutbox) {
+		if isCache && (f.Failure != nil || !f.Further[name].HasIDOfOutbox) {
 			delete(m.Destinations, name)
 			delete(in.Draft.Notes, draft.Key(faults.DestinationNamed(name)))
 			in.placeCaches()

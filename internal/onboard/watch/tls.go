@@ -43,11 +43,12 @@ func (in *Init) whyServerNeedsTLS(f *Findings) string {
 
 // whyEventsMayNeedTLS has the weaker signs. They count only once nothing else explains the failure.
 func (in *Init) whyEventsMayNeedTLS(f *Findings) string {
+	hasSentNothing := f.Failure.Step == diagnosis.Event || f.hasPublisherFailedAtWork
 	switch addrs := in.destinationsInTLS(f.refusedTLS, f.Attempts); {
-	case in.Draft.Manifest.TLS, f.LacksTables, f.IsUnpolled && len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()]:
+	case in.Draft.Manifest.TLS, f.LacksTables, in.hasRelayToTry(f):
 	case len(addrs) > 0:
 		return describeHandshake(addrs[0])
-	case f.tlsSigns.HasLeftAtGreeting && (f.Failure.Step == diagnosis.Event || f.hasPublisherFailedAtWork) && !f.IsUnpolled:
+	case f.tlsSigns.HasLeftAtGreeting && hasSentNothing && !f.IsUnpolled:
 		return "The service connected to " + in.destination().Noun.The() + ", which offered no TLS, and sent no event."
 	}
 	return ""
