@@ -25,6 +25,14 @@ committed: SELECT ref, id FROM orders
 event: {order: 'body:$.order', id: 'header:Event-Id'}
 `
 
+const pagesScenario = `version: 1
+target: outbox.yaml
+workload:
+  - place: {order: o1}
+faults:
+  - {at: 'relay.0/broker "publish" #1 before', do: kill}
+`
+
 var (
 	// Other tests execute these commands: testdata/whole/init_python.txtar runs init, make
 	// test-containers runs --clean and containers, and make findings replays the libraries
@@ -98,16 +106,21 @@ func exercisedIn(t *testing.T, dir string) (cells []string) {
 func usersFolder(t *testing.T) string {
 	t.Helper()
 	dir, history := t.TempDir(), textOf(t, "../../properties/testdata/complete.jsonl")
+	if err := os.Mkdir(filepath.Join(dir, "regressions"), 0o700); err != nil {
+		t.Fatal(err)
+	}
 	for name, text := range map[string]string{
-		"outbox.yaml": pagesManifest, "schema.sql": textOf(t, pollingSchema(t)),
+		"outbox.yaml": pagesManifest, "schema.sql": textOf(t, pollingSchema(t)), "old.yaml": pagesScenario, "regressions/kill.yaml": pagesScenario,
 		"late-commit.yaml": textOf(t, "../../docs/examples/late-commit.yaml"), "FILE": history, "FILE.jsonl": history,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := os.CopyFS(filepath.Join(dir, "post-mortems"), os.DirFS("../../docs/examples/postmortem/post-mortems")); err != nil {
-		t.Fatal(err)
+	for to, example := range map[string]string{"post-mortems": "postmortem/post-mortems", "docs/examples/scheduled": "scheduled", "docs/examples/shop": "shop"} {
+		if err := os.CopyFS(filepath.Join(dir, to), os.DirFS("../../docs/examples/"+example)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return dir
 }
