@@ -35,6 +35,16 @@ func TestADuplicateWithoutAFaultIsAWarning(t *testing.T) {
 			b.wait(pause).readRows(instance).publish(instance+"/broker", "o1")
 		}
 	}
+	// After its sweep, the app writes to the outbox and reads another row. Only then does it send the event again.
+	writesAfter := func(pause time.Duration, reply Wire) func(*builder) {
+		return func(b *builder) {
+			b.trial.Roles = []string{"app", "consumer"}
+			oneRow := Wire{What: WireReply, Rows: 1, Ended: history.EndedCommit}
+			b.next(app, "select outbox", request, oneRow).publish("app.0/broker", "o1").wait(pause)
+			b.next(app, "update outbox", request, reply).next(app, "select outbox", request, oneRow).publish("app.0/broker", "o1")
+		}
+	}
+	written := Wire{What: WireReply, Rows: 1, Write: true, Ended: history.EndedCommit}
 	const soon, late = 500 * time.Millisecond, 3 * time.Second
 	for name, c := range map[string]struct {
 		play func(*builder)
@@ -42,6 +52,9 @@ func TestADuplicateWithoutAFaultIsAWarning(t *testing.T) {
 	}{
 		"a sweep races a direct send":    {sendsAfter(soon), "both the app and a relay published"},
 		"a sweep follows a grace period": {sendsAfter(late), ""},
+		"a direct send follows the mark": {writesAfter(0, written), "the app published the event of o1 twice"},
+		"the app records a timeout":      {writesAfter(soon, written), ""},
+		"the mark fails":                 {writesAfter(0, Wire{What: WireReply, Error: "40001"}), ""},
 		"two polls overlap":              {pollsAfter(soon, "relay.0", false), "the relay published the event of o1 twice"},
 		"a poll follows a timeout":       {pollsAfter(late, "relay.0", false), ""},
 		"a short timeout ends a transaction": {func(b *builder) {

@@ -176,6 +176,7 @@ func (j ownerJudge) areRivals(first, second *history.Exchange, event history.Car
 
 // hasLetGoBefore reports whether the first sender was done with the row before the second took it, as after a timeout or a failed
 // mark. It has then closed its connection, ended the transaction of its read, or tried to write to the outbox.
+// A prompt mark by the app does not count: it takes the row out of the outbox, so later readings are for other rows.
 func (j ownerJudge) hasLetGoBefore(first *history.Exchange, own, next readSpan) bool {
 	if first.IsTwoWay() && !first.ReplyDelivered() {
 		return true
@@ -190,17 +191,27 @@ func (j ownerJudge) hasLetGoBefore(first *history.Exchange, own, next readSpan) 
 	if own.hasRead() && isBetween(own.last.EndOfTransaction()) {
 		return true
 	}
-	all := j.facts.Traffic.Exchanges
+	all, isMarked := j.facts.Traffic.Exchanges, false
 	for _, x := range all[sort.Search(len(all), func(i int) bool { return all[i].First.Seq > first.First.Seq }):] {
 		if x.First.Seq > endOfRead(next.last).Seq {
 			break
 		}
 		triesToWrite := x.Refused() || x.Writes() && takesRows(j.facts, x)
-		if isBetween(x) && x.Instance() == first.Instance() && triesToWrite {
+		if !isBetween(x) || x.Instance() != first.Instance() || !triesToWrite {
+			continue
+		}
+		if isMarked = isMarked || j.isPromptMarkByApp(x, own); x.Refused() || !isMarked {
 			return true
 		}
 	}
 	return false
+}
+
+// isPromptMarkByApp reports whether the app's write committed too soon after the reading of the row to be the record of a timeout.
+func (j ownerJudge) isPromptMarkByApp(write *history.Exchange, read readSpan) bool {
+	end := write.EndOfTransaction()
+	hasCommitted := end != nil && end.WasSeenToCommit()
+	return write.Role() == faults.App && hasCommitted && end.Answer.At-read.latest < j.lease
 }
 
 // isStoredTwice reports whether the log has two equal copies of the event. If the order stands for the id, equal messages of one
