@@ -126,20 +126,20 @@ func (c *client) registerBothCustomers(ctx context.Context, firstApp faults.Inst
 
 // failOnUnexpectedError ends the trial if the answer is an error that neither a fault nor a competing order explains.
 func (c *client) failOnUnexpectedError(ctx context.Context, r request, a target.Answer) {
-	mayBeRefused := r.operation != nil && !r.operation.MustCommit
-	if a.TargetError != nil && !c.Limits.HasFaults && !mayBeRefused && !hasConflictingOrder(c.Scenario, r.order) && ctx.Err() == nil {
+	isExplained := c.Limits.HasFaults || r.mayFail() || hasConflictingOrder(c.Scenario, r.order)
+	if a.TargetError != nil && !isExplained && ctx.Err() == nil {
 		c.Health.Fail(a.TargetError)
 	}
 }
 
 // hasConflictingOrder reports whether the app may correctly refuse the order because of a concurrent order. The app may
 // refuse one of two orders that are sent together. It may also refuse one of two orders whose transactions overlap
-// for a long time, or overlap and have the same customer. On a slow machine, it may time out on the commit that the harness holds.
+// for a long time, or overlap and have the same customer.
 func hasConflictingOrder(s scenario.Scenario, o scenario.Order) bool {
 	return slices.ContainsFunc(s.All(), func(segment scenario.Segment) bool {
 		return slices.ContainsFunc(segment.Workload, func(step scenario.Step) bool {
-			waitsForHeldCommit := len(step.Overlap) == 2 && (step.Overlap[0].Order == o.Order || step.Overlap[0].Customer == step.Overlap[1].Customer)
-			mayConflict := len(step.Together) == 2 || step.Open > 0 || waitsForHeldCommit
+			sharesCustomer := len(step.Overlap) == 2 && step.Overlap[0].Customer == step.Overlap[1].Customer
+			mayConflict := len(step.Together) == 2 || step.Open > 0 || sharesCustomer
 			return step.Has(o.Order) && mayConflict
 		})
 	})

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/host/proc"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -46,13 +45,13 @@ func TestAnAppThatStartsIsWaitedFor(t *testing.T) {
 	call.Discard()
 }
 
-func TestOnlyTheHeldOrderOfAnOverlapMayTimeOut(t *testing.T) {
-	late, early := scenario.Order{Order: "o1", Customer: "c1"}, scenario.Order{Order: "o2", Customer: "c2"}
-	s := scenario.Scenario{Workload: []scenario.Step{{Overlap: []scenario.Order{late, early}}}}
-	if !hasConflictingOrder(s, late) {
-		t.Error("a timeout on the held commit ends the run")
+func TestAnOrderMayFailOnlyOnceItsCommitIsHeld(t *testing.T) {
+	held := make(chan struct{})
+	late := request{commitHeld: held}
+	if late.mayFail() || (request{}).mayFail() {
+		t.Error("an error is excused although no commit is held")
 	}
-	if hasConflictingOrder(s, early) {
-		t.Error("an error of the other order is excused")
+	if close(held); !late.mayFail() {
+		t.Error("a timeout on the held commit ends the run")
 	}
 }

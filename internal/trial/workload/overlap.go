@@ -46,6 +46,7 @@ func (w *Workload) placeOverlappingOrders(ctx context.Context, pace scenario.Pac
 	if !isSetUp { // no transaction can overlap while PostgreSQL is away
 		return awaitAllClosed(ctx, w.startCall(ctx, lateApp, late), w.startCall(ctx, earlyApp, early))
 	}
+	late.commitHeld = commit.Held()
 	var lateAnswered, earlyAnswered <-chan struct{}
 	if _, secondWrite := firstTwoWriteLabels(w.Recorder.History(), lateApp); step.Crossed && secondWrite != "" {
 		write := w.Board.HoldNextRequest(earlyApp.To(faults.Postgres), secondWrite, 0)

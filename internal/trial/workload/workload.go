@@ -155,6 +155,18 @@ type request struct {
 	// operation is nil in a trial that only places orders. token is set if the order exists already.
 	operation *history.Operation
 	token     string
+	// commitHeld is closed once the harness holds the request's commit. It is nil if the harness has no such plan.
+	commitHeld <-chan struct{}
+}
+
+// mayFail reports whether a correct app may answer with an error. On a slow machine, it may time out on a held commit.
+func (r request) mayFail() bool {
+	select {
+	case <-r.commitHeld:
+		return true
+	default:
+		return r.operation != nil && !r.operation.MustCommit
+	}
 }
 
 // tokenOrOrder returns the name of the call in the history.
