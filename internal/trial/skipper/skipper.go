@@ -241,7 +241,8 @@ func (s *Skipper) Check() {
 // IsSpoiled reports whether the trial has skipped time although the run has since turned out to need the real clock.
 func (s *Skipper) IsSpoiled() bool { return s != nil && s.hasSkipped && s.Choice.WhyReal() != "" }
 
-// whyLoginHasExpired returns a reason if the app turned the harness away after a skip, although it has tried to log in again.
+// whyLoginHasExpired returns a reason if the app turned the harness away after a skip. After a 401 or a 403,
+// the harness has already tried to log in again.
 func whyLoginHasExpired(h []history.Event) string {
 	hasSkipped := false
 	for _, e := range h {

@@ -1,16 +1,12 @@
 package target
 
 import (
-	"bufio"
 	"context"
-	"fmt"
-	"io"
-	"net"
 	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
+
+	"github.com/gomodule/redigo/redis"
 
 	"github.com/outboxtest/outboxtest/internal/history"
 )
@@ -21,7 +17,7 @@ var redisNamePattern = regexp.MustCompile(`(?i)redis|valkey|keydb|dragonfly`)
 const redisPort = 6379
 
 // expiriesScript lists the distinct times to live of all keys in all databases, in seconds. Its arguments are the
-// longest time and the precision. It answers with one line of status, so that the protocol needs no decoder.
+// longest time and the precision.
 const expiriesScript = `local seen, list, db = {}, {}, 0
 while not redis.pcall('SELECT', db).err do
 	for _, key in ipairs(redis.call('KEYS', '*')) do
@@ -32,7 +28,7 @@ while not redis.pcall('SELECT', db).err do
 	end
 	db = db + 1
 end
-return redis.status_reply('expiries ' .. table.concat(list, ' '))`
+return list`
 
 // ServiceTimers returns what may still run out in each side service within the given time. Only a Redis is asked,
 // because another server could misread the request.
@@ -55,30 +51,24 @@ func (s *sideService) isRedis() bool {
 // ReadRedisExpiries returns the sorted expiries of a Redis. It returns false if the server does not tell them, as when it
 // wants a password.
 func ReadRedisExpiries(ctx context.Context, addr string, within time.Duration) (expiries []time.Duration, wasRead bool) {
-	const timeout, maxReplyBytes = 10 * time.Second, 1 << 20
-	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", addr)
+	list, err := redis.Ints(callRedis(ctx, addr, "EVAL", expiriesScript, 0, within.Seconds(), history.ExpiryPrecision.Seconds()))
 	if err != nil {
 		return nil, false
 	}
-	defer func() { _ = conn.Close() }()
-	_ = conn.SetDeadline(time.Now().Add(timeout)) // if the connection is broken, the read fails
-	request := "*5\r\n"
-	for _, word := range []string{"EVAL", expiriesScript, "0", fmt.Sprint(within.Seconds()), fmt.Sprint(history.ExpiryPrecision.Seconds())} {
-		request += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
-	}
-	_, _ = io.WriteString(conn, request)
-	line, err := bufio.NewReader(io.LimitReader(conn, maxReplyBytes)).ReadString('\n')
-	numbers, isAnswer := strings.CutPrefix(line, "+expiries")
-	if err != nil || !isAnswer {
-		return nil, false
-	}
-	for word := range strings.FieldsSeq(numbers) {
-		seconds, err := strconv.Atoi(word)
-		if err != nil {
-			return nil, false
-		}
+	for _, seconds := range list {
 		expiries = append(expiries, time.Duration(seconds)*time.Second)
 	}
 	slices.Sort(expiries)
 	return expiries, true
+}
+
+// callRedis sends one command on a connection of its own.
+func callRedis(ctx context.Context, addr, command string, args ...any) (any, error) {
+	const timeout = 10 * time.Second
+	conn, err := redis.DialContext(ctx, "tcp", addr, redis.DialConnectTimeout(timeout), redis.DialReadTimeout(timeout))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = conn.Close() }()
+	return conn.Do(command, args...)
 }

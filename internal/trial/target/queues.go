@@ -3,7 +3,6 @@ package target
 import (
 	"context"
 	"regexp"
-	"time"
 
 	"github.com/gomodule/redigo/redis"
 )
@@ -22,11 +21,6 @@ func (g *Group) ServicesWithQueues(ctx context.Context) (names []string) {
 }
 
 func hasQueue(ctx context.Context, addr string) bool {
-	conn, err := redis.DialContext(ctx, "tcp", addr, redis.DialReadTimeout(10*time.Second))
-	if err != nil {
-		return false
-	}
-	defer func() { _ = conn.Close() }()
-	statistics, err := redis.String(conn.Do("INFO", "commandstats"))
+	statistics, err := redis.String(callRedis(ctx, addr, "INFO", "commandstats"))
 	return err == nil && queueCommandPattern.MatchString(statistics)
 }
