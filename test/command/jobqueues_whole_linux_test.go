@@ -32,6 +32,10 @@ func TestJobQueuesOnRedis(t *testing.T) {
 				if status, stdout := initWith(t, "/outbox", c.relay); status != 0 || !strings.Contains(textOf(t, dir+"/outbox.yaml"), "kind: redis") {
 					t.Errorf("want a pass on Redis, got the status %d:\n%s", status, stdout)
 				}
+				const killAfterPop = `kill at consumer.0/broker "deliver" #1 before`
+				if status, stdout := exitsWith(t, dir, "replay", killAfterPop, "--target", "outbox.yaml", "--orders", "1"); status != 0 {
+					t.Errorf("want the job to survive a worker that dies with it, got the status %d:\n%s", status, stdout)
+				}
 			})
 			t.Run("direct", func(t *testing.T) {
 				if status, stdout := initWith(t, "/direct", "app"); status != 1 || !slices.Contains(strings.Fields(stdout), "(no-outbox-row)") {

@@ -2,6 +2,7 @@
 import uuid
 
 from django.db import models
+from django.utils import timezone
 
 
 class Order(models.Model):
@@ -11,6 +12,7 @@ class Order(models.Model):
 class Outbox(models.Model):
     id = models.UUIDField(primary_key=True, default=uuid.uuid4)
     payload = models.JSONField()
+    due_at = models.DateTimeField(default=timezone.now)
 
 
 class Invoice(models.Model):
