@@ -66,8 +66,9 @@ func FailureOfTrial(e *trial.TargetError, m targets.Manifest, out trial.Outcome)
 	case trial.StageStart, trial.StageReady, trial.StageExit:
 		events, role := out.History, faults.Role(e.Role())
 		f.Step = failedStepForProcessError(e, history.NewView(events))
+		f.Fix = withAlternative(diagnosis.AdviceForStreamConflict(events), f.Fix)
 		f.Fix = cmp.Or(diagnosis.AdviceForFailedHandshake(events, role), withAlternative(out.Observations.Destinations.Fit(m.Broker).AdviceForFailure(role), f.Fix),
-			diagnosis.AdviceForStreamConflict(events), "check the process's log for why it ended; a role must run until it is killed")
+			"check the process's log for why it ended; a role must run until it is killed")
 	case trial.StageLog:
 		f.Step = diagnosis.Event
 	case trial.StageGivesUp:
