@@ -31,6 +31,8 @@ type Baseline struct {
 	Later time.Duration `json:"later_ns,omitempty"`
 	// Delivery is the longest time from a call until a destination had its event. It is set only with several destinations.
 	Delivery time.Duration `json:"delivery_ns,omitempty"`
+	// Subscriptions is the number of consumers that the broker knew in the end, without the abandoned ones.
+	Subscriptions int `json:"subscriptions,omitempty"`
 	// Told means that the Postgres WAL showed every committed order as a row of the orders table.
 	Told bool `json:"told,omitempty"`
 	// Outbox names the tables on the path of an event. It is empty if the publisher changed no row of an order.

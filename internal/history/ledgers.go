@@ -210,6 +210,16 @@ type Backlog struct {
 // Holds reports whether the broker still has a message that the consumer may receive or has not acknowledged.
 func (b Backlog) Holds() bool { return !b.Abandoned && (b.Pending != 0 || b.Unacked != 0) }
 
+// CountSubscriptions returns the number of backlogs that are not abandoned.
+func CountSubscriptions(backlogs []Backlog) (n int) {
+	for _, b := range backlogs {
+		if !b.Abandoned {
+			n++
+		}
+	}
+	return n
+}
+
 // MaxStateRows is how many of the rows that differ a [State] lists for each query.
 const MaxStateRows = 10
 

@@ -42,13 +42,27 @@ func TestTheReferencesNeedNoQuery(t *testing.T) {
 	}
 }
 
-func runWithoutQueries(t *testing.T, b builtin.Builtin, want properties.Verdict) harness.Result {
-	target := b.Target
+// After this cut, one of the consumer's two parts subscribes late. The manifest names neither of them.
+func TestALateSubscriptionIsAwaited(t *testing.T) {
+	s := parseScenario(t, oneOrder+`faults: [{at: 'consumer.0/postgres "select pg_class" #1 before', do: cut}]`)
+	target := withoutQueries(variation(t, "consumer-may-subscribe-late"))
+	replayed, err := openOwnSession(t, session.Options{}).Replay(t.Context(), target, s, 1, harness.Options{Out: t.TempDir()})
+	if err != nil || replayed.Passed != 1 {
+		t.Errorf("the verdict is %s, want a pass: %v %v", replayed.Judgement.Verdict, replayed.Why, err)
+	}
+}
+
+func withoutQueries(target targets.Target) targets.Target {
 	target.Committed, target.Pending, target.Event, target.Handlers = "", "", targets.EventRules{}, nil
 	manifest.ChangeConsumers(&target.Manifest, func(_ string, c *targets.Consumer) { c.Names, c.Applied = nil, "" })
 	for name, o := range target.Operations {
 		target.Operations[name] = manifest.Operation{After: o.After}
 	}
+	return target
+}
+
+func runWithoutQueries(t *testing.T, b builtin.Builtin, want properties.Verdict) harness.Result {
+	target := withoutQueries(b.Target)
 	o := harness.Options{Orders: 1, Replays: 1, StopAtFirst: true, Out: t.TempDir()}
 	if b.Incident != "" {
 		o.Incidents, o.OnlyIncidents, o.Orders = true, []string{b.Incident}, 0

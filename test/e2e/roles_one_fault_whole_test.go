@@ -15,6 +15,7 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/nats-io/nats.go/jetstream"
 	amqp "github.com/rabbitmq/amqp091-go"
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -47,6 +48,7 @@ func wholeVariations() (list []targets.Target) {
 		{"app-names-no-statement", targets.RoleApp, placeInMode(pgx.QueryExecModeExec)},
 		{"consumer-names-its-statement", targets.RoleConsumer, applyByStatement(true)},
 		{"consumer-names-no-statement", targets.RoleConsumer, applyByStatement(false)},
+		{"consumer-may-subscribe-late", targets.RoleConsumer, subscribeAfterCheck},
 		{"jobs-are-worked-off", targets.RoleRelay, workOffJobs(noJobQueueBug)},
 		{"jobs-stay-claimed", targets.RoleRelay, workOffJobs(keepsClaimsForEver)},
 		{"jobs-stop-at-a-failed-mark", targets.RoleRelay, workOffJobs(stopsAtAFailedMark)},
@@ -306,4 +308,23 @@ func applyByStatement(isNamed bool) targets.RoleFunc {
 			return true, msg.Ack()
 		})
 	}
+}
+
+// subscribeAfterCheck is a correct consumer. Its part for billing checks the database before it subscribes, and backs off if that fails.
+func subscribeAfterCheck(ctx context.Context) error {
+	return eachConsumer(func(name string) error {
+		if name == "billing" {
+			checking, done := context.WithCancel(ctx)
+			_ = parts.Loop(checking, func(ctx context.Context, conn parts.Conn) (bool, error) {
+				defer done()
+				if _, err := conn.Exec(ctx, "SELECT 1 FROM pg_class LIMIT 1"); err != nil {
+					time.Sleep(15 * time.Second)
+				}
+				return false, nil
+			})
+		}
+		c := &concurrentConsumer{name: name}
+		defer c.pool.Close()
+		return consumeDurably(ctx, name, jetstream.ConsumerConfig{AckPolicy: jetstream.AckExplicitPolicy}, c.consume)
+	})
 }

@@ -64,6 +64,7 @@ type ledgers struct {
 	consumers      []string
 	hasPrograms    bool
 	eventsPerOrder int
+	subscriptions  int // of the fault-free run
 	handlers       handlers
 	further        []*furtherLog
 
@@ -127,7 +128,7 @@ func (l *ledgers) observeHeader(t *history.Trial) {
 	l.applies, l.typeByEventID = t.Applies, map[string]string{}
 	l.further = newFurtherLogs(t)
 	if l.consumers = t.Consumers; t.Baseline != nil {
-		l.eventsPerOrder = max(1, t.Baseline.Each)
+		l.eventsPerOrder, l.subscriptions = max(1, t.Baseline.Each), t.Baseline.Subscriptions
 	}
 	if t.HasHandlers() {
 		l.eventsPerOrder, l.handlers.trial = len(t.Handlers), t
@@ -351,8 +352,11 @@ func (l *ledgers) isSomethingPending() bool { return l.pending != nil && *l.pend
 
 // isBacklogEmpty reports whether the broker has at least one consumer, and every consumer has acknowledged all its
 // messages. If the broker uses the manifest's names for the consumers, it must know all of them, because a consumer
-// that has not subscribed still has to receive every message.
+// that has not subscribed still has to receive every message. Without names, the fault-free run tells how many to expect.
 func (l *ledgers) isBacklogEmpty() bool {
+	if len(l.effects.missing) > 0 && history.CountSubscriptions(l.broker.Broker) < l.subscriptions {
+		return false
+	}
 	known := 0
 	for _, b := range l.broker.Broker {
 		if b.Holds() {

@@ -251,3 +251,16 @@ func TestBacklogEmpty(t *testing.T) {
 		}
 	}
 }
+
+func TestAMissingEffectAwaitsEverySubscriptionOfTheFaultFreeRun(t *testing.T) {
+	for subscriptions, want := range map[int]bool{1: true, 2: false} {
+		l := ledgers{broker: history.Ledger{Broker: []history.Backlog{{Consumer: "kitchen"}, {Consumer: "old", Abandoned: true}}}, effects: debts{missing: map[Item]bool{}}}
+		l.observeHeader(&history.Trial{Consumers: []string{"consumer"}, Baseline: &history.Baseline{Subscriptions: subscriptions}})
+		if !l.isBacklogEmpty() {
+			t.Errorf("with 1 of %d subscriptions, the trial waits although no effect is missing", subscriptions)
+		}
+		if l.effects.missing[Item{}] = true; l.isBacklogEmpty() != want {
+			t.Errorf("with 1 of %d subscriptions, the backlog is empty: %v", subscriptions, !want)
+		}
+	}
+}

@@ -99,7 +99,7 @@ func (l CellChain) Baseline(ofRun *history.Baseline) *history.Baseline {
 		return nil
 	}
 	b := &history.Baseline{Events: map[string]int{}, Apart: ofRun.Apart, Later: ofRun.Later, Told: ofRun.Told, Altered: ofRun.Altered, Outbox: ofRun.Outbox, Cursor: ofRun.Cursor}
-	b.ConsumerOutboxes = ofRun.ConsumerOutboxes
+	b.ConsumerOutboxes, b.Subscriptions, b.Delivery = ofRun.ConsumerOutboxes, ofRun.Subscriptions, ofRun.Delivery
 	operations := l.Scenario.Operations()
 	for order, original := range l.OriginalByOrder {
 		if n, known := ofRun.Events[original]; known {

@@ -116,7 +116,10 @@ func TestChainGivesEveryCellASegment(t *testing.T) {
 			t.Errorf("%s repeats %q", token, was)
 		}
 	}
-	b := links.Baseline(&properties.Baseline{Events: map[string]int{"o1": 1, "o2": 2}})
+	b := links.Baseline(&properties.Baseline{Events: map[string]int{"o1": 1, "o2": 2}, Subscriptions: 2, Delivery: 3})
+	if b.Subscriptions != 2 || b.Delivery != 3 {
+		t.Errorf("the chain's baseline lacks what the fault-free run has measured: %+v", b)
+	}
 	if len(b.Events) != len(placed) {
 		t.Errorf("the baseline is of %d orders, the chain has %d", len(b.Events), len(placed))
 	}
