@@ -352,7 +352,8 @@ func (l *ledgers) isSomethingPending() bool { return l.pending != nil && *l.pend
 
 // isBacklogEmpty reports whether the broker has at least one consumer, and every consumer has acknowledged all its
 // messages. If the broker uses the manifest's names for the consumers, it must know all of them, because a consumer
-// that has not subscribed still has to receive every message. Without names, the fault-free run tells how many to expect.
+// that has not subscribed still has to receive every message.
+// While an effect is missing, the broker must also have as many subscriptions as in the fault-free run.
 func (l *ledgers) isBacklogEmpty() bool {
 	if len(l.effects.missing) > 0 && history.CountSubscriptions(l.broker.Broker) < l.subscriptions {
 		return false

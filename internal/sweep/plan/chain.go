@@ -98,8 +98,9 @@ func (l CellChain) Baseline(ofRun *history.Baseline) *history.Baseline {
 	if ofRun == nil {
 		return nil
 	}
-	b := &history.Baseline{Events: map[string]int{}, Apart: ofRun.Apart, Later: ofRun.Later, Told: ofRun.Told, Altered: ofRun.Altered, Outbox: ofRun.Outbox, Cursor: ofRun.Cursor}
-	b.ConsumerOutboxes, b.Subscriptions, b.Delivery = ofRun.ConsumerOutboxes, ofRun.Subscriptions, ofRun.Delivery
+	b := *ofRun
+	// These fields describe the orders of the recorded run, and the chain has other orders.
+	b.Events, b.Each, b.Whole, b.OrderWrites = map[string]int{}, 0, false, false
 	operations := l.Scenario.Operations()
 	for order, original := range l.OriginalByOrder {
 		if n, known := ofRun.Events[original]; known {
@@ -111,7 +112,7 @@ func (l CellChain) Baseline(ofRun *history.Baseline) *history.Baseline {
 			}
 		}
 	}
-	return b
+	return &b
 }
 
 // renameOrders returns a copy of the steps in which rename has been applied to each order.
