@@ -10,7 +10,7 @@ SLOW = $(sort $(dir $(shell grep -rlF --include='*_test.go' --exclude='*_whole_*
 FUZZTIME ?= 20s
 # The packages whose tests need a container engine (build tag "containers"). These tests
 # take the images from OUTBOXTEST_TEST_POSTGRES_IMAGES (two, with a space between them),
-# OUTBOXTEST_TEST_NATS_IMAGE, ..._RABBITMQ_IMAGE and ..._KAFKA_IMAGE. The default is the official images.
+# OUTBOXTEST_TEST_NATS_IMAGE, ..._RABBITMQ_IMAGE, ..._REDIS_IMAGE and ..._KAFKA_IMAGE. The default is the official images.
 CONTAINERS := ./test/e2e ./internal/host/engine ./internal/servers/...
 # The packages that `make test-more` runs with the race detector: the proxies, the processes and the worker pool. The detector
 # needs a second build of every dependency, and these packages have few. The night uses it on all packages.

@@ -42,13 +42,18 @@ func TestTheReferencesNeedNoQuery(t *testing.T) {
 	}
 }
 
-// After this cut, one of the consumer's two parts subscribes late. The manifest names neither of them.
+// After this cut, one of the consumer's two parts subscribes late or never. The manifest names neither of them.
 func TestALateSubscriptionIsAwaited(t *testing.T) {
+	t.Parallel()
 	s := parseScenario(t, oneOrder+`faults: [{at: 'consumer.0/postgres "select pg_class" #1 before', do: cut}]`)
-	target := withoutQueries(variation(t, "consumer-may-subscribe-late"))
-	replayed, err := openOwnSession(t, session.Options{}).Replay(t.Context(), target, s, 1, harness.Options{Out: t.TempDir()})
-	if err != nil || replayed.Passed != 1 {
-		t.Errorf("the verdict is %s, want a pass: %v %v", replayed.Judgement.Verdict, replayed.Why, err)
+	for name, want := range map[string]properties.Verdict{"consumer-may-subscribe-late": properties.Pass, "consumer-may-never-subscribe": properties.Fail} {
+		t.Run(name, func(t *testing.T) {
+			target := withoutQueries(variation(t, name))
+			replayed, err := openOwnSession(t, session.Options{}).Replay(t.Context(), target, s, 1, harness.Options{Out: t.TempDir()})
+			if err != nil || replayed.Judgement.Verdict != want {
+				t.Errorf("the verdict is %s, want %s: %v %v", replayed.Judgement.Verdict, want, replayed.Why, err)
+			}
+		})
 	}
 }
 

@@ -48,7 +48,12 @@ func wholeVariations() (list []targets.Target) {
 		{"app-names-no-statement", targets.RoleApp, placeInMode(pgx.QueryExecModeExec)},
 		{"consumer-names-its-statement", targets.RoleConsumer, applyByStatement(true)},
 		{"consumer-names-no-statement", targets.RoleConsumer, applyByStatement(false)},
-		{"consumer-may-subscribe-late", targets.RoleConsumer, subscribeAfterCheck},
+		{"consumer-may-subscribe-late", targets.RoleConsumer, func(ctx context.Context) error {
+			return subscribeAfterCheck(ctx, func() { time.Sleep(15 * time.Second) })
+		}},
+		{"consumer-may-never-subscribe", targets.RoleConsumer, func(ctx context.Context) error {
+			return subscribeAfterCheck(ctx, func() { <-ctx.Done() })
+		}},
 		{"jobs-are-worked-off", targets.RoleRelay, workOffJobs(noJobQueueBug)},
 		{"jobs-stay-claimed", targets.RoleRelay, workOffJobs(keepsClaimsForEver)},
 		{"jobs-stop-at-a-failed-mark", targets.RoleRelay, workOffJobs(stopsAtAFailedMark)},
@@ -310,15 +315,15 @@ func applyByStatement(isNamed bool) targets.RoleFunc {
 	}
 }
 
-// subscribeAfterCheck is a correct consumer. Its part for billing checks the database before it subscribes, and backs off if that fails.
-func subscribeAfterCheck(ctx context.Context) error {
+// subscribeAfterCheck is a consumer whose part for billing checks the database before it subscribes, and backs off if that fails.
+func subscribeAfterCheck(ctx context.Context, backOff func()) error {
 	return eachConsumer(func(name string) error {
 		if name == "billing" {
 			checking, done := context.WithCancel(ctx)
 			_ = parts.Loop(checking, func(ctx context.Context, conn parts.Conn) (bool, error) {
 				defer done()
 				if _, err := conn.Exec(ctx, "SELECT 1 FROM pg_class LIMIT 1"); err != nil {
-					time.Sleep(15 * time.Second)
+					backOff()
 				}
 				return false, nil
 			})
