@@ -205,15 +205,14 @@ replays: build ## find the failures of each mutant on NATS (or of MUTANTS), and 
 		./outboxtest run $$mutant --orders 2 --explore-trials 50 --seed $(SEED) --out "$$dir" >"$$dir/$$mutant.txt" 2>&1 || [ $$? -lt 3 ] || { cat "$$dir/$$mutant.txt"; exit 1; }; \
 		for scenario in "$$dir"/failures/$$mutant-*.yaml targets/violations/$$mutant-*.yaml; do \
 			[ -e "$$scenario" ] || continue; \
-			./outboxtest replay "$$scenario" --times $(REPLAYS) --out "$$dir/replays" >"$$dir/replay.txt" 2>"$$dir/errors.txt" || [ $$? -lt 3 ] || { cat "$$dir/errors.txt"; exit 1; }; \
-			sed -n '1s|^[A-Z]*  [^ ]*/||p' "$$dir/replay.txt" | tee -a "$$dir/replayed"; \
+			./outboxtest replay "$$scenario" --times $(REPLAYS) --out "$$dir/replays" --json "$$dir/replay.json" >"$$dir/replay.txt" 2>"$$dir/errors.txt" || [ $$? -lt 3 ] || { cat "$$dir/errors.txt"; exit 1; }; \
+			again=$$(awk '/^  "(failed|unclaimed)":/ {n += $$2} END {print n + 0}' "$$dir/replay.json"); \
+			sed -n "1s|^[A-Z]*  [^ ]*/|$$again/$(REPLAYS) |p" "$$dir/replay.txt" | tee -a "$$dir/replayed"; \
 			sed -n '/^faults:/,$$p' "$$scenario"; \
 		done; \
 	done; \
-	awk -v times=$(REPLAYS) '{again = 0; if (match($$0, /failed [0-9]+/)) again += substr($$0, RSTART + 7, RLENGTH - 7); \
-		if (match($$0, /[0-9]+ of them with/)) again += substr($$0, RSTART, RLENGTH - 13); \
-		total += again; if (again < times) rare = rare "\n  " $$0} \
-		END {printf "%d scenarios: %d of %d replays failed again (%.1f%%)\n", NR, total, NR * times, 100 * total / (NR * times); if (rare) print "not every time:" rare}' "$$dir/replayed"
+	awk -v times=$(REPLAYS) -F / '{total += $$1; if ($$1 < times) rare = rare "\n  " $$0} \
+		END {printf "%d scenarios: %d of %d replays showed a violation again (%.1f%%)\n", NR, total, NR * times, 100 * total / (NR * times); if (rare) print "not every time:" rare}' "$$dir/replayed"
 
 .PHONY: flat
 flat: ## a run of FLAT trials: memory, goroutines, files, processes and databases must not grow
