@@ -35,7 +35,7 @@ func newCellBuilder(run *parsedRun, o Options) *cellBuilder {
 // ExchangeCells returns the cells for the exchanges of one recording, sorted by rank, and the omitted cells. It is
 // one step of [New], exported for the tests.
 func ExchangeCells(rec Recording, o Options) ([]Cell, []OmittedCell) {
-	return exchangeCells(parseRecording(rec), o)
+	return exchangeCells(parseForOptions(rec, o), o)
 }
 
 func exchangeCells(run *parsedRun, o Options) ([]Cell, []OmittedCell) {
