@@ -28,6 +28,8 @@ SOAK ?= 5000
 SEED ?= 1
 # How often `make replays` replays each scenario, and for which mutants (empty means all).
 REPLAYS ?= 20
+# These flags say how "make replays" finds the failures. The default takes hours on two cores, and FIND=--quick much less.
+FIND ?= --orders 2 --explore-trials 50
 MUTANTS ?=
 # How many trials `make flat` runs.
 FLAT ?= 2000
@@ -202,7 +204,7 @@ replays: build ## find the failures of each mutant on NATS (or of MUTANTS), and 
 	mutants='$(MUTANTS)'; [ -n "$$mutants" ] || mutants=$$($(call on_nats,fail)); \
 	[ -n "$$mutants" ] || { echo "outboxtest list names no mutant"; exit 1; }; \
 	for mutant in $$mutants; do \
-		./outboxtest run $$mutant --orders 2 --explore-trials 50 --seed $(SEED) --out "$$dir" >"$$dir/$$mutant.txt" 2>&1 || [ $$? -lt 3 ] || { cat "$$dir/$$mutant.txt"; exit 1; }; \
+		./outboxtest run $$mutant $(FIND) --seed $(SEED) --out "$$dir" >"$$dir/$$mutant.txt" 2>&1 || [ $$? -lt 3 ] || { cat "$$dir/$$mutant.txt"; exit 1; }; \
 		for scenario in "$$dir"/failures/$$mutant-*.yaml targets/violations/$$mutant-*.yaml; do \
 			[ -e "$$scenario" ] || continue; \
 			./outboxtest replay "$$scenario" --times $(REPLAYS) --out "$$dir/replays" --json "$$dir/replay.json" >"$$dir/replay.txt" 2>"$$dir/errors.txt" || [ $$? -lt 3 ] || { cat "$$dir/errors.txt"; exit 1; }; \
@@ -211,6 +213,7 @@ replays: build ## find the failures of each mutant on NATS (or of MUTANTS), and 
 			sed -n '/^faults:/,$$p' "$$scenario"; \
 		done; \
 	done; \
+	[ -e "$$dir/replayed" ] || { echo "the runs found no failure to replay"; exit 1; }; \
 	awk -v times=$(REPLAYS) -F / '{total += $$1; if ($$1 < times) rare = rare "\n  " $$0} \
 		END {printf "%d scenarios: %d of %d replays showed a violation again (%.1f%%)\n", NR, total, NR * times, 100 * total / (NR * times); if (rare) print "not every time:" rare}' "$$dir/replayed"
 
