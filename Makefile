@@ -28,9 +28,9 @@ SOAK ?= 5000
 SEED ?= 1
 # How often `make replays` replays each scenario, and for which mutants (empty means all).
 REPLAYS ?= 20
+MUTANTS ?=
 # These flags say how "make replays" finds the failures. The default takes hours on two cores, and FIND=--quick much less.
 FIND ?= --orders 2 --explore-trials 50
-MUTANTS ?=
 # How many trials `make flat` runs.
 FLAT ?= 2000
 # What `make bench-sweeps` sweeps: Go, Python, Node, Java.
