@@ -16,10 +16,10 @@ const (
 	TheConnection Span = "the connection"
 	// TheWorkload makes an outage or a downtime last until the app has answered the segment's last order.
 	TheWorkload Span = "the workload"
-	// TheFirstRetries is the short outage. A cut lasts until the sender has made six attempts, and between [MinShortOutage] and
-	// a minute. That holds on both clocks.
+	// TheFirstRetries is the short outage. A cut lasts until the sender has made six attempts, or 21 fast ones, and between
+	// [MinShortOutage] and a minute. That holds on both clocks.
 	TheFirstRetries Span = "the first retries"
-	// TheRetries is the long outage. A cut lasts until the sender has made six attempts, and between [MinLongOutage] and
+	// TheRetries is the long outage. A cut lasts until the sender has made 76 attempts, and between [MinLongOutage] and
 	// [MaxOutageForRetries]. If the clock does not skip, it ends as [TheFirstRetries] does.
 	TheRetries Span = "the retries"
 )

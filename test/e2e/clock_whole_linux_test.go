@@ -96,7 +96,8 @@ func TestTheShortOutageOutlastsTwentyAttemptsOnTheRealClock(t *testing.T) {
 	t.Parallel()
 	for tries, want := range map[string][]string{"20": {properties.NoLostEvent}, "1000": nil} {
 		t.Run(tries, func(t *testing.T) {
-			target := slowRelay(t, map[string]string{"POLL": "1", "PAUSE": "1", "TRIES": tries})
+			// A busy machine stretches a pause of one second this far.
+			target := slowRelay(t, map[string]string{"POLL": "1.5", "PAUSE": "1.5", "TRIES": tries})
 			target.Clock = manifest.ClockReal
 			sc := parseScenario(t, placeOneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', do: cut, for: the first retries}]`)
 			v, err := prepareRun(t, borrowSession(t), target).recheck(t.Context(), 0, sc)

@@ -12,6 +12,10 @@ import (
 const (
 	// enoughAttempts is one more than most senders make.
 	enoughAttempts = 6
+	// enoughFastAttempts is one more than the attempts that [faults.MinShortOutage] is meant to outlast.
+	enoughFastAttempts = 21
+	// fastRetryInterval leaves room for a busy machine, which stretches attempts that are a second apart.
+	fastRetryInterval = 2 * time.Second
 	// enoughAttemptsInLongOutage covers the highest usual limit, 25, for each of three events that take turns.
 	enoughAttemptsInLongOutage = 3*25 + 1
 	// skipInterval is the real time without a step after which the clock counts as real, because the target is never idle.
@@ -29,8 +33,14 @@ func (k *timekeeper) awaitRetries(ctx context.Context, span faults.Span, attempt
 			return count >= enoughAttemptsInLongOutage && lasted >= faults.MinLongOutage
 		}
 		hadTriedEnough = hadTriedEnough || count >= enoughAttempts
-		return hadTriedEnough && lasted >= faults.MinShortOutage || lasted >= faults.ForMost
+		return hadTriedEnough && hasOutlastedFastRetries(count, lasted) || lasted >= faults.ForMost
 	})
+}
+
+// hasOutlastedFastRetries reports whether the short outage has had its least time, and a fast sender all its attempts.
+func hasOutlastedFastRetries(attempts int, lasted time.Duration) bool {
+	isFast := lasted < time.Duration(attempts-1)*fastRetryInterval
+	return lasted >= faults.MinShortOutage && (!isFast || attempts >= enoughFastAttempts)
 }
 
 // attemptCounter counts a sender's attempts during an outage, although no proxy sees them.
