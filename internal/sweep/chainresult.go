@@ -3,6 +3,7 @@ package sweep
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -78,11 +79,34 @@ func (c chainResult) firstSegments(count int, judge judge) triage.Trial {
 func (c *chainResult) dropCellsWithAnotherFault(cells []plan.Cell) {
 	lastFault := len(c.Scenario.Faults) - 1
 	lastFaultByCell, view := map[int]int{0: lastFault}, history.NewView(c.History)
+	hasHitEarlierOrder := map[int]bool{}
 	for i, segment := range c.Scenario.Segments {
-		lastFault += len(segment.Faults)
+		for range segment.Faults {
+			if lastFault++; hasHitOtherOrders(view, lastFault, segment) {
+				hasHitEarlierOrder[c.cellIndexBySegment[i]] = true
+			}
+		}
 		lastFaultByCell[c.cellIndexBySegment[i]] = lastFault
 	}
-	c.cellsWithAllFaults = slices.DeleteFunc(c.cellsWithAllFaults, func(i int) bool { return whyFaultWasAnother(cells[i], view, lastFaultByCell[i]) != "" })
+	c.cellsWithAllFaults = slices.DeleteFunc(c.cellsWithAllFaults, func(i int) bool {
+		return hasHitEarlierOrder[i] || whyFaultWasAnother(cells[i], view, lastFaultByCell[i]) != ""
+	})
+}
+
+// hasHitOtherOrders reports whether a fault has hit an exchange that names only orders of other segments. A late retry of an event that
+// has arrived already can take the fault that was meant for the next order, and the fault then does no harm.
+func hasHitOtherOrders(v *history.View, faultIndex int, own scenario.Segment) bool {
+	hit := v.ExchangeHitBy(faultIndex)
+	if hit == nil {
+		return false
+	}
+	orders := v.OrdersOf(hit)
+	for step := range (scenario.Scenario{Workload: own.Workload}).SingleSteps() {
+		if slices.ContainsFunc(orders, step.Has) || step.Do != nil && slices.Contains(orders, step.Do.Order) {
+			return false
+		}
+	}
+	return len(orders) > 0
 }
 
 // BlamedCell returns the index of the cell that made a chain fail. That is the cell whose order appears in a
