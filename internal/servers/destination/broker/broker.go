@@ -261,3 +261,9 @@ func LongestAckWait(consumers []Consumer) time.Duration {
 	}
 	return longest
 }
+
+// ErrorInjector is a stream that injects errors of its own after a connection has ended.
+type ErrorInjector interface {
+	// DisableErrors is for a trial without faults, in which a client may end a connection by itself.
+	DisableErrors()
+}

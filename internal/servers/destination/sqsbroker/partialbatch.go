@@ -20,8 +20,8 @@ import (
 // would pass.
 //
 // The gateway therefore injects such failures. When a connection that used a queue ends, the gateway refuses one
-// entry of the next batch for that queue. Real SQS may do the same at any time. Clients keep their connections
-// open, so an entry is refused only after a fault and never in a fault-free run.
+// entry of the next batch for that queue. Real SQS may do the same at any time. A trial without faults
+// switches this off.
 //
 // The gateway refuses the first entry of the batch. This exposes targets that count the successful entries and
 // assume that those are the first ones. In a FIFO queue the gateway refuses the last entry, because any other
@@ -37,6 +37,19 @@ type batchFailureInjector struct {
 	mu               sync.Mutex
 	usedQueuesByConn map[net.Conn]map[string]bool // the queues that each connection has used
 	queuesToFail     map[string]bool
+	exemptStreams    []*Stream
+}
+
+// DisableErrors implements [broker.ErrorInjector].
+func (s *Stream) DisableErrors() { s.broker.gateway.batchFailures.setExempt(s, true) }
+
+func (t *batchFailureInjector) setExempt(stream *Stream, isExempt bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.exemptStreams = slices.DeleteFunc(t.exemptStreams, func(other *Stream) bool { return other == stream })
+	if isExempt {
+		t.exemptStreams = append(t.exemptStreams, stream)
+	}
 }
 
 // usedQueuesContextKey is the context key for the set of queues that a request's connection has used.
@@ -83,7 +96,7 @@ func (t *batchFailureInjector) shouldRefuseEntry(ctx context.Context, c *apiCall
 		return false
 	}
 	delete(t.queuesToFail, queue)
-	return true
+	return !slices.ContainsFunc(t.exemptStreams, func(s *Stream) bool { return s.includesQueue(queue) })
 }
 
 // failureAfterBrokenConn returns the id of the entry that the gateway refuses after a broken connection, with its error.

@@ -86,6 +86,11 @@ func testRefused(t *testing.T, s *SQS) {
 	if got := bodies(t, stream, 1); got != "a b d c g f g" {
 		t.Errorf("the log is %q", got)
 	}
+
+	stream.DisableErrors()
+	expect(batch("h"), "1")
+	broken()
+	expect(batch("i", "j"), "2")
 }
 
 // What is left of a batch without the entries a and c, in both protocols.
