@@ -45,12 +45,24 @@ type Probe struct {
 	Refused string `json:"refused,omitempty"`
 	// Unmoved lists the times in the rows of the missing events or effects that a [ProbeTime] could not move.
 	Unmoved []UnmovedTime `json:"unmoved,omitempty"`
-	// Services says what could still run out in each side service at a [ProbeTime]. Only the clock moves their time.
+	// Services says what could still run out in each side service at a [ProbeTime], before its time moved.
 	Services []ServiceTimers `json:"services,omitempty"`
 }
 
 // HasTimePassed reports whether the target can notice that a [ProbeTime] has moved the time.
-func (p *Probe) HasTimePassed() bool { return p.OnClock || len(p.Columns) > 0 }
+func (p *Probe) HasTimePassed() bool { return p.OnClock || len(p.MovedPlaces()) > 0 }
+
+// MovedPlaces names where a [ProbeTime] has changed a stored time: its columns, and then the services that it has aged.
+// The target's own clock has stayed behind these times.
+func (p *Probe) MovedPlaces() []string {
+	places := slices.Clone(p.Columns)
+	for _, s := range p.Services {
+		if s.Aged > 0 {
+			places = append(places, s.Service)
+		}
+	}
+	return places
+}
 
 // RealWait says how long a role must owe an event or an effect before the harness moves the time in its rows.
 type RealWait struct {
@@ -84,6 +96,10 @@ type ServiceTimers struct {
 	// Expiries are the distinct times that the keys still had to live, the shortest first. They are rounded up to
 	// [ExpiryPrecision].
 	Expiries []time.Duration `json:"expiries_ns,omitempty"`
+	// WasMoved means that the service's time has moved with this probe, by the clock or by aging.
+	WasMoved bool `json:"moved,omitempty"`
+	// Aged counts the keys and the pending stream entries that the probe has made older. It is 0 on the clock.
+	Aged int `json:"aged,omitempty"`
 }
 
 // ExpiryPrecision keeps the list of expiries short if a side service has many keys.
