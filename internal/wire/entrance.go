@@ -75,10 +75,7 @@ func (l *link) startHandedConn(client net.Conn, firstBytes []byte, server io.Rea
 		return
 	}
 	l.proxy.Upstream = upstream
-	c := l.newConn()
-	c.handed, l.connBeingAccepted = handed, c
-	c.failHandshakeInOutage()
-	fromClient, toClient := c.clientStreams(firstBytes)
+	fromClient, toClient := l.accept(handed).clientStreams(firstBytes)
 	b.mu.Unlock()
 	name := fmt.Sprintf("%p", handed)
 	l.proxy.Toxics.StartLink(b.toxiproxyServer, name+"upstream", fromClient, server, stream.Upstream)

@@ -115,20 +115,27 @@ func (l *link) attachConnDirection(dir frame.Direction) *connDirection {
 	b.forwardingGoroutines.Add(1)
 	if dir == frame.FromClient {
 		if l.connBeingAccepted == nil { // an [Entrance] brings its own
-			l.connBeingAccepted = l.newConn()
+			l.accept(nil)
 		}
-		c := l.connBeingAccepted
-		l.conns[c] = struct{}{}
-		b.clientsWithoutLink = slices.DeleteFunc(b.clientsWithoutLink, func(plain *tlsend.Conn) bool { return plain == c.tlsEnd() })
-		c.notifyObserver(Open, nil)
-		return &c.toServer
+		return &l.connBeingAccepted.toServer
 	}
 	c := l.connBeingAccepted
 	l.connBeingAccepted = nil
+	return &c.toClient
+}
+
+// accept adds a new connection to the link, before either of its directions runs. An outage in progress breaks it here,
+// and any later fault finds it in l.conns. The caller must hold Board.mu.
+func (l *link) accept(handed *handedConn) *conn {
+	b, c := l.board, l.newConn()
+	c.handed, l.connBeingAccepted, l.conns[c] = handed, c, struct{}{}
+	b.clientsWithoutLink = slices.DeleteFunc(b.clientsWithoutLink, func(plain *tlsend.Conn) bool { return plain == c.tlsEnd() })
+	c.notifyObserver(Open, nil)
 	if l.activeOutageCount > 0 {
 		c.breakConnection()
+		c.failHandshake()
 	}
-	return &c.toClient
+	return c
 }
 
 // markForwarderFinished records that the forwarding goroutine of one direction has finished.

@@ -66,11 +66,10 @@ func (c *conn) tlsEnd() *tlsend.Conn {
 	return plain
 }
 
-// failHandshakeInOutage ends a new connection as a load balancer without a backend does. Clients raise a TLS error for that, which
+// failHandshake ends a new connection as a load balancer without a backend does. Clients raise a TLS error for that, which
 // many senders do not retry. A plain close would race with the handshake.
-func (c *conn) failHandshakeInOutage() {
-	if plain := c.tlsEnd(); plain != nil && c.link.activeOutageCount > 0 {
-		c.breakConnection()
+func (c *conn) failHandshake() {
+	if plain := c.tlsEnd(); plain != nil {
 		_ = plain.Socket().CloseWrite() // the client may have gone
 	}
 }
