@@ -93,6 +93,7 @@ func TestFaultsThatWereNotDone(t *testing.T) {
 		{"refused", refused(Wire{What: WireReply, Error: "40001: conflict", RefusedWith: "40001"}), ""},
 		{"failed before its refusal", refused(Wire{What: WireReply, Error: "skipped: 23505: duplicate"}), "never reached the client"},
 		{"not fired", base().fault("not fired", "kill", "", "its label never occurred").end(), "did not fire: its label never occurred"},
+		{"taken back", bend(done(), func(b *builder) { b.fault("not fired", "kill", "", "a proxy forwarded 9 bytes") }).end(), "did not fire: a proxy forwarded 9 bytes"},
 		{"not told", base().end(), "1 faults were planned, but the history records 0"},
 		{"one of two", bend(done(), func(b *builder) { b.trial.Faults = append(b.trial.Faults, "cut") }).end(), "2 faults were planned, but the history records 1"},
 		{"held to the end", held().fault("healed", "hold", app).relay("o1").apply("o1").drain(BasisComplete).end(), "was not released at its release point"},

@@ -155,8 +155,14 @@ func (v *View) WhyNotFor(token string, x *Exchange) string {
 	return ""
 }
 
-// WhyFaultMissed returns "" unless the fault's point is for a call, and the fault has hit the exchange of something else.
+// WhyFaultMissed returns "" if a fault that has fired was the planned one. It was not if the trial has taken it back, as after a
+// leak, or if its point is for a call, and it has hit the exchange of something else.
 func (v *View) WhyFaultMissed(f *Fault) string {
+	for _, record := range v.Faults {
+		if record.Index == f.Index && record.NotFired != nil {
+			return fmt.Sprintf("%s did not fire as named: %s", f.Text, record.Why)
+		}
+	}
 	planned, err := faults.ParseFault(f.Text)
 	if err != nil || planned.At == nil || planned.At.For == "" {
 		return ""

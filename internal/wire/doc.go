@@ -10,5 +10,5 @@
 // messages the proxy forwarded before a fault blocked the traffic.
 //
 // The file effects.go defines what each kind of fault does to the connections, and serverfault.go what the proxies hold
-// back while a fault acts on a server.
+// back while a fault acts on a server. The file leak.go checks that an outage, a hang or a pause lets nothing through.
 package wire

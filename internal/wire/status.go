@@ -33,10 +33,14 @@ type Status struct {
 	NotFiredReason string
 	// IsImpossible is true if the fault can never fire with this target.
 	IsImpossible bool
+	// HasLeaked is true if a proxy has forwarded bytes that the fault should have stopped.
+	HasLeaked bool
 }
 
-// Fired reports whether the fault fired, even if it was healed afterwards.
-func (s Status) Fired() bool { return s.State != StateArmed && s.State != StateDisarmed }
+// Fired reports whether the fault fired as named, even if it was healed afterwards.
+func (s Status) Fired() bool {
+	return s.State != StateArmed && s.State != StateDisarmed && !s.HasLeaked
+}
 
 // FaultStatuses returns the status of every fault, in the order in which the faults were added.
 func (b *Board) FaultStatuses() []Status {
@@ -44,7 +48,7 @@ func (b *Board) FaultStatuses() []Status {
 	defer b.mu.Unlock()
 	all := make([]Status, 0, len(b.faults))
 	for _, f := range b.faults {
-		s := Status{Fault: f.fault, State: f.state, IsImpossible: f.isImpossible}
+		s := Status{Fault: f.fault, State: f.state, IsImpossible: f.isImpossible, HasLeaked: f.leakedBytes > 0}
 		if s.State == stateFiring {
 			s.State = StateFired
 		}
@@ -58,6 +62,9 @@ func (b *Board) FaultStatuses() []Status {
 
 // whyNotFired explains why the fault has not fired.
 func (f *armedFault) whyNotFired() string {
+	if f.leakedBytes > 0 {
+		return f.describeLeak()
+	}
 	if f.notFiredReason != "" {
 		return f.notFiredReason
 	}

@@ -128,7 +128,7 @@ func (h *connDirection) runForwardingLoop(stub *toxics.ToxicStub) {
 		for _, f := range d.faultsToReport {
 			f.reportFired()
 		}
-		*d = h.planNextWrite()
+		*d = h.planCheckedWrite()
 		mu.Unlock()
 		if arrived != nil {
 			d.reuseInputChunk(arrived)

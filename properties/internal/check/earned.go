@@ -49,7 +49,7 @@ func faultNotInjectedReasons(f *facts.Facts) (list reasons) {
 				list.add(fault.Text + " never reached the client: the request failed first with the error " + own)
 			}
 		}
-		if fault.Fired != nil {
+		if fault.Fired != nil && fault.NotFired == nil {
 			list.add(f.Whole.WhyFaultMissed(fault.Fired.Fault))
 		}
 		recorded++
