@@ -390,7 +390,7 @@ type Drain struct {
 	// exceeds every known redelivery timer.
 	Stuck time.Duration `json:"stuck_ns,omitempty"`
 	// Restless is the id of an event that was already in the log, and that the relays were still publishing again
-	// and again when the wait ended.
+	// and again when the wait ended. The copies may have other ids.
 	Restless string `json:"restless,omitempty"`
 	// Requeued is the id of an event that a consumer was still getting again and again, although no effect was missing.
 	Requeued string `json:"requeued,omitempty"`

@@ -165,7 +165,9 @@ type Message struct {
 	// Content is a digest of the message without its ids and times. It is empty if the message holds several
 	// events.
 	Content string `json:"content,omitempty"`
-	Unread  string `json:"unread,omitempty"`
+	// ContentWithoutID is set if Content depends on the event's id, as it does on a serial number in the body. It leaves that id out too.
+	ContentWithoutID string `json:"content_without_id,omitempty"`
+	Unread           string `json:"unread,omitempty"`
 }
 
 // FixForUnreadableMessage names the keys that may help with a [Message] in which no order was found.

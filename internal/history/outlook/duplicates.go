@@ -33,7 +33,11 @@ type duplicates struct {
 }
 
 // destination identifies an event on one topic. An event that goes to several topics is not a duplicate.
-type destination struct{ eventID, route string }
+type destination struct {
+	eventID, route string
+	// renamedAt is set in place of the route for the copies with new ids, because a route may depend on the id.
+	renamedAt faults.Server
+}
 
 // streak describes how often and when one event was published to one topic, or delivered to one subscriber.
 type streak struct {
@@ -85,14 +89,35 @@ func (d *duplicates) observePublish(at time.Duration, w *history.Wire, l *ledger
 	d.unmarkedByRelay[relay][message] = true
 	delete(d.interrupted, message)
 	for _, event := range events {
-		to, isInLog := destination{event.EventID, w.Route}, l.isInLogOf(history.ExactServerOf(w.Link), event.EventID)
+		server := history.ExactServerOf(w.Link)
+		to, isInLog := destination{eventID: event.EventID, route: w.Route}, l.isInLogOf(server, event.EventID)
 		if s := d.streaks[to]; s != nil && isInLog {
 			s.add(at)
 			d.count++
 		} else {
 			d.streaks[to] = &streak{firstAt: at, lastAt: at, wasInLogBefore: isInLog}
+			l.repeats.at(server).onRepeatByID[event.EventID] = func(originalID string) {
+				d.addRenamedCopy(to, destination{eventID: originalID, renamedAt: server})
+			}
 		}
 	}
+}
+
+// addRenamedCopy counts a publish as a duplicate of an event with another id.
+func (d *duplicates) addRenamedCopy(renamed, original destination) {
+	publish := d.streaks[renamed]
+	if publish == nil { // a fault has come since then
+		return
+	}
+	if d.streaks[original] == nil {
+		d.streaks[original] = &streak{firstAt: publish.firstAt, lastAt: publish.firstAt}
+		if first := d.streaks[destination{eventID: original.eventID, route: renamed.route}]; first != nil {
+			d.streaks[original].lastAt = first.lastAt // the first gap says when to expect the next copy
+		}
+	}
+	s := d.streaks[original]
+	s.add(max(s.lastAt, publish.firstAt))
+	d.count++
 }
 
 // observeWork notes a completed exchange that returned rows, changed rows or published.
@@ -179,7 +204,11 @@ func (f *Fold) endlessDuplicate(now time.Duration) (eventID string) {
 		return ""
 	}
 	for to, s := range d.streaks {
-		isEndless := now <= f.streakEnd(s) && f.hasLastedTooLong(s, d.count, now)
+		counted := *s
+		if to.renamedAt != "" { // a request may have many equal rows, such as one for each recipient
+			counted.firstAt = max(s.firstAt, f.ledgers.pendingLow.reachedAt)
+		}
+		isEndless := now <= f.streakEnd(s) && f.hasLastedTooLong(&counted, d.count, now)
 		if isEndless && (s.duplicates > most || s.duplicates == most && to.eventID < eventID) {
 			eventID, most = to.eventID, s.duplicates
 		}

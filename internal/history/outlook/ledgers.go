@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 )
 
@@ -90,6 +91,8 @@ type ledgers struct {
 	events, effects debts
 	poison          poison
 	unread          unread
+	repeats         repeats
+	pendingLow      pendingLow
 	state           state
 	giveUps         history.GiveUps
 	isGivenUp       map[string]bool // by order, at the last reading
@@ -120,13 +123,14 @@ func newLedgers(findOrder func(string) string) ledgers {
 		ordersByEventID: map[string]map[string]bool{}, copiesByOrder: map[string]int{}, seenMessages: map[history.Message]bool{},
 		effectCounts: map[Item]int{}, isParked: map[Item]bool{}, undoneOrders: map[string]bool{}, events: newDebts(), effects: newDebts(), poison: newPoison(),
 		state: state{ordersWithoutEvent: map[string]bool{}}, operationByToken: map[string]*history.Operation{}, typesByToken: map[string]map[typedEvent]bool{},
+		repeats: repeats{byServer: map[faults.Server]*messageCount{}},
 	}
 }
 
 func (l *ledgers) observeHeader(t *history.Trial) {
 	l.state.keeper, l.hasPrograms = t.StateKeeper, len(t.Programs) > 0
 	l.applies, l.typeByEventID = t.Applies, map[string]string{}
-	l.further = newFurtherLogs(t)
+	l.further, l.repeats.trial = newFurtherLogs(t), t
 	if l.consumers = t.Consumers; t.Baseline != nil {
 		l.eventsPerOrder, l.subscriptions = max(1, t.Baseline.Each), t.Baseline.Subscriptions
 	}
@@ -140,6 +144,7 @@ func (l *ledgers) observe(e *history.Event) {
 	l.giveUps.Observe(e)
 	l.parking.Observe(e)
 	l.handlers.observe(e)
+	l.pendingLow.observe(e)
 	switch {
 	case e.Call != nil:
 		l.customerByOrder[e.Call.Order], l.lastCall = e.Call.Customer, e
@@ -149,6 +154,7 @@ func (l *ledgers) observe(e *history.Event) {
 	case e.Probe != nil && e.Probe.Kind == history.ProbeOrder:
 		l.probeOrders[e.Probe.Order] = true
 	case e.Ledger != nil:
+		l.countMessages(e.Ledger)
 		l.observeReading(e.At, e.Ledger)
 		l.observeFurtherLogs(e.At, e.Ledger)
 		l.unread.observe(e.Ledger)
@@ -265,7 +271,8 @@ func (l *ledgers) addEvent(at time.Duration, order string, event history.Message
 	l.copiesByOrder[order]++
 	// One handler or destination may work through a whole backlog before the next one begins.
 	isOneOfSeveral := l.handlers.exist() || len(l.further) > 0 && l.lacksEventAtBroker(order)
-	if isOneOfSeveral && l.events.missing[Item{Order: order}] && !l.idsByOrder[order][eventID] {
+	isNew := !l.idsByOrder[order][eventID] && l.repeats.at(faults.Broker).originalByID[eventID] == ""
+	if isOneOfSeveral && l.events.missing[Item{Order: order}] && isNew {
 		l.events.changedAt = at
 	}
 	addToSet(l.idsByOrder, order, eventID)

@@ -94,9 +94,19 @@ func (s *schedule) observeWire(at time.Duration, w *history.Wire, f *Fold) {
 		s.lastWriteAt = at
 	}
 	hasSucceeded := w.Error == "" && (w.What == history.WireReply || w.What == history.WireOneWay)
-	if hasSucceeded && label.KindOf(w.Label).IsPublish() && !f.relays.duplicates.areRecurring() {
+	if hasSucceeded && label.KindOf(w.Label).IsPublish() && s.mayHaveMoreToSend(history.InstanceOf(w.Link), f) {
 		s.newsAt = at
 	}
+}
+
+// mayHaveMoreToSend is false if the runs only repeat themselves, or have long sent nothing that a request owes. Each would
+// otherwise call for the next one, and no time would pass.
+func (s *schedule) mayHaveMoreToSend(instance string, f *Fold) bool {
+	const maxRunsWithoutProgress = 8
+	runs, l := s.runsByInstance[instance], &f.ledgers
+	progressAt := max(f.lastStepAt, f.health.lastFaultAt, l.events.changedAt, l.pendingLow.reachedAt)
+	isFruitless := len(runs) >= maxRunsWithoutProgress && runs[len(runs)-maxRunsWithoutProgress].beganAt > progressAt
+	return !isFruitless && !f.relays.duplicates.areRecurring()
 }
 
 func (s *schedule) observeFault(at time.Duration, fault *history.Fault, publisher faults.Role) {

@@ -317,7 +317,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 			l.nonEventMessageCount++
 			r.noteExcludedType(decoded)
 		} else if len(events) == 1 && events[0].Unread == "" {
-			events[0].Content = contentHash(m)
+			events[0].Content, events[0].ContentWithoutID = contentHash(m), contentHashWithoutID(m, events[0].EventID)
 		}
 		for _, e := range events {
 			if r.finalEvents != nil && e.Order != "" {

@@ -96,3 +96,25 @@ func contentHash(m broker.Message) string {
 	sum := sha256.Sum256([]byte(m.Topic + "\n" + idOrTimestampPattern.ReplaceAllString(manifest.ShortenPadding(string(m.Data)), "*")))
 	return hex.EncodeToString(sum[:6])
 }
+
+// idLikePattern matches a number, a ULID or a similar token as a whole.
+var idLikePattern = regexp.MustCompile(`[\w-]+`)
+
+// contentHashWithoutID is like [contentHash], but also ignores the event's own id. It returns "" if that makes no difference.
+func contentHashWithoutID(m broker.Message, eventID string) string {
+	if eventID == "" || idOrTimestampPattern.MatchString(eventID) {
+		return ""
+	}
+	hasID, body := false, idOrTimestampPattern.ReplaceAllString(manifest.ShortenPadding(string(m.Data)), "*")
+	m.Data = []byte(idLikePattern.ReplaceAllStringFunc(body, func(word string) string {
+		if word != eventID {
+			return word
+		}
+		hasID = true
+		return "*"
+	}))
+	if !hasID {
+		return ""
+	}
+	return contentHash(m)
+}

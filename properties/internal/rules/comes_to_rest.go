@@ -16,8 +16,9 @@ func comesToRest() Rule {
 		IsForEachDestination: true,
 		IsAlwaysRequired:     true,
 		Description: "When everything is healthy, a relay stops publishing an event that has reached the broker. It is a violation if the relay still " +
-			"publishes such an event again and again after ten times the delivery deadline, for example because it cannot mark the row. Heartbeats, " +
-			"new events, and one event that goes to several topics do not count as duplicates. It is also a violation if a consumer gets an event that it has " +
+			"publishes such an event again and again after ten times the delivery deadline, for example because it cannot mark the row. " +
+			"A message with a new id counts too, if the request has had its usual number of messages, and one of them differs only in ids and times. Heartbeats, " +
+			"different events, and one event that goes to several topics do not count as duplicates. It is also a violation if a consumer gets an event that it has " +
 			"applied for so long, and more than 25 times.",
 		Judge: judgeComesToRest,
 	}
@@ -32,9 +33,7 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 	}
 	id, healthySince := f.History.Drain.Drain.Restless, f.Health.LastDisturbanceSeq()
 	entries := f.Log.EntriesWithID(id)
-	duplicates := f.Traffic.Where(func(x *history.Exchange) bool {
-		return len(entries) > 0 && x.IsPublish() && x.HasEvent(id) && x.First.Seq > max(healthySince, entries[0].FirstReading.Seq)
-	})
+	duplicates := republishesOf(f, id, healthySince)
 	why := f.Health.WhyWorkMayContinue(f.History.Publisher())
 	if why == "" && len(duplicates) < history.MinFailedAttempts {
 		why = fmt.Sprintf("it was published only a few times after it reached the %s's log and everything was healthy", f.Noun)
@@ -47,16 +46,33 @@ func judgeComesToRest(f *facts.Facts) (r Finding) {
 		evidence.LogPositionNote("the event of "+order, entries[0]),
 		fmt.Sprintf("the event was published %d more times while everything was healthy, last at %s", len(duplicates), evidence.FormatTime(last.First.At)),
 	}
+	summary := "the event of " + order + " has reached " + f.Noun.The() + ", and is still published again and again"
+	if !duplicates.Any(func(x *history.Exchange) bool { return x.HasEvent(id) }) {
+		summary += " under new ids"
+	}
 	if final := f.History.FinalReading(history.LedgerPending); final != nil {
 		notes = append(notes, fmt.Sprintf("the pending query returns %d at the end", *final.Pending))
 	}
-	r.addViolation(Violation{
-		Summary: "the event of " + order + " has reached " + f.Noun.The() + ", and is still published again and again",
-		Order:   order, EventID: id,
-	}, func() []string {
+	r.addViolation(Violation{Summary: summary, Order: order, EventID: id}, func() []string {
 		return evidence.Lines(f, "", "", notes, append(evidence.ExchangesStartingAt(f, duplicates[0]), last)...)
 	})
 	return r
+}
+
+// republishesOf returns the publishes that repeat an event of the log, whatever their ids.
+func republishesOf(f *facts.Facts, eventID string, healthySince int) history.Exchanges {
+	entries := f.Log.EntriesWithID(eventID)
+	if len(entries) == 0 {
+		return nil
+	}
+	var log []history.Message
+	for _, e := range f.Log.Entries {
+		log = append(log, e.Message)
+	}
+	isRepeat, since := history.IDsOfRepeats(log, eventID), max(healthySince, entries[0].FirstReading.Seq)
+	return f.Traffic.Where(func(x *history.Exchange) bool {
+		return x.IsPublish() && x.First.Seq > since && slices.ContainsFunc(x.CarriedEvents, func(c history.Carried) bool { return isRepeat[c.EventID] })
+	})
 }
 
 func judgeRequeues(f *facts.Facts, eventID string) (r Finding) {
