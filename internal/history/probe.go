@@ -32,7 +32,8 @@ type Probe struct {
 	// Order is the token of the order that a [ProbeOrder] places.
 	Order string `json:"order,omitempty"`
 	// Moved is how far a [ProbeTime] moved the timestamps. Columns are the columns in which it changed a value, such
-	// as outbox.due_at. Future are those of them in which a value was still in the future.
+	// as outbox.due_at. Future are those of them in which a value was still in the future. Columns also has "the keys of NAME"
+	// for each Redis in which the probe has aged a key or a pending entry.
 	Moved   time.Duration `json:"moved_ns,omitempty"`
 	Columns []string      `json:"columns,omitempty"`
 	Future  []string      `json:"future,omitempty"`
@@ -50,19 +51,7 @@ type Probe struct {
 }
 
 // HasTimePassed reports whether the target can notice that a [ProbeTime] has moved the time.
-func (p *Probe) HasTimePassed() bool { return p.OnClock || len(p.MovedPlaces()) > 0 }
-
-// MovedPlaces names where a [ProbeTime] has changed a stored time: its columns, and then the services that it has aged.
-// The target's own clock has stayed behind these times.
-func (p *Probe) MovedPlaces() []string {
-	places := slices.Clone(p.Columns)
-	for _, s := range p.Services {
-		if s.Aged > 0 {
-			places = append(places, s.Service)
-		}
-	}
-	return places
-}
+func (p *Probe) HasTimePassed() bool { return p.OnClock || len(p.Columns) > 0 }
 
 // RealWait says how long a role must owe an event or an effect before the harness moves the time in its rows.
 type RealWait struct {
@@ -98,8 +87,6 @@ type ServiceTimers struct {
 	Expiries []time.Duration `json:"expiries_ns,omitempty"`
 	// WasMoved means that the service's time has moved with this probe, by the clock or by aging.
 	WasMoved bool `json:"moved,omitempty"`
-	// Aged counts the keys and the pending stream entries that the probe has made older. It is 0 on the clock.
-	Aged int `json:"aged,omitempty"`
 }
 
 // ExpiryPrecision keeps the list of expiries short if a side service has many keys.

@@ -8,7 +8,12 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
+
+func (t *trial) ageServices(ctx context.Context, a target.Aging) []target.AgedService {
+	return t.instances.AgeServices(ctx, t.launcher.Stack.AllDestinations(), a)
+}
 
 // passTime carries out an elapse. It returns the columns in the tables of the publisher and the consumers for which the
 // time has not passed, because they hold it in a form that cannot be moved.
@@ -31,6 +36,7 @@ func (t *trial) passTime(ctx context.Context, by, patience time.Duration) (unmov
 			return nil, err
 		}
 	}
+	t.ageServices(ctx, target.Aging{By: by})
 	after, err := ledger.StoredTimes(ctx, t.db, isUsed)
 	// A column counts only if all its times have stayed. In a column that moves, one row may get another row's former time.
 	hasMoved, end := map[string]bool{}, t.db.Now().Add(by)

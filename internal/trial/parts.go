@@ -160,7 +160,7 @@ func (t *trial) createRemainingComponents(j *Job) {
 	})
 	p := t.prober
 	p.PlaceOrder, p.DB, p.Commits, p.Nemesis, p.Recorder = t.workload.PlaceExtraOrder, t.db, t.commitLog, t.nemesis, t.recorder
-	p.ServiceTimers, p.Skipper, p.Ledgers = g.ServiceTimers, t.skipper, t.ledgers
+	p.AgeServices, p.Skipper, p.Ledgers = t.ageServices, t.skipper, t.ledgers
 	t.createAlarmWatcher()
 	if t.options.IsRecheck && j.startedTrialCount%2 == 1 {
 		t.workload.StepDelay = recheckStepDelay

@@ -31,8 +31,8 @@ type prober struct {
 	PlacedOrders []string
 	// PlaceOrder places an order and waits for the app's answer.
 	PlaceOrder func(context.Context, scenario.Order)
-	// ServiceTimers returns what may still run out in the side services within the given time.
-	ServiceTimers func(context.Context, time.Duration) []history.ServiceTimers
+	// AgeServices is [target.Group.AgeServices] for the trial's destinations.
+	AgeServices func(context.Context, target.Aging) []target.AgedService
 
 	DB       database.Database
 	Commits  *ledger.CommitLog
@@ -86,17 +86,20 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	return ctx.Err()
 }
 
-// timersOutsideDatabase treats each destination that may hold the target's locks as one more side service.
-func (p *prober) timersOutsideDatabase(ctx context.Context) []history.ServiceTimers {
-	timers := p.ServiceTimers(ctx, outlook.LongestLease)
-	for _, b := range p.Nemesis.Stack.AllDestinations() {
-		if !b.Descriptor().MayBeCache {
-			continue
-		}
-		expiries, wasRead := target.ReadRedisExpiries(ctx, b.Addr(), outlook.LongestLease)
-		timers = append(timers, history.ServiceTimers{Service: b.Descriptor().DisplayName, Expiries: expiries, WasRead: wasRead})
+// moveTimeOutsideDatabase ages the leases in each Redis, unless the clock does that, and notes them in the probe. Nothing shows
+// which side a key belongs to. So changed keys count as a moved column, and a violation that follows needs a trial in real time.
+func (p *prober) moveTimeOutsideDatabase(ctx context.Context, probe *history.Probe) {
+	aging := target.Aging{LongestLease: outlook.LongestLease, OnlyLeases: true}
+	if !probe.OnClock {
+		aging.By = probe.Moved
 	}
-	return timers
+	for _, s := range p.AgeServices(ctx, aging) {
+		s.WasMoved = s.WasMoved || probe.OnClock
+		probe.Services = append(probe.Services, s.ServiceTimers)
+		if keys := "the keys of " + s.Service; s.HasChanged && !slices.Contains(probe.Columns, keys) {
+			probe.Columns = append(probe.Columns, keys)
+		}
+	}
 }
 
 func (p *prober) record(probe history.Probe) {
@@ -108,7 +111,8 @@ func (p *prober) passTime(ctx context.Context, probe history.Probe) error {
 	lastChangeAt := func() time.Duration {
 		return recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastChangeAt() })
 	}
-	probe.OnClock, probe.Services = true, p.timersOutsideDatabase(ctx)
+	probe.OnClock = true
+	p.moveTimeOutsideDatabase(ctx, &probe)
 	p.record(probe)
 	before := lastChangeAt()
 	return p.Skipper.Pass(ctx, probe.Moved, func() (bool, error) {
@@ -151,7 +155,7 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 	if err != nil {
 		return fmt.Errorf("find the times that were not moved: %w", err)
 	}
-	probe.Services = p.timersOutsideDatabase(ctx)
+	p.moveTimeOutsideDatabase(ctx, &probe)
 	p.record(probe)
 	return nil
 }

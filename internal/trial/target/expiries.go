@@ -2,43 +2,66 @@ package target
 
 import (
 	"context"
+	_ "embed"
+	"math"
 	"regexp"
 	"slices"
+	"strconv"
+	"syscall"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/host/proc"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
 
 // redisNamePattern matches the name, the command or the image of a server that speaks the protocol of Redis.
 var redisNamePattern = regexp.MustCompile(`(?i)redis|valkey|keydb|dragonfly`)
 
+// redisImagePattern matches the images of those servers, but not that of a proxy such as redis-cluster-proxy.
+var redisImagePattern = regexp.MustCompile(`(^|/)(redis|redis-stack|redis-stack-server|valkey|keydb|dragonfly)([:@][^/]*)?$`)
+
 const redisPort = 6379
 
-// expiriesScript lists the distinct times to live of all keys in all databases, in seconds. Its arguments are the
-// longest time and the precision.
-const expiriesScript = `local seen, list, db = {}, {}, 0
-while not redis.pcall('SELECT', db).err do
-	for _, key in ipairs(redis.call('KEYS', '*')) do
-		local seconds = ARGV[2] * math.ceil(redis.call('PTTL', key) / 1000 / ARGV[2])
-		if seconds > 0 and seconds <= tonumber(ARGV[1]) and not seen[seconds] then
-			seen[seconds], list[#list + 1] = true, seconds
-		end
-	end
-	db = db + 1
-end
-return list`
+var redisPIDPattern = regexp.MustCompile(`(?m)^process_id:(\d+)`)
 
-// ServiceTimers returns what may still run out in each side service within the given time. Only a Redis is asked,
-// because another server could misread the request.
-func (g *Group) ServiceTimers(ctx context.Context, within time.Duration) (list []history.ServiceTimers) {
+//go:embed expiries.lua
+var expiriesScript string
+
+// Aging says how much older the keys and the pending stream entries of a Redis get.
+type Aging struct {
+	// By is 0 if the timers are only to be read.
+	By time.Duration
+	// LongestLease is the longest time to live that is reported.
+	LongestLease time.Duration
+	// OnlyLeases spares the keys that live longer than that, such as deduplication records and logins. It also spares the
+	// expiry of lists and streams, because they hold messages.
+	OnlyLeases bool
+}
+
+// AgedService holds the timers that a service had before an [Aging].
+type AgedService struct {
+	history.ServiceTimers
+	HasChanged bool
+}
+
+// AgeServices ages each side service, and each destination that may hold the target's locks. Only a Redis is asked, because
+// another server could misread the request. One that the harness has not started is only read.
+func (g *Group) AgeServices(ctx context.Context, destinations []broker.Broker, a Aging) (list []AgedService) {
+	const databasesOfTarget = 16 // the harness uses the further databases of a destination
 	for _, s := range g.services.services() {
-		timers := history.ServiceTimers{Service: s.name}
+		aged := AgedService{ServiceTimers: history.ServiceTimers{Service: s.name}}
 		if s.isRedis() {
-			timers.Expiries, timers.WasRead = ReadRedisExpiries(ctx, s.addr, within)
+			aged = redisServer{name: s.name, addr: s.addr, databaseCount: math.MaxInt32, isOurs: s.isRedisItself(ctx)}.age(ctx, a)
 		}
-		list = append(list, timers)
+		list = append(list, aged)
+	}
+	for _, b := range destinations {
+		if d := b.Descriptor(); d.MayBeCache {
+			list = append(list, redisServer{name: d.DisplayName, addr: b.Addr(), databaseCount: databasesOfTarget, isOurs: b.IsManaged()}.age(ctx, a))
+		}
 	}
 	return list
 }
@@ -48,18 +71,49 @@ func (s *sideService) isRedis() bool {
 	return slices.ContainsFunc(words, redisNamePattern.MatchString) || slices.Contains(s.config.Replaces, redisPort)
 }
 
-// ReadRedisExpiries returns the sorted expiries of a Redis. It returns false if the server does not tell them, as when it
-// wants a password.
-func ReadRedisExpiries(ctx context.Context, addr string, within time.Duration) (expiries []time.Duration, wasRead bool) {
-	list, err := redis.Ints(callRedis(ctx, addr, "EVAL", expiriesScript, 0, within.Seconds(), history.ExpiryPrecision.Seconds()))
-	if err != nil {
-		return nil, false
+// isRedisItself is false for a service that may only lead to somebody else's server, as a tunnel does.
+func (s *sideService) isRedisItself(ctx context.Context) bool {
+	local, isLocal := s.process.(*proc.Process)
+	if !isLocal {
+		return redisImagePattern.MatchString(s.config.Image)
 	}
-	for _, seconds := range list {
-		expiries = append(expiries, time.Duration(seconds)*time.Second)
+	info, _ := redis.String(callRedis(ctx, s.addr, "INFO", "server")) // an error leaves no match
+	match := redisPIDPattern.FindStringSubmatch(info)
+	if match == nil {
+		return false
+	}
+	pid, _ := strconv.Atoi(match[1])
+	group, err := syscall.Getpgid(pid)
+	return err == nil && group == local.Pid()
+}
+
+type redisServer struct {
+	name, addr    string
+	databaseCount int
+	isOurs        bool
+}
+
+// age reads nothing from a server that refuses the script, as when it wants a password.
+func (r redisServer) age(ctx context.Context, a Aging) (aged AgedService) {
+	if aged.Service = r.name; !r.isOurs {
+		a.By = 0
+	}
+	reply, err := redis.Values(callRedis(ctx, r.addr, "EVAL", expiriesScript, 0,
+		a.LongestLease.Milliseconds(), history.ExpiryPrecision.Seconds(), a.By.Milliseconds(), a.OnlyLeases, r.databaseCount))
+	if err != nil {
+		return aged
+	}
+	var expiries []int
+	var isComplete bool
+	if _, err := redis.Scan(reply, &expiries, &aged.HasChanged, &isComplete); err != nil {
+		return aged
 	}
 	slices.Sort(expiries)
-	return expiries, true
+	for _, seconds := range expiries {
+		aged.Expiries = append(aged.Expiries, time.Duration(seconds)*time.Second)
+	}
+	aged.WasRead, aged.WasMoved = true, isComplete && a.By > 0
+	return aged
 }
 
 // callRedis sends one command on a connection of its own.

@@ -83,7 +83,7 @@ func TestTheExpiriesOfARedisAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	askRedis(t, g.services.list[0].addr, "SET forever 1", "SET tomorrow 1 EX 86400", "SET later 1 EX 3000", "SELECT 15", "SET lease 1 EX 600")
-	timers := g.ServiceTimers(t.Context(), time.Hour)
+	timers := g.AgeServices(t.Context(), nil, Aging{LongestLease: time.Hour})
 	if e := timers[0].Expiries; len(e) != 2 || e[0] > 600*time.Second || e[1] <= 600*time.Second || !timers[0].WasRead || timers[1].WasRead {
 		t.Errorf("the timers are %+v", timers)
 	}
