@@ -100,9 +100,6 @@ func (r savedReplay) printTrials(w io.Writer) {
 	if r.Clock != nil && r.Clock.SkippedSeconds >= 1 {
 		fmt.Fprintln(w, r.Clock.Describe())
 	}
-	if r.Clock != nil && len(r.Clock.Unconfirmed) > 0 {
-		fmt.Fprintln(w, "the violation was not confirmed in real time: the same command with --clock real does that")
-	}
 	if passed && r.Runs == 1 {
 		fmt.Fprintln(w, "a race may pass once by luck: --times 10 tries it more often")
 	}

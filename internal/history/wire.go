@@ -1,6 +1,8 @@
 package history
 
 import (
+	"time"
+
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
@@ -84,6 +86,10 @@ type Wire struct {
 	// Transaction is the client's name for the broker transaction that a publish belongs to, or that this exchange
 	// ends. The broker shows no message of a transaction before its commit.
 	Transaction string `json:"transaction,omitempty"`
+	// Bucket is set on a request for a key in the broker's key-value store, and on a reply that describes such a store. TTL is set if
+	// the message shows how long a key lives. With 0, keys stay.
+	Bucket string         `json:"bucket,omitempty"`
+	TTL    *time.Duration `json:"ttl_ns,omitempty"`
 	// Batch is set on a publish that is part of a batch, and on the broker's report about such publishes.
 	Batch *Batch `json:"batch,omitempty"`
 	// The last three fields belong to a replication stream. Slot is set on the reply that starts the stream. On

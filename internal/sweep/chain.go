@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -26,15 +27,13 @@ func (s *scheduler) runChain(ctx context.Context, w Worker, item *workItem) erro
 	if err != nil {
 		return fmt.Errorf("%s: %w", chainName(item.cells[0]), err)
 	}
-	isProven := !chain.IsShortened || s.run.Findings.AcceptsShortenedTrial(chain.Trial, false)
-	if chain.hasOnlyLeaderFailed() && isProven { // another trial would show no more
+	if chain.hasOnlyLeaderFailed() { // another trial would show no more
 		s.queue.countChainFailure(item.cells[0])
 		s.queue.insert(0, unvisited...)
-		t, err := w.confirmOnRealClock(ctx, chain.Scenario, trial.Options{}, chain.Trial)
-		if err != nil {
-			return fmt.Errorf("%s: %w", item.cells[0], err)
-		}
-		return s.finishCell(ctx, w, item.cells[0], t)
+		return s.finishCell(ctx, w, item.cells[0], chain.Trial)
+	}
+	if chain.HasUnprovenFailure { // cells that pass alone would not refute it
+		s.run.Findings.AddUnknownReason(chainName(item.cells[0]) + ": " + chain.WhyUnknown())
 	}
 	if !chain.IsShortened {
 		w.newTriager().AnnounceEarly(chain.Trial)
@@ -113,8 +112,9 @@ func (w Worker) triageChain(ctx context.Context, chain triage.Trial, name string
 	if !chain.TargetMisbehaved && w.run.Findings.HasSeenChainViolations(chain) {
 		return nil
 	}
-	if chain.IsShortened { // short waits prove nothing new
-		if chain, err = w.Execute(ctx, chain.Scenario, trial.Options{TreatDeliveryAsOverdue: true}); err != nil {
+	if chain.IsShortened { // the gate has taken it for a well-known bug, which it has turned out not to be
+		shortened := gate.Trial{Trial: chain, Options: trial.Options{IsRecheck: true}}
+		if chain, err = w.executeFor(ctx, chain.Scenario, gate.ForAnyVerdict, trial.Options{}, shortened); err != nil {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 	if chain.HasLeader {
 		included[0], begun = true, []int{0}
 	}
-	t, err := w.executeWithRetries(ctx, chain.Scenario, purposeChain, trial.Options{ShouldRunSegment: func(segment int) bool {
+	t, err := w.executeFor(ctx, chain.Scenario, gate.ForChain, trial.Options{ShouldRunSegment: func(segment int) bool {
 		// A fault-free segment is skipped if the cell before it is skipped. The chain's last segment is always
 		// executed. A retry of the trial calls this function again, and must get the same answers.
 		i, _ := lastCellUpToSegment(chain.CellIndexBySegment, segment)
@@ -160,7 +160,7 @@ func (s *scheduler) executeChain(ctx context.Context, w Worker, item *workItem) 
 
 // keepLogsIfViolated copies the logs of a trial with a violation, because the job's next trial deletes them.
 func (r *Run) keepLogsIfViolated(t *triage.Trial) {
-	if len(triage.ViolatedProperties(t.Judgement)) == 0 {
+	if t.LogsDir == "" || len(triage.ViolatedProperties(t.Judgement)) == 0 {
 		return
 	}
 	copied := filepath.Join(r.Servers.TempDir, "kept-"+rand.Text())

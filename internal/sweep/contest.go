@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -45,11 +46,11 @@ func (r *Run) areRivalsUsual() bool {
 func (r *Run) runContest(ctx context.Context, worker int) error {
 	run := r.contestRun()
 	isOnlyTry := !r.areRivalsUsual() && !claimsOneOwner(r.Target)
-	w, purpose := r.recordingWorker(worker), purposeRecording
+	w, purpose := r.recordingWorker(worker), gate.ForRecording
 	if isOnlyTry {
-		purpose = purposeGeneral
+		purpose = gate.ForAnyVerdict
 	}
-	t, err := w.executeWithRetries(ctx, run.Scenario, purpose, trial.Options{})
+	t, err := w.executeFor(ctx, run.Scenario, purpose, trial.Options{})
 	_, isTargetErr := errors.AsType[*trial.TargetError](err)
 	failsAsDeployed := t.Judgement.Verdict == properties.Fail && run.Scenario.Replicas <= r.Target.Relays(0)
 	switch {

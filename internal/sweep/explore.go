@@ -10,6 +10,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -49,7 +50,7 @@ func (r *Run) explore(ctx context.Context) error {
 			return nil
 		}
 		w, s, name := r.Worker(worker), space.Draw(o.Seed, i), fmt.Sprintf("random scenario %d of seed %d", i, o.Seed)
-		t, err := w.executeWithRetries(ctx, s, purposeExplore, trial.Options{})
+		t, err := w.executeFor(ctx, s, gate.ForExploring, trial.Options{})
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}

@@ -13,9 +13,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/history"
-	"github.com/outboxtest/outboxtest/internal/history/alarmwatch"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/incident"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -142,11 +142,11 @@ func (p *incidentPlayer) playCase(ctx context.Context, w Worker, c *incidentCase
 		}
 		p.run.Baselines.AddFaultFreeTrial(calm)
 	}
-	t, err := w.executeWithRetries(ctx, c.Scenario, purposeIncident, trial.Options{})
+	t, err := w.executeFor(ctx, c.Scenario, gate.ForIncident, trial.Options{})
 	if err != nil {
 		return err
 	}
-	if why := whyFaultIsImpossible(t); why != "" && t.Judgement.Verdict != properties.Fail {
+	if why := t.WhyFaultIsImpossible(); why != "" && t.Judgement.Verdict != properties.Fail {
 		c.entry.Status, c.entry.Reason = report.VariantNotApplicable, why
 		return nil
 	}
@@ -162,19 +162,6 @@ func (p *incidentPlayer) playCase(ctx context.Context, w Worker, c *incidentCase
 		}
 	}
 	return w.Triage(ctx, t, "incident "+c.Name)
-}
-
-// whyFaultIsImpossible returns the reason why the target rules out one of the trial's faults or a part of it, or "".
-func whyFaultIsImpossible(t triage.Trial) string {
-	for _, e := range t.History {
-		if e.Fault != nil && e.Fault.Impossible {
-			return e.Fault.Why
-		}
-	}
-	if t.Scenario.Watch == scenario.WatchAlarm && t.AllFaultsFired() && !t.TargetMisbehaved && len(t.Judgement.Why) == 0 {
-		return alarmwatch.NewReview(history.NewView(t.History)).WhyUntested
-	}
-	return history.WhyElapseWasPartial(t.History)
 }
 
 // describeTrial writes what a variant's trial has shown into the variant's entry.

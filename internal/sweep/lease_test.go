@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -46,21 +47,21 @@ func TestALeaseIsLearnedFromATrialThatPassed(t *testing.T) {
 
 func TestOnlyAPassCountsIfTheTimeWasMovedEarly(t *testing.T) {
 	for name, c := range map[string]struct {
-		purpose trialPurpose
+		purpose gate.Purpose
 		first   answer
 		want    string
 	}{
-		"a pass":                        {purposeSweep, late("An event was late."), "early"},
-		"an unknown verdict":            {purposeSweep, afterMovingTime(unknown("so")), "early ackwait+overdue"},
-		"a violation":                   {purposeSweep, afterMovingTime(loss("o1")), "early ackwait+overdue"},
-		"a warning":                     {purposeSweep, afterMovingTime(warning()), "early ackwait+overdue"},
-		"a violation at the usual time": {purposeSweep, loss("o1"), "early"},
-		"a chain with a violation":      {purposeChain, afterMovingTime(loss("o1")), "early ackwait+overdue"},
-		"a replay":                      {purposeReplay, afterMovingTime(loss("o1")), "-"},
+		"a pass":                        {gate.ForCell, late("An event was late."), "early"},
+		"an unknown verdict":            {gate.ForCell, afterMovingTime(unknown("so")), "early ackwait+overdue"},
+		"a violation":                   {gate.ForCell, afterMovingTime(loss("o1")), "early ackwait+overdue"},
+		"a warning":                     {gate.ForCell, afterMovingTime(warning()), "early ackwait+overdue"},
+		"a violation at the usual time": {gate.ForCell, loss("o1"), "early"},
+		"a chain with a violation":      {gate.ForChain, afterMovingTime(loss("o1")), "early ackwait+overdue"},
+		"a replay":                      {gate.ForReplay, afterMovingTime(loss("o1")), "-"},
 	} {
 		r, job := newFakeRun(t, inOrder(c.first, answer{}))
 		r.hasSeenLateDelivery.Store(true)
-		if _, err := r.Worker(0).executeWithRetries(t.Context(), killCells(t, "a")[0].Scenario, c.purpose, trial.Options{}); err != nil {
+		if _, err := r.Worker(0).executeFor(t.Context(), killCells(t, "a")[0].Scenario, c.purpose, trial.Options{}); err != nil {
 			t.Fatal(err)
 		}
 		if got := describeCalls(job.calls); got != c.want {
@@ -73,7 +74,7 @@ func TestOnlyAFullWaitShowsThatAnEventIsLate(t *testing.T) {
 	for _, hasWaitedOutLease := range []bool{true, false} {
 		r, _ := newFakeRun(t, inOrder(late("An event was late.")))
 		r.hasWaitedOutLease.Store(hasWaitedOutLease)
-		if _, err := r.Worker(0).executeWithRetries(t.Context(), killCells(t, "a")[0].Scenario, purposeSweep, trial.Options{}); err != nil {
+		if _, err := r.Worker(0).executeFor(t.Context(), killCells(t, "a")[0].Scenario, gate.ForCell, trial.Options{}); err != nil {
 			t.Fatal(err)
 		}
 		if notes, _ := r.notes.result(); (len(notes) == 0) != hasWaitedOutLease {
@@ -87,7 +88,7 @@ func TestTheTimeIsNotMovedEarlyAfterAnOutage(t *testing.T) {
 		r := newTestRun(t)
 		r.hasWaitedOutLease.Store(true)
 		s := parse(t, oneOrder+`faults: [{at: 'relay.0/broker "publish" #1 before', `+fault+"}]\n")
-		if got := r.fastOptions(s, purposeSweep, trial.Options{}).MoveTimeEarly; got != want {
+		if got := gate.Decide(r.newQuestion(s, gate.ForCell, trial.Options{}), nil).Options.MoveTimeEarly; got != want {
 			t.Errorf("%s: the time moves early: %t", fault, got)
 		}
 	}

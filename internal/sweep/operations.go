@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 // operationLearner keeps what the fault-free run of the operations has shown. Every other trial with an operation waits for
@@ -36,16 +37,16 @@ func (w Worker) executeWithOperations(ctx context.Context, s scenario.Scenario, 
 		if isLesson {
 			lesson = s
 		} else {
-			options = trial.Options{ShouldGiveUp: o.ShouldGiveUp, OnWait: o.OnWait}
+			options = trial.Options{ShouldGiveUp: o.ShouldGiveUp, OnWait: o.OnWait, RealClock: o.RealClock}
 		}
 		options.Learned.Outbox = w.run.Baselines.knownOutbox()
 		out, err := w.executeOnJob(ctx, lesson, options)
-		if err == nil {
+		if err == nil && w.run.canLearnFrom(out) {
 			l.learned = eventpath.Learn(history.NewView(out.History))
 			// A trial that a busy machine has ended early is tried again, and the next one learns.
 			l.isLearned = len(l.learned.EventsByOperation) > len(w.run.Target.OperationNames()) || !isLesson
 		}
-		if isLesson || err != nil {
+		if isLesson || err != nil || out.NeedsRealClock {
 			l.mu.Unlock()
 			return out, err
 		}
@@ -53,6 +54,11 @@ func (w Worker) executeWithOperations(ctx context.Context, s scenario.Scenario, 
 	o.Learned = l.learned
 	l.mu.Unlock()
 	return w.executeOnJob(ctx, s, o)
+}
+
+// canLearnFrom is false if a shortcut may have changed the operations' events. The gate then asks for another trial.
+func (r *Run) canLearnFrom(out trial.Outcome) bool {
+	return !out.NeedsRealClock && (!out.HasReusedSetup || r.judgeHistory(out.History).Verdict == properties.Pass)
 }
 
 // testedOperations returns the operations that the run has called, with their events and their exercised cells.

@@ -20,8 +20,8 @@ const (
 	// maxJobsPerCPU is the maximum number of jobs per CPU, even on an idle machine. A target that only waits still
 	// uses some CPU time for polling.
 	maxJobsPerCPU = 16
-	// pollInterval is how often a run checks for a free job, or for work.
-	pollInterval = 10 * time.Millisecond
+	// capacityInterval is how often a pool looks at the machine's capacity, whose changes wake nobody.
+	capacityInterval = 10 * time.Millisecond
 	// slowStartTime is the processor time from which a role's start counts as slow. Cheaper starts are over before
 	// the load that they cause can be measured.
 	slowStartTime = time.Second
@@ -90,6 +90,7 @@ type Pool struct {
 	StartJob func(ctx context.Context) (job Job, stop func() error, err error)
 	Log      *slog.Logger
 
+	wakeUp          wakeUp // a job has become free
 	backgroundTasks sync.WaitGroup
 	mu              sync.Mutex
 	// background ends when the added jobs are stopped. A job that is being started thus outlasts the phase that asked for it.
@@ -107,9 +108,15 @@ type Pool struct {
 // Acquire implements [parallel.Pool].
 func (p *Pool) Acquire(ctx context.Context) (worker int, ok bool) {
 	p.beginBackground(ctx)
-	for ; ctx.Err() == nil; time.Sleep(pollInterval) {
+	for ctx.Err() == nil {
+		changed := p.wakeUp.next()
 		if worker, ok = p.tryAcquire(); ok {
 			break
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		case <-time.After(capacityInterval):
 		}
 	}
 	return worker, ok
@@ -127,7 +134,7 @@ func (p *Pool) beginBackground(ctx context.Context) {
 	if p.BaseJobCount > len(p.Jobs) {
 		p.backgroundTasks.Go(func() {
 			for background.Err() == nil && p.startBaseJobEarly() {
-				time.Sleep(pollInterval)
+				time.Sleep(capacityInterval)
 			}
 		})
 	}
@@ -229,6 +236,7 @@ func (p *Pool) takeIdleJob(except int) (worker int, ok bool) {
 func (p *Pool) Release(worker int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	defer p.wakeUp.notify()
 	p.busyJobsBitmask &^= 1 << worker
 }
 
@@ -276,6 +284,7 @@ func (p *Pool) addJob(ctx context.Context) {
 	job, stop, err := p.StartJob(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	defer p.wakeUp.notify()
 	p.startingJobCount--
 	if stop != nil {
 		p.stopFuncs = append(p.stopFuncs, stop)

@@ -12,6 +12,7 @@ import (
 // come first. A queue is safe for concurrent use.
 type queue struct {
 	createdAt time.Time
+	wakeUp    wakeUp
 
 	mu           sync.Mutex
 	packer       packer
@@ -48,6 +49,7 @@ func newQueue(cells []plan.Cell, p packer) *queue {
 func (q *queue) insert(position int, cells ...plan.Cell) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	defer q.wakeUp.notify()
 	q.waitingCells = slices.Insert(q.waitingCells, min(position, len(q.waitingCells)), cells...)
 }
 
@@ -56,6 +58,7 @@ func (q *queue) insert(position int, cells ...plan.Cell) {
 func (q *queue) addRuns(runs []plan.Run, itemsBeforeFirstRun int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	defer q.wakeUp.notify()
 	q.waitingRuns, q.itemsBeforeRun = runs, itemsBeforeFirstRun
 }
 
@@ -85,6 +88,7 @@ func (q *queue) mergeCells(cells, order []plan.Cell) {
 	cells = slices.SortedStableFunc(slices.Values(cells), func(a, b plan.Cell) int { return position[a.String()] - position[b.String()] })
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	defer q.wakeUp.notify()
 	var merged []plan.Cell
 	for _, waiting := range q.waitingCells {
 		for limit := position[waiting.String()]; len(cells) > 0 && position[cells[0].String()] < limit; cells = cells[1:] {
@@ -107,6 +111,21 @@ func (q *queue) joinBatchToStepwise() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.packer.isBatchLikeStepwise = true
+}
+
+// awaitWork waits until a work item is available. It returns false when all work is done.
+func (q *queue) awaitWork() bool {
+	const splitInterval = 100 * time.Millisecond // time alone makes a running chain slow enough to be split
+	for {
+		changed := q.wakeUp.next()
+		if hasWork, done := q.workStatus(); hasWork || done {
+			return !done
+		}
+		select {
+		case <-changed:
+		case <-time.After(splitInterval):
+		}
+	}
 }
 
 // workStatus reports whether a work item is available now, and whether all work is done.
@@ -197,6 +216,7 @@ func (q *queue) takeUntestedCells(item *workItem) []plan.Cell {
 func (q *queue) finishItem(item *workItem) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	defer q.wakeUp.notify()
 	q.finishedTimes = q.finishedTimes.with(item, time.Now())
 	q.runningItems = slices.DeleteFunc(q.runningItems, func(other *workItem) bool { return other == item })
 }

@@ -1,10 +1,14 @@
 package sweep
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 	"github.com/outboxtest/outboxtest/targets"
@@ -25,9 +29,22 @@ func TestATrialInRealTimeDecidesWhatAMoveMayHaveCaused(t *testing.T) {
 	} {
 		r, job := newFakeRun(t, inOrder(c.first, c.second))
 		r.Target.Drain = targets.Drain{}
-		got, err := r.Worker(0).executeWithRetries(t.Context(), killCells(t, "a")[0].Scenario, purposeSweep, trial.Options{})
+		got, err := r.Worker(0).executeFor(t.Context(), killCells(t, "a")[0].Scenario, gate.ForCell, trial.Options{})
 		if calls := describeCalls(job.calls); err != nil || calls != c.calls || got.Judgement.Verdict != c.want {
 			t.Errorf("%s: %s after the attempts %q, want %s after %q: %v", name, got.Judgement.Verdict, calls, c.want, c.calls, err)
+		}
+	}
+}
+
+func TestAPropertyIsConfirmedOnceUnlessATimerHasFakedIt(t *testing.T) {
+	locked := loss("o1")
+	locked.events = []properties.Event{{Wire: &properties.Wire{Link: "app.0/broker", What: properties.WireRequest, Bucket: "locks"}}}
+	for want, answers := range map[int][]answer{1: {locked}, 3: {locked, {}, locked}} {
+		r, job := newFakeRun(t, inOrder(answers...))
+		r.Target.Drain, job.logs = targets.Drain{}, ""
+		statuses := visit(t, r, plan.WithoutChains(killCells(t, "a", "b", "c")...))
+		if calls := describeCalls(job.calls); strings.Count(calls, "realclock") != want || statuses[2] != report.Violated {
+			t.Errorf("%v after the trials %q, want %d on the real clock", statuses, calls, want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -128,7 +130,7 @@ func (rec *Recorder) record(ctx context.Context, worker int, run plan.Run, retry
 	if w.shouldGiveUp != nil && r.Budget.isUsedUp() {
 		return nil
 	}
-	t, err := w.executeWithRetries(ctx, run.Scenario, purposeRecording, trial.Options{ReadsControls: run.Name == plan.RunStepwise || run.Name == plan.RunBatch})
+	t, err := w.executeFor(ctx, run.Scenario, gate.ForRecording, trial.Options{ReadsControls: run.Name == plan.RunStepwise || run.Name == plan.RunBatch})
 	if mayComeFromOverload(t, err) && !r.Budget.isUsedUp() && retryLater() {
 		r.Options.Log.Debug("a fault-free run is retried alone", "run", run.Name, "why", t.UnknownReasons(), "error", err)
 		return nil
@@ -309,4 +311,12 @@ func (rec *Recorder) CellDependsOnTiming(ctx context.Context, w Worker, c plan.C
 		}
 	}
 	return false, nil
+}
+
+// mayComeFromOverload reports whether a fault-free run may have ended as it did only because other trials kept the
+// machine busy: the target missed one of its timeouts, or the verdict is unknown. The sweep then records the run once
+// more while nothing else runs. The first recording has passed alone, so the target is known to work.
+func mayComeFromOverload(t triage.Trial, err error) bool {
+	_, isTargetErr := errors.AsType[*trial.TargetError](err)
+	return isTargetErr || err == nil && t.Judgement.Verdict == properties.UnknownResult
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
@@ -124,7 +125,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	var toShrink triage.Trial
 	out.Judgement.Verdict = properties.Pass
 	err = parallel.Times(ctx, r.Pool, times, func(ctx context.Context, worker, _ int) error {
-		t, err := r.Worker(worker).executeWithRetries(ctx, s, purposeReplay, trial.Options{})
+		t, err := r.Worker(worker).executeFor(ctx, s, gate.ForReplay, trial.Options{})
 		if err != nil {
 			return err
 		}

@@ -107,3 +107,10 @@ func harnessVersion() string {
 	}
 	return info.Main.Version
 }
+
+func (r *Run) describeClock() *report.Clock {
+	if r.Servers.Clock == nil {
+		return nil
+	}
+	return &report.Clock{WhyReal: r.Servers.Clock.WhyReal(), SkippedSeconds: time.Duration(r.skippedTime.Load()).Seconds()}
+}

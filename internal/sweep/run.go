@@ -3,7 +3,7 @@
 // to package triage.
 //
 // A [Run] holds the state of one such test. The scheduler takes cells from a queue and gives them to the workers
-// of a [Pool]. The file retry.go decides when a trial is retried.
+// of a [Pool]. Package gate decides when a trial is repeated, and which trial counts.
 //
 // This package starts no server. The caller supplies the jobs, so the tests can use a fake [Job].
 package sweep
@@ -112,7 +112,8 @@ type Run struct {
 	notes            *closingNotes
 	pendingControl   pendingControl
 	operations       operationLearner
-	skippedTime      skippedTime
+	realWaits        realWaits
+	skippedTime      atomic.Int64 // a time.Duration
 	// hasSeenLateDelivery is true once a trial has passed after its event or effect had to wait for a time in a row.
 	hasSeenLateDelivery atomic.Bool
 	// hasWaitedOutLease is true once a trial has passed after its publisher had polled past an event for a long time. A

@@ -49,13 +49,7 @@ func newScheduler(r *Run, phase string, cells []plan.Cell, seconds *SecondFaults
 func (s *scheduler) runAll(ctx context.Context) error {
 	r := s.run
 	r.ReportProgress(s.firstFaultProgress.Phase, 0, s.firstFaultProgress.Total)
-	awaitWork := func(int) bool {
-		for ; ; time.Sleep(pollInterval) {
-			if hasWork, done := s.queue.workStatus(); hasWork || done {
-				return !done
-			}
-		}
-	}
+	awaitWork := func(int) bool { return s.queue.awaitWork() }
 	err := parallel.While(ctx, r.Pool, awaitWork, func(ctx context.Context, worker, _ int) error {
 		w := Worker{r, worker, r.ShouldGiveUp}
 		for item := s.queue.nextItem(); item != nil; item = s.queue.nextItem() {
@@ -128,8 +122,8 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 		r.Findings.CountUnknownTrial()
 		s.setCellStatus(c, report.NotReached, t.WhyNotFired())
 		return nil
-	case !failed && whyFaultIsImpossible(t) != "":
-		s.setCellStatus(c, report.NotApplicable, whyFaultIsImpossible(t))
+	case !failed && t.WhyFaultIsImpossible() != "":
+		s.setCellStatus(c, report.NotApplicable, t.WhyFaultIsImpossible())
 		return nil
 	case !failed && c.IsSecondFault && !(t.AllFaultsFired() && t.AllHoldsEndedAsPlanned()):
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonDifferentRecovery)
@@ -280,4 +274,9 @@ func (s *scheduler) withLock(do func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	do()
+}
+
+// cannotAfford reports whether the cell is the long outage, and the clock is real.
+func (r *Run) cannotAfford(c plan.Cell) bool {
+	return c.Fault.Lasts == faults.TheRetries && r.Servers.Clock != nil && r.Servers.Clock.WhyReal() != ""
 }

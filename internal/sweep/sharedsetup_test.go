@@ -1,11 +1,13 @@
 package sweep
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
 )
 
 func TestOnlyAPassCountsFromASharedSetup(t *testing.T) {
@@ -14,7 +16,7 @@ func TestOnlyAPassCountsFromASharedSetup(t *testing.T) {
 		want     []string
 	}{
 		"a pass":     {answer{}, []string{"a", "b"}},
-		"a loss":     {loss("o1"), []string{"a", "a", "b"}},
+		"a loss":     {loss("o1"), []string{"a", "a", "", "b"}},
 		"no verdict": {unknown("the token has expired"), []string{"a", "a", "b"}},
 		"an error":   {answer{err: &trial.TargetError{What: "exited"}}, []string{"a", "a", "b"}},
 	} {
@@ -28,5 +30,15 @@ func TestOnlyAPassCountsFromASharedSetup(t *testing.T) {
 		r.sharedSetup.Store(&trial.SharedSetup{})
 		wantEqual(t, name, visit(t, r, plan.WithoutChains(killCells(t, "a", "b")...)), report.Exercised, report.Exercised)
 		wantEqual(t, name, job.executed(), c.want...)
+	}
+}
+
+func TestARaceInAChainOnASharedSetupIsNotDropped(t *testing.T) {
+	r, job := newFakeRun(t, inOrder(loss("o1"), answer{}))
+	job.hasSetup, job.logs = true, ""
+	r.sharedSetup.Store(&trial.SharedSetup{})
+	visit(t, r, killCells(t, "a", "b"))
+	if result := r.Result(); result.Verdict != properties.UnknownResult || !strings.Contains(strings.Join(result.Why, " "), "may be a race") {
+		t.Errorf("the verdict is %s, because %q", result.Verdict, result.Why)
 	}
 }

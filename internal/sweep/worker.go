@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/symptom"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -38,16 +39,16 @@ func (r *Run) Worker(index int) Worker { return Worker{run: r, jobIndex: index} 
 // Execute executes a scenario and judges the trial. In a trial with faults, Execute does not return an error of
 // the target. Instead, the history shows what happened, and the verdict is unknown.
 func (w Worker) Execute(ctx context.Context, s scenario.Scenario, o trial.Options) (triage.Trial, error) {
-	return w.executeWithRetries(ctx, s, purposeGeneral, o)
+	return w.executeFor(ctx, s, gate.ForAnyVerdict, o)
 }
 
 // ExecuteCell executes a cell in a trial of its own.
 func (w Worker) ExecuteCell(ctx context.Context, c plan.Cell) (triage.Trial, error) {
-	purpose := purposeSweep
+	purpose := gate.ForCell
 	if c.FollowsHazard {
-		purpose = purposeHazard
+		purpose = gate.ForHazard
 	}
-	t, err := w.executeWithRetries(ctx, c.Scenario, purpose, trial.Options{})
+	t, err := w.executeFor(ctx, c.Scenario, purpose, trial.Options{})
 	t.FollowsHazard = c.FollowsHazard
 	return t, err
 }
@@ -66,19 +67,15 @@ func (w Worker) executeOnce(ctx context.Context, s scenario.Scenario, o trial.Op
 	return w.executeOnJob(ctx, s, o)
 }
 
-// executeAndCount executes a scenario, and keeps what counts for the run even if the trial is never judged.
-func (w Worker) executeAndCount(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
+// executeOnJob executes a scenario, and keeps what counts for the run even if the trial is never judged.
+func (w Worker) executeOnJob(ctx context.Context, s scenario.Scenario, o trial.Options) (trial.Outcome, error) {
 	out, err := w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
-	if out.NeedsRealClock && ctx.Err() == nil {
-		w.run.Options.Log.Debug("trial retried on the real clock", "why", w.run.Servers.Clock.WhyReal())
-		out, err = w.run.Pool.jobOfWorker(w.jobIndex).Execute(ctx, s, w.run.Baselines.ForScenario(s), o)
-	}
 	w.run.pendingControl.addTrial(out.History)
 	w.run.progress.countStarts(report.StartsOf(out.History))
 	return out, err
 }
 
-// judgeAttempt counts an attempt and judges its history. If the attempt ended with an error, judgeAttempt decides
+// judgeAttempt judges the history of an attempt. If the attempt ended with an error, judgeAttempt decides
 // whether the target or the infrastructure caused the error.
 func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.Options, out trial.Outcome, err error) (triage.Trial, error) {
 	if errors.Is(err, trial.ErrGivenUp) {
@@ -88,12 +85,13 @@ func (w Worker) judgeAttempt(ctx context.Context, s scenario.Scenario, o trial.O
 	if interruption != nil {
 		return triage.Trial{}, interruption
 	}
-	w.run.progress.countTrial(history.TimeByActivity(out.History), o.IsRecheck)
 	t := triage.Trial{Outcome: out, Scenario: s, Judgement: judgement, IsShortened: o.IsRecheck}
 	if o.ShouldRunSegment != nil && out.History != nil {
 		t.Scenario = out.PlayedScenario
 	}
-	w.run.skippedTime.addTrial(t)
+	if skipped, _ := history.SkippedTime(out.History); !out.NeedsRealClock {
+		w.run.skippedTime.Add(int64(skipped))
+	}
 	var took time.Duration
 	if n := len(out.History); n > 0 {
 		took = out.History[n-1].At

@@ -118,9 +118,6 @@ func TestAnOutageOutlastsSlowRetries(t *testing.T) {
 			v, err := r.recheck(t.Context(), 0, sc)
 			if wantViolated(t, v, err, want...); want != nil {
 				wantCauseOfFirstViolation(t, v, "retries-run-out", "attempts in 3m")
-				if c := r.Result().Clock; !slices.Equal(c.Unconfirmed, want) {
-					t.Errorf("the report has the clock %+v, want a violation that is not confirmed", c)
-				}
 			}
 		})
 	}

@@ -15,7 +15,8 @@ type Clock struct {
 	// WhyReal is empty if the trials could skip idle time to the end of the run.
 	WhyReal        string  `json:"why_real,omitempty"`
 	SkippedSeconds float64 `json:"skipped_seconds,omitempty"`
-	// Unconfirmed lists the properties that were violated in a trial with a skip, and in none on the real clock.
+	// Unconfirmed is set only in the result of an older release, which left it to the user to confirm these properties'
+	// violations on the real clock.
 	Unconfirmed []string `json:"unconfirmed,omitempty"`
 }
 
@@ -34,8 +35,8 @@ func (c *Clock) Describe() string {
 	return replaceControlChars("The clock was real, because " + c.WhyReal + ".")
 }
 
-// DescribeConfirmation tells how to confirm a violation on the real clock. It is empty if that has been done. The arguments
-// are the command that replays the violation, and its faults.
+// DescribeConfirmation tells how to confirm a violation on the real clock. It is empty unless [Clock.Unconfirmed] has the property.
+// The arguments are the command that replays the violation, and its faults.
 func (c *Clock) DescribeConfirmation(property, command, faultText string) string {
 	if c == nil || !slices.Contains(c.Unconfirmed, property) || command == "" {
 		return ""

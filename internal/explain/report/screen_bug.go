@@ -45,7 +45,7 @@ func BugLines(r Result, color bool) (lines []string) {
 			continue
 		}
 		lines = append(lines, paragraphs(b.titleLines(color))...)
-		advice := b.adviceLines(b.countFurtherFaults(bugs), r.Clock)
+		advice := b.adviceLines(b.countFurtherFaults(bugs))
 		switch b.severity() {
 		case failsRun:
 			lines = slices.Concat(lines, b.storyLines(), paragraphs(PlaceLines("  ", b.Places), advice))
@@ -88,7 +88,7 @@ func (b Bug) storyLines() []string {
 }
 
 // adviceLines returns the labelled lines that end a bug.
-func (b Bug) adviceLines(furtherFaults int, clock *Clock) (lines []string) {
+func (b Bug) adviceLines(furtherFaults int) (lines []string) {
 	// The story of a failure tells its fault, but not its incident.
 	hasUntoldFault := b.Fault != "" && (b.Story == nil || b.Property.Warning)
 	if b.Incident != "" {
@@ -105,7 +105,7 @@ func (b Bug) adviceLines(furtherFaults int, clock *Clock) (lines []string) {
 	for _, text := range b.otherSymptoms() {
 		lines = append(lines, labelled("also", text)...)
 	}
-	return slices.Concat(lines, labelled("note", b.remarks(furtherFaults, clock)), labelledWhole("replay", ReplayLine(b.Violation)))
+	return slices.Concat(lines, labelled("note", b.remarks(furtherFaults)), labelledWhole("replay", ReplayLine(b.Violation)))
 }
 
 // otherSymptoms names the first few other ways in which the bug shows.
@@ -132,7 +132,7 @@ func (b Bug) otherCauses() (names []string) {
 }
 
 // remarks says how often the bug showed, and what a user must know before trusting its replay.
-func (b Bug) remarks(furtherFaults int, clock *Clock) string {
+func (b Bug) remarks(furtherFaults int) string {
 	var sentences []string
 	if furtherFaults > 0 && !b.Property.Warning {
 		sentences = append(sentences, countWithNoun(furtherFaults, "more fault")+" showed the same.")
@@ -144,9 +144,6 @@ func (b Bug) remarks(furtherFaults int, clock *Clock) string {
 		sentences = append(sentences, "It did not show again in "+countWithNoun(n.Runs, "replay")+".")
 	} else if n.Failed < n.Runs {
 		sentences = append(sentences, fmt.Sprintf("It showed in only %d of %s.", n.Failed, countWithNoun(n.Runs, "replay")))
-	}
-	if clock != nil && slices.Contains(clock.Unconfirmed, b.Property.Name) {
-		sentences = append(sentences, "Time was skipped, so confirm it with --clock real.")
 	}
 	if b.Unkept != "" {
 		sentences = append(sentences, "Not saved: "+b.Unkept)

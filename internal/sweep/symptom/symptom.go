@@ -114,6 +114,9 @@ func failedStepForProcessError(e *trial.TargetError, v *history.View) string {
 // logTails returns a map from each instance's name to the end of its log file in the given folder.
 func logTails(dir string) map[string]string {
 	logs := map[string]string{}
+	if dir == "" { // the pattern would match files in the working directory
+		return logs
+	}
 	paths, _ := filepath.Glob(filepath.Join(dir, "*.log")) // the pattern is valid
 	for _, path := range paths {
 		text, err := os.ReadFile(path)

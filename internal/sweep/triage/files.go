@@ -56,7 +56,7 @@ func (tr *Triager) rewriteFinding(x *finding, t Trial, violation explainedViolat
 	if err := replaceFiles(x.basePath, t, tr.scenarioHeader(x, violation)); err != nil {
 		return err
 	}
-	tr.updateReportEntry(x, t, violation, savedFiles{hasScenario: true, hasHistory: true, hasLogs: true})
+	tr.updateReportEntry(x, t, violation, savedFiles{hasScenario: true, hasHistory: true, hasLogs: t.LogsDir != ""})
 	return nil
 }
 
@@ -136,7 +136,7 @@ func writeFiles(base string, t Trial, header []string) savedFiles {
 	saved := savedFiles{
 		hasScenario: succeeded("the scenario", scenario.Save(base+scenarioExt, t.scenarioToSave(), header...)),
 		hasHistory:  succeeded("the history", atomicfile.WriteFile(base+historyExt, func(w io.Writer) error { return properties.Write(w, t.History) })),
-		hasLogs:     succeeded("the logs", atomicfile.CopyFolder(base+logsExt, t.LogsDir)),
+		hasLogs:     t.LogsDir != "" && succeeded("the logs", atomicfile.CopyFolder(base+logsExt, t.LogsDir)),
 	}
 	saved.err = errors.Join(errs...)
 	return saved
@@ -152,6 +152,9 @@ func replaceFiles(base string, t Trial, header []string) error {
 		return fmt.Errorf("replace the logs of a failure: %w", err)
 	}
 	for _, ext := range []string{scenarioExt, historyExt, logsExt} {
+		if ext == logsExt && t.LogsDir == "" {
+			continue
+		}
 		if err := os.Rename(next+ext, base+ext); err != nil {
 			return fmt.Errorf("replace a failure: %w", err)
 		}

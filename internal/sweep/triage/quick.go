@@ -3,7 +3,6 @@ package triage
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
@@ -60,12 +59,6 @@ func (tr *Triager) replayForQuickRun(ctx context.Context, x *finding, t Trial) (
 	f := tr.Findings
 	if small, failed, err := tr.replayOneOrder(ctx, x, t); failed || err != nil {
 		return small, err
-	}
-	if slices.Contains(t.Replay.Violated, x.judgedProperty) {
-		f.withLock(func() {
-			x.reportEntry.Reproduced.Count(true)
-			x.replayTime = t.Replay.Took
-		})
 	}
 	for n := range tr.replayCountFor(x.property, t) {
 		isReproduced := false

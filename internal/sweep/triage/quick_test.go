@@ -84,16 +84,3 @@ func TestAQuickRunExaminesOneViolationForEachCause(t *testing.T) {
 		t.Error("a cause whose replay has passed gets no further finding")
 	}
 }
-
-func TestAQuickRunCountsAConfirmationAsItsReplay(t *testing.T) {
-	tr, e := newTestTriager(t), &fakeExecutor{loses: hasKill, logs: t.TempDir()}
-	tr.Executor, tr.IsQuick = e, true
-	failed := e.trialOf(parse(t, killAndCut), true)
-	failed.Replay = Replay{Violated: ViolatedProperties(failed.Judgement), Took: time.Hour}
-	if err := tr.AddTrial(t.Context(), failed, "stepwise"); err != nil {
-		t.Fatal(err)
-	}
-	if got := tr.Findings.Result("").Properties[0].Violations[0].Reproduced; got != (report.Reproduced{Failed: 1, Runs: 1}) || e.executions > 0 {
-		t.Errorf("%+v after %d more trials", got, e.executions)
-	}
-}

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/alarmwatch"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -33,14 +33,8 @@ type Trial struct {
 	InfraErr error
 	// TargetMisbehaved is true if the trial ended with a [trial.TargetError]. The judgement has the details.
 	TargetMisbehaved bool
-	// Replay is set if the scenario has already been executed again, to confirm a violation.
-	Replay Replay
-}
-
-// Replay is what one more trial of a scenario has shown.
-type Replay struct {
-	Violated []string // the names of the violated properties
-	Took     time.Duration
+	// HasUnprovenFailure is true if the verdict is unknown because a violation could be neither confirmed nor refuted.
+	HasUnprovenFailure bool
 }
 
 // AllFaultsFired reports whether the trial finished and every planned fault fired.
@@ -165,4 +159,17 @@ func ViolatedProperties(j properties.Judgement) (names []string) {
 		}
 	}
 	return names
+}
+
+// WhyFaultIsImpossible returns the reason why the target rules out one of the trial's faults or a part of it, or "".
+func (t Trial) WhyFaultIsImpossible() string {
+	for _, e := range t.History {
+		if e.Fault != nil && e.Fault.Impossible {
+			return e.Fault.Why
+		}
+	}
+	if t.Scenario.Watch == scenario.WatchAlarm && t.AllFaultsFired() && !t.TargetMisbehaved && len(t.Judgement.Why) == 0 {
+		return alarmwatch.NewReview(history.NewView(t.History)).WhyUntested
+	}
+	return history.WhyElapseWasPartial(t.History)
 }

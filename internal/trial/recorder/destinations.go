@@ -17,12 +17,14 @@ type Destination struct {
 	eventReader         *manifest.EventReader
 	publishResults      publishResults
 	declarationObserver broker.DeclarationObserver // nil unless the stream has to know of declarations
+	keyValueStore       broker.KeyValueStore       // nil unless the broker has one
 }
 
 // AddDestination adds a destination after the first. Call it before the first [Recorder.Observe].
 func (r *Recorder) AddDestination(s faults.Server, reader *manifest.EventReader, stream broker.Stream) {
 	d := &Destination{eventReader: reader, publishResults: newPublishResults(stream)}
 	d.declarationObserver, _ = stream.(broker.DeclarationObserver)
+	d.keyValueStore, _ = stream.(broker.KeyValueStore)
 	r.further[s] = d
 }
 

@@ -83,6 +83,7 @@ func (r *Recorder) ReportPublishesTo(stream broker.Stream) {
 	r.publishResults = newPublishResults(stream)
 	r.nackObserver, _ = stream.(broker.NackObserver)
 	r.declarationObserver, _ = stream.(broker.DeclarationObserver)
+	r.keyValueStore, _ = stream.(broker.KeyValueStore)
 }
 
 func (d *Destination) reportDeclarations(list []frame.Destination) {
@@ -258,6 +259,9 @@ func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTyp
 	}
 	if m := o.Event.Message; m != nil {
 		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.DeliveryTag
+		if store := r.At(o.Link.Server).keyValueStore; store != nil {
+			w.Bucket, w.TTL = store.BucketOf(m)
+		}
 		if kind := label.KindOf(o.Label); kind == label.KindPublish || kind == label.KindDeliver || kind == label.KindGet {
 			var events []properties.Carried
 			events, eventTypes = r.At(o.Link.Server).eventsWithTypesIn(m)

@@ -147,6 +147,13 @@ type DeclarationObserver interface {
 	ObserveDeclaration(frame.Destination)
 }
 
+// KeyValueStore is a [Stream] whose broker also keeps keys, which expire by the real clock.
+type KeyValueStore interface {
+	// BucketOf returns the bucket that a request uses or a reply describes, or "". The result ttl is nil unless the message shows
+	// how long a key lives.
+	BucketOf(*frame.Message) (bucket string, ttl *time.Duration)
+}
+
 // RetryTopicObserver is a [Stream] whose consumers postpone a message by publishing it to a retry topic. Such a
 // topic need not be part of the log. The proxies learn the retry topics from the clients' connections.
 type RetryTopicObserver interface {

@@ -1,0 +1,96 @@
+package sweep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+)
+
+// MaxTries is how often a trial is attempted while the servers fail.
+const MaxTries = gate.MaxTries
+
+// executeFor executes the trials that the gate asks for, after any that the scenario has had, and returns the one that counts.
+func (w Worker) executeFor(ctx context.Context, s scenario.Scenario, p gate.Purpose, given trial.Options, trials ...gate.Trial) (triage.Trial, error) {
+	r := w.run
+	q := r.newQuestion(s, p, given)
+	d := gate.Decide(q, trials)
+	for d.Step == gate.Execute {
+		if len(trials) > 0 {
+			r.prepareRepeat(&trials[len(trials)-1].Trial, d.Reason)
+		}
+		t, err := w.executeDecision(ctx, p, d)
+		if err != nil {
+			return triage.Trial{}, err
+		}
+		trials, q.Confirmed = append(trials, t), r.realWaits.confirmedProperties()
+		if d = gate.Decide(q, trials); !d.Reason.VoidsTrial() {
+			r.progress.countTrial(history.TimeByActivity(t.History), t.IsShortened)
+		}
+	}
+	t := trials[d.Index]
+	t.Judgement, t.HasUnprovenFailure = d.Judgement, d.Step == gate.SayUnknown
+	switch {
+	case t.Err != nil:
+		return triage.Trial{}, t.Err
+	case t.InfraErr != nil:
+		return t.Trial, w.checkServers(ctx, t.Trial)
+	}
+	r.realWaits.add(d)
+	r.learnFrom(t.Trial, p, t.Options)
+	return t.Trial, nil
+}
+
+// executeDecision executes and judges one trial. It returns an error only if no other trial may follow.
+func (w Worker) executeDecision(ctx context.Context, p gate.Purpose, d gate.Decision) (gate.Trial, error) {
+	r, t := w.run, gate.Trial{Options: d.Options, Reason: d.Reason}
+	out, err := w.executeOnce(ctx, d.Scenario, d.Options)
+	if t.Trial, t.Err = w.judgeAttempt(ctx, d.Scenario, d.Options, out, err); t.Err != nil {
+		if ctx.Err() != nil || errors.Is(t.Err, trial.ErrGivenUp) {
+			return t, t.Err
+		}
+		t.Outcome = out
+	}
+	if t.InfraErr != nil {
+		r.Options.Log.Warn("a trial could not be carried out", "faults", t.Describe("trial"), "error", t.InfraErr)
+	}
+	t.IsWellKnown = t.IsShortened && r.Findings.AcceptsShortenedTrial(t.Trial, p == gate.ForExploring)
+	if p == gate.ForRecording {
+		step := findFailedDoctorStep(r.Target, t.Trial)
+		t.IsDiagnosed = step != nil && step.Certain
+	}
+	return t, nil
+}
+
+// prepareRepeat keeps what the next trial on the job would remove, because the gate may still choose the previous one.
+func (r *Run) prepareRepeat(previous *triage.Trial, reason gate.Reason) {
+	r.Options.Log.Debug("trial repeated", "reason", reason, "faults", previous.Describe("trial"), "verdict", previous.Judgement.Verdict, "why", previous.UnknownReasons())
+	if r.keepLogsIfViolated(previous); len(triage.ViolatedProperties(previous.Judgement)) == 0 {
+		previous.LogsDir = ""
+	}
+	if reason == gate.SharedSetup { // later trials would probably run twice too
+		r.sharedSetup.Store(nil)
+	}
+}
+
+// checkServers handles a trial in which Postgres or the broker has failed in every attempt. It returns an error if
+// the servers also fail without the trial's faults, because then no trial can work.
+func (w Worker) checkServers(ctx context.Context, failed triage.Trial) error {
+	if len(failed.Scenario.AllFaults()) > 0 {
+		calm, err := w.executeDecision(ctx, gate.ForAnyVerdict, gate.Decision{Scenario: failed.Scenario.Calm()})
+		if ctx.Err() != nil {
+			return err
+		}
+		// If the error comes from the target, Postgres and the broker are still working.
+		if failed = calm.Trial; failed.InfraErr == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("trials can no longer be carried out, not even one without a fault, though each was tried %d times: check that PostgreSQL and the broker run and answer, and that the disk is not full: %w",
+		MaxTries, failed.InfraErr)
+}

@@ -1,0 +1,132 @@
+// Package gate decides from a scenario's trials so far whether to report one of them, to execute another, or to say unknown.
+// Every judged trial of a run passes it. It executes nothing and keeps no state.
+//
+// The first trial takes shortcuts, and its pass counts. A violation counts only if no shortcut of its trial may have caused it.
+// It is dropped only if a shortcut explains it, and a trial without that shortcut does not show it.
+package gate
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Step is what the caller has to do next.
+type Step string
+
+// These constants are the values of [Step].
+const (
+	Execute    Step = "execute" // execute one more trial, and ask again
+	Report     Step = "report"  // one of the trials counts
+	SayUnknown Step = "unknown" // a trial has failed, and no other can confirm or refute that
+)
+
+// Decision is the gate's answer.
+type Decision struct {
+	Step Step
+
+	// These three fields describe the trial to execute. The first trial has no reason.
+	Scenario scenario.Scenario
+	Options  trial.Options
+	Reason   Reason
+
+	// Index is the trial that counts. In its Judgement, each violation that is not proven has become a reason for unknown.
+	Index     int
+	Judgement properties.Judgement
+	// Confirmed and Refuted list the properties whose violation has and has not outlasted a real timer.
+	Confirmed, Refuted []string
+}
+
+// MaxTries is how often in a row a trial is attempted while the servers fail.
+const MaxTries = 3
+
+// Decide returns the next step for a scenario that has had these trials. Each reason but [ServersFailed] repeats it at most once.
+func Decide(q Question, trials []Trial) Decision {
+	if len(trials) == 0 {
+		return Decision{Step: Execute, Scenario: q.Scenario, Options: q.fastOptions()}
+	}
+	s := state{q, trials, trials[len(trials)-1]}
+	if s.last.Reason == SetupControl { // it has another scenario, so nothing repeats it
+		return s.conclude(len(trials) - 2)
+	}
+	for _, r := range rules() {
+		if r.reason != ServersFailed && s.hasRepeatedFor(r.reason) {
+			continue
+		}
+		if o, applies := r.repeat(s); applies {
+			// The budget must not cut off the trial that decides about a failure.
+			o.TreatDeliveryAsOverdue = o.TreatDeliveryAsOverdue || slices.ContainsFunc(trials, Trial.hasFailed)
+			return Decision{Step: Execute, Scenario: s.scenarioFor(r.reason), Options: o, Reason: r.reason}
+		}
+	}
+	return s.conclude(len(trials) - 1)
+}
+
+// state is a question that has had at least one trial.
+type state struct {
+	Question
+	trials []Trial
+	last   Trial
+}
+
+func (s state) hasRepeatedFor(reasons ...Reason) bool {
+	return slices.ContainsFunc(s.trials, func(t Trial) bool { return slices.Contains(reasons, t.Reason) })
+}
+
+func (s state) scenarioFor(r Reason) scenario.Scenario {
+	if r == SetupControl {
+		return s.trials[s.failureOnSharedSetup()].Scenario.Calm()
+	}
+	return s.Scenario
+}
+
+// conclude chooses the trial that counts: one with a proven failure, else one whose failure nothing explains, else the final one.
+// So a repeat that passes by luck does not hide a race.
+func (s state) conclude(final int) Decision {
+	chosen := final
+	for i, t := range slices.Backward(s.trials[:final+1]) {
+		if s.provenJudgement(t).Verdict == properties.Fail {
+			chosen = i
+			break
+		}
+		if s.hasUnexplainedFailure(t) {
+			chosen = i
+		}
+	}
+	d := Decision{Step: Report, Index: chosen, Judgement: s.provenJudgement(s.trials[chosen])}
+	if s.trials[chosen].hasFailed() && d.Judgement.Verdict != properties.Fail {
+		d.Step = SayUnknown
+	}
+	d.Confirmed, d.Refuted = s.resultsOfRealWait(s.trials[final])
+	return d
+}
+
+// resultsOfRealWait sorts the violations that a real timer had put in doubt by what the final trial says about their property.
+func (s state) resultsOfRealWait(final Trial) (confirmed, refuted []string) {
+	i := slices.IndexFunc(s.trials, func(t Trial) bool { return t.Reason == RealTimer })
+	if i < 1 {
+		return nil, nil
+	}
+	suspect, proven := s.trials[i-1], s.provenJudgement(final)
+	for _, v := range s.violationsOf(suspect) {
+		switch {
+		case v.timer == nil:
+		case triage.Violates(proven, v.property):
+			confirmed = append(confirmed, v.property)
+		default:
+			refuted = append(refuted, v.property)
+		}
+	}
+	return slices.Compact(confirmed), slices.Compact(refuted)
+}
+
+func (t Trial) hasFailed() bool { return t.Judgement.Verdict == properties.Fail }
+
+func (t Trial) hasPassed() bool { return t.Judgement.Verdict == properties.Pass }
+
+func (t Trial) hasViolation() bool { return len(triage.ViolatedProperties(t.Judgement)) > 0 }
+
+func (t Trial) isJudged() bool { return t.Err == nil && t.InfraErr == nil }

@@ -1,0 +1,180 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+var (
+	cell   = Question{Purpose: ForCell}
+	chain  = Question{Purpose: ForChain}
+	shared = Question{SharedSetup: &trial.SharedSetup{}}
+	short  = Question{Purpose: ForCell, ExpectsViolation: true}
+)
+
+// rows have the trials, of which the last recurs. They want the reasons to repeat, the verdict, and the trial that counts.
+var rows = map[string]struct {
+	question Question
+	trials   []traits
+	want     string
+}{
+	"a pass":                    {cell, []traits{{skips, locks}}, "pass 0"},
+	"a loss with skipped time":  {cell, []traits{{skips, loses}}, "fail 0"},
+	"a process off the clock":   {cell, []traits{{spoiled, loses}, {}}, "clock-not-followed pass 1"},
+	"no overlap":                {cell, []traits{{noOverlap}}, "missed-overlap pass 1"},
+	"failing servers":           {cell, []traits{{broken}}, "servers-failed servers-failed unknown 2"},
+	"no verdict":                {cell, []traits{{open}}, "inconclusive unknown 1"},
+	"a chain without a verdict": {chain, []traits{{redelivered}}, "unknown 0"},
+	"a forced redelivery":       {Question{}, []traits{{redelivered}, {}}, "short-wait pass 1"},
+	"moved timestamps":          {Question{}, []traits{{moved}, {loses}}, "moved-timestamps fail 1"},
+	"a race beside a doubt":     {cell, []traits{{ghost, locks, loses}, {}}, "real-timer fail 0"},
+
+	"a known loss":            {short, []traits{{loses, wellKnown}}, "fail 0"},
+	"a new loss":              {short, []traits{{loses}}, "short-wait fail 1"},
+	"a slow event":            {short, []traits{{loses}, {}}, "short-wait pass 1"},
+	"a race in a short trial": {short, []traits{{ghost}, {}}, "short-wait unknown 0"},
+	"a new loss in a chain":   {Question{Purpose: ForChain, ExpectsViolation: true}, []traits{{loses}, {}}, "short-wait pass 1"},
+
+	"a pass on a shared setup": {shared, []traits{{}}, "pass 0"},
+	"a bug on a shared setup":  {shared, []traits{{loses}}, "shared-setup fail 1"},
+	"a broken shared setup":    {shared, []traits{{loses}, {}, {loses}}, "shared-setup setup-control pass 1"},
+	"a race on a shared setup": {shared, []traits{{loses}, {}}, "shared-setup setup-control unknown 0"},
+
+	"a lock that ends":          {cell, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},
+	"a lock in a chain":         {chain, []traits{{skips, locks, loses}, {locks}}, "real-timer pass 1"},
+	"a lock on the real clock":  {cell, []traits{{locks, loses}, {locks}}, "real-timer pass 1"},
+	"a loss beside a lock":      {cell, []traits{{skips, locks, loses}}, "real-timer fail 1"},
+	"a confirmed property":      {Question{Confirmed: []string{properties.NoLostEvent}}, []traits{{skips, locks, loses}}, "fail 0"},
+	"a stated drain":            {Question{IsDrainStated: true}, []traits{{locks, loses}}, "fail 0"},
+	"a ghost beside a lock":     {cell, []traits{{skips, locks, ghost}}, "fail 0"},
+	"another role's lock":       {cell, []traits{{skips, key("consumer", nil), loses}}, "fail 0"},
+	"a key that stays":          {cell, []traits{{skips, key("relay", new(time.Duration)), loses}}, "fail 0"},
+	"a lock of an hour":         {cell, []traits{{skips, key("relay", new(time.Hour)), loses}}, "unknown 0"},
+	"a long outage":             {cell, []traits{{skips, longOutage, loses}}, "fail 0"},
+	"a lock in a long outage":   {cell, []traits{{skips, locks, longOutage, loses}}, "unknown 0"},
+	"a lock in an elapse":       {cell, []traits{{skips, locks, elapses, loses}}, "unknown 0"},
+	"a crash loop":              {cell, []traits{{skips, loops, loses}}, "real-timer fail 1"},
+	"a crash loop at a lock":    {cell, []traits{{skips, locks, loops, loses}}, "real-timer unknown 1"},
+	"a held message":            {cell, []traits{{held(history.Backlog{Unacked: 1}), skips, noEffect}, {}}, "real-timer pass 1"},
+	"a timeout that has passed": {cell, []traits{{held(history.Backlog{Unacked: 1}), skipsAt(time.Minute), noEffect}}, "fail 0"},
+	"a message without a timer": {cell, []traits{{held(history.Backlog{Unacked: 1, Untimed: true}), skips, noEffect}}, "fail 0"},
+	"an acknowledged message":   {cell, []traits{{held(history.Backlog{Unacked: 1}), held(history.Backlog{}), skips, noEffect}}, "fail 0"},
+	"an open transaction":       {cell, []traits{{has(history.Event{Ledger: &history.Ledger{Name: history.LedgerLog, Open: true}}), skips, loses}, {}}, "real-timer pass 1"},
+}
+
+func inOrder(list ...traits) func(int) traits {
+	return func(n int) traits { return list[min(n, len(list)-1)] }
+}
+
+func TestDecide(t *testing.T) {
+	for name, row := range rows {
+		d, trials := play(row.question, inOrder(row.trials...))
+		got := ""
+		for _, repeat := range trials[1:] {
+			got += string(repeat.Reason) + " "
+		}
+		if got += fmt.Sprint(d.Judgement.Verdict, " ", d.Index); got != row.want {
+			t.Errorf("%s: got %q, want %q", name, got, row.want)
+		}
+	}
+}
+
+func TestEachReasonDecidesARowAlone(t *testing.T) {
+	decidesAlone := map[Reason]bool{}
+	for _, row := range rows {
+		_, trials := play(row.question, inOrder(row.trials...))
+		for n := 1; n < len(trials); n++ {
+			hasRival := slices.ContainsFunc(rules(), func(r rule) bool {
+				_, applies := r.repeat(state{row.question, trials[:n], trials[n-1]})
+				return applies && r.reason != trials[n].Reason
+			})
+			decidesAlone[trials[n].Reason] = decidesAlone[trials[n].Reason] || !hasRival
+		}
+	}
+	for _, r := range rules() {
+		if !decidesAlone[r.reason] {
+			t.Errorf("%s decides no row alone: add one, or delete the reason", r.reason)
+		}
+	}
+}
+
+func TestAConfirmationWaitsInFullOnTheRealClock(t *testing.T) {
+	for want, ttl := range map[time.Duration]*time.Duration{time.Minute: new(30 * time.Second), outlook.LongestRealWait: nil} {
+		d, trials := play(short, inOrder(traits{skips, key("relay", ttl), loses}))
+		if o := trials[1].Options; o.IsRecheck || !o.RealClock || o.RealTime != (history.RealWait{Role: "relay", For: want}) {
+			t.Errorf("got %+v, want a wait of %v", o, want)
+		}
+		if !slices.Equal(d.Confirmed, []string{properties.NoLostEvent}) {
+			t.Errorf("confirmed: %v", d.Confirmed)
+		}
+	}
+}
+
+func TestUnknownSaysWhy(t *testing.T) {
+	for name, want := range map[string]string{"a lock of an hour": "takes 1h0m0s", "a lock in a long outage": "outage is too long", "a race on a shared setup": "may be a race"} {
+		d, _ := play(rows[name].question, inOrder(rows[name].trials...))
+		if why := (triage.Trial{Judgement: d.Judgement}).WhyUnknown(); d.Step != SayUnknown || !strings.Contains(why, want) {
+			t.Errorf("%s: %s, because %q", name, d.Step, why)
+		}
+	}
+}
+
+// tookShortcut says, without the gate's own code, whether the trial may have caused its violation of the property.
+func tookShortcut(t Trial, property string) bool {
+	var hasSkip, hasLock, hasProbe, hasLoop bool
+	for _, e := range t.History {
+		hasSkip, hasLock, hasProbe = hasSkip || e.Clock != nil, hasLock || e.Wire != nil, hasProbe || e.Probe != nil
+		hasLoop = hasLoop || e.Drain != nil && e.Drain.Looping != ""
+	}
+	switch o := t.Options; {
+	case t.NeedsRealClock, t.HasReusedSetup, o.IsRecheck && !t.IsWellKnown, o.MoveTimeEarly && hasProbe:
+		return true
+	case property != properties.NoLostEvent:
+		return false
+	case hasSkip:
+		return hasLock || hasLoop
+	}
+	return hasLock && (hasLoop || t.Options.RealTime.For < time.Minute)
+}
+
+func drawRun(t *rapid.T) (Decision, []Trial) {
+	q := Question{
+		Purpose: Purpose(rapid.IntRange(0, int(ForIncident)).Draw(t, "purpose")), SharedSetup: rapid.SampledFrom([]*trial.SharedSetup{nil, {}}).Draw(t, "setup"),
+		ExpectsViolation: rapid.Bool().Draw(t, "expects"), HasLease: rapid.Bool().Draw(t, "lease"),
+	}
+	return play(q, func(int) traits {
+		all := traits{loses, ghost, skips, locks, probed, loops, longOutage, open, spoiled, noOverlap, wellKnown, moved, redelivered, broken}
+		return slices.DeleteFunc(all, func(trait) bool { return rapid.IntRange(0, 2).Draw(t, "trait") < 2 })
+	})
+}
+
+func TestTheGateEndsAndReportsExactlyWhatIsProven(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		d, trials := drawRun(t)
+		if d.Step == Execute {
+			t.Fatalf("the gate goes on after %d trials", len(trials))
+		}
+		for _, property := range triage.ViolatedProperties(d.Judgement) {
+			if tookShortcut(trials[d.Index], property) {
+				t.Fatalf("trial %d may have caused its violation of %s", d.Index, property)
+			}
+		}
+		isProven := slices.ContainsFunc(trials, func(t Trial) bool {
+			return slices.ContainsFunc(triage.ViolatedProperties(t.Judgement), func(property string) bool { return !tookShortcut(t, property) })
+		})
+		if isProven != (d.Judgement.Verdict == properties.Fail) {
+			t.Fatalf("the verdict is %s; a violation is proven: %t", d.Judgement.Verdict, isProven)
+		}
+	})
+}

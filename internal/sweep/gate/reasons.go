@@ -1,0 +1,182 @@
+package gate
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// Reason says why a scenario is executed again.
+type Reason string
+
+// These constants are all reasons to repeat.
+const (
+	ClockNotFollowed Reason = "clock-not-followed" // the clock has skipped, and a process or a side service has not followed
+	MissedOverlap    Reason = "missed-overlap"     // the job has only now learned which request commits an order
+	SharedSetup      Reason = "shared-setup"       // the trial began from another trial's setup, and was no clean pass
+	ServersFailed    Reason = "servers-failed"     // a server or the machine kept the trial from finishing
+	RealTimer        Reason = "real-timer"         // a role may have waited for a timer that does not skip
+	MovedTimestamps  Reason = "moved-timestamps"   // a probe that changed the rows may have caused a violation
+	ShortWait        Reason = "short-wait"         // a shortened wait, an early probe or a forced redelivery may have decided
+	Inconclusive     Reason = "inconclusive"       // the trial has not shown what it was executed for
+	SetupControl     Reason = "setup-control"      // only the shared setup has failed: does it fail without the faults too?
+)
+
+// VoidsTrial reports whether the repeat takes the place of the trial before it, which the run then does not count.
+func (r Reason) VoidsTrial() bool {
+	return r == ClockNotFollowed || r == MissedOverlap || r == SharedSetup
+}
+
+type rule struct {
+	reason Reason
+	repeat func(state) (next trial.Options, applies bool)
+}
+
+// rules lists the reasons to repeat. The first that applies decides.
+func rules() []rule {
+	return []rule{
+		{ClockNotFollowed, state.repeatWithoutSkips},
+		{MissedOverlap, state.repeatOverlap},
+		{SharedSetup, state.repeatWithOwnSetup},
+		{ServersFailed, state.repeatOnWorkingServers},
+		{RealTimer, state.repeatBeyondTimer},
+		{MovedTimestamps, state.repeatWithoutMove},
+		{ShortWait, state.repeatWithFullWaits},
+		{Inconclusive, state.repeatForVerdict},
+		{SetupControl, state.repeatWithoutFaults},
+	}
+}
+
+func (s state) repeatWithoutSkips() (trial.Options, bool) {
+	o := s.last.Options
+	o.RealClock = true
+	return o, s.last.NeedsRealClock
+}
+
+func (s state) repeatOverlap() (trial.Options, bool) {
+	return s.last.Options, s.last.OrdersFailedToOverlap
+}
+
+func (s state) repeatWithOwnSetup() (trial.Options, bool) {
+	t, o := s.last, s.last.Options
+	o.SharedSetup = nil
+	isCleanPass := t.hasPassed() && !t.hasViolation() && !t.TargetMisbehaved
+	return o, t.HasReusedSetup && !isCleanPass
+}
+
+func (s state) repeatOnWorkingServers() (trial.Options, bool) {
+	latest := s.trials[max(0, len(s.trials)-MaxTries):]
+	hasTriesLeft := len(latest) < MaxTries || slices.ContainsFunc(latest, func(t Trial) bool { return t.InfraErr == nil })
+	return s.last.Options, s.last.InfraErr != nil && hasTriesLeft
+}
+
+func (s state) repeatBeyondTimer() (trial.Options, bool) {
+	for _, v := range s.violationsOf(s.last) {
+		if v.timer != nil && s.whyCannotOutlast(s.last, *v.timer) == "" {
+			o := s.proofOptions(s.last)
+			o.RealClock, o.RealTime = true, longerWait(o.RealTime, v.timer.wait())
+			return o, true
+		}
+	}
+	return trial.Options{}, false
+}
+
+func (s state) repeatWithoutMove() (trial.Options, bool) {
+	wait := longerWait(s.last.Options.RealTime, s.last.Judgement.RealTimeToConfirm)
+	if s.IsDrainStated || wait == s.last.Options.RealTime {
+		return trial.Options{}, false
+	}
+	o := s.proofOptions(s.last)
+	o.RealTime = wait
+	return o, true
+}
+
+// longerWait returns the needed wait, unless the current one covers it.
+func longerWait(current, needed history.RealWait) history.RealWait {
+	if needed.For == 0 || current.Role == needed.Role && current.For >= needed.For {
+		return current
+	}
+	return needed
+}
+
+// proofIf repeats the trial without shortcuts, unless it is such a repeat itself.
+func (s state) proofIf(isNeeded func(Trial) bool) (trial.Options, bool) {
+	if !s.last.isJudged() || s.hasRepeatedFor(RealTimer, MovedTimestamps, ShortWait, Inconclusive) || !isNeeded(s.last) {
+		return trial.Options{}, false
+	}
+	return s.proofOptions(s.last), true
+}
+
+func (s state) repeatWithFullWaits() (trial.Options, bool) {
+	return s.proofIf(s.mayShortWaitHaveDecided)
+}
+
+func (q Question) mayShortWaitHaveDecided(t Trial) bool {
+	isChain := q.Purpose.isChain(t.Scenario)
+	switch {
+	case !isChain && t.isOpenAfterForcedRedelivery():
+		return true
+	case isChain && !t.hasViolation() && !t.TargetMisbehaved: // its cells are executed again anyway, unless it has passed
+		return false
+	case t.hasMovedTimeEarly():
+		return !t.hasPassed() || triage.HasWarning(t.Judgement)
+	case t.hasViolation():
+		return q.hasShortened(t) && !t.IsWellKnown
+	}
+	return q.hasShortened(t) && !t.hasPassed()
+}
+
+// hasShortened reports whether the trial's short waits were the gate's choice, and not the caller's.
+func (q Question) hasShortened(t Trial) bool { return t.Options.IsRecheck && !q.Given.IsRecheck }
+
+func (t Trial) hasMovedTimeEarly() bool { return t.Options.MoveTimeEarly && t.hasMovedTime() }
+
+func (t Trial) hasMovedTime() bool {
+	return slices.ContainsFunc(t.History, func(e history.Event) bool { return e.Probe != nil && e.Probe.Kind == history.ProbeTime })
+}
+
+// isOpenAfterForcedRedelivery reports whether a consumer's verdict is unknown only because the harness forced an early redelivery.
+func (t Trial) isOpenAfterForcedRedelivery() bool {
+	isOpen := slices.ContainsFunc(t.Judgement.Results, func(p properties.Result) bool {
+		judgesEffects := p.Property == properties.AppliedOnce || p.Property == properties.NoStall || p.Property == properties.SurvivesSilentConnections
+		return judgesEffects && p.Verdict == properties.UnknownResult
+	})
+	wasForced := func(e history.Event) bool {
+		return e.Drain != nil && e.Drain.Hastened > 0 && e.Drain.Hastened <= history.MaxRedeliveryWait
+	}
+	return isOpen && !t.Options.UseFullAckTimeout && slices.ContainsFunc(t.History, wasForced)
+}
+
+func (s state) repeatForVerdict() (trial.Options, bool) { return s.proofIf(s.isInconclusive) }
+
+func (q Question) isInconclusive(t Trial) bool {
+	switch {
+	case t.hasFailed(), q.Purpose.acceptsUnknown(), t.WhyFaultIsImpossible() != "":
+		return false
+	case !t.hasPassed():
+		return !t.IsDiagnosed
+	case q.Purpose == ForRecording: // the planner would create no cells for a request that a client has abandoned
+		return plan.HasRetriedRequest(t.History)
+	}
+	return q.Purpose.testsOneCell() && !t.AllFaultsFired()
+}
+
+// repeatWithoutFaults tells a race from a shared setup that lacks something, such as a queue.
+func (s state) repeatWithoutFaults() (trial.Options, bool) {
+	i := s.failureOnSharedSetup()
+	if i < 0 || s.last.hasFailed() || !s.last.isJudged() {
+		return trial.Options{}, false
+	}
+	return trial.Options{SharedSetup: s.trials[i].Options.SharedSetup}, true
+}
+
+// failureOnSharedSetup returns the index of a trial whose failure only its setup puts in doubt, or -1.
+func (s state) failureOnSharedSetup() int {
+	return slices.IndexFunc(s.trials, func(t Trial) bool {
+		return slices.ContainsFunc(s.violationsOf(t), func(v violation) bool { return v.isClaimed && v.doubt == SharedSetup })
+	})
+}

@@ -1,0 +1,95 @@
+package gate
+
+import (
+	"errors"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// trait makes a trial differ from a pass in which the fault has fired.
+type trait func(*Trial)
+
+type traits = []trait
+
+func has(events ...history.Event) trait {
+	return func(t *Trial) { t.History = append(t.History, events...) }
+}
+
+func violates(property string, v properties.Violation) trait {
+	return func(t *Trial) {
+		t.Judgement.Verdict = properties.Fail
+		t.Judgement.Results = append(t.Judgement.Results, properties.Result{Property: property, Claimed: true, Verdict: properties.Fail, Violations: []properties.Violation{v}})
+	}
+}
+
+func key(role string, ttl *time.Duration) trait {
+	return has(history.Event{Wire: &history.Wire{Link: role + ".0/broker", What: history.WireRequest, Bucket: "locks", TTL: ttl}})
+}
+
+func held(b history.Backlog) trait {
+	return has(history.Event{Ledger: &history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{b}, AckTimeout: 30 * time.Second}})
+}
+
+func skipsAt(at time.Duration) trait {
+	return func(t *Trial) {
+		if !t.Options.RealClock {
+			has(history.Event{At: at, Clock: &history.ClockSkip{By: time.Second}})(t)
+		}
+	}
+}
+
+var (
+	loses      = violates(properties.NoLostEvent, properties.Violation{Outcome: history.Lost})
+	ghost      = violates(properties.NoGhostEvent, properties.Violation{})
+	noEffect   = violates(properties.AppliedOnce, properties.Violation{Outcome: history.Stuck, Consumer: "billing"})
+	skips      = skipsAt(time.Second)
+	locks      = key("relay", new(30*time.Second))
+	probed     = has(history.Event{Probe: &history.Probe{Kind: history.ProbeTime}})
+	loops      = has(history.Event{Drain: &history.Drain{Looping: "relay.0"}})
+	longOutage = has(history.Event{At: faults.MinLongOutage, Fault: &history.Fault{What: history.FaultHealed}})
+	elapses    = has(history.Event{Fault: &history.Fault{What: history.FaultHealed, OnClock: true}})
+)
+
+func open(t *Trial)      { t.Judgement.Verdict = t.Judgement.Verdict.Worse(properties.UnknownResult) }
+func spoiled(t *Trial)   { t.NeedsRealClock = !t.Options.RealClock }
+func noOverlap(t *Trial) { t.OrdersFailedToOverlap = true }
+func wellKnown(t *Trial) { t.IsWellKnown = true }
+
+func broken(t *Trial) {
+	t.InfraErr, t.Judgement = errors.New("no broker"), properties.Judgement{Verdict: properties.UnknownResult}
+}
+
+func moved(t *Trial) {
+	open(t)
+	t.Judgement.RealTimeToConfirm = history.RealWait{Role: faults.Relay, For: time.Minute}
+}
+
+func redelivered(t *Trial) {
+	open(t)
+	has(history.Event{Drain: &history.Drain{Hastened: time.Second}})(t)
+	t.Judgement.Results = append(t.Judgement.Results, properties.Result{Property: properties.AppliedOnce, Verdict: properties.UnknownResult})
+}
+
+// play does what the gate says. It stops after more trials than the gate may ask for.
+func play(q Question, traitsOf func(n int) traits) (d Decision, trials []Trial) {
+	if q.Scenario.Faults = []faults.Fault{{Do: faults.Kill}}; q.Purpose == ForChain {
+		q.Scenario.Segments = []scenario.Segment{{}}
+	}
+	for d = Decide(q, nil); d.Step == Execute && len(trials) <= MaxTries*len(rules()); d = Decide(q, trials) {
+		t := Trial{Options: d.Options, Reason: d.Reason}
+		t.Scenario, t.HasReusedSetup, t.Judgement.Verdict = d.Scenario, d.Options.SharedSetup != nil, properties.Pass
+		t.History = []history.Event{
+			{Kind: history.KindTrial, Trial: &history.Trial{Roles: []string{"app", "relay", "consumer"}}},
+			{Kind: history.KindFault, Fault: &history.Fault{Do: string(faults.Kill), What: history.FaultFired}},
+		}
+		for _, change := range traitsOf(len(trials)) {
+			change(&t)
+		}
+		trials = append(trials, t)
+	}
+	return d, trials
+}

@@ -1,0 +1,71 @@
+package sweep
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/sweep/gate"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// This file keeps what a run learns about its target, and tells it to the gate.
+
+func (r *Run) newQuestion(s scenario.Scenario, p gate.Purpose, given trial.Options) gate.Question {
+	// A fault that is meant for an event must not hit a heartbeat. Recordings and the faults that are planned from them
+	// count alike. Any other faults keep the numbers that they were written with.
+	if len(s.AllFaults()) == 0 || p != gate.ForReplay && p != gate.ForAnyVerdict {
+		s.CountOnlyEvents = r.Target.Event.ExcludesMessages()
+	}
+	return gate.Question{
+		Scenario: s, Purpose: p, Given: given,
+		ExpectsViolation: r.Findings.ExpectsViolation(s, p == gate.ForExploring),
+		HasLease:         r.hasSeenLateDelivery.Load() || r.hasWaitedOutLease.Load(),
+		IsDrainStated:    r.Target.Drain.IsStated(),
+		SharedSetup:      r.sharedSetup.Load(),
+		Confirmed:        r.realWaits.confirmedProperties(),
+	}
+}
+
+// learnFrom keeps what the trial that counts shows about the target, apart from its verdicts.
+func (r *Run) learnFrom(t triage.Trial, p gate.Purpose, o trial.Options) {
+	if t.IsShortened {
+		return // with a fifth of the deadline, an event that is on time may seem late
+	}
+	isLate := func(n properties.Note) bool { return n.Outcome == properties.Late }
+	if p == gate.ForIncident { // the other notes hold only for the variant, and are shown beside it
+		t.Judgement.Notes = slices.DeleteFunc(slices.Clone(t.Judgement.Notes), func(n properties.Note) bool { return !isLate(n) })
+	}
+	if o.MoveTimeEarly && !r.hasSeenLateDelivery.Load() { // with the full wait, the event might have come in time
+		t.Judgement.Notes = slices.DeleteFunc(slices.Clone(t.Judgement.Notes), isLate)
+	}
+	r.notes.addTrial(t)
+	if t.Judgement.Verdict == properties.Pass && t.WasEventPassedOver {
+		r.hasWaitedOutLease.Store(true)
+	}
+	if t.Judgement.Verdict == properties.Pass && slices.ContainsFunc(t.Judgement.Notes, isLate) {
+		r.hasSeenLateDelivery.Store(true)
+	}
+}
+
+// realWaits keeps what the trials have shown that waited for a real timer. It is safe for concurrent use.
+type realWaits struct {
+	mu                 sync.Mutex
+	confirmed, refuted []string
+}
+
+func (w *realWaits) add(d gate.Decision) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.confirmed, w.refuted = append(w.confirmed, d.Confirmed...), append(w.refuted, d.Refuted...)
+}
+
+// confirmedProperties returns the properties that need no further wait. Once a timer has caused a false violation of a property, a
+// true one says nothing about the next.
+func (w *realWaits) confirmedProperties() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(w.confirmed), func(property string) bool { return slices.Contains(w.refuted, property) })
+}
