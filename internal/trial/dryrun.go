@@ -77,6 +77,9 @@ func (t *trial) placeDryRunOrder(ctx context.Context) error {
 	if err := t.ledgers.Refresh(ctx); err != nil {
 		return err
 	}
+	if err := t.ledgers.CheckTablesOfOperations(ctx, t.launcher.Target.Manifest); err != nil {
+		return err
+	}
 	t.reportProgress()
 	return nil
 }

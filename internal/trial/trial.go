@@ -124,6 +124,9 @@ func (t *trial) run(ctx context.Context, logs string) error {
 	if err := t.ledgers.ReadFinal(ctx); err != nil {
 		return err
 	}
+	if err := t.ledgers.CheckTablesOfOperations(ctx, t.launcher.Target.Manifest); err != nil {
+		return err
+	}
 	if t.recordUnrefusedPoison(); !t.limits.HasFaults && t.dryRun == nil {
 		if err := t.ledgers.RecordSecondWitness(ctx); err != nil {
 			return err

@@ -36,6 +36,20 @@ faults: [{at: 'app.0/postgres "commit" of "update orders" #1 unanswered', do: ki
 	}
 }
 
+func TestChangesMustNameATable(t *testing.T) {
+	t.Parallel()
+	for table, want := range map[string]string{"Orders": "", "ordres": `did you mean "orders"?`, "status": `operations.pay.changes is "status", but`} {
+		t.Run(table, func(t *testing.T) {
+			target := findBuiltin(t, "shop").Target
+			target.Operations = map[string]manifest.Operation{"pay": {Changes: table, Events: []string{"OrderPaid"}}}
+			_, err := prepareRun(t, borrowSession(t), target).try(t.Context(), 0, parseScenario(t, `workload: [{place: {order: o1}}]`))
+			if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+				t.Errorf("got the error %v, want %q", err, want)
+			}
+		})
+	}
+}
+
 func TestTheEffectsOfHandlersAreReadFromTheCommitLog(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string][]string{"handlers": nil, "effect-outside-mark": {properties.AppliedOnce}} {

@@ -158,10 +158,14 @@ func (c *CommitLog) countCallsThatChanged(ctx context.Context, operation, table 
 	if err := c.Err(); err != nil {
 		return nil, &target.TargetError{Stage: target.StageCommitted, What: fmt.Sprintf("%s.changes needs the database's log, but %v", manifest.OperationKey(operation), err), Mend: "write committed in its place, or leave out the server's URL"}
 	}
+	names, err := c.namesInLog(ctx, table)
+	if err != nil {
+		return nil, err
+	}
 	rowsByCall, err := c.rowsByCall(ctx)
 	counts := map[string]int{}
 	for token, rows := range rowsByCall {
-		hasChanged := slices.ContainsFunc(rows, func(row printedChange) bool { return strings.EqualFold(row.Table, table) && !row.IsSame })
+		hasChanged := slices.ContainsFunc(rows, func(row printedChange) bool { return slices.Contains(names, row.Table) && !row.IsSame })
 		if name, order := manifest.SplitToken(token); name == operation && hasChanged {
 			counts[order]++
 		}

@@ -61,7 +61,7 @@ func (r *Finding) judgeUncommittedOperation(f *facts.Facts, token string) {
 		r.addUnknownReason(fmt.Sprintf("%s and the query of %s never showed that operation, but %s", event, operation.Name, unread))
 	case !f.Operations.WroteEvent(token): // a background task has made the event, and its type is the same
 	case f.Operations.ChangedTableOfQuery(token) && (operation.Rival != "" || f.Operations.WasOverwritten(token)):
-	case f.Operations.ChangedBusinessRow(token) && !operation.IsQueryProven:
+	case !operation.IsQueryProven && slices.ContainsFunc(f.Operations.Copies(token), f.Operations.ChangedBusinessRow): // a repeat may change nothing
 		r.addUnknownReason(fmt.Sprintf("%s and the query of %s never showed that operation, but the app changed rows for it: correct that query", event, operation.Name))
 	default:
 		r.addViolation(Violation{Summary: event + ", which never committed", Order: token, EventID: entries[0].EventID, Handler: entries[0].Handler}, func() []string {
