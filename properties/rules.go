@@ -25,6 +25,7 @@ const (
 	NoDeadlock                  = rules.NoDeadlock                  // "no-deadlock"
 	OthersNotHeldUp             = rules.OthersNotHeldUp             // "others-not-held-up"
 	OthersGetNoDuplicates       = rules.OthersGetNoDuplicates       // "others-get-no-duplicates"
+	ReachesAQueue               = rules.ReachesAQueue               // "reaches-a-queue"
 	AlarmFires                  = rules.AlarmFires                  // "alarm-fires"
 )
 

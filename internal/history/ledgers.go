@@ -159,6 +159,9 @@ type Message struct {
 	// Stored is the broker's own name for the message, if the broker has no single sequence of positions. For
 	// Kafka it is the partition and the offset, as in orders-0@41. For SQS it is the message id.
 	Stored string `json:"stored,omitempty"`
+	// UnqueuedAt is set if the message has reached no queue but the harness's own. It is the exchange or the queue that the
+	// publisher has named.
+	UnqueuedAt string `json:"unqueued_at,omitempty"`
 	// Sequence is a sequence number inside the event. The number gives the event's place among the events of the
 	// same order or key.
 	Sequence string `json:"sequence,omitempty"`

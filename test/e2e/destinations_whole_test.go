@@ -95,11 +95,13 @@ type destinationCase struct {
 	target string
 	broker targets.Broker
 	advice []string
+	// lacksQueue means that only the built-in consumer gets the events, which is a warning.
+	lacksQueue bool
 }
 
 func TestDestinationsOnRabbitMQ(t *testing.T) {
 	runDestinationCases(t, "rabbitmq", []destinationCase{
-		{target: "relay-declares-a-direct-exchange"},
+		{target: "relay-declares-a-direct-exchange", lacksQueue: true},
 		{target: "relay-uses-the-default-exchange"},
 		{target: "relay-expects-an-exchange", advice: []string{`the exchange "shop", which does not exist`, "broker: {kind: rabbitmq, topics: [shop]}"}},
 		{target: "relay-expects-an-exchange", broker: targets.Broker{Topics: []string{"shop"}, ExchangeType: "direct"}},
@@ -125,6 +127,13 @@ func runDestinationCases(t *testing.T, kind string, cases []destinationCase) {
 			if c.advice == nil {
 				if err != nil || result.Verdict != properties.Pass {
 					t.Errorf("%s, %v: %v %v", result.Verdict, err, result.Why, result.Properties)
+				}
+				warns := false
+				for _, p := range result.Properties {
+					warns = warns || p.Name == properties.ReachesAQueue && p.Warning
+				}
+				if warns != c.lacksQueue {
+					t.Errorf("%s warns: %t", properties.ReachesAQueue, warns)
 				}
 				return
 			}

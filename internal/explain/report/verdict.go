@@ -54,6 +54,8 @@ func warningPhrase(property string) string {
 		return "stalled on a silent connection"
 	case properties.PositionNeverPassesDelivery:
 		return "confirmed a position before its event was delivered"
+	case properties.ReachesAQueue:
+		return "sent an event that only outboxtest's own queue received"
 	case properties.OthersNotHeldUp:
 		return "let one destination hold up another"
 	case properties.OthersGetNoDuplicates:

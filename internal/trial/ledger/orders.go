@@ -88,6 +88,9 @@ func (o *orderIndex) resolveOrderToken(value string, ids orderByRowID) (string, 
 // parse the event, the entry's Unread field holds the error.
 func (r *Reader) toLogEntry(from broker.Message, part int, e manifest.EventReading) properties.Message {
 	m := properties.Message{Position: from.Sequence, Part: part, Partition: from.Partition, Stored: from.BrokerID}
+	if from.ReachedOnlyHarness {
+		m.UnqueuedAt = from.Topic
+	}
 	if e.Err == nil {
 		_, err := r.orders.findOrderToken(e.Order)
 		e.Err = explainAmbiguousOrderError(err)

@@ -16,6 +16,7 @@ const (
 	AppliedOnce                 = "applied-once"
 	NoStall                     = "no-stall"
 	OKMeansCommitted            = "ok-means-committed"
+	ReachesAQueue               = "reaches-a-queue"
 	TakesOrders                 = "takes-orders"
 	SurvivesSilentConnections   = "survives-silent-connections"
 	ComesToRest                 = "comes-to-rest"
@@ -59,7 +60,7 @@ func All() []Rule {
 		noLostEvent(), noGhostEvent(), appliedOnce(), noStall(), okMeansCommitted(), comesToRest(), takesOrders(),
 		survivesSilentConnections(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded(),
 		oneOwner(), eventMatchesRow(), eventInTransaction(), oneEventPerChange(), everyChangeHasEvent(), eventsInOrder(), noDeadlock(), alarmFires(),
-		othersNotHeldUp(), othersGetNoDuplicates(),
+		othersNotHeldUp(), othersGetNoDuplicates(), reachesAQueue(),
 	}
 }
 

@@ -207,6 +207,8 @@ type Message struct {
 	Data     []byte
 	// StoredAt is when the broker stored the message. It is zero if the broker does not report it.
 	StoredAt time.Time
+	// ReachedOnlyHarness means that the broker had no queue for the message but that of the built-in consumer.
+	ReachedOnlyHarness bool
 }
 
 // Log is a part of the broker's log, from a given sequence number to the current end. It includes every message

@@ -24,6 +24,7 @@ type ledger struct {
 	entries        []ledgerEntry
 	traceMatcher   traceMatcher
 	routingHistory routingHistory
+	ownCopies      ownCopies
 	// lastDeliveryByQueue holds the time of the latest delivery for each queue that has ever had a reader.
 	lastDeliveryByQueue     map[string]time.Time
 	sentMarkerCount         int
@@ -72,6 +73,7 @@ func (l *ledger) handleObserverMessage(d amqp.Delivery) {
 	}
 	l.routingHistory.record(m, queues)
 	l.recordRouting(d, queues)
+	m.ReachedOnlyHarness = l.ownCopies.isOnlyCopy(strings.TrimPrefix(d.RoutingKey, publishTracePrefix), queues)
 	l.recordPublish(ledgerEntry{message: m, isUnroutable: len(queues) == 0})
 }
 

@@ -84,6 +84,7 @@ func isHeaderChangedByBroker(name string) bool {
 // ObservePublish implements [broker.PublishObserver]. It first binds the queues that are to get the message.
 func (s *Stream) ObservePublish(m broker.Message, inTransaction bool) (resolve func(queued bool)) {
 	s.bindQueuesFor(m)
+	s.lookUpQueue(m.Topic)
 	return s.observer.ledger.observePublish(m, inTransaction)
 }
 

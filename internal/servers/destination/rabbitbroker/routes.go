@@ -38,6 +38,7 @@ type routedExchange struct {
 
 // ObserveDeclaration implements [broker.DeclarationObserver].
 func (s *Stream) ObserveDeclaration(d frame.Destination) {
+	s.observer.ledger.withOwnCopies(func(c *ownCopies) { c.noteDeclaration(d) })
 	if d.Kind == frame.Exchange {
 		s.routes.mu.Lock()
 		defer s.routes.mu.Unlock()

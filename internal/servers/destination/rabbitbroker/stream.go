@@ -44,6 +44,7 @@ func (r *RabbitMQ) NewStream(ctx context.Context, l broker.Layout) (broker.Strea
 		s.topics = []string{brokers.DefaultExchange}
 	}
 	s.routes.layout = l
+	s.observer.ledger.watchOwnCopies(l.BuiltinConsumerQueue, s.topics.Literals())
 	if err := errors.Join(s.applyDeliveryLimit(ctx), s.declareLayout()); err != nil {
 		return nil, errors.Join(fmt.Errorf("set up the virtual host %s: %w", v.name, err), v.drop(context.WithoutCancel(ctx)))
 	}
