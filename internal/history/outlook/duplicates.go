@@ -1,6 +1,7 @@
 package outlook
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -199,8 +200,8 @@ func (f *Fold) streakEnd(s *streak) time.Duration {
 
 // endlessDuplicate returns the id of an event that the relays keep publishing although the broker has it, or "".
 func (f *Fold) endlessDuplicate(now time.Duration) (eventID string) {
-	d, most := &f.relays.duplicates, history.MinFailedAttempts-1
-	if d.count <= most || len(f.ledgers.events.missing) > 0 {
+	d, longest := &f.relays.duplicates, &streak{duplicates: history.MinFailedAttempts, firstAt: Indefinitely}
+	if d.count < longest.duplicates || len(f.ledgers.events.missing) > 0 {
 		return ""
 	}
 	for to, s := range d.streaks {
@@ -209,8 +210,9 @@ func (f *Fold) endlessDuplicate(now time.Duration) (eventID string) {
 			counted.firstAt = max(s.firstAt, f.ledgers.pendingLow.reachedAt)
 		}
 		isEndless := now <= f.streakEnd(s) && f.hasLastedTooLong(&counted, d.count, now)
-		if isEndless && (s.duplicates > most || s.duplicates == most && to.eventID < eventID) {
-			eventID, most = to.eventID, s.duplicates
+		// Ids are often random, and a replay should name the same order.
+		if isEndless && cmp.Or(longest.duplicates-s.duplicates, cmp.Compare(s.firstAt, longest.firstAt), cmp.Compare(to.eventID, eventID)) < 0 {
+			eventID, longest = to.eventID, s
 		}
 	}
 	return eventID
@@ -218,7 +220,9 @@ func (f *Fold) endlessDuplicate(now time.Duration) (eventID string) {
 
 // hasLastedTooLong reports whether a streak counts as endless. The count is that of all duplicates which go with it.
 func (f *Fold) hasLastedTooLong(s *streak, count int, now time.Duration) bool {
-	duration, limit := s.lastAt-max(s.firstAt, f.calmSince(now)), f.Limits.shorten(max(endlessDuplicatesTime, f.Limits.TenDeadlines(), deadlinesUntilProbe*f.schedule.period()))
+	const minPeriods, longEnough = 3, 30 * time.Minute // ten periods of a slow schedule would outlast the trial
+	periods := max(minPeriods*f.schedule.period(), min(deadlinesUntilProbe*f.schedule.period(), longEnough))
+	duration, limit := s.lastAt-max(s.firstAt, f.calmSince(now)), f.Limits.shorten(max(endlessDuplicatesTime, f.Limits.TenDeadlines(), periods))
 	return duration >= limit || duration >= f.Limits.Deadline.Time && count >= duplicateFlood
 }
 

@@ -56,7 +56,7 @@ func TestRepeatsAreCountedWhateverTheirIDs(t *testing.T) {
 func TestAScheduledRelayThatSendsInEveryRunGetsAVerdict(t *testing.T) {
 	for isEqual, want := range map[bool]string{true: "e-0", false: ""} {
 		w, runs := newEmptyWorld(t, stated()), 0
-		w.events[0].Trial.Schedule = &history.Schedule{Every: time.Minute, Instances: []string{"relay.0"}}
+		w.events[0].Trial.Schedule = &history.Schedule{Every: 10 * time.Minute, Instances: []string{"relay.0"}}
 		w.fold.Observe(&w.events[0])
 		w.startRelay()
 		w.place("o1")
