@@ -151,11 +151,22 @@ func orderingCells(run *parsedRun, o Options) []Cell {
 			refusals := refusalChooser{run, o}.withEveryRefusal(e)
 			d.addRefusals(refusals[:min(1, len(refusals))]...)
 		}
+		leaveOutLastOrderAtFirstRefusal(d.cells)
 	case run.Name == RunOrderedRelays && len(publishes) > 0 && o.wantsFaultKind(faults.Kill):
 		at := publishes[0].Point(publishes[0].Moments()[0], true)
 		d.addCell(faults.Fault{At: at, Do: faults.Kill, Later: longerThanCommonTimeout}, rankKillBetweenEffects)
 	}
 	return d.cells
+}
+
+// leaveOutLastOrderAtFirstRefusal makes sure that the refusal hits the order with several events. A relay that sends rows side by side
+// may otherwise begin with the other order.
+func leaveOutLastOrderAtFirstRefusal(cells []Cell) {
+	for i, c := range cells {
+		if last := len(c.Scenario.Workload) - 1; c.Fault.Do == faults.Refuse && c.Fault.At.N == 1 {
+			cells[i].Scenario.Workload = c.Scenario.Workload[:last:last]
+		}
+	}
 }
 
 // newOperationChain is [NewChain] for the cells of operations. It prepares the orders of all cells first.

@@ -48,13 +48,38 @@ func judgeUnclaimedOrder(f *facts.Facts) (r Finding) {
 		isOnPublish := history.ServerOf(fault.On) == faults.Broker && history.RoleOf(fault.On) != faults.Consumer
 		return fault.Kind != faults.Cut && fault.Kind != faults.Refuse || !isOnPublish
 	})
-	if hasOnlyPublishFailed && len(f.Trial.Poison)+len(f.History.Probes) == 0 && !f.Trial.Unordered {
+	if hasOnlyPublishFailed && len(f.Trial.Poison) == 0 && !f.Trial.Unordered {
 		for _, call := range f.History.CreatingCalls() {
-			r.judgeArrivalOrder(f, dueArrivalsOf(f, call.Call.Order), func(early, late facts.LogEntry) bool { return wasSentTooEarly(f, early, late) })
+			arrivals := dueArrivalsOf(f, call.Call.Order)
+			if !r.judgeArrivalOrder(f, arrivals, func(early, late facts.LogEntry) bool { return wasSentTooEarly(f, early, late) }) {
+				r.judgeRefusedOvertaker(f, arrivals)
+			}
 		}
 	}
 	r.NotApplicable = len(r.Violations) == 0
 	return r
+}
+
+// judgeRefusedOvertaker finds an event that was sent out of turn, and that only the trial's fault has kept from arriving first. If two
+// events race, a refusal of the first publish then shows it whichever of them wins.
+func (r *Finding) judgeRefusedOvertaker(f *facts.Facts, arrivals []facts.LogEntry) {
+	for i, newer := range arrivals {
+		publishes := f.Traffic.PublishesOf(newer.OrderToken)
+		if len(publishes) == 0 || !publishes[0].Refused() {
+			continue
+		}
+		for _, older := range arrivals[:i] {
+			if wasSentTooEarly(f, newer, older) && publishes[0].First.Seq < f.Traffic.PublishesOf(older.OrderToken)[0].First.Seq {
+				r.addOrderViolation(f, describeOvertaking(newer, older), newer, older)
+				return
+			}
+		}
+	}
+}
+
+func describeOvertaking(early, late facts.LogEntry) string {
+	return fmt.Sprintf("the event of %s%s came before that of %s%s, which had committed earlier",
+		early.OrderToken, inBrackets([]string{early.Type}), late.OrderToken, inBrackets([]string{late.Type}))
 }
 
 // wasSentTooEarly reports whether one publisher has let the first event overtake the second, which had committed earlier.
@@ -66,11 +91,23 @@ func wasSentTooEarly(f *facts.Facts, early, late facts.LogEntry) bool {
 	if len(a) == 0 || len(b) == 0 || early.Partition != late.Partition {
 		return false
 	}
+	// A probe excuses only what follows it. The overtaken event's retry often takes long enough to get one.
+	if probes := f.History.Probes; len(probes) > 0 && !wasAheadBefore(probes[0], a, b) {
+		return false
+	}
 	isOvertaken := a[0].First.Seq <= b[0].First.Seq
 	if !isUndisturbed(f) {
 		isOvertaken = early.Sequence != ""
 	}
 	return a[0].Instance() == b[0].Instance() && isOvertaken
+}
+
+// wasAheadBefore reports whether, before the probe, one event was sent first or was accepted.
+func wasAheadBefore(probe *history.Event, own, other history.Exchanges) bool {
+	return own.Any(func(x *history.Exchange) bool {
+		isAhead := x.First.Seq < other[0].First.Seq || x.Acknowledged()
+		return isAhead && x.First.Seq < probe.Seq
+	})
 }
 
 // dueArrivalsOf returns the first arrivals of the events of an order's committed calls, in the order of the log. It leaves
@@ -102,8 +139,7 @@ func (r *Finding) judgeArrivalOrder(f *facts.Facts, arrivals []facts.LogEntry, c
 			case early.Partition != late.Partition:
 				summary = fmt.Sprintf("the events of %s and %s are in different partitions: nothing keeps them in order", early.OrderToken, late.OrderToken)
 			case committedBefore(f, late.OrderToken, early.OrderToken):
-				summary = fmt.Sprintf("the event of %s%s came before that of %s%s, which had committed earlier",
-					early.OrderToken, inBrackets([]string{early.Type}), late.OrderToken, inBrackets([]string{late.Type}))
+				summary = describeOvertaking(early, late)
 			default:
 				continue
 			}
@@ -152,6 +188,9 @@ func (r *Finding) addOrderViolation(f *facts.Facts, summary string, wrong, other
 			}
 			if e.Sequence != "" {
 				note += ", with the sequence number " + e.Sequence
+			}
+			if sent := f.Traffic.PublishesOf(e.OrderToken); len(sent) > 0 && sent[0].Refused() {
+				note += ", after " + sent[0].Name() + " was refused"
 			}
 			notes = append(notes, note)
 		}

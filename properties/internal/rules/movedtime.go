@@ -75,6 +75,8 @@ func (m MoveReview) realTimeToConfirm(move outlook.Move, rule Rule, v Violation)
 		return 0, false
 	case rule.Name == PerCustomerOrder && slices.ContainsFunc(f.Log.EntriesByOrder[v.Order], isInLogBeforeMove):
 		return 0, false // the newer event had already overtaken the missing one
+	case rule.Name == EventsInOrder && !slices.Contains(f.Trial.Claims, EventsInOrder):
+		return 0, false // the warning counts only what was sent before the first probe
 	case !m.wasMissingBefore(move, v):
 		return move.WaitUntilArrival, true
 	}
