@@ -45,21 +45,31 @@ func TestADuplicateWithoutAFaultIsAWarning(t *testing.T) {
 		}
 	}
 	written := Wire{What: WireReply, Rows: 1, Write: true, Ended: history.EndedCommit}
+	const unprovoked = "although no fault was injected"
 	const soon, late = 500 * time.Millisecond, 3 * time.Second
 	for name, c := range map[string]struct {
 		play func(*builder)
 		want string
 	}{
 		"a sweep races a direct send":    {sendsAfter(soon), "both the app and a relay published"},
-		"a sweep follows a grace period": {sendsAfter(late), ""},
+		"a sweep follows a grace period": {sendsAfter(late), unprovoked},
 		"a direct send follows the mark": {writesAfter(0, written), "the app published the event of o1 twice"},
-		"the app records a timeout":      {writesAfter(soon, written), ""},
-		"the mark fails":                 {writesAfter(0, Wire{What: WireReply, Error: "40001"}), ""},
+		"the app records a timeout":      {writesAfter(soon, written), unprovoked},
+		"the mark fails":                 {writesAfter(0, Wire{What: WireReply, Error: "40001"}), unprovoked},
 		"two polls overlap":              {pollsAfter(soon, "relay.0", false), "the relay published the event of o1 twice"},
-		"a poll follows a timeout":       {pollsAfter(late, "relay.0", false), ""},
+		"a poll follows a timeout":       {pollsAfter(late, "relay.0", false), unprovoked},
 		"a short timeout ends a transaction": {func(b *builder) {
 			b.sql(relay, "begin").readRows("relay.0").publish(broker, "o1").wait(soon).sql(relay, "rollback").readRows("relay.1").publish("relay.1/broker", "o1")
+		}, unprovoked},
+		"the harness has held a publish": {func(b *builder) {
+			b.readRows("relay.0").next(broker, "publish", Wire{What: WireHeld}, Wire{What: WireReleased}, request, reply)
+			sendsAfter(late)(b)
 		}, ""},
+		"the mark of a claimed row fails": {func(b *builder) {
+			b.next(relay, "update outbox", request, written).publish(broker, "o1").next(relay, "update outbox", request, Wire{What: WireReply, Error: "40001"})
+			b.wait(late).readRows("relay.0").publish(broker, "o1")
+		}, unprovoked},
+		"a late copy fails no claim":     {func(b *builder) { sendsAfter(late)(b); b.trial.Claims = []string{OneOwner} }, ""},
 		"two relays claim nothing":       {pollsAfter(late, "relay.1", false), "two relays published"},
 		"a second relay follows a lease": {pollsAfter(soon, "relay.1", true), ""},
 		"the broker drops the duplicate": {func(b *builder) { sendsAfter(soon)(b); b.log = b.log[:1] }, ""},
@@ -135,6 +145,43 @@ func TestOnlyNumberedEventsMustKeepTheirOrderAfterAFailedPublish(t *testing.T) {
 		b.refuse("o1").fault("fired", "cut", broker).fault("healed", "cut", broker).publish(broker, "pay(o1)", "o1").apply("o1", "pay(o1)")
 		b.log[0].Sequence = number
 		wantViolation(t, b.drain(BasisComplete).end(), EventsInOrder, want)
+	}
+}
+
+func TestARefusalShowsARaceWhicheverEventItHits(t *testing.T) {
+	probe := func(b *builder) *builder {
+		return b.add(Event{Kind: history.KindProbe, Probe: &history.Probe{Kind: history.ProbeTime, Role: "relay", Moved: time.Minute, OnClock: true, Decided: history.Decision{Seq: len(b.h)}}})
+	}
+	inOrder := func(b *builder) { b.publish(broker, "o1", "pay(o1)") }
+	for name, c := range map[string]struct {
+		refused string
+		play    func(*builder)
+		want    string
+	}{
+		"the newer event is refused":    {"pay(o1)", inOrder, "came before that of o1"},
+		"the older event is retried":    {"o1", inOrder, ""},
+		"a probe follows the overtaker": {"o1", func(b *builder) { probe(b.publish(broker, "pay(o1)")).publish(broker, "o1") }, "came before that of o1"},
+		"a probe comes first":           {"o1", func(b *builder) { probe(b).publish(broker, "pay(o1)", "o1") }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := placedAndPaid()
+			b.trial.Faults = []string{`cut at relay.0/broker "publish" #1 before`}
+			c.play(b.refuse(c.refused).fault("fired", "cut", broker).fault("healed", "cut", broker))
+			b.log[0].Sequence, b.log[1].Sequence = "1", "1"
+			wantViolation(t, b.apply("o1", "pay(o1)").drain(BasisComplete).end(), EventsInOrder, c.want)
+		})
+	}
+}
+
+func TestEndlessCopiesFailWhateverTheirIDs(t *testing.T) {
+	for content, want := range map[string]string{"": "again and again under new ids", "other": ""} {
+		b := begin("o1").place("o1").relay("o1").apply("o1")
+		b.reading(Ledger{Name: LedgerLog, Log: b.log})
+		for _, id := range strings.Fields("a b c d e") {
+			b.next(broker, "publish", Wire{What: WireRequest, Order: "o1", EventID: id}, reply)
+			b.log = append(b.log, Message{Position: uint64(len(b.log) + 1), Order: "o1", EventID: id, Content: content})
+		}
+		wantViolation(t, b.drain(BasisComplete, func(d *Drain) { d.Restless = "e-o1" }).end(), ComesToRest, want)
 	}
 }
 

@@ -1,6 +1,10 @@
 package history
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
 
 // Likeness is equal for the messages of one request that differ only in their ids and times.
 type Likeness struct{ order, eventType, content string }
@@ -22,4 +26,14 @@ func IDsOfRepeats(log []Message, eventID string) map[string]bool {
 		}
 	}
 	return ids
+}
+
+// OwnDatabaseErrorBetween returns a request of the first publish's sender that the database refused between two publishes, without
+// the harness's doing. It returns nil if there is none.
+func (l Exchanges) OwnDatabaseErrorBetween(first, second *Exchange) *Exchange {
+	return l.First(func(x *Exchange) bool {
+		isOwnError := x.Refused() && x.Answer.Wire.RefusedWith == "" && x.Server() == faults.Postgres
+		isBetween := x.First.Seq > first.First.Seq && x.First.Seq < second.First.Seq
+		return isOwnError && isBetween && x.Instance() == first.Instance()
+	})
 }

@@ -180,7 +180,7 @@ func relatedCauses() [][]string {
 		{"ack-before-effect", "ack-after-error", "auto-ack", "offset-skipped", "taken-before-effect"},
 		{"recorded-before-effect", "redelivery-skipped"},
 		{"stopped-for-good", "stopped-after-error", "idle-after-error", "publishing-stopped", "stopped-after-restart", "channel-not-reopened", "not-subscribed-again"},
-		{"row-not-claimed", "polls-overlap", "two-senders"},
+		{"row-not-claimed", "polls-overlap", "two-senders", "sent-row-taken-again"},
 		{"duplicate-taken-for-error", "duplicate-requeued"},
 		{"event-overtaken", "published-out-of-turn"},
 	}

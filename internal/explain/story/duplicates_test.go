@@ -46,12 +46,30 @@ func TestTheCausesOfDuplicatesAndOfUnstoredEvents(t *testing.T) {
 		}
 		return s.tell(properties.OneOwner, "", "")
 	}
+	resent := func(change string) *Story {
+		s, log := newScript().place("o1").publish("o1", "").mark(), []history.Message{}
+		for _, id := range []string{"eo1", "b", "c", "d", "e", "f"} {
+			s.commit(relayDB, "o1", change)
+			log = append(log, history.Message{Order: "o1", EventID: id})
+		}
+		s.tell(properties.ComesToRest, "", "")
+		history.NewView(s.events).Drain.Drain.Restless = "eo1"
+		reading := history.Event{Seq: len(s.events) + 1, Kind: history.KindLedger, Ledger: &history.Ledger{Name: history.LedgerLog, Log: log, Final: true}}
+		return ExplainViolation(append(s.events, reading), properties.ComesToRest, properties.Violation{Order: "o1", Summary: "again under new ids"})
+	}
+	copied := func(sqlError string) *Story {
+		s := newScript().place("o1").publish("o1", "").ask(relayDB, "update outbox", sqlError).publish("o1", "")
+		s.tell(properties.OneOwner, "", "")
+		return ExplainViolation(s.events, properties.OneOwner, properties.Violation{Order: "o1", Summary: "twice, although no fault was injected"})
+	}
 	for i, c := range []struct {
 		story *Story
 		want  string
 	}{
 		{newScript().place("o1").publish("o1", "").publish("o1", "").tell(properties.OneOwner, "", ""), "polls-overlap"},
 		{sendDirectly(newScript().place("o1"), "eo1").publish("o1", "").tell(properties.OneOwner, "", ""), "two-senders"},
+		{resent("insert outbox"), "sent-row-written-again"}, {resent("insert attempts"), "resent-with-new-ids"},
+		{copied("40001"), "resent-after-database-error"}, {copied(""), "sent-row-taken-again"},
 		{requeued("23505"), "duplicate-taken-for-error"}, {requeued(""), "duplicate-requeued"},
 		{withLines("outbox"), noOutboxRow}, {withLines("lines"), ""},
 		{ackedFirst(false), ackBeforeEffect}, {ackedFirst(true), ""},

@@ -51,3 +51,11 @@ func TestTheIDsInWhichCopiesDifferAreFoundInRows(t *testing.T) {
 		}
 	}
 }
+
+func TestTheContentCanLeaveOutASerialID(t *testing.T) {
+	hash := func(body, id string) string { return contentHashWithoutID(broker.Message{Data: []byte(body)}, id) }
+	first := hash(`{"id":7,"total":78}`, "7")
+	if first != hash(`{"id":8,"total":78}`, "8") || first == hash(`{"id":8,"total":88}`, "8") {
+		t.Error("the hash must ignore the id, and nothing else")
+	}
+}

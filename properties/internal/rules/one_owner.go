@@ -28,9 +28,9 @@ func oneOwner() Rule {
 		Description: "Without faults, each row is published once. It is a violation if the broker accepts one event on one topic from two " +
 			"publishers that read their rows within 200 milliseconds, or that never claim a row. It is one too if a publisher sends the event " +
 			"twice within 900 milliseconds, for two readings of the outbox, or for one and the request. A second reading does not count if the first sender had let go of the row. " +
-			"Anything later may be a retry or a takeover, " +
-			"because a slow machine can end a timeout or a lease. Neither time is more than half the delivery deadline. The " +
-			"violation is a warning, unless the manifest claims the property.",
+			"Neither time is more than half the delivery deadline. The violation is a warning, unless the manifest claims the property. " +
+			"Without the claim, any other copy in a fault-free trial is a warning too, if it follows the service's own database error, or if the harness " +
+			"has delayed nothing and the publishers have no leases. Such a copy never fails the claim, because a slow machine can end a timeout.",
 		MayNotApply: true,
 		Warns:       true,
 		NeedsBroker: true,
@@ -52,11 +52,16 @@ func judgeOwners(f *facts.Facts) (r Finding) {
 	}
 	j := newOwnerJudge(f)
 	for _, order := range f.Trial.Orders {
-		first, second, eventID := j.findRivalPublishes(order)
+		first, second, eventID := j.findCopies(order, j.areRivals)
+		circumstance := "although nothing had failed"
+		if first == nil && f.Log.CountEventIDs(order) < len(f.Log.EntriesByOrder[order]) && !isRestless(f) {
+			first, second, eventID = j.findCopies(order, j.isUnprovokedCopy)
+			circumstance = "although no fault was injected"
+		}
 		if first == nil {
 			continue
 		}
-		r.addViolation(Violation{Summary: describeDuplicate(f, first, second, order), Order: order, EventID: eventID}, func() []string {
+		r.addViolation(Violation{Summary: describeDuplicate(f, first, second, order, circumstance), Order: order, EventID: eventID}, func() []string {
 			a, b := j.readsOf(first, order), j.readsOf(second, order)
 			return evidence.Lines(f, order, eventID, []string{
 				fmt.Sprintf("%s %s sent the event in %s", first.Instance(), a, first.Name()),
@@ -68,7 +73,12 @@ func judgeOwners(f *facts.Facts) (r Finding) {
 	return r
 }
 
-func describeDuplicate(f *facts.Facts, first, second *history.Exchange, order string) string {
+// isRestless reports whether the copies never ended, which is for comes-to-rest to report.
+func isRestless(f *facts.Facts) bool {
+	return f.History.Drain != nil && f.History.Drain.Drain.Restless != ""
+}
+
+func describeDuplicate(f *facts.Facts, first, second *history.Exchange, order, circumstance string) string {
 	text := "two relays published the event of " + order
 	switch {
 	case first.Instance() == second.Instance():
@@ -78,7 +88,7 @@ func describeDuplicate(f *facts.Facts, first, second *history.Exchange, order st
 	case first.Role() == faults.App:
 		text = "two instances of the app published the event of " + order
 	}
-	if text += ", although nothing had failed"; brokers.Of(f.Trial.Destination).TakesMail {
+	if text += ", " + circumstance; brokers.Of(f.Trial.Destination).TakesMail {
 		text += ", so a person gets the mail twice"
 	}
 	return text
@@ -125,8 +135,8 @@ func takesRows(f *facts.Facts, x *history.Exchange) bool {
 
 func endOfRead(x *history.Exchange) *history.Event { return cmp.Or(x.Reply, x.Push) }
 
-// findRivalPublishes returns two publishes of one event of the order whose senders held the row at once, or nil.
-func (j ownerJudge) findRivalPublishes(order string) (first, second *history.Exchange, eventID string) {
+// findCopies returns two accepted publishes of one event of the order that count, or nil.
+func (j ownerJudge) findCopies(order string, counts func(first, second *history.Exchange, event history.Carried) bool) (first, second *history.Exchange, eventID string) {
 	type copyOfEvent struct{ eventID, route string }
 	const maxCopies = 8 // a relay that never comes to rest makes thousands
 	earlierByCopy := map[copyOfEvent]history.Exchanges{}
@@ -139,7 +149,7 @@ func (j ownerJudge) findRivalPublishes(order string) (first, second *history.Exc
 			if event.Order != order || len(earlierByCopy[key]) == maxCopies {
 				continue
 			}
-			if rival := earlierByCopy[key].First(func(earlier *history.Exchange) bool { return j.areRivals(earlier, x, event) }); rival != nil {
+			if rival := earlierByCopy[key].First(func(earlier *history.Exchange) bool { return counts(earlier, x, event) }); rival != nil {
 				return rival, x, event.EventID
 			}
 			earlierByCopy[key] = append(earlierByCopy[key], x)
