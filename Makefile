@@ -1,6 +1,11 @@
+# With CLOCK=skip, `make build`, `make recall` and `make soak` put the built-in targets on the clock that skips. The first such build
+# compiles all dependencies once more. The two measurements then fail if the clock does not skip.
+CLOCK ?=
+$(if $(filter-out skip,$(CLOCK)),$(error CLOCK is either skip or empty))
+
 # Inlining and debug information take about a third of a cold build. These targets do without them, and so share one build.
 # The benchmarks, `make whole` and a release use the compiler's defaults.
-QUICK_BUILDS := run install test test-short test-more test-browser test-own-engine sweep-reference install-check lint api
+QUICK_BUILDS := run install test test-short test-more test-browser test-own-engine sweep-reference install-check lint api $(if $(CLOCK),build recall soak)
 QUICK_GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) '-gcflags=all=-l -dwarf=false' -ldflags=-s
 $(QUICK_BUILDS): export GOFLAGS := $(QUICK_GOFLAGS)
 
@@ -190,12 +195,17 @@ bench-search: ## how many trials until each mutant is caught: sweep, random mome
 	go test -run '^$$' -bench Search -benchtime 1x -timeout 12h ./test/e2e
 
 .PHONY: soak
-soak: build ## sweep every reference on NATS and run SOAK random scenarios from SEED; all must pass
+soak: build ## sweep every reference on NATS and run SOAK random scenarios from SEED; all must pass. It takes CLOCK=skip
 	@set -e; references=$$($(call on_nats,pass)); \
 	[ -n "$$references" ] || { echo "outboxtest list names no reference"; exit 1; }; \
+	result=$$(mktemp); trap 'rm -f "$$result"' EXIT; \
 	status=0; for reference in $$references; do \
 		echo "$$reference: a sweep and $(SOAK) random scenarios of seed $(SEED)"; \
-		./outboxtest run $$reference --explore-trials $(SOAK) --seed $(SEED) || status=1; \
+		: > "$$result"; \
+		./outboxtest run $$reference --explore-trials $(SOAK) --seed $(SEED) --json "$$result" || status=1; \
+		if [ -n '$(CLOCK)' ] && { grep '"why_real"' "$$result" || ! grep -q '"skipped_seconds"' "$$result"; }; then \
+			echo "$$reference: the clock did not skip"; status=1; \
+		fi; \
 	done; exit $$status
 
 .PHONY: replays
@@ -233,8 +243,8 @@ findings: build ## replay each finding and its fix, and update targets/thirdpart
 	$(record) -findings -only '$(NAME)' $(if $(MISSING),-missing) $(if $(ONCE),-once) -- $(FINDINGS)
 
 .PHONY: recall
-recall: build ## which known bugs --quick and the whole sweep find; updates targets/thirdparty/recall.md. It measures the mutants, or NAME=losses, all, none, river; DEPTH=whole
-	$(record) -recall -only '$(NAME)' -depth '$(DEPTH)' -- $(RECALL)
+recall: build ## which known bugs --quick and the whole sweep find; updates targets/thirdparty/recall.md. It measures the mutants, or NAME=losses, all, none, river; DEPTH=whole; CLOCK=skip
+	$(record) -recall -only '$(NAME)' -depth '$(DEPTH)' $(if $(CLOCK),-must-skip) -- $(RECALL)
 
 .PHONY: picture
 picture: build ## update the README's picture of the HTML report; needs Chromium
@@ -262,7 +272,7 @@ busy: ## run the main job on an overloaded machine; the verdicts must stay the s
 
 .PHONY: build
 build: ## build the command as ./outboxtest
-	go build -o outboxtest ./cmd/outboxtest
+	$(if $(CLOCK),go run ./tools/clockbuild,go build) -o outboxtest ./cmd/outboxtest
 
 .PHONY: release
 release: ## build and test the archives and the container image of this commit, in dist/; ARCHIVES=linux-amd64 for one system

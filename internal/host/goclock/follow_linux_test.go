@@ -135,3 +135,14 @@ func TestAToolchainInTheModuleCache(t *testing.T) {
 	check(t, os.Symlink(strings.TrimSpace(string(root)), downloaded))
 	wantToFollow(t, build(t, "go build -o $OUT", "GOMODCACHE="+modules, "GOROOT="+downloaded, "PATH="+downloaded+"/bin:"+os.Getenv("PATH")))
 }
+
+func TestAProgramShowsWhetherItHasTheOverlay(t *testing.T) {
+	for flags, want := range map[string]bool{"-ldflags=-s": true, "-overlay=": false} {
+		if got := goclock.IsBuiltWithOverlay(build(t, "go build -o $OUT "+flags)); got != want {
+			t.Errorf("with %s the answer is %v", flags, got)
+		}
+	}
+	if goclock.IsBuiltWithOverlay("/proc/self/exe") {
+		t.Error("the text that the function searches for counts as the overlay")
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/outboxtest/outboxtest/internal/host/goclock"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -31,7 +32,7 @@ func (c *Choice) WhyReal() string {
 	return c.whyReal
 }
 
-// WhyTargetNeedsRealClock returns a reason that the manifest alone shows, or "".
+// WhyTargetNeedsRealClock returns a reason that is known before any process starts, or "".
 func WhyTargetNeedsRealClock(t targets.Target) string {
 	processes := []targets.Process{t.App.Process, t.Relay.Process}
 	for _, c := range manifest.ConsumersOf(t.Manifest) {
@@ -43,7 +44,7 @@ func WhyTargetNeedsRealClock(t targets.Target) string {
 	switch {
 	case t.Clock == manifest.ClockReal:
 		return "the manifest asks for it"
-	case len(t.Go) > 0:
+	case len(t.Go) > 0 && !goclock.IsBuiltWithOverlay("/proc/self/exe"):
 		return "the target runs in the harness's own binary"
 	case slices.ContainsFunc(processes, targets.Process.InContainer):
 		return "a part of the target runs in a container"

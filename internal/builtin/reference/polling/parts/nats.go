@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -79,7 +80,23 @@ type natsInbox struct {
 	name, stream  string
 	createsStream bool // create the stream if it is missing
 	client        *natsClient
-	messages      jetstream.MessagesContext
+	messages      natsMessages
+}
+
+// natsMessages is the part of [jetstream.MessagesContext] that an inbox uses.
+type natsMessages interface {
+	Next(...jetstream.NextOpt) (jetstream.Msg, error)
+	Stop()
+}
+
+// singlePulls asks for one message at a time. A continuous pull always expects the server's heartbeats, and those would keep a
+// run off the clock that skips.
+type singlePulls struct{ durable jetstream.Consumer }
+
+func (singlePulls) Stop() {}
+
+func (p singlePulls) Next(...jetstream.NextOpt) (jetstream.Msg, error) {
+	return p.durable.Next(jetstream.FetchMaxWait(500 * time.Millisecond))
 }
 
 func openNATSInbox(name, url, topic string, createsStream bool) (*natsInbox, error) {
@@ -104,7 +121,7 @@ func (i *natsInbox) next(ctx context.Context) (Delivery, error) {
 	switch {
 	case err == nil:
 		return natsDelivery{msg}, nil
-	case ctx.Err() != nil, errors.Is(err, jetstream.ErrNoHeartbeat):
+	case ctx.Err() != nil, errors.Is(err, jetstream.ErrNoHeartbeat), errors.Is(err, nats.ErrTimeout):
 		return nil, nil
 	default:
 		i.messages.Stop()
@@ -130,6 +147,10 @@ func (i *natsInbox) subscribe(ctx context.Context) error {
 	})
 	if err != nil {
 		return fmt.Errorf("create the durable consumer on the stream %s: %w", i.stream, err)
+	}
+	if os.Getenv("OUTBOXTEST_CLOCK") != "" {
+		i.messages = singlePulls{durable}
+		return nil
 	}
 	i.messages, err = durable.Messages(
 		jetstream.PullMaxMessages(10),
