@@ -38,7 +38,7 @@ func TestEachTrialHasAFreshRedis(t *testing.T) {
 
 func TestALockInRedis(t *testing.T) {
 	for name, c := range map[string]struct{ command, want string }{
-		"it expires":    {"SET row:%d 1 NX EX 8", "no-stall: late"},
+		"it expires":    {"SET row:%d 1 NX EX 600", "no-stall: late"},
 		"it never ends": {"SET row:%d 1 NX", "no-lost-event: lost"},
 	} {
 		if leftToWhole(name) {
