@@ -9,7 +9,7 @@ import (
 )
 
 // A relay whose mark always fails republishes for ever and violates comes-to-rest, with or without a pending
-// query. A relay whose mark fails ten times passes.
+// query. A relay whose mark fails ten times only gets a warning for its copies.
 func TestAnOutboxComesToRest(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -19,7 +19,7 @@ func TestAnOutboxComesToRest(t *testing.T) {
 	}{
 		{"never marked", "false", true, []string{properties.ComesToRest}},
 		{"never marked, without pending", "false", false, []string{properties.ComesToRest}},
-		{"marked late", "nextval('marks') > 10", true, nil},
+		{"marked late", "nextval('marks') > 10", true, []string{properties.OneOwner}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			target := reference(t)
@@ -30,12 +30,13 @@ func TestAnOutboxComesToRest(t *testing.T) {
 			}
 			r := prepareRun(t, borrowSession(t), target)
 			try := r.try
-			if c.want != nil {
+			isEndless := c.want[0] == properties.ComesToRest
+			if isEndless {
 				try = r.recheck
 			}
 			v, err := try(t.Context(), 0, parseScenario(t, oneOrder))
 			wantViolated(t, v, err, c.want...)
-			if c.want != nil && !strings.Contains(judgementText(v), "unmarkable") {
+			if isEndless && !strings.Contains(judgementText(v), "unmarkable") {
 				t.Errorf("the evidence lacks the server's error:\n%s", judgementText(v))
 			}
 		})
