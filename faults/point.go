@@ -159,7 +159,9 @@ func (p Point) Meaning() string {
 }
 
 // Exchange returns the point without its moment.
-func (p Point) Exchange() string { return fmt.Sprintf("%s %s #%d", p.Link, p.Meaning(), p.N) }
+func (p Point) Exchange() string {
+	return p.Link.String() + " " + p.Meaning() + " #" + strconv.Itoa(p.N)
+}
 
 func (p Point) String() string {
 	return p.Exchange() + " " + string(p.Moment)

@@ -7,7 +7,7 @@
 package brokers
 
 import (
-	"slices"
+	"cmp"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -124,11 +124,12 @@ type Setting struct {
 	Default      string
 }
 
-// Find returns the first descriptor that matches.
+// Find returns the first descriptor that matches. It builds no later one, because every view of a history looks one up.
 func Find(matches func(Descriptor) bool) (Descriptor, bool) {
-	all := All()
-	if i := slices.IndexFunc(all, matches); i >= 0 {
-		return all[i], true
+	for _, build := range builders() {
+		if d := build(); matches(d) {
+			return d, true
+		}
 	}
 	return Descriptor{}, false
 }
@@ -136,7 +137,7 @@ func Find(matches func(Descriptor) bool) (Descriptor, bool) {
 // Of returns the descriptor for a manifest's broker.kind. For an empty or unknown kind it returns the descriptor
 // of [Default]. So check a user's input against [Kinds] before you call Of.
 func Of[K ~string](kind K) Descriptor {
-	if d, ok := Find(func(d Descriptor) bool { return d.Kind == Kind(kind) }); ok {
+	if d, ok := Find(func(d Descriptor) bool { return d.Kind == cmp.Or(Kind(kind), Default) }); ok {
 		return d
 	}
 	return Of(Default)

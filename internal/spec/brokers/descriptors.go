@@ -4,15 +4,22 @@ package brokers
 const Default = NATS
 
 // All returns the descriptors of all brokers, in the order in which error messages list them.
-func All() []Descriptor {
-	return []Descriptor{
-		natsDescriptor(),
-		rabbitMQDescriptor(),
-		kafkaDescriptor(),
-		sqsDescriptor(),
-		redisDescriptor(),
-		httpDescriptor(),
-		smtpDescriptor(),
-		noneDescriptor(),
+func All() (all []Descriptor) {
+	for _, build := range builders() {
+		all = append(all, build())
+	}
+	return all
+}
+
+func builders() []func() Descriptor {
+	return []func() Descriptor{
+		natsDescriptor,
+		rabbitMQDescriptor,
+		kafkaDescriptor,
+		sqsDescriptor,
+		redisDescriptor,
+		httpDescriptor,
+		smtpDescriptor,
+		noneDescriptor,
 	}
 }

@@ -61,9 +61,14 @@ func findReadAndListenPoints(h []history.Event, link faults.Link, killedAt int) 
 // publishesEarlierOrder reports whether an order that was placed before the given history index is published after
 // that index.
 func publishesEarlierOrder(h []history.Event, index int) bool {
-	before := history.NewView(h[:index])
+	wasCalled := map[string]bool{}
+	for i := range h[:index] {
+		if call := h[i].Call; call != nil {
+			wasCalled[call.Order] = true
+		}
+	}
 	return slices.ContainsFunc(h[index:], func(e history.Event) bool {
-		return e.Wire != nil && label.KindOf(e.Wire.Label) == label.KindPublish && before.Call(e.Wire.Order) != nil
+		return e.Wire != nil && label.KindOf(e.Wire.Label) == label.KindPublish && wasCalled[e.Wire.Order]
 	})
 }
 

@@ -54,6 +54,9 @@ func (o Options) wantsFaultKind(k faults.Kind) bool {
 
 // wantsPoint reports whether [Options.PointFilter] selects the fault.
 func (o Options) wantsPoint(f faults.Fault) bool {
+	if o.PointFilter == "" {
+		return true
+	}
 	text := f.At.String()
 	if f.On.Role != "" { // the fault hits the link f.On, and f.At only says when the fault fires
 		text = f.On.String()
