@@ -16,15 +16,14 @@ const (
 	TheConnection Span = "the connection"
 	// TheWorkload makes an outage or a downtime last until the app has answered the segment's last order.
 	TheWorkload Span = "the workload"
-	// TheFirstRetries is the short outage. A cut lasts until the sender has made six attempts, or 21 fast ones, and between
-	// [MinShortOutage] and a minute. That holds on both clocks.
+	// TheFirstRetries is the short outage. A cut lasts for thirty delivery deadlines, but at least [MinShortOutage] and at most
+	// a minute. That holds on both clocks.
 	TheFirstRetries Span = "the first retries"
-	// TheRetries is the long outage. A cut lasts until the sender has made 76 attempts, and between [MinLongOutage] and
-	// [MaxOutageForRetries]. If the clock does not skip, it ends as [TheFirstRetries] does.
+	// TheRetries is the long outage. A cut lasts for [MaxOutageForRetries]. If the clock does not skip, it ends as [TheFirstRetries] does.
 	TheRetries Span = "the retries"
 )
 
-// AwaitsRetries reports whether the sender's attempts decide when the fault ends.
+// AwaitsRetries reports whether the fault is an outage that is meant to outlast the sender's retries.
 func (s Span) AwaitsRetries() bool { return s == TheFirstRetries || s == TheRetries }
 
 // Shutdown says how a server ends before it restarts. The zero value is an orderly shutdown.
@@ -57,7 +56,7 @@ func (f Fault) longestDuration() time.Duration {
 	return ForMost
 }
 
-// MaxOutageForRetries is the longest that a cut lasts for [TheRetries].
+// MaxOutageForRetries is how long a cut lasts for [TheRetries].
 const MaxOutageForRetries = 40 * time.Minute
 
 // HasDowntime reports whether the fault can last long enough for an elapse to happen during it.

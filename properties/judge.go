@@ -145,7 +145,7 @@ func Judge(h []Event) Judgement {
 	for _, note := range rules.LateNotes(f) {
 		j.Notes = append(j.Notes, Note{Text: note.Text, Outcome: Late, Fault: note.Fault})
 	}
-	for _, text := range slices.Concat(rules.PoisonNotes(f), rules.GivenUpNotes(f), rules.ParkedNotes(f), rules.StateNotes(f), rules.AlarmNotes(f), f.History.LatestReading(history.LedgerWitness).Unlisted) {
+	for _, text := range slices.Concat(rules.TimerNotes(f), rules.PoisonNotes(f), rules.GivenUpNotes(f), rules.ParkedNotes(f), rules.StateNotes(f), rules.AlarmNotes(f), f.History.LatestReading(history.LedgerWitness).Unlisted) {
 		j.Notes = append(j.Notes, Note{Text: text})
 	}
 	if text := rules.IDOnlyNote(f); text != "" {

@@ -201,6 +201,8 @@ func (t *Trial) EffectQueryNames(table string) bool { return containsWord(t.Effe
 
 // Waits holds the settings that decide how long a trial waits.
 type Waits struct {
+	// Rules is the version of the rules of waiting. The first ones have the version 0.
+	Rules int `json:"rules,omitempty"`
 	// Deadline is the manifest's delivery deadline. Stated is false if the manifest has none, and this is the default.
 	Deadline Promise `json:"deadline"`
 	Stated   bool    `json:"stated,omitempty"`
@@ -396,6 +398,8 @@ type Drain struct {
 	Requeued string `json:"requeued,omitempty"`
 	// Looping is the instance whose crash loop ended the wait.
 	Looping string `json:"looping,omitempty"`
+	// AtLimit means that the wait has taken all the real time that a trial may take.
+	AtLimit bool `json:"at_limit,omitempty"`
 	// Decided is the point of the history at which the harness stopped waiting. It is nil after a crash loop, and in
 	// the history of a release that had no probes.
 	Decided *Decision `json:"decided,omitempty"`

@@ -121,7 +121,7 @@ func (j *fakeJob) Execute(_ context.Context, s scenario.Scenario, _ *properties.
 			events = append(events, properties.Event{Kind: properties.KindFault, Fault: &properties.Fault{Index: i, Do: string(f.Do), What: history.FaultFired}})
 		}
 		if f.Lasts == faults.TheRetries {
-			events = append(events, properties.Event{At: faults.MinLongOutage, Kind: properties.KindFault, Fault: &properties.Fault{Index: i, Do: string(f.Do), What: history.FaultHealed}})
+			events = append(events, properties.Event{At: faults.MaxOutageForRetries, Kind: properties.KindFault, Fault: &properties.Fault{Index: i, Do: string(f.Do), What: history.FaultHealed}})
 		}
 	}
 	events = append(events, properties.Event{Segment: len(j.judgements)}) // tells judge which trial this is

@@ -13,7 +13,7 @@ import (
 )
 
 func TestTheLongOutageCountsOnlyIfItWasLong(t *testing.T) {
-	for lasted, want := range map[time.Duration]string{time.Minute: report.ReasonNoLongOutage, faults.MinLongOutage: ""} {
+	for lasted, want := range map[time.Duration]string{time.Minute: report.ReasonNoLongOutage, faults.MaxOutageForRetries: ""} {
 		view := history.NewView([]history.Event{
 			{At: time.Second, Fault: &history.Fault{What: history.FaultFired}}, {At: time.Second + lasted, Fault: &history.Fault{What: history.FaultHealed}},
 		})

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -112,5 +114,15 @@ func (r *Run) describeClock() *report.Clock {
 	if r.Servers.Clock == nil {
 		return nil
 	}
-	return &report.Clock{WhyReal: r.Servers.Clock.WhyReal(), SkippedSeconds: time.Duration(r.skippedTime.Load()).Seconds()}
+	return &report.Clock{WhyReal: r.Servers.Clock.WhyReal(), SkippedSeconds: time.Duration(r.skippedTime.Load()).Seconds(), OutageSeconds: r.longestOutage().Seconds()}
+}
+
+func (r *Run) longestOutage() (longest time.Duration) {
+	lengthBySpan := map[faults.Span]time.Duration{faults.TheFirstRetries: outlook.ShortOutage(r.Target.Drain.Time()), faults.TheRetries: faults.MaxOutageForRetries}
+	for _, c := range r.coverage.singleFaultCells {
+		if r.coverage.cellByName[c.String()].Status == report.Exercised {
+			longest = max(longest, lengthBySpan[c.Fault.Lasts])
+		}
+	}
+	return longest
 }

@@ -165,7 +165,7 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 
 // whyFaultWasAnother returns a reason if the cell's fault, which has this index, has fired and was not the planned one.
 func whyFaultWasAnother(c plan.Cell, v *history.View, faultIndex int) string {
-	if c.Fault.Lasts == faults.TheRetries && history.DurationOfFault(v.Events, faultIndex) < faults.MinLongOutage {
+	if c.Fault.Lasts == faults.TheRetries && history.DurationOfFault(v.Events, faultIndex) < faults.MaxOutageForRetries {
 		return report.ReasonNoLongOutage
 	}
 	if !c.ServesOrder {

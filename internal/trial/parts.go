@@ -25,6 +25,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/trial/workload"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
+	"github.com/outboxtest/outboxtest/targets"
 )
 
 // recheckStepDelay is an extra wait before each order, about as long as a few polls of a relay. Only every second
@@ -33,16 +34,21 @@ import (
 // slower machine.
 const recheckStepDelay = 150 * time.Millisecond
 
+// LimitsFor returns the settings that decide how long a trial waits, as far as they do not depend on its servers.
+func LimitsFor(m targets.Target, s scenario.Scenario, o Options) outlook.Limits {
+	return outlook.Limits{HasFaults: len(s.AllFaults())+len(s.PoisonOrders()) > 0, Waits: history.Waits{
+		Rules: outlook.RulesVersion, Deadline: history.Promise{Polls: m.Drain.Polls, Time: m.Drain.Time()}, Stated: m.Drain.IsStated(),
+		Recheck: o.IsRecheck, FullAckTimeout: o.UseFullAckTimeout, MoveTimeEarly: o.MoveTimeEarly, RealTime: o.RealTime, HasBulk: s.HasBulk(),
+	}}
+}
+
 // createComponentsWithoutServers creates the components of the trial that need no server, such as the recorder. The history's clock
 // starts here.
 func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err error) {
 	l := j.launcher
 	t.launcher = l
-	t.limits = outlook.Limits{HasFaults: len(t.scenario.AllFaults())+len(t.scenario.PoisonOrders()) > 0, Waits: history.Waits{
-		Deadline: history.Promise{Polls: l.Target.Drain.Polls, Time: l.Target.Drain.Time()}, Stated: l.Target.Drain.IsStated(),
-		Recheck: t.options.IsRecheck, FullAckTimeout: t.options.UseFullAckTimeout, MoveTimeEarly: t.options.MoveTimeEarly, RealTime: t.options.RealTime,
-		ConnectsOnDemand: l.Stack.Broker.Descriptor().ConnectsOnDemand, DryRun: t.dryRun != nil, HasBulk: t.scenario.HasBulk(),
-	}}
+	t.limits = LimitsFor(l.Target, t.scenario, t.options)
+	t.limits.ConnectsOnDemand, t.limits.DryRun = l.Stack.Broker.Descriptor().ConnectsOnDemand, t.dryRun != nil
 	if t.limits.DryRun || j.cannotBeJudged != nil && !t.limits.HasFaults {
 		t.notes = &notes.Collector{IsDryRun: t.limits.DryRun}
 	}

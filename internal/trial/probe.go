@@ -59,9 +59,7 @@ func spareOrders(s scenario.Scenario, count int) (spare []string) {
 // Probe carries out the probe that the outlook calls for.
 func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	probe := o.Probe
-	// Each step of the clock is followed by a wait. That wait would be real while the broker is at work.
-	isBrokerAtWork := recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.Pace().IsBrokerAtWork() })
-	if probe.Kind == history.ProbeTime && !isBrokerAtWork && p.Skipper.CanPass(ctx, probe.Moved) {
+	if probe.Kind == history.ProbeTime && p.Skipper.CanProbe(ctx, probe.Moved) {
 		return p.passTime(ctx, probe)
 	} else if probe.Kind == history.ProbeTime {
 		return p.moveTime(ctx, probe)

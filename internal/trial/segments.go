@@ -41,7 +41,7 @@ func (t *trial) playSegments(ctx context.Context) error {
 			t.segmentSkipReason = fmt.Sprintf("segment %d %s, and the later segments were left out", at, t.explainIncompleteSegment(result))
 			t.isDrainResultRecorded = !drained && (result.Basis != properties.BasisNone || result.Looping != "")
 			if !t.isDrainResultRecorded { // a forced redelivery is kept, because the trial is then retried without one
-				result = properties.Drain{Basis: properties.BasisNone, Why: t.segmentSkipReason, Hastened: result.Hastened}
+				result = properties.Drain{Basis: properties.BasisNone, Why: t.segmentSkipReason, Hastened: result.Hastened, AtLimit: result.AtLimit}
 			}
 			t.recordDrain(result)
 			return nil

@@ -224,12 +224,12 @@ func (t *trial) recordHistoryHeader() {
 		head.Handlers, head.Footprints = h.Names, h.Effects
 		head.EffectQuery = h.Applied + strings.Join(slices.Sorted(maps.Values(h.Effects)), ", ")
 	}
-	writeScenarioToHeader(head, t.scenario)
+	WriteScenarioToHeader(head, t.scenario)
 	t.recorder.Add(properties.Event{Kind: properties.KindTrial, Trial: head})
 }
 
-// writeScenarioToHeader writes the scenario's orders and faults into head, the first event of a history.
-func writeScenarioToHeader(head *properties.Trial, s scenario.Scenario) {
+// WriteScenarioToHeader writes the scenario's orders and faults into head, the first event of a history.
+func WriteScenarioToHeader(head *properties.Trial, s scenario.Scenario) {
 	head.Orders, head.Aborts = s.Orders()
 	head.Poison, head.Faults = s.PoisonOrders(), nil
 	for _, f := range s.AllFaults() {
@@ -245,7 +245,7 @@ func (t *trial) finishHistory() []properties.Event {
 	}
 	t.recorder.Add(properties.Event{Kind: properties.KindEnd})
 	events := t.recorder.History()
-	writeScenarioToHeader(events[0].Trial, t.playedScenario())
+	WriteScenarioToHeader(events[0].Trial, t.playedScenario())
 	events[0].Trial.Orders = slices.Concat(withOperations(events[0].Trial.Orders, t.commitLog.Operations), t.trafficOrders[:t.placedTrafficCount], t.prober.PlacedOrders)
 	for _, e := range events {
 		t.ledgers.ResolveOrderTokens(e)

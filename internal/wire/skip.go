@@ -21,6 +21,8 @@ type SkipRoom struct {
 	Arrivals int
 	// MayAwaitBroker means that a broker may owe an answer which is no exchange, as in a handshake.
 	MayAwaitBroker bool
+	// HasLongPoll means that the next step has to wait for a broker's answer, which comes by the real clock.
+	HasLongPoll bool
 	// WhyNever is set if a client rules out any skip.
 	WhyNever string
 }
@@ -115,6 +117,7 @@ func (r *SkipRoom) limitBy(c *conn) {
 		}
 		if pace.MaxQuiet > 0 && (c.hasClientLastWord || !pace.IsOnlyForRequests) {
 			r.Now, r.Usual = min(r.Now, max(0, pace.MaxQuiet-c.skippedWhileQuiet)), min(r.Usual, pace.MaxQuiet)
+			r.HasLongPoll = r.HasLongPoll || pace.IsOnlyForRequests
 		}
 	}
 }

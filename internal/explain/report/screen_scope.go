@@ -100,7 +100,7 @@ func (r Result) untestedFaults() (parts []string) {
 		return []string{"the remaining faults, because " + ReasonStopped}
 	}
 	if LongOutageLine(r) != "" {
-		parts = append(parts, "an outage of ten minutes, because the clock could not skip")
+		parts = append(parts, "an outage of 40 minutes, because the clock could not skip")
 	}
 	if r.Quick != nil {
 		parts = append(parts, "what --quick leaves out, such as silent connections, pauses, races and most outages")

@@ -89,7 +89,7 @@ func TestACommonCallerIsShownOnce(t *testing.T) {
 }
 
 func TestEveryFormatNamesAnUntestedLongOutage(t *testing.T) {
-	const notice = "outage of ten minutes"
+	const notice = "outage of 40 minutes"
 	for _, write := range []func(io.Writer, Result) error{writePlainScreen, writeLongText, WriteJUnit, WriteHTML, WriteMarkdown} {
 		if text := writtenBy(t, write, withoutLongOutage()); !strings.Contains(text, notice) || strings.Contains(writtenBy(t, write, passed()), notice) {
 			t.Errorf("the notice must be in this report, and not in its twin:\n%s", text)

@@ -82,5 +82,7 @@ func rulesForOtherDestinations() []causeRule {
 			"Give each destination rows or a worker of its own, and go on with the others after a failure."}},
 		{properties.OthersGetNoDuplicates, always, Cause{"retry-to-all-destinations", "After a failure at one destination, the publisher sends the event to the others again.",
 			"Record each destination's acknowledgement, and retry only where it is missing."}},
+		{properties.ReachesAQueue, always, Cause{"no-queue-for-event", "No queue of the service or the manifest gets the event.",
+			"Correct the queue's name or binding, and publish with mandatory. List another team's queue under broker.queues, and its exchange under broker.topics."}},
 	}
 }

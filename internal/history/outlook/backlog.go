@@ -94,30 +94,12 @@ func countHeld(consumers []history.Backlog) (n int64) {
 	return n
 }
 
-// awaitProgress goes on waiting while the role works through a backlog, whatever probes have come before.
-func (w waitRules) awaitProgress(role faults.Role) {
-	if w.hasBacklog() {
-		w.until(w.ledgers.debtsOf(role).changedAt+w.Limits.deadlines(deadlinesAfterProbe), "the "+string(role)+" is still working through the backlog")
+// backlogEnd returns until when the role counts as working through a backlog, whatever probes have come before.
+func (f *Fold) backlogEnd(role faults.Role) time.Duration {
+	if !f.hasBacklog() {
+		return 0
 	}
-}
-
-// awaitSlowPoll waits for a poll that a large backlog has made slow, and then for its events. Only the polls that begin
-// by the time end count, so a relay whose polls keep timing out gains just one of them.
-func (w waitRules) awaitSlowPoll(end time.Duration) {
-	if !w.Limits.HasBulk {
-		return
-	}
-	const why = "a poll may take long with a large backlog"
-	for _, open := range w.relays.openRequestsByConn {
-		for _, sentAt := range open.sentAtBy {
-			if sentAt <= end && history.ServerOf(open.link) == faults.Postgres {
-				w.until(sentAt+w.Limits.shorten(callTime), why)
-			}
-		}
-	}
-	if at := w.backlog.slowReplyAt; at > 0 {
-		w.until(min(at, end+w.Limits.shorten(callTime))+w.Limits.deadlines(deadlinesAfterProbe), why)
-	}
+	return f.ledgers.debtsOf(role).changedAt + f.Limits.deadlines(deadlinesAfterProbe)
 }
 
 // hasStalledTooOften reports whether the machine is too busy for a verdict. The stalls before the last progress on a
@@ -157,12 +139,12 @@ func (p *pile) observe(at time.Duration, backlogs []history.Backlog) {
 	}
 }
 
-// awaitPileOfDuplicates waits while the consumers work off the copies that a client has buffered during an outage. A missing effect
-// may lie behind them, and so may an event that a consumer makes. A pile that a relay keeps filling would never end.
-func (w waitRules) awaitPileOfDuplicates(n int) {
-	l := &w.ledgers
-	isRefilled := l.pile.shrankAt <= w.relays.duplicates.lastAt()+w.Limits.Deadline.Time
-	if !isRefilled && !w.Limits.HasBulk && len(l.effects.missing) > 0 {
-		w.until(l.pile.shrankAt+w.Limits.deadlines(n), "the consumers are still working through duplicates")
+// pileShrankAt returns when the consumers last worked off one of the copies that a client has buffered during an outage, or 0. A missing
+// effect may lie behind them, and so may an event that a consumer makes. A pile that a relay keeps filling would never end.
+func (f *Fold) pileShrankAt() time.Duration {
+	l := &f.ledgers
+	if f.Limits.HasBulk || len(l.effects.missing) == 0 || l.pile.shrankAt <= f.relays.duplicates.lastAt()+f.Limits.Deadline.Time {
+		return 0
 	}
+	return l.pile.shrankAt
 }

@@ -14,6 +14,7 @@ type consumers struct {
 	connsByInstance     map[string]*brokerConns
 	lastAckAtByInstance map[string]time.Duration
 	lastDeliveryAt      time.Duration
+	lastFaultAt         time.Duration
 	statements          polls
 	requeues            requeues
 	// applyDelay is the time from a consumer's acknowledgement to its effect in the fault-free run. It is 0 unless
@@ -39,6 +40,9 @@ func (c *consumers) observe(e *history.Event) {
 	c.requeues.observe(e)
 	if p := e.Process; p != nil && p.What == history.ProcessStarted && c.connsByInstance[p.Instance] != nil {
 		clear(c.connsByInstance[p.Instance].openedAtByOpenConn) // the dead process's connections may linger
+	}
+	if e.Fault != nil && history.RoleOf(e.Fault.On) == faults.Consumer {
+		c.lastFaultAt = e.At
 	}
 	if e.Process != nil || e.Fault != nil || e.Stall != nil {
 		c.statements.interrupt("")
@@ -129,12 +133,22 @@ func (f *Fold) ShouldForceRedelivery(now time.Duration, duringFault bool) bool {
 	return now-max(since, f.ledgers.consumersChangedAt) >= ForcedRedeliveryDelay
 }
 
-// timeToTakeOver returns how long the consumers may need to fetch back a message that no timer of the broker redelivers. The
-// harness cannot do that for them, and only the second delivery shows whether they apply it twice.
-func (f *Fold) timeToTakeOver() time.Duration {
-	broker := &f.ledgers.broker
-	if !f.Limits.HasFaults || !slices.ContainsFunc(broker.Broker, func(b history.Backlog) bool { return b.Untimed && b.Unacked > 0 }) {
+// mustBeClaimed reports whether a consumer has got a message that no timer of the broker redelivers.
+func (l *ledgers) mustBeClaimed() bool {
+	return slices.ContainsFunc(l.broker.Broker, func(b history.Backlog) bool { return b.Untimed && b.Unacked > 0 })
+}
+
+// timeToTakeOver returns how long the consumers may need to fetch back such a message. The harness cannot do that for them, and only the
+// second delivery shows whether they apply it twice.
+func (f *Fold) timeToTakeOver(now time.Duration) time.Duration {
+	if !f.Limits.HasFaults || !f.ledgers.mustBeClaimed() {
 		return 0
 	}
-	return min(broker.Delay, LongestRealWait)
+	switch {
+	case f.Limits.Stated || f.consumers.lastFaultAt <= f.segmentAt:
+		return min(f.ledgers.broker.Delay, LongestRealWait)
+	case f.clock.isSkipping(now):
+		return LongestLease
+	}
+	return claimTime
 }

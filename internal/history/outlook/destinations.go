@@ -42,7 +42,7 @@ func (l *ledgers) observeFurtherLogs(at time.Duration, reading *history.Ledger) 
 
 func (l *ledgers) addFurtherEvent(at time.Duration, d *furtherLog, order string, event typedEvent) {
 	// One destination may get a whole backlog before the next one gets anything.
-	isProgress := !d.eventsByOrder[order][event] && d.lacks(order, l.operationByToken[order])
+	isProgress := !d.eventsByOrder[order][event] && d.lacks(order, l.operationByToken[order]) && l.repeats.at(d.Server).originalByID[event.id] == ""
 	if isProgress && l.events.missing[Item{Order: order}] {
 		l.events.changedAt = at
 	}

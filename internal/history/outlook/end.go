@@ -1,8 +1,8 @@
 package outlook
 
 import (
-	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,38 +11,53 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
-// overallTimeout returns how long a wait may go on without any progress. It is longer than all reasons that have an
-// end, so it only ends the reasons that have none.
+// overallTimeout returns how long a reason without an end may last while nothing makes progress.
 func (f *Fold) overallTimeout() time.Duration {
-	h, broker := &f.health, &f.ledgers.broker
-	timeout := max(minOverallTime, 2*f.Limits.TenDeadlines(), 3*broker.AckTimeout) + h.longestStartTimeout() + h.crashLoopTime
-	timeout += min(broker.Delay, LongestRealWait) + min(time.Duration(f.Limits.Deadline.Polls)*f.relays.polls.interval, LongestRealWait)
-	timeout += f.Limits.RealTime.For + outageBackoffFactor*h.longestOutage + max(h.timeToNoticeSilence(f.publisher), h.timeToNoticeSilence(faults.Consumer))
-	timeout += (deadlinesUntilProbe + 1) * min(f.schedule.period(), LongestRealWait)
+	h := &f.health
+	timeout := max(minOverallTime, 2*f.Limits.TenDeadlines(), 3*f.ledgers.broker.AckTimeout) + h.longestStartTimeout() + h.crashLoopTime
 	if f.ledgers.hasOpenBrokerTransaction {
 		timeout += brokerTransactionTime
-	}
-	if q := cmp.Or(f.openInquiry(f.publisher), f.openInquiry(faults.Consumer)); q != nil {
-		timeout += 2*slowTimerTime + LongestRealWait
 	}
 	return timeout
 }
 
-func (f *Fold) hasTimedOut(now time.Duration) bool {
-	since := max(f.lastStepAt, f.health.lastFaultAt, f.ledgers.events.changedAt, f.ledgers.effects.changedAt)
+// hasTimedOut reports whether a fault, a start or a transaction has kept the deadlines from running for too long. All other reasons
+// end by themselves, or at the trial's limit.
+func (f *Fold) hasTimedOut(r *reasons) bool {
+	isBlocking := func(r Reason) bool {
+		return r.Until == Indefinitely && (r.Name == Unhealthy || r.Name == OpenTransaction)
+	}
+	return slices.ContainsFunc(r.list, isBlocking) && f.hasStoodStillTooLong(r.now)
+}
+
+func (f *Fold) hasStoodStillTooLong(now time.Duration) bool {
+	since := max(f.lastStepAt, f.health.lastFaultAt, f.health.firstExitAt, f.ledgers.brokerTransactionAt, f.ledgers.events.changedAt, f.ledgers.effects.changedAt)
 	if len(f.health.firedAtByActiveFault) > 0 { // a scenario says how long its fault lasts
 		return now-since > f.health.longestFault+f.overallTimeout()
 	}
-	return now-since-f.health.stalledSince(since) > f.overallTimeout()
+	return now-max(since, f.health.pauses.end())-f.health.stalledSince(since) > f.overallTimeout()
 }
 
-func (f *Fold) describeTimeout(list []Reason) string {
-	timeout := f.overallTimeout().Round(time.Second)
+// realTimeLimit returns how much real time a wait may take, whatever progress it sees. It ends a trial without a verdict, so it may
+// depend on the machine's speed.
+func (f *Fold) realTimeLimit() time.Duration {
+	limit := max(minRealTimeLimit, deadlinesUntilProbe*f.Limits.TenDeadlines()) + time.Duration(len(f.ledgers.customerByOrder))*realTimePerOrder
+	if f.clock.skipped == 0 { // the scenario or the manifest has asked for these times
+		limit += (1+outageBackoffFactor)*max(f.health.longestOutage, f.health.longestFault) + deadlinesUntilProbe*min(f.schedule.period(), LongestRealWait)
+	}
+	return limit + f.Limits.RealTime.For + f.brokerKeyTime(f.publisher) + f.brokerKeyTime(faults.Consumer) + f.health.longestStartTimeout()
+}
+
+func (f *Fold) hasReachedLimit(now time.Duration) bool {
+	return f.clock.realTime(now)-f.lastOrderInRealTime > f.realTimeLimit()
+}
+
+func (f *Fold) describeTimeout(timeout string, list []Reason) string {
 	if !f.ledgers.isAnythingMissing() {
-		return fmt.Sprintf("every event and effect arrived, but the relays and consumers did not become idle within %v: %s", timeout, Describe(list))
+		return fmt.Sprintf("every event and effect arrived, but the relays and consumers did not become idle within %s: %s", timeout, Describe(list))
 	}
 	events, effects := f.CountMissing()
-	return fmt.Sprintf("after %v, %d orders had no event and %d effects were missing, and %s", timeout, events, effects, Describe(list))
+	return fmt.Sprintf("after %s, %d orders had no event and %d effects were missing, and %s", timeout, events, effects, Describe(list))
 }
 
 // CountMissing returns the number of committed orders that lack an event, and the number of missing effects.
@@ -73,7 +88,7 @@ func (f *Fold) describeWait(o Outlook, now time.Duration) history.Drain {
 	}
 	d.Hastened, d.Decided = f.consumers.shortenedAckTimeout, &o.Decided
 	if o.Step == GiveUp {
-		d.Basis, d.Why = history.BasisNone, o.Why
+		d.Basis, d.Why, d.AtLimit = history.BasisNone, o.Why, f.hasReachedLimit(now)
 	} else {
 		d.Restless, d.Requeued = f.endlessDuplicate(now), f.endlessRequeue(now)
 	}

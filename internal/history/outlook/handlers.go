@@ -57,19 +57,22 @@ func (l *ledgers) forgetLostEffects(at time.Duration, log []history.Message) {
 	}
 }
 
-// awaitSecondRuns waits for a handler that may run again after a fault. Unlike a second publish, that is a violation.
-func (w waitRules) awaitSecondRuns() {
-	const why = "a handler may run again for an event that was not marked as handled"
-	l, since := &w.ledgers, max(w.calmSince(w.now), w.health.atWorkSince(w.publisher))
-	switch longest := since + w.Limits.shorten(slowTimerTime); {
-	case !l.handlers.exist():
-	case l.handlers.hasTimePassed && l.isSomethingPending() && !w.Limits.Stated: // a timer may still free the old claims
-		w.until(longest, why)
-	case l.handlers.hasTimePassed: // a pending query easily overlooks the rows that a dead relay has claimed
-		w.until(min(w.relays.polls.endOfNextRound(since), longest)+w.Limits.deadlines(1), why)
-	case !l.isNothingPending() && w.relays.any(func(in *relay) bool { return in.interruptedAt > 0 }):
-		w.until(since+w.Limits.deadlines(1), why)
+// secondRunsEnd covers a handler that may run again after a fault. Unlike a second publish, that is a violation.
+func (w waitRules) secondRunsEnd() time.Duration {
+	l := &w.ledgers
+	if !l.handlers.exist() {
+		return 0
 	}
+	since := max(w.calmSince(w.now), w.health.atWorkSince(w.publisher))
+	switch longest := since + w.Limits.shorten(slowTimerTime); {
+	case l.handlers.hasTimePassed && l.isSomethingPending() && !w.Limits.Stated: // a timer may still free the old claims
+		return longest
+	case l.handlers.hasTimePassed: // a pending query easily overlooks the rows that a dead relay has claimed
+		return min(w.relays.polls.endOfNextRound(since), longest) + w.Limits.deadlines(1)
+	case !l.isNothingPending() && w.relays.any(func(in *relay) bool { return in.interruptedAt > 0 }):
+		return since + w.Limits.deadlines(1)
+	}
+	return 0
 }
 
 // effectID returns the id by which an entry of the log counts. An order needs one effect of each handler, unless its

@@ -2,7 +2,6 @@ package outlook
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -27,6 +26,8 @@ type inquiry struct {
 	wasNothingOwing bool // the pending query returned 0, or the broker held nothing for the consumers
 	mayRememberTime bool // a process of the role had outlived an elapse
 	wait            history.Drain
+	// timeInMemory is how much time the role's own clock had seen since the wait began.
+	timeInMemory time.Duration
 }
 
 // probeRules has the rules that say how long a role gets after a probe, and which probe comes next.
@@ -93,7 +94,7 @@ func (f *Fold) observeProbe(e *history.Event) {
 			q.wasNothingOwing = f.ledgers.isBacklogEmpty()
 		}
 		q.mayRememberTime = slices.ContainsFunc(f.health.running(role), func(p *process) bool { return p.hasOutlivedElapse })
-		q.wait = f.measureWait(q.beganAt, e.At)
+		q.wait, q.timeInMemory = f.measureWait(q.beganAt, e.At), e.At-q.beganAt+q.movedOnClock()
 	}
 	p := probe{Probe: *e.Probe, at: e.At}
 	if len(p.Columns) > 0 {
@@ -108,32 +109,16 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 	if len(f.ledgers.debtsOf(role).missing) == 0 {
 		return
 	}
-	if why := f.whyNeverAtWork(role, r.now); why != "" {
-		o.Step, o.Why = GiveUp, why
+	// A worker may connect only when it gets a job. If it has done so without faults, the extra order has to show whether it works.
+	whyAway := f.whyNeverAtWork(role, r.now)
+	if whyAway != "" && !f.hasBaseline {
+		o.Step, o.Why = GiveUp, whyAway
 		return
 	}
 	q := f.openInquiry(role)
-	next := history.Probe{Kind: history.ProbeTime, Role: role, Moved: firstTimeStep}
-	switch {
-	case q == nil && f.movesTimeEarly(role):
-		waitRules{f, r}.awaitMissing(role, 1)
-	case q == nil:
-		waitRules{f, r}.awaitMissing(role, deadlinesUntilProbe)
-		waitRules{f, r}.awaitRealTime(role)
-	case q.find(history.ProbeOrder) == nil:
-		next = probeRules{waitRules{f, r}, q}.afterTimeProbe()
-	default:
-		next = probeRules{waitRules{f, r}, q}.afterExperiment()
-	}
-	if q != nil {
-		waitRules{f, r}.awaitProgress(role)
-	}
-	waitRules{f, r}.awaitRuns()
-	var whyMayStillCome string
-	// The rows must not grow much older while a time that no probe moves keeps the role from them: they might expire.
-	if q != nil && len(q.lastRound()) > 0 && (next.Kind != history.ProbeTime || q.movedInLastRound() >= LongestLease) {
-		rules := probeRules{waitRules{f, r}, q}
-		whyMayStillCome = cmp.Or(rules.awaitSideServices(), rules.awaitUnmovedTimes(), rules.whyLockMayEnd())
+	next, whyMayStillCome := waitRules{f, r}.awaitNextProbe(role, q)
+	if next.Kind == history.ProbeRestart {
+		whyMayStillCome = whyAway
 	}
 	switch {
 	case r.isEmpty() && whyMayStillCome != "" && next.Kind != history.ProbeTime:
@@ -149,17 +134,56 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 	}
 }
 
+// awaitNextProbe adds the reasons to put off the next probe, which it returns. The inquiry is nil before the first one. The text is a
+// reason why no experiment would prove anything.
+func (w waitRules) awaitNextProbe(role faults.Role, q *inquiry) (next history.Probe, whyMayStillCome string) {
+	w.awaitRuns()
+	w.awaitRealTimers(role)
+	if q == nil {
+		if w.movesTimeEarly(role) {
+			w.awaitMissing(role, 1)
+		} else {
+			w.awaitMissing(role, deadlinesUntilProbe)
+			w.awaitRealTime(role)
+		}
+		return history.Probe{Kind: history.ProbeTime, Role: role, Moved: firstTimeStep}, ""
+	}
+	p := probeRules{w, q}
+	if q.find(history.ProbeOrder) == nil {
+		next = p.afterTimeProbe()
+	} else {
+		next = p.afterExperiment()
+	}
+	w.addFor(Deadlines, role, w.backlogEnd(role))
+	// The rows must not grow much older while a time that no probe moves keeps the role from them: they might expire.
+	if len(q.lastRound()) > 0 && (next.Kind != history.ProbeTime || p.moved() >= LongestLease) {
+		whyMayStillCome = cmp.Or(p.awaitDueTimes(), p.whyLockMayEnd())
+	}
+	return next, whyMayStillCome
+}
+
+// awaitRealTimers waits for what no probe can bring forward. The clock cannot move for the publisher either while a consumer's message
+// waits for a timer of the broker.
+func (w waitRules) awaitRealTimers(role faults.Role) {
+	w.add(DueTime, "the expiry of a key in the broker", w.brokerKeysEnd(role))
+	if role != faults.Consumer && w.Limits.awaitsUnstatedTimers() && w.Pace().mayRealTimerEnd() {
+		w.awaitHeldMessage(max(w.health.healthySince(w.now, false), w.ledgers.effects.changedAt), w.timeForStuckConsumer())
+	}
+}
+
 // afterTimeProbe waits until the role could have noticed that the time has moved, and returns the next probe.
 func (p probeRules) afterTimeProbe() history.Probe {
-	// A role that crashes or makes progress after a probe gets its whole time again.
-	if max(p.health.healthySince(p.now, false), p.ledgers.debtsOf(p.role).changedAt) > p.probes[len(p.probes)-1].at && !p.movesTimeEarly(p.role) {
-		p.awaitMissing(p.role, deadlinesUntilProbe)
+	// A role that crashes or makes progress after a probe gets its time again.
+	if max(p.health.healthySince(p.now, false), p.ledgers.debtsOf(p.role).changedAt) > p.lastProbe().at {
+		if p.awaitHealth(p.role); !p.movesTimeEarly(p.role) {
+			p.awaitMissing(p.role, deadlinesUntilProbe)
+		}
 	}
 	if step := p.nextTimeStep(); step > 0 {
 		return history.Probe{Kind: history.ProbeTime, Role: p.role, Moved: step}
 	}
-	if p.role == faults.Consumer && p.movesTimeEarly(p.role) && !p.ledgers.isBacklogEmpty() { // giving up would cost another trial
-		p.until(p.beganAt+p.Limits.deadlines(deadlinesUntilProbe), "the consumer may pause before it returns a message")
+	if p.role == faults.Consumer && p.movesTimeEarly(p.role) { // it may pause before it returns a message, and giving up costs a trial
+		p.awaitHeldMessage(p.beganAt, p.Limits.deadlines(deadlinesUntilProbe))
 	}
 	return history.Probe{Kind: history.ProbeOrder, Role: p.role}
 }
@@ -167,22 +191,21 @@ func (p probeRules) afterTimeProbe() history.Probe {
 // afterExperiment waits for the result of the last probe, once the extra order has been placed. It returns the next
 // probe, or none if the outcome is clear.
 func (p probeRules) afterExperiment() (next history.Probe) {
-	last := p.probes[len(p.probes)-1]
-	p.awaitHealth()
+	p.awaitHealth("")
 	switch passedAt, isSkipped := p.ledgers.overtakenAt(p.inquiry); {
-	case last.Kind == history.ProbeTime:
+	case p.lastProbe().Kind == history.ProbeTime:
 		if step := p.nextTimeStep(); step > 0 {
 			next = history.Probe{Kind: history.ProbeTime, Role: p.role, Moved: step}
 		}
-	case last.Kind == history.ProbeRestart:
-		p.awaitWork()
+	case p.lastProbe().Kind == history.ProbeRestart:
+		p.awaitReaction()
 		// The process that the probe has killed may have held a lease.
 		next = history.Probe{Kind: history.ProbeTime, Role: p.role, Moved: firstTimeStep}
 	case !isSkipped:
-		p.awaitWork()
+		p.awaitReaction()
 		next = history.Probe{Kind: history.ProbeRestart, Role: p.role}
 	default:
-		p.until(max(passedAt, p.health.lastStallEnd)+p.Limits.deadlines(1), "the missing event may follow the newer one")
+		p.addFor(Deadlines, p.role, max(passedAt, p.health.lastStallEnd)+p.Limits.deadlines(1)) // the missing event may follow the newer one
 		// A worker that waits on a silent connection still has the event, while the other workers go on. And an elapse
 		// may have moved the row behind a time that the process keeps in memory, which real time never does.
 		if p.wasSilent || p.mayRememberTime {
@@ -190,35 +213,26 @@ func (p probeRules) afterExperiment() (next history.Probe) {
 		}
 	}
 	// The role has had its time before the extra order, so a role that does not recover from a probe has an outcome too.
-	if p.hasTimedOut(p.now) {
+	if p.hasTimedOut(p.reasons) {
 		p.list = nil
 	}
 	return next
 }
 
-// awaitWork gives the role time to work after an extra order or a restart. If the role had a silent connection, the
+// awaitReaction gives the role time to work after an extra order or a restart. If the role had a silent connection, the
 // result of the restart decides the verdict, so the role gets its whole time.
-func (p probeRules) awaitWork() {
-	n, why := deadlinesAfterProbe, "the "+string(p.role)+" may still react to the probe"
+func (p probeRules) awaitReaction() {
+	n := deadlinesAfterProbe
 	if p.wasSilent && p.find(history.ProbeRestart) != nil {
 		n = deadlinesUntilProbe
 	}
-	since := max(p.calmSince(p.now), p.health.atWorkSince(p.role), p.ledgers.debtsOf(p.role).changedAt)
-	quiet, polls := p.Limits.shorten(quietTime), deadlinesAfterProbe*p.Limits.Deadline.Polls
-	p.while(p.ledgers.hasOpenBrokerTransaction, fmt.Sprintf("an open transaction at the %s may hide events", p.noun))
-	switch {
-	case p.role == faults.Consumer && p.ledgers.isBacklogEmpty():
-		since = max(since, p.consumersAvailableSince(p.now))
-		p.until(since+max(applyTime, p.Limits.deadlines(n), 2*p.consumers.applyDelay), why)
-	case p.role == faults.Consumer:
-		since = max(since, p.consumersAvailableSince(p.now), p.consumers.forcedRedeliveryAt)
-		p.until(since+max(quietTime, p.Limits.shorten(connectTime), p.Limits.deadlines(n)), why)
-	case p.relays.polls.countSince(since) >= polls:
-		p.until(since+p.Limits.deadlines(n), why)
-	default:
-		p.until(max(since+max(quiet, p.Limits.deadlines(n)), p.pollsDoneAt(since, p.Limits.Deadline.Polls)), why)
+	p.awaitOpenTransactions(false)
+	if p.awaitWork(p.role, n); p.role == faults.Consumer {
+		p.awaitHeldMessage(p.budgetStart(p.role, 0), max(quietTime, p.Limits.shorten(connectTime)))
 	}
 }
+
+func (q *inquiry) lastProbe() *probe { return &q.probes[len(q.probes)-1] }
 
 // overtakenAt returns when the event or the effects of the extra order arrived. For effects, it looks only at the
 // consumers that owe one.

@@ -111,7 +111,7 @@ func TestAnEventThatWaitsForTheTimeInItsRowIsLate(t *testing.T) {
 		lease, due, wantMoved, wantDue time.Duration
 	}{
 		"a retry that is due in ten seconds": {10 * second, 10 * second, time.Minute, 30 * second},
-		"a retry that is due in nine hours":  {9 * time.Hour, 9 * time.Hour, 585 * time.Minute, 9*time.Hour + 65*second},
+		"a retry that is due in nine hours":  {9 * time.Hour, 9 * time.Hour, 585 * time.Minute, 9*time.Hour + 130*second},
 		"a lease of five minutes":            {5 * time.Minute, 0, 8 * time.Minute, 0},
 		"a lease of half an hour":            {30 * time.Minute, 0, 32 * time.Minute, 0},
 	} {
@@ -166,7 +166,7 @@ func TestAConsumersTimerIsWaitedFor(t *testing.T) {
 		if hasTimer {
 			w.after(61*second, func() { retry(); w.apply("o1") })
 		}
-		if r := w.waitForVerdict(); len(r.Delays) != 1 || r.Delays[0].Outcome != want || r.probeAt[history.ProbeOrder] > 90*second {
+		if r := w.waitForVerdict(); len(r.Delays) != 1 || r.Delays[0].Outcome != want || r.probeAt[history.ProbeOrder] > 140*second {
 			t.Errorf("it has a timer: %t; the delays are %+v after the probes %v", hasTimer, r.Delays, r.probeAt)
 		}
 	}
@@ -228,9 +228,9 @@ func TestHowLongTheExtraOrderIsPutOff(t *testing.T) {
 	}{
 		{"all steps of time", stated(), 1, func(*world) {}, 28200 * time.Millisecond},
 		{"no timestamps", stated(), 1, func(w *world) { w.timeProbe.Columns = nil }, 20 * second},
-		{"a row is pending and no drain is stated", unstated(), 1, func(*world) {}, 68 * second},
+		{"a row is pending and no drain is stated", unstated(), 1, func(*world) {}, 133 * second},
 		{"nothing is pending and no drain is stated", unstated(), 0, func(*world) {}, 28200 * time.Millisecond},
-		{"no polls and no drain is stated", unstated(), -1, func(w *world) { w.pollEvery = 0 }, 95 * second},
+		{"no polls and no drain is stated", unstated(), -1, func(w *world) { w.pollEvery = 0 }, 130 * second},
 		{"a statement runs every 15 seconds", stated(), 1, func(w *world) {
 			reap(w)
 			w.every(15*second, func() { reap(w) })

@@ -109,10 +109,10 @@ type ledgers struct {
 	consumersChangedAt       time.Duration
 	pile                     pile
 	hasOpenBrokerTransaction bool
-	// brokerTransactionEndedAt and preparedEndedAt are when the last such transaction was seen to be over.
-	brokerTransactionEndedAt, preparedEndedAt time.Duration
-	transactions                              history.Ledger
-	preparedSince                             time.Duration
+	// brokerTransactionAt is when such a transaction was last seen to begin or to end. preparedEndedAt is when one was over.
+	brokerTransactionAt, preparedEndedAt time.Duration
+	transactions                         history.Ledger
+	preparedSince                        time.Duration
 }
 
 func newLedgers(findOrder func(string) string) ledgers {
@@ -234,8 +234,8 @@ func (l *ledgers) forgetUndoneOrders(at time.Duration, rows []history.Row) {
 }
 
 func (l *ledgers) observeLog(at time.Duration, reading *history.Ledger) {
-	if l.hasOpenBrokerTransaction && !reading.Open {
-		l.brokerTransactionEndedAt = at
+	if l.hasOpenBrokerTransaction != reading.Open {
+		l.brokerTransactionAt = at
 	}
 	l.hasOpenBrokerTransaction = reading.Open
 	if l.handlers.mayLoseEffects && !reading.Partial {

@@ -25,7 +25,11 @@ const (
 	quietTime = history.MinTimeWithoutTraffic
 	// slowTimerTime covers the timers that programs keep in memory, which usually run once a minute or more often.
 	slowTimerTime = 65 * time.Second
-	// callTime is a usual timeout of one call. A relay that sends nothing may wait for it, and then sleep.
+	// unseenTimerTime covers two runs of such a timer, because a watchdog may need both to notice.
+	unseenTimerTime = 2 * slowTimerTime
+	// claimTime covers a consumer that claims the pending messages of others every few minutes.
+	claimTime = LongestRealWait + slowTimerTime
+	// callTime is a usual timeout of one call.
 	callTime = 30 * time.Second
 	// stuckConsumerTime is how long a consumer may leave a message with the broker. The lease of a dead process
 	// usually ends within a minute.
@@ -42,6 +46,10 @@ const (
 	LongestRealWait = 5 * time.Minute
 	// minOverallTime is the least time after which a wait gives up.
 	minOverallTime = 90 * time.Second
+	// minRealTimeLimit and realTimePerOrder limit a wait that keeps seeing progress.
+	minRealTimeLimit, realTimePerOrder = 10 * time.Minute, 100 * time.Millisecond
+	// deadlinesInShortOutage gives the short outage a minute by default.
+	deadlinesInShortOutage = 30
 	// maxHungRuns is how many runs of a scheduled relay may hang side by side, before no further one begins.
 	maxHungRuns = 8
 	// MaxExits is how many times in a row a process may exit by itself. A RabbitMQ quorum queue drops a message that
@@ -105,11 +113,19 @@ const (
 	maxSkip = 2 * time.Second
 	// maxLateSkip is the longest step after those minutes. Each step runs a poll, and thousands more would show nothing new.
 	maxLateSkip = 30 * time.Second
+	// maxTimeBetweenSkips is the real time without a step after which the clock counts as real. It is longer than any counted step.
+	maxTimeBetweenSkips = maxLateSkip + connectTime
+	// minSteps gives the periodic jobs some runs while a probe or an elapse lets time pass. If a connection allows only short steps,
+	// a trial can afford maxSlowSteps that wait for a server, or maxQuickSteps that do not.
+	minSteps, maxSlowSteps, maxQuickSteps = 2, 50, 500
 )
 
 // MaxStalls is how often the harness may get no CPU time during one wait. With more stalls, the machine is too busy
 // for a reliable result.
 const MaxStalls = 30
+
+// RulesVersion is the version of the rules in this package. Raise it once for each release that can put off or bring forward a probe.
+const RulesVersion = 1
 
 // Limits holds the settings of one trial that decide how long it waits.
 type Limits struct {
@@ -141,6 +157,9 @@ func (l Limits) DeadlineForProof() history.Promise {
 	return history.Promise{Polls: l.Deadline.Polls, Time: l.deadlines(1)}
 }
 
+// awaitsUnstatedTimers reports whether the trial has today's full waits, and the manifest has promised no deadline.
+func (l Limits) awaitsUnstatedTimers() bool { return l.Rules > 0 && !l.Stated && !l.Recheck }
+
 // deadlines returns n times the delivery deadline, shortened in a recheck.
 func (l Limits) deadlines(n int) time.Duration { return l.shorten(time.Duration(n) * l.Deadline.Time) }
 
@@ -162,6 +181,6 @@ func (f *Fold) IsEndless(loop history.CrashLoop, role faults.Role) bool {
 	if role == faults.Consumer {
 		least = stuckConsumerTime
 	}
-	limit := max(least, f.Limits.TenDeadlines(), outageBackoffFactor*f.health.longestOutage, f.health.timeToNoticeSilence(role))
+	limit := max(least, f.Limits.TenDeadlines(), outageBackoffFactor*f.health.longestOutage, f.health.timeToNoticeSilence(role), f.brokerKeyTime(role), f.Limits.RealTime.For)
 	return loop.ExitCount > exits && loop.Duration >= f.Limits.shorten(limit)
 }

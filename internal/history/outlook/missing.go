@@ -5,117 +5,167 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 )
 
+// This file has the rule of waiting. Something is overdue when everything has been healthy, and nothing has made progress, for one
+// budget of the service's time. The budget is some delivery deadlines, or a longer time that the trial has seen a reason for.
+
 // awaitMissing adds the reasons why the role may still deliver by itself. The role gets n delivery deadlines.
 func (w waitRules) awaitMissing(role faults.Role, n int) {
-	w.awaitHealth()
-	w.awaitPreparedTransactions()
-	w.while(w.health.isStarting(role), "the "+string(role)+" is not ready")
-	w.while(w.ledgers.hasOpenBrokerTransaction, fmt.Sprintf("an open transaction at the %s may hide events", w.noun))
-	since := max(w.calmSince(w.now), w.ledgers.debtsOf(role).changedAt, w.ledgers.brokerTransactionEndedAt)
-	w.until(w.calmSince(w.now)+w.Limits.shorten(w.health.timeToNoticeSilence(role)), "the "+string(role)+" may still notice that a connection is silent")
-	w.awaitPileOfDuplicates(n)
-	if role == faults.Consumer {
-		w.awaitEffects(since, n)
-	} else {
-		w.awaitEvents(since, n)
-	}
-}
-
-// isOverdue reports whether the role owes an event or an effect, and has had one delivery deadline for it. A role that
-// is still starting has not begun to use its time.
-func (w waitRules) isOverdue(role faults.Role) bool {
-	// A relay may need many deadlines for a large workload. Only a probe shows that it has stopped making progress.
-	if w.Limits.HasBulk {
-		return w.openInquiry(role) != nil
-	}
-	since := max(w.calmSince(w.now), w.health.atWorkSince(role))
-	return len(w.ledgers.debtsOf(role).missing) > 0 && !w.health.isStarting(role) && w.now-since > w.Limits.Deadline.Time
-}
-
-// isPassedOver reports whether the publisher has owed an event for ten deadlines, and has polled more than once in that time.
-func (w waitRules) isPassedOver() bool {
-	since := max(w.calmSince(w.now), w.health.atWorkSince(w.publisher), w.ledgers.events.changedAt)
-	return w.isOverdue(w.publisher) && !w.HasSilentConn(w.publisher) && w.now-since > w.Limits.TenDeadlines() && w.relays.polls.countSince(since) > 1
-}
-
-// awaitEvents adds the reasons why the relays may still publish a missing event.
-func (w waitRules) awaitEvents(since time.Duration, n int) {
-	if w.hasOutboxStayedEmpty(w.now, since, n) {
+	w.awaitOpenTransactions(true)
+	w.addFor(Silence, role, w.calmSince(w.now)+w.Limits.shorten(w.health.timeToNoticeSilence(role)))
+	if role != faults.Consumer && w.hasOutboxStayedEmpty(n) {
+		w.awaitHealth(role)
 		return
 	}
-	wait, polls := w.Limits.deadlines(n), w.Limits.Deadline.Polls
-	if n < deadlinesUntilProbe { // such a wait proves nothing, and one poll shows that the relay passes over the row
-		polls = 1
-	}
-	// A role that is starting or reconnecting has not begun to use its time.
-	atWork, reconnected := w.health.atWorkSince(w.publisher), w.health.reconnectedSince(w.publisher, w.Limits.shorten(reconnectTime))
-	why := "the " + string(w.publisher) + " gets several delivery deadlines"
-	if atWork > w.now {
-		why = "the " + string(w.publisher) + " may still be starting"
-	} else if reconnected > w.now {
-		why = "the " + string(w.publisher) + " may still be reconnecting after a fault"
-	}
-	w.until(max(since, atWork, reconnected)+wait, why)
-	w.awaitSlowPoll(max(since, atWork, reconnected) + wait)
-	w.awaitBackoff(w.publisher, "the "+string(w.publisher))
-	if opened := w.health.lastOpenAt(w.publisher); !w.Limits.Recheck && n > 1 && w.now < opened+wait {
-		w.until(since+connectTime, "the "+string(w.publisher)+" has just opened a connection")
-	}
-	// The polls show that the relays got CPU time. Slow pollers need not make them all.
-	w.until(w.pollsDoneAt(since, polls), "the relays have not polled as often as drain.polls says")
-	w.until(min(w.pollsDoneAt(since, n*polls), since+w.Limits.shorten(slowTimerTime)), "the relays have not polled often enough")
-	if sentAt, found := w.relays.lastOpenRequest(faults.Broker); found {
-		w.until(min(sentAt, since+wait)+w.Limits.deadlines(1), fmt.Sprintf("a request to the %s is in flight", w.noun))
+	w.awaitWork(role, n)
+	w.addFor(Backoff, role, w.backoffEnd(role))
+	if role == faults.Consumer && n == deadlinesUntilProbe {
+		w.awaitHeldMessage(w.progressAt(role), w.timeForStuckConsumer())
 	}
 }
 
-// awaitBackoff adds the pause that a client with exponential backoff may make after the longest outage.
-// A timer runs on while the harness stalls, so a stall does not start this wait again.
-func (w waitRules) awaitBackoff(role faults.Role, who string) {
-	since := max(w.health.undisturbedSince(w.now, w.Limits.DryRun), w.lastStepAt, w.ledgers.preparedEndedAt, w.ledgers.debtsOf(role).changedAt, w.ledgers.brokerTransactionEndedAt)
-	if end := since + outageBackoffFactor*w.Limits.shorten(w.health.longestOutage); end > w.now {
-		w.list = append(w.list, Reason{Why: who + " may be backing off after an outage", Until: end, isBackoff: true})
+// awaitWork gives the role n delivery deadlines, in time and in polls. It also serves after a probe.
+func (w waitRules) awaitWork(role faults.Role, n int) {
+	w.awaitHealth(role)
+	budget := w.budget(role, n)
+	end := w.budgetStart(role, budget) + budget
+	w.addFor(Deadlines, role, end)
+	if role != faults.Consumer {
+		w.addFor(Polls, role, w.pollsEnd(n))
+		w.addFor(OpenRequest, role, w.openRequestsEnd(end))
 	}
+}
+
+// progressAt returns since when the target has been calm, and the role has come no nearer to what it owes.
+func (w waitRules) progressAt(role faults.Role) time.Duration {
+	return max(w.calmSince(w.now), w.ledgers.debtsOf(role).changedAt, w.ledgers.brokerTransactionAt, w.pileShrankAt())
+}
+
+// budgetStart may lie in the future, because a role that is starting or connecting has not begun to use its time.
+func (w waitRules) budgetStart(role faults.Role, budget time.Duration) time.Duration {
+	since := w.progressAt(role)
+	if role == faults.Consumer {
+		if w.ledgers.isBacklogEmpty() { // a consumer may apply an event after it has acknowledged it
+			since = max(since, w.ledgers.consumersChangedAt)
+		}
+		return max(since, w.consumersAvailableSince(w.now), w.consumers.forcedRedeliveryAt)
+	}
+	// A new connection counts only at first, because a relay may open one for each poll.
+	if !w.Limits.Recheck && budget == w.Limits.TenDeadlines() {
+		since = max(since, min(w.health.lastOpenAt(role), since+connectTime-budget))
+	}
+	return max(since, w.health.atWorkSince(role), w.health.reconnectedSince(role, w.Limits.shorten(reconnectTime)))
+}
+
+func (w waitRules) budget(role faults.Role, n int) time.Duration {
+	if role == faults.Consumer {
+		return max(w.Limits.deadlines(n), applyTime, 2*w.consumers.applyDelay)
+	}
+	return w.Limits.deadlines(n)
+}
+
+// pollsEnd returns when the polls have shown that the relays got processor time.
+func (w waitRules) pollsEnd(n int) time.Duration {
+	since, polls := w.progressAt(w.publisher), w.Limits.Deadline.Polls
+	switch n {
+	case 1: // such a wait proves nothing, and one poll shows that the relay passes over the row
+		return w.pollsDoneAt(since, 1)
+	case deadlinesUntilProbe: // slow pollers need not make them all
+		return max(w.pollsDoneAt(since, polls), min(w.pollsDoneAt(since, n*polls), since+w.Limits.shorten(slowTimerTime)))
+	}
+	if since = max(since, w.health.atWorkSince(w.publisher)); w.relays.polls.countSince(since) >= n*polls {
+		return 0
+	}
+	return max(w.pollsDoneAt(since, polls), since+w.Limits.shorten(quietTime))
+}
+
+// openRequestsEnd covers a publish, and a poll that a large backlog has made slow. The relay's requests from after the end of its
+// budget add no time, so one whose calls keep timing out gains just one of them.
+func (w waitRules) openRequestsEnd(budgetEnd time.Duration) (end time.Duration) {
+	slowPollTime := w.Limits.shorten(callTime)
+	for _, open := range w.relays.openRequestsByConn {
+		for _, sentAt := range open.sentAtBy {
+			if history.ServerOf(open.link) == faults.Broker {
+				end = max(end, min(sentAt, budgetEnd)+w.Limits.deadlines(1))
+			} else if w.Limits.HasBulk && sentAt <= budgetEnd {
+				end = max(end, sentAt+slowPollTime)
+			}
+		}
+	}
+	if at := w.backlog.slowReplyAt; at > 0 {
+		end = max(end, min(at, budgetEnd+slowPollTime)+w.Limits.deadlines(deadlinesAfterProbe))
+	}
+	return end
+}
+
+// backoffEnd covers the pause that a client with exponential backoff may make after the longest outage. Only a new failure can begin another
+// such pause, so neither progress nor a stall of the harness starts this wait again.
+func (w waitRules) backoffEnd(role faults.Role) time.Duration {
+	if role == faults.Consumer && !w.health.wasServerInterrupted && !w.Limits.HasBulk { // its own outages are shorter than its budget
+		return 0
+	}
+	return w.health.undisturbedSince(w.now, w.Limits.DryRun) + outageBackoffFactor*w.Limits.shorten(w.health.longestOutage)
+}
+
+// awaitHeldMessage waits for so long while the broker holds a message for a consumer.
+func (w waitRules) awaitHeldMessage(since, timeout time.Duration) {
+	if !w.ledgers.isBacklogEmpty() {
+		w.add(HeldMessage, w.noun.String(), since+timeout)
+	}
+}
+
+func (w waitRules) timeForStuckConsumer() time.Duration {
+	timeout := max(stuckConsumerTime, w.Limits.TenDeadlines(), 2*w.ledgers.broker.AckTimeout)
+	if w.Limits.Recheck || w.consumers.shortenedAckTimeout > 0 { // another trial has proved the violation, or has to
+		timeout /= recheckDivisor
+	}
+	return timeout + w.ledgers.broker.Delay
 }
 
 // hasOutboxStayedEmpty reports whether the pending query has returned 0, and the relays have done nothing, for n
 // deadlines. One deadline is not enough for a proof, because such a query easily overlooks the rows that a dead relay
 // has claimed.
-func (w waitRules) hasOutboxStayedEmpty(now, since time.Duration, n int) bool {
-	if _, isPublishing := w.relays.lastOpenRequest(faults.Broker); isPublishing || !w.ledgers.isNothingPending() {
+func (w waitRules) hasOutboxStayedEmpty(n int) bool {
+	if !w.ledgers.isNothingPending() {
 		return false
 	}
-	since = max(since, w.ledgers.pendingChangedAt, w.relays.lastWorkAt)
+	if _, isPublishing := w.relays.lastOpenRequest(faults.Broker); isPublishing {
+		return false
+	}
+	since := max(w.progressAt(w.publisher), w.ledgers.pendingChangedAt, w.relays.lastWorkAt)
 	if w.Limits.Recheck && w.relays.polls.countSince(since) >= w.Limits.Deadline.Polls {
 		n = 1
 	}
-	return now >= since+w.Limits.deadlines(n) && now >= w.health.atWorkSince(w.publisher)+w.Limits.deadlines(1)
+	return w.now >= since+w.Limits.deadlines(n) && w.now >= w.health.atWorkSince(w.publisher)+w.Limits.deadlines(1)
 }
 
-// awaitEffects adds the reasons why the consumers may still apply an event.
-func (w waitRules) awaitEffects(since time.Duration, n int) {
-	l, available := &w.ledgers, w.consumersAvailableSince(w.now)
-	wait := max(applyTime, w.Limits.deadlines(n))
-	w.until(available+wait, "the consumer gets several delivery deadlines while it is connected")
-	if w.health.wasServerInterrupted || w.Limits.HasBulk { // an outage that lasts for a large workload may outlast the timeouts below
-		w.awaitBackoff(faults.Consumer, "a consumer")
+// isOverdue reports whether the role owes an event or an effect, and has had one delivery deadline for it. A role that
+// is still starting has not begun to use its time.
+func (w waitRules) isOverdue(role faults.Role) bool {
+	if len(w.ledgers.debtsOf(role).missing) == 0 {
+		return false
 	}
-	if l.isBacklogEmpty() || n < deadlinesUntilProbe {
-		w.until(max(since, l.consumersChangedAt)+wait, "a consumer may apply an event after it has acknowledged it")
-		return
+	// A relay may need many deadlines for a large workload. Only a probe shows that it has stopped making progress.
+	if w.Limits.HasBulk {
+		return w.openInquiry(role) != nil
 	}
-	timeout := max(stuckConsumerTime, w.Limits.TenDeadlines(), 2*l.broker.AckTimeout)
-	if w.Limits.Recheck || w.consumers.shortenedAckTimeout > 0 { // another trial has proved the violation, or has to
-		timeout /= recheckDivisor
+	return !w.health.isStarting(role) && w.now-max(w.calmSince(w.now), w.health.atWorkSince(role)) > w.Limits.Deadline.Time
+}
+
+// isPassedOver reports whether the publisher has owed an event for ten deadlines, and has polled more than once in that time.
+func (w waitRules) isPassedOver() bool {
+	if !w.isOverdue(w.publisher) || w.HasSilentConn(w.publisher) {
+		return false
 	}
-	w.until(since+timeout+l.broker.Delay, w.noun.The()+" may still deliver an event, or a consumer's lease on it may end")
+	since := max(w.calmSince(w.now), w.health.atWorkSince(w.publisher), w.ledgers.events.changedAt)
+	return w.now-since > w.Limits.TenDeadlines() && w.relays.polls.countSince(since) > 1
 }
 
 // whyNeverAtWork returns a reason if the role has never reached its server although no fault kept it from doing so.
-// A probe would then show nothing about the outbox.
+// A restart would then show nothing about the outbox.
 func (f *Fold) whyNeverAtWork(role faults.Role, now time.Duration) string {
 	switch {
 	case f.health.wasHitByFault[role] || now < max(f.calmSince(now), f.health.atWorkSince(role))+f.Limits.Deadline.Time:

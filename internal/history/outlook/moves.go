@@ -79,6 +79,6 @@ func nearestDue(p history.Probe) time.Duration {
 // a drain is broken by the wait alone, and only a probe shows that.
 func (w waitRules) awaitRealTime(role faults.Role) {
 	if wait := w.Limits.RealTime; wait.Role == role && !w.Limits.Stated {
-		w.until(max(w.calmSince(w.now), w.ledgers.debtsOf(role).changedAt)+wait.For, "the trial waits in real time, to see whether a violation came from moved timestamps")
+		w.add(DueTime, "the real time that confirms a violation", w.progressAt(role)+wait.For)
 	}
 }

@@ -156,7 +156,9 @@ func (f *Fold) isAnyRunDue(now time.Duration) bool {
 
 // awaitRuns keeps the speed of a start from deciding a verdict.
 func (w waitRules) awaitRuns() {
-	w.while(w.isRunAwaited(w.now), "a run of the scheduled relay has yet to end")
+	if w.isRunAwaited(w.now) {
+		w.addFor(ScheduledRun, faults.Relay, Indefinitely)
+	}
 }
 
 // whyLockMayEnd returns a reason to give up if the runs end without a look at the tables, and the time has passed only in rows.

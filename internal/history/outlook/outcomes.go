@@ -30,7 +30,10 @@ type Delay struct {
 	// MayComeFromElapse is true if a process that had outlived an elapse skipped the item, and its successor did not. The
 	// process may have compared the moved rows with a time in its memory.
 	MayComeFromElapse bool
-	Lateness          Lateness
+	// LongestTimer is set if the role may still have had the item, and its own clock saw less time than a lease may take. It is that
+	// time. A longer timer in the role's memory might have brought the item.
+	LongestTimer time.Duration
+	Lateness     Lateness
 }
 
 // Lateness says how late a late item was.
@@ -84,7 +87,7 @@ func Conclude(h []history.Event) (c Conclusion) {
 			if action.Probe != nil {
 				c.WhyTooEarly = cmp.Or(c.WhyTooEarly, f.whyNotDue(action.Probe))
 			} else {
-				end = f.endOfWait(*action.Drain.Decided)
+				end = f.endOfWait(action.Drain)
 			}
 		}
 	}
@@ -103,6 +106,9 @@ func Conclude(h []history.Event) (c Conclusion) {
 
 // whyNotDue returns a reason if the outlook does not call for the probe.
 func (f *Fold) whyNotDue(p *history.Probe) string {
+	if f.Limits.Rules != RulesVersion {
+		return f.whyNotDueInAnyVersion(p)
+	}
 	o := f.Ask(Question{Now: p.Decided.At})
 	if o.Step == Probe && o.Probe.Kind == p.Kind && o.Probe.Role == p.Role {
 		return ""
@@ -116,10 +122,14 @@ type waitEnd struct {
 	hasOutcome map[faults.Role]bool
 }
 
-func (f *Fold) endOfWait(decided history.Decision) waitEnd {
-	end := waitEnd{at: decided.At, hasOutcome: map[faults.Role]bool{}}
+func (f *Fold) endOfWait(d *history.Drain) waitEnd {
+	end := waitEnd{at: d.Decided.At, hasOutcome: map[faults.Role]bool{}}
 	for _, role := range []faults.Role{f.publisher, faults.Consumer} {
-		o, r := Outlook{}, &reasons{now: decided.At}
+		if f.Limits.Rules != RulesVersion {
+			end.hasOutcome[role] = f.hasOutcomeInAnyVersion(role, d)
+			continue
+		}
+		o, r := Outlook{}, &reasons{now: d.Decided.At}
 		f.inquire(&o, r, role)
 		end.hasOutcome[role] = o.Step == Wait && r.isEmpty()
 	}
@@ -139,6 +149,9 @@ func (v inquiryReview) delayOf(item Item) Delay {
 	order, restart := v.find(history.ProbeOrder), v.find(history.ProbeRestart)
 	arrivedAt, hasArrived := v.fold.ledgers.debtsOf(v.role).arrivedAt[item]
 	first := v.probes[0]
+	if v.mayHaveLongerTimer() {
+		d.LongestTimer = v.timeInMemory
+	}
 	switch {
 	case !hasArrived && (order == nil || !v.end.hasOutcome[v.role]):
 	case !hasArrived:
@@ -160,6 +173,10 @@ func (v inquiryReview) delayOf(item Item) Delay {
 		d.Lateness = v.latenessOf(arrivedAt)
 	}
 	return d
+}
+
+func (v inquiryReview) mayHaveLongerTimer() bool {
+	return v.fold.Limits.awaitsUnstatedTimers() && !v.wasNothingOwing && v.timeInMemory < LongestLease
 }
 
 // isBehindSlotPosition reports whether the relay reads a replication slot that did not send the order's rows again

@@ -10,8 +10,6 @@
 package outlook
 
 import (
-	"math"
-	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -56,55 +54,6 @@ type Outlook struct {
 	Drain history.Drain
 }
 
-// Reason is something that may still happen.
-type Reason struct {
-	// Why is a sentence without a full stop.
-	Why string
-	// Until is when the reason ends at the latest, or [Indefinitely].
-	Until time.Duration
-	// isBackoff means that a role only has to see the time pass, and needs no processor for that.
-	isBackoff bool
-}
-
-// Indefinitely is the end of a reason that only a later event can end.
-const Indefinitely time.Duration = math.MaxInt64
-
-// reasons collects the reasons that have not ended by the time now.
-type reasons struct {
-	now  time.Duration
-	list []Reason
-}
-
-func (r *reasons) until(end time.Duration, why string) {
-	if end > r.now {
-		r.list = append(r.list, Reason{Why: why, Until: end})
-	}
-}
-
-func (r *reasons) while(holds bool, why string) {
-	if holds {
-		r.until(Indefinitely, why)
-	}
-}
-
-func (r *reasons) isEmpty() bool { return len(r.list) == 0 }
-
-// waitRules has the rules that say why a wait goes on. Each rule reads the fold and adds its reasons. The rules in
-// missing.go apply while a role owes something, and those in rest.go while nothing is missing.
-type waitRules struct {
-	*Fold
-	*reasons
-}
-
-// Describe joins the reasons into one sentence.
-func Describe(list []Reason) string {
-	var sentences []string
-	for _, reason := range list {
-		sentences = append(sentences, reason.Why)
-	}
-	return strings.Join(sentences, "; ")
-}
-
 // Purpose says why a trial waits.
 type Purpose int
 
@@ -145,8 +94,14 @@ type Fold struct {
 	receiver  *receiver // nil unless the destination calls the consumer
 	schedule  *schedule // nil unless the harness runs the relay
 	inquiries []*inquiry
+	clock     clock
+	// hasBaseline is true if the target has passed this workload without faults, so that its addresses are known to work.
+	hasBaseline bool
 	// lastStepAt is when the workload last did something, or when a probe began.
 	lastStepAt time.Duration
+	// These are the times of the last order and of the last disturbance, without the skipped time.
+	lastOrderInRealTime, disturbedInRealTime time.Duration
+	brokerKeys                               history.BrokerKeys
 	// segmentAt is when the current segment began.
 	segmentAt time.Duration
 }
@@ -171,12 +126,18 @@ func (f *Fold) Observe(e *history.Event) {
 			f.receiver, f.health.callerOfConsumer, f.ledgers.hasNoBacklog = newReceiver(), f.publisher, true
 		}
 		if e.Trial.Baseline != nil {
-			f.consumers.applyDelay = e.Trial.Baseline.Later
+			f.consumers.applyDelay, f.hasBaseline = e.Trial.Baseline.Later, true
 		}
 	case e.Kind == history.KindSegment:
-		f.segmentAt, f.lastStepAt, f.health.stalls = e.At, e.At, nil
+		f.segmentAt = e.At
+		fallthrough
 	case e.Call != nil, e.Answer != nil:
 		f.lastStepAt, f.health.stalls = e.At, nil
+		f.lastOrderInRealTime = f.clock.realTime(e.At)
+	case e.Fault != nil, e.Process != nil:
+		f.disturbedInRealTime = f.clock.realTime(e.At)
+	case e.Clock != nil:
+		f.clock.observe(e.At, e.Clock)
 	case e.Probe != nil:
 		f.observeProbe(e)
 		f.lastStepAt, f.health.stalls = e.At, nil
@@ -190,6 +151,7 @@ func (f *Fold) Observe(e *history.Event) {
 	f.relays.observe(e, f.publisher, &f.ledgers)
 	f.consumers.observe(e)
 	f.receiver.observe(e)
+	f.brokerKeys.Observe(e)
 	f.schedule.observe(e, f)
 }
 
@@ -203,12 +165,12 @@ func (f *Fold) Ask(q Question) Outlook {
 	case q.Purpose == ForVerdict:
 		f.decideVerdictWait(&o, r, q)
 	case o.IsAnythingMissing:
-		r.while(true, "an event or an effect is missing")
+		r.addFor(Deadlines, f.publisher, Indefinitely) // the pace ends such a wait
 	default:
 		w.awaitRest(q)
 	}
 	if o.Reasons = r.list; o.Step == Wait {
-		f.endWaitIfOver(&o, q)
+		f.endWaitIfOver(&o, r, q)
 	}
 	if o.Step == Finish || o.Step == GiveUp {
 		o.Drain = f.describeWait(o, q.Now)
@@ -233,10 +195,10 @@ func (f *Fold) decideVerdictWait(o *Outlook, r *reasons, q Question) {
 }
 
 // endWaitIfOver ends a wait that has no reason left, or that has lasted too long.
-func (f *Fold) endWaitIfOver(o *Outlook, q Question) {
-	switch whyUnread := (waitRules{f, &reasons{now: q.Now}}).whyWaitingProvesNothing(); {
+func (f *Fold) endWaitIfOver(o *Outlook, r *reasons, q Question) {
+	switch whyUnread := (waitRules{f, r}).whyWaitingProvesNothing(); {
 	// A stall that the probes have shown stands, even if the target does not come to rest afterwards.
-	case len(o.Reasons) == 0, !o.IsAnythingMissing && f.firstExperiment() != nil && f.hasTimedOut(q.Now):
+	case len(o.Reasons) == 0, !o.IsAnythingMissing && f.firstExperiment() != nil && f.hasStoodStillTooLong(q.Now):
 		o.Step, o.IsComplete = Finish, !o.IsAnythingMissing && f.firstExperiment() == nil
 	case q.Purpose == ForVerdict && whyUnread != "":
 		o.Step, o.Why = GiveUp, whyUnread
@@ -246,8 +208,10 @@ func (f *Fold) endWaitIfOver(o *Outlook, q Question) {
 		o.Step, o.Why = GiveUp, "the next step of the workload is due"
 	case q.Purpose == ForDryRun && f.Pace().isDryRunOver(q.Now):
 		o.Step, o.Why = GiveUp, "the delivery deadline has passed"
-	case f.hasTimedOut(q.Now):
-		o.Step, o.Why = GiveUp, f.describeTimeout(o.Reasons)
+	case f.hasTimedOut(r):
+		o.Step, o.Why = GiveUp, f.describeTimeout(f.overallTimeout().Round(time.Second).String(), o.Reasons)
+	case f.hasReachedLimit(q.Now):
+		o.Step, o.Why = GiveUp, f.describeTimeout("the trial's limit of "+f.realTimeLimit().Round(time.Minute).String()+", which a longer drain.seconds raises", o.Reasons)
 	}
 }
 

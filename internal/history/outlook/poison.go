@@ -89,12 +89,13 @@ func (w waitRules) awaitPoison() {
 		return
 	}
 	if len(p.wasTried) == 0 {
-		w.awaitEvents(max(w.calmSince(w.now), w.ledgers.events.changedAt), deadlinesUntilProbe)
+		w.awaitMissing(w.publisher, deadlinesUntilProbe)
 		return
 	}
 	since := max(w.calmSince(w.now), p.progressAt)
-	w.until(since+w.Limits.deadlines(1), "the relay may still show what it does with a poison event")
+	end := since + w.Limits.deadlines(1)
 	if len(p.awaited) > 0 {
-		w.until(min(w.pollsDoneAt(since, w.Limits.Deadline.Polls), since+w.Limits.deadlines(deadlinesAfterProbe)), "the relay may still reach an event behind a poison event")
+		end = max(end, min(w.pollsDoneAt(since, w.Limits.Deadline.Polls), since+w.Limits.deadlines(deadlinesAfterProbe)))
 	}
+	w.addFor(Poison, w.publisher, end)
 }

@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -102,16 +103,19 @@ func (p *polls) endOfNextRound(since time.Duration) time.Duration {
 	return end
 }
 
-// timeForSecondRun returns how long to wait for a statement that has run only once, in case it runs on a timer.
-func timeForSecondRun(name label.Label) time.Duration {
-	switch name.Kind() {
-	case label.KindSelect:
-		return slowTimerTime
-	case label.KindUpdate, label.KindDelete:
-		return 2 * slowTimerTime
-	default:
-		return 0
+// hasStatementWithoutPeriod reports whether a statement on one of the columns' tables has run only once, and has found nothing. It
+// may run on a timer.
+func (p *polls) hasStatementWithoutPeriod(columns []string) bool {
+	for key, s := range p.byStatement {
+		isOnTable := func(column string) bool {
+			table, _, _ := strings.Cut(column, ".")
+			return key.Label.CanFindRows() && strings.Contains(key.Label.WordsAfterVerb(), table)
+		}
+		if s.period == 0 && s.wasIdle && slices.ContainsFunc(columns, isOnTable) {
+			return true
+		}
 	}
+	return false
 }
 
 // pollsDoneAt returns the time by which the relays have made n polls after the time since, or have been quiet for

@@ -34,7 +34,6 @@ type relay struct {
 	hasCompletedExchange map[faults.Server]bool
 	hasOpenedBrokerConn  bool
 	isStreaming          bool // the current process reads a replication slot
-	streamConn           int  // the connection of that stream, or 0 after it has closed
 	isIdle               bool // the last poll found nothing, and no work has followed
 	// lastActiveAt is when the instance last polled or worked. interruptedAt is when a fault last began or ended on
 	// it, or when it was restarted.
@@ -114,9 +113,7 @@ func (r *relays) observeWire(at time.Duration, w *history.Wire) {
 		in.hasOpenedBrokerConn = in.hasOpenedBrokerConn || server == faults.Broker
 		return
 	case history.WireClose, history.WireOpaque:
-		if delete(r.openRequestsByConn, w.Conn); w.Conn == in.streamConn {
-			in.streamConn = 0
-		}
+		delete(r.openRequestsByConn, w.Conn)
 		return
 	case history.WireRequest:
 		if r.openRequestsByConn[w.Conn] == nil {
@@ -155,7 +152,7 @@ func (r *relays) observeCompletedExchange(at time.Duration, w *history.Wire, in 
 	}
 	r.wasAnsweredByPostgres = r.wasAnsweredByPostgres || toPostgres
 	if name.Kind() == label.KindStartReplication && w.Error == "" {
-		in.isStreaming, in.streamConn = true, w.Conn
+		in.isStreaming = true
 	}
 	switch {
 	case toPostgres && name.IsIdle() && !w.Again:
@@ -200,11 +197,6 @@ func (r *relays) any(matches func(*relay) bool) bool {
 }
 
 func (r *relays) isStreaming() bool { return r.any(func(in *relay) bool { return in.isStreaming }) }
-
-// hasLostStream reports whether a relay has read the database's log, and none does now.
-func (r *relays) hasLostStream() bool {
-	return r.isStreaming() && !r.any(func(in *relay) bool { return in.isStreaming && in.streamConn != 0 })
-}
 
 // hasBegunWork reports whether the relay has completed an exchange with both servers. Some relays connect to the
 // broker only when they have an event. Such a relay has begun its work after a poll that found nothing.

@@ -9,65 +9,83 @@ import (
 // awaitRest adds the reasons to wait although nothing is missing. A duplicate can arrive after all events are
 // complete, and a consumer may apply it.
 func (w waitRules) awaitRest(q Question) {
-	w.awaitHealth()
+	w.awaitHealth("")
 	w.awaitRuns()
-	w.awaitIdleRelays(q)
-	w.awaitRedeliveries()
-	w.while(w.ledgers.transactions.Orphaned > 0, "the transaction of a broken connection may still commit")
+	w.awaitOpenTransactions(q.Purpose != ForNextStep)
+	w.addFor(RelayResumes, w.publisher, w.resumeEnd())
+	w.addFor(RelayAtWork, w.publisher, w.workEnd(q))
+	w.add(Redelivery, w.noun.String(), w.redeliveriesEnd(q.Purpose))
 	if q.Purpose == ForNextStep {
 		return
 	}
-	w.awaitPreparedTransactions()
-	w.awaitDuplicates(q.Purpose)
+	w.addFor(Duplicate, w.publisher, w.duplicatesEnd(q.Purpose))
+	w.addFor(SecondRun, w.publisher, w.secondRunsEnd())
 	w.awaitPoison()
-	w.awaitSecondRuns()
 	if q.HasUnfiredFault {
-		w.until(w.restDeadlineEnd(w.now), "a fault may be set to fire at a later poll")
+		w.addFor(UnfiredFault, w.publisher, w.restDeadlineEnd())
 	}
 	if delay := w.consumers.applyDelay; delay > 0 {
-		since := max(w.consumers.lastDeliveryAt, w.health.lastStallEnd)
-		w.until(since+max(applyTime, w.Limits.Deadline.Time, 2*delay), "a consumer with an inbox table handles a duplicate only when it next reads that table")
+		w.addFor(Inbox, faults.Consumer, max(w.consumers.lastDeliveryAt, w.health.lastStallEnd)+max(applyTime, w.Limits.Deadline.Time, 2*delay))
 	}
 }
 
-func (w waitRules) awaitHealth() {
+// awaitHealth also waits for the role that owes something, if it has missed its readiness timeout.
+func (w waitRules) awaitHealth(owing faults.Role) {
 	why := w.health.whyUnhealthy(w.now, w.Limits.DryRun)
-	w.while(why != "", why)
-}
-
-// awaitPreparedTransactions gives the target as much time to end a prepared transaction as to publish an event. No
-// relay can see the transaction's rows until then.
-func (w waitRules) awaitPreparedTransactions() {
-	if w.ledgers.transactions.Prepared > 0 {
-		since := max(w.ledgers.preparedSince, w.calmSince(w.now))
-		w.until(since+max(connectTime, w.Limits.TenDeadlines()), "the target may still commit a prepared transaction")
+	if why == "" && w.health.isStarting(owing) {
+		why = "the " + string(owing) + " is not ready"
+	}
+	if why != "" {
+		w.add(Unhealthy, why, Indefinitely)
 	}
 }
 
-// awaitIdleRelays waits until the relays have nothing left to do. If a row stays pending forever, or a request is
-// never answered, the delivery deadline ends the wait.
-func (w waitRules) awaitIdleRelays(q Question) {
-	relays, deadlineEnd := &w.relays, w.restDeadlineEnd(w.now)
-	if w.schedule == nil && relays.any(func(in *relay) bool { return !in.hasBegunWork(w.Limits.ConnectsOnDemand) || !in.hasResumed() }) {
-		since := max(w.calmSince(w.now), w.health.atWorkSince(w.publisher))
-		w.until(since+max(quietTime, w.Limits.Deadline.Time), "a relay has not begun or resumed its work")
+// awaitOpenTransactions waits for those that may hide a missing event, or add an order after the last reading. The target gets as much
+// time to end a prepared transaction as to publish an event.
+func (w waitRules) awaitOpenTransactions(includesPrepared bool) {
+	where, end := "database", Indefinitely
+	switch l := &w.ledgers; {
+	case l.isAnythingMissing() && l.hasOpenBrokerTransaction:
+		where = w.noun.String()
+	case !l.isAnythingMissing() && l.transactions.Orphaned > 0:
+	case includesPrepared && l.transactions.Prepared > 0:
+		end = max(l.preparedSince, w.calmSince(w.now)) + max(connectTime, w.Limits.TenDeadlines())
+	default:
+		return
 	}
-	hasStayedIdle, pending := q.IdleAt > relays.lastWorkAt || w.ledgers.poison.isOnlyRetrying, w.ledgers.pendingBesidePoison()
-	if relays.hasOpenRequest() && !hasStayedIdle {
-		w.until(deadlineEnd, "a relay waits for a reply")
+	w.add(OpenTransaction, where, end)
+}
+
+// resumeEnd covers a relay that only looks idle, because it is still starting on a slow machine.
+func (w waitRules) resumeEnd() time.Duration {
+	isAway := func(in *relay) bool { return !in.hasBegunWork(w.Limits.ConnectsOnDemand) || !in.hasResumed() }
+	if w.schedule != nil || !w.relays.any(isAway) {
+		return 0
 	}
+	return max(w.calmSince(w.now), w.health.atWorkSince(w.publisher)) + max(quietTime, w.Limits.Deadline.Time)
+}
+
+// workEnd returns when the relays have nothing left to do. If a row stays pending forever, or a request is never answered, that
+// is after the delivery deadline.
+func (w waitRules) workEnd(q Question) time.Duration {
+	relays, pending := &w.relays, w.ledgers.pendingBesidePoison()
 	switch {
 	case pending != nil && *pending > 0:
-		w.until(deadlineEnd, "a row is still pending")
-	case pending == nil && !relays.hasIdlePollSinceWork && !hasStayedIdle:
-		w.until(min(deadlineEnd, max(relays.lastExchangeAt, w.health.lastStallEnd)+idleTime), "a relay is still at work")
+		return w.restDeadlineEnd()
+	case q.IdleAt > relays.lastWorkAt || w.ledgers.poison.isOnlyRetrying:
+		return 0
+	case relays.hasOpenRequest():
+		return w.restDeadlineEnd()
+	case pending == nil && !relays.hasIdlePollSinceWork:
+		return min(w.restDeadlineEnd(), max(relays.lastExchangeAt, w.health.lastStallEnd)+idleTime)
 	}
+	return 0
 }
 
 // restDeadlineEnd returns when one delivery deadline is over, in a wait in which nothing is missing. If the relays do
 // not poll, only the time can show that. It is then generous, because a slow machine needs longer to run a relay.
-func (w waitRules) restDeadlineEnd(now time.Duration) time.Duration {
-	since, deadline := max(w.calmSince(now), w.ledgers.events.changedAt), w.Limits.Deadline // a late event has yet to be marked
+func (w waitRules) restDeadlineEnd() time.Duration {
+	since, deadline := max(w.calmSince(w.now), w.ledgers.events.changedAt), w.Limits.Deadline // a late event has yet to be marked
 	if w.schedule != nil || w.relays.polls.countSince(since) >= deadline.Polls {
 		return since + deadline.Time
 	}
@@ -76,41 +94,38 @@ func (w waitRules) restDeadlineEnd(now time.Duration) time.Duration {
 		max(since, w.health.atWorkSince(w.publisher))+max(quietTime, 3*deadline.Time))
 }
 
-// awaitDuplicates waits for the duplicates that the relays' traffic announces.
-func (w waitRules) awaitDuplicates(purpose Purpose) {
+// duplicatesEnd covers the duplicates that the relays' traffic announces.
+func (w waitRules) duplicatesEnd(purpose Purpose) (end time.Duration) {
 	d, deadline := &w.relays.duplicates, w.Limits.Deadline.Time
 	if isUnmarked := len(d.interrupted) > 0 || !w.Limits.HasFaults && len(d.unmarkedByRelay) > 0; isUnmarked && w.ledgers.pendingBesidePoison() == nil {
-		w.until(w.calmSince(w.now)+deadline, "an event is published and not marked as sent, so it may be published again")
+		end = w.calmSince(w.now) + deadline
 	}
 	if at, found := d.lastClaimBeforeFirstPublish(); found {
-		w.until(max(at, w.health.lastStallEnd)+deadline, "a relay has claimed rows and has not published anything yet")
+		end = max(end, max(at, w.health.lastStallEnd)+deadline)
 	}
 	if purpose == ForVerdict {
-		var end time.Duration
 		for _, s := range d.streaks {
 			end = max(end, w.streakEnd(s))
 		}
-		w.until(end, "a relay may publish an event again")
-		_, end, _ = w.requeuedEvent(w.now)
-		w.until(end, "a consumer may get a duplicate again")
 	}
+	return end
 }
 
-// awaitRedeliveries waits for the messages that the broker still holds, unless the consumers' acknowledgement
-// timeout is too long for a trial. After a redelivery it waits longer, because a slow consumer may be about to apply
-// the duplicate.
-func (w waitRules) awaitRedeliveries() {
-	if w.ledgers.isBacklogEmpty() || w.ledgers.handlers.exist() {
-		return
+// redeliveriesEnd covers the messages that the broker still holds, unless the consumers' acknowledgement timeout is too long for
+// a trial. After a redelivery it lies later, because a slow consumer may be about to apply the duplicate.
+func (w waitRules) redeliveriesEnd(purpose Purpose) (end time.Duration) {
+	if purpose == ForVerdict {
+		_, end, _ = w.requeuedEvent(w.now)
 	}
-	w.awaitProgress(faults.Consumer)
+	if w.ledgers.isBacklogEmpty() || w.ledgers.handlers.exist() {
+		return end
+	}
 	timeout := 2 * w.ledgers.broker.AckTimeout
 	if !w.Limits.FullAckTimeout {
 		timeout = min(timeout, affordableRedeliveryTime)
 	}
-	timeout += w.timeToTakeOver()
-	if w.ledgers.broker.Redelivered > 0 {
+	if timeout += w.timeToTakeOver(w.now); w.ledgers.broker.Redelivered > 0 {
 		timeout = max(timeout, w.Limits.TenDeadlines())
 	}
-	w.until(w.consumersAvailableSince(w.now)+max(timeout, applyTime), w.noun.The()+" may still deliver a message to a consumer")
+	return max(end, w.backlogEnd(faults.Consumer), w.consumersAvailableSince(w.now)+max(timeout, applyTime))
 }

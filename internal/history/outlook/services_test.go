@@ -26,6 +26,7 @@ func TestALeaseInASideService(t *testing.T) {
 		{"it comes when a key expires", redis(2 * time.Minute), 1, 2 * time.Minute, history.Late},
 		{"a key expires and it does not come", redis(2 * time.Minute), 1, 0, history.Lost},
 		{"a key outlasts the wait", redis(10 * time.Minute), 1, 0, ""},
+		{"a key has moved with the time", []history.ServiceTimers{{Service: "redis", WasRead: true, WasMoved: true, Expiries: []time.Duration{10 * time.Minute}}}, 1, 0, history.Lost},
 		{"a key outlasts the wait, and nothing is pending", redis(10 * time.Minute), 0, 0, history.Lost},
 		{"nothing is pending, and a short lock holds it", redis(30 * time.Second), 0, 30 * time.Second, history.Late},
 		{"the service cannot be read", []history.ServiceTimers{{Service: "etcd"}}, 1, time.Minute, history.Late},
@@ -39,7 +40,7 @@ func TestALeaseInASideService(t *testing.T) {
 			}
 			r := w.waitForVerdict()
 			if c.want == "" {
-				if r.Step != GiveUp || len(r.Delays) > 0 || !strings.Contains(r.Why, "a key in the side service redis expires only in 10m0s") {
+				if r.Step != GiveUp || len(r.Delays) > 0 || !strings.Contains(r.Why, "a key in the side service redis, which the harness cannot move, and which is 10m0s away") {
 					t.Errorf("the wait ended with %q and the delays %+v", r.Why, r.Delays)
 				}
 				return

@@ -4,9 +4,29 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 )
+
+// clock tracks the steps of the target's clock.
+type clock struct {
+	// skipped is the part of the history's time that was not real.
+	skipped time.Duration
+	// lastStepAt is 0 before the first step.
+	lastStepAt time.Duration
+}
+
+func (c *clock) observe(at time.Duration, step *history.ClockSkip) {
+	if c.lastStepAt = at; !step.IsUncounted {
+		c.skipped += step.By
+	}
+}
+
+func (c *clock) realTime(now time.Duration) time.Duration { return now - c.skipped }
+
+// isSkipping is false on the real clock, and for a target that is never idle.
+func (c *clock) isSkipping(now time.Duration) bool {
+	return c.lastStepAt > 0 && now-c.lastStepAt < maxTimeBetweenSkips
+}
 
 // NextSkip returns how far the clock may skip now, as far as the history shows. The result is 0 while the trial may be
 // waiting for something that is not on the clock.
@@ -14,13 +34,9 @@ import (
 // Every timer that ends within a step ends late. So the steps grow with the time for which nothing has happened, and no wait
 // of the target gets longer by more than a fraction of that time.
 func (p Pace) NextSkip(now time.Duration) time.Duration {
-	// A sender gets all its attempts in an outage. Afterwards, a backoff that sleeps in slices gets enough of them.
-	shortStepsFor := LongestRealWait
-	if len(p.fold.health.firedAtByActiveFault) > 0 {
-		shortStepsFor = faults.MinLongOutage
-	}
+	// The short steps at first give a sender all its attempts in an outage, and a backoff that sleeps in slices enough of them.
 	step := p.longestSkip(now)
-	return min(step, max(maxSkip, step-shortStepsFor/quietTimePerStep), maxLateSkip)
+	return min(step, max(maxSkip, step-LongestRealWait/quietTimePerStep), maxLateSkip)
 }
 
 const quietTimePerStep = 4
@@ -38,7 +54,7 @@ func (p Pace) NextBusySkip(o Outlook) BusySkip {
 	const minWorkTime = 3 * time.Second
 	now, end := o.Decided.At, time.Duration(0)
 	for _, r := range o.Reasons {
-		if !r.isBackoff {
+		if r.Name != Backoff {
 			return BusySkip{}
 		}
 		end = max(end, r.Until)
@@ -51,7 +67,7 @@ func (p Pace) NextBusySkip(o Outlook) BusySkip {
 }
 
 func (p Pace) longestSkip(now time.Duration) time.Duration {
-	if p.fold.isAnyRunDue(now) {
+	if p.fold.isAnyRunDue(now) || p.fold.awaitsBrokerKey(now) {
 		return 0
 	}
 	f, l := p.fold, &p.fold.ledgers
@@ -81,10 +97,7 @@ func (p Pace) IsBrokerAtWork() bool {
 // LastEventAt returns when the last event arrived or became due.
 func (p Pace) LastEventAt() time.Duration { return p.fold.ledgers.events.changedAt }
 
-// LastChangeAt returns when the last event or effect arrived or became due.
+// LastChangeAt returns when the last event or effect arrived or became due, or when a fault began or ended.
 func (p Pace) LastChangeAt() time.Duration {
-	return max(p.fold.ledgers.events.changedAt, p.fold.ledgers.effects.changedAt)
+	return max(p.fold.ledgers.events.changedAt, p.fold.ledgers.effects.changedAt, p.fold.health.lastFaultAt)
 }
-
-// LastWorkAt returns when the publisher last found rows, changed rows or published.
-func (p Pace) LastWorkAt() time.Duration { return p.fold.relays.lastWorkAt }

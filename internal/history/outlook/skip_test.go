@@ -26,7 +26,7 @@ func TestTheClockSkipsOnlyWhileNothingRealIsAwaited(t *testing.T) {
 		"a moment later":               {[]history.Event{starting, ready}, time.Second, 250 * time.Millisecond},
 		"much later":                   {[]history.Event{starting, ready, backlog(0)}, time.Minute, maxSkip},
 		"after six minutes":            {[]history.Event{starting, ready}, 6 * time.Minute, 15 * time.Second},
-		"six minutes into an outage":   {[]history.Event{starting, ready, outage}, 6 * time.Minute, maxSkip},
+		"six minutes into an outage":   {[]history.Event{starting, ready, outage}, 6 * time.Minute, 15 * time.Second},
 		"an hour later":                {[]history.Event{starting, ready}, time.Hour, maxLateSkip},
 		"only the consumer is awaited": {[]history.Event{starting, ready, untimed}, time.Minute, maxSkip},
 		"a process starts":             {[]history.Event{starting}, time.Minute, 0},
@@ -59,7 +59,7 @@ func TestADuplicateKeepsTheStepsShort(t *testing.T) {
 
 func TestABusyTargetSeesTimePassOnlyForItsBackoff(t *testing.T) {
 	const now = 10 * time.Minute
-	backoff := func(left time.Duration) Reason { return Reason{Until: now + left, isBackoff: true} }
+	backoff := func(left time.Duration) Reason { return Reason{Until: now + left, Name: Backoff} }
 	for name, c := range map[string]struct {
 		reasons []Reason
 		want    time.Duration
@@ -91,7 +91,7 @@ func TestOnlyADisturbanceStartsTheWaitForABackoffAgain(t *testing.T) {
 		w.now += 5 * time.Minute
 		interrupt(w)
 		list := w.fold.Ask(Question{Purpose: ForVerdict, Now: w.now}).Reasons
-		if !slices.ContainsFunc(list, func(r Reason) bool { return r.isBackoff && (r.Until-healedAt).Round(time.Minute) == want }) {
+		if !slices.ContainsFunc(list, func(r Reason) bool { return r.Name == Backoff && (r.Until-healedAt).Round(time.Minute) == want }) {
 			t.Errorf("no backoff ends %v after the outage: %v", want, list)
 		}
 	}

@@ -1,9 +1,7 @@
 package outlook
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -21,45 +19,49 @@ func (f *Fold) movesTimeEarly(role faults.Role) bool {
 // nextTimeStep waits until the role could have noticed the last time probe. It returns how far to move the time next,
 // or 0 if more time would not help.
 func (p probeRules) nextTimeStep() time.Duration {
-	last, moved, polls := p.probes[len(p.probes)-1], p.movedInLastRound(), p.pollsOf(p.role)
-	since, isSilent := max(last.at, p.health.lastStallEnd), p.wasSilent || p.HasSilentConn(p.role)
-	why := "the " + string(p.role) + " may still notice that the time has moved"
+	last, moved := p.lastProbe(), p.moved()
+	since, isLooking := max(last.at, p.health.lastStallEnd), p.isLookingForWork()
 	switch {
+	case moved == 0:
+		return firstTimeStep
 	case !last.HasTimePassed():
-		p.awaitTimers()
+		p.awaitUnseenTimers()
 		return 0
-	// More time cannot help a role that does not look at its rows, and it could make them expire before the restart.
-	case polls.lastLookAt <= p.beganAt && !p.mayClockEndTimer(last):
-		p.awaitTimers()
-		if p.isDueAfterRealWait() && !isSilent {
+	// Older rows cannot help a role that does not look at them, and they could expire before the restart.
+	case !isLooking && !last.OnClock:
+		if p.awaitUnseenTimers(); p.isDueAfterRealWait() && !p.isSilent() {
 			return LongestLease - moved // a relay that sleeps until then will look when the extra order wakes it
 		}
 		return 0
-	case moved != LongestLease && moved < longestDelay:
-		p.until(since+p.Limits.deadlines(1)/4, why)
-		if p.role != faults.Consumer {
-			p.until(min(p.pollsDoneAt(since, 1), since+p.Limits.shorten(quietTime)), why)
-		}
-	default:
-		p.awaitRound(since, why)
-		if moved == longestDelay || isSilent {
+	case moved == LongestLease, moved >= longestDelay:
+		p.awaitRound(since)
+		if moved >= longestDelay || p.isSilent() || !isLooking {
 			return 0
 		}
+	default:
+		p.awaitNextLook(since, p.Limits.deadlines(1)/4, p.Limits.shorten(quietTime))
 	}
 	return p.Limits.timeAfter(moved) - moved
 }
 
-// mayClockEndTimer reports whether another step could end a wait that no row shows. The timers in the role's memory get as long
-// after each fault as a time in a row would. A lock in a side service gets as long as any lease.
-func (p probeRules) mayClockEndTimer(last probe) bool {
-	limit := LongestRealWait
-	if slices.ContainsFunc(last.Services, func(s history.ServiceTimers) bool { return !s.WasRead || len(s.Expiries) > 0 }) {
-		limit = LongestLease
-	}
-	if p.schedule != nil && p.role == p.publisher { // a lock in a file may last for a day
-		limit = longestDelay
-	}
-	return last.OnClock && p.movedSince(p.health.lastFaultAt) <= limit
+// isLookingForWork reports whether the role may notice a stored time that has moved. The harness cannot see whether it looks at its keys
+// or its lock files.
+func (p probeRules) isLookingForWork() bool {
+	last := p.lastProbe()
+	isScheduled := p.schedule != nil && p.role == p.publisher && last.OnClock
+	hasKeys := slices.ContainsFunc(last.Services, func(s history.ServiceTimers) bool { return s.WasMoved && len(s.Expiries) > 0 })
+	mayLookElsewhere := hasKeys || p.role == faults.Consumer && p.ledgers.mustBeClaimed()
+	mayHaveLease := mayLookElsewhere && p.moved() < LongestLease
+	return isScheduled || mayHaveLease || p.pollsOf(p.role).lastLookAt > p.beganAt
+}
+
+func (p probeRules) isSilent() bool { return p.wasSilent || p.HasSilentConn(p.role) }
+
+// decidesVerdict is false once the probes only look for the outcome of a violation. A role that an experiment has brought back to work
+// may need its time for the rest, which would otherwise count as stuck.
+func (p probeRules) decidesVerdict() bool {
+	order := p.find(history.ProbeOrder)
+	return order == nil || p.wasSilent || p.ledgers.debtsOf(p.role).changedAt > order.at
 }
 
 // timeAfter returns how far the time has moved in all after the next step. A recheck takes the two long steps only.
@@ -75,89 +77,44 @@ func (l Limits) timeAfter(moved time.Duration) time.Duration {
 	return min(3*moved, longestDelay)
 }
 
+// awaitNextLook waits for a least time, and for a relay's next poll.
+func (p probeRules) awaitNextLook(since, least, mostForPoll time.Duration) {
+	end := since + least
+	if p.role != faults.Consumer {
+		end = max(end, min(p.pollsDoneAt(since, 1), since+mostForPoll))
+	}
+	p.addFor(NextRound, p.role, end)
+}
+
 // awaitRound waits until every periodic statement of the role has run, and the role has polled after that. One of
 // these statements may be the one that releases the rows whose lease has ended.
-func (p probeRules) awaitRound(since time.Duration, why string) {
-	end := min(p.pollsOf(p.role).endOfNextRound(since), since+p.Limits.shorten(2*slowTimerTime))
-	p.until(end+p.Limits.deadlines(1), why)
-	if p.role == faults.Consumer {
-		p.until(end+max(applyTime, 2*p.consumers.applyDelay), why)
-	} else {
-		p.until(p.pollsDoneAt(end, 1), why)
-	}
-	if p.movedInLastRound() != LongestLease {
+func (p probeRules) awaitRound(since time.Duration) {
+	p.awaitNextLook(min(p.pollsOf(p.role).endOfNextRound(since), since+p.Limits.shorten(unseenTimerTime)), p.budget(p.role, 1), LongestLease)
+	if p.moved() != LongestLease {
 		return
 	}
-	// A consumer looks at its row when it gets the message again.
-	if broker := &p.ledgers.broker; p.role == faults.Consumer && !p.ledgers.isBacklogEmpty() {
-		p.until(since+applyTime+min(broker.AckTimeout+broker.Delay, p.Limits.shorten(history.MaxRedeliveryWait)), why)
+	if broker := &p.ledgers.broker; p.role == faults.Consumer { // it looks at its row when it gets the message again
+		p.awaitHeldMessage(since, applyTime+min(broker.AckTimeout+broker.Delay, p.Limits.shorten(history.MaxRedeliveryWait)))
 	}
-	p.awaitTimers()
+	p.awaitUnseenTimers()
 }
 
-// awaitTimers adds the reasons to wait for a timer in the role's memory, which does not notice that the database's time
-// has moved. The next probe would be taken for the cause if such a timer ended at that moment.
-func (p probeRules) awaitTimers() {
-	if p.find(history.ProbeOrder) != nil && !p.wasSilent {
-		return // the verdict no longer depends on the wait
-	}
-	first, polls, mayBePending := p.firstMove(), p.pollsOf(p.role), p.role != faults.Consumer && !p.ledgers.isNothingPending()
-	// A relay that sleeps until a row is due, or whose rows could not be changed, needs the real time.
-	isUnnoticed := first.Refused != "" || polls.lastLookAt <= first.at && !p.HasSilentConn(p.role)
-	if mayBePending && isUnnoticed && first.Due > 0 && first.Due <= p.Limits.shorten(LongestRealWait) {
-		p.until(first.at+first.Due+p.Limits.deadlines(deadlinesAfterProbe), "a timestamp in a row is still in the future")
-	}
+// awaitUnseenTimers waits for a timer in the role's memory. Such a timer does not notice that stored times have moved, and one that
+// counts its ticks does not notice a long step of the clock. The next probe would be taken for the cause if it ended at that moment.
+func (p probeRules) awaitUnseenTimers() {
 	// A manifest that states a drain has promised a deadline. A history that is filling up cannot afford the wait.
-	if p.Limits.Stated || p.seq > history.MaxEventsWith(len(p.ledgers.customerByOrder))-history.MaxEvents/2 {
+	if !p.decidesVerdict() || p.Limits.Stated || p.seq > history.MaxEventsWith(len(p.ledgers.customerByOrder))-history.MaxEvents/2 {
 		return
 	}
-	why := "a timer of the " + string(p.role) + " may still end, and the manifest states no drain"
-	since := max(p.health.healthySince(p.now, false), p.ledgers.debtsOf(p.role).changedAt)
-	switch isPolling := polls.countSince(since) >= deadlinesAfterProbe*p.Limits.Deadline.Polls; {
-	case mayBePending && p.relays.hasLostStream(): // a watchdog that runs once a minute may need two runs to notice
-		p.until(since+p.Limits.shorten(2*slowTimerTime), why)
-	case mayBePending && !isPolling && !p.relays.isStreaming():
-		p.until(since+p.Limits.shorten(callTime+slowTimerTime), why)
-	case mayBePending && p.ledgers.isSomethingPending():
-		p.until(since+p.Limits.shorten(slowTimerTime), why)
+	if !p.mayBeOwing() && (p.Limits.Recheck || !p.pollsOf(p.role).hasStatementWithoutPeriod(p.firstMove().Columns)) {
+		return
 	}
-	// A statement that has run once and found nothing may run on a timer. A write is usually a slower job than a read.
-	for key, s := range polls.byStatement {
-		isAboutMovedTable := slices.ContainsFunc(first.Columns, func(column string) bool {
-			table, _, _ := strings.Cut(column, ".")
-			return strings.Contains(key.Label.WordsAfterVerb(), table)
-		})
-		if wait := timeForSecondRun(key.Label); s.period == 0 && s.wasIdle && isAboutMovedTable && !p.Limits.Recheck {
-			p.until(max(s.times[len(s.times)-1], since)+wait, why)
-		}
+	wait := unseenTimerTime
+	if p.role == faults.Consumer && p.ledgers.mustBeClaimed() && !p.lastProbe().OnClock {
+		wait = claimTime
 	}
-}
-
-// awaitSideServices waits for the keys that expire in a side service, unless the clock has moved its time. Any of them may be a lease
-// that keeps the role from the missing item. The result is a reason to give up if a key outlasts the longest real wait.
-func (p probeRules) awaitSideServices() (whyUnknown string) {
-	first := p.firstMove()
-	if first.OnClock {
-		return ""
-	}
-	// A role that owes nothing by its own account may still have a job under a short lock, as job queues in Redis do.
-	mayBeOwing := p.mayBeOwing()
-	for _, s := range first.Services {
-		if !s.WasRead && mayBeOwing {
-			p.until(first.at+p.Limits.shorten(slowTimerTime), "a lease in the side service "+s.Service+" may still end")
-		}
-		for _, expiry := range s.Expiries {
-			switch {
-			case !mayBeOwing && expiry > slowTimerTime:
-			case expiry <= p.Limits.shorten(LongestRealWait):
-				p.until(first.at+expiry+p.Limits.deadlines(deadlinesAfterProbe), "a key in the side service "+s.Service+" has yet to expire")
-			case whyUnknown == "" && !p.Limits.Recheck:
-				whyUnknown = fmt.Sprintf("a key in the side service %s expires only in %v, and may be a lease that the %s waits for: "+
-					"give the target's keys at most %v to live in the test", s.Service, expiry, p.role, LongestRealWait)
-			}
-		}
-	}
-	return whyUnknown
+	since := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.role), p.ledgers.debtsOf(p.role).changedAt)
+	p.addFor(UnseenTimer, p.role, max(since+p.Limits.shorten(wait), p.lastProbe().at+p.Limits.shorten(slowTimerTime)))
 }
 
 func (f *Fold) pollsOf(role faults.Role) *polls {
@@ -183,16 +140,25 @@ func (q *inquiry) firstMove() probe {
 	return round[max(0, slices.IndexFunc(round, func(p probe) bool { return !p.OnClock }))]
 }
 
-func (q *inquiry) movedInLastRound() time.Duration { return q.movedSince(0) }
-
-// movedSince returns how far those probes of the last round have moved the time that began at or after a moment.
-func (q *inquiry) movedSince(at time.Duration) (moved time.Duration) {
-	for _, p := range q.lastRound() {
-		if p.at >= at {
-			moved += p.Moved
+// moved returns how far the probes of the last round have moved the time. It counts from the last fault, which may have begun a
+// new lease. The clock also counts from the last progress, because it stops there, and the next event may take as long again.
+func (p probeRules) moved() (total time.Duration) {
+	for _, step := range p.lastRound() {
+		isSpent := step.OnClock && step.at < p.Pace().LastChangeAt()
+		if step.at >= p.health.lastFaultAt && !isSpent {
+			total += step.Moved
 		}
 	}
-	return moved
+	return total
+}
+
+func (q *inquiry) movedOnClock() (total time.Duration) {
+	for _, step := range q.probes {
+		if step.OnClock {
+			total += step.Moved
+		}
+	}
+	return total
 }
 
 // isDueAfterRealWait reports whether a row had a time in the future that looks like the end of a lease, and that was

@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -45,7 +46,7 @@ const (
 
 // stated is a manifest that states the default deadline: 3 polls and 2 seconds.
 func stated() history.Waits {
-	return history.Waits{Deadline: history.Promise{Polls: 3, Time: 2 * time.Second}, Stated: true}
+	return history.Waits{Rules: RulesVersion, Deadline: history.Promise{Polls: 3, Time: 2 * time.Second}, Stated: true}
 }
 
 // unstated is a manifest without a drain.
@@ -204,6 +205,8 @@ type result struct {
 	took time.Duration
 	// probeAt holds the time of the first probe of each kind.
 	probeAt map[history.ProbeKind]time.Duration
+	// decidedBy holds each reason that was the only one left at some moment.
+	decidedBy [reasonCount]bool
 	Conclusion
 }
 
@@ -215,6 +218,9 @@ func (w *world) wait(q Question) result {
 		q.Now = w.now
 		switch r.Outlook = w.fold.Ask(q); r.Step {
 		case Wait:
+			if first := r.Reasons[0].Name; !slices.ContainsFunc(r.Reasons, func(other Reason) bool { return other.Name != first }) {
+				r.decidedBy[first] = true
+			}
 		case Probe:
 			if _, seen := r.probeAt[r.Probe.Kind]; !seen {
 				r.probeAt[r.Probe.Kind] = w.now - begin

@@ -8,6 +8,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -108,7 +109,7 @@ func (m costModel) waitsOf(s scenario.Scenario, silenceTime time.Duration) time.
 	}
 	for _, f := range s.AllFaults() {
 		if waits += f.For + f.Later; f.Lasts.AwaitsRetries() {
-			waits += faults.MinShortOutage
+			waits += outlook.ShortOutage(m.target.Drain.Time())
 		}
 		switch traits := f.Do.Traits(); {
 		case f.Do == faults.Silence:

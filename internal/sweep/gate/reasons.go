@@ -155,7 +155,7 @@ func (s state) repeatForVerdict() (trial.Options, bool) { return s.proofIf(s.isI
 
 func (q Question) isInconclusive(t Trial) bool {
 	switch {
-	case t.hasFailed(), q.Purpose.acceptsUnknown(), t.WhyFaultIsImpossible() != "":
+	case t.hasFailed(), q.Purpose.acceptsUnknown(), t.WhyFaultIsImpossible() != "", t.hasReachedLimit():
 		return false
 	case !t.hasPassed():
 		return !t.IsDiagnosed
@@ -163,6 +163,11 @@ func (q Question) isInconclusive(t Trial) bool {
 		return plan.HasRetriedRequest(t.History)
 	}
 	return q.Purpose.testsOneCell() && !t.AllFaultsFired()
+}
+
+// hasReachedLimit reports whether a repeat would only take as long again.
+func (t Trial) hasReachedLimit() bool {
+	return slices.ContainsFunc(t.History, func(e history.Event) bool { return e.Drain != nil && e.Drain.AtLimit })
 }
 
 // repeatWithoutFaults tells a race from a shared setup that lacks something, such as a queue.

@@ -43,7 +43,7 @@ func RealTimers(h []history.Event) []Timer {
 	if len(h) > 0 {
 		head = cmp.Or(h[0].Trial, head)
 	}
-	timers := append(expiringKeys(h), timersDuringSkips(h, head.Publisher())...)
+	timers := append(expiringKeys(h, outlook.LimitsOf(head)), timersDuringSkips(h, head.Publisher())...)
 	if instance := loopingAfterSkip(h); instance != "" {
 		timers = append(timers, Timer{Kind: CrashLoop, Role: history.RoleOf(instance)})
 	}
@@ -54,30 +54,15 @@ func RealTimers(h []history.Event) []Timer {
 	return timers
 }
 
-// expiringKeys returns a timer for each role and bucket, unless the traffic shows that the bucket's keys stay.
-func expiringKeys(h []history.Event) (timers []Timer) {
-	type use struct {
-		role   faults.Role
-		bucket string
-	}
-	var uses []use
-	ttlByBucket := map[string]time.Duration{}
+// expiringKeys returns a timer for each role and bucket whose keys the trial itself has not waited for. A crash loop ends that wait.
+func expiringKeys(h []history.Event, limits outlook.Limits) (timers []Timer) {
+	var keys history.BrokerKeys
 	for i := range h {
-		w := h[i].Wire
-		if w == nil || w.Bucket == "" {
-			continue
-		}
-		if w.TTL != nil {
-			ttlByBucket[w.Bucket] = max(ttlByBucket[w.Bucket], *w.TTL)
-		}
-		isFromClient := w.What == history.WireRequest || w.What == history.WireOneWay
-		if u := (use{history.RoleOf(w.Link), w.Bucket}); isFromClient && !slices.Contains(uses, u) {
-			uses = append(uses, u)
-		}
+		keys.Observe(&h[i])
 	}
-	for _, u := range uses {
-		if ttl, isKnown := ttlByBucket[u.bucket]; ttl > 0 || !isKnown {
-			timers = append(timers, Timer{Kind: ExpiringKey, Role: u.role, Length: ttl})
+	for role, ttl := range keys.Expiring {
+		if !limits.OutlastsBrokerKey(ttl) || slices.ContainsFunc(h, isCrashLoop) {
+			timers = append(timers, Timer{Kind: ExpiringKey, Role: role, Length: ttl})
 		}
 	}
 	return timers

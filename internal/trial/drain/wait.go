@@ -177,7 +177,7 @@ func (d *Drain) reportReasons(o outlook.Outlook) {
 	}
 	if longest := slices.MaxFunc(o.Reasons, func(a, b outlook.Reason) int { return cmp.Compare(a.Until, b.Until) }); d.OnWait != nil && o.IsOverdue && longest.Until != outlook.Indefinitely {
 		missing := recorder.Ask(d.Recorder, func(f *outlook.Fold, _ time.Duration) string { return f.DescribeMissing() })
-		d.OnWait(missing+", and "+longest.Why, (longest.Until-now)/speed)
+		d.OnWait(missing+", and "+longest.String(), (longest.Until-now)/speed)
 	}
 }
 

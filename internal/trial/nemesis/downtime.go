@@ -10,8 +10,10 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/internal/wire"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -59,12 +61,13 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 		k.elapsesAfterWorkload.Add(1)
 		defer k.elapsesAfterWorkload.Add(-1)
 	}
-	attempts := newAttemptCounter(f.Link, n.Recorder.History())
 	if err := n.sleep(ctx, leastDowntime(f.Fault, elapse.Fault.Elapse)); err != nil {
 		return err
 	}
 	if f.Fault.Lasts.AwaitsRetries() {
-		k.awaitRetries(ctx, f.Fault.Lasts, attempts)
+		if err := k.awaitOutage(ctx, f.Fault.Lasts); err != nil {
+			return err
+		}
 	}
 	if f.Fault.Lasts == faults.TheWorkload {
 		// Several such faults make up one outage, so none of them ends before the time has passed.
@@ -81,12 +84,18 @@ func (k *timekeeper) awaitDowntime(ctx context.Context, f wire.FiredFault) error
 	return ctx.Err()
 }
 
+func (k *timekeeper) awaitOutage(ctx context.Context, span faults.Span) error {
+	rec := k.nemesis.Recorder
+	begin := rec.Elapsed()
+	return k.nemesis.pollUntil(ctx, func() (bool, error) {
+		return recorder.Ask(rec, func(f *outlook.Fold, now time.Duration) bool { return now-begin >= f.Pace().OutageLength(span, now) }), nil
+	})
+}
+
 // leastDowntime returns how long a fault lasts, however fast the orders are. The parameter elapse is the time that
 // passes in the database during the fault, or 0.
 func leastDowntime(f faults.Fault, elapse time.Duration) time.Duration {
 	switch {
-	case f.Lasts.AwaitsRetries():
-		return faults.MinOutageForWorkload // the attempts are counted from then on
 	case f.Lasts != faults.TheWorkload:
 		return f.For
 	case f.Do.OnProcess():
@@ -129,7 +138,7 @@ func (r elapseResult) healed() properties.Fault {
 
 // passTimeOnClockOrInRows is for an elapse during which the proxies keep no client waiting. Such a client would time out.
 func (k *timekeeper) passTimeOnClockOrInRows(ctx context.Context, elapse wire.FiredFault) elapseResult {
-	if s := k.nemesis.Skipper; s.CanPass(ctx, elapse.Fault.Elapse) {
+	if s := k.nemesis.Skipper; s.CanElapse(ctx, elapse.Fault.Elapse) {
 		return elapseResult{err: s.Pass(ctx, elapse.Fault.Elapse, nil), isOnClock: true}
 	}
 	return k.passTime(ctx, elapse, lockPatience)

@@ -66,6 +66,7 @@ func (n *Nemesis) awaitTurnInOutage(ctx context.Context, id faults.Instance) {
 // written a row or taken a message, because something may then count its attempts and give up.
 func restartDelayInOutage(h []history.Event, instance string) time.Duration {
 	const factorWithoutTrace, divisorWithTrace = 3, 10
+	const promptRestarts = 6 // one more than most senders make attempts
 	var faultAt, exitAt time.Duration
 	exits, hasLeftTrace := 0, false
 	for _, e := range h {
@@ -82,7 +83,7 @@ func restartDelayInOutage(h []history.Event, instance string) time.Duration {
 		}
 	}
 	switch {
-	case exits <= enoughAttempts:
+	case exits <= promptRestarts:
 		return 0
 	case hasLeftTrace:
 		return (exitAt - faultAt) / divisorWithTrace

@@ -15,27 +15,33 @@ import (
 
 // This file lets minutes or days pass, for a time probe or an elapse.
 
-const (
-	// minSteps gives the periodic jobs some runs while the time passes. maxSteps is as many as a trial can afford, if a
-	// connection allows only short ones.
-	minSteps, maxSteps = 2, 50
-	// patience is how much real time the target gets to become idle.
-	patience = 5 * time.Second
-)
+// patience is how much real time the target gets to become idle.
+const patience = 5 * time.Second
 
-// CanPass waits until the target is idle, and reports whether the clock can then let so much time pass. If it cannot, the
+// CanElapse waits until the target is idle, and reports whether the clock can then let so much time pass. If it cannot, the
 // caller has to move the times in the rows.
-func (s *Skipper) CanPass(ctx context.Context, d time.Duration) bool {
+func (s *Skipper) CanElapse(ctx context.Context, d time.Duration) bool {
+	return s.canPass(ctx, d, func(room outlook.ClockRoom) bool { return room.CanElapse(d) })
+}
+
+// CanProbe is [Skipper.CanElapse] for a time probe.
+func (s *Skipper) CanProbe(ctx context.Context, d time.Duration) bool {
+	return s.canPass(ctx, d, func(room outlook.ClockRoom) bool {
+		return recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) bool { return f.Pace().CanProbeOnClock(d, room) })
+	})
+}
+
+func (s *Skipper) canPass(ctx context.Context, d time.Duration, fits func(outlook.ClockRoom) bool) bool {
 	if s == nil {
 		return false
 	}
 	s.turn.Lock()
 	defer s.turn.Unlock()
-	if s.isNeverIdle || !s.Stack.Clock.CanAdvance(d) || s.longestStep() < d/maxSteps {
+	if s.isNeverIdle || !s.Stack.Clock.CanAdvance(d) || !fits(s.usualRoom()) {
 		return false
 	}
 	s.isNeverIdle = s.awaitRoom(ctx) == 0
-	return !s.isNeverIdle && s.longestStep() >= d/maxSteps // the wait may have found a worker
+	return !s.isNeverIdle && fits(s.usualRoom()) // the wait may have found a worker
 }
 
 // awaitRoom returns the longest step that is possible, or 0 if the target did not become idle in time.
@@ -52,19 +58,20 @@ func (s *Skipper) awaitRoom(ctx context.Context) time.Duration {
 	return 0
 }
 
-// Pass lets d pass, after [Skipper.CanPass] has allowed it. It asks isOver after each step, unless that function is nil.
+// Pass lets d pass, once the skipper has said that it can. It asks isOver after each step, unless that function is nil.
 func (s *Skipper) Pass(ctx context.Context, d time.Duration, isOver func() (bool, error)) error {
 	s.turn.Lock()
 	defer s.turn.Unlock()
 	for left := d; left > 0; {
-		step := min(left, d/minSteps+1, max(s.longestStep(), d/maxSteps))
+		step := left
 		if !s.isNeverIdle { // a target that has become busy for good only sees long pauses
 			room := s.awaitRoom(ctx)
 			if s.isNeverIdle = room == 0; !s.isNeverIdle {
-				workedAt := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastWorkAt() })
-				step = s.ramp.limit(min(step, room), workedAt)
+				step = min(step, room)
 			}
 		}
+		usual := s.usualRoom()
+		step = min(step, recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return s.passage.NextStep(f.Pace(), d, usual) }))
 		if isOver != nil {
 			if over, err := isOver(); over || err != nil {
 				return err
@@ -76,24 +83,6 @@ func (s *Skipper) Pass(ctx context.Context, d time.Duration, isOver func() (bool
 		left -= step
 	}
 	return nil
-}
-
-// ramp puts a few short steps before a long one if the publisher has just worked. A client sleeps briefly within a publish, to
-// collect a batch or before it reconnects. A long step would turn that sleep into a timeout, and use up one of the row's attempts.
-type ramp struct {
-	// workedAt is the publisher's last work before the last long step.
-	workedAt   time.Duration
-	shortSteps int
-}
-
-func (r *ramp) limit(step, workedAt time.Duration) time.Duration {
-	const shortSteps, shortStep = 4, 500 * time.Millisecond
-	if workedAt != r.workedAt && r.shortSteps < shortSteps {
-		r.shortSteps++
-		return min(step, shortStep)
-	}
-	*r = ramp{workedAt: workedAt}
-	return step
 }
 
 // duplicateWindow follows how much time has passed on the target's clock since the last event.

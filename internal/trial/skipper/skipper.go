@@ -58,7 +58,7 @@ type Skipper struct {
 	// hasForkedWorker is true if the target had such a process when it was last seen asleep.
 	hasForkedWorker bool
 	window          duplicateWindow
-	ramp            ramp
+	passage         outlook.Passage
 }
 
 // New returns the skipper of a trial whose processes start on the stack's clock.
@@ -114,7 +114,7 @@ func (s *Skipper) SkipWhileBusy(ctx context.Context, o outlook.Outlook) error {
 	if skip.Step == 0 || !s.hasSkipped || s.Recorder.HasSkippedWithin(skip.WorkTime) || !s.AreFaultsWaiting() {
 		return nil
 	}
-	step := min(skip.Step, s.longestStep())
+	step := min(skip.Step, s.usualRoom().LongestStep)
 	if s.IsDelayingPublish() || !s.Stack.Clock.CanAdvance(step) || !s.Stack.Clock.Alert() {
 		return nil
 	}
@@ -188,13 +188,14 @@ func (s *Skipper) isTargetAsleep() bool {
 // them, and that restart would hide a stall.
 const maxStepOfWorker = 5 * time.Second
 
-// longestStep returns the longest step that the target's connections and processes usually bear.
-func (s *Skipper) longestStep() time.Duration {
-	step := s.Board.SkipRoom(s.isOnClock).Usual
+// usualRoom returns the steps that the target's connections and processes bear when nothing is in flight.
+func (s *Skipper) usualRoom() outlook.ClockRoom {
+	connections := s.Board.SkipRoom(s.isOnClock)
+	room := outlook.ClockRoom{LongestStep: connections.Usual, AreStepsSlow: connections.HasLongPoll}
 	if s.hasForkedWorker {
-		return min(step, maxStepOfWorker)
+		room.LongestStep = min(room.LongestStep, maxStepOfWorker)
 	}
-	return step
+	return room
 }
 
 // checkProcesses puts the run on the real clock if one of the target's sleeping processes would not follow a skip.

@@ -125,6 +125,18 @@ func LateNotes(f *facts.Facts) (notes []LateNote) {
 	return notes
 }
 
+// TimerNotes says what the trial could not wait for, before it called an event or an effect overdue.
+func TimerNotes(f *facts.Facts) (notes []string) {
+	for _, d := range f.Delays.Delays {
+		note := fmt.Sprintf("The %s's own clock could not be moved far, so a timer in its memory had only about %s to end. "+
+			"If it recovers by a longer one, set drain.seconds to a tenth of that time.", d.Role, formatRoughly(d.LongestTimer))
+		if d.LongestTimer > 0 && d.Outcome != history.Late && !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		}
+	}
+	return notes
+}
+
 func describeLateness(d outlook.Delay) string {
 	subject, l := "An event", d.Lateness
 	if d.Consumer != "" {

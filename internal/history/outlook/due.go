@@ -1,0 +1,91 @@
+package outlook
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
+
+// dueTime is a time that a probe has seen and that has not moved for the role, which may be waiting for it.
+type dueTime struct {
+	what string
+	// in is how far it was from the probe. It is 0 for a time in the past, which may be the start of a lease of any length.
+	in time.Duration
+	// fix says how a test can do without the wait. It is empty if the next probes show enough.
+	fix string
+}
+
+// awaitDueTimes waits for the times that a trial can wait for. The result is a reason to give up if the role may be waiting for
+// another.
+func (p probeRules) awaitDueTimes() (whyUnknown string) {
+	first := p.firstMove()
+	if first.OnClock {
+		return ""
+	}
+	for _, d := range append(p.dueTimesInRows(first), p.dueTimesInServices(first)...) {
+		isNear := d.in <= p.Limits.shorten(LongestRealWait)
+		if isNear {
+			p.add(DueTime, d.what, first.at+cmp.Or(d.in, LongestRealWait)+p.Limits.deadlines(deadlinesAfterProbe))
+		}
+		if isOver := isNear && d.in > 0; !isOver && d.fix != "" && !p.Limits.Recheck {
+			whyUnknown = cmp.Or(whyUnknown, d.explain(p.role))
+		}
+	}
+	return whyUnknown
+}
+
+func (d dueTime) explain(role faults.Role) string {
+	text := fmt.Sprintf("the %s may be waiting for %s, which the harness cannot move", role, d.what)
+	if d.in > 0 {
+		text += fmt.Sprintf(", and which is %v away", d.in.Round(time.Minute))
+	}
+	return fmt.Sprintf("%s: %s at most %v in the test", text, d.fix, LongestRealWait)
+}
+
+func (p probeRules) dueTimesInRows(first probe) (list []dueTime) {
+	// A relay that sleeps until a row is due, or whose rows could not be changed, needs the real time.
+	isUnnoticed := first.Refused != "" || p.relays.polls.lastLookAt <= first.at && !p.HasSilentConn(p.role)
+	mayBePending := p.role != faults.Consumer && p.mayBeOwing() && p.decidesVerdict()
+	if mayBePending && isUnnoticed && first.Due > 0 {
+		list = append(list, dueTime{what: "a time in a row", in: first.Due})
+	}
+	// A time in the past excuses nothing if the manifest has promised a deadline. Behind a silent connection, the row may only be locked.
+	mayBeLeased := p.Limits.awaitsUnstatedTimers() && p.mayBeOwing() && !p.isSilent()
+	for _, u := range first.Unmoved {
+		if u.Due > 0 || mayBeLeased {
+			list = append(list, dueTime{"the time in " + u.Column, u.Due, "keep that time in a plain timestamptz column, or let the delay last"})
+		}
+	}
+	return list
+}
+
+func (p probeRules) dueTimesInServices(first probe) (list []dueTime) {
+	for _, s := range first.Services {
+		if s.WasMoved {
+			continue
+		}
+		what := "the expiry of a key in the side service " + s.Service
+		if !s.WasRead && p.mayBeOwing() {
+			list = append(list, dueTime{what: what, in: p.Limits.shorten(slowTimerTime)})
+		}
+		for _, expiry := range s.Expiries {
+			// A role that owes nothing by its own account may still have a job under a short lock, as job queues in Redis do.
+			if p.mayBeOwing() || expiry <= slowTimerTime {
+				list = append(list, dueTime{what, expiry, "let the target's keys live"})
+			}
+		}
+	}
+	return list
+}
+
+// mayBeOwing reports whether the role may still have work by its own account. It may settle that account first, and deliver afterwards.
+func (p probeRules) mayBeOwing() bool {
+	l := &p.ledgers
+	isSettled, settledAt := l.isNothingPending(), l.pendingChangedAt
+	if p.role == faults.Consumer {
+		isSettled, settledAt = l.isBacklogEmpty(), l.consumersChangedAt
+	}
+	return !isSettled || !p.Limits.Recheck && p.now < settledAt+p.Limits.TenDeadlines()
+}

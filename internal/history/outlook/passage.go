@@ -1,0 +1,46 @@
+package outlook
+
+import "time"
+
+// This file divides the minutes or days of a time probe or an elapse into steps of the clock.
+
+// ClockRoom says which steps the target's connections and processes bear.
+type ClockRoom struct {
+	LongestStep time.Duration
+	// AreStepsSlow is true if each step has to wait for a server on the real clock, as with a long poll.
+	AreStepsSlow bool
+}
+
+// CanElapse reports whether a trial can afford the steps that let so much time pass during a fault.
+func (r ClockRoom) CanElapse(d time.Duration) bool { return r.LongestStep >= d/maxSlowSteps }
+
+// CanProbeOnClock reports whether a time probe can move the clock so far. Otherwise it has to move the stored times.
+func (p Pace) CanProbeOnClock(d time.Duration, room ClockRoom) bool {
+	if p.mayRealTimerEnd() { // the broker would seem to stand still
+		return false
+	}
+	isWorthManySteps := d < LongestLease && !room.AreStepsSlow
+	return room.CanElapse(d) || isWorthManySteps && room.LongestStep >= d/maxQuickSteps
+}
+
+// Passage chooses the steps of one trial. The zero value is ready to use.
+type Passage struct {
+	// workedAt is the publisher's last work before the last long step.
+	workedAt   time.Duration
+	shortSteps int
+}
+
+// NextStep returns the next step of a passage that lasts for the time total.
+//
+// A few short steps come first if the publisher has just worked. A client sleeps briefly within a publish, to collect a batch or
+// before it reconnects. A long step would turn that sleep into a timeout, and use up one of the row's attempts.
+func (s *Passage) NextStep(p Pace, total time.Duration, room ClockRoom) time.Duration {
+	const shortSteps, shortStep = 4, 500 * time.Millisecond
+	step, workedAt := min(total/minSteps+1, max(room.LongestStep, total/maxQuickSteps)), p.fold.relays.lastWorkAt
+	if workedAt != s.workedAt && s.shortSteps < shortSteps {
+		s.shortSteps++
+		return min(step, shortStep)
+	}
+	*s = Passage{workedAt: workedAt}
+	return step
+}
