@@ -11,6 +11,8 @@ $(QUICK_BUILDS): export GOFLAGS := $(QUICK_GOFLAGS)
 
 # The packages with tests that -short leaves out.
 SLOW = $(sort $(dir $(shell grep -rlF --include='*_test.go' --exclude='*_whole_*' 'testing.Short()' .)))
+# How many outboxes `make simulate` draws.
+OUTBOXES ?= 100000
 # How long `make fuzz` spends on each target.
 FUZZTIME ?= 20s
 # The packages whose tests need a container engine (build tag "containers"). These tests
@@ -193,6 +195,10 @@ bench-quick: build ## the time of --quick for each of TARGETS, as a ratio agains
 .PHONY: bench-search
 bench-search: ## how many trials until each mutant is caught: sweep, random moments, random times
 	go test -run '^$$' -bench Search -benchtime 1x -timeout 12h ./test/e2e
+
+.PHONY: simulate
+simulate: ## judge OUTBOXES drawn outboxes from SEED in virtual time; none may get a wrong verdict
+	go test -count=1 -short -v -timeout 0 ./test/simulator -outboxes $(OUTBOXES) -rapid.seed $(SEED)
 
 .PHONY: soak
 soak: build ## sweep every reference on NATS and run SOAK random scenarios from SEED; all must pass. It takes CLOCK=skip

@@ -1,0 +1,199 @@
+package simulator
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/trial"
+	"github.com/outboxtest/outboxtest/targets"
+)
+
+// ErrEndless says that a trial went on for longer than anybody would wait.
+var ErrEndless = errors.New("the trial does not end")
+
+// Job plays the trials of an outbox in place of real processes and servers. It is a sweep.Job.
+type Job struct {
+	Outbox Outbox
+	Target targets.Target
+	Clock  *trial.ClockChoice
+	// OnTrial is told of each history.
+	OnTrial func([]history.Event, error)
+}
+
+// WhyNotApplicable says which part of a scenario the model lacks, or returns "".
+func (j *Job) WhyNotApplicable(s scenario.Scenario) string {
+	for _, f := range s.AllFaults() {
+		if f.Do != faults.Kill && f.Do != faults.Cut {
+			return "the model has only kills and cuts"
+		}
+		if f.At == nil || f.On != (faults.Link{}) || len(f.Drop) > 0 {
+			return "the model injects a fault only where its point is"
+		}
+	}
+	return ""
+}
+
+// Execute plays one trial.
+func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.Baseline, o trial.Options) (trial.Outcome, error) {
+	const usualEventCount = 256
+	t := &playedTrial{options: o, world: &world{
+		Outbox: j.Outbox, events: make([]history.Event, 0, usualEventCount), fold: outlook.New(nil), canSkip: !o.RealClock && j.Clock.WhyReal() == "", now: time.Millisecond,
+		servers: servers{expiryByKey: map[string]time.Duration{}, realExpiryByKey: map[string]time.Duration{}, changed: allLedgers}, nemesis: nemesis{isCutOff: map[faults.Link]bool{}},
+		processes: map[faults.Role]*process{}, countByName: map[exchangeName]int{},
+	}}
+	limits := trial.LimitsFor(j.Target, s, o)
+	head := &history.Trial{
+		Version: history.Version, Target: j.Target.Name, Consumers: []string{consumerName}, Promise: limits.DeadlineForProof(), OrderTable: "orders",
+		Pending: j.Outbox.HasPendingQuery, Roles: []string{targets.RoleApp, targets.RoleRelay, targets.RoleConsumer}, Baseline: baseline, Waits: &limits.Waits,
+	}
+	trial.WriteScenarioToHeader(head, s)
+	t.record(history.Event{Kind: history.KindTrial, Trial: head})
+	if played := t.playSegments(s.All()); o.ShouldRunSegment != nil {
+		s = s.Made(played)
+	}
+	t.finish(s)
+	trial.WriteScenarioToHeader(head, s)
+	head.Orders = append(head.Orders, t.extraOrders...)
+	j.OnTrial(t.events, t.err)
+	return trial.Outcome{History: t.events, PlayedScenario: s, DrainedSegmentCount: t.drainedCount, WasEventPassedOver: t.wasEventPassedOver}, t.err
+}
+
+// playedTrial does to a world what package trial does to real processes.
+type playedTrial struct {
+	*world
+	options trial.Options
+
+	extraOrders        []string
+	drainedCount       int
+	wasEventPassedOver bool
+	err                error
+}
+
+func (t *playedTrial) playSegments(all []scenario.Segment) (played []scenario.Segment) {
+	var last outlook.Outlook
+	isChain := t.options.ShouldRunSegment != nil
+	for i, s := range all {
+		if i > 0 && isChain && !t.options.ShouldRunSegment(i-1) {
+			continue
+		}
+		t.playSegment(len(played), s)
+		last = t.wait(outlook.ForVerdict)
+		for isChain && len(s.Faults) > 0 && !t.faults[len(t.faults)-1].hasFired {
+			s.Faults, t.faults = s.Faults[:len(s.Faults)-1], t.faults[:len(t.faults)-1]
+		}
+		if played = append(played, s); !last.IsComplete || last.Drain.Restless != "" || t.hasUnfiredFault() {
+			break
+		}
+		t.drainedCount++
+	}
+	if last.Step == outlook.GiveUp && !last.IsAnythingMissing {
+		t.record(history.Event{Kind: history.KindProblem, Problem: last.Why})
+	}
+	t.record(history.Event{Kind: history.KindDrain, Drain: &last.Drain})
+	return played
+}
+
+func (t *playedTrial) playSegment(index int, s scenario.Segment) {
+	if s.Pace.PilesUpOrders() {
+		t.kill(faults.Relay)
+	} else {
+		t.start(faults.Relay)
+	}
+	t.start(faults.App)
+	if t.start(faults.Consumer); index > 0 {
+		t.record(history.Event{Kind: history.KindSegment, Segment: index})
+	}
+	t.arm(s.Faults)
+	t.awaitApp()
+	awaitsPoll := !s.Pace.PilesUpOrders() && (t.options.WaitForFirstPoll || !t.fold.Limits.HasFaults)
+	for since := t.now; awaitsPoll && !t.fold.Pace().HasFirstPollPassed(since, t.now); {
+		t.passTime()
+	}
+	for i, step := range s.Workload {
+		if t.place(*step.Place); s.Pace.WaitsBetweenSteps() && i < len(s.Workload)-1 {
+			t.wait(outlook.ForNextStep)
+		}
+	}
+	t.start(faults.Relay)
+}
+
+func (w *world) awaitApp() {
+	for !w.processes[faults.App].isReady {
+		w.passRealTime()
+	}
+}
+
+func (w *world) place(o scenario.Order) {
+	w.awaitApp()
+	app, answer, hasEnded := w.processes[faults.App], history.Answer{Op: history.OpPlace, Order: o.Order, Outcome: history.Unknown}, false
+	w.record(history.Event{Kind: history.KindCall, Call: &history.Call{Op: history.OpPlace, Order: o.Order, Customer: o.Customer, Instance: app.instance.String()}})
+	w.spawn(app, func(t *thread) {
+		defer func() { hasEnded = true }()
+		if placeOrder(t, o.Order) {
+			answer.Outcome = history.OK
+		}
+	})
+	for !hasEnded {
+		next, _ := w.nextThread()
+		w.run(next)
+	}
+	w.record(history.Event{Kind: history.KindAnswer, Answer: &answer})
+}
+
+// wait does what the outlook says until the wait is over.
+func (t *playedTrial) wait(purpose outlook.Purpose) outlook.Outlook {
+	const patience, mostMessages = time.Hour, 2000
+	for begin := t.realTime(); t.realTime()-begin < patience && len(t.stream) < mostMessages; {
+		t.readLedgers(false)
+		t.forceRedeliveryIfDue()
+		o := t.fold.Ask(outlook.Question{Purpose: purpose, Now: t.now, HasUnfiredFault: t.hasUnfiredFault()})
+		if t.wasEventPassedOver = t.wasEventPassedOver || o.IsPassedOver; o.Step == outlook.Wait {
+			t.passTime()
+			continue
+		}
+		if purpose == outlook.ForVerdict && o.Probe.Kind != history.ProbeTime {
+			t.disarm()
+		}
+		if t.now += time.Microsecond; o.Step != outlook.Probe {
+			return o
+		}
+		t.probe(o)
+	}
+	t.err = ErrEndless
+	return outlook.Outlook{Step: outlook.GiveUp, Drain: history.Drain{Basis: history.BasisNone}}
+}
+
+func (w *world) forceRedeliveryIfDue() {
+	if !w.fold.ShouldForceRedelivery(w.now, false) {
+		return
+	}
+	w.record(history.Event{Kind: history.KindRedelivery})
+	for _, e := range w.stream {
+		e.redeliverAt = min(e.redeliverAt, w.realTime()+outlook.ForcedRedeliveryDelay)
+	}
+}
+
+// finish stops everything, and reads the ledgers for the last time.
+func (w *world) finish(s scenario.Scenario) {
+	w.recordLedger(history.Ledger{Name: history.LedgerBackends})
+	for _, role := range faults.Roles() {
+		w.kill(role)
+	}
+	w.stopThreads(func(*thread) bool { return true })
+	for i, f := range s.AllFaults() {
+		if i >= len(w.faults) || !w.faults[i].hasFired {
+			w.record(history.Event{Kind: history.KindFault, Fault: &history.Fault{Index: i, What: history.FaultNotFired, Text: f.String(), Why: "its point did not pass"}})
+		}
+	}
+	w.record(history.Event{Kind: history.KindQuiesced})
+	w.changed = allLedgers
+	w.readLedgers(true)
+	w.recordLedger(history.Ledger{Name: history.LedgerCommits, Final: true, Commits: slices.Clip(w.commits)})
+	w.record(history.Event{Kind: history.KindEnd})
+}

@@ -1,0 +1,60 @@
+package simulator
+
+import (
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+func ordinaryDraw() draw {
+	return draw{Outbox: Outbox{
+		Bug: NoBug, Broker: brokers.NATS, Poll: time.Second, MaxBackoff: time.Second, Batch: 100, Lease: NoLease, Redelivery: 30 * time.Second,
+		HasPendingQuery: true, Machine: Machine{Latency: time.Millisecond, StartTime: 200 * time.Millisecond},
+	}}
+}
+
+func (d *draw) pollEvery(pause time.Duration) { d.Poll, d.MaxBackoff = pause, pause }
+
+// Each of these outboxes, or its correct twin, has had a wrong verdict or none. The twin gets all cells of its plan.
+func TestOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		bug    Bug
+		isReal bool
+		change func(*draw)
+	}{
+		{"twenty attempts beside a heartbeat", GivesUp, true, func(d *draw) {
+			d.pollEvery(1500 * time.Millisecond)
+			d.Attempts, d.Background.Heartbeat = 20, 10*time.Second
+		}},
+		{"a consumer reclaims every half hour", NeverReclaims, false, func(d *draw) { d.Broker, d.Redelivery = brokers.Redis, 30*time.Minute }},
+		{"a consumer reclaims every five real minutes", NeverReclaims, true, func(d *draw) { d.Broker, d.Redelivery = brokers.Redis, 5*time.Minute }},
+		{"only a reclaimed entry is a duplicate", NoDeduplication, true, func(d *draw) { d.Broker, d.HasOneOrder = brokers.Redis, true }},
+		{"a lock and a cache in Redis", LeaseNeverEnds, true, func(d *draw) {
+			d.Lease, d.LeaseTime, d.Background.CacheTime = LeaseInRedis, 10*time.Minute, 30*time.Minute
+		}},
+		{"a lock that expires in the broker", LeaseNeverEnds, false, func(d *draw) { d.Lease, d.LeaseTime = LeaseInBroker, time.Minute }},
+		{"a worker without a job", JobAfterCommit, false, func(d *draw) { d.HasOneOrder = true }},
+		{"copies with new ids", ResendsWithNewIDs, false, func(*draw) {}},
+		{"one row every ten minutes", LoopEndsOnError, false, func(d *draw) { d.pollEvery(10 * time.Minute); d.Batch = 1 }},
+		{"a slow poll beside a heartbeat", LoopEndsOnError, true, func(d *draw) {
+			d.pollEvery(time.Minute)
+			d.Batch, d.HasPendingQuery, d.Background.Heartbeat = 2, false, time.Second
+		}},
+		{"a slow poll after a moved lease", LeaseNeverEnds, true, func(d *draw) {
+			d.pollEvery(30 * time.Second)
+			d.Lease, d.LeaseTime, d.HasOneOrder = LeaseInRow, 30*time.Minute, true
+		}},
+	} {
+		for bug, want := range map[Bug]properties.Verdict{c.bug: properties.Fail, NoBug: properties.Pass} {
+			d := ordinaryDraw()
+			d.Bug, d.Machine.HasRealClock = bug, c.isReal
+			c.change(&d)
+			if v, err := d.simulate(t.Context(), t.TempDir(), nil); err != nil || v.Verdict != want || d.whyWrong(v) != "" {
+				t.Errorf("%s, with the bug %s: the verdict is %+v (%v), want %s", c.name, bug, v, err, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,125 @@
+package simulator
+
+import (
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
+)
+
+// servers holds what outlives a process: the tables, the broker's stream, and the Redis beside them.
+type servers struct {
+	orders  []history.Row
+	rows    []*outboxRow
+	effects []history.Effect
+	commits []history.Commit
+
+	stream        []*entry
+	hasSubscriber bool
+
+	expiryByKey map[string]time.Duration
+	jobs        []string
+	// realExpiryByKey holds the keys in the broker.
+	realExpiryByKey map[string]time.Duration
+
+	// changed holds the ledgers that the harness has yet to read again.
+	changed ledgerSet
+}
+
+type outboxRow struct {
+	order    string
+	isSent   bool
+	attempts int
+	// claimedUntil is [forEver] for a claim that stores no time.
+	claimedUntil time.Duration
+}
+
+type entry struct {
+	history.Message
+	isDelivered, isAcked bool
+	// redeliverAt is in real time, because NATS does not follow the clock.
+	redeliverAt time.Duration
+}
+
+type ledgerSet uint8
+
+const (
+	ordersLedger ledgerSet = 1 << iota
+	logLedger
+	effectsLedger
+	backlogLedger
+	pendingLedger
+	allLedgers = 1<<iota - 1
+)
+
+const consumerName = "billing"
+
+func (o *Outbox) hasRedisStream() bool { return o.Broker == brokers.Redis }
+
+func (w *world) commit(changed ledgerSet, rows ...history.Changed) {
+	w.changed |= changed
+	w.commits = append(w.commits, history.Commit{Position: uint64(len(w.commits) + 1), At: w.now - time.Microsecond, Rows: rows})
+}
+
+func change(kind, table string, orders ...string) history.Changed {
+	return history.Changed{Kind: kind, Table: table, Orders: orders}
+}
+
+// readLedgers records the ledgers that have changed.
+func (w *world) readLedgers(isFinal bool) {
+	for ledger := ordersLedger; w.changed != 0; ledger <<= 1 {
+		if w.changed&ledger != 0 && (ledger != pendingLedger || w.HasPendingQuery) {
+			reading := w.read(ledger)
+			reading.Final = isFinal
+			w.recordLedger(reading)
+		}
+		w.changed &^= ledger
+	}
+}
+
+func (w *world) recordLedger(l history.Ledger) {
+	w.record(history.Event{Kind: history.KindLedger, Ledger: &l})
+}
+
+func (w *world) read(ledger ledgerSet) history.Ledger {
+	switch ledger {
+	case ordersLedger:
+		return history.Ledger{Name: history.LedgerCommitted, Committed: slices.Clip(w.orders)}
+	case effectsLedger:
+		return history.Ledger{Name: history.LedgerApplied, Applied: slices.Clone(w.effects)}
+	case backlogLedger:
+		return w.readBacklog()
+	case logLedger:
+		log := make([]history.Message, len(w.stream))
+		for i, e := range w.stream {
+			log[i] = e.Message
+		}
+		return history.Ledger{Name: history.LedgerLog, Log: log}
+	default:
+		return history.Ledger{Name: history.LedgerPending, Pending: new(count(w.rows, func(r *outboxRow) bool { return !r.isSent }))}
+	}
+}
+
+func (w *world) readBacklog() history.Ledger {
+	if !w.hasSubscriber {
+		return history.Ledger{Name: history.LedgerBroker}
+	}
+	b := history.Backlog{Consumer: consumerName, Pending: count(w.stream, func(e *entry) bool { return !e.isDelivered }), Unacked: count(w.stream, (*entry).isUnacked)}
+	if w.hasRedisStream() {
+		b.Untimed = b.Holds()
+		return history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{b}}
+	}
+	return history.Ledger{Name: history.LedgerBroker, Broker: []history.Backlog{b}, AckTimeout: w.Redelivery}
+}
+
+func (e *entry) isUnacked() bool { return e.isDelivered && !e.isAcked }
+
+func count[T any](list []T, matches func(T) bool) (n int64) {
+	for _, item := range list {
+		if matches(item) {
+			n++
+		}
+	}
+	return n
+}
