@@ -110,8 +110,11 @@ func (s *Skipper) SkipWhileBusy(ctx context.Context, o outlook.Outlook) error {
 	}
 	defer s.turn.Unlock()
 	skip := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) outlook.BusySkip { return f.Pace().NextBusySkip(o) })
-	// Only an earlier step shows that the processes follow the clock.
-	if skip.Step == 0 || !s.hasSkipped || s.Recorder.HasSkippedWithin(skip.WorkTime) || !s.AreFaultsWaiting() {
+	if skip.Step == 0 || s.Recorder.HasSkippedWithin(skip.WorkTime) || !s.AreFaultsWaiting() {
+		return nil
+	}
+	// No earlier step may have shown that the processes follow the clock.
+	if !s.checkProcesses(s.Instances.LocalPIDs()) || s.Choice.WhyReal() != "" {
 		return nil
 	}
 	step := min(skip.Step, s.usualRoom().LongestStep)
