@@ -44,7 +44,8 @@ type Probe struct {
 	Due time.Duration `json:"due_ns,omitempty"`
 	// Refused says why a [ProbeTime] could not move the timestamps.
 	Refused string `json:"refused,omitempty"`
-	// Unmoved lists the times in the rows of the missing events or effects that a [ProbeTime] could not move.
+	// Unmoved lists the times in the rows of the missing events or effects that a [ProbeTime] could not move. The probes that
+	// follow it do not repeat the list.
 	Unmoved []UnmovedTime `json:"unmoved,omitempty"`
 	// Services says what could still run out in each side service at a [ProbeTime], before its time moved.
 	Services []ServiceTimers `json:"services,omitempty"`

@@ -40,6 +40,17 @@ type prober struct {
 	Recorder *recorder.Recorder
 	Ledgers  *ledger.Reader
 	Skipper  *skipper.Skipper
+
+	// use is what the database's log showed at the first move of the series. Reading the log of a relay that spins takes long.
+	series moveSeries
+	use    tableUse
+}
+
+// moveSeries identifies the time probes between which nothing has changed.
+type moveSeries struct {
+	role         faults.Role
+	withConsumer bool
+	lastChangeAt time.Duration
 }
 
 // probeOrderCount is how many orders the probes of one trial can place.
@@ -64,6 +75,7 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 	} else if probe.Kind == history.ProbeTime {
 		return p.moveTime(ctx, probe)
 	}
+	p.series = moveSeries{}
 	p.Nemesis.Health.TolerateTargetErrors()
 	if probe.Kind == history.ProbeRestart {
 		p.record(probe)
@@ -104,31 +116,53 @@ func (p *prober) record(probe history.Probe) {
 	p.Recorder.Add(properties.Event{Kind: properties.KindProbe, Probe: &probe})
 }
 
+func (p *prober) lastChangeAt() time.Duration {
+	return recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastChangeAt() })
+}
+
 // passTime lets time pass on the clock, until something arrives that was missing.
 func (p *prober) passTime(ctx context.Context, probe history.Probe) error {
-	lastChangeAt := func() time.Duration {
-		return recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) time.Duration { return f.Pace().LastChangeAt() })
-	}
 	probe.OnClock = true
 	p.moveTimeOutsideDatabase(ctx, &probe)
 	p.record(probe)
-	before := lastChangeAt()
+	before := p.lastChangeAt()
 	return p.Skipper.Pass(ctx, probe.Moved, func() (bool, error) {
 		err := p.Ledgers.Refresh(ctx)
-		return lastChangeAt() != before, err
+		return p.lastChangeAt() != before, err
 	})
 }
 
 // moveTime moves the timestamps in the role's tables back. It leaves the tables of the other side alone: a consumer
 // that forgot its old events would apply a duplicate, and the probe must not cause a violation.
 func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
-	commits, err := p.Commits.Read(ctx)
-	if err != nil {
-		return fmt.Errorf("find the tables of the %s: %w", probe.Role, err)
+	series := moveSeries{probe.Role, probe.WithConsumer, p.lastChangeAt()}
+	if series != p.series {
+		commits, err := p.Commits.Read(ctx)
+		if err != nil {
+			return fmt.Errorf("find the tables of the %s: %w", probe.Role, err)
+		}
+		p.use = findTableUse(history.NewView(p.Recorder.History()), commits, p.DB)
 	}
-	use := findTableUse(history.NewView(p.Recorder.History()), commits, p.DB)
+	skip := func(table string) bool { return !probe.WithConsumer && p.use.belongsToOtherSide(probe.Role, table) }
+	if err := p.moveRows(ctx, &probe, skip); err != nil {
+		return err
+	}
+	if series != p.series {
+		isOfMissing := p.rowsOfMissing(probe.Role, p.use)
+		unmoved, err := p.Commits.FindUnmovedTimes(ctx, func(row history.Changed, text string) bool { return !skip(row.Table) && isOfMissing(row, text) })
+		if err != nil {
+			return fmt.Errorf("find the times that were not moved: %w", err)
+		}
+		p.series, probe.Unmoved = series, unmoved
+	}
+	p.moveTimeOutsideDatabase(ctx, &probe)
+	p.record(probe)
+	return nil
+}
+
+func (p *prober) moveRows(ctx context.Context, probe *history.Probe, skip func(table string) bool) error {
+	use := p.use
 	liveSince := recorder.Ask(p.Recorder, func(f *outlook.Fold, now time.Duration) time.Duration { return f.LiveSince(probe.Role, now) })
-	skip := func(table string) bool { return !probe.WithConsumer && use.belongsToOtherSide(probe.Role, table) }
 	holdsEvents := func(table string) bool {
 		return probe.Role == faults.Consumer || probe.WithConsumer && use.usedByConsumer[table] || !p.Commits.IsAvailable || use.holdsEvents[table]
 	}
@@ -148,13 +182,6 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 		moved = moved.With(more)
 	}
 	probe.Columns, probe.Future, probe.Due, probe.Refused = moved.Columns, moved.Future, moved.Due, moved.Refused
-	isOfMissing := p.rowsOfMissing(probe.Role, use)
-	probe.Unmoved, err = p.Commits.FindUnmovedTimes(ctx, func(row history.Changed, text string) bool { return !skip(row.Table) && isOfMissing(row, text) })
-	if err != nil {
-		return fmt.Errorf("find the times that were not moved: %w", err)
-	}
-	p.moveTimeOutsideDatabase(ctx, &probe)
-	p.record(probe)
 	return nil
 }
 

@@ -113,8 +113,11 @@ func (p probeRules) awaitUnseenTimers() {
 	if p.role == faults.Consumer && p.ledgers.mustBeClaimed() && !p.lastProbe().OnClock {
 		wait = claimTime
 	}
-	since := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.role), p.ledgers.debtsOf(p.role).changedAt)
-	p.addFor(UnseenTimer, p.role, max(since+p.Limits.shorten(wait), p.lastProbe().at+p.Limits.shorten(slowTimerTime)))
+	end := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.role), p.ledgers.debtsOf(p.role).changedAt) + p.Limits.shorten(wait)
+	if first := p.firstMove(); first.HasTimePassed() || p.brokerKeyTime(p.role) > 0 { // the timer may have run just before a lease ended
+		end = max(end, p.lastProbe().at+p.Limits.shorten(slowTimerTime))
+	}
+	p.addFor(UnseenTimer, p.role, end)
 }
 
 func (f *Fold) pollsOf(role faults.Role) *polls {
