@@ -25,7 +25,7 @@ import (
 )
 
 // cellsOfCorrectOutbox is how many cells of its plan a correct outbox gets. Many outboxes with a few cells find more than the reverse.
-const cellsOfCorrectOutbox = 4
+const cellsOfCorrectOutbox = 3
 
 // draw is an outbox, and the run that tests it.
 type draw struct {
@@ -40,7 +40,7 @@ type draw struct {
 
 func drawRun(t *rapid.T) draw {
 	d := draw{Outbox: DrawOutbox(t), HasOneOrder: rapid.Bool().Draw(t, "one order"), CellSeed: rapid.Uint64Min(1).Draw(t, "cells")}
-	d.UsesScheduler = rapid.SampledFrom([]bool{false, false, false, false, false, true}).Draw(t, "scheduler")
+	d.UsesScheduler = drawChance(t, "scheduler", 3)
 	if d.Bug == ResendsWithNewIDs { // a trial ends when nothing is pending, so only a later order shows a slow relay's next round
 		d.HasOneOrder, d.UsesScheduler = false, true
 	}
@@ -145,6 +145,9 @@ func (d draw) chooseCells(ctx context.Context, run *sweep.Run) ([]plan.Cell, err
 	if d.Bug == NoBug && d.CellSeed != 0 {
 		rand.New(rand.NewPCG(d.CellSeed, 0)).Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
 		cells = cells[:min(len(cells), cellsOfCorrectOutbox)]
+	}
+	if d.Bug != GivesUp { // the outages are the costly cells, and no other bug needs them
+		slices.SortStableFunc(cells, func(a, b plan.Cell) int { return cmp.Compare(a.OutageTime(), b.OutageTime()) })
 	}
 	return cells, err
 }

@@ -123,7 +123,7 @@ func (m Machine) limits() limits {
 	return limits{poll: 10 * time.Minute, timerInMemory: time.Hour, reclaim: time.Hour, retries: 40 * time.Minute}
 }
 
-// DrawOutbox draws an outbox within the manual's limits. About half of them have a bug.
+// DrawOutbox draws an outbox within the manual's limits. A quarter of them have a bug.
 func DrawOutbox(t *rapid.T) Outbox {
 	m := Machine{
 		HasRealClock: rapid.Bool().Draw(t, "real clock"),
@@ -140,7 +140,7 @@ func DrawOutbox(t *rapid.T) Outbox {
 	if o.MaxBackoff = o.Poll; rapid.Bool().Draw(t, "backs off") {
 		o.MaxBackoff = drawDuration(t, "backoff", o.Poll, most.timerInMemory)
 	}
-	if rapid.Bool().Draw(t, "has a bug") {
+	if drawChance(t, "has a bug", 2) {
 		o.addBug(t, rapid.SampledFrom(symptoms()).Draw(t, "bug").bug)
 	}
 	longestLease, longestRedelivery := time.Hour, 30*time.Second
@@ -204,6 +204,11 @@ func (o *Outbox) timeToGiveUp() (total time.Duration) {
 
 func (o *Outbox) pauseAfterFailure(last time.Duration) time.Duration {
 	return min(2*last, o.MaxBackoff)
+}
+
+// drawChance returns true if so many coins all do. Unlike rapid's numbers, its coins have no bias.
+func drawChance(t *rapid.T, name string, coins int) bool {
+	return !slices.Contains(rapid.SliceOfN(rapid.Bool(), coins, coins).Draw(t, name), false)
 }
 
 // drawDuration draws a value that people write into their settings. A counterexample shrinks towards a few seconds.

@@ -9,11 +9,12 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A draw for the real clock is within the limits of both, so ten of those run on both.
+// A draw for the real clock is within the limits of both, so ten of those run on both. Every second draw has a bug.
 func TestThirtyDrawsGetTheSameVerdictFromTheRealProgram(t *testing.T) {
 	const draws, onBothClocks = 30, 10
 	for seed := range draws {
-		d := rapid.Custom(drawRun).Filter(func(d draw) bool { return d.Machine.HasRealClock == (seed < onBothClocks) }).Example(seed)
+		fits := func(d draw) bool { return d.Machine.HasRealClock == (seed < onBothClocks) && (d.Bug == NoBug) == (seed%2 == 0) }
+		d := rapid.Custom(drawRun).Filter(fits).Example(1000 * seed) // an example that does not fit takes the next seeds
 		drawByClock := map[string]draw{}
 		if d.Machine.HasRealClock {
 			drawByClock["real"], d.Machine.HasRealClock = d, false

@@ -18,7 +18,7 @@ func ordinaryDraw() draw {
 func (d *draw) pollEvery(pause time.Duration) { d.Poll, d.MaxBackoff = pause, pause }
 
 // Each of these outboxes, or its correct twin, has had a wrong verdict or none. The twin gets all cells of its plan.
-func TestOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
+func TestSimulatedOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		bug    Bug

@@ -30,6 +30,9 @@ func TestMain(m *testing.M) {
 // checkDraws calls check with a function that simulates a draw, and that fails the test for a wrong verdict or an endless run.
 func checkDraws(t *testing.T, count int, check func(*rapid.T, func(draw) verdict)) {
 	t.Helper()
+	if testing.Short() {
+		count *= 5 // rapid then runs only a fifth of its checks
+	}
 	if err := flag.Set("rapid.checks", strconv.Itoa(count)); err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +52,7 @@ func checkDraws(t *testing.T, count int, check func(*rapid.T, func(draw) verdict
 	})
 }
 
-func TestNoDrawnOutboxGetsAWrongVerdict(t *testing.T) {
+func TestSimulatedOutboxesGetNoWrongVerdict(t *testing.T) {
 	countByVerdict, wasCaught := map[properties.Verdict]int{}, map[Bug]bool{}
 	checkDraws(t, *outboxCount, func(rt *rapid.T, simulate func(draw) verdict) {
 		d := drawRun(rt)
@@ -71,7 +74,7 @@ func TestNoDrawnOutboxGetsAWrongVerdict(t *testing.T) {
 }
 
 // The test above would accept a heartbeat or a cache that only turns a few verdicts into unknown.
-func TestBackgroundTrafficChangesNoVerdict(t *testing.T) {
+func TestSimulatedBackgroundTrafficChangesNoVerdict(t *testing.T) {
 	checkDraws(t, *outboxCount/40, func(rt *rapid.T, simulate func(draw) verdict) {
 		busy := rapid.Custom(drawRun).Filter(func(d draw) bool { return d.Background != Background{} }).Draw(rt, "run")
 		quiet := busy

@@ -62,11 +62,13 @@ func (n *Nemesis) awaitTurnInOutage(ctx context.Context, id faults.Instance) {
 	}
 }
 
+// promptRestarts is one more than the attempts that most senders make.
+const promptRestarts = 6
+
 // restartDelayInOutage grows with the time from the last fault to the instance's last exit. It grows slowly if that process has
 // written a row or taken a message, because something may then count its attempts and give up.
 func restartDelayInOutage(h []history.Event, instance string) time.Duration {
 	const factorWithoutTrace, divisorWithTrace = 3, 10
-	const promptRestarts = 6 // one more than most senders make attempts
 	var faultAt, exitAt time.Duration
 	exits, hasLeftTrace := 0, false
 	for _, e := range h {

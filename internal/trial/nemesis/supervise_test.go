@@ -242,7 +242,7 @@ func TestRestartsSlowDownDuringAnOutage(t *testing.T) {
 		writes bool
 		want   time.Duration
 	}{
-		"the first attempts":           {enoughAttempts, false, 0},
+		"the first attempts":           {promptRestarts, false, 0},
 		"a start that changes nothing": {10, false, 30 * time.Second},
 		"a start that may be counted":  {10, true, time.Second},
 	} {
