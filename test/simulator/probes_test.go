@@ -52,12 +52,12 @@ func (w *world) moveClock(by time.Duration) {
 
 func (w *world) moveStoredTimes(p *history.Probe) {
 	const column = "outbox.claimed_until"
-	if len(p.Services[0].Expiries) > 0 {
-		p.Columns = []string{"redis"}
-	}
+	spared := outlook.SparedKeyTime(p.Moved)
 	for key, at := range w.expiryByKey {
-		if at != forEver {
-			w.expiryByKey[key] -= p.Moved
+		if left := at - w.serviceTime(); at != forEver && left > spared {
+			if p.Columns, w.expiryByKey[key] = []string{"the keys of redis"}, at-p.Moved; left-p.Moved <= 2*spared {
+				delete(w.expiryByKey, key)
+			}
 		}
 	}
 	if p.Role == faults.Consumer {

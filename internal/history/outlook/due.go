@@ -21,9 +21,6 @@ type dueTime struct {
 // another.
 func (p probeRules) awaitDueTimes() (whyUnknown string) {
 	first := p.firstMove()
-	if first.OnClock {
-		return ""
-	}
 	for _, d := range append(p.dueTimesInRows(first), p.dueTimesInServices(first)...) {
 		isNear := d.in <= p.Limits.shorten(LongestRealWait)
 		if isNear {
@@ -61,18 +58,27 @@ func (p probeRules) dueTimesInRows(first probe) (list []dueTime) {
 	return list
 }
 
+// SparedKeyTime returns the time to live up to which a probe with this step leaves a key in Redis alone. A living process may keep
+// renewing a short key, as a heartbeat, and real time would never end that. Once the time has moved by a lease, all keys are such.
+func SparedKeyTime(step time.Duration) time.Duration {
+	if step >= LongestLease {
+		return LongestLease
+	}
+	return slowTimerTime
+}
+
 func (p probeRules) dueTimesInServices(first probe) (list []dueTime) {
+	if first.OnClock || first.Moved >= LongestLease { // the clock has ended every lease
+		return nil
+	}
 	for _, s := range first.Services {
-		if s.WasMoved {
-			continue
-		}
 		what := "the expiry of a key in the side service " + s.Service
 		if !s.WasRead && p.mayBeOwing() {
 			list = append(list, dueTime{what: what, in: p.Limits.shorten(slowTimerTime)})
 		}
 		for _, expiry := range s.Expiries {
-			// A role that owes nothing by its own account may still have a job under a short lock, as job queues in Redis do.
-			if p.mayBeOwing() || expiry <= slowTimerTime {
+			// No probe ages a short lock. It may hold a job although the role owes nothing by its own account, as in a queue in Redis.
+			if expiry <= slowTimerTime || !s.WasMoved && p.mayBeOwing() {
 				list = append(list, dueTime{what, expiry, "let the target's keys live"})
 			}
 		}

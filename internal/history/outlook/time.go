@@ -113,11 +113,21 @@ func (p probeRules) awaitUnseenTimers() {
 	if p.role == faults.Consumer && p.ledgers.mustBeClaimed() && !p.lastProbe().OnClock {
 		wait = claimTime
 	}
-	end := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.role), p.ledgers.debtsOf(p.role).changedAt) + p.Limits.shorten(wait)
-	if first := p.firstMove(); first.HasTimePassed() || p.brokerKeyTime(p.role) > 0 { // the timer may have run just before a lease ended
-		end = max(end, p.lastProbe().at+p.Limits.shorten(slowTimerTime))
+	since := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.role), p.ledgers.debtsOf(p.role).changedAt)
+	// The timer may have run just before a lease ended.
+	p.addFor(UnseenTimer, p.role, max(since+p.Limits.shorten(wait), p.lastLeaseEnd()+p.Limits.shorten(slowTimerTime)))
+}
+
+// lastLeaseEnd returns when a probe, or the expiry of a short key, may last have ended a lease, or 0.
+func (p probeRules) lastLeaseEnd() (at time.Duration) {
+	first := p.firstMove()
+	if first.HasTimePassed() || p.brokerKeyTime(p.role) > 0 {
+		at = p.lastProbe().at
 	}
-	p.addFor(UnseenTimer, p.role, end)
+	for _, d := range p.dueTimesInServices(first) {
+		at = max(at, first.at+min(d.in, slowTimerTime))
+	}
+	return at
 }
 
 func (f *Fold) pollsOf(role faults.Role) *polls {

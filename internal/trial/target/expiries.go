@@ -39,6 +39,8 @@ type Aging struct {
 	// OnlyLeases spares the keys that live longer than that, such as deduplication records and logins. It also spares the
 	// expiry of lists and streams, because they hold messages.
 	OnlyLeases bool
+	// Spared is the time to live up to which a key stays as it is.
+	Spared time.Duration
 }
 
 // AgedService holds the timers that a service had before an [Aging].
@@ -99,7 +101,7 @@ func (r redisServer) age(ctx context.Context, a Aging) (aged AgedService) {
 		a.By = 0
 	}
 	reply, err := redis.Values(callRedis(ctx, r.addr, "EVAL", expiriesScript, 0,
-		a.LongestLease.Milliseconds(), history.ExpiryPrecision.Seconds(), a.By.Milliseconds(), a.OnlyLeases, r.databaseCount))
+		a.LongestLease.Milliseconds(), history.ExpiryPrecision.Seconds(), a.By.Milliseconds(), a.OnlyLeases, r.databaseCount, a.Spared.Milliseconds()))
 	if err != nil {
 		return aged
 	}

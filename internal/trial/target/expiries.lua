@@ -1,7 +1,7 @@
 -- Lists the distinct times to live of the keys in seconds, and then makes the keys and the pending stream entries older.
 -- It returns that list, how many it has changed, and whether it could change all.
 local longestLease, precision, by = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
-local onlyLeases, databaseCount = ARGV[4] == '1', tonumber(ARGV[5])
+local onlyLeases, databaseCount, spared = ARGV[4] == '1', tonumber(ARGV[5]), tonumber(ARGV[6])
 local seen, expiries, changed, isComplete = {}, {}, 0, true
 
 local function agePendingEntries(key)
@@ -22,9 +22,10 @@ local function age(key, left)
     agePendingEntries(key)
   end
   local mayBeLease = left <= longestLease and kind ~= 'stream' and kind ~= 'list'
-  if left > 0 and (mayBeLease or not onlyLeases) then
+  if left > spared and (mayBeLease or not onlyLeases) then
     -- With a time in the past, the server would tell its subscribers of a deletion, and not of an expiry.
-    redis.call('PEXPIRE', key, string.format('%.0f', math.max(1, left - by)))
+    -- A key must not end up among the spared ones, because no later step would end it.
+    redis.call('PEXPIRE', key, string.format('%.0f', left - by > 2 * spared and left - by or 1))
     changed = changed + 1
   end
 end

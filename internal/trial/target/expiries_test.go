@@ -50,6 +50,13 @@ func TestKeysGrowOlder(t *testing.T) {
 	}
 }
 
+func TestAKeyThatMayBeAHeartbeatIsSpared(t *testing.T) {
+	g, addr := groupWithRedis(t)
+	askRedis(t, addr, "SET heartbeat 1 EX 3600", "SET lock 1 EX 18000")
+	g.AgeServices(t.Context(), nil, Aging{By: 4 * time.Hour, LongestLease: 5 * time.Hour, OnlyLeases: true, Spared: time.Hour})
+	wantHoursToLive(t, addr, map[string]int{"heartbeat": 1, "lock": 0})
+}
+
 func TestPendingEntriesGrowOlderAndKeepTheirOwner(t *testing.T) {
 	g, addr := groupWithRedis(t)
 	for _, command := range []string{"XADD s 1 a b", "XADD s 2 a b", "XGROUP CREATE s g 0", "XREADGROUP GROUP g dead STREAMS s >", "XDEL s 2"} {
