@@ -33,6 +33,8 @@ type Baseline struct {
 	Delivery time.Duration `json:"delivery_ns,omitempty"`
 	// Subscriptions is the number of consumers that the broker knew in the end, without the abandoned ones.
 	Subscriptions int `json:"subscriptions,omitempty"`
+	// PollsRarely means that an event waited for longer than ten times drain.seconds, only because the publisher did not poll.
+	PollsRarely bool `json:"polls_rarely,omitempty"`
 	// Told means that the Postgres WAL showed every committed order as a row of the orders table.
 	Told bool `json:"told,omitempty"`
 	// Outbox names the tables on the path of an event. It is empty if the publisher changed no row of an order.

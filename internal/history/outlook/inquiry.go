@@ -21,6 +21,8 @@ type inquiry struct {
 	// beganAt is when the wait for these items began.
 	beganAt   time.Duration
 	lastFault string
+	// lackedPolls is true if the publisher had not made the polls of one deadline by the first probe.
+	lackedPolls bool
 	// The next fields describe the state just before the extra order.
 	wasSilent       bool // the role had a silent connection that it had not noticed
 	wasNothingOwing bool // the pending query returned 0, or the broker held nothing for the consumers
@@ -81,6 +83,8 @@ func (f *Fold) observeProbe(e *history.Event) {
 	q := f.openInquiry(role)
 	if q == nil {
 		q = &inquiry{role: role, items: map[Item]bool{}, destinationByItem: map[Item]string{}, beganAt: f.calmSince(e.At), lastFault: f.health.lastFired}
+		isPoller := role == f.publisher && f.schedule == nil && !f.relays.isStreaming()
+		q.lackedPolls = isPoller && f.Limits.Rules > 0 && f.relays.polls.countSince(max(q.beganAt, f.ledgers.events.changedAt)) < f.Limits.Deadline.Polls
 		f.inquiries = append(f.inquiries, q)
 	}
 	for item := range f.ledgers.debtsOf(role).missing {
@@ -111,7 +115,7 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 	}
 	// A worker may connect only when it gets a job. If it has done so without faults, the extra order has to show whether it works.
 	whyAway := f.whyNeverAtWork(role, r.now)
-	if whyAway != "" && !f.hasBaseline {
+	if whyAway != "" && f.baseline == nil {
 		o.Step, o.Why = GiveUp, whyAway
 		return
 	}

@@ -327,3 +327,21 @@ func TestTheCheckerNoticesAWaitThatWasCutShort(t *testing.T) {
 		}
 	}
 }
+
+// A deadline is polls or seconds, whichever takes longer. A relay that pauses only after a fault has no such excuse.
+func TestALateEventMayOnlyHaveAwaitedARarePoll(t *testing.T) {
+	for _, c := range []struct {
+		pollEvery                   time.Duration
+		hasFault, pollsRarely, want bool
+	}{{0, false, false, true}, {second, false, false, false}, {0, true, false, false}, {0, true, true, true}} {
+		w := owingAnEvent(t, stated(), 1)
+		w.pollEvery, w.timeProbe, w.events[0].Trial.Baseline = c.pollEvery, history.Probe{OnClock: true}, &history.Baseline{PollsRarely: c.pollsRarely}
+		if w.leaseEndsAfter(5 * time.Minute); c.hasFault {
+			w.cut(relayToBroker)
+			w.events[len(w.events)-2].Fault.Text = "a cut"
+		}
+		if got := w.waitForVerdict().wantOutcome(t, history.Late, history.ProbeTime).Lateness.AwaitedPoll; got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}

@@ -45,6 +45,8 @@ type Lateness struct {
 	// Due is set if the item came just when a time in DueColumns passed. It is how late it would have come without probes.
 	Due        time.Duration
 	DueColumns []string
+	// AwaitedPoll is true if the publisher polls so rarely, also without a fault, that its deadline had not passed.
+	AwaitedPoll bool
 	// Service is the side service in which a key expired just before the item came, or "".
 	Service string
 }
@@ -187,7 +189,8 @@ func (v inquiryReview) isBehindSlotPosition(item Item) bool {
 }
 
 func (v inquiryReview) latenessOf(arrivedAt time.Duration) Lateness {
-	l := Lateness{Waited: arrivedAt - v.beganAt}
+	isRarePollUsual := v.lastFault == "" || v.fold.baseline != nil && v.fold.baseline.PollsRarely
+	l := Lateness{Waited: arrivedAt - v.beganAt, AwaitedPoll: v.lackedPolls && isRarePollUsual}
 	for _, p := range v.probes {
 		if p.Kind != history.ProbeTime || p.at >= arrivedAt {
 			continue

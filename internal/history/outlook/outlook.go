@@ -95,8 +95,8 @@ type Fold struct {
 	schedule  *schedule // nil unless the harness runs the relay
 	inquiries []*inquiry
 	clock     clock
-	// hasBaseline is true if the target has passed this workload without faults, so that its addresses are known to work.
-	hasBaseline bool
+	// baseline is set if the target has passed this workload without faults, so that its addresses are known to work.
+	baseline *history.Baseline
 	// lastStepAt is when the workload last did something, or when a probe began.
 	lastStepAt time.Duration
 	// These are the times of the last order and of the last disturbance, without the skipped time.
@@ -126,7 +126,7 @@ func (f *Fold) Observe(e *history.Event) {
 			f.receiver, f.health.callerOfConsumer, f.ledgers.hasNoBacklog = newReceiver(), f.publisher, true
 		}
 		if e.Trial.Baseline != nil {
-			f.consumers.applyDelay, f.hasBaseline = e.Trial.Baseline.Later, true
+			f.consumers.applyDelay, f.baseline = e.Trial.Baseline.Later, e.Trial.Baseline
 		}
 	case e.Kind == history.KindSegment:
 		f.segmentAt = e.At

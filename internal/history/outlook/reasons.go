@@ -51,7 +51,7 @@ func (n ReasonName) sentence() string {
 		Unhealthy:       "$",
 		OpenTransaction: "an open transaction at the $ may still commit",
 		ScheduledRun:    "a run of the scheduled $ has yet to end",
-		Deadlines:       "the $ gets several delivery deadlines once it has started and connected",
+		Deadlines:       "the $ may still deliver in time",
 		Polls:           "the $ has not polled often enough",
 		OpenRequest:     "a request of the $ is in flight",
 		Backoff:         "the $ may be backing off after an outage",

@@ -61,3 +61,7 @@ func (d Delays) OutcomeOfMissing(item outlook.Item) (outcome history.Delivery, w
 
 // Of returns the delay of an item. Its outcome is empty if the item came in time.
 func (d Delays) Of(item outlook.Item) outlook.Delay { return d.byItem[item] }
+
+func (d Delays) hasAwaitedPoll() bool {
+	return slices.ContainsFunc(d.Delays, func(delay outlook.Delay) bool { return delay.Lateness.AwaitedPoll })
+}

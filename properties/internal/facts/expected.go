@@ -151,6 +151,7 @@ func (f *Facts) Baseline() *history.Baseline {
 		Whole:       hasSeveralEvents && f.Commits.ContainAllOrderRows() && oneCommitPerOrder(f.History.Commits(), f.Trial.OrderTable, f.History.Publisher(), orders),
 		Apart:       len(events) > 1 && !slices.ContainsFunc(f.Log.Events(), func(e LoggedEvent) bool { return len(e.Orders) > 1 }),
 
+		PollsRarely:   f.Delays.hasAwaitedPoll(),
 		Subscriptions: history.CountSubscriptions(f.History.LatestReading(history.LedgerBroker).Broker),
 	}
 }

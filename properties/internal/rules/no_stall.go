@@ -80,7 +80,8 @@ func judgeStalls(f *facts.Facts, onSilentConn bool) (r Finding) {
 }
 
 func isStall(f *facts.Facts, d outlook.Delay) bool {
-	return d.Outcome == history.Stalled || d.Outcome == history.Late && f.Trial.Waits != nil && f.Trial.Waits.Stated
+	hasBrokenPromise := f.Trial.Waits != nil && f.Trial.Waits.Stated && !d.Lateness.AwaitedPoll
+	return d.Outcome == history.Stalled || d.Outcome == history.Late && hasBrokenPromise
 }
 
 // orderOf returns the order of a delayed event or effect.
