@@ -35,6 +35,7 @@ var rows = map[string]struct {
 	"no overlap":                {cell, []traits{{noOverlap}}, "missed-overlap pass 1"},
 	"failing servers":           {cell, []traits{{broken}}, "servers-failed servers-failed unknown 2"},
 	"no verdict":                {cell, []traits{{open}}, "inconclusive unknown 1"},
+	"no verdict at the limit":   {cell, []traits{{open, has(history.Event{Drain: &history.Drain{AtLimit: true}})}}, "unknown 0"},
 	"a chain without a verdict": {chain, []traits{{redelivered}}, "unknown 0"},
 	"a forced redelivery":       {Question{}, []traits{{redelivered}, {}}, "short-wait pass 1"},
 	"moved timestamps":          {Question{}, []traits{{moved}, {loses}}, "moved-timestamps fail 1"},

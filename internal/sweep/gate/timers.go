@@ -72,7 +72,7 @@ func expiringKeys(h []history.Event, limits outlook.Limits) (timers []Timer) {
 func timersDuringSkips(h []history.Event, publisher faults.Role) (timers []Timer) {
 	var held *Timer
 	var heldSince time.Duration
-	isOpen := false
+	isOpen, activeOnConsumer := false, map[int]bool{}
 	for i := range h {
 		switch e := &h[i]; {
 		case e.Ledger != nil && e.Ledger.Name == history.LedgerLog:
@@ -82,16 +82,25 @@ func timersDuringSkips(h []history.Event, publisher faults.Role) (timers []Timer
 				heldSince = e.At
 			}
 			held = timerOfBacklog(e.Ledger)
+		case e.Fault != nil && e.Fault.What == history.FaultFired && keepsConsumerAway(e.Fault):
+			activeOnConsumer[e.Fault.Index] = true
+		case e.Fault != nil:
+			delete(activeOnConsumer, e.Fault.Index)
 		case e.Clock == nil:
 		case isOpen:
 			timers = append(timers, Timer{Kind: OpenTransaction, Role: publisher})
-		case held != nil:
+		case held != nil && len(activeOnConsumer) == 0:
 			if step, _ := history.SkippedTime(h[i : i+1]); e.At-step-heldSince < held.Length {
 				timers = append(timers, *held)
 			}
 		}
 	}
 	return slices.Compact(timers)
+}
+
+// keepsConsumerAway reports whether a message would wait for the fault's end in real time too.
+func keepsConsumerAway(f *history.Fault) bool {
+	return history.RoleOf(f.On) == faults.Consumer || f.InterruptedServer() != ""
 }
 
 func timerOfBacklog(l *history.Ledger) *Timer {
