@@ -13,7 +13,9 @@ import (
 func TestThirtyDrawsGetTheSameVerdictFromTheRealProgram(t *testing.T) {
 	const draws, onBothClocks = 30, 10
 	for seed := range draws {
-		fits := func(d draw) bool { return d.Machine.HasRealClock == (seed < onBothClocks) && (d.Bug == NoBug) == (seed%2 == 0) }
+		fits := func(d draw) bool {
+			return d.Machine.HasRealClock == (seed < onBothClocks) && (d.Bug == NoBug) == (seed%2 == 0)
+		}
 		d := rapid.Custom(drawRun).Filter(fits).Example(1000 * seed) // an example that does not fit takes the next seeds
 		drawByClock := map[string]draw{}
 		if d.Machine.HasRealClock {

@@ -45,6 +45,7 @@ func (f *Fold) realTimeLimit() time.Duration {
 	if f.clock.skipped == 0 { // the scenario or the manifest has asked for these times
 		limit += (1+outageBackoffFactor)*max(f.health.longestOutage, f.health.longestFault) + deadlinesUntilProbe*min(f.schedule.period(), LongestRealWait)
 	}
+	limit += 2*min(f.ledgers.broker.AckTimeout, LongestRealWait) + min(f.ledgers.broker.Delay, LongestRealWait)
 	return limit + f.Limits.RealTime.For + f.brokerKeyTime(f.publisher) + f.brokerKeyTime(faults.Consumer) + f.health.longestStartTimeout()
 }
 
