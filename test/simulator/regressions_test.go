@@ -36,6 +36,10 @@ func TestSimulatedOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
 			d.Lease, d.LeaseTime, d.Background.CacheTime = LeaseInRedis, 10*time.Minute, 30*time.Minute
 		}},
 		{"a lock that expires in the broker", LeaseNeverEnds, false, func(d *draw) { d.Lease, d.LeaseTime = LeaseInBroker, time.Minute }},
+		{"a slow poll behind a locked row", LeaseNeverEnds, true, func(d *draw) {
+			d.pollEvery(time.Minute)
+			d.Batch, d.Lease, d.LeaseTime, d.Machine.StartTime = 1, LeaseInBroker, 2*time.Minute, 20*time.Second
+		}},
 		{"a worker without a job", JobAfterCommit, false, func(d *draw) { d.HasOneOrder = true }},
 		{"copies with new ids", ResendsWithNewIDs, false, func(*draw) {}},
 		{"one row every ten minutes", LoopEndsOnError, false, func(d *draw) { d.pollEvery(10 * time.Minute); d.Batch = 1 }},

@@ -121,7 +121,9 @@ func (p probeRules) awaitUnseenTimers() {
 // lastLeaseEnd returns when a probe, or the expiry of a short key, may last have ended a lease, or 0.
 func (p probeRules) lastLeaseEnd() (at time.Duration) {
 	first := p.firstMove()
-	if first.HasTimePassed() || p.brokerKeyTime(p.role) > 0 {
+	if p.brokerKeyTime(p.role) > 0 { // the locked row may be an earlier one, which takes a poll of its own
+		at = p.lastProbe().at + p.Limits.shorten(slowTimerTime)
+	} else if first.HasTimePassed() {
 		at = p.lastProbe().at
 	}
 	for _, d := range p.dueTimesInServices(first) {
