@@ -125,6 +125,7 @@ func (s *scheduler) finishCell(ctx context.Context, w Worker, c plan.Cell, t tri
 	case !failed && t.WhyFaultIsImpossible() != "":
 		s.setCellStatus(c, report.NotApplicable, t.WhyFaultIsImpossible())
 		return nil
+	case t.HasLeakedFault(): // neither the timing nor another recovery excuses that
 	case !failed && c.IsSecondFault && !(t.AllFaultsFired() && t.AllHoldsEndedAsPlanned()):
 		s.setCellStatus(c, report.NotApplicable, plan.ReasonDifferentRecovery)
 		return nil

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 )
 
@@ -40,6 +41,15 @@ func TestASecondFaultThatDoesNotFireIsNotApplicable(t *testing.T) {
 	cells := plan.WithoutChains(killCells(t, "a")...)
 	cells[0].IsSecondFault = true
 	wantEqual(t, "statuses", visit(t, r, cells), report.NotApplicable)
+}
+
+func TestASecondFaultThatLeaksIsNotReached(t *testing.T) {
+	leak := unknown("a proxy forwarded bytes")
+	leak.events = []history.Event{{Kind: history.KindFault, Fault: &history.Fault{What: history.FaultNotFired}}}
+	r, _ := newFakeRun(t, inOrder(leak))
+	cells := plan.WithoutChains(killCells(t, "a")...)
+	cells[0].IsSecondFault = true
+	wantEqual(t, "statuses", visit(t, r, cells), report.NotReached)
 }
 
 func TestEveryCellIsVisitedOnceOnSeveralJobs(t *testing.T) {

@@ -115,7 +115,7 @@ type plannedFault struct {
 }
 
 // withLength gives an outage the time that it has lasted, so that a replay is as long on either clock. It rounds up, because
-// the outage has ended right after an attempt.
+// the last attempt may have come just before its end.
 func withLength(f faults.Fault, lasted time.Duration) faults.Fault {
 	if !f.Lasts.AwaitsRetries() || lasted == 0 {
 		return f

@@ -56,6 +56,13 @@ func (t Trial) firedFaultIndexes() map[int]bool {
 	return fired
 }
 
+// HasLeakedFault reports whether a proxy has forwarded traffic that a fault should have stopped.
+func (t Trial) HasLeakedFault() bool {
+	return slices.ContainsFunc(history.NewView(t.History).Faults, func(f history.FaultRecord) bool {
+		return f.Fired != nil && f.NotFired != nil && f.Kind != faults.Elapse
+	})
+}
+
 // AllHoldsEndedAsPlanned reports whether every hold that fired ended as planned. A hold ends as planned when the exchange
 // that it waits for happens, or when that exchange is blocked by a Postgres lock of the held instance.
 func (t Trial) AllHoldsEndedAsPlanned() bool {
