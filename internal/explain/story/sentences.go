@@ -90,7 +90,7 @@ func (n narrator) noFaultSentence(processActions []action) string {
 		text += fmt.Sprintf("; %s committed while the transaction of %s was open", other, t.order)
 	}
 	if len(t.view.Trial.Faults) > 0 && len(t.view.FiredFaults) == 0 {
-		text += "; the planned fault never fired, so a timeout or a race in the target itself caused this"
+		text += "; the planned fault had not fired, so a timeout or a race in the target itself caused this"
 	}
 	return text + "."
 }

@@ -147,7 +147,7 @@ func TestAFaultThatNeverFiredIsNotBlamed(t *testing.T) {
 	for name, want := range map[string]bool{"save-then-send": true, "last-id-cursor": false} {
 		h, property, v := recorded(t, name)
 		h = slices.DeleteFunc(h, func(e properties.Event) bool { return e.Fault != nil })
-		if got := ExplainViolation(h, property, v).Sentences[1]; strings.Contains(got, "never fired") != want {
+		if got := ExplainViolation(h, property, v).Sentences[1]; strings.Contains(got, "had not fired") != want {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
