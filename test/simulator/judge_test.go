@@ -41,9 +41,6 @@ type draw struct {
 func drawRun(t *rapid.T) draw {
 	d := draw{Outbox: DrawOutbox(t), HasOneOrder: rapid.Bool().Draw(t, "one order"), CellSeed: rapid.Uint64Min(1).Draw(t, "cells")}
 	d.UsesScheduler = drawChance(t, "scheduler", 3)
-	if d.Bug == ResendsWithNewIDs { // a trial ends when nothing is pending, so only a later order shows a slow relay's next round
-		d.HasOneOrder, d.UsesScheduler = false, true
-	}
 	return d
 }
 

@@ -40,17 +40,21 @@ func (f *Fold) hasStoodStillTooLong(now time.Duration) bool {
 
 // realTimeLimit returns how much real time a wait may take, whatever progress it sees. It ends a trial without a verdict, so it may
 // depend on the machine's speed.
-func (f *Fold) realTimeLimit() time.Duration {
+func (f *Fold) realTimeLimit(now time.Duration) time.Duration {
 	limit := max(minRealTimeLimit, deadlinesUntilProbe*f.Limits.TenDeadlines()) + time.Duration(len(f.ledgers.customerByOrder))*realTimePerOrder
-	if f.clock.skipped == 0 { // the scenario or the manifest has asked for these times
-		limit += (1+outageBackoffFactor)*max(f.health.longestOutage, f.health.longestFault) + deadlinesUntilProbe*min(f.schedule.period(), LongestRealWait)
+	if len(f.health.firedAtByActiveFault) > 0 {
+		limit += f.health.longestFault
 	}
+	if !f.clock.isSkipping(now) {
+		limit += deadlinesUntilProbe * min(f.schedule.period(), LongestRealWait)
+	}
+	limit += outageBackoffFactor * min(f.health.longestOutage, f.waitBeganInRealTime) // a skipped outage has a skipped backoff
 	limit += 2*min(f.ledgers.broker.AckTimeout, LongestRealWait) + min(f.ledgers.broker.Delay, LongestRealWait)
 	return limit + f.Limits.RealTime.For + f.brokerKeyTime(f.publisher) + f.brokerKeyTime(faults.Consumer) + f.health.longestStartTimeout()
 }
 
 func (f *Fold) hasReachedLimit(now time.Duration) bool {
-	return f.clock.realTime(now)-f.lastOrderInRealTime > f.realTimeLimit()
+	return f.clock.realTime(now)-f.waitBeganInRealTime > f.realTimeLimit(now)
 }
 
 func (f *Fold) describeTimeout(timeout string, list []Reason) string {

@@ -21,6 +21,8 @@ type inquiry struct {
 	// beganAt is when the wait for these items began.
 	beganAt   time.Duration
 	lastFault string
+	// uncountedBefore is the clock's uncounted time at the first probe.
+	uncountedBefore time.Duration
 	// lackedPolls is true if the publisher had not made the polls of one deadline by the first probe.
 	lackedPolls bool
 	// The next fields describe the state just before the extra order.
@@ -83,6 +85,7 @@ func (f *Fold) observeProbe(e *history.Event) {
 	q := f.openInquiry(role)
 	if q == nil {
 		q = &inquiry{role: role, items: map[Item]bool{}, destinationByItem: map[Item]string{}, beganAt: f.calmSince(e.At), lastFault: f.health.lastFired}
+		q.uncountedBefore = f.clock.uncounted
 		isPoller := role == f.publisher && f.schedule == nil && !f.relays.isStreaming()
 		q.lackedPolls = isPoller && f.Limits.Rules > 0 && f.relays.polls.countSince(max(q.beganAt, f.ledgers.events.changedAt)) < f.Limits.Deadline.Polls
 		f.inquiries = append(f.inquiries, q)
@@ -98,7 +101,7 @@ func (f *Fold) observeProbe(e *history.Event) {
 			q.wasNothingOwing = f.ledgers.isBacklogEmpty()
 		}
 		q.mayRememberTime = slices.ContainsFunc(f.health.running(role), func(p *process) bool { return p.hasOutlivedElapse })
-		q.wait, q.timeInMemory = f.measureWait(q.beganAt, e.At), e.At-q.beganAt+q.movedOnClock()
+		q.wait, q.timeInMemory = f.measureWait(q.beganAt, e.At), e.At-q.beganAt+f.clock.uncounted-q.uncountedBefore
 	}
 	p := probe{Probe: *e.Probe, at: e.At}
 	if len(p.Columns) > 0 {

@@ -25,6 +25,8 @@ const (
 	quietTime = history.MinTimeWithoutTraffic
 	// slowTimerTime covers the timers that programs keep in memory, which usually run once a minute or more often.
 	slowTimerTime = 65 * time.Second
+	// longestPoll is the slowest poll that needs no setting on a clock that skips.
+	longestPoll = 10 * time.Minute
 	// unseenTimerTime covers two runs of such a timer, because a watchdog may need both to notice.
 	unseenTimerTime = 2 * slowTimerTime
 	// claimTime covers a consumer that claims the pending messages of others every few minutes.

@@ -99,8 +99,8 @@ type Fold struct {
 	baseline *history.Baseline
 	// lastStepAt is when the workload last did something, or when a probe began.
 	lastStepAt time.Duration
-	// These are the times of the last order and of the last disturbance, without the skipped time.
-	lastOrderInRealTime, disturbedInRealTime time.Duration
+	// These are the times of the last order or fault, and of the last disturbance, without the skipped time.
+	waitBeganInRealTime, disturbedInRealTime time.Duration
 	brokerKeys                               history.BrokerKeys
 	// segmentAt is when the current segment began.
 	segmentAt time.Duration
@@ -133,8 +133,11 @@ func (f *Fold) Observe(e *history.Event) {
 		fallthrough
 	case e.Call != nil, e.Answer != nil:
 		f.lastStepAt, f.health.stalls = e.At, nil
-		f.lastOrderInRealTime = f.clock.realTime(e.At)
-	case e.Fault != nil, e.Process != nil:
+		f.waitBeganInRealTime = f.clock.realTime(e.At)
+	case e.Fault != nil:
+		f.waitBeganInRealTime = f.clock.realTime(e.At)
+		fallthrough
+	case e.Process != nil:
 		f.disturbedInRealTime = f.clock.realTime(e.At)
 	case e.Clock != nil:
 		f.clock.observe(e.At, e.Clock)
@@ -211,7 +214,7 @@ func (f *Fold) endWaitIfOver(o *Outlook, r *reasons, q Question) {
 	case f.hasTimedOut(r):
 		o.Step, o.Why = GiveUp, f.describeTimeout(f.overallTimeout().Round(time.Second).String(), o.Reasons)
 	case f.hasReachedLimit(q.Now):
-		o.Step, o.Why = GiveUp, f.describeTimeout("the trial's limit of "+f.realTimeLimit().Round(time.Minute).String()+", which a longer drain.seconds raises", o.Reasons)
+		o.Step, o.Why = GiveUp, f.describeTimeout("the trial's limit of "+f.realTimeLimit(q.Now).Round(time.Minute).String()+", which a longer drain.seconds raises", o.Reasons)
 	}
 }
 

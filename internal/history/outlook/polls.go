@@ -12,8 +12,8 @@ import (
 // polls tracks the runs of each [history.PollStatement] of a role. A poll may consist of several statements, and a relay
 // may run other statements beside it, so the number of polls is the count of the most frequent statement.
 type polls struct {
-	byStatement map[history.PollStatement]*runs
-	lastAt      time.Duration
+	byStatement        map[history.PollStatement]*runs
+	lastAt, lastIdleAt time.Duration
 	// lastLookAt is when a statement that names a table or a function last ended. A pool's ping names neither.
 	lastLookAt time.Duration
 	// interval is the longest pause between two idle polls of one relay that no fault or restart explains.
@@ -60,7 +60,7 @@ func (p *polls) add(at time.Duration, w *history.Wire) {
 		if last, known := p.lastIdleAtByInstance[instance]; known {
 			p.interval = max(p.interval, at-last)
 		}
-		p.lastIdleAtByInstance[instance] = at
+		p.lastIdleAtByInstance[instance], p.lastIdleAt = at, at
 	}
 }
 
@@ -86,6 +86,21 @@ func (p *polls) countSince(since time.Duration) (most int) {
 		}
 	}
 	return most
+}
+
+// lastPause returns the time between the last two runs of the most frequent statement that may be the poll, or 0.
+func (p *polls) lastPause() (pause time.Duration) {
+	most := 2
+	for key, s := range p.byStatement {
+		n := len(s.times)
+		if n < most || p.isBackground(key) || !(history.Poll{PollStatement: key}).ReadsOrClaimsRows() {
+			continue
+		}
+		if gap := s.times[n-1] - s.times[n-2]; n > most || gap > pause {
+			most, pause = n, gap
+		}
+	}
+	return pause
 }
 
 // endOfNextRound returns when every periodic statement has run once after the given time, or should have.

@@ -120,3 +120,42 @@ func TestADelaySaysWhichTimersItCouldNotWaitFor(t *testing.T) {
 		wantAbout(t, "a timer could end", w.waitForVerdict().wantOutcome(t, history.Stuck, "").LongestTimer, want)
 	}
 }
+
+// The lease ends just after a poll, and the next poll only finishes an earlier row.
+func TestARelayGetsAnotherPollAfterAnEarlierRow(t *testing.T) {
+	for hasEarlierRow, want := range map[bool]history.Delivery{true: history.Late, false: history.Stalled} {
+		w := newWorld(t, unstated())
+		w.place("o0")
+		w.deliver("o0")
+		w.place("o1")
+		w.pending(1)
+		w.timeProbe.Services = []history.ServiceTimers{{Service: "redis", WasRead: true, WasMoved: true, Expiries: []time.Duration{time.Minute}}}
+		if hasEarlierRow {
+			w.after(139*second, func() { w.publish("o0") })
+		}
+		w.after(199*second, func() { w.deliver("o1"); w.pending(0) })
+		if r := w.waitForVerdict(); len(r.Delays) == 0 || r.Delays[0].Outcome != want {
+			t.Errorf("with an earlier row: %t; the delays are %+v, want %s", hasEarlierRow, r.Delays, want)
+		}
+	}
+}
+
+func TestTheLimitCountsOnlyTheRealTimeOfAnOutage(t *testing.T) {
+	for _, c := range []struct{ real, skipped, want time.Duration }{
+		{time.Minute, 0, 14 * time.Minute},
+		{20 * time.Minute, second, 71 * time.Minute},
+		{second, 40 * time.Minute, 11 * time.Minute},
+	} {
+		w := owingAnEvent(t, unstated(), 1)
+		w.add(history.Event{Fault: &history.Fault{What: history.FaultFired, Do: "cut", On: relayToBroker, Text: `cut at relay.0/broker "publish" #1 before, for the retries`}})
+		w.now += c.real + c.skipped
+		w.add(history.Event{Clock: &history.ClockSkip{By: c.skipped}})
+		if w.fold.hasReachedLimit(w.now) {
+			t.Errorf("%+v: the limit ends the outage", c)
+		}
+		w.fault(history.FaultHealed, faults.Cut, relayToBroker, 0)
+		if w.fold.hasReachedLimit(w.now+c.want) || !w.fold.hasReachedLimit(w.now+c.want+time.Minute) {
+			t.Errorf("%+v: the limit is %v", c, w.fold.realTimeLimit(w.now))
+		}
+	}
+}

@@ -104,11 +104,27 @@ func (w waitRules) duplicatesEnd(purpose Purpose) (end time.Duration) {
 		end = max(end, max(at, w.health.lastStallEnd)+deadline)
 	}
 	if purpose == ForVerdict {
+		end = max(end, w.pollAfterOutageEnd())
 		for _, s := range d.streaks {
 			end = max(end, w.streakEnd(s))
 		}
 	}
 	return end
+}
+
+// pollAfterOutageEnd waits for a poll that finds nothing. A row that has failed may be sent again although it is no longer pending.
+// Only a trial with an outage can afford a whole poll.
+func (w waitRules) pollAfterOutageEnd() time.Duration {
+	polls := &w.relays.polls
+	isPoller := w.schedule == nil && !w.relays.isStreaming()
+	if !isPoller || w.health.longestOutage < faults.MinShortOutage || polls.lastIdleAt > w.relays.lastPublishAt {
+		return 0
+	}
+	longest := slowTimerTime
+	if w.clock.skipped > w.health.longestOutage/2 {
+		longest = longestPoll + slowTimerTime
+	}
+	return w.ledgers.events.changedAt + min(2*polls.lastPause(), longest)
 }
 
 // redeliveriesEnd covers the messages that the broker still holds, unless the consumers' acknowledgement timeout is too long for

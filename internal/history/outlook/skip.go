@@ -11,12 +11,16 @@ import (
 type clock struct {
 	// skipped is the part of the history's time that was not real.
 	skipped time.Duration
+	// uncounted is what the probes and the elapses have added to the target's time, and not to the history's.
+	uncounted time.Duration
 	// lastStepAt is 0 before the first step.
 	lastStepAt time.Duration
 }
 
 func (c *clock) observe(at time.Duration, step *history.ClockSkip) {
-	if c.lastStepAt = at; !step.IsUncounted {
+	if c.lastStepAt = at; step.IsUncounted {
+		c.uncounted += step.By
+	} else {
 		c.skipped += step.By
 	}
 }
@@ -48,22 +52,38 @@ type BusySkip struct {
 	WorkTime time.Duration
 }
 
-// NextBusySkip returns a step if the wait is only for a backoff, and else the zero value. A role that spins after a skipped
+// NextBusySkip returns a step if the wait is only for the target's own timers, and else the zero value. A role that spins after a skipped
 // outage would otherwise be watched for hours of real time.
-func (p Pace) NextBusySkip(o Outlook) BusySkip {
+func (p Pace) NextBusySkip(o Outlook, room ClockRoom) BusySkip {
 	const minWorkTime = 3 * time.Second
-	now, end := o.Decided.At, time.Duration(0)
+	now, end, longest := o.Decided.At, time.Duration(0), p.longestSkip(o.Decided.At)
+	isSpinning := longest > 0 && !room.AreStepsSlow && p.isPublisherSpinning()
 	for _, r := range o.Reasons {
-		if r.Name != Backoff {
+		followsProbe := r.Name == NextRound || r.Name == UnseenTimer
+		if r.Name != Backoff && (!followsProbe || !isSpinning) {
 			return BusySkip{}
 		}
 		end = max(end, r.Until)
 	}
+	if isSpinning {
+		longest = max(longest, maxLateSkip)
+	}
 	workTime := max(minWorkTime, p.fold.Limits.Deadline.Time)
-	if step := min(p.longestSkip(now), end-now-workTime); step > 0 {
+	if step := min(longest, room.LongestStep, end-now-workTime); step > 0 {
 		return BusySkip{Step: step, WorkTime: workTime}
 	}
 	return BusySkip{}
+}
+
+// isPublisherSpinning reports whether the publisher has made the polls of ten deadlines in vain since the last step. One that is only
+// slow has not. The kernel notices a silent connection by the real clock.
+func (p Pace) isPublisherSpinning() bool {
+	f := p.fold
+	if len(f.ledgers.events.missing) == 0 || f.HasSilentConn(f.publisher) {
+		return false
+	}
+	since := max(f.clock.lastStepAt, f.lastStepAt, p.LastChangeAt())
+	return f.relays.polls.countSince(since) > deadlinesUntilProbe*f.Limits.Deadline.Polls
 }
 
 func (p Pace) longestSkip(now time.Duration) time.Duration {

@@ -70,7 +70,7 @@ func TestABusyTargetSeesTimePassOnlyForItsBackoff(t *testing.T) {
 		"the target is owed work":    {[]Reason{backoff(time.Hour), {Until: now + time.Second}}, 0},
 		"no reason":                  {nil, 0},
 	} {
-		if got := New(nil).Pace().NextBusySkip(Outlook{Decided: history.Decision{At: now}, Reasons: c.reasons}); got.Step != c.want {
+		if got := New(nil).Pace().NextBusySkip(Outlook{Decided: history.Decision{At: now}, Reasons: c.reasons}, ClockRoom{LongestStep: time.Hour}); got.Step != c.want {
 			t.Errorf("%s: the step is %v, want %v", name, got.Step, c.want)
 		}
 	}
@@ -106,5 +106,28 @@ func TestDuplicatesDuringAnOutageDoNotStopTheClock(t *testing.T) {
 	w.publishWithoutMark("o1")
 	if got := w.fold.Pace().NextSkip(w.now); got != maxSkip {
 		t.Errorf("the step is %v, want %v", got, maxSkip)
+	}
+}
+
+func TestOnlyARelayThatSpinsSeesItsTimersEndWhileItIsBusy(t *testing.T) {
+	for _, c := range []struct {
+		pollEvery             time.Duration
+		isSilent, hasLongPoll bool
+		want                  time.Duration
+	}{
+		{pollEvery: tick, want: maxLateSkip},
+		{pollEvery: time.Second},
+		{pollEvery: tick, isSilent: true},
+		{pollEvery: tick, hasLongPoll: true},
+	} {
+		w := owingAnEvent(t, unstated(), 1)
+		if w.pollEvery = c.pollEvery; c.isSilent {
+			w.silence(relayToPostgres, 1)
+		}
+		w.pass(5 * time.Second)
+		o := Outlook{Decided: history.Decision{At: w.now}, Reasons: []Reason{{Name: NextRound, Until: w.now + unseenTimerTime}}}
+		if got := w.fold.Pace().NextBusySkip(o, ClockRoom{LongestStep: time.Hour, AreStepsSlow: c.hasLongPoll}); got.Step != c.want {
+			t.Errorf("%+v: the step is %v", c, got.Step)
+		}
 	}
 }

@@ -114,16 +114,18 @@ func (p probeRules) awaitUnseenTimers() {
 		wait = claimTime
 	}
 	since := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.role), p.ledgers.debtsOf(p.role).changedAt)
-	// The timer may have run just before a lease ended.
-	p.addFor(UnseenTimer, p.role, max(since+p.Limits.shorten(wait), p.lastLeaseEnd()+p.Limits.shorten(slowTimerTime)))
+	// The timer may have run just before a lease ended. Its next run may go to an earlier row, whose event is out already.
+	freeAt, period := p.lastLeaseEnd(), p.Limits.shorten(slowTimerTime)
+	if p.role != faults.Consumer {
+		freeAt = max(freeAt, min(p.relays.lastPublishAt, freeAt+period))
+	}
+	p.addFor(UnseenTimer, p.role, max(since+p.Limits.shorten(wait), freeAt+period))
 }
 
 // lastLeaseEnd returns when a probe, or the expiry of a short key, may last have ended a lease, or 0.
 func (p probeRules) lastLeaseEnd() (at time.Duration) {
 	first := p.firstMove()
-	if p.brokerKeyTime(p.role) > 0 { // the locked row may be an earlier one, which takes a poll of its own
-		at = p.lastProbe().at + p.Limits.shorten(slowTimerTime)
-	} else if first.HasTimePassed() {
+	if first.HasTimePassed() || p.brokerKeyTime(p.role) > 0 {
 		at = p.lastProbe().at
 	}
 	for _, d := range p.dueTimesInServices(first) {
@@ -161,15 +163,6 @@ func (p probeRules) moved() (total time.Duration) {
 	for _, step := range p.lastRound() {
 		isSpent := step.OnClock && step.at < p.Pace().LastChangeAt()
 		if step.at >= p.health.lastFaultAt && !isSpent {
-			total += step.Moved
-		}
-	}
-	return total
-}
-
-func (q *inquiry) movedOnClock() (total time.Duration) {
-	for _, step := range q.probes {
-		if step.OnClock {
 			total += step.Moved
 		}
 	}

@@ -253,7 +253,9 @@ func (w *world) probe(p history.Probe) {
 			p.Future, p.Due = w.timeProbe.Future, w.timeProbe.Due-w.moved
 		}
 		w.moved += p.Moved
-		w.add(history.Event{Probe: &p})
+		if w.add(history.Event{Probe: &p}); p.OnClock {
+			w.add(history.Event{Clock: &history.ClockSkip{By: p.Moved, IsUncounted: true}})
+		}
 	case history.ProbeOrder:
 		p.Order = "extra-" + string(p.Role)
 		w.add(history.Event{Probe: &p})

@@ -109,7 +109,8 @@ func (s *Skipper) SkipWhileBusy(ctx context.Context, o outlook.Outlook) error {
 		return nil
 	}
 	defer s.turn.Unlock()
-	skip := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) outlook.BusySkip { return f.Pace().NextBusySkip(o) })
+	room := s.usualRoom()
+	skip := recorder.Ask(s.Recorder, func(f *outlook.Fold, _ time.Duration) outlook.BusySkip { return f.Pace().NextBusySkip(o, room) })
 	if skip.Step == 0 || s.Recorder.HasSkippedWithin(skip.WorkTime) || !s.AreFaultsWaiting() {
 		return nil
 	}
@@ -117,11 +118,10 @@ func (s *Skipper) SkipWhileBusy(ctx context.Context, o outlook.Outlook) error {
 	if !s.checkProcesses(s.Instances.LocalPIDs()) || s.Choice.WhyReal() != "" {
 		return nil
 	}
-	step := min(skip.Step, s.usualRoom().LongestStep)
-	if s.IsDelayingPublish() || !s.Stack.Clock.CanAdvance(step) || !s.Stack.Clock.Alert() {
+	if s.IsDelayingPublish() || !s.Stack.Clock.CanAdvance(skip.Step) || !s.Stack.Clock.Alert() {
 		return nil
 	}
-	return s.step(ctx, history.ClockSkip{By: step})
+	return s.step(ctx, history.ClockSkip{By: skip.Step})
 }
 
 // awaitIdleAgain lets the target do the work that a step has made due, for at most the real time that the step stands for.
