@@ -3,6 +3,7 @@ package outlook
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -51,7 +52,9 @@ func (p probeRules) dueTimesInRows(first probe) (list []dueTime) {
 	// A time in the past excuses nothing if the manifest has promised a deadline. Behind a silent connection, the row may only be locked.
 	mayBeLeased := p.Limits.awaitsUnstatedTimers() && p.mayBeOwing() && !p.isSilent()
 	for _, u := range first.Unmoved {
-		if u.Due > 0 || mayBeLeased {
+		// A relay that keeps trying writes its columns again between the move and the reading. The next step moves them too.
+		isRewritten := slices.Contains(first.Columns, u.Column) && u.Due <= first.Moved
+		if !isRewritten && (u.Due > 0 || mayBeLeased) {
 			list = append(list, dueTime{"the time in " + u.Column, u.Due, "keep that time in a plain timestamptz column, or let the delay last"})
 		}
 	}
