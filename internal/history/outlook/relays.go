@@ -24,9 +24,10 @@ type relays struct {
 	firstExchangeAt, firstReplyAt         time.Duration
 	// lastWorkAt is the time of the last exchange that returned rows, changed rows or published.
 	lastExchangeAt, lastWorkAt time.Duration
-	lastPublishAt              time.Duration
-	hasIdlePoll                bool
-	hasIdlePollSinceWork       bool
+	// lastAcceptedAt leaves out the publishes that were refused, such as the attempts to take a lock in the broker.
+	lastPublishAt, lastAcceptedAt time.Duration
+	hasIdlePoll                   bool
+	hasIdlePollSinceWork          bool
 }
 
 // relay is what one instance has done, across its restarts.
@@ -160,7 +161,9 @@ func (r *relays) observeCompletedExchange(at time.Duration, w *history.Wire, in 
 		in.isIdle, in.lastActiveAt = true, at
 	case w.Write || w.Rows > 0 || name.Kind().IsPublish():
 		if r.duplicates.observeWork(at, w); name.Kind().IsPublish() {
-			r.lastPublishAt = at
+			if r.lastPublishAt = at; w.Error == "" {
+				r.lastAcceptedAt = at
+			}
 		}
 		r.hasIdlePollSinceWork, r.lastWorkAt = false, at
 		in.isIdle, in.lastActiveAt = false, at

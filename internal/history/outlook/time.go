@@ -117,7 +117,7 @@ func (p probeRules) awaitUnseenTimers() {
 	// The timer may have run just before a lease ended. Its next run may go to an earlier row, whose event is out already.
 	freeAt, period := p.lastLeaseEnd(), p.Limits.shorten(slowTimerTime)
 	if p.role != faults.Consumer {
-		freeAt = max(freeAt, min(p.relays.lastPublishAt, freeAt+period))
+		freeAt = max(freeAt, min(p.relays.lastAcceptedAt, freeAt+period))
 	}
 	p.addFor(UnseenTimer, p.role, max(since+p.Limits.shorten(wait), freeAt+period))
 }
