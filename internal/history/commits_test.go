@@ -52,3 +52,22 @@ func TestAConsumerMayCommitAnOrderBeforeTheAppDoes(t *testing.T) {
 		}
 	}
 }
+
+func TestARequestWithSeveralStatementsKeepsItsCommit(t *testing.T) {
+	for _, ofApp := range []string{"insert orders", "begin; insert orders; insert outbox; commit"} {
+		var h []Event
+		links, labels := []string{"app.0/postgres", "consumer.0/postgres"}, []string{ofApp, "insert invoices"}
+		for at, w := range []Wire{{What: WireRequest, Exchange: 1}, {What: WireReply, Exchange: 1, Ended: EndedCommit}} {
+			for i, link := range links {
+				w.Link, w.Conn, w.Label = link, i+1, labels[i]
+				h = append(h, Event{Seq: len(h) + 1, At: time.Duration(10 * at), Kind: KindWire, Wire: new(w)})
+			}
+		}
+		commits := []Commit{{At: 4, Others: []Changed{{Table: "orders", Kind: ChangeInsert}}}, {At: 5, Others: []Changed{{Table: "invoices", Kind: ChangeInsert}}}}
+		for i, tx := range NewView(h).MatchCommitsToExchanges(commits) {
+			if got := tx.CommittedBy.LinkName; got != links[i] {
+				t.Errorf("beside %q, the row in %s was committed on %q", ofApp, tx.Others[0].Table, got)
+			}
+		}
+	}
+}

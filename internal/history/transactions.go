@@ -52,7 +52,9 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		if sentLabels[x.Conn] == nil {
 			sentLabels[x.Conn] = map[string]bool{}
 		}
-		sentLabels[x.Conn][x.Request.Wire.Label] = true
+		for _, statement := range label.Of(x.Request.Wire.Label).Statements() {
+			sentLabels[x.Conn][string(statement)] = true
+		}
 		overlaps := false
 		first := sort.Search(len(commits), func(k int) bool { return commits[indexesByTime[k]].At >= x.Request.At })
 		for _, i := range indexesByTime[first:] {
