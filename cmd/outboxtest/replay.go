@@ -169,12 +169,13 @@ func (c *replayCommand) replay(ctx context.Context, in replayInput, o harness.Op
 		return finishedReplay{}, err
 	}
 	return parallel.AbandonAfter(ctx, reportGrace, func() (finishedReplay, error) {
-		return c.writeReplay(out, o.Out, in.source, in.scenario, replayed, time.Since(start)), nil
+		return c.writeReplay(out, o.Out, in, replayed, time.Since(start)), nil
 	})
 }
 
 // writeReplay saves the histories and the HTML report of a replay in dir, and prints its report.
-func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc scenario.Scenario, replayed harness.Replayed, elapsed time.Duration) finishedReplay {
+func (c *replayCommand) writeReplay(out output.Output, dir string, in replayInput, replayed harness.Replayed, elapsed time.Duration) finishedReplay {
+	source, sc := in.source, in.scenario
 	targetName := cmp.Or(c.targetOverride, sc.Target)
 	saved, saveErr := saveReplay(dir, source, replayed)
 	title := source
@@ -182,6 +183,7 @@ func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc sc
 		title = faults.FormatFaults(sc.Faults)
 	}
 	result := saved.toResult(targetName, c.commandLine(source), sc, elapsed)
+	report.SetUnjudgedProcesses(&result, in.target.Manifest, replayed.History)
 	var page string
 	if saved.HistoryFile != "" && saveErr == nil {
 		page, saveErr = output.SavePage(replayOutputPath(dir, source, ".html"), result)
@@ -191,6 +193,7 @@ func (c *replayCommand) writeReplay(out output.Output, dir, source string, sc sc
 	c.printBackgroundHits(&b, source, replayed.BackgroundHits)
 	if c.outputFlags.Evidence.IsWanted() {
 		saved.printEvidence(&b, c.outputFlags.Evidence)
+		output.PrintLines(&b, report.UnjudgedProcessLines(result))
 	} else {
 		saved.printScreen(&b, result, page, out.Text.UseColor)
 	}

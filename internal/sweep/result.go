@@ -36,6 +36,7 @@ func (r *Run) Result() report.Result {
 	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
 	out.Starts = r.progress.starts
 	out.Services, out.BuiltinConsumer = append(r.Target.ServiceNames(), manifest.StubKeys(r.Target.Manifest)...), r.Target.HasBuiltinConsumer()
+	report.SetUnjudgedProcesses(&out, r.Target.Manifest, r.recordedHistories()...)
 	out.Clock = r.describeClock()
 	out.Environment = report.Environment{
 		Harness: harnessVersion(), OS: runtime.GOOS + "/" + runtime.GOARCH, CPUs: runtime.NumCPU(),
@@ -125,4 +126,11 @@ func (r *Run) longestOutage() (longest time.Duration) {
 		}
 	}
 	return longest
+}
+
+func (r *Run) recordedHistories() (list [][]properties.Event) {
+	for _, rec := range r.Recorder.Recordings {
+		list = append(list, rec.History)
+	}
+	return list
 }

@@ -79,7 +79,7 @@ func WriteMarkdown(w io.Writer, r Result) error {
 		b.WriteString(markdownCodeBlock(strings.Join(lines, "\n")) + "\n")
 	}
 	for _, p := range r.Properties {
-		shown := p.showVerdict(r.NoFaultInjected, isPartialRun(r) && p.Claimed)
+		shown := r.showVerdictOf(p, isPartialRun(r) && p.Claimed)
 		if p.Warning || p.Claimed && p.Verdict != properties.Pass {
 			shown.Word = "**" + shown.Word + "**"
 		}
@@ -92,6 +92,9 @@ func WriteMarkdown(w io.Writer, r Result) error {
 		if line != "" {
 			fmt.Fprintf(&b, "\n%s\n", line)
 		}
+	}
+	for _, line := range UnjudgedProcessLines(r) {
+		fmt.Fprintf(&b, "\n%s\n", markdownInlineCode(line))
 	}
 	b.WriteString(markdownEvidence(r))
 	if reasons := UnknownReasons(r); len(reasons) > 0 {

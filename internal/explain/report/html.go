@@ -78,13 +78,13 @@ func WriteHTML(w io.Writer, r Result) error {
 		Result: r, CoverageText: coverageText(r), VerdictDetails: r.verdictDetails(), NoteTexts: noteTexts(r.Notes),
 		CommandName: r.commandName(), QuickLine: QuickLine(r), LongOutageLine: LongOutageLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
 		Reasons: UnknownReasons(r), Violations: htmlPageViolations(r), TimeShares: activityTimeShares(r.Time),
-		ScopeLines: append(furtherTrialLines(r), varyingEventsLines(r)...),
+		ScopeLines: slices.Concat(furtherTrialLines(r), varyingEventsLines(r), UnjudgedProcessLines(r)),
 		Style:      template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
 	isPartial := isPartialRun(r) || len(r.Matrix)+len(r.Incidents) == 0
 	for _, property := range r.Properties {
-		p.Verdicts = append(p.Verdicts, htmlPageVerdict{property.Name, property.showVerdict(r.NoFaultInjected, isPartial && property.Claimed)})
+		p.Verdicts = append(p.Verdicts, htmlPageVerdict{property.Name, r.showVerdictOf(property, isPartial && property.Claimed)})
 	}
 	for _, g := range r.gaps() {
 		if !r.skipReasonMakesResultIncomplete(g.reason) {

@@ -68,7 +68,7 @@ func WriteJUnit(w io.Writer, r Result) error {
 	if len(r.Incidents) > 0 {
 		out.addSuite(r.Target, "incidents", junitCasesForIncidents(r))
 	}
-	out.addSuite(r.Target, "coverage", append(junitCasesForCoverage(withoutKnown), junitCasesForLongOutage(r)...))
+	out.addSuite(r.Target, "coverage", slices.Concat(junitCasesForCoverage(withoutKnown), junitCasesForLongOutage(r), junitCasesForUnjudgedProcesses(r)))
 	if cases := junitCasesForOperations(r.Operations); len(cases) > 0 {
 		out.addSuite(r.Target, "operations", cases)
 	}
@@ -120,6 +120,8 @@ func junitCasesForProperty(r Result, p Property) []junitCase {
 		c.Skipped = newJUnitMessage("unknown", "judged in fault-free runs only")
 	case p.Verdict == properties.Pass && p.Untested:
 		c.Skipped = newJUnitMessage("unknown", "not tested: "+whyUntested(p.Name))
+	case r.isKeptByStandIn(p):
+		c.Skipped = newJUnitMessage("unknown", "not tested: "+standInReason)
 	case p.Verdict == properties.Pass:
 	case p.Verdict == properties.UnknownResult && p.Claimed:
 		c.Error = newJUnitMessage("unknown", p.unknownVerdictReasons()...)

@@ -32,7 +32,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 			return Result{}, fmt.Errorf("%s is one of %d shards and %s one of %d: join the shards of one run at a time", from[0], first.shardOrDefault().Of, from[i], p.shardOrDefault().Of)
 		}
 	}
-	out.BuiltinConsumer = first.BuiltinConsumer
+	out.BuiltinConsumer, out.NotStarted, out.UnjudgedSubscribers = first.BuiltinConsumer, first.NotStarted, first.UnjudgedSubscribers
 	out.Services, out.Path, out.Operations = first.Services, mergePaths(parts), mergeOperations(parts)
 	out.Clock = mergeClocks(parts)
 	out.Notes, out.Crashes = mergeNotes(parts)

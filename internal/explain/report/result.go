@@ -61,6 +61,10 @@ type Result struct {
 	Services []string `json:"services,omitempty"`
 	// BuiltinConsumer means that the harness's own consumer has stood in for the user's.
 	BuiltinConsumer bool `json:"builtin_consumer,omitempty"`
+	// NotStarted is a map from a process that the manifest leaves out to the reason.
+	NotStarted map[string]string `json:"not_started,omitempty"`
+	// UnjudgedSubscribers are the roles that have received events, and are no consumers.
+	UnjudgedSubscribers []string `json:"unjudged_subscribers,omitempty"`
 	// Notes say what the user should know although it breaks no rule. Each note occurs once.
 	Notes []properties.Note `json:"notes,omitempty"`
 	// Crashes holds the counts behind the notes about instances that exit after a broken connection.

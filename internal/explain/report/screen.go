@@ -70,7 +70,7 @@ func (r Result) describeEffort() string {
 	return text
 }
 
-// RemarkLines returns the first few things that a user should know, although they break no rule.
+// RemarkLines returns the first few things that a user should know, although they break no rule, and the processes that were left out.
 func RemarkLines(r Result) (lines []string) {
 	const maxNotes = 3
 	if r.Blame != "" {
@@ -88,5 +88,5 @@ func RemarkLines(r Result) (lines []string) {
 	for _, text := range firstFew(texts, maxNotes) {
 		lines = append(lines, Wrap("", "Note: "+text)...)
 	}
-	return lines
+	return append(lines, wrapEach("", UnjudgedProcessLines(r)...)...)
 }

@@ -15,7 +15,7 @@ func (r Result) testedLines() []string {
 	}
 	var held, operations, kinds []string
 	for _, p := range r.Properties {
-		if p.Claimed && p.Verdict == properties.Pass && !p.Untested {
+		if isTested := !p.Untested && !r.isKeptByStandIn(p); isTested && p.Claimed && p.Verdict == properties.Pass {
 			held = append(held, p.Name)
 		}
 	}
@@ -62,7 +62,7 @@ func (r Result) untestedLines() []string {
 		return Wrap("", "Not tested: "+strings.Join(parts, "; ")+".")
 	}
 	if r.BuiltinConsumer {
-		parts = slices.Insert(parts, 0, "your consumers, which init --consumer COMMAND adds")
+		parts = slices.Insert(parts, 0, "applied-once in your consumers, which init --consumer COMMAND adds")
 	}
 	if r.Events > 1 {
 		parts = append(parts, "the loss of one of an order's events, because their number varies (event.when checks one kind)")

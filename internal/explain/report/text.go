@@ -72,6 +72,7 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	if len(r.Services) > 0 {
 		writeLines(&b, Wrap("", ServicesLine(r.Services)))
 	}
+	writeLines(&b, wrapEach("", UnjudgedProcessLines(r)...))
 	if r.Verdict == properties.Pass {
 		writeLines(&b, Wrap("", "A pass is no proof: no event was lost, invented or applied twice at the points that were exercised."))
 		writeLines(&b, wrapEach("", varyingEventsLines(r)...))
@@ -89,7 +90,7 @@ func isPartialRun(r Result) bool {
 }
 
 func writeProperty(b *bytes.Buffer, r Result, property Property, width int, color bool) {
-	b.WriteString(property.showVerdict(r.NoFaultInjected, isPartialRun(r)).line(property.Name, width, color) + "\n")
+	b.WriteString(r.showVerdictOf(property, isPartialRun(r)).line(property.Name, width, color) + "\n")
 	shown := 0
 	for _, v := range property.Violations {
 		writeParagraph(b, "  ", ViolationTitle(v))

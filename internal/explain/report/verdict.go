@@ -106,7 +106,7 @@ func (p Property) showVerdict(noFaultInjected, isPartial bool) shownVerdict {
 
 // VerdictText words the verdict of one of the result's properties.
 func VerdictText(r Result, p Property) string {
-	shown := p.showVerdict(r.NoFaultInjected, false)
+	shown := r.showVerdictOf(p, false)
 	return shown.Word + shown.Remark
 }
 

@@ -47,6 +47,8 @@ type Manifest struct {
 	Handlers *Handlers `yaml:"handlers,omitempty"`
 	// Services is a map from a name to a side service that the roles need, such as Redis.
 	Services map[string]Service `yaml:"services,omitempty"`
+	// NotStarted is a map from a process of the service that no trial starts to the reason. Only reports use it.
+	NotStarted map[string]string `json:",omitempty" yaml:"not-started,omitempty"`
 	// Setup lists the steps that run once in each trial, before the first order.
 	Setup []SetupStep `yaml:"setup,omitempty"`
 	// Committed is an SQL query that returns the committed orders. The query selects the order's name, such as o1,

@@ -1,0 +1,67 @@
+package report
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// SetUnjudgedProcesses notes in the result which of the target's processes its verdict leaves out.
+func SetUnjudgedProcesses(r *Result, m manifest.Manifest, histories ...[]properties.Event) {
+	r.NotStarted, r.UnjudgedSubscribers = m.NotStarted, nil
+	for _, role := range []faults.Role{faults.App, faults.Relay} {
+		isReceived := func(e properties.Event) bool { return deliversEventTo(e.Wire, role) }
+		if slices.ContainsFunc(histories, func(h []properties.Event) bool { return slices.ContainsFunc(h, isReceived) }) {
+			r.UnjudgedSubscribers = append(r.UnjudgedSubscribers, string(role))
+		}
+	}
+}
+
+func deliversEventTo(w *history.Wire, role faults.Role) bool {
+	if w == nil || w.Order == "" {
+		return false
+	}
+	kind := label.KindOf(w.Label)
+	return (kind == label.KindDeliver || kind == label.KindGet) && history.ProgramOf(history.InstanceOf(w.Link)) == role
+}
+
+// UnjudgedProcessLines returns a sentence for each process that was not started, or whose subscription was not judged.
+func UnjudgedProcessLines(r Result) (lines []string) {
+	for _, name := range slices.Sorted(maps.Keys(r.NotStarted)) {
+		if why := r.NotStarted[name]; why != "" {
+			name += " (" + why + ")"
+		}
+		lines = append(lines, replaceControlChars("Not started: "+name+"."))
+	}
+	for _, role := range r.UnjudgedSubscribers {
+		lines = append(lines, replaceControlChars("Not judged: what the "+role+" does with the events that it receives."))
+	}
+	return lines
+}
+
+// isKeptByStandIn reports whether a property has passed with none of the user's consumers.
+func (r Result) isKeptByStandIn(p Property) bool {
+	return r.BuiltinConsumer && p.Name == properties.AppliedOnce && p.Verdict == properties.Pass
+}
+
+// showVerdictOf is [Property.showVerdict] for one of the result's properties.
+func (r Result) showVerdictOf(p Property, isPartial bool) shownVerdict {
+	if r.isKeptByStandIn(p) {
+		return shownVerdict{"not tested", ": " + standInReason, properties.UnknownResult}
+	}
+	return p.showVerdict(r.NoFaultInjected, isPartial)
+}
+
+const standInReason = "only outboxtest's own consumer has kept it"
+
+func junitCasesForUnjudgedProcesses(r Result) (cases []junitCase) {
+	for _, line := range UnjudgedProcessLines(r) {
+		cases = append(cases, junitCase{Name: "every process", Skipped: newJUnitMessage("unknown", line)})
+	}
+	return cases
+}
