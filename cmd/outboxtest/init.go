@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -256,6 +257,10 @@ func (c *initCommand) watchService(ctx context.Context, s *session.Session) (*wa
 // writeManifest writes the manifest so far. It returns a bad-input error if that manifest cannot be run yet.
 func (c *initCommand) writeManifest(path string) (targets.Target, error) {
 	missing := c.service.Finish()
+	notStarted := c.service.Draft.Manifest.NotStarted
+	for _, name := range slices.Sorted(maps.Keys(notStarted)) {
+		c.linePrinter.printLabeledLine("not started", "%s (%s)", name, notStarted[name])
+	}
 	if err := c.saveManifest(path, c.service.Draft.Render(c.manifestFileName)); err != nil {
 		return targets.Target{}, err
 	}

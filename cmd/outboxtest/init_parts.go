@@ -36,7 +36,7 @@ func initParts() []initPart {
 		{watch.Service, "a side service such as a cache, as `PORT=COMMAND`: the port at which your service expects it, and a command that listens on {{.Port}}; the flag may be repeated", "", ""},
 		{watch.Ready, "`WHEN` the service is ready: GET /path, port, or log followed by a regular expression (default: port)", "", ""},
 		// The consumers are read first, because a schema may name one.
-		{watch.Consumer, "the `COMMAND` that starts your consumer, if it is to be tested too; for several, repeat the flag with NAME:COMMAND", "", ""},
+		{watch.Consumer, "the `COMMAND` that starts your consumer, in place of those in the compose file or the Procfile; for several, repeat the flag with NAME:COMMAND", "", ""},
 		{watch.Schema, "`HOW` the tables are created: SQL files, their folder, a migration command, by app, or none; consumer:HOW is for a database that the consumer has to itself", "How are the tables created? Name SQL files, or a command.", "npm run migrate"},
 		{watch.Relay, "the `COMMAND` that starts the relay, the curl command that a scheduler sends, or app if the service publishes the events itself; a period may come first, as in every 5m COMMAND", "Which command starts the process that publishes the events?", "./relay"},
 		{watch.Broker, "the `KIND` of destination that the events go to: " + strings.Join(brokers.Kinds(), ", "), "", ""},

@@ -88,9 +88,9 @@ func (in *Init) adapt(ctx context.Context, f *Findings) (why string, err error) 
 	case f.LacksTables || step == diagnosis.Schema && !in.isGiven[Schema.Key()]:
 		return in.tryNextSchema(ctx, f)
 	case f.IsUnpolled && !in.isGiven[Relay.Key()]:
-		return in.tryNextRelay(ctx)
+		return in.tryNextRelay(), nil
 	}
-	return in.tryOtherProcess(ctx, f)
+	return in.tryOtherProcess(f), nil
 }
 
 // shouldRestart reports whether [Init.adapt] would change something even if the service has not failed yet.
@@ -160,15 +160,19 @@ func (in *Init) hasRelayToTry(f *Findings) bool {
 	return f.IsUnpolled && len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()]
 }
 
-func (in *Init) tryNextRelay(ctx context.Context) (why string, err error) {
+func (in *Init) tryNextRelay() (why string) {
 	if len(in.untriedRelays) == 0 {
-		return in.ask(ctx, Relay)
+		return ""
 	}
 	next := in.untriedRelays[0]
 	in.untriedRelays = in.untriedRelays[1:]
+	return in.useAsRelay(next)
+}
+
+func (in *Init) useAsRelay(next hints.Proposal) (why string) {
 	in.useProposal(Relay, next)
 	in.Draft.Note(Relay.Key(), "The service's own process published nothing. This command comes from %s.", next.Source)
-	return "Another process may publish the events: " + next.Text, nil
+	return "Another process may publish the events: " + next.Text
 }
 
 func (in *Init) ask(ctx context.Context, part Part) (why string, err error) {

@@ -78,17 +78,16 @@ func (w *watcher) awaitEventsOrRestart(ctx context.Context, orders []infer.Order
 
 // awaitEvents waits until each order has an event, and the relay and the consumer have done their work on the rows.
 func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patience time.Duration) (seen infer.Seen, err error) {
-	const maxSettlingTime = 10 * time.Second // a service may write a heartbeat all the time
 	begin, changedAt, count := time.Now(), time.Now(), 0
 	beginOnClock, publishedAt, messageCount := w.live.Elapsed(), begin, 0
 	look := func() (isQuiet bool, err error) {
 		if seen, err = w.read(ctx, orders); err != nil {
 			return false, err
 		}
-		if len(seen.Messages) > messageCount && time.Since(begin) < maxSettlingTime { // the relay may still be at the orders of the search
+		if len(seen.Messages) > messageCount && time.Since(begin) < settlingTime { // the relay may still be at the orders of the search
 			publishedAt, messageCount = time.Now(), len(seen.Messages)
 		}
-		if n := seen.CountChanges() + len(seen.Messages) + len(seen.Delivered); n != count {
+		if n := countActivity(seen); n != count {
 			changedAt, count, w.found.Keys = time.Now(), n, seen.Infer(w.found.Place.ID != "")
 		}
 		return time.Since(changedAt) >= quietTime, nil
@@ -107,10 +106,10 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 	if err := w.awaitFurtherMessages(ctx, len(orders)); err != nil {
 		return seen, err
 	}
-	err = w.await(ctx, maxSettlingTime, func() (bool, error) {
-		isQuiet, err := look()
-		return isQuiet && w.consumerWithoutEffects() == "" || w.lacksDestination(), err
-	})
+	err = w.awaitConsumers(ctx, func() (infer.Seen, error) {
+		_, err := look()
+		return seen, err
+	}, w.lacksEffects)
 	return seen, err
 }
 

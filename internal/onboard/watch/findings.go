@@ -57,6 +57,15 @@ type Findings struct {
 	WasStopped bool
 	// LogsDir is the folder with the logs of the processes, until the service is started again. It may be empty.
 	LogsDir string
+	// isComplete means that the watching has followed messages to its end, and lacksSubscription that [Options.TriedConsumer] has ended it.
+	isComplete, lacksSubscription bool
+	// isRelayOnlySubscriber means that the relay has received messages, and has neither polled nor published.
+	isRelayOnlySubscriber bool
+	// hasConsumerRelayed means that a consumer has polled the outbox, and has published.
+	hasConsumerRelayed                  bool
+	hasRelayPublished, hasRelayReceived bool
+	// sharesSubscription is the result of [watcher.hasSharedSubscription].
+	sharesSubscription bool
 	// hasRelayFinished means that the relay has exited with status 0.
 	hasRelayFinished bool
 	// refusedTLS holds the addresses at which a publisher that sent no message has begun a TLS handshake in vain.

@@ -20,7 +20,7 @@ import (
 	"github.com/outboxtest/outboxtest/targets"
 )
 
-// maxStarts limits how often [Init.Watch] starts a service.
+// maxStarts limits how often [Init.Watch] starts a service before it tries the other processes.
 const maxStarts = 14
 
 // Init builds the manifest of one service from what the user says and from what the service does.
@@ -69,10 +69,17 @@ type Init struct {
 	proposedStart, proposedRelay hints.Proposal
 	proposedSchema               hints.Schema
 	schemaBuildsByConsumer       map[string][]manifest.Command
+	proposedConsumers            map[string]hints.Proposal
 	// usesExample means that the user's own commands get the variables of .env.example too.
 	usesExample      bool
 	failedStartCount int
 	firstFailure     failedStart
+
+	// isFork is explained at [Init.fork], and triedConsumer is [Options.TriedConsumer].
+	isFork        bool
+	triedConsumer string
+	// whyLeftOutByName says how each process has failed as a consumer.
+	whyLeftOutByName map[string]string
 }
 
 // NewInit reads the hints in the service's folder. It starts nothing.
@@ -87,6 +94,7 @@ func NewInit(ctx context.Context, dir, name string) (*Init, error) {
 		Folder: folder, dir: dir, untriedSchemas: folder.Schemas, schemaBuildsByConsumer: map[string][]manifest.Command{},
 		isGiven: map[draft.Key]bool{}, foundEnv: map[string]variable{}, ownEnvByRole: map[string]map[string]string{},
 		givenEnvByKey: map[string]map[string]variable{}, appAddressEnv: map[string]variable{}, untriedSchemasByConsumer: map[string][]hints.Schema{},
+		proposedConsumers: map[string]hints.Proposal{}, whyLeftOutByName: map[string]string{},
 	}, err
 }
 
@@ -119,13 +127,35 @@ func (in *Init) Prepare(isolates bool) {
 // Watch starts the service until it has seen an order become an event, or has nothing more to try. It puts what it saw
 // into the draft. The error is [targets.Problems] if what the user gave makes no valid manifest.
 func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error) {
-	for start := 1; ; start++ {
+	return in.watchWith(ctx, func(ctx context.Context, o Options) (*Findings, error) { return buildAndObserve(ctx, s, o) })
+}
+
+// starter starts the service once, and watches it.
+type starter func(context.Context, Options) (*Findings, error)
+
+func (in *Init) watchWith(ctx context.Context, start starter) (*Findings, error) {
+	found, err := in.startUntilSettled(ctx, start, maxStarts)
+	if err == nil {
+		found, err = in.findRelay(ctx, start, found)
+	}
+	if err == nil && found.isComplete && found.Failure == nil {
+		found, err = in.findConsumers(ctx, start, found)
+	}
+	if found != nil {
+		in.take(found)
+	}
+	return found, err
+}
+
+// startUntilSettled returns the findings of the first start after which there is nothing more to supply.
+func (in *Init) startUntilSettled(ctx context.Context, start starter, limit int) (*Findings, error) {
+	for count := 1; ; count++ {
 		target, err := in.Target()
 		if err != nil {
 			return nil, err
 		}
 		in.Tell("watch", "starting the service, with "+in.Database().DisplayName+" and "+brokers.Of(target.Broker.Kind).DisplayName)
-		found, err := buildAndObserve(ctx, s, in.optionsFor(target))
+		found, err := start(ctx, in.optionsFor(target))
 		if err != nil {
 			return nil, err
 		}
@@ -134,14 +164,13 @@ func (in *Init) Watch(ctx context.Context, s *session.Session) (*Findings, error
 			in.Tell("seen", found.Failure.What)
 		}
 		why := ""
-		if lacksDocument := found.Plan != nil && found.APIDocumentPath == ""; start < maxStarts && !lacksDocument {
+		if lacksDocument := found.Plan != nil && found.APIDocumentPath == ""; count < limit && !lacksDocument {
 			why, err = in.adapt(ctx, found)
 		}
 		if why == "" && err == nil && found.Plan != nil {
 			why, err = in.takePlan(ctx, found)
 		}
 		if why == "" || err != nil {
-			in.take(found)
 			return found, err
 		}
 		in.Tell("again", why)
@@ -155,6 +184,7 @@ func (in *Init) optionsFor(target targets.Target) Options {
 		OrderRule: m.Event.Order, IDRule: m.Event.ID, // only the user has set them so far
 		ShouldStop: in.shouldRestart, NeedsOwnDatabase: in.needsOwnDatabase, IsPortGuessed: in.port == 0, MayBeCache: in.isCacheOnTrial(),
 		MayAddTopics: !in.isGiven[Topic.Key()], ConfiguredTopics: in.Folder.Topics(), DestinationsInTLS: in.destinationsInTLS,
+		TriedConsumer:    in.triedConsumer,
 		OnProgress:       func(text string) { in.Tell("watch", text) },
 		LacksDestination: func(attempts []isolate.Attempt) bool { return len(in.furtherAttempts(attempts)) > 0 },
 		OtherDestination: func(attempts []isolate.Attempt, f *Findings) brokers.Kind {
@@ -165,7 +195,7 @@ func (in *Init) optionsFor(target targets.Target) Options {
 	if len(in.requests) > 1 || isSurveyed {
 		o.Requests, _ = in.requestsToApp()
 	}
-	if len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
+	if isRelayTried := in.isFork && in.triedConsumer == ""; isRelayTried || len(in.untriedRelays) > 0 && !in.isGiven[Relay.Key()] {
 		o.UnpolledPatience = usualPollTime
 	}
 	return o
@@ -295,6 +325,7 @@ func (in *Init) Finish() (missing []draft.Key) {
 	m, d := &in.Draft.Manifest, &in.Draft
 	in.applyEnv()
 	in.noteLeftOutMigrations()
+	in.listNotStarted()
 	d.Missing = map[draft.Key]string{}
 	mark := func(key draft.Key, isMissing bool, what string) {
 		if isMissing {

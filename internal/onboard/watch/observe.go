@@ -63,6 +63,8 @@ type Options struct {
 	Survey *SurveyOptions
 	// IsPortGuessed means that the app need not come to listen on its port once it listens on another.
 	IsPortGuessed bool
+	// TriedConsumer is the key of a program that may be no consumer, or "". The watching ends early if it does not subscribe.
+	TriedConsumer string
 	// EndsAtRows ends the watching when the orders' rows are known.
 	EndsAtRows bool
 	// UnpolledPatience replaces the wait for the first event if it is not 0 and nothing polls a table.
@@ -139,6 +141,10 @@ type watcher struct {
 	hasRefusedGuess bool
 	// commitDelay is how long after its answer the service commits an order.
 	commitDelay time.Duration
+	// appStartTime is how long the app took to be ready.
+	appStartTime time.Duration
+	// stuckSubscriptions have kept a message through a whole wait.
+	stuckSubscriptions []string
 	// delays waits for the goroutine that holds back the events of the watched orders.
 	delays sync.WaitGroup
 }
@@ -212,7 +218,7 @@ func (w *watcher) watch(ctx context.Context) error {
 		w.explainMissingEvents(seen)
 		return nil
 	}
-	if w.lacksDestination() {
+	if w.noteRoles(seen); w.lacksDestination() || w.found.lacksSubscription {
 		return nil
 	}
 	seen, finishOperations, err := w.watchOperations(ctx, seen)
@@ -233,6 +239,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	w.found.servicesWithQueues = w.live.Instances.ServicesWithQueues(ctx)
 	w.inferDestinations(seen)
 	finishOperations(seen)
+	w.found.isComplete, w.found.sharesSubscription = true, w.hasSharedSubscription(seen)
 	if key := w.consumerWithoutEffects(); key != "" {
 		return w.instanceOf(key).NewError(target.StageApplied, "committed nothing for each of its events",
 			"look for an error in its log; if only some events have an effect, write "+key+".effects or state by hand, or leave out --consumer")
@@ -246,9 +253,11 @@ func (w *watcher) startRoles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	begin := time.Now()
 	if err := w.startApp(ctx); err != nil {
 		return err
 	}
+	w.appStartTime = time.Since(begin)
 	after, err := w.readTables(ctx)
 	if err != nil {
 		return err

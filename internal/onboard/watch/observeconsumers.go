@@ -70,7 +70,7 @@ func (w *watcher) startRelayAndConsumers(ctx context.Context) error {
 			hasTold = true
 			w.OnProgress(fmt.Sprintf("waiting for %s to subscribe, for at most %v", strings.Join(late, " and "), eventPatience))
 		}
-		return len(late) == 0 || w.Target.CallsConsumer(), nil
+		return len(late) == 0 || w.Target.CallsConsumer() || w.isOnlyTriedConsumerLate(late, time.Since(begin)), nil
 	}); err != nil {
 		return err
 	}
@@ -120,13 +120,8 @@ func (w *watcher) mergedDatabases() []target.MergedDatabase {
 	return w.live.Instances.MergedDatabases(w.Target.Manifest)
 }
 
-// readOnceConsumersRest returns what was seen when the consumers have had a moment for their last messages.
-func (w *watcher) readOnceConsumersRest(ctx context.Context, orders []infer.Order) (*infer.Seen, error) {
-	if len(w.consumers()) > 0 {
-		if err := w.await(ctx, quietTime, func() (bool, error) { return false, nil }); err != nil {
-			return nil, err
-		}
-	}
-	seen, err := w.read(ctx, orders)
-	return &seen, err
+// isOnlyTriedConsumerLate reports whether the orders should go ahead without a program that may never subscribe. It comes from the
+// same repository as the app, so it needs a similar time to start.
+func (w *watcher) isOnlyTriedConsumerLate(late []string, waited time.Duration) bool {
+	return slices.Equal(late, []string{w.TriedConsumer}) && waited > settlingTime+3*w.appStartTime
 }

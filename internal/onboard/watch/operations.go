@@ -133,13 +133,13 @@ func (w *watcher) watchOperations(ctx context.Context, ofPlace infer.Seen) (seen
 	// The first orders were held back to show the mark of a row. The later ones were not, and can only refute the query.
 	pending := w.found.Pending
 	pendingAtRest, doesPendingWork := x.countPending(ctx)
-	if err := w.await(ctx, commitPatience, func() (_ bool, err error) { // the consumer may be behind
+	if err := w.readAfterConsumers(ctx, func() (_ infer.Seen, err error) {
 		if seen, err = w.read(ctx, orders); err == nil {
 			seen.FirstOfOperations = x.firstMessage
 			w.found.Keys = seen.Infer(w.found.Place.ID != "")
 		}
-		return w.consumerWithoutEffects() == "", err
-	}); err != nil {
+		return seen, err
+	}, w.lacksEffects); err != nil {
 		return seen, nil, err
 	}
 	study, err := x.study(ctx)

@@ -48,14 +48,15 @@ func (in *Init) Propose() (lines []Proposed) {
 	if schemas := in.Folder.SchemasOf(in.app()); len(schemas) > 0 && !in.isGiven[Schema.Key()] {
 		lines = append(lines, Proposed{string(Schema), in.describeSchema(schemas[0]), schemas[0].Source})
 	}
-	if !manifest.HasOwnConsumer(in.Draft.Manifest) {
-		for _, p := range in.Folder.Consumers {
-			lines = append(lines, Proposed{"not tested", fmt.Sprintf("a consumer, which --consumer %q adds", p.Text), p.Source})
+	for _, d := range in.otherProcesses() {
+		if d.Text != "" && !d.IsTool {
+			lines = append(lines, Proposed{"may try", d.Name + ": " + describeProcess(d.Proposal), d.Source})
 		}
-		for _, p := range in.Folder.Starts {
-			if p.IsDeployed && in.app().IsDeployed && p.Text != in.app().Text {
-				lines = append(lines, Proposed{"not tested", fmt.Sprintf("another process; if it is a consumer, add --consumer %q", p.Text), p.Source})
-			}
+	}
+	for _, p := range in.Folder.Consumers {
+		isDeployed := slices.ContainsFunc(in.Folder.Deployed, func(d hints.Deployed) bool { return d.Is(p) })
+		if !isDeployed && !manifest.HasOwnConsumer(in.Draft.Manifest) {
+			lines = append(lines, Proposed{"not tested", fmt.Sprintf("a consumer, which --consumer %q adds", p.Text), p.Source})
 		}
 	}
 	in.applyEnv()
@@ -168,6 +169,8 @@ func (in *Init) processOf(key string) (_ hints.Proposal, isWhole bool) {
 		return in.proposedStart, true
 	case key == manifest.RoleRelay && !in.isGiven[Relay.Key()]:
 		return in.proposedRelay, true
+	case in.proposedConsumers[key].Text != "":
+		return in.proposedConsumers[key], true
 	case key == manifest.RoleRelay:
 		command, candidates = m.Relay.Start, slices.Concat(f.Relays, f.Consumers, f.Starts)
 	case key != manifest.RoleApp:
@@ -178,6 +181,16 @@ func (in *Init) processOf(key string) (_ hints.Proposal, isWhole bool) {
 			}
 		}
 	}
+	for _, d := range f.Deployed {
+		if key != manifest.RoleApp && d.Text != "" {
+			candidates = append(candidates, d.Proposal)
+		}
+	}
+	return matchCommand(candidates, command)
+}
+
+// matchCommand is [Init.processOf] for a command that the user has given.
+func matchCommand(candidates []hints.Proposal, command []string) (_ hints.Proposal, isWhole bool) {
 	for _, p := range candidates {
 		if words, _, _ := request.SplitCommand(p.Text); len(words) > 0 && slices.Equal(words, command) {
 			return p, true
@@ -285,7 +298,7 @@ type failedStart struct {
 // failure, which is the one that the user can fix.
 func (in *Init) tryNextStart(f *Findings) (why string) {
 	m, starts := &in.Draft.Manifest, in.Folder.Starts
-	if in.isGiven[Start.Key()] || !m.Isolate || len(starts) < 2 {
+	if isSettled := in.isGiven[Start.Key()] || in.isFork; isSettled || !m.Isolate || len(starts) < 2 {
 		return ""
 	}
 	if in.failedStartCount++; in.failedStartCount == 1 {
@@ -308,13 +321,13 @@ func (in *Init) tryNextStart(f *Findings) (why string) {
 }
 
 // tryOtherProcess replaces the proposed process that has failed.
-func (in *Init) tryOtherProcess(ctx context.Context, f *Findings) (why string, err error) {
+func (in *Init) tryOtherProcess(f *Findings) (why string) {
 	hasRelayFailed := f.Failure.Step == diagnosis.Relay || f.FailedProgram == manifest.RoleRelay
 	switch {
 	case hasRelayFailed && !in.isGiven[Relay.Key()] && len(in.untriedRelays) > 0:
-		return in.tryNextRelay(ctx)
+		return in.tryNextRelay()
 	case f.Failure.Step == diagnosis.App:
-		return in.tryNextStart(f), nil
+		return in.tryNextStart(f)
 	}
-	return "", nil
+	return ""
 }

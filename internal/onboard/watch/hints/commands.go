@@ -113,7 +113,9 @@ func (r *reader) findCommands() {
 		if strings.Contains(strings.NewReplacer("$PORT", "", "${PORT", "").Replace(m[2]), "$") { // only a trial has the values of its variables
 			l.steps, words = []step{{words: []string{"sh", "-c", manifest.Escape(m[2])}, dir: ".", home: ".", isMigration: m[1] == "release"}}, nil
 		}
+		l.deployedName = m[1]
 		l.propose(words, true)
+		l.noteIfUnfollowed()
 	}
 	r.proposeDockerfiles()
 	r.proposePackageScripts()
@@ -161,7 +163,9 @@ func (r *reader) proposeService(s service) {
 	for name, value := range s.Env {
 		l.set(Setting{Name: name, Value: value, Source: r.source(s.file, s.Name+":", name)})
 	}
+	l.deployedName = s.Name
 	l.proposeImage()
+	l.noteIfUnfollowed()
 }
 
 func (l *launch) enter(image *stage, dockerfile string) {

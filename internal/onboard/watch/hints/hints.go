@@ -31,6 +31,8 @@ type Folder struct {
 	BrokerSource              string
 	Settings                  []Setting // each name appears once
 	Example                   []Setting // those of .env and of its example
+	// Deployed makes no guess at what a process does.
+	Deployed []Deployed
 	// APIDocuments may be OpenAPI documents, and RequestFiles are .http files.
 	APIDocuments, RequestFiles []string
 	// Seed is a command or an SQL file that loads sample rows, or "".

@@ -32,6 +32,8 @@ const maxVisits = 200
 // launch follows a command through its shells, scripts and wrappers.
 type launch struct {
 	*reader
+	// deployedName is set for a service of a compose file, and for a line of the Procfile.
+	deployedName string
 	name, source string
 	image        *stage // nil if the command is written for this machine
 	dir          string

@@ -61,7 +61,8 @@ func (l *launch) propose(words []string, isDeployed bool) {
 
 func (l *launch) proposeStep(s step, words []string, isDeployed bool) {
 	line := l.shellLine(s.words)
-	if line == "" || l.matches(toolName, l.name) || l.matches(testRunner, line) {
+	if line == "" {
+		l.noteDeployed(Proposal{Source: l.source, name: l.name})
 		return
 	}
 	p := Proposal{
@@ -70,6 +71,9 @@ func (l *launch) proposeStep(s step, words []string, isDeployed bool) {
 	}
 	if p.Dir != "" {
 		p.Text = "cd " + l.shellLine([]string{p.Dir}) + " && " + line
+	}
+	if l.noteDeployed(p); l.matches(toolName, l.name) || l.matches(testRunner, line) {
+		return
 	}
 	// Services of a compose file may differ only in their variables.
 	isSame := func(other Proposal) bool { return other.Text == p.Text && (other.name == p.name || l.image == nil) }

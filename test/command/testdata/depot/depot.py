@@ -2,7 +2,7 @@
 
 Without an argument it is the app. With one it is a consumer of that name, which these variables change:
 DATABASE_URL, TABLE: where its effects go. CREATES: it creates that table. ORDERS_URL: it asks the app before each effect.
-SLOW: it subscribes after that many seconds, and gets no earlier event.
+SLOW: it subscribes after that many seconds, and gets no earlier event. TASK: each event takes that many seconds.
 """
 import json
 import os
@@ -60,6 +60,7 @@ def consume(name):
     while True:
         acknowledgement, body = ask(broker, f"MSG.NEXT.{stream}.{name}", {"batch": 1, "expires": 10**9})
         if body:
+            time.sleep(float(os.environ.get("TASK", 0)))
             if os.environ.get("ORDERS_URL"):
                 urllib.request.urlopen(os.environ["ORDERS_URL"]).close()
             db.run(f"INSERT INTO {table} (event) VALUES (%s) ON CONFLICT DO NOTHING", json.loads(body)["event"])

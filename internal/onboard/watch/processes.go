@@ -1,0 +1,212 @@
+package watch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/hints"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// This file finds out what the other processes of the compose file and the Procfile do. Each is tried on a copy of the draft,
+// so that one which does not work changes nothing.
+
+const (
+	notStartedKey draft.Key = "not-started"
+	// maxTriedProcesses and maxStartsForProcess limit the time for a folder with many services.
+	maxTriedProcesses, maxStartsForProcess = 8, 6
+)
+
+// otherProcesses returns the deployed processes that the draft does not start.
+func (in *Init) otherProcesses() []hints.Deployed {
+	in.useGivenBinaries()
+	defer in.useRebuiltBinaries()
+	relay, _ := in.processOf(manifest.RoleRelay)
+	running := []hints.Proposal{in.app(), relay}
+	// A command that no file has is the user's way to start the likeliest process.
+	if in.app().Text == "" && len(in.Folder.Starts) > 0 {
+		running[0] = in.Folder.Starts[0]
+	}
+	if relays, isClear := in.Folder.RelaysOf(running[0]); isClear && in.hasUnknownRelay() {
+		running[1] = relays[0]
+	}
+	for _, c := range manifest.ConsumersOf(in.Draft.Manifest) {
+		p, _ := in.processOf(c.Key)
+		running = append(running, p)
+	}
+	return slices.DeleteFunc(slices.Clone(in.Folder.Deployed), func(d hints.Deployed) bool { return slices.ContainsFunc(running, d.Is) })
+}
+
+// hasUnknownRelay reports whether the relay has a command that no file has.
+func (in *Init) hasUnknownRelay() bool {
+	relay, _ := in.processOf(manifest.RoleRelay)
+	return relay.Text == "" && len(in.Draft.Manifest.Relay.Start) > 0
+}
+
+// whyNotStartable returns "" if init may start the process.
+func (in *Init) whyNotStartable(d hints.Deployed) string {
+	switch {
+	case d.Text == "":
+		return "init found no local command for it"
+	case d.IsTool:
+		return "it seems to be a tool for development"
+	case !in.Draft.Manifest.Isolate:
+		return "init tries it only in isolation"
+	}
+	return ""
+}
+
+// whyNoConsumer returns "" if init may try the process as a consumer.
+func (in *Init) whyNoConsumer(d hints.Deployed) string {
+	switch {
+	case in.isGiven[Consumer.Key()]: // it may be one of them, and would then take away its messages
+		return "no --consumer has its command"
+	case in.destination().IsAbsent, in.destination().IsFinal:
+		return "the events go to no broker that it could subscribe to"
+	}
+	return in.whyNotStartable(d)
+}
+
+// possibleRelays returns the processes that no name shows to be the relay.
+func (in *Init) possibleRelays() []hints.Deployed {
+	if in.isGiven[Relay.Key()] {
+		return nil
+	}
+	list := slices.DeleteFunc(in.otherProcesses(), func(d hints.Deployed) bool {
+		return in.whyNotStartable(d) != "" || slices.ContainsFunc(in.Folder.Relays, d.Is)
+	})
+	return list[:min(len(list), maxTriedProcesses)]
+}
+
+// findRelay tries the other processes if nothing has published the events, and then asks the user.
+func (in *Init) findRelay(ctx context.Context, start starter, found *Findings) (*Findings, error) {
+	if found.LacksTables || !found.IsUnpolled && found.FailedProgram != manifest.RoleRelay {
+		return found, nil
+	}
+	for _, d := range in.possibleRelays() {
+		next := in.fork()
+		in.Tell("again", next.useAsRelay(d.Proposal))
+		if f, err := next.startUntilSettled(ctx, start, maxStartsForProcess); err == nil && showsRelay(f) {
+			in.adopt(next)
+			return f, nil
+		}
+		if found.LogsDir = ""; ctx.Err() != nil { // that start has replaced the logs
+			return found, ctx.Err()
+		}
+	}
+	if !found.IsUnpolled || in.isGiven[Relay.Key()] {
+		return found, nil
+	}
+	why, err := in.ask(ctx, Relay)
+	if why == "" {
+		return found, err
+	}
+	in.Tell("again", why)
+	return in.startUntilSettled(ctx, start, maxStarts)
+}
+
+// showsRelay reports whether the relay has published the events, or has run their handlers.
+func showsRelay(f *Findings) bool {
+	hasRunHandlers := f.Failure == nil && f.Handlers.AreKnown() && !f.isComplete
+	return f.hasRelayPublished || hasRunHandlers
+}
+
+// findConsumers adds each process that has an effect for the events to a draft that works.
+func (in *Init) findConsumers(ctx context.Context, start starter, found *Findings) (*Findings, error) {
+	isRelay := func(d hints.Deployed) bool { return found.isRelayOnlySubscriber && d.Is(in.proposedRelay) }
+	if found.hasRelayReceived && in.hasUnknownRelay() { // a second copy of that process would take away its messages
+		return found, nil
+	}
+	triedCount := 0
+	for _, d := range in.Folder.Deployed {
+		isOther := slices.ContainsFunc(in.otherProcesses(), func(other hints.Deployed) bool { return other.Name == d.Name })
+		if !isOther && !isRelay(d) || in.whyNoConsumer(d) != "" {
+			continue
+		}
+		if triedCount++; triedCount > maxTriedProcesses || ctx.Err() != nil {
+			break
+		}
+		in.Tell("again", fmt.Sprintf("%s (%s) may consume the events: %s", d.Name, d.Source, d.Text))
+		next := in.fork()
+		if isRelay(d) {
+			next.useProposal(Relay, hints.Proposal{})
+		}
+		next.useAsConsumer(d)
+		f, err := next.startUntilSettled(ctx, start, maxStartsForProcess)
+		if err != nil {
+			in.whyLeftOutByName[d.Name] = "it could not be tried: " + err.Error()
+		} else if in.whyLeftOutByName[d.Name] = whyWorse(f, found, next.triedConsumer); in.whyLeftOutByName[d.Name] == "" {
+			in.adopt(next)
+			found = f
+		}
+	}
+	return found, ctx.Err()
+}
+
+func (in *Init) useAsConsumer(d hints.Deployed) {
+	m, key := &in.Draft.Manifest, string(faults.ConsumerNamed(d.Name))
+	if m.Consumers == nil {
+		m.Consumers = map[string]manifest.Consumer{}
+	}
+	m.Consumers[d.Name] = manifest.Consumer{Process: manifest.Process{Start: slices.Clone(d.Command), Dir: d.Dir}}
+	in.proposedConsumers[key], in.triedConsumer = d.Proposal, key
+	in.Draft.Note(draft.Key(key), "This process of %s subscribed to the events.", d.Source)
+}
+
+// whyWorse returns "" if the start with one more consumer has shown its effects, and all that the start without it had shown.
+func whyWorse(with, without *Findings, key string) string {
+	switch {
+	case with.lacksSubscription:
+		return "it subscribed to nothing"
+	case with.sharesSubscription:
+		return "with it, a consumer got only some events of a type"
+	case with.isComplete && !with.EffectsByProgram[key].AreKnown():
+		return "init saw no effect of it for each event"
+	case with.Failure != nil:
+		return "its trial failed: " + with.Failure.What
+	case !with.isComplete:
+		return "init could not supply what it needs"
+	case with.Committed.Value != without.Committed.Value, with.hasConsumerRelayed:
+		return "it does a part of the app's or the relay's work"
+	}
+	for _, o := range without.Operations.List[min(1, len(without.Operations.List)):] {
+		if !slices.ContainsFunc(with.Operations.List, func(other Operation) bool { return other.Name == o.Name }) {
+			return "the operation " + o.Name + " works only without it"
+		}
+	}
+	return ""
+}
+
+// fork returns a copy that can adapt to one more process. It asks nothing, and keeps the app and the relay.
+func (in *Init) fork() *Init {
+	c := *in
+	c.isFork, c.untriedRelays, c.Ask = true, nil, func(context.Context, Part) error { return nil }
+	m := &c.Draft.Manifest
+	m.Consumers, m.Services, m.Destinations = maps.Clone(m.Consumers), maps.Clone(m.Services), maps.Clone(m.Destinations)
+	c.Draft.Notes, c.foundEnv, c.ownEnvByRole = maps.Clone(in.Draft.Notes), maps.Clone(in.foundEnv), maps.Clone(in.ownEnvByRole)
+	c.untriedSchemasByConsumer, c.schemaBuildsByConsumer = maps.Clone(in.untriedSchemasByConsumer), maps.Clone(in.schemaBuildsByConsumer)
+	c.proposedConsumers = maps.Clone(in.proposedConsumers)
+	return &c
+}
+
+// adopt replaces the draft by a fork that has worked.
+func (in *Init) adopt(fork *Init) {
+	fork.isFork, fork.triedConsumer, fork.Ask = false, "", in.Ask
+	*in = *fork
+}
+
+// listNotStarted writes the processes that the manifest leaves out into it, so that each later report names them.
+func (in *Init) listNotStarted() {
+	m := &in.Draft.Manifest
+	m.NotStarted = map[string]string{}
+	delete(in.Draft.Notes, notStartedKey)
+	for _, d := range in.otherProcesses() {
+		m.NotStarted[d.Name] = d.Source + ": " + cmp.Or(in.whyLeftOutByName[d.Name], in.whyNoConsumer(d), "init has not tried it")
+		in.Draft.Note(notStartedKey, "Each report names these processes. Remove one that you have added above, or that has no part in the events.")
+	}
+}

@@ -1,0 +1,95 @@
+package watch
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/host/isolate"
+	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// startFake plays a service whose processes do what their commands say.
+func startFake(_ context.Context, o Options) (*Findings, error) {
+	f, relay := &Findings{HasReachedDatabase: true}, strings.Join(o.Target.Relay.Start, " ")
+	f.hasRelayPublished, f.isRelayOnlySubscriber = relay == "./send", relay == "./apply"
+	if !f.hasRelayPublished && o.Target.App.Start[0] != "./both" {
+		f.IsUnpolled, f.Failure = true, &diagnosis.Failure{Step: diagnosis.Event}
+		return f, nil
+	}
+	f.EffectsByProgram = map[string]infer.Effects{}
+	f.Operations.List = []Operation{{Name: manifest.OperationPlace}, {Name: "cancel"}}
+	for _, c := range manifest.ConsumersOf(o.Target.Manifest) {
+		switch c.Start[0] {
+		case "./crash":
+			f.Attempts = []isolate.Attempt{{Host: "mq", Port: 5672, Protocol: "rabbitmq"}}
+			f.Failure = &diagnosis.Failure{Step: diagnosis.Applied, What: "exited"}
+			return f, nil
+		case "./idle":
+			f.lacksSubscription = true
+			return f, nil
+		case "./look":
+			continue
+		case "./finish":
+			f.Operations.List = nil
+		}
+		f.EffectsByProgram[c.Key] = infer.Effects{Footprint: manifest.Footprint{"": {{Verb: manifest.Insert, Table: "bills", Times: 1}}}}
+	}
+	f.isComplete = true
+	return f, nil
+}
+
+func TestTheTrafficSaysWhatEachProcessIs(t *testing.T) {
+	for _, c := range []struct{ procfile, consumer, want string }{
+		{"./both", "", "[] [] map[]"},
+		{"./both\nworker: ./apply\ncopy: ./apply", "", "[] [worker] map[]"},
+		{"./both\nrelay: ./apply", "", "[] [relay] map[]"},
+		{"./take\nworker: ./apply\nlistener: ./send", "", "[./send] [worker] map[]"},
+		{"./both\na: ./crash\ncron: ./apply", "", "[] [cron] map[a:Procfile:2: its trial failed: exited]"},
+		{"./both\na: ./idle", "", "[] [] map[a:Procfile:2: it subscribed to nothing]"},
+		{"./both\na: ./look", "", "[] [] map[a:Procfile:2: init saw no effect of it for each event]"},
+		{"./both\na: ./finish", "", "[] [] map[a:Procfile:2: the operation cancel works only without it]"},
+		{"./both\nlint: ./apply", "", "[] [] map[lint:Procfile:2: it seems to be a tool for development]"},
+		{"./both\na: ./apply", "mine:./apply", "[] [mine] map[]"},
+		{"./both\na: ./apply", "mine:./apply more", "[] [mine] map[a:Procfile:2: no --consumer has its command]"},
+	} {
+		in := initIn(t, map[string]string{"Procfile": "web: " + c.procfile})
+		in.Tell = func(string, string) {}
+		for part, text := range map[Part]string{Request: "curl localhost:8080/orders -d a=b", Consumer: c.consumer} {
+			if err := in.Set(part, text); err != nil && text != "" {
+				t.Fatal(err)
+			}
+		}
+		in.Propose()
+		in.Prepare(true)
+		if f, err := in.watchWith(t.Context(), startFake); err != nil || f.Failure != nil {
+			t.Fatalf("%q: %v, %+v", c.procfile, err, f)
+		}
+		in.Finish()
+		m := in.Draft.Manifest
+		if got := fmt.Sprint(m.Relay.Start, slices.Sorted(maps.Keys(m.Consumers)), m.NotStarted); got != c.want {
+			t.Errorf("%q:\ngot  %s\nwant %s", c.procfile, got, c.want)
+		}
+		if m.Broker.Kind != "" || len(m.Destinations) > 0 {
+			t.Errorf("%q: a process that was left out has changed the manifest:\n%s", c.procfile, in.Draft.Render(""))
+		}
+	}
+}
+
+func TestAConsumerMayMissATypeButNoPartOfOne(t *testing.T) {
+	rules, err := manifest.CompileEvent(manifest.EventRules{Order: "body:$.id", ID: "body:$.id", Type: "body:$.type"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := infer.Message{Body: []byte(`{"id":"a","type":"placed"}`)}
+	for other, want := range map[string]bool{`{"id":"b","type":"placed"}`: true, `{"id":"b","type":"paid"}`: false} {
+		if hasMissedSome(infer.Program{Deliveries: []infer.Delivery{{Message: got}}}, []infer.Message{got, {Body: []byte(other)}}, rules) != want {
+			t.Errorf("without %s, want %v", other, want)
+		}
+	}
+}
