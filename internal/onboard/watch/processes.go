@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/draft"
@@ -168,7 +169,8 @@ func whyWorse(with, without *Findings, key string) string {
 	case with.isComplete && !with.EffectsByProgram[key].AreKnown():
 		return "init saw no effect of it for each event"
 	case with.Failure != nil:
-		return "its trial failed: " + with.Failure.What
+		what, _, _ := strings.Cut(with.Failure.What, ";") // the rest quotes its log, which may have a secret
+		return "its trial failed: " + what
 	case !with.isComplete:
 		return "init could not supply what it needs"
 	case with.Committed.Value != without.Committed.Value, with.hasConsumerRelayed:

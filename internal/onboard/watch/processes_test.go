@@ -28,7 +28,7 @@ func startFake(_ context.Context, o Options) (*Findings, error) {
 		switch c.Start[0] {
 		case "./crash":
 			f.Attempts = []isolate.Attempt{{Host: "mq", Port: 5672, Protocol: "rabbitmq"}}
-			f.Failure = &diagnosis.Failure{Step: diagnosis.Applied, What: "exited"}
+			f.Failure = &diagnosis.Failure{Step: diagnosis.Applied, What: "exited; its log says: hunter2"}
 			return f, nil
 		case "./idle":
 			f.lacksSubscription = true
