@@ -26,6 +26,7 @@ const (
 	OthersNotHeldUp             = rules.OthersNotHeldUp             // "others-not-held-up"
 	OthersGetNoDuplicates       = rules.OthersGetNoDuplicates       // "others-get-no-duplicates"
 	ReachesAQueue               = rules.ReachesAQueue               // "reaches-a-queue"
+	RepeatsHaveAKey             = rules.RepeatsHaveAKey             // "repeats-have-a-key"
 	AlarmFires                  = rules.AlarmFires                  // "alarm-fires"
 )
 

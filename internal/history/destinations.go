@@ -37,8 +37,10 @@ func FurtherDestinations(t *Trial) []Destination {
 
 // DestinationAt returns the destination with this server. In a trial with only one, it has just the kind [Trial.Destination].
 func DestinationAt(t *Trial, s faults.Server) Destination {
-	if i := slices.IndexFunc(t.Destinations, func(d Destination) bool { return d.Server == s }); i >= 0 {
-		return t.Destinations[i]
+	for _, d := range slices.Concat(t.Destinations, t.Called) {
+		if d.Server == s {
+			return d
+		}
 	}
 	return Destination{Kind: t.Destination}
 }
@@ -100,6 +102,8 @@ func At(h []Event, s faults.Server) []Event {
 // sees reports whether an event belongs to no other destination. The consumers belong to the first.
 func (d Destination) sees(e Event) bool {
 	switch {
+	case e.Wire != nil && IsLinkOfCalls(e.Wire.Link):
+		return d.Server == faults.Broker
 	case e.Wire != nil:
 		return ServerOf(e.Wire.Link) != faults.Broker || ExactServerOf(e.Wire.Link) == d.Server
 	case e.Ledger != nil:

@@ -98,6 +98,8 @@ type Trial struct {
 	Destination brokers.Kind `json:"destination,omitempty"`
 	// Destinations is set if the manifest has that key. It begins with the broker.
 	Destinations []Destination `json:"destinations,omitempty"`
+	// Called lists the destinations to which a consumer owes calls.
+	Called []Destination `json:"called,omitempty"`
 	// Focus is the destination to which [At] has narrowed the history. No stored history has one.
 	Focus faults.Server `json:"-"`
 	// Consumers lists the names of the consumers whose effects the rules check.

@@ -183,6 +183,10 @@ type Effect struct {
 	Count    int    `json:"count"`
 	// Reverted is the effect of a newer event that this event's duplicate has overwritten, as a line of a footprint.
 	Reverted string `json:"reverted,omitempty"`
+	// MissingCall and UnkeyedCall are lines of a footprint too, and only the final reading has them. No destination has accepted the
+	// first. The second was repeated without a key that stayed the same.
+	MissingCall string `json:"missing_call,omitempty"`
+	UnkeyedCall string `json:"unkeyed_call,omitempty"`
 }
 
 // CountEffects returns how often a consumer applied an event. The argument applied is the result of the manifest's

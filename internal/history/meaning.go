@@ -124,7 +124,7 @@ func (v *View) ServesNoOrder(x *Exchange) bool {
 		return true
 	}
 	if x.Kind.IsPublish() {
-		return len(x.CarriedEvents) == 0
+		return len(x.CarriedEvents) == 0 && !x.IsCall()
 	}
 	changes, namesOrders := v.committedChanges(x), v.tablesThatNameOrders()
 	if len(v.OrdersOf(x)) > 0 || slices.ContainsFunc(changes, func(r Changed) bool { return r.Table == v.Trial.OrderTable }) {

@@ -3,6 +3,7 @@ package trial
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
@@ -34,10 +35,12 @@ func WhyDestinationsAreUnknown(t targets.Target, s scenario.Scenario) string {
 		case name == "":
 		case t.Destinations[name].Kind == "":
 			return fmt.Sprintf("the manifest has no destination %s; its key destinations has %v", name, manifest.DestinationNames(t.Manifest))
-		case manifest.IsStub(t.Destinations[name]):
-			return fmt.Sprintf("no event is due at the destination %s, so it gets no faults", name)
 		case link.Is(faults.Consumer):
-			return fmt.Sprintf("there is no link %s: only the app and the relay reach a further destination", link)
+			if !slices.Contains(manifest.CallersOf(t.Manifest, name), link.Role) {
+				return fmt.Sprintf("the link %s gets no faults, because %s.effects has no line call %s", link, link.Role, name)
+			}
+		case !manifest.GetsEvents(t.Manifest, name):
+			return fmt.Sprintf("no event is due at the destination %s, so it gets no faults", name)
 		}
 	}
 	return ""
@@ -52,6 +55,16 @@ func (t *trial) describeDestinations() []history.Destination {
 	list := []history.Destination{{Server: faults.Broker, Kind: l.Stack.Broker.Descriptor().Kind}}
 	for _, d := range l.TestedDestinations() {
 		list = append(list, history.Destination{Server: d.Server, Kind: d.Kind(), Events: manifest.EventsDueAt(l.Target.Manifest, d.Server.DestinationName())})
+	}
+	return list
+}
+
+// describeCalled returns the value of [history.Trial.Called].
+func (t *trial) describeCalled() (list []history.Destination) {
+	for _, d := range t.launcher.Destinations {
+		if len(d.Callers) > 0 {
+			list = append(list, history.Destination{Server: d.Server, Kind: d.Kind()})
+		}
 	}
 	return list
 }

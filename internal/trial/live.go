@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/footprint"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
@@ -61,6 +62,11 @@ func (l *Live) Start(ctx context.Context, roles ...faults.Role) error {
 		return err
 	}
 	return l.trial.awaitReady(ctx, roles...)
+}
+
+// CallsOf returns the requests and mails of one consumer program, or those of all for [faults.Consumer].
+func (l *Live) CallsOf(program faults.Role) []footprint.Call {
+	return l.trial.recorder.CallsOf(program)
 }
 
 // BeginSchedule lets a scheduled relay run. Call it after the setup, because a run may need what that creates.

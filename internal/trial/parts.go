@@ -80,7 +80,11 @@ func (t *trial) createRemainingComponents(j *Job) {
 	}
 	t.proxyBoard = j.launcher.NewBoard(wire.Options{
 		OnObservation: func(o wire.Observation) {
-			if l.IsStub(o.Link.Server) {
+			if o.Link.Is(faults.Consumer) && o.Link.Server.DestinationName() != "" {
+				t.recorder.ObserveCall(o)
+			}
+			if l.LeadsToStub(o.Link) {
+				t.live.observe(o)
 				return
 			}
 			t.loginWatcher.observe(o)

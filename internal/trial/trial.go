@@ -216,7 +216,7 @@ func (t *trial) recordHistoryHeader() {
 	head.Database = databases.UnlessDefault(t.launcher.Stack.Database.Descriptor().Kind)
 	head.Outbox, head.LearnedOutbox = m.OutboxTables(), t.options.Learned.Outbox
 	head.GivesUp, head.DeadLetterQueues = m.Limits.GivesUp != "", m.Limits.DeadLetterQueues()
-	head.Destinations = t.describeDestinations()
+	head.Destinations, head.Called = t.describeDestinations(), t.describeCalled()
 	head.Alarm = alarm.Describe(m.Manifest, t.watchesAlarm())
 	head.Schedule = t.describeSchedule()
 	t.writeRolesToHeader(head)

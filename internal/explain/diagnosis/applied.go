@@ -114,6 +114,9 @@ func (e missingEffect) explainByTraffic() (Step, bool) {
 		return e.wrongStep("nothing passed between the consumer and its proxy to "+o.noun.The()+o.ledgers.bypassNote(), o.adviceForUnusedProxy(faults.Consumer, faults.Broker)), true
 	case broker.countByKind[label.KindDeliver] == 0:
 		return e.wrongStep(fmt.Sprintf("the consumer talked to the %s, and no message was delivered to it", o.noun), subscriptionAdvice(brokers.Of(o.manifest.Broker.Kind))), true
+	case len(o.view.Trial.Called) > 0:
+		return e.wrongStep("a message was delivered, and the consumer did not make all calls and commits of its key effects",
+			"check each call's path, and the address of its destination; then "+readLog), true
 	case !db.hasTraffic:
 		return e.wrongStep("a message was delivered, and nothing passed between the consumer and its proxy to "+o.servers.database.Noun+o.ledgers.bypassNote(), proxyAddressAdvice(faults.Consumer, faults.Postgres)), true
 	case !db.hasWrite && !db.hasCommit:

@@ -56,6 +56,8 @@ func warningPhrase(property string) string {
 		return "confirmed a position before its event was delivered"
 	case properties.ReachesAQueue:
 		return "sent an event that only outboxtest's own queue received"
+	case properties.RepeatsHaveAKey:
+		return "repeated a call that its receiver cannot recognize"
 	case properties.OthersNotHeldUp:
 		return "let one destination hold up another"
 	case properties.OthersGetNoDuplicates:

@@ -126,7 +126,9 @@ func (n narrator) outcomeSentence() string {
 		return "But " + t.order + "'s event" + t.ledgers.describeTypes(t.order) + " " + t.view.Noun.IsInLog() + "."
 	case t.property == properties.AppliedOnce && consumer.name != "" && len(consumer.deliveries) > 0:
 		applied := "did not apply it"
-		if consumer.effectCount > 0 {
+		if call := consumer.missingCall(); call != "" {
+			applied = fmt.Sprintf("never completed %q", call)
+		} else if consumer.effectCount > 0 {
 			applied = "applied it " + formatRepeatCount(consumer.effectCount)
 		}
 		return fmt.Sprintf("The %s received the event %s and %s.", consumerCalled(consumer.name), formatRepeatCount(len(consumer.deliveries)), applied)

@@ -110,6 +110,9 @@ func (e serverError) server() string {
 	if e.Server() == faults.Postgres {
 		return e.database.Noun
 	}
+	if e.IsCall() {
+		return history.NounOf(&history.Trial{}, e.Link.Server).The()
+	}
 	return e.noun.The()
 }
 
@@ -227,7 +230,7 @@ func (c consumerChecks) statementsForDeliveries() (list history.Exchanges) {
 			held[x.Instance()] = x
 			next++
 		case !holds:
-		case x.Server() == faults.Postgres:
+		case x.Server() == faults.Postgres, x.IsCall():
 			list = append(list, x)
 		case x.SentKind().SettlesDelivery() && c.refersTo(x, delivery):
 			delete(held, x.Instance())

@@ -145,10 +145,10 @@ func stepOf(kind Kind, tx history.Transaction, changes []history.Changed) Step {
 	return step
 }
 
-// consumerSteps returns the deliveries of the event to a program, its transactions for it, and its acknowledgements.
+// consumerSteps returns the deliveries of the event to a program, its transactions and calls for it, and its acknowledgements.
 func (t *trace) consumerSteps(program faults.Role) (steps []Step) {
 	deliveryCount, firstDelivery := 0, (*history.Exchange)(nil)
-	var acknowledgements []Step
+	var calls, acknowledgements []Step
 	for _, x := range t.exchanges {
 		switch {
 		case x.Program() != program:
@@ -157,6 +157,8 @@ func (t *trace) consumerSteps(program faults.Role) (steps []Step) {
 				firstDelivery = x
 			}
 			steps = append(steps, Step{Kind: Delivery, Exchanges: history.Exchanges{x}})
+		case x.IsCall() && firstDelivery != nil:
+			calls = append(calls, Step{Kind: Effect, Exchanges: history.Exchanges{x}})
 		case x.SentKind() == label.KindAck && len(acknowledgements) < deliveryCount:
 			acknowledgements = append(acknowledgements, Step{Kind: Acknowledgement, Exchanges: history.Exchanges{x}})
 		}
@@ -167,8 +169,11 @@ func (t *trace) consumerSteps(program faults.Role) (steps []Step) {
 	effects := slices.DeleteFunc(slices.Clone(t.commits), func(tx history.Transaction) bool {
 		return tx.CommittedBy.Program() != program || tx.At < firstDelivery.Sent().At
 	})
-	steps = append(steps, t.effectSteps(effects, deliveryCount)...)
-	return append(steps, acknowledgements...)
+	outputs := t.effectSteps(effects, deliveryCount)
+	if len(calls) > 0 {
+		outputs = slices.SortedStableFunc(slices.Values(append(outputs, calls...)), compareByTime)
+	}
+	return slices.Concat(steps, outputs, acknowledgements)
 }
 
 // effectSteps returns those transactions of a consumer that name the order, or that change a table of its effects. If none names

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -15,6 +16,8 @@ type Outcome struct {
 	Missing, Repeated []manifest.Effect
 	// Doubtful are those that it lacks, unless a commit that names no event has served several events at once.
 	Doubtful []manifest.Effect
+	// Unkeyed are the calls that it has had again, in a way that the receiver cannot recognize.
+	Unkeyed []manifest.Effect
 	// Times is the highest count of an effect if one is repeated, and otherwise 0 if one is missing or doubtful.
 	Times int
 	// Reverted is the effect of the order's newest event that a duplicate of this one has overwritten, or nil. A duplicate of
@@ -88,6 +91,10 @@ type share struct {
 	isCovered, isDoubtful bool
 	// lastCommit and lastTurn say when the event last got something.
 	lastCommit, lastTurn int
+	// calls and keys are those of the calls that were due. The two flags describe the further calls.
+	calls                            []outboxrow.Row
+	keys                             []string
+	isRepeated, isRepeatedWithoutKey bool
 }
 
 func uncounted(e manifest.Effect) manifest.Effect {
@@ -152,6 +159,8 @@ func (a *account) addWrite(tx transaction, w write, commit int) {
 	switch {
 	case len(causes) == 0:
 		a.hasWriteWithoutCause = a.hasWriteWithoutCause || tx.namesNothing()
+	case a.effect.Verb == manifest.CallOut:
+		a.addCall(w, causes, areAll)
 	case a.effect.Verb == manifest.Insert:
 		a.addRow(causes, areAll && len(causes) > 1)
 	case a.effect.Verb == manifest.Adjust && !w.changesNumber(a.effect.Column): // a total that is computed anew may be right already
@@ -215,6 +224,8 @@ func (t *tally) outcomeOf(e *event) Outcome {
 	o := Outcome{EventID: e.ID, Times: 1}
 	for _, effect := range t.footprint.Of(e.Type) {
 		switch s := t.accounts[uncounted(effect)].shareByEvent[e]; {
+		case s.isRepeatedWithoutKey && s.got >= s.due:
+			o.Unkeyed = append(o.Unkeyed, effect)
 		case s.got > s.due && !effect.Verb.IsIdempotent():
 			o.Repeated, o.Times = append(o.Repeated, effect), max(o.Times, (s.got+s.due-1)/s.due)
 		case s.got >= s.due, s.isCovered, e.IsSuperseded && effect.Verb.IsIdempotent():
@@ -233,6 +244,8 @@ func (t *tally) outcomeOf(e *event) Outcome {
 // fits reports whether a write to the effect's table is of the effect's kind. The first event may create the row that later ones update.
 func (w write) fits(e manifest.Effect) bool {
 	switch {
+	case w.call != nil, e.Verb == manifest.CallOut:
+		return w.call != nil && w.call.fits(e)
 	case e.Verb == manifest.Insert:
 		return w.Kind == history.ChangeInsert
 	case e.Verb == manifest.Delete, w.Kind == history.ChangeDelete:

@@ -1,4 +1,4 @@
-// Package footprint relates a consumer's commits to the events that it got. [Learn] finds what each type of event causes without
+// Package footprint relates a consumer's commits and calls to the events that it got. [Learn] finds what each type of event causes without
 // faults, and [Count] says how often each event has caused that in a trial. The package does no I/O.
 package footprint
 
@@ -16,6 +16,7 @@ import (
 type Record struct {
 	Deliveries []Delivery
 	Commits    []Commit
+	Calls      []Call
 	// OrderTable helps to tell an order's id from other small numbers.
 	OrderTable string
 }
@@ -52,6 +53,9 @@ type Change struct {
 	// Kind is [history.ChangeInsert], [history.ChangeUpdate] or [history.ChangeDelete].
 	Kind string
 	Row  outboxrow.Row
+
+	// call is set, and Kind is empty, if the change stands for a call.
+	call *Call
 }
 
 // Table has the columns of the primary key, and those that are part of any unique index.

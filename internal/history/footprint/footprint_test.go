@@ -31,6 +31,8 @@ func recordOf(steps ...string) (r Record) {
 			r.Deliveries = append(r.Deliveries, Delivery{Event{ID: "e" + n, OrderNames: []string{"o" + n, n}}, time.Duration(i), faultCount})
 		} else if step == "fault" {
 			faultCount++
+		} else if strings.HasPrefix(step, "P") {
+			r.Calls = append(r.Calls, callOf(step, time.Duration(i)))
 		} else {
 			text, isOfApp := strings.CutPrefix(step, "app ")
 			r.Commits = append(r.Commits, Commit{time.Duration(i), !isOfApp, changesOf(text)})

@@ -14,17 +14,41 @@ import (
 // Learn returns the effects that every event of a type has had once, in a record without faults. Each write proposes effects, and
 // the counting of a trial then has to confirm them.
 func Learn(r Record) manifest.Footprint {
+	calls := learnCalls(r)
+	r.Calls = nil
+	l := newLearner(r)
+	learned := l.confirmRows(r)
+	for eventType, effects := range calls {
+		// The answer may not have been what the consumer needs, and a run would then test only its handling of errors.
+		if !slices.ContainsFunc(l.proposals, func(p proposal) bool { return p.eventType == eventType && p.recordsFailure() }) {
+			learned[eventType] = append(learned[eventType], effects...)
+		}
+	}
+	return learned
+}
+
+func newLearner(r Record) *learner {
 	l := &learner{index: newIndex(r.OrderTable), countsByProposal: map[proposal]map[*event]int{}, isInbox: map[string]bool{}}
 	l.replay(r, func(e *event) { l.last = e }, l.addCommit)
+	return l
+}
+
+// footprint returns the proposals that a manifest can spell.
+func (l *learner) footprint() manifest.Footprint {
 	proposed := manifest.Footprint{}
 	for _, p := range l.proposals {
-		if !p.effect.Verb.IsIdempotent() {
+		if !p.effect.Verb.IsIdempotent() || p.effect.Verb == manifest.CallOut {
 			p.effect.Times = l.timesOf(p)
 		}
 		if parsed, err := manifest.ParseEffect(p.effect.String()); err == nil && parsed == p.effect && !p.recordsFailure() {
 			proposed[p.eventType] = append(proposed[p.eventType], p.effect)
 		}
 	}
+	return proposed
+}
+
+func (l *learner) confirmRows(r Record) manifest.Footprint {
+	proposed := l.footprint()
 	t := newTally(r, proposed)
 	confirmed := keepEffects(proposed, t.confirms)
 	if len(confirmed) == 0 {
@@ -110,6 +134,8 @@ var (
 
 func (l *learner) effectsOf(w write) (effects []manifest.Effect) {
 	switch {
+	case w.call != nil:
+		return []manifest.Effect{w.call.Effect()}
 	case w.Kind == history.ChangeInsert:
 		unique := keep(w.Row, func(c outboxrow.Column) bool { return slices.Contains(w.Table.Unique, c.Name) })
 		if l.isInbox[w.Table.Name] = len(l.eventsNamedIn(unique)) > 0; l.isInbox[w.Table.Name] || len(l.eventsOfOrdersIn(w.Table, unique)) > 0 {
@@ -223,7 +249,9 @@ func Unlisted(r Record, f manifest.Footprint) manifest.Footprint {
 		idByType[d.Type] = cmp.Or(idByType[d.Type], d.ID)
 		hasTwo[d.Type] = hasTwo[d.Type] || idByType[d.Type] != d.ID
 	}
-	return keepEffects(withoutNamedLogs(Learn(r)), func(eventType string, e manifest.Effect) bool { return hasTwo[eventType] && !f.Names(e.Table) })
+	return keepEffects(withoutNamedLogs(Learn(r)), func(eventType string, e manifest.Effect) bool {
+		return hasTwo[eventType] && e.Verb != manifest.CallOut && !f.Names(e.Table)
+	})
 }
 
 // LearnOfHandlers is [Learn] for a record in which no request's transaction is the handlers' own. A trial cannot tell those

@@ -101,7 +101,7 @@ func (x *index) replay(r Record, onDelivery func(*event), onCommit func(transact
 			onDelivery(x.deliver(r.Deliveries[next], next+1))
 		}
 	}
-	for _, c := range r.Commits {
+	for _, c := range r.outputs() {
 		deliverUntil(c.At)
 		if tx := x.read(c); c.IsOwn {
 			onCommit(tx)

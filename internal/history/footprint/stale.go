@@ -23,6 +23,9 @@ type status struct {
 }
 
 func (t *tally) followStatus(a *account, w write) {
+	if w.call != nil {
+		return
+	}
 	c, isNew := columnOf(w.newColumns(), a.effect.Column)
 	if a.effect.Value == "" || !isNew || len(w.byOrder) == 0 {
 		return

@@ -20,7 +20,7 @@ import (
 )
 
 // This file finds the destinations after the first. Each other address that the service dials gets a server, which is
-// tested if the publisher sends the orders' events there.
+// tested if the publisher sends the orders' events there, or if a consumer calls it for each event.
 
 // furtherTraffic is the part of [traffic] for these destinations.
 type furtherTraffic struct {
@@ -59,6 +59,9 @@ func (w *watcher) awaitFurtherMessages(ctx context.Context, orderCount int) erro
 		countByName := map[string]int{}
 		for _, m := range w.furtherMessages() {
 			countByName[m.Destination]++
+		}
+		for _, c := range w.live.CallsOf(faults.Consumer) {
+			countByName[c.Destination]++
 		}
 		isBehind := func(name string) bool { return countByName[name] < orderCount }
 		return w.lacksDestination() || !slices.ContainsFunc(manifest.DestinationNames(w.Target.Manifest), isBehind), nil
@@ -182,27 +185,38 @@ func (in *Init) fitFurtherTopics(f *Findings) (refusals []string) {
 func (in *Init) takeDestinations(f *Findings) {
 	m := &in.Draft.Manifest
 	for _, name := range slices.Sorted(maps.Keys(f.Further)) {
-		d, found := m.Destinations[name], f.Further[name]
-		if found.WhyNot != "" {
-			text := fmt.Sprintf("%s at %s only accepts what it gets, and is not tested, because %s. If events are due there, correct its keys event and events.", brokers.Of(d.Kind).DisplayName, d.Address, found.WhyNot)
-			in.Draft.Notes[draft.Key(faults.DestinationNamed(name))] = []string{text}
-			in.Tell("seen", text)
-			d.Events = map[string][]string{manifest.OperationPlace: {}}
-			m.Destinations[name] = d
-			continue
-		}
-		if found.Doubt != "" {
-			in.Tell("seen", fmt.Sprintf("Check %s.events, because %s.", faults.DestinationNamed(name), found.Doubt))
-		}
-		in.Tell("seen", fmt.Sprintf("The events also go to %s, which is tested as %s.", d.Address, faults.DestinationNamed(name)))
-		d.Event, d.Events = found.Rules(), found.Events
-		m.Destinations[name] = d
-		for key, k := range map[string]infer.Key{"each": found.Each, "when": found.When, "order": found.Order, "id": found.ID, "type": found.Type} {
-			in.Draft.Note(draft.Key(string(faults.DestinationNamed(name))+".event."+key), "%s", k.Why)
-		}
+		m.Destinations[name] = in.completeDestination(name, f.Further[name], f.callersOf(name))
 	}
 	if in.isTLSOnTrial && len(m.Destinations) == 0 && !in.destination().CallsConsumer { // the HTTPS calls carried no events
 		m.TLS = false
 		delete(in.Draft.Notes, "tls")
 	}
+}
+
+func (in *Init) completeDestination(name string, found infer.Destination, callers []string) manifest.Destination {
+	d, key := in.Draft.Manifest.Destinations[name], draft.Key(faults.DestinationNamed(name))
+	if found.WhyNot != "" {
+		text := fmt.Sprintf("%s at %s only accepts what it gets, and is not tested, because %s. If events are due there, correct its keys event and events.", brokers.Of(d.Kind).DisplayName, d.Address, found.WhyNot)
+		if len(callers) > 0 {
+			text = fmt.Sprintf("The calls of %s to %s are tested as effects.", strings.Join(callers, " and "), d.Address)
+		}
+		in.Draft.Notes[key], d.Events = []string{text}, map[string][]string{manifest.OperationPlace: {}}
+		in.Tell("seen", text)
+		return d
+	}
+	if found.Doubt != "" {
+		in.Tell("seen", fmt.Sprintf("Check %s.events, because %s.", key, found.Doubt))
+	}
+	in.Tell("seen", fmt.Sprintf("The events also go to %s, which is tested as %s.", d.Address, key))
+	if d.Event, d.Events = found.Rules(), found.Events; d.Events == nil && len(callers) > 0 { // the default would then be no event
+		d.Events = map[string][]string{manifest.OperationPlace: {manifest.OperationPlace}}
+	}
+	for rule, k := range map[draft.Key]infer.Key{"each": found.Each, "when": found.When, "order": found.Order, "id": found.ID, "type": found.Type} {
+		in.Draft.Note(key+".event."+rule, "%s", k.Why)
+	}
+	return d
+}
+
+func (f *Findings) callersOf(destination string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.EffectsByProgram)), func(key string) bool { return !f.EffectsByProgram[key].Footprint.Calls(destination) })
 }

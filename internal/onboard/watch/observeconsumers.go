@@ -98,7 +98,7 @@ func (w *watcher) noteMissingOwnTables(ctx context.Context) {
 
 func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []infer.Program) {
 	for _, c := range w.consumers() {
-		p := infer.Program{Key: c.Key, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key]}
+		p := infer.Program{Key: c.Key, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key], Calls: w.live.CallsOf(faults.Role(c.Key))}
 		w.traffic.withLock(func() { p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.Key]) })
 		list = append(list, p)
 	}

@@ -29,7 +29,7 @@ func ClaimNames() []string {
 	return []string{
 		"writes-survive-broker-outage", "survives-silent-connections", perCustomerOrderClaim, "position-never-passes-delivery", "wal-is-bounded",
 		oneOwnerClaim, "event-matches-row", "event-in-transaction", "one-event-per-change", "every-change-has-event", eventsInOrderClaim, "no-deadlock",
-		"others-not-held-up", "others-get-no-duplicates", "reaches-a-queue",
+		"others-not-held-up", "others-get-no-duplicates", "reaches-a-queue", "repeats-have-a-key",
 	}
 }
 

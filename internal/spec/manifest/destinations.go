@@ -23,7 +23,8 @@ type Destination struct {
 	Address string `yaml:"address,omitempty"`
 	// Event says how to read the messages. The zero value stands for the manifest's own rules.
 	Event EventRules `yaml:"event,omitempty"`
-	// Events holds the types of the events that each operation sends here. The default is one event for place.
+	// Events holds the types of the events that each operation sends here. The default is one event for place, or none if a
+	// consumer calls the destination.
 	Events map[string][]string `yaml:"events,omitempty"`
 }
 
@@ -35,15 +36,29 @@ type DestinationAddress struct {
 // DestinationNames returns the sorted names under the key destinations.
 func DestinationNames(m Manifest) []string { return slices.Sorted(maps.Keys(m.Destinations)) }
 
-// IsStub reports whether no event is due at the destination. It then accepts every message, and is tested as little as a side service.
-func IsStub(d Destination) bool {
-	return d.Events != nil && len(slices.Concat(slices.Collect(maps.Values(d.Events))...)) == 0
+// GetsEvents reports whether the publisher owes the named destination an event.
+func GetsEvents(m Manifest, name string) bool {
+	if events := m.Destinations[name].Events; events != nil {
+		return len(slices.Concat(slices.Collect(maps.Values(events))...)) > 0
+	}
+	return len(CallersOf(m, name)) == 0
 }
 
-// StubKeys returns the sorted keys of the destinations for which [IsStub] is true.
+// CallersOf returns the keys of the consumers whose effects have a call to the named destination.
+func CallersOf(m Manifest, name string) (keys []string) {
+	for _, c := range ConsumersOf(m) {
+		if FootprintOf(c.Consumer).Calls(name) {
+			keys = append(keys, c.Key)
+		}
+	}
+	return keys
+}
+
+// StubKeys returns the sorted keys of the destinations at which nothing is due. They accept every message, and are tested as little
+// as a side service.
 func StubKeys(m Manifest) (keys []string) {
 	for _, name := range DestinationNames(m) {
-		if IsStub(m.Destinations[name]) {
+		if !GetsEvents(m, name) && len(CallersOf(m, name)) == 0 {
 			keys = append(keys, string(faults.DestinationNamed(name)))
 		}
 	}

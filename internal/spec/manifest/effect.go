@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/spec/yamlfile"
 )
 
@@ -23,6 +24,8 @@ const (
 	// Set writes a row or a value, and Delete removes a row. A second time does no harm.
 	Set    Verb = "set"
 	Delete Verb = "delete"
+	// CallOut sends a request or a mail to a destination, at least once.
+	CallOut Verb = "call"
 	// Ignore names a table that is not judged, such as a log of attempts.
 	Ignore Verb = "ignore"
 )
@@ -32,17 +35,26 @@ func (v Verb) IsIdempotent() bool { return v != Insert && v != Adjust }
 
 // Effect is one line of a footprint, such as "adjust stock.quantity". See docs/guides/footprints.md.
 type Effect struct {
-	Verb                 Verb
+	Verb Verb
+	// Table is the name of the destination for [CallOut].
 	Table, Column, Value string
-	// Times is the number of rows or of adjustments for one event. It is at least 1.
+	// Path selects the calls to one path of a URL, in which * stands for any one part. It may be empty.
+	Path string
+	// Times is the number of rows, adjustments or calls for one event. It is at least 1.
 	Times int
 }
 
 var effectPattern = regexp.MustCompile(`^(insert|adjust|set|delete|ignore) ([^\s.=]+)(?:\.([^\s.=]+)(?: ?= ?(\S.*))?)?(?: x([1-9]\d{0,3}))?$`)
 
+var callPattern = regexp.MustCompile(`^call (\w+)(?: (/[^\s?]*))?(?: x([1-9]\d{0,3}))?$`)
+
 // ParseEffect reads what [Effect.String] writes.
 func ParseEffect(text string) (Effect, error) {
-	parts := effectPattern.FindStringSubmatch(strings.Join(strings.Fields(text), " "))
+	line := strings.Join(strings.Fields(text), " ")
+	if strings.HasPrefix(line, string(CallOut)) {
+		return parseCall(line)
+	}
+	parts := effectPattern.FindStringSubmatch(line)
 	if parts == nil {
 		return Effect{}, fmt.Errorf("%q is no effect; write insert TABLE, adjust TABLE.COLUMN, set TABLE.COLUMN = VALUE, delete TABLE or ignore TABLE, with no schema before the table", text)
 	}
@@ -59,8 +71,20 @@ func ParseEffect(text string) (Effect, error) {
 	return e, nil
 }
 
+func parseCall(line string) (Effect, error) {
+	parts := callPattern.FindStringSubmatch(line)
+	if parts == nil {
+		return Effect{}, fmt.Errorf("%q is no call; write call DESTINATION, or add a path without a query, as in call hook /orders/*/paid", line)
+	}
+	times, _ := strconv.Atoi(cmp.Or(parts[3], "1")) // the pattern allows only digits
+	return Effect{Verb: CallOut, Table: parts[1], Path: parts[2], Times: times}, nil
+}
+
 func (e Effect) String() string {
 	text := string(e.Verb) + " " + e.Table
+	if e.Path != "" {
+		text += " " + e.Path
+	}
 	if e.Column != "" {
 		text += "." + e.Column
 	}
@@ -162,14 +186,38 @@ func checkEffects(t Target, c ConsumerProgram, f *problemList) {
 			f.add(at, "the list has no effect; write an effect such as insert invoices, or leave the key out")
 		}
 		for i, line := range lines[eventType] {
-			if _, err := ParseEffect(line); err != nil {
+			if err := checkEffect(t, line); err != nil {
 				f.add(fmt.Sprintf("%s[%d]", at, i), "%v", err)
 			}
 		}
 	}
 }
 
+func checkEffect(t Target, line string) error {
+	e, err := ParseEffect(line)
+	if err != nil || e.Verb != CallOut {
+		return err
+	}
+	switch d, isKnown := t.Destinations[e.Table]; {
+	case !isKnown:
+		return fmt.Errorf("there is no destination %q; add it under the key destinations, as %[1]s: {kind: http}", e.Table)
+	case !brokers.Of(d.Kind).IsFinal:
+		return fmt.Errorf("the destination %s is a broker; a consumer can call only one of the kind http or smtp", e.Table)
+	case e.Path != "" && !brokers.Of(d.Kind).CallsConsumer:
+		return fmt.Errorf("a mail has no path; write call %s", e.Table)
+	}
+	return nil
+}
+
+// All returns the effects of all types.
+func (f Footprint) All() []Effect { return slices.Concat(slices.Collect(maps.Values(f))...) }
+
 // Names reports whether a line of any type is about the table.
 func (f Footprint) Names(table string) bool {
-	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(f))...), func(e Effect) bool { return strings.EqualFold(e.Table, table) })
+	return slices.ContainsFunc(f.All(), func(e Effect) bool { return e.Verb != CallOut && strings.EqualFold(e.Table, table) })
+}
+
+// Calls reports whether a line of any type is a call to the destination.
+func (f Footprint) Calls(destination string) bool {
+	return slices.ContainsFunc(f.All(), func(e Effect) bool { return e.Verb == CallOut && e.Table == destination })
 }

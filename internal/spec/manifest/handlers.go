@@ -51,6 +51,8 @@ func checkEffectsOfHandlers(h Handlers, f *problemList) {
 		switch key := yamlfile.JoinKey("handlers.effects", name); {
 		case err != nil:
 			f.add(key, "%v", err)
+		case e.Verb == CallOut:
+			f.add(key, "only a consumer has calls among its effects; if a handler sends the event away, name that destination under broker")
 		case e.Verb == Ignore:
 			f.add(key, "a table that no handler names is not judged; leave this line out")
 		case nameByEffect[e] != "":

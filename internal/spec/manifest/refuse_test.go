@@ -106,7 +106,7 @@ m.yaml:13:113: broker.queues.d: unknown key "typ"; did you mean "type"?`},
 	{"a bad topic", "committed:", "broker: {topics: [a..b]}\ncommitted:",
 		`m.yaml:13:19: broker.topics[0]: "a..b" is not a NATS subject; write names with dots between them, "*" for one name, ">" at the end for the rest`},
 	{"an unknown claim", "committed:", "claims: [writes-survive-outage, no-lost-event]\ncommitted:",
-		`m.yaml:13:10: claims[0]: there is no claim "writes-survive-outage"; known: writes-survive-broker-outage, survives-silent-connections, per-customer-order, position-never-passes-delivery, wal-is-bounded, one-owner, event-matches-row, event-in-transaction, one-event-per-change, every-change-has-event, events-in-order, no-deadlock, others-not-held-up, others-get-no-duplicates, reaches-a-queue, survives-poison, survives-long-downtime, survives-pooler, survives-lost-slots, survives-lagging-standby
+		`m.yaml:13:10: claims[0]: there is no claim "writes-survive-outage"; known: writes-survive-broker-outage, survives-silent-connections, per-customer-order, position-never-passes-delivery, wal-is-bounded, one-owner, event-matches-row, event-in-transaction, one-event-per-change, every-change-has-event, events-in-order, no-deadlock, others-not-held-up, others-get-no-duplicates, reaches-a-queue, repeats-have-a-key, survives-poison, survives-long-downtime, survives-pooler, survives-lost-slots, survives-lagging-standby
 m.yaml:13:33: claims[1]: no-lost-event is judged for every target; leave it out`},
 	{"one owner among one relay", "committed:", "claims: [one-owner]\nlimits: {replicas: 1}\ncommitted:",
 		`m.yaml:13:10: claims[0]: one-owner is claimed, and limits allows only one relay: leave one of them out

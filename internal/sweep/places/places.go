@@ -121,6 +121,9 @@ func actionOf(step eventpath.Step, x *history.Exchange) string {
 	if x.Kind.SettlesDelivery() && x.Kind != label.KindAck {
 		return "rejected"
 	}
+	if x.IsCall() {
+		return "sent"
+	}
 	return map[eventpath.Kind]string{
 		eventpath.Commit: "committed", eventpath.Write: "stored", eventpath.Claim: "claimed", eventpath.Publish: "published",
 		eventpath.Mark: "marked", eventpath.Effect: "applied", eventpath.Acknowledgement: "acknowledged",

@@ -23,6 +23,8 @@ const (
 	FirstRoute Anchor = "first-route"
 	// FirstEffect is the moment before a consumer first commits something after a delivery.
 	FirstEffect Anchor = "first-effect"
+	// FirstOutputs is [FirstEffect], and the moment before a consumer's first call to each destination.
+	FirstOutputs Anchor = "first-outputs"
 	// FirstEffects consists of two points: the point of [FirstEffect], and the same consumer's first effect on a
 	// second connection. Both points are needed, because timing decides which of two messages is processed first.
 	FirstEffects Anchor = "first-effects"
@@ -83,6 +85,8 @@ func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 	case FirstEffect:
 		sites := l.firstEffectSites()
 		return sites[:min(1, len(sites))]
+	case FirstOutputs:
+		return append(l.findSitesWithOneConsumer(FirstEffect), l.firstCallSites()...)
 	case FirstEffects:
 		return l.firstEffectSites()
 	case ClaimCommit:
@@ -172,6 +176,15 @@ func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 	return sites
 }
 
+func (l *anchorLocator) firstCallSites() (sites []anchorSite) {
+	isEffect := l.run.mayBelongTo(eventpath.Effect)
+	calls := slices.DeleteFunc(slices.Clone(l.run.exchanges), func(e *history.Exchange) bool { return !e.IsCall() || !isEffect(e) })
+	for _, e := range firstPublishToEachDestination(calls) {
+		sites = append(sites, siteBefore(e))
+	}
+	return sites
+}
+
 // claimCommitSites returns the claims on the first event's path, then the publisher's other last commits before that
 // publish, which may take a lock, and a consumer's first commits after a delivery.
 // It returns only one site for each kind of commit.
@@ -239,7 +252,8 @@ func (l *anchorLocator) eventInProgressSites() (sites []anchorSite) {
 		case !e.Link.Is(faults.Consumer):
 		case l.carriesEvent(e):
 			delivered = true
-		case delivered && e.Link.Server == faults.Postgres && e.HasVisibleEffect() && len(writes) < maxCalls && !slices.Contains(writes, e.Label):
+		case !delivered || len(writes) >= maxCalls || slices.Contains(writes, e.Label):
+		case e.IsCall(), e.Link.Server == faults.Postgres && e.HasVisibleEffect():
 			writes = append(writes, e.Label)
 			sites = append(sites, l.siteOnAnyReplica(e, e.Moments()[0]))
 		}
@@ -253,7 +267,8 @@ func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
 	starts, steps := l.workStartIndexByRole(l.exchangesBySendTime), l.run.steps
 	ofLink, ofSeries, isOnPath := map[history.Series]int{}, map[history.Series]int{}, l.run.exchangesOnPaths()
 	for _, e := range l.exchangesBySendTime {
-		worksOnOrder, maxOfSeries := l.carriesEvent(e) || e.Kind == label.KindAck && e.IsTwoWay(), 1
+		awaitsAnswerToAck := e.Kind == label.KindAck && e.IsTwoWay()
+		worksOnOrder, maxOfSeries := l.carriesEvent(e) || e.IsCall() || awaitsAnswerToAck, 1
 		if e.Link.Server == faults.Postgres {
 			worksOnOrder = e.DoneIndex >= starts[e.Role()] && e.IsWork()
 			if len(steps) > 0 && e.SentIndex < steps[0].endIndex {

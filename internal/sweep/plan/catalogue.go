@@ -97,9 +97,9 @@ func Catalogue() []Row {
 		Mutant: "relay-loses-its-reaper", Twin: "relay-keeps-its-reaper",
 	}, {
 		Name: "consumer-outage",
-		Reason: "Without Postgres, a consumer that returns each message at once uses up its deliveries. " +
+		Reason: "Without Postgres or its receiver, a consumer that returns each message at once uses up its deliveries. " +
 			"Without the broker, a client that counts its attempts to connect stops, and reports nothing.",
-		Anchor: FirstEffect,
+		Anchor: FirstOutputs,
 		Faults: []Injection{
 			{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration},
 			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Broker, Duration: outageDuration},

@@ -19,6 +19,9 @@ func (l *anchorLocator) atEachDestination() (locators []*anchorLocator) {
 	for _, d := range all {
 		alone := *l.run
 		alone.exchanges = slices.DeleteFunc(slices.Clone(alone.exchanges), func(e *history.Exchange) bool {
+			if history.IsLinkOfCalls(e.LinkName) { // the consumers belong to the first destination
+				return d.Server != faults.Broker
+			}
 			return e.Server() == faults.Broker && e.Link.Server != d.Server
 		})
 		locators = append(locators, newAnchorLocator(&alone, l.options))
@@ -40,8 +43,11 @@ func (l *anchorLocator) findSites(a Anchor) []anchorSite {
 // withFirstCellOfEachDestination adds the first of all cells at each further destination for which none is chosen.
 func withFirstCellOfEachDestination(chosen, all []Cell) []Cell {
 	for _, c := range all {
-		at := c.Fault.At.Link.Server
-		if at.DestinationName() != "" && !slices.ContainsFunc(chosen, func(known Cell) bool { return known.Fault.At.Link.Server == at }) {
+		at := c.Fault.At.Link
+		isAlike := func(known Cell) bool {
+			return known.Fault.At.Link.Server == at.Server && known.Fault.At.Link.Role == at.Role
+		}
+		if at.Server.DestinationName() != "" && !slices.ContainsFunc(chosen, isAlike) {
 			chosen = append(chosen, c)
 		}
 	}

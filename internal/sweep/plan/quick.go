@@ -200,7 +200,7 @@ func makesLastingChange(e *history.Exchange) bool {
 // such as a check for a duplicate, unless the role also makes it before the first order, as it does with a poll.
 //
 // The result has one exchange of each kind. The publisher has up to two, because a claim and a mark may be of one
-// kind, and an order may have two events.
+// kind, and an order may have two events. So have a consumer's calls.
 func (r *parsedRun) exchangesOfOneOrder() (list history.Exchanges) {
 	ofKind, isPoll := map[history.Series]history.Exchanges{}, map[history.Series]bool{}
 	for i, e := range r.exchanges {
@@ -215,7 +215,7 @@ func (r *parsedRun) exchangesOfOneOrder() (list history.Exchanges) {
 	placed, _ := r.Scenario.Orders()
 	for kind, all := range ofKind {
 		perOrder, limit := len(all)/len(placed), 1
-		if kind.Role == r.publisherRole {
+		if kind.Role == r.publisherRole || all[0].IsCall() {
 			limit = 2
 		}
 		slices.SortFunc(all, history.CompareBySendTime) // timing decides which of two connections gets its reply first

@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -39,6 +40,33 @@ func (r *Reader) readFurtherLogs(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+type callContent struct{ topic, body string }
+
+// withoutCalls takes the new messages of the log, and leaves out the consumers' calls. A destination may get those beside the events.
+func (r *Reader) withoutCalls(messages []broker.Message) (others []broker.Message) {
+	if r.destination == "" || len(messages) == 0 {
+		return messages
+	}
+	unread := map[callContent]int{}
+	for _, c := range r.Recorder.CallsOf(faults.Consumer) {
+		if c.Destination == r.destination.DestinationName() {
+			unread[callContent{c.Message.Topic, string(c.Message.Body)}]++
+		}
+	}
+	for _, content := range r.LastSnapshot.callsInLog {
+		unread[content]--
+	}
+	for _, m := range messages {
+		if content := (callContent{m.Topic, string(m.Data)}); unread[content] > 0 {
+			unread[content]--
+			r.LastSnapshot.callsInLog = append(r.LastSnapshot.callsInLog, content)
+		} else {
+			others = append(others, m)
+		}
+	}
+	return others
 }
 
 // takeFurtherLedgers returns what [Reader.readFurtherLogs] has read, in the form of the history.

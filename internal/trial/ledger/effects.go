@@ -61,7 +61,7 @@ func (r *Reader) readDeliveries() {
 		if e.Wire == nil {
 			continue
 		}
-		if e.Wire.Write || e.Wire.Ended != "" || e.Wire.EventID != "" {
+		if isMessage := e.Wire.EventID != "" || history.IsLinkOfCalls(e.Wire.Link); e.Wire.Write || e.Wire.Ended != "" || isMessage {
 			l.activityByProgram[history.ProgramOf(e.Wire.Link)]++
 		}
 		if !slices.Contains([]label.Kind{label.KindDeliver, label.KindGet}, label.KindOf(e.Wire.Label)) {
@@ -83,8 +83,9 @@ func (l *deliveryLog) addCall(e history.Event) {
 
 // recordOf returns the deliveries to a program, and its commits at the last reading.
 func (r *Reader) recordOf(c *ConsumerFootprint) footprint.Record {
+	calls := r.Recorder.CallsOf(c.Program)
 	r.readDeliveries() // they are read last, so that no commit lacks its own
-	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: c.commits, OrderTable: r.Commits.OrderTable}
+	return footprint.Record{Deliveries: r.withOrderNames(r.deliveries.byProgram[c.Program]), Commits: c.commits, Calls: calls, OrderTable: r.Commits.OrderTable}
 }
 
 // withOrderNames returns the deliveries with all that the ledgers know of their orders.
@@ -127,7 +128,7 @@ func (r *Reader) countFootprints(ctx context.Context) (effects []history.Effect,
 			return nil, err
 		}
 		for _, o := range outcomes {
-			if e := r.effectOf(c, o); e.Count > 0 {
+			if e := r.effectOf(c, o); e.Count > 0 || e.MissingCall != "" {
 				effects = append(effects, e)
 			}
 		}
@@ -137,6 +138,9 @@ func (r *Reader) countFootprints(ctx context.Context) (effects []history.Effect,
 
 func (r *Reader) effectOf(c *ConsumerFootprint, o footprint.Outcome) history.Effect {
 	e := history.Effect{EventID: o.EventID, Consumer: c.Name, Count: o.Times}
+	if r.isFinalReading() {
+		e.MissingCall, e.UnkeyedCall = firstCallAmong(o.Missing), firstCallAmong(o.Unkeyed)
+	}
 	switch {
 	case o.Times+len(o.Missing) == 0: // the rules would call the effect lost
 		e.Count = 1
@@ -147,8 +151,19 @@ func (r *Reader) effectOf(c *ConsumerFootprint, o footprint.Outcome) history.Eff
 	return e
 }
 
+func firstCallAmong(effects []manifest.Effect) string {
+	if i := slices.IndexFunc(effects, func(e manifest.Effect) bool { return e.Verb == manifest.CallOut }); i >= 0 {
+		return effects[i].String()
+	}
+	return ""
+}
+
 func (r *Reader) reportDoubt(c *ConsumerFootprint, o footprint.Outcome) {
-	if len(o.Doubtful) > 0 && r.isFinalReading() {
+	switch {
+	case len(o.Doubtful) == 0 || !r.isFinalReading():
+	case o.Doubtful[0].Verb == manifest.CallOut:
+		r.Recorder.AddProblem(fmt.Sprintf("%s made %q less often than it got events, and the calls do not say which events they serve: send the event's id with each", c.Program, o.Doubtful[0]))
+	default:
 		r.Recorder.AddProblem(fmt.Sprintf("the commits of %s do not show whether %q has happened for each event of a batch: write state or applied in place of effects", c.Program, o.Doubtful[0]))
 	}
 }
@@ -258,8 +273,8 @@ func (c *CommitLog) MatchToExchanges(v *history.View, decoded []database.Commit)
 
 // checkTables keeps a misspelled or renamed table from being reported as a lost effect.
 func (c *ConsumerFootprint) checkTables(tables []database.Table) error {
-	for _, e := range slices.Concat(slices.Collect(maps.Values(c.Footprint))...) {
-		if e.Verb != manifest.Ignore && !slices.ContainsFunc(tables, func(t database.Table) bool {
+	for _, e := range c.Footprint.All() {
+		if e.Verb != manifest.Ignore && e.Verb != manifest.CallOut && !slices.ContainsFunc(tables, func(t database.Table) bool {
 			hasColumn := slices.ContainsFunc(slices.Collect(maps.Keys(t.SQLByColumn)), func(name string) bool { return strings.EqualFold(name, e.Column) })
 			return strings.EqualFold(t.RootName, e.Table) && (e.Column == "" || hasColumn)
 		}) {

@@ -103,7 +103,11 @@ func (r *Reader) effectTables(commits []history.Commit) (tables []string) {
 		texts = append(texts, q.SQL)
 	}
 	for _, c := range r.Footprints {
-		texts = append(texts, c.Footprint.String())
+		for _, e := range c.Footprint.All() {
+			if e.Verb != manifest.CallOut { // its path may have the name of a table
+				texts = append(texts, e.String())
+			}
+		}
 	}
 	text, isSeen := strings.Join(texts, " "), map[string]bool{}
 	for _, c := range commits {

@@ -304,7 +304,7 @@ func (r *Reader) readBrokerLog(ctx context.Context) error {
 	}
 	l.lastBrokerLogPosition, l.HasOpenBrokerTransaction = log.LastSequence, log.IsIncomplete
 	l.messagesLostByBroker += len(log.MissingSequences)
-	for _, m := range log.Messages {
+	for _, m := range r.withoutCalls(log.Messages) {
 		decoded := r.decode(m)
 		if r.isFromSetup(decoded) {
 			continue

@@ -37,6 +37,7 @@ type Snapshot struct {
 
 	lastBrokerLogPosition uint64
 	messagesLostByBroker  int
+	callsInLog            []callContent        // see [Reader.withoutCalls]
 	givenUpOrders         []string             // nil if the manifest has no query for them
 	deadLetters           *properties.Ledger   // nil if they were not read
 	nonEventMessageCount  int                  // messages that contain no event
@@ -47,6 +48,7 @@ type Snapshot struct {
 // forgetBrokerLog makes the next read of the broker's log start at its beginning.
 func (r *Snapshot) forgetBrokerLog() {
 	r.BrokerLog, r.unroutableEvents, r.lastBrokerLogPosition, r.messagesLostByBroker, r.nonEventMessageCount = nil, nil, 0, 0, 0
+	r.callsInLog = nil
 }
 
 // Rows are the result of the manifest's `committed` query.

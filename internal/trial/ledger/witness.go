@@ -20,7 +20,7 @@ func (r *Reader) RecordSecondWitness(ctx context.Context) error {
 	if r.AreLedgersLarge() { // the small runs have shown the same
 		return nil
 	}
-	reading := history.Ledger{Name: history.LedgerWitness, Final: true, Disagreements: r.disagreementsAboutEvents()}
+	reading := history.Ledger{Name: history.LedgerWitness, Final: true, Disagreements: r.disagreementsAboutEvents(), Unlisted: r.describeUnlistedCalls()}
 	for _, a := range r.Applied {
 		found, err := r.disagreementsAboutQuery(ctx, a)
 		if err != nil {
@@ -39,6 +39,19 @@ func (r *Reader) RecordSecondWitness(ctx context.Context) error {
 		r.Recorder.AddLedger(reading)
 	}
 	return nil
+}
+
+func (r *Reader) describeUnlistedCalls() (sentences []string) {
+	for _, program := range r.Recorder.History()[0].Trial.ConsumerPrograms() {
+		var listed manifest.Footprint
+		if i := slices.IndexFunc(r.Footprints, func(c *ConsumerFootprint) bool { return c.Program == program }); i >= 0 {
+			listed = r.Footprints[i].Footprint
+		}
+		for _, e := range footprint.UnlistedCalls(r.Recorder.CallsOf(program), listed) {
+			sentences = append(sentences, fmt.Sprintf("%s also makes %q, which this run does not judge: if each event needs it, add that line to %[1]s.effects", program, e))
+		}
+	}
+	return sentences
 }
 
 func (r *Reader) noteExcludedType(m manifest.Message) {

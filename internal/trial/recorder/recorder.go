@@ -49,6 +49,7 @@ type Recorder struct {
 	changed      chan struct{}
 	nackObserver broker.NackObserver // nil unless the stream has to know of nacks
 	rereads      rereadTracker
+	calls        []call
 	// typesByWire holds the types of the events that each message carries, if the manifest reads them.
 	typesByWire map[*properties.Wire][]string
 	// ledgerChangeCount is the number of events that may have changed a ledger.
@@ -232,10 +233,12 @@ func (r *Recorder) Observe(o wire.Observation) {
 		r.typesByWire[w] = types
 	}
 	w.Again = r.rereads.isWorkReadAgain(o)
-	if r.further[o.Link.Server] == nil {
+	if o.Link.Server.DestinationName() == "" {
 		r.Deliveries.observe(o)
 	}
-	r.At(o.Link.Server).publishResults.observe(o)
+	if !history.IsLinkOfCalls(w.Link) {
+		r.At(o.Link.Server).publishResults.observe(o)
+	}
 	isCommit := o.Event.TransactionOutcome == history.EndedCommit && !o.Event.Idle
 	isAtDestination := o.Link.Server.Base() == faults.Broker && o.Label != ""
 	if isCommit || isAtDestination || o.Kind == properties.WireOneWay {
@@ -257,7 +260,7 @@ func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTyp
 	if o.Kind == wire.Close {
 		w.Notice = o.Event.ShutdownNotice
 	}
-	if m := o.Event.Message; m != nil {
+	if m := o.Event.Message; m != nil && !history.IsLinkOfCalls(w.Link) {
 		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.DeliveryTag
 		if store := r.At(o.Link.Server).keyValueStore; store != nil {
 			w.Bucket, w.TTL = store.BucketOf(m)

@@ -24,6 +24,10 @@ type Destination struct {
 	// Stream is that of the current trial, or nil.
 	Stream broker.Stream
 
+	// Callers are the keys of the consumers that owe it calls.
+	Callers []string
+
+	getsEvents bool
 	// alone is a launcher for which this destination is the broker. It provides the layout and the codec, and starts nothing.
 	alone *Launcher
 }
@@ -46,6 +50,7 @@ func (l *Launcher) startDestinations(ctx context.Context) error {
 		}
 		l.Destinations = append(l.Destinations, &Destination{
 			Server: faults.DestinationNamed(name), EventReader: reader, alone: &Launcher{Target: alone, Stack: &stack.Stack{Broker: running}},
+			Callers: manifest.CallersOf(l.Target.Manifest, name), getsEvents: manifest.GetsEvents(l.Target.Manifest, name),
 		})
 	}
 	return nil
@@ -53,12 +58,17 @@ func (l *Launcher) startDestinations(ctx context.Context) error {
 
 // TestedDestinations returns the further destinations at which events are due.
 func (l *Launcher) TestedDestinations() []*Destination {
-	return slices.DeleteFunc(slices.Clone(l.Destinations), func(d *Destination) bool { return l.IsStub(d.Server) })
+	return slices.DeleteFunc(slices.Clone(l.Destinations), func(d *Destination) bool { return !d.getsEvents })
 }
 
-// IsStub reports whether the server is a destination for which [manifest.IsStub] is true.
-func (l *Launcher) IsStub(s faults.Server) bool {
-	return manifest.IsStub(l.Target.Destinations[s.DestinationName()])
+// LeadsToStub reports whether the link leads to a further destination to which its process owes nothing.
+func (l *Launcher) LeadsToStub(link faults.Link) bool {
+	return slices.ContainsFunc(l.Destinations, func(d *Destination) bool {
+		if link.Is(faults.Consumer) {
+			return d.Server == link.Server && !slices.Contains(d.Callers, link.Role)
+		}
+		return d.Server == link.Server && !d.getsEvents
+	})
 }
 
 // CreateDestinationStreams gives each further destination a new stream. The caller must drop them, even after an error.
@@ -104,7 +114,7 @@ func (l *Launcher) leadToDestinations(board *wire.Board, in *Instance) error {
 func (d *Destination) addProxy(board *wire.Board, in *Instance) (string, error) {
 	link, upstream, protocol := in.ID.To(d.Server), d.alone.Stack.Broker.Addr(), d.alone.brokerCodec()
 	switch {
-	case in.ID.Is(faults.Consumer): // what a consumer sends is an effect, and no event of the outbox
+	case in.ID.Is(faults.Consumer) && !brokers.Of(d.Kind()).IsFinal: // nothing would follow its messages through a second broker
 		return nowhere, nil
 	case board == nil:
 		return upstream, nil

@@ -187,6 +187,8 @@ type Message struct {
 	DeliveryTag uint64
 	// Consumer is the consumer's name at the broker, if the delivery includes it.
 	Consumer string
+	// IsIdempotent means that the protocol makes a repeat of the message harmless.
+	IsIdempotent bool
 }
 
 // ConsumerGroupMember identifies a client in its consumer group. After the client dies, the broker still treats the client as a

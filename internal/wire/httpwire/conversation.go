@@ -91,6 +91,7 @@ func (c *Conversation) readRequest(m *http1.Message) {
 		e.Label, e.Answers = string(label.Publish), brokers.Acknowledged
 		if !m.IsTruncated {
 			e.Message = &frame.Message{Subject: PathOf(r), Key: r.URL.RawQuery, Header: r.Header, Data: bytes.Clone(m.Body)}
+			e.Message.IsIdempotent = r.Method == http.MethodPut || r.Method == http.MethodDelete
 		}
 	case isWrite(r): // if no event arrives, the doctor names this path
 		e.Destinations = []frame.Destination{{Name: PathOf(r), Use: frame.Published}}

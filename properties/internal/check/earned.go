@@ -307,11 +307,15 @@ func bypassedProxyReasons(f *facts.Facts) (list reasons) {
 	}))
 	// If the app has more commits than orders, it may have written the effects for the consumer.
 	hasEffects := len(f.History.FinalReading(history.LedgerApplied).Applied) > 0
-	if hasEffects && f.History.HasRole(faults.Consumer) && !f.Traffic.HasMessageBetween(faults.Consumer, faults.Postgres) && appCommits <= orders {
+	hasNoOutput := func(program faults.Role) bool {
+		isOwnCall := func(x *history.Exchange) bool { return x.IsCall() && x.Link.Is(program) }
+		return appCommits <= orders && !f.Traffic.HasMessageBetween(program, faults.Postgres) && len(f.Traffic.Where(isOwnCall)) == 0
+	}
+	if hasEffects && f.History.HasRole(faults.Consumer) && hasNoOutput(faults.Consumer) {
 		list.addf("the applied query finds effects, but nothing passed between the consumer and the %s proxy: the query reads rows that another role wrote, or the consumer uses another address", f.Database.Kind)
 	}
 	for _, program := range slices.Sorted(maps.Keys(f.Trial.Programs)) {
-		if !f.Traffic.HasMessageBetween(program, faults.Postgres) && appCommits <= orders {
+		if hasNoOutput(program) {
 			list.addf("nothing passed between %s and the %s proxy: its queries read rows that another role wrote, or it uses another address", program, f.Database.Kind)
 		}
 	}

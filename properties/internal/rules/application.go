@@ -73,7 +73,9 @@ func (a expectedEffect) evidenceNotes() []string {
 	f, n := a.facts, a.countEffectsOf(a.consumer)
 	notes := []string{fmt.Sprintf("at the end, the applied query returns %d effects of %s for this event", n, a.consumer)}
 	footprint := f.Trial.Footprints[a.consumer]
-	if footprint != "" && n == 0 {
+	if call := a.final().MissingCall; call != "" {
+		notes[0] = fmt.Sprintf("the destination has not accepted %q for this event", call)
+	} else if footprint != "" && n == 0 {
 		notes[0] = fmt.Sprintf("the commit log lacks one of these effects for this event: %s", footprint)
 	} else if footprint != "" {
 		notes[0] = fmt.Sprintf("the commit log has one of these effects %d times for this event: %s", n, footprint)
@@ -136,12 +138,13 @@ func (a expectedEffect) stuckConsumerNotes() []string {
 	return notes
 }
 
-// revertedEffect returns [history.Effect.Reverted].
-func (a expectedEffect) revertedEffect() string {
-	for _, e := range a.facts.History.FinalReading(history.LedgerApplied).Applied {
-		if e.EventID == a.event.EventID && e.Consumer == a.consumer {
-			return e.Reverted
-		}
+func (a expectedEffect) final() history.Effect {
+	return history.FinalEffect(a.facts.History, a.event.EventID, a.consumer)
+}
+
+func (a expectedEffect) describeMissing() string {
+	if call := a.final().MissingCall; call != "" {
+		return fmt.Sprintf("%s never completed %q for %s", a.consumer, call, describeEvent(a.event.OrderToken))
 	}
-	return ""
+	return fmt.Sprintf("%s never applied %s", a.consumer, describeEvent(a.event.OrderToken))
 }

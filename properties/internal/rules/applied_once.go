@@ -27,7 +27,7 @@ func appliedOnce() Rule {
 			"a duplicate of the other. An event that never reached the log belongs to no-lost-event. If the events end at their destination, " +
 			"such as an HTTP endpoint, and the manifest has no consumer, only the ids are judged. If the manifest has state queries, " +
 			"they must return the same rows in the end, after the same wait and the same probes. Without a broker, no handler may leave two effects for one order. " +
-			"No effect is due for an event that the consumer has parked, after a fault, in a queue of limits.dead-letters.",
+			"A consumer's call or mail is due at least once. No effect is due for an event that the consumer has parked, after a fault, in a queue of limits.dead-letters.",
 		Judge: judgeAppliedOnce,
 	}
 }
@@ -123,7 +123,7 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	case a.facts.Parking.Accepts(a.deadLetterQueues()...):
 		return
 	case n > 1:
-		if reverted := a.revertedEffect(); reverted != "" {
+		if reverted := a.final().Reverted; reverted != "" {
 			v.Summary += fmt.Sprintf(", and the duplicate undid %q of a newer event", reverted)
 		}
 		if forced != "" {
@@ -136,7 +136,7 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 			r.addUnknownReason(fmt.Sprintf("%s has not applied %s, but %s", a.consumer, event, why))
 			return
 		}
-		v.Summary, v.Outcome = fmt.Sprintf("%s never applied %s", a.consumer, event), outcome
+		v.Summary, v.Outcome = a.describeMissing(), outcome
 		if queues := a.deadLetterQueues(); len(queues) > 0 {
 			v.Summary += ", which is parked in the dead-letter queue " + strings.Join(queues, " or ")
 		}

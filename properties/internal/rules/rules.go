@@ -17,6 +17,7 @@ const (
 	NoStall                     = "no-stall"
 	OKMeansCommitted            = "ok-means-committed"
 	ReachesAQueue               = "reaches-a-queue"
+	RepeatsHaveAKey             = "repeats-have-a-key"
 	TakesOrders                 = "takes-orders"
 	SurvivesSilentConnections   = "survives-silent-connections"
 	ComesToRest                 = "comes-to-rest"
@@ -60,7 +61,7 @@ func All() []Rule {
 		noLostEvent(), noGhostEvent(), appliedOnce(), noStall(), okMeansCommitted(), comesToRest(), takesOrders(),
 		survivesSilentConnections(), writesSurviveBrokerOutage(), perCustomerOrder(), positionNeverPassesDelivery(), walIsBounded(),
 		oneOwner(), eventMatchesRow(), eventInTransaction(), oneEventPerChange(), everyChangeHasEvent(), eventsInOrder(), noDeadlock(), alarmFires(),
-		othersNotHeldUp(), othersGetNoDuplicates(), reachesAQueue(),
+		othersNotHeldUp(), othersGetNoDuplicates(), reachesAQueue(), repeatsHaveAKey(),
 	}
 }
 

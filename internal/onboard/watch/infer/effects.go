@@ -20,6 +20,7 @@ type Program struct {
 	HasDatabase bool
 	Changes     []Change
 	Deliveries  []Delivery
+	Calls       []footprint.Call
 }
 
 // Delivery is a message that a consumer has received.
@@ -71,12 +72,18 @@ func (s Seen) effectsOf(p Program, k Keys, rows OrderRows, ids []string) (_ Effe
 		return slices.ContainsFunc(record.Deliveries, func(d footprint.Delivery) bool { return d.ID == id })
 	})
 	switch {
+	case len(learned) == 0 && len(record.Calls) > 0:
+		return Effects{Why: "The consumer made calls, but it repeated them or recorded a failure. It may need another answer, which the key answer of its destination gives."}, nil
 	case len(learned) == 0:
 		return Effects{Why: "The consumer committed nothing for each of its events, except perhaps a record of a failure."}, nil
 	case k.Type.Value == "" && !getsAll:
 		return Effects{Why: "The consumer got only some of the events, and no field told them from the others."}, nil
 	}
-	return Effects{learned, "The consumer committed this for each event. " + meaningOfVerbs}, describeUnchecked(p.Key, learned, record)
+	why := "The consumer committed this for each event. " + meaningOfVerbs
+	if len(record.Calls) > 0 {
+		why += " It wants each call at least once too, so remove one that may get lost by design."
+	}
+	return Effects{learned, why}, describeUnchecked(p.Key, learned, record)
 }
 
 const meaningOfVerbs = "A run wants each insert of a row and each adjust of a number once, and each set and delete at least once."
@@ -112,7 +119,7 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: d.At})
 		}
 	}
-	r.Commits = commitsOf(s.changesSeenBy(p), func(c Change) bool { return c.isBy(p) })
+	r.Calls, r.Commits = p.Calls, commitsOf(s.changesSeenBy(p), func(c Change) bool { return c.isBy(p) })
 	return r
 }
 

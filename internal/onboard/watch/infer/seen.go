@@ -103,11 +103,11 @@ type Message = fieldrule.Message
 // Key is the value of one key of the manifest, and what was seen. Without a value, Why says what could not be seen.
 type Key struct{ Value, Why string }
 
-// CountChanges returns the number of changes in all databases.
+// CountChanges returns the number of changes in all databases, and of the consumers' calls.
 func (s Seen) CountChanges() int {
 	n := len(s.Changes)
 	for _, p := range s.Programs {
-		n += len(p.Changes)
+		n += len(p.Changes) + len(p.Calls)
 	}
 	return n
 }

@@ -67,7 +67,8 @@ def consume(name):
             broker.socket.sendall(f"PUB {acknowledgement} 4\r\n+ACK\r\n".encode())
 
 
-if sys.argv[1:]:
-    consume(sys.argv[1])
-threading.Thread(target=relay, daemon=True).start()
-ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
+if __name__ == "__main__":
+    if sys.argv[1:]:
+        consume(sys.argv[1])
+    threading.Thread(target=relay, daemon=True).start()
+    ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()

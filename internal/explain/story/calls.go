@@ -1,0 +1,74 @@
+package story
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// callChecks explains a consumer's call or mail that is missing, or repeated.
+type callChecks struct{ settlementChecks }
+
+// causeRules come before the consumer's general ones, whose advice is about transactions.
+func (c callChecks) causeRules() []causeRule {
+	const sendKey = "Send the event's id as an Idempotency-Key, or derive the Message-ID of a mail from it."
+	return []causeRule{
+		{properties.AppliedOnce, c.wasMarkedBeforeCall, Cause{"marked-before-call",
+			"The consumer commits a change before its call. When the message comes again, it acknowledges it without the call.",
+			"Skip a message only if its call is recorded as accepted, and let a claim expire. " + sendKey}},
+		{properties.AppliedOnce, c.gaveUpCall, Cause{"call-given-up", "The call fails, and the consumer is done with the message all the same.",
+			"Check the status of every answer. After an error that can pass, keep the message, and retry with a pause for as long as an outage can last."}},
+		{properties.RepeatsHaveAKey, func() bool { return true }, Cause{"call-without-key",
+			"The receiver cannot tell the repeat of a call from a new one.", sendKey + " Do not create a new key for each attempt."}},
+	}
+}
+
+// missingCall returns the line of the footprint whose call the destination has never accepted, or "".
+func (c consumerChecks) missingCall() string {
+	if !c.lacksEffect() || len(c.trace.view.Trial.Called) == 0 {
+		return ""
+	}
+	return history.FinalEffect(history.NewView(c.trace.wholeHistory), c.eventID, c.name).MissingCall
+}
+
+// lastSettlement returns nil unless the call is missing, and the consumer has answered the last delivery.
+func (c callChecks) lastSettlement() *history.Exchange {
+	if c.missingCall() == "" || len(c.deadLetterQueues()) > 0 {
+		return nil
+	}
+	return c.settlement()
+}
+
+// hasCallFailedBetween reports whether a fault kept the consumer from a destination between two exchanges.
+func (c callChecks) hasCallFailedBetween(from, to *history.Exchange) bool {
+	wasCutOff := slices.ContainsFunc(c.trace.view.Faults, func(f history.FaultRecord) bool {
+		if f.Fired == nil || !history.IsLinkOfCalls(f.On) || history.InstanceOf(f.On) != from.Instance() {
+			return false
+		}
+		hasLasted := f.Healed == nil || f.Healed.Seq > from.Sent().Seq
+		return f.Kind != faults.Refuse && f.Fired.Seq < to.First.Seq && hasLasted
+	})
+	return wasCutOff || c.trace.exchanges.Any(func(x *history.Exchange) bool {
+		isBetween := x.First.Seq > from.Sent().Seq && x.First.Seq < to.First.Seq
+		return isBetween && x.IsCall() && x.Refused()
+	})
+}
+
+func (c callChecks) gaveUpCall() bool {
+	answer := c.lastSettlement()
+	return answer != nil && c.isGone() && c.hasCallFailedBetween(c.lastDelivery(), answer)
+}
+
+func (c callChecks) wasMarkedBeforeCall() bool {
+	answer := c.lastSettlement()
+	if answer == nil || !c.isLastDeliveryAcked() || c.hasCallFailedBetween(c.lastDelivery(), answer) {
+		return false
+	}
+	return c.trace.anyCommit(func(tx history.Transaction) bool {
+		isOfEarlierAttempt := tx.At > c.deliveries[0].SentAt() && tx.At < c.lastDelivery().SentAt()
+		mayBeOfOrder := len(tx.Rows) == 0 || tx.Names(c.trace.order)
+		return tx.CommittedBy.ArrivedFrom(faults.Consumer) && isOfEarlierAttempt && mayBeOfOrder
+	})
+}

@@ -1,0 +1,150 @@
+package footprint
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
+)
+
+// A call is an output like a row. Its fields are the row's columns, so the same names say which event has caused it.
+
+// Call is a request or a mail of the consumer that a destination has accepted.
+type Call struct {
+	At          time.Duration
+	Destination string
+	Message     manifest.Message
+	// IsIdempotent means that the protocol makes a repeat harmless, as HTTP does for PUT.
+	IsIdempotent bool
+}
+
+// plainSegmentPattern matches a part of a path that is neither an id nor a secret.
+var plainSegmentPattern = regexp.MustCompile(`^([A-Za-z._-]{0,20}|v\d)$`)
+
+// Effect returns the line of a footprint that the call fulfils.
+func (c *Call) Effect() manifest.Effect {
+	segments := c.segments()
+	for i, s := range segments {
+		if !plainSegmentPattern.MatchString(s) {
+			segments[i] = "*"
+		}
+	}
+	return manifest.Effect{Verb: manifest.CallOut, Table: c.Destination, Path: strings.Join(segments, "/"), Times: 1}
+}
+
+// segments returns nil for a mail, whose topic is its recipient.
+func (c *Call) segments() []string {
+	if !strings.HasPrefix(c.Message.Topic, "/") {
+		return nil
+	}
+	return strings.Split(c.Message.Topic, "/")
+}
+
+func (c *Call) fits(e manifest.Effect) bool {
+	matches := func(wanted, segment string) bool { return wanted == "*" || wanted == segment }
+	return e.Verb == manifest.CallOut && (e.Path == "" || slices.EqualFunc(strings.Split(e.Path, "/"), c.segments(), matches))
+}
+
+func (c *Call) asCommit() Commit {
+	var row outboxrow.Row
+	for _, f := range fieldrule.List(c.Message) {
+		row = append(row, outboxrow.Column{Name: strings.ReplaceAll(f.Name, "-", "_"), Value: f.Value})
+	}
+	for i, segments := 1, c.segments(); i < len(segments); i++ {
+		if !plainSegmentPattern.MatchString(segments[i]) { // as in /orders/7
+			row = append(row, outboxrow.Column{Name: segments[i-1] + "_id", Value: segments[i]})
+		}
+	}
+	return Commit{At: c.At, IsOwn: true, Changes: []Change{{Table: Table{Name: c.Destination}, Row: row, call: c}}}
+}
+
+// outputs returns the commits with the calls between them. The commits keep the order of the log.
+func (r Record) outputs() []Commit {
+	list, commits := make([]Commit, 0, len(r.Commits)+len(r.Calls)), r.Commits
+	for i := range r.Calls {
+		for len(commits) > 0 && commits[0].At <= r.Calls[i].At {
+			list, commits = append(list, commits[0]), commits[1:]
+		}
+		list = append(list, r.Calls[i].asCommit())
+	}
+	return append(list, commits...)
+}
+
+var (
+	idempotencyKeyPattern = regexp.MustCompile(`(?i)idempoten|dedup`)
+	messageIDPattern      = regexp.MustCompile(`(?i)(^|event|message|msg|webhook|delivery|notification|request|svix|^ce)_?(uu)?id$|_delivery$`)
+)
+
+// keys returns the values by which the receiver could recognize a repeat of the call. A receiver that offers an idempotency key
+// goes by nothing else.
+func (w write) keys() (keys []string) {
+	if w.call.IsIdempotent {
+		return []string{w.call.Message.Topic}
+	}
+	for _, c := range w.Row {
+		if idempotencyKeyPattern.MatchString(c.Name) {
+			return []string{c.Value}
+		} else if messageIDPattern.MatchString(c.Name) {
+			keys = append(keys, c.Value)
+		}
+	}
+	for _, e := range w.byID {
+		keys = append(keys, e.ID)
+	}
+	return keys
+}
+
+func (a *account) addCall(w write, causes []*event, areAll bool) {
+	isNamed := len(w.byID)+len(w.byOrder) > 0
+	if !areAll && (!isNamed || hasTwoOfOneOrder(causes)) {
+		served := a.likeliest(causes)
+		a.markDoubtful(keep(causes, func(e *event) bool { return e != served && served.earlierFaults == 0 })) // one call may stand for a batch
+		causes = []*event{served}
+	}
+	for _, e := range causes {
+		a.shareByEvent[e].addCall(w)
+	}
+}
+
+func (s *share) addCall(w write) {
+	keys := w.keys()
+	isCopy := slices.ContainsFunc(s.calls, func(earlier outboxrow.Row) bool { return slices.Equal(earlier, w.Row) })
+	if isCopy || s.got >= s.due {
+		s.isRepeated = true
+		s.isRepeatedWithoutKey = s.isRepeatedWithoutKey || !slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(s.keys, key) })
+		return
+	}
+	s.got, s.calls, s.keys = s.got+1, append(s.calls, w.Row), append(s.keys, keys...)
+}
+
+// learnCalls returns the calls that every event of a type has caused. A consumer that repeats a call without a duplicate has not got
+// the answer that it needs, so its calls show nothing. A call that names nothing and comes before another is a login or a lookup.
+func learnCalls(r Record) manifest.Footprint {
+	r.Commits = nil
+	proposed := newLearner(r).footprint()
+	t := newTally(r, proposed)
+	confirmed := keepEffects(proposed, func(eventType string, effect manifest.Effect) bool {
+		isRetried := func(e *event) bool { return t.accounts[uncounted(effect)].shareByEvent[e].isRepeated }
+		return t.confirms(eventType, effect) && !slices.ContainsFunc(t.leastDelivered(eventType), isRetried)
+	})
+	return keepEffects(confirmed, func(eventType string, e manifest.Effect) bool {
+		return t.accounts[uncounted(e)].hasNamedRow || slices.Index(confirmed[eventType], e) == len(confirmed[eventType])-1
+	})
+}
+
+// UnlistedCalls returns each kind of call of which the footprint says nothing.
+func UnlistedCalls(calls []Call, f manifest.Footprint) (list []manifest.Effect) {
+	for _, c := range calls {
+		isAbout := func(e manifest.Effect) bool { return e.Table == c.Destination && c.fits(e) }
+		if !slices.ContainsFunc(f.All(), isAbout) && !slices.Contains(list, c.Effect()) {
+			list = append(list, c.Effect())
+		}
+	}
+	slices.SortFunc(list, func(a, b manifest.Effect) int { return cmp.Compare(a.String(), b.String()) })
+	return list
+}
