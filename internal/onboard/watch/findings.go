@@ -73,6 +73,8 @@ type Findings struct {
 	tlsSigns   diagnosis.TLSSigns
 	// hasPublisherFailedAtWork means that the publisher or one of its scheduled runs has ended with an error after an order.
 	hasPublisherFailedAtWork bool
+	// hasConsumerFailedAtWork means that the program that failed had got a message.
+	hasConsumerFailedAtWork bool
 	// hasFurtherMessage says for each further destination that was dialed whether it has got a message.
 	hasFurtherMessage  map[string]bool
 	servicesWithQueues []string

@@ -110,7 +110,7 @@ func mayBeFurtherDestination(a isolate.Attempt) bool {
 func (in *Init) adaptDestinations(f *Findings) (why string) {
 	var reasons []string
 	for _, a := range in.furtherAttempts(f.Attempts) {
-		switch hasPlacedOrders := f.Failure == nil || f.mayLackDestination(); {
+		switch hasPlacedOrders := f.Failure == nil || f.mayLackFurtherDestination(); {
 		case isHTTPS(a) && hasPlacedOrders: // only the next start can show what it speaks
 			in.isTLSOnTrial = f.Failure == nil || !f.tlsSigns.HasLeftAtGreeting // otherwise the first destination may need it too
 			reasons = append(reasons, in.OfferTLS(describeHandshake(a.Addr())))
@@ -138,7 +138,7 @@ func (in *Init) adaptDestinations(f *Findings) (why string) {
 // STARTTLS leaves after the greeting. HTTP has no such upgrade.
 func (in *Init) destinationThatMayNeedTLS(f *Findings) string {
 	m := &in.Draft.Manifest
-	if m.TLS || f.Failure != nil && !f.mayLackDestination() {
+	if m.TLS || f.Failure != nil && !f.mayLackFurtherDestination() {
 		return ""
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.hasFurtherMessage)) {
@@ -220,3 +220,6 @@ func (in *Init) completeDestination(name string, found infer.Destination, caller
 func (f *Findings) callersOf(destination string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.EffectsByProgram)), func(key string) bool { return !f.EffectsByProgram[key].Footprint.Calls(destination) })
 }
+
+// mayLackFurtherDestination also covers a consumer that fails at its call.
+func (f *Findings) mayLackFurtherDestination() bool { return f.mayLackDestination() || f.hasConsumerFailedAtWork }

@@ -113,6 +113,7 @@ func Observe(ctx context.Context, s *session.Session, o Options) (*Findings, err
 	if targetErr, ok := errors.AsType[*trial.TargetError](err); ok && ctx.Err() == nil {
 		w.found.Failure, w.found.Attempts = new(symptom.Failure(targetErr, out.History)), append(w.found.Attempts, targetErr.Attempts...)
 		w.found.FailedProgram = cmp.Or(targetErr.DatabaseOwner, string(history.ProgramOf(targetErr.Instance)))
+		w.found.hasConsumerFailedAtWork = len(w.traffic.deliveriesByProgram[w.found.FailedProgram]) > 0
 		if targetErr.LogPath != "" { // a migration fails before the trial has a folder
 			w.found.LogsDir = cmp.Or(out.LogsDir, filepath.Dir(targetErr.LogPath))
 		}

@@ -70,5 +70,6 @@ def consume(name):
 if __name__ == "__main__":
     if sys.argv[1:]:
         consume(sys.argv[1])
+    threading.excepthook = lambda _: os._exit(1)
     threading.Thread(target=relay, daemon=True).start()
     ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
