@@ -101,3 +101,13 @@ func FuzzJournal(f *testing.F) {
 		Recording{Entries: parseEntries(text)}.Lines(NewProject(), Arrival{Query, 7, []byte("a"), nil, 99})
 	})
 }
+
+func TestAMessageThatIsWrittenInPiecesGetsTheLineOfItsLast(t *testing.T) {
+	p, _ := newTestProject(t)
+	r := Recording{Entries: []Entry{{Kind: Write, Stack: []Frame{{"shop.py", 2, ""}}, Port: 1, Data: []byte("{}"), At: 1}}}
+	for tail, want := range map[string]string{"close\r\n\r\n{}": "two", "{}, and more": ""} {
+		if got := textOf(r.Lines(p, Arrival{Kind: Write, Port: 1, Tail: []byte(tail), At: 2})); got != want {
+			t.Errorf("%q has the line %q, want %q", tail, got, want)
+		}
+	}
+}

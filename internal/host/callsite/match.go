@@ -37,14 +37,21 @@ func (r Recording) Lines(p *Project, a Arrival) []Line {
 	return p.Lines(write.Stack)
 }
 
-// writeOf returns the latest write of the message's bytes to its socket.
+// writeOf returns the latest write of the message's bytes to its socket, or else that of its last piece. An HTTP client may write
+// a short body by itself.
 func (r Recording) writeOf(a Arrival) *Entry {
-	for i, e := range slices.Backward(r.Entries) {
-		if e.At < a.At && e.carries(a) {
-			return &r.Entries[i]
+	for _, matches := range []func(Entry, Arrival) bool{Entry.carries, Entry.ends} {
+		for i, e := range slices.Backward(r.Entries) {
+			if e.At < a.At && matches(e, a) {
+				return &r.Entries[i]
+			}
 		}
 	}
 	return nil
+}
+
+func (e Entry) ends(a Arrival) bool {
+	return e.Port == a.Port && len(e.Data) > 0 && bytes.HasSuffix(a.Tail, e.Data)
 }
 
 func (e Entry) carries(a Arrival) bool {

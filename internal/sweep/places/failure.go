@@ -35,7 +35,7 @@ func newFailure(b Bug, v *history.View) failure {
 // completes reports whether an exchange of another trial does what the step does.
 func completes(x *history.Exchange, s eventpath.Step) bool {
 	last := s.Last()
-	if x.Program() != last.Program() || x.Server() != last.Server() {
+	if x.Program() != last.Program() || x.Link.Server != last.Link.Server {
 		return false
 	}
 	if s.Kind == eventpath.Acknowledgement {

@@ -6,6 +6,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // pathIn returns those steps of a call's event in a fault-free trial that may have to do with the bug.
@@ -15,11 +16,19 @@ func (b Bug) pathIn(v *history.View, token string) []eventpath.Step {
 	case len(v.Trial.Handlers) > 1: // the path has only the first handler's effect
 		return slices.DeleteFunc(path, func(s eventpath.Step) bool { return s.Kind == eventpath.Effect })
 	case b.Consumer != "" && !v.Trial.HasHandlers():
-		return slices.DeleteFunc(path, func(s eventpath.Step) bool { return !isOfConsumer(v, s.Last(), b.Consumer) })
+		return slices.DeleteFunc(b.withoutOtherCalls(path), func(s eventpath.Step) bool { return !isOfConsumer(v, s.Last(), b.Consumer) })
 	case len(path) > 0 && len(ofKind(path, eventpath.Commit)) == 0:
 		return append(commitAfterPublish(v, token), path...)
 	}
 	return path
+}
+
+// withoutOtherCalls leaves out the calls to the destinations that lack nothing.
+func (b Bug) withoutOtherCalls(path []eventpath.Step) []eventpath.Step {
+	missing, _ := manifest.ParseEffect(history.FinalEffect(b.viewOf(b.History), b.EventID, b.Consumer).MissingCall) // it is zero if no call is missing
+	return slices.DeleteFunc(path, func(s eventpath.Step) bool {
+		return s.Last().IsCall() && s.Last().Link.Server.DestinationName() != missing.Table
+	})
 }
 
 // isOfConsumer needs a row that names the consumer, if its program runs others too.

@@ -114,6 +114,7 @@ func kindOf(s wire.Sent) callsite.Kind {
 	switch kind := label.KindOf(s.Label); {
 	case s.Link.Server == faults.Postgres:
 		return callsite.Query
+	case history.IsLinkOfCalls(s.Link.String()): // the broker's client has not made it
 	case kind.IsPublish():
 		return callsite.Publish
 	case kind.SettlesDelivery():
