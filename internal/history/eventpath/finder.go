@@ -24,6 +24,8 @@ type Finder struct {
 	traceByOrder map[string]*trace
 	// tables are the outbox's tables, with those of the stages before it.
 	tables []string
+	// setsOrderStatus means that the publisher also changes the order's own row, although it takes no event from there.
+	setsOrderStatus bool
 	// isUnnamed means that the outbox's rows name no order, and are not added together with a row that does.
 	isUnnamed bool
 	// cursor is the table that holds the publisher's position, if the outbox is a log.
@@ -47,6 +49,32 @@ func NewFinder(v *history.View) *Finder {
 		f.takeNamedTables()
 		return f
 	}
+	if other := f.withoutOrderTable(); other != nil {
+		return other
+	}
+	f.addUnmarkedTables()
+	return f
+}
+
+// withoutOrderTable returns nil unless the publisher marks the order's own row, but looks for its work only in another table.
+func (f *Finder) withoutOrderTable() *Finder {
+	orders := f.view.Trial.OrderTable
+	isPolled := func(table string) bool { return f.isPolledBy(f.view.Publisher(), table) }
+	if !f.IsOutbox(orders) || isPolled(orders) {
+		return nil
+	}
+	isOther := func(table string) bool { return table != orders }
+	other := *f
+	other.tables, other.setsOrderStatus = keep(f.tables, isOther), true
+	other.addUnmarkedTables()
+	if other.tables = keep(other.tables, isOther); !slices.ContainsFunc(other.tables, isPolled) {
+		return nil
+	}
+	return &other
+}
+
+// addUnmarkedTables completes the tables in which the publisher marks an order's rows after the publish.
+func (f *Finder) addUnmarkedTables() {
 	if len(f.tables) == 0 {
 		f.tables = f.tablesOfChangedRows((*trace).mayBeClaim) // a relay may be done with the row before it publishes
 	}
@@ -55,7 +83,6 @@ func NewFinder(v *history.View) *Finder {
 	}
 	f.addLog()
 	f.addEarlierStages()
-	return f
 }
 
 // findTableWithoutOrders looks for a cursor, or for an outbox whose rows name no order. A replication slot needs neither.
@@ -141,8 +168,11 @@ func (f *Finder) takeNamedTables() {
 // Cursor returns the table that holds the publisher's position, or "" if the outbox is no log.
 func (f *Finder) Cursor() string { return f.cursor }
 
-// IsOutbox reports whether the table holds events that are on their way to the destination.
-func (f *Finder) IsOutbox(table string) bool { return slices.Contains(f.tables, table) }
+// IsOutbox reports whether the table records an event's way to the destination. Besides [Finder.Tables], that may be the table
+// of the orders: the commit of their status is a step of the path, and a rare sweep may go by that status.
+func (f *Finder) IsOutbox(table string) bool {
+	return slices.Contains(f.tables, table) || f.setsOrderStatus && table == f.view.Trial.OrderTable
+}
 
 // Tables returns the tables that hold the events, if the history shows them.
 func (f *Finder) Tables() []string { return slices.Clone(f.tables) }

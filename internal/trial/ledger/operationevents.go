@@ -88,12 +88,18 @@ func (o *Operations) tokenOfEvent(key eventKey, rowsByCall map[string][]printedC
 	return owner.token
 }
 
-// mayBeOutboxRow reports whether a row that the call has added may hold its event.
+// mayBeOutboxRow reports whether a row that the call has changed may hold its event.
 func (o *Operations) mayBeOutboxRow(c *operationCall, row printedChange) bool {
 	if len(o.learned.Outbox) == 0 || row.Kind == history.ChangeMessage {
 		return row.Adds() && !c.ReadsTable(row.Table)
 	}
-	return slices.Contains(o.learned.Outbox, row.Table)
+	// A relay may set a status in a business row too. An update of that row is an event only if there is no other outbox.
+	isBusinessTable := func(table string) bool { return c.ReadsTable(table) || history.NamesTable(o.manifest.Committed, table) }
+	hasOtherOutbox := slices.ContainsFunc(o.learned.Outbox, func(table string) bool { return !isBusinessTable(table) })
+	if !row.Adds() && isBusinessTable(row.Table) && hasOtherOutbox {
+		return false
+	}
+	return row.Kind != history.ChangeDelete && slices.Contains(o.learned.Outbox, row.Table)
 }
 
 // holdsEventID reports whether the row has the id. A short id is part of too many other values, so it counts only as the

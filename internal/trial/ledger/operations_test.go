@@ -37,3 +37,26 @@ func TestAnEventBelongsToTheCopyThatWroteIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeOfABusinessRowIsNoEventBesideAnOutbox(t *testing.T) {
+	both := []string{"orders", "outbox"}
+	for _, c := range []struct {
+		outbox      []string
+		kind, table string
+		want        bool
+	}{
+		{both, history.ChangeUpdate, "orders", false},
+		{[]string{"orders"}, history.ChangeUpdate, "orders", true},
+		{[]string{"payments", "outbox"}, history.ChangeUpdate, "payments", false},
+		{both, history.ChangeInsert, "outbox", true},
+		{both, history.ChangeUpdate, "outbox", true},
+		{both, history.ChangeDelete, "outbox", false},
+	} {
+		m := manifest.Manifest{Committed: "SELECT ref FROM orders", Operations: map[string]manifest.Operation{"void": {Committed: "SELECT ref FROM payments WHERE void"}}}
+		o := NewOperations(m, []string{"void"}, history.Learned{Outbox: c.outbox})
+		row := printedChange{Changed: history.Changed{Table: c.table, Kind: c.kind}}
+		if got := o.mayBeOutboxRow(o.add("void(o1)", "void", "o1"), row); got != c.want {
+			t.Errorf("%s %s with the outbox %q: got %t", c.kind, c.table, c.outbox, got)
+		}
+	}
+}
