@@ -73,7 +73,7 @@ func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
 	case f.Property == properties.EventInTransaction || f.Property == properties.NoGhostEvent:
 		return stores
 	case slices.ContainsFunc(stores, f.lacks):
-		return stores
+		return f.aroundMissingRow(ofKind(path, eventpath.Commit, eventpath.Claim, eventpath.Write))
 	}
 	marks := ofKind(path, eventpath.Mark)
 	if len(marks) == 0 { // the relay is done with the row before it publishes
@@ -89,11 +89,25 @@ func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
 	return append(sends, marks[0])
 }
 
+// aroundMissingRow returns the first store that the failing trial lacks, and the commit next to it. The hops before that
+// commit have done their part.
+func (f failure) aroundMissingRow(steps []eventpath.Step) []eventpath.Step {
+	steps = slices.DeleteFunc(steps, func(s eventpath.Step) bool { return s.Changes == "" })
+	missing := slices.IndexFunc(steps, func(s eventpath.Step) bool { return s.Kind != eventpath.Claim && f.lacks(s) })
+	if missing <= 0 {
+		return ofKind(steps, eventpath.Commit, eventpath.Write)
+	}
+	return steps[missing-1 : missing+1]
+}
+
 // lacks reports whether the failing trial has not committed all statements of the step for the order.
 func (f failure) lacks(s eventpath.Step) bool {
 	return !slices.ContainsFunc(f.view.Commits(), func(tx history.Transaction) bool {
 		x := tx.CommittedBy
-		return x.Request != nil && f.mayServeOrder(x) && completes(x, s)
+		if x.Request == nil || !completes(x, s) {
+			return false
+		}
+		return f.mayServeOrder(x) && !f.isForLaterCall(x)
 	})
 }
 

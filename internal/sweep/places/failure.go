@@ -95,6 +95,27 @@ func (f failure) mayServeOrder(x *history.Exchange) bool {
 	return carrier == nil || slices.Contains(f.view.OrdersOf(carrier), order)
 }
 
+// isForLaterCall reports whether a commit belongs to an order that was placed after the fault, such as a probe's. A commit
+// that names no order goes with the last one that does.
+func (f failure) isForLaterCall(x *history.Exchange) bool {
+	_, order := manifest.SplitToken(f.Order)
+	for _, tx := range slices.Backward(f.view.Commits()) {
+		by := tx.CommittedBy
+		if by.Request == nil || by.First.Seq > x.First.Seq {
+			continue
+		}
+		if orders := f.view.OrdersOf(by); len(orders) > 0 {
+			return !slices.Contains(orders, order) && slices.ContainsFunc(orders, f.isCalledAfterFault)
+		}
+	}
+	return false
+}
+
+func (f failure) isCalledAfterFault(order string) bool {
+	call := f.view.Call(order)
+	return call != nil && f.fired != nil && call.Seq > f.fired.Seq
+}
+
 // hits reports whether the fault fired at one of the step's exchanges.
 func (f failure) hits(s eventpath.Step) bool {
 	if f.hit == nil || f.hit.Program() != s.Last().Program() {

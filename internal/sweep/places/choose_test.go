@@ -1,0 +1,67 @@
+package places
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/properties"
+)
+
+// play returns the history of an app's steps. Each statement commits by itself, and its third word is the order that its row names.
+func play(steps string) *history.View {
+	events := []history.Event{{Seq: 1, Trial: &history.Trial{OrderTable: "orders"}}}
+	add := func(e history.Event) time.Duration {
+		e.Seq, e.At = len(events)+1, time.Duration(len(events))*time.Second
+		events = append(events, e)
+		return e.At
+	}
+	exchange := func(w history.Wire) time.Duration {
+		w.What, w.Exchange = history.WireRequest, uint64(len(events))
+		at := add(history.Event{Wire: new(w)})
+		w.What, w.Ended = history.WireReply, history.EndedCommit
+		add(history.Event{Wire: &w})
+		return at + time.Millisecond
+	}
+	var commits []history.Commit
+	for step := range strings.SplitSeq(steps, "; ") {
+		switch words := strings.Fields(step); words[0] {
+		case "place":
+			add(history.Event{Call: &history.Call{Op: history.OpPlace, Order: words[1], Instance: "app.0"}})
+		case "kill":
+			add(history.Event{Fault: &history.Fault{What: history.FaultFired}})
+		case "publish":
+			exchange(history.Wire{Link: "app.0/broker", Conn: 1, Label: "publish", Order: words[1], EventID: words[1]})
+		default:
+			c := history.Commit{At: exchange(history.Wire{Link: "app.0/postgres", Conn: 2, Label: words[0] + " " + words[1]})}
+			if c.Rows = []history.Changed{{Kind: words[0], Table: words[1], Orders: words[2:]}}; len(words) == 2 {
+				c.Rows, c.Others = nil, c.Rows
+			}
+			commits = append(commits, c)
+		}
+	}
+	add(history.Event{Ledger: &history.Ledger{Name: history.LedgerCommits, Final: true, Commits: commits}})
+	return history.NewView(events)
+}
+
+func TestThePlacesLieAroundTheRowThatIsMissing(t *testing.T) {
+	const order, probe = "place o1; insert orders o1; ", "kill; place o2; insert orders o2; insert jobs; publish o2; update jobs"
+	for _, c := range []struct{ faultFree, failing, want string }{
+		{"insert jobs", "", "insert orders, insert jobs"},
+		{"insert jobs", "insert jobs; ", "publish, update jobs"},
+		{"update orders o1; insert jobs", "update orders o1; ", "update orders, insert jobs"},
+	} {
+		path := eventpath.NewFinder(play(order + c.faultFree + "; publish o1; update jobs")).Of("o1")
+		v := play(order + c.failing + probe)
+		f := failure{Bug: Bug{Property: properties.NoLostEvent, Violation: properties.Violation{Order: "o1"}}, view: v, fired: v.FiredFaults[0]}
+		var statements []string
+		for _, step := range f.chooseSteps(path) {
+			statements = append(statements, statementOf(step, step.Last()))
+		}
+		if got := strings.Join(statements, ", "); got != c.want {
+			t.Errorf("after %q: the places are %q, want %q", c.failing, got, c.want)
+		}
+	}
+}
