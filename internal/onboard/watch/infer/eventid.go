@@ -20,9 +20,14 @@ type idSearch struct {
 // idNamePattern matches the plain names that publishers give to an event's own id.
 var idNamePattern = regexp.MustCompile(`(event|message|msg|outbox|webhook|delivery|^ce|^cloudevents:?)(uu)?id$|idempoten|dedup`)
 
+// clientIDRule reads the id that some clients give each message by themselves.
+const clientIDRule = "header:message-id"
+
+func hasEventIDName(f fieldrule.Field) bool { return idNamePattern.MatchString(plainName(f.Name)) }
+
 // isNamedLikeID leaves out a header that is called id, because some frameworks add one to every message that they send.
 func isNamedLikeID(f fieldrule.Field) bool {
-	return idNamePattern.MatchString(plainName(f.Name)) || strings.EqualFold(f.Rule, "body:$.id")
+	return hasEventIDName(f) || strings.EqualFold(f.Rule, "body:$.id")
 }
 
 func (s idSearch) values(rule string) (values []string) {
@@ -34,9 +39,39 @@ func (s idSearch) values(rule string) (values []string) {
 
 // uniqueFields returns the fields that differ between all events, and that do not just name the order.
 func (s idSearch) uniqueFields() []fieldrule.Field {
-	return keep(fieldrule.List(s.events[0].Message), func(f fieldrule.Field) bool {
+	fields := keep(fieldrule.List(s.events[0].Message), func(f fieldrule.Field) bool {
 		return areDistinct(s.values(f.Rule)) && !slices.Equal(s.values(f.Rule), s.values(s.field.Rule))
 	})
+	// A body that is the order's row has an id too. It must not hide an id of the event that changes in a duplicate.
+	if slices.ContainsFunc(fields, func(f fieldrule.Field) bool { return hasEventIDName(f) && f.Rule != clientIDRule }) {
+		return keep(fields, func(f fieldrule.Field) bool { return hasEventIDName(f) || s.isOutboxKey(f) || !s.isOrderKey(f) })
+	}
+	return fields
+}
+
+// isOrderKey reports whether the field holds a value that identifies the order's own row.
+func (s idSearch) isOrderKey(f fieldrule.Field) bool { return s.holdsKeyOf(s.orders.rows, f) }
+
+// holdsKeyOf reports whether the field has a key of one of the rows for each order, always inside the same text, as in "order-17".
+func (s idSearch) holdsKeyOf(rows []Change, f fieldrule.Field) bool {
+	keys := keysOf(rows)
+	return slices.ContainsFunc(keys, func(first string) bool {
+		prefix, suffix, found := strings.Cut(f.Value, first)
+		return found && all(firstOfEachOrder(s.events), func(e event) bool {
+			value := find(f.Rule, e.Message)
+			return slices.ContainsFunc(keys, func(key string) bool { return value == prefix+key+suffix })
+		})
+	})
+}
+
+// keysOf returns the values that the rows have in the columns of a unique index.
+func keysOf(rows []Change) (keys []string) {
+	for _, c := range rows {
+		for _, column := range c.Table.Unique {
+			keys = append(keys, valueOf(c.Row, column))
+		}
+	}
+	return keep(keys, func(key string) bool { return key != "" })
 }
 
 // duplicate returns the event at which the publisher was killed, and its second publish.
@@ -60,10 +95,9 @@ func (s idSearch) isStable(f fieldrule.Field) bool {
 	})
 }
 
+// isOutboxKey accepts a key inside a text, unless it is the order's too: that text may be a link or a subject.
 func (s idSearch) isOutboxKey(f fieldrule.Field) bool {
-	return slices.ContainsFunc(s.outbox, func(c Change) bool {
-		return slices.ContainsFunc(c.Table.Unique, func(column string) bool { return valueOf(c.Row, column) == f.Value })
-	})
+	return slices.Contains(keysOf(s.outbox), f.Value) || s.holdsKeyOf(s.outbox, f) && !s.isOrderKey(f)
 }
 
 // ownIDs returns the fields that are ids of the event itself.
@@ -71,7 +105,7 @@ func (s idSearch) ownIDs() []fieldrule.Field {
 	return keep(s.uniqueFields(), func(f fieldrule.Field) bool { return s.isStable(f) && (isNamedLikeID(f) || s.isOutboxKey(f)) })
 }
 
-// choose returns the rule for the event's id. The finding is set if the events have no stable id of their own.
+// choose returns the rule for the event's id. The finding is set if a duplicate shows that the events have no stable id of their own.
 func (s idSearch) choose() (id Key, finding string) {
 	_, _, hasDuplicate := s.duplicate()
 	stayed := "stayed the same when the publisher was killed and published an event again."
@@ -79,7 +113,7 @@ func (s idSearch) choose() (id Key, finding string) {
 		stayed = "is stored in the database. The publisher was killed after a publish, but that event was not seen again."
 	}
 	if f, ok := best(s.ownIDs(), func(f fieldrule.Field) []bool {
-		return []bool{idNamePattern.MatchString(plainName(f.Name)), s.isOutboxKey(f)}
+		return []bool{!s.isOrderKey(f), hasEventIDName(f), slices.Contains(keysOf(s.outbox), f.Value), s.isOutboxKey(f)}
 	}); ok {
 		return Key{f.Rule, "This value differed between events, and " + stayed}, ""
 	}
@@ -91,7 +125,10 @@ func (s idSearch) choose() (id Key, finding string) {
 			"A consumer cannot recognize that duplicate by its id.", changed[0].Rule)
 		return Key{changed[0].Rule, finding + " If your consumers go by the order instead, write " + s.field.Rule + " here."}, finding
 	}
-	return s.byOrder(stayed)
+	if id, finding = s.byOrder(stayed); finding != "" && !hasDuplicate {
+		return Key{id.Value, "No field was recognized as the event's id, and no duplicate was seen that could show one. If there is one, write it here."}, ""
+	}
+	return id, finding
 }
 
 // byOrder is [idSearch.choose] for events without an id of their own.
@@ -115,7 +152,7 @@ func (s idSearch) byOrder(stayed string) (id Key, finding string) {
 		rule += " + " + kind.Rule
 	}
 	if slices.ContainsFunc(fieldrule.List(s.events[0].Message), func(f fieldrule.Field) bool {
-		return (f.Rule == "key" || idNamePattern.MatchString(plainName(f.Name))) && f.Value == find(s.field.Rule, s.events[0].Message)
+		return (f.Rule == "key" || hasEventIDName(f)) && f.Value == find(s.field.Rule, s.events[0].Message)
 	}) {
 		return Key{rule, "The service uses the order's id for its events. That value " + stayed}, ""
 	}

@@ -43,6 +43,7 @@ type event struct {
 type naming struct {
 	field  fieldrule.Field
 	column string
+	orders OrderRows
 	events []event
 }
 
@@ -107,8 +108,8 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 		}
 	}
 	k.ID, k.Finding = ids.choose()
-	// Some clients give each message this id by themselves. Only a consumer could show that anybody relies on it.
-	if isOfClient := k.Finding != "" && k.ID.Value == "header:message-id"; isOfClient && len(s.Programs) == 0 && len(n.events) == k.OrdersWithEvent {
+	// Only a consumer could show that anybody relies on the client's id.
+	if isOfClient := k.Finding != "" && k.ID.Value == clientIDRule; isOfClient && len(s.Programs) == 0 && len(n.events) == k.OrdersWithEvent {
 		k.ID = Key{n.field.Rule, k.Finding + " So the order stands for the id. If your consumers go by that header, write it here."}
 	}
 	events, others := s.separateOthers(rows, ids, k.ID.Value, messages, isEvent)

@@ -31,6 +31,7 @@ func tables() map[string]*Table {
 		"outbox":   {Name: "outbox", Key: []string{"id"}, Unique: []string{"id"}, IsPolled: true},
 		"jobs":     {Name: "jobs", Key: []string{"id", "status"}, Unique: []string{"id", "status"}, IsPolled: true},
 		"inbox":    {Name: "inbox", Key: []string{"event"}, Unique: []string{"event"}},
+		"items":    {Name: "items", Key: []string{"id"}, Unique: []string{"id"}},
 		"notes":    {Name: "notes"},
 		"mails":    {Name: "mails", Key: []string{"id"}, Unique: []string{"id"}},
 		"readers":  {Name: "readers", Key: []string{"name"}, Unique: []string{"name"}},
@@ -150,6 +151,11 @@ func TestTheEventIDIsTheValueThatStaysTheSame(t *testing.T) {
 		"the order's id as the key":           {[]string{`shop|TOKEN|id=FRESH|{"order":"TOKEN"}`}, false, "key", ""},
 		"a new id for each publish":           {[]string{`shop|TOKEN|eventId=FRESH|{"order":"TOKEN"}`}, false, "header:eventId", "header:eventId changed"},
 		"no id at all":                        {[]string{`shop|||{"order":"TOKEN","at":"FRESH"}`}, false, "body:$.order", "no id of its own"},
+		"no id, and no duplicate":             {[]string{`shop|||{"order":"TOKEN","at":"FRESH"}`}, true, "body:$.order", ""},
+		"a prefix, beside the order's id":     {[]string{`shop||Ref=shop/EVENT|{"id":ROW,"order":"TOKEN"}`}, false, "header:Ref", ""},
+		"a prefix that changes":               {[]string{`shop||Ref=FRESH/EVENT|{"id":ROW,"order":"TOKEN"}`}, true, "body:$.id", ""},
+		"a new id, beside the order's":        {[]string{`shop||eventId=FRESH|{"id":ROW,"order":"TOKEN"}`}, false, "header:eventId", "header:eventId changed"},
+		"the client's id and the order's":     {[]string{`shop||message-id=FRESH|{"id":ROW,"order":"TOKEN"}`}, false, "body:$.id", ""},
 		"several fields":                      {[]string{`shop|TOKEN||{"order":"TOKEN","type":"Placed"}`, `shop|TOKEN||{"order":"TOKEN","type":"Paid"}`}, false, "key + body:$.type", ""},
 	} {
 		k := service{changes: usualChanges(), messages: c.messages, noDuplicate: c.noDuplicate}.watch().Infer(false)
@@ -258,6 +264,26 @@ func TestAnIDInATextNamesTheOrder(t *testing.T) {
 	} {
 		if got := (service{changes: usualChanges(), messages: []string{message}}).watch().Infer(false).Order.Value; got != want {
 			t.Errorf("%s: event.order is %q, want %q", message, got, want)
+		}
+	}
+}
+
+func TestAnItemIsNotTakenForItsOrder(t *testing.T) {
+	for name, c := range map[string]struct{ answer, inEvent, want string }{
+		"the answer has both ids":          {`{"items":[{"id":7ROW}],"order":ROW}`, "ROW", "orders"},
+		"the event has the order's number": {`{"items":[{"id":7ROW}]}`, "N-ROW", ""},
+		"the event has the item's id":      {`{"items":[{"id":7ROW}]}`, "7ROW", "items"},
+	} {
+		seen := service{answer: c.answer, changes: []string{
+			`INSERT orders id[bigint]:ROW number[text]:'N-ROW' shop[integer]:1`, `,INSERT items id[bigint]:7ROW of[bigint]:ROW shop[integer]:1`,
+			`,INSERT outbox id[bigint]:EVENT shop[integer]:1 about[text]:'` + c.inEvent + `'`,
+		}}.watch()
+		got := ""
+		if rows, ok := seen.RowsByAnswer(); ok {
+			got = rows.Table.Name
+		}
+		if got != c.want {
+			t.Errorf("%s: the answer names a row of %q, want %q", name, got, c.want)
 		}
 	}
 }

@@ -85,7 +85,7 @@ func (s Seen) withFurtherFields(n naming, rows OrderRows, messages []Message) na
 
 // namingBy returns the events in which the field holds an order's token, or its value in the column. A trial reads both.
 func (s Seen) namingBy(f fieldrule.Field, column string, rows OrderRows, messages []Message) naming {
-	n := naming{field: f, column: column}
+	n := naming{field: f, column: column, orders: rows}
 	for _, m := range messages {
 		order := s.orderNamedBy(rows, column, find(f.Rule, m))
 		if order < 0 && rows.AnswerRule == "" {

@@ -24,6 +24,9 @@ func (o OrderRows) isDocument() bool {
 	return strings.IndexAny(valueOf(o.rows[0].Row, o.Column), "[{") == 0
 }
 
+// isListedInAnswer reports whether the id stands in an array, as those of an order's lines do.
+func (o OrderRows) isListedInAnswer() bool { return arrayOf(o.AnswerRule) != "" }
+
 // RowsByToken finds the column in which the service stores the orders' tokens.
 func (s Seen) RowsByToken() (OrderRows, bool) {
 	found := s.findRows("", func(o Order, c outboxrow.Column) bool { return c.Type != "bytea" && hasToken(c.Value, o.Token) })
@@ -45,7 +48,32 @@ func (s Seen) RowsByAnswer() (OrderRows, bool) {
 		})...)
 	}
 	// An answer also repeats values of the request, so only a column that the database keeps unique is the row's id.
-	return s.bestRows(keep(found, func(o OrderRows) bool { return slices.Contains(o.Table.Unique, o.Column) }))
+	return s.bestRows(keep(found, func(o OrderRows) bool { return slices.Contains(o.Table.Unique, o.Column) && !s.isUnnamedPart(o) }))
+}
+
+// isUnnamedPart reports whether the rows are parts of an order, such as its lines, by which no event can be found. Such a row
+// refers to another one of its transaction, and the event's row shares a name only with that one.
+func (s Seen) isUnnamedPart(o OrderRows) bool {
+	if !o.isListedInAnswer() { // an order may refer to a new customer, who is all that a binary event's row shows
+		return false
+	}
+	own := o.rows[0]
+	together := s.inserts(func(c Change) bool { return c.Transaction == own.Transaction })
+	var inEvent []string
+	for _, c := range keep(together, func(c Change) bool { return c.Table.isOutbox() }) {
+		inEvent = append(inEvent, valuesIn(c.Row)...)
+	}
+	return !s.hasNameAmong(own, inEvent) && slices.ContainsFunc(together, func(parent Change) bool {
+		return !parent.Table.isOutbox() && s.hasNameAmong(parent, valuesIn(own.Row)) && s.hasNameAmong(parent, inEvent)
+	})
+}
+
+// hasNameAmong reports whether one of the values is in the row, and in no row that another transaction has added to its table.
+func (s Seen) hasNameAmong(row Change, values []string) bool {
+	others := s.inserts(func(c Change) bool { return c.Table == row.Table && c.Transaction != row.Transaction })
+	return slices.ContainsFunc(keep(row.Row, canBeID), func(column outboxrow.Column) bool {
+		return slices.Contains(values, column.Value) && all(others, func(c Change) bool { return valueOf(c.Row, column.Name) != column.Value })
+	})
 }
 
 // answerRules lists the rules that may find an id in an answer. The header Location has the id at the end of its path.
@@ -85,7 +113,7 @@ func (s Seen) bestRows(found []OrderRows) (OrderRows, bool) {
 	return best(found, func(o OrderRows) []bool {
 		withEvent := s.inserts(func(c Change) bool { return c.Transaction == o.rows[0].Transaction && c.Table.isOutbox() })
 		return []bool{!o.rows[0].IsByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(),
-			slices.Contains(o.Table.Unique, o.Column), o.AnswerRule != "" && slices.Contains(o.Table.Key, o.Column), s.hasOneRowEach(o)}
+			!o.isListedInAnswer(), slices.Contains(o.Table.Unique, o.Column), o.AnswerRule != "" && slices.Contains(o.Table.Key, o.Column), s.hasOneRowEach(o)}
 	})
 }
 
