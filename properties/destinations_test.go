@@ -66,16 +66,20 @@ func TestAnOutageThatDisturbsAnotherDestinationIsAWarning(t *testing.T) {
 	for name, c := range map[string]struct {
 		during, after []string
 		usualDelivery time.Duration
+		follows       []faults.Server
 		want          string
 	}{
 		"the broker is served meanwhile": {during: []string{"o1"}},
 		"the broker has to wait":         {after: []string{"o1"}, want: OthersNotHeldUp},
+		"its event reports the mail":     {after: []string{"o1"}, follows: []faults.Server{faults.DestinationNamed("mail")}},
+		"it reports something else":      {after: []string{"o1"}, follows: []faults.Server{faults.DestinationNamed("sms")}, want: OthersNotHeldUp},
 		"the relay is always so slow":    {after: []string{"o1"}, usualDelivery: 10 * time.Second},
 		"each retry goes to the broker":  {during: []string{"o1", "o1", "o1"}, want: OthersGetNoDuplicates},
 		"one duplicate may be chance":    {during: []string{"o1", "o1"}},
 	} {
 		b := beginWithFault("cut "+mailLink+" at clock 0s, for 20s", "o1").withMail(1)
 		b.trial.Baseline = &Baseline{Events: map[string]int{"o1": 1}, Delivery: c.usualDelivery}
+		b.trial.Baseline.Sources = map[faults.Server]Source{faults.Broker: {Outbox: []string{"outbox"}, After: c.follows}}
 		b.fault("fired", "cut", mailLink).place("o1").relay(c.during...).at += 20 * time.Second
 		j, got := Judge(b.fault("healed", "cut", mailLink).relay(c.after...).mail("o1", "a").apply("o1").endWithMails()), ""
 		for _, r := range j.Results {

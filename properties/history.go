@@ -29,6 +29,7 @@ type (
 	Carried          = history.Carried     // an outbox event that a proxy saw in a message
 	Destination      = brokers.Kind        // the kind of a destination at which messages end
 	NamedDestination = history.Destination // one of several destinations
+	Source           = history.Source      // where the events for such a destination come from
 	DatabaseKind     = databases.Kind      // the kind of the trial's database
 	Answers          = brokers.Answers     // the ways in which a broker can answer a publish
 	Batch            = history.Batch       // messages that a broker confirms together

@@ -41,9 +41,28 @@ type Baseline struct {
 	Outbox []string `json:"outbox,omitempty"`
 	// Cursor names the table in which the publisher keeps its position, if the outbox is a log.
 	Cursor string `json:"cursor,omitempty"`
+	// Sources is set only with several destinations.
+	Sources map[faults.Server]Source `json:"sources,omitempty"`
 	// ConsumerOutboxes has the outbox table of each consumer that makes events of its own. The table is "" if the consumer
 	// publishes without an outbox.
 	ConsumerOutboxes map[faults.Role]string `json:"consumer_outboxes,omitempty"`
 	// Altered means that an event had another value than its outbox row.
 	Altered bool `json:"altered,omitempty"`
+}
+
+// Source says where the events for one of several destinations come from.
+type Source struct {
+	// Outbox names the tables that hold these events.
+	Outbox []string `json:"outbox,omitempty"`
+	// After lists the destinations that had their event before the row for this one was written, as with a webhook that
+	// reports a sent mail.
+	After []faults.Server `json:"after,omitempty"`
+}
+
+// SourceOf returns the source of a destination. If the baseline has none, that is [Trial.KnownOutbox].
+func SourceOf(t *Trial, s faults.Server) Source {
+	if t.Baseline != nil && len(t.Baseline.Sources[s].Outbox) > 0 {
+		return t.Baseline.Sources[s]
+	}
+	return Source{Outbox: t.KnownOutbox()}
 }

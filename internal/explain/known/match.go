@@ -57,6 +57,8 @@ func (e Entry) hadVaguerCauseOf(s report.Sighting) bool {
 	switch s.Cause {
 	case "dead-lettered":
 		return e.Cause == "gave-up-after-error" || e.Cause == "ack-before-effect"
+	case "marked-before-handover":
+		return slices.Contains([]string{"marked-before-publish", "marked-without-ack", "one-mark-for-all-destinations", "deleted-unpublished"}, e.Cause)
 	case "stream-resumed-past-event":
 		return e.Cause == "position-before-publish"
 	case "channel-not-reopened":

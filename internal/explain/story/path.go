@@ -31,7 +31,7 @@ func (c pathChecks) causeRules(noRow Cause) []causeRule {
 // row may be an earlier stage of the outbox which is not known.
 func (c pathChecks) lacksOutboxRow() bool {
 	t := c.publisher.trace
-	outbox := t.view.Trial.KnownOutbox()
+	outbox := t.hop.tables
 	return len(outbox) > 0 && !slices.ContainsFunc(outbox, c.mayHaveRowIn) && !t.anyCommit(func(tx history.Transaction) bool {
 		return tx.At > t.orderCommit.At && slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
 			return !r.Adds() && r.Table != t.view.Trial.OrderTable && slices.Contains(slices.Concat(r.Orders, r.AddedWith), t.order)
@@ -42,26 +42,18 @@ func (c pathChecks) lacksOutboxRow() bool {
 // endsBetweenStages reports whether the order's row was changed in one table of the outbox, and another table got no row for it.
 func (c pathChecks) endsBetweenStages() bool {
 	lacksRow := func(table string) bool { return !c.mayHaveRowIn(table) }
-	return len(c.publisher.outboxRowUpdates) > 0 && slices.ContainsFunc(c.publisher.trace.view.Trial.KnownOutbox(), lacksRow)
+	hop := c.publisher.trace.hop
+	return len(c.publisher.outboxRowUpdates) > 0 && (hop.owesRow || slices.ContainsFunc(hop.tables, lacksRow))
 }
 
-// mayHaveRowIn reports whether the table got a row that could be the order's. A row that names no order could be, unless it
-// came before the order's call, or with or after another order.
 func (c pathChecks) mayHaveRowIn(table string) bool {
-	t := c.publisher.trace
-	nextCall := slices.IndexFunc(t.view.Calls, func(e *history.Event) bool { return e.At > t.orderCommit.At })
-	return len(t.publishes) > 0 || t.anyCommit(func(tx history.Transaction) bool {
-		isOfOtherOrder := len(tx.Rows) > 0 && !tx.Names(t.order) || tx.At < t.orderRequestedAt || nextCall >= 0 && tx.At > t.view.Calls[nextCall].At
-		return slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
-			return r.Adds() && r.Table == table && (slices.Contains(r.Orders, t.order) || len(r.Orders) == 0 && !isOfOtherOrder)
-		})
-	})
+	return c.publisher.trace.mayHaveRowSince(c.publisher.trace.orderRequestedAt, table)
 }
 
 // leavesRowAfterFault reports whether the order's row stays pending, and no publish of its event follows the last fault.
 func (c pathChecks) leavesRowAfterFault() bool {
 	t := c.publisher.trace
-	if len(t.view.Trial.KnownOutbox()) == 0 || c.publisher.firstFault == nil || t.cameInTheEnd || c.lacksOutboxRow() {
+	if len(t.hop.tables) == 0 || c.publisher.firstFault == nil || t.cameInTheEnd || c.lacksOutboxRow() {
 		return false
 	}
 	isPending := t.ledgers.pendingCount != nil && *t.ledgers.pendingCount > 0
@@ -80,7 +72,7 @@ func (c pathChecks) movedCursorWithoutEvent() bool {
 
 // tablesOfPath returns the tables that an event passes, with that of its order. It returns nil if they are not known.
 func (t *orderTrace) tablesOfPath() []string {
-	tables := slices.Clone(t.view.Trial.KnownOutbox())
+	tables := slices.Concat(t.view.Trial.KnownOutbox(), t.hop.tables)
 	if baseline := t.view.Trial.Baseline; baseline != nil && baseline.Cursor != "" {
 		tables = append(tables, baseline.Cursor)
 	}

@@ -28,7 +28,7 @@ type publisherChecks struct {
 
 func newPublisherChecks(t *orderTrace) publisherChecks {
 	p := publisherChecks{trace: t, role: t.view.Publisher(), firstFault: t.firstFault(t.view.Publisher())}
-	outbox := eventpath.OutboxOf(t.view, eventpath.Hints{})
+	outbox := eventpath.OutboxOf(t.view, eventpath.Hints{Tables: t.hop.tables})
 	p.outboxTables = outbox.PossibleTables(t.orderCommit)
 	holdsEvent := func(table string) bool { // without a path, the mark may also be in the order's own row
 		return slices.Contains(outbox.Known(), table) || len(outbox.Known()) == 0 && addsRowTo(t.orderCommit, table)
@@ -54,6 +54,9 @@ func (p publisherChecks) waitsOnSilentLink() bool { return p.trace.waitsOnSilent
 
 // markedRowAsSent reports whether a fault hit the publisher, and the publisher marked the row as sent or deleted it.
 func (p publisherChecks) markedRowAsSent() bool {
+	if p.trace.hop.owesRow { // the mark is about another destination
+		return false
+	}
 	return len(p.outboxRowUpdates) > 0 && p.firstFault != nil &&
 		(p.trace.ledgers.nothingPending() || strings.Contains(history.DescribeChanges(p.lastUpdate.Commit), history.ChangeDelete+" "))
 }

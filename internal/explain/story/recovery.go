@@ -80,7 +80,10 @@ func (r recoveryChecks) deletedPendingRow() bool {
 			wasPending = e.At > t.orderCommit.At && e.Ledger.Pending != nil && *e.Ledger.Pending > 0
 		}
 	}
-	return wasPending && t.ledgers.nothingPending() &&
+	if !wasPending || t.hop.owesRow {
+		return false
+	}
+	return t.ledgers.nothingPending() &&
 		slices.ContainsFunc(p.lastUpdate.Changes(), func(c history.Changed) bool {
 			return c.Kind == history.ChangeDelete && slices.Contains(p.outboxTables, c.Table)
 		}) &&

@@ -48,6 +48,7 @@ func ExplainViolation(h []properties.Event, property string, v properties.Violat
 	t := newTrace(view, property, v)
 	t.wholeHistory, t.mistake, v.Handler = h, mistake, t.handler
 	t.acceptedElsewhere = acceptedElsewhere(allDestinations, view.Trial.Focus, v.Order)
+	t.hop = t.findLastHop()
 	c := newCauseChecks(t, v, readProbes(h, t, v))
 	d := diagram{t, c.consumer, c.errors.serverError}
 	actions := d.actions()

@@ -46,6 +46,7 @@ type orderTrace struct {
 	publishes history.Exchanges // the publishes of the order's events
 	// acceptedElsewhere has the first publish of the order that each other destination has accepted.
 	acceptedElsewhere history.Exchanges
+	hop               lastHop
 	// orderCommits are all transactions that name the order. orderCommit is the one that added the order's own row.
 	orderCommits []history.Transaction
 	orderCommit  history.Transaction

@@ -11,6 +11,8 @@ import (
 
 // Hints are what a caller knows beyond the history. All are optional.
 type Hints struct {
+	// Tables replace the known tables, for a caller that looks at one hop.
+	Tables []string
 	// CommittedQuery and PendingQuery are the manifest's.
 	CommittedQuery, PendingQuery string
 	// HoldsDocuments reports whether the table's rows have a payload. The history keeps no values.
@@ -30,12 +32,15 @@ type Outbox struct {
 func OutboxOf(v *history.View, hints Hints) Outbox {
 	return Outbox{
 		view: v, hints: hints,
-		known:           sync.OnceValue(func() []string { return knownTables(v) }),
+		known:           sync.OnceValue(func() []string { return knownTables(v, hints) }),
 		publisherLabels: sync.OnceValue(func() []string { return labelsOfPublisher(v) }),
 	}
 }
 
-func knownTables(v *history.View) []string {
+func knownTables(v *history.View, hints Hints) []string {
+	if len(hints.Tables) > 0 {
+		return hints.Tables
+	}
 	if known := v.Trial.KnownOutbox(); len(known) > 0 || len(v.Trial.Faults) > 0 {
 		return known
 	}

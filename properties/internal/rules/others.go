@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -18,7 +19,8 @@ func othersNotHeldUp() Rule {
 		Name: OthersNotHeldUp,
 		Description: "While one of several destinations is away, the others still get their events. It is a violation if an event goes to a " +
 			"healthy destination only after the outage, and has by then waited for five delivery deadlines, and three times as long as any event " +
-			"without faults. The violation is a warning, unless the manifest claims the property.",
+			"without faults. An event may wait for a destination if, without faults, its outbox row is written only after the publish there. " +
+			"The violation is a warning, unless the manifest claims the property.",
 		MayNotApply:          true,
 		Warns:                true,
 		IsForEachDestination: true,
@@ -56,6 +58,9 @@ func judgeHeldUp(f *facts.Facts) (r Finding) {
 	const deadlines, usualDeliveries = 5, 3
 	outage, away, ok := outageElsewhere(f)
 	if !ok || f.Trial.Baseline == nil || len(f.History.Stalls) > 0 {
+		return Finding{NotApplicable: true}
+	}
+	if slices.Contains(history.SourceOf(f.Trial, f.Trial.Focus).After, history.ExactServerOf(outage.On)) {
 		return Finding{NotApplicable: true}
 	}
 	limit := max(deadlines*f.Trial.Promise.Time, usualDeliveries*f.Trial.Baseline.Delivery)
