@@ -40,6 +40,8 @@ type Probe struct {
 	// OnClock means that a [ProbeTime] moves the clock of the target and the database forward, and changes no row. It stops
 	// before Moved if something arrives.
 	OnClock bool `json:"on_clock,omitempty"`
+	// SparesLocks means that a [ProbeTime] leaves every key in Redis alone that a trial can wait for.
+	SparesLocks bool `json:"spares_locks,omitempty"`
 	// Due is how far in the future the nearest timestamp was before a [ProbeTime], or 0 if none was in the future.
 	Due time.Duration `json:"due_ns,omitempty"`
 	// Refused says why a [ProbeTime] could not move the timestamps.

@@ -99,7 +99,7 @@ func (p *prober) Probe(ctx context.Context, o outlook.Outlook) error {
 // moveTimeOutsideDatabase ages the leases in each Redis, unless the clock does that, and notes them in the probe. Nothing shows
 // which side a key belongs to. So changed keys count as a moved column, and a violation that follows needs a trial in real time.
 func (p *prober) moveTimeOutsideDatabase(ctx context.Context, probe *history.Probe) {
-	aging := target.Aging{LongestLease: outlook.LongestLease, OnlyLeases: true, Spared: outlook.SparedKeyTime(probe.Moved)}
+	aging := target.Aging{LongestLease: outlook.LongestLease, OnlyLeases: true, Spared: outlook.SparedKeyTime(*probe)}
 	if !probe.OnClock {
 		aging.By = probe.Moved
 	}

@@ -52,7 +52,7 @@ func (w *world) moveClock(by time.Duration) {
 
 func (w *world) moveStoredTimes(p *history.Probe) {
 	const column = "outbox.claimed_until"
-	spared := outlook.SparedKeyTime(p.Moved)
+	spared := outlook.SparedKeyTime(*p)
 	for key, at := range w.expiryByKey {
 		if left := at - w.serviceTime(); at != forEver && left > spared {
 			if p.Columns, w.expiryByKey[key] = []string{"the keys of redis"}, at-p.Moved; left-p.Moved <= 2*spared {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // dueTime is a time that a probe has seen and that has not moved for the role, which may be waiting for it.
@@ -61,13 +62,22 @@ func (p probeRules) dueTimesInRows(first probe) (list []dueTime) {
 	return list
 }
 
-// SparedKeyTime returns the time to live up to which a probe with this step leaves a key in Redis alone. A living process may keep
+// SparedKeyTime returns the time to live up to which a time probe leaves a key in Redis alone. A living process may keep
 // renewing a short key, as a heartbeat, and real time would never end that. Once the time has moved by a lease, all keys are such.
-func SparedKeyTime(step time.Duration) time.Duration {
-	if step >= LongestLease {
+func SparedKeyTime(p history.Probe) time.Duration {
+	switch {
+	case p.Moved >= LongestLease:
 		return LongestLease
+	case p.SparesLocks:
+		return LongestRealWait
 	}
 	return slowTimerTime
+}
+
+// mayDeposeLivingLeader reports whether the end of a lock could hand the work to a replica that would never get it in real time.
+// While no process has ended, the owner of every lock lives, and may keep renewing it.
+func (f *Fold) mayDeposeLivingLeader(role faults.Role) bool {
+	return role == f.publisher && !f.health.hasAnyProcessEnded && len(f.health.running(role)) > 1
 }
 
 func (p probeRules) dueTimesInServices(first probe) (list []dueTime) {
@@ -81,7 +91,7 @@ func (p probeRules) dueTimesInServices(first probe) (list []dueTime) {
 		}
 		for _, expiry := range s.Expiries {
 			// No probe ages a short lock. It may hold a job although the role owes nothing by its own account, as in a queue in Redis.
-			if expiry <= slowTimerTime || !s.WasMoved && p.mayBeOwing() {
+			if expiry <= SparedKeyTime(first.Probe) || !s.WasMoved && p.mayBeOwing() {
 				list = append(list, dueTime{what, expiry, "let the target's keys live"})
 			}
 		}

@@ -16,6 +16,7 @@ type health struct {
 	// briefServerFaults holds the active restarts and failovers that end as soon as the server is back.
 	briefServerFaults    map[int]bool
 	wasServerInterrupted bool
+	hasAnyProcessEnded   bool
 	// callerOfConsumer is the publisher, if its requests wait for the consumer. The consumer's trouble is then its own too.
 	callerOfConsumer faults.Role
 	// disturbedAt is when a fault last began or ended, or a process started, became ready or ended.
@@ -132,7 +133,7 @@ func (h *health) observeProcess(at time.Duration, change *history.Process) {
 			h.longestOutage = max(h.longestOutage, at-p.startedAt) // the publisher's requests fail while the consumer starts
 		}
 	case change.Ended():
-		p.hasEnded = true
+		p.hasEnded, h.hasAnyProcessEnded = true, true
 	}
 	if change.What == history.ProcessExited {
 		if h.firstExitAt <= h.lastFaultAt {

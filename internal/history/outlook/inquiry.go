@@ -137,6 +137,7 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 		o.Step, o.Why = GiveUp, "the harness forced a redelivery before the consumer's acknowledgement timeout"
 	default:
 		next.Decided, next.WithConsumer = o.Decided, role == f.publisher && f.suspectsReceiver(q)
+		next.SparesLocks = next.Kind == history.ProbeTime && f.mayDeposeLivingLeader(role)
 		o.Step, o.Probe, o.Customer = Probe, next, f.ledgers.customerOf(f.ledgers.debtsOf(role).sortedMissing()[0])
 	}
 }

@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -97,6 +98,44 @@ func TestWhenTheSetupHasDrained(t *testing.T) {
 			}
 			if step, took := w.fold.Pace().StepAfterSetup(since, w.now), w.now-since; step != c.want || took < c.least || took > c.most {
 				t.Errorf("the step is %v after %v", step, took)
+			}
+		})
+	}
+}
+
+// A replica publishes o1 as soon as the leader's lock ends.
+func TestAProbeDoesNotDeposeALivingLeader(t *testing.T) {
+	const lock = 4 * time.Minute
+	for _, c := range []struct {
+		name                string
+		isKilled, isRenewed bool
+		want                history.Delivery
+	}{
+		{"the leader only renews its lock", false, true, history.Stuck},
+		{"the leader abandons its lock", false, false, history.Late},
+		{"the leader was killed", true, false, history.Late},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := owingAnEvent(t, unstated(), 1)
+			w.start("relay.1")
+			w.connect("relay.1/postgres")
+			if c.isKilled {
+				w.process("relay.0", history.ProcessKilled)
+				w.startRelay()
+			}
+			takeOver := sync.OnceFunc(func() { w.deliver("o1"); w.pending(0) })
+			w.timeProbe.Services = []history.ServiceTimers{{Service: "redis", WasRead: true, WasMoved: true, Expiries: []time.Duration{lock}}}
+			w.react[history.ProbeTime] = func() {
+				if q := w.fold.inquiries[0]; len(q.probes) == 1 && SparedKeyTime(q.probes[0].Probe) < lock {
+					takeOver()
+				}
+			}
+			if !c.isRenewed {
+				w.after(lock, takeOver)
+			}
+			r := w.waitForVerdict()
+			if len(r.Delays) == 0 || r.Delays[0].Outcome != c.want || (r.took < lock) != c.isKilled {
+				t.Errorf("after %v the delays are %+v, want one that is %s", r.took, r.Delays, c.want)
 			}
 		})
 	}

@@ -129,7 +129,7 @@ func (p probeRules) lastLeaseEnd() (at time.Duration) {
 		at = p.lastProbe().at
 	}
 	for _, d := range p.dueTimesInServices(first) {
-		at = max(at, first.at+min(d.in, slowTimerTime))
+		at = max(at, first.at+min(d.in, SparedKeyTime(first.Probe)))
 	}
 	return at
 }
