@@ -93,13 +93,22 @@ func (h *health) observeWire(at time.Duration, w *history.Wire) {
 		p.lastOpenAt = at
 		if !p.hasConnected && h.showsWork(p.role, history.ServerOf(w.Link)) {
 			p.hasConnected, p.connectedAt = true, at
-			h.slowestStartByRole[p.role] = max(h.slowestStartByRole[p.role], at-p.startedAt)
+			h.noteStartTime(p, at-p.startedAt)
 		}
 	case history.WireReply:
 		if _, isBroken := p.faultEndByBrokenLink[w.Link]; isBroken {
 			delete(p.faultEndByBrokenLink, w.Link)
 			p.answeredAgainAt = at
 		}
+	}
+}
+
+// noteStartTime leaves out a process that first connects after a fault, when its time to start is over. It has waited for something
+// else, as a standby does for the lock of a dead leader, and so says nothing about the speed of the machine.
+func (h *health) noteStartTime(p *process, took time.Duration) {
+	slowest := h.slowestStartByRole[p.role]
+	if slowest == 0 || h.lastFiredAt == 0 || took <= max(p.startTimeout, slowStartFactor*slowest) {
+		h.slowestStartByRole[p.role] = max(slowest, took)
 	}
 }
 

@@ -53,3 +53,18 @@ func TestOnlyBoundedWorkExtendsAStart(t *testing.T) {
 		})
 	}
 }
+
+func TestATakeoverIsNotASlowStart(t *testing.T) {
+	for took, want := range map[time.Duration]time.Duration{20 * time.Second: 200 * time.Second, 2 * time.Minute: history.MaxTimeToConnect} {
+		w := newEmptyWorld(t, unstated())
+		w.start("relay.0")
+		w.pass(time.Second)
+		w.connect(relayToPostgres)
+		w.start("relay.1")
+		w.cut(relayToPostgres)
+		w.pass(took)
+		w.connect("relay.1/postgres")
+		w.start("relay.2")
+		wantAbout(t, "the start of a further standby ends", w.fold.health.atWorkSince(w.fold.publisher)-w.now, want)
+	}
+}
