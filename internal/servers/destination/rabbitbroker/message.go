@@ -9,6 +9,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
 
+const routedQueuesHeader = "routed_queues"
+
 // parseTrace rebuilds the original message from a RabbitMQ trace message. For a publish it also returns the queues
 // that the message was routed to. The trace message has the original body, and carries the route and the
 // properties as headers (rabbit_trace.erl, tap_in and msg_to_table).
@@ -16,7 +18,7 @@ func parseTrace(d amqp.Delivery) (m broker.Message, queues []any) {
 	exchange, _ := d.Headers["exchange_name"].(string)
 	keys, _ := d.Headers["routing_keys"].([]any)
 	properties, _ := d.Headers["properties"].(amqp.Table)
-	queues, _ = d.Headers["routed_queues"].([]any)
+	queues, _ = d.Headers[routedQueuesHeader].([]any)
 	m = broker.Message{Topic: exchange, Header: headerOf(properties), Data: d.Body}
 	if len(keys) > 0 { // the first key is the sender's, and the others come from the CC header
 		m.Key, _ = keys[0].(string)

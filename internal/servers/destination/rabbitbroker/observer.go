@@ -101,6 +101,7 @@ func (o *observer) connect(ctx context.Context) (err error) {
 	go func() {
 		defer close(disconnected)
 		for d := range copies {
+			o.dropMissingQueue(conn, d)
 			o.ledger.handleObserverMessage(d)
 		}
 		o.ledger.recordDisconnect()

@@ -85,6 +85,7 @@ func isHeaderChangedByBroker(name string) bool {
 func (s *Stream) ObservePublish(m broker.Message, inTransaction bool) (resolve func(queued bool)) {
 	s.bindQueuesFor(m)
 	s.lookUpQueue(m.Topic)
+	s.lookUpQueueBeforePublish(m)
 	return s.observer.ledger.observePublish(m, inTransaction)
 }
 

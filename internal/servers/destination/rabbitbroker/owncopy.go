@@ -57,9 +57,6 @@ func (s *Stream) lookUpQueue(topic string) {
 	if l.withOwnCopies(func(c *ownCopies) { _, isKnown = c.isQueueMissing[topic] }); isKnown {
 		return
 	}
-	err := s.observer.withChannel(func(ch *amqp.Channel) error {
-		_, err := ch.QueueDeclarePassive(topic, false, false, false, false, nil)
-		return err
-	})
+	err := s.observer.withChannel(func(ch *amqp.Channel) error { return findQueue(ch, topic) })
 	l.withOwnCopies(func(c *ownCopies) { c.isQueueMissing[topic] = isNotFound(err) })
 }
