@@ -19,7 +19,7 @@ const (
 
 // consumerWork is one look at the consumers.
 type consumerWork struct {
-	// unsettled counts the messages that the broker holds for them, and steps what they have received and committed.
+	// unsettled counts the messages that the broker holds for them, and steps what they have received, committed and called.
 	unsettled, steps int
 	// activity counts all rows and messages of the service.
 	activity     int
@@ -83,16 +83,16 @@ func countActivity(seen infer.Seen) int {
 }
 
 func countConsumerSteps(seen infer.Seen) int {
-	changes, isByConsumer := slices.Clone(seen.Changes), map[int]bool{}
+	changes, isByConsumer, callCount := slices.Clone(seen.Changes), map[int]bool{}, 0
 	for _, p := range seen.Programs {
-		changes = append(changes, p.Changes...)
+		changes, callCount = append(changes, p.Changes...), callCount+len(p.Calls)
 	}
 	for _, c := range changes {
 		if c.IsByConsumer {
 			isByConsumer[c.Transaction] = true
 		}
 	}
-	return len(seen.Delivered) + len(isByConsumer)
+	return len(seen.Delivered) + len(isByConsumer) + callCount
 }
 
 func (w *watcher) lacksEffects() bool { return w.consumerWithoutEffects() != "" }

@@ -222,4 +222,6 @@ func (f *Findings) callersOf(destination string) []string {
 }
 
 // mayLackFurtherDestination also covers a consumer that fails at its call.
-func (f *Findings) mayLackFurtherDestination() bool { return f.mayLackDestination() || f.hasConsumerFailedAtWork }
+func (f *Findings) mayLackFurtherDestination() bool {
+	return f.mayLackDestination() || f.hasConsumerFailedAtWork
+}
