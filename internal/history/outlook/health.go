@@ -103,11 +103,11 @@ func (h *health) observeWire(at time.Duration, w *history.Wire) {
 	}
 }
 
-// noteStartTime leaves out a process that first connects after a fault, when its time to start is over. It has waited for something
+// noteStartTime leaves out a process that first connects after a fault, when its start timeout is over. It has waited for something
 // else, as a standby does for the lock of a dead leader, and so says nothing about the speed of the machine.
 func (h *health) noteStartTime(p *process, took time.Duration) {
 	slowest := h.slowestStartByRole[p.role]
-	if slowest == 0 || h.lastFiredAt == 0 || took <= max(p.startTimeout, slowStartFactor*slowest) {
+	if slowest == 0 || h.lastFiredAt == 0 || took <= p.startTimeout {
 		h.slowestStartByRole[p.role] = max(slowest, took)
 	}
 }
