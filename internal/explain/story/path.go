@@ -53,7 +53,8 @@ func (c pathChecks) mayHaveRowIn(table string) bool {
 // leavesRowAfterFault reports whether the order's row stays pending, and no publish of its event follows the last fault.
 func (c pathChecks) leavesRowAfterFault() bool {
 	t := c.publisher.trace
-	if len(t.hop.tables) == 0 || c.publisher.firstFault == nil || t.cameInTheEnd || c.lacksOutboxRow() {
+	hasRow := len(t.hop.tables) > 0 && !c.lacksOutboxRow()
+	if !hasRow || c.publisher.firstFault == nil || t.cameInTheEnd {
 		return false
 	}
 	isPending := t.ledgers.pendingCount != nil && *t.ledgers.pendingCount > 0

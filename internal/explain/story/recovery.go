@@ -88,7 +88,8 @@ func (r recoveryChecks) deletedPendingRow() bool {
 			return c.Kind == history.ChangeDelete && slices.Contains(p.outboxTables, c.Table)
 		}) &&
 		!t.exchanges.Any(func(x *history.Exchange) bool {
-			return isPublish(x) && x.Arrival() != nil && x.SentAt() > t.orderCommit.At && x.SentAt() < p.lastUpdate.At
+			isBeforeDelete := x.SentAt() > t.orderCommit.At && x.SentAt() < p.lastUpdate.At
+			return isPublish(x) && x.Arrival() != nil && isBeforeDelete
 		})
 }
 
