@@ -63,3 +63,14 @@ func TestSimulatedOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
 		}
 	}
 }
+
+// The restarted relay sends the extra order's event at once, and frees the dead loop's claim only later.
+func TestASimulatedStallBehindAClaimIsNoLoss(t *testing.T) {
+	d := ordinaryDraw()
+	d.pollEvery(50 * time.Millisecond)
+	d.Bug, d.Lease, d.LeaseTime, d.HasPendingQuery = LoopEndsOnError, LeaseInMemory, 30*time.Second, false
+	d.HasOneOrder, d.UsesScheduler, d.Machine = true, true, Machine{HasRealClock: true, Latency: time.Millisecond, StartTime: 5 * time.Second}
+	if v, err := d.simulate(t.Context(), t.TempDir(), nil); err != nil || v.Verdict != properties.Fail || d.whyWrong(v) != "" {
+		t.Errorf("the verdict is %+v (%v), want a stall", v, err)
+	}
+}

@@ -58,10 +58,14 @@ func (p probeRules) isLookingForWork() bool {
 func (p probeRules) isSilent() bool { return p.wasSilent || p.HasSilentConn(p.role) }
 
 // decidesVerdict is false once the probes only look for the outcome of a violation. A role that an experiment has brought back to work
-// may need its time for the rest, which would otherwise count as stuck.
+// may need its time for the rest, which would otherwise count as stuck or lost.
 func (p probeRules) decidesVerdict() bool {
 	order := p.find(history.ProbeOrder)
-	return order == nil || p.wasSilent || p.ledgers.debtsOf(p.role).changedAt > order.at
+	if order == nil || p.wasSilent {
+		return true
+	}
+	owed := p.ledgers.debtsOf(p.role)
+	return max(owed.changedAt, owed.lastArrivalAt) > order.at // the extra order's own event shows that too
 }
 
 // timeAfter returns how far the time has moved in all after the next step. A recheck takes the two long steps only.
