@@ -169,3 +169,16 @@ func TestAColumnThatTheProbeHasMovedExcusesNothing(t *testing.T) {
 		}
 	}
 }
+
+// A process that exits after each longer step keeps the steps short.
+func TestALongOutageEndsIfItsClockSkipsTooLittle(t *testing.T) {
+	for skipped, want := range map[time.Duration]time.Duration{19 * time.Minute: 40 * time.Minute, 9 * time.Minute: time.Minute} {
+		w := newWorld(t, unstated())
+		w.fault(history.FaultFired, faults.Cut, relayToBroker, 0)
+		w.now += 20 * time.Minute
+		w.add(history.Event{Clock: &history.ClockSkip{By: skipped}})
+		if got := w.fold.Pace().OutageLength(faults.TheRetries, w.now); got != want {
+			t.Errorf("with %v of 20 minutes skipped, the outage lasts %v, want %v", skipped, got, want)
+		}
+	}
+}

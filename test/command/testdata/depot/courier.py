@@ -30,6 +30,7 @@ def is_new(event: str) -> bool:
 
 
 broker, stream = nats.Client(depot.BROKER), os.environ["OUTBOXTEST_STREAM"]
+broker.socket.settimeout(None)  # the broker ends a pull by the real clock
 depot.ask(broker, f"CREATE.{stream}.courier", {"stream_name": stream, "config": {"durable_name": "courier", "ack_policy": "explicit", "ack_wait": 10**9}})
 while True:
     acknowledgement, body = depot.ask(broker, f"MSG.NEXT.{stream}.courier", {"batch": 1, "expires": 10**9})
