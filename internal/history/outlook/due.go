@@ -53,8 +53,8 @@ func (p probeRules) dueTimesInRows(first probe) (list []dueTime) {
 	// A time in the past excuses nothing if the manifest has promised a deadline. Behind a silent connection, the row may only be locked.
 	mayBeLeased := p.Limits.awaitsUnstatedTimers() && p.mayBeOwing() && !p.isSilent()
 	for _, u := range first.Unmoved {
-		// A relay that keeps trying writes its columns again between the move and the reading. The next step moves them too.
-		isRewritten := slices.Contains(first.Columns, u.Column) && u.Due <= first.Moved
+		// A relay that keeps trying locks and rewrites its rows during a move. Another step shows that the column can be moved.
+		isRewritten := u.Due <= first.Moved && slices.ContainsFunc(p.probes, func(step probe) bool { return slices.Contains(step.Columns, u.Column) })
 		if !isRewritten && (u.Due > 0 || mayBeLeased) {
 			list = append(list, dueTime{"the time in " + u.Column, u.Due, "keep that time in a plain timestamptz column, or let the delay last"})
 		}

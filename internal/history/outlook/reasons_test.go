@@ -164,6 +164,7 @@ func TestAColumnThatTheProbeHasMovedExcusesNothing(t *testing.T) {
 	for column, want := range map[string]Step{"outbox.tried_at": Finish, "outbox.headers": GiveUp} {
 		w := owingAnEvent(t, unstated(), 1)
 		w.timeProbe = history.Probe{Columns: []string{"outbox.tried_at"}, Unmoved: []history.UnmovedTime{{Column: column}}}
+		w.react[history.ProbeRestart] = func() { w.timeProbe.Columns = nil } // the new process keeps the rows locked
 		if r := w.waitForVerdict(); r.Step != want {
 			t.Errorf("with a time left in %s, the wait ends with step %d (%s)", column, r.Step, r.Why)
 		}
