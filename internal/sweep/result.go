@@ -35,7 +35,7 @@ func (r *Run) Result() report.Result {
 	r.coverage.sortRows(namesOf(r.FaultFreeRuns()))
 	out.Time, out.Matrix = maps.Clone(r.progress.timeSpent), r.coverage.matrixRows(r.endReason())
 	out.Starts = r.progress.starts
-	out.Services, out.BuiltinConsumer = append(r.Target.ServiceNames(), manifest.StubKeys(r.Target.Manifest)...), r.Target.HasBuiltinConsumer()
+	out.Services, out.BuiltinConsumer = manifest.ServicesWithoutFaults(r.Target.Manifest), r.Target.HasBuiltinConsumer()
 	report.SetUnjudgedProcesses(&out, r.Target.Manifest, r.recordedHistories()...)
 	out.Clock = r.describeClock()
 	out.Environment = report.Environment{

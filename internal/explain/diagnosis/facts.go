@@ -61,7 +61,7 @@ func (f Facts) failedStepIfTrialEnded(what, fix string, evidence ...string) Step
 
 // describeServices and describeSetup return steps that can only fail with an error of the trial.
 func (f Facts) describeServices() Step {
-	return okStep(strings.Join(f.Manifest.ServiceNames(), ", ") + " started; each trial starts the side services afresh, and no fault is injected into them")
+	return okStep(strings.Join(f.Manifest.ServiceNames(), ", ") + " started; each trial starts the side services afresh, and no fault kills them")
 }
 
 func (f Facts) describeSetup() Step {

@@ -43,6 +43,8 @@ type Attempt struct {
 	LedTo string
 	// TLSFailure says why a client that was offered TLS has sent nothing through it, or is "".
 	TLSFailure string
+	// Role says who has dialed, in a list with the attempts of several namespaces.
+	Role string
 }
 
 // Addr returns the host and the port.
@@ -63,6 +65,8 @@ type Service struct {
 	Addr string
 	// Ports lists further ports that lead to the service, on any host.
 	Ports []int
+	// ProxyAddr is [BrokerAddr] or a [DestinationAddr] if the service stands behind that proxy. Its ports then lead there.
+	ProxyAddr string
 }
 
 // RefusedTLSAddrs returns the first addresses at which a program has begun a TLS handshake in vain.

@@ -27,13 +27,17 @@ func DestinationAddr(index int) string {
 func (r *router) tryDestination(a Attempt, client net.Conn) bool {
 	for i, d := range r.routes.Destinations {
 		if a.Port == portOf(DestinationAddr(i)) || a.isAt(d.UsualAddr) {
-			a.Protocol, a.LedTo = d.Protocol, d.Name
-			r.record(a)
-			d.HandOver(client)
+			r.handOver(a, client, d)
 			return true
 		}
 	}
 	return false
+}
+
+func (r *router) handOver(a Attempt, client net.Conn, d Destination) {
+	a.Protocol, a.LedTo = d.Protocol, d.Name
+	r.record(a)
+	d.HandOver(client)
 }
 
 func (a Attempt) isAt(addr string) bool {

@@ -85,15 +85,7 @@ func (r *router) route(socket *net.TCPConn) {
 	dialed := socket.LocalAddr().(*net.TCPAddr).AddrPort()
 	a := Attempt{Host: r.names.hostOf(dialed.Addr().Unmap()), Port: int(dialed.Port())}
 	client, isOpen := r.plainTextOf(socket, a)
-	if !isOpen || r.tryDestination(a, client) {
-		return
-	}
-	if service, ok := r.serviceAt(a.Port); ok {
-		a.LedTo = service.Name
-		r.record(a)
-		r.forward(client, nil, func(ctx context.Context) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", service.Addr)
-		})
+	if !isOpen || r.tryDestination(a, client) || r.tryService(a, client) {
 		return
 	}
 	isAtApp := r.routes.DialApp != nil && (a.Port == r.routes.AppPort || a.Port == portOf(AppAddr))
@@ -128,14 +120,6 @@ func (r *router) route(socket *net.TCPConn) {
 	default:
 		r.routes.HandOver(a, client, firstBytes)
 	}
-}
-
-func (r *router) serviceAt(port int) (Service, bool) {
-	i := slices.IndexFunc(r.routes.Services, func(s Service) bool { return slices.Contains(s.Ports, port) || portOf(s.Addr) == port })
-	if i < 0 {
-		return Service{}, false
-	}
-	return r.routes.Services[i], true
 }
 
 // portOf returns 0 if the address has no port.

@@ -53,6 +53,9 @@ func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind 
 	if a, ok := in.untriedCache(attempts); ok {
 		return brokers.Kind(a.Protocol), describeAttempt(a)
 	}
+	if a, ok := in.mockForEvents(attempts); ok {
+		return brokers.Kind(a.Protocol), describeAttempt(a)
+	}
 	if isUntried := !slices.Contains(in.triedKinds, brokers.None) && in.mayChangeKind(attempts); isUntried && f.Handlers.AreKnown() && !manifest.HasOwnConsumer(in.Draft.Manifest) {
 		return brokers.None, "The service sent no event anywhere, and changed rows for each order after its commit."
 	}
@@ -64,6 +67,9 @@ func (in *Init) finalDestination(attempts []isolate.Attempt, f *Findings) (kind 
 func (in *Init) tryFinalDestination(f *Findings) (why string) {
 	if !f.mayLackDestination() || in.hasRelayToTry(f) {
 		return ""
+	}
+	if a, ok := in.mockForEvents(f.Attempts); ok {
+		return in.useMockForEvents(a)
 	}
 	kind, why := in.finalDestination(f.Attempts, f)
 	if why != "" {

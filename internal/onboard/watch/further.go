@@ -86,9 +86,10 @@ func (in *Init) furtherAttempts(attempts []isolate.Attempt) (list []isolate.Atte
 		known = append(known, attempts[first].Addr())
 	}
 	for _, a := range attempts {
-		mayBeWebhook := first >= 0 && !in.Draft.Manifest.TLS && isHTTPS(a)
-		if (mayBeWebhook || mayBeFurtherDestination(a)) && !slices.Contains(known, a.Addr()) {
-			list, known = append(list, a), append(known, a.Addr())
+		mayNeedTLS := !in.Draft.Manifest.TLS && isHTTPS(a)
+		mayBeWebhook := first >= 0 && (mayNeedTLS || in.isCallOfMock(a))
+		if (mayBeWebhook || mayBeFurtherDestination(a)) && !slices.Contains(known, in.receiverOf(a)) {
+			list, known = append(list, a), append(known, in.receiverOf(a))
 		}
 	}
 	return list[:min(len(list), manifest.MaxDestinations-len(in.triedAddrs))]
@@ -131,7 +132,7 @@ func (in *Init) adaptDestinations(f *Findings) (why string) {
 		m.Destinations = nil
 		return "No event reached the first destination, so the others are left out."
 	}
-	return in.tryCacheAsDestination(f)
+	return cmp.Or(in.restoreMocks(f), in.tryCacheAsDestination(f))
 }
 
 // destinationThatMayNeedTLS returns the address of a further destination that was dialed in vain, or "". A client that requires
@@ -157,8 +158,11 @@ func (in *Init) addDestination(a isolate.Attempt) (why string) {
 	if m.Destinations == nil {
 		m.Destinations = map[string]manifest.Destination{}
 	}
-	m.Destinations[name] = manifest.Destination{Broker: manifest.Broker{Kind: string(a.Protocol)}, Address: a.Addr()}
-	in.triedAddrs = append(in.triedAddrs, a.Addr())
+	d := manifest.Destination{Broker: manifest.Broker{Kind: string(a.Protocol)}, Address: a.Addr()}
+	if in.isCallOfMock(a) {
+		d.Address, d.Answer.Service = "", a.LedTo
+	}
+	m.Destinations[name], in.triedAddrs = d, append(in.triedAddrs, in.receiverOf(a))
 	why = fmt.Sprintf("The service also spoke to %s at %s.", brokers.Of(a.Protocol).DisplayName, a.Addr())
 	in.Draft.Note(draft.Key(faults.DestinationNamed(name)), "%s If these messages may get lost by design, write events: {place: []}.", why)
 	return why
@@ -196,9 +200,9 @@ func (in *Init) takeDestinations(f *Findings) {
 func (in *Init) completeDestination(name string, found infer.Destination, callers []string) manifest.Destination {
 	d, key := in.Draft.Manifest.Destinations[name], draft.Key(faults.DestinationNamed(name))
 	if found.WhyNot != "" {
-		text := fmt.Sprintf("%s at %s only accepts what it gets, and is not tested, because %s. If events are due there, correct its keys event and events.", brokers.Of(d.Kind).DisplayName, d.Address, found.WhyNot)
+		text := fmt.Sprintf("%s at %s only accepts what it gets, and is not tested, because %s. If events are due there, correct its keys event and events.", brokers.Of(d.Kind).DisplayName, describeReceiver(d), found.WhyNot)
 		if len(callers) > 0 {
-			text = fmt.Sprintf("The calls of %s to %s are tested as effects.", strings.Join(callers, " and "), d.Address)
+			text = fmt.Sprintf("The calls of %s to %s are tested as effects.", strings.Join(callers, " and "), describeReceiver(d))
 		}
 		in.Draft.Notes[key], d.Events = []string{text}, map[string][]string{manifest.OperationPlace: {}}
 		in.Tell("seen", text)
@@ -207,7 +211,7 @@ func (in *Init) completeDestination(name string, found infer.Destination, caller
 	if found.Doubt != "" {
 		in.Tell("seen", fmt.Sprintf("Check %s.events, because %s.", key, found.Doubt))
 	}
-	in.Tell("seen", fmt.Sprintf("The events also go to %s, which is tested as %s.", d.Address, key))
+	in.Tell("seen", fmt.Sprintf("The events also go to %s, which is tested as %s.", describeReceiver(d), key))
 	if d.Event, d.Events = found.Rules(), found.Events; d.Events == nil && len(callers) > 0 { // the default would then be no event
 		d.Events = map[string][]string{manifest.OperationPlace: {manifest.OperationPlace}}
 	}

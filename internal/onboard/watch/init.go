@@ -60,8 +60,8 @@ type Init struct {
 	caches []isolate.Attempt
 	// triedKinds are the final destinations and the caches that init has changed to.
 	triedKinds []brokers.Kind
-	// triedAddrs are the addresses that init has given a further destination.
-	triedAddrs []string
+	// triedAddrs are the addresses and the mocks that init has given a further destination, and triedMocks those that it made the first.
+	triedAddrs, triedMocks []string
 	// isTLSOnTrial means that TLS is offered only because a further destination may need it.
 	isTLSOnTrial bool
 

@@ -90,6 +90,8 @@ func checkAnswer(t Target, f *problemList) {
 		f.add(key, "only an HTTP endpoint has an answer to set; write kind: http, or leave this key out")
 	case t.Consumer != nil:
 		f.add(key, "your consumer answers the requests; leave this key out")
+	case a.Service != "":
+		checkMock(t, f)
 	case a.Status != 0 && a.Status/100 != 2:
 		f.add(key+".status", "%d does not accept an event; write 200 to 299, and let the fault refuse send the errors", a.Status)
 	case a.Status == http.StatusNoContent && a.Body != "":

@@ -54,17 +54,6 @@ func CallersOf(m Manifest, name string) (keys []string) {
 	return keys
 }
 
-// StubKeys returns the sorted keys of the destinations at which nothing is due. They accept every message, and are tested as little
-// as a side service.
-func StubKeys(m Manifest) (keys []string) {
-	for _, name := range DestinationNames(m) {
-		if !GetsEvents(m, name) && len(CallersOf(m, name)) == 0 {
-			keys = append(keys, string(faults.DestinationNamed(name)))
-		}
-	}
-	return keys
-}
-
 // AtDestination returns the target as if the named destination were its only one, and had no consumer.
 func AtDestination(t Target, name string) Target {
 	d := t.Destinations[name]
@@ -108,6 +97,7 @@ func checkDestinations(t Target, f *problemList) {
 			f.add(key+".kind", "a destination needs a server; leave this one out")
 		}
 		checkKeysSharedWithBroker(t, name, f)
+		checkMockIsUnshared(t.Manifest, name, f)
 		checkDueEvents(t.Manifest, key+".events", d.Events, f)
 		switch host, port, _ := net.SplitHostPort(d.Address); {
 		case d.Address == "":

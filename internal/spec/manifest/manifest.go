@@ -103,6 +103,8 @@ type Broker struct {
 type Answer struct {
 	Status int    `yaml:"status,omitempty"`
 	Body   string `yaml:"body,omitempty"`
+	// Service names a side service, such as the user's mock, that answers every request.
+	Service string `yaml:"service,omitempty"`
 }
 
 // Queue holds the settings that a RabbitMQ queue has in production.

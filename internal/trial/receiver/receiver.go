@@ -142,6 +142,10 @@ func exchange(conn net.Conn, request *http.Request) (broker.Answer, error) {
 		// The status is the answer, even if the body is cut short.
 		body, _ := io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes))
 		_, _ = conn.Close(), response.Body.Close() // in this order, because closing the body would read all of it
-		return broker.Answer{Status: response.StatusCode, Header: withoutConnectionHeaders(response.Header), Body: body}, nil
+		header := withoutConnectionHeaders(response.Header)
+		if request.Method == http.MethodHead { // there is no body from which the endpoint could tell the length
+			header["Content-Length"] = response.Header["Content-Length"]
+		}
+		return broker.Answer{Status: response.StatusCode, Header: header, Body: body}, nil
 	}
 }

@@ -125,10 +125,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, db databas
 			if in.Addresses.Broker.SharedURL, err = l.sharedURL(g, stream); err != nil {
 				return err
 			}
-			if in.Addresses.Services, err = g.services.addressesFor(in.container); err != nil {
-				return err
-			}
-			if err := cmp.Or(l.leadToApp(in), l.leadToDestinations(g.Board, in)); err != nil {
+			if err := cmp.Or(l.leadToApp(in), l.leadToDestinations(g.Board, in), l.leadToServices(g.services, in)); err != nil {
 				return err
 			}
 			if in.IsPooled {
@@ -145,6 +142,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, db databas
 		}
 	}
 	g.connectDestination(stream)
+	l.connectMocks(g.services, stream)
 	return nil
 }
 

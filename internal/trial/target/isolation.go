@@ -107,7 +107,11 @@ func (s *isolation) open(ctx context.Context, a manifest.Addresses, spec *proc.S
 		routes.Broker = isolate.Protocol(s.brokerKind())
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.Services)) {
-		routes.Services = append(routes.Services, isolate.Service{Name: name, Addr: a.Services[name].Addr, Ports: l.Target.Services[name].Replaces})
+		service := isolate.Service{Name: name, Addr: a.Services[name].Addr, Ports: l.Target.Services[name].Replaces}
+		if !s.createsSchema { // a migration has no proxy to a destination
+			service.ProxyAddr = l.proxyOfMock(name, a)
+		}
+		routes.Services = append(routes.Services, service)
 	}
 	if s.namespace, err = isolate.Open(ctx, isolate.Options{SelfCommand: l.SelfCommand, Guard: l.Guard, Port: s.port, Routes: routes}); err != nil {
 		return fmt.Errorf("isolate %s: %w", spec.Name, err)
@@ -276,7 +280,10 @@ func (l *Launcher) migrateInIsolation(ctx context.Context, a manifest.Addresses,
 // Attempts returns where the isolated instances have connected, or tried to. It also works after [Group.Release].
 func (g *Group) Attempts() (all []isolate.Attempt) {
 	for _, in := range g.instances {
-		all = append(all, in.isolation.attempts()...)
+		for _, a := range in.isolation.attempts() {
+			a.Role = in.ID.Role
+			all = append(all, a)
+		}
 	}
 	return all
 }

@@ -142,7 +142,8 @@ func (l *Launcher) createSchemaByApp(ctx context.Context, database, logs string,
 	if l.Target.HasSharedURL() {
 		app.Addresses.Broker.SharedURL = app.Addresses.Broker.URL
 	}
-	if app.Addresses.Services, err = services.addressesFor(app.container); err != nil {
+	l.connectMocks(services, stream)
+	if err := l.leadToServices(services, app); err != nil {
 		return err
 	}
 	files := filepath.Join(l.ConfigFilesDir, "template")

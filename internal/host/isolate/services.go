@@ -1,0 +1,56 @@
+package isolate
+
+import (
+	"context"
+	"net"
+	"regexp"
+	"slices"
+)
+
+// tryService takes the connection if it is meant for a side service, and reports whether it was.
+func (r *router) tryService(a Attempt, client stream) bool {
+	i := slices.IndexFunc(r.routes.Services, func(s Service) bool { return slices.Contains(s.Ports, a.Port) || portOf(s.Addr) == a.Port })
+	if i < 0 {
+		return false
+	}
+	switch service := r.routes.Services[i]; service.ProxyAddr {
+	case "":
+		r.forwardToService(a, client, service)
+	case BrokerAddr:
+		a.Protocol, a.LedTo = r.routes.Broker, LedToBroker
+		r.record(a)
+		r.routes.HandOver(a, client, nil)
+	default:
+		r.handOver(a, client, r.routes.Destinations[portOf(service.ProxyAddr)-portOf(DestinationAddr(0))])
+	}
+	return true
+}
+
+// forwardToService records the protocol only for an HTTP request that writes. A service that gets only lookups, or a stream that
+// begins with a GET, is owed nothing.
+func (r *router) forwardToService(a Attempt, client stream, service Service) {
+	a.LedTo = service.Name
+	r.record(a)
+	a.Protocol = ProtocolHTTP
+	r.forward(&writeSpotter{stream: client, onWrite: func() { r.record(a) }}, nil, func(ctx context.Context) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", service.Addr)
+	})
+}
+
+var writeRequestPattern = regexp.MustCompile(`^(POST|PUT|PATCH|DELETE) \S+ HTTP/1\.`)
+
+// writeSpotter looks at a client's bytes as they pass. It cannot wait for them, because the service may speak first.
+type writeSpotter struct {
+	stream
+	onWrite func()
+}
+
+func (s *writeSpotter) Read(p []byte) (int, error) {
+	n, err := s.stream.Read(p)
+	if writeRequestPattern.Match(p[:n]) {
+		if protocol, _ := sniffHTTP(p[:n]); protocol == ProtocolHTTP {
+			s.onWrite()
+		}
+	}
+	return n, err
+}
