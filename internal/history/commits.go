@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 // Commit is a transaction that has committed according to the Postgres WAL, whichever statement committed it.
@@ -23,33 +25,15 @@ type Commit struct {
 
 // These constants are the values of [Changed.Kind].
 const (
-	ChangeInsert   = "insert"
-	ChangeUpdate   = "update"
-	ChangeDelete   = "delete"
-	ChangeTruncate = "truncate"
-	ChangeMessage  = "message" // a logical decoding message, which has no table
+	ChangeInsert   = outboxrow.Insert
+	ChangeUpdate   = outboxrow.Update
+	ChangeDelete   = outboxrow.Delete
+	ChangeTruncate = outboxrow.Truncate
+	ChangeMessage  = outboxrow.Message
 )
 
-// Changed is a row that a transaction changed, and the orders that it names.
-type Changed struct {
-	Table  string   `json:"table"`
-	Kind   string   `json:"kind"` // insert, update, delete, truncate or message
-	Orders []string `json:"orders,omitempty"`
-	// Database is set if the table is in a consumer's own database. It is that consumer's key in the manifest, and Table
-	// begins with it, as in consumer/orders.
-	Database string `json:"database,omitempty"`
-	// Consumer is the consumer whose name appears as a value in the row. The field is set only if the target has
-	// several consumers. No verdict depends on this field.
-	Consumer string `json:"consumer,omitempty"`
-	// AddedWith is set on updates and deletes of rows that name no order. It lists the orders whose commits added these
-	// rows, or that the rows named earlier.
-	AddedWith []string `json:"added_with,omitempty"`
-	// IsSame marks an update that has changed nothing but timestamps. It is set only in a trial with operations.
-	IsSame bool `json:"same,omitempty"`
-}
-
-// Adds reports whether the row is new.
-func (r Changed) Adds() bool { return r.Kind == ChangeInsert || r.Kind == ChangeMessage }
+// Changed is the part of a changed row that a history stores.
+type Changed = outboxrow.Summary
 
 // Names reports whether a row of the transaction names the order.
 func (c Commit) Names(order string) bool {
@@ -78,29 +62,18 @@ type RowEnd struct {
 	Deleted bool     `json:"deleted,omitempty"`
 }
 
-// Alteration says how a value of an event differs from the value in its outbox row.
-type Alteration string
+// A history stores these results of [outboxrow.Compare].
+type (
+	Mismatch   = outboxrow.Mismatch
+	Alteration = outboxrow.Alteration
+)
 
 // These constants are the values of [Alteration].
 const (
-	AlterationRounded Alteration = "rounded" // a number has lost digits
-	AlterationShifted Alteration = "shifted" // a time is off by the offset of a time zone
-	AlterationOther   Alteration = "other"
+	AlterationRounded = outboxrow.AlterationRounded
+	AlterationShifted = outboxrow.AlterationShifted
+	AlterationOther   = outboxrow.AlterationOther
 )
-
-// Mismatch is a key under which an event and its outbox row have different values.
-type Mismatch struct {
-	Order   string `json:"order"`
-	EventID string `json:"event_id,omitempty"`
-	// Table is the table of the row. It is empty for a logical decoding message.
-	Table string `json:"table,omitempty"`
-	// Key is the path of the value in the row, such as invoice or lines[].price.
-	Key string `json:"key"`
-	// InRow and InEvent are the two values. A long value is cut to the part in which they differ.
-	InRow   string     `json:"in_row"`
-	InEvent string     `json:"in_event"`
-	How     Alteration `json:"how"`
-}
 
 // UnequalCopies is an event whose messages in the broker's log differ, and whose id only names its order.
 type UnequalCopies struct {

@@ -1,9 +1,6 @@
 package history
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // TableIn returns the name of a table as [Changed.Table] has it. The owner is the consumer that has the table's database to
 // itself, or "". Such a database often has a table with the name of one of the app's, and no rule may confuse the two.
@@ -13,9 +10,6 @@ func TableIn(owner, table string) string {
 	}
 	return owner + "/" + table
 }
-
-// TableInSQL returns the row's table as statements name it.
-func (r Changed) TableInSQL() string { return strings.TrimPrefix(r.Table, TableIn(r.Database, "")) }
 
 // owner returns the consumer in whose own database the transaction ran, or "".
 func (c Commit) owner() string {

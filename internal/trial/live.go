@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/footprint"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
@@ -105,18 +106,8 @@ func (l *Live) SkipIfIdle(ctx context.Context, step time.Duration) (bool, error)
 	return l.trial.skipper.SkipAtMost(ctx, step)
 }
 
-// Origin says who made a transaction, and when.
-type Origin struct {
-	// Program is empty if the transaction bypassed the proxies.
-	Program faults.Role
-	// EarlierPublishes is the number of messages that the target had sent before it asked for the commit.
-	EarlierPublishes int
-	// At is the time since the trial began.
-	At time.Duration
-}
-
 // OriginsOf returns the origin of each of the commits of all databases.
-func (l *Live) OriginsOf(decoded []database.Commit) (origins []Origin) {
+func (l *Live) OriginsOf(decoded []database.Commit) (origins []outboxrow.Origin) {
 	view := history.NewView(history.At(l.History(), faults.Broker))
 	var publishTimes []time.Duration
 	for _, x := range view.ExchangesAsSent() {
@@ -124,9 +115,10 @@ func (l *Live) OriginsOf(decoded []database.Commit) (origins []Origin) {
 			publishTimes = append(publishTimes, x.SentAt())
 		}
 	}
-	for _, tx := range l.trial.commitLog.MatchToExchanges(view, decoded) {
+	for i, tx := range l.trial.commitLog.MatchToExchanges(view, decoded) {
 		count, _ := slices.BinarySearch(publishTimes, tx.At)
-		origins = append(origins, Origin{tx.CommittedBy.Program(), count, tx.At})
+		program := cmp.Or(faults.Role(decoded[i].Owner), tx.CommittedBy.Program())
+		origins = append(origins, outboxrow.Origin{Transaction: i, At: tx.At, Program: string(program), IsByConsumer: program.Base() == faults.Consumer, EarlierPublishes: count})
 	}
 	return origins
 }

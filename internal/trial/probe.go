@@ -8,17 +8,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/servers/database"
-	"github.com/outboxtest/outboxtest/internal/trial/skipper"
-	"github.com/outboxtest/outboxtest/internal/trial/target"
-
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
+	"github.com/outboxtest/outboxtest/internal/trial/skipper"
+	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -149,7 +149,7 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 	}
 	if series != p.series {
 		isOfMissing := p.rowsOfMissing(probe.Role, p.use)
-		unmoved, err := p.Commits.FindUnmovedTimes(ctx, func(row history.Changed, text string) bool { return !skip(row.Table) && isOfMissing(row, text) })
+		unmoved, err := p.Commits.FindUnmovedTimes(ctx, func(row outboxrow.Change) bool { return !skip(row.Table) && isOfMissing(row) })
 		if err != nil {
 			return fmt.Errorf("find the times that were not moved: %w", err)
 		}
@@ -199,10 +199,10 @@ func (p *prober) rowsOfMissing(role faults.Role, use tableUse) ledger.RowFilter 
 		}
 		return isWrong
 	})
-	return func(row history.Changed, text string) bool {
+	return func(row outboxrow.Change) bool {
 		if len(row.Orders) > 0 {
 			return isStateWrong || slices.ContainsFunc(row.Orders, func(order string) bool { return slices.Contains(orders, order) })
 		}
-		return role != faults.Consumer && use.holdsEvents[row.Table] || slices.ContainsFunc(eventIDs, func(id string) bool { return strings.Contains(text, id) })
+		return role != faults.Consumer && use.holdsEvents[row.Table] || slices.ContainsFunc(eventIDs, func(id string) bool { return strings.Contains(row.Text, id) })
 	}
 }

@@ -40,12 +40,13 @@ const plainData = "faults internal/spec/... targets harness/scenario"
 // purityRules narrows the layers for the packages that must work without servers, processes or each other. The first
 // matching rule counts.
 var purityRules = []struct{ importers, allowed, reason string }{
+	{"internal/history/outboxrow", "", "the engines make changed rows, and must not come to know the history through them"},
 	{"internal/history/... properties/...", "internal/history/... properties/...", "a history is judged without servers or targets"},
 	{"internal/wire", "internal/wire/frame internal/wire/tlsend", "the proxy injects faults, and knows no target, no history and no protocol"},
 	{"internal/wire/wiretest", "internal/wire/...", "the tests of all codecs drive a proxy in the same way"},
 	{"internal/wire/...", "internal/wire/frame internal/wire/http1 internal/wire/sqlwire", "a codec is pure, and knows no proxy"},
 	{"internal/servers/database/engines", "internal/host/... internal/wire/... internal/servers/database/...", "the table of engines joins servers and codecs, and does nothing else"},
-	{"internal/servers/database/...", "internal/host/... internal/servers/server internal/servers/database/...", "a database knows no destination and no history"},
+	{"internal/servers/database/...", "internal/host/... internal/history/outboxrow internal/servers/server internal/servers/database/...", "a database knows no destination and no history"},
 	{"internal/servers/destination/...", "internal/host/... internal/wire/... internal/servers/server internal/servers/destination/...", "a destination knows no database and no history"},
 	{"internal/explain/...", "internal/history/... properties internal/explain/... internal/wire internal/wire/frame internal/host/atomicfile", "an explanation follows from what was recorded, and asks no server"},
 	{"internal/sweep/plan/... internal/sweep/incident internal/sweep/meaning internal/sweep/shrink", "internal/history/... properties internal/sweep/plan/...", "scenarios are proposed from histories alone, and the caller executes them"},

@@ -60,7 +60,8 @@ func (c *Call) asCommit() Commit {
 			row = append(row, outboxrow.Column{Name: segments[i-1] + "_id", Value: segments[i]})
 		}
 	}
-	return Commit{At: c.At, IsOwn: true, Changes: []Change{{Table: Table{Name: c.Destination}, Row: row, call: c}}}
+	change := outboxrow.Change{Summary: outboxrow.Summary{Table: c.Destination}, Definition: &outboxrow.Table{}, Row: row}
+	return Commit{At: c.At, IsOwn: true, Changes: []outboxrow.Change{change}, call: c}
 }
 
 // outputs returns the commits with the calls between them. The commits keep the order of the log.

@@ -42,11 +42,11 @@ func Count(r Record, f manifest.Footprint) (outcomes []Outcome) {
 	isWritten := map[string]bool{}
 	for _, c := range r.Commits {
 		for _, change := range c.Changes {
-			isWritten[change.Table.Name] = isWritten[change.Table.Name] || c.IsOwn
+			isWritten[change.Table] = isWritten[change.Table] || c.IsOwn
 		}
 	}
 	r.Commits = keep(r.Commits, func(c Commit) bool {
-		return slices.ContainsFunc(c.Changes, func(change Change) bool { return isWritten[change.Table.Name] })
+		return slices.ContainsFunc(c.Changes, func(change outboxrow.Change) bool { return isWritten[change.Table] })
 	})
 	t := newTally(r, f)
 	reverted := t.revertedByDuplicate()
@@ -129,7 +129,7 @@ func (t *tally) addCommit(tx transaction) {
 	t.commitCount++
 	for _, w := range tx.writes {
 		for _, a := range t.accounts {
-			if strings.EqualFold(w.Table.Name, a.effect.Table) && a.effect.Verb != manifest.Ignore {
+			if strings.EqualFold(w.Table, a.effect.Table) && a.effect.Verb != manifest.Ignore {
 				a.addWrite(tx, w, t.commitCount)
 				t.followStatus(a, w)
 			}

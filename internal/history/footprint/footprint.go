@@ -42,34 +42,20 @@ type Delivery struct {
 
 // Commit is a transaction. Those of other programs show what a row held before the consumer changed it.
 type Commit struct {
-	At      time.Duration
-	IsOwn   bool
-	Changes []Change
-}
+	At    time.Duration
+	IsOwn bool
+	// Changes are results of [outboxrow.Change.In].
+	Changes []outboxrow.Change
 
-// Change is one changed row.
-type Change struct {
-	Table Table
-	// Kind is [history.ChangeInsert], [history.ChangeUpdate] or [history.ChangeDelete].
-	Kind string
-	Row  outboxrow.Row
-
-	// call is set, and Kind is empty, if the change stands for a call.
+	// call is set if the commit stands for a call. Its only change then has no kind.
 	call *Call
 }
 
-// Table has the columns of the primary key, and those that are part of any unique index.
-type Table struct {
-	Name        string
-	Key, Unique []string
-}
-
-// identity returns the same text for all versions of a row, or "" if the table has no key.
-func (c Change) identity() string { return c.Row.Identity(c.Table.Name, c.Table.Key, c.Table.Unique) }
-
 // Inserts reports whether the transaction adds a row to the table.
 func (c Commit) Inserts(table string) bool {
-	return slices.ContainsFunc(c.Changes, func(c Change) bool { return c.Kind == history.ChangeInsert && strings.EqualFold(c.Table.Name, table) })
+	return slices.ContainsFunc(c.Changes, func(c outboxrow.Change) bool {
+		return c.Kind == history.ChangeInsert && strings.EqualFold(c.Table, table)
+	})
 }
 
 func columnOf(r outboxrow.Row, name string) (_ outboxrow.Column, isSet bool) {

@@ -14,12 +14,12 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
-var tables = map[string]Table{
-	"inbox":     {"inbox", []string{"event_id"}, []string{"event_id"}},
-	"orders":    {"orders", []string{"ref"}, []string{"ref"}},
-	"stock":     {"stock", []string{"sku"}, []string{"sku"}},
-	"customers": {"customers", []string{"name"}, []string{"name"}},
-	"carts":     {"carts", []string{"id"}, []string{"id"}},
+var tables = map[string]outboxrow.Table{
+	"inbox":     {Key: []string{"event_id"}, Unique: []string{"event_id"}},
+	"orders":    {Key: []string{"ref"}, Unique: []string{"ref"}},
+	"stock":     {Key: []string{"sku"}, Unique: []string{"sku"}},
+	"customers": {Key: []string{"name"}, Unique: []string{"name"}},
+	"carts":     {Key: []string{"id"}, Unique: []string{"id"}},
 }
 
 // recordOf reads steps such as "get 1", "fault" and "insert inbox event_id=e1, update stock sku=a n=9". The event e1 belongs to the
@@ -35,17 +35,18 @@ func recordOf(steps ...string) (r Record) {
 			r.Calls = append(r.Calls, callOf(step, time.Duration(i)))
 		} else {
 			text, isOfApp := strings.CutPrefix(step, "app ")
-			r.Commits = append(r.Commits, Commit{time.Duration(i), !isOfApp, changesOf(text)})
+			r.Commits = append(r.Commits, Commit{At: time.Duration(i), IsOwn: !isOfApp, Changes: changesOf(text)})
 		}
 	}
 	return r
 }
 
-func changesOf(text string) (changes []Change) {
+func changesOf(text string) (changes []outboxrow.Change) {
 	for part := range strings.SplitSeq(text, ", ") {
 		words := strings.Fields(part)
-		c := Change{Kind: words[0], Table: tables[words[1]]}
-		c.Table.Name = words[1]
+		table := tables[words[1]]
+		table.Name, table.BareName = words[1], words[1]
+		c := outboxrow.NewChange(words[0], "", "", "").In(&table)
 		for _, word := range words[2:] {
 			column := outboxrow.Column{Type: "text"}
 			if column.Name, column.Value, _ = strings.Cut(word, "="); strings.Trim(column.Value, "0123456789") == "" {

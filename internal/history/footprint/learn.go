@@ -107,7 +107,7 @@ func (l *learner) addCommit(tx transaction) {
 			cause = lastDelivered(causes)
 		}
 		for _, e := range l.effectsOf(w) {
-			e.Table, e.Times = w.Table.Name, 1
+			e.Table, e.Times = w.Table, 1
 			p := proposal{cause.Type, e}
 			if l.countsByProposal[p] == nil {
 				l.proposals, l.countsByProposal[p] = append(l.proposals, p), map[*event]int{}
@@ -137,12 +137,12 @@ func (l *learner) effectsOf(w write) (effects []manifest.Effect) {
 	case w.call != nil:
 		return []manifest.Effect{w.call.Effect()}
 	case w.Kind == history.ChangeInsert:
-		unique := keep(w.Row, func(c outboxrow.Column) bool { return slices.Contains(w.Table.Unique, c.Name) })
-		if l.isInbox[w.Table.Name] = len(l.eventsNamedIn(unique)) > 0; l.isInbox[w.Table.Name] || len(l.eventsOfOrdersIn(w.Table, unique)) > 0 {
+		unique := keep(w.Row, func(c outboxrow.Column) bool { return slices.Contains(w.Definition.Unique, c.Name) })
+		if l.isInbox[w.Table] = len(l.eventsNamedIn(unique)) > 0; l.isInbox[w.Table] || len(l.eventsOfOrdersIn(w.Definition, unique)) > 0 {
 			return []manifest.Effect{{Verb: manifest.Set}}
 		}
 		return []manifest.Effect{{Verb: manifest.Insert}}
-	case strings.Contains(strings.ToLower(w.Table.Name), "outbox"): // the consumer's own relay is at work
+	case strings.Contains(strings.ToLower(w.Table), "outbox"): // the consumer's own relay is at work
 		return nil
 	case w.Kind == history.ChangeDelete:
 		return []manifest.Effect{{Verb: manifest.Delete}}

@@ -24,7 +24,9 @@ type event struct {
 
 // write is a change by the consumer, with the events that it may serve.
 type write struct {
-	Change
+	outboxrow.Change
+	// call is set if the write stands for a call.
+	call *Call
 	// before is the row's earlier version, or nil if the log has none.
 	before outboxrow.Row
 	// byID are the events whose id the change has put into the row. byOrder are those of the orders that the row names.
@@ -125,15 +127,15 @@ func (x *index) deliver(d Delivery, turn int) *event {
 
 func (x *index) read(c Commit) (tx transaction) {
 	for _, change := range c.Changes {
-		w := write{Change: change}
-		if identity := change.identity(); identity != "" {
+		w := write{Change: change, call: c.call}
+		if identity := change.Identity(); identity != "" {
 			w.before, x.rowByIdentity[identity] = x.rowByIdentity[identity], change.Row
 		}
 		if w.Kind == history.ChangeInsert {
 			w.before = nil
 		}
 		if c.IsOwn {
-			w.byID, w.byOrder = x.eventsNamedIn(w.newColumns()), x.eventsOfOrdersIn(w.Table, w.lastVersion())
+			w.byID, w.byOrder = x.eventsNamedIn(w.newColumns()), x.eventsOfOrdersIn(w.Definition, w.lastVersion())
 			tx.writes, tx.byID, tx.byOrder = append(tx.writes, w), union(tx.byID, w.byID...), union(tx.byOrder, w.byOrder...)
 		}
 	}
@@ -161,9 +163,9 @@ func (x *index) eventsNamedIn(row outboxrow.Row) (events []*event) {
 	return events
 }
 
-func (x *index) eventsOfOrdersIn(t Table, row outboxrow.Row) (events []*event) {
+func (x *index) eventsOfOrdersIn(t *outboxrow.Table, row outboxrow.Row) (events []*event) {
 	for _, c := range row {
-		isOwnKey := strings.EqualFold(t.Name, x.orderTable) && slices.Contains(t.Key, c.Name)
+		isOwnKey := strings.EqualFold(t.BareName, x.orderTable) && slices.Contains(t.Key, c.Name)
 		for _, name := range namesIn(c, isOwnKey || x.orderColumn.MatchString(c.Name)) {
 			events = union(events, x.eventsByOrderName[name]...)
 		}

@@ -30,7 +30,7 @@ func (t *tally) followStatus(a *account, w write) {
 	if a.effect.Value == "" || !isNew || len(w.byOrder) == 0 {
 		return
 	}
-	key := statusKey{w.identity(), a.effect}
+	key := statusKey{w.Identity(), a.effect}
 	s := cmp.Or(t.statuses[key], &status{})
 	t.statuses[key] = s
 	newest := newestOf(w.byOrder)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -14,10 +15,10 @@ func Contradict(r Record, countByEvent map[string]int, consumerCount int, isRead
 	learned := keepEffects(Learn(r), func(_ string, e manifest.Effect) bool { return e.Verb == manifest.Insert && isRead(e.Table) })
 	events := keep(newTally(r, learned).events, func(e *event) bool { return len(learned.Of(e.Type)) > 0 })
 	commits := keep(r.Commits, func(c Commit) bool {
-		return c.IsOwn && slices.ContainsFunc(c.Changes, func(c Change) bool { return c.Kind == history.ChangeInsert && learned.Names(c.Table.Name) })
+		return c.IsOwn && slices.ContainsFunc(c.Changes, func(c outboxrow.Change) bool { return c.Kind == history.ChangeInsert && learned.Names(c.Table) })
 	})
 	isRemoved := slices.ContainsFunc(r.Commits, func(c Commit) bool {
-		return slices.ContainsFunc(c.Changes, func(c Change) bool { return c.Kind != history.ChangeInsert && learned.Names(c.Table.Name) })
+		return slices.ContainsFunc(c.Changes, func(c outboxrow.Change) bool { return c.Kind != history.ChangeInsert && learned.Names(c.Table) })
 	})
 	isTypeCounted := map[string]bool{}
 	for _, e := range events {

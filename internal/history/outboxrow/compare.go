@@ -5,8 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // Event is an event in the broker's log, and what the trial knows about its rows.
@@ -32,7 +30,7 @@ type Event struct {
 //
 // A value of the event differs only if no row has it under its key, and the event lacks a value that a row has there. So
 // an envelope may reuse a key of the data that it wraps.
-func Compare(rows []Row, e Event) (mismatch *history.Mismatch, hasCommonKey bool) {
+func Compare(rows []Row, e Event) (mismatch *Mismatch, hasCommonKey bool) {
 	if slices.ContainsFunc(rows, func(r Row) bool { return r.holdsVerbatim(e.Body) || r.holdsVerbatim(string(e.EncodedBody)) }) {
 		return nil, true
 	}
@@ -68,7 +66,7 @@ func (r Row) holdsID(e Event) bool {
 }
 
 // findMismatch compares the values that the rows and the event have under one path.
-func (e Event) findMismatch(inRows, inEvent []value) (found *history.Mismatch) {
+func (e Event) findMismatch(inRows, inEvent []value) (found *Mismatch) {
 	inRows, inEvent = withoutTextsOf(inRows, inEvent), withoutTextsOf(inEvent, inRows)
 	const maxValues = 100 // the rest takes time in proportion to the square
 	if len(inRows) > maxValues || len(inEvent) > maxValues {
@@ -120,7 +118,7 @@ func mayHaveMoved(v value) bool {
 	return isTime
 }
 
-func describeMismatch(inRow, inEvent value, how history.Alteration) *history.Mismatch {
+func describeMismatch(inRow, inEvent value, how Alteration) *Mismatch {
 	same := 0
 	for same < min(len(inRow.text), len(inEvent.text)) && inRow.text[same] == inEvent.text[same] {
 		same++
@@ -131,7 +129,7 @@ func describeMismatch(inRow, inEvent value, how history.Alteration) *history.Mis
 		}
 		return excerpt(v.text, same)
 	}
-	return &history.Mismatch{Key: excerpt(inRow.path, 0), InRow: show(inRow), InEvent: show(inEvent), How: how}
+	return &Mismatch{Key: excerpt(inRow.path, 0), InRow: show(inRow), InEvent: show(inEvent), How: how}
 }
 
 // excerpt returns a copy of the text around a position, on one line.

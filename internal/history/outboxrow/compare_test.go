@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
-
-	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 const eventID = "0e5c7d1a-8f0b-4b1e-9c55-6f2a1d3b7e90"
@@ -22,7 +20,7 @@ func eventWith(body string) Event {
 	return Event{Body: body, ID: eventID, OrderNames: []string{"o1"}}
 }
 
-func describe(m *history.Mismatch, _ bool) string {
+func describe(m *Mismatch, _ bool) string {
 	if m == nil {
 		return ""
 	}
@@ -30,10 +28,10 @@ func describe(m *history.Mismatch, _ bool) string {
 }
 
 func TestValuesAreComparedByTheirMeaning(t *testing.T) {
-	const rounded, shifted, other = history.AlterationRounded, history.AlterationShifted, history.AlterationOther
+	const rounded, shifted, other = AlterationRounded, AlterationShifted, AlterationOther
 	for _, c := range []struct {
 		inRow, inEvent string
-		want           history.Alteration
+		want           Alteration
 	}{
 		{`1.0`, `1`, ""}, {`100`, `1e2`, ""}, {`19.90`, `"19.9"`, ""}, {`"9007199254740993"`, `9007199254740993`, ""},
 		{`9007199254740993`, `9007199254740992`, rounded}, {`61234567890123401`, `61234567890123400`, rounded}, {`"9007199254740993"`, `9.007199254740992e15`, rounded},
@@ -144,11 +142,11 @@ func TestADecodedEventIsComparedWithCare(t *testing.T) {
 		event Event
 		want  string
 	}{
-		"JSON keeps a text":       {outboxRow(`{"speed": "fast"}`), Event{Body: `{"speed":"SPEED_FAST"}`}, "speed " + string(history.AlterationOther)},
+		"JSON keeps a text":       {outboxRow(`{"speed": "fast"}`), Event{Body: `{"speed":"SPEED_FAST"}`}, "speed " + string(AlterationOther)},
 		"a schema has an enum":    {outboxRow(`{"speed": "fast"}`), Event{Body: `{"speed":"SPEED_FAST"}`, HasSchema: true}, ""},
-		"a schema has a double":   {outboxRow(`{"n": 9007199254740993}`), Event{Body: `{"n":9007199254740992}`, HasSchema: true}, "n " + string(history.AlterationRounded)},
+		"a schema has a double":   {outboxRow(`{"n": 9007199254740993}`), Event{Body: `{"n":9007199254740992}`, HasSchema: true}, "n " + string(AlterationRounded)},
 		"the row has the bytes":   {outboxRow(`{"n": 1}`, `data[bytea]:'\x0802'`), Event{Body: `{"n":2}`, EncodedBody: []byte{8, 2}}, ""},
-		"the row has other bytes": {outboxRow(`{"n": 1}`, `data[bytea]:'\x0801'`), Event{Body: `{"n":2}`, EncodedBody: []byte{8, 2}}, "n " + string(history.AlterationOther)},
+		"the row has other bytes": {outboxRow(`{"n": 1}`, `data[bytea]:'\x0801'`), Event{Body: `{"n":2}`, EncodedBody: []byte{8, 2}}, "n " + string(AlterationOther)},
 	} {
 		c.event.ID = eventID
 		if got := describe(Compare([]Row{c.row}, c.event)); got != c.want {

@@ -1,5 +1,5 @@
-// Package outboxrow reads the rows that PostgreSQL's plugin test_decoding prints, and compares them with the events
-// that were made from them. It does no I/O.
+// Package outboxrow has the type of a changed row. It reads rows as PostgreSQL's plugin test_decoding prints them, and compares
+// them with the events that were made from them. It does no I/O, and knows no history.
 package outboxrow
 
 import (

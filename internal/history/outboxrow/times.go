@@ -4,8 +4,6 @@ import (
 	"math/big"
 	"strings"
 	"time"
-
-	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 const (
@@ -75,11 +73,11 @@ func relateTimes(inRow, inEvent instant, isColumn bool) relation {
 	case distance < precision:
 		return relation{isSame: true}
 	case offset == 0 || offset > maxZoneOffset || (distance-offset).Abs() >= precision:
-		return relation{how: history.AlterationOther}
+		return relation{how: AlterationOther}
 	// The time without a zone may be meant as local time. The app has chosen the zone of a document, but not that in which
 	// PostgreSQL prints a column.
 	case !inRow.hasZone, !inEvent.hasZone && isColumn:
 		return relation{}
 	}
-	return relation{how: history.AlterationShifted, isTelling: true}
+	return relation{how: AlterationShifted, isTelling: true}
 }

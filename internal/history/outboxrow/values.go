@@ -5,8 +5,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-
-	"github.com/outboxtest/outboxtest/internal/history"
 )
 
 // value is a number, a text, a truth value or null, in a row or in an event.
@@ -23,7 +21,7 @@ type value struct {
 // number and a word, so that one may be a translation of the other.
 type relation struct {
 	isSame bool
-	how    history.Alteration // set if the values differ
+	how    Alteration // set if the values differ
 	// isTelling means that the event's value can hardly be anything but a damaged copy of the row's.
 	isTelling bool
 }
@@ -36,7 +34,7 @@ func relate(inRow, inEvent value) relation {
 	case inRow.isNull: // the relay may fill the value in
 		return relation{}
 	case inEvent.isNull:
-		return relation{how: history.AlterationOther}
+		return relation{how: AlterationOther}
 	}
 	rowTime, isRowTime := inRow.asTime()
 	eventTime, isEventTime := inEvent.asTime()
@@ -53,7 +51,7 @@ func relate(inRow, inEvent value) relation {
 	case strings.Contains(inEvent.text, `\x`): // the harness has decoded such bytes in the row
 		return relation{}
 	}
-	return relation{how: history.AlterationOther}
+	return relation{how: AlterationOther}
 }
 
 func isTruthValue(text string) bool {
@@ -82,11 +80,11 @@ func relateNumbers(inRow, inEvent *big.Rat, columnType string) relation {
 		columnType == "real" && float32(rowDouble) == float32(eventDouble):
 		return relation{isSame: true}
 	case isSpellingOf(inEvent, rowDouble):
-		return relation{how: history.AlterationRounded, isTelling: true}
+		return relation{how: AlterationRounded, isTelling: true}
 	case !inRow.IsInt() && (float32(rowDouble) == float32(eventDouble) || hasFewerDecimals(inEvent, inRow)):
-		return relation{how: history.AlterationRounded}
+		return relation{how: AlterationRounded}
 	}
-	return relation{how: history.AlterationOther}
+	return relation{how: AlterationOther}
 }
 
 // isSpellingOf reports whether a program would print the double as the number: exactly, in its shortest form, or with 17

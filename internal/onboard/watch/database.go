@@ -1,9 +1,7 @@
 package watch
 
 import (
-	"cmp"
 	"context"
-	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -11,7 +9,6 @@ import (
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
-	"github.com/outboxtest/outboxtest/internal/trial"
 )
 
 func (w *watcher) databaseKind() databases.Descriptor { return databases.Of(w.Target.Database.Kind) }
@@ -29,10 +26,9 @@ func (w *watcher) readTablesOf(ctx context.Context, db database.Database) (map[s
 	tables := map[string]*infer.Table{}
 	for _, t := range list {
 		if tables[t.RootSQLName] == nil {
-			tables[t.RootSQLName] = &infer.Table{
-				Name: strings.TrimPrefix(t.RootSQLName, "public."), SQLByColumn: t.SQLByColumn, Key: t.Key, Unique: t.Unique, Flags: t.Flags, Dialect: w.databaseKind().Dialect,
-				IsPolled: db.Owner() == "" && w.traffic.hasPolled(w.live.Publisher, t.RootName),
-			}
+			root := t.Definition()
+			root.Dialect, root.IsPolled = w.databaseKind().Dialect, db.Owner() == "" && w.traffic.hasPolled(w.live.Publisher, t.RootName)
+			tables[t.RootSQLName] = root
 		}
 		tables[t.SQLName] = tables[t.RootSQLName]
 	}
@@ -77,28 +73,34 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 }
 
 // changesIn returns the changes of those commits that were made in the owner's database.
-func changesIn(owner string, tables map[string]*infer.Table, commits []database.Commit, origins []trial.Origin) (changes []infer.Change) {
+func changesIn(owner string, tables map[string]*infer.Table, commits []database.Commit, origins []outboxrow.Origin) (changes []infer.Change) {
 	for i, commit := range commits {
-		if commit.Owner != owner {
+		if commit.Owner == owner {
+			changes = append(changes, changesOf(commit, tables, origins[i])...)
+		}
+	}
+	return changes
+}
+
+func changesOf(commit database.Commit, tables map[string]*infer.Table, origin outboxrow.Origin) (changes []infer.Change) {
+	for i, c := range commit.Changes {
+		table := tables[c.SQLName]
+		if table == nil {
+			if c.SQLName != "" { // the table was dropped, and its changes keep their places so that an earlier count stays right
+				changes = append(changes, infer.Change{Definition: &infer.Table{}, Origin: outboxrow.Origin{Transaction: origin.Transaction}})
+			}
 			continue
 		}
-		program := cmp.Or(faults.Role(owner), origins[i].Program)
-		for j, c := range commit.Changes {
-			change := infer.Change{Table: tables[c.SQLName], Kind: infer.ChangeKind(c.Kind), Row: outboxrow.Parse(c.RowText), Transaction: i, At: origins[i].At,
-				Program: string(program), IsByConsumer: program.Base() == faults.Consumer, EarlierPublishes: origins[i].EarlierPublishes}
-			if change.Table == nil {
-				if c.SQLName != "" { // the table was dropped, and its changes keep their places so that an earlier count stays right
-					changes = append(changes, infer.Change{Table: &infer.Table{}, Transaction: i})
-				}
-				continue
-			}
-			change.Table.ReadFlags(change.Row)
-			// The log shows an update that moves a row to another partition as a deletion and an insertion.
-			if before := commit.Changes[max(0, j-1)]; change.Kind == infer.Insert && before.Kind == database.Delete && before.SQLName != c.SQLName && tables[before.SQLName] == change.Table {
-				changes, change.Kind = changes[:len(changes)-1], infer.Update
-			}
-			changes = append(changes, change)
+		c = c.In(table)
+		c.Origin = origin
+		infer.ReadFlags(table, c.Row)
+		// The log shows an update that moves a row to another partition as a deletion and an insertion.
+		before := commit.Changes[max(0, i-1)]
+		isOtherPartition := before.SQLName != c.SQLName && tables[before.SQLName] == table
+		if isOtherPartition && before.Kind == outboxrow.Delete && c.Kind == outboxrow.Insert {
+			changes, c.Kind = changes[:len(changes)-1], outboxrow.Update
 		}
+		changes = append(changes, c)
 	}
 	return changes
 }

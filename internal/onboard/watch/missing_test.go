@@ -13,7 +13,7 @@ import (
 )
 
 func TestPollsThatAlwaysFindRowsCount(t *testing.T) {
-	seen := infer.Seen{Changes: []infer.Change{{Table: &infer.Table{Name: `shop."Outbox"`}}}}
+	seen := infer.Seen{Changes: []infer.Change{{Definition: &infer.Table{Name: `shop."Outbox"`}}}}
 	for _, c := range []struct {
 		reads           int
 		isPlacing, want bool

@@ -18,8 +18,8 @@ func (w *watcher) noteRoles(seen infer.Seen) {
 	f.lacksSubscription = w.TriedConsumer != "" && !w.instanceOf(w.TriedConsumer).HasSubscribed()
 	isPolledOutbox := func(role faults.Role) bool {
 		return slices.ContainsFunc(seen.Changes, func(c infer.Change) bool {
-			isOutbox := c.Table.IsPolled && slices.Contains(strings.Fields(f.Pending.Value), c.Table.Name)
-			return isOutbox && w.traffic.hasPolled(role, infer.BareName(c.Table.Name))
+			isOutbox := c.Definition.IsPolled && slices.Contains(strings.Fields(f.Pending.Value), c.Definition.Name)
+			return isOutbox && w.traffic.hasPolled(role, infer.BareName(c.Definition.Name))
 		})
 	}
 	f.hasConsumerRelayed = len(seen.ConsumerMessages) > 0 && isPolledOutbox(faults.Consumer)

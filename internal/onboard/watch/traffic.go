@@ -148,7 +148,7 @@ func (t *traffic) isAnyTablePolled(role faults.Role, seen infer.Seen) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.ContainsFunc(seen.Changes, func(c infer.Change) bool {
-		return c.Table.IsPolled || t.readCounts[tableUse{role, strings.ToLower(infer.BareName(c.Table.Name))}] >= minBusyPolls
+		return c.Definition.IsPolled || t.readCounts[tableUse{role, strings.ToLower(infer.BareName(c.Definition.Name))}] >= minBusyPolls
 	})
 }
 

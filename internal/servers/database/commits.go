@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 // CommitLog shows which rows each transaction of one database has changed.
@@ -25,33 +27,9 @@ type Commit struct {
 	// CommittedAt is a time on this machine's clock, between the request that committed and its reply.
 	CommittedAt time.Time
 	// Changes lists the changed rows in the order of the log. Rows of the system catalog are left out.
-	Changes []Change
+	Changes []outboxrow.Change
 	// Owner is the [Database.Owner] of the transaction's database.
 	Owner string
-}
-
-// ChangeKind says what has happened to a row.
-type ChangeKind string
-
-// These are the kinds of change. A message is something that a transaction writes to the log alone, so it has no table.
-const (
-	Insert   ChangeKind = "INSERT"
-	Update   ChangeKind = "UPDATE"
-	Delete   ChangeKind = "DELETE"
-	Truncate ChangeKind = "TRUNCATE"
-	Message  ChangeKind = "MESSAGE"
-)
-
-// Change is one row that a transaction changed.
-type Change struct {
-	// Table is the table's name without a schema.
-	Table string
-	Kind  ChangeKind
-	// SQLName is the name by which a query reaches the table, quoted where SQL needs that.
-	SQLName string
-	// RowText has each column with its type and its value, as in id[integer]:1 ref[text]:'o1'. Every engine writes the form and
-	// the types that outboxrow.Parse reads. Bytes that hold text are decoded.
-	RowText string
 }
 
 // WatchAllCommits is [CommitLog.WatchCommits] for the owned databases too.

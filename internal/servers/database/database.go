@@ -4,7 +4,9 @@ package database
 
 import (
 	"context"
+	"strings"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/host/clock"
 	"github.com/outboxtest/outboxtest/internal/host/engine"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
@@ -105,9 +107,9 @@ type Database interface {
 
 	// Tables lists the target's tables and their partitions.
 	Tables(ctx context.Context) ([]Table, error)
-	// PrimaryKeys returns the columns of each table's primary key, by the table's name as in [Change].
+	// PrimaryKeys returns the columns of each table's primary key, by the table's name as in [outboxrow.Change].
 	PrimaryKeys(ctx context.Context) (map[string][]string, error)
-	// TableAndChildTables returns all names under which a row of the table can appear in a [Change].
+	// TableAndChildTables returns all names under which a row of the table can appear in a [outboxrow.Change].
 	TableAndChildTables(ctx context.Context, table string) ([]string, error)
 
 	// ContinueSequencesAt makes n the next generated id wherever that is possible, and returns in how many places.
@@ -136,7 +138,7 @@ func Of(main Database, program string) Database {
 
 // Table describes a table of the target, or a partition of one.
 type Table struct {
-	// SQLName is the name as in [Change].
+	// SQLName is the name as in [outboxrow.Change].
 	SQLName string
 	// RootSQLName names the table that a partition belongs to, and otherwise the table itself. RootName is that name without
 	// its schema and without quotes. The remaining fields describe that table too.
@@ -145,6 +147,13 @@ type Table struct {
 	SQLByColumn map[string]string
 	// Key lists the columns of the primary key. Unique lists the columns that are part of any unique index.
 	Key, Unique []string
-	// Flags lists the columns that stand for a truth value, although a [Change] has them as the number 0 or 1.
+	// Flags lists the columns that stand for a truth value, although a [outboxrow.Change] has them as the number 0 or 1.
 	Flags []string
+}
+
+// Definition describes the table, or the one that the partition belongs to, for [outboxrow.Change.In].
+func (t Table) Definition() *outboxrow.Table {
+	return &outboxrow.Table{
+		Name: strings.TrimPrefix(t.RootSQLName, "public."), BareName: t.RootName, SQLByColumn: t.SQLByColumn, Key: t.Key, Unique: t.Unique, Flags: t.Flags,
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
 	"github.com/outboxtest/outboxtest/properties"
@@ -50,7 +51,7 @@ func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
 }
 
 // readWithValues also returns the changes of each transaction with their values.
-func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, printed [][]printedChange, _ error) {
+func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, printed [][]outboxrow.Change, _ error) {
 	if !c.IsAvailable {
 		return nil, nil, nil
 	}
@@ -67,16 +68,17 @@ func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, 
 	list := make([]properties.Commit, 0, len(decoded))
 	for _, tx := range decoded {
 		commit := properties.Commit{Position: uint64(tx.Position), At: c.Recorder.TimeSinceTrialStart(tx.CommittedAt)}
-		changes := make([]printedChange, 0, len(tx.Changes))
-		for _, change := range tx.Changes {
-			row := properties.Changed{Table: history.TableIn(tx.Owner, change.Table), Database: tx.Owner, Kind: strings.ToLower(string(change.Kind)), Orders: c.Recorder.OrdersIn(change.RowText), Consumer: consumerNameInRow(change.RowText, c.Consumers)}
+		changes := make([]outboxrow.Change, 0, len(tx.Changes))
+		for _, row := range tx.Changes {
+			row.Table, row.Database = history.TableIn(tx.Owner, row.Table), tx.Owner
+			row.Orders, row.Consumer = c.Recorder.OrdersIn(row.Text), consumerNameInRow(row.Text, c.Consumers)
 			if slices.Contains(partitions, row.Table) {
 				row.Table = c.OrderTable
 			}
 			if c.Names != nil && row.Table == c.OrderTable {
-				c.Names.addOrderOfChange(&row, change.RowText, commit)
+				c.Names.addOrderOfChange(&row, commit)
 			}
-			changes = append(changes, printedChange{row, change.RowText})
+			changes = append(changes, row)
 		}
 		commit.Rows, commit.Others = splitChanges(changes)
 		list, printed = append(list, commit), append(printed, changes)
@@ -85,15 +87,15 @@ func (c *CommitLog) readWithValues(ctx context.Context) (_ []properties.Commit, 
 }
 
 // splitChanges returns the values of [history.Commit.Rows] and [history.Commit.Others].
-func splitChanges(changes []printedChange) (named, others []history.Changed) {
+func splitChanges(changes []outboxrow.Change) (named, others []history.Changed) {
 	for _, row := range changes {
 		switch {
 		case len(row.Orders) > 0:
-			named = append(named, row.Changed)
+			named = append(named, row.Summary)
 		case !slices.ContainsFunc(others, func(r history.Changed) bool {
 			return r.Table == row.Table && r.Kind == row.Kind && r.Consumer == row.Consumer
 		}):
-			others = append(others, row.Changed)
+			others = append(others, row.Summary)
 		}
 	}
 	return named, others
@@ -118,7 +120,7 @@ func (c *CommitLog) Record(ctx context.Context, ledgers *Reader) (err error) {
 	} else if err := c.DB.FlushCommits(ctx); err != nil {
 		return err
 	}
-	var printed [][]printedChange
+	var printed [][]outboxrow.Change
 	if reading.Commits, printed, err = c.readWithValues(ctx); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 // minIDLength is the length from which a value is not equal to another by chance.
@@ -24,7 +25,7 @@ var (
 
 // findUnequalCopies returns the events whose id only names their order, and whose messages differ. The manifest's id
 // then hides whether the publisher has kept the event's own id. The transactions are those of commits, with their values.
-func findUnequalCopies(events []storedEvent, orderTable string, commits []history.Commit, transactions [][]printedChange) (list []history.UnequalCopies) {
+func findUnequalCopies(events []storedEvent, orderTable string, commits []history.Commit, transactions [][]outboxrow.Change) (list []history.UnequalCopies) {
 	type identity struct{ order, eventID string }
 	copiesByEvent := map[identity][]storedEvent{}
 	var duplicated []identity
@@ -77,7 +78,7 @@ type storedValues struct {
 	orderByKey map[string]string
 }
 
-func indexStoredValues(orderTable string, commits []history.Commit, transactions [][]printedChange) storedValues {
+func indexStoredValues(orderTable string, commits []history.Commit, transactions [][]outboxrow.Change) storedValues {
 	const maxIDLength = 100
 	s := storedValues{map[string][]history.StoredID{}, map[string]string{}}
 	for i, changes := range transactions {
@@ -85,7 +86,7 @@ func indexStoredValues(orderTable string, commits []history.Commit, transactions
 			if !change.Adds() {
 				continue
 			}
-			for n, c := range change.row() {
+			for n, c := range change.ParseRow() {
 				switch {
 				case len(c.Value) < minIDLength || len(c.Value) > maxIDLength || tracingColumnPattern.MatchString(c.Name):
 				case n == 0 && change.Table == orderTable && len(change.Orders) == 1:

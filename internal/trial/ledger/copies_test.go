@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/destination/broker"
 )
 
@@ -31,10 +32,10 @@ func TestTheIDsInWhichCopiesDifferAreFoundInRows(t *testing.T) {
 		}, "[[]]"},
 		"two events": {"o1", "id", func(id string) broker.Message { return inBody(id + " step " + id[:1]) }, "[[]]"},
 	} {
-		insert := func(table, text string, orders ...string) []printedChange {
-			return []printedChange{{history.Changed{Table: table, Kind: history.ChangeInsert, Orders: orders}, text}}
+		insert := func(table, text string, orders ...string) []outboxrow.Change {
+			return []outboxrow.Change{{Summary: history.Changed{Table: table, Kind: history.ChangeInsert, Orders: orders}, Text: text}}
 		}
-		transactions := [][]printedChange{insert("orders", "id[uuid]:'"+orderKey+"'", "o1")}
+		transactions := [][]outboxrow.Change{insert("orders", "id[uuid]:'"+orderKey+"'", "o1")}
 		var events []storedEvent
 		for _, id := range []string{first, second} {
 			m := c.message(id)

@@ -232,7 +232,7 @@ func (c *CommitLog) readFor(ctx context.Context, consumer *ConsumerFootprint) (d
 
 // readTablesOf asks the catalog only if a commit has changed a table that is not known yet.
 func (c *ConsumerFootprint) readTablesOf(ctx context.Context, commits []database.Commit) (err error) {
-	isNew := func(change database.Change) bool {
+	isNew := func(change outboxrow.Change) bool {
 		return change.SQLName != "" && !slices.ContainsFunc(c.tables, func(t database.Table) bool { return t.SQLName == change.SQLName })
 	}
 	if slices.ContainsFunc(commits, func(tx database.Commit) bool { return slices.ContainsFunc(tx.Changes, isNew) }) || c.tables == nil {
@@ -243,7 +243,7 @@ func (c *ConsumerFootprint) readTablesOf(ctx context.Context, commits []database
 
 // mayBeUnmatchedEffect reports whether it matters who has made a commit. Finding that out takes a pass over the history.
 func (c *ConsumerFootprint) mayBeUnmatchedEffect(commit footprint.Commit) bool {
-	return !commit.IsOwn && slices.ContainsFunc(commit.Changes, func(change footprint.Change) bool { return c.Footprint.Names(change.Table.Name) })
+	return !commit.IsOwn && slices.ContainsFunc(commit.Changes, func(change outboxrow.Change) bool { return c.Footprint.Names(change.Table) })
 }
 
 // findOwnCommits says which commits are the program's. The reply that shows this may come after a reading.
@@ -265,7 +265,7 @@ func (c *CommitLog) MatchToExchanges(v *history.View, decoded []database.Commit)
 	for i, tx := range decoded {
 		commits[i].At = c.Recorder.TimeSinceTrialStart(tx.CommittedAt)
 		for _, change := range tx.Changes {
-			commits[i].Others = append(commits[i].Others, history.Changed{Table: history.TableIn(tx.Owner, change.Table), Database: tx.Owner, Kind: strings.ToLower(string(change.Kind))})
+			commits[i].Others = append(commits[i].Others, history.Changed{Table: history.TableIn(tx.Owner, change.Table), Database: tx.Owner, Kind: change.Kind})
 		}
 	}
 	return v.MatchCommitsToExchanges(commits)
@@ -284,11 +284,11 @@ func (c *ConsumerFootprint) checkTables(tables []database.Table) error {
 	return nil
 }
 
-func parseChanges(changes []database.Change, tables []database.Table) (parsed []footprint.Change) {
+func parseChanges(changes []outboxrow.Change, tables []database.Table) (parsed []outboxrow.Change) {
 	for _, c := range changes {
-		if i := slices.IndexFunc(tables, func(t database.Table) bool { return t.SQLName == c.SQLName }); i >= 0 && c.Kind != database.Truncate {
-			table := footprint.Table{Name: tables[i].RootName, Key: tables[i].Key, Unique: tables[i].Unique}
-			parsed = append(parsed, footprint.Change{Table: table, Kind: strings.ToLower(string(c.Kind)), Row: outboxrow.Parse(manifest.ShortenPadding(c.RowText))})
+		if i := slices.IndexFunc(tables, func(t database.Table) bool { return t.SQLName == c.SQLName }); i >= 0 && c.Kind != outboxrow.Truncate {
+			c.Text = manifest.ShortenPadding(c.Text)
+			parsed = append(parsed, c.In(tables[i].Definition()))
 		}
 	}
 	return parsed

@@ -67,7 +67,7 @@ func (o *Operations) isAmbiguous(key eventKey) bool {
 
 // tokenOfEvent returns the token of the call that an event belongs to, and always the same for one event. The rows that
 // the calls have added decide between several candidates. They may be nil.
-func (o *Operations) tokenOfEvent(key eventKey, rowsByCall map[string][]printedChange) string {
+func (o *Operations) tokenOfEvent(key eventKey, rowsByCall map[string][]outboxrow.Change) string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.callsByOrder[key.order]) == 0 || o.tokenByEvent[key] != "" {
@@ -75,12 +75,12 @@ func (o *Operations) tokenOfEvent(key eventKey, rowsByCall map[string][]printedC
 	}
 	candidates := append(o.candidatesFor(key), o.ownerOfExtraEvent(key))
 	writer := slices.IndexFunc(candidates, func(c *operationCall) bool {
-		return slices.ContainsFunc(rowsByCall[c.token], func(row printedChange) bool { return o.mayBeOutboxRow(c, row) && row.holdsEventID(key.id) })
+		return slices.ContainsFunc(rowsByCall[c.token], func(row outboxrow.Change) bool { return o.mayBeOutboxRow(c, row) && holdsEventID(row, key.id) })
 	})
 	owner := candidates[max(0, writer)]
 	// A query does not show which of two copies has committed, so the one that wrote nothing may have got the credit.
 	if first := candidates[0]; owner.Name == first.Name && first.isCommitted &&
-		!slices.ContainsFunc(rowsByCall[first.token], func(row printedChange) bool { return o.mayBeOutboxRow(first, row) }) {
+		!slices.ContainsFunc(rowsByCall[first.token], func(row outboxrow.Change) bool { return o.mayBeOutboxRow(first, row) }) {
 		owner = first
 	}
 	owner.eventIDs, o.tokenByEvent[key] = append(owner.eventIDs, key.id), owner.token
@@ -89,7 +89,7 @@ func (o *Operations) tokenOfEvent(key eventKey, rowsByCall map[string][]printedC
 }
 
 // mayBeOutboxRow reports whether a row that the call has changed may hold its event.
-func (o *Operations) mayBeOutboxRow(c *operationCall, row printedChange) bool {
+func (o *Operations) mayBeOutboxRow(c *operationCall, row outboxrow.Change) bool {
 	if len(o.learned.Outbox) == 0 || row.Kind == history.ChangeMessage {
 		return row.Adds() && !c.ReadsTable(row.Table)
 	}
@@ -104,12 +104,12 @@ func (o *Operations) mayBeOutboxRow(c *operationCall, row printedChange) bool {
 
 // holdsEventID reports whether the row has the id. A short id is part of too many other values, so it counts only as the
 // row's first column, which is usually its key.
-func (c printedChange) holdsEventID(id string) bool {
+func holdsEventID(c outboxrow.Change, id string) bool {
 	const minDistinctLength = 8
 	if len(id) >= minDistinctLength {
-		return strings.Contains(c.text, id)
+		return strings.Contains(c.Text, id)
 	}
-	row := c.row()
+	row := c.ParseRow()
 	return slices.ContainsFunc(row[:min(1, len(row))], func(column outboxrow.Column) bool { return column.Value == id })
 }
 
@@ -119,7 +119,7 @@ func (r *Reader) assignEvents(ctx context.Context) (err error) {
 	if r.Operations == nil {
 		return nil
 	}
-	var rowsByCall map[string][]printedChange
+	var rowsByCall map[string][]outboxrow.Change
 	for _, list := range [][]history.Message{r.LastSnapshot.BrokerLog, r.LastSnapshot.unroutableEvents} {
 		for i, m := range list {
 			if m.Order == "" || r.Operations.isToken(m.Order) {
@@ -161,7 +161,7 @@ func (r *Reader) findCallsWithoutEvent(ctx context.Context, committed []*operati
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, c := range committed {
-		c.hasNoEvent = len(rowsByCall[c.token]) > 0 && !slices.ContainsFunc(rowsByCall[c.token], func(row printedChange) bool { return o.mayBeOutboxRow(c, row) })
+		c.hasNoEvent = len(rowsByCall[c.token]) > 0 && !slices.ContainsFunc(rowsByCall[c.token], func(row outboxrow.Change) bool { return o.mayBeOutboxRow(c, row) })
 	}
 	return err
 }

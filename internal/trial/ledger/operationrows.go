@@ -11,6 +11,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -32,7 +33,7 @@ type rowAttribution struct {
 }
 
 // attributeRows sets [history.Commit.Call], and gives each row of a call the call's token in place of its order's.
-func (c *CommitLog) attributeRows(ctx context.Context, commits []history.Commit, printed [][]printedChange) error {
+func (c *CommitLog) attributeRows(ctx context.Context, commits []history.Commit, printed [][]outboxrow.Change) error {
 	if c.Operations == nil || !c.Operations.ChangesOrders {
 		return nil
 	}
@@ -59,7 +60,7 @@ func (c *CommitLog) attributeRows(ctx context.Context, commits []history.Commit,
 
 // ownerOf returns the call for which the app committed a transaction, or nil. That is the instance's last call on an
 // order that the transaction is about.
-func (a rowAttribution) ownerOf(tx history.Transaction, changes []printedChange) *operationCall {
+func (a rowAttribution) ownerOf(tx history.Transaction, changes []outboxrow.Change) *operationCall {
 	by := tx.CommittedBy
 	if !by.ArrivedFrom(faults.App) {
 		return nil
@@ -68,7 +69,7 @@ func (a rowAttribution) ownerOf(tx history.Transaction, changes []printedChange)
 	for _, call := range slices.Backward(a.view.Calls[:begun]) {
 		c := a.callByToken[call.Call.Order]
 		isOpen := c != nil && call.Call.Instance == by.Instance() && by.First.Seq < a.lastSeqOf(call)
-		if isOpen && slices.ContainsFunc(changes, func(row printedChange) bool { return a.isAbout(row, c) }) {
+		if isOpen && slices.ContainsFunc(changes, func(row outboxrow.Change) bool { return a.isAbout(row, c) }) {
 			return c
 		}
 	}
@@ -84,12 +85,12 @@ func (a rowAttribution) lastSeqOf(call *history.Event) int {
 }
 
 // isAbout reports whether a row names the call's order, or names no order and may be the call's.
-func (a rowAttribution) isAbout(row printedChange, c *operationCall) bool {
+func (a rowAttribution) isAbout(row outboxrow.Change, c *operationCall) bool {
 	if len(row.Orders) > 0 {
 		return slices.Contains(row.Orders, c.Order)
 	}
 	return c.ReadsTable(row.Table) || row.Adds() && (slices.Contains(a.learned.Outbox, row.Table) ||
-		slices.ContainsFunc(a.rowsByOrder[c.Order], func(order history.Row) bool { return order.ID != "" && containsValue(row.text, order.ID) }))
+		slices.ContainsFunc(a.rowsByOrder[c.Order], func(order history.Row) bool { return order.ID != "" && containsValue(row.Text, order.ID) }))
 }
 
 // containsValue reports whether the value stands in the text as a whole word.
@@ -98,9 +99,9 @@ func containsValue(text, value string) bool {
 }
 
 // attribute names the calls of one changed row. It reports whether the row is the work of the transaction's owner.
-func (a rowAttribution) attribute(row *printedChange, owner *operationCall) (isOwn bool) {
-	identity := row.identity(a.keysByTable)
-	if values := row.valuesWithoutTimes(); identity != "" {
+func (a rowAttribution) attribute(row *outboxrow.Change, owner *operationCall) (isOwn bool) {
+	identity := identityOf(*row, a.keysByTable)
+	if values := valuesWithoutTimes(*row); identity != "" {
 		row.IsSame, a.valuesByRow[identity] = row.Kind == history.ChangeUpdate && a.valuesByRow[identity] == values, values
 	}
 	isOfOwner := owner != nil && (len(row.Orders) == 0 || slices.Contains(row.Orders, owner.Order))
@@ -121,8 +122,8 @@ func (a rowAttribution) attribute(row *printedChange, owner *operationCall) (isO
 }
 
 // valuesWithoutTimes returns a text that changes with any column of the row, unless one time replaces another.
-func (c printedChange) valuesWithoutTimes() string {
-	row := c.row()
+func valuesWithoutTimes(c outboxrow.Change) string {
+	row := c.ParseRow()
 	for i, column := range row {
 		if strings.HasPrefix(column.Type, "timestamp") {
 			row[i].Value = ""
@@ -132,9 +133,9 @@ func (c printedChange) valuesWithoutTimes() string {
 }
 
 // tokenForForeignRow returns the call for a row that a consumer or a background task has written.
-func (a rowAttribution) tokenForForeignRow(row printedChange, order string) string {
+func (a rowAttribution) tokenForForeignRow(row outboxrow.Change, order string) string {
 	for _, c := range a.callsByOrder[order] {
-		if row.Adds() && slices.ContainsFunc(c.eventIDs, row.holdsEventID) {
+		if row.Adds() && slices.ContainsFunc(c.eventIDs, func(id string) bool { return holdsEventID(row, id) }) {
 			return c.token
 		}
 	}
@@ -142,9 +143,9 @@ func (a rowAttribution) tokenForForeignRow(row printedChange, order string) stri
 }
 
 // rowsByCall returns the rows that the app has changed for each call so far.
-func (c *CommitLog) rowsByCall(ctx context.Context) (map[string][]printedChange, error) {
+func (c *CommitLog) rowsByCall(ctx context.Context) (map[string][]outboxrow.Change, error) {
 	commits, printed, err := c.readWithValues(ctx)
-	rows := map[string][]printedChange{}
+	rows := map[string][]outboxrow.Change{}
 	for i, commit := range commits {
 		if commit.Call != "" {
 			rows[commit.Call] = append(rows[commit.Call], printed[i]...)
@@ -165,7 +166,7 @@ func (c *CommitLog) countCallsThatChanged(ctx context.Context, operation, table 
 	rowsByCall, err := c.rowsByCall(ctx)
 	counts := map[string]int{}
 	for token, rows := range rowsByCall {
-		hasChanged := slices.ContainsFunc(rows, func(row printedChange) bool { return slices.Contains(names, row.Table) && !row.IsSame })
+		hasChanged := slices.ContainsFunc(rows, func(row outboxrow.Change) bool { return slices.Contains(names, row.Table) && !row.IsSame })
 		if name, order := manifest.SplitToken(token); name == operation && hasChanged {
 			counts[order]++
 		}

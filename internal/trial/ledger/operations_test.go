@@ -4,23 +4,24 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // Two copies of one request race. The ledgers are read one after another, so an event may come before its commit is seen.
 func TestAnEventBelongsToTheCopyThatWroteIt(t *testing.T) {
 	const first, second, eventID = "note(o1)", "note#2(o1)", "0156efed-8274"
-	rowWith := func(id string) []printedChange {
-		return []printedChange{{Changed: history.Changed{Table: "outbox", Kind: history.ChangeInsert}, text: id}}
+	rowWith := func(id string) []outboxrow.Change {
+		return []outboxrow.Change{{Summary: history.Changed{Table: "outbox", Kind: history.ChangeInsert}, Text: id}}
 	}
 	for name, c := range map[string]struct {
 		isCommitSeenFirst bool
-		rowsByCall        map[string][]printedChange
+		rowsByCall        map[string][]outboxrow.Change
 		want              string
 	}{
-		"the event comes first":            {false, map[string][]printedChange{second: rowWith(eventID)}, second},
-		"both have written an event":       {true, map[string][]printedChange{first: rowWith("another-event"), second: rowWith(eventID)}, second},
-		"the idle copy has got the credit": {true, map[string][]printedChange{second: rowWith(eventID)}, first},
+		"the event comes first":            {false, map[string][]outboxrow.Change{second: rowWith(eventID)}, second},
+		"both have written an event":       {true, map[string][]outboxrow.Change{first: rowWith("another-event"), second: rowWith(eventID)}, second},
+		"the idle copy has got the credit": {true, map[string][]outboxrow.Change{second: rowWith(eventID)}, first},
 	} {
 		m := manifest.Manifest{Operations: map[string]manifest.Operation{"note": {Committed: "SELECT ref FROM notes", Events: []string{"Noted"}}}}
 		o := NewOperations(m, []string{"note"}, history.Learned{Outbox: []string{"outbox"}, EventsByOperation: map[string][]string{"place": {"Placed"}}})
@@ -54,7 +55,7 @@ func TestAChangeOfABusinessRowIsNoEventBesideAnOutbox(t *testing.T) {
 	} {
 		m := manifest.Manifest{Committed: "SELECT ref FROM orders", Operations: map[string]manifest.Operation{"void": {Committed: "SELECT ref FROM payments WHERE void"}}}
 		o := NewOperations(m, []string{"void"}, history.Learned{Outbox: c.outbox})
-		row := printedChange{Changed: history.Changed{Table: c.table, Kind: c.kind}}
+		row := outboxrow.Change{Summary: history.Changed{Table: c.table, Kind: c.kind}}
 		if got := o.mayBeOutboxRow(o.add("void(o1)", "void", "o1"), row); got != c.want {
 			t.Errorf("%s %s with the outbox %q: got %t", c.kind, c.table, c.outbox, got)
 		}

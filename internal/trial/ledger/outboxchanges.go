@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/trial/notes"
 )
@@ -16,7 +17,7 @@ func (c *CommitLog) noteOutboxChanges(ctx context.Context, rows outboxRows, view
 		return nil
 	}
 	written := rows.writtenWithOrder[view.Calls[0].Call.Order]
-	if len(written) == 0 || slices.ContainsFunc(written, func(other printedChange) bool { return other.Table != written[0].Table }) {
+	if len(written) == 0 || slices.ContainsFunc(written, func(other outboxrow.Change) bool { return other.Table != written[0].Table }) {
 		return nil
 	}
 	tables, err := c.DB.Tables(ctx)
@@ -26,11 +27,8 @@ func (c *CommitLog) noteOutboxChanges(ctx context.Context, rows outboxRows, view
 	if err != nil || len(tables) != 1 {
 		return err
 	}
-	all := slices.DeleteFunc(slices.Concat(rows.transactions...), func(other printedChange) bool { return other.Table != written[0].Table })
-	seen := notes.OutboxChanges{Table: tables[0]}
-	for _, change := range all[max(0, slices.IndexFunc(all, func(other printedChange) bool { return other.text == written[0].text })):] {
-		seen.Changes = append(seen.Changes, database.Change{Kind: database.ChangeKind(strings.ToUpper(change.Kind)), RowText: change.text})
-	}
-	collector.SetOutboxChanges(seen)
+	all := slices.DeleteFunc(slices.Concat(rows.transactions...), func(other outboxrow.Change) bool { return other.Table != written[0].Table })
+	first := max(0, slices.IndexFunc(all, func(other outboxrow.Change) bool { return other.Text == written[0].Text }))
+	collector.SetOutboxChanges(notes.OutboxChanges{Table: tables[0], Changes: all[first:]})
 	return nil
 }

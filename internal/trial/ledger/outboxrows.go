@@ -16,19 +16,6 @@ import (
 // maxMismatches limits the mismatches of one history. A relay that alters one event usually alters all.
 const maxMismatches = 20
 
-// printedChange is a changed row with its values, which the history does not keep.
-type printedChange struct {
-	history.Changed
-	text string
-}
-
-func (c printedChange) row() outboxrow.Row {
-	if c.Kind == history.ChangeMessage {
-		return outboxrow.ParseMessage(c.text)
-	}
-	return outboxrow.Parse(c.text)
-}
-
 // storedEvent is an event of the broker's log with the body and the headers of its message.
 type storedEvent struct {
 	history.Message
@@ -42,25 +29,25 @@ type storedEvent struct {
 
 // outboxRows holds the changes to the outbox's tables, in the order of the commits.
 type outboxRows struct {
-	transactions [][]printedChange
+	transactions [][]outboxrow.Change
 	// writtenWithOrder holds, for each order, the rows that the order's own commit added to the outbox.
-	writtenWithOrder map[string][]printedChange
+	writtenWithOrder map[string][]outboxrow.Change
 	// isOrdersTable means that there is no outbox table, and that the events are made from the orders' own rows.
 	isOrdersTable bool
 }
 
 // findOutboxRows takes from the transactions the changes to the outbox.
-func findOutboxRows(transactions [][]printedChange, view *history.View, pendingQuery string) outboxRows {
+func findOutboxRows(transactions [][]outboxrow.Change, view *history.View, pendingQuery string) outboxRows {
 	added := rowsAddedWithOrders(transactions)
-	sampleByTable := map[string]printedChange{}
+	sampleByTable := map[string]outboxrow.Change{}
 	for _, call := range view.Calls {
 		for _, c := range added[call.Call.Order] {
 			sampleByTable[c.Table] = c
 		}
 	}
-	hints := eventpath.Hints{PendingQuery: pendingQuery, HoldsDocuments: func(table string) bool { return sampleByTable[table].row().HasDocument() }}
+	hints := eventpath.Hints{PendingQuery: pendingQuery, HoldsDocuments: func(table string) bool { return sampleByTable[table].ParseRow().HasDocument() }}
 	tables := eventpath.OutboxOf(view, hints).Among(slices.Collect(maps.Keys(sampleByTable)))
-	isForeign := func(c printedChange) bool { return !slices.Contains(tables, c.Table) }
+	isForeign := func(c outboxrow.Change) bool { return !slices.Contains(tables, c.Table) }
 	for order := range added {
 		added[order] = slices.DeleteFunc(added[order], isForeign)
 	}
@@ -72,8 +59,8 @@ func findOutboxRows(transactions [][]printedChange, view *history.View, pendingQ
 
 // rowsAddedWithOrders returns the rows of each order's first commit. A row that names no order belongs to the order only if
 // the commit has no other.
-func rowsAddedWithOrders(transactions [][]printedChange) map[string][]printedChange {
-	added := map[string][]printedChange{}
+func rowsAddedWithOrders(transactions [][]outboxrow.Change) map[string][]outboxrow.Change {
+	added := map[string][]outboxrow.Change{}
 	for _, changes := range transactions {
 		named := map[string]bool{}
 		for _, c := range changes {
@@ -142,7 +129,7 @@ func (o outboxRows) compareWith(events []storedEvent, hasSchema bool, view *hist
 		}
 		rows := make([]outboxrow.Row, len(versions))
 		for i, c := range versions {
-			rows[i] = c.row()
+			rows[i] = c.ParseRow()
 		}
 		// A later event of the order may come from a row that does not name the order. And code that makes an event from
 		// the order's own row is free to convert its values.
@@ -180,10 +167,10 @@ func firstOfEachMessage(events []storedEvent) (first []storedEvent) {
 
 // versionsByOrder returns the rows that were written with each order, and then all later rows that name it. A trigger or
 // the relay may change a row before it is published.
-func (o outboxRows) versionsByOrder() map[string][]printedChange {
-	versions := map[string][]printedChange{}
+func (o outboxRows) versionsByOrder() map[string][]outboxrow.Change {
+	versions := map[string][]outboxrow.Change{}
 	for order, rows := range o.writtenWithOrder {
-		versions[order] = slices.DeleteFunc(slices.Clone(rows), func(c printedChange) bool { return len(c.Orders) > 0 })
+		versions[order] = slices.DeleteFunc(slices.Clone(rows), func(c outboxrow.Change) bool { return len(c.Orders) > 0 })
 	}
 	const maxVersions = 50 // a relay may update a row at each of its attempts
 	for _, changes := range o.transactions {

@@ -43,7 +43,7 @@ func (o outboxRows) ends(view *history.View) (ends []history.RowEnd) {
 		if c.Kind != history.ChangeUpdate && c.Kind != history.ChangeDelete {
 			continue
 		}
-		version := c.row()
+		version := c.ParseRow()
 		if len(version) == 0 {
 			continue
 		}
@@ -76,8 +76,8 @@ func (o outboxRows) rowsToFollow(view *history.View) (rows []*followedRow) {
 			ordinary++
 		}
 		// Of several rows, the one that names the order is most likely to hold its event.
-		c := written[max(0, slices.IndexFunc(written, func(c printedChange) bool { return len(c.Orders) > 0 }))]
-		rows = append(rows, &followedRow{order: order, table: c.Table, written: c.row()})
+		c := written[max(0, slices.IndexFunc(written, func(c outboxrow.Change) bool { return len(c.Orders) > 0 }))]
+		rows = append(rows, &followedRow{order: order, table: c.Table, written: c.ParseRow()})
 	}
 	return rows
 }

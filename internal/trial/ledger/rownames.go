@@ -96,8 +96,8 @@ func (r *Reader) nameRows(ctx context.Context, rows Rows) (Rows, error) {
 }
 
 // addOrderOfChange adds its order to a change of the orders table.
-func (n *RowNames) addOrderOfChange(change *properties.Changed, rowText string, commit properties.Commit) {
-	row := outboxrow.Parse(rowText)
+func (n *RowNames) addOrderOfChange(change *outboxrow.Change, commit properties.Commit) {
+	row := change.ParseRow()
 	at := slices.IndexFunc(row, func(c outboxrow.Column) bool { return c.Name == n.idColumn && !c.IsNull })
 	if at < 0 || len(change.Orders) > 0 {
 		return

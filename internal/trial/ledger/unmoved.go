@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 )
 
-// RowFilter reports whether a changed row, whose values are in text, may keep a missing event or effect back.
-type RowFilter func(row history.Changed, text string) bool
+// RowFilter reports whether a changed row may keep a missing event or effect back.
+type RowFilter func(outboxrow.Change) bool
 
 // FindUnmovedTimes returns the times that the target has written to the rows that match, and that a time probe has left
 // as they were. It must be called after the probe. It finds nothing if the log is not available.
@@ -56,7 +57,7 @@ type timeWrite struct {
 }
 
 // findTimeWrites leaves out the times that were written with an order before, because an update prints the whole row.
-func findTimeWrites(printed [][]printedChange, matches RowFilter, now time.Time) (writes []timeWrite) {
+func findTimeWrites(printed [][]outboxrow.Change, matches RowFilter, now time.Time) (writes []timeWrite) {
 	isOrderKnown, isTimeKnown := map[string]bool{}, map[time.Time]bool{}
 	for _, changes := range printed {
 		isWithOrder, written := false, []time.Time(nil)
@@ -66,8 +67,8 @@ func findTimeWrites(printed [][]printedChange, matches RowFilter, now time.Time)
 			}
 		}
 		for _, change := range changes {
-			times := slices.DeleteFunc(database.TimesIn(change.text, now), func(at time.Time) bool { return isTimeKnown[at] })
-			if len(times) > 0 && matches(change.Changed, change.text) {
+			times := slices.DeleteFunc(database.TimesIn(change.Text, now), func(at time.Time) bool { return isTimeKnown[at] })
+			if len(times) > 0 && matches(change) {
 				writes = append(writes, timeWrite{change.Table, times, isWithOrder})
 			}
 			written = append(written, times...)

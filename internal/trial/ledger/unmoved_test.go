@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 )
 
@@ -26,11 +27,11 @@ func TestWhichUnmovedTimesMayKeepAnEventBack(t *testing.T) {
 		"the time of the order":     {past, past, "o1", "[]"},
 		"a note beside a schedule":  {"", past + " " + moved, "o1", "[]"},
 	} {
-		change := func(order, text string) []printedChange {
-			return []printedChange{{history.Changed{Table: "outbox", Orders: []string{order}}, text}}
+		change := func(order, text string) []outboxrow.Change {
+			return []outboxrow.Change{{Summary: history.Changed{Table: "outbox", Orders: []string{order}}, Text: text}}
 		}
-		printed := [][]printedChange{change("o1", c.inserted), change("o2", ""), change(c.updatedOrder, c.updated)}
-		writes := findTimeWrites(printed, func(row history.Changed, _ string) bool { return row.Orders[0] == "o1" }, now)
+		printed := [][]outboxrow.Change{change("o1", c.inserted), change("o2", ""), change(c.updatedOrder, c.updated)}
+		writes := findTimeWrites(printed, func(row outboxrow.Change) bool { return row.Orders[0] == "o1" }, now)
 		if got := fmt.Sprint(unmovedTimes(writes, stored, now)); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 func hasUnnamedChange(commits []history.Commit) bool {
@@ -18,22 +19,22 @@ func changesOldRow(r history.Changed) bool {
 
 // attributeUpdates sets [history.Changed.AddedWith]. Many outbox rows hold only the id of the order's row, and not the
 // order's token, and a deleted row has nothing but its key. Only the primary key then shows whose row the relay has marked.
-func attributeUpdates(commits []history.Commit, printed [][]printedChange, keysByTable map[string][]string) {
+func attributeUpdates(commits []history.Commit, printed [][]outboxrow.Change, keysByTable map[string][]string) {
 	orderByRow := map[string]string{}
 	for order, rows := range rowsAddedWithOrders(printed) {
 		for _, c := range rows {
-			orderByRow[c.identity(keysByTable)] = order
+			orderByRow[identityOf(c, keysByTable)] = order
 		}
 	}
 	type tableAndKind struct{ table, kind string }
 	for i, changes := range printed {
 		orders := map[tableAndKind][]string{}
 		for _, c := range changes {
-			switch id := c.identity(keysByTable); {
+			switch id := identityOf(c, keysByTable); {
 			case id == "":
 			case len(c.Orders) == 1: // a later transaction may add the outbox row
 				orderByRow[id] = c.Orders[0]
-			case len(c.Orders) == 0 && changesOldRow(c.Changed) && orderByRow[id] != "":
+			case len(c.Orders) == 0 && changesOldRow(c.Summary) && orderByRow[id] != "":
 				orders[tableAndKind{c.Table, c.Kind}] = append(orders[tableAndKind{c.Table, c.Kind}], orderByRow[id])
 			}
 		}
@@ -43,7 +44,7 @@ func attributeUpdates(commits []history.Commit, printed [][]printedChange, keysB
 	}
 }
 
-// identity returns a text that is the same for all versions of a row, or "" if its table has no primary key.
-func (c printedChange) identity(keysByTable map[string][]string) string {
-	return c.row().Identity(c.Table, keysByTable[c.Table], nil)
+// identityOf returns a text that is the same for all versions of a row, or "" if its table has no primary key.
+func identityOf(c outboxrow.Change, keysByTable map[string][]string) string {
+	return c.ParseRow().Identity(c.Table, keysByTable[c.Table], nil)
 }

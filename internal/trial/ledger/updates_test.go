@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 func TestAnUpdateBelongsToTheOrderThatAddedItsRow(t *testing.T) {
-	placed := func(order, id string) []printedChange {
-		return []printedChange{
-			{history.Changed{Table: "orders", Kind: history.ChangeInsert, Orders: []string{order}}, "id[integer]:" + id},
-			{history.Changed{Table: "outbox", Kind: history.ChangeInsert}, "sent[boolean]:false id[integer]:" + id},
+	placed := func(order, id string) []outboxrow.Change {
+		return []outboxrow.Change{
+			{Summary: history.Changed{Table: "orders", Kind: history.ChangeInsert, Orders: []string{order}}, Text: "id[integer]:" + id},
+			{Summary: history.Changed{Table: "outbox", Kind: history.ChangeInsert}, Text: "sent[boolean]:false id[integer]:" + id},
 		}
 	}
 	for name, c := range map[string]struct {
@@ -24,7 +25,7 @@ func TestAnUpdateBelongsToTheOrderThatAddedItsRow(t *testing.T) {
 	} {
 		update := history.Changed{Table: "outbox", Kind: history.ChangeUpdate}
 		commits := []history.Commit{{}, {}, {Others: []history.Changed{update}}}
-		printed := [][]printedChange{placed("o1", "1"), placed("o2", "2"), {{update, "sent[boolean]:true id[integer]:" + c.id}}}
+		printed := [][]outboxrow.Change{placed("o1", "1"), placed("o2", "2"), {{Summary: update, Text: "sent[boolean]:true id[integer]:" + c.id}}}
 		attributeUpdates(commits, printed, map[string][]string{"outbox": c.key})
 		if got := commits[2].Others[0].AddedWith; !slices.Equal(got, c.want) {
 			t.Errorf("%s: the update belongs to %q, want %q", name, got, c.want)

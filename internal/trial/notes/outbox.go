@@ -1,11 +1,14 @@
 package notes
 
-import "github.com/outboxtest/outboxtest/internal/servers/database"
+import (
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
+	"github.com/outboxtest/outboxtest/internal/servers/database"
+)
 
 // OutboxChanges are the changes to the outbox's table, beginning with the insert of the first order's row.
 type OutboxChanges struct {
 	Table   database.Table
-	Changes []database.Change
+	Changes []outboxrow.Change
 }
 
 // SetOutboxChanges notes what has happened to the outbox.

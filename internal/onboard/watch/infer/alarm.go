@@ -19,7 +19,7 @@ var (
 // AlarmForRow returns the manifest's key alarm for one outbox row, from its insert and its later changes. The manifest's own pending
 // query is only the second choice, because it may overlook claimed and dead rows. The result is "" if no alarm can be proposed.
 func AlarmForRow(changes []Change, pendingQuery string) string {
-	if len(changes) == 0 || changes[0].Kind != Insert {
+	if len(changes) == 0 || changes[0].Kind != outboxrow.Insert {
 		return ""
 	}
 	s := Seen{Changes: changes}
@@ -33,7 +33,7 @@ func AlarmForRow(changes []Change, pendingQuery string) string {
 // The spelling of the interval is valid in both dialects.
 func (s Seen) alarm(rows []Change, pendingQuery string) string {
 	match := pendingQueryPattern.FindStringSubmatch(pendingQuery)
-	if len(rows) == 0 || match == nil || match[1] != rows[0].Table.Name {
+	if len(rows) == 0 || match == nil || match[1] != rows[0].Definition.Name {
 		return ""
 	}
 	versions := s.versionsOf(rows[0])
@@ -44,7 +44,7 @@ func (s Seen) alarm(rows []Change, pendingQuery string) string {
 	if !ok {
 		return ""
 	}
-	condition := rows[0].Table.sql(created.Name) + " < now() - interval '5' minute"
+	condition := rows[0].Definition.SQL(created.Name) + " < now() - interval '5' minute"
 	if unsent := match[2]; orPattern.MatchString(unsent) {
 		condition = "(" + unsent + ") AND " + condition
 	} else if unsent != "" {

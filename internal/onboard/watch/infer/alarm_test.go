@@ -27,13 +27,13 @@ func TestTheProposedAlarmSeesEveryUnsentRow(t *testing.T) {
 		table := &Table{Name: "outbox", Key: []string{"id"}}
 		var changes []Change
 		for i, text := range c.versions {
-			kind := Update
+			kind := outboxrow.Update
 			if i == 0 {
-				kind = Insert
+				kind = outboxrow.Insert
 			} else if text == "" {
-				kind = Delete
+				kind = outboxrow.Delete
 			}
-			changes = append(changes, Change{Table: table, Kind: kind, Row: outboxrow.Parse(strings.TrimSpace("id[bigint]:1 " + text)), Transaction: i})
+			changes = append(changes, changeOf(kind, table, strings.TrimSpace("id[bigint]:1 "+text), outboxrow.Origin{Transaction: i}))
 		}
 		want := `alarm: {sql: "SELECT 1 FROM outbox WHERE ` + c.want + `", within: 10m}`
 		if got := AlarmForRow(changes, c.pending); (got == "") != (c.want == "") || got != "" && got != want {

@@ -33,7 +33,7 @@ func (s Seen) isReadable(m Message, rows OrderRows, n naming, idRule string) boo
 	value := find(n.field.Rule, m)
 	// The rows of the earlier requests, with which the request was worked out, are orders too.
 	named := s.inserts(func(c Change) bool {
-		return c.Table == rows.Table && (valueOf(c.Row, n.column) == value || valueOf(c.Row, rows.Column) == value)
+		return c.Definition == rows.Table && (valueOf(c.Row, n.column) == value || valueOf(c.Row, rows.Column) == value)
 	})
 	return (len(named) > 0 || s.orderNamedBy(rows, n.column, value) >= 0) && find(idRule, m) != ""
 }

@@ -25,7 +25,7 @@ func (s Seen) Creator(steps []Step) (index int, isSure bool) {
 	for n := steps[0].FirstMessage; n < len(s.Messages); n++ {
 		fields := fieldrule.List(s.Messages[n])
 		isNamed := func(c Change) bool {
-			return slices.ContainsFunc(c.Table.Unique, func(column string) bool {
+			return slices.ContainsFunc(c.Definition.Unique, func(column string) bool {
 				return slices.ContainsFunc(fields, func(f fieldrule.Field) bool { return f.Value == valueOf(c.Row, column) })
 			})
 		}
@@ -47,15 +47,15 @@ func (s Seen) addedIn(steps []Step, index int) []Change {
 	if index+1 < len(steps) {
 		end = steps[index+1].Start
 	}
-	return keep(s.Changes[steps[index].Start:end], func(c Change) bool { return c.Kind == Insert && !c.IsByConsumer })
+	return keep(s.Changes[steps[index].Start:end], func(c Change) bool { return c.Kind == outboxrow.Insert && !c.IsByConsumer })
 }
 
 // TablesFilledBefore returns the value for [Seen.StepTables], if the step with that index creates the order.
 func (s Seen) TablesFilledBefore(steps []Step, index int) (names []string) {
 	for i := range index {
 		for _, c := range s.addedIn(steps, i) {
-			if !slices.ContainsFunc(s.addedIn(steps, index), func(own Change) bool { return own.Table == c.Table }) {
-				names = append(names, c.Table.Name)
+			if !slices.ContainsFunc(s.addedIn(steps, index), func(own Change) bool { return own.Definition == c.Definition }) {
+				names = append(names, c.Definition.Name)
 			}
 		}
 	}
@@ -64,14 +64,14 @@ func (s Seen) TablesFilledBefore(steps []Step, index int) (names []string) {
 
 func holdsEvent(c Change) bool {
 	hasPayload := c.Row.HasDocument() || slices.ContainsFunc(c.Row, func(column outboxrow.Column) bool { return column.Type == "bytea" })
-	return outboxNamePattern.MatchString(c.Table.Name) || c.Table.IsPolled && hasPayload
+	return outboxNamePattern.MatchString(c.Definition.Name) || c.Definition.IsPolled && hasPayload
 }
 
 // TablesOf returns the tables besides the outbox to which a request has added rows, and all that it has changed.
 func (s Seen) TablesOf(step Step) (addedTo, changed []string) {
 	for _, c := range keep(s.Changes[step.Start:], func(c Change) bool { return !holdsEvent(c) && !c.IsByConsumer }) {
-		if changed = append(changed, c.Table.Name); c.Kind == Insert {
-			addedTo = append(addedTo, c.Table.Name)
+		if changed = append(changed, c.Definition.Name); c.Kind == outboxrow.Insert {
+			addedTo = append(addedTo, c.Definition.Name)
 		}
 	}
 	return addedTo, changed

@@ -14,15 +14,15 @@ import (
 func (s Seen) pendingBehindCursor(o OrderRows) Key {
 	newest := o.rows[len(o.rows)-1]
 	for _, entry := range s.inserts(func(c Change) bool { return c.Transaction == newest.Transaction }) {
-		for _, position := range keep(entry.Row, func(c outboxrow.Column) bool { return isPosition(entry.Table, c) }) {
+		for _, position := range keep(entry.Row, func(c outboxrow.Column) bool { return isPosition(entry.Definition, c) }) {
 			cursor, column, ok := s.findCursor(entry, position.Value)
 			if !ok {
 				continue
 			}
-			saved := fmt.Sprintf("SELECT coalesce(max(%s), 0) FROM %s%s", cursor.Table.sql(column), cursor.Table.Name, whereKeyOf(cursor, column))
+			saved := fmt.Sprintf("SELECT coalesce(max(%s), 0) FROM %s%s", cursor.Definition.SQL(column), cursor.Definition.Name, whereKeyOf(cursor, column))
 			return Key{
-				fmt.Sprintf("SELECT count(*) FROM %s WHERE %s > (%s)", entry.Table.Name, entry.Table.sql(position.Name), saved),
-				fmt.Sprintf("Each order added a row to %s. When its event was out, the row's %s was saved in %s.", entry.Table.Name, position.Name, cursor.Table.Name),
+				fmt.Sprintf("SELECT count(*) FROM %s WHERE %s > (%s)", entry.Definition.Name, entry.Definition.SQL(position.Name), saved),
+				fmt.Sprintf("Each order added a row to %s. When its event was out, the row's %s was saved in %s.", entry.Definition.Name, position.Name, cursor.Definition.Name),
 			}
 		}
 	}
@@ -36,16 +36,18 @@ func isPosition(t *Table, c outboxrow.Column) bool {
 // findCursor returns the update that saves the entry's position after a publish, in a row that had another position before.
 // A log may have other readers. If one of them is slow enough to look like the publisher, there is no result.
 func (s Seen) findCursor(entry Change, position string) (cursor Change, column string, ok bool) {
-	for _, c := range keep(s.Changes, func(c Change) bool { return c.Kind == Update && c.Table != entry.Table && !c.IsByConsumer }) {
+	for _, c := range keep(s.Changes, func(c Change) bool {
+		return c.Kind == outboxrow.Update && c.Definition != entry.Definition && !c.IsByConsumer
+	}) {
 		i := slices.IndexFunc(c.Row, func(saved outboxrow.Column) bool {
 			return saved.Value == position && strings.Contains(saved.Type, "int")
 		})
 		if i < 0 || slices.ContainsFunc(s.Changes, func(other Change) bool {
-			return other.Table == c.Table && other.EarlierPublishes <= entry.EarlierPublishes && valueOf(other.Row, c.Row[i].Name) == position
+			return other.Definition == c.Definition && other.EarlierPublishes <= entry.EarlierPublishes && valueOf(other.Row, c.Row[i].Name) == position
 		}) {
 			continue
 		}
-		if ok && c.Table != cursor.Table {
+		if ok && c.Definition != cursor.Definition {
 			return Change{}, "", false
 		}
 		cursor, column, ok = c, c.Row[i].Name, true
@@ -58,8 +60,8 @@ func (s Seen) findCursor(entry Change, position string) (cursor Change, column s
 func whereKeyOf(cursor Change, positionColumn string) string {
 	var conditions []string
 	for _, c := range cursor.Row {
-		if slices.Contains(cursor.Table.Key, c.Name) && c.Name != positionColumn && namePattern.MatchString(c.Value) {
-			conditions = append(conditions, fmt.Sprintf("%s = '%s'", cursor.Table.sql(c.Name), c.Value))
+		if slices.Contains(cursor.Definition.Key, c.Name) && c.Name != positionColumn && namePattern.MatchString(c.Value) {
+			conditions = append(conditions, fmt.Sprintf("%s = '%s'", cursor.Definition.SQL(c.Name), c.Value))
 		}
 	}
 	if len(conditions) == 0 {

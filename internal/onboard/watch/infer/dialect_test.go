@@ -11,7 +11,7 @@ func TestQueriesOnMySQL(t *testing.T) {
 		orderRow, `,INSERT outbox id[bigint]:EVENT status[text]:'NEW'`, `UPDATE outbox id[bigint]:EVENT status[text]:'SENT'`, `INSERT tickets event[bigint]:EVENT`,
 	}}.watch()
 	for _, c := range seen.Changes {
-		c.Table.Dialect = databases.MySQLDialect
+		c.Definition.Dialect = databases.MySQLDialect
 	}
 	keys := seen.Infer(false)
 	orders, items := &Table{Name: "`order`", Dialect: databases.MySQLDialect}, &Table{Name: "items", Dialect: databases.MySQLDialect}

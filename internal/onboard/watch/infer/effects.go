@@ -50,7 +50,7 @@ func (s Seen) findEffects(k *Keys, rows OrderRows, n naming) {
 	}
 	// With an id that changes, a duplicate would look like a new event, whose effect a correct consumer leaves out.
 	ignoresID := func(p Program) bool {
-		written, id := keep(s.changesSeenBy(p), func(c Change) bool { return c.isBy(p) }), find(k.ID.Value, n.events[0].Message)
+		written, id := keep(s.changesSeenBy(p), func(c Change) bool { return isBy(c, p) }), find(k.ID.Value, n.events[0].Message)
 		return len(written) > 0 && all(written, func(c Change) bool { return !slices.Contains(valuesIn(c.Row), id) })
 	}
 	if k.Finding != "" && len(n.events) == len(firstOfEachOrder(n.events)) && all(s.Programs, ignoresID) {
@@ -108,7 +108,7 @@ func describeUnchecked(key string, f manifest.Footprint, r footprint.Record) (se
 
 // recordOf returns what a program got and committed, as a trial with these keys would read it.
 func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Record {
-	p, r := s.Programs[slices.IndexFunc(s.Programs, func(p Program) bool { return p.Key == programKey })], footprint.Record{OrderTable: rows.Table.unquotedName()}
+	p, r := s.Programs[slices.IndexFunc(s.Programs, func(p Program) bool { return p.Key == programKey })], footprint.Record{OrderTable: rows.Table.BareName}
 	reader, err := manifest.CompileEvent(manifest.EventRules{Each: k.Each.Value, When: k.When.Value, Order: cmp.Or(s.OrderRule, k.Order.Value), ID: cmp.Or(s.IDRule, k.ID.Value), Type: k.Type.Value})
 	if err != nil {
 		return r
@@ -119,7 +119,7 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: d.At})
 		}
 	}
-	r.Calls, r.Commits = p.Calls, commitsOf(s.changesSeenBy(p), func(c Change) bool { return c.isBy(p) })
+	r.Calls, r.Commits = p.Calls, commitsOf(s.changesSeenBy(p), func(c Change) bool { return isBy(c, p) })
 	return r
 }
 
@@ -128,8 +128,8 @@ func commitsOf(changes []Change, isOwn func(Change) bool) (commits []footprint.C
 		if i == 0 || changes[i-1].Transaction != c.Transaction {
 			commits = append(commits, footprint.Commit{At: c.At, IsOwn: isOwn(c)})
 		}
-		last, table := &commits[len(commits)-1], footprint.Table{Name: c.Table.unquotedName(), Key: c.Table.Key, Unique: c.Table.Unique}
-		last.Changes = append(last.Changes, footprint.Change{Table: table, Kind: strings.ToLower(string(c.Kind)), Row: c.Row})
+		last := &commits[len(commits)-1]
+		last.Changes = append(last.Changes, c)
 	}
 	return commits
 }
@@ -137,7 +137,7 @@ func commitsOf(changes []Change, isOwn func(Change) bool) (commits []footprint.C
 // namesOfOrder returns the token and the key of the order that an event names by the value.
 func (s Seen) namesOfOrder(rows OrderRows, value string) (names []string) {
 	idColumns := rows.idColumns()
-	for _, c := range s.inserts(func(c Change) bool { return c.Table.Name == rows.Table.Name }) {
+	for _, c := range s.inserts(func(c Change) bool { return c.Definition.Name == rows.Table.Name }) {
 		if slices.ContainsFunc(idColumns, func(column string) bool { return valueOf(c.Row, column) == value }) {
 			for _, column := range keep(idColumns, func(column string) bool { return column == rows.Column || slices.Contains(rows.Table.Key, column) }) {
 				names = append(names, valueOf(c.Row, column))
@@ -154,4 +154,4 @@ func (s Seen) changesSeenBy(p Program) []Change {
 	return s.Changes
 }
 
-func (c Change) isBy(p Program) bool { return c.IsByConsumer && c.Program == p.Key }
+func isBy(c Change, p Program) bool { return c.IsByConsumer && c.Program == p.Key }

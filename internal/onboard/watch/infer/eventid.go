@@ -67,7 +67,7 @@ func (s idSearch) holdsKeyOf(rows []Change, f fieldrule.Field) bool {
 // keysOf returns the values that the rows have in the columns of a unique index.
 func keysOf(rows []Change) (keys []string) {
 	for _, c := range rows {
-		for _, column := range c.Table.Unique {
+		for _, column := range c.Definition.Unique {
 			keys = append(keys, valueOf(c.Row, column))
 		}
 	}

@@ -85,13 +85,13 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	messages := split(s.Messages, k.Each.Value)
 	n, isEvent := s.findOutboxEvents(rows, outbox, messages, k.Each.Value)
 	// Without a sign, a message counts as the event only once the relay has finished with the row.
-	isRowWaiting := len(outbox) > 0 && outbox[0].Table.isOutbox() && outbox[0].Table != rows.Table && k.Pending.Value == ""
+	isRowWaiting := len(outbox) > 0 && isOutbox(outbox[0].Definition) && outbox[0].Definition != rows.Table && k.Pending.Value == ""
 	if len(n.events) == 0 || isEvent == nil && isRowWaiting {
 		k.Order.Why = fmt.Sprintf("No field of the %d messages held the order's token, or a value of its row in %s.", len(messages), rows.Table.Name)
 		if len(messages) == 0 {
 			k.Order.Why = "No message was published."
 		} else if len(n.events) > 0 {
-			k.Order.Why = fmt.Sprintf("Messages named the orders in %s, but none had the id or the payload of a row in %s, and no such row was marked.", n.field.Rule, outbox[0].Table.Name)
+			k.Order.Why = fmt.Sprintf("Messages named the orders in %s, but none had the id or the payload of a row in %s, and no such row was marked.", n.field.Rule, outbox[0].Definition.Name)
 		}
 		k.ID.Why = "No event of an order was seen."
 		k.Handlers = s.studyOf(rows, nil).Handlers()

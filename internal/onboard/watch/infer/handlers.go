@@ -41,7 +41,7 @@ func callID(index int) string { return fmt.Sprint("call ", index) }
 
 // recordOfHandlers has a delivery for each request, also for those with which the first one was worked out.
 func (st *Study) recordOfHandlers() footprint.Record {
-	r, changes := footprint.Record{OrderTable: st.orders.Table.unquotedName()}, st.seen.Changes
+	r, changes := footprint.Record{OrderTable: st.orders.Table.BareName}, st.seen.Changes
 	isOfRequest := map[int]bool{}
 	for n, row := range st.log.rowsByTable[st.orders.Table] {
 		first := row.versions[0]
@@ -68,7 +68,7 @@ func (st *Study) earliestEffect(committedAt time.Duration) time.Duration {
 // stepsOf returns the requests that have changed something for an order. The first step ends with the order's row.
 func (st *Study) stepsOf(order *storedRow, isFirst bool) []Step {
 	index := order.versions[0].index
-	if st.seen.Changes[index].Kind != Insert {
+	if st.seen.Changes[index].Kind != outboxrow.Insert {
 		return nil
 	}
 	steps := []Step{{Operation: manifest.OperationPlace}}
@@ -84,7 +84,7 @@ func (st *Study) stepsOf(order *storedRow, isFirst bool) []Step {
 // transactionOf returns the request's own transaction. A quick handler may commit before the answer too.
 func (st *Study) transactionOf(s Step) int {
 	during := st.seen.Changes[s.Start:s.Answered]
-	return during[max(0, slices.IndexFunc(during, func(c Change) bool { return c.Kind == Insert && c.Table == st.outbox }))].Transaction
+	return during[max(0, slices.IndexFunc(during, func(c Change) bool { return c.Kind == outboxrow.Insert && c.Definition == st.outbox }))].Transaction
 }
 
 // isEffectOfHandler leaves out the queue's own tables. An archive of jobs has the order only in a payload.
@@ -98,7 +98,7 @@ func (st *Study) isEffectOfHandler(e manifest.Effect) bool {
 		})
 	}
 	return slices.ContainsFunc(st.seen.Changes, func(c Change) bool {
-		isBusinessTable := c.Table.unquotedName() == e.Table && c.Table != st.outbox && !queueNamePattern.MatchString(c.Table.Name)
+		isBusinessTable := c.Table == e.Table && c.Definition != st.outbox && !queueNamePattern.MatchString(c.Definition.Name)
 		return isBusinessTable && (e.Verb == manifest.Adjust || slices.ContainsFunc(c.Row, namesOrder))
 	})
 }

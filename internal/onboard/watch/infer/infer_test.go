@@ -39,6 +39,11 @@ func tables() map[string]*Table {
 	}
 }
 
+func changeOf(kind string, t *Table, text string, origin outboxrow.Origin) Change {
+	t.BareName = BareName(t.Name)
+	return Change{Summary: outboxrow.Summary{Kind: strings.ToLower(kind)}, Text: text, Origin: origin}.In(t)
+}
+
 // watch returns what is seen of three orders, and of a fourth whose first message is published twice.
 func (s service) watch() (seen Seen) {
 	seen.Programs = []Program{{Key: "consumer"}}
@@ -72,8 +77,8 @@ func (s service) watch() (seen Seen) {
 				transaction++
 			}
 			parts := strings.SplitN(fill(line), " ", 3)
-			seen.Changes = append(seen.Changes, Change{Table: tableByName[parts[1]], Kind: ChangeKind(parts[0]), Row: outboxrow.Parse(parts[2]), Transaction: transaction,
-				Program: "consumer", IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount, At: time.Duration(n)})
+			seen.Changes = append(seen.Changes, changeOf(parts[0], tableByName[parts[1]], parts[2], outboxrow.Origin{Transaction: transaction,
+				Program: "consumer", IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount, At: time.Duration(n)}))
 		}
 		for _, line := range s.messages {
 			m := message(line)

@@ -176,9 +176,9 @@ func (r route) table() *Table { return r[len(r)-1].table }
 // column spells a column of the link with that index. Only a join needs the table's name.
 func (r route) column(i int, column string) string {
 	if len(r) == 1 {
-		return r[i].table.sql(column)
+		return r[i].table.SQL(column)
 	}
-	return r[i].table.Name + "." + r[i].table.sql(column)
+	return r[i].table.Name + "." + r[i].table.SQL(column)
 }
 
 // from returns the FROM clause without that word.
@@ -188,7 +188,7 @@ func (r route) from() string {
 		column, previous := r.column(i+1, l.column), r.column(i, l.previousColumn)
 		condition := column + " = " + previous
 		if l.family != l.previousFamily {
-			condition = l.table.equalAcrossTypes(column, l.family, previous, l.previousFamily)
+			condition = l.table.EqualAcrossTypes(column, l.family, previous, l.previousFamily)
 		}
 		text += " JOIN " + l.table.Name + " ON " + condition
 	}

@@ -51,7 +51,7 @@ func (st *Study) ChangedTable(operation string) (_ Query, found bool) {
 	if !found {
 		return Query{}, false
 	}
-	return Query{Key: Key{r.table().unquotedName(), "The request changed a row of the order in this table."}, IsTable: true}, true
+	return Query{Key: Key{r.table().BareName, "The request changed a row of the order in this table."}, IsTable: true}, true
 }
 
 func (st *Study) changesOn(r route, sample run, to int) (changes []rowChange) {
@@ -162,7 +162,7 @@ func (st *Study) isSameInEveryTrial(name cellName, c cell, o Operation) bool {
 		return true
 	}
 	isReference := slices.ContainsFunc(st.seen.Changes, func(other Change) bool {
-		return len(other.Table.Key) == 1 && valueOf(other.Row, other.Table.Key[0]) == c.value
+		return len(other.Definition.Key) == 1 && valueOf(other.Row, other.Definition.Key[0]) == c.value
 	})
 	return enumValuePattern.MatchString(c.value) && !isReference
 }
@@ -221,7 +221,7 @@ func (st *Study) rank(queries []Query, o Operation, sample run, others []string)
 		if i := slices.IndexFunc(queries, func(own Query) bool { return isOwnRow(own.query) && !isBookkeeping(own.query) }); i >= 0 {
 			return transactionOf(q) == transactionOf(queries[i].query)
 		}
-		return len(st.seen.inserts(func(c Change) bool { return c.Transaction == transactionOf(q) && c.Table.isOutbox() })) > 0
+		return len(st.seen.inserts(func(c Change) bool { return c.Transaction == transactionOf(q) && isOutbox(c.Definition) })) > 0
 	}
 	for i, found := range queries {
 		q := found.query

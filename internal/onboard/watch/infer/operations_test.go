@@ -45,7 +45,7 @@ func play(t *testing.T, operations ...scripted) (*Study, Seen) {
 					tableByName[parts[1]] = &Table{Name: parts[1], Key: []string{"id"}, Unique: []string{"id"}, IsPolled: parts[1] == "jobs"}
 				}
 				transaction += map[bool]int{false: 1}[continues]
-				seen.Changes = append(seen.Changes, Change{Table: tableByName[parts[1]], Kind: ChangeKind(parts[0]), Row: outboxrow.Parse(parts[2]), Transaction: transaction})
+				seen.Changes = append(seen.Changes, changeOf(parts[0], tableByName[parts[1]], parts[2], outboxrow.Origin{Transaction: transaction}))
 			}
 		}
 		if step.Answered < 0 {

@@ -12,7 +12,7 @@ import (
 // nobody has promised a delivery. It takes the surest sign that some messages of the orders show. The result isEvent is
 // nil if there is no such sign.
 func (s Seen) findOutboxEvents(rows OrderRows, outbox []Change, messages []Message, each string) (n naming, isEvent func(Message) bool) {
-	stored := s.inserts(func(c Change) bool { return len(outbox) > 0 && c.Table == outbox[0].Table })
+	stored := s.inserts(func(c Change) bool { return len(outbox) > 0 && c.Definition == outbox[0].Definition })
 	ids, ofRelay := s.idsOf(stored, rows.Table), split(s.RelayMessages, each)
 	hasID := func(m Message) bool {
 		return slices.ContainsFunc(fieldrule.List(m), func(f fieldrule.Field) bool { return slices.Contains(ids, f.Value) })
@@ -102,14 +102,14 @@ func (s Seen) namingBy(f fieldrule.Field, column string, rows OrderRows, message
 // idsOf returns the values that identify one of the outbox's rows, and that no row of an order has too.
 func (s Seen) idsOf(outbox []Change, orders *Table) (ids []string) {
 	rowCountByValue := map[string]int{}
-	for _, c := range slices.Concat(outbox, s.inserts(func(c Change) bool { return c.Table == orders })) {
+	for _, c := range slices.Concat(outbox, s.inserts(func(c Change) bool { return c.Definition == orders })) {
 		for _, value := range slices.Compact(slices.Sorted(slices.Values(valuesIn(c.Row)))) {
 			rowCountByValue[value]++
 		}
 	}
 	for _, c := range outbox {
 		for _, column := range keep(c.Row, canBeID) {
-			if rowCountByValue[column.Value] == 1 && slices.Contains(c.Table.Unique, column.Name) {
+			if rowCountByValue[column.Value] == 1 && slices.Contains(c.Definition.Unique, column.Name) {
 				ids = append(ids, column.Value)
 			}
 		}

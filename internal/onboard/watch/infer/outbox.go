@@ -22,17 +22,17 @@ func (s Seen) outboxRows(o OrderRows) []Change {
 	})
 	var lastStage *Table // an earlier stage may be cleaned up after the publish too
 	for _, c := range rows {
-		if ofTable := keep(rows, func(other Change) bool { return other.Table == c.Table }); c.Table != o.Table && s.isEachChangedAfterPublish(ofTable, s.laterVersions) {
-			lastStage = c.Table
+		if ofTable := keep(rows, func(other Change) bool { return other.Definition == c.Definition }); c.Definition != o.Table && s.isEachChangedAfterPublish(ofTable, s.laterVersions) {
+			lastStage = c.Definition
 		}
 	}
 	rows = keep(rows, func(c Change) bool {
-		return c.Table == lastStage || c.Table.isOutbox() || c.Table != o.Table && c.Row.HasDocument()
+		return c.Definition == lastStage || isOutbox(c.Definition) || c.Definition != o.Table && c.Row.HasDocument()
 	})
 	first, _ := best(rows, func(c Change) []bool {
-		return []bool{c.Table == lastStage, c.Table.IsPolled, outboxNamePattern.MatchString(c.Table.Name), len(s.laterVersions(c)) > 0, c.Table != o.Table}
+		return []bool{c.Definition == lastStage, c.Definition.IsPolled, outboxNamePattern.MatchString(c.Definition.Name), len(s.laterVersions(c)) > 0, c.Definition != o.Table}
 	})
-	return keep(rows, func(c Change) bool { return c.Table == first.Table })
+	return keep(rows, func(c Change) bool { return c.Definition == first.Definition })
 }
 
 // isEachChangedAfterPublish reports whether each transaction that inserted rows has one that stayed until a message went
@@ -49,23 +49,27 @@ func (s Seen) isEachChangedAfterPublish(rows []Change, versionsOf func(Change) [
 
 // versionsOf returns an inserted row and its updates.
 func (s Seen) versionsOf(inserted Change) []Change {
-	return append([]Change{inserted}, keep(s.laterVersions(inserted), func(c Change) bool { return c.Kind == Update })...)
+	return append([]Change{inserted}, keep(s.laterVersions(inserted), func(c Change) bool { return c.Kind == outboxrow.Update })...)
 }
 
 // laterVersions returns the updates and the deletion of an inserted row.
 func (s Seen) laterVersions(inserted Change) []Change {
-	keyColumns := inserted.Table.Key
+	keyColumns := inserted.Definition.Key
 	if len(keyColumns) == 0 {
-		keyColumns = inserted.Table.Unique
+		keyColumns = inserted.Definition.Unique
 	}
 	// A table that is partitioned by its rows' state has that state in its key.
 	key := keep(inserted.Row, func(c outboxrow.Column) bool {
 		return slices.Contains(keyColumns, c.Name) && !stateNamePattern.MatchString(c.Name)
 	})
-	versions := keep(s.Changes, func(c Change) bool { return c.Table == inserted.Table && c.Kind != Insert && c.Row.HasKey(key) })
+	versions := keep(s.Changes, func(c Change) bool {
+		return c.Definition == inserted.Definition && c.Kind != outboxrow.Insert && c.Row.HasKey(key)
+	})
 	// Without a primary key, the log does not say which row was deleted. A queue deletes its oldest row first.
-	blindDeletes := keep(s.Changes, func(c Change) bool { return c.Table == inserted.Table && c.Kind == Delete && len(c.Row) == 0 })
-	age := slices.IndexFunc(s.inserts(func(c Change) bool { return c.Table == inserted.Table }), func(c Change) bool {
+	blindDeletes := keep(s.Changes, func(c Change) bool {
+		return c.Definition == inserted.Definition && c.Kind == outboxrow.Delete && len(c.Row) == 0
+	})
+	age := slices.IndexFunc(s.inserts(func(c Change) bool { return c.Definition == inserted.Definition }), func(c Change) bool {
 		return c.Transaction == inserted.Transaction && slices.Equal(c.Row, inserted.Row)
 	})
 	if age >= 0 && age < len(blindDeletes) && blindDeletes[age].Transaction >= inserted.Transaction {
@@ -76,7 +80,7 @@ func (s Seen) laterVersions(inserted Change) []Change {
 
 func (s Seen) areDeleted(rows []Change) bool {
 	return all(rows, func(c Change) bool {
-		return slices.ContainsFunc(s.laterVersions(c), func(v Change) bool { return v.Kind == Delete })
+		return slices.ContainsFunc(s.laterVersions(c), func(v Change) bool { return v.Kind == outboxrow.Delete })
 	})
 }
 
@@ -85,7 +89,7 @@ func (s Seen) pending(rows []Change) Key {
 	if len(rows) == 0 {
 		return Key{Why: "No row that holds an event was written with an order."}
 	}
-	table := rows[0].Table
+	table := rows[0].Definition
 	query := "SELECT count(*) FROM " + table.Name
 	m, ok := bestCommonMark(rows, s.versionsOf)
 	if isCleanup := ok && s.isEachChangedAfterPublish(rows, s.versionsOf); s.areDeleted(rows) && !isCleanup {
@@ -125,13 +129,13 @@ func finalMarks(versions []Change) (marks []mark) {
 	}
 	last, earlier := versions[len(versions)-1], versions[:len(versions)-1]
 	for _, c := range keep(last.Row, func(c outboxrow.Column) bool { return !c.IsNull }) {
-		name := last.Table.sql(c.Name)
+		name := last.Definition.SQL(c.Name)
 		switch isNew := all(earlier, func(v Change) bool { return valueOf(v.Row, c.Name) != c.Value }); {
 		case isNew && c.Type == "boolean":
 			marks = append(marks, mark{c.Name, name + " IS NOT " + strings.ToUpper(c.Value), true})
 		case isNew && !strings.Contains(c.Type, "time") && (wordPattern.MatchString(c.Value) || stateNamePattern.MatchString(c.Name)):
-			value := last.Table.literal(c.Value)
-			marks = append(marks, mark{c.Name, last.Table.differs(name, value), true})
+			value := last.Definition.Literal(c.Value)
+			marks = append(marks, mark{c.Name, last.Definition.Differs(name, value), true})
 		case all(earlier, func(v Change) bool {
 			return slices.Contains(v.Row, outboxrow.Column{Name: c.Name, Type: c.Type, IsNull: true})
 		}):

@@ -22,7 +22,7 @@ func (s Seen) Promotion(names ...string) string {
 	for _, c := range s.inserts(func(c Change) bool { return !holdsEvent(c) }) {
 		i := slices.IndexFunc(c.Row, func(column outboxrow.Column) bool { return slices.Contains(names, column.Value) })
 		if rights := rightsFor(c); i >= 0 && len(rights) > 0 {
-			return fmt.Sprintf("UPDATE %s SET %s WHERE %s = %s", c.Table.Name, strings.Join(rights, ", "), c.Table.sql(c.Row[i].Name), c.Table.literal(c.Row[i].Value))
+			return fmt.Sprintf("UPDATE %s SET %s WHERE %s = %s", c.Definition.Name, strings.Join(rights, ", "), c.Definition.SQL(c.Row[i].Name), c.Definition.Literal(c.Row[i].Value))
 		}
 	}
 	return ""
@@ -32,7 +32,7 @@ func rightsFor(account Change) (assignments []string) {
 	for _, c := range account.Row {
 		switch {
 		case c.Value == "false" && rightPattern.MatchString(c.Name):
-			assignments = append(assignments, account.Table.sql(c.Name)+" = true")
+			assignments = append(assignments, account.Definition.SQL(c.Name)+" = true")
 		case rolePattern.MatchString(c.Name) && roleWordPattern.MatchString(c.Value):
 			admin := "Admin"
 			switch c.Value {
@@ -41,7 +41,7 @@ func rightsFor(account Change) (assignments []string) {
 			case strings.ToLower(c.Value):
 				admin = "admin"
 			}
-			assignments = append(assignments, account.Table.sql(c.Name)+" = "+account.Table.literal(roleWordPattern.ReplaceAllString(c.Value, admin+"$1")))
+			assignments = append(assignments, account.Definition.SQL(c.Name)+" = "+account.Definition.Literal(roleWordPattern.ReplaceAllString(c.Value, admin+"$1")))
 		}
 	}
 	return assignments

@@ -94,24 +94,24 @@ func (st *Study) showsCommit(q query, t *Timeline, from, to int) bool {
 func (q query) sql(isInDocument bool) string {
 	table, order := q.route.table(), q.route.column(0, q.route[0].column)
 	if isInDocument {
-		order = table.asText(order)
+		order = table.AsText(order)
 	}
 	text := fmt.Sprintf("SELECT %s FROM %s", order, q.route.from())
 	value := q.route.column(len(q.route)-1, q.name.column)
 	if q.name.member != "" {
-		value = table.member(value, cmp.Or(q.change.after, q.change.before).cells[cellName{column: q.name.column}].sqlType, q.name.member)
+		value = table.Member(value, cmp.Or(q.change.after, q.change.before).cells[cellName{column: q.name.column}].sqlType, q.name.member)
 	}
 	switch {
 	case q.isCounter():
-		text += table.repeatedRows(value)
+		text += table.RepeatedRows(value)
 	case q.test == isEqual && q.cell.sqlType == "boolean":
 		text += " WHERE " + value + " IS " + strings.ToUpper(q.cell.value)
 	case q.test == isEqual && typeFamily(q.cell.sqlType) == "integer":
 		text += " WHERE " + value + " = " + q.cell.value
 	case q.test == isEqual:
-		text += " WHERE " + value + " = " + table.literal(q.cell.value)
+		text += " WHERE " + value + " = " + table.Literal(q.cell.value)
 	case q.test == hasPrefix:
-		text += " WHERE " + table.startsWith(value, q.cell.value)
+		text += " WHERE " + table.StartsWith(value, q.cell.value)
 	case q.test == isSet:
 		text += " WHERE " + value + " IS NOT NULL"
 	case q.test == isNull:

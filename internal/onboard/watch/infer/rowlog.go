@@ -36,20 +36,20 @@ func newRowLog(changes []Change) rowLog {
 	log := rowLog{rowsByTable: map[*Table][]*storedRow{}}
 	rowByKey, isUnreadable := map[string]*storedRow{}, map[*Table]bool{}
 	for i, c := range changes {
-		if c.Table.Name == "" { // it was dropped
+		if c.Definition.Name == "" { // it was dropped
 			continue
 		}
-		key := c.Row.Identity(c.Table.Name, c.Table.Key, c.Table.Unique)
-		if isUnreadable[c.Table] = isUnreadable[c.Table] || key == "" && c.Kind != Insert; !slices.Contains(log.tables, c.Table) {
-			log.tables = append(log.tables, c.Table)
+		key := c.Identity()
+		if isUnreadable[c.Definition] = isUnreadable[c.Definition] || key == "" && c.Kind != outboxrow.Insert; !slices.Contains(log.tables, c.Definition) {
+			log.tables = append(log.tables, c.Definition)
 		}
 		row := rowByKey[key]
 		if row == nil || key == "" {
 			row = &storedRow{}
-			rowByKey[key], log.rowsByTable[c.Table] = row, append(log.rowsByTable[c.Table], row)
+			rowByKey[key], log.rowsByTable[c.Definition] = row, append(log.rowsByTable[c.Definition], row)
 		}
 		version := &rowVersion{index: i}
-		if c.Kind != Delete {
+		if c.Kind != outboxrow.Delete {
 			version.cells = cellsOf(c.Row, row.at(i))
 		}
 		row.versions = append(row.versions, version)

@@ -18,7 +18,7 @@ type OrderRows struct {
 }
 
 // IsInOutbox reports whether the orders were found only in a table that seems to hold events.
-func (o OrderRows) IsInOutbox() bool { return o.Table.isOutbox() }
+func (o OrderRows) IsInOutbox() bool { return isOutbox(o.Table) }
 
 func (o OrderRows) isDocument() bool {
 	return strings.IndexAny(valueOf(o.rows[0].Row, o.Column), "[{") == 0
@@ -60,17 +60,17 @@ func (s Seen) isUnnamedPart(o OrderRows) bool {
 	own := o.rows[0]
 	together := s.inserts(func(c Change) bool { return c.Transaction == own.Transaction })
 	var inEvent []string
-	for _, c := range keep(together, func(c Change) bool { return c.Table.isOutbox() }) {
+	for _, c := range keep(together, func(c Change) bool { return isOutbox(c.Definition) }) {
 		inEvent = append(inEvent, valuesIn(c.Row)...)
 	}
 	return !s.hasNameAmong(own, inEvent) && slices.ContainsFunc(together, func(parent Change) bool {
-		return !parent.Table.isOutbox() && s.hasNameAmong(parent, valuesIn(own.Row)) && s.hasNameAmong(parent, inEvent)
+		return !isOutbox(parent.Definition) && s.hasNameAmong(parent, valuesIn(own.Row)) && s.hasNameAmong(parent, inEvent)
 	})
 }
 
 // hasNameAmong reports whether one of the values is in the row, and in no row that another transaction has added to its table.
 func (s Seen) hasNameAmong(row Change, values []string) bool {
-	others := s.inserts(func(c Change) bool { return c.Table == row.Table && c.Transaction != row.Transaction })
+	others := s.inserts(func(c Change) bool { return c.Definition == row.Definition && c.Transaction != row.Transaction })
 	return slices.ContainsFunc(keep(row.Row, canBeID), func(column outboxrow.Column) bool {
 		return slices.Contains(values, column.Value) && all(others, func(c Change) bool { return valueOf(c.Row, column.Name) != column.Value })
 	})
@@ -92,10 +92,10 @@ func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bo
 	creations := s.creations()
 	for _, first := range creations {
 		for _, column := range keep(first.Row, func(c outboxrow.Column) bool { return holds(s.Orders[0], c) }) {
-			candidate := OrderRows{Table: first.Table, Column: column.Name, AnswerRule: answerRule}
+			candidate := OrderRows{Table: first.Definition, Column: column.Name, AnswerRule: answerRule}
 			for _, o := range s.Orders {
 				rows := keep(creations, func(c Change) bool {
-					return c.Table == first.Table && slices.ContainsFunc(c.Row, func(c outboxrow.Column) bool { return c.Name == column.Name && holds(o, c) })
+					return c.Definition == first.Definition && slices.ContainsFunc(c.Row, func(c outboxrow.Column) bool { return c.Name == column.Name && holds(o, c) })
 				})
 				candidate.rows = append(candidate.rows, rows[:min(1, len(rows))]...)
 			}
@@ -111,7 +111,7 @@ func (s Seen) findRows(answerRule string, holds func(Order, outboxrow.Column) bo
 // table, or in a record of idempotency keys.
 func (s Seen) bestRows(found []OrderRows) (OrderRows, bool) {
 	return best(found, func(o OrderRows) []bool {
-		withEvent := s.inserts(func(c Change) bool { return c.Transaction == o.rows[0].Transaction && c.Table.isOutbox() })
+		withEvent := s.inserts(func(c Change) bool { return c.Transaction == o.rows[0].Transaction && isOutbox(c.Definition) })
 		return []bool{!o.rows[0].IsByConsumer, !o.IsInOutbox(), len(withEvent) > 0, !strings.Contains(plainName(o.Table.Name), "idempot"), !o.isDocument(),
 			!o.isListedInAnswer(), slices.Contains(o.Table.Unique, o.Column), o.AnswerRule != "" && slices.Contains(o.Table.Key, o.Column), s.hasOneRowEach(o)}
 	})
@@ -143,15 +143,15 @@ func (s Seen) committed(o OrderRows, idColumn string) Key {
 	if s.areDeleted(o.rows) { // every event would then look like one without an order
 		return Key{Why: fmt.Sprintf("The orders were found only in %s, whose rows were deleted afterwards.", o.Table.Name)}
 	}
-	columns := []string{o.Table.sql(o.Column)}
+	columns := []string{o.Table.SQL(o.Column)}
 	if o.isDocument() {
-		columns[0] = o.Table.asText(columns[0])
+		columns[0] = o.Table.AsText(columns[0])
 	}
 	if idColumn == o.Column && len(o.Table.Key) == 1 {
 		idColumn = o.Table.Key[0]
 	}
 	if idColumn != o.Column {
-		columns = append(columns, o.Table.sql(idColumn))
+		columns = append(columns, o.Table.SQL(idColumn))
 	}
 	what := "its token"
 	if o.AnswerRule != "" {
@@ -180,5 +180,7 @@ func find(rule string, m fieldrule.Message) string {
 // hasOneRowEach tells the orders from a table such as their lines.
 func (s Seen) hasOneRowEach(o OrderRows) bool {
 	names := o.values(o.Column)
-	return len(s.inserts(func(c Change) bool { return c.Table == o.Table && slices.Contains(names, valueOf(c.Row, o.Column)) })) == len(names)
+	return len(s.inserts(func(c Change) bool {
+		return c.Definition == o.Table && slices.Contains(names, valueOf(c.Row, o.Column))
+	})) == len(names)
 }

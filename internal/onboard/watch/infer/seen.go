@@ -3,14 +3,12 @@
 package infer
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
-	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -59,43 +57,11 @@ type Order struct {
 	Answer manifest.Message
 }
 
-// Table describes a table, and who uses it.
-type Table struct {
-	// Name is the table's name as SQL spells it. SQLByColumn spells its columns.
-	Name        string
-	SQLByColumn map[string]string
-	Dialect     databases.Dialect
-	// Key lists the columns of the primary key. Unique lists the columns that are part of any unique index.
-	Key, Unique []string
-	// Flags lists the columns that hold a truth value as a number.
-	Flags []string
-	// IsPolled means that the publisher looks into the table while nobody places an order.
-	IsPolled bool
-}
+// Change is a result of [outboxrow.Change.In], with its origin.
+type Change = outboxrow.Change
 
-// ChangeKind says what happened to a row.
-type ChangeKind string
-
-// These constants are spelled as PostgreSQL's logical decoding spells them.
-const (
-	Insert ChangeKind = "INSERT"
-	Update ChangeKind = "UPDATE"
-	Delete ChangeKind = "DELETE"
-)
-
-// Change is a committed change of one row. Changes of the same table share one Table.
-type Change struct {
-	Table       *Table
-	Kind        ChangeKind
-	Row         outboxrow.Row
-	Transaction int
-	At          time.Duration
-	// Program is the key of the program that committed the change.
-	Program string
-	// IsByConsumer means that a consumer committed the change. EarlierPublishes is the number of messages before that commit.
-	IsByConsumer     bool
-	EarlierPublishes int
-}
+// Table is shared by all its changes, so pointers can be compared.
+type Table = outboxrow.Table
 
 // Message is a message that the service sent to the broker.
 type Message = fieldrule.Message
@@ -117,15 +83,13 @@ func (s Seen) CountInserts() int { return len(s.inserts(func(Change) bool { retu
 
 // inserts returns the inserted rows for which the condition holds.
 func (s Seen) inserts(matches func(Change) bool) []Change {
-	return keep(s.Changes, func(c Change) bool { return c.Kind == Insert && matches(c) })
+	return keep(s.Changes, func(c Change) bool { return c.Kind == outboxrow.Insert && matches(c) })
 }
 
 var outboxNamePattern = regexp.MustCompile(`(?i)outbox`)
 
 // isOutbox reports whether the table seems to hold events. Its rows may be deleted, so it is a poor record of the orders.
-func (t *Table) isOutbox() bool { return t.IsPolled || outboxNamePattern.MatchString(t.Name) }
-
-func (t *Table) sql(column string) string { return cmp.Or(t.SQLByColumn[column], column) }
+func isOutbox(t *Table) bool { return t.IsPolled || outboxNamePattern.MatchString(t.Name) }
 
 func valueOf(r outboxrow.Row, column string) string {
 	if i := slices.IndexFunc(r, func(c outboxrow.Column) bool { return c.Name == column }); i >= 0 {
@@ -187,3 +151,15 @@ func areDistinct(values []string) bool {
 	sorted := slices.Compact(slices.Sorted(slices.Values(values)))
 	return len(sorted) == len(values) && !slices.Contains(values, "")
 }
+
+// ReadFlags turns the flags of a row into truth values. A column of that type may also hold a small number, such as a status.
+func ReadFlags(t *Table, row outboxrow.Row) {
+	for i, c := range row {
+		if slices.Contains(t.Flags, c.Name) && !stateNamePattern.MatchString(c.Name) && (c.IsNull || c.Value == "0" || c.Value == "1") {
+			row[i].Type, row[i].Value = "boolean", map[string]string{"0": "false", "1": "true"}[c.Value]
+		}
+	}
+}
+
+// BareName returns a table's name without its schema and its quotes.
+func BareName(name string) string { return strings.Trim(name[strings.LastIndex(name, ".")+1:], "\"`") }

@@ -3,6 +3,7 @@ package infer
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
@@ -65,10 +66,10 @@ func (s Seen) studyOf(rows OrderRows, timelines []*Timeline) *Study {
 	st := &Study{seen: s, timelines: timelines, orders: rows, log: newRowLog(s.Changes), rowsByLookup: map[lookup][]*storedRow{}}
 	// A query that reads the outbox would agree with the events whatever happened to the order.
 	if outbox := s.outboxRows(rows); len(outbox) > 0 {
-		st.outbox = outbox[0].Table
+		st.outbox = outbox[0].Definition
 	}
 	st.businessTables = keep(st.log.tables, func(t *Table) bool {
-		return t == rows.Table || !t.isOutbox() && t != st.outbox
+		return t == rows.Table || !isOutbox(t) && t != st.outbox
 	})
 	return st
 }
@@ -77,7 +78,7 @@ func (s Seen) studyOf(rows OrderRows, timelines []*Timeline) *Study {
 // job that works through the database once after a start looks like a relay for a while.
 func (st *Study) IsOutboxUnused() bool {
 	runs := st.runsOf(manifest.OperationPlace)
-	return st.outbox != nil && !slices.ContainsFunc(st.seen.Changes[runs[len(runs)-1].Start:], func(c Change) bool { return c.Table == st.outbox && c.Kind == Insert })
+	return st.outbox != nil && !slices.ContainsFunc(st.seen.Changes[runs[len(runs)-1].Start:], func(c Change) bool { return c.Definition == st.outbox && c.Kind == outboxrow.Insert })
 }
 
 // runsOf returns the steps of an operation on all orders.

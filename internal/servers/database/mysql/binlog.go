@@ -14,6 +14,7 @@ import (
 	gomysql "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
@@ -206,7 +207,7 @@ func (d *Database) Commits(ctx context.Context) (list []database.Commit, err err
 	defer d.log.decoding.Unlock()
 	for _, c := range d.log.decoder.commitsByDatabase[d.name] {
 		if len(sequences) > 0 {
-			c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(change database.Change) bool { return slices.Contains(sequences, change.Table) })
+			c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(change outboxrow.Change) bool { return slices.Contains(sequences, change.Table) })
 		}
 		if c.Owner = d.owner; len(c.Changes) > 0 {
 			list = append(list, c)

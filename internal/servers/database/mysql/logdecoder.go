@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/replication"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 )
 
@@ -32,11 +33,11 @@ type logDecoder struct {
 	commitTime         func(logged time.Time) time.Time
 
 	open          openTransaction
-	preparedByXID map[string]map[string][]database.Change
+	preparedByXID map[string]map[string][]outboxrow.Change
 }
 
 type openTransaction struct {
-	changesByDatabase map[string][]database.Change
+	changesByDatabase map[string][]outboxrow.Change
 	loggedAt          time.Time
 	xid               string
 	isOwn             bool
@@ -45,7 +46,7 @@ type openTransaction struct {
 func newLogDecoder(from logPosition, commitTime func(time.Time) time.Time) *logDecoder {
 	return &logDecoder{
 		position: from, resumeAt: from, commitTime: commitTime, commitsByDatabase: map[string][]database.Commit{},
-		isOwnSession: map[uint32]bool{}, preparedByXID: map[string]map[string][]database.Change{},
+		isOwnSession: map[uint32]bool{}, preparedByXID: map[string]map[string][]outboxrow.Change{},
 	}
 }
 
@@ -100,9 +101,9 @@ func (d *logDecoder) isWatched(name string) bool {
 	return is
 }
 
-func (d *logDecoder) addChanges(name string, changes ...database.Change) {
+func (d *logDecoder) addChanges(name string, changes ...outboxrow.Change) {
 	if d.open.changesByDatabase == nil {
-		d.open.changesByDatabase = map[string][]database.Change{}
+		d.open.changesByDatabase = map[string][]outboxrow.Change{}
 	}
 	d.open.changesByDatabase[name] = append(d.open.changesByDatabase[name], changes...)
 }
@@ -121,7 +122,7 @@ func (d *logDecoder) addStatement(event *replication.QueryEvent) {
 	case statement == "COMMIT": // the tables know no transactions
 		d.commit()
 	case truncate != nil && d.isWatched(string(event.Schema)):
-		d.addChanges(string(event.Schema), database.Change{Table: truncate[1], SQLName: spellName(truncate[1]), Kind: database.Truncate})
+		d.addChanges(string(event.Schema), outboxrow.NewChange(outboxrow.Truncate, truncate[1], spellName(truncate[1]), ""))
 		d.commit()
 	case xa != nil && xa[1] == "END":
 		d.open.xid = xa[2]

@@ -105,7 +105,7 @@ func describeCommits(t *testing.T, db *Database) (lines []string) {
 	for _, c := range commits {
 		var changes []string
 		for _, change := range c.Changes {
-			changes = append(changes, strings.TrimSpace(fmt.Sprint(change.Kind, " ", change.Table, " ", change.RowText)))
+			changes = append(changes, strings.TrimSpace(fmt.Sprint(strings.ToUpper(change.Kind), " ", change.Table, " ", change.Text)))
 		}
 		lines = append(lines, strings.Join(changes, "; "))
 	}

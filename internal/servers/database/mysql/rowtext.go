@@ -11,33 +11,33 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 	"github.com/google/uuid"
 
-	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 )
 
 // changesOf returns the rows of one event. An update has only its new version, and a deleted row only its key.
-func changesOf(e *replication.RowsEvent) (changes []database.Change) {
+func changesOf(e *replication.RowsEvent) (changes []outboxrow.Change) {
 	table, columns := string(e.Table.Table), loggedColumnsOf(e.Table)
-	kind, first, step := database.Insert, 0, 1
+	kind, first, step := outboxrow.Insert, 0, 1
 	switch e.Type() {
 	case replication.EnumRowsEventTypeUpdate:
-		kind, first, step = database.Update, 1, 2
+		kind, first, step = outboxrow.Update, 1, 2
 	case replication.EnumRowsEventTypeDelete:
-		kind = database.Delete
+		kind = outboxrow.Delete
 	}
 	for r := first; r < len(e.Rows); r += step {
 		var parts []string
 		for i, value := range e.Rows[r] {
 			isSkipped := r < len(e.SkippedColumns) && slices.Contains(e.SkippedColumns[r], i)
-			if isKey := len(e.Table.PrimaryKey) == 0 || slices.Contains(e.Table.PrimaryKey, uint64(i)); !isSkipped && (kind != database.Delete || isKey) {
+			if isKey := len(e.Table.PrimaryKey) == 0 || slices.Contains(e.Table.PrimaryKey, uint64(i)); !isSkipped && (kind != outboxrow.Delete || isKey) {
 				parts = append(parts, columns[i].print(value))
 			}
 		}
-		changes = append(changes, database.Change{Table: table, SQLName: spellName(table), Kind: kind, RowText: strings.Join(parts, " ")})
+		changes = append(changes, outboxrow.NewChange(kind, table, spellName(table), strings.Join(parts, " ")))
 	}
 	return changes
 }
 
-// valueType is the name that [database.Change.RowText] gives to a type.
+// valueType is the name that [outboxrow.Change.Text] gives to a type.
 type valueType string
 
 const (

@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 )
 
@@ -110,9 +111,9 @@ var (
 	byteaPattern      = regexp.MustCompile(`\\x(?:[0-9a-f]{2})+`)
 )
 
-func parseChange(text string) (c database.Change, ok bool) {
+func parseChange(text string) (c outboxrow.Change, ok bool) {
 	if message, is := strings.CutPrefix(text, "message: transactional: 1 prefix: "); is {
-		return database.Change{Kind: database.Message, RowText: message}, !strings.HasPrefix(message, commitSlotPrefix)
+		return outboxrow.NewChange(outboxrow.Message, "", "", message), !strings.HasPrefix(message, commitSlotPrefix)
 	}
 	parts := decodedRowPattern.FindStringSubmatch(text)
 	if parts == nil {
@@ -126,7 +127,7 @@ func parseChange(text string) (c database.Change, ok bool) {
 		}
 		return digits
 	})
-	return database.Change{Table: withoutSchema(parts[1]), SQLName: parts[1], Kind: database.ChangeKind(parts[2]), RowText: row}, true
+	return outboxrow.NewChange(strings.ToLower(parts[2]), withoutSchema(parts[1]), parts[1], row), true
 }
 
 // withoutSchema returns the table part of schema.table. Either part may be quoted.

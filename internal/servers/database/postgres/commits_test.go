@@ -1,11 +1,13 @@
 package postgres
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 )
 
@@ -46,11 +48,11 @@ func testCommits(t *testing.T, p *Server) {
 		t.Fatal(err)
 	}
 	t.Logf("made in %v, read in %v", took, time.Since(began)-took)
-	want := [][]database.Change{
-		{{Table: "out.box", Kind: "INSERT", SQLName: `public."out.box"`, RowText: "ref[text]:'o1'"}, {Table: "orders", Kind: "INSERT", SQLName: "public.orders", RowText: "ref[text]:'o1'"}},
-		{{Table: "orders", Kind: "INSERT", SQLName: "public.orders", RowText: "ref[text]:'o3'"}},
-		{{Table: "orders", Kind: "INSERT", SQLName: "public.orders", RowText: "ref[text]:'o2: it''s\nINSERT: two lines'"}},
-		{{Table: "orders", Kind: "INSERT", SQLName: "public.orders", RowText: "ref[text]:'o4'"}, {Table: "", Kind: "MESSAGE", SQLName: "", RowText: "out, sz: 2 content:o4"}},
+	want := [][]outboxrow.Change{
+		{outboxrow.NewChange(outboxrow.Insert, "out.box", `public."out.box"`, "ref[text]:'o1'"), outboxrow.NewChange(outboxrow.Insert, "orders", "public.orders", "ref[text]:'o1'")},
+		{outboxrow.NewChange(outboxrow.Insert, "orders", "public.orders", "ref[text]:'o3'")},
+		{outboxrow.NewChange(outboxrow.Insert, "orders", "public.orders", "ref[text]:'o2: it''s\nINSERT: two lines'")},
+		{outboxrow.NewChange(outboxrow.Insert, "orders", "public.orders", "ref[text]:'o4'"), outboxrow.NewChange(outboxrow.Message, "", "", "out, sz: 2 content:o4")},
 	}
 	if len(list) != len(want) {
 		t.Fatalf("%d transactions are told, want %d: %v", len(list), len(want), list)
@@ -61,8 +63,8 @@ func testCommits(t *testing.T, p *Server) {
 			t.Fatalf("transaction %d has %v, want %v", i, c.Changes, want[i])
 		}
 		for j, change := range c.Changes {
-			if change != want[i][j] {
-				t.Errorf("transaction %d has %q, want %q", i, change, want[i][j])
+			if !reflect.DeepEqual(change, want[i][j]) {
+				t.Errorf("transaction %d has %v, want %v", i, change, want[i][j])
 			}
 		}
 		if c.Position <= last.Position || c.CommittedAt.Before(last.CommittedAt) || time.Since(c.CommittedAt) > time.Minute {

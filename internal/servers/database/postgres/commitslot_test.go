@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/servers/server"
 )
@@ -28,13 +29,13 @@ func testLogicalMessages(t *testing.T, p *Server) {
 		t.Fatal(err)
 	}
 	list, err := db.Commits(t.Context())
-	var got [][]database.Change
+	var got [][]outboxrow.Change
 	for _, c := range list {
 		got = append(got, c.Changes)
 	}
-	want := [][]database.Change{
-		{{Kind: "MESSAGE", RowText: "out, sz: 2 content:o1"}, {Table: "orders", SQLName: "public.orders", Kind: "INSERT", RowText: "id[bigint]:1 ref[text]:'o1'"}},
-		{{Kind: "MESSAGE", RowText: "out, sz: 2 content:o2"}},
+	want := [][]outboxrow.Change{
+		{outboxrow.NewChange(outboxrow.Message, "", "", "out, sz: 2 content:o1"), outboxrow.NewChange(outboxrow.Insert, "orders", "public.orders", "id[bigint]:1 ref[text]:'o1'")},
+		{outboxrow.NewChange(outboxrow.Message, "", "", "out, sz: 2 content:o2")},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, %v, want %v", got, err, want)
