@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -109,16 +108,9 @@ func (l *Live) SkipIfIdle(ctx context.Context, step time.Duration) (bool, error)
 // OriginsOf returns the origin of each of the commits of all databases.
 func (l *Live) OriginsOf(decoded []database.Commit) (origins []outboxrow.Origin) {
 	view := history.NewView(history.At(l.History(), faults.Broker))
-	var publishTimes []time.Duration
-	for _, x := range view.ExchangesAsSent() {
-		if x.SentKind() == label.KindPublish && x.Role() != faults.Consumer {
-			publishTimes = append(publishTimes, x.SentAt())
-		}
-	}
 	for i, tx := range l.trial.commitLog.MatchToExchanges(view, decoded) {
-		count, _ := slices.BinarySearch(publishTimes, tx.At)
 		program := cmp.Or(faults.Role(decoded[i].Owner), tx.CommittedBy.Program())
-		origins = append(origins, outboxrow.Origin{Transaction: i, At: tx.At, Program: string(program), IsByConsumer: program.Base() == faults.Consumer, EarlierPublishes: count})
+		origins = append(origins, outboxrow.Origin{Transaction: i, At: tx.At, Program: string(program), IsByConsumer: program.Base() == faults.Consumer})
 	}
 	return origins
 }

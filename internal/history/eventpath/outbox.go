@@ -1,7 +1,9 @@
 package eventpath
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -19,7 +21,7 @@ type Hints struct {
 	HoldsDocuments func(table string) bool
 }
 
-// Outbox says which tables hold the app's events, in any history. Only this type guesses them, and only where no path shows
+// Outbox says which tables hold the app's events, in any history. Only this file guesses them, and only where no path shows
 // them: if nothing was published, or if the publisher reads the server's log and marks no row.
 type Outbox struct {
 	view            *history.View
@@ -84,15 +86,56 @@ func (o Outbox) HoldsEvents(table string) bool {
 // Among tells the outbox from the other tables that got a row with an order, such as its lines or an audit trail. It takes the
 // strongest sign that any of them shows. The table of the orders is the outbox only if there is no other.
 func (o Outbox) Among(tables []string) []string {
-	for _, hasSign := range []func(string) bool{o.isKnown, o.isCounted, o.isUsedByPublisher, o.holdsDocuments} {
-		if found := keep(tables, func(table string) bool { return !o.HoldsOrders(table) && hasSign(table) }); len(found) > 0 {
-			return found
-		}
+	others := slices.DeleteFunc(slices.Clone(tables), o.HoldsOrders)
+	if found := withStrongestSign(others, o.isKnown, o.isCounted, o.isUsedByPublisher, o.holdsDocuments); len(found) > 0 {
+		return found
 	}
 	if len(tables) == 1 {
 		return tables
 	}
 	return nil
+}
+
+// withStrongestSign returns the tables that show the first sign which any of them shows.
+func withStrongestSign(tables []string, signs ...func(string) bool) []string {
+	for _, hasSign := range signs {
+		if found := keep(tables, hasSign); len(found) > 0 {
+			return found
+		}
+	}
+	return nil
+}
+
+// IsNamedLikeOutbox is a sign for a caller that has no pending query yet.
+func IsNamedLikeOutbox(table string) bool { return strings.Contains(strings.ToLower(table), "outbox") }
+
+// Last returns the table from which the events are published, or "". That may be the orders' own table. Until the events are out
+// and their rows are marked, it goes by signs as [Outbox.Among] does.
+func (s *Stages) Last(holdsDocuments func(table string) bool) string {
+	var filled, changed []string
+	for _, e := range s.record.Entries {
+		for _, r := range e.Rows {
+			if r.Adds() {
+				filled = append(filled, r.Table)
+			} else {
+				changed = append(changed, r.Table)
+			}
+		}
+	}
+	isOther := func(table string) bool { return table != s.record.OrderTable }
+	for _, table := range slices.Backward(keep(filled, s.IsOutbox)) { // an earlier stage may be cleaned up after the publish too
+		if isOther(table) && s.isMarkedForEachOrder(table) {
+			return table
+		}
+	}
+	found := withStrongestSign(filled, s.isPolled, IsNamedLikeOutbox, func(table string) bool { return isOther(table) && holdsDocuments(table) })
+	isChanged := func(table string) bool { return slices.Contains(changed, table) }
+	for _, isBetter := range []func(string) bool{IsNamedLikeOutbox, isChanged, isOther, s.IsOutbox} {
+		if better := keep(found, isBetter); len(better) > 0 {
+			found = better
+		}
+	}
+	return cmp.Or(found...)
 }
 
 // PossibleTables returns the known tables, or else all in which an order's commit may have left its event.

@@ -37,8 +37,6 @@ type Origin struct {
 	// Program is the program's key in the manifest. It is empty if the transaction bypassed the proxies.
 	Program      string
 	IsByConsumer bool
-	// EarlierPublishes is the number of messages before the commit.
-	EarlierPublishes int
 }
 
 // NewChange returns a change as an engine's log shows it. The table's name has no schema.

@@ -49,6 +49,8 @@ func (w *watcher) read(ctx context.Context, orders []infer.Order) (infer.Seen, e
 		}
 		if p.role == faults.Consumer {
 			seen.ConsumerMessages = append(seen.ConsumerMessages, p.Message)
+		} else {
+			seen.Publishes = append(seen.Publishes, infer.Publish{Message: p.Message, By: p.role, At: p.at})
 		}
 	}
 	commits, err := database.AllCommits(ctx, w.live.DB)

@@ -55,6 +55,7 @@ type publish struct {
 	role         faults.Role
 	connection   int
 	expectsReply bool
+	at           time.Duration
 }
 
 type tableUse struct {
@@ -80,7 +81,7 @@ func (t *traffic) observe(o wire.Observation) {
 	isDelivery := role == faults.Consumer && (l.Kind() == label.KindDeliver || l.Kind() == label.KindGet)
 	switch m := o.Event.Message; {
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < t.messageLimit:
-		t.messages = append(t.messages, publish{t.format.Decode(recorder.MessageOf(m)), role, o.ConnID, o.Kind == wire.Request})
+		t.messages = append(t.messages, publish{t.format.Decode(recorder.MessageOf(m)), role, o.ConnID, o.Kind == wire.Request, t.elapsed()})
 	case m != nil && isDelivery && len(t.deliveriesByProgram[o.Link.Role]) < t.messageLimit:
 		t.deliveriesByProgram[o.Link.Role] = append(t.deliveriesByProgram[o.Link.Role], infer.Delivery{Message: t.format.Decode(recorder.MessageOf(m)), At: t.elapsed()})
 	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:

@@ -23,7 +23,7 @@ func AlarmForRow(changes []Change, pendingQuery string) string {
 		return ""
 	}
 	s := Seen{Changes: changes}
-	if seen := s.pending(changes[:1]).Value; seen != "" {
+	if seen := s.pending(path{outbox: changes[:1]}).Value; seen != "" {
 		pendingQuery = seen
 	}
 	return s.alarm(changes[:1], pendingQuery)

@@ -3,6 +3,7 @@ package infer
 import (
 	"slices"
 
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
@@ -64,7 +65,7 @@ func (s Seen) TablesFilledBefore(steps []Step, index int) (names []string) {
 
 func holdsEvent(c Change) bool {
 	hasPayload := c.Row.HasDocument() || slices.ContainsFunc(c.Row, func(column outboxrow.Column) bool { return column.Type == "bytea" })
-	return outboxNamePattern.MatchString(c.Definition.Name) || c.Definition.IsPolled && hasPayload
+	return eventpath.IsNamedLikeOutbox(c.Definition.Name) || c.Definition.IsPolled && hasPayload
 }
 
 // TablesOf returns the tables besides the outbox to which a request has added rows, and all that it has changed.

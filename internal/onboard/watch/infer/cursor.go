@@ -43,7 +43,7 @@ func (s Seen) findCursor(entry Change, position string) (cursor Change, column s
 			return saved.Value == position && strings.Contains(saved.Type, "int")
 		})
 		if i < 0 || slices.ContainsFunc(s.Changes, func(other Change) bool {
-			return other.Definition == c.Definition && other.EarlierPublishes <= entry.EarlierPublishes && valueOf(other.Row, c.Row[i].Name) == position
+			return other.Definition == c.Definition && !s.hasPublishBetween(entry, other) && valueOf(other.Row, c.Row[i].Name) == position
 		}) {
 			continue
 		}
@@ -53,6 +53,10 @@ func (s Seen) findCursor(entry Change, position string) (cursor Change, column s
 		cursor, column, ok = c, c.Row[i].Name, true
 	}
 	return cursor, column, ok
+}
+
+func (s Seen) hasPublishBetween(a, b Change) bool {
+	return slices.ContainsFunc(s.Publishes, func(p Publish) bool { return a.At <= p.At && p.At < b.At })
 }
 
 // whereKeyOf returns the clause that selects the cursor's row among those of other readers. It goes by the key's texts,

@@ -56,7 +56,7 @@ func (s Seen) InferDestination(name string, byAnswer bool, committed string) (d 
 		return Destination{WhyNot: "no message named an order as the committed query does"}
 	}
 	d.Order = Key{n.field.Rule, fmt.Sprintf("This field held the value of %s.%s.", rows.Table.Name, n.column)}
-	ids := idSearch{naming: n, outbox: s.outboxRows(rows)}
+	ids := idSearch{naming: n, outbox: s.pathOf(rows).outbox}
 	switch d.HasIDOfOutbox = len(ids.ownIDs()) > 0; {
 	case d.HasIDOfOutbox:
 		d.ID, _ = ids.choose()

@@ -76,8 +76,9 @@ func arrayOf(rule string) string {
 }
 
 func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
-	outbox := s.outboxRows(rows)
-	k.Committed, k.Pending = s.committed(rows, rows.Column), s.pending(outbox)
+	p := s.pathOf(rows)
+	outbox := p.outbox
+	k.Committed, k.Pending = s.committed(rows, rows.Column), s.pending(p)
 	if k.Pending.Value == "" {
 		k.Pending = cmp.Or(s.pendingBehindCursor(rows), k.Pending)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
@@ -47,7 +48,7 @@ func changeOf(kind string, t *Table, text string, origin outboxrow.Origin) Chang
 // watch returns what is seen of three orders, and of a fourth whose first message is published twice.
 func (s service) watch() (seen Seen) {
 	seen.Programs = []Program{{Key: "consumer"}}
-	tableByName, freshCount, transaction, publishCount := tables(), 0, 0, 0
+	tableByName, freshCount, transaction := tables(), 0, 0
 	for n := 1; n <= 4; n++ {
 		token := fmt.Sprint("o", n)
 		fill := func(text string) string {
@@ -66,9 +67,11 @@ func (s service) watch() (seen Seen) {
 			break
 		}
 		seen.Orders = append(seen.Orders, Order{Token: token, Answer: Message{Body: []byte(fill(s.answer))}})
-		for _, line := range s.changes {
+		begin := time.Duration(n) * time.Second
+		for i, line := range s.changes {
+			at := begin + time.Duration(i)
 			if line == "publish" {
-				publishCount++
+				seen.Publishes = append(seen.Publishes, Publish{message(s.messages[0]), faults.App, at})
 				continue
 			}
 			line, isByConsumer := strings.CutPrefix(line, "consumer ")
@@ -77,12 +80,15 @@ func (s service) watch() (seen Seen) {
 				transaction++
 			}
 			parts := strings.SplitN(fill(line), " ", 3)
-			seen.Changes = append(seen.Changes, changeOf(parts[0], tableByName[parts[1]], parts[2], outboxrow.Origin{Transaction: transaction,
-				Program: "consumer", IsByConsumer: isByConsumer || parts[1] == "inbox" || parts[1] == "tickets", EarlierPublishes: publishCount, At: time.Duration(n)}))
+			origin := outboxrow.Origin{Transaction: transaction, At: at, Program: "app"}
+			if isByConsumer || parts[1] == "inbox" || parts[1] == "tickets" {
+				origin.Program, origin.IsByConsumer = "consumer", true
+			}
+			seen.Changes = append(seen.Changes, changeOf(parts[0], tableByName[parts[1]], parts[2], origin))
 		}
 		for _, line := range s.messages {
 			m := message(line)
-			seen.Messages, seen.Programs[0].Deliveries = append(seen.Messages, m), append(seen.Programs[0].Deliveries, Delivery{m, time.Duration(n)})
+			seen.Messages, seen.Programs[0].Deliveries = append(seen.Messages, m), append(seen.Programs[0].Deliveries, Delivery{m, begin})
 		}
 	}
 	return seen

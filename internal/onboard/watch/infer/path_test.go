@@ -76,3 +76,17 @@ func TestTheEventIsTheMessageThatTheConsumerGets(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheOrdersOwnMessageMakesAChangeAMark(t *testing.T) {
+	for body, want := range map[string]string{`{"beat":true}`: "outbox WHERE sent_at IS NULL", `{"for":"o1 o2 o3"}`: "mails"} {
+		seen := service{messages: []string{plainEvent}, changes: []string{
+			orderRow, outboxRow, `,INSERT mails id[bigint]:7ROW`, "publish", `DELETE mails id[bigint]:7ROW`, "publish", markAsSent,
+		}}.watch()
+		for i := 0; i < len(seen.Publishes); i += 2 {
+			seen.Publishes[i].Message = Message{Body: []byte(body)}
+		}
+		if got := seen.Infer(false).Pending.Value; got != "SELECT count(*) FROM "+want {
+			t.Errorf("after the message %s, pending is %q, want the rows of %s", body, got, want)
+		}
+	}
+}

@@ -3,11 +3,11 @@
 package infer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
@@ -19,6 +19,8 @@ type Seen struct {
 	Orders   []Order
 	Changes  []Change
 	Messages []Message
+	// Publishes say who sent the Messages, and when. Those of consumers are left out.
+	Publishes []Publish
 	// FurtherMessages are not among the Messages.
 	FurtherMessages []FurtherMessage
 	// RelayMessages are those of the Messages that a separate relay has published.
@@ -86,10 +88,8 @@ func (s Seen) inserts(matches func(Change) bool) []Change {
 	return keep(s.Changes, func(c Change) bool { return c.Kind == outboxrow.Insert && matches(c) })
 }
 
-var outboxNamePattern = regexp.MustCompile(`(?i)outbox`)
-
 // isOutbox reports whether the table seems to hold events. Its rows may be deleted, so it is a poor record of the orders.
-func isOutbox(t *Table) bool { return t.IsPolled || outboxNamePattern.MatchString(t.Name) }
+func isOutbox(t *Table) bool { return t.IsPolled || eventpath.IsNamedLikeOutbox(t.Name) }
 
 func valueOf(r outboxrow.Row, column string) string {
 	if i := slices.IndexFunc(r, func(c outboxrow.Column) bool { return c.Name == column }); i >= 0 {

@@ -65,7 +65,7 @@ func (s Seen) Study(byAnswer bool, timelines []*Timeline) (_ *Study, ok bool) {
 func (s Seen) studyOf(rows OrderRows, timelines []*Timeline) *Study {
 	st := &Study{seen: s, timelines: timelines, orders: rows, log: newRowLog(s.Changes), rowsByLookup: map[lookup][]*storedRow{}}
 	// A query that reads the outbox would agree with the events whatever happened to the order.
-	if outbox := s.outboxRows(rows); len(outbox) > 0 {
+	if outbox := s.pathOf(rows).outbox; len(outbox) > 0 {
 		st.outbox = outbox[0].Definition
 	}
 	st.businessTables = keep(st.log.tables, func(t *Table) bool {

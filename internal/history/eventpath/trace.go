@@ -1,0 +1,85 @@
+package eventpath
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// trace is what happened from the call for one order until the next call.
+type trace struct {
+	order     string
+	view      *history.View
+	exchanges history.Exchanges
+	// commits holds only the transactions that went through a proxy.
+	commits []history.Transaction
+	// publish is the order's first publish at any time, or the first write of an effect if there is no broker. It may be nil.
+	publish *history.Exchange
+}
+
+func newTrace(v *history.View, callIndex int) *trace {
+	call, end := v.Calls[callIndex], time.Duration(math.MaxInt64)
+	if callIndex+1 < len(v.Calls) {
+		end = v.Calls[callIndex+1].At
+	}
+	t := &trace{order: call.Call.Order, view: v}
+	for _, x := range v.ExchangesAsSent() {
+		if x.Arrival() != nil && x.SentAt() >= call.At && x.SentAt() < end {
+			t.exchanges = append(t.exchanges, x)
+		}
+	}
+	for _, tx := range v.Commits() {
+		if tx.CommittedBy.Request != nil && tx.At >= call.At && tx.At < end {
+			t.commits = append(t.commits, tx)
+		}
+	}
+	if v.Trial.HasHandlers() && call.Call.Op == history.OpPlace {
+		t.publish = t.exchanges.First(v.FindEffectWrites().IsWrite)
+	} else {
+		t.publish = v.ExchangesAsSent().First(t.isPublishedBy)
+	}
+	return t
+}
+
+func (t *trace) isPublishedBy(x *history.Exchange) bool {
+	isPublish := x.SentKind() == label.KindPublish && x.Role() != faults.Consumer
+	return isPublish && x.Arrival() != nil && t.isCarriedBy(x)
+}
+
+func (t *trace) isCarriedBy(x *history.Exchange) bool {
+	return slices.ContainsFunc(x.CarriedEvents, func(c history.Carried) bool { return c.Order == t.order })
+}
+
+// trail returns the trail of a published order, without its entries.
+func (t *trace) trail() Trail {
+	return Trail{Order: t.order, Publisher: t.publish.Role(), PublishedAt: int64(t.publish.Sent().Seq)}
+}
+
+// entryOf takes the place in the history for the time, because the server's clock and the harness's may differ a little.
+func entryOf(tx history.Transaction) Entry {
+	if tx.CommittedBy.Request == nil {
+		return Entry{Commit: tx.Commit, Place: -1}
+	}
+	return Entry{Commit: tx.Commit, By: tx.CommittedBy.Role(), Place: int64(seqOf(tx))}
+}
+
+func entriesOf(commits []history.Transaction) (entries []Entry) {
+	for _, tx := range commits {
+		entries = append(entries, entryOf(tx))
+	}
+	return entries
+}
+
+func (t *trace) owns(tx history.Transaction, r history.Changed) bool {
+	return owns(t.order, tx.Commit, r)
+}
+
+func (t *trace) isAfterPublish(tx history.Transaction) bool {
+	return t.trail().isAfterPublish(entryOf(tx))
+}
+
+func (t *trace) mayBeMark(tx history.Transaction) bool { return t.trail().MayBeMark(entryOf(tx)) }
