@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 )
@@ -18,16 +17,11 @@ func (t *trial) ageServices(ctx context.Context, a target.Aging) []target.AgedSe
 // passTime carries out an elapse. It returns the columns in the tables of the publisher and the consumers for which the
 // time has not passed, because they hold it in a form that cannot be moved.
 func (t *trial) passTime(ctx context.Context, by, patience time.Duration) (unmoved []string, err error) {
-	commits, err := t.commitLog.Read(ctx)
+	tables, err := t.commitLog.TablesOfHops(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("find the tables of the roles: %w", err)
 	}
-	use := findTableUse(history.NewView(t.recorder.History()), commits, t.db)
-	hasPolled := use.hasPublisherLookedForEvents()
-	isUsed := func(table string) bool {
-		return use.usedByPublisher[table] || use.usedByConsumer[table] || !hasPolled && use.holdsEvents[table]
-	}
-	before, err := ledger.StoredTimes(ctx, t.db, isUsed)
+	before, err := ledger.StoredTimes(ctx, t.db, tables.MayBeUsed)
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +31,7 @@ func (t *trial) passTime(ctx context.Context, by, patience time.Duration) (unmov
 		}
 	}
 	t.ageServices(ctx, target.Aging{By: by})
-	after, err := ledger.StoredTimes(ctx, t.db, isUsed)
+	after, err := ledger.StoredTimes(ctx, t.db, tables.MayBeUsed)
 	// A column counts only if all its times have stayed. In a column that moves, one row may get another row's former time.
 	hasMoved, end := map[string]bool{}, t.db.Now().Add(by)
 	for s := range before {

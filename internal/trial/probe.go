@@ -11,6 +11,7 @@ import (
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
@@ -41,9 +42,9 @@ type prober struct {
 	Ledgers  *ledger.Reader
 	Skipper  *skipper.Skipper
 
-	// use is what the database's log showed at the first move of the series. Reading the log of a relay that spins takes long.
+	// tables are what the database's log showed at the first move of the series. Reading the log of a relay that spins takes long.
 	series moveSeries
-	use    tableUse
+	tables eventpath.HopTables
 }
 
 // moveSeries identifies the time probes between which nothing has changed.
@@ -137,18 +138,22 @@ func (p *prober) passTime(ctx context.Context, probe history.Probe) error {
 func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 	series := moveSeries{probe.Role, probe.WithConsumer, p.lastChangeAt()}
 	if series != p.series {
-		commits, err := p.Commits.Read(ctx)
+		tables, err := p.Commits.TablesOfHops(ctx)
 		if err != nil {
 			return fmt.Errorf("find the tables of the %s: %w", probe.Role, err)
 		}
-		p.use = findTableUse(history.NewView(p.Recorder.History()), commits, p.DB)
+		p.tables = tables
 	}
-	skip := func(table string) bool { return !probe.WithConsumer && p.use.belongsToOtherSide(probe.Role, table) }
+	hop := eventpath.RelayHop
+	if probe.Role == faults.Consumer {
+		hop = eventpath.ConsumerHop
+	}
+	skip := func(table string) bool { return !probe.WithConsumer && p.tables.BelongsToOthers(hop, table) }
 	if err := p.moveRows(ctx, &probe, skip); err != nil {
 		return err
 	}
 	if series != p.series {
-		isOfMissing := p.rowsOfMissing(probe.Role, p.use)
+		isOfMissing := p.rowsOfMissing(probe.Role)
 		unmoved, err := p.Commits.FindUnmovedTimes(ctx, func(row outboxrow.Change) bool { return !skip(row.Table) && isOfMissing(row) })
 		if err != nil {
 			return fmt.Errorf("find the times that were not moved: %w", err)
@@ -161,10 +166,10 @@ func (p *prober) moveTime(ctx context.Context, probe history.Probe) error {
 }
 
 func (p *prober) moveRows(ctx context.Context, probe *history.Probe, skip func(table string) bool) error {
-	use := p.use
 	liveSince := recorder.Ask(p.Recorder, func(f *outlook.Fold, now time.Duration) time.Duration { return f.LiveSince(probe.Role, now) })
 	holdsEvents := func(table string) bool {
-		return probe.Role == faults.Consumer || probe.WithConsumer && use.usedByConsumer[table] || !p.Commits.IsAvailable || use.holdsEvents[table]
+		isOfConsumer := probe.Role == faults.Consumer || probe.WithConsumer && p.tables.IsUsedBy(eventpath.ConsumerHop, table)
+		return isOfConsumer || !p.Commits.IsAvailable || p.tables.MayHoldEvents(table)
 	}
 	var moved database.MovedTime
 	for _, db := range p.DB.All() {
@@ -187,7 +192,7 @@ func (p *prober) moveRows(ctx context.Context, probe *history.Probe, skip func(t
 
 // rowsOfMissing returns a filter for the rows that may belong to what the role owes. The times in other rows, such as the
 // due date of another order's invoice, say nothing about it.
-func (p *prober) rowsOfMissing(role faults.Role, use tableUse) ledger.RowFilter {
+func (p *prober) rowsOfMissing(role faults.Role) ledger.RowFilter {
 	const minDistinctIDLength = 8 // a shorter id is part of too many other values
 	var orders, eventIDs []string
 	isStateWrong := recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) (isWrong bool) {
@@ -203,6 +208,6 @@ func (p *prober) rowsOfMissing(role faults.Role, use tableUse) ledger.RowFilter 
 		if len(row.Orders) > 0 {
 			return isStateWrong || slices.ContainsFunc(row.Orders, func(order string) bool { return slices.Contains(orders, order) })
 		}
-		return role != faults.Consumer && use.holdsEvents[row.Table] || slices.ContainsFunc(eventIDs, func(id string) bool { return strings.Contains(row.Text, id) })
+		return role != faults.Consumer && p.tables.MayHoldEvents(row.Table) || slices.ContainsFunc(eventIDs, func(id string) bool { return strings.Contains(row.Text, id) })
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -68,7 +69,6 @@ func (c callChecks) wasMarkedBeforeCall() bool {
 	}
 	return c.trace.anyCommit(func(tx history.Transaction) bool {
 		isOfEarlierAttempt := tx.At > c.deliveries[0].SentAt() && tx.At < c.lastDelivery().SentAt()
-		mayBeOfOrder := len(tx.Rows) == 0 || tx.Names(c.trace.order)
-		return tx.CommittedBy.ArrivedFrom(faults.Consumer) && isOfEarlierAttempt && mayBeOfOrder
+		return tx.CommittedBy.ArrivedFrom(faults.Consumer) && isOfEarlierAttempt && eventpath.MayBeOf(c.trace.order, tx)
 	})
 }

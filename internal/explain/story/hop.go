@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 )
 
 // lastHop is the furthest part of the outbox that an order's event has reached. What happened to the rows of another
@@ -48,7 +49,7 @@ func (t *orderTrace) mayHaveRowSince(since time.Duration, table string) bool {
 	nextCall := slices.IndexFunc(t.view.Calls, func(e *history.Event) bool { return e.At > lastSeenAt })
 	return len(t.publishes) > 0 || t.anyCommit(func(tx history.Transaction) bool {
 		isAfterNextCall := nextCall >= 0 && tx.At > t.view.Calls[nextCall].At
-		isOfOtherOrder := len(tx.Rows) > 0 && !tx.Names(t.order) || isAfterNextCall
+		isOfOtherOrder := !eventpath.MayBeOf(t.order, tx) || isAfterNextCall
 		return tx.At >= since && slices.ContainsFunc(tx.Changes(), func(r history.Changed) bool {
 			mayBeOwn := slices.Contains(r.Orders, t.order) || len(r.Orders) == 0 && !isOfOtherOrder
 			return r.Adds() && r.Table == table && mayBeOwn

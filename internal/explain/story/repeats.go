@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -47,8 +48,7 @@ func (c repeatChecks) isRowWrittenAgain() bool {
 		return false
 	}
 	addsOutboxRow := func(r history.Changed) bool {
-		mayBeOfOrder := len(r.Orders) == 0 || slices.Contains(r.Orders, t.order)
-		return r.Adds() && mayBeOfOrder && slices.Contains(c.rows.publisher.outboxTables, r.Table)
+		return r.Adds() && eventpath.RowMayBeOf(t.order, r) && slices.Contains(c.rows.publisher.outboxTables, r.Table)
 	}
 	count := 0
 	for _, tx := range t.commits {

@@ -124,3 +124,19 @@ func TestAConsumersDualWriteIsTheCause(t *testing.T) {
 	expect(t, "it has no effect", tell(direct, "insert attempts; kill; deliver; ack"), "")
 	expect(t, "it has its row", tell(apart, "insert reservations; insert outbox; kill; deliver; ack"), "")
 }
+
+func TestOneProcessMayDoSeveralHops(t *testing.T) {
+	for steps, want := range map[string]string{
+		"insert reservations; publish; ack":                                   "consumer by consumers.stock 1 2 1",
+		"insert reservations, insert outbox; ack; relay":                      "consumer by consumers.stock 1 1 1, relay by relay 0 1 1",
+		"insert reservations; insert outgoing; ack; publish; update outgoing": "consumer by consumers.stock 1 2 1, relay by consumers.stock 0 1 1",
+	} {
+		var hops []string
+		for _, h := range eventpath.Hops(eventpath.NewFinder(history.NewView(saga(steps, false))).Of("o1")) {
+			hops = append(hops, fmt.Sprintf("%s by %s %d %d %d", h.Kind, h.Process, len(h.Input), len(h.Outputs), len(h.Settlement)))
+		}
+		if got := strings.Join(hops, ", "); got != "app by app 0 1 0, relay by relay 0 1 1, "+want {
+			t.Errorf("%s: the hops with their numbers of inputs, outputs and settlements are %s", steps, got)
+		}
+	}
+}

@@ -102,7 +102,7 @@ func (f *Finder) findSeparateEffect(r request) (_ Split, found bool) {
 	isEffect := func(c history.Changed) bool { return f.view.IsEffect(c) && !r.isOutbox(c.TableInSQL()) }
 	var effect, event []history.Transaction
 	for _, tx := range f.view.Commits() {
-		if !slices.Contains(r.exchanges, tx.CommittedBy) || tx.CommittedBy.IsCommitPrepared() || !mayBeOf(r.order, tx) {
+		if !slices.Contains(r.exchanges, tx.CommittedBy) || tx.CommittedBy.IsCommitPrepared() || !MayBeOf(r.order, tx) {
 			continue
 		}
 		switch changes := tx.Changes(); {

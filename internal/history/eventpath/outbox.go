@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
@@ -24,18 +23,18 @@ type Hints struct {
 // Outbox says which tables hold the app's events, in any history. Only this file guesses them, and only where no path shows
 // them: if nothing was published, or if the publisher reads the server's log and marks no row.
 type Outbox struct {
-	view            *history.View
-	hints           Hints
-	known           func() []string
-	publisherLabels func() []string
+	view       *history.View
+	hints      Hints
+	known      func() []string
+	statements func() []statement
 }
 
 // OutboxOf costs nothing until a method is called.
 func OutboxOf(v *history.View, hints Hints) Outbox {
 	return Outbox{
 		view: v, hints: hints,
-		known:           sync.OnceValue(func() []string { return knownTables(v, hints) }),
-		publisherLabels: sync.OnceValue(func() []string { return labelsOfPublisher(v) }),
+		known:      sync.OnceValue(func() []string { return knownTables(v, hints) }),
+		statements: sync.OnceValue(func() []statement { return statementsOf(v) }),
 	}
 }
 
@@ -47,21 +46,6 @@ func knownTables(v *history.View, hints Hints) []string {
 		return known
 	}
 	return NewFinder(v).Tables()
-}
-
-// labelsOfPublisher leaves out the inserts, because an app that is also the relay inserts into all of its tables.
-func labelsOfPublisher(v *history.View) (labels []string) {
-	publisher := v.Publisher()
-	for _, e := range v.Events {
-		w := e.Wire
-		if w == nil || w.What != history.WireRequest || !history.IsLinkBetween(w.Link, publisher, faults.Postgres) {
-			continue
-		}
-		if label.KindOf(w.Label) != label.KindInsert && !slices.Contains(labels, w.Label) {
-			labels = append(labels, w.Label)
-		}
-	}
-	return labels
 }
 
 // Known returns the tables that the manifest names, or that the path of a fault-free run shows. It never guesses.
@@ -180,8 +164,11 @@ func (o Outbox) isKnown(table string) bool { return slices.Contains(o.known(), t
 
 func (o Outbox) isCounted(table string) bool { return history.NamesTable(o.hints.PendingQuery, table) }
 
+// isUsedByPublisher leaves out the inserts, because an app that is also the relay inserts into all of its tables.
 func (o Outbox) isUsedByPublisher(table string) bool {
-	return slices.ContainsFunc(o.publisherLabels(), func(l string) bool { return history.NamesTable(l, table) })
+	return slices.ContainsFunc(o.statements(), func(s statement) bool {
+		return s.hop == RelayHop && label.KindOf(s.label) != label.KindInsert && history.NamesTable(s.label, table)
+	})
 }
 
 func (o Outbox) holdsDocuments(table string) bool {

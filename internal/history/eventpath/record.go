@@ -97,3 +97,11 @@ func (t Trail) tablesWhere(matches func(Trail, Entry, history.Changed) bool) (ta
 	}
 	return tables
 }
+
+// MayBeOf reports whether the transaction names the order, or none.
+func MayBeOf(order string, tx history.Transaction) bool { return len(tx.Rows) == 0 || tx.Names(order) }
+
+// RowMayBeOf is [MayBeOf] for one row.
+func RowMayBeOf(order string, r history.Changed) bool {
+	return len(r.Orders) == 0 || slices.Contains(r.Orders, order)
+}

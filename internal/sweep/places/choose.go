@@ -62,9 +62,7 @@ func (f failure) handOver(path []eventpath.Step) []eventpath.Step {
 
 func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
 	stores, sends := ofKind(path, eventpath.Commit, eventpath.Write), ofKind(path, eventpath.Publish, eventpath.Effect)
-	hasRelay := slices.ContainsFunc(path, func(s eventpath.Step) bool {
-		return s.Kind == eventpath.Claim || s.Kind == eventpath.Mark || s.Last().Role() == faults.Relay
-	})
+	hasRelay := slices.ContainsFunc(eventpath.Hops(path), eventpath.Hop.TakesRow)
 	switch {
 	case f.Property == properties.OKMeansCommitted:
 		return ofKind(path, eventpath.Commit)

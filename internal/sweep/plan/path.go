@@ -172,8 +172,12 @@ func (r *parsedRun) commitBeforeDirectSend() *history.Exchange {
 		return nil
 	}
 	steps := slices.DeleteFunc(r.completedSteps(r.finder().Of(placed[0])), func(s eventpath.Step) bool { return s.Last().Role() == faults.Consumer })
-	if len(steps) == 2 && steps[0].Kind == eventpath.Commit && steps[1].Last().IsBetween(faults.App, faults.Broker) {
-		return steps[0].Last()
+	hops := eventpath.Hops(steps)
+	if len(hops) != 1 || hops[0].Kind != eventpath.AppHop {
+		return nil
+	}
+	if out := hops[0].Outputs; len(out) == 2 && out[0].Kind == eventpath.Commit && out[1].Last().Server() == faults.Broker {
+		return out[0].Last()
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/history/outboxrow"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/trial/recorder"
@@ -48,6 +49,19 @@ func (c *CommitLog) Err() error { return c.startErr }
 func (c *CommitLog) Read(ctx context.Context) ([]properties.Commit, error) {
 	commits, _, err := c.readWithValues(ctx)
 	return commits, err
+}
+
+// TablesOfHops says which hop has used which table so far.
+func (c *CommitLog) TablesOfHops(ctx context.Context) (eventpath.HopTables, error) {
+	commits, err := c.Read(ctx)
+	if err != nil {
+		return eventpath.HopTables{}, err
+	}
+	var owners []string
+	for _, db := range c.DB.All()[1:] {
+		owners = append(owners, db.Owner())
+	}
+	return eventpath.TablesOfHops(history.NewView(c.Recorder.History()), commits, owners), nil
 }
 
 // readWithValues also returns the changes of each transaction with their values.

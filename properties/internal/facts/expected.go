@@ -92,8 +92,9 @@ func countOutboxRows(commits []history.Transaction, holdsEvents func(table strin
 	for _, tx := range commits {
 		added := countAddedRows(tx, order)
 		for _, r := range tx.Changes() {
-			mayBeOfOrder := len(r.Orders) == 0 || slices.Contains(r.Orders, order) // the WAL has only the key of a deleted row
-			if byTable[r.Table] > 0 && !r.Adds() && mayBeOfOrder && (tx.CommittedBy.Role() != publisher || added[r.Table] > 0) {
+			mayChangeOwnRow := !r.Adds() && eventpath.RowMayBeOf(order, r) // the WAL has only the key of a deleted row
+			mayBeMark := tx.CommittedBy.Role() == publisher && added[r.Table] == 0
+			if byTable[r.Table] > 0 && mayChangeOwnRow && !mayBeMark {
 				byTable[r.Table] = 0
 			}
 		}

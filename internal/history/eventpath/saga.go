@@ -8,8 +8,8 @@ import (
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 )
 
-// hop is a later event of an order, which a consumer has made while it handled an earlier one.
-type hop struct {
+// laterEvent is an event of an order, which a consumer has made while it handled an earlier one.
+type laterEvent struct {
 	program faults.Role
 	publish *history.Exchange
 	// write has added the event's row. It is nil if no such row is known.
@@ -20,13 +20,13 @@ type hop struct {
 }
 
 // ConsumerOutboxes returns the outbox table of each consumer that makes events of its own. The table is "" for one that
-// publishes without an outbox. [Finder.Tables] has such a table only if the app uses it too.
+// publishes without an outbox. [Stages.Tables] has such a table only if the app uses it too.
 func (f *Finder) ConsumerOutboxes() map[faults.Role]string {
 	tables := map[faults.Role]string{}
 	for _, t := range f.traces {
-		for _, h := range f.hopsOf(t) {
-			if tables[h.program] == "" && (h.write != nil || h.isDirect) {
-				tables[h.program] = h.row.Table
+		for _, e := range f.laterEventsOf(t) {
+			if tables[e.program] == "" && (e.write != nil || e.isDirect) {
+				tables[e.program] = e.row.Table
 			}
 		}
 	}
@@ -36,22 +36,22 @@ func (f *Finder) ConsumerOutboxes() map[faults.Role]string {
 	return tables
 }
 
-// hopsOf searches the whole history, because the next order need not wait for the end of a saga.
-func (f *Finder) hopsOf(t *trace) (hops []hop) {
+// laterEventsOf searches the whole history, because the next order need not wait for the end of a saga.
+func (f *Finder) laterEventsOf(t *trace) (events []laterEvent) {
 	for _, publish := range t.laterPublishes() {
 		commits := keep(t.consumerCommits(), func(tx history.Transaction) bool { return seqOf(tx) < publish.Sent().Seq })
-		h, found := f.findStoredHop(t, publish, keep(commits, func(tx history.Transaction) bool { return !isWriteOfAny(hops, tx) }))
+		e, found := f.findStoredEvent(t, publish, keep(commits, func(tx history.Transaction) bool { return !isWriteOfAny(events, tx) }))
 		if found {
-			hops = append(hops, h)
+			events = append(events, e)
 		} else if publish.Role() == faults.Consumer {
-			hops = append(hops, hop{program: publish.Program(), publish: publish, isDirect: !f.mayRelay(publish.Program(), commits)})
+			events = append(events, laterEvent{program: publish.Program(), publish: publish, isDirect: !f.mayRelay(publish.Program(), commits)})
 		}
 	}
-	return hops
+	return events
 }
 
-func isWriteOfAny(hops []hop, tx history.Transaction) bool {
-	return slices.ContainsFunc(hops, func(h hop) bool { return h.write != nil && h.write.CommittedBy == tx.CommittedBy })
+func isWriteOfAny(events []laterEvent, tx history.Transaction) bool {
+	return slices.ContainsFunc(events, func(e laterEvent) bool { return e.write != nil && e.write.CommittedBy == tx.CommittedBy })
 }
 
 // laterPublishes returns the first publish of each of the order's events but the first.
@@ -77,13 +77,13 @@ func (t *trace) laterPublishes() (publishes history.Exchanges) {
 // consumerCommits returns the consumers' transactions after the order's first publish, without those of other orders.
 func (t *trace) consumerCommits() []history.Transaction {
 	return keep(t.view.Commits(), func(tx history.Transaction) bool {
-		return tx.CommittedBy.ArrivedFrom(faults.Consumer) && t.isAfterPublish(tx) && mayBeOf(t.order, tx)
+		return tx.CommittedBy.ArrivedFrom(faults.Consumer) && t.isAfterPublish(tx) && MayBeOf(t.order, tx)
 	})
 }
 
-// findStoredHop looks for the row from which the event was published. An inbox may be polled and marked just like an outbox,
+// findStoredEvent looks for the row from which the event was published. An inbox may be polled and marked just like an outbox,
 // but it gets its row earlier.
-func (f *Finder) findStoredHop(t *trace, publish *history.Exchange, commits []history.Transaction) (_ hop, found bool) {
+func (f *Finder) findStoredEvent(t *trace, publish *history.Exchange, commits []history.Transaction) (_ laterEvent, found bool) {
 	isTried := map[string]bool{} // each try is a pass over the history
 	for _, tx := range slices.Backward(commits) {
 		for _, r := range keep(tx.Changes(), history.Changed.Adds) {
@@ -91,13 +91,13 @@ func (f *Finder) findStoredHop(t *trace, publish *history.Exchange, commits []hi
 				continue
 			}
 			isTried[r.Table] = true
-			h := hop{program: tx.CommittedBy.Program(), publish: publish, write: &tx, row: r}
-			if f.IsOutbox(r.Table) || len(t.changesToRow(h)) > 0 && f.pollsAtRest(publish.Program(), r.TableInSQL()) {
-				return h, true
+			e := laterEvent{program: tx.CommittedBy.Program(), publish: publish, write: &tx, row: r}
+			if f.IsOutbox(r.Table) || len(t.changesToRow(e)) > 0 && f.pollsAtRest(publish.Program(), r.TableInSQL()) {
+				return e, true
 			}
 		}
 	}
-	return hop{}, false
+	return laterEvent{}, false
 }
 
 // mayRelay reports whether the consumer polls the app's outbox, or a table to which one of the commits has added a row.
@@ -129,55 +129,55 @@ func (f *Finder) pollsAtRest(program faults.Role, table string) bool {
 	})
 }
 
-// changesToRow returns the publisher's transactions that claim the hop's row, and the first one after the publish.
-func (t *trace) changesToRow(h hop) (list []history.Transaction) {
-	if h.write == nil {
+// changesToRow returns the publisher's transactions that claim the event's row, and the first one after the publish.
+func (t *trace) changesToRow(e laterEvent) (list []history.Transaction) {
+	if e.write == nil {
 		return nil
 	}
 	changesRow := func(r history.Changed) bool {
 		orders := slices.Concat(r.Orders, r.AddedWith)
 		mayBeOwn := len(orders) == 0 || slices.Contains(orders, t.order)
-		return r.Table == h.row.Table && !r.Adds() && mayBeOwn
+		return r.Table == e.row.Table && !r.Adds() && mayBeOwn
 	}
 	for _, tx := range t.view.Commits() {
-		if tx.CommittedBy.Program() != h.publish.Program() || seqOf(tx) <= seqOf(*h.write) || !slices.ContainsFunc(tx.Changes(), changesRow) {
+		if tx.CommittedBy.Program() != e.publish.Program() || seqOf(tx) <= seqOf(*e.write) || !slices.ContainsFunc(tx.Changes(), changesRow) {
 			continue
 		}
-		if list = append(list, tx); seqOf(tx) > h.publish.Sent().Seq {
+		if list = append(list, tx); seqOf(tx) > e.publish.Sent().Seq {
 			break
 		}
 	}
 	return list
 }
 
-// stepsOfHop returns the steps that follow the write of the event's row.
-func (f *Finder) stepsOfHop(t *trace, h hop) []Step {
+// stepsOfLaterEvent returns the steps that follow the write of the event's row.
+func (f *Finder) stepsOfLaterEvent(t *trace, e laterEvent) []Step {
 	var claims, marks []Step
-	for _, tx := range t.changesToRow(h) {
-		changes := keep(tx.Changes(), func(r history.Changed) bool { return r.Table == h.row.Table })
-		if seqOf(tx) > h.publish.Sent().Seq {
+	for _, tx := range t.changesToRow(e) {
+		changes := keep(tx.Changes(), func(r history.Changed) bool { return r.Table == e.row.Table })
+		if seqOf(tx) > e.publish.Sent().Seq {
 			marks = append(marks, stepOf(Mark, tx, changes))
-		} else if h.publish.Role() == faults.Consumer || !f.IsOutbox(h.row.Table) { // else it may be the earlier event's mark
+		} else if e.publish.Role() == faults.Consumer || !f.IsOutbox(e.row.Table) { // else it may be the earlier event's mark
 			claims = append(claims, stepOf(Claim, tx, changes))
 		}
 	}
-	return slices.Concat(claims, []Step{{Kind: Publish, Exchanges: history.Exchanges{h.publish}}}, marks)
+	return slices.Concat(claims, []Step{{Kind: Publish, Exchanges: history.Exchanges{e.publish}}}, marks)
 }
 
 // sagaSteps returns the steps of all consumers, each followed by those of the events that it has made. Consumers that make
 // no event come last.
 func (f *Finder) sagaSteps(t *trace) (steps []Step) {
-	hops := f.hopsOf(t)
+	events := f.laterEventsOf(t)
 	var ends []Step
-	for _, program := range t.programsInOrderOfSaga(hops) {
-		own := keep(hops, func(h hop) bool { return h.program == program })
+	for _, program := range t.programsInOrderOfSaga(events) {
+		own := keep(events, func(e laterEvent) bool { return e.program == program })
 		if len(own) == 0 {
 			ends = append(ends, t.consumerSteps(program)...)
 			continue
 		}
 		var later []Step
-		for _, h := range own {
-			later = append(later, f.stepsOfHop(t, h)...)
+		for _, e := range own {
+			later = append(later, f.stepsOfLaterEvent(t, e)...)
 		}
 		all := append(withoutSteps(t.emitterSteps(program, own), later), later...)
 		if own[0].isDirect { // no relay runs beside the handler, so the order of time is always the same
@@ -188,26 +188,26 @@ func (f *Finder) sagaSteps(t *trace) (steps []Step) {
 	return append(steps, ends...)
 }
 
-// programsInOrderOfSaga sorts the consumers by how many hops came before their first delivery, and then by name.
-func (t *trace) programsInOrderOfSaga(hops []hop) []faults.Role {
+// programsInOrderOfSaga sorts the consumers by how many later events came before their first delivery, and then by name.
+func (t *trace) programsInOrderOfSaga(events []laterEvent) []faults.Role {
 	programs := t.view.Trial.ConsumerPrograms()
 	depth := func(program faults.Role) int {
 		first := t.exchanges.First(func(x *history.Exchange) bool { return x.Program() == program && isDelivery(x) && t.isCarriedBy(x) })
-		return slices.IndexFunc(hops, func(h hop) bool { return first != nil && h.publish.HasEvent(first.CarriedEvents[0].EventID) })
+		return slices.IndexFunc(events, func(e laterEvent) bool { return first != nil && e.publish.HasEvent(first.CarriedEvents[0].EventID) })
 	}
 	slices.SortStableFunc(programs, func(a, b faults.Role) int { return depth(a) - depth(b) })
 	return programs
 }
 
 // emitterSteps is [trace.consumerSteps] for a consumer that makes events. Its outbox row may be its only row that names the order.
-func (t *trace) emitterSteps(program faults.Role, hops []hop) []Step {
+func (t *trace) emitterSteps(program faults.Role, events []laterEvent) []Step {
 	var writes []Step
 	for _, tx := range t.commits {
 		switch {
-		case tx.CommittedBy.Program() != program || !t.isAfterPublish(tx) || !mayBeOf(t.order, tx):
-		case isWriteOfAny(hops, tx) && len(tx.Changes()) == 1:
+		case tx.CommittedBy.Program() != program || !t.isAfterPublish(tx) || !MayBeOf(t.order, tx):
+		case isWriteOfAny(events, tx) && len(tx.Changes()) == 1:
 			writes = append(writes, stepOf(Write, tx, tx.Changes()))
-		case isWriteOfAny(hops, tx) || slices.ContainsFunc(tx.Changes(), t.view.IsEffect):
+		case isWriteOfAny(events, tx) || slices.ContainsFunc(tx.Changes(), t.view.IsEffect):
 			writes = append(writes, stepOf(Effect, tx, tx.Changes()))
 		}
 	}
@@ -233,9 +233,6 @@ func readsOrClaims(x *history.Exchange, table string) bool {
 	poll, mayBePoll := x.Poll()
 	return mayBePoll && poll.ReadsOrClaimsRows() && poll.Label.NamesTable(table)
 }
-
-// mayBeOf reports whether the transaction names the order, or none.
-func mayBeOf(order string, tx history.Transaction) bool { return len(tx.Rows) == 0 || tx.Names(order) }
 
 // seqOf returns the place in the history of a transaction that went through a proxy.
 func seqOf(tx history.Transaction) int { return tx.CommittedBy.Request.Seq }

@@ -1,0 +1,107 @@
+package eventpath
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+)
+
+// HopKind says what a hop does, whichever process does it.
+type HopKind string
+
+// These constants are the kinds of hop.
+const (
+	AppHop      HopKind = "app"      // takes a request
+	RelayHop    HopKind = "relay"    // takes an outbox row, and hands its event on
+	HandlerHop  HopKind = "handler"  // takes an outbox row, and commits its effect
+	ConsumerHop HopKind = "consumer" // takes a delivery
+)
+
+// Hop is one piece of work that a process does for a request. It takes an input, owes outputs, and then settles its input. One
+// hop's output is the next one's input. A request and its answer pass no proxy, so an [AppHop] has only outputs.
+type Hop struct {
+	Kind    HopKind
+	Process faults.Role
+	// Input has the claims or the deliveries. It is empty if the hop was not seen to read its row.
+	Input   []Step
+	Outputs []Step
+	// Settlement has the marks or the acknowledgements.
+	Settlement []Step
+}
+
+// TakesRow reports whether the hop's input is a row of an outbox.
+func (h Hop) TakesRow() bool { return h.Kind == RelayHop || h.Kind == HandlerHop }
+
+// Hops groups the steps of [Finder.Of] into hops, in the order in which they begin.
+func Hops(steps []Step) (hops []Hop) {
+	for i, s := range steps {
+		at := indexOfOwner(hops, s, steps[i+1:])
+		if at < 0 {
+			at, hops = len(hops), append(hops, newHop(s, i == 0))
+		}
+		hops[at].add(s)
+	}
+	return hops
+}
+
+func newHop(s Step, isFirst bool) Hop {
+	h := Hop{Kind: RelayHop, Process: s.Last().Program()}
+	isOutput := s.Kind != Claim && s.Kind != Mark
+	switch {
+	case s.Kind == Delivery, s.Kind == Effect && s.Last().Role() == faults.Consumer:
+		h.Kind = ConsumerHop
+	case isOutput && h.Process == faults.App && isFirst:
+		h.Kind = AppHop
+	}
+	return h
+}
+
+func (h *Hop) add(s Step) {
+	switch s.Kind {
+	case Claim, Delivery:
+		h.Input = append(h.Input, s)
+	case Mark, Acknowledgement:
+		h.Settlement = append(h.Settlement, s)
+	default:
+		h.Outputs = append(h.Outputs, s)
+	}
+	if s.Kind == Effect && h.Kind == RelayHop {
+		h.Kind = HandlerHop
+	}
+}
+
+// indexOfOwner returns -1 if the step begins a hop. Otherwise it belongs to the last hop of its process.
+func indexOfOwner(hops []Hop, s Step, later []Step) int {
+	for i, h := range slices.Backward(hops) {
+		if h.Process != s.Last().Program() {
+			continue
+		}
+		if h.continuesWith(s, later) {
+			return i
+		}
+		break
+	}
+	return -1
+}
+
+func (h Hop) continuesWith(s Step, later []Step) bool {
+	switch {
+	case s.Kind == Delivery:
+		return h.Kind == ConsumerHop
+	case s.Kind == Claim:
+		return h.TakesRow() && len(h.Outputs) == 0
+	case s.Kind == Mark:
+		return h.TakesRow()
+	case h.TakesRow():
+		return len(h.Settlement) == 0
+	case s.Kind == Publish, s.Kind == Effect && h.Kind == AppHop:
+		return !isMarkNext(h.Process, later) // a mark shows that the output was made from a row
+	}
+	return true
+}
+
+// isMarkNext passes over the publishes to further destinations.
+func isMarkNext(process faults.Role, steps []Step) bool {
+	i := slices.IndexFunc(steps, func(s Step) bool { return s.Kind != Publish })
+	return i >= 0 && steps[i].Kind == Mark && steps[i].Last().Program() == process
+}
