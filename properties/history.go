@@ -190,3 +190,6 @@ func Read(r io.Reader) ([]Event, error) { return history.Read(r) }
 // Write writes a history in the format that [Read] reads. It returns an error if Read would reject an event, or if
 // writing to w fails. After an error, w may contain the first part of the history.
 func Write(w io.Writer, h []Event) error { return history.Write(w, h) }
+
+// Guest is a consumer that runs in the process of the app or of the relay.
+type Guest = history.Guest

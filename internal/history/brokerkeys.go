@@ -10,6 +10,7 @@ import (
 // BrokerKeys follows which roles use the broker's key-value store. Its keys expire by the real clock, and any of them may be a lock.
 // The zero value is ready to use.
 type BrokerKeys struct {
+	guests      Guests
 	uses        []bucketUse
 	ttlByBucket map[string]time.Duration
 }
@@ -21,6 +22,9 @@ type bucketUse struct {
 
 // Observe adds the next event of a history.
 func (k *BrokerKeys) Observe(e *Event) {
+	if e.Trial != nil {
+		k.guests = e.Trial.Guests
+	}
 	w := e.Wire
 	if w == nil || w.Bucket == "" {
 		return
@@ -33,7 +37,9 @@ func (k *BrokerKeys) Observe(e *Event) {
 	}
 	isFromClient := w.What == WireRequest || w.What == WireOneWay
 	if u := (bucketUse{RoleOf(w.Link), w.Bucket}); isFromClient && !slices.Contains(k.uses, u) {
-		k.uses = append(k.uses, u)
+		if k.uses = append(k.uses, u); k.guests.In(w.Link).Program != "" { // a key does not show which hop needs it
+			k.uses = append(k.uses, bucketUse{faults.Consumer, w.Bucket})
+		}
 	}
 }
 

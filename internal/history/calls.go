@@ -8,13 +8,13 @@ import (
 
 // What a consumer sends to a further destination is a call. It is an effect of an event, and no event itself.
 
-// IsLinkOfCalls reports whether the link leads from a consumer to a further destination.
+// IsLinkOfCalls reports whether the link leads from a consumer's own process to a further destination.
 func IsLinkOfCalls(link string) bool {
 	return ExactServerOf(link).DestinationName() != "" && RoleOf(link) == faults.Consumer
 }
 
 // IsCall reports whether the exchange is a consumer's request or mail, and no lookup.
-func (x *Exchange) IsCall() bool { return x.Kind.IsPublish() && IsLinkOfCalls(x.LinkName) }
+func (x *Exchange) IsCall() bool { return x.Kind.IsPublish() && IsOfCalls(x.First.Wire) }
 
 // FinalEffect returns what the last reading says about one event and one consumer. It is zero if the reading has no such entry.
 func FinalEffect(v *View, eventID, consumer string) Effect {

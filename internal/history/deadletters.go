@@ -70,7 +70,7 @@ func (p *Parking) Observe(e *Event) {
 	case p.trial == nil:
 	case e.Fault != nil:
 		p.hasFaultFired = p.hasFaultFired || e.Fault.What == FaultFired
-	case e.Wire != nil && IsLinkBetween(e.Wire.Link, faults.Consumer, faults.Broker):
+	case e.Wire != nil && PassesBetween(e.Wire, faults.Consumer, faults.Broker):
 		p.observeWire(e.Wire)
 	case e.Ledger != nil && e.Ledger.Name == LedgerDeadLetters:
 		p.lettersByID = map[string][]DeadLetter{}
@@ -89,7 +89,7 @@ func (p *Parking) observeWire(w *Wire) {
 		delete(p.unacked, delivery)
 	}
 	for _, event := range w.Carried() {
-		key := programEvent{ProgramOf(w.Link), event.EventID}
+		key := programEvent{ProgramBehind(w), event.EventID}
 		switch h := p.handlings[key]; {
 		case kind.IsPublish() && h != nil:
 			h.wasRepublished = true

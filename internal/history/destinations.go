@@ -102,7 +102,7 @@ func At(h []Event, s faults.Server) []Event {
 // sees reports whether an event belongs to no other destination. The consumers belong to the first.
 func (d Destination) sees(e Event) bool {
 	switch {
-	case e.Wire != nil && IsLinkOfCalls(e.Wire.Link):
+	case e.Wire != nil && IsOfCalls(e.Wire):
 		return d.Server == faults.Broker
 	case e.Wire != nil:
 		return ServerOf(e.Wire.Link) != faults.Broker || ExactServerOf(e.Wire.Link) == d.Server

@@ -77,16 +77,23 @@ type Exchange struct {
 
 	conn        *connection
 	indexInConn int
+	guest       faults.Role
 }
 
 // Name returns the name of the exchange in reports and scenario files, such as relay.0/postgres "commit" #1.
 func (x *Exchange) Name() string { return fmt.Sprintf("%s %q #%d", x.LinkName, x.Label, x.N) }
 
-// Role returns the client's role, such as relay for an exchange on relay.0/postgres.
+// Role returns whose work the exchange is. That is the role in the name of its link, unless it belongs to a [Guest].
 func (x *Exchange) Role() faults.Role { return x.Program().Base() }
 
 // Program is like [Exchange.Role], but tells several consumers apart.
-func (x *Exchange) Program() faults.Role { return faults.Role(x.Link.Role) }
+func (x *Exchange) Program() faults.Role { return cmp.Or(x.guest, x.Process()) }
+
+// Process returns the role in the name of the exchange's link.
+func (x *Exchange) Process() faults.Role { return faults.Role(x.Link.Role) }
+
+// IsOf reports whether the exchange is the work of a role, or of one consumer program.
+func (x *Exchange) IsOf(role faults.Role) bool { return isOfRole(x.Program(), role) }
 
 // Instance returns the client's instance, such as relay.0 for an exchange on relay.0/postgres.
 func (x *Exchange) Instance() string { return InstanceOf(x.LinkName) }

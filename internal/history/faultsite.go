@@ -45,7 +45,7 @@ func (x *Exchange) PublishesOrWritesEffect() bool {
 // Series identifies all exchanges with one label between one role and one server, such as all commits of the
 // relays. The replicas of a role share one sequence of occurrence numbers for these exchanges.
 type Series struct {
-	Role   faults.Role // as [Exchange.Program] returns it
+	Role   faults.Role // as [Exchange.Process] returns it
 	Server faults.Server
 	Label  label.Label
 }
@@ -56,7 +56,10 @@ func SeriesOf(p faults.Point) Series {
 }
 
 // Series returns the series to which the exchange belongs.
-func (x *Exchange) Series() Series { return Series{x.Program(), x.Link.Server, x.Label} }
+func (x *Exchange) Series() Series { return Series{x.Process(), x.Link.Server, x.Label} }
+
+// SeriesOfHop is like [Exchange.Series], but keeps a guest's exchanges apart from its host's. No point counts in that way.
+func (x *Exchange) SeriesOfHop() Series { return Series{x.Program(), x.Link.Server, x.Label} }
 
 // IsIdle reports whether the exchange found no data and changed no data, like a poll that returned no row.
 func (x *Exchange) IsIdle() bool { return !x.CommitsWork && x.Label.IsIdle() }

@@ -60,7 +60,7 @@ func (g *GiveUps) Observe(e *Event) {
 }
 
 func (g *GiveUps) observeWire(w *Wire) {
-	if !label.KindOf(w.Label).IsPublish() || !IsLinkBetween(w.Link, g.publisher, faults.Broker) {
+	if !label.KindOf(w.Label).IsPublish() || !PassesBetween(w, g.publisher, faults.Broker) {
 		return
 	}
 	switch key := ExchangeKeyOf(w); {

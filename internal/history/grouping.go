@@ -117,6 +117,7 @@ func parseLinkLeniently(name string) faults.Link {
 func (x *Exchange) add(e *Event, index int) {
 	x.Events = append(x.Events, e)
 	w := e.Wire
+	x.guest = cmp.Or(w.Guest, x.guest)
 	switch w.What {
 	case WireRequest:
 		x.Request, x.SentIndex = e, index

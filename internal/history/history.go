@@ -106,6 +106,8 @@ type Trial struct {
 	Consumers []string `json:"consumers"`
 	// Programs is set if the manifest has the key consumers. It lists which of the Consumers each of its programs has.
 	Programs map[faults.Role][]string `json:"programs,omitempty"`
+	// Guests lists the programs that have no process of their own.
+	Guests []Guest `json:"guests,omitempty"`
 	// Footprints holds the key effects of each consumer or handler that has it.
 	Footprints map[string]string `json:"footprints,omitempty"`
 	// EventsByConsumer holds the types of the events that a consumer applies, unless it applies all.
@@ -131,7 +133,7 @@ type Trial struct {
 	DeadLetterQueues []string `json:"dead_letter_queues,omitempty"`
 	// Faults are the planned faults, one line each; empty for a fault-free run.
 	Faults []string `json:"faults,omitempty"`
-	// Roles are the roles that the target runs as processes of its own, behind proxies.
+	// Roles are the roles that the target runs itself, behind proxies.
 	Roles []string `json:"roles"`
 	// Schedule is nil unless the harness runs the relay, as a scheduler would.
 	Schedule *Schedule `json:"schedule,omitempty"`

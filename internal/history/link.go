@@ -39,6 +39,5 @@ func ExactServerOf(link string) faults.Server {
 // IsLinkBetween reports whether the link connects an instance of the role, or of one consumer program, to the server. A
 // consumer's calls do not go to the broker.
 func IsLinkBetween(link string, role faults.Role, server faults.Server) bool {
-	isOfRole := RoleOf(link) == role || ProgramOf(link) == role
-	return isOfRole && ServerOf(link) == server && !IsLinkOfCalls(link)
+	return isOfRole(ProgramOf(link), role) && ServerOf(link) == server && !IsLinkOfCalls(link)
 }

@@ -75,7 +75,7 @@ func (t *deliveryTracer) trace(v *View) bool {
 		}
 		if e.Process != nil && e.Process.What == ProcessStarted {
 			delete(t.byInstance, e.Process.Instance)
-		} else if e.Wire != nil && IsLinkBetween(e.Wire.Link, faults.Consumer, faults.Broker) {
+		} else if e.Wire != nil && PassesBetween(e.Wire, faults.Consumer, faults.Broker) {
 			t.observe(e.Wire)
 		}
 	}

@@ -43,3 +43,8 @@ func (t *Trial) ProgramWith(consumer string) faults.Role {
 func IsOfOtherConsumer(link string, program faults.Role) bool {
 	return program != faults.Consumer && RoleOf(link) == faults.Consumer && ProgramOf(link) != program
 }
+
+// IsOfOtherConsumer is like the function [IsOfOtherConsumer], and knows a guest's work too.
+func (x *Exchange) IsOfOtherConsumer(program faults.Role) bool {
+	return x.IsOf(faults.Consumer) && !x.IsOf(program)
+}

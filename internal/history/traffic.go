@@ -68,7 +68,7 @@ func completedExchanges(all Exchanges) (list Exchanges) {
 	openTxs := map[faults.Instance]map[int]bool{}
 	for _, x := range done {
 		if x.LabelDependsOnReply && x.Label.IsIdle() {
-			mayBeIdle[Series{x.Program(), x.Link.Server, x.Label.WithoutIdle()}] = true
+			mayBeIdle[Series{x.Process(), x.Link.Server, x.Label.WithoutIdle()}] = true
 		}
 		if openTxs[x.Link.Instance] == nil {
 			openTxs[x.Link.Instance] = map[int]bool{}

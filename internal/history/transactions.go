@@ -19,6 +19,7 @@ type Transaction struct {
 // MatchCommitsToExchanges finds, for each commit, the exchange during which it happened.
 //
 // Several exchanges may have been in flight. These preferences choose among them, in order:
+//   - If one of them is a guest's, an exchange is preferred if its own transaction has a statement for one of the changes.
 //   - An exchange that reports a commit is preferred if its connection sent a statement for each of the commit's changes.
 //   - The first commit that names an order comes from the app.
 //   - An exchange whose answer reports a commit is preferred, but only for one commit.
@@ -78,6 +79,7 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		}
 		// A request without an answer stays in flight for ever, but it can commit only once.
 		candidates := slices.DeleteFunc(inFlight[i], func(x *Exchange) bool { return x.Answer == nil && usedRequests[x.Request] })
+		candidates = preferOwnStatements(candidates, c, usedRequests)
 		// A consumer commits before the app does if the app publishes before its commit.
 		candidates = preferMatching(candidates, func(x *Exchange) bool {
 			return x.reportsCommit() && !usedRequests[x.Request] && !slices.ContainsFunc(c.changes(), func(r Changed) bool { return !sentLabels[x.Conn][r.Kind+" "+r.TableInSQL()] })
@@ -100,6 +102,22 @@ func matchCommits(commits []Commit, sent Exchanges) (list []Transaction) {
 		list, usedRequests[t.CommittedBy.Request] = append(list, t), true
 	}
 	return list
+}
+
+// preferOwnStatements decides between a guest and its host, whose pooled connections have sent the same statements.
+func preferOwnStatements(candidates Exchanges, c Commit, usedRequests map[*Event]bool) []*Exchange {
+	if !candidates.Any(func(x *Exchange) bool { return x.guest != "" }) {
+		return candidates
+	}
+	return preferMatching(candidates, func(x *Exchange) bool {
+		labels := map[string]bool{}
+		for _, earlier := range x.TransactionSoFar() {
+			for _, s := range earlier.Label.Statements() {
+				labels[string(s)] = true
+			}
+		}
+		return !usedRequests[x.Request] && c.mayComeFrom(labels)
+	})
 }
 
 // mayComeFrom reports whether one of the labels is a statement for a change of the commit. An insert with ON CONFLICT may update a row.

@@ -47,6 +47,7 @@ type View struct {
 	callsByOrder               map[string][]*Event
 	readingsByLedger           map[string][]*Event
 	undoneSeqByOrder           map[string]int
+	answerSeqByCall            map[*Event]int
 	// The exchanges and the commits are expensive to compute, so the View computes them on first use.
 	traffic func() viewTraffic
 }
@@ -83,6 +84,7 @@ type FaultRecord struct {
 func NewView(events []Event) *View {
 	v := &View{
 		Events: events, callByOrder: map[string]*Event{}, answerByOrder: map[string]*Event{}, callsByOrder: map[string][]*Event{}, readingsByLedger: map[string][]*Event{},
+		answerSeqByCall: map[*Event]int{},
 	}
 	for i := range events {
 		v.add(&events[i])
@@ -96,6 +98,7 @@ func NewView(events []Event) *View {
 
 func (v *View) readTraffic() (t viewTraffic) {
 	t.received, t.sent = groupExchanges(v.Events)
+	v.giveTransactionsToGuests(t.sent)
 	t.commits = matchCommits(v.LatestReading(LedgerCommits).Commits, t.sent)
 	t.commitsByCall = indexCommitsByCall(t.commits)
 	for _, tx := range t.commits {
@@ -116,7 +119,7 @@ func (v *View) add(e *Event) {
 			v.callsByOrder[o.Order] = append(v.callsByOrder[o.Order], e)
 		}
 	case e.Answer != nil:
-		v.answerByOrder[e.Answer.Order] = e
+		v.answerByOrder[e.Answer.Order], v.answerSeqByCall[v.callByOrder[e.Answer.Order]] = e, e.Seq
 	case e.Wire != nil && e.Wire.What == WireOpen:
 		if life := v.lastProcessRun(InstanceOf(e.Wire.Link)); life != nil {
 			life.Connected = cmp.Or(life.Connected, e)
@@ -246,6 +249,6 @@ func (v *View) FinalReading(ledger string) *Ledger {
 func (v *View) AppSendsToDestination() bool {
 	mayRelayIdle := v.Trial.Destination != "" || !v.Trial.Pending
 	return mayRelayIdle && slices.ContainsFunc(v.Events, func(e Event) bool {
-		return e.Wire != nil && label.KindOf(e.Wire.Label).IsPublish() && IsLinkBetween(e.Wire.Link, faults.App, faults.Broker)
+		return e.Wire != nil && label.KindOf(e.Wire.Label).IsPublish() && PassesBetween(e.Wire, faults.App, faults.Broker)
 	})
 }

@@ -34,6 +34,8 @@ type Wire struct {
 	Link string `json:"link"` // relay.0/postgres
 	Conn int    `json:"conn"` // the connection's number within the trial
 	What string `json:"what"`
+	// Guest is the consumer in the link's process, if the event belongs to its subscription or to its calls.
+	Guest faults.Role `json:"guest,omitempty"`
 	// Exchange is the number of the exchange within its connection. It is 0 for the events open and close.
 	Exchange uint64 `json:"exchange,omitempty"`
 	// Label is the short name of the exchange. The label ends in " idle" if the exchange neither found nor changed

@@ -63,6 +63,9 @@ func (t *trial) writeRolesToHeader(head *history.Trial) {
 	for _, role := range l.TestedRoles() {
 		head.Roles = slices.Compact(append(head.Roles, string(faults.Role(role).Base())))
 	}
+	if head.Guests = t.recorder.Guests; len(head.Guests) > 0 {
+		head.Roles = slices.Compact(append(head.Roles, string(faults.Consumer)))
+	}
 	for _, role := range l.PooledRoles(t.scenario) {
 		head.Pooled = slices.Compact(append(head.Pooled, role.Base()))
 	}

@@ -35,10 +35,9 @@ func WhyDestinationsAreUnknown(t targets.Target, s scenario.Scenario) string {
 		case name == "":
 		case t.Destinations[name].Kind == "":
 			return fmt.Sprintf("the manifest has no destination %s; its key destinations has %v", name, manifest.DestinationNames(t.Manifest))
+		case slices.Contains(manifest.CallersOf(t.Manifest, name), link.Role):
 		case link.Is(faults.Consumer):
-			if !slices.Contains(manifest.CallersOf(t.Manifest, name), link.Role) {
-				return fmt.Sprintf("the link %s gets no faults, because %s.effects has no line call %s", link, link.Role, name)
-			}
+			return fmt.Sprintf("the link %s gets no faults, because %s.effects has no line call %s", link, link.Role, name)
 		case !manifest.GetsEvents(t.Manifest, name):
 			return fmt.Sprintf("no event is due at the destination %s, so it gets no faults", name)
 		}

@@ -116,5 +116,8 @@ func (t *trial) allOrdersCommitted() bool {
 
 // awaitConsumersStarted waits until each consumer is ready, cannot become ready, or has exited.
 func (t *trial) awaitConsumersStarted(ctx context.Context) error {
+	if err := t.awaitGuests(ctx); err != nil {
+		return err
+	}
 	return t.notes.CollectErrorInDryRun(t.awaitStartup(ctx, faults.Consumer))
 }

@@ -66,7 +66,7 @@ func (l *Live) Start(ctx context.Context, roles ...faults.Role) error {
 
 // CallsOf returns the requests and mails of one consumer program, or those of all for [faults.Consumer].
 func (l *Live) CallsOf(program faults.Role) []footprint.Call {
-	return l.trial.recorder.CallsOf(program)
+	return l.withoutMessagesOfHosts(program, l.trial.recorder.CallsOf(program))
 }
 
 // BeginSchedule lets a scheduled relay run. Call it after the setup, because a run may need what that creates.

@@ -16,7 +16,10 @@ func (t *trial) awaitReady(ctx context.Context, roles ...faults.Role) error {
 			return err
 		}
 	}
-	return t.health.AwaitReady(ctx, roles...)
+	if err := t.health.AwaitReady(ctx, roles...); err != nil || !slices.Contains(roles, faults.Consumer) {
+		return err
+	}
+	return t.awaitGuests(ctx)
 }
 
 // awaitStartup waits, in a fault-free trial, until each instance of the roles is ready, has missed its readiness

@@ -47,7 +47,13 @@ func (o observation) withOnlyConsumer(program faults.Role) *observation {
 	}
 	o.traffic = maps.Clone(o.traffic)
 	maps.DeleteFunc(o.traffic, func(link string, _ []*history.Wire) bool { return history.IsOfOtherConsumer(link, program) })
-	o.facts.LogTailByInstance = map[string]string{faults.Consumer.Instance(0).String(): o.facts.LogTailByInstance[program.Instance(0).String()]}
+	process := history.GuestsOf(o.view.Trial).ProcessOf(program)
+	for _, x := range o.view.Exchanges() {
+		if process != program && x.IsOf(program) {
+			o.traffic.addAs(program.Instance(x.Link.Index).To(x.Link.Server), x)
+		}
+	}
+	o.facts.LogTailByInstance = map[string]string{faults.Consumer.Instance(0).String(): o.facts.LogTailByInstance[process.Instance(0).String()]}
 	return &o
 }
 

@@ -211,9 +211,9 @@ func (e missingEvent) countMissingExchangeErrors() (n int, haveConsumersSubscrib
 	for _, event := range e.observation.view.Events {
 		switch w := event.Wire; {
 		case w == nil || w.What != history.WireReply && w.What != history.WireAnswered:
-		case label.KindOf(w.Label) == label.KindSubscribe && history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker):
+		case label.KindOf(w.Label) == label.KindSubscribe && history.PassesBetween(w, faults.Consumer, faults.Broker):
 			subscribed++
-		case !label.KindOf(w.Label).IsPublish() || !history.IsLinkBetween(w.Link, e.publisher, faults.Broker):
+		case !label.KindOf(w.Label).IsPublish() || !history.PassesBetween(w, e.publisher, faults.Broker):
 		case !strings.HasPrefix(w.Error, "404: NOT_FOUND - no exchange"):
 			hasOtherAnswer = true
 		case subscribed >= len(e.observation.view.Trial.Consumers):

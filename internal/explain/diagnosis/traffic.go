@@ -25,6 +25,13 @@ func newTraffic(h []history.Event) traffic {
 	return t
 }
 
+// addAs lists a guest's exchange under the link that it would have in a process of its own.
+func (t traffic) addAs(link faults.Link, x *history.Exchange) {
+	for _, e := range x.Events {
+		t[link.String()] = append(t[link.String()], e.Wire)
+	}
+}
+
 func (t traffic) links() []string { return slices.Sorted(maps.Keys(t)) }
 
 // eventsBetween returns the events on the links from all instances of a role to a server, link after link.

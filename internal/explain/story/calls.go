@@ -45,7 +45,7 @@ func (c callChecks) lastSettlement() *history.Exchange {
 // hasCallFailedBetween reports whether a fault kept the consumer from a destination between two exchanges.
 func (c callChecks) hasCallFailedBetween(from, to *history.Exchange) bool {
 	wasCutOff := slices.ContainsFunc(c.trace.view.Faults, func(f history.FaultRecord) bool {
-		if f.Fired == nil || !history.IsLinkOfCalls(f.On) || history.InstanceOf(f.On) != from.Instance() {
+		if f.Fired == nil || !history.GuestsOf(c.trace.view.Trial).IsLinkOfCalls(f.On) || history.InstanceOf(f.On) != from.Instance() {
 			return false
 		}
 		hasLasted := f.Healed == nil || f.Healed.Seq > from.Sent().Seq

@@ -177,7 +177,7 @@ func (c consumerChecks) wasRemovedByBroker() bool {
 	}
 	// A broker also removes a temporary consumer when the harness stops the processes at the end of the trial.
 	return listed != nil && gone != nil && (!gone.Ledger.Final || c.trace.cameInTheEnd) && slices.ContainsFunc(v.ProcessRuns, func(run history.ProcessRun) bool {
-		return history.RoleOf(run.Instance) == faults.Consumer && run.Started.Seq < listed.Seq && (run.Ended == nil || run.Ended.At >= c.trace.drainEndedAt)
+		return history.GuestsOf(c.trace.view.Trial).Runs(run.Instance, faults.Consumer) && run.Started.Seq < listed.Seq && (run.Ended == nil || run.Ended.At >= c.trace.drainEndedAt)
 	})
 }
 

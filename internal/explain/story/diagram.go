@@ -165,9 +165,9 @@ func (d diagram) actions() []action {
 	if next := slices.IndexFunc(t.view.Calls, func(e *history.Event) bool { return e.At > t.orderRequestedAt }); next >= 0 && t.property == properties.EventInTransaction {
 		end = t.view.Calls[next].At - 1 // the violation is within one request
 	}
-	hideConsumers := t.property != properties.AppliedOnce && d.consumer.firstFault == nil
+	hideConsumers := t.property != properties.AppliedOnce && (d.consumer.firstFault == nil || history.GuestsOf(t.view.Trial).In(d.consumer.firstFault.Fault.On).Program != "")
 	list = slices.DeleteFunc(list, func(a action) bool {
-		return a.Mark != Fault && (hideConsumers && history.RoleOf(a.Who) == faults.Consumer || a.At > end || a.At < start && !a.isRelevant)
+		return a.Mark != Fault && (hideConsumers && a.isOfConsumer() || a.At > end || a.At < start && !a.isRelevant)
 	})
 	slices.SortStableFunc(list, func(a, b action) int { return cmp.Compare(a.At, b.At) })
 	return withoutBackground(list)
@@ -218,4 +218,9 @@ func (d diagram) processActions() (list []action) {
 func segmentBeginsBeforeNextCall(events []history.Event) bool {
 	next := slices.IndexFunc(events, func(e history.Event) bool { return e.Kind == history.KindSegment || e.Call != nil })
 	return next >= 0 && events[next].Kind == history.KindSegment
+}
+
+// isOfConsumer goes by the lanes, because a consumer may run in the process of another role.
+func (a action) isOfConsumer() bool {
+	return a.From == string(faults.Consumer) || a.To == string(faults.Consumer)
 }

@@ -72,7 +72,7 @@ func readProbes(h []history.Event, t *orderTrace, v properties.Violation) probeR
 		}
 		switch {
 		case current < 0:
-		case e.Process != nil && e.Process.What == history.ProcessStarted && r.list[current].actsOn(history.RoleOf(e.Process.Instance)):
+		case e.Process != nil && e.Process.What == history.ProcessStarted && r.list[current].actsOn(e.Process.Instance, t.view.Trial.Guests):
 			r.list[current].restarted = append(r.list[current].restarted, e.Process.Instance)
 		case e.Process != nil && e.Process.TaskFailure != "" && r.list[current].Kind == history.ProbeRestart && len(r.list[current].restarted) == 0:
 			r.list[current].taskFailure = e.Process.TaskFailure
@@ -89,8 +89,8 @@ func readProbes(h []history.Event, t *orderTrace, v properties.Violation) probeR
 	return r
 }
 
-func (p probe) actsOn(role faults.Role) bool {
-	return role == p.Role || role == faults.Consumer && p.WithConsumer
+func (p probe) actsOn(instance string, guests history.Guests) bool {
+	return guests.Runs(instance, p.Role) || guests.Runs(instance, faults.Consumer) && p.WithConsumer
 }
 
 // joinTimeProbes tells time probes that follow one another as one probe that moved the time by their sum.

@@ -60,7 +60,7 @@ func (t *orderTrace) hasRunSince(instance string, e *history.Event) bool {
 // survivedCut returns the last cut between the role and the server if the process has outlived it, or nil.
 func (t *orderTrace) survivedCut(role faults.Role, server faults.Server) *history.Event {
 	for _, e := range slices.Backward(t.faults) {
-		if faults.Kind(e.Fault.Do) == faults.Cut && history.IsLinkBetween(e.Fault.On, role, server) && t.hasRunSince(history.InstanceOf(e.Fault.On), e) {
+		if faults.Kind(e.Fault.Do) == faults.Cut && history.GuestsOf(t.view.Trial).IsLinkBetween(e.Fault.On, role, server) && t.hasRunSince(history.InstanceOf(e.Fault.On), e) {
 			return e
 		}
 	}

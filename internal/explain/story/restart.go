@@ -63,7 +63,7 @@ func (r restartChecks) lastRestart() *history.Event {
 // hasOutlived reports whether a process of the role ran from before the event until the end of the wait.
 func (r restartChecks) hasOutlived(role faults.Role, e *history.Event) bool {
 	return slices.ContainsFunc(r.trace.view.ProcessRuns, func(run history.ProcessRun) bool {
-		return history.RoleOf(run.Instance) == role && run.Started.Seq < e.Seq && (run.Ended == nil || run.Ended.At >= r.trace.drainEndedAt)
+		return history.GuestsOf(r.trace.view.Trial).Runs(run.Instance, role) && run.Started.Seq < e.Seq && (run.Ended == nil || run.Ended.At >= r.trace.drainEndedAt)
 	})
 }
 
@@ -83,7 +83,7 @@ func (r restartChecks) stoppedWorking() bool {
 func (r restartChecks) addNoticeTo(cause *Cause) {
 	restart := r.lastRestart()
 	for _, e := range slices.Backward(r.trace.view.Events[:restart.Seq]) {
-		if w := e.Wire; w != nil && w.Notice != "" && history.IsLinkBetween(w.Link, r.trace.owingRole, restart.Ledger.Restart.Server) {
+		if w := e.Wire; w != nil && w.Notice != "" && history.GuestsOf(r.trace.view.Trial).IsLinkBetween(w.Link, r.trace.owingRole, restart.Ledger.Restart.Server) {
 			cause.What += fmt.Sprintf(" The server had announced its shutdown with %q.", w.Notice)
 			return
 		}

@@ -41,7 +41,7 @@ func (t *orderTrace) outageOfDestination() *history.FaultRecord {
 		if f.Healed == nil || f.Healed.At < t.orderCommit.At || !slices.Contains(t.faults, f.Fired) {
 			continue
 		}
-		isOfDestination := history.IsLinkBetween(f.On, t.view.Publisher(), faults.Broker) || f.Fired.Fault.InterruptedServer() == faults.Broker
+		isOfDestination := history.GuestsOf(t.view.Trial).IsLinkBetween(f.On, t.view.Publisher(), faults.Broker) || f.Fired.Fault.InterruptedServer() == faults.Broker
 		if isOfDestination && parseFault(f.Fired.Fault).HasDowntime() {
 			return &f
 		}

@@ -97,8 +97,8 @@ func newTrace(v *history.View, property string, violation properties.Violation) 
 // another one did.
 func (t orderTrace) withoutOtherConsumers(program faults.Role) *orderTrace {
 	isOther := func(link string) bool { return history.IsOfOtherConsumer(link, program) }
-	isOthersCommit := func(c history.Transaction) bool { return isOther(c.CommittedBy.LinkName) }
-	t.exchanges = slices.DeleteFunc(slices.Clone(t.exchanges), func(x *history.Exchange) bool { return isOther(x.LinkName) })
+	isOthersCommit := func(c history.Transaction) bool { return c.CommittedBy.IsOfOtherConsumer(program) }
+	t.exchanges = slices.DeleteFunc(slices.Clone(t.exchanges), func(x *history.Exchange) bool { return x.IsOfOtherConsumer(program) })
 	t.commits, t.orderCommits = slices.DeleteFunc(slices.Clone(t.commits), isOthersCommit), slices.DeleteFunc(slices.Clone(t.orderCommits), isOthersCommit)
 	t.faults = slices.DeleteFunc(slices.Clone(t.faults), func(e *history.Event) bool { return isOther(e.Fault.On) })
 	if isOther(t.drain.Looping) {
@@ -132,7 +132,8 @@ func faultsAffectingOrder(v *history.View, order string) (list []*history.Event)
 func (t *orderTrace) firstFault(role faults.Role, kinds ...faults.Kind) *history.Event {
 	callsConsumer := role == t.view.Publisher() && t.view.Trial.CallsConsumer() // the consumer is then one of its servers
 	for _, e := range t.faults {
-		if on := history.RoleOf(e.Fault.On); (on == role || callsConsumer && on == faults.Consumer || e.Fault.InterruptedServer() != "") && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
+		isOnServer := callsConsumer && history.RoleOf(e.Fault.On) == faults.Consumer || e.Fault.InterruptedServer() != ""
+		if concernsRole := isOnServer || history.GuestsOf(t.view.Trial).Runs(e.Fault.On, role); concernsRole && (kinds == nil || slices.Contains(kinds, faults.Kind(e.Fault.Do))) {
 			return e
 		}
 	}
@@ -175,7 +176,7 @@ func (t *orderTrace) secondHalfOfWait() time.Duration { return t.drainEndedAt - 
 
 // inCrashLoop reports whether a crash loop of the role ended the wait for the outbox.
 func (t *orderTrace) inCrashLoop(role faults.Role) bool {
-	return history.RoleOf(t.drain.Looping) == role
+	return history.GuestsOf(t.view.Trial).Runs(t.drain.Looping, role)
 }
 
 func (t *orderTrace) anyCommit(condition func(history.Transaction) bool) bool {

@@ -29,21 +29,30 @@ func TablesOfHops(v *history.View, commits []history.Commit, owners []string) Ho
 				table = history.TableIn(string(s.program), table)
 			}
 			t.addUser(s.hop, table)
+			t.addGuestOf(v, s.program, table)
 		}
 	}
 	for _, tx := range v.MatchCommitsToExchanges(commits) {
-		t.addCommit(hopOfRole(v, tx.CommittedBy.Role()), tx)
+		t.addCommit(v, tx)
 	}
 	return t
 }
 
-func (t HopTables) addCommit(hop HopKind, tx history.Transaction) {
+func (t HopTables) addCommit(v *history.View, tx history.Transaction) {
 	addsOrder := tx.CommittedBy.ArrivedFrom(faults.App) && slices.ContainsFunc(tx.Rows, history.Changed.Adds)
 	for _, r := range tx.Changes() {
-		t.addUser(hop, r.Table)
+		t.addUser(hopOfRole(v, tx.CommittedBy.Process().Base()), r.Table)
+		t.addGuestOf(v, tx.CommittedBy.Process(), r.Table)
 		if len(r.Orders) > 0 || addsOrder && r.Adds() {
 			t.mayHoldEvents[r.Table] = true
 		}
+	}
+}
+
+// addGuestOf gives a guest all tables of its process, so that no probe spares one by a guess about who uses it.
+func (t HopTables) addGuestOf(v *history.View, process faults.Role, table string) {
+	if history.GuestsOf(v.Trial).Runs(string(process), faults.Consumer) {
+		t.addUser(ConsumerHop, table)
 	}
 }
 

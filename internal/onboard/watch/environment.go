@@ -194,7 +194,7 @@ func (in *Init) isSetByFiles(name string) bool {
 		return slices.ContainsFunc(in.settingsOf(key), func(s hints.Setting) bool { return s.Name == name && s.Value != "" })
 	}
 	hasAll := has(manifest.RoleApp) && (m.Relay.InApp || has(manifest.RoleRelay))
-	return m.Isolate && hasAll && !manifest.HasOwnConsumer(m)
+	return m.Isolate && hasAll && len(manifest.StartedConsumers(m)) == 0
 }
 
 // addExampleVariables does what a README asks for first: it takes the example file as a whole. It reports whether that adds a variable.
@@ -271,7 +271,7 @@ func (in *Init) RisksWithoutIsolation() (risks []string) {
 		}
 	}
 	if check("the service", "", !in.destination().IsAbsent, m.App.Process, m.Relay.Process); len(risks) == 0 {
-		for _, c := range manifest.ConsumersOf(m) {
+		for _, c := range manifest.StartedConsumers(m) {
 			check(c.Key, flagName(c.Key)+":", !in.destination().CallsConsumer, c.Process)
 		}
 	}

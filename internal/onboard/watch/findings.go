@@ -15,6 +15,11 @@ import (
 
 // Findings is what one start of a service has shown.
 type Findings struct {
+	// subscribers are the roles that have received events without being consumers. blurredGuest is the key of a consumer whose
+	// work could not be told from that of its host.
+	subscribers  []string
+	blurredGuest string
+
 	infer.Keys
 	// Place is the request with which the service takes one order after another, and PlaceWhy says how it was found.
 	Place    manifest.Request

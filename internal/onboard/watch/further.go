@@ -46,7 +46,7 @@ func (t *furtherTraffic) observe(name string, o wire.Observation, limitForEach i
 // furtherMessages leaves out what an app sends beside its relay, because that does not come from the outbox.
 func (w *watcher) furtherMessages() (list []infer.FurtherMessage) {
 	w.traffic.withLock(func() { list = slices.Clone(w.traffic.further.messagesByRole[w.live.Publisher]) })
-	return list
+	return w.withoutCallsOfGuest(w.live.Publisher, list)
 }
 
 func (w *watcher) lacksDestination() bool {

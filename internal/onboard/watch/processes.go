@@ -36,7 +36,7 @@ func (in *Init) otherProcesses() []hints.Deployed {
 	if relays, isClear := in.Folder.RelaysOf(running[0]); isClear && in.hasUnknownRelay() {
 		running[1] = relays[0]
 	}
-	for _, c := range manifest.ConsumersOf(in.Draft.Manifest) {
+	for _, c := range manifest.StartedConsumers(in.Draft.Manifest) {
 		p, _ := in.processOf(c.Key)
 		running = append(running, p)
 	}
@@ -138,25 +138,36 @@ func (in *Init) findConsumers(ctx context.Context, start starter, found *Finding
 			next.useProposal(Relay, hints.Proposal{})
 		}
 		next.useAsConsumer(d)
-		f, err := next.startUntilSettled(ctx, start, maxStartsForProcess)
-		if err != nil {
-			in.whyLeftOutByName[d.Name] = "it could not be tried: " + err.Error()
-		} else if in.whyLeftOutByName[d.Name] = whyWorse(f, found, next.triedConsumer); in.whyLeftOutByName[d.Name] == "" {
-			in.adopt(next)
-			found = f
-		}
+		found, in.whyLeftOutByName[d.Name] = in.adoptUnlessWorse(ctx, start, next, found)
 	}
 	return found, ctx.Err()
 }
 
-func (in *Init) useAsConsumer(d hints.Deployed) {
-	m, key := &in.Draft.Manifest, string(faults.ConsumerNamed(d.Name))
+// adoptUnlessWorse starts a fork with one more consumer. It returns the findings that count from now on, and why it has dropped the fork.
+func (in *Init) adoptUnlessWorse(ctx context.Context, start starter, next *Init, found *Findings) (_ *Findings, whyNot string) {
+	f, err := next.startUntilSettled(ctx, start, maxStartsForProcess)
+	if err != nil {
+		return found, "it could not be tried: " + err.Error()
+	}
+	if why := whyWorse(f, found, next.triedConsumer); why != "" {
+		return found, why
+	}
+	in.adopt(next)
+	return f, ""
+}
+
+func (in *Init) addNamedConsumer(name string, c manifest.Consumer) {
+	m := &in.Draft.Manifest
 	if m.Consumers == nil {
 		m.Consumers = map[string]manifest.Consumer{}
 	}
-	m.Consumers[d.Name] = manifest.Consumer{Process: manifest.Process{Start: slices.Clone(d.Command), Dir: d.Dir}}
-	in.proposedConsumers[key], in.triedConsumer = d.Proposal, key
-	in.Draft.Note(draft.Key(key), "This process of %s subscribed to the events.", d.Source)
+	m.Consumers[name], in.triedConsumer = c, string(faults.ConsumerNamed(name))
+}
+
+func (in *Init) useAsConsumer(d hints.Deployed) {
+	in.addNamedConsumer(d.Name, manifest.Consumer{Process: manifest.Process{Start: slices.Clone(d.Command), Dir: d.Dir}})
+	in.proposedConsumers[in.triedConsumer] = d.Proposal
+	in.Draft.Note(draft.Key(in.triedConsumer), "This process of %s subscribed to the events.", d.Source)
 }
 
 // whyWorse returns "" if the start with one more consumer has shown its effects, and all that the start without it had shown.
@@ -164,6 +175,8 @@ func whyWorse(with, without *Findings, key string) string {
 	switch {
 	case with.lacksSubscription:
 		return "it subscribed to nothing"
+	case with.blurredGuest != "":
+		return "init could not tell its work from the relay's"
 	case with.sharesSubscription:
 		return "with it, a consumer got only some events of a type"
 	case with.isComplete && !with.EffectsByProgram[key].AreKnown():
@@ -173,7 +186,7 @@ func whyWorse(with, without *Findings, key string) string {
 		return "its trial failed: " + what
 	case !with.isComplete:
 		return "init could not supply what it needs"
-	case with.Committed.Value != without.Committed.Value, with.hasConsumerRelayed:
+	case with.Committed.Value != without.Committed.Value, with.hasConsumerRelayed, hasLostDestination(with, without):
 		return "it does a part of the app's or the relay's work"
 	}
 	for _, o := range without.Operations.List[min(1, len(without.Operations.List)):] {

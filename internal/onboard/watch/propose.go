@@ -175,7 +175,7 @@ func (in *Init) processOf(key string) (_ hints.Proposal, isWhole bool) {
 		command, candidates = m.Relay.Start, slices.Concat(f.Relays, f.Consumers, f.Starts)
 	case key != manifest.RoleApp:
 		command, candidates = nil, slices.Concat(f.Consumers, f.Relays, f.Starts)
-		for _, c := range manifest.ConsumersOf(*m) {
+		for _, c := range manifest.StartedConsumers(*m) {
 			if c.Key == key {
 				command = c.Start
 			}
@@ -223,7 +223,7 @@ func (in *Init) settingsOf(key string) []hints.Setting {
 // runsAppCommand reports whether the consumer with this key is the app's own command with further arguments.
 func (in *Init) runsAppCommand(key string) bool {
 	app := in.Draft.Manifest.App.Start
-	return slices.ContainsFunc(manifest.ConsumersOf(in.Draft.Manifest), func(c manifest.ConsumerProgram) bool {
+	return slices.ContainsFunc(manifest.StartedConsumers(in.Draft.Manifest), func(c manifest.ConsumerProgram) bool {
 		return c.Key == key && len(c.Start) > len(app) && slices.Equal(c.Start[:len(app)], app)
 	})
 }
@@ -244,7 +244,7 @@ func (in *Init) applyProposals() {
 	}
 	m.App.Dir, m.Relay.Dir, m.Build = in.proposedStart.Dir, in.proposedRelay.Dir, nil
 	keys := []string{manifest.RoleApp, manifest.RoleRelay}
-	for _, c := range manifest.ConsumersOf(*m) {
+	for _, c := range manifest.StartedConsumers(*m) {
 		keys = append(keys, c.Key)
 		in.addBuilds(in.schemaBuildsByConsumer[c.Key])
 	}

@@ -34,7 +34,7 @@ func (in *Init) findRebuilds() (list []rebuild) {
 	m := in.Draft.Manifest
 	add(manifest.RoleApp, m.App.Process)
 	add(manifest.RoleRelay, m.Relay.Process)
-	for _, c := range manifest.ConsumersOf(m) {
+	for _, c := range manifest.StartedConsumers(m) {
 		add(c.Key, c.Process)
 	}
 	return list

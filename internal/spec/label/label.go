@@ -117,3 +117,13 @@ func (l Label) IsConnectionSetup() bool {
 
 // IsConsumerGroupRequest reports whether a Kafka client joins or leaves its group, or asks about it.
 func (l Label) IsConsumerGroupRequest() bool { return strings.HasSuffix(string(l), " group") }
+
+// IsOfSubscriber reports whether only a client that receives messages has this exchange with a broker.
+func (l Label) IsOfSubscriber() bool {
+	switch kind := l.WithoutIdle().Kind(); kind {
+	case KindPull, KindGet, KindDeliver, KindSubscribe, KindFindConsumer:
+		return true
+	default:
+		return kind.SettlesDelivery() || l.IsConsumerGroupRequest()
+	}
+}

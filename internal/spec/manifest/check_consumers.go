@@ -39,7 +39,11 @@ func checkConsumer(t Target, c ConsumerProgram, f *problemList) {
 		f.add(c.Key, "this cannot be part of an instance's name; use letters, digits, dashes and underscores")
 		return
 	}
-	checkProcess(t, c.Key, c.Process, f)
+	if c.In != "" {
+		checkHost(t, c, f)
+	} else {
+		checkProcess(t, c.Key, c.Process, f)
+	}
 	checkConsumerDatabase(c, f)
 	if c.Ready.Subscribed && t.CallsConsumer() {
 		f.add(c.Key+".ready", `this consumer is called by HTTP, and subscribes to nothing; write "GET /path", or leave the key out`)

@@ -176,7 +176,7 @@ func forEachProcess(t Target, visit func(key string, p Process)) {
 	if !t.Relay.InApp {
 		visit(RoleRelay, t.Relay.Process)
 	}
-	for _, c := range ConsumersOf(t.Manifest) {
+	for _, c := range StartedConsumers(t.Manifest) {
 		visit(c.Key, c.Process)
 	}
 }

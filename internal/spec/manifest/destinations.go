@@ -44,11 +44,11 @@ func GetsEvents(m Manifest, name string) bool {
 	return len(CallersOf(m, name)) == 0
 }
 
-// CallersOf returns the keys of the consumers whose effects have a call to the named destination.
+// CallersOf returns the processes of the consumers whose effects have a call to the named destination.
 func CallersOf(m Manifest, name string) (keys []string) {
 	for _, c := range ConsumersOf(m) {
 		if FootprintOf(c.Consumer).Calls(name) {
-			keys = append(keys, c.Key)
+			keys = append(keys, c.ProcessKey())
 		}
 	}
 	return keys

@@ -220,6 +220,8 @@ func (d Debezium) IsSet() bool { return d.Connector != "" || len(d.Worker) > 0 }
 // Consumer is the target's own consumer, if it has one.
 type Consumer struct {
 	Process `yaml:",inline"`
+	// In is "app" or "relay" if the consumer runs in that role's process, and has none of its own.
+	In string `yaml:"-"`
 	// Effects lists what the consumer commits for each event, such as "insert invoices". It takes the place of Names, Applied
 	// and Events. See docs/guides/footprints.md.
 	Effects []string `yaml:"effects,omitempty"`

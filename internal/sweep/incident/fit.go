@@ -228,11 +228,7 @@ func (t Target) resolve(f faultfile.Fault, c choice, isLaterSegment bool, counts
 		return []faultfile.Fault{f}, nil
 	}
 	roles, err := t.roles(word)
-	var programs []faults.Role
-	for _, role := range roles {
-		programs = append(programs, t.Locator.Programs(role)...)
-	}
-	for _, role := range programs {
+	for _, role := range t.processesOf(roles) {
 		if word == allRoles && server != "" && !t.Locator.HasTraffic(role, server) {
 			continue
 		}
@@ -244,6 +240,17 @@ func (t Target) resolve(f faultfile.Fault, c choice, isLaterSegment bool, counts
 		}
 	}
 	return list, err
+}
+
+// processesOf lists a process with several of the roles at its last one.
+func (t Target) processesOf(roles []faults.Role) (list []faults.Role) {
+	for _, role := range roles {
+		for _, program := range t.Locator.Programs(role) {
+			process := t.Locator.ProcessOf(program)
+			list = append(slices.DeleteFunc(list, func(known faults.Role) bool { return known == process }), process)
+		}
+	}
+	return list
 }
 
 // cutAndRefuseLogins makes a role meet an error that only a login can get: the link breaks at the point, and the role has to

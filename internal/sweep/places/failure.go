@@ -161,7 +161,7 @@ func (f failure) addFault(steps []eventpath.Step, places []report.Place) {
 		return
 	}
 	what := map[faults.Kind]string{faults.Kill: "was killed", faults.Cut: "lost its connection", faults.Stop: "was told to stop"}[f.fault.Do]
-	switch role := f.hit.Role(); {
+	switch role := f.hit.Process().Base(); {
 	case f.fault.Do == faults.Refuse:
 		places[i].Then = fmt.Sprintf("%q got the error %s", f.hit.SentLabel(), f.fault.With)
 	case what == "":

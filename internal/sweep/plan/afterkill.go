@@ -121,10 +121,10 @@ func firstDuplicateDeliveryIndexes(h []history.Event) (first, duplicate int) {
 	seen := map[delivery]int{}
 	for i, e := range h {
 		w := e.Wire
-		if w == nil || w.EventID == "" || history.RoleOf(w.Link) != faults.Consumer {
+		if w == nil || w.EventID == "" || history.RoleBehind(w) != faults.Consumer {
 			continue
 		}
-		d := delivery{w.EventID, w.Consumer, history.ProgramOf(w.Link)}
+		d := delivery{w.EventID, w.Consumer, history.ProgramBehind(w)}
 		if first, known := seen[d]; known {
 			return first, i
 		}

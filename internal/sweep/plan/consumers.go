@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/outboxtest/outboxtest/faults"
@@ -23,9 +24,10 @@ func (l *anchorLocator) forEachConsumer(find func(*anchorLocator) []anchorSite) 
 	}
 	for i, program := range programs {
 		alone := *l.run
-		alone.exchanges = slices.DeleteFunc(slices.Clone(alone.exchanges), func(e *history.Exchange) bool { return history.IsOfOtherConsumer(e.LinkName, program) })
+		alone.exchanges = slices.DeleteFunc(slices.Clone(alone.exchanges), func(e *history.Exchange) bool { return e.IsOfOtherConsumer(program) })
 		for _, site := range find(newAnchorLocator(&alone, l.options)) {
-			if i == 0 || site.link.Is(faults.Consumer) {
+			isListed := slices.ContainsFunc(sites, func(known anchorSite) bool { return reflect.DeepEqual(known, site) }) // a host has sites of its own
+			if i == 0 || history.GuestsOf(l.run.traffic.View.Trial).Runs(site.link.String(), program) && !isListed {
 				sites = append(sites, site)
 			}
 		}

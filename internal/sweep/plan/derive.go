@@ -123,7 +123,7 @@ func (d *cellBuilder) wantsFaultAfterProcessing(e *history.Exchange, kind faults
 // run and while the tables are empty.
 func isSetupCoveredByStepwiseRun(run string, e *history.Exchange) bool {
 	// The relays of the batch run are an exception, because they start after the orders were placed.
-	return e.Label.IsConnectionSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.Link.Is(faults.Consumer))
+	return e.Label.IsConnectionSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.IsOf(faults.Consumer))
 }
 
 // isCoveredByFirstInstance reports whether the exchange is the session setup or the first idle poll of a further
@@ -162,7 +162,7 @@ func (d *cellBuilder) findSameStateExchanges() map[int]bool {
 			same[i] = len(placements) < 2 || e.DoneIndex < placements[1] && d.run.publisherRole != faults.App
 		}
 		call, _ := slices.BinarySearch(calls, e.SentIndex)
-		key := seriesOfCall{e.Series(), call}
+		key := seriesOfCall{e.SeriesOfHop(), call}
 		if before := seen[key]; len(before) > maxOccurrences {
 			same[before[len(before)-1]] = true
 		}

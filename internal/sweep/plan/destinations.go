@@ -19,7 +19,7 @@ func (l *anchorLocator) atEachDestination() (locators []*anchorLocator) {
 	for _, d := range all {
 		alone := *l.run
 		alone.exchanges = slices.DeleteFunc(slices.Clone(alone.exchanges), func(e *history.Exchange) bool {
-			if history.IsLinkOfCalls(e.LinkName) { // the consumers belong to the first destination
+			if history.IsOfCalls(e.First.Wire) { // the consumers belong to the first destination
 				return d.Server != faults.Broker
 			}
 			return e.Server() == faults.Broker && e.Link.Server != d.Server

@@ -53,6 +53,11 @@ func (l *Locator) Programs(role faults.Role) []faults.Role {
 	return []faults.Role{role}
 }
 
+// ProcessOf returns the role in the names of a program's instances.
+func (l *Locator) ProcessOf(program faults.Role) faults.Role {
+	return history.GuestsOf(l.anchors.run.traffic.View.Trial).ProcessOf(program)
+}
+
 // HasTraffic reports whether the role has talked to the server.
 func (l *Locator) HasTraffic(role faults.Role, server faults.Server) bool {
 	return slices.ContainsFunc(l.anchors.run.exchanges, func(e *history.Exchange) bool { return e.Link.Is(role) && e.Link.Server == server })
@@ -94,9 +99,9 @@ func (l *Locator) findSites(a Anchor) []anchorSite {
 			return e.IsBetween(run.publisherRole, faults.Postgres) && e.HasVisibleEffect() && mayBeMark(e)
 		})
 	case FirstAck:
-		isDelivery := func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && l.anchors.carriesEvent(e) }
+		isDelivery := func(e *history.Exchange) bool { return e.IsOf(faults.Consumer) && l.anchors.carriesEvent(e) }
 		return l.anchors.forEachConsumer(func(one *anchorLocator) []anchorSite {
-			return (&Locator{one}).firstSiteAfter(isDelivery, func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && e.Kind == label.KindAck })
+			return (&Locator{one}).firstSiteAfter(isDelivery, func(e *history.Exchange) bool { return e.IsOf(faults.Consumer) && e.Kind == label.KindAck })
 		})
 	}
 	return l.anchors.findSites(a)
@@ -137,7 +142,7 @@ type Site struct {
 func (s Site) Link() faults.Link { return s.exchange.Link }
 
 func (s Site) String() string {
-	return fmt.Sprintf("%s/%s %q #%d %s", s.exchange.Program(), s.exchange.Link.Server, s.exchange.Label, s.exchange.NInRole, s.moment)
+	return fmt.Sprintf("%s/%s %q #%d %s", s.exchange.Process(), s.exchange.Link.Server, s.exchange.Label, s.exchange.NInRole, s.moment)
 }
 
 // Point returns the site's point at the given moment, or at the anchor's own moment if that is empty. For a message

@@ -107,7 +107,7 @@ func parseRecording(rec Recording) *parsedRun {
 	r := &parsedRun{Run: rec.Run, traffic: t, exchanges: t.Completed, steps: stepSpans(rec.Run.Scenario, t), publisherRole: t.View.Publisher(), hasReplicas: map[faults.Role]bool{}}
 	r.finder = sync.OnceValue(func() *eventpath.Finder { return eventpath.NewFinder(t.View) })
 	for _, e := range r.exchanges {
-		r.hasReplicas[e.Program()] = r.hasReplicas[e.Program()] || e.Link.Index > 0
+		r.hasReplicas[e.Process()] = r.hasReplicas[e.Process()] || e.Link.Index > 0
 		r.usesReplicationStream = r.usesReplicationStream || e.Kind == label.KindXLogData
 	}
 	return r

@@ -155,7 +155,7 @@ func (c refusalChooser) writesOfOrder() history.Exchanges {
 func (c refusalChooser) refusableRequestsOf(role faults.Role) (all, onPath history.Exchanges) {
 	list, isOnPath := c.run.exchangesOfOneOrderAndPath()
 	for _, e := range c.run.exchanges {
-		isListed := slices.ContainsFunc(list, func(x *history.Exchange) bool { return x.Series() == e.Series() })
+		isListed := slices.ContainsFunc(list, func(x *history.Exchange) bool { return x.SeriesOfHop() == e.SeriesOfHop() })
 		if !c.options.Quick && !isListed && e.Writes() && c.run.stepOf(e) >= 0 {
 			list = append(list, e)
 		}

@@ -66,7 +66,7 @@ func findOrderings(all history.Exchanges, focus []int) (list []ordering) {
 	return list
 }
 
-func (o ordering) isSameRole() bool   { return o.earlier.Program() == o.later.Program() }
+func (o ordering) isSameRole() bool   { return o.earlier.Process() == o.later.Process() }
 func (o ordering) isSameServer() bool { return o.earlier.Link.Server == o.later.Link.Server }
 
 // isSameTable reports whether the two exchanges go to the same server and their labels end in the same word. The

@@ -133,7 +133,7 @@ func (f firedFault) buildTimingPin(within pinScope, inFlightArrived bool) (p pin
 	anyReplica := f.fault.At.Link.Index == faults.Any
 	for _, last := range f.lastExchangesOnOtherConns(within) {
 		ownInstance := last.Link.Instance == f.faultedExchange.Link.Instance
-		shared := anyReplica && last.Program() == f.faultedExchange.Program()
+		shared := anyReplica && last.Process() == f.faultedExchange.Process()
 		passed, next := last.DoneIndex < f.historyIndex, f.nextRequestAfter(last)
 		if ownInstance && next != nil && inFlightArrived && next.ReceivedIndex < f.historyIndex {
 			arrived := *next

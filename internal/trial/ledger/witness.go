@@ -111,8 +111,8 @@ func (r *Reader) disagreementsAboutQuery(ctx context.Context, a *AppliedQuery) (
 // init cannot have seen what it should commit.
 func (r *Reader) failuresOfUnlistedTypes(c *ConsumerFootprint, deliveries []footprint.Delivery) (found []string) {
 	errorByDelivery := map[int]string{}
-	for _, e := range r.Recorder.History() {
-		if e.Wire != nil && history.ProgramOf(e.Wire.Link) == c.Program && isErrorOfStatement(e.Wire) {
+	for _, x := range history.NewView(r.Recorder.History()).Exchanges() {
+		if e := x.Answer; e != nil && x.Program() == c.Program && isErrorOfStatement(e.Wire) {
 			errorByDelivery[sort.Search(len(deliveries), func(i int) bool { return deliveries[i].At > e.At })-1] = e.Wire.Error
 		}
 	}

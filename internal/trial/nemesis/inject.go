@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
@@ -155,7 +156,7 @@ func (n *Nemesis) killAndRestart(ctx context.Context, f wire.FiredFault, in *tar
 
 // Restart kills every instance of the role, and starts it again. It is a probe and not a fault.
 func (n *Nemesis) Restart(role faults.Role) error {
-	instances := n.Instances.WithRole(role)
+	instances := slices.DeleteFunc(slices.Clone(n.Instances.All()), func(in *target.Instance) bool { return !in.Runs(role) })
 	for _, in := range instances {
 		if err := in.Kill(); err != nil {
 			return err
@@ -179,7 +180,7 @@ func (n *Nemesis) pauseProcess(ctx context.Context, f wire.FiredFault, in *targe
 	n.Board.Heal(f.FaultIndex)
 	resumed := n.Recorder.Elapsed()
 	n.signal(in, p, syscall.SIGCONT)
-	if in.ID.Is(faults.Consumer) {
+	if in.Runs(faults.Consumer) {
 		// Wait for the resumed consumer, which may be about to apply its event again. The ledgers may already look
 		// complete, because another instance may have done all the work. A resumed relay needs no wait here,
 		// because package drain waits for relays.

@@ -51,7 +51,7 @@ func (n *Nemesis) closeLingeringBackends(ctx context.Context, f wire.FiredFault,
 			_, done := n.startupStatus(in)
 			return done
 		})
-		if in.ID.Is(faults.Consumer) && n.awaitRedelivery(ctx, f) {
+		if in.Runs(faults.Consumer) && n.awaitRedelivery(ctx, f) {
 			linger = backendLingerAfterRedelivery
 		}
 		begin = n.Recorder.Now()

@@ -38,7 +38,8 @@ func (r *Recorder) IsOtherMessage(link faults.Link, m *frame.Message) bool {
 	if d := r.further[link.Server]; d != nil && rules != nil {
 		rules = d.eventReader
 	}
-	return rules != nil && !link.Is(faults.Consumer) && len(rules.Events(MessageOf(m))) == 0
+	isOfConsumer := link.Is(faults.Consumer) || r.Guests.IsLinkOfCalls(link.String())
+	return rules != nil && !isOfConsumer && len(rules.Events(MessageOf(m))) == 0
 }
 
 // IsOfOtherOrder implements [wire.Options.IsOfOtherOrder]. An id that the app has chosen names no order yet.

@@ -30,6 +30,8 @@ type Recorder struct {
 	StartTime time.Time
 	// Deliveries shares the recorder's mutex, so it always agrees with the history.
 	Deliveries *Deliveries
+	// Guests must be set before the first [Recorder.Observe].
+	Guests history.Guests
 	// Destination is the first one.
 	Destination
 
@@ -236,7 +238,7 @@ func (r *Recorder) Observe(o wire.Observation) {
 	if o.Link.Server.DestinationName() == "" {
 		r.Deliveries.observe(o)
 	}
-	if !history.IsLinkOfCalls(w.Link) {
+	if !history.IsOfCalls(w) {
 		r.At(o.Link.Server).publishResults.observe(o)
 	}
 	isCommit := o.Event.TransactionOutcome == history.EndedCommit && !o.Event.Idle
@@ -257,10 +259,11 @@ func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTyp
 		RefusedWith: o.Event.RefusedWith, Answers: o.Event.Answers, ImplicitTx: o.Event.IsTransactionImplicit, Locks: o.Event.LocksRows,
 		Accesses: o.Transaction,
 	}
+	w.Guest = r.Guests.OwnerOf(w.Link, label.Of(o.Label))
 	if o.Kind == wire.Close {
 		w.Notice = o.Event.ShutdownNotice
 	}
-	if m := o.Event.Message; m != nil && !history.IsLinkOfCalls(w.Link) {
+	if m := o.Event.Message; m != nil && !history.IsOfCalls(w) {
 		w.Position, w.Consumer, w.Tag = m.Sequence, m.Consumer, m.DeliveryTag
 		if store := r.At(o.Link.Server).keyValueStore; store != nil {
 			w.Bucket, w.TTL = store.BucketOf(m)

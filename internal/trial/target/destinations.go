@@ -64,10 +64,8 @@ func (l *Launcher) TestedDestinations() []*Destination {
 // LeadsToStub reports whether the link leads to a further destination to which its process owes nothing.
 func (l *Launcher) LeadsToStub(link faults.Link) bool {
 	return slices.ContainsFunc(l.Destinations, func(d *Destination) bool {
-		if link.Is(faults.Consumer) {
-			return d.Server == link.Server && !slices.Contains(d.Callers, link.Role)
-		}
-		return d.Server == link.Server && !d.getsEvents
+		owesEvents := d.getsEvents && !link.Is(faults.Consumer)
+		return d.Server == link.Server && !owesEvents && !slices.Contains(d.Callers, link.Role)
 	})
 }
 

@@ -90,7 +90,7 @@ func InstanceCountByRole(t targets.Target, s scenario.Scenario) map[string]int {
 	if s.Overlaps() || s.Races() || hasRivalApps {
 		n[targets.RoleApp] = 2
 	}
-	for _, c := range manifest.ConsumersOf(t.Manifest) {
+	for _, c := range manifest.StartedConsumers(t.Manifest) {
 		n[c.Key] = max(1, c.Replicas)
 	}
 	if t.HasBuiltinConsumer() {
@@ -113,6 +113,7 @@ func (l *Launcher) AddInstancesToGroup(g *Group, s scenario.Scenario, db databas
 	for _, role := range slices.Concat([]faults.Role{faults.App}, manifest.Programs(l.Target.Manifest, faults.Consumer), []faults.Role{faults.Relay}) {
 		for i := range InstanceCountByRole(l.Target, s)[string(role)] {
 			in := &Instance{ID: role.Instance(i), IsPooled: slices.Contains(l.PooledRoles(s), role)}
+			in.hasGuest = manifest.ConsumerIn(l.Target.Manifest, string(role)).Key != ""
 			g.Add(in) // add it now, so that Release can free its container and its port after an error
 			if in.container, err = l.newContainer(g.ctx, in.ID.Role); err != nil {
 				return err

@@ -45,6 +45,7 @@ type Instance struct {
 	// taskWatcher is nil unless the instance is a Kafka Connect worker.
 	taskWatcher  *debezium.TaskWatcher
 	subscription subscription
+	hasGuest     bool
 	// hasFinishedFirstStart is true once a process has been ready, or has missed its readiness timeout.
 	hasFinishedFirstStart atomic.Bool
 

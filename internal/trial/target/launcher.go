@@ -104,7 +104,7 @@ func (l *Launcher) TestedRoles() []string {
 	if !l.Target.Relay.InApp {
 		list = append(list, targets.RoleRelay)
 	}
-	for _, c := range manifest.ConsumersOf(l.Target.Manifest) {
+	for _, c := range manifest.StartedConsumers(l.Target.Manifest) {
 		list = append(list, c.Key)
 	}
 	return list

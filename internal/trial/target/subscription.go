@@ -19,10 +19,13 @@ func (s *subscription) reset() {
 
 // ObserveSubscriptions takes what the proxies see. They call it under their lock.
 func (g *Group) ObserveSubscriptions(o wire.Observation) {
-	if o.Link.Server != faults.Broker || !o.Link.Is(faults.Consumer) || o.Event.Error != "" {
+	if o.Link.Server != faults.Broker || o.Event.Error != "" {
 		return
 	}
 	in := g.Get(o.Link.Instance)
+	if in == nil || !in.Runs(faults.Consumer) {
+		return
+	}
 	s := &in.subscription
 	switch kind := label.KindOf(o.Label); {
 	case kind == label.KindPull, kind == label.KindDeliver:
@@ -43,4 +46,9 @@ func (in *Instance) HasSubscribed() bool {
 	return in.subscription.isOpen.Load() || in.subscription.hasJoinedGroup.Load() && slices.ContainsFunc(in.group.instances, func(other *Instance) bool {
 		return other.ID.Role == in.ID.Role && other.subscription.isOpen.Load()
 	})
+}
+
+// Runs reports whether the instance does the work of the role. An app or a relay may be a consumer too.
+func (in *Instance) Runs(role faults.Role) bool {
+	return in.ID.Is(role) || in.hasGuest && role == faults.Consumer
 }

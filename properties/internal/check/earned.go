@@ -308,7 +308,7 @@ func bypassedProxyReasons(f *facts.Facts) (list reasons) {
 	// If the app has more commits than orders, it may have written the effects for the consumer.
 	hasEffects := len(f.History.FinalReading(history.LedgerApplied).Applied) > 0
 	hasNoOutput := func(program faults.Role) bool {
-		isOwnCall := func(x *history.Exchange) bool { return x.IsCall() && x.Link.Is(program) }
+		isOwnCall := func(x *history.Exchange) bool { return x.IsCall() && x.IsOf(program) }
 		return appCommits <= orders && !f.Traffic.HasMessageBetween(program, faults.Postgres) && len(f.Traffic.Where(isOwnCall)) == 0
 	}
 	if hasEffects && f.History.HasRole(faults.Consumer) && hasNoOutput(faults.Consumer) {

@@ -29,7 +29,7 @@ func newDeliveries(view *history.View, traffic *Traffic, health Health) Deliveri
 
 // MayBeDeliveryTo reports whether the exchange is a delivery that may have gone to the consumer.
 func (d Deliveries) MayBeDeliveryTo(x *history.Exchange, consumer string) bool {
-	return x.Push != nil && x.Role() == faults.Consumer && !history.IsOfOtherConsumer(x.LinkName, d.view.Trial.ProgramWith(consumer)) &&
+	return x.Push != nil && x.Role() == faults.Consumer && !x.IsOfOtherConsumer(d.view.Trial.ProgramWith(consumer)) &&
 		d.mayBeBrokerNameOfConsumer(x.Push.Wire.Consumer, consumer)
 }
 
@@ -99,9 +99,9 @@ func (d Deliveries) MayHaveHiddenEffects(program faults.Role) bool {
 		switch w := e.Wire; {
 		case w == nil || w.What != history.WirePush && w.What != history.WireReply && w.What != history.WireAnswered:
 		case history.IsOfOtherConsumer(w.Link, program):
-		case history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker):
+		case history.PassesBetween(w, faults.Consumer, faults.Broker):
 			delivered = delivered || w.What == history.WirePush || len(w.Carried()) > 0
-		case delivered && history.ServerOf(w.Link) == faults.Postgres && history.RoleOf(w.Link) != faults.Relay: // the app may write for a consumer
+		case delivered && history.ServerOf(w.Link) == faults.Postgres && d.mayWriteEffects(w.Link):
 			if wrote[w.Conn] = wrote[w.Conn] || w.Write; wrote[w.Conn] && w.Ended == history.EndedCommit {
 				return true
 			}
@@ -109,6 +109,11 @@ func (d Deliveries) MayHaveHiddenEffects(program faults.Role) bool {
 		}
 	}
 	return delivered && !d.traffic.HasMessageBetween(program, faults.Postgres) // the consumers write to another store
+}
+
+// mayWriteEffects is true of the app too, which may write for a consumer.
+func (d Deliveries) mayWriteEffects(link string) bool {
+	return history.RoleOf(link) != faults.Relay || history.GuestsOf(d.view.Trial).Runs(link, faults.Consumer)
 }
 
 // longestWriteAfterAck returns the longest time from a consumer's acknowledgement to its later write. See
@@ -121,9 +126,13 @@ func (d Deliveries) longestWriteAfterAck() (longest time.Duration) {
 	unacked := map[string]map[delivery]bool{} // by instance
 	lastAck := map[string]time.Duration{}     // by instance
 	allAcked := map[int]bool{}                // by connection: nothing was unacknowledged at its last request
+	isOfConsumer := map[history.ExchangeKey]bool{}
+	for _, x := range d.traffic.Exchanges {
+		isOfConsumer[history.ExchangeKeyOf(x.First.Wire)] = x.IsOf(faults.Consumer)
+	}
 	for _, e := range d.view.Events {
 		w := e.Wire
-		if w == nil || history.RoleOf(w.Link) != faults.Consumer {
+		if w == nil || !isOfConsumer[history.ExchangeKeyOf(w)] {
 			continue
 		}
 		instance, message := history.InstanceOf(w.Link), delivery{w.Consumer, w.Position, w.Tag}

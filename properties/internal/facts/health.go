@@ -42,7 +42,7 @@ func (h Health) WhyWorkMayContinue(role faults.Role) string {
 	}
 	running := map[string]bool{}
 	for _, e := range h.view.Processes {
-		if e.Seq < drain.Seq && history.RoleOf(e.Process.Instance) == role {
+		if e.Seq < drain.Seq && history.GuestsOf(h.view.Trial).Runs(e.Process.Instance, role) {
 			running[e.Process.Instance] = !e.Process.Ended()
 		}
 	}
@@ -141,7 +141,7 @@ func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
 	trial := h.view.Trial
 	isPlain := len(h.view.FiredFaults)+len(trial.Poison) == 0 && !trial.IsPooled(role.Base()) && trial.Sequences == 0
-	if drain == nil || history.RoleOf(drain.Drain.Looping) != role && history.ProgramOf(drain.Drain.Looping) != role || h.describeUnhealedFault() != "" || isPlain {
+	if drain == nil || !history.GuestsOf(h.view.Trial).Runs(drain.Drain.Looping, role) || h.describeUnhealedFault() != "" || isPlain {
 		return loop, false
 	}
 	loop = h.lastCrashLoop

@@ -21,12 +21,13 @@ type Traffic struct {
 	whyUnreadableByLink map[string]string // why the proxy could not decode all of the link's traffic
 	linksWithMessages   map[string]bool
 	firstDeleteRequest  string
+	guests              history.Guests
 	// A carrier is an exchange whose message carries an event. [Traffic.indexCarriers] fills these two maps.
 	carriersByOrder, carriersByEventID map[string][]*history.Exchange
 }
 
 func newTraffic(view *history.View) *Traffic {
-	t := &Traffic{Exchanges: view.Exchanges(), whyUnreadableByLink: map[string]string{}, linksWithMessages: map[string]bool{}}
+	t := &Traffic{Exchanges: view.Exchanges(), guests: view.Trial.Guests, whyUnreadableByLink: map[string]string{}, linksWithMessages: map[string]bool{}}
 	for _, x := range t.Exchanges {
 		if x.Arrival() != nil {
 			t.linksWithMessages[x.LinkName] = true
@@ -80,7 +81,7 @@ func (t *Traffic) PublishesOf(order string) []*history.Exchange {
 // HasMessageBetween reports whether any message was delivered on a link from the role to the server.
 func (t *Traffic) HasMessageBetween(role faults.Role, server faults.Server) bool {
 	for link := range t.linksWithMessages {
-		if history.IsLinkBetween(link, role, server) {
+		if t.guests.IsLinkBetween(link, role, server) {
 			return true
 		}
 	}
@@ -92,7 +93,7 @@ func (t *Traffic) HasMessageBetween(role faults.Role, server faults.Server) bool
 func (t *Traffic) WhyUnreadable(role faults.Role, server faults.Server) string {
 	var reasons []string
 	for _, link := range slices.Sorted(maps.Keys(t.whyUnreadableByLink)) {
-		if role != "" && history.RoleOf(link) != role || server != "" && history.ServerOf(link) != server {
+		if role != "" && !t.guests.Runs(link, role) || server != "" && history.ServerOf(link) != server {
 			continue
 		}
 		reason := link + " could not be read"

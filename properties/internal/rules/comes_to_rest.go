@@ -105,6 +105,6 @@ func mayWaitForOwnLock(f *facts.Facts, program faults.Role, healthySince int) bo
 		return x.Program() == program && x.Refused() && x.First.Seq > healthySince
 	})
 	return len(failures) < history.MinFailedAttempts && slices.ContainsFunc(f.History.FiredFaults, func(e *history.Event) bool {
-		return e.Fault.InterruptedServer() != "" || history.ProgramOf(history.InstanceOf(e.Fault.On)) == program
+		return e.Fault.InterruptedServer() != "" || history.GuestsOf(f.Trial).Runs(e.Fault.On, program)
 	})
 }

@@ -51,7 +51,7 @@ func outageElsewhere(f *facts.Facts) (outage history.FaultRecord, away brokers.N
 		return outage, "", false
 	}
 	on := history.ExactServerOf(outage.On)
-	return outage, history.NounOf(f.Trial, on), planned.HasDowntime() && on != f.Trial.Focus && history.IsLinkBetween(outage.On, f.History.Publisher(), faults.Broker)
+	return outage, history.NounOf(f.Trial, on), planned.HasDowntime() && on != f.Trial.Focus && history.GuestsOf(f.Trial).IsLinkBetween(outage.On, f.History.Publisher(), faults.Broker)
 }
 
 func judgeHeldUp(f *facts.Facts) (r Finding) {

@@ -72,7 +72,7 @@ func (o brokerOutage) explains(call, answer *history.Event) bool {
 func findBrokerOutages(f *facts.Facts) (list []brokerOutage) {
 	for _, fault := range f.History.Faults {
 		traits, isSilence := fault.Kind.Traits(), fault.Kind == faults.Silence
-		isOnAppLink := traits.ActsOn == faults.ALink && !traits.OnlyReorders && history.IsLinkBetween(fault.On, faults.App, faults.Broker)
+		isOnAppLink := traits.ActsOn == faults.ALink && !traits.OnlyReorders && history.GuestsOf(f.Trial).IsLinkBetween(fault.On, faults.App, faults.Broker)
 		if !isOnAppLink && (fault.Server() != faults.Broker || !f.Traffic.HasMessageBetween(faults.App, faults.Broker)) {
 			continue
 		}
