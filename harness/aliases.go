@@ -27,6 +27,8 @@ type InputError = sweep.InputError
 type (
 	Points      = report.Points
 	Quick       = report.Quick
+	Hop         = report.Hop
+	HopKind     = eventpath.HopKind // what a hop does, whichever process does it
 	PathStep    = report.PathStep
 	Operation   = report.Operation
 	Clock       = report.Clock

@@ -75,6 +75,9 @@ func Test(t testing.TB, target targets.Target, o Options) {
 func reportToTest(t testing.TB, result Result) {
 	t.Helper()
 	t.Log(report.Headline(result))
+	if lines := report.PathLines(result); lines != nil {
+		t.Log(strings.Join(lines, "\n"))
+	}
 	if lines := report.IncidentLines(result, false); lines != nil {
 		t.Log("incidents:\n" + strings.Join(lines, "\n"))
 	}

@@ -85,9 +85,9 @@ func (n labeledLinePrinter) printSummary(target string, e harness.Examination) {
 			n.printLabeledLine("", "%s", line)
 		}
 	}
-	if len(e.Result.Path) > 0 {
-		n.printLabeledLine("path", "an event takes these steps:")
-		output.PrintLines(n.out, report.PathLines(e.Result.Path, false))
+	if len(e.Result.Hops) > 0 {
+		n.printLabeledLine("path", "an event takes these hops:")
+		output.PrintLines(n.out, report.HopLines(*e.Result))
 	}
 	if e.Alarm != "" {
 		n.printLabeledLine("paging", "add this line or your own alarm to the manifest, and test it with the incident alarm:")

@@ -193,7 +193,7 @@ func (c *replayCommand) writeReplay(out output.Output, dir string, in replayInpu
 	c.printBackgroundHits(&b, source, replayed.BackgroundHits)
 	if c.outputFlags.Evidence.IsWanted() {
 		saved.printEvidence(&b, c.outputFlags.Evidence)
-		output.PrintLines(&b, report.UnjudgedProcessLines(result))
+		output.PrintLines(&b, append(report.PathLines(result), report.UnjudgedProcessLines(result)...))
 	} else {
 		saved.printScreen(&b, result, page, out.Text.UseColor)
 	}

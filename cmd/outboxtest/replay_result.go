@@ -53,6 +53,9 @@ func (r savedReplay) printScreen(w io.Writer, result report.Result, page string,
 	if doubts := report.DoubtLines(result); len(doubts) > 0 && r.Unknown <= 1 { // printTrials has the reasons of several trials
 		output.PrintLines(w, append(doubts, ""))
 	}
+	if path := report.PathLines(result); path != nil {
+		output.PrintLines(w, append(path, ""))
+	}
 	r.printTrials(w)
 	if result.Verdict == properties.UnknownResult && r.Logs != "" {
 		fmt.Fprintln(w, "if a change has removed the message at which the fault fires, only a new run can test that change")
@@ -117,6 +120,7 @@ func (r savedReplay) printTrials(w io.Writer) {
 func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elapsed time.Duration) report.Result {
 	out := report.FromJudgement(r.Judgement, r.History)
 	out.Target, out.Seconds, out.Trials, out.Points = target, elapsed.Seconds(), r.Runs, report.Points{Total: r.Runs, Exercised: r.Failed + r.Passed}
+	out.Hops = r.Hops
 	text, _ := scenario.Format(sc) // the scenario has just run, so it is valid
 	faultLine := faults.FormatFaults(sc.AllFaults())
 	if r.WithoutFaults {
@@ -132,7 +136,7 @@ func (r savedReplay) toResult(target, command string, sc scenario.Scenario, elap
 		for n, judged := range listed {
 			v := &out.Properties[i].Violations[n]
 			if v.Fault, v.Command = faultLine, command; n == 0 {
-				v.Places = r.Places[p.Property]
+				v.Places, v.Hop = r.Places[p.Property], r.FailedHops[p.Property]
 			}
 			v.Story, v.ScenarioText = story.ExplainViolation(r.History, p.Property, judged), string(text)
 			v.History, v.Logs, v.Reproduced, v.Cells = r.HistoryFile, r.Logs, reproduced, 1

@@ -1,46 +1,39 @@
 package sweep
 
 import (
-	"cmp"
+	"slices"
 
-	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/explain/report"
+	"github.com/outboxtest/outboxtest/internal/sweep/hopmap"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
+	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 )
 
-// Path returns the path of an event in the stepwise run, without faults. It returns nil if that run is not recorded.
-func (r *Run) Path() (path []report.PathStep) {
-	return r.describePath(func(plan.PathStep) map[faults.Kind]int { return nil })
-}
-
-// pathWithFaults returns the path with the cells that were exercised at each step. It returns nil if no cell was.
-func (r *Run) pathWithFaults() []report.PathStep {
-	if !r.coverage.hasTestedCell() {
-		return nil
-	}
-	return r.describePath(func(step plan.PathStep) map[faults.Kind]int {
-		counts := map[faults.Kind]int{}
-		for _, c := range r.coverage.singleFaultCells {
-			status := r.coverage.cellByName[c.String()].Status
-			if c.RunName == plan.RunStepwise && (status == report.Exercised || status == report.Violated) && step.IsHitBy(c.Fault) {
-				counts[c.Fault.Do]++
-			}
-		}
-		return counts
+// Path returns the hops and the steps of an event in the stepwise run, with the cells that were exercised at each. Both are nil if
+// that run is not recorded.
+func (r *Run) Path() ([]report.Hop, []report.PathStep) {
+	exercised := slices.DeleteFunc(slices.Clone(r.coverage.singleFaultCells), func(c plan.Cell) bool {
+		status := r.coverage.cellByName[c.String()].Status
+		return status != report.Exercised && status != report.Violated
 	})
+	rec, _ := r.Recorder.recordingOfRun(plan.RunStepwise)
+	return hopmap.New(rec, r.Target.Manifest).Describe(exercised)
 }
 
-func (r *Run) describePath(countFaults func(plan.PathStep) map[faults.Kind]int) (path []report.PathStep) {
-	rec, found := r.Recorder.recordingOfRun(plan.RunStepwise)
-	if !found {
-		return nil
+// asStepwiseRun returns a zero recording if a fault-free trial is large, or if its orders overlap, so that their paths cannot be
+// told apart.
+func asStepwiseRun(t triage.Trial) plan.Recording {
+	const maxEvents = 50_000
+	placed, aborted := t.Scenario.Orders()
+	isGroup := func(s scenario.Step) bool { return s.Place == nil && s.Abort == nil && s.Do == nil }
+	overlaps := false
+	for _, segment := range t.Scenario.All() {
+		isHurried := !segment.Pace.WaitsBetweenSteps() && len(placed)+len(aborted) > 1
+		overlaps = overlaps || isHurried || slices.ContainsFunc(segment.Workload, isGroup)
 	}
-	for _, s := range plan.Path(rec) {
-		what := cmp.Or(s.Changes, string(s.Last().Label))
-		if name := s.Last().Link.Server.DestinationName(); name != "" {
-			what += " to " + name
-		}
-		path = append(path, report.PathStep{Step: s.Kind, Role: s.Last().Program(), What: what, Faults: countFaults(s)})
+	if overlaps || len(t.History) > maxEvents {
+		return plan.Recording{}
 	}
-	return path
+	return plan.Recording{Run: plan.Run{Name: plan.RunStepwise, Scenario: t.Scenario}, History: t.History}
 }

@@ -9,7 +9,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/report"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/callsite"
+	"github.com/outboxtest/outboxtest/internal/sweep/hopmap"
 	"github.com/outboxtest/outboxtest/internal/sweep/places"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/internal/trial/origins"
@@ -27,20 +29,21 @@ func (r *Run) ExecuteWithPlaces(ctx context.Context) (report.Result, error) {
 	result, err := r.Execute(ctx)
 	if err == nil && result.Verdict == properties.Fail {
 		endReason := r.endReason() // the budget may end during the search
-		r.Findings.AddPlaces(r.newPlaceFinder(ctx))
+		stepwise, _ := r.Recorder.recordingOfRun(plan.RunStepwise)
+		r.Findings.AddPlaces(r.newPlaceFinder(ctx, stepwise))
 		result.Properties, result.Seconds = r.Findings.Result(endReason).Properties, time.Since(r.startedAt).Seconds()
 	}
 	return result, err
 }
 
-// newPlaceFinder returns a function that finds the places of a bug. Its trials go straight to a job, so they are neither
+// newPlaceFinder returns a function that finds the places and the hop of a bug. Its trials go straight to a job, so they are neither
 // judged nor counted, and their errors only cost the places.
-func (r *Run) newPlaceFinder(ctx context.Context) func(places.Bug) []report.Place {
+func (r *Run) newPlaceFinder(ctx context.Context, stepwise plan.Recording) func(places.Bug) ([]report.Place, string) {
 	folders := origins.SourceFolders(r.Target)
 	project := sync.OnceValue(func() *callsite.Project { return callsite.NewProject(folders...) })
 	deadline := time.Now().Add(placesTimeout + startsForPlaces*r.Pool.startCost())
 	isOver := func(bool) bool { return time.Now().After(deadline) || r.Budget.isUsedUp() }
-	finder := &places.Finder{Trace: func(s scenario.Scenario, isEnough func([]history.Event) bool) places.Traced {
+	finder := &places.Finder{Stepwise: stepwise.History, Trace: func(s scenario.Scenario, isEnough func([]history.Event) bool) places.Traced {
 		if len(folders) == 0 || ctx.Err() != nil || isOver(false) {
 			return places.Traced{View: history.NewView(nil)}
 		}
@@ -60,11 +63,12 @@ func (r *Run) newPlaceFinder(ctx context.Context) func(places.Bug) []report.Plac
 			return sourceLines(o.Origins.Lines(project(), x))
 		}}
 	}}
-	return func(b places.Bug) []report.Place {
+	hops := hopmap.New(stepwise, r.Target.Manifest)
+	return func(b places.Bug) ([]report.Place, string) {
 		if b.Consumer != "" && r.Target.HasBuiltinConsumer() { // the bug is not in that consumer
-			return nil
+			return nil, ""
 		}
-		return finder.Find(b)
+		return finder.Find(b), hops.NameOf(finder.FindHop(b))
 	}
 }
 
@@ -75,17 +79,21 @@ func sourceLines(lines []callsite.Line) (list []report.SourceLine) {
 	return list
 }
 
-// placesOfReplay returns the places of the first violation of each property that fails the replay.
-func (r *Run) placesOfReplay(ctx context.Context, s scenario.Scenario, out Replayed) map[string][]report.Place {
-	find, byProperty := r.newPlaceFinder(ctx), map[string][]report.Place{}
+// addPlacesOfReplay finds the places and the hop of the first violation of each property that fails the replay.
+func (r *Run) addPlacesOfReplay(ctx context.Context, s scenario.Scenario, stepwise plan.Recording, out *Replayed) {
+	find := r.newPlaceFinder(ctx, stepwise)
+	out.Places, out.FailedHops = map[string][]report.Place{}, map[string]string{}
 	t := triage.Trial{Scenario: s, Outcome: trial.Outcome{History: out.History}}
 	for _, p := range out.Judgement.Results {
 		if !p.Claimed || len(p.Violations) == 0 {
 			continue
 		}
-		if found := find(t.Bug(p.Property, p.Violations[0])); len(found) > 0 {
-			byProperty[p.Property] = found
+		found, hop := find(t.Bug(p.Property, p.Violations[0]))
+		if len(found) > 0 {
+			out.Places[p.Property] = found
+		}
+		if hop != "" {
+			out.FailedHops[p.Property] = hop
 		}
 	}
-	return byProperty
 }

@@ -15,7 +15,9 @@ import (
 	"github.com/outboxtest/outboxtest/internal/host/atomicfile"
 	"github.com/outboxtest/outboxtest/internal/host/parallel"
 	"github.com/outboxtest/outboxtest/internal/sweep/gate"
+	"github.com/outboxtest/outboxtest/internal/sweep/hopmap"
 	"github.com/outboxtest/outboxtest/internal/sweep/meaning"
+	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/properties"
@@ -56,6 +58,10 @@ type Replayed struct {
 	BackgroundHits []string `json:"background_hits,omitempty"`
 	// Places has the places of the first violation of each failed property.
 	Places map[string][]report.Place `json:"places,omitempty"`
+	// Hops is the path of an event in the trial without faults. It is empty if the scenario's orders overlap.
+	Hops []report.Hop `json:"hops,omitempty"`
+	// FailedHops has the [report.Violation.Hop] of the first violation of each failed property.
+	FailedHops map[string]string `json:"failed_hops,omitempty"`
 	// WithMeanings is the scenario with points that name what they are meant to hit.
 	WithMeanings scenario.Scenario `json:"-"`
 	// FirstUnknown is the history of the first trial with an unknown verdict, or nil.
@@ -107,11 +113,14 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	}
 	var baseline triage.Trial
 	var whyUntested []string
+	var stepwise plan.Recording
 	if len(s.AllFaults()) > 0 {
 		if baseline, err = r.Worker(0).Execute(ctx, s.Calm(), trial.Options{}); err != nil {
 			return out, fmt.Errorf("the scenario without its faults: %w", err)
 		}
 		r.Baselines.AddFaultFreeTrial(baseline)
+		stepwise = asStepwiseRun(baseline)
+		out.Hops, _ = hopmap.New(stepwise, r.Target.Manifest).Describe(nil)
 		whyUntested = unknownTypeReasons(r.Target.Manifest, baseline.History)
 		if baseline.Judgement.Verdict != properties.Fail && !slices.ContainsFunc(s.AllFaults(), meaning.MayHitBackground) {
 			baseline = triage.Trial{} // it will not be reported, and the history of a large workload would double the memory
@@ -155,7 +164,7 @@ func (r *Run) Replay(ctx context.Context, s scenario.Scenario, times int) (out R
 	out.preferFailedBaseline(baseline)
 	out.Clock = r.describeClock()
 	if err == nil && out.Failed > 0 {
-		out.Places = r.placesOfReplay(ctx, s, out)
+		r.addPlacesOfReplay(ctx, s, stepwise, &out)
 	}
 	if out.Judgement.Verdict == properties.Pass {
 		out.CatchUp = story.CatchUpOf(out.History)

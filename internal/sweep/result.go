@@ -58,7 +58,10 @@ func (r *Run) Result() report.Result {
 	} else if out.Idle() {
 		out.Why = append(out.Why, "no fault has fired, so the run shows no more than a fault-free run")
 	}
-	out.Path, out.Operations = r.pathWithFaults(), r.testedOperations()
+	if out.Hops, out.Path = r.Path(); !r.coverage.hasTestedCell() {
+		out.Path = nil
+	}
+	out.Operations = r.testedOperations()
 	if out.Verdict == properties.Pass && out.Complete() && r.Options.Quick && r.Options.Faults == nil && out.Shard == nil {
 		out.Why = append(out.Why, report.UntestedStepReasons(out.Path)...)
 	}

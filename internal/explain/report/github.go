@@ -75,6 +75,9 @@ func WriteMarkdown(w io.Writer, r Result) error {
 	if lines := BugLines(r, false); lines != nil {
 		b.WriteString(markdownCodeBlock(strings.Join(lines[1:], "\n")+"\n") + "\n")
 	}
+	if lines := PathLines(r); lines != nil {
+		b.WriteString(markdownCodeBlock(strings.Join(lines, "\n")+"\n") + "\n")
+	}
 	if lines := IncidentLines(r, false); lines != nil {
 		b.WriteString(markdownCodeBlock(strings.Join(lines, "\n")) + "\n")
 	}

@@ -39,7 +39,8 @@ type htmlPageData struct {
 	ShownIncidents                        []shownIncident
 	Verdicts                              []htmlPageVerdict
 	Reasons, KnownLines, NoteTexts        []string
-	ScopeLines                            []string
+	ScopeLines, LeftOutLines              []string
+	ShownPath                             shownPath
 	Violations                            []htmlPageViolation
 	Grid                                  htmlMatrix
 	TimeShares                            []activityTimeShare
@@ -78,8 +79,8 @@ func WriteHTML(w io.Writer, r Result) error {
 		Result: r, CoverageText: coverageText(r), VerdictDetails: r.verdictDetails(), NoteTexts: noteTexts(r.Notes),
 		CommandName: r.commandName(), QuickLine: QuickLine(r), LongOutageLine: LongOutageLine(r), ServicesLine: ServicesLine(r.Services), ShownIncidents: r.shownIncidents(),
 		Reasons: UnknownReasons(r), Violations: htmlPageViolations(r), TimeShares: activityTimeShares(r.Time),
-		ScopeLines: slices.Concat(furtherTrialLines(r), varyingEventsLines(r), UnjudgedProcessLines(r)),
-		Style:      template.CSS(pageCSS), Script: template.JS(pageJS),
+		ScopeLines: slices.Concat(furtherTrialLines(r), varyingEventsLines(r)), LeftOutLines: UnjudgedProcessLines(r), ShownPath: r.showPath(),
+		Style: template.CSS(pageCSS), Script: template.JS(pageJS),
 		Policy: "default-src 'none'; style-src " + hash(pageCSS) + "; script-src " + hash(pageJS),
 	}
 	isPartial := isPartialRun(r) || len(r.Matrix)+len(r.Incidents) == 0

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/explain/story"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -19,6 +20,8 @@ func illustrated(rows, violations int, text string) Result {
 	r.Target, r.Blame, r.Why, r.Time = text, text, []string{text}, map[string]float64{text: 3, "starts": 1}
 	v := r.Properties[0].Violations[0]
 	v.Summary, v.ScenarioText, v.Sighting = text, text, NewSighting(v.Fault, "")
+	v.Hop, r.NotStarted, r.Path = text, map[string]string{text: text}, []PathStep{{What: text}}
+	r.Hops = []Hop{{Name: text, Process: faults.Role(text), From: text, To: []string{text}, Faults: map[faults.Kind]int{faults.Kind(text): 1}}}
 	v.Evidence = append(slices.Repeat(v.Evidence[:1], 120), "ledgers: "+text)
 	v.Story = &story.Story{
 		Sentences: []string{text}, Cause: &story.Cause{Name: "name", What: text, Mend: text},

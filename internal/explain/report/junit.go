@@ -32,6 +32,7 @@ type (
 		Errors   int         `xml:"errors,attr"`
 		Skipped  int         `xml:"skipped,attr"`
 		Cases    []junitCase `xml:"testcase"`
+		Output   string      `xml:"system-out,omitempty"`
 	}
 	junitCase struct {
 		Name string `xml:"name,attr"`
@@ -69,6 +70,7 @@ func WriteJUnit(w io.Writer, r Result) error {
 		out.addSuite(r.Target, "incidents", junitCasesForIncidents(r))
 	}
 	out.addSuite(r.Target, "coverage", slices.Concat(junitCasesForCoverage(withoutKnown), junitCasesForLongOutage(r), junitCasesForUnjudgedProcesses(r)))
+	out.Suites[len(out.Suites)-1].Output = strings.Join(PathLines(r), "\n")
 	if cases := junitCasesForOperations(r.Operations); len(cases) > 0 {
 		out.addSuite(r.Target, "operations", cases)
 	}

@@ -50,6 +50,7 @@ func elements() map[string]element {
 		"testsuites": {inside: []string{""}, also: []string{"name", "time", "tests", "failures", "errors"}},
 		"testsuite":  {inside: []string{"testsuites"}, required: []string{"name", "tests", "failures", "errors"}, also: []string{"skipped", "time"}},
 		"testcase":   {inside: []string{"testsuite"}, required: []string{"name"}, also: []string{"classname", "time"}},
+		"system-out": {inside: []string{"testsuite"}, text: true},
 		"failure":    why, "error": why, "skipped": why,
 	}
 }

@@ -34,7 +34,7 @@ func Merge(parts []Result, from []string) (Result, error) {
 	}
 	out.BuiltinConsumer, out.NotStarted, out.UnjudgedSubscribers = first.BuiltinConsumer, first.NotStarted, first.UnjudgedSubscribers
 	out.Services, out.Path, out.Operations = first.Services, mergePaths(parts), mergeOperations(parts)
-	out.Clock = mergeClocks(parts)
+	out.Clock, out.Hops = mergeClocks(parts), mergeHops(parts)
 	out.Notes, out.Crashes = mergeNotes(parts)
 	out.Quick, out.Incidents = mergeQuick(parts), mergeIncidents(parts)
 	out.RunsNotRecorded, out.WhyNotRecorded = mergeUnrecordedRuns(parts)

@@ -2,14 +2,23 @@ package report
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
-	"text/tabwriter"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 )
+
+// Hop is one piece of work that a process does for an event.
+type Hop struct {
+	// Name is the text by which a step or a violation refers to the hop.
+	Name    string            `json:"name"`
+	Kind    eventpath.HopKind `json:"kind"`
+	Process faults.Role       `json:"process"`
+	From    string            `json:"from"`
+	To      []string          `json:"to"`
+	// Faults counts the exercised cells of all runs at this hop.
+	Faults map[faults.Kind]int `json:"faults,omitempty"`
+}
 
 // PathStep is one step on the path of an event.
 type PathStep struct {
@@ -19,34 +28,12 @@ type PathStep struct {
 	What string `json:"what"`
 	// Faults counts the exercised cells of the stepwise run at this step.
 	Faults map[faults.Kind]int `json:"faults,omitempty"`
-}
-
-// PathLines returns an indented table with one line for each step.
-func PathLines(path []PathStep, showsFaults bool) []string {
-	var b strings.Builder
-	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for _, s := range path {
-		line := fmt.Sprintf("  %s\t%s\t%s", replaceControlChars(string(s.Step)), replaceControlChars(string(s.Role)), replaceControlChars(s.What))
-		if showsFaults {
-			line += "\t" + s.DescribeFaults()
-		}
-		_, _ = fmt.Fprintln(table, line) // a strings.Builder takes everything
-	}
-	_ = table.Flush()
-	return strings.Split(strings.TrimSuffix(b.String(), "\n"), "\n")
+	// Hop is a [Hop.Name]. The results of older releases lack it.
+	Hop string `json:"hop,omitempty"`
 }
 
 // DescribeFaults returns the step's faults as text, such as "cut 3, kill 1".
-func (s PathStep) DescribeFaults() string {
-	if len(s.Faults) == 0 {
-		return "no fault"
-	}
-	var counts []string
-	for _, kind := range slices.Sorted(maps.Keys(s.Faults)) {
-		counts = append(counts, fmt.Sprintf("%s %d", replaceControlChars(string(kind)), s.Faults[kind]))
-	}
-	return strings.Join(counts, ", ")
-}
+func (s PathStep) DescribeFaults() string { return describeFaultKinds(s.Faults) }
 
 // UntestedStepReasons returns a reason for the verdict unknown for each step that got no fault.
 func UntestedStepReasons(path []PathStep) (reasons []string) {
@@ -58,23 +45,41 @@ func UntestedStepReasons(path []PathStep) (reasons []string) {
 	return reasons
 }
 
-// mergePaths returns the path of the first shard that has one, with the faults of all shards that saw the same steps.
-func mergePaths(parts []Result) (merged []PathStep) {
-	isSameStep := func(a, b PathStep) bool { return a.Step == b.Step && a.Role == b.Role && a.What == b.What }
+// mergeHops returns each hop that a shard has seen, with the faults of all shards.
+func mergeHops(parts []Result) (merged []Hop) {
 	for _, p := range parts {
-		if merged == nil {
-			for _, s := range p.Path {
-				merged = append(merged, PathStep{s.Step, s.Role, s.What, map[faults.Kind]int{}})
-			}
-		}
-		if !slices.EqualFunc(merged, p.Path, isSameStep) {
-			continue
-		}
-		for i, s := range p.Path {
-			for kind, n := range s.Faults {
-				merged[i].Faults[kind] += n
+		for _, h := range p.Hops {
+			if i := slices.IndexFunc(merged, func(known Hop) bool { return known.Name == h.Name }); i >= 0 {
+				merged[i].Faults = sumFaults(merged[i].Faults, h.Faults)
+			} else {
+				merged = append(merged, h)
 			}
 		}
 	}
 	return merged
+}
+
+// mergePaths returns the path of the first shard that has one, with the faults of all shards that saw the same steps.
+func mergePaths(parts []Result) (merged []PathStep) {
+	isSameStep := func(a, b PathStep) bool { return a.Step == b.Step && a.Role == b.Role && a.What == b.What }
+	for _, p := range parts {
+		if len(merged) == 0 {
+			merged = slices.Clone(p.Path)
+		} else if slices.EqualFunc(merged, p.Path, isSameStep) {
+			for i, s := range p.Path {
+				merged[i].Faults = sumFaults(merged[i].Faults, s.Faults)
+			}
+		}
+	}
+	return merged
+}
+
+func sumFaults(counts ...map[faults.Kind]int) map[faults.Kind]int {
+	sum := map[faults.Kind]int{}
+	for _, c := range counts {
+		for kind, n := range c {
+			sum[kind] += n
+		}
+	}
+	return sum
 }

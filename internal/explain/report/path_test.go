@@ -1,6 +1,7 @@
 package report
 
 import (
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -9,9 +10,41 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 )
 
+func TestEveryReportShowsTheHopsOfAllShards(t *testing.T) {
+	shard := Result{Hops: []Hop{
+		{Name: "first", Process: faults.App, From: "POST /orders", To: []string{"orders", "outbox", "order_lines", "order_addresses"}},
+		{Name: "second", Process: faults.Relay, From: "outbox", To: []string{"NATS"}, Faults: map[faults.Kind]int{faults.Kill: 1, faults.Cut: 17}},
+	}}
+	r := resultWithFindings(lossBy(killOfRelay, "", func(f *Finding) { f.Hop = "second" }))
+	r.Hops = mergeHops([]Result{shard, {}, shard})
+	want := []string{
+		"  POST /orders  -> orders, outbox and 2 more  app    no fault",
+		"  outbox        -> NATS                       relay  36 faults  lost here",
+		"  elsewhere                                          2 faults",
+	}
+	if got := HopLines(r); !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
+	}
+	for _, write := range []func(io.Writer, Result) error{writePlainScreen, writeLongText, WriteMarkdown, WriteJUnit, WriteHTML} {
+		if got := writtenBy(t, write, r); strings.Count(got, "lost here") != 1 || !strings.Contains(got, " second") {
+			t.Errorf("this report lacks the hop:\n%s", got)
+		}
+	}
+}
+
+func TestAResultWithoutHopsShowsItsSteps(t *testing.T) {
+	r := passed()
+	r.Path = []PathStep{{Step: eventpath.Mark, What: "update jobs"}}
+	for _, write := range []func(io.Writer, Result) error{writeLongText, WriteHTML} {
+		if got := writtenBy(t, write, r); !strings.Contains(got, "update jobs") {
+			t.Errorf("this report lacks the step:\n%s", got)
+		}
+	}
+}
+
 func TestThePathOfShardsHasTheFaultsOfAll(t *testing.T) {
 	shard := func(markedTable string, atPublish, atMark map[faults.Kind]int) Result {
-		return Result{Path: []PathStep{{eventpath.Publish, faults.Relay, "publish", atPublish}, {eventpath.Mark, faults.Relay, "update " + markedTable, atMark}}}
+		return Result{Path: []PathStep{{eventpath.Publish, faults.Relay, "publish", atPublish, ""}, {eventpath.Mark, faults.Relay, "update " + markedTable, atMark, ""}}}
 	}
 	merged := mergePaths([]Result{
 		{},
@@ -20,7 +53,7 @@ func TestThePathOfShardsHasTheFaultsOfAll(t *testing.T) {
 		shard("another", nil, map[faults.Kind]int{faults.Cut: 1}),
 	})
 	want := []string{"  publish  relay  publish        cut 3, kill 2", "  mark     relay  update outbox  no fault"}
-	if got := PathLines(merged, true); !slices.Equal(got, want) {
+	if got := stepLines(merged)[1:]; !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 	if reasons := UntestedStepReasons(merged); len(reasons) != 1 || !strings.Contains(reasons[0], "the mark of the relay (update outbox)") {

@@ -86,6 +86,9 @@ func ViolationDetails(v Violation) []string {
 // report is shortened.
 func violationFooterLines(v Violation) []string {
 	lines := append(Wrap("  ", replayCountsText(v)), wrapLeavingRoomForIndent("  ", describeShrinking(v)...)...)
+	if v.Hop != "" {
+		lines = append(Wrap("  ", "hop: "+v.Hop), lines...)
+	}
 	if v.Unkept != "" {
 		lines = append(lines, Wrap("  ", "not saved: "+v.Unkept)...)
 	}

@@ -26,6 +26,8 @@ type Result struct {
 	Points          Points             `json:"points"`
 	// Quick is set if the run had the small plan of --quick. Points and Matrix then have only the cells of that plan.
 	Quick *Quick `json:"quick,omitempty"`
+	// Hops lists the hops of one order's event in a fault-free run. The results of older releases lack it.
+	Hops []Hop `json:"hops,omitempty"`
 	// Path lists the steps of one order's event in the stepwise run. It is empty if that run got no cells.
 	Path []PathStep `json:"path,omitempty"`
 	// Operations lists the operations of the target, beginning with place. The results of older releases lack it.
@@ -181,6 +183,8 @@ type Violation struct {
 	Story *story.Story `json:"story,omitempty"`
 	// Places are the exchanges between which the bug lies, in their order. No verdict depends on them.
 	Places []Place `json:"places,omitempty"`
+	// Hop names the hop at which the event ended or went wrong, if the history shows it. No verdict depends on it.
+	Hop string `json:"hop,omitempty"`
 	// Point is where the fault fired, or "no fault" if the violation needed none.
 	Point string `json:"point"`
 	Fault string `json:"fault"`

@@ -16,6 +16,7 @@ func WriteScreen(w io.Writer, r Result, color bool, lastLines ...string) error {
 	lines := slices.Concat([]string{headline}, BugLines(r, color), paragraphs(
 		slices.Concat(DoubtLines(r), r.nextStepLines()),
 		slices.Concat(r.testedLines(), r.incidentStatusLines()),
+		PathLines(r),
 		slices.Concat(RemarkLines(r), r.untestedLines(), lastLines),
 	))
 	_, err := io.WriteString(r.spelled(w), strings.Join(lines, "\n")+"\n")

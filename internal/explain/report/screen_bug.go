@@ -96,6 +96,7 @@ func (b Bug) adviceLines(furtherFaults int) (lines []string) {
 	} else if hasUntoldFault {
 		lines = labelled("fault", b.Fault)
 	}
+	lines = append(lines, labelled("hop", b.Hop)...)
 	if b.causeName() != "" {
 		c := b.Story.Cause
 		lines = slices.Concat(lines, labelled("cause", fmt.Sprintf("%s (%s)", c.What, c.Name)), labelled("fix", c.Mend))

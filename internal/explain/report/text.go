@@ -39,10 +39,7 @@ func Write(w io.Writer, r Result, color bool, fileLines ...string) error {
 	for _, line := range furtherTrialLines(r) {
 		writeParagraph(&b, "", line)
 	}
-	if len(r.Path) > 0 {
-		b.WriteString("\nthe path of an event, and the faults that each step got:\n")
-		writeLines(&b, PathLines(r.Path, true))
-	}
+	writeLines(&b, paragraphs(PathLines(r), stepLines(r.Path)))
 	if line := r.DescribeOperations(); line != "" {
 		b.WriteString("\n")
 		writeLines(&b, Wrap("", line))

@@ -32,6 +32,14 @@ type Hop struct {
 // TakesRow reports whether the hop's input is a row of an outbox.
 func (h Hop) TakesRow() bool { return h.Kind == RelayHop || h.Kind == HandlerHop }
 
+// Steps returns the input, the outputs and the settlement.
+func (h Hop) Steps() []Step { return slices.Concat(h.Input, h.Outputs, h.Settlement) }
+
+// Has reports whether the step belongs to the hop.
+func (h Hop) Has(s Step) bool {
+	return slices.ContainsFunc(h.Steps(), func(own Step) bool { return own.Last() == s.Last() })
+}
+
 // Hops groups the steps of [Finder.Of] into hops, in the order in which they begin.
 func Hops(steps []Step) (hops []Hop) {
 	for i, s := range steps {

@@ -32,7 +32,7 @@ func (x *examiner) measureFaultFreeRuns(ctx context.Context, r *sweep.Run) error
 	if result.Trials > 0 {
 		pace.Trial = took * time.Duration(len(r.Pool.Jobs)) / time.Duration(result.Trials)
 	}
-	result.Path = r.Path()
+	result.Hops, result.Path = r.Path()
 	x.examination.Result, x.examination.Pace = &result, &pace
 	if result.Verdict == properties.Pass {
 		x.meter.measureIdleInNextTrial()

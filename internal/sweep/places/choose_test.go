@@ -48,14 +48,17 @@ func play(steps string) *history.View {
 
 func TestThePlacesLieAroundTheRowThatIsMissing(t *testing.T) {
 	const order, probe = "place o1; insert orders o1; ", "kill; place o2; insert orders o2; insert jobs; publish o2; update jobs"
-	for _, c := range []struct{ faultFree, failing, want string }{
-		{"insert jobs", "", "insert orders, insert jobs"},
-		{"insert jobs", "insert jobs; ", "publish, update jobs"},
-		{"update orders o1; insert jobs", "update orders o1; ", "update orders, insert jobs"},
+	for _, c := range []struct{ faultFree, failing, want, hop string }{
+		{"insert jobs", "", "insert orders, insert jobs", "app"},
+		{"insert jobs", "insert jobs; ", "publish, update jobs", "relay"},
+		{"update orders o1; insert jobs", "update orders o1; ", "update orders, insert jobs", "app"},
 	} {
 		path := eventpath.NewFinder(play(order + c.faultFree + "; publish o1; update jobs")).Of("o1")
 		v := play(order + c.failing + probe)
 		f := failure{Bug: Bug{Property: properties.NoLostEvent, Violation: properties.Violation{Order: "o1"}}, view: v, fired: v.FiredFaults[0]}
+		if got := f.chooseHop(path).Kind; string(got) != c.hop {
+			t.Errorf("after %q: the hop is %q, want %q", c.failing, got, c.hop)
+		}
 		var statements []string
 		for _, step := range f.chooseSteps(path) {
 			statements = append(statements, statementOf(step, step.Last()))

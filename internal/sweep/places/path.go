@@ -31,12 +31,25 @@ func (b Bug) withoutOtherCalls(path []eventpath.Step) []eventpath.Step {
 	})
 }
 
+// withoutAmbiguousCalls keeps only that one of several calls which has the URL of the call that the fault has hit. They all have one label.
+func (f failure) withoutAmbiguousCalls(path []eventpath.Step) []eventpath.Step {
+	calls := slices.DeleteFunc(slices.Clone(path), func(s eventpath.Step) bool { return !s.Last().IsCall() })
+	return slices.DeleteFunc(path, func(s eventpath.Step) bool {
+		isHit := f.hit != nil && f.hit.First.Wire.Route == s.Last().First.Wire.Route
+		return len(calls) > 1 && s.Last().IsCall() && !isHit
+	})
+}
+
+func consumersIn(v *history.View, program faults.Role) []string {
+	if len(v.Trial.Programs) > 0 {
+		return v.Trial.Programs[program]
+	}
+	return v.Trial.Consumers
+}
+
 // isOfConsumer needs a row that names the consumer, if its program runs others too.
 func isOfConsumer(v *history.View, x *history.Exchange, name string) bool {
-	names := v.Trial.Consumers
-	if len(v.Trial.Programs) > 0 {
-		names = v.Trial.Programs[x.Program()]
-	}
+	names := consumersIn(v, x.Program())
 	if x.Role() != faults.Consumer || !slices.Contains(names, name) {
 		return false
 	}

@@ -39,6 +39,8 @@ type Traced struct {
 type Finder struct {
 	// Trace may end its trial as soon as isEnough is true of the history. That function may be nil.
 	Trace func(s scenario.Scenario, isEnough func([]history.Event) bool) Traced
+	// Stepwise is a fault-free history with one order at a time. It shows the hops, also of a target that has no lines to trace.
+	Stepwise []history.Event
 
 	scenarios []scenario.Scenario
 	trials    []Traced
@@ -60,7 +62,7 @@ func (f *Finder) Find(b Bug) (places []report.Place) {
 		return nil
 	}
 	calm, failed := f.traceOnce(alone), newFailure(b, b.viewOf(b.History))
-	steps := failed.chooseSteps(b.pathIn(b.viewOf(calm.View.Events), token))
+	steps := failed.chooseSteps(failed.withoutAmbiguousCalls(b.pathIn(b.viewOf(calm.View.Events), token)))
 	for _, step := range steps {
 		x, lines := step.Last(), calm.Lines(step.Last())
 		if reaction := failed.reaction(step); reaction != nil {

@@ -19,15 +19,15 @@ func (t Trial) Bug(property string, v properties.Violation) places.Bug {
 	return places.Bug{Violation: v, Property: property, Scenario: t.Scenario, History: t.History}
 }
 
-// AddPlaces gives places to the findings that fail the run. Call it when the run's trials have ended.
-func (f *Findings) AddPlaces(find func(places.Bug) []report.Place) {
+// AddPlaces gives places and a hop to the findings that fail the run. Call it when the run's trials have ended.
+func (f *Findings) AddPlaces(find func(places.Bug) (found []report.Place, hop string)) {
 	var failures []*finding
 	f.withLock(func() {
 		failures = slices.DeleteFunc(slices.Clone(f.allFindings), func(x *finding) bool { return !f.isPropertyClaimed[x.property] })
 		slices.SortStableFunc(failures, (*finding).compare)
 	})
 	for _, x := range failures {
-		found := find(x.bug)
-		f.withLock(func() { x.reportEntry.Places = found })
+		found, hop := find(x.bug)
+		f.withLock(func() { x.reportEntry.Places, x.reportEntry.Hop = found, hop })
 	}
 }
