@@ -43,7 +43,7 @@ func (f *Fold) hasStoodStillTooLong(now time.Duration) bool {
 func (f *Fold) realTimeLimit(now time.Duration) time.Duration {
 	limit := max(minRealTimeLimit, deadlinesUntilProbe*f.Limits.TenDeadlines()) + time.Duration(len(f.ledgers.customerByOrder))*realTimePerOrder
 	if len(f.health.firedAtByActiveFault) > 0 {
-		limit += f.health.longestFault
+		limit += f.health.longestRealFault
 	}
 	if !f.clock.isSkipping(now) {
 		limit += deadlinesUntilProbe * min(f.schedule.period(), LongestRealWait)

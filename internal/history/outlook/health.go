@@ -27,6 +27,7 @@ type health struct {
 	wasHitByFault            map[faults.Role]bool
 	longestOutage            time.Duration
 	longestFault             time.Duration // how long the faults so far may last by themselves
+	longestRealFault         time.Duration // the same without the long outage, which only a clock that skips gets
 	slowestStartByRole       map[faults.Role]time.Duration
 	// crashLoopTime is the time from firstExitAt, the first exit by itself since the last fault, to the last one.
 	firstExitAt, crashLoopTime time.Duration
@@ -163,8 +164,8 @@ func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 	}
 	if fired {
 		planned, _ := faults.ParseFault(fault.Text)
-		h.lastFired, h.longestFault = fault.Text, max(h.longestFault, faults.ForMost, planned.For)
-		if planned.Lasts == faults.TheRetries {
+		h.lastFired, h.longestRealFault = fault.Text, max(h.longestRealFault, faults.ForMost, planned.For)
+		if h.longestFault = max(h.longestFault, h.longestRealFault); planned.Lasts == faults.TheRetries {
 			h.longestFault = max(h.longestFault, faults.MaxOutageForRetries)
 		}
 		h.firedAtByActiveFault[fault.Index], h.lastFiredAt, h.wasHitByFault[history.RoleOf(fault.On)] = at, at, true

@@ -12,10 +12,9 @@ func ShortOutage(deadline time.Duration) time.Duration {
 }
 
 // OutageLength returns how long a cut for the retries lasts. Nothing that the sender does makes it shorter. The long outage would take
-// too long on a clock that has stopped skipping or that skips little, so the caller has to ask again while it waits.
+// too long on a clock that has stopped skipping, so the caller has to ask again while it waits.
 func (p Pace) OutageLength(span faults.Span, now time.Duration) time.Duration {
-	isAffordable := p.fold.clock.realTime(now)-p.fold.waitBeganInRealTime < minRealTimeLimit
-	if span == faults.TheRetries && p.fold.clock.isSkipping(now) && isAffordable {
+	if span == faults.TheRetries && p.fold.clock.isSkipping(now) {
 		return faults.MaxOutageForRetries
 	}
 	return ShortOutage(p.fold.Limits.Deadline.Time)

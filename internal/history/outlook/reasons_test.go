@@ -171,15 +171,17 @@ func TestAColumnThatTheProbeHasMovedExcusesNothing(t *testing.T) {
 	}
 }
 
-// A process that exits after each longer step keeps the steps short.
-func TestALongOutageEndsIfItsClockSkipsTooLittle(t *testing.T) {
-	for skipped, want := range map[time.Duration]time.Duration{19 * time.Minute: 40 * time.Minute, 9 * time.Minute: time.Minute} {
+// An outage that ended early would let a slow machine pass a relay that gives up late.
+func TestALongOutageWhoseClockSkipsTooLittleGetsNoVerdict(t *testing.T) {
+	for skipped, want := range map[time.Duration]Step{19 * time.Minute: Wait, 5 * time.Minute: GiveUp} {
 		w := newWorld(t, unstated())
-		w.fault(history.FaultFired, faults.Cut, relayToBroker, 0)
+		const text = `cut at relay.0/broker "publish" #1 before, for the retries`
+		w.add(history.Event{Fault: &history.Fault{What: history.FaultFired, Do: string(faults.Cut), On: relayToBroker, Text: text}})
 		w.now += 20 * time.Minute
 		w.add(history.Event{Clock: &history.ClockSkip{By: skipped}})
-		if got := w.fold.Pace().OutageLength(faults.TheRetries, w.now); got != want {
-			t.Errorf("with %v of 20 minutes skipped, the outage lasts %v, want %v", skipped, got, want)
+		length, o := w.fold.Pace().OutageLength(faults.TheRetries, w.now), w.fold.Ask(Question{Now: w.now})
+		if length != 40*time.Minute || o.Step != want {
+			t.Errorf("with %v of 20 minutes skipped, the outage lasts %v, and the outlook is %+v", skipped, length, o)
 		}
 	}
 }
