@@ -44,6 +44,8 @@ func pairSetups() map[string]pairSetup {
 		"relay-postgres-outage":  reaper,
 		"claim-outage":           reaper,
 		"consumer-outage":        {violates: properties.AppliedOnce},
+		"long-consumer-outage":   {violates: properties.AppliedOnce},
+		"grown-batch":            {violates: properties.AppliedOnce, orders: 3},
 		"expired-claim":          {violates: properties.AppliedOnce},
 		"slow-publish":           {broker: brokers.Kafka},
 		"slow-effect":            {violates: properties.AppliedOnce, orders: 3, rounds: 10},
@@ -78,7 +80,7 @@ func TestCatalogue(t *testing.T) {
 		}
 		t.Run(row.Name, func(t *testing.T) {
 			setup := pairSetups()[row.Name]
-			if row.Name == "long-broker-outage" && runtime.GOOS != "linux" {
+			if slices.Contains([]string{"long-broker-outage", "long-consumer-outage"}, row.Name) && runtime.GOOS != "linux" {
 				t.Skip("only Linux has the clock that skips")
 			}
 			open := borrowSession
@@ -162,6 +164,12 @@ func pairTarget(t *testing.T, name string) targets.Target {
 		return slowRelay(t, map[string]string{"PAUSE": "30", "TRIES": "8"})
 	case "relay-retries-for-ever":
 		return slowRelay(t, map[string]string{"PAUSE": "30"})
+	case "worker-retries-for-minutes":
+		return batchWorker(t, map[string]string{"TRIES": "10"})
+	case "worker-remembers-its-batches":
+		return batchWorker(t, map[string]string{"REMEMBERS": "batches"})
+	case "worker-retries-for-ever", "worker-remembers-its-events":
+		return batchWorker(t, nil)
 	case "app-creates-its-counter":
 		return counterApp(t, "true")
 	case "app-skips-a-locked-counter":
@@ -192,5 +200,16 @@ func slowRelay(t *testing.T, env map[string]string) targets.Target {
 		t.Fatal(err)
 	}
 	maps.Copy(target.Relay.Env, env)
+	return target
+}
+
+// batchWorker returns a target in Python whose consumer takes batches from a Redis stream.
+func batchWorker(t *testing.T, env map[string]string) targets.Target {
+	t.Helper()
+	target, err := targets.Load("testdata/batches/manifest.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	maps.Copy(target.Consumer.Env, env)
 	return target
 }

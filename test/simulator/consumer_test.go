@@ -64,7 +64,18 @@ func (c *consumer) handle(e *entry) bool {
 	if c.Bug == AcksBeforeEffect {
 		return c.ack(e) && c.apply(e)
 	}
-	return c.apply(e) && c.ack(e)
+	return c.applyWithRetries(e) && c.ack(e)
+}
+
+// applyWithRetries reports whether the consumer is done with the message.
+func (c *consumer) applyWithRetries(e *entry) bool {
+	for attempt, pause := 1, pauseAfterError; !c.apply(e); attempt, pause = attempt+1, min(2*pause, c.RetryPause) {
+		if givesUp := c.Bug == ConsumerGivesUp && attempt == c.Attempts; givesUp || c.RetryPause == 0 {
+			return givesUp
+		}
+		c.sleep(pause)
+	}
+	return true
 }
 
 func (c *consumer) ack(e *entry) bool {

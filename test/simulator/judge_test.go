@@ -143,7 +143,7 @@ func (d draw) chooseCells(ctx context.Context, run *sweep.Run) ([]plan.Cell, err
 		rand.New(rand.NewPCG(d.CellSeed, 0)).Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
 		cells = cells[:min(len(cells), cellsOfCorrectOutbox)]
 	}
-	if d.Bug != GivesUp { // the outages are the costly cells, and no other bug needs them
+	if d.Bug != GivesUp && d.Bug != ConsumerGivesUp { // the outages are the costly cells, and no other bug needs them
 		slices.SortStableFunc(cells, func(a, b plan.Cell) int { return cmp.Compare(a.OutageTime(), b.OutageTime()) })
 	}
 	return cells, err

@@ -25,12 +25,14 @@ type Outbox struct {
 	Batch int
 	// MaxBackoff is the pause up to which the relay doubles its Poll while it fails.
 	MaxBackoff time.Duration
-	// Attempts is how often a relay that [GivesUp] tries a row.
+	// Attempts is how often a role that gives up tries an event.
 	Attempts  int
 	Lease     Lease
 	LeaseTime time.Duration
 	// Redelivery is the consumer's acknowledgement timeout in NATS. In Redis, it is how often the consumer claims pending entries.
-	Redelivery      time.Duration
+	Redelivery time.Duration
+	// RetryPause is set if the consumer keeps a message whose effect has failed. It doubles its pause from a second up to this.
+	RetryPause      time.Duration
 	HasPendingQuery bool
 	Background      Background
 	Machine         Machine
@@ -79,6 +81,7 @@ const (
 	AcksBeforeEffect   Bug = "acks-before-effect"
 	NoDeduplication    Bug = "no-deduplication"
 	NeverReclaims      Bug = "never-reclaims"
+	ConsumerGivesUp    Bug = "consumer-gives-up"
 )
 
 // symptom says which role's faults show a bug, and which properties it may violate.
@@ -101,6 +104,7 @@ func symptoms() []symptom {
 		{AcksBeforeEffect, faults.Consumer, effects},
 		{NoDeduplication, faults.Consumer, effects},
 		{NeverReclaims, faults.Consumer, effects},
+		{ConsumerGivesUp, faults.Consumer, effects},
 	}
 }
 
@@ -139,6 +143,9 @@ func DrawOutbox(t *rapid.T) Outbox {
 	}
 	if o.MaxBackoff = o.Poll; rapid.Bool().Draw(t, "backs off") {
 		o.MaxBackoff = drawDuration(t, "backoff", o.Poll, most.timerInMemory)
+	}
+	if rapid.Bool().Draw(t, "consumer retries") {
+		o.RetryPause = drawDuration(t, "retry pause", time.Second, most.timerInMemory)
 	}
 	if drawChance(t, "has a bug", 2) {
 		o.addBug(t, rapid.SampledFrom(symptoms()).Draw(t, "bug").bug)
@@ -183,6 +190,9 @@ func (o *Outbox) addBug(t *rapid.T, bug Bug) {
 		}
 	case NeverReclaims:
 		o.Broker, o.Lease = brokers.Redis, NoLease
+	case ConsumerGivesUp: // the quick plan has a long outage only there
+		o.Broker, o.Lease, o.Machine.HasRealClock = brokers.Redis, NoLease, false
+		o.Attempts, o.RetryPause = rapid.IntRange(2, 11).Draw(t, "attempts"), max(o.RetryPause, time.Second)
 	case JobAfterCommit:
 		o.Lease, o.Poll = NoLease, min(o.Poll, time.Second) // a worker waits for its queue
 	case ResendsWithNewIDs:

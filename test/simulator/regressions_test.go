@@ -41,6 +41,7 @@ func TestSimulatedOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
 			d.Batch, d.Lease, d.LeaseTime, d.Machine.StartTime = 1, LeaseInBroker, 2*time.Minute, 20*time.Second
 		}},
 		{"a slow relay's copies after the last event", ResendsWithNewIDs, true, func(d *draw) { d.pollEvery(30 * time.Second); d.HasOneOrder = true }},
+		{"a consumer backs off for minutes", ConsumerGivesUp, false, func(d *draw) { d.Broker, d.Attempts, d.RetryPause = brokers.Redis, 10, time.Hour }},
 		{"a worker without a job", JobAfterCommit, false, func(d *draw) { d.HasOneOrder = true }},
 		{"copies with new ids", ResendsWithNewIDs, false, func(*draw) {}},
 		{"one row every ten minutes", LoopEndsOnError, false, func(d *draw) { d.pollEvery(10 * time.Minute); d.Batch = 1 }},

@@ -70,7 +70,7 @@ const ReasonNoLongOutage = "an outage of ten minutes or more, which needs a cloc
 func LongOutageLine(r Result) string {
 	for _, row := range r.Matrix {
 		if slices.ContainsFunc(row.Cells, func(c Cell) bool { return c.Reason == ReasonNoLongOutage }) {
-			return "The outage of 40 minutes was not tested, because the clock could not skip."
+			return "An outage of 40 minutes was not tested, because the clock could not skip."
 		}
 	}
 	return ""

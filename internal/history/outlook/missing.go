@@ -104,7 +104,8 @@ func (w waitRules) openRequestsEnd(budgetEnd time.Duration) (end time.Duration) 
 // backoffEnd covers the pause that a client with exponential backoff may make after the longest outage. Only a new failure can begin another
 // such pause, so neither progress nor a stall of the harness starts this wait again.
 func (w waitRules) backoffEnd(role faults.Role) time.Duration {
-	if role == faults.Consumer && !w.health.wasServerInterrupted && !w.Limits.HasBulk { // its own outages are shorter than its budget
+	mayConsumerBackOff := w.health.hadConsumerLongOutage || w.health.wasServerInterrupted || w.Limits.HasBulk
+	if role == faults.Consumer && !mayConsumerBackOff { // its budget covers a brief outage
 		return 0
 	}
 	return w.health.undisturbedSince(w.now, w.Limits.DryRun) + outageBackoffFactor*w.Limits.shorten(w.health.longestOutage)

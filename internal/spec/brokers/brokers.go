@@ -64,6 +64,8 @@ type Descriptor struct {
 	HasFIFOQueues bool
 	// HasDeadLetters means that the harness can read the place that the manifest key limits.dead-letters names.
 	HasDeadLetters bool
+	// HoldsWithoutTimer means that a message usually waits for its consumer with no real timer, so that the clock can skip meanwhile.
+	HoldsWithoutTimer bool
 	// HasKafkaConnect means that a Kafka Connect worker can publish to the broker, as relay.debezium requires.
 	HasKafkaConnect bool
 	// MayBeCache means that many services use such a server for other things than events. So neither a connection to it

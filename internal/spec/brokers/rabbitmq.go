@@ -28,7 +28,7 @@ func rabbitMQDescriptor() Descriptor {
 	return Descriptor{
 		Kind: RabbitMQ, DisplayName: "RabbitMQ", ServerURLScheme: "amqp", ClientURLScheme: "amqp", DefaultPort: "5672", DefaultImage: "rabbitmq:3.13",
 		WordForTopic: "the name of an exchange", CheckTopic: CheckAMQPName,
-		HasExchanges: true, HasVirtualHosts: true, HasDeadLetters: true,
+		HasExchanges: true, HasVirtualHosts: true, HasDeadLetters: true, HoldsWithoutTimer: true,
 		DefaultRefusals: []faults.Refusal{Nack, ChannelClosed, Return, Blocked}, PoisonRefusal: TooLarge, Refusals: rabbitMQRefusals,
 		Compose: Compose{
 			Images: []string{"rabbitmq"}, URLSchemes: []string{"amqp", "amqps"}, Port: "5672", EnvNameHints: []string{"RABBIT", "AMQP"},

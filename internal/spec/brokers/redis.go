@@ -32,7 +32,7 @@ func redisDescriptor() Descriptor {
 	return Descriptor{
 		Kind: Redis, DisplayName: "Redis", ClientURLScheme: "redis", DefaultPort: "6379", DefaultImage: "redis:7",
 		WordForTopic: "a key or a channel", CheckTopic: checkRedisTopic,
-		ConnectsOnDemand: true, MayBeCache: true, HasDeadLetters: true,
+		ConnectsOnDemand: true, MayBeCache: true, HasDeadLetters: true, HoldsWithoutTimer: true,
 		Opening:         Opening{Starts: []string{"*", "PING\r\n"}},
 		DefaultRefusals: []faults.Refusal{RedisOutOfMemory, RedisReadOnly, RedisLoading}, PoisonRefusal: TooLarge, Refusals: redisRefusals,
 		Compose: Compose{Images: []string{"redis", "valkey", "redis-stack", "redis-stack-server"}, URLSchemes: []string{"redis"}, KeepsURLPath: true, Port: "6379"},

@@ -28,6 +28,8 @@ const (
 	// FirstEffects consists of two points: the point of [FirstEffect], and the same consumer's first effect on a
 	// second connection. Both points are needed, because timing decides which of two messages is processed first.
 	FirstEffects Anchor = "first-effects"
+	// BatchAck is the moment before the first acknowledgement of a consumer that applies several events in one transaction.
+	BatchAck Anchor = "batch-ack"
 	// ClaimCommit is each commit by which a role claims the first event. The fault fires before the commit's reply
 	// arrives.
 	ClaimCommit Anchor = "claim-commit"
@@ -89,6 +91,8 @@ func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 		return append(l.findSitesWithOneConsumer(FirstEffect), l.firstCallSites()...)
 	case FirstEffects:
 		return l.firstEffectSites()
+	case BatchAck:
+		return l.batchAckSites()
 	case ClaimCommit:
 		return l.claimCommitSites()
 	case LateCommit:
@@ -136,53 +140,6 @@ func (l *anchorLocator) firstPublishSites(match func(*history.Exchange) bool) []
 		return []anchorSite{siteBefore(e)}
 	}
 	return nil
-}
-
-func (l *anchorLocator) firstRouteSites() []anchorSite {
-	if e := l.run.exchanges.First(func(e *history.Exchange) bool {
-		return e.Link.Is(faults.Consumer) && (e.Kind == label.KindQueueBind || e.Kind == label.KindStreamCreate)
-	}); e != nil {
-		return []anchorSite{siteBefore(e)}
-	}
-	return nil
-}
-
-// mayBeEffect returns a filter that keeps a consumer's heartbeat from passing for an effect. Only the stepwise run has paths.
-func (l *anchorLocator) mayBeEffect() func(*history.Exchange) bool {
-	namesOrder := func(e *history.Exchange) bool {
-		return e.IsBetween(faults.Consumer, faults.Postgres) && len(l.run.traffic.View.OrdersOf(e)) > 0
-	}
-	if l.run.Name != RunStepwise && l.run.exchanges.Any(namesOrder) {
-		return namesOrder
-	}
-	return l.run.mayBelongTo(eventpath.Effect)
-}
-
-func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
-	delivered, firstConn, mayBeEffect := false, 0, l.mayBeEffect()
-	for _, e := range l.run.exchanges {
-		switch {
-		case !e.Link.Is(faults.Consumer):
-		case e.Kind == label.KindDeliver:
-			delivered = true
-		case !delivered || e.Link.Server != faults.Postgres || !e.HasVisibleEffect() || e.InTx:
-		case len(sites) == 0 && mayBeEffect(e):
-			sites, firstConn = append(sites, siteBefore(e)), e.Conn
-		case len(sites) == 0:
-		case e.Link == sites[0].link && e.Conn != firstConn:
-			return append(sites, siteBefore(e))
-		}
-	}
-	return sites
-}
-
-func (l *anchorLocator) firstCallSites() (sites []anchorSite) {
-	isEffect := l.run.mayBelongTo(eventpath.Effect)
-	calls := slices.DeleteFunc(slices.Clone(l.run.exchanges), func(e *history.Exchange) bool { return !e.IsCall() || !isEffect(e) })
-	for _, e := range firstPublishToEachDestination(calls) {
-		sites = append(sites, siteBefore(e))
-	}
-	return sites
 }
 
 // claimCommitSites returns the claims on the first event's path, then the publisher's other last commits before that

@@ -103,8 +103,25 @@ func Catalogue() []Row {
 		Faults: []Injection{
 			{Run: RunStepwise, FaultKind: faults.Cut, Duration: outageDuration},
 			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Broker, Duration: outageDuration},
+			{Run: RunStepwise, FaultKind: faults.Cut, Lasts: faults.TheFirstRetries, OnlyIf: OwnConsumer},
+			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Broker, Lasts: faults.TheFirstRetries, OnlyIf: OwnConsumer},
 		},
 		Mutant: "consumer-has-five-deliveries", Twin: "consumer-acknowledges-each", IsQuick: true, HasOneOrderInQuick: true,
+	}, {
+		Name:   "long-consumer-outage",
+		Reason: "A job whose attempts take minutes runs out of them, and stays among the failed ones. Only a clock that skips can afford these cells.",
+		Anchor: FirstOutputs,
+		Faults: []Injection{
+			{Run: RunStepwise, FaultKind: faults.Cut, Lasts: faults.TheRetries, OnlyIf: HeldWithoutTimer},
+			{Run: RunStepwise, FaultKind: faults.Cut, Server: faults.Broker, Lasts: faults.TheRetries, OnlyIf: HeldWithoutTimer},
+		},
+		Mutant: "worker-retries-for-minutes", Twin: "worker-retries-for-ever", IsQuick: true, HasOneOrderInQuick: true,
+	}, {
+		Name:   "grown-batch",
+		Reason: "A message returns together with later ones. A consumer that recognizes a whole batch, or its first or last message, applies one twice or skips the others.",
+		Anchor: BatchAck,
+		Faults: []Injection{{Run: RunBatch, FaultKind: faults.Kill, Lasts: faults.TheWorkload, PlacesStepwise: true}},
+		Mutant: "worker-remembers-its-batches", Twin: "worker-remembers-its-events", IsQuick: true,
 	}, {
 		Name:   "claim-outage",
 		Reason: "The event is claimed and not finished. It needs the loop that frees old claims, and that loop may have ended during the outage.",

@@ -36,6 +36,8 @@ type Options struct {
 	SharesStarts bool
 	// HarnessWritesOrders is true if the harness itself writes the orders, using SQL from the manifest.
 	HarnessWritesOrders bool
+	// HasOwnConsumer is false if the harness's own consumer stands in.
+	HasOwnConsumer bool
 	// CannotSilence is true if the machine cannot make a connection silent. The cells of that fault are then omitted.
 	CannotSilence bool
 	// IncludeOmitted makes the planner also create the cells that it normally omits. The tests use this option to

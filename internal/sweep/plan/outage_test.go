@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
@@ -42,4 +43,16 @@ func TestAServerIsAwayForAWhile(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAConsumerGetsTheLongOutageWhereTheClockCanSkipIt(t *testing.T) {
+	h := newTape("consumer")
+	h.wire("consumer.0/broker", 9, properties.WirePush, 1, "deliver", 1, "", false)
+	h.exchange("consumer.0/postgres", 1, 1, "insert effects", 1, "commit", true)
+	rec := h.recording()
+	rec.Run.Name = RunStepwise
+	const at = ` at consumer.0/postgres "insert effects" #1 before, for the retries`
+	wantCells(t, cellsOfRows(rec, Options{HasOwnConsumer: true, Broker: brokers.Redis}, "long-consumer-outage"), "cut"+at+"; cut consumer.0/broker"+at)
+	wantCells(t, cellsOfRows(rec, Options{HasOwnConsumer: true, Broker: brokers.NATS}, "long-consumer-outage"), "")
+	wantCells(t, cellsOfRows(rec, Options{Broker: brokers.Redis}, "long-consumer-outage"), "")
 }

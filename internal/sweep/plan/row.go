@@ -6,6 +6,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 )
 
 // Row is one entry of the [Catalogue]. A row with a Workload defines an extra fault-free run. A row with an Anchor
@@ -74,6 +75,8 @@ type Injection struct {
 	ExtraFaultAtAnchor faults.Kind
 	// ElapseBefore is the time that passes in the database while the reply to the anchor's request is held back.
 	ElapseBefore time.Duration
+	// PlacesStepwise places one order after another, whatever the pace of the recorded run.
+	PlacesStepwise bool
 	// TxOpenTime is how long the first transaction of an overlap is open before the second order comes.
 	TxOpenTime time.Duration
 }
@@ -83,21 +86,27 @@ type Condition string
 
 // These are the possible values of [Injection.OnlyIf].
 const (
-	IsRelay     Condition = "only for a relay with a process of its own"
-	FirstOfRole Condition = "only at the first point of each role"
-	Streaming   Condition = "only at the publish of a target that reads a replication stream"
+	IsRelay          Condition = "only for a relay with a process of its own"
+	FirstOfRole      Condition = "only at the first point of each role"
+	Streaming        Condition = "only at the publish of a target that reads a replication stream"
+	OwnConsumer      Condition = "only for your own consumer"
+	HeldWithoutTimer Condition = "only for your own consumer, if its broker lets the clock skip"
 )
 
 // isTrueAt reports whether the condition is true at site s. The argument earlier holds the anchor's sites that
 // come before s.
-func (c Condition) isTrueAt(run *parsedRun, s anchorSite, earlier []anchorSite) bool {
+func (c Condition) isTrueAt(l *anchorLocator, s anchorSite, earlier []anchorSite) bool {
 	switch c {
 	case IsRelay:
 		return s.link.Is(faults.Relay)
 	case FirstOfRole:
 		return !slices.ContainsFunc(earlier, func(other anchorSite) bool { return other.link.Role == s.link.Role })
+	case OwnConsumer:
+		return l.options.HasOwnConsumer
+	case HeldWithoutTimer:
+		return l.options.HasOwnConsumer && brokers.Of(l.options.Broker).HoldsWithoutTimer
 	case Streaming:
-		return run.usesReplicationStream && s.link.Server.Base() == faults.Broker
+		return l.run.usesReplicationStream && s.link.Server.Base() == faults.Broker
 	}
 	return true
 }
@@ -153,7 +162,7 @@ func catalogueCells(run *parsedRun, o Options) (cells []Cell, extended *scenario
 // select.
 func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (cells []Cell) {
 	for _, in := range row.Faults {
-		if in.Run != l.run.Name || !l.options.wantsFaultKind(in.FaultKind) || !in.OnlyIf.isTrueAt(l.run, s, earlier) {
+		if in.Run != l.run.Name || !l.options.wantsFaultKind(in.FaultKind) || !in.OnlyIf.isTrueAt(l, s, earlier) {
 			continue
 		}
 		// Without a broker, the anchor's own link already leads to Postgres, and another row cuts it.
@@ -164,10 +173,7 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 		if f.At == nil || l.options.PointFilter != "" && !(row.HasManyCellsPerRole && l.options.wantsPoint(f)) {
 			continue
 		}
-		run := row.withMinOrders(l.run.Run)
-		if in.TxOpenTime > 0 {
-			run.Scenario.Workload = withLongTransactions(run.Scenario.Workload, in.TxOpenTime)
-		}
+		run := in.adapt(row.withMinOrders(l.run.Run))
 		c := run.cellWithFaults(f)
 		if in.ExtraFaultAtAnchor != "" {
 			c = run.cellWithFaults(f, faults.Fault{At: s.faultPoint, Do: in.ExtraFaultAtAnchor})
@@ -184,6 +190,17 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 		cells = append(cells, c)
 	}
 	return cells
+}
+
+// adapt returns the run with the workload that the injection needs.
+func (in Injection) adapt(run Run) Run {
+	if in.TxOpenTime > 0 {
+		run.Scenario.Workload = withLongTransactions(run.Scenario.Workload, in.TxOpenTime)
+	}
+	if in.PlacesStepwise {
+		run.Scenario.Pace = ""
+	}
+	return run
 }
 
 // withMinOrders returns the run with at least [Row.MinOrders] orders.

@@ -1,5 +1,6 @@
 """outbox.py app|relay|consumer: the real counterpart of the simulator's model. OUTBOX holds the drawn settings."""
 import contextlib
+import itertools
 import json
 import os
 import sys
@@ -173,8 +174,14 @@ class Consumer:
                 self.reclaim_at = time.monotonic() + REDELIVERY
             delivery = delivery or broker.receive()
         if delivery:
-            for step in (self.ack, self.apply) if BUG == "acks-before-effect" else (self.apply, self.ack):
+            for step in (self.ack, self.apply) if BUG == "acks-before-effect" else (self.apply_with_retries, self.ack):
                 step(delivery)
+
+    def apply_with_retries(self, delivery: brokers.Delivery) -> None:
+        for attempt in range(OUTBOX["Attempts"]) if BUG == "consumer-gives-up" else itertools.count():
+            time.sleep(min(2 ** attempt // 2, OUTBOX["RetryPause"] / 1e9))
+            with contextlib.suppress(*(FAILURES if OUTBOX["RetryPause"] else ())):
+                return self.apply(delivery)
 
     def ack(self, delivery: brokers.Delivery) -> None:
         with self.broker.use() as broker:

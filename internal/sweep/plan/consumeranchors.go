@@ -1,0 +1,86 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/label"
+)
+
+// This file finds the anchors in a consumer's traffic.
+
+func (l *anchorLocator) firstRouteSites() []anchorSite {
+	if e := l.run.exchanges.First(func(e *history.Exchange) bool {
+		return e.Link.Is(faults.Consumer) && (e.Kind == label.KindQueueBind || e.Kind == label.KindStreamCreate)
+	}); e != nil {
+		return []anchorSite{siteBefore(e)}
+	}
+	return nil
+}
+
+// mayBeEffect returns a filter that keeps a consumer's heartbeat from passing for an effect. Only the stepwise run has paths.
+func (l *anchorLocator) mayBeEffect() func(*history.Exchange) bool {
+	namesOrder := func(e *history.Exchange) bool {
+		return e.IsBetween(faults.Consumer, faults.Postgres) && len(l.run.traffic.View.OrdersOf(e)) > 0
+	}
+	if l.run.Name != RunStepwise && l.run.exchanges.Any(namesOrder) {
+		return namesOrder
+	}
+	return l.run.mayBelongTo(eventpath.Effect)
+}
+
+func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
+	delivered, firstConn, mayBeEffect := false, 0, l.mayBeEffect()
+	for _, e := range l.run.exchanges {
+		switch {
+		case !e.Link.Is(faults.Consumer):
+		case e.Kind == label.KindDeliver:
+			delivered = true
+		case !delivered || e.Link.Server != faults.Postgres || !e.HasVisibleEffect() || e.InTx:
+		case len(sites) == 0 && mayBeEffect(e):
+			sites, firstConn = append(sites, siteBefore(e)), e.Conn
+		case len(sites) == 0:
+		case e.Link == sites[0].link && e.Conn != firstConn:
+			return append(sites, siteBefore(e))
+		}
+	}
+	return sites
+}
+
+func (l *anchorLocator) firstCallSites() (sites []anchorSite) {
+	isEffect := l.run.mayBelongTo(eventpath.Effect)
+	calls := slices.DeleteFunc(slices.Clone(l.run.exchanges), func(e *history.Exchange) bool { return !e.IsCall() || !isEffect(e) })
+	for _, e := range firstPublishToEachDestination(calls) {
+		sites = append(sites, siteBefore(e))
+	}
+	return sites
+}
+
+func (l *anchorLocator) batchAckSites() (sites []anchorSite) {
+	for _, program := range l.run.traffic.View.Trial.ConsumerPrograms() {
+		if acks := l.run.acksOfBatches(program); len(acks) > 0 {
+			sites = append(sites, l.siteOnAnyReplica(acks[0], acks[0].Moments()[0]))
+		}
+	}
+	return sites
+}
+
+// acksOfBatches returns a program's acknowledgements if it has applied several orders in one transaction, and else nil.
+func (r *parsedRun) acksOfBatches(program faults.Role) (acks history.Exchanges) {
+	commitCount, hasJoinedOrders := 0, false
+	for _, e := range r.exchanges {
+		switch {
+		case e.Program() != program:
+		case e.Kind == label.KindAck:
+			acks = append(acks, e)
+		case e.Link.Server == faults.Postgres && makesLastingChange(e):
+			commitCount, hasJoinedOrders = commitCount+1, hasJoinedOrders || len(r.traffic.View.OrdersOf(e)) > 1
+		}
+	}
+	if placed, _ := r.Scenario.Orders(); hasJoinedOrders || commitCount > 0 && commitCount < len(placed) {
+		return acks
+	}
+	return nil
+}
