@@ -194,10 +194,14 @@ func (p *prober) moveRows(ctx context.Context, probe *history.Probe, skip func(t
 // due date of another order's invoice, say nothing about it.
 func (p *prober) rowsOfMissing(role faults.Role) ledger.RowFilter {
 	const minDistinctIDLength = 8 // a shorter id is part of too many other values
-	var orders, eventIDs []string
+	var eventIDs []string
+	isMissing := map[string]bool{}
 	isStateWrong := recorder.Ask(p.Recorder, func(f *outlook.Fold, _ time.Duration) (isWrong bool) {
 		for item := range f.Missing() {
-			orders, isWrong = append(orders, f.OrdersOf(item)...), isWrong || item.IsState()
+			for _, order := range f.OrdersOf(item) {
+				isMissing[order] = true
+			}
+			isWrong = isWrong || item.IsState()
 			if len(item.EventID) >= minDistinctIDLength {
 				eventIDs = append(eventIDs, item.EventID)
 			}
@@ -206,7 +210,7 @@ func (p *prober) rowsOfMissing(role faults.Role) ledger.RowFilter {
 	})
 	return func(row outboxrow.Change) bool {
 		if len(row.Orders) > 0 {
-			return isStateWrong || slices.ContainsFunc(row.Orders, func(order string) bool { return slices.Contains(orders, order) })
+			return isStateWrong || slices.ContainsFunc(row.Orders, func(order string) bool { return isMissing[order] })
 		}
 		return role != faults.Consumer && p.tables.MayHoldEvents(row.Table) || slices.ContainsFunc(eventIDs, func(id string) bool { return strings.Contains(row.Text, id) })
 	}
