@@ -40,7 +40,8 @@ type draw struct {
 
 func drawRun(t *rapid.T) draw {
 	d := draw{Outbox: DrawOutbox(t), HasOneOrder: rapid.Bool().Draw(t, "one order"), CellSeed: rapid.Uint64Min(1).Draw(t, "cells")}
-	d.UsesScheduler = drawChance(t, "scheduler", 3)
+	// The quick plan's kill between a delivery and its effect is in the batch run.
+	d.UsesScheduler = drawChance(t, "scheduler", 3) || d.Bug == NeverReclaims && d.RetryPause > 0
 	return d
 }
 

@@ -42,6 +42,10 @@ func TestSimulatedOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
 		}},
 		{"a slow relay's copies after the last event", ResendsWithNewIDs, true, func(d *draw) { d.pollEvery(30 * time.Second); d.HasOneOrder = true }},
 		{"a consumer backs off for minutes", ConsumerGivesUp, false, func(d *draw) { d.Broker, d.Attempts, d.RetryPause = brokers.Redis, 10, time.Hour }},
+		{"a consumer's outage behind a slow poll", ConsumerGivesUp, false, func(d *draw) {
+			d.pollEvery(5 * time.Minute)
+			d.Broker, d.Attempts, d.RetryPause = brokers.Redis, 2, time.Second
+		}},
 		{"a worker without a job", JobAfterCommit, false, func(d *draw) { d.HasOneOrder = true }},
 		{"copies with new ids", ResendsWithNewIDs, false, func(*draw) {}},
 		{"one row every ten minutes", LoopEndsOnError, false, func(d *draw) { d.pollEvery(10 * time.Minute); d.Batch = 1 }},

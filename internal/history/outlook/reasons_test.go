@@ -143,7 +143,7 @@ func TestARelayGetsAnotherPollAfterAnEarlierRow(t *testing.T) {
 func TestTheLimitCountsOnlyTheRealTimeOfAnOutage(t *testing.T) {
 	for _, c := range []struct{ real, skipped, want time.Duration }{
 		{time.Minute, 0, 14 * time.Minute},
-		{20 * time.Minute, second, 71 * time.Minute},
+		{10 * time.Minute, second, 41 * time.Minute},
 		{second, 40 * time.Minute, 11 * time.Minute},
 	} {
 		w := owingAnEvent(t, unstated(), 1)

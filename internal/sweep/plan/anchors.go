@@ -27,6 +27,7 @@ const (
 	FirstOutputs Anchor = "first-outputs"
 	// FirstEffects consists of two points: the point of [FirstEffect], and the same consumer's first effect on a
 	// second connection. Both points are needed, because timing decides which of two messages is processed first.
+	// A consumer that commits nothing has its first calls instead.
 	FirstEffects Anchor = "first-effects"
 	// BatchAck is the moment before the first acknowledgement of a consumer that applies several events in one transaction.
 	BatchAck Anchor = "batch-ack"
@@ -90,7 +91,10 @@ func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 	case FirstOutputs:
 		return append(l.findSitesWithOneConsumer(FirstEffect), l.firstCallSites()...)
 	case FirstEffects:
-		return l.firstEffectSites()
+		if sites := l.firstEffectSites(); len(sites) > 0 {
+			return sites
+		}
+		return l.firstCallSites()
 	case BatchAck:
 		return l.batchAckSites()
 	case ClaimCommit:

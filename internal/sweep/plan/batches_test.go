@@ -23,3 +23,16 @@ func TestOnlyAConsumerOfBatchesGetsThemBackInOtherPieces(t *testing.T) {
 		wantCells(t, slices.DeleteFunc(ForRun(rec, Options{Quick: true}).Cells, func(c Cell) bool { return c.Fault.Do != faults.Kill }), want)
 	}
 }
+
+func TestAWorkerWithoutRowsIsKilledBeforeItsCall(t *testing.T) {
+	for request, want := range map[string]int{"publish": 1, "api get": 0} {
+		h := newTape("consumer")
+		h.wire("consumer.0/broker", 1, properties.WirePush, 1, "deliver", 1, "", false)
+		h.exchange("consumer.0/destinations.hook", 2, 1, request, 1, "", true)
+		rec := h.recording()
+		rec.Run.Name = RunBatch
+		if cells := cellsOfRows(rec, Options{Quick: true}, "slow-effect"); len(cells) != want {
+			t.Errorf("%s has the cells %v", request, texts(cells))
+		}
+	}
+}

@@ -28,7 +28,22 @@ func (l *anchorLocator) mayBeEffect() func(*history.Exchange) bool {
 	if l.run.Name != RunStepwise && l.run.exchanges.Any(namesOrder) {
 		return namesOrder
 	}
-	return l.run.mayBelongTo(eventpath.Effect)
+	return l.run.isLikeEffectOnPath()
+}
+
+// isLikeEffectOnPath goes by the kind of an exchange. The first order has no path if a slow relay publishes it after the next call.
+func (r *parsedRun) isLikeEffectOnPath() func(*history.Exchange) bool {
+	isEffect := r.mayBelongTo(eventpath.Effect)
+	kindOf, isKindOfEffect := map[*history.Exchange]history.Series{}, map[history.Series]bool{}
+	for i, e := range r.exchanges {
+		kindOf[e] = history.Series{Role: e.Program(), Server: e.Link.Server, Label: r.distinctLabelAt(i)}
+		isKindOfEffect[kindOf[e]] = isKindOfEffect[kindOf[e]] || isEffect(e)
+	}
+	delivery := r.exchanges.First(func(e *history.Exchange) bool { return e.Kind == label.KindDeliver })
+	return func(e *history.Exchange) bool {
+		followsDelivery := delivery != nil && e.SentIndex > delivery.SentIndex
+		return isEffect(e) || isKindOfEffect[kindOf[e]] && followsDelivery
+	}
 }
 
 func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
@@ -50,7 +65,7 @@ func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 }
 
 func (l *anchorLocator) firstCallSites() (sites []anchorSite) {
-	isEffect := l.run.mayBelongTo(eventpath.Effect)
+	isEffect := l.run.isLikeEffectOnPath()
 	calls := slices.DeleteFunc(slices.Clone(l.run.exchanges), func(e *history.Exchange) bool { return !e.IsCall() || !isEffect(e) })
 	for _, e := range firstPublishToEachDestination(calls) {
 		sites = append(sites, siteBefore(e))
