@@ -31,6 +31,7 @@ type (
 	App            = manifest.App            // the role that writes orders
 	Request        = manifest.Request        // an HTTP request, a gRPC call or a command
 	Operation      = manifest.Operation      // something else that a client does to an order
+	EventState     = manifest.EventState     // how far an earlier event may have come before an operation
 	ClockKind      = manifest.ClockKind      // whether trials skip idle time
 	Relay          = manifest.Relay          // the role that publishes events
 	Debezium       = manifest.Debezium       // a relay that is a Kafka Connect worker

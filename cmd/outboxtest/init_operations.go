@@ -14,6 +14,9 @@ func (c *initCommand) printOperations(found *watch.Findings) {
 		if o.After != "" {
 			parts = append(parts, "after "+o.After)
 		}
+		if o.While != "" {
+			parts = append(parts, "while "+string(o.While))
+		}
 		if o.Events != nil {
 			parts = append(parts, "events "+strings.Join(o.Events, ", "))
 		}

@@ -26,6 +26,8 @@ type Operation struct {
 	// MustCommit means that the order has been through exactly the operations that come before this one. In any other
 	// state the app may refuse the call, or answer ok and change nothing.
 	MustCommit bool `json:"must_commit,omitempty"`
+	// Overtakes means that the app takes the operation only while the events of the order's previous step wait.
+	Overtakes bool `json:"overtakes,omitempty"`
 	// IsQueryProven means that an earlier trial has seen Query change with this operation.
 	IsQueryProven bool `json:"query_proven,omitempty"`
 	// Rival is the token of the call that runs at the same time, in a race.

@@ -23,7 +23,7 @@ func TargetShape(t targets.Target, orders int) plan.TargetShape {
 		ClaimsOneEventPerChange: slices.Contains(t.Claims, properties.OneEventPerChange), ClaimsEventsInOrder: slices.Contains(t.Claims, properties.EventsInOrder),
 	}
 	for _, name := range t.OperationNames() {
-		shape.Operations = append(shape.Operations, plan.OperationShape{Name: name, Before: t.StepsBefore(name), SetsStatus: setsStatus(t.Manifest, name)})
+		shape.Operations = append(shape.Operations, plan.OperationShape{Name: name, Before: t.StepsBefore(name), SetsStatus: setsStatus(t.Manifest, name), Overtakes: t.Operations[name].While != ""})
 	}
 	return shape
 }

@@ -114,6 +114,13 @@ func (b *Board) addMessageHold(selects func(*conn, numberedEvent) bool) *Message
 // Held returns a channel that is closed when the proxies hold back the first message.
 func (h *MessageHold) Held() <-chan struct{} { return h.heldSignal }
 
+// IsHeld reports whether a message is waiting.
+func (h *MessageHold) IsHeld() bool {
+	h.board.mu.Lock()
+	defer h.board.mu.Unlock()
+	return h.fault.state == StateFired
+}
+
 // Release lets the held messages continue, and ends the hold. A second call does nothing.
 func (h *MessageHold) Release() {
 	b := h.board

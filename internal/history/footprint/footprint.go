@@ -28,6 +28,8 @@ type Event struct {
 	OrderNames []string
 	// IsSuperseded means that the order has changed again, so that a correct consumer may leave a status as it is.
 	IsSuperseded bool
+	// IsOvertaken means that the order has changed while the event waited, so that a correct consumer may do nothing for it.
+	IsOvertaken bool
 	// IsUncommitted is set only for handlers, whose events are the calls. No effect is due for such a call.
 	IsUncommitted bool
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -44,19 +45,33 @@ func (w *watcher) mayGetWorkFromOutside() bool {
 
 // pause lets a moment pass on the service's clock.
 func (w *watcher) pause(ctx context.Context) error {
-	const step, looks = quietTime / 4, 5
 	if w.mayGetWorkFromOutside() {
 		return wait.Sleep(ctx, pollInterval)
 	}
+	_, err := w.skipOnceIdle(ctx, quietTime/4)
+	return err
+}
+
+// skipOnceIdle takes one step if the service becomes idle within a moment.
+func (w *watcher) skipOnceIdle(ctx context.Context, step time.Duration) (bool, error) {
+	const looks = 5
 	for range looks {
 		if err := wait.Sleep(ctx, pollInterval/looks); err != nil {
-			return err
+			return false, err
 		}
 		if hasSkipped, err := w.live.SkipIfIdle(ctx, step); hasSkipped || err != nil {
-			return err
+			return hasSkipped, err
 		}
 	}
-	return nil
+	return false, nil
+}
+
+// timeBeforeSkip is the real time in which a quick relay does its work.
+func (w *watcher) timeBeforeSkip() time.Duration {
+	if w.mayGetWorkFromOutside() {
+		return 2 * quietTime
+	}
+	return 2 * pollInterval
 }
 
 // awaitEventsOrRestart gives a second start to a relay that polls and sends nothing. One that sees only the rows from before its
@@ -84,7 +99,7 @@ func (w *watcher) awaitEvents(ctx context.Context, orders []infer.Order, patienc
 		if seen, err = w.read(ctx, orders); err != nil {
 			return false, err
 		}
-		if len(seen.Messages) > messageCount && time.Since(begin) < settlingTime { // the relay may still be at the orders of the search
+		if len(seen.Messages) > messageCount && time.Since(begin) < outlook.SettlingTime { // the relay may still be at the orders of the search
 			publishedAt, messageCount = time.Now(), len(seen.Messages)
 		}
 		if n := countActivity(seen); n != count {
@@ -127,7 +142,7 @@ func (w *watcher) isUnpolled(seen infer.Seen, waited, waitedOnClock time.Duratio
 	if w.UnpolledPatience == 0 || w.found.OrdersWithEvent > 0 {
 		return false
 	}
-	return (waited > w.UnpolledPatience || waitedOnClock >= longestPoll) && w.lacksRelay(seen)
+	return (waited > w.UnpolledPatience || waitedOnClock >= outlook.SlowestPollTime) && w.lacksRelay(seen)
 }
 
 // expectsNoEvent reports whether the handlers have done their work, or the events seem to go to another destination.
@@ -155,16 +170,12 @@ func (w *watcher) expectsNoEvent(waited, quietFor time.Duration) bool {
 // awaitRelay is [watcher.await] for the work of a relay, which may poll only every few minutes. If that work does not come soon,
 // and while isMissing returns true, the clock skips the time in which the service is idle.
 func (w *watcher) awaitRelay(ctx context.Context, limit time.Duration, isMissing func() bool, isDone func() (bool, error)) error {
-	begin, end := time.Now(), w.live.Elapsed()+longestPoll
+	begin, end := time.Now(), w.live.Elapsed()+outlook.SlowestPollTime
 	return w.await(ctx, limit, func() (bool, error) {
 		if done, err := isDone(); done || err != nil {
 			return done, err
 		}
-		soon := 2 * pollInterval
-		if w.mayGetWorkFromOutside() {
-			soon = 2 * quietTime
-		}
-		if time.Since(begin) < soon || !isMissing() {
+		if time.Since(begin) < w.timeBeforeSkip() || !isMissing() {
 			return false, nil
 		}
 		return false, w.live.SkipWhileIdle(ctx, end)

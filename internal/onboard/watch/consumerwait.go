@@ -6,67 +6,52 @@ import (
 	"slices"
 	"time"
 
+	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 )
 
-// These durations count from the consumers' last progress.
-const (
-	// settlingTime is for work that nothing shows, such as a task that was acknowledged when it began.
-	settlingTime = 10 * time.Second
-	// taskTime is for a message that the broker still holds.
-	taskTime = 30 * time.Second
-)
-
-// consumerWork is one look at the consumers.
-type consumerWork struct {
-	// unsettled counts the messages that the broker holds for them, and steps what they have received, committed and called.
-	unsettled, steps int
-	// activity counts all rows and messages of the service.
-	activity     int
-	lacksEffects bool
-}
-
-// consumerWait decides when the consumers have done all that they will do.
-type consumerWait struct {
-	// maxSteps keeps a heartbeat and endless retries from counting as progress.
-	maxSteps                        int
-	steps, leastUnsettled, activity int
-	progressAt, activityAt          time.Duration
-}
-
-func (c *consumerWait) isOver(now time.Duration, work consumerWork) bool {
-	if steps := min(work.steps, c.maxSteps); steps > c.steps || work.unsettled < c.leastUnsettled {
-		c.steps, c.leastUnsettled, c.progressAt = steps, work.unsettled, now
-	}
-	if work.activity != c.activity {
-		c.activity, c.activityAt = work.activity, now
-	}
-	if work.unsettled > 0 {
-		return now-c.progressAt >= taskTime
-	}
-	isAtRest := !work.lacksEffects && now-c.activityAt >= quietTime
-	return isAtRest || now-c.progressAt >= settlingTime
-}
-
-// awaitConsumers reads until the consumers have settled their messages and the rows rest, or until nothing makes progress.
+// awaitConsumers reads until the outlook has no reason left to wait for the consumers and for the rows.
 func (w *watcher) awaitConsumers(ctx context.Context, read func() (infer.Seen, error), lacksEffects func() bool) error {
-	const limit, stepsForMessage = 3 * time.Minute, 4
-	begin, wait := time.Now(), consumerWait{maxSteps: stepsForMessage * len(w.consumers()) * len(w.traffic.published())}
+	begin := w.live.Elapsed()
+	w.learning.MaySkip = len(w.Target.Services) == 0 // a side service is not on the clock
+	w.learning.Begin(begin, len(w.consumers())*len(w.traffic.published()))
 	var unsettled map[string]int
-	err := w.await(ctx, limit, func() (_ bool, err error) {
-		// The broker comes first, so that the rows have the effect of each message that it has seen settled.
-		if unsettled, err = w.readUnsettled(ctx); err != nil {
-			return false, err
+	err := w.await(ctx, outlook.LongestRealWait, func() (_ bool, err error) {
+		for hasSkipped := true; hasSkipped; {
+			// The broker comes first, so that the rows have the effect of each message that it has seen settled.
+			if unsettled, err = w.readUnsettled(ctx); err != nil {
+				return false, err
+			}
+			seen, err := read()
+			if err != nil {
+				return false, err
+			}
+			w.learning.Observe(w.live.Elapsed(), workOfConsumers(seen, unsettled, lacksEffects()))
+			if hasSkipped, err = w.skipForTasks(ctx, w.live.Elapsed()-begin); err != nil {
+				return false, err
+			}
 		}
-		seen, err := read()
-		work := consumerWork{steps: countConsumerSteps(seen), activity: countActivity(seen), lacksEffects: lacksEffects()}
-		for _, count := range unsettled {
-			work.unsettled += count
-		}
-		return wait.isOver(time.Since(begin), work) || w.lacksDestination(), err
+		return len(w.live.ReasonsToLearn(&w.learning)) == 0 || w.lacksDestination(), nil
 	})
 	w.stuckSubscriptions = slices.AppendSeq(w.stuckSubscriptions, maps.Keys(unsettled))
 	return err
+}
+
+// skipForTasks takes the outlook's next step. The polls are measured first, because the steps stretch a short interval.
+func (w *watcher) skipForTasks(ctx context.Context, waited time.Duration) (bool, error) {
+	step := w.learning.NextSkip()
+	if step == 0 || !w.isPollMeasured && waited < quietTime {
+		return false, nil
+	}
+	w.measurePoll()
+	return w.skipOnceIdle(ctx, step)
+}
+
+func (w *watcher) measurePoll() {
+	if !w.isPollMeasured {
+		w.found.Poll, w.isPollMeasured = diagnosis.SteadyPollInterval(w.live.History()), true
+	}
 }
 
 // readUnsettled returns the subscriptions that have work left, without those that an earlier wait has given up.
@@ -82,7 +67,7 @@ func countActivity(seen infer.Seen) int {
 	return seen.CountChanges() + len(seen.Messages) + len(seen.Delivered)
 }
 
-func countConsumerSteps(seen infer.Seen) int {
+func workOfConsumers(seen infer.Seen, unsettled map[string]int, lacksEffects bool) outlook.ConsumerWork {
 	changes, isByConsumer, callCount := slices.Clone(seen.Changes), map[int]bool{}, 0
 	for _, p := range seen.Programs {
 		changes, callCount = append(changes, p.Changes...), callCount+len(p.Calls)
@@ -92,7 +77,11 @@ func countConsumerSteps(seen infer.Seen) int {
 			isByConsumer[c.Transaction] = true
 		}
 	}
-	return len(seen.Delivered) + len(isByConsumer) + callCount
+	work := outlook.ConsumerWork{Deliveries: len(seen.Delivered), Outputs: len(isByConsumer) + callCount, Activity: countActivity(seen), LacksEffects: lacksEffects}
+	for _, count := range unsettled {
+		work.Unsettled += count
+	}
+	return work
 }
 
 func (w *watcher) lacksEffects() bool { return w.consumerWithoutEffects() != "" }

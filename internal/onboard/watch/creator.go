@@ -37,6 +37,8 @@ type severalRequests struct {
 	sentBeforeOrders int
 	// kept are the operations that go into the manifest, without place.
 	kept []*operation
+	// overtaken is [infer.Seen.Overtaken].
+	overtaken []*infer.Timeline
 }
 
 // trackedOrder is an order for which the requests are sent one by one, so that all their answers are known.

@@ -22,6 +22,8 @@ type operation struct {
 	requests []*manifest.Request
 	// after is the operation that must come before. It is nil for an operation that creates an order.
 	after *operation
+	// while is set if the request works only while the events of after wait.
+	while manifest.EventState
 	// neededBy is set if after is only what the named operation needs besides this one.
 	neededBy string
 	// sample has the answers to the requests for one order.
@@ -59,6 +61,8 @@ type explorer struct {
 	firstMessage, messagesOfPlace int
 	// stuckCount is the number of pending events that are no longer waited for.
 	stuckCount int
+	// areEffectsUnsteady means that a new order has not had the effects of the first ones, so that they are no longer waited for.
+	areEffectsUnsteady bool
 }
 
 // exploreOperations finds out after which operation each later request works, and what shows its commit.
@@ -237,31 +241,45 @@ func (x *explorer) createOrders(ctx context.Context, o *operation, count int) (o
 }
 
 // prepareOrders makes sure that at least that many orders have the operation as their last.
-func (x *explorer) prepareOrders(ctx context.Context, o *operation, count int) (err error) {
+func (x *explorer) prepareOrders(ctx context.Context, o *operation, count int) error {
 	missing := count - len(o.orders)
 	if missing <= 0 {
 		return nil
 	}
-	var orders []*trackedOrder
-	var refusal *target.TargetError
-	if o.after == nil {
-		orders, refusal, err = x.createOrders(ctx, o, missing)
-	} else if err = x.prepareOrders(ctx, o.after, missing); err == nil {
-		orders, o.after.orders = slices.Clone(o.after.orders[:missing]), o.after.orders[missing:]
-		for i := 0; i < missing && refusal == nil && err == nil; i++ {
-			renewVersions(orders[i].exchanges)
-			refusal, err = x.sendOperation(ctx, orders[i], o)
-		}
+	orders, err := x.advanceOrders(ctx, o, missing)
+	if err != nil {
+		return err
 	}
-	if err != nil || refusal != nil {
-		return cmp.Or[error](err, &earlierRefusal{refusal})
-	}
-	setOperation(orders, o.name)
 	if o.orders = append(o.orders, orders...); o.name != manifest.OperationPlace {
 		return x.settle(ctx, orders)
 	}
 	o.sample = orders[0].exchanges
 	return x.awaitEventsOfPlace(ctx, orders)
+}
+
+// advanceOrders takes that many orders through the operation, and does not wait for its events.
+func (x *explorer) advanceOrders(ctx context.Context, o *operation, count int) (orders []*trackedOrder, err error) {
+	var refusal *target.TargetError
+	switch {
+	case o.after == nil:
+		orders, refusal, err = x.createOrders(ctx, o, count)
+	case o.while != "":
+		orders, err = x.overtake(ctx, o, count)
+	default:
+		if err := x.prepareOrders(ctx, o.after, count); err != nil {
+			return nil, err
+		}
+		orders, o.after.orders = slices.Clone(o.after.orders[:count]), o.after.orders[count:]
+		for i := 0; i < count && refusal == nil && err == nil; i++ {
+			renewVersions(orders[i].exchanges)
+			refusal, err = x.sendOperation(ctx, orders[i], o)
+		}
+	}
+	if err != nil || refusal != nil {
+		return nil, cmp.Or[error](err, &earlierRefusal{refusal})
+	}
+	setOperation(orders, o.name)
+	return orders, nil
 }
 
 // describeAfter says what was seen for the key after. It is empty if the operation works on a new order.

@@ -26,7 +26,7 @@ func (x *explorer) watchListed(ctx context.Context) error {
 		listed := m.Operations[name]
 		// An app on stdio or with SQL has no request, so the name stands for one in a message.
 		requests := append([]manifest.Request{{Run: []string{name}, Body: strings.Join(listed.SQL, " ")}}, listed.Request...)
-		o := &operation{name: name, after: byName[listed.After], requests: cloneRequests(requests)}
+		o := &operation{name: name, after: byName[listed.After], while: listed.While, requests: cloneRequests(requests)}
 		byName[name], x.operations = o, append(x.operations, o)
 		err := x.prepareOrders(ctx, o, sampleCount)
 		if refused, ok := errors.AsType[*earlierRefusal](err); ok {

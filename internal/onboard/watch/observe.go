@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/explain/brokerkey"
 	"github.com/outboxtest/outboxtest/internal/explain/diagnosis"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
@@ -30,15 +31,10 @@ import (
 
 // These durations limit how long a service is watched. They decide no verdict: what is not seen in time is marked.
 const (
-	// eventPatience covers a job that runs once a minute.
-	eventPatience = 65 * time.Second
+	eventPatience, quietTime = outlook.FirstEventTime, outlook.RestTime
 	// usualPollTime is longer than the usual poll intervals of five and ten seconds.
 	usualPollTime = 12 * time.Second
-	// longestPoll is how much idle time is skipped for a slow relay.
-	longestPoll = 11 * time.Minute
-	// quietTime is how long nothing must happen before the rows count as final.
-	quietTime    = time.Second
-	pollInterval = 100 * time.Millisecond
+	pollInterval  = 100 * time.Millisecond
 )
 
 // Options says what to watch.
@@ -146,6 +142,8 @@ type watcher struct {
 	appStartTime time.Duration
 	// stuckSubscriptions have kept a message through a whole wait.
 	stuckSubscriptions []string
+	learning           outlook.Learning
+	isPollMeasured     bool
 	// delays waits for the goroutine that holds back the events of the watched orders.
 	delays sync.WaitGroup
 }
@@ -211,7 +209,7 @@ func (w *watcher) watch(ctx context.Context) error {
 	if endDelays(); err != nil {
 		return err
 	}
-	w.found.Poll = diagnosis.SteadyPollInterval(w.live.History())
+	w.measurePoll()
 	if w.Target.Handlers != nil && w.found.Handlers.AreKnown() {
 		return w.watchOperationsOfHandlers(ctx, seen)
 	}

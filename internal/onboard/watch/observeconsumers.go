@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
+	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/onboard/watch/infer"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
@@ -123,5 +124,5 @@ func (w *watcher) mergedDatabases() []target.MergedDatabase {
 // isOnlyTriedConsumerLate reports whether the orders should go ahead without a program that may never subscribe. It comes from the
 // same repository as the app, so it needs a similar time to start.
 func (w *watcher) isOnlyTriedConsumerLate(late []string, waited time.Duration) bool {
-	return slices.Equal(late, []string{w.TriedConsumer}) && waited > settlingTime+3*w.appStartTime
+	return slices.Equal(late, []string{w.TriedConsumer}) && waited > outlook.SettlingTime+3*w.appStartTime
 }

@@ -163,7 +163,7 @@ func (x *explorer) takeFindings(study *infer.Study, queries map[*operation]infer
 	for _, o := range x.operations {
 		names = append(names, o.name)
 	}
-	events := study.Events(manifest.EventRules{Each: f.Each.Value, When: f.When.Value, Order: cmp.Or(x.OrderRule, f.Order.Value), ID: cmp.Or(x.IDRule, f.ID.Value), Type: x.Target.Event.Type}, names)
+	events := study.Events(x.eventRules(), names)
 	f.Operations.Type, f.Operations.Sequence = events.Type, events.Sequence
 	for _, o := range x.operations {
 		o.events = events.ByOperation[o.name]
@@ -174,11 +174,16 @@ func (x *explorer) takeFindings(study *infer.Study, queries map[*operation]infer
 	x.listOperations(queries)
 }
 
+func (x *explorer) eventRules() manifest.EventRules {
+	f := x.found
+	return manifest.EventRules{Each: f.Each.Value, When: f.When.Value, Order: cmp.Or(x.OrderRule, f.Order.Value), ID: cmp.Or(x.IDRule, f.ID.Value), Type: x.Target.Event.Type}
+}
+
 func (x *explorer) listOperations(queries map[*operation]infer.Query) {
 	f := x.found
 	x.kept = x.operations[1:]
 	for _, o := range x.operations {
-		found := Operation{Name: o.name, Operation: manifest.Operation{Events: o.events.Types}}
+		found := Operation{Name: o.name, Operation: manifest.Operation{Events: o.events.Types, While: o.while}}
 		if o.name != manifest.OperationPlace {
 			found.afterWhy, found.queryWhy = o.describeAfter(), queries[o].Why
 			found.setQuery(queries[o])
@@ -260,6 +265,9 @@ func (in *Init) takeOperations(f *Findings) {
 		m.Operations[o.Name] = o.Operation
 		note(key, o.Warning)
 		note(key+".after", o.afterWhy)
+		if o.While != "" {
+			note(key+".while", "The request worked only while the order's earlier events were held back, so a run holds them back too.")
+		}
 		note(key+"."+queryKey, o.queryWhy)
 	}
 }

@@ -42,7 +42,20 @@ func (x *explorer) findPrerequisite(ctx context.Context, o *operation, n int) (w
 		}
 		undo()
 	}
-	return furthest.why, nil
+	*o.last() = typed
+	return x.tryLastState(ctx, o, furthest)
+}
+
+// tryLastState tries a request while the events wait, unless its furthest attempt has shown that the order's state is not the obstacle.
+func (x *explorer) tryLastState(ctx context.Context, o *operation, furthest attemptResult) (whyNot string, _ error) {
+	if furthest.kind > workedOnce {
+		return furthest.why, nil
+	}
+	result, err := x.tryWhileEventsWait(ctx, o)
+	if result.kind > furthest.kind {
+		return result.why, err
+	}
+	return furthest.why, err
 }
 
 // lineUp lets each operation come after the one before it. It changes nothing if they already do, or if one would lose
@@ -67,7 +80,7 @@ func (x *explorer) lineUp(operations []*operation, neededBy string) (undo func()
 		}
 	}
 	for i, o := range operations[1:] {
-		if !slices.Contains(operations[i].chain(), o.after) {
+		if !slices.Contains(operations[i].chain(), o.after) || o.while != "" && o.after != operations[i] {
 			undo()
 			return nil, false
 		}
@@ -132,6 +145,7 @@ const (
 	lostName
 	hasNoQuery
 	addedOrder
+	withdrewEvent
 	worked
 )
 
@@ -165,6 +179,11 @@ func (x *explorer) attempt(ctx context.Context, o *operation) (result attemptRes
 				"; correct the request, or list the one that it needs before it"}, nil
 		}
 	}
+	return x.judgeAttempt(ctx, o, orders)
+}
+
+// judgeAttempt says whether the request, which the service has taken for the orders, can be an operation.
+func (x *explorer) judgeAttempt(ctx context.Context, o *operation, orders []*trackedOrder) (result attemptResult, _ error) {
 	if err := x.settle(ctx, orders); err != nil {
 		return result, err
 	}

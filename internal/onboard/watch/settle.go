@@ -25,13 +25,22 @@ func (x *explorer) awaitRows(ctx context.Context, orders []*trackedOrder) (study
 	return study, err
 }
 
-// awaitEventsOfPlace waits until each new order has as many messages as the first orders had.
+// awaitEventsOfPlace waits until each new order has as many messages as the first orders had, and their effects.
 func (x *explorer) awaitEventsOfPlace(ctx context.Context, orders []*trackedOrder) error {
-	return x.awaitRelay(ctx, x.patience(), always, func() (bool, error) {
+	err := x.awaitRelay(ctx, x.patience(), always, func() (bool, error) {
 		countEvents, err := x.eventCounter(ctx)
 		return err != nil || !slices.ContainsFunc(orders, func(o *trackedOrder) bool {
 			return countEvents(&o.Timeline) < x.messagesOfPlace
 		}), err
+	})
+	if err != nil || len(x.consumers()) == 0 || x.areEffectsUnsteady {
+		return err
+	}
+	// A trial waits for the effects too, so a request must not work here only because it was quicker than a consumer.
+	return x.await(ctx, x.patience(), func() (bool, error) {
+		study, err := x.study(ctx)
+		x.areEffectsUnsteady = err == nil && slices.ContainsFunc(orders, func(o *trackedOrder) bool { return !study.IsHandled(&o.Timeline, x.found.Keys) })
+		return !x.areEffectsUnsteady, err
 	})
 }
 

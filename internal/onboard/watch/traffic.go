@@ -80,6 +80,7 @@ func (t *traffic) observe(o wire.Observation) {
 	}
 	isDelivery := role == faults.Consumer && (l.Kind() == label.KindDeliver || l.Kind() == label.KindGet)
 	switch m := o.Event.Message; {
+	case slices.Contains([]string{wire.Held, wire.Answered, wire.Released, wire.Dropped}, o.Kind): // a message counts when it is forwarded
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < t.messageLimit:
 		t.messages = append(t.messages, publish{t.format.Decode(recorder.MessageOf(m)), role, o.ConnID, o.Kind == wire.Request, t.elapsed()})
 	case m != nil && isDelivery && len(t.deliveriesByProgram[o.Link.Role]) < t.messageLimit:

@@ -38,6 +38,8 @@ type Operation struct {
 	Events []string `yaml:"events,omitempty"`
 	// After names the operation that must have committed before, or is [AfterNone]. The default is [OperationPlace].
 	After string `yaml:"after,omitempty"`
+	// While is set if the app takes the operation only while the events of that earlier one wait: "unpublished" or "undelivered".
+	While EventState `yaml:"while,omitempty"`
 }
 
 // CreatesOrder reports whether the operation is another way to create an order.
@@ -121,7 +123,7 @@ func checkOperations(t Target, f *problemList) {
 		}
 		switch {
 		case name == OperationPlace:
-			if len(o.Request)+len(o.SQL) > 0 || o.Committed+o.Gone+o.Changes+o.After != "" {
+			if len(o.Request)+len(o.SQL) > 0 || o.Committed+o.Gone+o.Changes+o.After+string(o.While) != "" {
 				f.add(key, "app and committed already describe how an order is placed; write only events here")
 			} else if o.Events != nil && len(o.Events) == 0 {
 				f.add(key+".events", "the relay is tested with the event of place; let app place an order that has one, and give the silent request after: none")
@@ -130,6 +132,7 @@ func checkOperations(t Target, f *problemList) {
 			f.add(key, "%q cannot be an operation's name; use up to 40 letters, digits, dashes and underscores, begin with a letter, and avoid none, abort and introduce", name)
 		case checkAfter(t.Manifest, name, f):
 			checkOperationQuery(o, key, f)
+			checkWhile(t.Manifest, name, f)
 			checkOperationRequests(t, name, f)
 		}
 	}

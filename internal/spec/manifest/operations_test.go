@@ -31,6 +31,17 @@ func TestAWrongOperationGetsItsLineAndItsFix(t *testing.T) {
 	})
 }
 
+func TestWhileNeedsAnEventThatCanWait(t *testing.T) {
+	const key = "operations:\n  stop: {committed: q, while: "
+	wantProblems(t, map[string]string{
+		key + "unpublished}":              "",
+		key + "pending}":                  "write unpublished or undelivered",
+		key + "undelivered}":              "no consumer of the manifest",
+		key + "unpublished, after: none}": "has no earlier event",
+		key + "unpublished}\n  undo: {committed: q, after: stop, while: unpublished}": "stop has while too",
+	})
+}
+
 func TestTheStepsBeforeAnOperationBeginWithTheCreation(t *testing.T) {
 	m := Manifest{Operations: map[string]Operation{"pay": {}, "refund": {After: "pay"}, "import": {After: AfterNone}, "approve": {After: "import"}}}
 	for name, want := range map[string][]string{"place": nil, "import": nil, "pay": {"place"}, "refund": {"place", "pay"}, "approve": {"import"}} {

@@ -7,6 +7,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 )
 
 // operationPlan returns the plan of a run for which [IsOperationRun] is true.
@@ -114,16 +115,20 @@ func describeStep(s eventpath.Step) string { return fmt.Sprint(s.Kind, s.Last().
 // workload's step last, and its order is created in the step first.
 func (r *parsedRun) asOperationCells(planned []Cell, first, last int) (cells []Cell) {
 	steps := r.Scenario.Workload
-	operation, repeat, preparation := "", history.OpPlace, steps[first:last]
+	start := first + countPreparingSteps(steps[first:last+1], r.overtakes)
+	operation, repeat, preparation := "", history.OpPlace, steps[first:start]
 	if do := steps[last].Do; do != nil {
 		operation, repeat = do.Operation, do.Operation
-	} else { // a segment counts its exchanges from its own start, so the first one only starts the roles
-		operation, preparation = steps[last].Place.Operation, steps[len(steps)-1:]
+	} else {
+		operation = steps[last].Place.Operation
+	}
+	if start == first { // a segment counts its exchanges from its own start, so the first one only starts the roles
+		preparation = steps[len(steps)-1:]
 	}
 	for _, c := range planned {
 		at := r.exchanges[r.exchangeIndexOf(*c.Fault.At)]
-		segment := scenario.Segment{Workload: steps[last : last+1 : last+1]}
-		if segment.Faults = r.countFromStep([]faults.Fault{c.Fault}, last, func(faults.Point) bool { return r.stepOf(at) == last }); segment.Faults == nil {
+		segment := scenario.Segment{Workload: steps[start : last+1 : last+1]}
+		if segment.Faults = r.countFromStep([]faults.Fault{c.Fault}, start, func(faults.Point) bool { return r.stepOf(at) == last }); segment.Faults == nil {
 			continue
 		}
 		// The client of a request whose commit was not confirmed sends it again.
@@ -136,6 +141,11 @@ func (r *parsedRun) asOperationCells(planned []Cell, first, last int) (cells []C
 		cells = append(cells, c)
 	}
 	return cells
+}
+
+func (r *parsedRun) overtakes(a scenario.Action) bool {
+	o := r.traffic.View.OperationOf(manifest.TokenOf(a.Operation, a.Order, 1))
+	return o != nil && o.Overtakes
 }
 
 // orderingCells makes the publish or the acknowledgement of an order's event fail or wait, while a later event of that order is ready.

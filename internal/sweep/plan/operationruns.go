@@ -34,6 +34,8 @@ type OperationShape struct {
 	Before []string
 	// SetsStatus means that a consumer sets a fixed value for one of the operation's events.
 	SetsStatus bool
+	// Overtakes is [history.Operation.Overtakes].
+	Overtakes bool
 }
 
 // allSteps returns the operations that an order goes through, up to this one.
@@ -124,16 +126,34 @@ func operationRacesRun(s TargetShape) Run {
 			}
 		}
 	}
-	segments := prepareTogether(stories)
 	meetings, piledUp := scenario.Segment{Pace: scenario.Burst}, scenario.Segment{Pace: scenario.Held}
-	for _, story := range stories {
-		meetings.Workload = append(meetings.Workload, story.step)
+	for i, story := range stories {
+		steps := append(slices.Clone(story.preparation), story.step)
+		n := countPreparingSteps(steps, s.overtakes)
+		stories[i].preparation, meetings.Workload = steps[:n], append(meetings.Workload, steps[n:]...)
 	}
+	segments := prepareTogether(stories)
 	for i, o := range s.operationsWithPlace() {
 		piledUp.Workload = append(piledUp.Workload, stepsOn(numberedOrder(len(stories)+i+1), o.allSteps())...)
 	}
 	segments = slices.DeleteFunc(append(segments, meetings, piledUp), func(s scenario.Segment) bool { return len(s.Workload) == 0 })
 	return Run{RunOperationRaces, scenario.Scenario{Target: s.Target}.Made(segments)}
+}
+
+func (s TargetShape) overtakes(a scenario.Action) bool {
+	return slices.ContainsFunc(s.Operations, func(o OperationShape) bool { return o.Name == a.Operation && o.Overtakes })
+}
+
+// countPreparingSteps returns how many of an order's steps may be in earlier segments than its last one. The outbox drains between
+// two segments, so an operation that needs a waiting event stays with the step before it.
+func countPreparingSteps(steps []scenario.Step, overtakes func(scenario.Action) bool) int {
+	isOvertaking := func(s scenario.Step) bool { return s.Do != nil && overtakes(*s.Do) }
+	for i, step := range steps[1:] {
+		if isOvertaking(step) || slices.ContainsFunc(step.Race, isOvertaking) {
+			return i
+		}
+	}
+	return len(steps) - 1
 }
 
 // rivalsOf returns the next operations after the i-th that an order may be ready for together with it.

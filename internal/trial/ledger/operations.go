@@ -81,6 +81,7 @@ func (o *Operations) add(token, name, order string) *operationCall {
 	defined := o.manifest.Operations[name]
 	c := &operationCall{token: token, isGone: defined.Gone != "", eventTypesAt: map[faults.Server][]string{}}
 	c.Name, c.Order, c.Events, c.AreEventsUnlisted = name, order, defined.Events, defined.Events == nil
+	c.Overtakes = defined.While != ""
 	_, query := defined.Query()
 	if c.Query = cmp.Or(query, o.manifest.Committed); defined.Changes != "" {
 		c.Query += fmt.Sprintf(" (%d)", slices.Index(o.manifest.OperationNames(), name)) // the same text would mean the same change
@@ -234,6 +235,19 @@ func (o *Operations) isToken(value string) bool {
 	defer o.mu.Unlock()
 	c := o.callByToken[value]
 	return c != nil && !c.createsOrder()
+}
+
+// isOvertaken reports whether an operation has committed that needs the events of this call to wait.
+func (o *Operations) isOvertaken(token string) bool {
+	if o == nil {
+		return false
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	c := o.callByToken[token]
+	return c != nil && slices.ContainsFunc(o.callsByOrder[c.Order], func(other *operationCall) bool {
+		return other.Overtakes && other.isCommitted && slices.Contains(o.manifest.StepsBefore(other.Name), c.Name)
+	})
 }
 
 // creationQueries returns the queries of the other ways to create an order that the trial has used.

@@ -17,7 +17,7 @@ import (
 func (w *Workload) callOperation(ctx context.Context, pace scenario.Pace, action scenario.Action) error {
 	isRetryOfCreation := action.Operation == history.OpPlace
 	// With another pace, the order may still have to pass a stage in the background before the app takes the operation.
-	requests, err := w.beginOperations(ctx, action.Order, []string{action.Operation}, !pace.WaitsBetweenSteps(), isRetryOfCreation)
+	requests, err := w.beginOperations(ctx, action.Order, []string{action.Operation}, !pace.WaitsBetweenSteps() || w.mayBeTooLate(action.Operation), isRetryOfCreation)
 	if len(requests) == 0 {
 		return err
 	}

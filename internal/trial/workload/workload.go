@@ -16,6 +16,7 @@ import (
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
 	"github.com/outboxtest/outboxtest/internal/host/wait"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/trial/connections"
 	"github.com/outboxtest/outboxtest/internal/trial/ledger"
 	"github.com/outboxtest/outboxtest/internal/trial/nemesis"
@@ -28,6 +29,9 @@ import (
 type Config struct {
 	Scenario scenario.Scenario
 	Limits   outlook.Limits
+	// Operations are those of the manifest.
+	Operations    map[string]manifest.Operation
+	PublisherRole faults.Role
 	// WaitForFirstPoll makes the first order of a segment wait until the relays have polled.
 	WaitForFirstPoll bool
 	// StepDelay is an extra wait before each step.
@@ -66,6 +70,7 @@ type Workload struct {
 	Config
 	client          *client
 	commitHolder    *commitHolder
+	waiting         waitingEvents
 	orderByName     func() map[string]scenario.Order
 	backgroundTasks sync.WaitGroup // tracks the goroutines that call the app or delay a commit
 }
@@ -82,6 +87,7 @@ func New(c Config) *Workload {
 func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 	w.Progress.BeginSegment(s.Workload)
 	defer w.Progress.setEnded(true)
+	defer w.waiting.release()
 	for i, step := range s.Workload {
 		if delay := w.delayBefore(s, i); delay > 0 {
 			if err := wait.Sleep(ctx, delay); err != nil {
@@ -97,12 +103,12 @@ func (w *Workload) Run(ctx context.Context, s scenario.Segment) error {
 			return err
 		}
 		w.Progress.BeginStep(step)
-		if err := w.runStep(ctx, s.Pace, step); err != nil {
+		if err := w.runFirstStep(ctx, s.Pace, s.Workload[i:]); err != nil {
 			return err
 		}
 		w.Progress.endStep(step, w.Recorder.Elapsed())
 		if s.Pace.WaitsBetweenSteps() && i < len(s.Workload)-1 && !w.Health.HasFaultForWorkload() {
-			if giveUp, err := w.Drain.WaitBetweenSteps(ctx); err != nil || giveUp {
+			if giveUp, err := w.waitBetweenSteps(ctx); err != nil || giveUp {
 				return err
 			}
 		}

@@ -119,6 +119,7 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: d.At})
 		}
 	}
+	s.markOvertaken(r.Deliveries)
 	r.Calls, r.Commits = p.Calls, commitsOf(s.changesSeenBy(p), func(c Change) bool { return isBy(c, p) })
 	return r
 }

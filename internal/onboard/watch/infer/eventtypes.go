@@ -82,8 +82,10 @@ func (st *Study) mentions(t *Timeline, idColumns []string, value string) bool {
 
 // eventsByRun gives each event to the step of its order in which it was first published.
 func (st *Study) eventsByRun(rules manifest.EventRules, operations []string) (runs []eventsOfRun) {
+	// The events of an overtaken step can be read only together with those of the next one.
+	isReadable := func(r run) bool { return !r.next().Overtakes || slices.Contains(operations, r.next().Operation) }
 	for _, name := range operations {
-		for _, r := range st.runsOf(name) {
+		for _, r := range keep(st.runsOf(name), isReadable) {
 			runs = append(runs, eventsOfRun{run: r})
 		}
 	}
@@ -107,6 +109,7 @@ func (st *Study) eventsByRun(rules manifest.EventRules, operations []string) (ru
 			isPublished[id] = isPublished[id] || isEvent
 		}
 	}
+	returnOvertakenEvents(runs)
 	return runs
 }
 

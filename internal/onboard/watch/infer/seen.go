@@ -49,6 +49,8 @@ type Seen struct {
 	FirstOfOperations int
 	// HasTriedOnFirstOrder means that other requests were sent for the very first order, in the search for the one that creates it.
 	HasTriedOnFirstOrder bool
+	// Overtaken are the orders for which the service has taken a request while their events were held back.
+	Overtaken []*Timeline
 	// CallTimes says when each request began. It is set only for a service that is known to have no broker.
 	CallTimes []time.Duration
 }

@@ -27,6 +27,8 @@ type Step struct {
 	FirstFurtherMessage int
 	// IsAcceptedForLater means that the answer announced a later commit.
 	IsAcceptedForLater bool
+	// Overtakes means that the events of the previous step were held back during this one.
+	Overtakes bool
 	// IsUnfinished means that events were still pending when init stopped waiting.
 	IsUnfinished bool
 }
