@@ -6,14 +6,13 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
-	"strings"
 
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest/fieldrule"
 )
 
 // MaxBytes is the size of the largest body that is decoded, both as it was published and after unpacking.
@@ -44,7 +43,7 @@ type layers []layer
 
 func layersOf(ctx context.Context, f manifest.Format) (all layers, err error) {
 	if f.Base64 {
-		all = append(all, layer{"Base64", decodeBase64})
+		all = append(all, layer{"Base64", fieldrule.DecodeBase64})
 	}
 	if f.Gzip {
 		all = append(all, layer{"gzip", gunzip})
@@ -89,15 +88,6 @@ func (l layer) decodeWithinLimit(data []byte) ([]byte, error) {
 		return nil, fmt.Errorf("it has %d bytes, and the limit is %d MiB", len(data), MaxBytes>>20)
 	}
 	return l.decode(data)
-}
-
-// decodeBase64 takes both alphabets, with or without padding.
-func decodeBase64(data []byte) ([]byte, error) {
-	text := strings.TrimRight(strings.TrimSpace(string(data)), "=")
-	if strings.ContainsAny(text, "-_") {
-		return base64.RawURLEncoding.DecodeString(text)
-	}
-	return base64.RawStdEncoding.DecodeString(text)
 }
 
 // gunzip leaves a body alone that is not compressed, because many publishers compress only the large ones.

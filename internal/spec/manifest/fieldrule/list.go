@@ -20,16 +20,19 @@ type Field struct {
 const maxListedDepth = 8
 
 // List returns every value of the message that a rule can select: those in the body, the headers, the key and the topic.
-// A body in NDJSON counts as an array. Any other body that is no JSON object or array counts as one value.
+// A body in NDJSON counts as an array. Any other body that is no JSON object or array counts as one value, after those that are packed in it.
 func List(m Message) (list []Field) {
+	var u unpacker
 	document, err := parseJSON(m.Body)
 	if err != nil {
 		if lines := parseJSONLines(m.Body); lines != nil {
 			document, err = lines, nil
+		} else {
+			document, _ = u.unpack(m.Body)
 		}
 	}
-	if list = listJSON(nil, "", document); err != nil || len(list) == 0 {
-		list = []Field{{sourceWholeBody, sourceWholeBody, string(m.Body)}}
+	if list = u.listJSON(nil, "", document); err != nil || len(list) == 0 {
+		list = append(list, Field{sourceWholeBody, sourceWholeBody, string(m.Body)})
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Header)) {
 		if values := m.Header[name]; len(values) > 0 && name != "" && !strings.ContainsAny(name, " \t\r\n:") {
@@ -40,7 +43,7 @@ func List(m Message) (list []Field) {
 	return slices.DeleteFunc(list, func(f Field) bool { return f.Value == "" })
 }
 
-func listJSON(path jsonPath, name string, value any) (list []Field) {
+func (u *unpacker) listJSON(path jsonPath, name string, value any) (list []Field) {
 	if len(path) > maxListedDepth {
 		return nil
 	}
@@ -48,12 +51,12 @@ func listJSON(path jsonPath, name string, value any) (list []Field) {
 	switch v := parseEmbeddedJSON(value).(type) {
 	case map[string]any:
 		for _, key := range slices.Sorted(maps.Keys(v)) {
-			list = append(list, listJSON(append(path, pathStep{key: key}), key, v[key])...)
+			list = append(list, u.listJSON(append(path, pathStep{key: key}), key, v[key])...)
 		}
 		return list
 	case []any:
 		for i, element := range v {
-			list = append(list, listJSON(append(path, pathStep{index: i, isIndex: true}), name, element)...)
+			list = append(list, u.listJSON(append(path, pathStep{index: i, isIndex: true}), name, element)...)
 		}
 		return list
 	case json.Number:
@@ -62,6 +65,9 @@ func listJSON(path jsonPath, name string, value any) (list []Field) {
 		text = strconv.FormatBool(v)
 	case string:
 		text = v
+		if document, _ := u.unpack([]byte(v)); document != nil { // the text stays a field, because it may be a token or an id
+			list = u.listJSON(path, name, document)
+		}
 	}
-	return []Field{{"body:" + path.String(), name, text}}
+	return append([]Field{{"body:" + path.String(), name, text}}, list...)
 }

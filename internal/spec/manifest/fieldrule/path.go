@@ -110,7 +110,7 @@ func (p jsonPath) findValue(document any) (any, error) {
 	for i, s := range p {
 		where := p[:i].describe()
 		var ok bool
-		switch container := parseEmbeddedJSON(value).(type) {
+		switch container := contentOf(value).(type) {
 		case map[string]any:
 			if s.isIndex {
 				return nil, fmt.Errorf("%s is an object and has no index: %w", where, errFieldMissing)
@@ -140,12 +140,28 @@ func (p jsonPath) findValue(document any) (any, error) {
 // parseEmbeddedJSON parses a string that contains a JSON object or array. A serializer produces such a string when
 // it encodes a payload that is already JSON. Any other value is returned unchanged.
 func parseEmbeddedJSON(value any) any {
-	text, ok := value.(string)
-	if !ok || !strings.HasPrefix(text, "{") && !strings.HasPrefix(text, "[") {
-		return value
-	}
-	if document, err := parseJSON([]byte(text)); err == nil {
+	text, _ := value.(string)
+	if document, isJSON := parseContainer(text); isJSON {
 		return document
+	}
+	return value
+}
+
+func parseContainer(text string) (document any, isJSON bool) {
+	if !strings.HasPrefix(text, "{") && !strings.HasPrefix(text, "[") {
+		return nil, false
+	}
+	document, err := parseJSON([]byte(text))
+	return document, err == nil
+}
+
+// contentOf is [parseEmbeddedJSON] for a string that may also be packed.
+func contentOf(value any) any {
+	value = parseEmbeddedJSON(value)
+	if text, isText := value.(string); isText {
+		if document, _ := new(unpacker).unpack([]byte(text)); document != nil {
+			return document
+		}
 	}
 	return value
 }

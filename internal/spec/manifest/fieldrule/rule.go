@@ -154,6 +154,8 @@ type Input struct {
 	isBodyParsed bool
 	parsedBody   any
 	parseErr     error
+	// words are those of a binary body without JSON. They are not all that it holds, so parseErr stands for a value that they lack.
+	words any
 }
 
 func (m *Input) bodyAsJSON() (any, error) {
@@ -162,9 +164,20 @@ func (m *Input) bodyAsJSON() (any, error) {
 	}
 	if !m.isBodyParsed {
 		m.isBodyParsed = true
-		m.parsedBody, m.parseErr = parseJSON(m.Body)
+		m.parseBody()
 	}
 	return m.parsedBody, m.parseErr
+}
+
+func (m *Input) parseBody() {
+	if m.parsedBody, m.parseErr = parseJSON(m.Body); m.parseErr == nil {
+		return
+	}
+	if document, hasJSON := new(unpacker).unpack(m.Body); hasJSON {
+		m.parsedBody, m.parseErr = document, nil
+	} else {
+		m.words = document
+	}
 }
 
 // ArrayElements returns one input for each element of the array that the rule finds. Each input has
@@ -178,7 +191,7 @@ func (r Rule) ArrayElements(m *Input) (elements []*Input, _ error) {
 		if err != nil {
 			return nil, fmt.Errorf("looked for %s, %w", r.originalText, err)
 		}
-		array, isArray := parseEmbeddedJSON(document).([]any)
+		array, isArray := contentOf(document).([]any)
 		if _, isObject := document.(map[string]any); isObject && len(r.path) == 0 { // NDJSON, which may have only one line
 			array = []any{document}
 		} else if !isArray {
@@ -253,6 +266,9 @@ func (r Rule) fieldValues(m *Input) ([]string, error) {
 	}
 	document, err := m.bodyAsJSON()
 	if err != nil {
+		if word, wordErr := r.path.findString(m.words); wordErr == nil {
+			return single(word)
+		}
 		return nil, err
 	}
 	value, err := r.path.findString(document)
