@@ -91,6 +91,8 @@ func (s *Stream) waitsOf(c content) (ackWait, delay time.Duration) {
 		return unknownLease, 0
 	case c.structure == stream:
 		return leases.claimAfter, 0
+	case c.unacked > 0 && isHeldByRQ(c.key):
+		return 0, rqRecoveryTime
 	case !due.IsZero():
 		return 0, due.Sub(now) + schedulerInterval
 	case c.unacked == 0:

@@ -19,7 +19,7 @@ end
 for i, key in ipairs(KEYS) do
   redis.call('SELECT', ARGV[i])
   local kind = redis.call('TYPE', key).ok
-  local count = ({list = 'LLEN', zset = 'ZCARD', hash = 'HLEN'})[kind]
+  local count = ({list = 'LLEN', zset = 'ZCARD', set = 'SCARD', hash = 'HLEN'})[kind]
   if kind == 'stream' then
     for _, fields in ipairs(redis.call('XINFO', 'GROUPS', key)) do
       addGroup(i - 1, key, fields)

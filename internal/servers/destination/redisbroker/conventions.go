@@ -23,14 +23,37 @@ const (
 	celeryCheckInterval  = 100 * time.Second
 )
 
+const (
+	rqHeldJobs = "wip"
+	// rqRecoveryTime covers two rounds of maintenance, which an idle worker of RQ begins every 810 seconds.
+	rqRecoveryTime = 30 * time.Minute
+)
+
+// purposeOf returns the word of a key that says what it is for. That is the last, except in RQ, where the queue's name follows.
+func purposeOf(key string) string {
+	isOfBullMQ := strings.HasPrefix(key, "bull:") // its queue may have any name
+	for _, word := range []string{rqHeldJobs, "failed", "finished", "canceled"} {
+		if !isOfBullMQ && strings.Contains(key, ":"+word+":") {
+			return word
+		}
+	}
+	return lastPart(key)
+}
+
+func isHeldByRQ(key string) bool {
+	return purposeOf(key) == rqHeldJobs || purposeOf(key) == "intermediate"
+}
+
 // stageByName says what a key is for, if a job moves there.
 func stageByName(key string) stage {
-	switch name := lastPart(key); {
-	case slices.Contains([]string{"active", "reserved"}, name), strings.HasSuffix(name, celeryHeldTasks):
+	switch name := purposeOf(key); {
+	case slices.Contains([]string{"active", "reserved", rqHeldJobs}, name), strings.HasSuffix(name, celeryHeldTasks):
 		return held
-	case slices.Contains([]string{"failed", "archived"}, name), holdsDeadLetters(name):
+	case slices.Contains([]string{"failed", "archived"}, name), holdsDeadLetters(name), strings.HasSuffix(name, ".XQ"):
 		return dead
-	case slices.Contains([]string{"completed", "repeat", "data", "logs", "lease"}, name), isWakeUpSignal(key), strings.Contains(key, ":finished:"):
+	case slices.Contains([]string{"completed", "succeeded", "finished", "canceled"}, name):
+		return done
+	case slices.Contains([]string{"repeat", "data", "logs", "lease", "stalled", "executions"}, name), isWakeUpSignal(key):
 		return done
 	}
 	return waiting
@@ -104,7 +127,7 @@ func messageOfJob(id string, fields []string) broker.Message {
 	var options struct{ JobID string }
 	if text := m.Header["opts"]; text != nil && json.Unmarshal([]byte(text[0]), &options) == nil && options.JobID != "" {
 		m.Header["jobId"] = []string{options.JobID}
-	} else if strings.Trim(id, "0123456789") != "" {
+	} else if !isNumber(id) {
 		m.Header["jobId"] = []string{id}
 	}
 	delete(m.Header, "opts") // the order of its keys is chance

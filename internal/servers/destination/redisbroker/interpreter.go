@@ -18,6 +18,9 @@ type interpreter struct{ *Redis }
 func (i interpreter) Intent(database int, commands []rediswire.Command) rediswire.Intent {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+	if len(i.queues.jobQueues) > 0 && len(i.queues.readAll(commands).departures) > 0 {
+		_ = i.catchUp() // the job may just have been put into another key; the next reading of the log reports an error
+	}
 	r := i.queues.newReading()
 	for index, command := range commands {
 		r.commandIndex = index
@@ -36,6 +39,7 @@ func (i interpreter) expand(database int, command rediswire.Command) []rediswire
 		return []rediswire.Command{command}
 	}
 	commands := rehearse(i.conn, rehearsal, command, database)
+	i.runMaintenance(database, command, commands)
 	_ = i.catchUp() // the rehearsal may have met jobs that are not in the log yet; the next reading of the log reports an error
 	if r := i.queues.readAll(commands); len(r.additions)+len(r.removals)+len(r.sources) > 0 {
 		return commands
@@ -64,9 +68,12 @@ func (r *reading) intent() rediswire.Intent {
 		intent.Actions = append(intent.Actions, action)
 	}
 	for _, removal := range r.removals {
-		m := r.queues.log[removal.sequence-1]
+		m, settlement := r.queues.log[removal.sequence-1], r.settlementOf(removal.sequence)
+		if settlement == label.Ack && r.isStillKept(removal.sequence) {
+			continue
+		}
 		intent.Actions = append(intent.Actions, rediswire.Action{
-			Label: r.settlementOf(removal.sequence), Message: onWire(m, cmp.Or(removal.group, m.Topic)), CommandIndex: removal.commandIndex,
+			Label: settlement, Message: onWire(m, cmp.Or(removal.group, m.Topic)), CommandIndex: removal.commandIndex,
 		})
 	}
 	return intent
@@ -96,6 +103,15 @@ func (r *reading) settlementOf(sequence uint64) label.Label {
 	return label.Ack
 }
 
+// isStillKept reports whether another key has the message after the request. The queue may bring it back from there, so to call its
+// removal an acknowledgement would be a guess.
+func (r *reading) isStillKept(sequence uint64) bool {
+	isHandedOver := slices.ContainsFunc(r.moves, func(m move) bool { return m.sequence == sequence && m.to.stage == held })
+	return isHandedOver || slices.ContainsFunc(r.queues.keepers[sequence], func(key string) bool {
+		return !slices.Contains(r.departures, departure{sequence, key})
+	})
+}
+
 func onWire(m broker.Message, consumer string) *frame.Message {
 	return &frame.Message{Subject: m.Topic, Key: m.Key, Header: m.Header, Data: m.Data, Sequence: m.Sequence, DeliveryTag: m.Sequence, Consumer: consumer}
 }
@@ -113,6 +129,7 @@ func (i interpreter) Deliveries(sources []rediswire.Source, reply rediswire.Valu
 	for _, mention := range search.found {
 		if sequence := i.queues.find(mention.Key, mention.text); sequence != 0 && !isDelivered[sequence] {
 			m := i.queues.log[sequence-1]
+			delete(i.queues.keepers, sequence)
 			isDelivered[sequence], messages = true, append(messages, onWire(m, cmp.Or(mention.Group, m.Topic)))
 		}
 	}

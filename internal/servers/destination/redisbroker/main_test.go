@@ -103,6 +103,8 @@ func testScripts() map[string]string {
 		"take.lua": `local id = redis.call('RPOPLPUSH', 'app:q:wait', 'app:q:active')
 			if id then return {redis.call('HGETALL', 'app:q:' .. id), id} end`,
 		"move.lua": `if redis.call('LREM', 'app:q:active', 1, ARGV[1]) == 1 then redis.call('ZADD', KEYS[1], 1, ARGV[1]) end`,
+		"poll.lua": `redis.call('ZADD', 'd:__heartbeats__', 1, 'w')
+			if ARGV[7] == '1' then redis.call('DEL', 'd:mine'); redis.call('RPUSH', 'd:q', 'j') end`,
 		"both.lua": "#!lua\nredis.call('LPUSH', 'q', 'a'); redis.call('PUBLISH', 'news', 'b'); redis.pcall('INCR', 'q')",
 	}
 }

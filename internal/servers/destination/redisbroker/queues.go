@@ -14,6 +14,7 @@ type structure uint8
 
 const (
 	list structure = iota
+	set
 	sortedSet
 	hash
 	stream
@@ -52,13 +53,15 @@ type queues struct {
 	jobQueues   []string
 	deadLetters []broker.DeadLetter
 	leases      leases
+	// keepers are the keys into which a message was put since its last delivery, and which still have it.
+	keepers map[uint64][]string
 }
 
 func newQueues(topics broker.Names) *queues {
 	if len(topics) == 0 {
 		topics = broker.Names{"events", "*"}
 	}
-	return &queues{topics: topics, sequenceByHandle: map[handle]uint64{}, placeByKey: map[string]place{}}
+	return &queues{topics: topics, sequenceByHandle: map[handle]uint64{}, placeByKey: map[string]place{}, keepers: map[uint64][]string{}}
 }
 
 // jobQueueOf returns the one of the job queues to which a key belongs, or "".
@@ -78,9 +81,27 @@ func (q *queues) topicOf(key string) string {
 func (q *queues) find(key, text string) uint64 {
 	sequence := q.sequenceByHandle[handle{q.topicOf(key), text}]
 	if sequence == 0 && q.isHolding(key) && q.jobQueueOf(key, q.jobQueues) == "" { // a consumer may have one key for all its queues
-		return q.sequenceByHandle[handle{text: text}]
+		sequence = q.sequenceByHandle[handle{text: text}]
 	}
-	return sequence
+	return cmp.Or(sequence, q.findJob(key, text))
+}
+
+// findJob is [queues.find] for the id of a job, which may be followed by that of an attempt. A number could be anything.
+func (q *queues) findJob(key, text string) uint64 {
+	id, _, _ := strings.Cut(text, ":")
+	if isNumber(id) {
+		return 0
+	}
+	if topic := q.jobQueueOf(key, q.jobQueues); topic != "" {
+		return q.sequenceByHandle[handle{topic, id}]
+	}
+	for _, topic := range q.jobQueues { // a manifest may name one list as the topic, and the queue's other keys are then beside it
+		_, isList := q.placeByKey[topic]
+		if sequence := q.sequenceByHandle[handle{topic, id}]; sequence != 0 && isList && commonNamespace(key, topic) != "" {
+			return sequence
+		}
+	}
+	return 0
 }
 
 // isHolding reports whether a key has the messages that consumers are working on.
@@ -110,6 +131,12 @@ func (q *queues) record(database int, commands []rediswire.Command) {
 		if q.addPlace(database, m.to); m.to.stage == dead && m.sequence != 0 {
 			q.deadLetters = append(q.deadLetters, broker.DeadLetter{Queue: m.to.key, Message: q.log[m.sequence-1], WasMoved: true})
 		}
+		if m.sequence != 0 && m.to.stage <= held && !slices.Contains(q.keepers[m.sequence], m.to.key) {
+			q.keepers[m.sequence] = append(q.keepers[m.sequence], m.to.key)
+		}
+	}
+	for _, d := range r.departures {
+		q.keepers[d.sequence] = slices.DeleteFunc(q.keepers[d.sequence], func(key string) bool { return key == d.key })
 	}
 }
 

@@ -13,11 +13,15 @@ type queueCase struct{ name, topics, commands, traffic, log, backlog string }
 
 func queueCases() []queueCase {
 	const (
-		envelope = `{"body":"W1sxXSx7fSx7fV0=","headers":{"task":"t"},"properties":{"delivery_tag":"tag"}}`
-		task     = `{"args": [1], "kwargs": {}}`
-		heldTask = "LPUSH celery " + envelope + ";BRPOP celery 1;MULTI;ZADD unacked_index 1 tag;HSET unacked tag x;EXEC"
-		heldJob  = "EVAL add.lua 0 a;EVALSHA sha:add.lua 0 b;EVAL take.lua 0"
-		twoJobs  = "app:q a, app:q b"
+		envelope   = `{"body":"W1sxXSx7fSx7fV0=","headers":{"task":"t"},"properties":{"delivery_tag":"tag"}}`
+		task       = `{"args": [1], "kwargs": {}}`
+		heldTask   = "LPUSH celery " + envelope + ";BRPOP celery 1;MULTI;ZADD unacked_index 1 tag;HSET unacked tag x;EXEC"
+		heldJob    = "EVAL add.lua 0 a;EVALSHA sha:add.lua 0 b;EVAL take.lua 0"
+		takenJob   = "MULTI;HSET rq:job:j data a;RPUSH rq:queue:q j;EXEC;LMOVE rq:queue:q rq:taken LEFT RIGHT"
+		startedJob = takenJob + ";ZADD rq:wip:q 1 j:try;SADD rq:worker:w:executions j:try;LREM rq:taken 1 j"
+		endsJob    = ";MULTI;ZREM rq:wip:q j:try;HSET rq:job:j data a;"
+		jobInField = "MULTI;HSET d:q.msgs j {j};RPUSH d:q j;EXEC;MULTI;LPOP d:q;SADD d:mine j;EXEC"
+		twoJobs    = "app:q a, app:q b"
 	)
 	return []queueCase{
 		{name: "a cache", commands: `AUTH ann secret;SET k a;GET k;HSET h data a;ZADD top 1 {};PUBLISH /0.celeryev/worker a;LPUSH 1.reply.celery.pidbox a`},
@@ -34,6 +38,18 @@ func queueCases() []queueCase {
 		{"a delayed job", "", heldJob + ";EVAL move.lua 1 app:q:delayed 1", "publish a, publish b, deliver a, nack a", twoJobs, "app:q 2+0"},
 		{"a failed job", "", heldJob + ";EVAL move.lua 1 app:q:failed 1", "publish a, publish b, deliver a, reject a", twoJobs, "app:q 1+0, a in app:q:failed"},
 		{"a job whose id is taken", "", "EVAL add.lua 0 a x;EVAL add.lua 0 b x", "publish a, publish b", "app:q a", "app:q 1+0"},
+		{"a job that no other key has", "", takenJob + ";LREM rq:taken 1 j", "publish a, deliver a, ack a", "rq a", "rq 0+0"},
+		{"a job in a key of unknown purpose", "", takenJob + ";ZADD rq:limbo 1 j;LREM rq:taken 1 j", "publish a, deliver a", "rq a", "rq 1+0"},
+		{"a started job", "", startedJob, "publish a, deliver a", "rq a", "rq 0+1"},
+		{"a started job of a listed queue", "rq:queue:q", startedJob, "publish a, deliver a", "rq:queue:q a", "rq:queue:q 0+1"},
+		{"a started job that finishes", "", startedJob + endsJob + "ZADD rq:finished:q 1 j;EXEC", "publish a, deliver a, ack a", "rq a", "rq 0+0"},
+		{"a started job that is retried", "", startedJob + endsJob + "RPUSH rq:queue:q j;EXEC", "publish a, deliver a, nack a", "rq a", "rq 1+0"},
+		{"a started job that fails", "", startedJob + endsJob + "ZADD rq:failed:q 1 j;EXEC", "publish a, deliver a, reject a", "rq a", "rq 0+0, a in rq:failed:q"},
+		{"a job in a set", "", jobInField, "publish {j}, deliver {j}", "d {j}", "d 0+1"},
+		{"a job that leaves its set", "", jobInField + ";SREM d:mine j", "publish {j}, deliver {j}, ack {j}", "d {j}", "d 0+0"},
+		{"an id beside another hash", "", "MULTI;HSET d:cache j {j};RPUSH d:q j;EXEC;LPOP d:q;SADD d:seen j", "publish j, deliver j", "d:q j", "d:q 0+0"},
+		{"a poll with random maintenance", "", jobInField + ";EVAL poll.lua 1 d fetch 0 q w 0 0 0", "publish {j}, deliver {j}", "d {j}", "d 1+0"},
+		{"another call of that script", "", jobInField + ";EVAL poll.lua 1 d ack 0 q w 0 0 0", "publish {j}, deliver {j}", "d {j}", "d 0+1"},
 		{"a held task", "", heldTask, "publish " + task + ", deliver " + task, "celery " + task, "celery 0+1"},
 		{"a restored task", "", heldTask + ";MULTI;HDEL unacked tag;RPUSH celery " + envelope + ";EXEC", "publish " + task + ", deliver " + task + ", nack " + task, "celery " + task, "celery 1+0"},
 		{"a shared set of retries", "queue:a", "LPUSH queue:a {};RPOP queue:a;ZADD retry 1 {1}", "publish {}, deliver {}", "queue:a {}", "queue:a 0+0, retry 1+0"},

@@ -14,13 +14,14 @@ type reading struct {
 	jobQueues []string // with those that the request has shown
 	// commandIndex is the place of the client's current command in its transaction.
 	commandIndex int
-	// records are the writes of hashes with a body. Such a hash becomes a job when its id is put into a queue.
+	// records are the writes of hashes. Such a write becomes a job when its id is put into a queue.
 	records []rediswire.Command
 
-	additions []addition
-	moves     []move
-	removals  []removal
-	sources   []rediswire.Source
+	additions  []addition
+	moves      []move
+	removals   []removal
+	departures []departure
+	sources    []rediswire.Source
 }
 
 // addition is a new message.
@@ -46,6 +47,12 @@ type removal struct {
 	commandIndex int
 }
 
+// departure takes a message out of any key.
+type departure struct {
+	sequence uint64
+	key      string
+}
+
 func (q *queues) newReading() *reading {
 	return &reading{queues: q, jobQueues: slices.Clip(q.jobQueues)}
 }
@@ -66,6 +73,8 @@ func (r *reading) read(c rediswire.Command) {
 		r.put(list, key, c.From(4))
 	case "zadd":
 		r.put(sortedSet, key, membersOf(c))
+	case "sadd":
+		r.putIntoSet(key, c.From(2))
 	case "publish", "spublish":
 		r.addUnlessMachinery(place{key: key, structure: channel}, broker.Message{Data: []byte(c.Arg(2))}, c.Arg(2))
 	case "xadd":
@@ -77,7 +86,7 @@ func (r *reading) read(c rediswire.Command) {
 		r.moveNext(key, c.Arg(2))
 	case "lrem":
 		r.remove(key, "", c.From(3))
-	case "zrem", "hdel":
+	case "zrem", "srem", "hdel":
 		r.remove(key, "", c.From(2))
 	case "xack", "xackdel":
 		r.remove(key, c.Arg(2), c.From(3))
@@ -94,9 +103,8 @@ func (r *reading) read(c rediswire.Command) {
 func (r *reading) isInJobQueue(key string) bool { return r.queues.jobQueueOf(key, r.jobQueues) != "" }
 
 func (r *reading) readHashWrite(c rediswire.Command) {
-	if key := c.Arg(1); bodyIndex(c.From(2)) > 0 {
-		r.records = append(r.records, c)
-	} else if r.queues.isHolding(key) {
+	r.records = append(r.records, c)
+	if key := c.Arg(1); bodyIndex(c.From(2)) == 0 && r.queues.isHolding(key) {
 		r.moveTo(place{key: key, structure: hash, stage: held}, r.queues.find(key, c.Arg(2)))
 	}
 }
@@ -110,7 +118,7 @@ func (r *reading) put(s structure, key string, texts []string) {
 		}
 		message, id := unwrap(text)
 		switch known := r.queues.sequenceByHandle[handle{text: id}]; {
-		case r.isInJobQueue(key):
+		case r.isInJobQueue(key), r.queues.findJob(key, text) != 0:
 			r.moveTo(p, r.queues.find(key, text))
 		case r.isRemoved(known):
 			r.moveTo(p, known)
@@ -122,11 +130,29 @@ func (r *reading) put(s structure, key string, texts []string) {
 	}
 }
 
+// putIntoSet follows only jobs. A set has no order, so a job in it waits for no turn: a consumer has it.
+func (r *reading) putIntoSet(key string, texts []string) {
+	for _, text := range texts {
+		r.moveTo(place{key: key, structure: set, stage: max(held, stageByName(key))}, r.queues.findJob(key, text))
+	}
+}
+
+// fieldsOfJob returns nil unless a write of a hash stores the job. A job has a hash of its own, or a field in the hash of its queue.
+func fieldsOfJob(record rediswire.Command, queue, id string) []string {
+	switch key := record.Arg(1); {
+	case strings.HasSuffix(key, ":"+id) && bodyIndex(record.From(2)) > 0:
+		return record.From(2)
+	case strings.HasPrefix(key, queue) && record.Arg(2) == id && strings.Contains(record.Arg(3), id):
+		return []string{"data", record.Arg(3)}
+	}
+	return nil
+}
+
 // addJob reports whether the text is the id of a record that the request has just written. The topic is what the names of
 // the record and the queue have in common.
 func (r *reading) addJob(p place, id string) bool {
-	i := slices.IndexFunc(r.records, func(c rediswire.Command) bool { return strings.HasSuffix(c.Arg(1), ":"+id) })
-	if i < 0 || p.stage != waiting {
+	i := slices.IndexFunc(r.records, func(c rediswire.Command) bool { return fieldsOfJob(c, p.key, id) != nil })
+	if i < 0 || p.stage != waiting || r.isRemoved(r.queues.find(p.key, id)) {
 		return false
 	}
 	record := r.records[i]
@@ -138,7 +164,7 @@ func (r *reading) addJob(p place, id string) bool {
 		r.jobQueues = append(r.jobQueues, p.topic)
 	}
 	r.additions = slices.DeleteFunc(r.additions, func(a addition) bool { return a.message.BrokerID == "" && r.isInJobQueue(a.place.key) })
-	message := messageOfJob(id, record.From(2))
+	message := messageOfJob(id, fieldsOfJob(record, p.key, id))
 	message.BrokerID = p.topic + ":" + id
 	r.add(p, message, id, string(message.Data))
 	return true
@@ -182,11 +208,13 @@ func (r *reading) moveNext(from, to string) {
 }
 
 func (r *reading) remove(key, group string, texts []string) {
-	if group == "" && !r.queues.isHolding(key) {
-		return
-	}
+	isHeld := group != "" || r.queues.isHolding(key)
 	for _, text := range texts {
-		if sequence := r.queues.find(key, text); sequence != 0 && !r.isRemoved(sequence) {
+		sequence := r.queues.find(key, text)
+		if sequence == 0 {
+			continue
+		}
+		if r.departures = append(r.departures, departure{sequence, key}); isHeld && !r.isRemoved(sequence) {
 			r.removals = append(r.removals, removal{sequence, group, r.commandIndex})
 		}
 	}

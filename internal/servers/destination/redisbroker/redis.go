@@ -3,7 +3,7 @@
 // Redis keeps no log, and scripts hide what they write. So the harness asks the server twice. Before a script runs, the
 // server rehearses it on copies of its keys, which gives the proxy its label. Afterwards the replication stream tells what
 // was really written, which gives the log. Both are lists of plain commands, and the type reading interprets them.
-// All that the package knows about single libraries is in conventions.go.
+// All that the package knows about single libraries is in conventions.go and maintenance.go.
 package redisbroker
 
 import (

@@ -79,3 +79,5 @@ func commonNamespace(a, b string) string {
 
 // lastPart returns what follows the last colon of a key.
 func lastPart(key string) string { return key[strings.LastIndexByte(key, ':')+1:] }
+
+func isNumber(text string) bool { return strings.Trim(text, "0123456789") == "" }
