@@ -167,9 +167,12 @@ func (c *Clock) Alert() (isNoticed bool) {
 
 // RealTimer returns the name of a timer that a process of the target has used and that stays on the real clock, or "".
 func (c *Clock) RealTimer() string {
-	text, _ := os.ReadFile(c.reportPath()) // a missing file reports nothing
-	name, _, _ := strings.Cut(string(text), "\n")
-	return name
+	for line := range strings.Lines(c.readReport()) {
+		if !strings.HasPrefix(line, "alarm ") { // see [Clock.Alarms]
+			return strings.TrimSpace(line)
+		}
+	}
+	return ""
 }
 
 // WaitsInRealTime reports whether a thread of the processes has a timeout that a skip would not shorten. The library leaves no

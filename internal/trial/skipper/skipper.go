@@ -202,7 +202,7 @@ func (s *Skipper) usualRoom() outlook.ClockRoom {
 }
 
 // checkProcesses puts the run on the real clock if one of the target's sleeping processes would not follow a skip.
-// It reports whether it could judge all of them.
+// It reports whether it could judge all of them, which it cannot while one has an alarm set.
 func (s *Skipper) checkProcesses(family []int) (areAllKnown bool) {
 	areAllKnown = true
 	for _, pid := range append(family, s.Stack.Database.LocalPID()) {
@@ -211,9 +211,21 @@ func (s *Skipper) checkProcesses(family []int) (areAllKnown bool) {
 		s.Choice.UseRealClock(why)
 	}
 	if timer := s.Stack.Clock.RealTimer(); timer != "" {
-		s.Choice.UseRealClock("the target uses a timer that cannot skip: " + timer)
+		s.Choice.UseRealClock(usesRealTimer + timer)
 	}
-	return areAllKnown
+	return s.checkAlarms() && areAllKnown
+}
+
+const usesRealTimer = "the target uses a timer that cannot skip: "
+
+// checkAlarms reports whether no alarm is set. One that outlasts a short job puts the run on the real clock.
+func (s *Skipper) checkAlarms() (isNoneSet bool) {
+	const longestJob = 15 * time.Second
+	since := s.Stack.Clock.Alarms().SetSince
+	if !since.IsZero() && time.Since(since) > longestJob {
+		s.Choice.UseRealClock(usesRealTimer + "alarm")
+	}
+	return since.IsZero()
 }
 
 func (s *Skipper) step(ctx context.Context, step history.ClockSkip) error {
@@ -239,6 +251,9 @@ func (s *Skipper) Check() {
 		family = append(family, asleep...)
 	}
 	s.checkProcesses(family)
+	if a := s.Stack.Clock.Alarms(); !a.SetSince.IsZero() && !a.WasAnyCancelled {
+		s.Choice.UseRealClock(usesRealTimer + "alarm")
+	}
 	s.Choice.UseRealClock(cmp.Or(s.Board.SkipRoom(s.isOnClock).WhyNever, whyLoginHasExpired(s.Recorder.History())))
 }
 

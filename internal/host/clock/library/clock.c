@@ -529,13 +529,17 @@ int thrd_sleep(const struct timespec *request, struct timespec *rest) {
 
 // ---- Timers that stay on the real clock ----
 
-static void report_timer(const char *name) {
-	static bool is_reported;
-	if (!report_path[0] || __atomic_exchange_n(&is_reported, true, __ATOMIC_RELAXED)) return;
+static void report(const char *line) {
+	if (!report_path[0]) return;
 	long file = raw_syscall(SYS_openat, AT_FDCWD, (long)report_path, O_WRONLY | O_APPEND | O_CLOEXEC, 0, 0, 0);
 	if (file < 0) return;
-	raw_syscall(SYS_write, file, (long)name, (long)strlen(name), 0, 0, 0);
+	raw_syscall(SYS_write, file, (long)line, (long)strlen(line), 0, 0, 0);
 	raw_syscall(SYS_close, file, 0, 0, 0, 0, 0);
+}
+
+static void report_timer(const char *name) {
+	static bool is_reported;
+	if (!__atomic_exchange_n(&is_reported, true, __ATOMIC_RELAXED)) report(name);
 }
 
 static bool is_armed(const struct itimerspec *t) { return t && (t->it_value.tv_sec || t->it_value.tv_nsec); }
@@ -557,8 +561,19 @@ int reported_setitimer(int kind, const struct itimerval *t, struct itimerval *ol
 	return (int)with_errno(raw_syscall(SYS_setitimer, kind, (long)t, (long)old, 0, 0, 0));
 }
 
+// A signal handler may call alarm, so snprintf is not safe here.
+static char *prepend_number(char *text, uint64_t n) {
+	do *--text = (char)('0' + n % 10);
+	while (n /= 10);
+	*--text = ' ';
+	return text;
+}
+
+// Each call is reported with its process, its seconds and the real time, because the clock may skip while no alarm is set.
 unsigned alarm(unsigned seconds) {
-	if (seconds) report_timer("alarm\n");
+	char line[80] = {[78] = '\n'};
+	char *numbers = prepend_number(prepend_number(prepend_number(line + 78, real_now(CLOCK_REALTIME)), seconds), getpid());
+	report(memcpy(numbers - 5, "alarm", 5));
 	return REAL(alarm)(seconds);
 }
 
