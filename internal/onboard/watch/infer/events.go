@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"regexp"
@@ -58,14 +59,21 @@ func (s Seen) Infer(byAnswer bool) (k Keys) {
 	}
 	k = s.inferWithBundles(rows, s.findBundles(rows))
 	// A batch has only one event if the publisher was faster than the orders.
-	if array := arrayOf(k.Order.Value); k.Each.Value == "" && mayBeBatch(array) && array == arrayOf(k.ID.Value) {
+	if array := arrayOf(k.Order.Value); k.Each.Value == "" && mayBeBatch(array, s.Messages...) && array == arrayOf(k.ID.Value) {
 		return s.inferWithBundles(rows, Key{array, "An element of this array held the order and the id of an event, so a message may have several."})
 	}
 	return k
 }
 
 // mayBeBatch reports whether there is an array, and whether it is another than the arguments of a job, as in Celery and Sidekiq.
-func mayBeBatch(array string) bool { return array != "" && array != "body:$.args" }
+// The elements of a batch are alike, while a call has a list of arguments beside other things.
+func mayBeBatch(array string, messages ...Message) bool {
+	isList := func(element Message) bool { return bytes.HasPrefix(element.Body, []byte("[")) }
+	return array != "" && array != "body:$.args" && all(messages, func(m Message) bool {
+		elements := split([]Message{m}, array)
+		return all(elements, isList) || !slices.ContainsFunc(elements, isList)
+	})
+}
 
 // arrayOf returns the rule for the first array whose element a rule reads, or "".
 func arrayOf(rule string) string {
@@ -188,7 +196,7 @@ var firstIndexPattern = regexp.MustCompile(`^(body:\$.*?)\[\d+\]`)
 // findBundles returns the rule for the array of events, if the body is an array or if one message names several orders.
 func (s Seen) findBundles(rows OrderRows) Key {
 	for _, m := range s.Messages {
-		orderByArray := map[string]int{}
+		orderByArray, isBodyBatch := map[string]int{}, mayBeBatch("body:$", m)
 		for _, f := range fieldrule.List(m) {
 			array := arrayOf(f.Rule)
 			for _, column := range rows.idColumns() {
@@ -196,7 +204,8 @@ func (s Seen) findBundles(rows OrderRows) Key {
 				if array == "" || order < 0 {
 					continue
 				}
-				if other, has := orderByArray[array]; has && other != order || array == "body:$" {
+				other, has := orderByArray[array]
+				if namesSeveral := has && other != order; namesSeveral || isBodyBatch && array == "body:$" {
 					return Key{array, "A message held its events in this array."}
 				}
 				orderByArray[array] = order

@@ -1,0 +1,17 @@
+package infer
+
+import "testing"
+
+func TestTheOrderIsFoundInTheEnvelopeOfAJob(t *testing.T) {
+	for body, want := range map[string][2]string{
+		`[[ROW], {}, {"chain":null}]`:                        {"", "body:$[0][0]"},
+		`[[], {"order":ROW,"event_id":EVENT}, {}]`:           {"", "body:$[1].order"},
+		`[{"order":ROW,"event_id":EVENT}]`:                   {"body:$", "body:$.order"},
+		"\n\x05label\x12\x0e" + `{"order":"TOKEN"}` + "\x00": {"", "body:$.order"},
+	} {
+		k := service{changes: usualChanges(), messages: []string{"shop|||" + body}}.watch().Infer(false)
+		if got := [2]string{k.Each.Value, k.Order.Value}; got != want {
+			t.Errorf("for %q, event.each and event.order are %q, want %q", body, got, want)
+		}
+	}
+}
