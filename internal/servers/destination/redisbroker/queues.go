@@ -159,5 +159,8 @@ func (q *queues) appendToLog(a addition) {
 			}
 		}
 	}
+	if a.message.BrokerID != "" { // a queue may add a job again, and only then remove the id of its last attempt
+		q.keepers[a.message.Sequence] = []string{a.place.key}
+	}
 	q.leases.observeMessage(a.message)
 }

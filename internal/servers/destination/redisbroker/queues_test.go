@@ -40,6 +40,7 @@ func queueCases() []queueCase {
 		{"a job whose id is taken", "", "EVAL add.lua 0 a x;EVAL add.lua 0 b x", "publish a, publish b", "app:q a", "app:q 1+0"},
 		{"a job that no other key has", "", takenJob + ";LREM rq:taken 1 j", "publish a, deliver a, ack a", "rq a", "rq 0+0"},
 		{"a job in a key of unknown purpose", "", takenJob + ";ZADD rq:limbo 1 j;LREM rq:taken 1 j", "publish a, deliver a", "rq a", "rq 1+0"},
+		{"a job that is added again", "", takenJob + ";MULTI;HSET rq:job:j data a;RPUSH rq:queue:q j;EXEC;LREM rq:taken 1 j", "publish a, deliver a, publish a", "rq a, rq a", "rq 1+0"},
 		{"a started job", "", startedJob, "publish a, deliver a", "rq a", "rq 0+1"},
 		{"a started job of a listed queue", "rq:queue:q", startedJob, "publish a, deliver a", "rq:queue:q a", "rq:queue:q 0+1"},
 		{"a started job that finishes", "", startedJob + endsJob + "ZADD rq:finished:q 1 j;EXEC", "publish a, deliver a, ack a", "rq a", "rq 0+0"},
