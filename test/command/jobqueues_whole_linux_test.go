@@ -3,6 +3,7 @@
 package command
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -22,7 +23,7 @@ func TestJobQueuesOnRedis(t *testing.T) {
 		},
 	} {
 		t.Run(c.example, func(t *testing.T) {
-			dir := installedExample(t, c.example, c.install)
+			dir := installedCopy(t, "../../docs/examples/"+c.example, c.install)
 			initWith := func(t *testing.T, route, relay string) (status int, stdout string) {
 				t.Helper()
 				return exitsWith(t, dir, "init", "--force", "--schema", c.schema, "--start", c.app, "--relay", relay, "--consumer", c.worker,
@@ -46,11 +47,47 @@ func TestJobQueuesOnRedis(t *testing.T) {
 	}
 }
 
-// installedExample copies a folder of docs/examples, and runs the shell command in the copy.
-func installedExample(t *testing.T, name, install string) (dir string) {
+// Each library packs and acknowledges its jobs in another way, and init is told nothing about that.
+func TestJobQueuesAfterAKilledWorker(t *testing.T) {
+	needsServers(t)
+	dir := installedCopy(t, "testdata/jobqueues", "python3 -m venv .venv && .venv/bin/pip install -r requirements.txt")
+	for _, c := range []struct{ name, module, relay, worker, orderRule, cause string }{
+		{"rq", "on_rq", "app", ".venv/bin/rq worker", "body:$._uuid1", "(dead-lettered)"},
+		{"dramatiq", "on_dramatiq", "app", ".venv/bin/dramatiq on_dramatiq -p 1 -t 1", "body:$.args[0]", "(ack-before-effect)"},
+		{"celery", "on_celery", "app", ".venv/bin/celery -A on_celery worker -c 1", "body:$[0][0]", "(ack-before-effect)"},
+		{"asynq", "", "go run ./asynq relay", "go run ./asynq worker", "body:$.parcel_id", "(dead-lettered)"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Cleanup(func() { _, _ = os.Remove(dir+"/broken"), os.Remove(dir+"/outbox.yaml") })
+			exitsWith(t, dir, "init", "--no-quick", "--schema", "schema.sql", "--start", ".venv/bin/python parcels.py "+c.module, "--relay", c.relay,
+				"--consumer", c.worker, "--request", `curl localhost:8080/parcels --json '{"reference":"r1"}'`)
+			if text := textOf(t, dir+"/outbox.yaml"); !strings.Contains(text, "order: '"+c.orderRule+"'") || !strings.Contains(text, "[set labels]") {
+				t.Fatalf("want the order in %s, and the effect on labels:\n%s", c.orderRule, text)
+			}
+			checkOnlyTheTwinLosesItsJob(t, dir, c.cause)
+		})
+	}
+}
+
+func checkOnlyTheTwinLosesItsJob(t *testing.T, dir, cause string) {
 	t.Helper()
-	dir = filepath.Join(t.TempDir(), name)
-	cmd := exec.CommandContext(t.Context(), "sh", "-c", `cp -R "$0" "$1" && cd "$1" && `+install, "../../docs/examples/"+name, dir)
+	replay := []string{"replay", `kill at consumer.0/postgres "insert labels" #1 before`, "--target", "outbox.yaml", "--orders", "1", "--jobs", "1"}
+	if status, _ := exitsWith(t, dir, replay...); status != 0 {
+		t.Errorf("want the job to survive its worker, got the status %d", status)
+	}
+	if err := os.WriteFile(dir+"/broken", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if status, stdout := exitsWith(t, dir, replay...); status != 1 || !slices.Contains(strings.Fields(stdout), cause) {
+		t.Errorf("want the twin to fail with %s, got the status %d", cause, status)
+	}
+}
+
+// installedCopy copies a folder, and runs the shell command in the copy.
+func installedCopy(t *testing.T, folder, install string) (dir string) {
+	t.Helper()
+	dir = filepath.Join(t.TempDir(), filepath.Base(folder))
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", `cp -R "$0" "$1" && cd "$1" && `+install, folder, dir)
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", install, err, output)
 	}
