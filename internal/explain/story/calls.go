@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/properties"
 )
@@ -42,10 +43,12 @@ func (c callChecks) lastSettlement() *history.Exchange {
 	return c.settlement()
 }
 
-// hasCallFailedBetween reports whether a fault kept the consumer from a destination between two exchanges.
+// hasCallFailedBetween reports whether a fault kept the consumer from the missing call's destination between two exchanges.
 func (c callChecks) hasCallFailedBetween(from, to *history.Exchange) bool {
+	missing, _ := manifest.ParseEffect(c.missingCall()) // the trial has written it from an effect
+	link := from.Instance() + "/" + string(faults.DestinationNamed(missing.Table))
 	wasCutOff := slices.ContainsFunc(c.trace.view.Faults, func(f history.FaultRecord) bool {
-		if f.Fired == nil || !history.GuestsOf(c.trace.view.Trial).IsLinkOfCalls(f.On) || history.InstanceOf(f.On) != from.Instance() {
+		if f.Fired == nil || f.On != link {
 			return false
 		}
 		hasLasted := f.Healed == nil || f.Healed.Seq > from.Sent().Seq
@@ -53,7 +56,7 @@ func (c callChecks) hasCallFailedBetween(from, to *history.Exchange) bool {
 	})
 	return wasCutOff || c.trace.exchanges.Any(func(x *history.Exchange) bool {
 		isBetween := x.First.Seq > from.Sent().Seq && x.First.Seq < to.First.Seq
-		return isBetween && x.IsCall() && x.Refused()
+		return isBetween && x.LinkName == link && x.Refused()
 	})
 }
 

@@ -21,6 +21,8 @@ type Call struct {
 	Message     manifest.Message
 	// IsIdempotent means that the protocol makes a repeat harmless, as HTTP does for PUT.
 	IsIdempotent bool
+	// IsUnread means that the request was too long for the proxy to read. It may have any path and any key.
+	IsUnread bool
 }
 
 // plainSegmentPattern matches a part of a path that is neither an id nor a secret.
@@ -47,7 +49,8 @@ func (c *Call) segments() []string {
 
 func (c *Call) fits(e manifest.Effect) bool {
 	matches := func(wanted, segment string) bool { return wanted == "*" || wanted == segment }
-	return e.Verb == manifest.CallOut && (e.Path == "" || slices.EqualFunc(strings.Split(e.Path, "/"), c.segments(), matches))
+	hasPath := e.Path == "" || c.IsUnread || slices.EqualFunc(strings.Split(e.Path, "/"), c.segments(), matches)
+	return e.Verb == manifest.CallOut && hasPath
 }
 
 func (c *Call) asCommit() Commit {
@@ -84,7 +87,7 @@ var (
 // keys returns the values by which the receiver could recognize a repeat of the call. A receiver that offers an idempotency key
 // goes by nothing else.
 func (w write) keys() (keys []string) {
-	if w.call.IsIdempotent {
+	if w.call.IsIdempotent || w.call.IsUnread {
 		return []string{w.call.Message.Topic}
 	}
 	for _, c := range w.Row {
@@ -101,15 +104,24 @@ func (w write) keys() (keys []string) {
 }
 
 func (a *account) addCall(w write, causes []*event, areAll bool) {
+	if w.call.IsUnread && (a.effect.Path != "" || a.effect.Times > 1) {
+		a.markDoubtful(causes)
+		return
+	}
 	isNamed := len(w.byID)+len(w.byOrder) > 0
 	if !areAll && (!isNamed || hasTwoOfOneOrder(causes)) {
 		served := a.likeliest(causes)
-		a.markDoubtful(keep(causes, func(e *event) bool { return e != served && served.earlierFaults == 0 })) // one call may stand for a batch
+		a.markDoubtful(keep(causes, func(e *event) bool { return e != served && e.mayShareCallWith(served) }))
 		causes = []*event{served}
 	}
 	for _, e := range causes {
 		a.shareByEvent[e].addCall(w)
 	}
+}
+
+// mayShareCallWith reports whether one call may stand for both events. A batch may grow while its call keeps failing.
+func (e *event) mayShareCallWith(served *event) bool {
+	return served.earlierFaults == 0 || e.earlierBatchEnds == served.earlierBatchEnds
 }
 
 func (s *share) addCall(w write) {

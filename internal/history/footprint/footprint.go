@@ -40,6 +40,8 @@ type Delivery struct {
 	At time.Duration
 	// EarlierFaults counts the faults so far. Two deliveries with a fault between them are not in one batch.
 	EarlierFaults int
+	// EarlierBatchEnds counts the program's acknowledgements so far, and the probes.
+	EarlierBatchEnds int
 }
 
 // Commit is a transaction. Those of other programs show what a row held before the consumer changed it.

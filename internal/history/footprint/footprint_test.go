@@ -25,12 +25,16 @@ var tables = map[string]outboxrow.Table{
 // recordOf reads steps such as "get 1", "fault" and "insert inbox event_id=e1, update stock sku=a n=9". The event e1 belongs to the
 // order o1, whose row has the id 1. A commit that begins with "app" is not the consumer's.
 func recordOf(steps ...string) (r Record) {
-	faultCount := 0
+	faultCount, ackCount := 0, 0
 	for i, step := range steps {
 		if n, isDelivery := strings.CutPrefix(step, "get "); isDelivery {
-			r.Deliveries = append(r.Deliveries, Delivery{Event{ID: "e" + n, OrderNames: []string{"o" + n, n}}, time.Duration(i), faultCount})
+			r.Deliveries = append(r.Deliveries, Delivery{Event{ID: "e" + n, OrderNames: []string{"o" + n, n}}, time.Duration(i), faultCount, ackCount})
 		} else if step == "fault" {
 			faultCount++
+		} else if step == "ack" {
+			ackCount++
+		} else if step == "upload" {
+			r.Calls = append(r.Calls, Call{At: time.Duration(i), Destination: "hook", IsUnread: true})
 		} else if strings.HasPrefix(step, "P") {
 			r.Calls = append(r.Calls, callOf(step, time.Duration(i)))
 		} else {

@@ -19,7 +19,7 @@ import (
 type event struct {
 	Event
 	// turn is the number of its last delivery, from 1, and firstTurn that of its first.
-	turn, firstTurn, earlierFaults, deliveryCount int
+	turn, firstTurn, earlierFaults, earlierBatchEnds, deliveryCount int
 }
 
 // write is a change by the consumer, with the events that it may serve.
@@ -122,6 +122,7 @@ func (x *index) deliver(d Delivery, turn int) *event {
 		}
 	}
 	e.turn, e.earlierFaults, e.deliveryCount = turn, d.EarlierFaults, e.deliveryCount+1
+	e.earlierBatchEnds = d.EarlierBatchEnds
 	return e
 }
 

@@ -37,8 +37,9 @@ type ConsumerFootprint struct {
 
 // deliveryLog holds the deliveries in the part of the history that has been read.
 type deliveryLog struct {
-	readCount, faultCount int
-	byProgram             map[faults.Role][]footprint.Delivery
+	readCount, faultCount, probeCount int
+	acksByProgram                     map[faults.Role]int
+	byProgram                         map[faults.Role][]footprint.Delivery
 	// activityByProgram counts the deliveries and the writes.
 	activityByProgram map[faults.Role]int
 	// calls stand for the deliveries to handlers.
@@ -46,7 +47,7 @@ type deliveryLog struct {
 }
 
 func newDeliveryLog() deliveryLog {
-	return deliveryLog{byProgram: map[faults.Role][]footprint.Delivery{}, activityByProgram: map[faults.Role]int{}}
+	return deliveryLog{byProgram: map[faults.Role][]footprint.Delivery{}, activityByProgram: map[faults.Role]int{}, acksByProgram: map[faults.Role]int{}}
 }
 
 func (r *Reader) readDeliveries() {
@@ -55,24 +56,36 @@ func (r *Reader) readDeliveries() {
 		if e.Fault != nil || e.Probe != nil {
 			l.faultCount++
 		}
+		if e.Probe != nil {
+			l.probeCount++
+		}
 		if e.Call != nil {
 			l.addCall(e)
 		}
-		if e.Wire == nil {
-			continue
-		}
-		if isMessage := e.Wire.EventID != "" || history.IsLinkOfCalls(e.Wire.Link); e.Wire.Write || e.Wire.Ended != "" || isMessage {
-			l.activityByProgram[history.ProgramOf(e.Wire.Link)]++
-		}
-		if !slices.Contains([]label.Kind{label.KindDeliver, label.KindGet}, label.KindOf(e.Wire.Label)) {
-			continue
-		}
-		for i, c := range e.Wire.Carried() {
-			program, event := history.ProgramOf(e.Wire.Link), footprint.Event{ID: c.EventID, Type: r.Recorder.EventType(e.Wire, i), OrderNames: []string{c.Order}}
-			l.byProgram[program] = append(l.byProgram[program], footprint.Delivery{Event: event, At: e.At, EarlierFaults: l.faultCount})
+		if e.Wire != nil {
+			r.readTraffic(e)
 		}
 	}
 	l.readCount = len(events)
+}
+
+func (r *Reader) readTraffic(e history.Event) {
+	l, program, kind := &r.deliveries, history.ProgramOf(e.Wire.Link), label.KindOf(e.Wire.Label)
+	if isMessage := e.Wire.EventID != "" || history.IsLinkOfCalls(e.Wire.Link); e.Wire.Write || e.Wire.Ended != "" || isMessage {
+		l.activityByProgram[program]++
+	}
+	if kind == label.KindAck {
+		l.acksByProgram[program]++
+	}
+	if kind != label.KindDeliver && kind != label.KindGet {
+		return
+	}
+	for i, c := range e.Wire.Carried() {
+		l.byProgram[program] = append(l.byProgram[program], footprint.Delivery{
+			Event: footprint.Event{ID: c.EventID, Type: r.Recorder.EventType(e.Wire, i), OrderNames: []string{c.Order}},
+			At:    e.At, EarlierFaults: l.faultCount, EarlierBatchEnds: l.acksByProgram[program] + l.probeCount,
+		})
+	}
 }
 
 func (l *deliveryLog) addCall(e history.Event) {

@@ -26,8 +26,11 @@ func (r *Recorder) ObserveCall(o wire.Observation) {
 	case o.Event.RefusedWith != "":
 	case o.Event.Error != "":
 		r.calls = slices.DeleteFunc(r.calls, func(c call) bool { return c.conn == o.ConnID && c.exchange == o.ExchangeID })
-	case m != nil && IsPublish(o) && len(r.calls) < history.MaxEventsWith(r.callCount):
-		made := footprint.Call{At: r.Elapsed(), Destination: o.Link.Server.DestinationName(), Message: MessageOf(m), IsIdempotent: m.IsIdempotent}
+	case IsPublish(o) && len(r.calls) < history.MaxEventsWith(r.callCount):
+		made := footprint.Call{At: r.Elapsed(), Destination: o.Link.Server.DestinationName(), IsUnread: m == nil}
+		if m != nil {
+			made.Message, made.IsIdempotent = MessageOf(m), m.IsIdempotent
+		}
 		r.calls = append(r.calls, call{made, faults.Role(o.Link.Role), o.ConnID, o.ExchangeID})
 	}
 }
