@@ -273,10 +273,10 @@ func (r *Recorder) toWireEvent(o wire.Observation) (w *properties.Wire, eventTyp
 			events, eventTypes = r.At(o.Link.Server).eventsWithTypesIn(m)
 			w.Carry(events)
 		}
-		if IsPublish(o) {
-			digest := sha256.Sum256([]byte(o.Link.Server.DestinationName() + m.Subject + "\x00" + m.Key))
-			w.Route = hex.EncodeToString(digest[:4])
-		}
+	}
+	if m := o.Event.Message; m != nil && IsPublish(o) {
+		digest := sha256.Sum256([]byte(o.Link.Server.DestinationName() + m.Subject + "\x00" + m.Key))
+		w.Route = hex.EncodeToString(digest[:4])
 	}
 	if m := o.Event.Replication; m != nil {
 		w.Slot, w.Unread, w.Position = m.Slot, m.UndecodableReason, m.WALPosition
