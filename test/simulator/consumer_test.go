@@ -16,12 +16,12 @@ const (
 
 type consumer struct {
 	*thread
-	db, broker *conn
-	reclaimAt  time.Duration
+	db, broker, hook *conn
+	reclaimAt        time.Duration
 }
 
 func runConsumer(t *thread) {
-	c := &consumer{t, t.newConn(faults.Postgres), t.newConn(faults.Broker), t.serviceTime() + t.Redelivery}
+	c := &consumer{t, t.newConn(faults.Postgres), t.newConn(faults.Broker), t.newConn(faults.DestinationNamed(hookName)), t.serviceTime() + t.Redelivery}
 	for {
 		if !c.round() {
 			t.sleep(pauseAfterError)
@@ -85,15 +85,29 @@ func (c *consumer) ack(e *entry) bool {
 }
 
 func (c *consumer) apply(e *entry) bool {
+	if c.Bug == MarksBeforeCall {
+		isKnown := c.outputsOf(e).rows > 0
+		return c.insertRow(e) && (isKnown || c.call(e))
+	}
+	if c.Outputs != OnlyRow && !c.call(e) {
+		return false
+	}
+	return c.Outputs == OnlyCall || c.insertRow(e)
+}
+
+func (c *consumer) call(e *entry) bool {
+	return c.hook.exchange(history.Wire{Label: "publish"}, func(reply *history.Wire) {
+		c.outputsOf(e).calls++
+		reply.Write, c.changed = true, c.changed|effectsLedger
+	})
+}
+
+func (c *consumer) insertRow(e *entry) bool {
 	return c.db.query(statement{label: "insert effects"}, func() int {
-		switch i := slices.IndexFunc(c.effects, func(effect history.Effect) bool { return effect.EventID == e.EventID }); {
-		case i < 0:
-			c.effects = append(c.effects, history.Effect{EventID: e.EventID, Consumer: consumerName, Count: 1})
-		case c.Bug == NoDeduplication:
-			c.effects[i].Count++
-		default:
+		if c.outputsOf(e).rows > 0 && c.Bug != NoDeduplication {
 			return 0
 		}
+		c.outputsOf(e).rows++
 		c.commit(effectsLedger, change(history.ChangeInsert, "effects", e.Order))
 		return 1
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/outlook"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/trial"
 	"github.com/outboxtest/outboxtest/targets"
 )
@@ -51,6 +52,9 @@ func (j *Job) Execute(_ context.Context, s scenario.Scenario, baseline *history.
 	head := &history.Trial{
 		Version: history.Version, Target: j.Target.Name, Consumers: []string{consumerName}, Promise: limits.DeadlineForProof(), OrderTable: "orders",
 		Pending: j.Outbox.HasPendingQuery, Roles: []string{targets.RoleApp, targets.RoleRelay, targets.RoleConsumer}, Baseline: baseline, Waits: &limits.Waits,
+	}
+	if j.Outbox.Outputs != OnlyRow {
+		head.Called = []history.Destination{{Server: faults.DestinationNamed(hookName), Kind: brokers.HTTP}}
 	}
 	trial.WriteScenarioToHeader(head, s)
 	t.record(history.Event{Kind: history.KindTrial, Trial: head})

@@ -16,6 +16,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/spec/brokers"
 	"github.com/outboxtest/outboxtest/internal/sweep"
 	"github.com/outboxtest/outboxtest/internal/sweep/plan"
 	"github.com/outboxtest/outboxtest/internal/sweep/triage"
@@ -54,6 +55,15 @@ func (d draw) target() (targets.Target, error) {
 	}
 	settings, jsonErr := json.Marshal(d.Outbox)
 	env := map[string]string{"OUTBOX": string(settings), "DATABASE_URL": "{{.Database.URL}}", "BROKER_URL": "{{.Broker.URL}}", "CACHE_URL": "redis://{{.Services.redis.Addr}}"}
+	m.Consumer = new(*m.Consumer) // all draws share the loaded manifest
+	if d.Outputs != OnlyRow {
+		m.Destinations = map[string]targets.Destination{hookName: {Broker: targets.Broker{Kind: string(brokers.HTTP)}}}
+		m.Consumer.Names, m.Consumer.Applied, m.Consumer.Effects = nil, "", []string{"call " + hookName}
+		env["HOOK_URL"] = "{{.Destinations.hook.URL}}"
+	}
+	if d.Outputs == CallAndRow {
+		m.Consumer.Effects = append(m.Consumer.Effects, "insert effects")
+	}
 	m.App.Env, m.Relay.Env, m.Consumer.Env = env, env, env
 	return m.WithDefaults(), cmp.Or(err, jsonErr)
 }

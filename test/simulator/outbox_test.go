@@ -31,6 +31,7 @@ type Outbox struct {
 	LeaseTime time.Duration
 	// Redelivery is the consumer's acknowledgement timeout in NATS. In Redis, it is how often the consumer claims pending entries.
 	Redelivery time.Duration
+	Outputs    Outputs
 	// RetryPause is set if the consumer keeps a message whose effect has failed. It doubles its pause from a second up to this.
 	RetryPause      time.Duration
 	HasPendingQuery bool
@@ -52,6 +53,16 @@ type Machine struct {
 	// Latency is the time of one exchange, and StartTime that of a process's start.
 	Latency, StartTime time.Duration
 }
+
+// Outputs says what the consumer owes for an event.
+type Outputs string
+
+// These constants are the values of [Outputs].
+const (
+	OnlyRow    Outputs = "row"
+	OnlyCall   Outputs = "call"
+	CallAndRow Outputs = "call-and-row"
+)
 
 // Lease says where the relay keeps the time at which its claim on a row ends.
 type Lease string
@@ -82,6 +93,7 @@ const (
 	NoDeduplication    Bug = "no-deduplication"
 	NeverReclaims      Bug = "never-reclaims"
 	ConsumerGivesUp    Bug = "consumer-gives-up"
+	MarksBeforeCall    Bug = "marks-before-call"
 )
 
 // symptom says which role's faults show a bug, and which properties it may violate.
@@ -105,6 +117,7 @@ func symptoms() []symptom {
 		{NoDeduplication, faults.Consumer, effects},
 		{NeverReclaims, faults.Consumer, effects},
 		{ConsumerGivesUp, faults.Consumer, effects},
+		{MarksBeforeCall, faults.Consumer, effects},
 	}
 }
 
@@ -140,6 +153,7 @@ func DrawOutbox(t *rapid.T) Outbox {
 		Poll: drawDuration(t, "poll", 50*time.Millisecond, most.poll), Batch: rapid.SampledFrom([]int{100, 2, 1}).Draw(t, "batch"),
 		Lease:           rapid.SampledFrom([]Lease{NoLease, LeaseInRow, LeaseInMemory, LeaseInRedis, LeaseInBroker}).Draw(t, "lease"),
 		HasPendingQuery: rapid.Bool().Draw(t, "pending query"), Background: drawBackground(t),
+		Outputs: rapid.SampledFrom([]Outputs{OnlyRow, OnlyCall, CallAndRow}).Draw(t, "outputs"),
 	}
 	if o.MaxBackoff = o.Poll; rapid.Bool().Draw(t, "backs off") {
 		o.MaxBackoff = drawDuration(t, "backoff", o.Poll, most.timerInMemory)
@@ -193,6 +207,10 @@ func (o *Outbox) addBug(t *rapid.T, bug Bug) {
 	case ConsumerGivesUp: // the quick plan has a long outage only there
 		o.Broker, o.Lease, o.Machine.HasRealClock = brokers.Redis, NoLease, false
 		o.Attempts, o.RetryPause = rapid.IntRange(2, 11).Draw(t, "attempts"), max(o.RetryPause, time.Second)
+	case MarksBeforeCall:
+		o.Outputs = CallAndRow
+	case NoDeduplication:
+		o.Outputs = OnlyRow
 	case JobAfterCommit:
 		o.Lease, o.Poll = NoLease, min(o.Poll, time.Second) // a worker waits for its queue
 	case ResendsWithNewIDs:

@@ -10,7 +10,7 @@ import (
 
 func ordinaryDraw() draw {
 	return draw{Outbox: Outbox{
-		Bug: NoBug, Broker: brokers.NATS, Poll: time.Second, MaxBackoff: time.Second, Batch: 100, Lease: NoLease, Redelivery: 30 * time.Second,
+		Bug: NoBug, Outputs: OnlyRow, Broker: brokers.NATS, Poll: time.Second, MaxBackoff: time.Second, Batch: 100, Lease: NoLease, Redelivery: 30 * time.Second,
 		HasPendingQuery: true, Machine: Machine{Latency: time.Millisecond, StartTime: 200 * time.Millisecond},
 	}}
 }

@@ -12,7 +12,7 @@ import (
 type servers struct {
 	orders  []history.Row
 	rows    []*outboxRow
-	effects []history.Effect
+	outputs []*outputCount
 	commits []history.Commit
 
 	stream        []*entry
@@ -42,6 +42,34 @@ type entry struct {
 	redeliverAt time.Duration
 }
 
+// outputCount is what the consumer has done for one event.
+type outputCount struct {
+	eventID     string
+	rows, calls int
+}
+
+func (s *servers) outputsOf(e *entry) *outputCount {
+	i := slices.IndexFunc(s.outputs, func(o *outputCount) bool { return o.eventID == e.EventID })
+	if i < 0 {
+		i, s.outputs = len(s.outputs), append(s.outputs, &outputCount{eventID: e.EventID})
+	}
+	return s.outputs[i]
+}
+
+// readEffects lists the events that have all their outputs. A call has a key, so its repeats do not count.
+func (w *world) readEffects() (effects []history.Effect) {
+	for _, o := range w.outputs {
+		times := o.rows
+		if w.Outputs == OnlyCall {
+			times = 1
+		}
+		if times > 0 && (w.Outputs == OnlyRow || o.calls > 0) {
+			effects = append(effects, history.Effect{EventID: o.eventID, Consumer: consumerName, Count: times})
+		}
+	}
+	return effects
+}
+
 type ledgerSet uint8
 
 const (
@@ -53,7 +81,7 @@ const (
 	allLedgers = 1<<iota - 1
 )
 
-const consumerName = "billing"
+const consumerName, hookName = "billing", "hook"
 
 func (o *Outbox) hasRedisStream() bool { return o.Broker == brokers.Redis }
 
@@ -87,7 +115,7 @@ func (w *world) read(ledger ledgerSet) history.Ledger {
 	case ordersLedger:
 		return history.Ledger{Name: history.LedgerCommitted, Committed: slices.Clip(w.orders)}
 	case effectsLedger:
-		return history.Ledger{Name: history.LedgerApplied, Applied: slices.Clone(w.effects)}
+		return history.Ledger{Name: history.LedgerApplied, Applied: w.readEffects()}
 	case backlogLedger:
 		return w.readBacklog()
 	case logLedger:

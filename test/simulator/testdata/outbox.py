@@ -189,8 +189,24 @@ class Consumer:
 
     def apply(self, delivery: brokers.Delivery) -> None:
         event = json.loads(delivery.body)
-        self.db.run("INSERT INTO effects (event_id, ref) SELECT %s, %s WHERE %s OR NOT EXISTS (SELECT FROM effects WHERE event_id = %s)",
-                    event["id"], event["order"], BUG == "no-deduplication", event["id"])
+        if BUG == "marks-before-call":
+            if self.insert_row(event):
+                call_hook(event)
+            return
+        if OUTBOX["Outputs"] != "row":
+            call_hook(event)
+        if OUTBOX["Outputs"] != "call":
+            self.insert_row(event)
+
+    def insert_row(self, event: dict[str, str]) -> bool:
+        return bool(self.db.run("INSERT INTO effects (event_id, ref) SELECT %s, %s WHERE %s OR NOT EXISTS (SELECT FROM effects WHERE event_id = %s) RETURNING seq",
+                                event["id"], event["order"], BUG == "no-deduplication", event["id"]))
+
+
+def call_hook(event: dict[str, str]) -> None:
+    from urllib import request  # it would slow down the start of every role
+
+    request.build_opener(request.ProxyHandler({})).open(os.environ["HOOK_URL"], json.dumps(event).encode(), timeout=10).close()
 
 
 def run_consumer() -> None:
