@@ -45,7 +45,7 @@ func pairSetups() map[string]pairSetup {
 		"claim-outage":           reaper,
 		"consumer-outage":        {violates: properties.AppliedOnce},
 		"long-consumer-outage":   {violates: properties.AppliedOnce},
-		"grown-batch":            {violates: properties.AppliedOnce, orders: 3},
+		"regrouped-batch":        {violates: properties.AppliedOnce, orders: 3},
 		"expired-claim":          {violates: properties.AppliedOnce},
 		"slow-publish":           {broker: brokers.Kafka},
 		"slow-effect":            {violates: properties.AppliedOnce, orders: 3, rounds: 10},

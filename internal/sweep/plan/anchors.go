@@ -29,8 +29,8 @@ const (
 	// second connection. Both points are needed, because timing decides which of two messages is processed first.
 	// A consumer that commits nothing has its first calls instead.
 	FirstEffects Anchor = "first-effects"
-	// BatchAck is the moment before the first acknowledgement of a consumer that applies several events in one transaction.
-	BatchAck Anchor = "batch-ack"
+	// TwoAcks is the moment before the first acknowledgement of a consumer with a process of its own, and that after its next.
+	TwoAcks Anchor = "two-acks"
 	// ClaimCommit is each commit by which a role claims the first event. The fault fires before the commit's reply
 	// arrives.
 	ClaimCommit Anchor = "claim-commit"
@@ -61,6 +61,8 @@ type anchorSite struct {
 	faultPoint *faults.Point
 	// releasePoint is the point at which a hold ends. It is set only for [LateCommit].
 	releasePoint *faults.Point
+	// nextPoint is the moment after the next such exchange. It is set only for [TwoAcks].
+	nextPoint *faults.Point
 	// link is the link of the recorded exchange. It names one instance, even if the point matches any replica.
 	link faults.Link
 }
@@ -95,8 +97,8 @@ func (l *anchorLocator) findSitesWithOneConsumer(a Anchor) []anchorSite {
 			return sites
 		}
 		return l.firstCallSites()
-	case BatchAck:
-		return l.batchAckSites()
+	case TwoAcks:
+		return l.twoAcksSites()
 	case ClaimCommit:
 		return l.claimCommitSites()
 	case LateCommit:
@@ -195,11 +197,11 @@ func (l *anchorLocator) lateCommitSites() []anchorSite {
 	case late == nil || early == nil:
 		return nil
 	case label.Of(late.Before.Label).IsCommitOnly():
-		return []anchorSite{{late.Before, early.After, late.Before.Link}}
+		return []anchorSite{{faultPoint: late.Before, releasePoint: early.After, link: late.Before.Link}}
 	}
 	// The late transaction writes and commits in a single request. That request must reach the server, where the
 	// overlap step blocks it. So the hold delays the other transaction's commit until that request is sent.
-	return []anchorSite{{early.Before, late.Before, early.Before.Link}}
+	return []anchorSite{{faultPoint: early.Before, releasePoint: late.Before, link: early.Before.Link}}
 }
 
 func (l *anchorLocator) eventInProgressSites() (sites []anchorSite) {

@@ -1,27 +1,22 @@
 package plan
 
 import (
-	"slices"
 	"testing"
 
-	"github.com/outboxtest/outboxtest/faults"
-	"github.com/outboxtest/outboxtest/harness/scenario"
 	"github.com/outboxtest/outboxtest/properties"
 )
 
-func TestOnlyAConsumerOfBatchesGetsThemBackInOtherPieces(t *testing.T) {
-	const kill = `kill at consumer.0/broker "ack" `
-	for commitCount, want := range map[int]string{1: kill + "#1 before, for the workload; " + kill + "#1 after; " + kill + "#2 after", 3: ""} {
-		h := newTape("consumer")
-		for n := 1; n <= commitCount; n++ {
-			h.exchange("consumer.0/postgres", 1, n, "insert effects", n, "commit", true)
-		}
-		for n := 1; n <= 3; n++ {
-			h.wire("consumer.0/broker", 2, properties.WireOneWay, n, "ack", n, "", false)
-		}
-		rec := Recording{Run{RunBatch, scenario.Scenario{Pace: scenario.Batch, Workload: basicWorkload(3, false)}}, h.events}
-		wantCells(t, slices.DeleteFunc(ForRun(rec, Options{Quick: true}).Cells, func(c Cell) bool { return c.Fault.Do != faults.Kill }), want)
+func TestAConsumerGetsABatchBackInOtherPieces(t *testing.T) {
+	h := newTape("consumer")
+	h.wire("consumer.0/broker", 2, properties.WireOneWay, 1, "ack", 1, "", false)
+	rec := h.recording()
+	rec.Run.Name = RunStepwise
+	const want = `stepwise, after kill at consumer.0/broker "ack" #1 before, later by 5.5s: kill at consumer.0/broker "ack" #2 after`
+	cells := cellsOfRows(rec, Options{Quick: true, HasOwnConsumer: true}, "regrouped-batch")
+	if len(cells) != 1 || cells[0].String() != want || len(cells[0].Scenario.Workload) != 3 {
+		t.Errorf("the cells are %v", cells)
 	}
+	wantCells(t, cellsOfRows(rec, Options{Quick: true}, "regrouped-batch"), "")
 }
 
 func TestAWorkerWithoutRowsIsKilledBeforeItsCall(t *testing.T) {

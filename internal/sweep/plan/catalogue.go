@@ -117,10 +117,11 @@ func Catalogue() []Row {
 		},
 		Mutant: "worker-retries-for-minutes", Twin: "worker-retries-for-ever", IsQuick: true, HasOneOrderInQuick: true,
 	}, {
-		Name:   "grown-batch",
-		Reason: "A message returns together with later ones. A consumer that recognizes a whole batch, or its first or last message, applies one twice or skips the others.",
-		Anchor: BatchAck,
-		Faults: []Injection{{Run: RunBatch, FaultKind: faults.Kill, Lasts: faults.TheWorkload, PlacesStepwise: true}},
+		Name: "regrouped-batch",
+		Reason: "A message returns together with later ones, and the rest of that batch returns without it. " +
+			"A consumer that recognizes a whole batch, or its first or last message, applies one twice or skips the others.",
+		Anchor: TwoAcks, MinOrders: minOrdersToRevealStuckRole,
+		Faults: []Injection{{Run: RunStepwise, FaultKind: faults.Kill, Delay: longerThanCommonTimeout, KillsAfterNext: true, OnlyIf: OwnConsumer}},
 		Mutant: "worker-remembers-its-batches", Twin: "worker-remembers-its-events", IsQuick: true,
 	}, {
 		Name:   "claim-outage",

@@ -34,7 +34,7 @@ type Cell struct {
 	// Operation is set if the fault fires during that operation. The scenario then prepares one order, and has the
 	// operation and the fault in a segment of their own.
 	Operation string
-	// MayNotRecur is true if the exchange changes nothing, and was seen only once. It may belong to a connection's first use.
+	// MayNotRecur is true if timing decides whether the exchange comes, as for one that belongs to a connection's first use.
 	MayNotRecur bool
 	// Segment holds the orders and the faults that test this cell inside a chain. It is nil if the cell needs a
 	// trial of its own.

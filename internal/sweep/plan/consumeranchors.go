@@ -73,29 +73,13 @@ func (l *anchorLocator) firstCallSites() (sites []anchorSite) {
 	return sites
 }
 
-func (l *anchorLocator) batchAckSites() (sites []anchorSite) {
-	for _, program := range l.run.traffic.View.Trial.ConsumerPrograms() {
-		if acks := l.run.acksOfBatches(program); len(acks) > 0 {
-			sites = append(sites, l.siteOnAnyReplica(acks[0], acks[0].Moments()[0]))
-		}
+func (l *anchorLocator) twoAcksSites() []anchorSite {
+	e := l.run.exchanges.First(func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && e.Label == label.Ack })
+	if e == nil || l.run.traffic.View.Trial.CallsConsumer() {
+		return nil
 	}
-	return sites
-}
-
-// acksOfBatches returns a program's acknowledgements if it has applied several orders in one transaction, and else nil.
-func (r *parsedRun) acksOfBatches(program faults.Role) (acks history.Exchanges) {
-	commitCount, hasJoinedOrders := 0, false
-	for _, e := range r.exchanges {
-		switch {
-		case e.Program() != program:
-		case e.Kind == label.KindAck:
-			acks = append(acks, e)
-		case e.Link.Server == faults.Postgres && makesLastingChange(e):
-			commitCount, hasJoinedOrders = commitCount+1, hasJoinedOrders || len(r.traffic.View.OrdersOf(e)) > 1
-		}
-	}
-	if placed, _ := r.Scenario.Orders(); hasJoinedOrders || commitCount > 0 && commitCount < len(placed) {
-		return acks
-	}
-	return nil
+	site := l.siteOnAnyReplica(e, e.Moments()[0])
+	site.nextPoint = new(*l.siteOnAnyReplica(e, e.ProcessedMoment()).faultPoint)
+	site.nextPoint.N++
+	return []anchorSite{site}
 }

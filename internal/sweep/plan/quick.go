@@ -42,7 +42,6 @@ func quickPlan(run *parsedRun, whole RunPlan, o Options) RunPlan {
 			d.addQuickCellsAtPublish(publishes, len(publishes)/2)
 		}
 		d.addQuickCutAtFirstAck()
-		d.addQuickKillsBetweenAcks()
 	}
 	d.assignSegments()
 	placeOneOrderForSecondFaults(d.cells)
@@ -132,17 +131,6 @@ func (d *cellBuilder) addQuickCutAtFirstAck() {
 		if e.IsBetween(faults.Consumer, faults.Broker) && e.Kind == label.KindAck && !hasCut[e.Program()] {
 			hasCut[e.Program()] = true
 			d.addQuickCut(e, e.Moments()[0])
-		}
-	}
-}
-
-// addQuickKillsBetweenAcks makes the rest of a batch return without its first messages. Timing decides where a batch begins.
-func (d *cellBuilder) addQuickKillsBetweenAcks() {
-	const maxKills = 2
-	for _, program := range d.run.traffic.View.Trial.ConsumerPrograms() {
-		acks := d.run.acksOfBatches(program)
-		for i := range min(len(acks)-1, maxKills) {
-			d.addQuickKill(acks[i])
 		}
 	}
 }

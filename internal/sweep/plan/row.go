@@ -75,8 +75,8 @@ type Injection struct {
 	ExtraFaultAtAnchor faults.Kind
 	// ElapseBefore is the time that passes in the database while the reply to the anchor's request is held back.
 	ElapseBefore time.Duration
-	// PlacesStepwise places one order after another, whatever the pace of the recorded run.
-	PlacesStepwise bool
+	// KillsAfterNext adds a kill after the next exchange of the anchor's kind.
+	KillsAfterNext bool
 	// TxOpenTime is how long the first transaction of an overlap is open before the second order comes.
 	TxOpenTime time.Duration
 }
@@ -173,16 +173,7 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 		if f.At == nil || l.options.PointFilter != "" && !(row.HasManyCellsPerRole && l.options.wantsPoint(f)) {
 			continue
 		}
-		run := in.adapt(row.withMinOrders(l.run.Run))
-		c := run.cellWithFaults(f)
-		if in.ExtraFaultAtAnchor != "" {
-			c = run.cellWithFaults(f, faults.Fault{At: s.faultPoint, Do: in.ExtraFaultAtAnchor})
-		}
-		if in.ElapseBefore > 0 {
-			held := *f.At
-			held.Moment = faults.Unanswered
-			c = run.cellWithFaults(faults.Fault{At: &held, Do: faults.Elapse, Elapse: in.ElapseBefore}, f)
-		}
+		c := in.cellAround(f, row.withMinOrders(l.run.Run), s)
 		c.ServesOrder = l.run.servesOrder(*c.Fault.At)
 		if c.CatalogueRowName = row.Name; in.Restart == faults.BackendsLinger {
 			c.Rank = rankLingeringKill
@@ -192,15 +183,24 @@ func (row Row) cellsAt(l *anchorLocator, s anchorSite, earlier []anchorSite) (ce
 	return cells
 }
 
-// adapt returns the run with the workload that the injection needs.
-func (in Injection) adapt(run Run) Run {
+// cellAround returns the cell of the injection's fault, with the other fault that goes with it.
+func (in Injection) cellAround(f faults.Fault, run Run, s anchorSite) Cell {
 	if in.TxOpenTime > 0 {
 		run.Scenario.Workload = withLongTransactions(run.Scenario.Workload, in.TxOpenTime)
 	}
-	if in.PlacesStepwise {
-		run.Scenario.Pace = ""
+	switch {
+	case in.ExtraFaultAtAnchor != "":
+		return run.cellWithFaults(f, faults.Fault{At: s.faultPoint, Do: in.ExtraFaultAtAnchor})
+	case in.ElapseBefore > 0:
+		held := *f.At
+		held.Moment = faults.Unanswered
+		return run.cellWithFaults(faults.Fault{At: &held, Do: faults.Elapse, Elapse: in.ElapseBefore}, f)
+	case in.KillsAfterNext:
+		c := run.cellWithFaults(f, faults.Fault{At: s.nextPoint, Do: faults.Kill})
+		c.MayNotRecur = true // the first kill may drop that exchange too
+		return c
 	}
-	return run
+	return run.cellWithFaults(f)
 }
 
 // withMinOrders returns the run with at least [Row.MinOrders] orders.

@@ -45,7 +45,7 @@ func (r *parsedRun) segmentOfTimedCell(c Cell) *scenario.Segment {
 		return nil
 	}
 	list := r.countFromFirstStep(c.Scenario.Faults)
-	if list == nil || c.Scenario.Pace != r.Scenario.Pace {
+	if list == nil {
 		return nil
 	}
 	return &scenario.Segment{Pace: r.paceInChain(r.exchanges[at], r.relaysOnlyPoll()), Workload: c.Scenario.Workload, Faults: list}
