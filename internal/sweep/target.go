@@ -66,6 +66,8 @@ func CheckScenario(s scenario.Scenario, target targets.Target) error {
 	for i, f := range s.AllFaults() {
 		switch in := f.Instance(); {
 		case in.Role == "": // a fault on a server names an instance only in its point
+		case manifest.ConsumerIn(target.Manifest, targets.RoleApp).Key == in.Role, manifest.ConsumerIn(target.Manifest, targets.RoleRelay).Key == in.Role:
+			return InputErrorf("fault %d names %s, which has no process of its own: name the one that %s.in gives", i+1, in, in.Role)
 		case instances[in.Role] == 0 && in.Is(faults.Consumer) && (manifest.HasOwnConsumer(target.Manifest) || target.HasBuiltinConsumer()):
 			return InputErrorf("fault %d names %s, but the consumers of the target %s are %v", i+1, in, target.Name, manifest.Programs(target.Manifest, faults.Consumer))
 		case instances[in.Role] == 0 && in.Is(faults.Consumer):

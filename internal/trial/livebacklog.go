@@ -18,7 +18,7 @@ func (l *Live) ReasonsToLearn(learning *outlook.Learning) []outlook.Reason {
 
 // HoldEvents keeps all events in the state until the hold is released.
 func (l *Live) HoldEvents(state manifest.EventState) *wire.MessageHold {
-	return workload.HoldEvents(l.trial.proxyBoard, l.Publisher, state)
+	return workload.HoldEvents(l.trial.proxyBoard, l.Publisher, l.Guests(), state)
 }
 
 // UnsettledMessages returns how many messages each of the broker's subscriptions has yet to receive or to acknowledge.

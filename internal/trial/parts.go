@@ -57,6 +57,7 @@ func (t *trial) createComponentsWithoutServers(ctx context.Context, j *Job) (err
 	placed, aborted := t.scenario.Orders()
 	t.orderFinder = manifest.NewOrderFinder(slices.Concat(placed, aborted, spare))
 	t.recorder = recorder.New(j.eventReader, t.orderFinder, time.Now)
+	t.recorder.Guests = guestsOf(l.Target.Manifest)
 	t.commitLog = &ledger.CommitLog{OrderTable: ledger.OrderTable(l.Target.Committed, l.Stack.Database.Descriptor().Kind), Consumers: l.Consumers(), Recorder: t.recorder}
 	t.commitLog.Operations = ledger.NewOperations(l.Target.Manifest, t.scenario.Operations(), t.options.Learned)
 	if l.Target.App.NamesOrders() {
@@ -80,8 +81,8 @@ func (t *trial) createRemainingComponents(j *Job) {
 	}
 	t.proxyBoard = j.launcher.NewBoard(wire.Options{
 		OnObservation: func(o wire.Observation) {
-			if o.Link.Is(faults.Consumer) && o.Link.Server.DestinationName() != "" {
-				t.recorder.ObserveCall(o)
+			if caller := t.callerOn(o.Link); caller != "" {
+				t.recorder.ObserveCall(caller, o)
 			}
 			if l.LeadsToStub(o.Link) {
 				t.live.observe(o)

@@ -27,7 +27,8 @@ func (t *trial) slowDownPublishes(ctx context.Context, s scenario.Segment) (stop
 // context ends.
 func (t *trial) delayPublishes(ctx context.Context, count int, delay time.Duration) {
 	for ; count > 0 && ctx.Err() == nil; count-- {
-		hold := t.proxyBoard.HoldPublishes(t.launcher.PublisherRole())
+		publisher := t.launcher.PublisherRole()
+		hold := t.proxyBoard.HoldPublishes(publisher, t.recorder.Guests.In(string(publisher)).Calls...)
 		t.publishHeld.Store(new(hold.Held()))
 		select {
 		case <-ctx.Done():

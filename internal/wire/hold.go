@@ -82,10 +82,11 @@ func (b *Board) HoldMessages(selects func(faults.Link, label.Kind, *frame.Messag
 }
 
 // HoldPublishes holds back the publishes of a role, but not the answers to them, until Release is called.
-func (b *Board) HoldPublishes(role faults.Role) *MessageHold {
+func (b *Board) HoldPublishes(role faults.Role, except ...faults.Server) *MessageHold {
 	return b.addMessageHold(func(c *conn, m numberedEvent) bool {
+		isOnLink := c.link.name.Is(role) && !slices.Contains(except, c.link.name.Server)
 		isFromClient := m.event.Kind == frame.Request || m.event.Kind == frame.OneWay
-		return isFromClient && label.KindOf(m.label) == label.KindPublish && c.link.name.Is(role)
+		return isFromClient && label.KindOf(m.label) == label.KindPublish && isOnLink
 	})
 }
 

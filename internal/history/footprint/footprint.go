@@ -48,6 +48,8 @@ type Delivery struct {
 type Commit struct {
 	At    time.Duration
 	IsOwn bool
+	// IsOfHost means that the consumer shares its process, and that this process may have made the commit.
+	IsOfHost bool
 	// Changes are results of [outboxrow.Change.In].
 	Changes []outboxrow.Change
 

@@ -11,6 +11,7 @@ import (
 
 // consumers tracks the consumers' connections to the broker, their deliveries, and the forced redeliveries.
 type consumers struct {
+	guests              history.Guests
 	connsByInstance     map[string]*brokerConns
 	lastAckAtByInstance map[string]time.Duration
 	lastDeliveryAt      time.Duration
@@ -41,17 +42,17 @@ func (c *consumers) observe(e *history.Event) {
 	if p := e.Process; p != nil && p.What == history.ProcessStarted && c.connsByInstance[p.Instance] != nil {
 		clear(c.connsByInstance[p.Instance].openedAtByOpenConn) // the dead process's connections may linger
 	}
-	if e.Fault != nil && history.RoleOf(e.Fault.On) == faults.Consumer {
+	if e.Fault != nil && c.guests.Runs(e.Fault.On, faults.Consumer) {
 		c.lastFaultAt = e.At
 	}
 	if e.Process != nil || e.Fault != nil || e.Stall != nil {
 		c.statements.interrupt("")
 	}
 	w := e.Wire
-	if w != nil && w.What == history.WireReply && history.IsLinkBetween(w.Link, faults.Consumer, faults.Postgres) {
+	if w != nil && w.What == history.WireReply && c.guests.IsLinkBetween(w.Link, faults.Consumer, faults.Postgres) {
 		c.statements.add(e.At, w) // unlike a relay's, a consumer's handshakes count too
 	}
-	if w == nil || !history.IsLinkBetween(w.Link, faults.Consumer, faults.Broker) {
+	if w == nil || !c.guests.IsLinkBetween(w.Link, faults.Consumer, faults.Broker) {
 		return
 	}
 	instance := history.InstanceOf(w.Link)

@@ -13,6 +13,7 @@ import (
 type health struct {
 	firedAtByActiveFault map[int]time.Duration
 	processes            []*process // the latest process of each instance
+	guests               history.Guests
 	// briefServerFaults holds the active restarts and failovers that end as soon as the server is back.
 	briefServerFaults    map[int]bool
 	wasServerInterrupted bool
@@ -176,7 +177,7 @@ func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 		failsRequests := traits.ActsOn == faults.ALink && traits.For != faults.Forbidden || h.callerOfConsumer != "" && history.RoleOf(fault.On) == faults.Consumer
 		if firedAt, active := h.firedAtByActiveFault[fault.Index]; active && (failsRequests || traits.Kind == faults.Hang && at-firedAt > quietTime) {
 			h.longestOutage = max(h.longestOutage, at-firedAt)
-			h.hadConsumerLongOutage = h.hadConsumerLongOutage || history.RoleOf(fault.On) == faults.Consumer && at-firedAt >= faults.MinShortOutage
+			h.hadConsumerLongOutage = h.hadConsumerLongOutage || h.guests.Runs(fault.On, faults.Consumer) && at-firedAt >= faults.MinShortOutage
 		}
 		delete(h.firedAtByActiveFault, fault.Index)
 	}
@@ -246,7 +247,7 @@ func (h *health) undisturbedSince(now time.Duration, isDryRun bool) time.Duratio
 // running returns the running processes of the role.
 func (h *health) running(role faults.Role) (list []*process) {
 	for _, p := range h.processes {
-		if p.role == role && !p.hasEnded {
+		if h.guests.Runs(p.instance, role) && !p.hasEnded {
 			list = append(list, p)
 		}
 	}
@@ -260,7 +261,7 @@ func (h *health) atWorkSince(role faults.Role) (since time.Duration) {
 		if p.hasConnected {
 			since = max(since, p.connectedAt)
 		} else {
-			since = max(since, p.startedAt+max(p.startTimeout, slowStartFactor*h.slowestStartByRole[role]))
+			since = max(since, p.startedAt+max(p.startTimeout, slowStartFactor*h.slowestStartByRole[p.role]))
 			if p.role == faults.Relay && p.readyAt > 0 { // a scheduler often waits for one period before its first poll
 				since = max(since, p.readyAt+slowTimerTime)
 			}
@@ -322,4 +323,9 @@ func (h *health) stalledSince(since time.Duration) (total time.Duration) {
 		}
 	}
 	return total
+}
+
+// wasHit reports whether a fault has hit a process that does the role's work.
+func (h *health) wasHit(role faults.Role) bool {
+	return h.wasHitByFault[role] || slices.ContainsFunc(h.guests, func(g history.Guest) bool { return role == faults.Consumer && h.wasHitByFault[g.Host] })
 }

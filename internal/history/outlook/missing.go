@@ -169,7 +169,7 @@ func (w waitRules) isPassedOver() bool {
 // A restart would then show nothing about the outbox.
 func (f *Fold) whyNeverAtWork(role faults.Role, now time.Duration) string {
 	switch {
-	case f.health.wasHitByFault[role] || now < max(f.calmSince(now), f.health.atWorkSince(role))+f.Limits.Deadline.Time:
+	case f.health.wasHit(role) || now < max(f.calmSince(now), f.health.atWorkSince(role))+f.Limits.Deadline.Time:
 		return ""
 	case role == faults.Consumer && len(f.consumers.connsByInstance) == 0:
 		return fmt.Sprintf("no consumer has connected to the %s through its proxy: the consumer is still starting (raise consumer.ready-within), or it does not use the address that the harness gave it", f.noun)

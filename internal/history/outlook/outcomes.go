@@ -80,6 +80,7 @@ func Conclude(h []history.Event) (c Conclusion) {
 		e := &h[i]
 		if e.Drain != nil && e.Drain.Looping != "" { // the role has been restarted many times
 			role := history.RoleOf(e.Drain.Looping)
+			end.hasOutcome[f.health.guests.In(e.Drain.Looping).Program.Base()] = true
 			if end.hasOutcome[role] = true; role == faults.Consumer && f.receiver != nil {
 				end.hasOutcome[f.publisher] = true
 			}

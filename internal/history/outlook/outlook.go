@@ -118,7 +118,7 @@ func (f *Fold) Observe(e *history.Event) {
 	switch {
 	case e.Trial != nil:
 		f.Limits, f.publisher, f.noun = LimitsOf(e.Trial), e.Trial.Publisher(), brokers.Of(e.Trial.Destination).Noun
-		f.database = e.Trial.Database
+		f.database, f.health.guests, f.consumers.guests = e.Trial.Database, e.Trial.Guests, e.Trial.Guests
 		f.schedule = newSchedule(e.Trial.Schedule)
 		f.ledgers.observeHeader(e.Trial)
 		f.relays.polls.outbox = e.Trial.KnownOutbox()

@@ -62,7 +62,7 @@ func (r *relays) of(instance string) *relay {
 
 func (r *relays) observe(e *history.Event, publisher faults.Role, l *ledgers) {
 	switch {
-	case e.Wire != nil && history.RoleOf(e.Wire.Link) == publisher:
+	case e.Wire != nil && history.RoleBehind(e.Wire) == publisher:
 		r.observeWire(e.At, e.Wire)
 		r.duplicates.observeWire(e.At, e.Wire, l)
 		if l.handlers.mayWriteEffect(e.Wire) {

@@ -22,7 +22,7 @@ func (r requeues) observe(e *history.Event) {
 	if w == nil || history.ServerOf(w.Link) != faults.Broker {
 		return
 	}
-	switch program := history.ProgramOf(history.InstanceOf(w.Link)); {
+	switch program := history.ProgramBehind(w); {
 	case program.Base() != faults.Consumer:
 		for _, byEventID := range r {
 			delete(byEventID, w.EventID)

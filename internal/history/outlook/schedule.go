@@ -51,7 +51,7 @@ func (s *schedule) observe(e *history.Event, f *Fold) {
 	case s == nil:
 	case e.Run != nil:
 		s.observeRun(e.At, e.Run, f)
-	case e.Wire != nil && history.RoleOf(e.Wire.Link) == f.publisher:
+	case e.Wire != nil && history.RoleBehind(e.Wire) == f.publisher:
 		s.observeWire(e.At, e.Wire, f)
 	case e.Fault != nil:
 		s.observeFault(e.At, e.Fault, f.publisher)

@@ -139,7 +139,9 @@ func (in *Init) watchWith(ctx context.Context, start starter) (*Findings, error)
 		found, err = in.findRelay(ctx, start, found)
 	}
 	if err == nil && found.isComplete && found.Failure == nil {
-		found, err = in.findConsumers(ctx, start, found)
+		if found, err = in.findConsumers(ctx, start, found); err == nil {
+			found, err = in.findGuests(ctx, start, found)
+		}
 	}
 	if found != nil {
 		in.take(found)

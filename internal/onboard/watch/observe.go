@@ -200,6 +200,9 @@ func (w *watcher) watch(ctx context.Context) error {
 	defer w.delays.Wait()
 	placing, endDelays := context.WithCancel(ctx)
 	defer endDelays()
+	for _, g := range w.live.Guests() {
+		w.delays.Go(w.live.DelayFirstDelivery(placing, g))
+	}
 	orders, err := w.placeOrders(placing)
 	if err != nil || w.EndsAtRows {
 		return err
@@ -219,6 +222,11 @@ func (w *watcher) watch(ctx context.Context) error {
 	}
 	if w.noteRoles(seen); w.lacksDestination() || w.found.lacksSubscription {
 		return nil
+	}
+	if w.noteGuests(seen); w.found.blurredGuest != "" {
+		key := w.found.blurredGuest
+		delete(w.found.EffectsByProgram, key)
+		return w.instanceOf(key).NewError(target.StageApplied, "does not show which of its work is that of "+key, "write "+key+".effects by hand")
 	}
 	seen, finishOperations, err := w.watchOperations(ctx, seen)
 	if err != nil {

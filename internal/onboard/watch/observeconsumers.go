@@ -28,7 +28,7 @@ func (w *watcher) consumers() []manifest.ConsumerProgram {
 }
 
 func (w *watcher) instanceOf(key string) *target.Instance {
-	return w.live.Instances.Get(faults.Role(key).Instance(0))
+	return w.live.Instances.Get(w.live.Guests().ProcessOf(faults.Role(key)).Instance(0))
 }
 
 // countOwnTables returns the number of tables in each consumer's own database.
@@ -99,8 +99,8 @@ func (w *watcher) noteMissingOwnTables(ctx context.Context) {
 
 func (w *watcher) programs(changesByOwner map[string][]infer.Change) (list []infer.Program) {
 	for _, c := range w.consumers() {
-		p := infer.Program{Key: c.Key, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key], Calls: w.live.CallsOf(faults.Role(c.Key))}
-		w.traffic.withLock(func() { p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.Key]) })
+		p := infer.Program{Key: c.Key, Host: c.In, HasDatabase: c.Database != nil, Changes: changesByOwner[c.Key], Calls: w.live.CallsOf(faults.Role(c.Key))}
+		w.traffic.withLock(func() { p.Deliveries = slices.Clone(w.traffic.deliveriesByProgram[c.ProcessKey()]) })
 		list = append(list, p)
 	}
 	return list

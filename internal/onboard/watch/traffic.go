@@ -34,7 +34,7 @@ type traffic struct {
 	messages []publish
 	// further holds what went to the destinations after the first.
 	further furtherTraffic
-	// deliveriesByProgram holds the messages that each consumer has received.
+	// deliveriesByProgram holds the messages that each process has received.
 	deliveriesByProgram map[string][]infer.Delivery
 	// uses holds the tables that each role has polled.
 	uses map[tableUse]bool
@@ -78,12 +78,12 @@ func (t *traffic) observe(o wire.Observation) {
 	} else if saysTableIsMissing(errorText) {
 		t.missingTableErrorByOwner[o.Link.Role] = errorText
 	}
-	isDelivery := role == faults.Consumer && (l.Kind() == label.KindDeliver || l.Kind() == label.KindGet)
+	isDelivery := l.Kind() == label.KindDeliver || l.Kind() == label.KindGet
 	switch m := o.Event.Message; {
 	case slices.Contains([]string{wire.Held, wire.Answered, wire.Released, wire.Dropped}, o.Kind): // a message counts when it is forwarded
 	case m != nil && recorder.IsPublish(o) && len(t.messages) < t.messageLimit:
 		t.messages = append(t.messages, publish{t.format.Decode(recorder.MessageOf(m)), role, o.ConnID, o.Kind == wire.Request, t.elapsed()})
-	case m != nil && isDelivery && len(t.deliveriesByProgram[o.Link.Role]) < t.messageLimit:
+	case m != nil && isDelivery && t.takesDelivery(o):
 		t.deliveriesByProgram[o.Link.Role] = append(t.deliveriesByProgram[o.Link.Role], infer.Delivery{Message: t.format.Decode(recorder.MessageOf(m)), At: t.elapsed()})
 	case o.Link.Server == faults.Postgres && o.Kind == wire.Reply:
 		t.hasAppLoggedIn = t.hasAppLoggedIn || role == faults.App && o.Event.Error == ""
@@ -97,6 +97,12 @@ func (t *traffic) observe(o wire.Observation) {
 			}
 		}
 	}
+}
+
+// takesDelivery counts a message that was held back only when it arrives.
+func (t *traffic) takesDelivery(o wire.Observation) bool {
+	hasArrived := o.Kind == wire.Push || o.Kind == wire.Reply
+	return hasArrived && len(t.deliveriesByProgram[o.Link.Role]) < t.messageLimit
 }
 
 func (t *traffic) mayPoll(role faults.Role) bool {

@@ -221,7 +221,7 @@ func (d Debezium) IsSet() bool { return d.Connector != "" || len(d.Worker) > 0 }
 type Consumer struct {
 	Process `yaml:",inline"`
 	// In is "app" or "relay" if the consumer runs in that role's process, and has none of its own.
-	In string `yaml:"-"`
+	In string `yaml:"in,omitempty"`
 	// Effects lists what the consumer commits for each event, such as "insert invoices". It takes the place of Names, Applied
 	// and Events. See docs/guides/footprints.md.
 	Effects []string `yaml:"effects,omitempty"`

@@ -121,14 +121,14 @@ func siteBefore(e *history.Exchange) anchorSite {
 // siteOnAnyReplica returns the site for a moment of an exchange. If the role has several replicas, the site
 // matches the first replica that reaches the exchange.
 func (l *anchorLocator) siteOnAnyReplica(e *history.Exchange, m faults.Moment) anchorSite {
-	return anchorSite{faultPoint: e.Point(m, l.run.hasReplicas[e.Program()]), link: e.Link}
+	return anchorSite{faultPoint: e.Point(m, l.run.hasReplicas[e.Process()]), link: e.Link}
 }
 
 // isPublish reports whether the exchange is a publish that may belong to an order. A publish before the first order
 // does not, such as one from a snapshot of old rows.
 func (l *anchorLocator) isPublish(e *history.Exchange) bool {
 	calls := l.run.traffic.View.Calls
-	return e.Link.Is(l.run.publisherRole) && e.PublishesOrWritesEffect() && (len(calls) == 0 || e.ReceivedIndex > l.run.traffic.View.IndexOf(calls[0]))
+	return e.IsOf(l.run.publisherRole) && e.PublishesOrWritesEffect() && (len(calls) == 0 || e.ReceivedIndex > l.run.traffic.View.IndexOf(calls[0]))
 }
 
 // publishes returns the publishes that may belong to an order, in the order in which they were sent.
@@ -165,9 +165,9 @@ func (l *anchorLocator) claimCommitSites() []anchorSite {
 		case commits && isClaim[e] && i < firstPublish:
 			seen[kind], ofClaim = true, append(ofClaim, l.siteOnAnyReplica(e, faults.Unanswered))
 		case !commits || seen[kind] || e.Link.Server != faults.Postgres:
-		case e.Link.Is(l.run.publisherRole) && i < firstPublish && e.DoneIndex >= starts[l.run.publisherRole]:
+		case e.IsOf(l.run.publisherRole) && i < firstPublish && e.DoneIndex >= starts[l.run.publisherRole]:
 			seen[kind], ofPublisher = true, append(ofPublisher, l.siteOnAnyReplica(e, faults.Unanswered))
-		case e.Link.Is(faults.Consumer) && consumes && e.SentIndex > delivery:
+		case e.IsOf(faults.Consumer) && consumes && e.SentIndex > delivery:
 			seen[kind], ofConsumer = true, append(ofConsumer, l.siteOnAnyReplica(e, faults.Unanswered))
 		}
 	}
@@ -184,7 +184,7 @@ func (l *anchorLocator) unmarkedEffectSites() (sites []anchorSite) {
 		return nil
 	}
 	for _, e := range slices.Backward(l.run.exchanges) {
-		if e.CommitsUnmarkedEffect && e.Link.Is(l.run.publisherRole) && l.run.stepOf(e) == 0 {
+		if e.CommitsUnmarkedEffect && e.IsOf(l.run.publisherRole) && l.run.stepOf(e) == 0 {
 			sites = append(sites, l.siteOnAnyReplica(e, faults.After))
 		}
 	}
@@ -212,7 +212,7 @@ func (l *anchorLocator) eventInProgressSites() (sites []anchorSite) {
 		case l.isPublish(e) && !published:
 			published = true
 			sites = append(sites, l.siteOnAnyReplica(e, e.Moments()[0]), l.siteOnAnyReplica(e, e.ProcessedMoment()))
-		case !e.Link.Is(faults.Consumer):
+		case !e.IsOf(faults.Consumer):
 		case l.carriesEvent(e):
 			delivered = true
 		case !delivered || len(writes) >= maxCalls || slices.Contains(writes, e.Label):
@@ -240,9 +240,9 @@ func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
 		}
 		link := history.Series{Role: e.Role(), Server: e.Link.Server}
 		limit := l.maxFaultPointsPerLink(e.Role())
-		if worksOnOrder && (ofLink[link] < limit || limit == maxCalls && isOnPath[e]) && ofSeries[e.Series()] < maxOfSeries {
+		if worksOnOrder && (ofLink[link] < limit || limit == maxCalls && isOnPath[e]) && ofSeries[e.SeriesOfHop()] < maxOfSeries {
 			ofLink[link]++
-			ofSeries[e.Series()]++
+			ofSeries[e.SeriesOfHop()]++
 			sites = append(sites, l.siteOnAnyReplica(e, e.ProcessedMoment()))
 		}
 	}
@@ -275,7 +275,7 @@ func (l *anchorLocator) workStartIndexByRole(exchanges history.Exchanges) map[fa
 	for _, e := range exchanges {
 		switch _, started := starts[e.Role()]; {
 		case started:
-		case l.carriesEvent(e) && e.Link.Is(faults.Consumer):
+		case l.carriesEvent(e) && e.IsOf(faults.Consumer):
 			starts[faults.Consumer] = e.DoneIndex
 		case l.carriesEvent(e), l.isPublish(e):
 			starts[faults.Relay] = relayCalls[len(relayCalls)-2]

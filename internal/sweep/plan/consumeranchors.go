@@ -13,7 +13,7 @@ import (
 
 func (l *anchorLocator) firstRouteSites() []anchorSite {
 	if e := l.run.exchanges.First(func(e *history.Exchange) bool {
-		return e.Link.Is(faults.Consumer) && (e.Kind == label.KindQueueBind || e.Kind == label.KindStreamCreate)
+		return e.IsOf(faults.Consumer) && (e.Kind == label.KindQueueBind || e.Kind == label.KindStreamCreate)
 	}); e != nil {
 		return []anchorSite{siteBefore(e)}
 	}
@@ -50,7 +50,7 @@ func (l *anchorLocator) firstEffectSites() (sites []anchorSite) {
 	delivered, firstConn, mayBeEffect := false, 0, l.mayBeEffect()
 	for _, e := range l.run.exchanges {
 		switch {
-		case !e.Link.Is(faults.Consumer):
+		case !e.IsOf(faults.Consumer):
 		case e.Kind == label.KindDeliver:
 			delivered = true
 		case !delivered || e.Link.Server != faults.Postgres || !e.HasVisibleEffect() || e.InTx:
@@ -74,7 +74,7 @@ func (l *anchorLocator) firstCallSites() (sites []anchorSite) {
 }
 
 func (l *anchorLocator) twoAcksSites() []anchorSite {
-	e := l.run.exchanges.First(func(e *history.Exchange) bool { return e.Link.Is(faults.Consumer) && e.Label == label.Ack })
+	e := l.run.exchanges.First(func(e *history.Exchange) bool { return e.IsOf(faults.Consumer) && e.Label == label.Ack })
 	if e == nil || l.run.traffic.View.Trial.CallsConsumer() {
 		return nil
 	}

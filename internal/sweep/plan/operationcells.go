@@ -56,7 +56,7 @@ func (r *parsedRun) appExchangesOf(token string, step int) (list history.Exchang
 	for _, e := range r.exchanges {
 		isDuringCall := e.First.Seq <= lastSeq
 		isOwn := isOwnConn[e.Conn] && isDuringCall && e.IsWork() || e.IsPublish() && e.HasOrder(token) && (isDuringCall || r.publisherRole != faults.App)
-		if isOwn && e.Link.Is(faults.App) && r.stepOf(e) == step && !isSessionSetup(e) {
+		if isOwn && e.IsOf(faults.App) && r.stepOf(e) == step && !isSessionSetup(e) {
 			list = append(list, e)
 		}
 	}

@@ -88,7 +88,7 @@ func quickCatalogueCells(all []Cell) (cells []Cell) {
 // pointOnAnyReplica returns the point for a moment of an exchange. Timing decides which instance of a role gets an
 // order, so the point matches whichever does.
 func (d *cellBuilder) pointOnAnyReplica(e *history.Exchange, m faults.Moment) *faults.Point {
-	return e.Point(m, d.run.hasReplicas[e.Program()])
+	return e.Point(m, d.run.hasReplicas[e.Process()])
 }
 
 // addQuickCut adds a cut at a moment of an exchange, if the options select cuts.
@@ -154,7 +154,7 @@ func (d *cellBuilder) addQuickCellsOfEachOrder() {
 	lasting := slices.DeleteFunc(slices.Clone(exchanges), func(e *history.Exchange) bool { return !makesLastingChange(e) })
 	others := slices.DeleteFunc(exchanges, makesLastingChange)
 	// The first order already has the kill at an order's first publish.
-	firstPublish := slices.IndexFunc(lasting, func(e *history.Exchange) bool { return e.Link.Is(d.run.publisherRole) && e.Kind == label.KindPublish })
+	firstPublish := slices.IndexFunc(lasting, func(e *history.Exchange) bool { return e.IsOf(d.run.publisherRole) && e.Kind == label.KindPublish })
 	kills, cuts := map[faults.Role]int{}, map[faults.Role]int{}
 	addCut := func(e *history.Exchange, m faults.Moment) {
 		if cuts[e.Program()]++; isOnPath[e] || cuts[e.Program()] <= maxQuickCuts {

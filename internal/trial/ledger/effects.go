@@ -70,9 +70,9 @@ func (r *Reader) readDeliveries() {
 }
 
 func (r *Reader) readTraffic(e history.Event) {
-	l, program, kind := &r.deliveries, history.ProgramOf(e.Wire.Link), label.KindOf(e.Wire.Label)
-	if isMessage := e.Wire.EventID != "" || history.IsLinkOfCalls(e.Wire.Link); e.Wire.Write || e.Wire.Ended != "" || isMessage {
-		l.activityByProgram[program]++
+	l, program, kind := &r.deliveries, history.ProgramBehind(e.Wire), label.KindOf(e.Wire.Label)
+	if isMessage := e.Wire.EventID != "" || history.IsOfCalls(e.Wire); e.Wire.Write || e.Wire.Ended != "" || isMessage {
+		l.activityByProgram[history.ProgramOf(e.Wire.Link)]++
 	}
 	if kind == label.KindAck {
 		l.acksByProgram[program]++
@@ -155,6 +155,9 @@ func (r *Reader) effectOf(c *ConsumerFootprint, o footprint.Outcome) history.Eff
 	if r.isFinalReading() {
 		e.MissingCall, e.UnkeyedCall = firstCallAmong(o.Missing), firstCallAmong(o.Unkeyed)
 	}
+	if len(o.Unattributed) > 0 && r.isFinalReading() {
+		r.Recorder.AddProblem(fmt.Sprintf("the traffic does not show whether %s or the rest of its process has committed %q: write state or applied in place of effects", c.Program, o.Unattributed[0]))
+	}
 	switch {
 	case o.Times+len(o.Missing) == 0: // the rules would call the effect lost
 		e.Count = 1
@@ -186,8 +189,10 @@ func (r *Reader) isFinalReading() bool { return r.finalEvents != nil }
 
 func (r *Reader) outcomesOf(ctx context.Context, c *ConsumerFootprint) ([]footprint.Outcome, error) {
 	r.readDeliveries()
-	isRead, err := r.readCommitsIfDue(ctx, c, len(r.deliveries.byProgram[c.Program]), r.deliveries.activityByProgram[c.Program])
-	if isRead {
+	isRead, err := r.readCommitsIfDue(ctx, c, len(r.deliveries.byProgram[c.Program]), r.deliveries.activityByProgram[r.Recorder.Guests.ProcessOf(c.Program)])
+	if isRead && r.Recorder.Guests.ProcessOf(c.Program) != c.Program {
+		c.outcomes = footprint.CountOfGuest(r.recordOf(c), c.Footprint)
+	} else if isRead {
 		c.outcomes = footprint.Count(r.recordOf(c), c.Footprint)
 	}
 	return c.outcomes, err
@@ -269,6 +274,7 @@ func (r *Reader) findOwnCommits(c *ConsumerFootprint, decoded []database.Commit)
 	case r.isFinalReading(), slices.ContainsFunc(c.commits, c.mayBeUnmatchedEffect):
 		for i, tx := range r.Commits.MatchToExchanges(history.NewView(r.Recorder.History()), decoded) {
 			c.commits[i].IsOwn = tx.CommittedBy.Program() == c.Program
+			c.commits[i].IsOfHost = tx.CommittedBy.Process() == r.Recorder.Guests.ProcessOf(c.Program)
 		}
 	}
 }

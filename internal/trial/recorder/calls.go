@@ -19,7 +19,7 @@ type call struct {
 
 // ObserveCall takes what a proxy saw on a consumer's link to a further destination. A call counts from when it is forwarded, because
 // the destination accepts it even if its sender dies before the answer.
-func (r *Recorder) ObserveCall(o wire.Observation) {
+func (r *Recorder) ObserveCall(program faults.Role, o wire.Observation) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch m := o.Event.Message; {
@@ -31,7 +31,7 @@ func (r *Recorder) ObserveCall(o wire.Observation) {
 		if m != nil {
 			made.Message, made.IsIdempotent = MessageOf(m), m.IsIdempotent
 		}
-		r.calls = append(r.calls, call{made, faults.Role(o.Link.Role), o.ConnID, o.ExchangeID})
+		r.calls = append(r.calls, call{made, program, o.ConnID, o.ExchangeID})
 	}
 }
 

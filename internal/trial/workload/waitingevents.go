@@ -5,6 +5,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/harness/scenario"
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/internal/spec/manifest"
 	"github.com/outboxtest/outboxtest/internal/wire"
@@ -14,12 +15,12 @@ import (
 // This file keeps the events of a step waiting, for an operation that the app takes only until they have gone on.
 
 // HoldEvents keeps all events in the state until the hold is released.
-func HoldEvents(b *wire.Board, publisher faults.Role, state manifest.EventState) *wire.MessageHold {
+func HoldEvents(b *wire.Board, publisher faults.Role, guests history.Guests, state manifest.EventState) *wire.MessageHold {
 	if state == manifest.Unpublished {
-		return b.HoldPublishes(publisher)
+		return b.HoldPublishes(publisher, guests.In(string(publisher)).Calls...)
 	}
 	return b.HoldMessages(func(link faults.Link, kind label.Kind, _ *frame.Message) bool {
-		return link.Is(faults.Consumer) && (kind == label.KindDeliver || kind == label.KindGet)
+		return guests.Runs(link.String(), faults.Consumer) && (kind == label.KindDeliver || kind == label.KindGet)
 	})
 }
 
@@ -56,7 +57,7 @@ func (w *Workload) runFirstStep(ctx context.Context, pace scenario.Pace, steps [
 	if state := w.stateForNextStep(steps); state == "" {
 		defer w.waiting.release()
 	} else if w.waiting.hold == nil {
-		w.waiting = waitingEvents{HoldEvents(w.Board, w.PublisherRole, state), state, steps[0]}
+		w.waiting = waitingEvents{HoldEvents(w.Board, w.PublisherRole, w.Recorder.Guests, state), state, steps[0]}
 	}
 	return w.runStep(ctx, pace, steps[0])
 }

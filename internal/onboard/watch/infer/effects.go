@@ -16,6 +16,8 @@ import (
 type Program struct {
 	// Key is the program's key in the manifest.
 	Key string
+	// Host is the role in whose process the program runs, or "".
+	Host string
 	// Changes are those in the program's own database, if it has one. They are not in [Seen.Changes].
 	HasDatabase bool
 	Changes     []Change
@@ -68,6 +70,9 @@ func (s Seen) findEffects(k *Keys, rows OrderRows, n naming) {
 func (s Seen) effectsOf(p Program, k Keys, rows OrderRows, ids []string) (_ Effects, unchecked []string) {
 	record := s.recordOf(p.Key, k, rows)
 	learned := footprint.IgnoreLogs(footprint.Learn(record), cmp.Or(s.AfterDuplicate, &s).recordOf(p.Key, k, rows))
+	if p.Host != "" {
+		learned = footprint.WithoutUnattributed(learned, record)
+	}
 	getsAll := all(ids, func(id string) bool {
 		return slices.ContainsFunc(record.Deliveries, func(d footprint.Delivery) bool { return d.ID == id })
 	})
@@ -121,6 +126,9 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 	}
 	s.markOvertaken(r.Deliveries)
 	r.Calls, r.Commits = p.Calls, commitsOf(s.changesSeenBy(p), func(c Change) bool { return isBy(c, p) })
+	for i, ofHost := range commitsOf(s.changesSeenBy(p), func(c Change) bool { return c.Program == p.Host }) {
+		r.Commits[i].IsOfHost = ofHost.IsOwn
+	}
 	return r
 }
 

@@ -1,0 +1,45 @@
+package footprint
+
+import (
+	"slices"
+
+	"github.com/outboxtest/outboxtest/internal/spec/manifest"
+)
+
+// CountOfGuest is [Count] for a consumer that shares its process, so that [Commit.IsOwn] is only the best reading of the traffic.
+// It counts again as if the consumer had made each commit that it may have made. An effect for which that matters is doubtful,
+// unless the row holds a value that the footprint names.
+func CountOfGuest(r Record, f manifest.Footprint) []Outcome {
+	outcomes := Count(r, f)
+	r.Commits = slices.Clone(r.Commits)
+	for i, c := range r.Commits {
+		r.Commits[i].IsOwn = c.IsOwn || c.IsOfHost && !c.Inserts(r.OrderTable)
+	}
+	for i, wide := range Count(r, f) {
+		outcomes[i] = outcomes[i].asFarAsConfirmedBy(wide)
+	}
+	return outcomes
+}
+
+func (o Outcome) asFarAsConfirmedBy(wide Outcome) Outcome {
+	o.Unattributed = slices.Concat(
+		keep(o.Missing, func(e manifest.Effect) bool { return wide.TimesOf(e) > 0 && e.Value == "" }),
+		keep(wide.Repeated, func(e manifest.Effect) bool { return !slices.Contains(o.Repeated, e) }),
+		keep(o.Missing, func(e manifest.Effect) bool { return slices.Contains(wide.Doubtful, e) }),
+	)
+	if o.Missing = keep(o.Missing, func(e manifest.Effect) bool { return slices.Contains(wide.Missing, e) }); len(o.Missing)+len(o.Doubtful) == 0 {
+		o.Times = max(o.Times, 1)
+	}
+	if wide.Reverted == nil {
+		o.Reverted = nil
+	}
+	return o
+}
+
+// WithoutUnattributed leaves out the effects of a guest that its host seems to have too, so that a trial could not judge them.
+func WithoutUnattributed(f manifest.Footprint, r Record) manifest.Footprint {
+	outcomes := CountOfGuest(r, f)
+	return keepEffects(f, func(_ string, e manifest.Effect) bool {
+		return !slices.ContainsFunc(outcomes, func(o Outcome) bool { return slices.Contains(o.Unattributed, e) })
+	})
+}
