@@ -26,7 +26,8 @@ func RedeliveredAfterFault(h []Event, faultIndex int) (firstDeliveryAt time.Dura
 	deliveredBefore, afterFault := map[[2]string]bool{}, false
 	for _, e := range h {
 		afterFault = afterFault || e.Fault != nil && e.Fault.Index == faultIndex
-		if w := e.Wire; w != nil && w.EventID != "" && label.KindOf(w.Label) != label.KindPublish && RoleBehind(w) == faults.Consumer {
+		hasEvent := e.Wire != nil && e.Wire.EventID != ""
+		if w := e.Wire; hasEvent && label.KindOf(w.Label) != label.KindPublish && RoleBehind(w) == faults.Consumer {
 			delivery := [2]string{w.Consumer, w.EventID}
 			firstDeliveryAt, wasRedelivered = cmp.Or(firstDeliveryAt, e.At), wasRedelivered || afterFault && deliveredBefore[delivery]
 			deliveredBefore[delivery] = deliveredBefore[delivery] || !afterFault

@@ -167,7 +167,8 @@ func (d diagram) actions() []action {
 	}
 	hideConsumers := t.property != properties.AppliedOnce && (d.consumer.firstFault == nil || history.GuestsOf(t.view.Trial).In(d.consumer.firstFault.Fault.On).Program != "")
 	list = slices.DeleteFunc(list, func(a action) bool {
-		return a.Mark != Fault && (hideConsumers && a.isOfConsumer() || a.At > end || a.At < start && !a.isRelevant)
+		isHidden, isOutside := hideConsumers && a.isOfConsumer(), a.At > end || a.At < start && !a.isRelevant
+		return a.Mark != Fault && (isHidden || isOutside)
 	})
 	slices.SortStableFunc(list, func(a, b action) int { return cmp.Compare(a.At, b.At) })
 	return withoutBackground(list)

@@ -128,7 +128,10 @@ func (l *anchorLocator) siteOnAnyReplica(e *history.Exchange, m faults.Moment) a
 // does not, such as one from a snapshot of old rows.
 func (l *anchorLocator) isPublish(e *history.Exchange) bool {
 	calls := l.run.traffic.View.Calls
-	return e.IsOf(l.run.publisherRole) && e.PublishesOrWritesEffect() && (len(calls) == 0 || e.ReceivedIndex > l.run.traffic.View.IndexOf(calls[0]))
+	if !e.IsOf(l.run.publisherRole) || !e.PublishesOrWritesEffect() {
+		return false
+	}
+	return len(calls) == 0 || e.ReceivedIndex > l.run.traffic.View.IndexOf(calls[0])
 }
 
 // publishes returns the publishes that may belong to an order, in the order in which they were sent.
@@ -240,7 +243,8 @@ func (l *anchorLocator) eachCallSites() (sites []anchorSite) {
 		}
 		link := history.Series{Role: e.Role(), Server: e.Link.Server}
 		limit := l.maxFaultPointsPerLink(e.Role())
-		if worksOnOrder && (ofLink[link] < limit || limit == maxCalls && isOnPath[e]) && ofSeries[e.SeriesOfHop()] < maxOfSeries {
+		hasRoom := ofLink[link] < limit || limit == maxCalls && isOnPath[e]
+		if worksOnOrder && hasRoom && ofSeries[e.SeriesOfHop()] < maxOfSeries {
 			ofLink[link]++
 			ofSeries[e.SeriesOfHop()]++
 			sites = append(sites, l.siteOnAnyReplica(e, e.ProcessedMoment()))

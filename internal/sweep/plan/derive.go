@@ -123,7 +123,13 @@ func (d *cellBuilder) wantsFaultAfterProcessing(e *history.Exchange, kind faults
 // run and while the tables are empty.
 func isSetupCoveredByStepwiseRun(run string, e *history.Exchange) bool {
 	// The relays of the batch run are an exception, because they start after the orders were placed.
-	return e.Label.IsConnectionSetup() && (run == RunReplicas || run == RunBatch && !e.Link.Is(faults.Relay) || run == RunOverlap && e.IsOf(faults.Consumer))
+	switch {
+	case !e.Label.IsConnectionSetup():
+		return false
+	case run == RunBatch:
+		return !e.Link.Is(faults.Relay)
+	}
+	return run == RunReplicas || run == RunOverlap && e.IsOf(faults.Consumer)
 }
 
 // isCoveredByFirstInstance reports whether the exchange is the session setup or the first idle poll of a further

@@ -56,7 +56,8 @@ func (r *parsedRun) appExchangesOf(token string, step int) (list history.Exchang
 	for _, e := range r.exchanges {
 		isDuringCall := e.First.Seq <= lastSeq
 		isOwn := isOwnConn[e.Conn] && isDuringCall && e.IsWork() || e.IsPublish() && e.HasOrder(token) && (isDuringCall || r.publisherRole != faults.App)
-		if isOwn && e.IsOf(faults.App) && r.stepOf(e) == step && !isSessionSetup(e) {
+		isOfStep := e.IsOf(faults.App) && r.stepOf(e) == step
+		if isOwn && isOfStep && !isSessionSetup(e) {
 			list = append(list, e)
 		}
 	}

@@ -107,7 +107,8 @@ func (r *parsedRun) exchangesOfOneOrderAndPath() (list history.Exchanges, isOnPa
 	for _, step := range r.typicalPath() {
 		for _, e := range step.Exchanges {
 			known := list.First(func(x *history.Exchange) bool {
-				return x == e || !needsOwnCells(e) && x.SeriesOfHop() == e.SeriesOfHop() && labelOf(x) == labelOf(e)
+				standsForIt := !needsOwnCells(e) && x.SeriesOfHop() == e.SeriesOfHop() && labelOf(x) == labelOf(e)
+				return x == e || standsForIt
 			})
 			if known == nil {
 				known, list = e, append(list, e)

@@ -29,7 +29,8 @@ func newDeliveries(view *history.View, traffic *Traffic, health Health) Deliveri
 
 // MayBeDeliveryTo reports whether the exchange is a delivery that may have gone to the consumer.
 func (d Deliveries) MayBeDeliveryTo(x *history.Exchange, consumer string) bool {
-	return x.Push != nil && x.Role() == faults.Consumer && !x.IsOfOtherConsumer(d.view.Trial.ProgramWith(consumer)) &&
+	isDelivery := x.Push != nil && x.Role() == faults.Consumer
+	return isDelivery && !x.IsOfOtherConsumer(d.view.Trial.ProgramWith(consumer)) &&
 		d.mayBeBrokerNameOfConsumer(x.Push.Wire.Consumer, consumer)
 }
 

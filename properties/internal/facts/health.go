@@ -141,7 +141,8 @@ func (h Health) CrashLoop(role faults.Role) (loop history.CrashLoop, proven bool
 	drain, deadline := h.view.Drain, h.view.Trial.Promise.Time
 	trial := h.view.Trial
 	isPlain := len(h.view.FiredFaults)+len(trial.Poison) == 0 && !trial.IsPooled(role.Base()) && trial.Sequences == 0
-	if drain == nil || !history.GuestsOf(h.view.Trial).Runs(drain.Drain.Looping, role) || h.describeUnhealedFault() != "" || isPlain {
+	isLooping := drain != nil && history.GuestsOf(trial).Runs(drain.Drain.Looping, role)
+	if !isLooping || h.describeUnhealedFault() != "" || isPlain {
 		return loop, false
 	}
 	loop = h.lastCrashLoop

@@ -93,7 +93,8 @@ func (t *Traffic) HasMessageBetween(role faults.Role, server faults.Server) bool
 func (t *Traffic) WhyUnreadable(role faults.Role, server faults.Server) string {
 	var reasons []string
 	for _, link := range slices.Sorted(maps.Keys(t.whyUnreadableByLink)) {
-		if role != "" && !t.guests.Runs(link, role) || server != "" && history.ServerOf(link) != server {
+		isOfOtherRole := role != "" && !t.guests.Runs(link, role)
+		if isOfOtherRole || server != "" && history.ServerOf(link) != server {
 			continue
 		}
 		reason := link + " could not be read"

@@ -94,7 +94,8 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	messages := split(s.Messages, k.Each.Value)
 	n, isEvent := s.findOutboxEvents(rows, outbox, messages, k.Each.Value)
 	// Without a sign, a message counts as the event only once the relay has finished with the row.
-	isRowWaiting := len(outbox) > 0 && isOutbox(outbox[0].Definition) && outbox[0].Definition != rows.Table && k.Pending.Value == ""
+	hasOutboxTable := len(outbox) > 0 && isOutbox(outbox[0].Definition) && outbox[0].Definition != rows.Table
+	isRowWaiting := hasOutboxTable && k.Pending.Value == ""
 	if len(n.events) == 0 || isEvent == nil && isRowWaiting {
 		k.Order.Why = fmt.Sprintf("No field of the %d messages held the order's token, or a value of its row in %s.", len(messages), rows.Table.Name)
 		if len(messages) == 0 {
