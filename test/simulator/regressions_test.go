@@ -46,6 +46,10 @@ func TestSimulatedOutboxesThatOnceGotAWrongVerdict(t *testing.T) {
 			d.pollEvery(5 * time.Minute)
 			d.Broker, d.Attempts, d.RetryPause = brokers.Redis, 2, time.Second
 		}},
+		{"an effect that follows a late acknowledgement", AcksBeforeEffect, true, func(d *draw) {
+			d.pollEvery(5 * time.Second)
+			d.Broker, d.Redelivery, d.Machine.StartTime = brokers.Redis, 5*time.Minute, 5*time.Second
+		}},
 		{"a worker without a job", JobAfterCommit, false, func(d *draw) { d.HasOneOrder = true }},
 		{"copies with new ids", ResendsWithNewIDs, false, func(*draw) {}},
 		{"one row every ten minutes", LoopEndsOnError, false, func(d *draw) { d.pollEvery(10 * time.Minute); d.Batch = 1 }},

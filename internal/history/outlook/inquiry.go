@@ -193,6 +193,9 @@ func (p probeRules) afterTimeProbe() history.Probe {
 	if p.role == faults.Consumer && p.movesTimeEarly(p.role) { // it may pause before it returns a message, and giving up costs a trial
 		p.awaitHeldMessage(p.beganAt, p.Limits.deadlines(deadlinesUntilProbe))
 	}
+	if p.role == faults.Consumer && p.ledgers.isBacklogEmpty() { // it may have just acknowledged a late message, and be applying it
+		p.addFor(Deadlines, p.role, p.ledgers.consumersChangedAt+p.budget(p.role, 1))
+	}
 	return history.Probe{Kind: history.ProbeOrder, Role: p.role}
 }
 
