@@ -17,6 +17,9 @@ const (
 	ConsumerHop HopKind = "consumer" // takes a delivery
 )
 
+// TakesRow reports whether the input of such a hop is a row of an outbox.
+func (k HopKind) TakesRow() bool { return k == RelayHop || k == HandlerHop }
+
 // Hop is one piece of work that a process does for a request. It takes an input, owes outputs, and then settles its input. One
 // hop's output is the next one's input. A request and its answer pass no proxy, so an [AppHop] has only outputs.
 type Hop struct {
@@ -29,11 +32,16 @@ type Hop struct {
 	Settlement []Step
 }
 
-// TakesRow reports whether the hop's input is a row of an outbox.
-func (h Hop) TakesRow() bool { return h.Kind == RelayHop || h.Kind == HandlerHop }
-
 // Steps returns the input, the outputs and the settlement.
 func (h Hop) Steps() []Step { return slices.Concat(h.Input, h.Outputs, h.Settlement) }
+
+// SettlesFirst reports whether the hop has settled its input before it sent any output.
+func (h Hop) SettlesFirst() bool {
+	if len(h.Settlement) == 0 {
+		return false
+	}
+	return len(h.Outputs) == 0 || h.Settlement[0].Last().First.Seq < h.Outputs[0].Exchanges[0].First.Seq
+}
 
 // Has reports whether the step belongs to the hop.
 func (h Hop) Has(s Step) bool {
@@ -97,10 +105,10 @@ func (h Hop) continuesWith(s Step, later []Step) bool {
 	case s.Kind == Delivery:
 		return h.Kind == ConsumerHop
 	case s.Kind == Claim:
-		return h.TakesRow() && len(h.Outputs) == 0
+		return h.Kind.TakesRow() && len(h.Outputs) == 0
 	case s.Kind == Mark:
-		return h.TakesRow()
-	case h.TakesRow():
+		return h.Kind.TakesRow()
+	case h.Kind.TakesRow():
 		return len(h.Settlement) == 0
 	case s.Kind == Publish, s.Kind == Effect && h.Kind == AppHop:
 		return !isMarkNext(h.Process, later) // a mark shows that the output was made from a row

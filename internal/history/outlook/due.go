@@ -46,7 +46,7 @@ func (d dueTime) explain(role faults.Role) string {
 func (p probeRules) dueTimesInRows(first probe) (list []dueTime) {
 	// A relay that sleeps until a row is due, or whose rows could not be changed, needs the real time.
 	isUnnoticed := first.Refused != "" || p.relays.polls.lastLookAt <= first.at && !p.HasSilentConn(p.role)
-	mayBePending := p.role != faults.Consumer && p.mayBeOwing() && p.decidesVerdict()
+	mayBePending := p.kind.TakesRow() && p.mayBeOwing() && p.decidesVerdict()
 	if mayBePending && isUnnoticed && first.Due > 0 {
 		list = append(list, dueTime{what: "a time in a row", in: first.Due})
 	}
@@ -101,10 +101,5 @@ func (p probeRules) dueTimesInServices(first probe) (list []dueTime) {
 
 // mayBeOwing reports whether the role may still have work by its own account. It may settle that account first, and deliver afterwards.
 func (p probeRules) mayBeOwing() bool {
-	l := &p.ledgers
-	isSettled, settledAt := l.isNothingPending(), l.pendingChangedAt
-	if p.role == faults.Consumer {
-		isSettled, settledAt = l.isBacklogEmpty(), l.consumersChangedAt
-	}
-	return !isSettled || !p.Limits.Recheck && p.now < settledAt+p.Limits.TenDeadlines()
+	return !p.isSettled || !p.Limits.Recheck && p.now < p.inputsChangedAt+p.Limits.TenDeadlines()
 }

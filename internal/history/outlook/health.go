@@ -27,7 +27,7 @@ type health struct {
 	lastFired                string // the fault in one line
 	wasHitByFault            map[faults.Role]bool
 	longestOutage            time.Duration
-	hadConsumerLongOutage    bool
+	longestConsumerOutage    time.Duration
 	longestFault             time.Duration // how long the faults so far may last by themselves
 	longestRealFault         time.Duration // the same without the long outage, which only a clock that skips gets
 	slowestStartByRole       map[faults.Role]time.Duration
@@ -177,7 +177,9 @@ func (h *health) observeFault(at time.Duration, fault *history.Fault) {
 		failsRequests := traits.ActsOn == faults.ALink && traits.For != faults.Forbidden || h.callerOfConsumer != "" && history.RoleOf(fault.On) == faults.Consumer
 		if firedAt, active := h.firedAtByActiveFault[fault.Index]; active && (failsRequests || traits.Kind == faults.Hang && at-firedAt > quietTime) {
 			h.longestOutage = max(h.longestOutage, at-firedAt)
-			h.hadConsumerLongOutage = h.hadConsumerLongOutage || h.guests.Runs(fault.On, faults.Consumer) && at-firedAt >= faults.MinShortOutage
+			if h.guests.Runs(fault.On, faults.Consumer) {
+				h.longestConsumerOutage = max(h.longestConsumerOutage, at-firedAt)
+			}
 		}
 		delete(h.firedAtByActiveFault, fault.Index)
 	}

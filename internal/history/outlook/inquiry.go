@@ -12,7 +12,7 @@ import (
 // inquiry is a series of probes on one role. It begins with moving the time, which can only clear the role. An extra
 // order and a restart follow. These two are called experiments here, because they change what the role does.
 type inquiry struct {
-	role   faults.Role
+	probed faults.Role
 	probes []probe
 	// items are the events or effects that were missing at one of the probes.
 	items map[Item]bool
@@ -36,7 +36,7 @@ type inquiry struct {
 
 // probeRules has the rules that say how long a role gets after a probe, and which probe comes next.
 type probeRules struct {
-	waitRules
+	hopRules
 	*inquiry
 }
 
@@ -67,7 +67,7 @@ func (f *Fold) firstExperiment() *inquiry {
 // openInquiry returns the role's inquiry if one of its items is still missing, or nil.
 func (f *Fold) openInquiry(role faults.Role) *inquiry {
 	for _, q := range slices.Backward(f.inquiries) {
-		if q.role != role {
+		if q.probed != role {
 			continue
 		}
 		for item := range q.items {
@@ -84,7 +84,7 @@ func (f *Fold) observeProbe(e *history.Event) {
 	role := e.Probe.Role
 	q := f.openInquiry(role)
 	if q == nil {
-		q = &inquiry{role: role, items: map[Item]bool{}, destinationByItem: map[Item]string{}, beganAt: f.calmSince(e.At), lastFault: f.health.lastFired}
+		q = &inquiry{probed: role, items: map[Item]bool{}, destinationByItem: map[Item]string{}, beganAt: f.calmSince(e.At), lastFault: f.health.lastFired}
 		q.uncountedBefore = f.clock.uncounted
 		isPoller := role == f.publisher && f.schedule == nil && !f.relays.isStreaming()
 		q.lackedPolls = isPoller && f.Limits.Rules > 0 && f.relays.polls.countSince(max(q.beganAt, f.ledgers.events.changedAt)) < f.Limits.Deadline.Polls
@@ -96,10 +96,7 @@ func (f *Fold) observeProbe(e *history.Event) {
 		}
 	}
 	if e.Probe.Kind == history.ProbeOrder {
-		q.wasSilent, q.wasNothingOwing = f.health.timeToNoticeSilence(role) > 0, f.ledgers.isNothingPending()
-		if role == faults.Consumer {
-			q.wasNothingOwing = f.ledgers.isBacklogEmpty()
-		}
+		q.wasSilent, q.wasNothingOwing = f.health.timeToNoticeSilence(role) > 0, f.hopOf(role).isSettled
 		q.mayRememberTime = slices.ContainsFunc(f.health.running(role), func(p *process) bool { return p.hasOutlivedElapse })
 		q.wait, q.timeInMemory = f.measureWait(q.beganAt, e.At), e.At-q.beganAt+f.clock.uncounted-q.uncountedBefore
 	}
@@ -110,20 +107,21 @@ func (f *Fold) observeProbe(e *history.Event) {
 	q.probes = append(q.probes, p)
 }
 
-// inquire decides the next step for what the role owes. It changes neither argument if the role owes nothing, or if
+// inquire decides the next step for what the hop owes. It changes neither argument if the hop owes nothing, or if
 // the probes have shown what became of it.
-func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
-	if len(f.ledgers.debtsOf(role).missing) == 0 {
+func (f *Fold) inquire(o *Outlook, r *reasons, h hop) {
+	if len(h.owed.missing) == 0 {
 		return
 	}
+	w, role := waitRules{f, r}.forHop(h), h.role
 	// A worker may connect only when it gets a job. If it has done so without faults, the extra order has to show whether it works.
-	whyAway := f.whyNeverAtWork(role, r.now)
+	whyAway := w.whyNeverAtWork()
 	if whyAway != "" && f.baseline == nil {
 		o.Step, o.Why = GiveUp, whyAway
 		return
 	}
 	q := f.openInquiry(role)
-	next, whyMayStillCome := waitRules{f, r}.awaitNextProbe(role, q)
+	next, whyMayStillCome := w.awaitNextProbe(q)
 	if next.Kind == history.ProbeRestart {
 		whyMayStillCome = whyAway
 	}
@@ -133,28 +131,28 @@ func (f *Fold) inquire(o *Outlook, r *reasons, role faults.Role) {
 	case !r.isEmpty() || next.Kind == "":
 	case next.Kind == history.ProbeOrder && f.movesTimeEarly(role):
 		o.Step, o.Why = GiveUp, "the harness moved the database's time before the delivery deadline had passed ten times"
-	case (next.Kind == history.ProbeOrder || f.Limits.Stated) && role == faults.Consumer && f.consumers.shortenedAckTimeout > 0:
+	case (next.Kind == history.ProbeOrder || f.Limits.Stated) && h.wasInputForced:
 		o.Step, o.Why = GiveUp, "the harness forced a redelivery before the consumer's acknowledgement timeout"
 	default:
-		next.Decided, next.WithConsumer = o.Decided, role == f.publisher && f.suspectsReceiver(q)
+		next.Decided, next.WithConsumer = o.Decided, h.kind.TakesRow() && f.suspectsReceiver(q)
 		next.SparesLocks = next.Kind == history.ProbeTime && f.mayDeposeLivingLeader(role)
-		o.Step, o.Probe, o.Customer = Probe, next, f.ledgers.customerOf(f.ledgers.debtsOf(role).sortedMissing()[0])
+		o.Step, o.Probe, o.Customer = Probe, next, f.ledgers.customerOf(h.owed.sortedMissing()[0])
 	}
 }
 
 // awaitNextProbe adds the reasons to put off the next probe, which it returns. The inquiry is nil before the first one. The text is a
 // reason why no experiment would prove anything.
-func (w waitRules) awaitNextProbe(role faults.Role, q *inquiry) (next history.Probe, whyMayStillCome string) {
+func (w hopRules) awaitNextProbe(q *inquiry) (next history.Probe, whyMayStillCome string) {
 	w.awaitRuns()
-	w.awaitRealTimers(role)
+	w.awaitRealTimers()
 	if q == nil {
-		if w.movesTimeEarly(role) {
-			w.awaitMissing(role, 1)
+		if w.movesTimeEarly(w.role) {
+			w.awaitMissing(1)
 		} else {
-			w.awaitMissing(role, deadlinesUntilProbe)
-			w.awaitRealTime(role)
+			w.awaitMissing(deadlinesUntilProbe)
+			w.awaitRealTime()
 		}
-		return history.Probe{Kind: history.ProbeTime, Role: role, Moved: firstTimeStep}, ""
+		return history.Probe{Kind: history.ProbeTime, Role: w.role, Moved: firstTimeStep}, ""
 	}
 	p := probeRules{w, q}
 	if q.find(history.ProbeOrder) == nil {
@@ -162,7 +160,7 @@ func (w waitRules) awaitNextProbe(role faults.Role, q *inquiry) (next history.Pr
 	} else {
 		next = p.afterExperiment()
 	}
-	w.addFor(Deadlines, role, w.backlogEnd(role))
+	w.addFor(Deadlines, w.role, w.backlogEnd(w.role))
 	// The rows must not grow much older while a time that no probe moves keeps the role from them: they might expire.
 	if len(q.lastRound()) > 0 && (next.Kind != history.ProbeTime || p.moved() >= LongestLease) {
 		whyMayStillCome = cmp.Or(p.awaitDueTimes(), p.whyLockMayEnd())
@@ -172,29 +170,30 @@ func (w waitRules) awaitNextProbe(role faults.Role, q *inquiry) (next history.Pr
 
 // awaitRealTimers waits for what no probe can bring forward. The clock cannot move for the publisher either while a consumer's message
 // waits for a timer of the broker.
-func (w waitRules) awaitRealTimers(role faults.Role) {
-	w.add(DueTime, "the expiry of a key in the broker", w.brokerKeysEnd(role))
-	if role != faults.Consumer && w.Limits.awaitsUnstatedTimers() && w.Pace().mayRealTimerEnd() {
-		w.awaitHeldMessage(max(w.health.healthySince(w.now, false), w.ledgers.effects.changedAt), w.timeForStuckConsumer())
+func (w hopRules) awaitRealTimers() {
+	w.add(DueTime, "the expiry of a key in the broker", w.brokerKeysEnd(w.role))
+	if w.kind.TakesRow() && w.Limits.awaitsUnstatedTimers() && w.Pace().mayRealTimerEnd() {
+		next := w.forHop(w.consumerHop())
+		next.awaitHeldMessage(max(w.health.healthySince(w.now, false), next.owed.changedAt), w.timeForStuckConsumer())
 	}
 }
 
 // afterTimeProbe waits until the role could have noticed that the time has moved, and returns the next probe.
 func (p probeRules) afterTimeProbe() history.Probe {
 	// A role that crashes or makes progress after a probe gets its time again.
-	if max(p.health.healthySince(p.now, false), p.ledgers.debtsOf(p.role).changedAt) > p.lastProbe().at {
+	if max(p.health.healthySince(p.now, false), p.owed.changedAt) > p.lastProbe().at {
 		if p.awaitHealth(p.role); !p.movesTimeEarly(p.role) {
-			p.awaitMissing(p.role, deadlinesUntilProbe)
+			p.awaitMissing(deadlinesUntilProbe)
 		}
 	}
 	if step := p.nextTimeStep(); step > 0 {
 		return history.Probe{Kind: history.ProbeTime, Role: p.role, Moved: step}
 	}
-	if p.role == faults.Consumer && p.movesTimeEarly(p.role) { // it may pause before it returns a message, and giving up costs a trial
+	if p.movesTimeEarly(p.role) { // a consumer may pause before it returns a message, and giving up costs a trial
 		p.awaitHeldMessage(p.beganAt, p.Limits.deadlines(deadlinesUntilProbe))
 	}
-	if p.role == faults.Consumer && p.ledgers.isBacklogEmpty() { // it may have just acknowledged a late message, and be applying it
-		p.addFor(Deadlines, p.role, p.ledgers.consumersChangedAt+p.budget(p.role, 1))
+	if at := p.lastAcknowledgedAt(); at > 0 {
+		p.addFor(Deadlines, p.role, at+p.budget(1))
 	}
 	return history.Probe{Kind: history.ProbeOrder, Role: p.role}
 }
@@ -238,9 +237,8 @@ func (p probeRules) awaitReaction() {
 		n = deadlinesUntilProbe
 	}
 	p.awaitOpenTransactions(false)
-	if p.awaitWork(p.role, n); p.role == faults.Consumer {
-		p.awaitHeldMessage(p.budgetStart(p.role, 0), max(quietTime, p.Limits.shorten(connectTime)))
-	}
+	p.awaitWork(n)
+	p.awaitHeldMessage(p.budgetStart(0), max(quietTime, p.Limits.shorten(connectTime)))
 }
 
 func (q *inquiry) lastProbe() *probe { return &q.probes[len(q.probes)-1] }
@@ -249,7 +247,7 @@ func (q *inquiry) lastProbe() *probe { return &q.probes[len(q.probes)-1] }
 // consumers that owe one.
 func (l *ledgers) overtakenAt(q *inquiry) (at time.Duration, overtaken bool) {
 	for item := range q.items {
-		if !l.debtsOf(q.role).missing[item] || item.IsState() { // a state does not show which event has changed it
+		if !l.debtsOf(q.probed).missing[item] || item.IsState() { // a state does not show which event has changed it
 			continue
 		}
 		itemAt, ok := l.newerArrivedAt(q, item)
@@ -264,7 +262,7 @@ func (l *ledgers) overtakenAt(q *inquiry) (at time.Duration, overtaken bool) {
 // newerArrivedAt returns when the extra order's event, or its effect for the item's consumer, arrived.
 func (l *ledgers) newerArrivedAt(q *inquiry, item Item) (at time.Duration, arrived bool) {
 	extra := q.find(history.ProbeOrder).Order
-	if q.role != faults.Consumer {
+	if q.probed != faults.Consumer {
 		at, arrived = l.events.arrivedAt[Item{Order: extra}]
 		return at, arrived
 	}

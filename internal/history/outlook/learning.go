@@ -73,7 +73,7 @@ func (l *Learning) NextSkip() time.Duration {
 // ReasonsToLearn returns why the consumers may still do something after the last look.
 func (f *Fold) ReasonsToLearn(l *Learning) []Reason {
 	w := waitRules{f, &reasons{now: l.now}}
-	budget := w.budget(faults.Consumer, deadlinesUntilProbe)
+	budget := w.forHop(f.consumerHop()).budget(deadlinesUntilProbe)
 	if l.last.Unsettled > 0 { // no process has died, so no lease has to end
 		w.add(HeldMessage, w.noun.String(), l.progressAt+callTime)
 	}

@@ -176,12 +176,9 @@ func (l Limits) shorten(d time.Duration) time.Duration {
 // instance may keep exiting until the lease of its previous process has ended, so the loop gets as much time as a
 // running instance would. It must also have many exits, so that a slow machine fails no target.
 func (f *Fold) IsEndless(loop history.CrashLoop, role faults.Role) bool {
-	exits, least := MaxExits, connectTime
+	exits, least := MaxExits, f.hopOf(role).leastCrashLoop
 	if f.Limits.Recheck {
 		exits /= recheckDivisor
-	}
-	if role == faults.Consumer {
-		least = stuckConsumerTime
 	}
 	limit := max(least, f.Limits.TenDeadlines(), outageBackoffFactor*f.health.longestOutage, f.health.timeToNoticeSilence(role), f.brokerKeyTime(role), f.Limits.RealTime.For)
 	return loop.ExitCount > exits && loop.Duration >= f.Limits.shorten(limit)

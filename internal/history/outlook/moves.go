@@ -47,7 +47,7 @@ func (v inquiryReview) describeMove() (m Move, hasMoved bool) {
 	for _, p := range v.probes {
 		if len(p.Columns) > 0 && !hasMoved {
 			waited := p.at - v.beganAt + margin
-			m, hasMoved = Move{Role: v.role, Seq: p.Decided.Seq + 1, Missing: p.missing, WaitUntilArrival: waited + LongestRealWait}, true
+			m, hasMoved = Move{Role: v.probed, Seq: p.Decided.Seq + 1, Missing: p.missing, WaitUntilArrival: waited + LongestRealWait}, true
 			if due := nearestDue(p.Probe); due > 0 && due <= LongestRealWait {
 				m.WaitUntilDue = waited + due
 			}
@@ -77,8 +77,8 @@ func nearestDue(p history.Probe) time.Duration {
 
 // awaitRealTime puts off the first probe in a trial that has to show what happens without a move. A manifest that states
 // a drain is broken by the wait alone, and only a probe shows that.
-func (w waitRules) awaitRealTime(role faults.Role) {
-	if wait := w.Limits.RealTime; wait.Role == role && !w.Limits.Stated {
-		w.add(DueTime, "the real time that confirms a violation", w.progressAt(role)+wait.For)
+func (w hopRules) awaitRealTime() {
+	if wait := w.Limits.RealTime; wait.Role == w.role && !w.Limits.Stated {
+		w.add(DueTime, "the real time that confirms a violation", w.progressAt()+wait.For)
 	}
 }

@@ -127,14 +127,14 @@ type waitEnd struct {
 
 func (f *Fold) endOfWait(d *history.Drain) waitEnd {
 	end := waitEnd{at: d.Decided.At, hasOutcome: map[faults.Role]bool{}}
-	for _, role := range []faults.Role{f.publisher, faults.Consumer} {
+	for _, h := range f.hops() {
 		if f.Limits.Rules != RulesVersion {
-			end.hasOutcome[role] = f.hasOutcomeInAnyVersion(role, d)
+			end.hasOutcome[h.role] = f.hasOutcomeInAnyVersion(h.role, d)
 			continue
 		}
 		o, r := Outlook{}, &reasons{now: d.Decided.At}
-		f.inquire(&o, r, role)
-		end.hasOutcome[role] = o.Step == Wait && r.isEmpty()
+		f.inquire(&o, r, h)
+		end.hasOutcome[h.role] = o.Step == Wait && r.isEmpty()
 	}
 	return end
 }
@@ -148,15 +148,15 @@ type inquiryReview struct {
 
 // delayOf returns what became of an item. The outcome is empty if the probes have not shown it.
 func (v inquiryReview) delayOf(item Item) Delay {
-	d := Delay{Item: item, Role: v.role, Destination: v.destinationByItem[item], WasSilent: v.wasSilent, LastFault: v.lastFault}
+	d := Delay{Item: item, Role: v.probed, Destination: v.destinationByItem[item], WasSilent: v.wasSilent, LastFault: v.lastFault}
 	order, restart := v.find(history.ProbeOrder), v.find(history.ProbeRestart)
-	arrivedAt, hasArrived := v.fold.ledgers.debtsOf(v.role).arrivedAt[item]
+	arrivedAt, hasArrived := v.fold.ledgers.debtsOf(v.probed).arrivedAt[item]
 	first := v.probes[0]
 	if v.mayHaveLongerTimer() {
 		d.LongestTimer = v.timeInMemory
 	}
 	switch {
-	case !hasArrived && (order == nil || !v.end.hasOutcome[v.role]):
+	case !hasArrived && (order == nil || !v.end.hasOutcome[v.probed]):
 	case !hasArrived:
 		_, d.WasSkipped = v.fold.ledgers.newerArrivedAt(v.inquiry, item)
 		if d.Outcome = history.Stuck; d.WasSkipped || v.wasNothingOwing || v.isBehindSlotPosition(item) {
@@ -186,7 +186,8 @@ func (v inquiryReview) mayHaveLongerTimer() bool {
 // after the restart. Without a pending query, this shows that the event is no longer pending.
 func (v inquiryReview) isBehindSlotPosition(item Item) bool {
 	restart := v.find(history.ProbeRestart)
-	return v.role != faults.Consumer && v.fold.ledgers.pending == nil && restart != nil && v.fold.relays.isStreaming() && v.fold.relays.streamedAtByOrder[item.Order] < restart.at
+	readsSlot := v.fold.hopOf(v.probed).kind.TakesRow() && v.fold.ledgers.pending == nil && v.fold.relays.isStreaming()
+	return readsSlot && restart != nil && v.fold.relays.streamedAtByOrder[item.Order] < restart.at
 }
 
 func (v inquiryReview) latenessOf(arrivedAt time.Duration) Lateness {

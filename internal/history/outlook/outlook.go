@@ -163,7 +163,9 @@ func (f *Fold) Ask(q Question) Outlook {
 	o := Outlook{Decided: history.Decision{Seq: f.seq, At: q.Now}, IsAnythingMissing: f.ledgers.isAnythingMissing()}
 	r := &reasons{now: q.Now}
 	w := waitRules{f, r}
-	o.IsOverdue, o.IsPassedOver = w.isOverdue(f.publisher) || w.isOverdue(faults.Consumer), w.isPassedOver()
+	for _, h := range f.hops() {
+		o.IsOverdue, o.IsPassedOver = o.IsOverdue || w.forHop(h).isOverdue(), o.IsPassedOver || w.forHop(h).isPassedOver()
+	}
 	switch {
 	case q.Purpose == ForVerdict:
 		f.decideVerdictWait(&o, r, q)
@@ -181,14 +183,14 @@ func (f *Fold) Ask(q Question) Outlook {
 	return o
 }
 
-// decideVerdictWait finds out first what became of the missing events, and then of the missing effects. If nothing
+// decideVerdictWait finds out hop by hop what became of the missing outputs. If nothing
 // is missing any more, it waits until the target has come to rest.
 func (f *Fold) decideVerdictWait(o *Outlook, r *reasons, q Question) {
-	for _, role := range []faults.Role{f.publisher, faults.Consumer} {
-		if role == faults.Consumer && f.endlessDuplicate(q.Now)+f.endlessRequeue(q.Now) != "" {
+	for _, h := range f.hops() {
+		if !h.kind.TakesRow() && f.endlessDuplicate(q.Now)+f.endlessRequeue(q.Now) != "" {
 			return
 		}
-		if f.inquire(o, r, role); o.Step != Wait || !r.isEmpty() {
+		if f.inquire(o, r, h); o.Step != Wait || !r.isEmpty() {
 			return
 		}
 	}

@@ -63,3 +63,19 @@ func TestASlowPollerPollsOnceBeforeTheTimeIsMovedEarly(t *testing.T) {
 		t.Errorf("the time was moved after %v", at)
 	}
 }
+
+func TestARelayThatAwaitsItsFirstAnswerIsNotCalledAbsent(t *testing.T) {
+	for isAsking, want := range map[bool]Step{true: Wait, false: GiveUp} {
+		w := newEmptyWorld(t, stated())
+		w.start("relay.0")
+		w.add(history.Event{Wire: &history.Wire{Link: relayToPostgres, Conn: len(relayToPostgres), What: history.WireOpen}})
+		if isAsking {
+			w.request(history.Wire{Link: relayToPostgres, Label: "connect"})
+		}
+		w.place("o1")
+		w.pass(3 * second)
+		if got := w.fold.Ask(Question{Now: w.now}); got.Step != want {
+			t.Errorf("with an open request: %t; step %v, want %v: %s", isAsking, got.Step, want, got.Why)
+		}
+	}
+}

@@ -89,7 +89,7 @@ func (w waitRules) awaitPoison() {
 		return
 	}
 	if len(p.wasTried) == 0 {
-		w.awaitMissing(w.publisher, deadlinesUntilProbe)
+		w.forHop(w.outboxHop()).awaitMissing(deadlinesUntilProbe)
 		return
 	}
 	since := max(w.calmSince(w.now), p.progressAt)

@@ -115,7 +115,7 @@ func (r *reasons) addFor(name ReasonName, role faults.Role, end time.Duration) {
 func (r *reasons) isEmpty() bool { return len(r.list) == 0 }
 
 // waitRules has the rules that say why a wait goes on. Each rule reads the fold and adds its reasons. The rules in
-// missing.go apply while a role owes something, and those in rest.go while nothing is missing.
+// missing.go apply while a hop owes something, and those in rest.go while nothing is missing.
 type waitRules struct {
 	*Fold
 	*reasons

@@ -48,11 +48,11 @@ func (p probeRules) nextTimeStep() time.Duration {
 // or its lock files.
 func (p probeRules) isLookingForWork() bool {
 	last := p.lastProbe()
-	isScheduled := p.schedule != nil && p.role == p.publisher && last.OnClock
+	isScheduled := p.schedule != nil && p.kind.TakesRow() && last.OnClock
 	hasKeys := slices.ContainsFunc(last.Services, func(s history.ServiceTimers) bool { return s.WasMoved && len(s.Expiries) > 0 })
-	mayLookElsewhere := hasKeys || p.role == faults.Consumer && p.ledgers.mustBeClaimed()
+	mayLookElsewhere := hasKeys || p.mustClaimInput
 	mayHaveLease := mayLookElsewhere && p.moved() < LongestLease
-	return isScheduled || mayHaveLease || p.pollsOf(p.role).lastLookAt > p.beganAt
+	return isScheduled || mayHaveLease || p.statements.lastLookAt > p.beganAt
 }
 
 func (p probeRules) isSilent() bool { return p.wasSilent || p.HasSilentConn(p.role) }
@@ -64,8 +64,7 @@ func (p probeRules) decidesVerdict() bool {
 	if order == nil || p.wasSilent {
 		return true
 	}
-	owed := p.ledgers.debtsOf(p.role)
-	return max(owed.changedAt, owed.lastArrivalAt) > order.at // the extra order's own event shows that too
+	return max(p.owed.changedAt, p.owed.lastArrivalAt) > order.at // the extra order's own event shows that too
 }
 
 // timeAfter returns how far the time has moved in all after the next step. A recheck takes the two long steps only.
@@ -84,7 +83,7 @@ func (l Limits) timeAfter(moved time.Duration) time.Duration {
 // awaitNextLook waits for a least time, and for a relay's next poll.
 func (p probeRules) awaitNextLook(since, least, mostForPoll time.Duration) {
 	end := since + least
-	if p.role != faults.Consumer {
+	if p.kind.TakesRow() {
 		end = max(end, min(p.pollsDoneAt(since, 1), since+mostForPoll))
 	}
 	p.addFor(NextRound, p.role, end)
@@ -93,13 +92,12 @@ func (p probeRules) awaitNextLook(since, least, mostForPoll time.Duration) {
 // awaitRound waits until every periodic statement of the role has run, and the role has polled after that. One of
 // these statements may be the one that releases the rows whose lease has ended.
 func (p probeRules) awaitRound(since time.Duration) {
-	p.awaitNextLook(min(p.pollsOf(p.role).endOfNextRound(since), since+p.Limits.shorten(unseenTimerTime)), p.budget(p.role, 1), LongestLease)
+	p.awaitNextLook(min(p.statements.endOfNextRound(since), since+p.Limits.shorten(unseenTimerTime)), p.budget(1), LongestLease)
 	if p.moved() != LongestLease {
 		return
 	}
-	if broker := &p.ledgers.broker; p.role == faults.Consumer { // it looks at its row when it gets the message again
-		p.awaitHeldMessage(since, applyTime+min(broker.AckTimeout+broker.Delay, p.Limits.shorten(history.MaxRedeliveryWait)))
-	}
+	broker := &p.ledgers.broker // a consumer looks at its row when it gets the message again
+	p.awaitHeldMessage(since, applyTime+min(broker.AckTimeout+broker.Delay, p.Limits.shorten(history.MaxRedeliveryWait)))
 	p.awaitUnseenTimers()
 }
 
@@ -110,19 +108,17 @@ func (p probeRules) awaitUnseenTimers() {
 	if !p.decidesVerdict() || p.Limits.Stated || p.seq > history.MaxEventsWith(len(p.ledgers.customerByOrder))-history.MaxEvents/2 {
 		return
 	}
-	if !p.mayBeOwing() && (p.Limits.Recheck || !p.pollsOf(p.role).hasStatementWithoutPeriod(p.firstMove().Columns)) {
+	if !p.mayBeOwing() && (p.Limits.Recheck || !p.statements.hasStatementWithoutPeriod(p.firstMove().Columns)) {
 		return
 	}
 	wait := unseenTimerTime
-	if p.role == faults.Consumer && p.ledgers.mustBeClaimed() && !p.lastProbe().OnClock {
+	if p.mustClaimInput && !p.lastProbe().OnClock {
 		wait = claimTime
 	}
-	since := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.role), p.ledgers.debtsOf(p.role).changedAt)
+	since := max(p.health.healthySince(p.now, false), p.health.atWorkSince(p.role), p.owed.changedAt)
 	// The timer may have run just before a lease ended. Its next run may go to an earlier row, whose event is out already.
 	freeAt, period := p.lastLeaseEnd(), p.Limits.shorten(slowTimerTime)
-	if p.role != faults.Consumer {
-		freeAt = max(freeAt, min(p.relays.lastAcceptedAt, freeAt+period))
-	}
+	freeAt = max(freeAt, min(p.lastOutputAt, freeAt+period))
 	p.addFor(UnseenTimer, p.role, max(since+p.Limits.shorten(wait), freeAt+period))
 }
 
@@ -136,13 +132,6 @@ func (p probeRules) lastLeaseEnd() (at time.Duration) {
 		at = max(at, first.at+min(d.in, SparedKeyTime(first.Probe)))
 	}
 	return at
-}
-
-func (f *Fold) pollsOf(role faults.Role) *polls {
-	if role == faults.Consumer {
-		return &f.consumers.statements
-	}
-	return &f.relays.polls
 }
 
 // lastRound returns the time probes after the last probe of another kind.

@@ -27,7 +27,7 @@ func (u *unread) observe(reading *history.Ledger) {
 // could then prove a loss. An event that is pending, or whose deadline has not passed, may still come in a message of its own.
 func (w waitRules) whyWaitingProvesNothing() string {
 	l := &w.ledgers
-	if l.isSomethingPending() || l.handlers.exist() || !w.isOverdue(w.publisher) || len(l.events.missing) == 0 {
+	if l.isSomethingPending() || l.handlers.exist() || !w.forHop(w.outboxHop()).isOverdue() {
 		return ""
 	}
 	for _, m := range l.unread.overlooked {

@@ -62,7 +62,7 @@ func (f failure) handOver(path []eventpath.Step) []eventpath.Step {
 
 func (f failure) handOverOfProducer(path []eventpath.Step) []eventpath.Step {
 	stores, sends := ofKind(path, eventpath.Commit, eventpath.Write), ofKind(path, eventpath.Publish, eventpath.Effect)
-	hasRelay := slices.ContainsFunc(eventpath.Hops(path), eventpath.Hop.TakesRow)
+	hasRelay := slices.ContainsFunc(eventpath.Hops(path), func(h eventpath.Hop) bool { return h.Kind.TakesRow() })
 	switch {
 	case f.Property == properties.OKMeansCommitted:
 		return ofKind(path, eventpath.Commit)
