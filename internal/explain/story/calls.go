@@ -1,8 +1,6 @@
 package story
 
 import (
-	"slices"
-
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/history/eventpath"
@@ -29,7 +27,7 @@ func (c callChecks) causeRules() []causeRule {
 
 // missingCall returns the line of the footprint whose call the destination has never accepted, or "".
 func (c consumerChecks) missingCall() string {
-	if !c.lacksEffect() || len(c.trace.view.Trial.Called) == 0 {
+	if !c.lacksOutput || len(c.trace.view.Trial.Called) == 0 {
 		return ""
 	}
 	return history.FinalEffect(history.NewView(c.trace.wholeHistory), c.eventID, c.name).MissingCall
@@ -43,31 +41,19 @@ func (c callChecks) lastSettlement() *history.Exchange {
 	return c.settlement()
 }
 
-// hasCallFailedBetween reports whether a fault kept the consumer from the missing call's destination between two exchanges.
-func (c callChecks) hasCallFailedBetween(from, to *history.Exchange) bool {
+func (c callChecks) hasCallFailedBefore(answer *history.Exchange) bool {
 	missing, _ := manifest.ParseEffect(c.missingCall()) // the trial has written it from an effect
-	link := from.Instance() + "/" + string(faults.DestinationNamed(missing.Table))
-	wasCutOff := slices.ContainsFunc(c.trace.view.Faults, func(f history.FaultRecord) bool {
-		if f.Fired == nil || f.On != link {
-			return false
-		}
-		hasLasted := f.Healed == nil || f.Healed.Seq > from.Sent().Seq
-		return f.Kind != faults.Refuse && f.Fired.Seq < to.First.Seq && hasLasted
-	})
-	return wasCutOff || c.trace.exchanges.Any(func(x *history.Exchange) bool {
-		isBetween := x.First.Seq > from.Sent().Seq && x.First.Seq < to.First.Seq
-		return isBetween && x.LinkName == link && x.Refused()
-	})
+	return c.hasFailedAt(faults.DestinationNamed(missing.Table), answer.First.Seq)
 }
 
 func (c callChecks) gaveUpCall() bool {
 	answer := c.lastSettlement()
-	return answer != nil && c.isGone() && c.hasCallFailedBetween(c.lastDelivery(), answer)
+	return answer != nil && c.isGone() && c.hasCallFailedBefore(answer)
 }
 
 func (c callChecks) wasMarkedBeforeCall() bool {
 	answer := c.lastSettlement()
-	if answer == nil || !c.isLastDeliveryAcked() || c.hasCallFailedBetween(c.lastDelivery(), answer) {
+	if answer == nil || !c.isLastDeliveryAcked() || c.hasCallFailedBefore(answer) {
 		return false
 	}
 	return c.trace.anyCommit(func(tx history.Transaction) bool {

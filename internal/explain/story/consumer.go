@@ -7,6 +7,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
+	"github.com/outboxtest/outboxtest/internal/history/eventpath"
 	"github.com/outboxtest/outboxtest/internal/spec/databases"
 	"github.com/outboxtest/outboxtest/internal/spec/label"
 	"github.com/outboxtest/outboxtest/properties"
@@ -14,13 +15,11 @@ import (
 
 // consumerChecks holds the checks for bugs in how a consumer handles the event of the violation.
 type consumerChecks struct {
-	trace *orderTrace
+	hopChecks
 	// name is the consumer's name in the manifest. It is empty if the violation is not about one consumer.
 	name, eventID string
 	// effectCount is how often the consumer applied the event.
 	effectCount int
-	// firstFault is the first fault on a consumer's process, or nil.
-	firstFault *history.Event
 	// deliveries lists the deliveries of the event to this consumer. possibleDeliveries lists the deliveries to a
 	// consumer name that is not in the manifest.
 	deliveries, possibleDeliveries history.Exchanges
@@ -31,8 +30,8 @@ func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
 		t = t.withoutOtherConsumers(program)
 	}
 	c := consumerChecks{
-		trace: t, name: v.Consumer, eventID: v.EventID,
-		effectCount: history.CountEffects(t.ledgers.effects, v.EventID, v.Consumer), firstFault: t.firstFault(faults.Consumer),
+		hopChecks: newHopChecks(t, eventpath.ConsumerHop, faults.Consumer), name: v.Consumer, eventID: v.EventID,
+		effectCount: history.CountEffects(t.ledgers.effects, v.EventID, v.Consumer),
 	}
 	for _, x := range t.exchanges {
 		switch {
@@ -42,6 +41,10 @@ func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
 		case c.name != "" && !slices.Contains(t.view.Trial.Consumers, x.Message().Consumer):
 			c.possibleDeliveries = append(c.possibleDeliveries, x)
 		}
+	}
+	c.lacksOutput, c.seen.Input = c.name != "" && c.effectCount == 0, stepsOf(eventpath.Delivery, c.deliveries...)
+	if ack := c.finalAck(); ack != nil {
+		c.seen.Settlement = stepsOf(eventpath.Acknowledgement, ack)
 	}
 	return c
 }
@@ -71,16 +74,6 @@ func (c consumerChecks) mayBeAck(x *history.Exchange) bool {
 }
 
 func (c consumerChecks) lastDelivery() *history.Exchange { return c.deliveries[len(c.deliveries)-1] }
-
-func (c consumerChecks) lacksEffect() bool { return c.name != "" && c.effectCount == 0 }
-
-func (c consumerChecks) inCrashLoop() bool {
-	return c.lacksEffect() && c.trace.inCrashLoop(faults.Consumer)
-}
-
-func (c consumerChecks) waitsOnSilentLink() bool {
-	return c.lacksEffect() && c.trace.waitsOnSilentLink(faults.Consumer)
-}
 
 // appliedAgainAfterRedelivery reports whether the consumer applied the event again after a redelivery. If the consumer's
 // commits name the order, one of these commits must come after the redelivery. Otherwise a consumer with an inbox
@@ -164,7 +157,7 @@ func (c consumerChecks) deletedDedupRecord() bool {
 func (c consumerChecks) wasRemovedByBroker() bool {
 	v := c.trace.view
 	isOwn := func(b history.Backlog) bool { return c.hasBrokerName(b.Consumer) }
-	if !c.lacksEffect() || slices.ContainsFunc(v.LatestReading(history.LedgerBroker).Broker, isOwn) {
+	if !c.lacksOutput || slices.ContainsFunc(v.LatestReading(history.LedgerBroker).Broker, isOwn) {
 		return false
 	}
 	var listed, gone *history.Event
@@ -181,18 +174,20 @@ func (c consumerChecks) wasRemovedByBroker() bool {
 	})
 }
 
-// ackedWithoutEffect reports whether the consumer acknowledged the event and did not apply it.
-// A consumer that applies events later from an inbox table does not count.
-func (c consumerChecks) ackedWithoutEffect() bool {
-	baseline := c.trace.view.Trial.Baseline
+// finalAck returns the consumer's first acknowledgement of the event, or nil. It does not end the work of a consumer that applies
+// events later from an inbox table.
+func (c consumerChecks) finalAck() *history.Exchange {
 	ack := c.trace.exchanges.First(func(x *history.Exchange) bool { return c.isAck(x, c.deliveries) && x.Arrival() != nil })
-	if c.effectCount > 0 || ack == nil {
-		return false
+	if baseline := c.trace.view.Trial.Baseline; ack == nil || baseline == nil || baseline.Later == 0 {
+		return ack
 	}
 	// A consumer that acknowledges first applies its events later too, but it has stored nothing by then.
-	return baseline == nil || baseline.Later == 0 || !c.trace.anyCommit(func(commit history.Transaction) bool {
+	if c.trace.anyCommit(func(commit history.Transaction) bool {
 		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].SentAt() && commit.At < ack.SentAt()
-	})
+	}) {
+		return nil
+	}
+	return ack
 }
 
 // anyQueryAfterDelivery reports whether a consumer sent Postgres a request that meets the condition, after the last delivery.
@@ -211,7 +206,7 @@ func (c consumerChecks) foundDedupRecord() bool {
 
 // sharesDedupRecord reports whether the consumer skipped its only delivery as a duplicate, and another consumer applied the event.
 func (c consumerChecks) sharesDedupRecord() bool {
-	return c.ackedWithoutEffect() && len(c.deliveries) == 1 && c.firstFault == nil && c.foundDedupRecord() &&
+	return c.settledWithoutOutput() && len(c.deliveries) == 1 && c.firstFault == nil && c.foundDedupRecord() &&
 		slices.ContainsFunc(c.trace.ledgers.effects, func(e history.Effect) bool { return e.EventID == c.eventID && e.Count > 0 })
 }
 
@@ -219,7 +214,7 @@ func (c consumerChecks) sharesDedupRecord() bool {
 // later skipped the event as a duplicate. The record is recognized as a single row that names no order, committed
 // between the first delivery and the fault.
 func (c consumerChecks) wroteDedupRecordBeforeEffect() bool {
-	return c.firstFault != nil && c.ackedWithoutEffect() && c.foundDedupRecord() && c.trace.anyCommit(func(commit history.Transaction) bool {
+	return c.lostOutputToFault() && c.foundDedupRecord() && c.trace.anyCommit(func(commit history.Transaction) bool {
 		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].SentAt() && commit.At <= c.firstFault.At && len(commit.Rows) == 0 && len(commit.Others) == 1
 	})
 }
@@ -227,7 +222,7 @@ func (c consumerChecks) wroteDedupRecordBeforeEffect() bool {
 // ackedBeforeEffect reports whether the consumer acknowledged the event without applying it. If the event was
 // delivered several times, Postgres must also have returned an error after the last delivery.
 func (c consumerChecks) ackedBeforeEffect() bool {
-	return c.firstFault != nil && c.ackedWithoutEffect() && !c.foundDedupRecord() &&
+	return c.lostOutputToFault() && !c.foundDedupRecord() &&
 		(len(c.deliveries) == 1 || c.anyQueryAfterDelivery((*history.Exchange).Refused))
 }
 

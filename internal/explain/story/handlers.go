@@ -91,7 +91,7 @@ func (c handlerChecks) hasFailedBeforeMark() bool {
 }
 
 func (c handlerChecks) markedAfterFailure() bool {
-	return c.publisher.markedRowAsSent() && c.hasFailedBeforeMark()
+	return c.publisher.lostOutputToFault() && c.hasFailedBeforeMark()
 }
 
 func (c handlerChecks) markedBeforeHandler() bool { return c.publisher.markedSentBeforeFault() }

@@ -15,10 +15,7 @@ import (
 
 // publisherChecks holds the checks for bugs in the role that publishes, which is the relay or the app.
 type publisherChecks struct {
-	trace *orderTrace
-	role  faults.Role
-	// firstFault is the first fault on the role, or nil.
-	firstFault *history.Event
+	hopChecks
 	// outboxTables are the tables that may hold the order's event.
 	outboxTables []string
 	// outboxRowUpdates are the role's commits that updated or deleted the order's outbox row. lastUpdate is the last of them.
@@ -27,7 +24,7 @@ type publisherChecks struct {
 }
 
 func newPublisherChecks(t *orderTrace) publisherChecks {
-	p := publisherChecks{trace: t, role: t.view.Publisher(), firstFault: t.firstFault(t.view.Publisher())}
+	p := publisherChecks{hopChecks: newHopChecks(t, eventpath.RelayHop, t.view.Publisher())}
 	outbox := eventpath.OutboxOf(t.view, eventpath.Hints{Tables: t.hop.tables})
 	p.outboxTables = outbox.PossibleTables(t.orderCommit)
 	holdsEvent := func(table string) bool { // without a path, the mark may also be in the order's own row
@@ -45,28 +42,26 @@ func newPublisherChecks(t *orderTrace) publisherChecks {
 			p.outboxRowUpdates, p.lastUpdate = append(p.outboxRowUpdates, c), c
 		}
 	}
+	if p.seen.Outputs = stepsOf(eventpath.Publish, t.publishes...); p.isLastUpdateMark() {
+		p.seen.Settlement = stepsOf(eventpath.Mark, p.lastUpdate.CommittedBy)
+	}
 	return p
 }
 
-func (p publisherChecks) inCrashLoop() bool { return p.trace.inCrashLoop(p.role) }
-
-func (p publisherChecks) waitsOnSilentLink() bool { return p.trace.waitsOnSilentLink(p.role) }
-
-// markedRowAsSent reports whether a fault hit the publisher, and the publisher marked the row as sent or deleted it.
-func (p publisherChecks) markedRowAsSent() bool {
-	if p.trace.hop.owesRow { // the mark is about another destination
+// isLastUpdateMark reports whether the publisher has marked the row as sent, or deleted it.
+func (p publisherChecks) isLastUpdateMark() bool {
+	if len(p.outboxRowUpdates) == 0 || p.trace.hop.owesRow { // the mark is about another destination
 		return false
 	}
-	return len(p.outboxRowUpdates) > 0 && p.firstFault != nil &&
-		(p.trace.ledgers.nothingPending() || strings.Contains(history.DescribeChanges(p.lastUpdate.Commit), history.ChangeDelete+" "))
+	return p.trace.ledgers.nothingPending() || strings.Contains(history.DescribeChanges(p.lastUpdate.Commit), history.ChangeDelete+" ")
 }
 
 func (p publisherChecks) markedSentBeforeFault() bool {
-	return p.markedRowAsSent() && p.lastUpdate.At <= p.trace.faults[0].At
+	return p.lostOutputToFault() && p.lastUpdate.At <= p.trace.faults[0].At
 }
 
 func (p publisherChecks) markedSentBeforePublish() bool {
-	return p.markedSentBeforeFault() && (len(p.trace.publishes) == 0 || p.lastUpdate.At < p.trace.publishes[0].First.At)
+	return p.markedSentBeforeFault() && p.seen.SettlesFirst()
 }
 
 // markedSentBeforeBrokerCommit reports whether the publisher marked the outbox row as sent while the row's event was
@@ -78,7 +73,7 @@ func (p publisherChecks) markedSentBeforeBrokerCommit() bool {
 // markedSentWithoutAck reports whether the publisher marked the row as sent without an acknowledgement from the
 // broker. Either the publish failed, or the fault may have prevented the client from sending it.
 func (p publisherChecks) markedSentWithoutAck() bool {
-	if !p.markedRowAsSent() {
+	if !p.lostOutputToFault() {
 		return false
 	}
 	// If the relay was killed and a later process removes the row without publishing, the removal is a cleanup. It

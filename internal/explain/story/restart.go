@@ -113,7 +113,7 @@ func (r restartChecks) isSubscriptionMissing(isOwn func(name string) bool) bool 
 
 // hasNoSubscriptionLeft reports whether the consumer lacks its effect, and the broker no longer knows the consumer.
 func (r restartChecks) hasNoSubscriptionLeft(c consumerChecks) bool {
-	return c.lacksEffect() && r.isSubscriptionMissing(func(name string) bool { return name == c.name || !slices.Contains(r.trace.view.Trial.Consumers, name) })
+	return c.lacksOutput && r.isSubscriptionMissing(func(name string) bool { return name == c.name || !slices.Contains(r.trace.view.Trial.Consumers, name) })
 }
 
 // hasNoQueueLeft reports whether the order's event was published after the broker's restart, and found no queue.

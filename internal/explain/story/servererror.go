@@ -58,7 +58,7 @@ func lastError(list history.Exchanges) (e serverError) {
 // hit the work for another order, because it may have ended the role's work for all later ones.
 func findServerError(t *orderTrace, c causeChecks) serverError {
 	isMissing := t.property == properties.NoLostEvent && !t.publishes.Any((*history.Exchange).Succeeded) && !c.app.omittedOutboxRow() ||
-		t.property == properties.AppliedOnce && c.consumer.lacksEffect()
+		t.property == properties.AppliedOnce && c.consumer.lacksOutput
 	if e := findErrorOfOrder(t, c); e.exists() || !isMissing {
 		return e
 	}
@@ -72,7 +72,7 @@ func findErrorOfOrder(t *orderTrace, c causeChecks) serverError {
 	switch {
 	case t.property == properties.NoGhostEvent && !slices.Contains(t.view.Trial.Aborts, t.order), t.property == properties.OKMeansCommitted, t.property == properties.TakesOrders:
 		return lastError(c.app.statementsOfCall())
-	case t.property == properties.AppliedOnce && c.consumer.lacksEffect():
+	case t.property == properties.AppliedOnce && c.consumer.lacksOutput:
 		return lastError(c.consumer.statementsForDeliveries())
 	case t.property == properties.ComesToRest: // the mark may be what fails
 		return lastError(c.publisher.statementsThatNeverSucceeded())
@@ -186,7 +186,7 @@ func (c errorChecks) publisherStopped() bool {
 // consumerGaveUp reports whether the consumer settled the last delivery for good after an error other than a duplicate key.
 func (c errorChecks) consumerGaveUp() bool {
 	return c.exists() && !c.hitOtherWork && c.SentAt() > c.consumer.lastDelivery().SentAt() && !c.consumer.foundDedupRecord() &&
-		(c.consumer.ackedWithoutEffect() || c.consumer.discardedLastDelivery())
+		(c.consumer.settledWithoutOutput() || c.consumer.discardedLastDelivery())
 }
 
 // consumerKeepsFailing reports whether the same error still followed the deliveries when the wait ended.

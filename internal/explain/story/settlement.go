@@ -30,7 +30,7 @@ func (c settlementChecks) deadLetterRule() causeRule {
 func (c settlementChecks) causeRules() []causeRule {
 	const once = properties.AppliedOnce
 	when := func(check func() bool) func() bool {
-		return func() bool { return c.lacksEffect() && len(c.deliveries) > 0 && check() }
+		return func() bool { return c.lacksOutput && len(c.deliveries) > 0 && check() }
 	}
 	return slices.Concat(c.unkeptRules(), []causeRule{
 		{once, c.startedAtNewestOffset, Cause{"starts-at-newest-offset", "The consumer dies before its first offset commit, and its next process starts at the newest message.",
@@ -55,7 +55,7 @@ func (c settlementChecks) causeRules() []causeRule {
 // deadLetterQueues needs the whole history, because the queues are read at its end.
 func (c settlementChecks) deadLetterQueues() []string {
 	t := c.trace
-	if !c.lacksEffect() || t.cameInTheEnd {
+	if !c.lacksOutput || t.cameInTheEnd {
 		return nil
 	}
 	return history.ParkingOf(t.wholeHistory).QueuesOf(c.eventID, c.name, func(consumer string) bool {
@@ -114,7 +114,7 @@ func (c settlementChecks) settlement() *history.Exchange {
 // addSettlementTo says what the consumer did with the message, for the causes whose names do not.
 func (c settlementChecks) addSettlementTo(cause *Cause) {
 	switch answer := c.settlement(); {
-	case answer == nil || !c.lacksEffect():
+	case answer == nil || !c.lacksOutput:
 	case cause.Name == gaveUpAfterError && answer.SentKind() != label.KindAck:
 		cause.What = "The consumer rejects the message after a server's error, and does not get it again." + c.describeAttempts()
 		cause.Mend = "After an error that can pass, requeue the message with a pause. Reject for good only a message that can never succeed."
@@ -125,7 +125,7 @@ func (c settlementChecks) addSettlementTo(cause *Cause) {
 		cause.What += " Its work in " + c.trace.view.Database.Noun + " had already failed."
 		cause.Mend += " Retry or requeue the message instead."
 	}
-	if c.lacksEffect() && c.hasOffsets() {
+	if c.lacksOutput && c.hasOffsets() {
 		cause.Mend += " In Kafka the offset commit acknowledges, so turn automatic commits off, and retry a failed record or seek back to it."
 	}
 }
@@ -151,7 +151,7 @@ func (c settlementChecks) isGone() bool {
 }
 
 func (c settlementChecks) startedAtNewestOffset() bool {
-	return c.lacksEffect() && slices.ContainsFunc(c.backlogs(c.trace.view), func(b history.Backlog) bool { return b.PassedOver > 0 })
+	return c.lacksOutput && slices.ContainsFunc(c.backlogs(c.trace.view), func(b history.Backlog) bool { return b.PassedOver > 0 })
 }
 
 func (c settlementChecks) wasRejected() bool {
@@ -159,25 +159,13 @@ func (c settlementChecks) wasRejected() bool {
 	return answer != nil && answer.SentKind() != label.KindAck && c.isGone()
 }
 
-// hasFailedBefore reports whether the database refused a statement, or was cut off, between the last delivery and an event.
-func (c settlementChecks) hasFailedBefore(seq int) bool {
-	delivery := c.lastDelivery()
-	wasCutOff := slices.ContainsFunc(c.trace.view.Faults, func(f history.FaultRecord) bool {
-		if f.Fired == nil || !breaksLink(f.Fired.Fault, delivery.Instance()+"/"+string(faults.Postgres)) {
-			return false
-		}
-		return f.Fired.Seq < seq && (f.Healed == nil || f.Healed.Seq > delivery.Sent().Seq)
-	})
-	return wasCutOff || c.anyQueryAfterDelivery(func(x *history.Exchange) bool { return x.Refused() && x.Answer.Seq < seq })
-}
-
 func (c settlementChecks) isLastDeliveryAcked() bool {
 	answer := c.settlement()
-	return answer != nil && answer.SentKind() == label.KindAck && c.ackedWithoutEffect()
+	return answer != nil && answer.SentKind() == label.KindAck && c.settledWithoutOutput()
 }
 
 func (c settlementChecks) ackedAfterFailure() bool {
-	return c.isLastDeliveryAcked() && !c.foundDedupRecord() && c.hasFailedBefore(c.settlement().First.Seq)
+	return c.isLastDeliveryAcked() && !c.foundDedupRecord() && c.hasFailedAt(faults.Postgres, c.settlement().First.Seq)
 }
 
 // skippedRedelivery reports whether a fault hit the consumer between two deliveries, and the second had no failure. A
@@ -209,7 +197,7 @@ func (c settlementChecks) committedLaterOffset() bool {
 
 // neverAcknowledges reports whether an AMQP consumer has applied an event, and has settled no delivery in the whole trial.
 func (c settlementChecks) neverAcknowledges() bool {
-	if !c.lacksEffect() || c.firstFault == nil || !c.isGone() {
+	if !c.lacksOutput || c.firstFault == nil || !c.isGone() {
 		return false
 	}
 	whole, program := history.NewView(c.trace.wholeHistory), c.trace.view.Trial.ProgramWith(c.name)
@@ -243,5 +231,5 @@ func (c settlementChecks) leftUnsettled() bool {
 	isAtWork := c.anyQueryAfterDelivery(func(x *history.Exchange) bool {
 		return x.SentAt() > t.secondHalfOfWait() && (x.Refused() || x.Writes())
 	})
-	return !isAtWork && c.hasFailedBefore(len(t.view.Events)) && slices.ContainsFunc(c.backlogs(t.view), history.Backlog.Holds)
+	return !isAtWork && c.hasFailedAt(faults.Postgres, len(t.view.Events)) && slices.ContainsFunc(c.backlogs(t.view), history.Backlog.Holds)
 }

@@ -20,7 +20,7 @@ func (c settlementChecks) unkeptRules() []causeRule {
 
 func (c settlementChecks) isLostAfterPublishWith(flag brokers.Answers) bool {
 	t := c.trace
-	if !c.lacksEffect() || t.cameInTheEnd || len(t.view.FiredFaults) == 0 {
+	if !c.lacksOutput || t.cameInTheEnd || len(t.view.FiredFaults) == 0 {
 		return false
 	}
 	return t.exchanges.Any(func(x *history.Exchange) bool {
