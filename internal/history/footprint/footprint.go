@@ -40,7 +40,7 @@ type Delivery struct {
 	At time.Duration
 	// EarlierFaults counts the faults so far. Two deliveries with a fault between them are not in one batch.
 	EarlierFaults int
-	// EarlierBatchEnds counts the program's acknowledgements so far, and the probes.
+	// EarlierBatchEnds counts the probes so far, and how often the program has acknowledged all that it had.
 	EarlierBatchEnds int
 }
 

@@ -29,7 +29,7 @@ const (
 	// second connection. Both points are needed, because timing decides which of two messages is processed first.
 	// A consumer that commits nothing has its first calls instead.
 	FirstEffects Anchor = "first-effects"
-	// TwoAcks is the moment before the first acknowledgement of a consumer with a process of its own, and that after its next.
+	// TwoAcks is the moment before the first acknowledgement of a consumer, and that after its next.
 	TwoAcks Anchor = "two-acks"
 	// ClaimCommit is each commit by which a role claims the first event. The fault fires before the commit's reply
 	// arrives.

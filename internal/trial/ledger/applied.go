@@ -8,6 +8,7 @@ import (
 
 	"github.com/outboxtest/outboxtest/faults"
 
+	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/servers/database"
 	"github.com/outboxtest/outboxtest/internal/trial/target"
 	"github.com/outboxtest/outboxtest/properties"
@@ -30,11 +31,27 @@ func (r *Reader) queryEffects(ctx context.Context) (all []properties.Effect, err
 	for _, a := range r.Applied {
 		effects, err := a.read(ctx)
 		effects = slices.DeleteFunc(effects, func(e properties.Effect) bool { return slices.Contains(a.NamesOfOthers, e.Consumer) })
-		if all = append(all, effects...); err != nil {
+		if all = append(all, r.withOvertakenEvents(a, effects)...); err != nil {
 			return all, withProgram(err, a.Program)
 		}
 	}
 	return all, nil
+}
+
+// withOvertakenEvents counts a delivered event as applied if its order has changed while it waited. A correct consumer may do nothing for it.
+func (r *Reader) withOvertakenEvents(a *AppliedQuery, effects []properties.Effect) []properties.Effect {
+	if r.Operations == nil {
+		return effects
+	}
+	r.readDeliveries()
+	for _, d := range r.withOrderNames(r.deliveries.byProgram[a.Program]) {
+		for _, consumer := range r.Consumers {
+			if d.IsOvertaken && !slices.Contains(a.NamesOfOthers, consumer) && history.CountEffects(effects, d.ID, consumer) == 0 {
+				effects = append(slices.Clip(effects), properties.Effect{EventID: d.ID, Consumer: consumer, Count: 1})
+			}
+		}
+	}
+	return effects
 }
 
 // withProgram makes the error of a query say which of several consumers has the query.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
@@ -33,12 +34,13 @@ type ConsumerFootprint struct {
 	outcomes  []footprint.Outcome
 	// activity is [deliveryLog.activityByProgram] at the last reading.
 	activity int
+	readAt   time.Time
 }
 
 // deliveryLog holds the deliveries in the part of the history that has been read.
 type deliveryLog struct {
 	readCount, faultCount, probeCount int
-	acksByProgram                     map[faults.Role]int
+	batchesByProgram                  map[faults.Role]*batchCounter
 	byProgram                         map[faults.Role][]footprint.Delivery
 	// activityByProgram counts the deliveries and the writes.
 	activityByProgram map[faults.Role]int
@@ -47,7 +49,7 @@ type deliveryLog struct {
 }
 
 func newDeliveryLog() deliveryLog {
-	return deliveryLog{byProgram: map[faults.Role][]footprint.Delivery{}, activityByProgram: map[faults.Role]int{}, acksByProgram: map[faults.Role]int{}}
+	return deliveryLog{byProgram: map[faults.Role][]footprint.Delivery{}, activityByProgram: map[faults.Role]int{}, batchesByProgram: map[faults.Role]*batchCounter{}}
 }
 
 func (r *Reader) readDeliveries() {
@@ -74,16 +76,22 @@ func (r *Reader) readTraffic(e history.Event) {
 	if isMessage := e.Wire.EventID != "" || history.IsOfCalls(e.Wire); e.Wire.Write || e.Wire.Ended != "" || isMessage {
 		l.activityByProgram[history.ProgramOf(e.Wire.Link)]++
 	}
-	if kind == label.KindAck {
-		l.acksByProgram[program]++
+	batches := l.batchesByProgram[program]
+	if batches == nil {
+		batches = &batchCounter{}
+		l.batchesByProgram[program] = batches
+	}
+	if e.Wire.What == history.WireRequest || e.Wire.What == history.WireOneWay {
+		batches.observe(kind)
 	}
 	if kind != label.KindDeliver && kind != label.KindGet {
 		return
 	}
 	for i, c := range e.Wire.Carried() {
+		batches.deliver(c.EventID)
 		l.byProgram[program] = append(l.byProgram[program], footprint.Delivery{
 			Event: footprint.Event{ID: c.EventID, Type: r.Recorder.EventType(e.Wire, i), OrderNames: []string{c.Order}},
-			At:    e.At, EarlierFaults: l.faultCount, EarlierBatchEnds: l.acksByProgram[program] + l.probeCount,
+			At:    e.At, EarlierFaults: l.faultCount, EarlierBatchEnds: batches.endCount + l.probeCount,
 		})
 	}
 }
@@ -209,10 +217,13 @@ func (r *Reader) readCommitsIfDue(ctx context.Context, c *ConsumerFootprint, del
 	}
 	activity += r.deliveries.faultCount
 	hasWorked, isAnyMissing := activity != c.activity, slices.ContainsFunc(c.outcomes, func(o footprint.Outcome) bool { return o.Times == 0 })
-	if c.activity = activity; !hasWorked && !isAnyMissing && !r.isFinalReading() {
+	// A commit may show later than its traffic. That is rare, so only a reading for a decision has to look at once.
+	const lateCommitInterval = 250 * time.Millisecond
+	mayHaveLateCommit := isAnyMissing && (!r.isRefreshing || time.Since(c.readAt) > lateCommitInterval)
+	if c.activity = activity; !hasWorked && !mayHaveLateCommit && !r.isFinalReading() {
 		return false, nil
 	}
-	if r.isFinalReading() {
+	if c.readAt = time.Now(); r.isFinalReading() {
 		c.commits, c.positions = nil, nil // the replies have since shown who committed what
 		if err := c.DB.FlushCommits(ctx); err != nil {
 			return false, err

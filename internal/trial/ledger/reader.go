@@ -86,6 +86,8 @@ type Reader struct {
 	lastReadTook time.Duration
 	// lastChangeAt is when the recorder's count of ledger changes last increased.
 	lastChangeAt time.Time
+	// isRefreshing is true during a reading by [Reader.Refresh], on which no probe rests.
+	isRefreshing bool
 	// brokerAbsenceCount is how often the broker had been away when its log was last read.
 	brokerAbsenceCount int
 	// finalEvents holds the readable events of the final reading with their bodies. It is nil before that reading.
@@ -124,6 +126,8 @@ func (r *Reader) Refresh(ctx context.Context) error {
 		return err
 	}
 	begin := time.Now()
+	r.isRefreshing = true
+	defer func() { r.isRefreshing = false }()
 	if err := r.ReadNow(ctx); err != nil {
 		return err
 	}

@@ -127,8 +127,10 @@ func (s *Skipper) SkipWhileBusy(ctx context.Context, o outlook.Outlook) error {
 // awaitIdleAgain lets the target do the work that a step has made due, for at most the real time that the step stands for.
 // Otherwise the step could end a wait whose next event is only held up by a busy machine.
 func (s *Skipper) awaitIdleAgain(ctx context.Context, step time.Duration) error {
-	for end := time.Now().Add(step); s.room().Now == 0 && s.Choice.WhyReal() == "" && time.Now().Before(end); {
-		if err := wait.Sleep(ctx, time.Millisecond); err != nil {
+	const longestPause = 20 * time.Millisecond
+	for begin := time.Now(); s.room().Now == 0 && s.Choice.WhyReal() == "" && time.Since(begin) < step; {
+		// Each look takes processor time from the work that it waits for.
+		if err := wait.Sleep(ctx, min(time.Millisecond+time.Since(begin)/8, longestPause)); err != nil {
 			return err
 		}
 	}
