@@ -135,6 +135,14 @@ func (d *Drain) AwaitFirstPoll(ctx context.Context) error {
 	})
 }
 
+// AwaitAppInOutage waits until the app runs, or its outage is over. An app that ends at every error may not start before then.
+func (d *Drain) AwaitAppInOutage(ctx context.Context, app *target.Instance) error {
+	return d.pollUntil(ctx, func() (bool, error) {
+		driver, _ := app.Driver()
+		return driver != nil || !d.Health.IsInOutage(app.ID), d.Health.Err()
+	})
+}
+
 // pollUntil is like [recorder.Recorder.PollUntil], but skips idle time.
 func (d *Drain) pollUntil(ctx context.Context, done func() (bool, error)) error {
 	return d.Recorder.PollUntil(ctx, func() (bool, error) {

@@ -115,6 +115,14 @@ func (h *Health) HasActiveFault(id faults.Instance) bool {
 	})
 }
 
+// IsInOutage reports whether a link of the instance is cut, and will come back by itself.
+func (h *Health) IsInOutage(id faults.Instance) bool {
+	return h.anyActiveFault(func(_ int, f faults.Fault) bool {
+		hasOwnEnd := f.Lasts.AwaitsRetries() || f.For > 0
+		return f.Do == faults.Cut && hasOwnEnd && f.Instance().Matches(id)
+	})
+}
+
 // HasFaultForWorkload reports whether a fault is active that lasts until the segment's last order has ended.
 func (h *Health) HasFaultForWorkload() bool {
 	return h.anyActiveFault(func(_ int, f faults.Fault) bool { return f.Lasts == faults.TheWorkload })

@@ -51,14 +51,8 @@ func (n *Nemesis) restartAfterExit(ctx context.Context, in *target.Instance) {
 // awaitTurnInOutage backs off as a supervisor does, if the instance keeps exiting during an outage of its link. A start takes
 // real time, so a long outage would otherwise be filled with hundreds of them. The end of the outage ends the wait.
 func (n *Nemesis) awaitTurnInOutage(ctx context.Context, id faults.Instance) {
-	isInOutage := func() bool {
-		return n.Health.anyActiveFault(func(_ int, f faults.Fault) bool {
-			hasOwnEnd := f.Lasts.AwaitsRetries() || f.For > 0
-			return f.Do == faults.Cut && hasOwnEnd && f.Instance().Matches(id)
-		})
-	}
-	if isInOutage() {
-		n.awaitCondition(ctx, restartDelayInOutage(n.Recorder.History(), id.String()), func() bool { return !isInOutage() })
+	if n.Health.IsInOutage(id) {
+		n.awaitCondition(ctx, restartDelayInOutage(n.Recorder.History(), id.String()), func() bool { return !n.Health.IsInOutage(id) })
 	}
 }
 

@@ -151,6 +151,12 @@ func hasConflictingOrder(s scenario.Scenario, o scenario.Order) bool {
 func (c *client) openCall(ctx context.Context, in *target.Instance, event *properties.Event, timeout *time.Timer) (target.Driver, target.Call, error) {
 	const retryInterval = 10 * time.Millisecond
 	for {
+		if c.Health.IsInOutage(in.ID) {
+			if err := c.Drain.AwaitAppInOutage(ctx, in); err != nil {
+				return nil, nil, err
+			}
+			timeout.Reset(outlook.AnswerTime)
+		}
 		changed := c.Recorder.Changed()
 		driver, ready := in.Driver()
 		timeoutErr := fmt.Errorf("%s was not running for %v", in.ID, outlook.AnswerTime)

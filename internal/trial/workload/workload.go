@@ -60,6 +60,7 @@ type Config struct {
 
 // DrainWaiter lets a workload wait for the outbox. drain.Drain implements this interface.
 type DrainWaiter interface {
+	AwaitAppInOutage(ctx context.Context, app *target.Instance) error
 	AwaitFirstPoll(ctx context.Context) error
 	AwaitEvent(ctx context.Context, order string, blockedByCaller func() bool) error
 	WaitBetweenSteps(ctx context.Context) (giveUp bool, err error)
