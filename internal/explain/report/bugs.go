@@ -178,6 +178,7 @@ func relatedCauses() [][]string {
 		{"marked-without-ack", "gave-up-after-error", "retries-run-out"},
 		{"marked-before-publish", "marked-without-ack"},
 		{"ack-before-effect", "ack-after-error", "auto-ack", "offset-skipped", "taken-before-effect"},
+		{"claim-never-ends", "row-not-taken-up"},
 		{"recorded-before-effect", "redelivery-skipped"},
 		{"stopped-for-good", "stopped-after-error", "idle-after-error", "publishing-stopped", "stopped-after-restart", "channel-not-reopened", "not-subscribed-again"},
 		{"row-not-claimed", "polls-overlap", "two-senders", "sent-row-taken-again"},

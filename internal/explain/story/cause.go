@@ -308,6 +308,10 @@ func firstMatch(t *orderTrace, c causeChecks, rules []causeRule) *Cause {
 	case ackBeforeEffect, gaveUpAfterError:
 		settlementChecks{c.consumer}.addSettlementTo(cause)
 		c.errors.addTo(cause)
+	case leftUnsettled:
+		if brokers.Of(t.view.Trial.Destination).MayBeCache { // a restart brings no message back
+			cause.Mend = "Take back the unacknowledged messages at startup and on a timer, as XAUTOCLAIM does for a stream. Nothing else delivers them again."
+		}
 	case okAfterError:
 		c.app.explainEmptyAnswerOfSpring(cause)
 		c.errors.addTo(cause)

@@ -23,6 +23,8 @@ type consumerChecks struct {
 	// deliveries lists the deliveries of the event to this consumer. possibleDeliveries lists the deliveries to a
 	// consumer name that is not in the manifest.
 	deliveries, possibleDeliveries history.Exchanges
+	// isHandedOver means that deliveries has a later message, to which the consumer has handed the work.
+	isHandedOver bool
 }
 
 func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
@@ -42,10 +44,11 @@ func newConsumerChecks(t *orderTrace, v properties.Violation) consumerChecks {
 			c.possibleDeliveries = append(c.possibleDeliveries, x)
 		}
 	}
-	c.lacksOutput, c.seen.Input = c.name != "" && c.effectCount == 0, stepsOf(eventpath.Delivery, c.deliveries...)
-	if ack := c.finalAck(); ack != nil {
+	c.lacksOutput = c.name != "" && c.effectCount == 0
+	if ack := c.followHandOvers(); ack != nil && !c.isInInboxAt(ack) {
 		c.seen.Settlement = stepsOf(eventpath.Acknowledgement, ack)
 	}
+	c.seen.Input = stepsOf(eventpath.Delivery, c.deliveries...)
 	return c
 }
 
@@ -174,20 +177,17 @@ func (c consumerChecks) wasRemovedByBroker() bool {
 	})
 }
 
-// finalAck returns the consumer's first acknowledgement of the event, or nil. It does not end the work of a consumer that applies
-// events later from an inbox table.
-func (c consumerChecks) finalAck() *history.Exchange {
-	ack := c.trace.exchanges.First(func(x *history.Exchange) bool { return c.isAck(x, c.deliveries) && x.Arrival() != nil })
-	if baseline := c.trace.view.Trial.Baseline; ack == nil || baseline == nil || baseline.Later == 0 {
-		return ack
-	}
-	// A consumer that acknowledges first applies its events later too, but it has stored nothing by then.
-	if c.trace.anyCommit(func(commit history.Transaction) bool {
+func (c consumerChecks) firstAck() *history.Exchange {
+	return c.trace.exchanges.First(func(x *history.Exchange) bool { return c.isAck(x, c.deliveries) && x.Arrival() != nil })
+}
+
+// isInInboxAt reports whether the consumer may have stored the event, to apply it later. One that acknowledges first applies its events
+// later too, but it has stored nothing by then.
+func (c consumerChecks) isInInboxAt(ack *history.Exchange) bool {
+	baseline := c.trace.view.Trial.Baseline
+	return baseline != nil && baseline.Later > 0 && c.trace.anyCommit(func(commit history.Transaction) bool {
 		return commit.CommittedBy.ArrivedFrom(faults.Consumer) && commit.At > c.deliveries[0].SentAt() && commit.At < ack.SentAt()
-	}) {
-		return nil
-	}
-	return ack
+	})
 }
 
 // anyQueryAfterDelivery reports whether a consumer sent Postgres a request that meets the condition, after the last delivery.

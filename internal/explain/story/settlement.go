@@ -15,6 +15,7 @@ const (
 	deadLettered     = "dead-lettered"
 	messageRejected  = "message-rejected"
 	ackAfterError    = "ack-after-error"
+	leftUnsettled    = "message-left-unsettled"
 	deliveriesRunOut = "deliveries-run-out"
 )
 
@@ -47,7 +48,7 @@ func (c settlementChecks) causeRules() []causeRule {
 			"Subscribe with manual acknowledgements (auto_ack or noAck off), and acknowledge after the commit."}},
 		{once, when(c.usedUpDeliveries), Cause{deliveriesRunOut, "The deliveries of the message end, although the consumer has never acknowledged it.",
 			"Raise the limit on deliveries, such as delivery-limit, max_deliver or maxReceiveCount, and pause between attempts."}},
-		{once, when(c.leftUnsettled), Cause{"message-left-unsettled", "After a failure the consumer neither tries the message again nor returns it to its queue.",
+		{once, when(c.leftUnsettled), Cause{leftUnsettled, "After a failure the consumer neither tries the message again nor returns it to its queue.",
 			"Catch every error of the handler. Then requeue the message, seek back to it, or exit the process."}},
 	})
 }
@@ -124,6 +125,9 @@ func (c settlementChecks) addSettlementTo(cause *Cause) {
 	case c.ackedAfterFailure():
 		cause.What += " Its work in " + c.trace.view.Database.Noun + " had already failed."
 		cause.Mend += " Retry or requeue the message instead."
+	}
+	if c.isHandedOver {
+		cause.What += " That message is a second job, which the consumer has added for the event."
 	}
 	if c.lacksOutput && c.hasOffsets() {
 		cause.Mend += " In Kafka the offset commit acknowledges, so turn automatic commits off, and retry a failed record or seek back to it."

@@ -68,3 +68,15 @@ func TestThePlacesLieAroundTheRowThatIsMissing(t *testing.T) {
 		}
 	}
 }
+
+func TestAFaultIsNotShownAfterAMessageThatWasNeverSent(t *testing.T) {
+	const order = "place o1; insert orders o1; insert jobs; "
+	publish := ofKind(eventpath.NewFinder(play(order+"publish o1; update jobs")).Of("o1"), eventpath.Publish)[0]
+	for steps, want := range map[string]bool{"publish o1; kill": true, "kill; publish o1": false} {
+		v := play(order + steps)
+		f := failure{Bug: Bug{Violation: properties.Violation{Order: "o1"}}, view: v, fired: v.FiredFaults[0]}
+		if got := f.hasTakenBeforeFault(publish); got != want {
+			t.Errorf("%s: sent before the fault: %t", steps, got)
+		}
+	}
+}

@@ -154,6 +154,13 @@ func (f failure) reaction(s eventpath.Step) *history.Exchange {
 	return taken[len(taken)-1] // earlier ones may have asked for another attempt
 }
 
+// hasTakenBeforeFault is false for a call in the middle of a transaction whose first statement the fault has hit.
+func (f failure) hasTakenBeforeFault(s eventpath.Step) bool {
+	return s.Last().Server() == faults.Postgres || f.view.Exchanges().Any(func(x *history.Exchange) bool {
+		return x.First.Seq < f.fired.Seq && completes(x, s) && f.mayServeOrder(x)
+	})
+}
+
 // addFault says where the fault fired, if that was at one of the steps.
 func (f failure) addFault(steps []eventpath.Step, places []report.Place) {
 	i := slices.IndexFunc(steps, f.hits)
@@ -167,9 +174,9 @@ func (f failure) addFault(steps []eventpath.Step, places []report.Place) {
 	case what == "":
 	case f.isAfterHit(steps[i]):
 		places[i].Then = fmt.Sprintf("the %s %s here", role, what)
-	case i > 0:
+	case i > 0 && f.hasTakenBeforeFault(steps[i-1]):
 		places[i-1].Then = fmt.Sprintf("the %s %s here", role, what)
 	default:
-		places[i].Then = fmt.Sprintf("the %s %s before this arrived", role, what)
+		places[max(0, i-1)].Then = fmt.Sprintf("the %s %s before this arrived", role, what)
 	}
 }
