@@ -122,6 +122,9 @@ func (r *reading) put(s structure, key string, texts []string) {
 			r.moveTo(p, r.queues.find(key, text))
 		case r.isRemoved(known):
 			r.moveTo(p, known)
+		case known != 0 && s == sortedSet && len(r.sources) > 0: // the consumer notes what it has just taken
+			p.stage = max(held, p.stage)
+			r.moveTo(p, known)
 		case s == list || slices.Contains(r.queues.topics, key):
 			r.addUnlessMachinery(place{key: key, structure: s}, message, text, id)
 		case holdsWholeJobs(key) && strings.HasPrefix(text, "{"): // most sorted sets are indexes, and no queues
