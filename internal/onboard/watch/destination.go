@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/outboxtest/outboxtest/faults"
 	"github.com/outboxtest/outboxtest/internal/history"
 	"github.com/outboxtest/outboxtest/internal/host/isolate"
 	"github.com/outboxtest/outboxtest/internal/spec/brokers"
@@ -27,7 +28,7 @@ func (in *Init) mayChangeKind(attempts []isolate.Attempt) bool {
 // if isFinal is true, and otherwise to a broker.
 func (in *Init) refusedDestination(attempts []isolate.Attempt, isFinal bool) (isolate.Attempt, bool) {
 	i := slices.IndexFunc(attempts, func(a isolate.Attempt) bool {
-		if isTelemetry(a) {
+		if isCall := isFinal && faults.Role(a.Role).Base() == faults.Consumer; isCall || isTelemetry(a) {
 			return false
 		}
 		d, isKnown := brokers.Find(func(d brokers.Descriptor) bool { return isolate.Protocol(d.Kind) == a.Protocol && !d.MayBeCache })

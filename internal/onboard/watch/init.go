@@ -289,7 +289,7 @@ func (f *Findings) keysOf(m *manifest.Manifest) []foundKey {
 	}
 	return append(keys, []foundKey{
 		{"event.each", &m.Event.Each, f.Each}, {EventOrder.Key(), &m.Event.Order, f.Order}, {EventID.Key(), &m.Event.ID, f.ID}, {"event.when", &m.Event.When, f.When},
-		{"event.type", &m.Event.Type, cmp.Or(f.Operations.Type, f.Type)}, {"event.sequence", &m.Event.Sequence, f.Operations.Sequence},
+		{"event.row", &m.Event.Row, f.Row}, {"event.type", &m.Event.Type, cmp.Or(f.Operations.Type, f.Type)}, {"event.sequence", &m.Event.Sequence, f.Operations.Sequence},
 	}...)
 }
 

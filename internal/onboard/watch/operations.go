@@ -176,7 +176,7 @@ func (x *explorer) takeFindings(study *infer.Study, queries map[*operation]infer
 
 func (x *explorer) eventRules() manifest.EventRules {
 	f := x.found
-	return manifest.EventRules{Each: f.Each.Value, When: f.When.Value, Order: cmp.Or(x.OrderRule, f.Order.Value), ID: cmp.Or(x.IDRule, f.ID.Value), Type: x.Target.Event.Type}
+	return manifest.EventRules{Each: f.Each.Value, When: f.When.Value, Row: f.Row.Value, Order: cmp.Or(x.OrderRule, f.Order.Value), ID: cmp.Or(x.IDRule, f.ID.Value), Type: x.Target.Event.Type}
 }
 
 func (x *explorer) listOperations(queries map[*operation]infer.Query) {

@@ -103,6 +103,8 @@ type EventReading struct {
 // concurrent use.
 type EventReader struct {
 	Format Format
+	// Row is [EventRules.Row].
+	Row string
 	// DecodeBody turns a body into the text that the rules read, or gets as far as it can and returns an error. It is nil
 	// if the rules read the body as it is.
 	DecodeBody func(body []byte) ([]byte, error)
@@ -139,12 +141,16 @@ func compileEventRules(r EventRules, report func(key, text string, err error)) *
 	}
 	reader := &EventReader{
 		Format:         r.Format,
+		Row:            r.Row,
 		eventArrayRule: compile("event.each", r.Each, optional, fieldrule.CompileArray),
 		orderRule:      compile("event.order", r.Order, required, fieldrule.CompileFirstOf),
 		eventIDRule:    compile("event.id", r.ID, required, fieldrule.CompileJoined),
 		keyRule:        compile("event.key", r.Key, optional, fieldrule.Compile),
 		sequenceRule:   compile("event.sequence", r.Sequence, optional, fieldrule.Compile),
 		typeRule:       compile("event.type", r.Type, optional, fieldrule.Compile),
+	}
+	if _, _, err := SplitEventRow(r.Row); r.Row != "" && err != nil {
+		report("event.row", r.Row, err)
 	}
 	if r.When != "" {
 		var err error
@@ -226,7 +232,7 @@ func (r *EventReader) readEvent(in *fieldrule.Input) []EventReading {
 		return value
 	}
 	fields := EventFields{
-		Event: true, Order: find("order", r.orderRule), ID: find("id", r.eventIDRule),
+		Event: true, Order: NameByRow(r.Row, find("order", r.orderRule)), ID: find("id", r.eventIDRule),
 		Key: find("key", r.keyRule), Sequence: find("sequence", r.sequenceRule), Type: find("type", r.typeRule),
 	}
 	return []EventReading{{fields, errors.Join(errs...)}}

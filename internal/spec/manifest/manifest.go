@@ -264,6 +264,8 @@ type EventRules struct {
 	Order string `yaml:"order"`
 	ID    string `yaml:"id"`
 	Key   string `yaml:"key,omitempty"`
+	// Row is set if Order selects the key of another row that was added with the order. It is a table and a column, as in notifications.id.
+	Row string `yaml:"row,omitempty"`
 	// Type is the rule that selects the event's type, by which [Operation.Events] names it.
 	Type string `yaml:"type,omitempty"`
 	// Sequence is the rule that selects the event's sequence number among the events of the same order or key.

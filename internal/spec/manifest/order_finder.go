@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // OrderFinder finds the order that a value from a database column or from an event's field refers to. It is safe
@@ -14,6 +15,7 @@ type OrderFinder struct {
 	// wordLengths lists the different lengths of the words. A search then costs the same for any number of orders.
 	wordLengths []int
 	tokenByUUID map[string]string // each UUID is written as 32 hex digits
+	tokenByName sync.Map
 }
 
 // NewOrderFinder returns a finder for the orders with the given tokens. A token is an order's name, such as o1.
@@ -31,6 +33,12 @@ func NewOrderFinder(tokens []string) *OrderFinder {
 		f.tokenByUUID[normalizeUUID(UUID(token))] = token
 	}
 	return f
+}
+
+// AddName lets a whole value refer to an order. It reports whether that is new.
+func (f *OrderFinder) AddName(name, token string) bool {
+	before, _ := f.tokenByName.Swap(name, token)
+	return before != token
 }
 
 // AmbiguousError means that one value refers to several orders.
@@ -56,6 +64,10 @@ func normalizeUUID(uuid string) string { return strings.ToLower(strings.ReplaceA
 // [AmbiguousError] if it refers to several.
 func (f *OrderFinder) Find(value string) (string, error) {
 	if token := f.tokenByWord[value]; token != "" {
+		return token, nil
+	}
+	named, _ := f.tokenByName.Load(value)
+	if token, isKnown := named.(string); isKnown {
 		return token, nil
 	}
 	var found []string

@@ -27,15 +27,26 @@ func (r *Reader) at(s faults.Server) *Reader {
 	return r
 }
 
-func (r *Reader) readFurtherLogs(ctx context.Context) error {
+// readEventsAt reads the log of d, which is r or one of its further readers, and finds the call of each event.
+func (r *Reader) readEventsAt(ctx context.Context, d *Reader) error {
+	if err := d.readBrokerLog(ctx); err != nil {
+		return err
+	}
+	if err := r.learnNamesFor(ctx, d); err != nil {
+		return err
+	}
+	return d.assignEvents(ctx)
+}
+
+func (r *Reader) readEvents(ctx context.Context) error {
+	if err := r.readEventsAt(ctx, r); err != nil {
+		return err
+	}
 	for _, d := range r.further {
 		if r.isFinalReading() {
 			d.LastSnapshot.forgetBrokerLog()
 		}
-		if err := d.readBrokerLog(ctx); err != nil {
-			return err
-		}
-		if err := d.assignEvents(ctx); err != nil {
+		if err := r.readEventsAt(ctx, d); err != nil {
 			return err
 		}
 	}

@@ -45,6 +45,13 @@ func (o *orderIndex) findOrderToken(value string) (string, error) {
 	return n.token, n.err
 }
 
+func (o *orderIndex) addName(name, token string) (isNew bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.resultByValue, name)
+	return o.finder.AddName(name, token)
+}
+
 // orderByRowID is a map from the id of each committed row to the row's order. If several orders share an id, the value
 // for that id is an empty string.
 type orderByRowID map[string]string

@@ -232,7 +232,7 @@ func (r *Reader) readAllLedgers(ctx context.Context) error {
 		return err
 	}
 	// The state comes after the backlog, so that it includes what the consumers did with each message that has left it.
-	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readBrokerLog, r.assignEvents, r.readFurtherLogs, r.readAppliedEffects, r.readBacklog, r.readState} {
+	for _, read := range []func(context.Context) error{r.readCommittedOrders, r.readGivenUpOrders, r.readEvents, r.readAppliedEffects, r.readBacklog, r.readState} {
 		if err := read(ctx); err != nil {
 			return err
 		}

@@ -35,7 +35,8 @@ func (s Seen) isReadable(m Message, rows OrderRows, n naming, idRule string) boo
 	named := s.inserts(func(c Change) bool {
 		return c.Definition == rows.Table && (valueOf(c.Row, n.column) == value || valueOf(c.Row, rows.Column) == value)
 	})
-	return (len(named) > 0 || s.orderNamedBy(rows, n.column, value) >= 0) && find(idRule, m) != ""
+	isNamed := len(named) > 0 || s.orderNamedBy(rows, n.column, value) >= 0 || rows.others.orderOf(n.column, value) != ""
+	return isNamed && find(idRule, m) != ""
 }
 
 // findCondition returns the condition that keeps the events and leaves out the other messages. Without it, such a

@@ -118,9 +118,12 @@ func (s Seen) recordOf(programKey string, k Keys, rows OrderRows) footprint.Reco
 	if err != nil {
 		return r
 	}
+	if k.Row.Value != "" {
+		rows.others = s.eventRowsOf(rows) // later orders may have come since
+	}
 	for _, d := range p.Deliveries {
 		for _, e := range keep(reader.Events(d.Message), func(e manifest.EventReading) bool { return e.Err == nil }) {
-			event := footprint.Event{ID: e.ID, Type: e.Type, OrderNames: s.namesOfOrder(rows, e.Order)}
+			event := footprint.Event{ID: e.ID, Type: e.Type, OrderNames: s.namesOfOrder(rows, cmp.Or(rows.others.orderOf(k.Row.Value, e.Order), e.Order))}
 			r.Deliveries = append(r.Deliveries, footprint.Delivery{Event: event, At: d.At})
 		}
 	}

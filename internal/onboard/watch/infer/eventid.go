@@ -117,6 +117,9 @@ func (s idSearch) choose() (id Key, finding string) {
 	}); ok {
 		return Key{f.Rule, "This value differed between events, and " + stayed}, ""
 	}
+	if s.isByOtherRow() && areDistinct(s.values(s.field.Rule)) {
+		return Key{s.field.Rule, "Each event had a row of its own."}, ""
+	}
 	if changed := keep(s.uniqueFields(), isNamedLikeID); len(changed) > 0 {
 		if !hasDuplicate {
 			return Key{changed[0].Rule, "This value differed between events, and is named like an id. No duplicate was seen that could confirm it."}, ""

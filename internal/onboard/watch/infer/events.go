@@ -13,8 +13,8 @@ import (
 
 // Keys are the keys of a manifest that follow from the orders' rows and messages.
 type Keys struct {
-	Committed, Pending    Key
-	Each, When, Order, ID Key
+	Committed, Pending         Key
+	Each, When, Order, Row, ID Key
 	// Type and TypesOfOrder are found only for consumers, which may treat each type in another way.
 	Type         Key
 	TypesOfOrder []string
@@ -92,12 +92,12 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 	}
 	k.Each, k.Alarm = each, s.alarm(outbox, k.Pending.Value)
 	messages := split(s.Messages, k.Each.Value)
-	n, isEvent := s.findOutboxEvents(rows, outbox, messages, k.Each.Value)
+	n, isEvent := s.findEvents(rows, outbox, messages, k.Each.Value)
 	// Without a sign, a message counts as the event only once the relay has finished with the row.
 	hasOutboxTable := len(outbox) > 0 && isOutbox(outbox[0].Definition) && outbox[0].Definition != rows.Table
 	isRowWaiting := hasOutboxTable && k.Pending.Value == ""
 	if len(n.events) == 0 || isEvent == nil && isRowWaiting {
-		k.Order.Why = fmt.Sprintf("No field of the %d messages held the order's token, or a value of its row in %s.", len(messages), rows.Table.Name)
+		k.Order.Why = fmt.Sprintf("No field of the %d messages held the order's token, a value of its row in %s, or the key of a row that was added with it.", len(messages), rows.Table.Name)
 		if len(messages) == 0 {
 			k.Order.Why = "No message was published."
 		} else if len(n.events) > 0 {
@@ -107,8 +107,8 @@ func (s Seen) inferWithBundles(rows OrderRows, each Key) (k Keys) {
 		k.Handlers = s.studyOf(rows, nil).Handlers()
 		return k
 	}
-	k.Committed, k.OrdersWithEvent = s.committed(rows, n.column), len(firstOfEachOrder(n.events))
-	k.Order = Key{n.field.Rule, fmt.Sprintf("In each order's event, this field held the value of %s.%s.", rows.Table.Name, n.column)}
+	k.Committed, k.Order, k.Row = s.keysFor(n)
+	rows, k.OrdersWithEvent = n.orders, len(firstOfEachOrder(n.events))
 	// An order's later events may come from other code, and lack the id of its first event.
 	ids := idSearch{naming: n, outbox: outbox, repeat: split(s.Repeat, k.Each.Value)}
 	if first := firstOfEachOrder(n.events); len(ids.ownIDs()) == 0 && len(first) < len(n.events) {
@@ -153,7 +153,7 @@ func (s Seen) findNaming(rows OrderRows, messages []fieldrule.Message) (naming, 
 func (s Seen) findNamingAmong(fieldsOf func(fieldrule.Message) []fieldrule.Field, rows OrderRows, messages []fieldrule.Message) (naming, bool) {
 	var found []naming
 	mostEvents := 0
-	for _, column := range rows.idColumns() {
+	for _, column := range slices.Concat(rows.idColumns(), rows.others.columns) {
 		for _, m := range messages {
 			for _, f := range fieldsOf(m) {
 				isKnown := slices.ContainsFunc(found, func(n naming) bool { return n.column == column && n.field.Rule == f.Rule })
@@ -177,6 +177,9 @@ func (s Seen) findNamingAmong(fieldsOf func(fieldrule.Message) []fieldrule.Field
 
 // orderNamedBy returns the index of the order that a value names by the column, or -1.
 func (s Seen) orderNamedBy(rows OrderRows, column, value string) int {
+	if slices.Contains(rows.others.columns, column) {
+		return slices.Index(rows.values(rows.Column), rows.others.orderOf(column, value))
+	}
 	if column == rows.Column && rows.AnswerRule == "" {
 		return slices.IndexFunc(s.Orders, func(o Order) bool { return hasToken(value, o.Token) })
 	}

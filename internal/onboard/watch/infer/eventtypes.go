@@ -91,6 +91,10 @@ func (st *Study) eventsByRun(rules manifest.EventRules, operations []string) (ru
 	}
 	when, _ := fieldrule.CompileConditions(rules.When) // without a condition, every message is an event
 	idColumns, isPublished := st.orders.idColumns(), map[string]bool{}
+	var others eventRows
+	if rules.Row != "" {
+		others = st.seen.eventRowsOf(st.orders)
+	}
 	for index, whole := range st.seen.Messages {
 		for _, m := range split([]Message{whole}, rules.Each) {
 			order, id, fields := find(rules.Order, m), find(rules.ID, m), fieldrule.List(m)
@@ -98,7 +102,7 @@ func (st *Study) eventsByRun(rules manifest.EventRules, operations []string) (ru
 			for i, r := range runs {
 				switch {
 				case index < r.FirstMessage || index >= r.endMessage:
-				case isEvent && id != "" && st.mentions(r.order, idColumns, order):
+				case isEvent && id != "" && st.mentions(r.order, idColumns, cmp.Or(others.orderOf(rules.Row, order), order)):
 					if !isPublished[id] {
 						runs[i].events = append(runs[i].events, m)
 					}

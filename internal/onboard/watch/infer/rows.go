@@ -15,6 +15,8 @@ type OrderRows struct {
 	// Column holds the order's token, or else the id that the rule AnswerRule finds in the service's answer.
 	Column, AnswerRule string
 	rows               []Change
+	// others is set only while the events may name such rows.
+	others eventRows
 }
 
 // IsInOutbox reports whether the orders were found only in a table that seems to hold events.

@@ -1,7 +1,7 @@
 """A request, an outbox, a queue, a worker and a webhook. It needs depot.py beside it, and ends at every error.
 
 The arguments api, relay and worker choose what the process does. All its hops share one pool of connections.
-One more argument plants a bug in a hop: apart, marks, acks or drops.
+One more argument plants a bug in a hop: apart, marks, acks or drops. With thin, an event names only its outbox row.
 """
 import contextlib
 import json
@@ -13,6 +13,7 @@ import time
 import urllib.request
 from http.server import ThreadingHTTPServer
 
+sys.path.append("vendor")  # a report shows no lines of that folder
 import depot
 import nats
 import pg
@@ -40,7 +41,7 @@ class Handler(depot.Handler):
             if "apart" in sys.argv:
                 db.run("COMMIT")  # too early
                 db.run("BEGIN")
-            db.run("INSERT INTO outbox (ref) VALUES (%s)", ref)
+            db.run("INSERT INTO outbox (ref) VALUES (%s)", "any" if "thin" in sys.argv else ref)
         self.do_GET()
 
 

@@ -52,10 +52,10 @@ def relay():
 def handle(event):
     db = pg.Connection(depot.DATABASE)
     if event["type"] == "Ordered":
-        db.run(f"WITH packed AS ({PACK}) INSERT INTO parcels (ref) SELECT ref FROM packed", event["ref"])
+        db.run(f"WITH packed AS ({PACK}) INSERT INTO parcels (ref, event) SELECT ref, %s FROM packed", event["ref"], event["event"])
     else:
         time.sleep(3 if "slow" in sys.argv else 0)
-        db.run("INSERT INTO refunds VALUES (%s) ON CONFLICT DO NOTHING", event["ref"])
+        db.run("INSERT INTO refunds VALUES (%s, %s) ON CONFLICT DO NOTHING", event["ref"], event["event"])
     db.close()
 
 
