@@ -138,9 +138,9 @@ func (in *Init) watchWith(ctx context.Context, start starter) (*Findings, error)
 	if err == nil {
 		found, err = in.findRelay(ctx, start, found)
 	}
-	if err == nil && found.isComplete && found.Failure == nil {
-		if found, err = in.findConsumers(ctx, start, found); err == nil {
-			found, err = in.findGuests(ctx, start, found)
+	for _, find := range []func(context.Context, starter, *Findings) (*Findings, error){in.findConsumers, in.findSweeper, in.findGuests} {
+		if err == nil && found.isComplete && found.Failure == nil {
+			found, err = find(ctx, start, found)
 		}
 	}
 	if found != nil {

@@ -78,9 +78,11 @@ func (in *Init) possibleRelays() []hints.Deployed {
 	if in.isGiven[Relay.Key()] {
 		return nil
 	}
-	list := slices.DeleteFunc(in.otherProcesses(), func(d hints.Deployed) bool {
-		return in.whyNotStartable(d) != "" || slices.ContainsFunc(in.Folder.Relays, d.Is)
-	})
+	return slices.DeleteFunc(in.startableProcesses(), func(d hints.Deployed) bool { return slices.ContainsFunc(in.Folder.Relays, d.Is) })
+}
+
+func (in *Init) startableProcesses() []hints.Deployed {
+	list := slices.DeleteFunc(in.otherProcesses(), func(d hints.Deployed) bool { return in.whyNotStartable(d) != "" })
 	return list[:min(len(list), maxTriedProcesses)]
 }
 

@@ -18,6 +18,7 @@ import (
 func startFake(_ context.Context, o Options) (*Findings, error) {
 	f, relay := &Findings{HasReachedDatabase: true}, strings.Join(o.Target.Relay.Start, " ")
 	f.hasRelayPublished, f.isRelayOnlySubscriber = relay == "./send", relay == "./apply"
+	f.hasPublisherPolled = f.hasRelayPublished || relay == "./idle sweep"
 	if !f.hasRelayPublished && o.Target.App.Start[0] != "./both" {
 		f.IsUnpolled, f.Failure = true, &diagnosis.Failure{Step: diagnosis.Event}
 		return f, nil
@@ -52,6 +53,7 @@ func TestTheTrafficSaysWhatEachProcessIs(t *testing.T) {
 		{"./take\nworker: ./apply\nlistener: ./send", "", "[./send] [worker] map[]"},
 		{"./both\na: ./crash\ncron: ./apply", "", "[] [cron] map[a:Procfile:2: its trial failed: exited]"},
 		{"./both\na: ./idle", "", "[] [] map[a:Procfile:2: it subscribed to nothing]"},
+		{"./both\na: ./idle sweep", "", "[./idle sweep] [] map[]"},
 		{"./both\na: ./look", "", "[] [] map[a:Procfile:2: init saw no effect of it for each event]"},
 		{"./both\na: ./finish", "", "[] [] map[a:Procfile:2: the operation cancel works only without it]"},
 		{"./both\nlint: ./apply", "", "[] [] map[lint:Procfile:2: it seems to be a tool for development]"},
