@@ -181,6 +181,8 @@ type Effect struct {
 	EventID  string `json:"event_id"`
 	Consumer string `json:"consumer"`
 	Count    int    `json:"count"`
+	// Repeated is the line of a footprint that has happened too often. Only the final reading has it, and only if there are other lines.
+	Repeated string `json:"repeated,omitempty"`
 	// Reverted is the effect of a newer event that this event's duplicate has overwritten, as a line of a footprint.
 	Reverted string `json:"reverted,omitempty"`
 	// MissingCall and UnkeyedCall are lines of a footprint too, and only the final reading has them. No destination has accepted the

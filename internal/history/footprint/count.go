@@ -82,6 +82,8 @@ type account struct {
 	hasWriteWithoutCause bool
 	// hasNamedRow means that such a row has named an event or an order.
 	hasNamedRow bool
+	// isLog means that the rows record attempts.
+	isLog bool
 	// turnAtLastDelete is the number of deliveries when the consumer last deleted a row of the table.
 	turnAtLastDelete, turn int
 }
@@ -93,6 +95,8 @@ type share struct {
 	isCovered, isDoubtful bool
 	// lastCommit and lastTurn say when the event last got something.
 	lastCommit, lastTurn int
+	// statuses are those of another row that its rows have recorded.
+	statuses []string
 	// calls and keys are those of the calls that were due. The two flags describe the further calls.
 	calls                            []outboxrow.Row
 	keys                             []string
@@ -132,7 +136,7 @@ func (t *tally) addCommit(tx transaction) {
 	for _, w := range tx.writes {
 		for _, a := range t.accounts {
 			if strings.EqualFold(w.Table, a.effect.Table) && a.effect.Verb != manifest.Ignore {
-				a.addWrite(tx, w, t.commitCount)
+				t.addWrite(a, tx, w)
 				t.followStatus(a, w)
 			}
 		}
@@ -141,7 +145,7 @@ func (t *tally) addCommit(tx transaction) {
 
 func (a *account) lacks(e *event) bool { return a.shareByEvent[e].got < a.shareByEvent[e].due }
 
-func (a *account) addWrite(tx transaction, w write, commit int) {
+func (t *tally) addWrite(a *account, tx transaction, w write) {
 	if w.Kind == history.ChangeDelete {
 		a.turnAtLastDelete = a.turn
 	}
@@ -163,14 +167,17 @@ func (a *account) addWrite(tx transaction, w write, commit int) {
 		a.hasWriteWithoutCause = a.hasWriteWithoutCause || tx.namesNothing()
 	case a.effect.Verb == manifest.CallOut:
 		a.addCall(w, causes, areAll)
+	case a.effect.Verb == manifest.Insert && t.recordsFailedCall(w, a.likeliest(causes)):
+		a.cover([]*event{a.likeliest(causes)})
 	case a.effect.Verb == manifest.Insert:
+		t.noteLog(a, tx, w, a.likeliest(causes))
 		a.addRow(causes, areAll && len(causes) > 1)
 	case a.effect.Verb == manifest.Adjust && !w.changesNumber(a.effect.Column): // a total that is computed anew may be right already
 		a.markDoubtful(causes)
 	case a.effect.Verb == manifest.Adjust && areAll && tx.mayHoldFailedAttempts(causes):
 		a.cover(causes)
 	default:
-		a.addUpdate(causes, areAll || a.effect.Verb.IsIdempotent() && !tx.namesNothing(), commit)
+		a.addUpdate(causes, areAll || a.effect.Verb.IsIdempotent() && !tx.namesNothing(), t.commitCount)
 	}
 }
 

@@ -210,7 +210,7 @@ func isImplied(e manifest.Effect, all []manifest.Effect) bool {
 
 // IgnoreLogs gives the verb ignore to the logs of attempts and batches in a footprint. The record should go on to a
 // duplicate. Beside an effect that could be repeated and stays single, a log is a row that is repeated, or that names nothing.
-// Where the record shows neither, the table's name decides.
+// Where the record shows neither, the row's values and the table's name decide.
 func IgnoreLogs(f manifest.Footprint, r Record) manifest.Footprint {
 	isLog := newTally(r, f).findLogs()
 	rest := keepEffects(withoutNamedLogs(f), func(_ string, e manifest.Effect) bool { return !isLog[e] })
@@ -237,8 +237,9 @@ func (t *tally) findLogs() (isLog map[manifest.Effect]bool) {
 		hasSingle := slices.ContainsFunc(effects, func(effect manifest.Effect) bool {
 			return !effect.Verb.IsIdempotent() && !mayBeLog(effect) && !slices.Contains(repeated, effect)
 		})
-		for _, effect := range keep(effects, mayBeLog) {
-			isLog[effect] = isLog[effect] || hasSingle
+		for _, effect := range effects {
+			isImpliedLog := hasSingle && mayBeLog(effect)
+			isLog[effect] = isLog[effect] || isImpliedLog || t.accounts[uncounted(effect)].isLog
 		}
 	}
 	return isLog

@@ -162,6 +162,9 @@ func (r *Reader) effectOf(c *ConsumerFootprint, o footprint.Outcome) history.Eff
 	e := history.Effect{EventID: o.EventID, Consumer: c.Name, Count: o.Times}
 	if r.isFinalReading() {
 		e.MissingCall, e.UnkeyedCall = firstCallAmong(o.Missing), firstCallAmong(o.Unkeyed)
+		if len(o.Repeated) > 0 && len(c.Footprint.All()) > 1 {
+			e.Repeated = o.Repeated[0].String()
+		}
 	}
 	if len(o.Unattributed) > 0 && r.isFinalReading() {
 		r.Recorder.AddProblem(fmt.Sprintf("the traffic does not show whether %s or the rest of its process has committed %q: write state or applied in place of effects", c.Program, o.Unattributed[0]))

@@ -125,6 +125,8 @@ func (r *Finding) judgeEffects(a expectedEffect, whyLedgerIsDoubtful string) {
 	case n > 1:
 		if reverted := a.final().Reverted; reverted != "" {
 			v.Summary += fmt.Sprintf(", and the duplicate undid %q of a newer event", reverted)
+		} else if repeated := a.final().Repeated; repeated != "" {
+			v.Summary += fmt.Sprintf(", and repeated %q", repeated)
 		}
 		if forced != "" {
 			r.addUnknownReason(v.Summary + ", but " + forced)

@@ -13,7 +13,7 @@ import time
 import urllib.request
 from http.server import ThreadingHTTPServer
 
-sys.path.append("vendor")  # a report shows no lines of that folder
+sys.path.insert(0, "vendor")  # a report shows no lines of that folder
 import depot
 import nats
 import pg
